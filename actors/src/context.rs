@@ -49,7 +49,7 @@ pub struct NodeContext {
 
 impl NodeContext {
     /// Returns the machines and zones that this node drives.
-    pub(crate) fn driven(&self) -> Vec<Arc<LocalHost>> {
+    pub(crate) fn driven_hosts(&self) -> Vec<Arc<LocalHost>> {
         self.hosts.iter().cloned().chain(self.zones.all()).collect()
     }
 }

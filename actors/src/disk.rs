@@ -8,7 +8,7 @@ pub struct Disk {
     /// Space available to unprivileged users.
     pub free_bytes: u64,
     /// Free plus used space.
-    pub whole_bytes: u64,
+    pub total_bytes: u64,
 }
 
 impl Disk {
@@ -20,12 +20,12 @@ impl Disk {
         let bytes = |blocks: u64| blocks.saturating_mul(disk.f_frsize);
         Some(Disk {
             free_bytes: bytes(disk.f_bavail),
-            whole_bytes: bytes(used.saturating_add(disk.f_bavail)),
+            total_bytes: bytes(used.saturating_add(disk.f_bavail)),
         })
     }
 
     fn used_bytes(self) -> u64 {
-        self.whole_bytes - self.free_bytes
+        self.total_bytes - self.free_bytes
     }
 }
 
@@ -34,13 +34,13 @@ impl Disk {
 pub fn used_percent(directory: &Path) -> u8 {
     let Some(disk) = Disk::of(directory) else { return 0 };
     let percent = u128::from(disk.used_bytes()) * 100;
-    let percent = percent.checked_div(disk.whole_bytes.into()).unwrap_or(0);
+    let percent = percent.checked_div(disk.total_bytes.into()).unwrap_or(0);
     u8::try_from(percent).unwrap_or(100)
 }
 
 /// Whether `bytes` more keep the usage within `percent_max`. True if it cannot be determined; such errors surface
 /// elsewhere.
-pub(crate) fn has_room(directory: &Path, bytes: u64, percent_max: u8) -> bool {
+pub(crate) fn has_free_space(directory: &Path, bytes: u64, percent_max: u8) -> bool {
     let Some(disk) = Disk::of(directory) else { return true };
-    disk.used_bytes().saturating_add(bytes) <= disk.whole_bytes / 100 * u64::from(percent_max)
+    disk.used_bytes().saturating_add(bytes) <= disk.total_bytes / 100 * u64::from(percent_max)
 }

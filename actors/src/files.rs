@@ -27,9 +27,9 @@ use tokio::io::AsyncWriteExt;
 use crate::disk;
 
 /// Longest wait for a file, after which the instance's next action is re-evaluated.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a file is kept that no image uses. Its image may be about to be created.
-const UNNEEDED_AFTER: Duration = Duration::from_secs(3_600);
+const UNUSED_AFTER: Duration = Duration::from_secs(3_600);
 /// Extension of an incomplete file.
 const PARTIAL: &str = "tmp";
 
@@ -37,7 +37,7 @@ const PARTIAL: &str = "tmp";
 pub struct ImageFiles {
     directory: PathBuf,
     /// One lock per file, so that it is fetched only once.
-    turns: Mutex<HashMap<Digest, Arc<tokio::sync::Mutex<()>>>>,
+    locks: Mutex<HashMap<Digest, Arc<tokio::sync::Mutex<()>>>>,
     /// Bytes that were announced and are not yet written.
     expected: Arc<AtomicU64>,
 }
@@ -56,12 +56,12 @@ impl ImageFiles {
             }
         }
         let directory = directory.canonicalize()?;
-        Ok(ImageFiles { directory, turns: Mutex::default(), expected: Arc::default() })
+        Ok(ImageFiles { directory, locks: Mutex::default(), expected: Arc::default() })
     }
 
     /// Returns a file's path if it exists, and touches it so that it is kept until its image is created.
     #[must_use]
-    pub fn hold(&self, file: Digest) -> Option<PathBuf> {
+    pub fn retain(&self, file: Digest) -> Option<PathBuf> {
         let path = self.path(file)?;
         touch(&path).ok().map(|()| path)
     }
@@ -84,7 +84,7 @@ impl ImageFiles {
     ///
     /// # Errors
     /// If it cannot be written.
-    pub fn note(&self, name: Digest) -> Result<(), DriverError> {
+    pub fn create_marker(&self, name: Digest) -> Result<(), DriverError> {
         let written = std::fs::File::create(self.directory.join(name.to_string()));
         written.map(drop).map_err(|error| io(&error))
     }
@@ -108,8 +108,8 @@ impl ImageFiles {
     ) -> Result<Incoming, DriverError> {
         let percent_max = u8::try_from(full_percent).unwrap_or(100);
         let expected = self.expected.fetch_add(size_bytes, Ordering::SeqCst) + size_bytes;
-        let left = Left { bytes: size_bytes, expected: self.expected.clone() };
-        if !disk::has_room(&self.directory, expected, percent_max) {
+        let left = Reservation { bytes: size_bytes, expected: self.expected.clone() };
+        if !disk::has_free_space(&self.directory, expected, percent_max) {
             let message = format!(
                 "another {size_bytes} bytes would fill the node's disk beyond {percent_max} %; delete \
                  images or VMs, or enlarge the disk"
@@ -135,28 +135,29 @@ impl ImageFiles {
     ///
     /// # Errors
     /// If no peer provides a file, or the download is still running.
-    pub(crate) async fn bring(
+    pub(crate) async fn fetch_missing(
         self: &Arc<Self>,
         store: &Store,
         image: &Image,
     ) -> Result<(), DriverError> {
         for file in image.files.iter().filter(|file| self.path(file.sha256).is_none()) {
-            let on_its_way = |_| {
+            let in_progress = |_| {
                 let message = format!("image {} is still being copied to this node", image.name);
                 DriverError::new(ErrorKind::Transient, message)
             };
-            let turn = self.turn(file.sha256).lock_owned();
-            let turn = tokio::time::timeout(PATIENCE, turn).await.map_err(on_its_way)?;
+            let fetch_lock = self.fetch_lock(file.sha256).lock_owned();
+            let fetch_lock =
+                tokio::time::timeout(TIMEOUT, fetch_lock).await.map_err(in_progress)?;
             let (files, store) = (self.clone(), store.clone());
             let (image, file) = (image.clone(), file.clone());
             let fetching = tokio::spawn(async move {
-                let _turn = turn;
+                let _guard = fetch_lock;
                 match files.path(file.sha256) {
                     Some(_) => Ok(()),
                     None => files.fetch(&store, &image, &file).await,
                 }
             });
-            let fetched = tokio::time::timeout(PATIENCE, fetching).await.map_err(on_its_way)?;
+            let fetched = tokio::time::timeout(TIMEOUT, fetching).await.map_err(in_progress)?;
             fetched.map_err(|error| {
                 DriverError::new(ErrorKind::Transient, format!("the copy was interrupted: {error}"))
             })??;
@@ -170,9 +171,9 @@ impl ImageFiles {
         Ok(())
     }
 
-    fn turn(&self, file: Digest) -> Arc<tokio::sync::Mutex<()>> {
-        let mut turns = self.turns.lock().unwrap_or_else(PoisonError::into_inner);
-        turns.entry(file).or_default().clone()
+    fn fetch_lock(&self, file: Digest) -> Arc<tokio::sync::Mutex<()>> {
+        let mut locks = self.locks.lock().unwrap_or_else(PoisonError::into_inner);
+        locks.entry(file).or_default().clone()
     }
 
     async fn fetch(&self, store: &Store, image: &Image, file: &File) -> Result<(), DriverError> {
@@ -184,7 +185,7 @@ impl ImageFiles {
             let first = usize::try_from(store.node()).unwrap_or(0) % holders.len();
             holders.rotate_left(first);
         }
-        let mut why = Vec::new();
+        let mut errors = Vec::new();
         for holder in holders {
             let full_percent = view.state.setting(Key::DiskFullPercent);
             let incoming = self.receive(full_percent, Some(file.sha256), file.size_bytes);
@@ -196,24 +197,24 @@ impl ImageFiles {
                         tracing::info!(image = %image.name, part = file.part.as_str(), from = name, "copied an image file from another node");
                         return Ok(());
                     }
-                    Err(error) => why.push(format!("{name}: {}", error.message)),
+                    Err(error) => errors.push(format!("{name}: {}", error.message)),
                 },
-                Err(error) => why.push(format!("{name}: {error}")),
+                Err(error) => errors.push(format!("{name}: {error}")),
             }
         }
-        let message = match why.as_slice() {
+        let message = match errors.as_slice() {
             [] => format!("no node holds the {} of image {}", file.part.as_str(), image.name),
-            why => format!("image {} cannot be fetched: {}", image.name, why.join("; ")),
+            errors => format!("image {} cannot be fetched: {}", image.name, errors.join("; ")),
         };
         Err(DriverError::new(ErrorKind::Transient, message))
     }
 
     /// Returns the files that no image has used for an hour. A file's modification time records when it was last known
     /// to be in use.
-    pub(crate) fn unneeded(&self, state: &State) -> std::io::Result<Vec<PathBuf>> {
+    pub(crate) fn unused(&self, state: &State) -> std::io::Result<Vec<PathBuf>> {
         let files = state.images.values().flat_map(|image| &image.files);
         let needed: BTreeSet<String> = files.map(|file| file.sha256.to_string()).collect();
-        let mut unneeded = Vec::new();
+        let mut unused = Vec::new();
         for entry in std::fs::read_dir(&self.directory)? {
             let entry = entry?;
             let name = entry.file_name().to_string_lossy().into_owned();
@@ -224,14 +225,14 @@ impl ImageFiles {
             let age = metadata.modified()?.elapsed().unwrap_or_default();
             // Drivers hard-link the file beside each disk that it backs, also for VMs unknown to the cluster.
             if needed.contains(&name) || metadata.nlink() > 1 {
-                if age > UNNEEDED_AFTER / 4 {
+                if age > UNUSED_AFTER / 4 {
                     touch(&entry.path())?;
                 }
-            } else if age > UNNEEDED_AFTER {
-                unneeded.push(entry.path());
+            } else if age > UNUSED_AFTER {
+                unused.push(entry.path());
             }
         }
-        Ok(unneeded)
+        Ok(unused)
     }
 }
 
@@ -247,8 +248,8 @@ async fn copy(
 ) -> Result<(), String> {
     let fetch = store.fetch(holder, file.sha256).await?;
     let mut fetch = fetch.ok_or("it has no copy")?;
-    while let Some(piece) = fetch.next().await? {
-        incoming.write(&piece).await.map_err(|error| error.message)?;
+    while let Some(chunk) = fetch.next().await? {
+        incoming.write(&chunk).await.map_err(|error| error.message)?;
     }
     Ok(())
 }
@@ -257,7 +258,7 @@ async fn copy(
 pub struct Incoming {
     /// The expected SHA-256; `None` if it is not known in advance.
     file: Option<Digest>,
-    left: Left,
+    left: Reservation,
     directory: PathBuf,
     partial: Partial,
     writer: tokio::fs::File,
@@ -267,12 +268,12 @@ pub struct Incoming {
 }
 
 /// The bytes of a file that are still to come. Disk space is reserved for them.
-struct Left {
+struct Reservation {
     bytes: u64,
     expected: Arc<AtomicU64>,
 }
 
-impl Left {
+impl Reservation {
     fn take(&mut self, bytes: u64) -> Option<()> {
         self.bytes = self.bytes.checked_sub(bytes)?;
         self.expected.fetch_sub(bytes, Ordering::SeqCst);
@@ -280,7 +281,7 @@ impl Left {
     }
 }
 
-impl Drop for Left {
+impl Drop for Reservation {
     fn drop(&mut self) {
         self.expected.fetch_sub(self.bytes, Ordering::SeqCst);
     }
@@ -305,13 +306,13 @@ impl Incoming {
     ///
     /// # Errors
     /// [`ErrorKind::Permanent`] if the file gets longer than announced.
-    pub async fn write(&mut self, piece: &[u8]) -> Result<(), DriverError> {
+    pub async fn write(&mut self, chunk: &[u8]) -> Result<(), DriverError> {
         // Sync as data arrives, so that the final sync does not take minutes.
         const SYNC_BYTES: u64 = 64 << 20;
-        let count = piece.len() as u64;
-        self.left.take(count).ok_or_else(|| wrong("is longer than announced"))?;
-        self.hasher.update(piece);
-        self.writer.write_all(piece).await.map_err(|error| io(&error))?;
+        let count = chunk.len() as u64;
+        self.left.take(count).ok_or_else(|| invalid_file("is longer than announced"))?;
+        self.hasher.update(chunk);
+        self.writer.write_all(chunk).await.map_err(|error| io(&error))?;
         self.unsynced += count;
         if self.unsynced > SYNC_BYTES {
             self.unsynced = 0;
@@ -326,11 +327,11 @@ impl Incoming {
     /// [`ErrorKind::Permanent`] if its size or hash is not as announced.
     pub async fn finish(mut self) -> Result<Digest, DriverError> {
         if self.left.bytes > 0 {
-            return Err(wrong(&format!("ends {} bytes too early", self.left.bytes)));
+            return Err(invalid_file(&format!("ends {} bytes too early", self.left.bytes)));
         }
         let found = Digest::from_bytes(self.hasher.finalize().into());
         if let Some(file) = self.file.filter(|file| *file != found) {
-            return Err(wrong(&format!("has the SHA-256 {found}, not {file}")));
+            return Err(invalid_file(&format!("has the SHA-256 {found}, not {file}")));
         }
         // Keep an existing copy: disks are hard-linked to it, so replacing it would use the space twice.
         let path = self.directory.join(found.to_string());
@@ -346,7 +347,7 @@ impl Incoming {
     }
 }
 
-fn wrong(what: &str) -> DriverError {
+fn invalid_file(what: &str) -> DriverError {
     DriverError::new(ErrorKind::Permanent, format!("the file {what}"))
 }
 

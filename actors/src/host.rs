@@ -5,17 +5,17 @@
 
 mod act;
 mod claim;
-pub(crate) mod guarding;
+pub(crate) mod host_guard;
 mod instance;
 mod machine_record;
 mod migration;
+mod orphan;
 mod owner;
 mod probe;
 mod regrant;
 mod rented;
 mod schedule;
 mod shutdown_grace;
-mod stray;
 mod sweep;
 mod timed_waits;
 mod volumes;
@@ -36,7 +36,7 @@ use domain::{
 };
 use ractor::{Actor, ActorCell, ActorId, ActorProcessingErr, ActorRef, SupervisionEvent};
 use raft_store::Consistency;
-use telemetry::Present;
+use telemetry::CountGuard;
 use tokio::{sync::watch, time::Instant};
 
 use crate::{
@@ -47,39 +47,39 @@ use crate::{
     supervision::{self, ended},
 };
 use claim::Claim;
-pub(crate) use instance::within;
-use instance::{InstanceActor, Task, Tools};
-use probe::{ProbeActor, Question};
+pub(crate) use instance::with_timeout;
+use instance::{HostContext, InstanceActor, Task};
+use probe::{Probe, ProbeActor};
 use shutdown_grace::ShutdownGrace;
 use timed_waits::TimedWaits;
-use volumes::VolumeErrands;
+use volumes::VolumeTasks;
 use work_queue::WorkQueue;
 
 /// Polling interval for work whose completion sends no event.
 const INTERVAL: Duration = Duration::from_millis(500);
 /// Least time between two passes. The first of many changes is handled at once, the rest as a batch.
-const PAUSE: Duration = Duration::from_millis(25);
+const MIN_INTERVAL: Duration = Duration::from_millis(25);
 /// Interval between comparisons of all the driver's instances with the state.
 const SWEEP_INTERVAL: Duration = Duration::from_secs(10);
 /// Delay after an action has failed repeatedly.
-const RETRY: Duration = Duration::from_secs(10);
+const RETRY_DELAY: Duration = Duration::from_secs(10);
 /// Delay after a provider has permanently refused to release a machine. An admin must act first.
 const RETRY_BLOCKED: Duration = Duration::from_secs(60);
 /// Interval between shutdown requests to a guest.
-const ASK_AGAIN: Duration = Duration::from_secs(1);
+const SHUTDOWN_INTERVAL: Duration = Duration::from_secs(1);
 /// Polling interval for a machine that a provider is creating, changing or deleting.
-const LOOK_AGAIN: Duration = Duration::from_secs(5);
+const PROVIDER_POLL_INTERVAL: Duration = Duration::from_secs(5);
 /// Least time between two probes for one operation.
-const REASK: Duration = Duration::from_secs(1);
+const PROBE_INTERVAL: Duration = Duration::from_secs(1);
 
 pub(crate) const NAME: &str = "host";
 
 pub(crate) struct HostActor {
-    _present: Present,
+    _count: CountGuard,
 }
 
 pub(crate) struct HostState {
-    tools: Tools,
+    context: HostContext,
     parallel: usize,
     /// The revision of the last pass. `None`: the next pass checks all instances.
     seen: Option<Revision>,
@@ -90,21 +90,21 @@ pub(crate) struct HostState {
     ready: WorkQueue,
     /// The grace periods of guests that were asked to shut down.
     shutdown_grace: ShutdownGrace,
-    working: BTreeMap<InstanceId, ActorId>,
-    /// Running probes. `asked` has the time at which each was last started.
-    asking: BTreeMap<OperationId, ActorId>,
-    asked: BTreeMap<OperationId, Instant>,
+    running: BTreeMap<InstanceId, ActorId>,
+    /// Running probes. `probed_at` has the time at which each was last started.
+    probes: BTreeMap<OperationId, ActorId>,
+    probed_at: BTreeMap<OperationId, Instant>,
     changes: tokio::sync::broadcast::Receiver<VmId>,
     stops: watch::Receiver<bool>,
     next_sweep: Instant,
-    next_look: Instant,
+    next_driver_check: Instant,
     /// Earliest time for the next report of disk usage.
-    next_word: Instant,
+    next_space_report: Instant,
     /// Whether this actor has verified that the disks on the host belong to it.
     owned: bool,
     /// Number of orphans left untouched by the last sweep. An increase is logged.
-    staying: usize,
-    volumes: VolumeErrands,
+    orphans_kept: usize,
+    volumes: VolumeTasks,
     /// Rented machines without a VM, by orphan id, and since when every sweep has found them.
     unwanted: BTreeMap<String, Instant>,
     /// Machines from before a restore that were seen stopped. Users may restart them; they are not shut down again.
@@ -127,7 +127,7 @@ impl HostActor {
         let (store, images) = (context.store.clone(), context.images.clone());
         let refusals = context.zones.refusals.clone();
         let state = HostState {
-            tools: Tools { store, host, reporter, images, provider, refusals },
+            context: HostContext { store, host, reporter, images, provider, refusals },
             changes,
             stops,
             parallel: context.parallel,
@@ -136,21 +136,22 @@ impl HostActor {
             waits: TimedWaits::default(),
             ready: WorkQueue::default(),
             shutdown_grace: ShutdownGrace::default(),
-            working: BTreeMap::new(),
-            asking: BTreeMap::new(),
-            asked: BTreeMap::new(),
+            running: BTreeMap::new(),
+            probes: BTreeMap::new(),
+            probed_at: BTreeMap::new(),
             next_sweep: Instant::now(),
-            next_look: Instant::now(),
-            next_word: Instant::now(),
+            next_driver_check: Instant::now(),
+            next_space_report: Instant::now(),
             owned: false,
-            staying: 0,
-            volumes: VolumeErrands::default(),
+            orphans_kept: 0,
+            volumes: VolumeTasks::default(),
             unwanted: BTreeMap::new(),
             ended: BTreeSet::new(),
             claim: Claim::default(),
             regrant: None,
         };
-        supervision::spawn(HostActor { _present: metrics::at_work(NAME) }, state, supervisor).await
+        supervision::spawn(HostActor { _count: metrics::count_running(NAME) }, state, supervisor)
+            .await
     }
 }
 
@@ -175,46 +176,46 @@ impl Actor for HostActor {
         wake: Wake,
         state: &mut HostState,
     ) -> Result<(), ActorProcessingErr> {
-        wake.taken(NAME);
-        let begun = Instant::now();
+        wake.record_age(NAME);
+        let started = Instant::now();
         injected_panic::may_panic();
-        let mut views = state.tools.store.views();
+        let mut views = state.context.store.views();
         let mut view = views.borrow().clone();
-        let seen = view.happened();
-        let mut acts = state.hold_lease(&view.state).await;
-        if acts && state.seen.is_none() {
+        let seen = view.change_marker();
+        let mut may_act = state.hold_lease(&view.state).await;
+        if may_act && state.seen.is_none() {
             // After a restart this node's state may be stale, with a desired state that is long obsolete.
-            match state.tools.store.read(Consistency::Linearizable).await {
+            match state.context.store.read(Consistency::Linearizable).await {
                 Ok(newest) => {
-                    acts =
+                    may_act =
                         state.hold_lease(&newest.state).await && state.regrant(&newest.state).await;
                     view = newest;
                 }
                 Err(error) => {
                     tracing::debug!(%error, "cannot read the newest state");
-                    acts = false;
+                    may_act = false;
                 }
             }
         }
-        if acts {
-            state.gather(&view.state);
+        if may_act {
+            state.queue_due(&view.state);
             state.sweep(&view.state).await;
             state.remove_files(&view.state).await;
             state.copy_volumes(&view.state).await;
             state.dispatch(&me, &view.state).await;
-            state.ask(&me, &view.state).await;
+            state.start_probes(&me, &view.state).await;
         }
-        let wake = state.next_wake(acts);
+        let wake = state.next_wake(may_act);
         let changed = tokio::select! {
-            _ = tokio::time::timeout_at(wake, views.wait_for(|view| view.happened() != seen)) => None,
+            _ = tokio::time::timeout_at(wake, views.wait_for(|view| view.change_marker() != seen)) => None,
             changed = state.changes.recv() => Some(changed),
             // Return, so that the actor can handle its stop message.
             _ = state.stops.wait_for(|stops| *stops) => None,
         };
         if let Some(changed) = changed {
-            state.note(&changed);
+            state.on_driver_change(&changed);
         }
-        tokio::time::sleep_until(begun + PAUSE).await;
+        tokio::time::sleep_until(started + MIN_INTERVAL).await;
         me.cast(Wake::now())?;
         Ok(())
     }
@@ -226,10 +227,10 @@ impl Actor for HostActor {
         state: &mut HostState,
     ) -> Result<(), ActorProcessingErr> {
         let Some((child, failed)) = ended(event) else { return Ok(()) };
-        state.asking.retain(|_, asker| *asker != child.get_id());
-        let done = state.working.iter().find(|(_, id)| **id == child.get_id());
+        state.probes.retain(|_, probe| *probe != child.get_id());
+        let done = state.running.iter().find(|(_, id)| **id == child.get_id());
         let Some(instance) = done.map(|(instance, _)| *instance) else { return Ok(()) };
-        state.working.remove(&instance);
+        state.running.remove(&instance);
         state.reschedule(instance, failed.as_deref());
         Ok(())
     }
@@ -239,9 +240,9 @@ impl HostState {
     /// Starts actions on the instances that need one, up to the `parallel` limit.
     async fn dispatch(&mut self, me: &ActorRef<Wake>, state: &State) {
         let mut later = state.clone();
-        while self.working.len() < self.parallel {
+        while self.running.len() < self.parallel {
             let Some(id) = self.ready.pop() else { break };
-            if self.working.contains_key(&id) {
+            if self.running.contains_key(&id) {
                 continue;
             }
             let Some(instance) = state.instances.get(&id) else {
@@ -252,10 +253,10 @@ impl HostState {
             let waited_ms = self.waits.end(id, state.now_ms);
             // Only log entries reveal a duplicate guest. Without them, as on a partitioned node, waiting proves
             // nothing.
-            later.now_ms = if state.may_have_a_twin(instance) { state.now_ms } else { waited_ms };
-            let action = self.shutdown_grace.judge(id, later.next_action(instance));
+            later.now_ms = if state.may_run_elsewhere(instance) { state.now_ms } else { waited_ms };
+            let action = self.shutdown_grace.escalate(id, later.next_action(instance));
             match action {
-                Action::Rest => continue,
+                Action::Idle => continue,
                 Action::Wait(until_ms) => {
                     self.due.insert((self.waits.begin(id, later.now_ms, until_ms), id));
                     continue;
@@ -268,7 +269,7 @@ impl HostState {
                 | Action::Pause
                 | Action::Resume
                 | Action::Release
-                | Action::SetAside
+                | Action::ReleaseKeepingDisks
                 | Action::Receive
                 | Action::Observe
                 | Action::Send
@@ -276,43 +277,45 @@ impl HostState {
                 | Action::Reconfigure
                 | Action::Validate => {}
             }
-            self.work(me, state, instance, Some(action)).await;
+            self.spawn_action(me, state, instance, Some(action)).await;
         }
     }
 
     /// Spawns an actor that runs `action` on the instance, or only observes it if there is none.
-    async fn work(
+    async fn spawn_action(
         &mut self,
         me: &ActorRef<Wake>,
         state: &State,
         instance: &Instance,
         action: Option<Action>,
     ) {
-        let Some(task) = Task::new(&self.tools, state, instance, action) else { return };
+        let Some(task) = Task::new(&self.context, state, instance, action) else { return };
         match Actor::spawn_linked(None, InstanceActor::new(), Box::new(task), me.get_cell()).await {
-            Ok((actor, _)) => drop(self.working.insert(instance.id, actor.get_id())),
+            Ok((actor, _)) => drop(self.running.insert(instance.id, actor.get_id())),
             Err(error) => {
                 tracing::warn!(instance = %instance.id, %error, "cannot start an action on an instance; retrying");
-                self.due.insert((Instant::now() + RETRY, instance.id));
+                self.due.insert((Instant::now() + RETRY_DELAY, instance.id));
             }
         }
     }
 
     /// Starts the probes that operations are waiting for, and repeats them while they wait.
-    async fn ask(&mut self, me: &ActorRef<Wake>, state: &State) {
-        let wanted: Vec<_> = state.asked_of(self.tools.host.id).take(self.parallel).collect();
-        self.asked.retain(|operation, _| wanted.contains(operation));
+    async fn start_probes(&mut self, me: &ActorRef<Wake>, state: &State) {
+        let wanted: Vec<_> =
+            state.running_probes(self.context.host.id).take(self.parallel).collect();
+        self.probed_at.retain(|operation, _| wanted.contains(operation));
         for operation in wanted {
-            let rests = self.asked.get(&operation).is_some_and(|at| at.elapsed() < REASK);
-            if rests || self.asking.contains_key(&operation) {
+            let too_soon =
+                self.probed_at.get(&operation).is_some_and(|at| at.elapsed() < PROBE_INTERVAL);
+            if too_soon || self.probes.contains_key(&operation) {
                 continue;
             }
-            self.asked.insert(operation, Instant::now());
-            let question = Question { tools: self.tools.clone(), operation };
+            self.probed_at.insert(operation, Instant::now());
+            let probe = Probe { context: self.context.clone(), operation };
             if let Ok((actor, _)) =
-                Actor::spawn_linked(None, ProbeActor::new(), question, me.get_cell()).await
+                Actor::spawn_linked(None, ProbeActor::new(), probe, me.get_cell()).await
             {
-                self.asking.insert(operation, actor.get_id());
+                self.probes.insert(operation, actor.get_id());
             }
         }
     }

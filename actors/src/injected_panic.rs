@@ -7,13 +7,13 @@ use std::{
 };
 
 /// The panic message. The lab searches logs for it.
-const WORDS: &str = "a test planted this panic";
+const MESSAGE: &str = "a test planted this panic";
 /// Number of panics per trigger.
-const EACH_TIME: usize = 5;
+const PANICS_PER_TRIGGER: usize = 5;
 /// Polling interval for the trigger file.
-const LOOK: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-static DUE: AtomicUsize = AtomicUsize::new(0);
+static PENDING: AtomicUsize = AtomicUsize::new(0);
 
 /// Watches the file named by `NOVACRON_TEST_PANICS`. Whenever it appears, removes it and makes the next few active
 /// actors panic.
@@ -25,9 +25,9 @@ pub fn watch() {
     std::thread::spawn(move || {
         loop {
             if std::fs::remove_file(&file).is_ok() {
-                DUE.store(EACH_TIME, Ordering::Relaxed);
+                PENDING.store(PANICS_PER_TRIGGER, Ordering::Relaxed);
             }
-            std::thread::sleep(LOOK);
+            std::thread::sleep(POLL_INTERVAL);
         }
     });
 }
@@ -35,10 +35,10 @@ pub fn watch() {
 /// Panics if an injected panic is pending.
 pub(crate) fn may_panic() {
     let one_less = |due: usize| due.checked_sub(1);
-    if DUE.try_update(Ordering::Relaxed, Ordering::Relaxed, one_less).is_ok() {
+    if PENDING.try_update(Ordering::Relaxed, Ordering::Relaxed, one_less).is_ok() {
         #[allow(clippy::panic, reason = "a test injects this panic")]
         {
-            panic!("{WORDS}");
+            panic!("{MESSAGE}");
         }
     }
 }

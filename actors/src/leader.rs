@@ -9,7 +9,7 @@ use std::{sync::Arc, time::Duration};
 
 use domain::{cluster::ClusterCommand, envelope::Command};
 use ractor::ActorProcessingErr;
-use raft_store::{Consistency, Store, until_turn};
+use raft_store::{Consistency, Store, until_next_interval};
 use tokio::time::Instant;
 
 use crate::{
@@ -29,7 +29,7 @@ pub(crate) struct Leader {
     context: Arc<NodeContext>,
     ticks: Ticks,
     duties: Duties,
-    next_beat: Instant,
+    next_tick: Instant,
 }
 
 /// State that is dropped when this node stops leading.
@@ -42,7 +42,7 @@ struct Duties {
 
 impl Leader {
     pub(crate) fn new(context: Arc<NodeContext>, ticks: Ticks) -> Leader {
-        Leader { context, ticks, duties: Duties::default(), next_beat: Instant::now() }
+        Leader { context, ticks, duties: Duties::default(), next_tick: Instant::now() }
     }
 }
 
@@ -50,42 +50,43 @@ impl Stepper for Leader {
     const NAME: &str = "leader";
 
     async fn step(&mut self) -> Result<Duration, ActorProcessingErr> {
-        let Leader { context, ticks, duties, next_beat } = self;
+        let Leader { context, ticks, duties, next_tick } = self;
         let begun = Instant::now();
         injected_panic::may_panic();
         let store = &context.store;
         let mut views = store.views();
-        let seen = views.borrow().happened();
+        let seen = views.borrow().change_marker();
         let mut wake = begun + INTERVAL;
         if store.status().leads {
-            let beats = begun >= *next_beat;
-            if beats {
-                *next_beat = begun + until_turn(INTERVAL, wall_ms());
+            let is_tick_due = begun >= *next_tick;
+            if is_tick_due {
+                *next_tick = begun + until_next_interval(INTERVAL, wall_ms());
                 if let Some(term) = tick(store).await {
                     ticks.send_replace(Some(term));
                 }
                 duties.observer.act(store).await;
                 duties.fencers.act(context);
             }
-            let again = duties.placer.act(store, beats).await;
-            wake = again.map_or(*next_beat, |again| again.min(*next_beat));
+            let again = duties.placer.act(store, is_tick_due).await;
+            wake = again.map_or(*next_tick, |again| again.min(*next_tick));
         } else {
             ticks.send_if_modified(|term| term.take().is_some());
             *duties = Duties::default();
         }
         // Wake at the next event or change of leader, or at the timer.
-        let news = views.wait_for(|view| view.happened() != seen);
-        let _ = tokio::time::timeout_at(wake, news).await;
-        tokio::time::sleep_until(begun + duties.placer.pause()).await;
+        let changed = views.wait_for(|view| view.change_marker() != seen);
+        let _ = tokio::time::timeout_at(wake, changed).await;
+        tokio::time::sleep_until(begun + duties.placer.min_interval()).await;
         Ok(Duration::ZERO)
     }
 }
 
 /// Advances lease time. Returns the term if this node, as the leader, has committed and applied the tick.
 async fn tick(store: &Store) -> Option<u64> {
-    let mark = store.view().state.mark;
+    let mark = store.view().state.last_tick_hash;
     let ticked = store.propose_as_node(Command::Cluster(ClusterCommand::Tick(mark))).await;
-    let outcome = ticked.inspect_err(|error| tracing::debug!(%error, "cannot advance lease time")).ok()?;
+    let outcome =
+        ticked.inspect_err(|error| tracing::debug!(%error, "cannot advance lease time")).ok()?;
     // A node that has just lost the leadership forwards its tick to the new leader.
     let applied = store.read(Consistency::AtLeast(outcome.revision)).await.ok()?.at?;
     (applied.node == store.node()).then_some(applied.term)

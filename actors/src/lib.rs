@@ -12,10 +12,9 @@
 //!             └─ instance …   one per running action on an instance
 //! ```
 
-mod away;
+mod absence;
 mod context;
 mod disk;
-mod errands;
 mod files;
 mod host;
 pub mod injected_panic;
@@ -30,10 +29,11 @@ mod root;
 mod series;
 mod stepper;
 mod supervision;
+mod task_set;
 mod tasks;
 mod zones;
 
-pub use away::{Leave, leave};
+pub use absence::{StopReason, announce_absence};
 pub use context::{
     Clouds, FencingAgent, FormerGuard, LeaseRemaining, LocalHost, NodeContext, Receiver,
     ReceiverKind, Zones,
@@ -41,8 +41,8 @@ pub use context::{
 pub use disk::{Disk, used_percent};
 pub use files::{ImageFiles, Incoming};
 pub use leader::membership;
-pub use monitor::{Measured, Monitor};
-pub use periodic::{On, PeriodicTask, Task};
+pub use monitor::{Monitor, SeriesSubject};
+pub use periodic::{PeriodicTask, RunsOn, Task};
 pub use root::ActorSystem;
 pub use series::{Sample, Step};
 pub use tasks::TASKS;

@@ -84,9 +84,9 @@ mod tests {
         let memory = "MemTotal:       24576 kB\nMemFree: 1 kB\nMemAvailable:   4096 kB\n";
         assert_eq!(memory_mib(memory), Some(20));
         let header = "Inter-|   Receive      |  Transmit\n face |bytes packets|bytes\n";
-        let cards =
+        let nics =
             "    lo: 7 1 0 0 0 0 0 0 7 1 0 0 0 0 0 0\n  eth0: 100 1 0 0 0 0 0 0 40 1 0 0 0 0 0 0\n";
-        assert_eq!(network(&format!("{header}{cards}"), |name| name == "eth0"), (100, 40));
+        assert_eq!(network(&format!("{header}{nics}"), |name| name == "eth0"), (100, 40));
         let stats = "8 0 vda 1 0 10 0 1 0 4 0 0 0 0\n8 1 vda1 1 0 9 0 1 0 3 0 0 0 0\n230 0 zd0 1 0 7 0 1 0 7 0";
         let read = disks(stats, |name| name == "vda");
         assert_eq!((read.disk_read_bytes, read.disk_written_bytes), (5_120, 2_048));

@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use telemetry::{Counter, Described, Histogram, Label, Level, Present, SECONDS};
+use telemetry::{CountGuard, Counter, Histogram, Label, MetricDesc, SECONDS, UpDownCounter};
 
 const ACTOR: Label = Label {
     name: "actor",
@@ -16,7 +16,8 @@ const PROVIDERS: [Label; 2] = [
     Label { name: "dest_provider", values: "the driver of the target host" },
 ];
 
-static ACTORS: Level<1> = Level::new("novacron_actors", "Actors that are running.", [ACTOR]);
+static ACTORS: UpDownCounter<1> =
+    UpDownCounter::new("novacron_actors", "Actors that are running.", [ACTOR]);
 static FAILURES: Counter<1> = Counter::new(
     "novacron_actor_failures_total",
     "Actors that failed. They are restarted, or their task is retried.",
@@ -73,19 +74,19 @@ pub(crate) static CANARY: Histogram<2> = Histogram::new(
 );
 
 /// All metrics of the actors.
-pub static INVENTORY: &[Described] = &[
-    ACTORS.described(),
-    FAILURES.described(),
-    MAILBOX_AGE.described(),
-    OPERATIONS.described(),
-    MIGRATION.described(),
-    STEP.described(),
-    QUEUED.described(),
-    CANARY.described(),
+pub static INVENTORY: &[MetricDesc] = &[
+    ACTORS.desc(),
+    FAILURES.desc(),
+    MAILBOX_AGE.desc(),
+    OPERATIONS.desc(),
+    MIGRATION.desc(),
+    STEP.desc(),
+    QUEUED.desc(),
+    CANARY.desc(),
 ];
 
 /// Counts an actor of this kind as running until the result is dropped.
-pub(crate) fn at_work(actor: &'static str) -> Present {
+pub(crate) fn count_running(actor: &'static str) -> CountGuard {
     ACTORS.enter([actor])
 }
 
@@ -103,7 +104,7 @@ impl Wake {
     }
 
     /// Records how long the message waited in the mailbox.
-    pub(crate) fn taken(&self, actor: &'static str) {
+    pub(crate) fn record_age(&self, actor: &'static str) {
         MAILBOX_AGE.of([actor]).record(self.0.elapsed().as_secs_f64());
     }
 }

@@ -15,18 +15,18 @@ use crate::series::{self, Sample, Series, Step};
 
 /// The subject of a time series.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Measured {
+pub enum SeriesSubject {
     /// A VM.
     Vm(VmId),
     /// A host.
     Host(HostId),
 }
 
-impl Measured {
+impl SeriesSubject {
     fn file(self) -> String {
         match self {
-            Measured::Vm(id) => format!("vm-{id}"),
-            Measured::Host(id) => format!("host-{id}"),
+            SeriesSubject::Vm(id) => format!("vm-{id}"),
+            SeriesSubject::Host(id) => format!("host-{id}"),
         }
     }
 }
@@ -45,28 +45,28 @@ pub struct Monitor {
 
 #[derive(Default)]
 struct Memory {
-    newest: BTreeMap<Measured, (u64, Sample)>,
+    newest: BTreeMap<SeriesSubject, (u64, Sample)>,
     /// Unwritten samples, oldest first. An empty list means that the subject is no longer measured and its file must be
     /// closed.
-    waiting: BTreeMap<Measured, Vec<(u64, Sample)>>,
+    waiting: BTreeMap<SeriesSubject, Vec<(u64, Sample)>>,
     /// Time of the last sample in each file, Unix seconds.
-    written: BTreeMap<Measured, u64>,
+    written: BTreeMap<SeriesSubject, u64>,
     /// The subject written last. The next run continues after it.
-    turn: Option<Measured>,
+    cursor: Option<SeriesSubject>,
 }
 
 impl Memory {
     /// Records that `samples` were written. An empty list means that the file was closed.
-    fn note_written(&mut self, of: Measured, samples: &[(u64, Sample)]) {
-        if let Some(waiting) = self.waiting.get_mut(&of) {
+    fn mark_written(&mut self, subject: SeriesSubject, samples: &[(u64, Sample)]) {
+        if let Some(waiting) = self.waiting.get_mut(&subject) {
             waiting.retain(|(at_s, _)| samples.iter().all(|(written_s, _)| written_s != at_s));
             if waiting.is_empty() {
-                self.waiting.remove(&of);
+                self.waiting.remove(&subject);
             }
         }
         match samples.last() {
-            Some((at_s, _)) => self.written.insert(of, *at_s),
-            None => self.written.remove(&of),
+            Some((at_s, _)) => self.written.insert(subject, *at_s),
+            None => self.written.remove(&subject),
         };
     }
 }
@@ -84,12 +84,12 @@ impl Monitor {
 
     /// Returns each subject's newest sample with its time, Unix seconds, if it is at most 30 s old.
     #[must_use]
-    pub fn newest(&self) -> BTreeMap<Measured, (u64, Sample)> {
+    pub fn newest(&self) -> BTreeMap<SeriesSubject, (u64, Sample)> {
         const OLD_S: u64 = 30;
         let now_s = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
         let memory = self.memory();
         let fresh = memory.newest.iter().filter(|(_, (at_s, _))| at_s + OLD_S >= now_s);
-        fresh.map(|(of, newest)| (*of, *newest)).collect()
+        fresh.map(|(subject, newest)| (*subject, *newest)).collect()
     }
 
     /// Returns a subject's samples like [`Series::read`], including those not written yet. Blocks on file I/O.
@@ -98,20 +98,20 @@ impl Monitor {
     /// If the file cannot be read.
     pub fn read(
         &self,
-        of: Measured,
+        subject: SeriesSubject,
         step: Step,
         from_s: u64,
         to_s: u64,
     ) -> io::Result<Vec<(u64, Sample)>> {
         let each_s = step.seconds();
-        let mut read = Series::at(self.directory.join(of.file())).read(step, from_s, to_s)?;
+        let mut read = Series::at(self.directory.join(subject.file())).read(step, from_s, to_s)?;
         let from_s = read.last().map_or(from_s, |(at_s, _)| at_s + each_s);
         // Newer samples are not in this step's slots yet.
         if let Some(finer) = step.finer() {
-            read.extend(series::means(step, &self.read(of, finer, from_s, to_s)?));
+            read.extend(series::means(step, &self.read(subject, finer, from_s, to_s)?));
         } else {
             let memory = self.memory();
-            let waiting = memory.waiting.get(&of).into_iter().flatten();
+            let waiting = memory.waiting.get(&subject).into_iter().flatten();
             let waiting = waiting.map(|(at_s, sample)| (at_s / each_s * each_s, *sample));
             read.extend(waiting.filter(|(at_s, _)| (from_s..=to_s).contains(at_s)));
         }
@@ -120,7 +120,7 @@ impl Monitor {
 
     /// Writes all buffered samples. Blocks on file I/O.
     pub fn flush(&self) {
-        while self.write_some() > 0 {}
+        while self.write_batch() > 0 {}
     }
 
     fn memory(&self) -> MutexGuard<'_, Memory> {
@@ -128,38 +128,42 @@ impl Monitor {
     }
 
     /// Writes the next batch of files, and returns the number written before any failure.
-    pub(crate) fn write_some(&self) -> usize {
+    pub(crate) fn write_batch(&self) -> usize {
         let next: Vec<_> = {
             let mut memory = self.memory();
-            let after = match memory.turn {
+            let after = match memory.cursor {
                 Some(last) => (Bound::Excluded(last), Bound::Unbounded),
                 None => (Bound::Unbounded, Bound::Unbounded),
             };
-            let mut next: Vec<Measured> =
-                memory.waiting.range(after).map(|(of, _)| *of).take(WRITTEN_MAX).collect();
+            let mut next: Vec<SeriesSubject> = memory
+                .waiting
+                .range(after)
+                .map(|(subject, _)| *subject)
+                .take(WRITTEN_MAX)
+                .collect();
             if next.len() < WRITTEN_MAX {
-                let others = memory.waiting.keys().filter(|of| !next.contains(of));
+                let others = memory.waiting.keys().filter(|subject| !next.contains(subject));
                 let others: Vec<_> = others.copied().take(WRITTEN_MAX - next.len()).collect();
                 next.extend(others);
             }
-            memory.turn = next.last().copied();
+            memory.cursor = next.last().copied();
             // Keep the samples buffered until they are written, so that a concurrent reader finds them in one place or
             // the other.
-            let look = |of: Measured| {
-                let samples = memory.waiting.get(&of).cloned().unwrap_or_default();
-                (of, memory.written.get(&of).copied(), samples)
+            let pending_of = |subject: SeriesSubject| {
+                let samples = memory.waiting.get(&subject).cloned().unwrap_or_default();
+                (subject, memory.written.get(&subject).copied(), samples)
             };
-            next.into_iter().map(look).collect()
+            next.into_iter().map(pending_of).collect()
         };
         let (mut written, mut failed) = (0, None);
-        for (of, last_s, samples) in &next {
-            let series = Series::at(self.directory.join(of.file()));
+        for (subject, last_s, samples) in &next {
+            let series = Series::at(self.directory.join(subject.file()));
             let done = match samples.last() {
                 Some(_) => series.write(samples, *last_s),
                 None => series.close(*last_s),
             };
             match done {
-                Ok(()) => self.memory().note_written(*of, samples),
+                Ok(()) => self.memory().mark_written(*subject, samples),
                 Err(error) => failed = Some(error),
             }
             written += usize::from(failed.is_none());
@@ -170,22 +174,23 @@ impl Monitor {
         written
     }
 
-    pub(crate) fn note(&self, at_s: u64, samples: BTreeMap<Measured, Sample>) {
+    pub(crate) fn record(&self, at_s: u64, samples: BTreeMap<SeriesSubject, Sample>) {
         let mut memory = self.memory();
-        for (of, sample) in &samples {
-            let waiting = memory.waiting.entry(*of).or_default();
+        for (subject, sample) in &samples {
+            let waiting = memory.waiting.entry(*subject).or_default();
             waiting.push((at_s, *sample));
             // If writes keep failing, buffer no more than the file's finest step holds.
             if waiting.len() > WAITING_MAX {
                 waiting.remove(0);
             }
         }
-        let gone = memory.written.keys().filter(|of| !samples.contains_key(of));
-        let gone: Vec<Measured> = gone.copied().collect();
-        for of in gone {
-            memory.waiting.entry(of).or_default();
+        let gone = memory.written.keys().filter(|subject| !samples.contains_key(subject));
+        let gone: Vec<SeriesSubject> = gone.copied().collect();
+        for subject in gone {
+            memory.waiting.entry(subject).or_default();
         }
-        memory.newest = samples.into_iter().map(|(of, sample)| (of, (at_s, sample))).collect();
+        memory.newest =
+            samples.into_iter().map(|(subject, sample)| (subject, (at_s, sample))).collect();
     }
 }
 
@@ -195,8 +200,8 @@ mod tests {
 
     use super::*;
 
-    fn vm(number: u128) -> Measured {
-        Measured::Vm(VmId::from_untyped_uuid(uuid::Uuid::from_u128(number)))
+    fn vm(number: u128) -> SeriesSubject {
+        SeriesSubject::Vm(VmId::from_untyped_uuid(uuid::Uuid::from_u128(number)))
     }
 
     /// Each run writes a limited number of files, but reads include the buffered samples.
@@ -208,18 +213,18 @@ mod tests {
         let monitor = Monitor::open(data.path()).unwrap();
         let files = || std::fs::read_dir(data.path().join("series")).unwrap().count();
         let check = |monitor: &Monitor, turns: u64| {
-            for of in (0..VMS).map(vm) {
-                let read = monitor.read(of, Step::Seconds10, BEGIN, BEGIN + 3_599).unwrap();
+            for subject in (0..VMS).map(vm) {
+                let read = monitor.read(subject, Step::Seconds10, BEGIN, BEGIN + 3_599).unwrap();
                 let times: Vec<u64> = read.iter().map(|(at_s, _)| *at_s).collect();
                 let expected: Vec<u64> = (0..turns).map(|turn| BEGIN + 10 * turn).collect();
-                assert_eq!(times, expected, "{of:?}");
+                assert_eq!(times, expected, "{subject:?}");
             }
         };
         for (turn, expected) in [(0, 128), (1, 256), (2, 300), (3, 300)] {
             let samples = (0..VMS).map(|number| (vm(number), Sample::default()));
             // 3 s into the 10 s slot.
-            monitor.note(BEGIN + 10 * turn + 3, samples.collect());
-            assert_eq!(monitor.write_some(), WRITTEN_MAX);
+            monitor.record(BEGIN + 10 * turn + 3, samples.collect());
+            assert_eq!(monitor.write_batch(), WRITTEN_MAX);
             assert_eq!(files(), expected, "after turn {turn}");
             check(&monitor, turn + 1);
         }
@@ -239,28 +244,28 @@ mod tests {
         let monitor = Monitor::open(data.path()).unwrap();
         let cpus = |cpus: f32| Sample { cpus, ..Sample::default() };
         for (at_s, busy) in [(0, 1.0), (10, 2.0), (60, 6.0)] {
-            monitor.note(BEGIN + at_s, [(vm(0), cpus(busy))].into());
+            monitor.record(BEGIN + at_s, [(vm(0), cpus(busy))].into());
         }
         let read = |step| {
             let read = monitor.read(vm(0), step, BEGIN, BEGIN + 3_000).unwrap();
             read.into_iter().map(|(at_s, it)| (at_s - BEGIN, it.cpus)).collect::<Vec<_>>()
         };
-        let told = |when: &str| {
+        let check_steps = |when: &str| {
             assert_eq!(read(Step::Seconds10), [(0, 1.0), (10, 2.0), (60, 6.0)], "{when}");
             assert_eq!(read(Step::Minute), [(0, 1.5), (60, 6.0)], "{when}");
             assert_eq!(read(Step::Minutes10), [(0, 3.75)], "{when}");
         };
-        told("while it is buffered");
-        monitor.write_some();
-        told("when it is written");
-        monitor.note(BEGIN + 70, BTreeMap::new());
-        monitor.write_some();
-        told("when it has ended");
+        check_steps("while it is buffered");
+        monitor.write_batch();
+        check_steps("when it is written");
+        monitor.record(BEGIN + 70, BTreeMap::new());
+        monitor.write_batch();
+        check_steps("when it has ended");
         let series = Series::at(data.path().join("series").join(vm(0).file()));
         assert_eq!(
             series.read(Step::Minutes10, BEGIN, BEGIN + 600).unwrap(),
             [(BEGIN, cpus(3.75))]
         );
-        assert_eq!(monitor.write_some(), 0, "nothing is buffered any more");
+        assert_eq!(monitor.write_batch(), 0, "nothing is buffered any more");
     }
 }

@@ -18,19 +18,19 @@ use telemetry::trace::Span;
 use crate::{metrics, stepper::Stepper};
 
 /// Least time between two passes, so that changes are batched.
-const PAUSE: Duration = Duration::from_millis(50);
+const MIN_INTERVAL: Duration = Duration::from_millis(50);
 
 pub(crate) struct OperationLog {
     store: Store,
     /// The view up to which events have been processed.
     read: Arc<View>,
     /// The logged state of each unfinished operation. `None` while another node is logging.
-    told: Option<BTreeMap<OperationId, Told>>,
+    logged: Option<BTreeMap<OperationId, LoggedState>>,
 }
 
 /// The last logged state of an operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Told {
+struct LoggedState {
     status: Status,
     steps: usize,
     /// The driver kind of the VM's original host.
@@ -43,20 +43,23 @@ impl Stepper for OperationLog {
     async fn step(&mut self) -> Result<Duration, ActorProcessingErr> {
         let mut views = self.store.views();
         let view = views.borrow_and_update().clone();
-        let seen = view.happened();
+        let seen = view.change_marker();
         self.follow(view);
-        let _ = views.wait_for(|view| view.happened() != seen).await;
-        Ok(PAUSE)
+        let _ = views.wait_for(|view| view.change_marker() != seen).await;
+        Ok(MIN_INTERVAL)
     }
 }
 
-fn open_ones(state: &State) -> BTreeMap<OperationId, Told> {
-    let told = |operation: &Arc<Operation>| {
+fn unfinished(state: &State) -> BTreeMap<OperationId, LoggedState> {
+    let logged = |operation: &Arc<Operation>| {
         let source = operation.vm().and_then(|vm| provider(state, vm));
-        (operation.id, Told { status: operation.status, steps: operation.steps.len(), source })
+        (
+            operation.id,
+            LoggedState { status: operation.status, steps: operation.steps.len(), source },
+        )
     };
     let stuck = state.operations.values().filter(|operation| operation.status == Status::Stuck);
-    state.unfinished_operations().chain(stuck).map(told).collect()
+    state.unfinished_operations().chain(stuck).map(logged).collect()
 }
 
 /// Returns the driver kind of a VM's current host.
@@ -70,7 +73,7 @@ fn driver(state: &State, host: HostId) -> Option<Name> {
 
 impl OperationLog {
     pub(crate) fn new(store: Store) -> OperationLog {
-        OperationLog { read: store.view(), store, told: None }
+        OperationLog { read: store.view(), store, logged: None }
     }
 
     fn follow(&mut self, view: Arc<View>) {
@@ -81,11 +84,11 @@ impl OperationLog {
         // Use the last entry's leader, not the current one: a former leader must still log its own entries.
         let me = self.store.node();
         if view.at.is_none_or(|at| at.node != me) {
-            self.told = None;
+            self.logged = None;
             self.read = view;
             return;
         }
-        let mut told = self.told.take().unwrap_or_else(|| open_ones(&self.read.state));
+        let mut logged = self.logged.take().unwrap_or_else(|| unfinished(&self.read.state));
         match view.state.events.after(from) {
             Ok(events) if from.epoch() == upto.epoch() => {
                 // Hosts of the instances created since the last pass.
@@ -95,11 +98,11 @@ impl OperationLog {
                         instances.entry(instance.vm).or_insert(instance.host);
                     }
                     if let Change::Operation(Row::Delete(operation)) = change {
-                        told.remove(operation);
+                        logged.remove(operation);
                     }
                     if let Change::Operation(Row::Put(operation)) = change {
-                        let before = told.get(&operation.id).cloned();
-                        let before = before.unwrap_or_else(|| Told {
+                        let before = logged.get(&operation.id).cloned();
+                        let before = before.unwrap_or_else(|| LoggedState {
                             status: Status::Queued,
                             steps: 0,
                             source: operation.vm().and_then(|vm| {
@@ -107,36 +110,36 @@ impl OperationLog {
                                 known.or_else(|| driver(&view.state, *instances.get(&vm)?))
                             }),
                         });
-                        let now = note(&view.state, operation, before);
+                        let now = log_change(&view.state, operation, before);
                         match operation.status {
-                            Status::Done | Status::RolledBack => drop(told.remove(&operation.id)),
+                            Status::Done | Status::RolledBack => drop(logged.remove(&operation.id)),
                             // A stuck operation may be resumed.
                             Status::Queued
                             | Status::Running
-                            | Status::Unwinding
-                            | Status::Stuck => drop(told.insert(operation.id, now)),
+                            | Status::RollingBack
+                            | Status::Stuck => drop(logged.insert(operation.id, now)),
                         }
                     }
                 }
             }
             // Events were missed, or a new epoch has begun.
-            Ok(_) | Err(_) => told = open_ones(&view.state),
+            Ok(_) | Err(_) => logged = unfinished(&view.state),
         }
-        self.told = Some(told);
+        self.logged = Some(logged);
         self.read = view;
     }
 }
 
-/// Logs and counts an operation's changes since `told`. Returns its new logged state.
-fn note(state: &State, operation: &Operation, told: Told) -> Told {
+/// Logs and counts an operation's changes since `logged`. Returns its new logged state.
+fn log_change(state: &State, operation: &Operation, logged: LoggedState) -> LoggedState {
     let (status, steps) = (operation.status, operation.steps.len());
-    let now = Told { status, steps, source: told.source.clone() };
-    if now != told {
-        count(state, operation, &told);
-        tell(state, operation, &told);
+    let now = LoggedState { status, steps, source: logged.source.clone() };
+    if now != logged {
+        count(state, operation, &logged);
+        log_line(state, operation, &logged);
         // A stuck operation was traced when it got stuck, so skip it when it is abandoned.
-        if operation.status.is_final() && told.status != Status::Stuck {
-            trace(state, operation, &told);
+        if operation.status.is_final() && logged.status != Status::Stuck {
+            trace(state, operation, &logged);
         }
     }
     now
@@ -146,9 +149,9 @@ fn between(from_ms: u64, to_ms: u64) -> f64 {
     Duration::from_millis(to_ms.saturating_sub(from_ms)).as_secs_f64()
 }
 
-fn count(state: &State, operation: &Operation, told: &Told) {
+fn count(state: &State, operation: &Operation, logged: &LoggedState) {
     let kind = operation.kind.definition().name;
-    if told.status == Status::Queued
+    if logged.status == Status::Queued
         && operation.status == Status::Running
         && let Some((_, begun_ms)) = operation.steps.last()
     {
@@ -159,7 +162,7 @@ fn count(state: &State, operation: &Operation, told: &Told) {
     let after = operation.steps.iter().skip(1).map(|(_, begun_ms)| *begun_ms);
     let after = after.chain(ends.then_some(operation.ended_wall_ms));
     // Earlier steps were counted when their successors began.
-    let steps = operation.steps.iter().zip(after).skip(told.steps.saturating_sub(1));
+    let steps = operation.steps.iter().zip(after).skip(logged.steps.saturating_sub(1));
     for ((step, begun_ms), ended_ms) in steps {
         metrics::STEP.of([kind, step.as_str()]).record(between(*begun_ms, ended_ms));
     }
@@ -172,14 +175,14 @@ fn count(state: &State, operation: &Operation, told: &Told) {
         && *project == domain::canary::name()
         && operation.status == Status::Done
         // A created canary has a host by now. A deleted one has none, so use its original host.
-        && let Some(provider) = provider(state, *id).or_else(|| told.source.clone())
+        && let Some(provider) = provider(state, *id).or_else(|| logged.source.clone())
     {
         let took = between(operation.created_wall_ms, operation.ended_wall_ms);
         metrics::CANARY.of([provider.to_string(), kind.to_owned()]).record(took);
     }
     if operation.kind == Kind::Migrate
         && operation.status == Status::Done
-        && let (Some(source), Some(vm)) = (&told.source, operation.vm())
+        && let (Some(source), Some(vm)) = (&logged.source, operation.vm())
         && let Some(target) = provider(state, vm)
     {
         let took = between(operation.created_wall_ms, operation.ended_wall_ms);
@@ -188,47 +191,52 @@ fn count(state: &State, operation: &Operation, told: &Told) {
 }
 
 /// Returns the driver kinds of the VM's source host, if it is leaving or has left, and of its current host.
-fn route(state: &State, operation: &Operation, told: &Told) -> (Option<Name>, Option<Name>) {
+fn route(
+    state: &State,
+    operation: &Operation,
+    logged: &LoggedState,
+) -> (Option<Name>, Option<Name>) {
     let target = operation.vm().and_then(|vm| provider(state, vm));
-    let leaves = target.is_none() || matches!(operation.kind, Kind::Migrate | Kind::Failover);
-    (told.source.clone().filter(|_| leaves), target)
+    let has_source = target.is_none() || matches!(operation.kind, Kind::Migrate | Kind::Failover);
+    (logged.source.clone().filter(|_| has_source), target)
 }
 
 /// Emits the spans of a finished operation and of its steps.
-fn trace(state: &State, operation: &Operation, told: &Told) {
+fn trace(state: &State, operation: &Operation, logged: &LoggedState) {
     let kind = operation.kind.definition().name;
-    let above = operation.trace.map_or(0, |above| above.span);
-    let place = operation.place_in_trace();
-    let Some(span) = Span::at(place, above, format!("operation {kind}")) else { return };
+    let parent = operation.trace.map_or(0, |parent| parent.span);
+    let context = operation.span_context();
+    let Some(span) = Span::at(context, parent, format!("operation {kind}")) else { return };
     let mut span = span.between(operation.created_wall_ms, operation.ended_wall_ms);
-    span.say("novacron.operation_id", operation.id.to_string());
-    span.say("novacron.status", operation.status.as_str());
-    let mut say =
-        |name, value: Option<String>| value.into_iter().for_each(|value| span.say(name, value));
-    say("novacron.vm_id", operation.vm().map(|vm| vm.to_string()));
-    let (source, target) = route(state, operation, told);
-    say("novacron.source_provider", source.map(|name| name.to_string()));
-    say("novacron.dest_provider", target.map(|name| name.to_string()));
+    span.set_attribute("novacron.operation_id", operation.id.to_string());
+    span.set_attribute("novacron.status", operation.status.as_str());
+    let mut set = |name, value: Option<String>| {
+        value.into_iter().for_each(|value| span.set_attribute(name, value))
+    };
+    set("novacron.vm_id", operation.vm().map(|vm| vm.to_string()));
+    let (source, target) = route(state, operation, logged);
+    set("novacron.source_provider", source.map(|name| name.to_string()));
+    set("novacron.dest_provider", target.map(|name| name.to_string()));
     match operation.status {
         Status::Stuck | Status::RolledBack => span.fail(operation.message.clone()),
-        Status::Queued | Status::Running | Status::Unwinding | Status::Done => {}
+        Status::Queued | Status::Running | Status::RollingBack | Status::Done => {}
     }
     let ends = operation.steps.iter().skip(1).map(|(_, begun_ms)| *begun_ms);
     let ends = ends.chain([operation.ended_wall_ms]);
     for (number, ((step, begun_ms), ended_ms)) in operation.steps.iter().zip(ends).enumerate() {
-        let step = Span::at(place.step(number), place.span, format!("step {}", step.as_str()));
+        let step = Span::at(context.step(number), context.span, format!("step {}", step.as_str()));
         drop(step.map(|step| step.between(*begun_ms, ended_ms)));
     }
 }
 
-fn tell(state: &State, operation: &Operation, told: &Told) {
+fn log_line(state: &State, operation: &Operation, logged: &LoggedState) {
     let step = operation.steps.last();
     let now_ms = match (operation.status.is_final(), step) {
         (true, _) => operation.ended_wall_ms,
         (false, Some((_, begun_ms))) => *begun_ms,
         (false, None) => operation.created_wall_ms,
     };
-    let (source, target) = route(state, operation, told);
+    let (source, target) = route(state, operation, logged);
     let message = Some(operation.message.as_str()).filter(|message| !message.is_empty());
     let failed = matches!(operation.status, Status::Stuck | Status::RolledBack);
     macro_rules! line {
@@ -243,7 +251,7 @@ fn tell(state: &State, operation: &Operation, told: &Told) {
                 phase = step.map(|(step, _)| step.as_str()),
                 status = operation.status.as_str(),
                 duration_ms = now_ms.saturating_sub(operation.created_wall_ms),
-                trace_id = %operation.place_in_trace().id,
+                trace_id = %operation.span_context().id,
                 error = message.filter(|_| failed),
                 detail = message.filter(|_| !failed),
                 "operation"
@@ -254,11 +262,11 @@ fn tell(state: &State, operation: &Operation, told: &Told) {
         Status::Stuck => line!(warn),
         Status::Done | Status::RolledBack => line!(info),
         // Only migrations log their progress at the info level.
-        Status::Queued | Status::Running | Status::Unwinding
+        Status::Queued | Status::Running | Status::RollingBack
             if operation.class == Class::Migrations =>
         {
             line!(info);
         }
-        Status::Queued | Status::Running | Status::Unwinding => line!(debug),
+        Status::Queued | Status::Running | Status::RollingBack => line!(debug),
     }
 }

@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 
 use futures_util::future::BoxFuture;
 use ractor::{ActorCell, ActorProcessingErr};
-use raft_store::until_turn;
+use raft_store::until_next_interval;
 use tokio::{
     runtime::Handle,
     sync::{oneshot, watch},
@@ -25,7 +25,7 @@ pub trait PeriodicTask: Default + Send + Sync + 'static {
     /// The interval. Runs start at multiples of it on the wall clock, and never overlap.
     const EVERY: Duration;
     /// The nodes that run the task.
-    const ON: On = On::EveryNode;
+    const ON: RunsOn = RunsOn::EveryNode;
     /// Whether each run gets its own thread, on which it may block or compute. Futures that it spawns do not. A task
     /// that only reads a few rows saves the thread switch with `false`.
     const OWN_THREAD: bool = true;
@@ -38,7 +38,7 @@ pub trait PeriodicTask: Default + Send + Sync + 'static {
 
 /// The nodes that run a task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum On {
+pub enum RunsOn {
     /// Every node, with or without a quorum.
     EveryNode,
     /// The leader, right after it has committed a tick: `store.view()` is then as fresh as a linearizable read. Ticks are one
@@ -59,7 +59,7 @@ pub struct Task {
     /// See [`PeriodicTask::EVERY`].
     pub every: Duration,
     /// See [`PeriodicTask::ON`].
-    pub on: On,
+    pub on: RunsOn,
     pub(crate) stops_gracefully: bool,
     pub(crate) start: fn(Arc<NodeContext>, &Ticks, ActorCell) -> Started,
 }
@@ -69,7 +69,7 @@ impl Task {
     #[must_use]
     pub const fn of<T: PeriodicTask>() -> Task {
         // An actor that waits for a tick does not see a request to stop.
-        const { assert!(!(T::STOPS_GRACEFULLY && matches!(T::ON, On::Leader))) };
+        const { assert!(!(T::STOPS_GRACEFULLY && matches!(T::ON, RunsOn::Leader))) };
         Task {
             name: T::NAME,
             every: T::EVERY,
@@ -97,7 +97,7 @@ impl<T: PeriodicTask> Stepper for PeriodicActor<T> {
     const NAME: &str = T::NAME;
 
     async fn step(&mut self) -> Result<Duration, ActorProcessingErr> {
-        if T::ON == On::Leader {
+        if T::ON == RunsOn::Leader {
             self.await_tick().await?;
         }
         injected_panic::may_panic();
@@ -107,7 +107,11 @@ impl<T: PeriodicTask> Stepper for PeriodicActor<T> {
         } else {
             self.task.get_or_insert_default().run(&self.context).await;
         }
-        Ok(if T::ON == On::Leader { Duration::ZERO } else { until_turn(T::EVERY, wall_ms()) })
+        Ok(if T::ON == RunsOn::Leader {
+            Duration::ZERO
+        } else {
+            until_next_interval(T::EVERY, wall_ms())
+        })
     }
 }
 

@@ -20,7 +20,7 @@ use crate::{injected_panic, stepper::Stepper};
 /// Capacity of the queue. Callers wait when it is full.
 const QUEUE: usize = 4 * limit::BATCH_MAX;
 /// Least time between two entries, so that reports are batched. Each entry delays the writes that clients wait for.
-const PAUSE: Duration = Duration::from_millis(30);
+const MIN_INTERVAL: Duration = Duration::from_millis(30);
 
 type Reply = oneshot::Sender<Result<Revision, ProposeError>>;
 type Queued = (Report, Reply);
@@ -42,9 +42,9 @@ impl Reporter {
     /// Queues a report and waits until it is committed. Returns the revision that includes it.
     pub(crate) async fn report(&self, report: Report) -> Result<Revision, ProposeError> {
         let gone = || ProposeError::Unknown("the reporter has stopped".to_owned());
-        let (reply, answer) = oneshot::channel();
+        let (reply, result) = oneshot::channel();
         self.queue.send((report, reply)).await.map_err(|_| gone())?;
-        answer.await.map_err(|_| gone())?
+        result.await.map_err(|_| gone())?
     }
 }
 
@@ -62,12 +62,12 @@ impl Stepper for Reporter {
             let begun = Instant::now();
             let (reports, replies): (Vec<Report>, Vec<Reply>) = batch.into_iter().unzip();
             let command = Command::Instance(InstanceCommand::Report(reports));
-            let answer = self.store.propose_as_node(command).await;
-            let answer = answer.map(|outcome| outcome.revision);
+            let result = self.store.propose_as_node(command).await;
+            let result = result.map(|outcome| outcome.revision);
             for reply in replies {
-                let _ = reply.send(answer.clone());
+                let _ = reply.send(result.clone());
             }
-            tokio::time::sleep_until(begun + PAUSE).await;
+            tokio::time::sleep_until(begun + MIN_INTERVAL).await;
         }
         Ok(Duration::ZERO)
     }

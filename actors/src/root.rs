@@ -61,22 +61,34 @@ impl ActorSystem {
 /// Lists the root's children. Hosts and zones stop gracefully, so that they report the results of their driver calls.
 fn children(context: &NodeContext) -> Vec<Child> {
     let mut children = vec![
-        Child::stepper(|with| with.reporter),
-        Child::stepper(|with| Leader::new(with.context, with.ticks)),
-        Child::stepper(|with| OperationLog::new(with.context.store.clone())),
+        Child::stepper(|arguments| arguments.reporter),
+        Child::stepper(|arguments| Leader::new(arguments.context, arguments.ticks)),
+        Child::stepper(|arguments| OperationLog::new(arguments.context.store.clone())),
     ];
     children.extend(TASKS.iter().copied().map(Child::task));
     if context.clouds.is_some() {
-        let child = Child::new(zones::NAME, |with| {
-            ZoneSupervisor::start(with.context, with.reporter, with.stops.subscribe(), with.root)
+        let child = Child::new(zones::NAME, |arguments| {
+            ZoneSupervisor::start(
+                arguments.context,
+                arguments.reporter,
+                arguments.stops.subscribe(),
+                arguments.root,
+            )
         });
         children.push(Child { stops_gracefully: true, ..child });
     }
     for host in context.hosts.iter().cloned() {
         let name = format!("host-{}", host.name);
-        let child = Child::new(host::NAME, move |with| {
-            let stops = with.stops.subscribe();
-            HostActor::start(with.context, host.clone(), None, with.reporter, stops, with.root)
+        let child = Child::new(host::NAME, move |arguments| {
+            let stops = arguments.stops.subscribe();
+            HostActor::start(
+                arguments.context,
+                host.clone(),
+                None,
+                arguments.reporter,
+                stops,
+                arguments.root,
+            )
         });
         children.push(Child { name, stops_gracefully: true, ..child });
     }
@@ -119,26 +131,28 @@ impl Child {
     }
 
     fn stepper<S: Stepper>(new: fn(Arguments) -> S) -> Child {
-        Child::new(S::NAME, move |with| new(with.clone()).start(with.root))
+        Child::new(S::NAME, move |arguments| new(arguments.clone()).start(arguments.root))
     }
 
     fn task(task: Task) -> Child {
-        let start = move |with: Arguments| (task.start)(with.context, &with.ticks, with.root);
+        let start = move |arguments: Arguments| {
+            (task.start)(arguments.context, &arguments.ticks, arguments.root)
+        };
         Child { stops_gracefully: task.stops_gracefully, ..Child::new(task.name, start) }
     }
 
     /// Records a failure, and returns the delay before the restart.
-    fn failed(&mut self, why: &str) -> Duration {
+    fn failed(&mut self, reason: &str) -> Duration {
         metrics::failed(self.kind);
         self.actor = None;
-        let pause = self.failures.note();
+        let delay = self.failures.record();
         tracing::warn!(
             actor = self.name,
-            why = why,
-            pause_ms = pause.as_millis(),
+            why = reason,
+            pause_ms = delay.as_millis(),
             "an actor ended unexpectedly; restarting it"
         );
-        pause
+        delay
     }
 }
 
@@ -188,8 +202,8 @@ impl Actor for Root {
                 let started = (child.start)(arguments.clone());
                 match started.await {
                     Ok(actor) => child.actor = Some(actor),
-                    Err(why) => {
-                        drop(me.send_after(child.failed(&why), move || Message::Start(index)))
+                    Err(reason) => {
+                        drop(me.send_after(child.failed(&reason), move || Message::Start(index)))
                     }
                 }
             }
@@ -216,11 +230,11 @@ impl Actor for Root {
         event: SupervisionEvent,
         state: &mut RootState,
     ) -> Result<(), ActorProcessingErr> {
-        let Some((actor, why)) = ended(event) else { return Ok(()) };
+        let Some((actor, reason)) = ended(event) else { return Ok(()) };
         let index = state.children.iter().position(|child| child.actor.as_ref() == Some(&actor));
         if let Some(index) = index {
-            let pause = state.children[index].failed(why.as_deref().unwrap_or("it ended"));
-            me.send_after(pause, move || Message::Start(index));
+            let delay = state.children[index].failed(reason.as_deref().unwrap_or("it ended"));
+            me.send_after(delay, move || Message::Start(index));
         }
         Ok(())
     }

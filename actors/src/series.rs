@@ -70,7 +70,7 @@ impl Step {
 
     /// Returns the finest step that covers `seconds` of history, or else the coarsest.
     #[must_use]
-    pub fn reaching(seconds: u64) -> Step {
+    pub fn covering(seconds: u64) -> Step {
         let reaches = |step: &Step| step.seconds() * step.slots() >= seconds;
         Step::ALL.into_iter().find(reaches).unwrap_or(Step::Minutes10)
     }
@@ -129,7 +129,7 @@ impl Sample {
 
     /// Adds two samples, field by field.
     #[must_use]
-    pub fn and(self, other: Sample) -> Sample {
+    pub fn plus(self, other: Sample) -> Sample {
         let mut sum = self.values();
         sum.iter_mut().zip(other.values()).for_each(|(sum, value)| *sum += value);
         Sample::of(sum)
@@ -183,7 +183,7 @@ impl Series {
     /// If the file cannot be read.
     pub fn read(&self, step: Step, from_s: u64, to_s: u64) -> io::Result<Vec<(u64, Sample)>> {
         let file = match File::open(&self.path) {
-            Ok(file) if is_ours(&file) => file,
+            Ok(file) if is_valid(&file) => file,
             Ok(_) => return Ok(Vec::new()),
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
             Err(error) => return Err(error),
@@ -198,7 +198,7 @@ impl Series {
         let mut options = OpenOptions::new();
         options.read(true).write(true).create(true).truncate(false);
         let file = options.open(&self.path)?;
-        if !is_ours(&file) {
+        if !is_valid(&file) {
             file.set_len(0)?;
             file.write_all_at(MAGIC, 0)?;
             file.set_len(FILE_BYTES)?;
@@ -235,7 +235,7 @@ pub fn means(step: Step, finer: &[(u64, Sample)]) -> Vec<(u64, Sample)> {
     means.collect()
 }
 
-fn is_ours(file: &File) -> bool {
+fn is_valid(file: &File) -> bool {
     let mut magic = [0; MAGIC.len()];
     let length = file.metadata().map(|metadata| metadata.len());
     length.is_ok_and(|length| length == FILE_BYTES)
@@ -385,7 +385,7 @@ mod tests {
             (86_401, Step::Minutes10),
             (u64::MAX, Step::Minutes10),
         ] {
-            assert_eq!(Step::reaching(seconds), step, "{seconds}");
+            assert_eq!(Step::covering(seconds), step, "{seconds}");
         }
     }
 }

@@ -3,7 +3,7 @@
 use std::{marker::PhantomData, time::Duration};
 
 use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef};
-use telemetry::Present;
+use telemetry::CountGuard;
 
 use crate::{
     metrics::{self, Wake},
@@ -23,13 +23,13 @@ pub(crate) trait Stepper: Sized + Send + Sync + 'static {
         self,
         supervisor: ActorCell,
     ) -> impl Future<Output = Result<ActorCell, String>> + Send {
-        let actor = StepActor { _present: metrics::at_work(Self::NAME), stepper: PhantomData };
+        let actor = StepActor { _count: metrics::count_running(Self::NAME), stepper: PhantomData };
         supervision::spawn(actor, self, supervisor)
     }
 }
 
 struct StepActor<S> {
-    _present: Present,
+    _count: CountGuard,
     stepper: PhantomData<S>,
 }
 
@@ -49,7 +49,7 @@ impl<S: Stepper> Actor for StepActor<S> {
         wake: Wake,
         stepper: &mut S,
     ) -> Result<(), ActorProcessingErr> {
-        wake.taken(S::NAME);
+        wake.record_age(S::NAME);
         match stepper.step().await? {
             Duration::ZERO => me.cast(Wake::now())?,
             delay => drop(me.send_after(delay, Wake::now)),

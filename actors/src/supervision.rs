@@ -9,8 +9,8 @@ use std::{
 use ractor::{Actor, ActorCell, SupervisionEvent};
 
 const WINDOW: Duration = Duration::from_secs(60);
-const PAUSE_MIN: Duration = Duration::from_millis(100);
-const PAUSE_MAX: Duration = Duration::from_secs(30);
+const RESTART_DELAY_MIN: Duration = Duration::from_millis(100);
+const RESTART_DELAY_MAX: Duration = Duration::from_secs(30);
 
 /// The failures of one child in the last minute.
 #[derive(Debug, Default)]
@@ -18,14 +18,14 @@ pub(crate) struct Failures(VecDeque<Instant>);
 
 impl Failures {
     /// Records a failure, and returns the delay before the restart.
-    pub(crate) fn note(&mut self) -> Duration {
+    pub(crate) fn record(&mut self) -> Duration {
         let now = Instant::now();
         while self.0.front().is_some_and(|then| now.duration_since(*then) > WINDOW) {
             self.0.pop_front();
         }
         let doublings = u32::try_from(self.0.len()).unwrap_or(u32::MAX).min(16);
         self.0.push_back(now);
-        (PAUSE_MIN * 2_u32.pow(doublings)).min(PAUSE_MAX)
+        (RESTART_DELAY_MIN * 2_u32.pow(doublings)).min(RESTART_DELAY_MAX)
     }
 }
 
@@ -55,9 +55,9 @@ mod tests {
     #[test]
     fn restart_delay_grows_up_to_a_limit() {
         let mut failures = Failures::default();
-        let pauses: Vec<Duration> = (0..20).map(|_| failures.note()).collect();
-        assert_eq!(pauses[0], PAUSE_MIN);
-        assert!(pauses.windows(2).all(|pair| pair[0] <= pair[1]));
-        assert_eq!(pauses[19], PAUSE_MAX);
+        let delays: Vec<Duration> = (0..20).map(|_| failures.record()).collect();
+        assert_eq!(delays[0], RESTART_DELAY_MIN);
+        assert!(delays.windows(2).all(|pair| pair[0] <= pair[1]));
+        assert_eq!(delays[19], RESTART_DELAY_MAX);
     }
 }

@@ -8,8 +8,8 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use domain::{id::HostId, provider::Provider};
 use futures_util::future;
 use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef, SupervisionEvent};
-use raft_store::until_turn;
-use telemetry::Present;
+use raft_store::until_next_interval;
+use telemetry::CountGuard;
 use tokio::{sync::watch, time::Instant};
 
 use crate::{
@@ -29,7 +29,7 @@ const INTERVAL: Duration = Duration::from_secs(1);
 pub(crate) const NAME: &str = "zones";
 
 pub(crate) struct ZoneSupervisor {
-    _present: Present,
+    _count: CountGuard,
 }
 
 /// The host actor of a zone.
@@ -67,8 +67,12 @@ impl ZoneSupervisor {
             failures: BTreeMap::new(),
             checks: CredentialChecks::default(),
         };
-        supervision::spawn(ZoneSupervisor { _present: metrics::at_work(NAME) }, state, supervisor)
-            .await
+        supervision::spawn(
+            ZoneSupervisor { _count: metrics::count_running(NAME) },
+            state,
+            supervisor,
+        )
+        .await
     }
 }
 
@@ -92,10 +96,10 @@ impl Actor for ZoneSupervisor {
         wake: Wake,
         state: &mut ZonesState,
     ) -> Result<(), ActorProcessingErr> {
-        wake.taken(NAME);
+        wake.record_age(NAME);
         injected_panic::may_panic();
-        state.look(&me).await;
-        me.send_after(until_turn(INTERVAL, wall_ms()), Wake::now);
+        state.reconcile(&me).await;
+        me.send_after(until_next_interval(INTERVAL, wall_ms()), Wake::now);
         Ok(())
     }
 
@@ -105,13 +109,13 @@ impl Actor for ZoneSupervisor {
         event: SupervisionEvent,
         state: &mut ZonesState,
     ) -> Result<(), ActorProcessingErr> {
-        let Some((child, why)) = ended(event) else { return Ok(()) };
-        let why = why.unwrap_or_else(|| "it ended".to_owned());
+        let Some((child, reason)) = ended(event) else { return Ok(()) };
+        let reason = reason.unwrap_or_else(|| "it ended".to_owned());
         let known = state.children.iter().find(|(_, known)| known.actor.get_id() == child.get_id());
         if let Some(zone) = known.map(|(zone, _)| *zone) {
             state.children.remove(&zone);
             metrics::failed(host::NAME);
-            state.failed(zone, &why);
+            state.failed(zone, &reason);
         }
         Ok(())
     }
@@ -133,7 +137,7 @@ impl Actor for ZoneSupervisor {
 
 impl ZonesState {
     /// Starts actors for the zones that this node drives or should claim, and stops all others.
-    async fn look(&mut self, me: &ActorRef<Wake>) {
+    async fn reconcile(&mut self, me: &ActorRef<Wake>) {
         let (context, view) = (self.context.clone(), self.context.store.view());
         let Some(clouds) = &context.clouds else { return };
         let (state, node) = (&view.state, context.store.node());
@@ -145,8 +149,8 @@ impl ZonesState {
                     self.unattended.remove(&host.id);
                     true
                 }
-                ZoneRole::Standby(pause) => {
-                    self.unattended.entry(host.id).or_insert_with(Instant::now).elapsed() >= pause
+                ZoneRole::Standby(delay) => {
+                    self.unattended.entry(host.id).or_insert_with(Instant::now).elapsed() >= delay
                 }
                 ZoneRole::None => {
                     self.unattended.remove(&host.id);
@@ -160,7 +164,7 @@ impl ZonesState {
         }
         self.unattended.retain(|zone, _| state.hosts.contains_key(zone));
         self.failures.retain(|zone, _| wanted.contains_key(zone));
-        self.end_others(|zone, child| {
+        self.kill_others(|zone, child| {
             let provider = wanted.get(zone).map(|(_, provider)| provider);
             provider.is_some_and(|provider| provider.credentials == child.provider.credentials)
         })
@@ -168,21 +172,22 @@ impl ZonesState {
         // Stop renewing the leases of zones without an actor, so that another node can take them over.
         context.zones.hosts().retain(|zone, _| self.children.contains_key(zone));
         for (zone, (host, provider)) in wanted {
-            let rests = self.failures.get(&zone).is_some_and(|(_, until)| Instant::now() < *until);
-            if rests || self.children.contains_key(&zone) {
+            let is_backing_off =
+                self.failures.get(&zone).is_some_and(|(_, until)| Instant::now() < *until);
+            if is_backing_off || self.children.contains_key(&zone) {
                 continue;
             }
-            let begun = match context.zones.open(&**clouds, state, host) {
-                Ok(local) => self.begin(me, local, provider.clone()).await,
-                Err(why) => Err(why),
+            let started = match context.zones.open(&**clouds, state, host) {
+                Ok(local) => self.start_actor(me, local, provider.clone()).await,
+                Err(reason) => Err(reason),
             };
-            if let Err(why) = begun {
-                self.failed(zone, &why);
+            if let Err(reason) = started {
+                self.failed(zone, &reason);
             }
         }
     }
 
-    async fn begin(
+    async fn start_actor(
         &mut self,
         me: &ActorRef<Wake>,
         local: Arc<LocalHost>,
@@ -195,22 +200,22 @@ impl ZonesState {
         Ok(())
     }
 
-    /// Kills the actors for which `goes_on` is false. Their successors find unfinished work in the state.
-    async fn end_others(&mut self, goes_on: impl Fn(&HostId, &Child) -> bool) {
+    /// Kills the actors for which `keep` is false. Their successors find unfinished work in the state.
+    async fn kill_others(&mut self, keep: impl Fn(&HostId, &Child) -> bool) {
         const TIMEOUT: Option<Duration> = Some(Duration::from_secs(1));
         let all = std::mem::take(&mut self.children).into_iter();
-        let (staying, ending): (BTreeMap<_, _>, BTreeMap<_, _>) =
-            all.partition(|(zone, child)| goes_on(zone, child));
-        self.children = staying;
+        let (kept, ending): (BTreeMap<_, _>, BTreeMap<_, _>) =
+            all.partition(|(zone, child)| keep(zone, child));
+        self.children = kept;
         let ending = ending.values().map(|child| child.actor.kill_and_wait(TIMEOUT));
         future::join_all(ending).await;
     }
 
-    fn failed(&mut self, zone: HostId, why: &str) {
+    fn failed(&mut self, zone: HostId, reason: &str) {
         let (failures, until) =
             self.failures.entry(zone).or_insert_with(|| (Failures::default(), Instant::now()));
-        let pause = failures.note();
-        *until = Instant::now() + pause;
-        tracing::warn!(host = %zone, why = why, pause_ms = pause.as_millis(), "cannot drive a provider's zone; retrying");
+        let delay = failures.record();
+        *until = Instant::now() + delay;
+        tracing::warn!(host = %zone, why = reason, pause_ms = delay.as_millis(), "cannot drive a provider's zone; retrying");
     }
 }

@@ -9,16 +9,16 @@ use anyhow::Result;
 use futures_util::future::try_join_all;
 
 use crate::{
-    book::{median, tell},
-    field::Extent,
-    load::{Asker, Askers, drive, pace},
-    ours::Ours,
+    load::{LoadClient, LoadClients, run_closed_loop, run_fixed_rate},
+    novacron::NovaCron,
+    results::{format_values, median},
     row::{
-        idle::{Idle, SETTLE},
+        idle::{IdleUsage, SETTLE_TIME},
         lists, mixed,
         reads::{GetLock, KEY},
-        writes::{self, Lock, Maker},
+        writes::{self, Lock, Writer},
     },
+    test_bed::RunConfig,
 };
 
 /// Results in the order of measurement: a name, and each build's values.
@@ -43,7 +43,7 @@ impl Table {
         for (name, builds) in &self.0 {
             let cell = |values: &Vec<f64>| {
                 let ratio = median(values).zip(median(&builds[0])).map_or(f64::NAN, |(a, b)| a / b);
-                format!("{}, {ratio:.2}", tell(values))
+                format!("{}, {ratio:.2}", format_values(values))
             };
             println!("| {name} | {} |", builds.iter().map(cell).collect::<Vec<_>>().join(" | "));
         }
@@ -51,14 +51,14 @@ impl Table {
 }
 
 /// Measures each build `rounds` times. A build is a directory with the programs.
-pub(crate) async fn compare(builds: &[PathBuf], extent: &Extent, with_idle: bool) -> Result<()> {
+pub(crate) async fn compare(builds: &[PathBuf], config: &RunConfig, with_idle: bool) -> Result<()> {
     let mut table = Table::default();
     // Each round begins with another build, so that none profits from its position.
     let order = |round| builds.iter().enumerate().cycle().skip(round).take(builds.len());
-    let turns = || (0..extent.rounds).flat_map(order);
-    for (build, programs) in turns() {
-        let ours = with_vms(programs, extent).await?;
-        for (name, value) in loads(&ours, extent).await? {
+    let runs = || (0..config.rounds).flat_map(order);
+    for (build, programs) in runs() {
+        let ours = with_vms(programs, config).await?;
+        for (name, value) in loads(&ours, config).await? {
             table.add(name, build, [value]);
         }
         ours.shut_down().await?;
@@ -66,12 +66,12 @@ pub(crate) async fn compare(builds: &[PathBuf], extent: &Extent, with_idle: bool
     if with_idle {
         // Idle clusters hardly disturb each other, so all rounds run at once.
         let mut clusters = Vec::new();
-        for (build, programs) in turns() {
-            let ours = with_vms(programs, extent).await?;
+        for (build, programs) in runs() {
+            let ours = with_vms(programs, config).await?;
             clusters.push((build, ours.pids()?, ours));
         }
-        tokio::time::sleep(SETTLE.min(extent.idle * 2)).await;
-        let watches = clusters.iter().map(|(_, pids, _)| Idle::watch(pids, extent.idle));
+        tokio::time::sleep(SETTLE_TIME.min(config.idle * 2)).await;
+        let watches = clusters.iter().map(|(_, pids, _)| IdleUsage::watch(pids, config.idle));
         for ((build, ..), idle) in clusters.iter().zip(try_join_all(watches).await?) {
             table.add("idle: % of a core, busiest node".into(), *build, idle.busiest_percent());
             table.add("idle: MiB, largest node".into(), *build, idle.memory_mib());
@@ -81,37 +81,37 @@ pub(crate) async fn compare(builds: &[PathBuf], extent: &Extent, with_idle: bool
     Ok(())
 }
 
-async fn with_vms(programs: &Path, extent: &Extent) -> Result<Ours> {
-    let ours = Ours::start(std::path::absolute(programs)?).await?;
-    lists::make(&ours.many_clients(lists::MAKERS).await?, 0..extent.vms, true).await?;
-    ours.settled(lists::PATIENCE).await?;
+async fn with_vms(programs: &Path, config: &RunConfig) -> Result<NovaCron> {
+    let ours = NovaCron::start(std::path::absolute(programs)?).await?;
+    lists::create_vms(&ours.many_clients(lists::WRITERS).await?, 0..config.vms, true).await?;
+    ours.wait_until_idle(lists::TIMEOUT).await?;
     Ok(ours)
 }
 
 /// Runs each load once. Creating VMs comes last, because it leaves work behind.
-async fn loads(ours: &Ours, extent: &Extent) -> Result<Vec<(String, f64)>> {
-    let lasting = extent.lasting.divided(2);
+async fn loads(ours: &NovaCron, config: &RunConfig) -> Result<Vec<(String, f64)>> {
+    let duration = config.duration.divided(2);
     // The list's filter needs the labels that the mixed load changes.
-    let (_, whole) = lists::times(ours, extent.vms, 3).await?;
-    let askers = mixed::askers(ours, extent.vms).await?;
-    let seen = pace(askers, mixed::PER_S, extent.mixed.min(Duration::from_secs(8))).await?;
+    let (_, whole) = lists::list_times(ours, config.vms, 3).await?;
+    let workers = mixed::workers(ours, config.vms).await?;
+    let stats =
+        run_fixed_rate(workers, mixed::PER_S, config.mixed.min(Duration::from_secs(8))).await?;
     let case = format!("{} requests a second", mixed::PER_S);
-    let mut figures = vec![
-        (format!("{case}: µs"), seen.processors_us),
-        (format!("{case}: p95, ms"), seen.p95_ms),
-    ];
+    let mut figures =
+        vec![(format!("{case}: µs"), stats.cpu_us), (format!("{case}: p95, ms"), stats.p95_ms)];
     figures.extend(median(&whole).map(|ms| ("list of all VMs: ms".to_owned(), ms)));
-    Lock::named(Maker::calls(ours.clients(1).await?.remove(0)), KEY).ask().await?;
+    Lock::named(Writer::unary(ours.clients(1).await?.remove(0)), KEY).request().await?;
     for kind in ["stale read", "read", "lock", "label", "create"] {
-        for count in &extent.clients {
+        for count in &config.clients {
             let clients = ours.many_clients(*count).await?.into_iter();
-            let askers: Askers = if kind.ends_with("read") {
+            let workers: LoadClients = if kind.ends_with("read") {
                 clients.map(|client| Box::new(GetLock::new(client, kind != "read")) as _).collect()
             } else {
-                writes::askers(kind, &format!("{kind}-{count}"), clients.map(Maker::calls)).await?
+                writes::workers(kind, &format!("{kind}-{count}"), clients.map(Writer::unary))
+                    .await?
             };
-            let seen = drive(askers, lasting).await?;
-            figures.push((format!("{kind}, {count} clients: µs"), seen.processors_us));
+            let stats = run_closed_loop(workers, duration).await?;
+            figures.push((format!("{kind}, {count} clients: µs"), stats.cpu_us));
         }
     }
     Ok(figures)

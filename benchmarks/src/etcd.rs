@@ -20,7 +20,7 @@ use crate::api::{StatusRequest, maintenance_client::MaintenanceClient};
 
 const MEMBERS: usize = 3;
 /// Longest wait for the cluster to become ready.
-const PATIENCE: Duration = Duration::from_secs(90);
+const READY_TIMEOUT: Duration = Duration::from_secs(90);
 
 /// A running cluster.
 pub(crate) struct Etcd {
@@ -49,7 +49,7 @@ impl Etcd {
     /// If etcd is not installed, or is not ready in time.
     pub(crate) async fn start() -> Result<Etcd> {
         let directory = tempfile::Builder::new().prefix("nc-etcd").tempdir_in("/tmp")?;
-        let tls = Tls::make(directory.path())?;
+        let tls = Tls::generate(directory.path())?;
         let ports: Vec<(u16, u16)> = (0..MEMBERS)
             .map(|_| Ok((free_address()?.port(), free_address()?.port())))
             .collect::<Result<_>>()?;
@@ -94,10 +94,10 @@ impl Etcd {
         self.signal(Signal::STOP)
     }
 
-    /// Resumes all members, then waits for `settle` and for a leader.
-    pub(crate) async fn resume(&self, settle: Duration) -> Result<()> {
+    /// Resumes all members, then waits for `delay` and for a leader.
+    pub(crate) async fn resume(&self, delay: Duration) -> Result<()> {
         self.signal(Signal::CONT)?;
-        tokio::time::sleep(settle).await;
+        tokio::time::sleep(delay).await;
         self.await_ready().await
     }
 
@@ -115,7 +115,7 @@ impl Etcd {
     }
 
     /// Restarts a killed member.
-    pub(crate) fn run(&mut self, member: usize) -> Result<()> {
+    pub(crate) fn restart(&mut self, member: usize) -> Result<()> {
         let member = &mut self.members[member];
         member.process = member.command.spawn()?;
         Ok(())
@@ -125,8 +125,8 @@ impl Etcd {
     pub(crate) async fn await_ready(&self) -> Result<()> {
         let begun = Instant::now();
         while let Err(error) = self.leader().await {
-            if begun.elapsed() > PATIENCE {
-                bail!("etcd was not ready after {PATIENCE:?}: {error:#}");
+            if begun.elapsed() > READY_TIMEOUT {
+                bail!("etcd was not ready after {READY_TIMEOUT:?}: {error:#}");
             }
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
@@ -138,16 +138,16 @@ impl Etcd {
     /// # Errors
     /// If there is no leader, or a member does not respond.
     pub(crate) async fn leader(&self) -> Result<usize> {
-        let mut named = Vec::new();
+        let mut ids = Vec::new();
         for member in 0..self.members.len() {
             let channel = self.channel(member)?;
             let status = MaintenanceClient::new(channel).status(StatusRequest {}).await?;
             let status = status.into_inner();
-            let me = status.header.context("a status without a header")?.member_id;
-            named.push((me, status.leader));
+            let id = status.header.context("a status without a header")?.member_id;
+            ids.push((id, status.leader));
         }
-        let (_, leader) = named[0];
-        named.iter().position(|(me, _)| *me == leader).context("there is no leader")
+        let (_, leader) = ids[0];
+        ids.iter().position(|(id, _)| *id == leader).context("there is no leader")
     }
 
     /// Opens `count` connections to the leader.
@@ -172,7 +172,7 @@ struct Tls {
 }
 
 impl Tls {
-    fn make(directory: &Path) -> Result<Tls> {
+    fn generate(directory: &Path) -> Result<Tls> {
         let key = KeyPair::generate()?;
         let mut params = CertificateParams::default();
         params.distinguished_name.push(DnType::CommonName, "benchmarks");

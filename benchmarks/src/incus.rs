@@ -15,7 +15,7 @@ use crate::rest::Rest;
 
 const MEMBERS: usize = 3;
 /// Longest wait for a member to become ready.
-const PATIENCE: Duration = Duration::from_secs(60);
+const READY_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A running cluster.
 pub(crate) struct Incus {
@@ -63,17 +63,17 @@ impl Incus {
                 }
                 Some(first) => {
                     let first: &Member = first;
-                    let said = first.incus(&["cluster", "add", &format!("m{number}")], "")?;
-                    let token = said.lines().last().context("Incus gave no token")?;
-                    let joins = format!(
+                    let output = first.incus(&["cluster", "add", &format!("m{number}")], "")?;
+                    let token = output.lines().last().context("Incus gave no token")?;
+                    let preseed = format!(
                         "cluster: {{enabled: true, server_name: m{number}, server_address: \"{address}\", cluster_token: {token}}}"
                     );
-                    member.incus(&["admin", "init", "--preseed"], &joins)?;
+                    member.incus(&["admin", "init", "--preseed"], &preseed)?;
                 }
             }
             members.push(member);
         }
-        let identity = trusted(&members[0], directory.path())?;
+        let identity = add_client_certificate(&members[0], directory.path())?;
         Ok(Incus { members, identity, _directory: directory })
     }
 
@@ -102,7 +102,7 @@ fn first(address: &str) -> String {
 }
 
 /// Adds a new client certificate to the trust store. Returns it with its key, PEM.
-fn trusted(member: &Member, directory: &Path) -> Result<String> {
+fn add_client_certificate(member: &Member, directory: &Path) -> Result<String> {
     let key = KeyPair::generate()?;
     let mut params = CertificateParams::default();
     params.distinguished_name.push(DnType::CommonName, "benchmarks");
@@ -114,13 +114,13 @@ fn trusted(member: &Member, directory: &Path) -> Result<String> {
 
 impl Member {
     async fn start(directory: &Path, number: usize) -> Result<Member> {
-        let kept = directory.join(format!("m{number}"));
-        std::fs::create_dir_all(&kept)?;
-        let log = std::fs::File::create(kept.join("out"))?;
+        let data = directory.join(format!("m{number}"));
+        std::fs::create_dir_all(&data)?;
+        let log = std::fs::File::create(data.join("out"))?;
         let process = Command::new("unshare")
             .args(["--mount", "--propagation", "private", "bash", "-c"])
             .args([include_str!("incus/member.sh"), "member"])
-            .args([&root().canonicalize()?, &kept])
+            .args([&root().canonicalize()?, &data])
             .stdin(Stdio::null())
             .stdout(log.try_clone()?)
             .stderr(log)
@@ -130,7 +130,10 @@ impl Member {
         let member = Member { process, address };
         let begun = Instant::now();
         while let Err(error) = member.incus(&["query", "/1.0"], "") {
-            ensure!(begun.elapsed() < PATIENCE, "Incus is not ready after {PATIENCE:?}: {error:#}");
+            ensure!(
+                begun.elapsed() < READY_TIMEOUT,
+                "Incus is not ready after {READY_TIMEOUT:?}: {error:#}"
+            );
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
         Ok(member)

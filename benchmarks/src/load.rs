@@ -1,4 +1,4 @@
-//! Load generators. In closed-loop load, each client sends its next request when it has the last response; `pace` sends
+//! Load generators. In closed-loop load, each client sends its next request when it has the last response; `run_fixed_rate` sends
 //! at a fixed rate.
 
 use std::time::{Duration, Instant};
@@ -9,33 +9,33 @@ use hdrhistogram::Histogram;
 
 /// A client that generates load.
 #[async_trait]
-pub(crate) trait Asker: Send {
+pub(crate) trait LoadClient: Send {
     /// Sends one request and waits for the response.
-    async fn ask(&mut self) -> Result<()>;
+    async fn request(&mut self) -> Result<()>;
 }
 
 /// The concurrent clients of a load.
-pub(crate) type Askers = Vec<Box<dyn Asker>>;
+pub(crate) type LoadClients = Vec<Box<dyn LoadClient>>;
 
 /// The duration of a load.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Lasting {
+pub(crate) struct LoadDuration {
     /// Requests in this period are not measured.
     pub(crate) warm_up: Duration,
     /// The measured period, after the warm-up.
-    pub(crate) counted: Duration,
+    pub(crate) measured: Duration,
 }
 
-impl Lasting {
+impl LoadDuration {
     /// Divides both periods.
-    pub(crate) fn divided(self, by: u32) -> Lasting {
-        Lasting { warm_up: self.warm_up / by, counted: self.counted / by }
+    pub(crate) fn divided(self, by: u32) -> LoadDuration {
+        LoadDuration { warm_up: self.warm_up / by, measured: self.measured / by }
     }
 }
 
 /// The statistics of one load.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Seen {
+pub(crate) struct LoadStats {
     /// Completed requests per second.
     pub(crate) per_s: f64,
     /// Median latency.
@@ -45,16 +45,16 @@ pub(crate) struct Seen {
     /// 99th percentile of the latency.
     pub(crate) p99_ms: f64,
     /// Number of measured requests.
-    pub(crate) asked: u64,
+    pub(crate) measured: u64,
     /// Number of requests including the warm-up.
-    pub(crate) made: u64,
+    pub(crate) total: u64,
     /// CPU time of the whole machine per request, µs.
-    pub(crate) processors_us: f64,
+    pub(crate) cpu_us: f64,
 }
 
 /// Timeout of a request.
-const LONGEST: Duration = Duration::from_secs(60);
-const LONGEST_US: u64 = 60_000_000;
+const TIMEOUT: Duration = Duration::from_secs(60);
+const TIMEOUT_US: u64 = 60_000_000;
 
 /// Returns a histogram for latencies in µs.
 ///
@@ -62,96 +62,103 @@ const LONGEST_US: u64 = 60_000_000;
 /// Never, with these bounds.
 pub(crate) fn histogram() -> Result<Histogram<u64>> {
     const DIGITS: u8 = 3;
-    Ok(Histogram::new_with_bounds(1, LONGEST_US, DIGITS)?)
+    Ok(Histogram::new_with_bounds(1, TIMEOUT_US, DIGITS)?)
 }
 
 /// Runs all clients in a closed loop.
 ///
 /// # Errors
 /// If any request fails, since that invalidates the result.
-pub(crate) async fn drive(askers: Askers, lasting: Lasting) -> Result<Seen> {
-    let begin = Instant::now() + lasting.warm_up;
-    let end = begin + lasting.counted;
+pub(crate) async fn run_closed_loop(
+    clients: LoadClients,
+    duration: LoadDuration,
+) -> Result<LoadStats> {
+    let begin = Instant::now() + duration.warm_up;
+    let end = begin + duration.measured;
     let mut all = tokio::task::JoinSet::new();
-    for mut asker in askers {
+    for mut client in clients {
         all.spawn(async move {
-            let (mut times, mut made) = (histogram()?, 0);
+            let (mut times, mut total) = (histogram()?, 0);
             loop {
-                let asked = Instant::now();
+                let sent_at = Instant::now();
                 // Each client measures at least one request, however slow the machine is.
-                if asked >= end && !times.is_empty() {
-                    return anyhow::Ok((times, made));
+                if sent_at >= end && !times.is_empty() {
+                    return anyhow::Ok((times, total));
                 }
-                let answer = tokio::time::timeout(LONGEST, asker.ask()).await;
-                answer.context("a request timed out after a minute")??;
-                made += 1;
+                let response = tokio::time::timeout(TIMEOUT, client.request()).await;
+                response.context("a request timed out after a minute")??;
+                total += 1;
                 // Select by start time, so that a stall across the end is included.
-                if asked >= begin {
-                    let took = asked.elapsed().as_micros();
-                    times.saturating_record(u64::try_from(took).unwrap_or(LONGEST_US).max(1));
+                if sent_at >= begin {
+                    let took = sent_at.elapsed().as_micros();
+                    times.saturating_record(u64::try_from(took).unwrap_or(TIMEOUT_US).max(1));
                 }
             }
         });
     }
-    seen(all, begin, lasting.counted).await
+    stats(all, begin, duration.measured).await
 }
 
 /// Sends `per_s` requests a second, round-robin over the clients. Latency counts from the scheduled time, so it
 /// includes delays caused by earlier requests.
 ///
 /// # Errors
-/// As [`drive`].
-pub(crate) async fn pace(askers: Askers, per_s: u32, lasting: Duration) -> Result<Seen> {
+/// As [`run_closed_loop`].
+pub(crate) async fn run_fixed_rate(
+    clients: LoadClients,
+    per_s: u32,
+    duration: Duration,
+) -> Result<LoadStats> {
     let begin = tokio::time::Instant::now();
-    let each = Duration::from_secs(1) / per_s;
-    let turn = each * u32::try_from(askers.len())?;
+    let interval = Duration::from_secs(1) / per_s;
+    let period = interval * u32::try_from(clients.len())?;
     let mut all = tokio::task::JoinSet::new();
-    for (number, mut asker) in askers.into_iter().enumerate() {
-        let mut due = begin + each * u32::try_from(number)?;
+    for (number, mut client) in clients.into_iter().enumerate() {
+        let mut due = begin + interval * u32::try_from(number)?;
         all.spawn(async move {
             let mut times = histogram()?;
             // Give up after twice the duration. The result then shows that the rate was not sustained.
-            while due < begin + lasting && tokio::time::Instant::now() < begin + 2 * lasting {
+            while due < begin + duration && tokio::time::Instant::now() < begin + 2 * duration {
                 tokio::time::sleep_until(due).await;
-                let answer = tokio::time::timeout(LONGEST, asker.ask()).await;
-                answer.context("a request timed out after a minute")??;
+                let response = tokio::time::timeout(TIMEOUT, client.request()).await;
+                response.context("a request timed out after a minute")??;
                 let took = due.elapsed().as_micros();
-                times.saturating_record(u64::try_from(took).unwrap_or(LONGEST_US).max(1));
-                due += turn;
+                times.saturating_record(u64::try_from(took).unwrap_or(TIMEOUT_US).max(1));
+                due += period;
             }
-            let made = times.len();
-            anyhow::Ok((times, made))
+            let total = times.len();
+            anyhow::Ok((times, total))
         });
     }
-    let seen = seen(all, begin.into_std(), lasting).await?;
+    let stats = stats(all, begin.into_std(), duration).await?;
     // Overrunning the duration lowers the rate.
-    let took = begin.elapsed().max(lasting);
-    Ok(Seen { per_s: seen.asked as f64 / took.as_secs_f64(), ..seen })
+    let took = begin.elapsed().max(duration);
+    Ok(LoadStats { per_s: stats.measured as f64 / took.as_secs_f64(), ..stats })
 }
 
-async fn seen(
+async fn stats(
     mut all: tokio::task::JoinSet<Result<(Histogram<u64>, u64)>>,
     begin: Instant,
-    lasting: Duration,
-) -> Result<Seen> {
+    duration: Duration,
+) -> Result<LoadStats> {
     tokio::time::sleep_until(begin.into()).await;
-    let before = worked()?;
-    let (mut times, mut made) = (histogram()?, 0);
-    while let Some(one) = all.join_next().await {
-        let (its_times, its_made) = one.context("a client panicked")??;
-        times.add(its_times)?;
-        made += its_made;
+    let before = busy_seconds()?;
+    let (mut times, mut total) = (histogram()?, 0);
+    while let Some(joined) = all.join_next().await {
+        let (client_times, client_total) = joined.context("a client panicked")??;
+        times.add(client_times)?;
+        total += client_total;
     }
-    let worked = worked()? - before;
+    let busy_seconds = busy_seconds()? - before;
     let millis = |quantile| times.value_at_quantile(quantile) as f64 / 1_000.0;
-    Ok(Seen {
-        per_s: times.len() as f64 / lasting.as_secs_f64(),
+    Ok(LoadStats {
+        per_s: times.len() as f64 / duration.as_secs_f64(),
         p50_ms: millis(0.5),
         p95_ms: millis(0.95),
         p99_ms: millis(0.99),
-        asked: times.len(),
-        made,
-        processors_us: worked / times.len() as f64 * 1e6,
+        measured: times.len(),
+        total,
+        cpu_us: busy_seconds / times.len() as f64 * 1e6,
     })
 }
 
@@ -159,7 +166,7 @@ async fn seen(
 pub(crate) const TICKS_PER_S: f64 = 100.0;
 
 /// Returns the busy time of all CPUs since boot, seconds.
-fn worked() -> Result<f64> {
+fn busy_seconds() -> Result<f64> {
     let stat = std::fs::read_to_string("/proc/stat")?;
     let line = stat.lines().next().context("/proc/stat is empty")?;
     let ticks: Vec<f64> = line.split_whitespace().flat_map(str::parse).collect();

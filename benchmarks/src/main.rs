@@ -5,18 +5,18 @@
     reason = "results are printed to the terminal"
 )]
 
-mod book;
+mod baseline_guest;
 mod compare;
 mod etcd;
-mod field;
 mod growth;
 mod incus;
 mod load;
-mod ours;
+mod novacron;
 mod page;
 mod rest;
+mod results;
 mod row;
-mod twin;
+mod test_bed;
 
 #[allow(missing_docs, clippy::all, reason = "generated from etcd's .proto file")]
 mod api {
@@ -30,14 +30,14 @@ use clap::Parser;
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::{
-    book::Book,
-    field::{Extent, Field},
     incus::Incus,
-    page::Circumstances,
+    page::Environment,
+    results::Results,
     row::{
         append, control, disks, failover, guests, idle, lists, many, mixed, placement, reads,
         snapshots, traces, watches, writes,
     },
+    test_bed::{RunConfig, TestBed},
 };
 
 /// The clients share the CPUs with the servers, so a faster allocator distorts the results less.
@@ -81,8 +81,8 @@ struct Cli {
 }
 
 impl Cli {
-    fn extent(&self) -> Extent {
-        if self.short { Extent::short() } else { Extent::whole(self.clients.clone()) }
+    fn config(&self) -> RunConfig {
+        if self.short { RunConfig::short() } else { RunConfig::full(self.clients.clone()) }
     }
 
     /// Whether any of these rows is selected.
@@ -115,96 +115,97 @@ fn failed(error: &anyhow::Error) -> ExitCode {
 /// Measures and writes the results, even if a row has failed.
 async fn measure(cli: &Cli) -> Result<()> {
     if !cli.compare.is_empty() {
-        let extent = Extent { rounds: cli.rounds, ..cli.extent() };
-        return compare::compare(&cli.compare, &extent, !cli.no_idle).await;
+        let config = RunConfig { rounds: cli.rounds, ..cli.config() };
+        return compare::compare(&cli.compare, &config, !cli.no_idle).await;
     }
-    let around = Circumstances::look()?;
-    let in_memory = around.disk == "tmpfs" && !cli.short;
+    let environment = Environment::detect()?;
+    let in_memory = environment.disk == "tmpfs" && !cli.short;
     ensure!(!in_memory, "/tmp is a tmpfs, where a sync costs nothing; mount a disk there");
-    let mut book = Book::default();
-    let me = std::env::current_exe()?;
-    let programs = me.parent().context("the executable has no parent directory")?;
-    let layout = if cli.growth { growth::PAGE } else { page::BESIDE_PEERS };
+    let mut results = Results::default();
+    let executable = std::env::current_exe()?;
+    let programs = executable.parent().context("the executable has no parent directory")?;
+    let layout = if cli.growth { growth::PAGE } else { page::COMPARISON };
     let last = layout.rows.len();
     let known = cli.rows.iter().all(|row| (1..=last).contains(&usize::from(*row)));
     ensure!(known, "--row: there are rows 1 to {last}");
     let measured = if cli.page_only {
         Ok(())
     } else if cli.growth {
-        let extent = if cli.short { growth::Extent::short() } else { growth::Extent::whole() };
-        growth::measure(&extent, |rows| cli.wants(rows), programs, &mut book).await
+        let config =
+            if cli.short { growth::GrowthConfig::short() } else { growth::GrowthConfig::full() };
+        growth::measure(&config, |rows| cli.wants(rows), programs, &mut results).await
     } else {
-        rows(cli, programs.to_owned(), &mut book).await
+        rows(cli, programs.to_owned(), &mut results).await
     };
     // Measuring one row may yield partial results for another. They must not replace its complete older results.
-    book.figures.retain(|figure| cli.wants(&[figure.row]));
-    page::write(&layout, &book, &around, &cli.page, &cli.json)?;
+    results.figures.retain(|figure| cli.wants(&[figure.row]));
+    page::write(&layout, &results, &environment, &cli.page, &cli.json)?;
     println!("{}", cli.page.display());
     measured
 }
 
-async fn rows(cli: &Cli, programs: PathBuf, book: &mut Book) -> Result<()> {
-    let extent = cli.extent();
+async fn rows(cli: &Cli, programs: PathBuf, results: &mut Results) -> Result<()> {
+    let config = cli.config();
     let wanted = |rows: &[u8]| cli.wants(rows);
     if wanted(&[7]) {
-        placement::measure(&extent, book)?;
+        placement::measure(&config, results)?;
     }
     if wanted(&[12]) {
-        append::measure(&extent, book)?;
+        append::measure(&config, results)?;
     }
     if wanted(&[6, 8, 13]) {
-        many::measure(&extent, programs.clone(), book).await?;
+        many::measure(&config, programs.clone(), results).await?;
     }
     if wanted(&[14]) {
-        traces::measure(&extent, programs.clone(), book).await?;
+        traces::measure(&config, programs.clone(), results).await?;
     }
     if wanted(&[16]) {
-        row::rented::measure(&extent, programs.clone(), book).await?;
+        row::rented::measure(&config, programs.clone(), results).await?;
     }
     if wanted(&[8]) {
-        snapshots::measure(&extent, &programs, book).await?;
+        snapshots::measure(&config, &programs, results).await?;
     }
     if wanted(&[3, 4, 5, 8, 9, 10, 13]) {
-        let mut field = Field::start(programs.clone(), extent.clone()).await?;
+        let mut bed = TestBed::start(programs.clone(), config.clone()).await?;
         if wanted(&[10]) {
-            failover::measure(&mut field, book).await?;
+            failover::measure(&mut bed, results).await?;
         }
         if wanted(&[3]) {
-            reads::measure(&field, book).await?;
+            reads::measure(&bed, results).await?;
         }
         if wanted(&[4, 5, 8, 13]) {
-            lists::measure(&field, book).await?;
+            lists::measure(&bed, results).await?;
         }
         if wanted(&[8, 13]) {
-            idle::measure(&mut field, book).await?;
+            idle::measure(&mut bed, results).await?;
         }
         if wanted(&[4]) {
-            mixed::measure(&field, book).await?;
+            mixed::measure(&bed, results).await?;
         }
         if wanted(&[9]) {
-            watches::measure(&field, book).await?;
+            watches::measure(&bed, results).await?;
         }
     }
     if wanted(&[1]) {
-        writes::measure(&programs, &extent, book).await?;
+        writes::measure(&programs, &config, results).await?;
     }
     if wanted(&[2]) {
         // Use a new cluster: the create loads fill one almost to its limit of VMs.
-        let mut field = Field::start(programs.clone(), extent.clone()).await?;
-        writes::measure_streams(&mut field, book).await?;
+        let mut bed = TestBed::start(programs.clone(), config.clone()).await?;
+        writes::measure_streams(&mut bed, results).await?;
     }
     if wanted(&[15]) {
         match Incus::missing() {
-            Some(why) => eprintln!("skipping row 15: {why}"),
-            None => control::measure(&programs, &extent, book).await?,
+            Some(reason) => eprintln!("skipping row 15: {reason}"),
+            None => control::measure(&programs, &config, results).await?,
         }
     }
     // Last, because the requirements of real guests may be missing.
     if wanted(&[11]) {
-        guests::measure(&extent, &programs, book).await?;
+        guests::measure(&config, &programs, results).await?;
     }
     if wanted(&[17]) {
-        disks::measure(&extent, &programs, book).await?;
+        disks::measure(&config, &programs, results).await?;
     }
     Ok(())
 }

@@ -12,7 +12,7 @@ use std::{
 use anyhow::{Context, Result};
 use serde::{Deserialize, Serialize};
 
-use crate::book::{Book, Figure, tell};
+use crate::results::{Measurement, Results, format_values};
 
 /// The fixed parts of a results page.
 pub(crate) struct Layout {
@@ -21,13 +21,13 @@ pub(crate) struct Layout {
     /// The rows' numbers and titles.
     pub(crate) rows: &'static [(u8, &'static str)],
     /// By row: the bottlenecks that profiles showed where a target is missed.
-    pub(crate) limits: &'static [(u8, &'static str)],
+    pub(crate) bottlenecks: &'static [(u8, &'static str)],
     /// Whether the tables have columns for baselines.
-    pub(crate) has_peers: bool,
+    pub(crate) has_baselines: bool,
 }
 
 /// The page that compares NovaCron with baselines.
-pub(crate) const BESIDE_PEERS: Layout = Layout {
+pub(crate) const COMPARISON: Layout = Layout {
     head: "\
 # Benchmarks
 
@@ -64,7 +64,7 @@ after its start (row 8), who watched 100 changes a second heard within 45 ms (ro
     (16, "Rented machines: one provider is ill, beside the same while it is well; and all machines of a zone are looked at"),
     (17, "Disks of a real guest, beside `virsh` with a plain qcow2 file"),
 ],
-    limits: &[
+    bottlenecks: &[
     (
         1,
         "Both processors are busy, with clients and all three nodes. Where 64 clients create VMs (perf) the leader had 41 % of them, each follower 20 %, the clients \
@@ -113,13 +113,13 @@ after its start (row 8), who watched 100 changes a second heard within 45 ms (ro
          nothing of guests. Both are asked at the member that leads; Incus hands a request on to the member that has the instance. Incus is not stopped while ours is loaded.",
     ),
 ],
-    has_peers: true,
+    has_baselines: true,
 };
 
 /// The date, commit and environment of a run.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Circumstances {
+pub(crate) struct Environment {
     pub(crate) date: String,
     pub(crate) commit: String,
     pub(crate) machine: String,
@@ -127,9 +127,9 @@ pub(crate) struct Circumstances {
     pub(crate) etcd: String,
 }
 
-impl Circumstances {
-    pub(crate) fn look() -> Result<Circumstances> {
-        let said = |program: &str, arguments: &[&str]| -> Result<String> {
+impl Environment {
+    pub(crate) fn detect() -> Result<Environment> {
+        let output_of = |program: &str, arguments: &[&str]| -> Result<String> {
             let output = Command::new(program).args(arguments).output();
             let output = output.with_context(|| format!("cannot run {program}"))?;
             Ok(String::from_utf8_lossy(&output.stdout).trim().to_owned())
@@ -138,11 +138,11 @@ impl Circumstances {
         let model = cpus.lines().find_map(|line| line.strip_prefix("model name"));
         let model = model.map_or("unknown", |model| model.trim_start_matches([':', '\t', ' ']));
         let cores = std::thread::available_parallelism()?;
-        let kernel = said("uname", &["-sr"])?;
-        let etcd = said("etcd", &["--version"]).unwrap_or_default();
-        let commit = said("git", &["describe", "--always", "--dirty", "--abbrev=12"])?;
-        let disk = said("stat", &["--file-system", "--format", "%T", "/tmp"])?;
-        Ok(Circumstances {
+        let kernel = output_of("uname", &["-sr"])?;
+        let etcd = output_of("etcd", &["--version"]).unwrap_or_default();
+        let commit = output_of("git", &["describe", "--always", "--dirty", "--abbrev=12"])?;
+        let disk = output_of("stat", &["--file-system", "--format", "%T", "/tmp"])?;
+        Ok(Environment {
             date: jiff::Timestamp::now().strftime("%Y-%m-%d").to_string(),
             commit,
             machine: format!(
@@ -157,10 +157,10 @@ impl Circumstances {
 
 /// Measures the current speed of one CPU. On a shared machine, absolute times mean little without it.
 fn hashed_mib_per_s() -> f64 {
-    const LASTING: Duration = Duration::from_millis(300);
+    const DURATION: Duration = Duration::from_millis(300);
     let block = vec![0x5a; 1 << 20];
     let (begun, mut hasher, mut blocks) = (Instant::now(), DefaultHasher::new(), 0_u32);
-    while begun.elapsed() < LASTING {
+    while begun.elapsed() < DURATION {
         hasher.write(std::hint::black_box(&block));
         blocks += 1;
     }
@@ -172,12 +172,12 @@ fn hashed_mib_per_s() -> f64 {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Run {
-    circumstances: Circumstances,
-    figures: Vec<Figure>,
+    circumstances: Environment,
+    figures: Vec<Measurement>,
 }
 
 /// Reads the earlier runs from a JSON file. Empty if the file does not exist.
-fn earlier(json: &Path) -> Result<Vec<Run>> {
+fn earlier_runs(json: &Path) -> Result<Vec<Run>> {
     let bytes = match std::fs::read(json) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
         read => read.with_context(|| format!("cannot read {}", json.display()))?,
@@ -193,16 +193,16 @@ fn earlier(json: &Path) -> Result<Vec<Run>> {
 /// Writes the page and the JSON file. Rows that this run did not measure keep their earlier results.
 pub(crate) fn write(
     layout: &Layout,
-    book: &Book,
-    around: &Circumstances,
+    results: &Results,
+    environment: &Environment,
     page: &Path,
     json: &Path,
 ) -> Result<()> {
-    let mut runs = earlier(json)?;
+    let mut runs = earlier_runs(json)?;
     for run in &mut runs {
-        run.figures.retain(|old| book.figures.iter().all(|new| new.row != old.row));
+        run.figures.retain(|old| results.figures.iter().all(|new| new.row != old.row));
     }
-    runs.insert(0, Run { circumstances: around.clone(), figures: book.figures.clone() });
+    runs.insert(0, Run { circumstances: environment.clone(), figures: results.figures.clone() });
     runs.retain(|run| !run.figures.is_empty());
     std::fs::write(json, serde_json::to_string_pretty(&runs)? + "\n")?;
     Ok(std::fs::write(page, text(layout, &runs)?)?)
@@ -215,51 +215,52 @@ fn text(layout: &Layout, runs: &[Run]) -> Result<String> {
         rows.sort_unstable();
         rows.dedup();
         let rows: Vec<String> = rows.iter().map(u8::to_string).collect();
-        let Circumstances { date, commit, machine, disk, etcd } = circumstances;
+        let Environment { date, commit, machine, disk, etcd } = circumstances;
         let (s, rows) = (if rows.len() == 1 { "" } else { "s" }, rows.join(", "));
         write!(text, "- Row{s} {rows}: taken on {date} of {commit}, on {machine}, {disk}")?;
-        let beside = if layout.has_peers { format!(", beside {etcd}") } else { String::new() };
-        writeln!(text, "{beside}.")?;
+        let baseline =
+            if layout.has_baselines { format!(", beside {etcd}") } else { String::new() };
+        writeln!(text, "{baseline}.")?;
     }
     for (row, title) in layout.rows {
         let figures = runs.iter().flat_map(|run| &run.figures);
-        let figures: Vec<&Figure> = figures.filter(|figure| figure.row == *row).collect();
+        let figures: Vec<&Measurement> = figures.filter(|figure| figure.row == *row).collect();
         if figures.is_empty() {
             continue;
         }
         writeln!(text, "\n## {row}. {title}\n")?;
-        text.push_str(if layout.has_peers { BESIDE } else { ALONE });
+        text.push_str(if layout.has_baselines { BASELINE_HEADER } else { HEADER });
         for figure in figures {
-            let Figure { case, unit, ours, .. } = figure;
-            write!(text, "| {case} | {unit} | {} |", tell(ours))?;
-            if layout.has_peers {
-                write_beside(&mut text, figure)?;
+            let Measurement { case, unit, ours, .. } = figure;
+            write!(text, "| {case} | {unit} | {} |", format_values(ours))?;
+            if layout.has_baselines {
+                write_baseline(&mut text, figure)?;
             }
             text.push('\n');
         }
-        if let Some((_, limits)) = layout.limits.iter().find(|(of, _)| of == row) {
-            writeln!(text, "\n{limits}")?;
+        if let Some((_, bottlenecks)) = layout.bottlenecks.iter().find(|(of, _)| of == row) {
+            writeln!(text, "\n{bottlenecks}")?;
         }
     }
     Ok(text)
 }
 
 /// Table headers, without and with a baseline.
-const ALONE: &str = "| what | unit | |\n|---|---|---:|\n";
-const BESIDE: &str =
+const HEADER: &str = "| what | unit | |\n|---|---|---:|\n";
+const BASELINE_HEADER: &str =
     "| what | unit | ours | beside | ratio | to reach | |\n|---|---|---:|---:|---:|---:|---|\n";
 
 /// Appends the cells for baseline, ratio and target.
-fn write_beside(text: &mut String, figure: &Figure) -> Result<()> {
-    let beside = match figure.peer.as_str() {
+fn write_baseline(text: &mut String, figure: &Measurement) -> Result<()> {
+    let baseline = match figure.baseline_name.as_str() {
         "" => "–".to_owned(),
-        peer => format!("{peer} {}", tell(&figure.beside)),
+        peer => format!("{peer} {}", format_values(&figure.baseline)),
     };
     let ratio = figure.ratio().map_or("–".to_owned(), |ratio| format!("{ratio:.2}"));
-    let reached = match figure.is_reached() {
+    let reached = match figure.is_met() {
         Some(true) => "reached",
         Some(false) => "**not reached**",
         None => "",
     };
-    Ok(write!(text, " {beside} | {ratio} | {} | {reached} |", figure.aim)?)
+    Ok(write!(text, " {baseline} | {ratio} | {} | {reached} |", figure.target)?)
 }

@@ -8,7 +8,7 @@ use reqwest::{Certificate, Client, ClientBuilder, Identity, Method};
 use serde_json::Value;
 
 /// Timeout of a request.
-const DEADLINE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 #[derive(Clone)]
 pub(crate) struct Rest {
@@ -35,7 +35,7 @@ impl Rest {
     fn new(client: ClientBuilder, address: &str, bearer: String) -> Result<Rest> {
         // Another part of the program may have installed the same provider already.
         let _ = rustls::crypto::ring::default_provider().install_default();
-        let client = client.timeout(DEADLINE).pool_max_idle_per_host(1).no_proxy().build()?;
+        let client = client.timeout(TIMEOUT).pool_max_idle_per_host(1).no_proxy().build()?;
         Ok(Rest { client, base: format!("https://{address}"), bearer })
     }
 
@@ -43,7 +43,7 @@ impl Rest {
     ///
     /// # Errors
     /// If the request fails or its status is not a success.
-    pub(crate) async fn ask(&self, method: Method, path: &str, body: &Value) -> Result<Value> {
+    pub(crate) async fn send(&self, method: Method, path: &str, body: &Value) -> Result<Value> {
         let mut request = self.client.request(method, format!("{}{path}", self.base));
         if !self.bearer.is_empty() {
             request = request.bearer_auth(&self.bearer);
@@ -51,8 +51,8 @@ impl Rest {
         if !body.is_null() {
             request = request.header("content-type", "application/json").body(body.to_string());
         }
-        let answer = request.send().await?;
-        let (status, text) = (answer.status(), answer.text().await?);
+        let response = request.send().await?;
+        let (status, text) = (response.status(), response.text().await?);
         ensure!(status.is_success(), "{path}: {status} {text}");
         Ok(serde_json::from_str(&text)?)
     }

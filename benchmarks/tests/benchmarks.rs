@@ -5,16 +5,16 @@ use std::process::Command;
 
 use serde_json::Value;
 
-/// Runs a short benchmark, and checks that it yields exactly these rows, with positive values unless `may_be_nothing`
+/// Runs a short benchmark, and checks that it yields exactly these rows, with positive values unless `may_be_zero`
 /// allows otherwise.
-fn check(arguments: &[&str], rows: &[u64], may_be_nothing: impl Fn(&Value) -> bool) {
+fn check(arguments: &[&str], rows: &[u64], may_be_zero: impl Fn(&Value) -> bool) {
     let out = tempfile::tempdir().unwrap();
     let (page, json) = (out.path().join("page.md"), out.path().join("figures.json"));
     let mut run = Command::new(env!("CARGO_BIN_EXE_benchmarks"));
     run.arg("--short").args(arguments).arg("--page").arg(&page).arg("--json").arg(&json);
     let run = run.output().unwrap();
-    let said = [run.stdout, run.stderr].concat();
-    assert!(run.status.success(), "{}", String::from_utf8_lossy(&said));
+    let output = [run.stdout, run.stderr].concat();
+    assert!(run.status.success(), "{}", String::from_utf8_lossy(&output));
     let page = std::fs::read_to_string(page).unwrap();
     let figures: Value = serde_json::from_slice(&std::fs::read(json).unwrap()).unwrap();
     for row in rows {
@@ -25,7 +25,7 @@ fn check(arguments: &[&str], rows: &[u64], may_be_nothing: impl Fn(&Value) -> bo
         let ours = figure["ours"].as_array().unwrap();
         assert!(!ours.is_empty(), "{figure}");
         let positive = ours.iter().all(|figure| figure.as_f64().unwrap() > 0.0);
-        assert!(positive || may_be_nothing(figure), "{figure}");
+        assert!(positive || may_be_zero(figure), "{figure}");
     }
 }
 
@@ -37,8 +37,8 @@ fn every_row_is_measured() {
         return;
     }
     let guests = lab::is_possible();
-    if let Err(why) = &guests {
-        println!("SKIPPED: real guests: {why}");
+    if let Err(reason) = &guests {
+        println!("SKIPPED: real guests: {reason}");
         assert!(std::env::var_os("REQUIRE_REAL_VMS").is_none(), "they must be possible here");
     }
     // Incus takes minutes to install: row 15 is measured by `make bench`.
@@ -73,8 +73,8 @@ fn a_comparison_of_builds_is_measured() {
 #[test]
 fn growth_is_measured() {
     let links = lab::bridges_are_possible().and_then(|()| lab::late_packets_are_possible());
-    if let Err(why) = &links {
-        println!("SKIPPED: network latency: {why}");
+    if let Err(reason) = &links {
+        println!("SKIPPED: network latency: {reason}");
         assert!(std::env::var_os("REQUIRE_REAL_VMS").is_none(), "they must be possible here");
     }
     let rows: &[u64] = if links.is_ok() { &[1, 2, 3] } else { &[1, 2] };

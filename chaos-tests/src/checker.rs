@@ -2,9 +2,9 @@
 
 mod backups;
 pub(crate) mod instances;
+mod lifecycles;
 mod linear;
 mod lists;
-mod lives;
 mod locks;
 mod queue;
 mod registers;
@@ -28,24 +28,25 @@ pub struct Violation {
     /// The affected key, lock or watcher.
     pub key: String,
     /// A description of the anomaly.
-    pub what: String,
+    #[serde(rename = "what")]
+    pub message: String,
 }
 
 /// The result of checking a history.
 #[derive(Clone, Debug, Default, Serialize)]
-pub struct Judgement {
+pub struct CheckResult {
     /// The violations; empty if the history is valid.
     pub violations: Vec<Violation>,
     /// Keys without a result, such as registers whose linearizability search was given up.
     pub undecided: Vec<String>,
     /// How much was checked.
     #[serde(flatten)]
-    pub compared: Compared,
+    pub counts: CheckCounts,
 }
 
 /// How much was checked. A count of 0 means that the run proves nothing about that item.
 #[derive(Clone, Copy, Debug, Default, Serialize)]
-pub struct Compared {
+pub struct CheckCounts {
     /// Registers checked for linearizability.
     pub keys: usize,
     /// Successful lists of all registers.
@@ -53,19 +54,22 @@ pub struct Compared {
     /// Repeated requests that got a response.
     pub repeated: usize,
     /// Repeated requests that were refused because their id had expired.
-    pub forgotten: usize,
+    #[serde(rename = "forgotten")]
+    pub expired: usize,
     /// Grants of locks.
     pub grants: usize,
     /// Refused acquisitions that name a holder whose grant was acknowledged.
     pub refusals: usize,
     /// VMs with a known expected state that were checked at the end.
-    pub lives: usize,
+    #[serde(rename = "lives")]
+    pub lifecycles: usize,
     /// Intervals in which a host ran a guest.
     pub executions: usize,
     /// Those intervals that belong to real guests.
     pub real: usize,
     /// VMs with real guests that were checked at the end.
-    pub real_lives: usize,
+    #[serde(rename = "real_lives")]
+    pub real_lifecycles: usize,
     /// VMs that ran on more than one host.
     pub moved: usize,
     /// Elements that were appended to lists.
@@ -80,12 +84,14 @@ pub struct Compared {
     pub watched: usize,
 }
 
-impl Compared {
+impl CheckCounts {
     /// Returns the names of the required counts that are 0.
-    pub(crate) fn lacking(&self) -> impl Iterator<Item = &'static str> {
-        let Compared { keys, grants, lives, executions, real, real_lives, moved, .. } = *self;
-        let Compared { appended, operations, backups, restored, watched, .. } = *self;
-        let Compared { listed, repeated, refusals, .. } = *self;
+    pub(crate) fn missing(&self) -> impl Iterator<Item = &'static str> {
+        let CheckCounts {
+            keys, grants, lifecycles, executions, real, real_lifecycles, moved, ..
+        } = *self;
+        let CheckCounts { appended, operations, backups, restored, watched, .. } = *self;
+        let CheckCounts { listed, repeated, refusals, .. } = *self;
         let all = [
             (keys, "registers"),
             (listed, "lists of registers"),
@@ -93,10 +99,10 @@ impl Compared {
             (appended, "elements of lists"),
             (grants, "grants of locks"),
             (refusals, "refusals of locks"),
-            (lives, "VMs"),
+            (lifecycles, "VMs"),
             (executions, "executions"),
             (real, "executions of real guests"),
-            (real_lives, "VMs with real guests at the end"),
+            (real_lifecycles, "VMs with real guests at the end"),
             (moved, "VMs on several hosts"),
             (operations, "operations"),
             (backups, "backups"),
@@ -107,40 +113,45 @@ impl Compared {
     }
 }
 
-impl fmt::Display for Compared {
+impl fmt::Display for CheckCounts {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Compared { keys, grants, lives, executions, real, real_lives, moved, .. } = self;
-        let Compared { appended, operations, backups, restored, watched, .. } = self;
-        let Compared { listed, repeated, forgotten, refusals, .. } = self;
+        let CheckCounts {
+            keys, grants, lifecycles, executions, real, real_lifecycles, moved, ..
+        } = self;
+        let CheckCounts { appended, operations, backups, restored, watched, .. } = self;
+        let CheckCounts { listed, repeated, expired, refusals, .. } = self;
         writeln!(f, "{keys} registers, listed {listed} times, {appended} appended to lists")?;
-        writeln!(f, "{repeated} requests repeated, {forgotten} of them after their id had expired")?;
+        writeln!(f, "{repeated} requests repeated, {expired} of them after their id had expired")?;
         writeln!(f, "{grants} grants of locks, {refusals} refusals")?;
-        writeln!(f, "{lives} VMs, executed {executions} times, {moved} of them on several hosts")?;
-        writeln!(f, "{real} executions on real hosts, {real_lives} VMs there at the end")?;
+        writeln!(
+            f,
+            "{lifecycles} VMs, executed {executions} times, {moved} of them on several hosts"
+        )?;
+        writeln!(f, "{real} executions on real hosts, {real_lifecycles} VMs there at the end")?;
         write!(f, "{operations} operations, {backups} backups, {restored} registers restored, ")?;
         write!(f, "{watched} events sent to watchers")
     }
 }
 
-impl Judgement {
-    fn complain(&mut self, model: &'static str, key: &str, what: String) {
-        self.violations.push(Violation { model, key: key.to_owned(), what });
+impl CheckResult {
+    fn add_violation(&mut self, model: &'static str, key: &str, message: String) {
+        self.violations.push(Violation { model, key: key.to_owned(), message });
     }
 }
 
 /// Runs all checkers on a history.
-pub(crate) fn judge(events: &[Event]) -> Judgement {
-    let mut judgement = Judgement::default();
-    registers::judge(events, &mut judgement);
-    locks::judge(events, &mut judgement);
-    lives::judge(events, &mut judgement);
-    instances::judge(events, &mut judgement);
-    backups::judge(events, &mut judgement);
-    queue::judge(events, &mut judgement);
-    lists::judge(events, &mut judgement);
-    watches::judge(events, &mut judgement);
-    rentals::judge(events, &mut judgement);
-    judgement
+pub(crate) fn check_history(events: &[Event]) -> CheckResult {
+    let mut result = CheckResult::default();
+    registers::check(events, &mut result);
+    locks::check(events, &mut result);
+    lifecycles::check(events, &mut result);
+    instances::check(events, &mut result);
+    backups::check(events, &mut result);
+    queue::check(events, &mut result);
+    lists::check(events, &mut result);
+    watches::check(events, &mut result);
+    rentals::check(events, &mut result);
+    result
 }
 
 /// Returns a numeric field of a request or response; 0 if it is missing.

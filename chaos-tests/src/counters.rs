@@ -32,7 +32,7 @@ pub struct Counters(Vec<Arc<Counter>>);
 
 /// A counter whose value is out of range.
 #[derive(Debug, PartialEq, Eq)]
-pub struct Lost {
+pub struct OutOfRange {
     /// The name of the counter's VM.
     pub vm: String,
     /// Its value; `None` if it is missing.
@@ -43,9 +43,9 @@ pub struct Lost {
     pub attempted: u64,
 }
 
-impl fmt::Display for Lost {
+impl fmt::Display for OutOfRange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Lost { vm, value, acknowledged, attempted } = self;
+        let OutOfRange { vm, value, acknowledged, attempted } = self;
         write!(f, "{vm} holds {value:?}; acknowledged {acknowledged}, attempted {attempted}")
     }
 }
@@ -59,16 +59,16 @@ impl Counters {
     ///
     /// # Errors
     /// If a request fails.
-    pub async fn make(client: &Client, count: usize) -> Result<Counters, Error> {
+    pub async fn create(client: &Client, count: usize) -> Result<Counters, Error> {
         let image = v1::CreateImageRequest {
             mutation: client.mutation().await?,
             name: IMAGE.to_owned(),
             ..Default::default()
         };
-        let made = client.call(image, async |channel, request| {
+        let created = client.call(image, async |channel, request| {
             ImagesClient::new(channel).create_image(request).await
         });
-        client.note(made.await?.revision);
+        client.record_revision(created.await?.revision);
         let mut counters = Vec::new();
         for number in 0..count {
             let vm = format!("counter-{number}");
@@ -79,10 +79,10 @@ impl Counters {
                 stopped: true,
                 ..Default::default()
             };
-            let made = client.call(request, async |channel, request| {
+            let created = client.call(request, async |channel, request| {
                 VmsClient::new(channel).create_vm(request).await
             });
-            client.note(made.await?.revision);
+            client.record_revision(created.await?.revision);
             let (attempted, acknowledged) = (AtomicU64::new(0), AtomicU64::new(0));
             counters.push(Arc::new(Counter { vm, attempted, acknowledged }));
         }
@@ -109,7 +109,7 @@ impl Counters {
     ///
     /// # Errors
     /// If a request fails. The inner error lists the counters that are out of range.
-    pub async fn check(&self, client: &Client) -> Result<Result<(), Vec<Lost>>, Error> {
+    pub async fn check(&self, client: &Client) -> Result<Result<(), Vec<OutOfRange>>, Error> {
         let mut all = Vec::new();
         for counter in &self.0 {
             let request = v1::GetVmRequest { vm: counter.vm.clone(), ..Default::default() };
@@ -128,7 +128,7 @@ impl Counters {
 }
 
 impl Counter {
-    fn check(&self, value: Option<u64>) -> Option<Lost> {
+    fn check(&self, value: Option<u64>) -> Option<OutOfRange> {
         let acknowledged = self.acknowledged.load(Ordering::SeqCst);
         let attempted = self.attempted.load(Ordering::SeqCst);
         match value {
@@ -136,7 +136,7 @@ impl Counter {
                 self.acknowledged.store(seen, Ordering::SeqCst);
                 None
             }
-            _ => Some(Lost { vm: self.vm.clone(), value, acknowledged, attempted }),
+            _ => Some(OutOfRange { vm: self.vm.clone(), value, acknowledged, attempted }),
         }
     }
 }

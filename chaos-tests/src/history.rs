@@ -78,11 +78,11 @@ impl History {
     pub(crate) fn begin(file: &Path) -> io::Result<Arc<History>> {
         let begun = Instant::now();
         let now_ns = move || u64::try_from(begun.elapsed().as_nanos()).unwrap_or(u64::MAX);
-        Ok(History::timed(BufWriter::new(File::create(file)?), now_ns))
+        Ok(History::with_clock(BufWriter::new(File::create(file)?), now_ns))
     }
 
     /// Starts a history with a custom clock.
-    pub(crate) fn timed(
+    pub(crate) fn with_clock(
         out: impl Write + Send + 'static,
         now_ns: impl Fn() -> u64 + Send + Sync + 'static,
     ) -> Arc<History> {
@@ -135,7 +135,7 @@ impl History {
         self.lines.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn note(&self, mut event: Event) {
+    fn record(&self, mut event: Event) {
         let mut lines = self.lines();
         // Read the time under the lock, so that lines are in time order.
         event.time_ns = self.now_ns();
@@ -158,8 +158,8 @@ pub(crate) struct Process {
 impl Process {
     /// Records an invocation. Call it before sending the request.
     pub(crate) fn invoke(&mut self, f: &'static str, key: &str, value: Value) -> Call<'_> {
-        let call = Call { process: self, f, key: key.to_owned(), answered: false };
-        call.note(Kind::Invoke, value, None);
+        let call = Call { process: self, f, key: key.to_owned(), completed: false };
+        call.record(Kind::Invoke, value, None);
         call
     }
 }
@@ -170,52 +170,62 @@ pub(crate) struct Call<'a> {
     process: &'a mut Process,
     f: &'static str,
     key: String,
-    answered: bool,
+    completed: bool,
 }
 
 impl Call<'_> {
     /// Records that it took effect.
     pub(crate) fn ok(mut self, value: Value) {
-        self.answered = true;
-        self.note(Kind::Ok, value, None);
+        self.completed = true;
+        self.record(Kind::Ok, value, None);
     }
 
     /// Records that it did not take effect, and never will.
-    pub(crate) fn fail(mut self, why: String) {
-        self.answered = true;
-        self.note(Kind::Fail, Value::Null, Some(why));
+    pub(crate) fn fail(mut self, reason: String) {
+        self.completed = true;
+        self.record(Kind::Fail, Value::Null, Some(reason));
     }
 
     /// Records the result of a read. Any error is a `fail`, since a read has no effect.
-    pub(crate) fn hear_of<A>(self, answer: &Result<A, client::Error>, value: impl Fn(&A) -> Value) {
-        match answer {
-            Ok(answer) => self.ok(value(answer)),
-            Err(error) => self.fail(word(error)),
+    pub(crate) fn record_read<A>(
+        self,
+        response: &Result<A, client::Error>,
+        value: impl Fn(&A) -> Value,
+    ) {
+        match response {
+            Ok(response) => self.ok(value(response)),
+            Err(error) => self.fail(reason_or_message(error)),
         }
     }
 
     /// Records the result of a write. A definite refusal is a `fail`, and any other error is indeterminate.
-    pub(crate) fn hear<A>(self, answer: &Result<A, client::Error>, value: impl Fn(&A) -> Value) {
-        match answer {
-            Ok(answer) => self.ok(value(answer)),
-            Err(error @ client::Error::Refused(_)) if is_final(error) => self.fail(word(error)),
-            Err(error) => self.info(word(error)),
+    pub(crate) fn record_write<A>(
+        self,
+        response: &Result<A, client::Error>,
+        value: impl Fn(&A) -> Value,
+    ) {
+        match response {
+            Ok(response) => self.ok(value(response)),
+            Err(error @ client::Error::Refused(_)) if is_definite(error) => {
+                self.fail(reason_or_message(error))
+            }
+            Err(error) => self.info(reason_or_message(error)),
         }
     }
 
     /// Records it as indeterminate.
-    pub(crate) fn info(mut self, why: String) {
-        self.unknown(Some(why));
+    pub(crate) fn info(mut self, reason: String) {
+        self.unknown(Some(reason));
     }
 
-    fn unknown(&mut self, why: Option<String>) {
-        self.answered = true;
-        self.note(Kind::Info, Value::Null, why);
+    fn unknown(&mut self, reason: Option<String>) {
+        self.completed = true;
+        self.record(Kind::Info, Value::Null, reason);
         self.process.number = self.process.history.next_process();
     }
 
-    fn note(&self, kind: Kind, value: Value, error: Option<String>) {
-        self.process.history.note(Event {
+    fn record(&self, kind: Kind, value: Value, error: Option<String>) {
+        self.process.history.record(Event {
             index: 0,
             time_ns: 0,
             process: self.process.number,
@@ -231,7 +241,7 @@ impl Call<'_> {
 
 impl Drop for Call<'_> {
     fn drop(&mut self) {
-        if !self.answered {
+        if !self.completed {
             self.unknown(None);
         }
     }
@@ -239,7 +249,7 @@ impl Drop for Call<'_> {
 
 /// Whether a refusal is definite, even after an earlier attempt without a response. The state machine looks up the
 /// request id first, and these conditions are permanent.
-fn is_final(error: &client::Error) -> bool {
+fn is_definite(error: &client::Error) -> bool {
     matches!(
         error.reason().as_str(),
         "ETAG_MISMATCH" | "LOCK_HELD" | "FENCED" | "NOT_FOUND" | TOO_OLD
@@ -247,7 +257,7 @@ fn is_final(error: &client::Error) -> bool {
 }
 
 /// Returns an error's stable reason, or else its message.
-fn word(error: &client::Error) -> String {
+fn reason_or_message(error: &client::Error) -> String {
     let reason = error.reason();
     if reason.is_empty() { error.to_string() } else { reason }
 }
@@ -268,7 +278,7 @@ pub(crate) enum End {
 pub(crate) struct Operation {
     pub f: String,
     pub key: String,
-    pub asked: Value,
+    pub arguments: Value,
     pub invoked_ns: u64,
     pub end: End,
 }
@@ -284,7 +294,7 @@ pub(crate) fn operations(events: &[Event], model: &str) -> Vec<Operation> {
                 all.push(Operation {
                     f: event.f.clone(),
                     key: event.key.clone(),
-                    asked: event.value.clone(),
+                    arguments: event.value.clone(),
                     invoked_ns: event.time_ns,
                     end: End::Unknown,
                 });

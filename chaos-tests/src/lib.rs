@@ -3,10 +3,11 @@
 //! A [`run`] starts a lab cluster. Clients use it while the nemesis injects several faults at a time, each with
 //! evidence that it took effect. Checkers then verify the [history](history) of the clients' operations.
 
-mod afterwards;
 mod checker;
+mod clients;
 mod counters;
 mod fault;
+mod final_checks;
 mod history;
 mod nemesis;
 mod page;
@@ -15,14 +16,13 @@ mod run;
 mod simulation;
 mod soak;
 mod summary;
-mod users;
 mod workload;
 
-pub use checker::{Judgement, Violation};
-pub use counters::{Counters, Lost, Writers};
-pub use nemesis::{Reign, Strike};
-pub use renting::{Rented, RentingPlan, rent};
-pub use run::{Plan, is_possible, judge_file, notices, run};
-pub use simulation::{Simulated, SimulationPlan, simulate};
+pub use checker::{CheckResult, Violation};
+pub use counters::{Counters, OutOfRange, Writers};
+pub use nemesis::{InjectedFault, LeaderTerm};
+pub use renting::{RentingPlan, RentingResult, rent};
+pub use run::{Plan, check_file, is_detected, is_possible, run};
+pub use simulation::{SimulationPlan, SimulationResult, simulate};
 pub use soak::Soak;
-pub use summary::{Counts, Struck, Summary};
+pub use summary::{Counts, FaultStats, Summary};

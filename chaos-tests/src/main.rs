@@ -1,9 +1,5 @@
 //! The command line for fault tests, simulations and soak tests.
-#![allow(
-    clippy::print_stdout,
-    clippy::print_stderr,
-    reason = "a run reports to the terminal"
-)]
+#![allow(clippy::print_stdout, clippy::print_stderr, reason = "a run reports to the terminal")]
 
 use std::{
     os::unix::process::{CommandExt, ExitStatusExt},
@@ -17,8 +13,8 @@ use anyhow::{Context, Result, bail};
 use clap::{Args, Parser, Subcommand};
 use lab::InjectedBug;
 use novacron_chaos_tests::{
-    Plan, RentingPlan, SimulationPlan, Soak, Summary, is_possible, judge_file, notices, rent, run,
-    simulate,
+    Plan, RentingPlan, SimulationPlan, Soak, Summary, check_file, is_detected, is_possible, rent,
+    run, simulate,
 };
 
 /// Runs clusters of real processes under faults, and checks their invariants.
@@ -43,11 +39,11 @@ enum Command {
     /// Inject each known bug in turn, and run until it is detected.
     Planted(Planted),
     /// Rent machines from five simulated providers, under every cloud fault and node kills. Needs no root.
-    Rent(Renting),
+    Rent(RentArgs),
     /// Simulate clusters deterministically, one for each seed.
     Simulate(Simulate),
     /// Repeat runs up to a total time under faults. Resumes an interrupted series.
-    Soak(Soaking),
+    Soak(SoakArgs),
     /// Check a saved history.
     Judge {
         /// A `history.jsonl`.
@@ -56,7 +52,7 @@ enum Command {
 }
 
 #[derive(Args)]
-struct Soaking {
+struct SoakArgs {
     /// The total time under faults, hours.
     #[arg(long)]
     hours: f64,
@@ -75,7 +71,7 @@ struct Soaking {
 }
 
 #[derive(Args)]
-struct Renting {
+struct RentArgs {
     /// The seed of all random choices; random by default.
     #[arg(long)]
     seed: Option<u64>,
@@ -183,40 +179,40 @@ async fn main() -> ExitCode {
 async fn execute(command: Command) -> Result<ExitCode> {
     match command {
         Command::Run(Run { seed, options }) => {
-            make(seed.unwrap_or_else(|| fastrand::u64(..)), options).await
+            run_once(seed.unwrap_or_else(|| fastrand::u64(..)), options).await
         }
-        Command::Replay { seed, options } => make(seed, options).await,
+        Command::Replay { seed, options } => run_once(seed, options).await,
         Command::Planted(Planted { seconds, out }) => {
             let mut code = ExitCode::SUCCESS;
             for bug in InjectedBug::NODE {
                 println!("{bug}");
                 let options = Options { nodes: 5, seconds, previous: None, bug, out: out.clone() };
-                if make(fastrand::u64(..), options).await? != ExitCode::SUCCESS {
+                if run_once(fastrand::u64(..), options).await? != ExitCode::SUCCESS {
                     println!("{bug} was not detected");
                     code = ExitCode::FAILURE;
                 }
             }
-            if !simulation_notices(InjectedBug::RestoresLeader)? {
+            if !simulation_detects(InjectedBug::RestoresLeader)? {
                 code = ExitCode::FAILURE;
             }
             // Only a renting run can detect this bug.
             let bug = InjectedBug::RetryWithoutLooking;
             println!("{bug}");
-            if make_rented(Renting { seed: None, vms: 20, bug, out }).await? != ExitCode::SUCCESS {
+            if run_renting(RentArgs { seed: None, vms: 20, bug, out }).await? != ExitCode::SUCCESS {
                 println!("{bug} was not detected");
                 code = ExitCode::FAILURE;
             }
             Ok(code)
         }
-        Command::Rent(renting) => make_rented(renting).await,
-        Command::Simulate(asked) if asked.inside => simulate_all(&asked),
-        Command::Simulate(asked) => simulate_apart(&asked),
+        Command::Rent(renting) => run_renting(renting).await,
+        Command::Simulate(args) if args.inside => simulate_all(&args),
+        Command::Simulate(args) => simulate_in_child(&args),
         Command::Soak(soaking) => soak(soaking).await,
         Command::Judge { history } => {
-            let judgement = judge_file(&history)
+            let result = check_file(&history)
                 .with_context(|| format!("cannot read {}", history.display()))?;
-            println!("{}", serde_json::to_string_pretty(&judgement)?);
-            let good = judgement.violations.is_empty() && judgement.undecided.is_empty();
+            println!("{}", serde_json::to_string_pretty(&result)?);
+            let good = result.violations.is_empty() && result.undecided.is_empty();
             Ok(if good { ExitCode::SUCCESS } else { ExitCode::FAILURE })
         }
     }
@@ -227,48 +223,48 @@ const SIGABRT: i32 = 6;
 /// Simulates in a child process, since injected bugs and stopped clocks apply to a whole process. Real time must not
 /// pass there: the HTTP/2 library expires streams by it, which changes the order in which the waiters on a broken
 /// connection are woken.
-fn simulate_apart(asked: &Simulate) -> Result<ExitCode> {
-    if asked.trace.is_some() && asked.count > 1 {
+fn simulate_in_child(args: &Simulate) -> Result<ExitCode> {
+    if args.trace.is_some() && args.count > 1 {
         bail!("--trace is for one seed");
     }
-    let mut apart = std::process::Command::new(std::env::current_exe()?);
-    apart.args(std::env::args_os().skip(1)).arg("--inside").envs(asked.bug.environment());
-    if asked.seed.is_none() {
+    let mut child = std::process::Command::new(std::env::current_exe()?);
+    child.args(std::env::args_os().skip(1)).arg("--inside").envs(args.bug.environment());
+    if args.seed.is_none() {
         // With stopped clocks, the child would always draw the same seed.
-        apart.args(["--seed", &fastrand::u64(..1 << 48).to_string()]);
+        child.args(["--seed", &fastrand::u64(..1 << 48).to_string()]);
     }
     match lab::stopped_clocks() {
-        Ok(stopped) => drop(apart.envs(stopped)),
-        Err(why) => eprintln!("a seed may not repeat exactly: {why}"),
+        Ok(stopped) => drop(child.envs(stopped)),
+        Err(reason) => eprintln!("a seed may not repeat exactly: {reason}"),
     }
-    if asked.bug == InjectedBug::Nothing {
-        return Err(apart.exec().into());
+    if args.bug == InjectedBug::Nothing {
+        return Err(child.exec().into());
     }
-    let ended = apart.status()?;
+    let ended = child.status()?;
     // A leader panics if it finds a log shorter than before, and a second panic during unwinding aborts the process.
-    let aborted = ended.signal() == Some(SIGABRT) && asked.bug == InjectedBug::NeverSyncs;
-    let noticed = ended.code() == Some(1) || aborted;
-    println!("{} was {}detected", asked.bug, if noticed { "" } else { "not " });
-    Ok(if noticed { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+    let aborted = ended.signal() == Some(SIGABRT) && args.bug == InjectedBug::NeverSyncs;
+    let detected = ended.code() == Some(1) || aborted;
+    println!("{} was {}detected", args.bug, if detected { "" } else { "not " });
+    Ok(if detected { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
 /// Whether any of many simulated seeds detects a bug. Real processes cannot trigger it: a restart takes longer than an
 /// election.
-fn simulation_notices(bug: InjectedBug) -> Result<bool> {
+fn simulation_detects(bug: InjectedBug) -> Result<bool> {
     const SEEDS: &str = "100";
     let begun = Instant::now();
     println!("{bug}, simulated");
     let mut simulate = std::process::Command::new(std::env::current_exe()?);
     simulate.args(["simulate", "--count", SEEDS, "--break", &bug.to_string()]);
-    let noticed = simulate.status()?.success();
+    let detected = simulate.status()?.success();
     println!("after {:.0?}", begun.elapsed());
-    Ok(noticed)
+    Ok(detected)
 }
 
 /// Simulates every seed, on as many threads as there are processors.
-fn simulate_all(asked: &Simulate) -> Result<ExitCode> {
-    let stops = asked.stop_at_first || asked.bug != InjectedBug::Nothing;
-    let first = asked.seed.unwrap_or_else(|| fastrand::u64(..1 << 48));
+fn simulate_all(args: &Simulate) -> Result<ExitCode> {
+    let stops = args.stop_at_first || args.bug != InjectedBug::Nothing;
+    let first = args.seed.unwrap_or_else(|| fastrand::u64(..1 << 48));
     let next = AtomicU64::new(first);
     let bad = AtomicU64::new(0);
     let threads = std::thread::available_parallelism()?.get();
@@ -276,23 +272,23 @@ fn simulate_all(asked: &Simulate) -> Result<ExitCode> {
         loop {
             let seed = next.fetch_add(1, Ordering::Relaxed);
             let found = stops && bad.load(Ordering::Relaxed) > 0;
-            if seed >= first + asked.count || found {
+            if seed >= first + args.count || found {
                 return Ok(());
             }
             let plan = SimulationPlan {
                 seed,
-                nodes: asked.nodes.into(),
-                storm: Duration::from_secs(asked.seconds),
-                trace: asked.trace.clone(),
+                nodes: args.nodes.into(),
+                fault_time: Duration::from_secs(args.seconds),
+                trace: args.trace.clone(),
             };
             let simulated = simulate(&plan)?;
             println!("{}", serde_json::to_string(&simulated)?);
-            let well = if asked.bug == InjectedBug::Nothing {
+            let passed = if args.bug == InjectedBug::Nothing {
                 simulated.is_good()
             } else {
-                !notices(asked.bug, &simulated.violations)
+                !is_detected(args.bug, &simulated.violations)
             };
-            if !well {
+            if !passed {
                 bad.fetch_add(1, Ordering::Relaxed);
             }
         }
@@ -304,16 +300,16 @@ fn simulate_all(asked: &Simulate) -> Result<ExitCode> {
         })
     })?;
     let bad = bad.into_inner();
-    println!("{bad} of {} seeds failed", next.into_inner().min(first + asked.count) - first);
+    println!("{bad} of {} seeds failed", next.into_inner().min(first + args.count) - first);
     Ok(if bad == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
 /// Runs a soak test. Stops at the first run that fails.
 async fn soak(
-    Soaking { hours, segment_minutes, nodes, previous, out }: Soaking,
+    SoakArgs { hours, segment_minutes, nodes, previous, out }: SoakArgs,
 ) -> Result<ExitCode> {
     let mut soak = Soak::load(&out)?;
-    while (soak.storm_s() as f64) < hours * 3_600.0 {
+    while (soak.fault_time_s() as f64) < hours * 3_600.0 {
         let options = Options {
             nodes,
             seconds: segment_minutes * 60,
@@ -321,7 +317,7 @@ async fn soak(
             bug: InjectedBug::Nothing,
             out: out.clone(),
         };
-        let summary = summarize(fastrand::u64(..), options).await?;
+        let summary = run_and_print(fastrand::u64(..), options).await?;
         soak.add(&summary, &out)?;
         if !summary.is_good() {
             println!("{soak}");
@@ -332,19 +328,19 @@ async fn soak(
     Ok(ExitCode::SUCCESS)
 }
 
-async fn make(seed: u64, options: Options) -> Result<ExitCode> {
+async fn run_once(seed: u64, options: Options) -> Result<ExitCode> {
     let bug = options.bug;
-    let summary = summarize(seed, options).await?;
+    let summary = run_and_print(seed, options).await?;
     let good = if bug == InjectedBug::Nothing {
         summary.is_good()
     } else {
-        notices(bug, &summary.violations)
+        is_detected(bug, &summary.violations)
     };
     Ok(if good { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
 /// Runs the renting test. With an injected bug, it succeeds only if the bug is detected.
-async fn make_rented(Renting { seed, vms, bug, out }: Renting) -> Result<ExitCode> {
+async fn run_renting(RentArgs { seed, vms, bug, out }: RentArgs) -> Result<ExitCode> {
     let seed = seed.unwrap_or_else(|| fastrand::u64(..));
     let out = out.join(format!("rent-{seed}"));
     let plan = RentingPlan { seed, vms, bug, programs: programs()?, out };
@@ -354,7 +350,7 @@ async fn make_rented(Renting { seed, vms, bug, out }: Renting) -> Result<ExitCod
     let good = if bug == InjectedBug::Nothing {
         rented.is_good()
     } else {
-        notices(bug, &rented.violations)
+        is_detected(bug, &rented.violations)
     };
     Ok(if good { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
@@ -365,19 +361,19 @@ fn programs() -> Result<PathBuf> {
     Ok(me.parent().context("this program has no directory")?.to_owned())
 }
 
-async fn summarize(seed: u64, options: Options) -> Result<Summary> {
-    if let Err(why) = is_possible() {
-        bail!("{why}");
+async fn run_and_print(seed: u64, options: Options) -> Result<Summary> {
+    if let Err(reason) = is_possible() {
+        bail!("{reason}");
     }
     // Nodes have their own working directories, so the path must be absolute.
-    let whole = |file: PathBuf| {
+    let absolute = |file: PathBuf| {
         file.canonicalize().with_context(|| format!("cannot find {}", file.display()))
     };
-    let previous = options.previous.map(whole);
+    let previous = options.previous.map(absolute);
     let plan = Plan {
         seed,
         nodes: usize::from(options.nodes),
-        storm: Duration::from_secs(options.seconds),
+        fault_time: Duration::from_secs(options.seconds),
         previous: previous.transpose()?,
         bug: options.bug,
         programs: programs()?,

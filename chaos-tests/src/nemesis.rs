@@ -7,7 +7,7 @@ use serde::Serialize;
 use tokio::time::Instant;
 
 use crate::{
-    fault::{Fault, KINDS, Kind, Lane, Site},
+    fault::{Fault, FaultContext, KINDS, Kind, Lane},
     history::History,
 };
 
@@ -16,27 +16,27 @@ const FAULT_MS: std::ops::Range<u64> = 2_000..7_000;
 const LONG_MS: std::ops::Range<u64> = 12_000..20_000;
 const QUIET_MS: std::ops::Range<u64> = 1_000..5_000;
 /// How many times a favoured kind occurs in a round.
-const OFTEN: usize = 4;
+const FAVOURED_WEIGHT: usize = 4;
 /// The interval for polling the leader.
-const LOOK: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Biases the choice of faults.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Leaning {
+pub(crate) struct FaultBias {
     /// The favoured kinds.
-    pub often: &'static [&'static str],
+    pub favoured: &'static [&'static str],
     /// One fault in this many outlasts a host's lease; half as often for a kind that has no evidence yet.
     pub long_one_in: u8,
 }
 
-impl Leaning {
+impl FaultBias {
     /// No bias.
-    pub(crate) const NONE: Leaning = Leaning { often: &[], long_one_in: 5 };
+    pub(crate) const NONE: FaultBias = FaultBias { favoured: &[], long_one_in: 5 };
 }
 
 /// An injected fault. Times are nanoseconds since the run began.
 #[derive(Clone, Debug, Serialize)]
-pub struct Strike {
+pub struct InjectedFault {
     /// The name of its kind.
     pub kind: &'static str,
     /// When it was injected.
@@ -48,14 +48,16 @@ pub struct Strike {
     /// Whether the leader was among them.
     pub leader: bool,
     /// The evidence that it took effect, if any.
-    pub proof: Option<String>,
+    #[serde(rename = "proof")]
+    pub evidence: Option<String>,
     /// Why there is no evidence.
-    pub doubt: Option<String>,
+    #[serde(rename = "doubt")]
+    pub no_evidence: Option<String>,
 }
 
 /// A period with one leader and term, as the nodes reported it.
 #[derive(Clone, Copy, Debug, Serialize)]
-pub struct Reign {
+pub struct LeaderTerm {
     /// Its start, nanoseconds since the run began.
     pub since_ns: u64,
     /// The leader, numbered from 0; `None` if it was unknown.
@@ -66,55 +68,54 @@ pub struct Reign {
 
 /// The nemesis' log of faults and leaders.
 #[derive(Debug, Default)]
-pub(crate) struct Storm {
-    pub strikes: Vec<Strike>,
-    pub reigns: Vec<Reign>,
+pub(crate) struct FaultLog {
+    pub injections: Vec<InjectedFault>,
+    pub leader_terms: Vec<LeaderTerm>,
     /// Nodes that exited by themselves or misbehaved, each with a description.
-    pub ended: BTreeSet<(usize, String)>,
+    pub violations: BTreeSet<(usize, String)>,
 }
 
-impl Storm {
+impl FaultLog {
     /// Returns the kinds that have not yet provably affected the leader.
     pub(crate) fn missing(&self) -> Vec<&'static str> {
         let hit = |kind: &str| {
-            let mut strikes = self.strikes.iter().filter(|strike| strike.kind == kind);
-            strikes.any(|strike| strike.leader && strike.proof.is_some())
+            let mut injections = self.injections.iter().filter(|injection| injection.kind == kind);
+            injections.any(|injection| injection.leader && injection.evidence.is_some())
         };
         KINDS.iter().map(|kind| kind.name).filter(|kind| !hit(kind)).collect()
     }
 }
 
 /// The schedule of one lane.
-struct Course {
+struct Schedule {
     /// The kinds that are left in this round.
     round: Vec<&'static Kind>,
     lane: Lane,
-    leaning: Leaning,
+    bias: FaultBias,
     random: fastrand::Rng,
     next: Instant,
     /// The next fault, if it could not be injected yet.
-    drawn: Option<Turn>,
-    under_way: Option<(Box<dyn Fault>, Strike)>,
+    drawn: Option<NextFault>,
+    active: Option<(Box<dyn Fault>, InjectedFault)>,
 }
 
 /// A lane's next fault. It is drawn once, however long it waits for a target.
-struct Turn {
+struct NextFault {
     kind: &'static Kind,
     at_leader: bool,
     /// The random numbers for the fault itself.
     random: fastrand::Rng,
-    lasts: Duration,
+    duration: Duration,
 }
 
-impl Course {
-    fn new(lane: Lane, seed: u64, leaning: Leaning) -> Course {
+impl Schedule {
+    fn new(lane: Lane, seed: u64, bias: FaultBias) -> Schedule {
         // Each lane has its own generator, so that its draws do not depend on the other lanes.
         let random = fastrand::Rng::with_seed(seed ^ (lane as u64 + 1));
-        let (next, drawn, under_way) = (Instant::now(), None, None);
-        let mut course =
-            Course { round: Vec::new(), lane, leaning, random, next, drawn, under_way };
-        course.next = Instant::now() + course.duration(QUIET_MS);
-        course
+        let (next, drawn, active) = (Instant::now(), None, None);
+        let mut schedule = Schedule { round: Vec::new(), lane, bias, random, next, drawn, active };
+        schedule.next = Instant::now() + schedule.duration(QUIET_MS);
+        schedule
     }
 
     fn duration(&mut self, ms: std::ops::Range<u64>) -> Duration {
@@ -122,36 +123,36 @@ impl Course {
     }
 
     /// Draws the next fault. The kinds in `missing` come first in a round.
-    fn draw(&mut self, missing: &[&str]) -> Turn {
+    fn draw(&mut self, missing: &[&str]) -> NextFault {
         if let Some(drawn) = self.drawn.take() {
             return drawn;
         }
         if self.round.is_empty() {
-            let often = |kind: &Kind| self.leaning.often.contains(&kind.name);
-            let times = |kind: &Kind| if often(kind) { OFTEN } else { 1 };
-            let ours = KINDS.iter().filter(|kind| kind.lane == self.lane);
-            self.round = ours.flat_map(|kind| std::iter::repeat_n(kind, times(kind))).collect();
+            let favoured = |kind: &Kind| self.bias.favoured.contains(&kind.name);
+            let times = |kind: &Kind| if favoured(kind) { FAVOURED_WEIGHT } else { 1 };
+            let in_lane = KINDS.iter().filter(|kind| kind.lane == self.lane);
+            self.round = in_lane.flat_map(|kind| std::iter::repeat_n(kind, times(kind))).collect();
             self.random.shuffle(&mut self.round);
             // Kinds are popped from the end.
-            self.round.sort_by_key(|kind| missing.contains(&kind.name) || often(kind));
+            self.round.sort_by_key(|kind| missing.contains(&kind.name) || favoured(kind));
         }
         let kind = self.round.pop().expect("every lane has kinds");
         let at_leader = self.random.bool() || missing.contains(&kind.name);
         // Kinds without evidence are less often long, so that they are retried sooner.
-        let one_in = self.leaning.long_one_in * if missing.contains(&kind.name) { 2 } else { 1 };
-        let is_long = self.random.u8(..one_in) == 0 || kind.is_slow;
-        let lasts = self.duration(if is_long { LONG_MS } else { FAULT_MS });
+        let one_in = self.bias.long_one_in * if missing.contains(&kind.name) { 2 } else { 1 };
+        let is_long = self.random.u8(..one_in) == 0 || kind.is_long;
+        let duration = self.duration(if is_long { LONG_MS } else { FAULT_MS });
         let random = self.random.fork();
-        Turn { kind, at_leader, random, lasts }
+        NextFault { kind, at_leader, random, duration }
     }
 }
 
 pub(crate) struct Nemesis<'a> {
     pub seed: u64,
-    pub leaning: Leaning,
-    pub site: &'a mut Site,
+    pub bias: FaultBias,
+    pub ctx: &'a mut FaultContext,
     pub history: &'a History,
-    pub tell: &'a (dyn Fn(&str) + Sync),
+    pub report: &'a (dyn Fn(&str) + Sync),
 }
 
 impl Nemesis<'_> {
@@ -159,93 +160,93 @@ impl Nemesis<'_> {
     ///
     /// # Errors
     /// If a fault cannot be injected or healed, which invalidates the run.
-    pub(crate) async fn rage(
+    pub(crate) async fn run(
         &mut self,
-        mut is_enough: impl FnMut(&Storm) -> bool,
-    ) -> Result<Storm> {
-        let mut storm = Storm::default();
-        let mut courses = Lane::ALL.map(|lane| Course::new(lane, self.seed, self.leaning));
-        while !is_enough(&storm) {
-            self.site.tidy().await?;
-            self.note_leader(&mut storm).await?;
-            for course in &mut courses {
-                if Instant::now() < course.next {
+        mut is_enough: impl FnMut(&FaultLog) -> bool,
+    ) -> Result<FaultLog> {
+        let mut log = FaultLog::default();
+        let mut schedules = Lane::ALL.map(|lane| Schedule::new(lane, self.seed, self.bias));
+        while !is_enough(&log) {
+            self.ctx.clean_up().await?;
+            self.record_leader(&mut log).await?;
+            for schedule in &mut schedules {
+                if Instant::now() < schedule.next {
                     continue;
                 }
-                if course.under_way.is_some() {
-                    self.mend(course, &mut storm).await?;
+                if schedule.active.is_some() {
+                    self.heal(schedule, &mut log).await?;
                 } else {
-                    self.inject(course, &mut storm).await?;
+                    self.inject(schedule, &mut log).await?;
                 }
             }
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
-        for course in &mut courses {
-            self.mend(course, &mut storm).await?;
+        for schedule in &mut schedules {
+            self.heal(schedule, &mut log).await?;
         }
-        storm.strikes.sort_by_key(|strike| strike.begun_ns);
-        Ok(storm)
+        log.injections.sort_by_key(|injection| injection.begun_ns);
+        Ok(log)
     }
 
-    async fn note_leader(&mut self, storm: &mut Storm) -> Result<()> {
-        storm.ended.extend(self.site.restart_ended()?);
-        let Some(term) = self.site.find_leader().await else { return Ok(()) };
-        let (since_ns, leader) = (self.history.now_ns(), self.site.leader);
-        let last = storm.reigns.last();
+    async fn record_leader(&mut self, log: &mut FaultLog) -> Result<()> {
+        log.violations.extend(self.ctx.restart_exited()?);
+        let Some(term) = self.ctx.find_leader().await else { return Ok(()) };
+        let (since_ns, leader) = (self.history.now_ns(), self.ctx.leader);
+        let last = log.leader_terms.last();
         if last.is_none_or(|last| (last.leader, last.term) != (leader, term)) {
-            storm.reigns.push(Reign { since_ns, leader, term });
+            log.leader_terms.push(LeaderTerm { since_ns, leader, term });
         }
         Ok(())
     }
 
-    async fn inject(&mut self, course: &mut Course, storm: &mut Storm) -> Result<()> {
-        let turn = course.draw(&storm.missing());
+    async fn inject(&mut self, schedule: &mut Schedule, log: &mut FaultLog) -> Result<()> {
+        let next = schedule.draw(&log.missing());
         // The leader may have changed since the last poll.
-        self.note_leader(storm).await?;
-        let (kind, lasts) = (turn.kind, turn.lasts);
-        self.site.at_leader = turn.at_leader;
-        self.site.random = turn.random.clone();
+        self.record_leader(log).await?;
+        let (kind, duration) = (next.kind, next.duration);
+        self.ctx.targets_leader = next.at_leader;
+        self.ctx.random = next.random.clone();
         let (mut fault, begun_ns) = ((kind.make)(), self.history.now_ns());
-        let lacks_leader = turn.at_leader && self.site.leader.is_none();
+        let lacks_leader = next.at_leader && self.ctx.leader.is_none();
         let nodes = if lacks_leader {
             Vec::new()
         } else {
-            fault.strike(self.site).await.with_context(|| format!("cannot inject {}", kind.name))?
+            fault.inject(self.ctx).await.with_context(|| format!("cannot inject {}", kind.name))?
         };
         if nodes.is_empty() {
             // Retry when a target is available.
-            course.drawn = Some(turn);
-            course.next = Instant::now() + LOOK;
+            schedule.drawn = Some(next);
+            schedule.next = Instant::now() + POLL_INTERVAL;
             return Ok(());
         }
-        let leader = self.site.leader.is_some_and(|leader| nodes.contains(&leader));
+        let leader = self.ctx.leader.is_some_and(|leader| nodes.contains(&leader));
         let named: Vec<String> = nodes.iter().map(|node| format!("n{}", node + 1)).collect();
         let at_leader = if leader { ", including the leader" } else { "" };
-        (self.tell)(&format!("{} at {}{at_leader}", kind.name, named.join(" ")));
-        let strike = Strike {
+        (self.report)(&format!("{} at {}{at_leader}", kind.name, named.join(" ")));
+        let injection = InjectedFault {
             kind: kind.name,
             begun_ns,
             ended_ns: begun_ns,
             nodes,
             leader,
-            proof: None,
-            doubt: None,
+            evidence: None,
+            no_evidence: None,
         };
-        course.under_way = Some((fault, strike));
-        course.next = Instant::now() + lasts;
+        schedule.active = Some((fault, injection));
+        schedule.next = Instant::now() + duration;
         Ok(())
     }
 
-    async fn mend(&mut self, course: &mut Course, storm: &mut Storm) -> Result<()> {
-        let Some((mut fault, mut strike)) = course.under_way.take() else { return Ok(()) };
-        let proof = fault.mend(self.site).await;
-        match proof.with_context(|| format!("cannot heal {}", strike.kind))? {
-            Ok(proof) => strike.proof = Some(proof),
-            Err(doubt) => strike.doubt = Some(doubt),
+    async fn heal(&mut self, schedule: &mut Schedule, log: &mut FaultLog) -> Result<()> {
+        let Some((mut fault, mut injection)) = schedule.active.take() else { return Ok(()) };
+        let evidence = fault.heal(self.ctx).await;
+        match evidence.with_context(|| format!("cannot heal {}", injection.kind))? {
+            Ok(evidence) => injection.evidence = Some(evidence),
+            Err(no_evidence) => injection.no_evidence = Some(no_evidence),
         }
-        strike.ended_ns = self.history.now_ns();
-        storm.strikes.push(strike);
-        course.next = Instant::now() + course.duration(QUIET_MS);
+        injection.ended_ns = self.history.now_ns();
+        log.injections.push(injection);
+        schedule.next = Instant::now() + schedule.duration(QUIET_MS);
         Ok(())
     }
 }

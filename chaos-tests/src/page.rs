@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use crate::{
     history::{End, Event, operations},
-    nemesis::Storm,
+    nemesis::FaultLog,
     summary::Summary,
     workload::{locks, registers},
 };
@@ -15,9 +15,9 @@ const ROW: usize = 18;
 const LEFT: f64 = 140.0;
 
 /// Returns the page.
-pub(crate) fn render(summary: &Summary, storm: &Storm, events: &[Event]) -> String {
+pub(crate) fn render(summary: &Summary, log: &FaultLog, events: &[Event]) -> String {
     let mut page = String::new();
-    let word = if summary.is_good() { "good" } else { "bad" };
+    let result = if summary.is_good() { "good" } else { "bad" };
     // Writing to a string does not fail.
     let _ = write!(
         page,
@@ -27,16 +27,16 @@ pub(crate) fn render(summary: &Summary, storm: &Storm, events: &[Event]) -> Stri
          svg text{{font:11px system-ui,sans-serif;fill:#222}}.good{{color:#17663b}}.bad{{color:#a3211f}}\
          @media(prefers-color-scheme:dark){{body{{color:#ddd;background:#181818}}pre{{background:#242424}}\
          svg text{{fill:#ddd}}.good{{color:#5fc48d}}.bad{{color:#ee7c76}}}}</style>\
-         <h1>Chaos run {seed}: <span class=\"{word}\">{word}</span></h1>",
+         <h1>Chaos run {seed}: <span class=\"{result}\">{result}</span></h1>",
         seed = summary.seed,
     );
-    page += &timeline(summary, storm, events);
+    page += &timeline(summary, log, events);
     let _ = write!(page, "<pre>{}</pre></html>", escape(&summary.to_string()));
     page
 }
 
 /// Draws the faults, the leaders, and the operations per second.
-fn timeline(summary: &Summary, storm: &Storm, events: &[Event]) -> String {
+fn timeline(summary: &Summary, log: &FaultLog, events: &[Event]) -> String {
     let end_ns = events.last().map_or(1, |event| event.time_ns.max(1));
     let x = |at_ns: u64| LEFT + (WIDTH - LEFT) * at_ns as f64 / end_ns as f64;
     let kinds: Vec<&str> = summary.faults.keys().copied().collect();
@@ -46,28 +46,28 @@ fn timeline(summary: &Summary, storm: &Storm, events: &[Event]) -> String {
     for (row, kind) in kinds.iter().enumerate() {
         let y = row * ROW;
         let _ = write!(svg, "<text x=\"0\" y=\"{}\">{kind}</text>", y + 13);
-        for strike in storm.strikes.iter().filter(|strike| strike.kind == *kind) {
-            let (from, to) = (x(strike.begun_ns), x(strike.ended_ns));
-            let colour = if strike.leader { "#c2483f" } else { "#d9a441" };
+        for fault in log.injections.iter().filter(|fault| fault.kind == *kind) {
+            let (from, to) = (x(fault.begun_ns), x(fault.ended_ns));
+            let colour = if fault.leader { "#c2483f" } else { "#d9a441" };
             let nodes: Vec<String> =
-                strike.nodes.iter().map(|node| format!("n{}", node + 1)).collect();
-            let told = strike.proof.as_ref().or(strike.doubt.as_ref());
+                fault.nodes.iter().map(|node| format!("n{}", node + 1)).collect();
+            let evidence = fault.evidence.as_ref().or(fault.no_evidence.as_ref());
             let _ = write!(
                 svg,
                 "<rect x=\"{from:.1}\" y=\"{}\" width=\"{:.1}\" height=\"12\" rx=\"2\" fill=\"{colour}\"><title>{} · {}</title></rect>",
                 y + 3,
                 (to - from).max(1.0),
                 nodes.join(" "),
-                escape(told.map_or("", String::as_str)),
+                escape(evidence.map_or("", String::as_str)),
             );
         }
     }
     let y = kinds.len() * ROW;
     let _ = write!(svg, "<text x=\"0\" y=\"{}\">leader</text>", y + 13);
-    for (at, reign) in storm.reigns.iter().enumerate() {
-        let until = storm.reigns.get(at + 1).map_or(end_ns, |next| next.since_ns);
-        let Some(leader) = reign.leader else { continue };
-        let (from, to) = (x(reign.since_ns), x(until));
+    for (at, term) in log.leader_terms.iter().enumerate() {
+        let until = log.leader_terms.get(at + 1).map_or(end_ns, |next| next.since_ns);
+        let Some(leader) = term.leader else { continue };
+        let (from, to) = (x(term.since_ns), x(until));
         let shade = 40 + leader * 8 % 40;
         let _ = write!(
             svg,
@@ -75,7 +75,7 @@ fn timeline(summary: &Summary, storm: &Storm, events: &[Event]) -> String {
             y + 3,
             (to - from).max(1.0),
             leader + 1,
-            reign.term,
+            term.term,
         );
     }
     svg += &bars(events, end_ns, y + ROW, &x);
@@ -99,22 +99,22 @@ fn bars(events: &[Event], end_ns: u64, top: usize, x: &impl Fn(u64) -> f64) -> S
             *count += 1;
         }
     }
-    let most = done.iter().zip(&unknown).map(|(one, other)| one + other).max().unwrap_or(1).max(1);
-    let mut svg = format!("<text x=\"0\" y=\"{}\">responses, {most}/s</text>", top + 13);
-    let foot = top as f64 + 5.0 + HEIGHT;
+    let max = done.iter().zip(&unknown).map(|(one, other)| one + other).max().unwrap_or(1).max(1);
+    let mut svg = format!("<text x=\"0\" y=\"{}\">responses, {max}/s</text>", top + 13);
+    let baseline = top as f64 + 5.0 + HEIGHT;
     for (second, (done, unknown)) in done.iter().zip(&unknown).enumerate() {
         let from = x(second as u64 * SECOND_NS);
         let width = x((second as u64 + 1) * SECOND_NS) - from;
-        let tall = |count: usize| HEIGHT * count as f64 / most as f64;
+        let height_of = |count: usize| HEIGHT * count as f64 / max as f64;
         let mut bar = |height: f64, above: f64, colour: &str| {
             let _ = write!(
                 svg,
                 "<rect x=\"{from:.1}\" y=\"{:.1}\" width=\"{width:.1}\" height=\"{height:.1}\" fill=\"{colour}\"/>",
-                foot - above - height,
+                baseline - above - height,
             );
         };
-        bar(tall(*done), 0.0, "#4a8f6d");
-        bar(tall(*unknown), tall(*done), "#8a8a86");
+        bar(height_of(*done), 0.0, "#4a8f6d");
+        bar(height_of(*unknown), height_of(*done), "#8a8a86");
     }
     svg
 }

@@ -4,7 +4,7 @@
 //!
 //! The nodes share this machine's network, because a cloud API without TLS is allowed only on loopback.
 
-mod deaths;
+mod node_kills;
 
 use std::{
     fmt,
@@ -16,9 +16,9 @@ use std::{
 use anyhow::{Context, Result, ensure};
 use lab::{Cluster, ClusterOptions, Hosts, InjectedBug, SimulatedCloud, VENDORS};
 
-use self::deaths::Deaths;
+use self::node_kills::NodeKills;
 use crate::{
-    checker::{Judgement, Violation, judge, rentals::there},
+    checker::{CheckResult, Violation, check_history, rentals::existing_vms},
     history::{End, History, Operation, operations},
     workload::{
         Load,
@@ -43,14 +43,14 @@ pub struct RentingPlan {
 
 /// The result of a renting run.
 #[derive(Clone, Debug)]
-pub struct Rented {
+pub struct RentingResult {
     plan: RentingPlan,
     /// The number of VMs created.
-    made: usize,
+    created: usize,
     /// How often a node that rents was killed.
-    deaths: usize,
+    kills: usize,
     /// Planned faults that never occurred.
-    spared: Vec<String>,
+    not_injected: Vec<String>,
     /// The violations; empty if the history is valid.
     pub violations: Vec<Violation>,
     /// VMs whose creation or deletion is indeterminate.
@@ -62,9 +62,9 @@ const NODES: usize = 3;
 const VMS_PER_REGION: usize = 20;
 const REGIONS_EACH: (usize, usize) = (1, 2);
 /// A run with fewer VMs need not inject every fault at every provider.
-const VMS_WHOLE: usize = 100;
+const VMS_FOR_ALL_FAULTS: usize = 100;
 /// With an injected bug, each region drops this many responses at the start.
-const LOST: usize = 8;
+const LOST_RESPONSES: usize = 8;
 /// The period over which VMs are created: a base, and an extra for each VM.
 const TIME_MS: (u64, u64) = (20_000, 250);
 /// With enough workers, only the cloud limits how fast VMs are created.
@@ -74,21 +74,21 @@ const WORKERS_MAX: u64 = 1_000;
 const MACHINE: &str = "small-1";
 /// How long the cluster may take to converge. Drivers wait a minute for a machine that may still appear, and in tests
 /// delete an unwanted machine after another minute.
-const CALM: Duration = Duration::from_secs(300);
+const CONVERGE_TIMEOUT: Duration = Duration::from_secs(300);
 /// The timeout for learning the cloud's prices.
-const PATIENCE: Duration = Duration::from_secs(90);
+const PRICES_TIMEOUT: Duration = Duration::from_secs(90);
 /// The interval between preemptions of spot machines.
-const TAKEN_BACK: Duration = Duration::from_secs(4);
+const PREEMPT_INTERVAL: Duration = Duration::from_secs(4);
 /// The polling interval.
-const LOOK: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The interval between progress messages.
-const TOLD: Duration = Duration::from_secs(15);
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(15);
 
-/// Runs the test. `tell` receives progress messages.
+/// Runs the test. `report` receives progress messages.
 ///
 /// # Errors
 /// If the run was aborted: the cluster did not start, or a node did not restart.
-pub async fn rent(plan: &RentingPlan, tell: impl Fn(&str) + Sync) -> Result<Rented> {
+pub async fn rent(plan: &RentingPlan, report: impl Fn(&str) + Sync) -> Result<RentingResult> {
     std::fs::create_dir_all(&plan.out)?;
     let each = plan.vms / VMS_PER_REGION / VENDORS.len();
     let each = each.clamp(REGIONS_EACH.0, REGIONS_EACH.1);
@@ -99,76 +99,84 @@ pub async fn rent(plan: &RentingPlan, tell: impl Fn(&str) + Sync) -> Result<Rent
         settings: vec![(WORKERS, WORKERS_MAX)],
         ..ClusterOptions::new(NODES, Hosts::Simulated, plan.programs.clone())
     };
-    let mut cluster = Cluster::start(options, |step| tell(step)).await?;
+    let mut cluster = Cluster::start(options, |step| report(step)).await?;
     cluster.await_voters(NODES).await?;
-    offer(&cluster, &cloud, each, &plan.out).await?;
+    add_providers(&cluster, &cloud, each, &plan.out).await?;
 
     let history = History::begin(&plan.out.join("history.jsonl"))?;
     let load = Load::new(&cluster, history.clone())?;
     let mut used = regions.clone();
     if plan.bug != InjectedBug::Nothing {
         // A blind retry rents a second machine only in regions without idempotency keys.
-        used.retain(|region| !region.keeps_keys);
-        cloud.lose_answers(LOST);
+        used.retain(|region| !region.idempotent);
+        cloud.lose_responses(LOST_RESPONSES);
     }
-    cloud.misbehave(plan.seed);
+    cloud.schedule_faults(plan.seed);
     let time = Duration::from_millis(TIME_MS.0 + TIME_MS.1 * plan.vms as u64);
-    tell(&format!("creating {} VMs within {time:.0?}", plan.vms));
-    let mut clients = rentals::make(&load, plan.vms, &used, time, plan.seed);
-    let is_whole = plan.vms >= VMS_WHOLE;
-    let mut deaths = Deaths::new(plan.seed, is_whole);
-    let (is_over, taken_back) = (AtomicBool::new(false), AtomicUsize::new(0));
-    let lives = async {
+    report(&format!("creating {} VMs within {time:.0?}", plan.vms));
+    let mut clients = rentals::spawn_clients(&load, plan.vms, &used, time, plan.seed);
+    let is_complete = plan.vms >= VMS_FOR_ALL_FAULTS;
+    let mut kills = NodeKills::new(plan.seed, is_complete);
+    let (is_over, preempted) = (AtomicBool::new(false), AtomicUsize::new(0));
+    let lifecycles = async {
         while clients.join_next().await.is_some() {}
         is_over.store(true, Ordering::Relaxed);
         Ok::<(), anyhow::Error>(())
     };
-    let deaths_go_on = deaths.go_on(&mut cluster, &regions, &is_over, &tell);
+    let killing = kills.run(&mut cluster, &regions, &is_over, &report);
     tokio::select! {
-        ended = async { tokio::try_join!(lives, deaths_go_on) } => drop(ended?),
-        () = rents_twice(&cloud) => tell("a machine was rented twice"),
-        () = take_back(&cloud, plan.seed, &taken_back) => {}
-        () = tell_progress(&load, &cloud, &tell) => {}
-        () = tokio::time::sleep(time + CALM) => tell("some requests timed out"),
+        ended = async { tokio::try_join!(lifecycles, killing) } => drop(ended?),
+        () = await_duplicate(&cloud) => report("a machine was rented twice"),
+        () = preempt_periodically(&cloud, plan.seed, &preempted) => {}
+        () = report_progress(&load, &cloud, &report) => {}
+        () = tokio::time::sleep(time + CONVERGE_TIMEOUT) => report("some requests timed out"),
     }
     clients.shutdown().await;
-    let mut spared = if is_whole { cloud.spared() } else { Vec::new() };
-    spared.extend(deaths.spared().map(|vendor| format!("{vendor} [a node kill]")));
-    if is_whole && taken_back.load(Ordering::Relaxed) == 0 {
-        spared.push("all providers [a preemption]".to_owned());
+    let mut not_injected = if is_complete { cloud.pending_faults() } else { Vec::new() };
+    not_injected.extend(kills.pending().map(|vendor| format!("{vendor} [a node kill]")));
+    if is_complete && preempted.load(Ordering::Relaxed) == 0 {
+        not_injected.push("all providers [a preemption]".to_owned());
     }
-    cloud.calm();
+    cloud.stop_faults();
     // A run that has failed already need not converge.
-    if cloud.doubled() == 0 {
-        tell("all faults are stopped");
+    if cloud.duplicates() == 0 {
+        report("all faults are stopped");
         for node in 0..NODES {
             if cluster.process_state(node).is_none() {
                 cluster.run(node)?;
             }
             cluster.await_ready(node).await?;
         }
-        settle(&load, &cloud, &tell).await;
-        tell("deleting all VMs");
-        rentals::delete_all(&load, there(&operations(&history.events(), MODEL)).into_values())
-            .await;
-        settle(&load, &cloud, &tell).await;
+        await_billing(&load, &cloud, &report).await;
+        report("deleting all VMs");
+        rentals::delete_all(
+            &load,
+            existing_vms(&operations(&history.events(), MODEL)).into_values(),
+        )
+        .await;
+        await_billing(&load, &cloud, &report).await;
     }
-    rentals::note_doubled(&load, &cloud);
+    rentals::record_duplicates(&load, &cloud);
     history.flush()?;
 
     let events = history.events();
-    let Judgement { violations, undecided, .. } = judge(&events);
+    let CheckResult { violations, undecided, .. } = check_history(&events);
     if !violations.is_empty() {
         for node in 0..NODES {
             std::fs::write(plan.out.join(format!("n{}.log", node + 1)), cluster.log(node))?;
         }
     }
-    let (made, deaths) = (count(&operations(&events, MODEL), "create"), deaths.count);
-    Ok(Rented { plan: plan.clone(), made, deaths, spared, violations, undecided })
+    let (created, kills) = (count(&operations(&events, MODEL), "create"), kills.count);
+    Ok(RentingResult { plan: plan.clone(), created, kills, not_injected, violations, undecided })
 }
 
 /// Adds the providers, with `each` regions each, and waits until all regions have prices.
-async fn offer(cluster: &Cluster, cloud: &SimulatedCloud, each: usize, out: &Path) -> Result<()> {
+async fn add_providers(
+    cluster: &Cluster,
+    cloud: &SimulatedCloud,
+    each: usize,
+    out: &Path,
+) -> Result<()> {
     let credentials = out.canonicalize()?.join("credentials");
     std::fs::write(&credentials, "any text will do")?;
     let credentials = credentials.to_str().context("the path is not UTF-8")?;
@@ -185,7 +193,7 @@ async fn offer(cluster: &Cluster, cloud: &SimulatedCloud, each: usize, out: &Pat
     }
     let offers = VENDORS.map(|vendor| format!("{}=1.00/h,100000.00/h", vendor.name));
     let mut update = vec!["project", "update", "default"];
-    update.extend(offers.iter().flat_map(|offer| ["--rent", offer.as_str()]));
+    update.extend(offers.iter().flat_map(|add_providers| ["--rent", add_providers.as_str()]));
     cluster.novacron(0, &update)?;
     let begun = Instant::now();
     for vendor in &VENDORS {
@@ -193,29 +201,29 @@ async fn offer(cluster: &Cluster, cloud: &SimulatedCloud, each: usize, out: &Pat
             < each
         {
             ensure!(
-                begun.elapsed() < PATIENCE,
-                "not all prices of {} are known after {PATIENCE:?}",
+                begun.elapsed() < PRICES_TIMEOUT,
+                "not all prices of {} are known after {PRICES_TIMEOUT:?}",
                 vendor.name
             );
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
     Ok(())
 }
 
 /// Returns once an order has got a second machine.
-async fn rents_twice(cloud: &SimulatedCloud) {
-    while cloud.doubled() == 0 {
-        tokio::time::sleep(LOOK).await;
+async fn await_duplicate(cloud: &SimulatedCloud) {
+    while cloud.duplicates() == 0 {
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
 /// Preempts a spot machine at intervals, forever.
-async fn take_back(cloud: &SimulatedCloud, seed: u64, count: &AtomicUsize) {
+async fn preempt_periodically(cloud: &SimulatedCloud, seed: u64, count: &AtomicUsize) {
     let mut random = fastrand::Rng::with_seed(seed);
     loop {
-        tokio::time::sleep(TAKEN_BACK).await;
-        count.fetch_add(usize::from(cloud.take_back(&mut random)), Ordering::Relaxed);
+        tokio::time::sleep(PREEMPT_INTERVAL).await;
+        count.fetch_add(usize::from(cloud.preempt(&mut random)), Ordering::Relaxed);
     }
 }
 
@@ -225,61 +233,61 @@ fn count(rows: &[Operation], f: &str) -> usize {
 }
 
 /// Reports progress at intervals, forever.
-async fn tell_progress(load: &Load, cloud: &SimulatedCloud, tell: &(dyn Fn(&str) + Sync)) {
+async fn report_progress(load: &Load, cloud: &SimulatedCloud, report: &(dyn Fn(&str) + Sync)) {
     let begun = Instant::now();
     loop {
-        tokio::time::sleep(TOLD).await;
+        tokio::time::sleep(PROGRESS_INTERVAL).await;
         let rows = operations(&load.history.events(), MODEL);
-        let (made, deleted) = (count(&rows, "create"), count(&rows, "delete"));
-        let (passed, billed) = (begun.elapsed(), cloud.billed().len());
-        tell(&format!(
-            "{passed:.0?}: {made} VMs created, {deleted} deleted, {billed} machines billed"
+        let (created, deleted) = (count(&rows, "create"), count(&rows, "delete"));
+        let (elapsed, billed) = (begun.elapsed(), cloud.billed().len());
+        report(&format!(
+            "{elapsed:.0?}: {created} VMs created, {deleted} deleted, {billed} machines billed"
         ));
     }
 }
 
 /// Waits until the billed machines match the VMs, then records them in the history.
-async fn settle(load: &Load, cloud: &SimulatedCloud, tell: &(dyn Fn(&str) + Sync)) {
-    let there = there(&operations(&load.history.events(), MODEL));
-    let (wanted, begun): (Vec<String>, _) = (there.into_keys().collect(), Instant::now());
-    let settled = async {
+async fn await_billing(load: &Load, cloud: &SimulatedCloud, report: &(dyn Fn(&str) + Sync)) {
+    let vms = existing_vms(&operations(&load.history.events(), MODEL));
+    let (wanted, begun): (Vec<String>, _) = (vms.into_keys().collect(), Instant::now());
+    let converged = async {
         while cloud.billed() != wanted {
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     };
     tokio::select! {
-        () = settled => tell(&format!("billing matches the VMs after {:.0?}", begun.elapsed())),
-        () = tokio::time::sleep(CALM) => tell(&format!("billing differs after {CALM:?}")),
-        () = tell_progress(load, cloud, tell) => {}
+        () = converged => report(&format!("billing matches the VMs after {:.0?}", begun.elapsed())),
+        () = tokio::time::sleep(CONVERGE_TIMEOUT) => report(&format!("billing differs after {CONVERGE_TIMEOUT:?}")),
+        () = report_progress(load, cloud, report) => {}
     }
-    rentals::note_billed(load, cloud);
+    rentals::record_billed(load, cloud);
 }
 
-impl Rented {
+impl RentingResult {
     /// Whether the run is conclusive and has no violation.
     #[must_use]
     pub fn is_good(&self) -> bool {
-        let is_whole = self.made == self.plan.vms && self.deaths > 0;
-        is_whole
-            && self.spared.is_empty()
+        let is_complete = self.created == self.plan.vms && self.kills > 0;
+        is_complete
+            && self.not_injected.is_empty()
             && self.violations.is_empty()
             && self.undecided.is_empty()
     }
 }
 
-impl fmt::Display for Rented {
+impl fmt::Display for RentingResult {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Rented { plan, made, deaths, spared, violations, undecided } = self;
-        for Violation { model, key, what } in violations {
-            writeln!(f, "VIOLATION {model} {key}: {what}")?;
+        let RentingResult { plan, created, kills, not_injected, violations, undecided } = self;
+        for Violation { model, key, message } in violations {
+            writeln!(f, "VIOLATION {model} {key}: {message}")?;
         }
-        for what in spared {
-            writeln!(f, "did not occur: {what}")?;
+        for message in not_injected {
+            writeln!(f, "did not occur: {message}")?;
         }
         let (seed, vms, undecided) = (plan.seed, plan.vms, undecided.len());
         writeln!(
             f,
-            "seed {seed}: {made} of {vms} VMs created, {deaths} kills of nodes that rent"
+            "seed {seed}: {created} of {vms} VMs created, {kills} kills of nodes that rent"
         )?;
         write!(f, "violations {}, undecided {undecided}", violations.len())
     }

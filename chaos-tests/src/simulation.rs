@@ -5,10 +5,10 @@
 //! log's files and sled are left to tests with real processes. Nothing above the store is simulated.
 
 mod clients;
+mod fault_schedule;
 mod node;
 mod nodes;
 mod trace;
-mod weather;
 
 use std::{
     cell::{Cell, RefCell},
@@ -29,13 +29,13 @@ use serde::Serialize;
 use turmoil::Sim;
 
 use crate::{
-    checker::{Violation, judge},
+    checker::{Violation, check_history},
     history::{History, Kind},
 };
-use node::set_slept;
+use fault_schedule::FaultSchedule;
+use node::set_suspended;
 use nodes::Nodes;
 use trace::Trace;
-use weather::Weather;
 
 /// The parameters of a simulation.
 #[derive(Clone, Debug)]
@@ -45,14 +45,14 @@ pub struct SimulationPlan {
     /// The number of nodes.
     pub nodes: u64,
     /// How long to inject faults, in simulated time.
-    pub storm: Duration,
+    pub fault_time: Duration,
     /// The file for the trace, one event per line.
     pub trace: Option<PathBuf>,
 }
 
 /// The result of a simulation.
 #[derive(Clone, Debug, Serialize)]
-pub struct Simulated {
+pub struct SimulationResult {
     /// See [`SimulationPlan::seed`].
     pub seed: u64,
     /// The number of trace events: client operations, applied entries, leaders and faults.
@@ -66,7 +66,8 @@ pub struct Simulated {
     /// The number of indeterminate operations.
     pub unknown: u64,
     /// The number of requests that were repeated after their id had expired.
-    pub forgotten: usize,
+    #[serde(rename = "forgotten")]
+    pub expired: usize,
     /// The number of leaders elected.
     pub elections: usize,
     /// The number of faults of each kind.
@@ -77,7 +78,7 @@ pub struct Simulated {
     pub undecided: Vec<String>,
 }
 
-impl Simulated {
+impl SimulationResult {
     /// Whether there is no violation and no undecided key.
     #[must_use]
     pub fn is_good(&self) -> bool {
@@ -88,26 +89,27 @@ impl Simulated {
 /// A step of simulated time.
 const TICK: Duration = Duration::from_millis(1);
 /// How long the cluster may take to recover.
-const HEALING: Duration = Duration::from_secs(60);
+const RECOVERY_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long all machines are suspended at the end, so that all request ids expire, even though lease time stops while
 /// there is no leader.
-const SLEEP: Duration = Duration::from_millis(2 * REQUEST_WINDOW_MS);
+const SUSPEND_TIME: Duration = Duration::from_millis(2 * REQUEST_WINDOW_MS);
 /// The interval for checking the nodes' invariants, in simulated time.
-const LOOK: Duration = Duration::from_millis(10);
+const CHECK_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Simulates a cluster on this thread.
 ///
 /// # Errors
 /// If the temporary directory or the trace cannot be created. Violations are not errors.
-pub fn simulate(plan: &SimulationPlan) -> Result<Simulated> {
-    watch_panics(plan.seed);
-    let home = tempfile::Builder::new().prefix("simulated").tempdir_in(memory())?;
+pub fn simulate(plan: &SimulationPlan) -> Result<SimulationResult> {
+    record_panics(plan.seed);
+    let home = tempfile::Builder::new().prefix("simulated").tempdir_in(temp_root())?;
     // Seed only now: the directory's random name is not part of the simulation.
     fastrand::seed(plan.seed);
     let trace = Rc::new(Trace::begin(plan.trace.as_deref())?);
     let now_ns = Arc::new(AtomicU64::new(0));
     let clock = now_ns.clone();
-    let history = History::timed(std::io::sink(), move || clock.fetch_add(1, Ordering::Relaxed));
+    let history =
+        History::with_clock(std::io::sink(), move || clock.fetch_add(1, Ordering::Relaxed));
     let mut sim = turmoil::Builder::new()
         .rng_seed(plan.seed)
         .epoch(UNIX_EPOCH + Duration::from_secs(1_800_000_000))
@@ -117,22 +119,22 @@ pub fn simulate(plan: &SimulationPlan) -> Result<Simulated> {
         .max_message_latency(Duration::from_millis(3))
         .tcp_capacity(4_096)
         .build();
-    set_slept(Duration::ZERO);
+    set_suspended(Duration::ZERO);
     let nodes = Nodes::new(plan.nodes, home.path(), history.clone());
-    nodes.place(&mut sim);
-    let (looked, slept) = (Duration::ZERO, Duration::ZERO);
-    let mut run = Run { sim, now_ns, trace, history, nodes, looked, slept };
-    let mut weather = Weather::new(plan.nodes);
-    let ended = run.through(&mut weather, plan.storm);
+    nodes.add_to(&mut sim);
+    let (checked, suspended) = (Duration::ZERO, Duration::ZERO);
+    let mut run = Run { sim, now_ns, trace, history, nodes, checked, suspended };
+    let mut schedule = FaultSchedule::new(plan.nodes);
+    let ended = run.run_phases(&mut schedule, plan.fault_time);
     let mut violations = run.nodes.violations();
     for panic in PANICS.take() {
-        violations.push(Violation { model: "panic", key: String::new(), what: panic });
+        violations.push(Violation { model: "panic", key: String::new(), message: panic });
     }
-    if let Err(why) = ended {
-        let (model, what) = ("course", why.to_string());
-        violations.push(Violation { model, key: String::new(), what });
+    if let Err(reason) = ended {
+        let (model, message) = ("course", reason.to_string());
+        violations.push(Violation { model, key: String::new(), message });
     }
-    Ok(run.report(plan.seed, weather, violations))
+    Ok(run.report(plan.seed, schedule, violations))
 }
 
 struct Run {
@@ -141,80 +143,95 @@ struct Run {
     trace: Rc<Trace>,
     history: Arc<History>,
     nodes: Nodes,
-    looked: Duration,
+    checked: Duration,
     /// The total time for which all machines were suspended.
-    slept: Duration,
+    suspended: Duration,
 }
 
 impl Run {
     /// Runs all phases. Fails if a node crashes or the cluster does not converge.
-    fn through(&mut self, weather: &mut Weather, storm: Duration) -> Result<()> {
-        self.until(HEALING, "form", |nodes| nodes.all_are_up())?;
-        let end = self.sim.elapsed() + storm;
+    fn run_phases(&mut self, schedule: &mut FaultSchedule, fault_time: Duration) -> Result<()> {
+        self.run_until(RECOVERY_TIMEOUT, "form", |nodes| nodes.all_are_up())?;
+        let end = self.sim.elapsed() + fault_time;
         while self.sim.elapsed() < end {
-            weather.pass(&mut self.sim, &self.nodes, &self.trace);
+            schedule.step(&mut self.sim, &self.nodes, &self.trace);
             self.step()?;
         }
-        weather.clear(&mut self.sim, &self.nodes, &self.trace);
-        self.until(HEALING, "recover", |nodes| nodes.all_are_up())?;
-        self.sleep();
+        schedule.heal_all(&mut self.sim, &self.nodes, &self.trace);
+        self.run_until(RECOVERY_TIMEOUT, "recover", |nodes| nodes.all_are_up())?;
+        self.suspend();
         // Before they stop, clients repeat their earliest requests.
         self.nodes.stop();
-        self.until(HEALING, "agree", |nodes| nodes.agree())
+        self.run_until(RECOVERY_TIMEOUT, "agree", |nodes| nodes.agree())
     }
 
-    fn sleep(&mut self) {
-        self.trace.note(&format!("{:?} all machines sleep for {SLEEP:?}", self.sim.elapsed()));
-        self.slept += SLEEP;
-        set_slept(self.slept);
+    fn suspend(&mut self) {
+        self.trace
+            .record(&format!("{:?} all machines sleep for {SUSPEND_TIME:?}", self.sim.elapsed()));
+        self.suspended += SUSPEND_TIME;
+        set_suspended(self.suspended);
     }
 
     fn step(&mut self) -> Result<()> {
         let now = self.sim.elapsed();
-        let told = now + self.slept;
-        let now_ns = u64::try_from(told.as_nanos()).context("the simulation is too long")?;
+        let clock_time = now + self.suspended;
+        let now_ns = u64::try_from(clock_time.as_nanos()).context("the simulation is too long")?;
         self.now_ns.fetch_max(now_ns, Ordering::Relaxed);
         // A panicking task takes down its node's runtime.
         let step = catch_unwind(AssertUnwindSafe(|| self.sim.step()));
         let step = step.map_err(|_| anyhow!("a node panicked"))?;
         step.map_err(|error| anyhow!("a node exited: {error}"))?;
-        if now >= self.looked + LOOK {
-            self.looked = now;
-            self.nodes.inspect(&self.trace);
+        if now >= self.checked + CHECK_INTERVAL {
+            self.checked = now;
+            self.nodes.check_invariants(&self.trace);
         }
         Ok(())
     }
 
-    fn until(&mut self, patience: Duration, what: &str, is: impl Fn(&Nodes) -> bool) -> Result<()> {
+    fn run_until(
+        &mut self,
+        timeout: Duration,
+        what: &str,
+        condition: impl Fn(&Nodes) -> bool,
+    ) -> Result<()> {
         let begun = self.sim.elapsed();
-        while !is(&self.nodes) {
-            ensure!(self.sim.elapsed() < begun + patience, "cluster does not {what}: {}", self.nodes);
+        while !condition(&self.nodes) {
+            ensure!(
+                self.sim.elapsed() < begun + timeout,
+                "cluster does not {what}: {}",
+                self.nodes
+            );
             self.step()?;
         }
         Ok(())
     }
 
-    fn report(self, seed: u64, weather: Weather, mut violations: Vec<Violation>) -> Simulated {
+    fn report(
+        self,
+        seed: u64,
+        schedule: FaultSchedule,
+        mut violations: Vec<Violation>,
+    ) -> SimulationResult {
         let events = self.history.events();
         for event in &events {
-            self.trace.note(&serde_json::to_string(event).unwrap_or_default());
+            self.trace.record(&serde_json::to_string(event).unwrap_or_default());
         }
         let count = |kind: Kind| events.iter().filter(|event| event.kind == kind).count() as u64;
-        let judgement = judge(&events);
-        violations.extend(judgement.violations);
+        let result = check_history(&events);
+        violations.extend(result.violations);
         let (traced, digest) = self.trace.end();
-        Simulated {
+        SimulationResult {
             seed,
             events: traced,
             trace_sha256: digest.to_string(),
             done: count(Kind::Ok),
             refused: count(Kind::Fail),
             unknown: count(Kind::Info),
-            forgotten: judgement.compared.forgotten,
+            expired: result.counts.expired,
             elections: self.nodes.elections(),
-            faults: weather.struck(),
+            faults: schedule.injected(),
             violations,
-            undecided: judgement.undecided,
+            undecided: result.undecided,
         }
     }
 }
@@ -227,7 +244,7 @@ thread_local! {
 }
 
 #[allow(clippy::print_stderr, reason = "panics are reported on stderr")]
-fn watch_panics(seed: u64) {
+fn record_panics(seed: u64) {
     static WATCHED: Once = Once::new();
     SEED.set(seed);
     PANICS.take();
@@ -243,12 +260,12 @@ fn watch_panics(seed: u64) {
 }
 
 /// Returns a directory for temporary files, in memory if possible.
-fn memory() -> PathBuf {
+fn temp_root() -> PathBuf {
     let shared = PathBuf::from("/dev/shm");
     if shared.is_dir() { shared } else { std::env::temp_dir() }
 }
 
 /// Extends a hash chain with a line.
-fn link(before: Digest, line: &str) -> Digest {
+fn extend_chain(before: Digest, line: &str) -> Digest {
     Digest::of(&[before.as_bytes(), line.as_bytes()])
 }

@@ -14,11 +14,13 @@ const FILE: &str = "soak.json";
 struct Segment {
     seed: u64,
     nodes: usize,
-    storm_s: u64,
+    #[serde(rename = "storm_s")]
+    fault_time_s: u64,
     done: usize,
     refused: usize,
     unknown: usize,
-    strikes: usize,
+    #[serde(rename = "strikes")]
+    injections: usize,
     proven: usize,
     keys: usize,
     violations: usize,
@@ -58,16 +60,16 @@ impl Soak {
         self.segments.push(Segment {
             seed: summary.seed,
             nodes: summary.nodes,
-            storm_s: summary.storm_s,
+            fault_time_s: summary.fault_time_s,
             done: faults.ok + outside.ok,
             refused: faults.fail + outside.fail,
             unknown: faults.unknown + outside.unknown,
-            strikes: summary.strikes.len(),
-            proven: summary.strikes.iter().filter(|strike| strike.proof.is_some()).count(),
-            keys: summary.compared.keys,
+            injections: summary.injections.len(),
+            proven: summary.injections.iter().filter(|fault| fault.evidence.is_some()).count(),
+            keys: summary.checked.keys,
             violations: summary.violations.len(),
             undecided: summary.undecided.len(),
-            invalid: summary.invalid.len(),
+            invalid: summary.inconclusive.len(),
             availability_percent: summary.availability_percent,
             recovery_p50_ms: summary.recovery_p50_ms,
             recovery_max_ms: summary.recovery_max_ms,
@@ -82,8 +84,8 @@ impl Soak {
 
     /// Returns the total time under faults, seconds.
     #[must_use]
-    pub fn storm_s(&self) -> u64 {
-        self.segments.iter().map(|segment| segment.storm_s).sum()
+    pub fn fault_time_s(&self) -> u64 {
+        self.segments.iter().map(|segment| segment.fault_time_s).sum()
     }
 }
 
@@ -108,23 +110,24 @@ impl fmt::Display for Soak {
         }
         writeln!(f, "  violations, undecided, doubts")?;
         for segment in &self.segments {
-            let Segment { seed, storm_s, done, refused, unknown, strikes, proven, .. } = segment;
+            let Segment { seed, fault_time_s, done, refused, unknown, injections, proven, .. } =
+                segment;
             let Segment { keys, recovery_p50_ms, recovery_max_ms, elections, .. } = segment;
             let Segment { availability_percent, violations, undecided, invalid, .. } = segment;
             write!(
                 f,
-                "{seed:<22}{storm_s:>10}{done:>10}{refused:>10}{unknown:>10}{strikes:>10}{proven:>10}"
+                "{seed:<22}{fault_time_s:>10}{done:>10}{refused:>10}{unknown:>10}{injections:>10}{proven:>10}"
             )?;
             write!(f, "{keys:>10}{recovery_p50_ms:>10}{recovery_max_ms:>10}{elections:>10}")?;
             writeln!(f, "{availability_percent:>8.1} %  {violations}, {undecided}, {invalid}")?;
         }
         let sum = |part: fn(&Segment) -> usize| self.segments.iter().map(part).sum::<usize>();
-        let (seconds, runs) = (self.storm_s(), self.segments.len());
+        let (seconds, runs) = (self.fault_time_s(), self.segments.len());
         write!(
             f,
             "{seconds} s in {runs} runs: {} operations done, {} faults, violations {}, undecided {}",
             sum(|segment| segment.done),
-            sum(|segment| segment.strikes),
+            sum(|segment| segment.injections),
             sum(|segment| segment.violations),
             sum(|segment| segment.undecided),
         )

@@ -6,12 +6,12 @@ use domain::limit::REQUEST_WINDOW_MS;
 use serde::Serialize;
 
 use crate::{
-    checker::{Compared, Judgement, Violation},
+    checker::{CheckCounts, CheckResult, Violation},
     fault::KINDS,
     history::{End, Event, operations},
-    nemesis::{Reign, Storm, Strike},
-    run::{Plan, window},
-    workload::{backups, lists, lives, locks, queue, registers, watches},
+    nemesis::{FaultLog, InjectedFault, LeaderTerm},
+    run::{Plan, active_faults},
+    workload::{backups, lifecycles, lists, locks, queue, registers, watches},
 };
 
 /// Numbers of operations by their completion.
@@ -26,7 +26,7 @@ pub struct Counts {
 }
 
 impl Counts {
-    fn note(&mut self, end: &End) {
+    fn add(&mut self, end: &End) {
         match end {
             End::Ok(..) => self.ok += 1,
             End::Fail(..) => self.fail += 1,
@@ -34,14 +34,14 @@ impl Counts {
         }
     }
 
-    fn all(self) -> usize {
+    fn total(self) -> usize {
         self.ok + self.fail + self.unknown
     }
 }
 
 /// Statistics for one kind of fault.
 #[derive(Clone, Debug, Default, Serialize)]
-pub struct Struck {
+pub struct FaultStats {
     /// How often it was injected.
     pub times: usize,
     /// How often there was evidence that it took effect.
@@ -64,22 +64,24 @@ pub struct Summary {
     /// The number of nodes.
     pub nodes: usize,
     /// The time under faults, seconds.
-    pub storm_s: u64,
+    #[serde(rename = "storm_s")]
+    pub fault_time_s: u64,
     /// The violations; empty if the history is valid.
     pub violations: Vec<Violation>,
     /// The seconds from the start of the faults until a violation was detected.
-    pub noticed_s: Option<u64>,
+    #[serde(rename = "noticed_s")]
+    pub detected_s: Option<u64>,
     /// Registers whose linearizability search was given up.
     pub undecided: Vec<String>,
     /// How much was checked.
     #[serde(flatten)]
-    pub compared: Compared,
+    pub checked: CheckCounts,
     /// Operations during faults.
     pub in_faults: Counts,
     /// Operations at other times.
     pub outside: Counts,
     /// Statistics by kind of fault.
-    pub faults: BTreeMap<&'static str, Struck>,
+    pub faults: BTreeMap<&'static str, FaultStats>,
     /// Successful operations during faults, by workload and then by kind of fault.
     pub coverage: BTreeMap<&'static str, BTreeMap<&'static str, usize>>,
     /// The percentage of seconds under faults in which a linearizable register operation succeeded.
@@ -93,11 +95,14 @@ pub struct Summary {
     /// How far the Raft term advanced.
     pub elections: u64,
     /// The leaders over time.
-    pub reigns: Vec<Reign>,
+    #[serde(rename = "reigns")]
+    pub leader_terms: Vec<LeaderTerm>,
     /// Every injected fault.
-    pub strikes: Vec<Strike>,
+    #[serde(rename = "strikes")]
+    pub injections: Vec<InjectedFault>,
     /// The reasons why the run is inconclusive and must be repeated, if any.
-    pub invalid: Vec<String>,
+    #[serde(rename = "invalid")]
+    pub inconclusive: Vec<String>,
 }
 
 /// The highest share of indeterminate operations in a conclusive run.
@@ -110,25 +115,25 @@ const MODELS: [&str; 7] = [
     registers::MODEL,
     lists::MODEL,
     locks::MODEL,
-    lives::MODEL,
+    lifecycles::MODEL,
     queue::MODEL,
     backups::MODEL,
     watches::MODEL,
 ];
 
 impl Summary {
-    pub(crate) fn of(
+    pub(crate) fn new(
         plan: &Plan,
         events: &[Event],
-        storm: &Storm,
-        struck_ns: u64,
-        judgement: Judgement,
+        log: &FaultLog,
+        healed_ns: u64,
+        result: CheckResult,
     ) -> Summary {
         let (mut in_faults, mut outside) = (Counts::default(), Counts::default());
         let mut coverage: BTreeMap<&str, BTreeMap<&str, usize>> = BTreeMap::new();
         let mut changes = Vec::new();
-        let first_ns = storm.strikes.first().map_or(struck_ns, |strike| strike.begun_ns);
-        let seconds = usize::try_from(struck_ns.saturating_sub(first_ns) / SECOND_NS).unwrap_or(0);
+        let first_ns = log.injections.first().map_or(healed_ns, |fault| fault.begun_ns);
+        let seconds = usize::try_from(healed_ns.saturating_sub(first_ns) / SECOND_NS).unwrap_or(0);
         let mut available = vec![false; seconds];
         for model in MODELS {
             for row in operations(events, model) {
@@ -136,10 +141,10 @@ impl Summary {
                     End::Ok(at, _) | End::Fail(at, _) => *at,
                     End::Unknown => row.invoked_ns,
                 };
-                let kinds: Vec<&str> = window(storm, at_ns).collect();
+                let kinds: Vec<&str> = active_faults(log, at_ns).collect();
                 let counts = if kinds.is_empty() { &mut outside } else { &mut in_faults };
                 if model != watches::MODEL {
-                    counts.note(&row.end);
+                    counts.add(&row.end);
                 }
                 if !matches!(row.end, End::Ok(..)) {
                     continue;
@@ -151,120 +156,123 @@ impl Summary {
                 let second = usize::try_from(second).ok().filter(|_| at_ns >= first_ns);
                 if model == registers::MODEL
                     && matches!(row.f.as_str(), "read" | "write" | "swap")
-                    && let Some(there) = second.and_then(|second| available.get_mut(second))
+                    && let Some(served) = second.and_then(|second| available.get_mut(second))
                 {
-                    *there = true;
+                    *served = true;
                 }
                 if matches!(row.f.as_str(), "write" | "swap" | "acquire") {
                     changes.push((row.invoked_ns, at_ns));
                 }
             }
         }
-        let mut faults: BTreeMap<&str, Struck> = BTreeMap::new();
+        let mut faults: BTreeMap<&str, FaultStats> = BTreeMap::new();
         let mut recoveries: BTreeMap<&str, Vec<u64>> = BTreeMap::new();
-        for strike in &storm.strikes {
-            let struck = faults.entry(strike.kind).or_default();
-            struck.times += 1;
-            if let Some(proof) = &strike.proof {
-                struck.proven += 1;
-                struck.leader += usize::from(strike.leader);
-                struck.proof.clone_from(proof);
+        for fault in &log.injections {
+            let stats = faults.entry(fault.kind).or_default();
+            stats.times += 1;
+            if let Some(proof) = &fault.evidence {
+                stats.proven += 1;
+                stats.leader += usize::from(fault.leader);
+                stats.proof.clone_from(proof);
             }
-            let after = changes.iter().filter(|(invoked_ns, _)| *invoked_ns >= strike.begun_ns);
-            let first = after.map(|(_, done_ns)| done_ns - strike.begun_ns).min();
-            recoveries.entry(strike.kind).or_default().extend(first.map(|ns| ns / 1_000_000));
+            let after = changes.iter().filter(|(invoked_ns, _)| *invoked_ns >= fault.begun_ns);
+            let first = after.map(|(_, done_ns)| done_ns - fault.begun_ns).min();
+            recoveries.entry(fault.kind).or_default().extend(first.map(|ns| ns / 1_000_000));
         }
         for (kind, times) in &mut recoveries {
             times.sort_unstable();
-            let struck = faults.entry(kind).or_default();
-            struck.recovery_p50_ms = part(times, 50);
-            struck.recovery_max_ms = part(times, 100);
+            let stats = faults.entry(kind).or_default();
+            stats.recovery_p50_ms = percentile(times, 50);
+            stats.recovery_max_ms = percentile(times, 100);
         }
         let mut all: Vec<u64> = recoveries.into_values().flatten().collect();
         all.sort_unstable();
-        let terms = (storm.reigns.first(), storm.reigns.last());
+        let terms = (log.leader_terms.first(), log.leader_terms.last());
         let elections = match terms {
             (Some(first), Some(last)) => last.term.saturating_sub(first.term),
             _ => 0,
         };
-        let there = available.iter().filter(|there| **there).count();
+        let served = available.iter().filter(|served| **served).count();
         let mut summary = Summary {
             seed: plan.seed,
             nodes: plan.nodes,
-            storm_s: struck_ns.saturating_sub(first_ns) / SECOND_NS,
-            violations: judgement.violations,
-            noticed_s: None,
-            undecided: judgement.undecided,
-            compared: judgement.compared,
+            fault_time_s: healed_ns.saturating_sub(first_ns) / SECOND_NS,
+            violations: result.violations,
+            detected_s: None,
+            undecided: result.undecided,
+            checked: result.counts,
             in_faults,
             outside,
             faults,
             coverage,
-            availability_percent: there as f64 * 100.0 / seconds.max(1) as f64,
-            recovery_p50_ms: part(&all, 50),
-            recovery_p99_ms: part(&all, 99),
-            recovery_max_ms: part(&all, 100),
+            availability_percent: served as f64 * 100.0 / seconds.max(1) as f64,
+            recovery_p50_ms: percentile(&all, 50),
+            recovery_p99_ms: percentile(&all, 99),
+            recovery_max_ms: percentile(&all, 100),
             elections,
-            reigns: storm.reigns.clone(),
-            strikes: storm.strikes.clone(),
-            invalid: Vec::new(),
+            leader_terms: log.leader_terms.clone(),
+            injections: log.injections.clone(),
+            inconclusive: Vec::new(),
         };
-        summary.invalid = summary.doubts();
+        summary.inconclusive = summary.inconclusive_reasons();
         summary
     }
 
     /// Returns the reasons why the run is inconclusive.
-    fn doubts(&self) -> Vec<String> {
-        let mut doubts = Vec::new();
+    fn inconclusive_reasons(&self) -> Vec<String> {
+        let mut inconclusive_reasons = Vec::new();
         for kind in &KINDS {
-            let struck = self.faults.get(kind.name).cloned().unwrap_or_default();
-            if struck.proven == 0 {
-                doubts.push(format!("{} has no evidence", kind.name));
-            } else if struck.leader == 0 {
-                doubts.push(format!("{} never affected the leader", kind.name));
+            let stats = self.faults.get(kind.name).cloned().unwrap_or_default();
+            if stats.proven == 0 {
+                inconclusive_reasons.push(format!("{} has no evidence", kind.name));
+            } else if stats.leader == 0 {
+                inconclusive_reasons.push(format!("{} never affected the leader", kind.name));
             }
         }
-        doubts.extend(self.compared.lacking().map(|what| format!("no {what} were checked")));
+        inconclusive_reasons
+            .extend(self.checked.missing().map(|what| format!("no {what} were checked")));
         // In a run this long, half of the kept requests are old enough to have expired.
-        if self.storm_s > 2 * REQUEST_WINDOW_MS / 1_000 && self.compared.forgotten == 0 {
-            doubts.push("no request was repeated after its id had expired".to_owned());
+        if self.fault_time_s > 2 * REQUEST_WINDOW_MS / 1_000 && self.checked.expired == 0 {
+            inconclusive_reasons
+                .push("no request was repeated after its id had expired".to_owned());
         }
-        let all = self.in_faults.all() + self.outside.all();
+        let all = self.in_faults.total() + self.outside.total();
         let unknown = self.in_faults.unknown + self.outside.unknown;
         if unknown * 100 > all * UNKNOWN_PERCENT_MAX {
-            doubts.push(format!("{unknown} of {all} operations are indeterminate"));
+            inconclusive_reasons.push(format!("{unknown} of {all} operations are indeterminate"));
         }
-        if (self.in_faults.ok as u64) < self.storm_s * OK_PER_SECOND_MIN {
-            doubts.push(format!("only {} operations succeeded under faults", self.in_faults.ok));
+        if (self.in_faults.ok as u64) < self.fault_time_s * OK_PER_SECOND_MIN {
+            inconclusive_reasons
+                .push(format!("only {} operations succeeded under faults", self.in_faults.ok));
         }
-        doubts
+        inconclusive_reasons
     }
 
     /// Whether the run is conclusive and has no violation.
     #[must_use]
     pub fn is_good(&self) -> bool {
-        self.violations.is_empty() && self.undecided.is_empty() && self.invalid.is_empty()
+        self.violations.is_empty() && self.undecided.is_empty() && self.inconclusive.is_empty()
     }
 }
 
 const SECOND_NS: u64 = 1_000_000_000;
 
 /// Returns a percentile of sorted values; 0 if there are none.
-fn part(sorted: &[u64], percent: usize) -> u64 {
+fn percentile(sorted: &[u64], percent: usize) -> u64 {
     let at = (sorted.len() * percent).div_ceil(100).saturating_sub(1);
     sorted.get(at).copied().unwrap_or_default()
 }
 
 impl fmt::Display for Summary {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Summary { seed, nodes, storm_s, in_faults, outside, compared, .. } = self;
-        writeln!(f, "seed {seed}, {nodes} nodes, {storm_s} s")?;
+        let Summary { seed, nodes, fault_time_s, in_faults, outside, checked, .. } = self;
+        writeln!(f, "seed {seed}, {nodes} nodes, {fault_time_s} s")?;
         writeln!(
             f,
             "{:<18}{:>7}{:>8}{:>8}{:>10}{:>10}  proof",
             "fault", "times", "proven", "leader", "p50 ms", "max ms"
         )?;
-        for (kind, Struck { times, proven, leader, proof, recovery_p50_ms, recovery_max_ms }) in
+        for (kind, FaultStats { times, proven, leader, proof, recovery_p50_ms, recovery_max_ms }) in
             &self.faults
         {
             writeln!(
@@ -276,7 +284,7 @@ impl fmt::Display for Summary {
             format!("{name}: {ok} done, {fail} refused, {unknown} unknown")
         };
         writeln!(f, "{}; {}", row("in faults", in_faults), row("outside", outside))?;
-        writeln!(f, "{compared}")?;
+        writeln!(f, "{checked}")?;
         writeln!(
             f,
             "available in {:.1} % of seconds; from a fault to the next write \
@@ -287,13 +295,13 @@ impl fmt::Display for Summary {
             self.recovery_max_ms,
             self.elections,
         )?;
-        for why in &self.invalid {
-            writeln!(f, "inconclusive: {why}")?;
+        for reason in &self.inconclusive {
+            writeln!(f, "inconclusive: {reason}")?;
         }
-        for Violation { model, key, what } in &self.violations {
-            writeln!(f, "VIOLATION {model} {key}: {what}")?;
+        for Violation { model, key, message } in &self.violations {
+            writeln!(f, "VIOLATION {model} {key}: {message}")?;
         }
-        if let Some(seconds) = self.noticed_s {
+        if let Some(seconds) = self.detected_s {
             writeln!(f, "detected after {seconds} s")?;
         }
         write!(f, "violations {}, undecided {}", self.violations.len(), self.undecided.len())

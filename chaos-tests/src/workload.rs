@@ -1,8 +1,8 @@
 //! The workloads: clients that use a cluster during faults, and record their operations in the history.
 
 pub(crate) mod backups;
+pub(crate) mod lifecycles;
 pub(crate) mod lists;
-pub(crate) mod lives;
 pub(crate) mod locks;
 pub(crate) mod queue;
 pub(crate) mod registers;
@@ -19,7 +19,7 @@ use std::{
 };
 
 use anyhow::{Result, ensure};
-use client::{Changes, Client, v1};
+use client::{ChangeStream, Client, v1};
 use lab::Cluster;
 
 use crate::history::History;
@@ -47,7 +47,7 @@ impl HostKind {
     }
 
     /// Returns placement rules that allow only this kind of host.
-    pub(crate) fn only(self) -> v1::PlacementRules {
+    pub(crate) fn placement(self) -> v1::PlacementRules {
         let host_labels = [(KIND.to_owned(), self.name().to_owned())].into();
         v1::PlacementRules { host_labels, ..Default::default() }
     }
@@ -59,8 +59,8 @@ impl HostKind {
             for number in 1..=nodes {
                 let (host, label) =
                     (format!("{letter}{number}"), format!("{KIND}={}", kind.name()));
-                while let Err(why) = cluster.novacron(0, &["host", "label", &host, &label]) {
-                    ensure!(begun.elapsed() < PATIENT, "{why:#}");
+                while let Err(reason) = cluster.novacron(0, &["host", "label", &host, &label]) {
+                    ensure!(begun.elapsed() < LONG_DEADLINE, "{reason:#}");
                     tokio::time::sleep(Duration::from_millis(200)).await;
                 }
             }
@@ -70,20 +70,20 @@ impl HostKind {
 }
 
 /// The deadline for a client of a single node.
-const ONE_NODE: Duration = Duration::from_secs(3);
+const ONE_NODE_DEADLINE: Duration = Duration::from_secs(3);
 /// The deadline for a client that fails over to other nodes.
-const ANY_NODE: Duration = Duration::from_secs(15);
+const ANY_NODE_DEADLINE: Duration = Duration::from_secs(15);
 /// The deadline for requests that must succeed.
-const PATIENT: Duration = Duration::from_secs(30);
+const LONG_DEADLINE: Duration = Duration::from_secs(30);
 
 /// The clients and the history that workloads share.
 #[derive(Clone)]
 pub(crate) struct Load {
     pub history: Arc<History>,
     nodes: Arc<Vec<Client>>,
-    roaming: Arc<Vec<Client>>,
+    failover: Arc<Vec<Client>>,
     /// Shared change streams, each with its client.
-    streams: Arc<Vec<(Client, Changes)>>,
+    streams: Arc<Vec<(Client, ChangeStream)>>,
     pub patient: Client,
     stopped: Arc<AtomicBool>,
 }
@@ -91,23 +91,24 @@ pub(crate) struct Load {
 impl Load {
     pub(crate) fn new(cluster: &Cluster, history: Arc<History>) -> Result<Load> {
         let endpoints = &cluster.access.endpoints;
-        let turned = |by: usize| {
+        let rotated = |by: usize| {
             let mut endpoints = endpoints.clone();
             endpoints.rotate_left(by);
             endpoints
         };
         let all = 0..endpoints.len();
-        let one =
-            all.clone().map(|node| cluster.client_with(vec![endpoints[node].clone()], ONE_NODE));
-        let any = all.map(|node| cluster.client_with(turned(node), ANY_NODE));
-        let roaming: Vec<Client> = any.collect::<Result<_>>()?;
-        let streams = roaming.iter().map(|client| (client.clone(), client.changes()));
+        let one = all
+            .clone()
+            .map(|node| cluster.client_with(vec![endpoints[node].clone()], ONE_NODE_DEADLINE));
+        let pick = all.map(|node| cluster.client_with(rotated(node), ANY_NODE_DEADLINE));
+        let failover: Vec<Client> = pick.collect::<Result<_>>()?;
+        let streams = failover.iter().map(|client| (client.clone(), client.changes()));
         Ok(Load {
             history,
             nodes: Arc::new(one.collect::<Result<_>>()?),
             streams: Arc::new(streams.collect()),
-            roaming: Arc::new(roaming),
-            patient: cluster.client_with(endpoints.clone(), PATIENT)?,
+            failover: Arc::new(failover),
+            patient: cluster.client_with(endpoints.clone(), LONG_DEADLINE)?,
             stopped: Arc::default(),
         })
     }
@@ -122,27 +123,27 @@ impl Load {
     }
 
     /// Picks a client for a read: of one node or of all.
-    pub(crate) fn to_read(&self, random: &mut fastrand::Rng) -> &Client {
-        self.any(random, 30)
+    pub(crate) fn read_client(&self, random: &mut fastrand::Rng) -> &Client {
+        self.pick(random, 30)
     }
 
     /// Picks a client for a write. Most use all nodes, since a write to a single unreachable node is indeterminate.
-    pub(crate) fn to_change(&self, random: &mut fastrand::Rng) -> &Client {
-        self.any(random, 8)
+    pub(crate) fn write_client(&self, random: &mut fastrand::Rng) -> &Client {
+        self.pick(random, 8)
     }
 
     /// Picks a way to update a VM. Half of the updates use a shared stream.
-    pub(crate) fn way(&self, random: &mut fastrand::Rng) -> Way<'_> {
+    pub(crate) fn transport(&self, random: &mut fastrand::Rng) -> Transport<'_> {
         if random.bool() {
-            return Way::Call(self.to_change(random));
+            return Transport::Call(self.write_client(random));
         }
         let (client, changes) = &self.streams[random.usize(..self.streams.len())];
-        Way::Stream(client, changes)
+        Transport::Stream(client, changes)
     }
 
-    fn any(&self, random: &mut fastrand::Rng, one_node_percent: u8) -> &Client {
-        let of_one = random.u8(..100) < one_node_percent;
-        let from = if of_one { &self.nodes } else { &self.roaming };
+    fn pick(&self, random: &mut fastrand::Rng, one_node_percent: u8) -> &Client {
+        let single_node = random.u8(..100) < one_node_percent;
+        let from = if single_node { &self.nodes } else { &self.failover };
         &from[random.usize(..from.len())]
     }
 
@@ -157,17 +158,17 @@ impl Load {
 
 /// How an update is sent.
 #[derive(Clone, Copy)]
-pub(crate) enum Way<'a> {
+pub(crate) enum Transport<'a> {
     /// As a unary call.
     Call(&'a Client),
     /// On a shared change stream.
-    Stream(&'a Client, &'a Changes),
+    Stream(&'a Client, &'a ChangeStream),
 }
 
-impl<'a> Way<'a> {
+impl<'a> Transport<'a> {
     pub(crate) fn client(self) -> &'a Client {
         match self {
-            Way::Call(client) | Way::Stream(client, _) => client,
+            Transport::Call(client) | Transport::Stream(client, _) => client,
         }
     }
 }

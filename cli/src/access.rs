@@ -38,7 +38,7 @@ impl Access {
     pub const SYSTEM: &str = "/etc/novacron/access.json";
 
     /// Returns this access with another credential, and with all known nodes as endpoints.
-    pub(crate) fn given_to(mut self, bearer: &str, project: Option<String>) -> Access {
+    pub(crate) fn with_bearer(mut self, bearer: &str, project: Option<String>) -> Access {
         let known = known_nodes::nodes(&self.server_name);
         let others = known.into_iter().filter(|node| !self.endpoints.contains(node));
         let others: Vec<String> = others.collect();
@@ -73,8 +73,8 @@ impl NewAccess {
     pub fn write(mut self, access: &Access) -> Result<PathBuf> {
         writeln!(self.file, "{}", serde_json::to_string_pretty(access)?)?;
         self.file.as_file().sync_all()?;
-        let kept = self.file.persist_noclobber(&self.path);
-        kept.with_context(|| format!("cannot write {}", self.path.display()))?;
+        let persisted = self.file.persist_noclobber(&self.path);
+        persisted.with_context(|| format!("cannot write {}", self.path.display()))?;
         Ok(self.path)
     }
 }
@@ -96,25 +96,25 @@ const DEADLINE: Duration = Duration::from_secs(30);
 /// The deadline while no node knows a leader. It is longer than an election.
 const DEADLINE_WITHOUT_LEADER: Duration = Duration::from_secs(10);
 /// The longest wait for the first response from any node.
-const SILENCE_MAX: Duration = Duration::from_secs(5);
+const CONTACT_TIMEOUT: Duration = Duration::from_secs(5);
 /// The shortest timeout: any response takes some time.
-const LEAST: Duration = Duration::from_secs(1);
+const TIMEOUT_MIN: Duration = Duration::from_secs(1);
 
 impl AccessOptions {
     /// Returns a client that has reached a node and learned all others. `timeout` is that of the whole command.
     pub(crate) async fn connect(&self, timeout: Duration) -> Result<Client> {
         let client = self.client()?;
-        let timeout = timeout.max(LEAST);
-        let contact = client.find(SILENCE_MAX.min(timeout)).await?;
+        let timeout = timeout.max(TIMEOUT_MIN);
+        let contact = client.discover(CONTACT_TIMEOUT.min(timeout)).await?;
         let access = self.read()?;
-        known_nodes::keep(&access.server_name, &contact.nodes);
+        known_nodes::store(&access.server_name, &contact.nodes);
         if self.path()? == Path::new(Access::SYSTEM) {
             // This file is copied to other machines, so it should list all nodes. A failed write is harmless.
-            let _ = name_nodes(Path::new(Access::SYSTEM), access, contact.nodes);
+            let _ = update_endpoints(Path::new(Access::SYSTEM), access, contact.nodes);
         }
         Ok(match contact.has_leader {
             true => client,
-            false => client.within(DEADLINE_WITHOUT_LEADER.min(timeout)),
+            false => client.with_timeout(DEADLINE_WITHOUT_LEADER.min(timeout)),
         })
     }
 
@@ -148,7 +148,7 @@ impl AccessOptions {
                 None => bail!(
                     "no cluster is selected: use --access FILE, set NOVACRON_ACCESS, or run \
                      `novacron context add NAME FILE`{}",
-                    local_remedy()
+                    access_hint()
                 ),
             },
         })
@@ -159,8 +159,8 @@ impl AccessOptions {
         let path = self.path()?;
         let access = Access { bearer: bearer.to_owned(), project, ..self.read()? };
         // Only the owner can read the new file, even if others could read the one without a credential.
-        let written = written(&path, &access).and_then(|part| Ok(part.persist(&path)?));
-        written.with_context(|| format!("cannot write {}", path.display()))?;
+        let temporary = temporary(&path, &access).and_then(|part| Ok(part.persist(&path)?));
+        temporary.with_context(|| format!("cannot write {}", path.display()))?;
         Ok(())
     }
 
@@ -174,7 +174,7 @@ impl AccessOptions {
 }
 
 /// Explains how to get access if this machine is a node; else returns nothing.
-fn local_remedy() -> String {
+fn access_hint() -> String {
     let (file, system) = (Access::SYSTEM, Path::new(Access::SYSTEM));
     if system.exists() {
         return format!(". This machine has {file}, which you may not read: use sudo");
@@ -190,11 +190,11 @@ fn local_remedy() -> String {
 }
 
 /// Replaces the endpoints in an access file atomically: another command may be reading it.
-fn name_nodes(file: &Path, access: Access, nodes: Vec<String>) -> Result<()> {
+fn update_endpoints(file: &Path, access: Access, nodes: Vec<String>) -> Result<()> {
     if nodes.is_empty() || access.endpoints == nodes {
         return Ok(());
     }
-    let part = written(file, &Access { endpoints: nodes, ..access })?;
+    let part = temporary(file, &Access { endpoints: nodes, ..access })?;
     // Keep the file's owner, group and mode.
     if let Ok(old) = std::fs::metadata(file) {
         std::os::unix::fs::fchown(part.as_file(), Some(old.uid()), Some(old.gid()))?;
@@ -205,8 +205,9 @@ fn name_nodes(file: &Path, access: Access, nodes: Vec<String>) -> Result<()> {
 }
 
 /// Writes and syncs a temporary file that can be renamed to `file`.
-fn written(file: &Path, access: &Access) -> Result<NamedTempFile> {
-    let mut part = NamedTempFile::new_in(file.parent().context("the path has no parent directory")?)?;
+fn temporary(file: &Path, access: &Access) -> Result<NamedTempFile> {
+    let mut part =
+        NamedTempFile::new_in(file.parent().context("the path has no parent directory")?)?;
     part.write_all(serde_json::to_string_pretty(access)?.as_bytes())?;
     part.as_file().sync_all()?;
     Ok(part)
@@ -262,7 +263,7 @@ mod tests {
         // A credential that may not list nodes gets none, which changes nothing.
         for (named, expected) in [(nodes(3), Some(3)), (nodes(1), None), (Vec::new(), None)] {
             let _ = std::fs::remove_file(&file);
-            name_nodes(&file, access.clone(), named).unwrap();
+            update_endpoints(&file, access.clone(), named).unwrap();
             let read = std::fs::read(&file).ok();
             let read = read.map(|text| serde_json::from_slice::<Access>(&text).unwrap());
             assert_eq!(read.as_ref().map(|it| it.endpoints.clone()), expected.map(nodes));
@@ -271,7 +272,7 @@ mod tests {
         // The group keeps its read permission.
         std::fs::write(&file, "").unwrap();
         std::fs::set_permissions(&file, std::fs::Permissions::from_mode(0o640)).unwrap();
-        name_nodes(&file, access, nodes(2)).unwrap();
+        update_endpoints(&file, access, nodes(2)).unwrap();
         assert_eq!(std::fs::metadata(&file).unwrap().permissions().mode() & 0o777, 0o640);
     }
 
@@ -286,11 +287,11 @@ mod tests {
             bearer: "mine".to_owned(),
             project: None,
         };
-        let written = NewAccess::prepare(path.clone())
+        let temporary = NewAccess::prepare(path.clone())
             .unwrap()
-            .write(&access.given_to("hers", Some("red".to_owned())));
+            .write(&access.with_bearer("hers", Some("red".to_owned())));
         let read: Access =
-            serde_json::from_slice(&std::fs::read(written.unwrap()).unwrap()).unwrap();
+            serde_json::from_slice(&std::fs::read(temporary.unwrap()).unwrap()).unwrap();
         assert_eq!((read.bearer.as_str(), read.endpoints.len()), ("hers", 1));
         assert_eq!(read.project.as_deref(), Some("red"));
         assert_eq!(std::fs::metadata(&path).unwrap().permissions().mode() & 0o777, 0o600);

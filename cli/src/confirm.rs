@@ -22,21 +22,21 @@ impl Confirm {
 
     /// Fails if the user is asked and does not agree.
     pub(crate) async fn ask(self, question: &str) -> Result<()> {
-        ensure!(!self.asks() || is_wanted(question).await?, "nothing was deleted");
+        ensure!(!self.asks() || prompt(question).await?, "nothing was deleted");
         Ok(())
     }
 }
 
 /// Asks on the terminal. Everything but a yes is a no.
-async fn is_wanted(question: &str) -> Result<bool> {
+async fn prompt(question: &str) -> Result<bool> {
     eprint!("{question} [y/N] ");
     std::io::stderr().flush()?;
-    let (answers, answer) = oneshot::channel();
+    let (sender, answer) = oneshot::channel();
     // A detached thread, so that Ctrl-C works while the prompt waits.
     std::thread::spawn(move || {
         let mut answer = String::new();
         let read = std::io::stdin().read_line(&mut answer);
-        let _ = answers.send(read.map(|_| answer));
+        let _ = sender.send(read.map(|_| answer));
     });
     let answer = answer.await??;
     Ok(is_yes(&answer))

@@ -23,7 +23,7 @@ pub enum Exit {
     Interrupted(String),
     /// The command has printed the error already; this is the exit code.
     #[error("exit code {0}")]
-    Told(u8),
+    Reported(u8),
 }
 
 impl Exit {
@@ -35,7 +35,7 @@ impl Exit {
             Exit::Timeout(_) => "TIMEOUT",
             Exit::NotFound(_) => "NOT_FOUND",
             Exit::Interrupted(_) => "INTERRUPTED",
-            Exit::Told(_) => "FAILED",
+            Exit::Reported(_) => "FAILED",
         }
     }
 }
@@ -50,7 +50,7 @@ pub fn exit_code(error: &anyhow::Error) -> u8 {
             Exit::NotFound(_) => 4,
             Exit::Timeout(_) => 7,
             Exit::Interrupted(_) => 130,
-            Exit::Told(code) => *code,
+            Exit::Reported(code) => *code,
         };
     }
     let Some(error) = error.downcast_ref::<Error>() else { return 1 };
@@ -67,6 +67,6 @@ pub fn exit_code(error: &anyhow::Error) -> u8 {
 
 /// Whether the error has been printed already.
 #[must_use]
-pub fn is_told(error: &anyhow::Error) -> bool {
-    matches!(error.downcast_ref::<Exit>(), Some(Exit::Told(_)))
+pub fn is_reported(error: &anyhow::Error) -> bool {
+    matches!(error.downcast_ref::<Exit>(), Some(Exit::Reported(_)))
 }

@@ -11,7 +11,7 @@ use crate::{
 /// The result of a check, from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Verdict {
+pub enum CheckStatus {
     /// The check passed.
     Good,
     /// The check could not run.
@@ -28,7 +28,7 @@ pub struct Finding {
     /// The check's name, such as `disk.sync`.
     pub check: String,
     /// The result.
-    pub verdict: Verdict,
+    pub verdict: CheckStatus,
     /// The observation, for the user.
     pub found: String,
     /// The suggested fix; empty if none is needed.
@@ -39,27 +39,27 @@ impl Finding {
     /// Returns a passed check.
     pub fn good(check: impl Into<String>, found: impl Into<String>) -> Finding {
         let (check, found) = (check.into(), found.into());
-        Finding { check, verdict: Verdict::Good, found, remedy: String::new() }
+        Finding { check, verdict: CheckStatus::Good, found, remedy: String::new() }
     }
 
     /// Returns a check that could not run. `remedy` says how to enable it.
     pub fn skipped(check: &str, found: impl Into<String>, remedy: &str) -> Finding {
-        Finding::make(check, Verdict::Skipped, found, remedy)
+        Finding::make(check, CheckStatus::Skipped, found, remedy)
     }
 
     /// Returns a warning.
     pub fn warning(check: &str, found: impl Into<String>, remedy: impl Into<String>) -> Finding {
-        Finding::make(check, Verdict::Warning, found, remedy)
+        Finding::make(check, CheckStatus::Warning, found, remedy)
     }
 
     /// Returns a failed check.
     pub fn bad(check: &str, found: impl Into<String>, remedy: impl Into<String>) -> Finding {
-        Finding::make(check, Verdict::Bad, found, remedy)
+        Finding::make(check, CheckStatus::Bad, found, remedy)
     }
 
     fn make(
         check: &str,
-        verdict: Verdict,
+        verdict: CheckStatus,
         found: impl Into<String>,
         remedy: impl Into<String>,
     ) -> Finding {
@@ -81,7 +81,7 @@ const COLUMNS: &[Column] = &[
 /// If any check failed.
 pub fn report(findings: &[Finding], common: &Common) -> Result<()> {
     common.output.rows(findings, COLUMNS)?;
-    let bad = findings.iter().filter(|finding| finding.verdict == Verdict::Bad).count();
+    let bad = findings.iter().filter(|finding| finding.verdict == CheckStatus::Bad).count();
     match bad {
         0 => Ok(()),
         1 => anyhow::bail!("1 check failed"),

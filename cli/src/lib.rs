@@ -6,7 +6,6 @@
 #![allow(clippy::print_stdout, clippy::print_stderr, reason = "this crate prints the CLI's output")]
 
 mod access;
-mod ask;
 mod command;
 mod complete;
 mod confirm;
@@ -18,6 +17,7 @@ mod output;
 mod price;
 mod progress;
 mod report;
+mod rpc;
 mod scrape;
 mod source;
 mod spec;
@@ -27,12 +27,12 @@ mod when;
 pub use access::{Access, AccessOptions, NewAccess};
 pub use command::{Command, TOPICS};
 pub use complete::name_completion;
-pub use exit::{Exit, exit_code, is_told};
-pub use finding::{Finding, Verdict, report};
+pub use exit::{Exit, exit_code, is_reported};
+pub use finding::{CheckStatus, Finding, report};
 pub use report::reason_in_brackets;
 pub use text::read_text;
 
-pub(crate) use ask::{all_pages, call};
+pub(crate) use rpc::{all_pages, call};
 
 use std::{
     sync::{Mutex, MutexGuard, PoisonError},
@@ -84,17 +84,17 @@ impl Common {
 
     /// Scrapes every node. Returns each one's address with its metrics or the error.
     pub async fn metrics(&self, client: &Client) -> Vec<(String, Result<String>)> {
-        let asked =
+        let response =
             client.call(client::v1::GetClusterRequest::default(), async |channel, request| {
                 client::v1::clusters_client::ClustersClient::new(channel).get_cluster(request).await
             });
-        let nodes = asked.await.map(|cluster| cluster.nodes).unwrap_or_default();
-        let mut told = Vec::new();
+        let nodes = response.await.map(|cluster| cluster.nodes).unwrap_or_default();
+        let mut scraped = Vec::new();
         for node in nodes {
             let text = scrape::metrics(&self.access, &node.api_address).await;
-            told.push((node.api_address, text));
+            scraped.push((node.api_address, text));
         }
-        told
+        scraped
     }
 
     /// Returns the version of NovaCron that the responding node runs.
@@ -103,10 +103,10 @@ impl Common {
     /// If no cluster is selected or no node responds.
     pub async fn cluster_version(&self) -> Result<client::v1::Version> {
         let client = self.access.connect(Duration::from_secs(self.timeout)).await?;
-        let asked = client.call(client::v1::GetVersionRequest {}, async |channel, request| {
+        let response = client.call(client::v1::GetVersionRequest {}, async |channel, request| {
             client::v1::clusters_client::ClustersClient::new(channel).get_version(request).await
         });
-        Ok(asked.await?)
+        Ok(response.await?)
     }
 }
 
@@ -123,7 +123,7 @@ struct Session {
     /// The operations that would continue if the command ended now.
     pending: Pending,
     /// The JSON that the command prints when it ends.
-    answers: Mutex<Vec<Value>>,
+    results: Mutex<Vec<Value>>,
 }
 
 impl Session {
@@ -132,29 +132,29 @@ impl Session {
         self.own_project.as_deref().unwrap_or("default")
     }
 
-    fn answers(&self) -> MutexGuard<'_, Vec<Value>> {
-        self.answers.lock().unwrap_or_else(PoisonError::into_inner)
+    fn results(&self) -> MutexGuard<'_, Vec<Value>> {
+        self.results.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-/// Runs a command. With `-o json` it prints errors itself; see [`is_told`].
+/// Runs a command. With `-o json` it prints errors itself; see [`is_reported`].
 ///
 /// # Errors
 /// If the command fails. [`exit_code`] maps the error to an exit code.
 pub async fn run(command: Command, common: Common) -> Result<()> {
     let is_structured = common.output.is_structured();
-    let Err(error) = perform(command, common).await else { return Ok(()) };
+    let Err(error) = execute(command, common).await else { return Ok(()) };
     match error.downcast_ref::<Exit>() {
         // No operation continues, so there is nothing to print.
-        Some(Exit::Interrupted(words)) if words.is_empty() => {}
+        Some(Exit::Interrupted(message)) if message.is_empty() => {}
         _ if is_structured => eprintln!("{}", report::failure(&error)),
-        Some(Exit::Interrupted(words)) => eprintln!("\n{words}"),
+        Some(Exit::Interrupted(message)) => eprintln!("\n{message}"),
         _ => return Err(error),
     }
-    Err(Exit::Told(exit_code(&error)).into())
+    Err(Exit::Reported(exit_code(&error)).into())
 }
 
-async fn perform(command: Command, common: Common) -> Result<()> {
+async fn execute(command: Command, common: Common) -> Result<()> {
     // Disks are unpacked and converted in temporary files, and on Debian 13 /tmp is a tmpfs.
     let large = std::path::Path::new("/var/tmp");
     if std::env::var_os("TMPDIR").is_none() && large.is_dir() {
@@ -174,7 +174,7 @@ async fn perform(command: Command, common: Common) -> Result<()> {
         stale: common.stale,
         no_wait: common.no_wait,
         pending: Pending::default(),
-        answers: Mutex::default(),
+        results: Mutex::default(),
     };
     if session.stale {
         eprintln!("--stale: lists show the data of one node, which may be outdated");
@@ -188,13 +188,13 @@ async fn perform(command: Command, common: Common) -> Result<()> {
             // Poll the work first: while it blocks on a piped manifest, Ctrl-C still has its default action.
             biased;
             done = work => done,
-            Ok(()) = tokio::signal::ctrl_c() => Err(Exit::Interrupted(session.pending.words()).into()),
+            Ok(()) = tokio::signal::ctrl_c() => Err(Exit::Interrupted(session.pending.summary()).into()),
         }
     };
     // After an error, still print the results of what succeeded.
-    let is_empty = session.answers().is_empty();
+    let is_empty = session.results().is_empty();
     if done.is_ok() || !is_empty {
-        session.print_answers(changes_many)?;
+        session.print_results(changes_many)?;
     }
     done
 }

@@ -4,7 +4,7 @@ mod field;
 mod space;
 mod tree;
 
-pub(crate) use tree::{Mistake, beginnings};
+pub(crate) use tree::{LineError, document_starts};
 
 use std::{collections::BTreeMap, io::Read, path::Path, slice};
 
@@ -24,7 +24,7 @@ use tree::Node;
 
 /// A VM as a file describes it.
 #[derive(Debug)]
-pub(crate) struct Wanted {
+pub(crate) struct VmManifest {
     pub(crate) project: String,
     pub(crate) name: String,
     /// The spec fields that the file sets, by their JSON names.
@@ -32,7 +32,7 @@ pub(crate) struct Wanted {
 }
 
 /// Reads and validates a manifest. `project` is the default project.
-pub(crate) fn read(file: &Path, project: &str) -> Result<Vec<Wanted>> {
+pub(crate) fn read(file: &Path, project: &str) -> Result<Vec<VmManifest>> {
     let (name, bytes) = if file.as_os_str() == "-" {
         let mut bytes = Vec::new();
         std::io::stdin().read_to_end(&mut bytes)?;
@@ -45,13 +45,13 @@ pub(crate) fn read(file: &Path, project: &str) -> Result<Vec<Wanted>> {
     parse(&bytes, project).map_err(|problem| Exit::Usage(format!("{name}: {problem}")).into())
 }
 
-fn parse(bytes: &[u8], project: &str) -> Result<Vec<Wanted>, String> {
+fn parse(bytes: &[u8], project: &str) -> Result<Vec<VmManifest>, String> {
     let text = decode(bytes).ok_or(NOT_TEXT)?;
     let mut problems = Problems::default();
     let mut all = Vec::new();
     match tree::documents(&text) {
         Ok(documents) => all = wanted(&documents, project, &mut problems),
-        Err(mistake) => problems.found.push(mistake),
+        Err(error) => problems.found.push(error),
     }
     // YAML's own errors about an unusual space are misleading.
     let space = space::find(&text);
@@ -69,8 +69,8 @@ fn parse(bytes: &[u8], project: &str) -> Result<Vec<Wanted>, String> {
             /// More errors would scroll the first ones off the screen.
             const SHOWN: usize = 20;
             let mut text = format!("{} errors", found.len());
-            for mistake in found.iter().take(SHOWN) {
-                text.push_str(&format!("\n  {mistake}"));
+            for error in found.iter().take(SHOWN) {
+                text.push_str(&format!("\n  {error}"));
             }
             Err(text)
         }
@@ -78,7 +78,7 @@ fn parse(bytes: &[u8], project: &str) -> Result<Vec<Wanted>, String> {
 }
 
 /// Returns the VMs of all documents. A document has one VM or a list of them.
-fn wanted(documents: &[Node], project: &str, problems: &mut Problems) -> Vec<Wanted> {
+fn wanted(documents: &[Node], project: &str, problems: &mut Problems) -> Vec<VmManifest> {
     let (mut all, mut lines, mut count) = (Vec::new(), BTreeMap::new(), 0);
     for (index, document) in documents.iter().enumerate() {
         problems.document = (documents.len() > 1).then_some(index + 1);
@@ -90,11 +90,11 @@ fn wanted(documents: &[Node], project: &str, problems: &mut Problems) -> Vec<Wan
         for vm in vms {
             let at = format!("vms[{count}]");
             count += 1;
-            let Some(mut wanted) = Wanted::of(vm, &at, problems) else { continue };
+            let Some(mut wanted) = VmManifest::of(vm, &at, problems) else { continue };
             if wanted.project.is_empty() {
                 project.clone_into(&mut wanted.project);
             }
-            let Wanted { project, name, .. } = &wanted;
+            let VmManifest { project, name, .. } = &wanted;
             if let Some(line) = lines.insert((project.clone(), name.clone()), vm.line) {
                 let problem = format!(
                     "VM {name} of project {project} appears twice, first in line {line}; remove one"
@@ -107,8 +107,8 @@ fn wanted(documents: &[Node], project: &str, problems: &mut Problems) -> Vec<Wan
     all
 }
 
-impl Wanted {
-    fn of(vm: &Node, at: &str, problems: &mut Problems) -> Option<Wanted> {
+impl VmManifest {
+    fn of(vm: &Node, at: &str, problems: &mut Problems) -> Option<VmManifest> {
         if vm.field("kind").is_none() && vm.field("etag").is_some() {
             problems.add(
                 vm.line,
@@ -141,14 +141,14 @@ impl Wanted {
             match user_data::check(data.as_bytes()) {
                 Ok(None) => {}
                 Ok(Some(warning)) => eprintln!("warning: the user data of VM {name}: {warning}"),
-                Err(mistake) => {
+                Err(error) => {
                     let line = vm.field("spec").and_then(|spec| spec.field("userData"));
                     let line = line.map_or(vm.line, |data| data.line);
-                    problems.add(line, &format!("{at}.spec.userData"), format!("in its {mistake}"));
+                    problems.add(line, &format!("{at}.spec.userData"), format!("in its {error}"));
                 }
             }
         }
-        Some(Wanted { project, name, fields })
+        Some(VmManifest { project, name, fields })
     }
 
     /// Whether the manifest sets an image.
@@ -158,13 +158,13 @@ impl Wanted {
 
     /// Returns the full spec: the manifest's fields merged into `old`, or into the defaults for a new VM.
     pub(crate) fn spec(&self, old: Option<&v1::VmSpec>) -> Result<v1::VmSpec> {
-        let mut spec = serde_json::to_value(old.unwrap_or(&vm::modest()))?;
+        let mut spec = serde_json::to_value(old.unwrap_or(&vm::default_spec()))?;
         merge(&mut spec, &Value::Object(self.fields.clone()));
-        if let (Value::Object(spec), Value::Object(modest)) =
-            (&mut spec, serde_json::to_value(vm::modest())?)
+        if let (Value::Object(spec), Value::Object(defaults)) =
+            (&mut spec, serde_json::to_value(vm::default_spec())?)
         {
             // A required field that was cleared gets its default again.
-            for (name, value) in modest {
+            for (name, value) in defaults {
                 spec.entry(name).or_insert(value);
             }
             // Setting one form of user data clears the other.
@@ -201,7 +201,7 @@ pub(crate) fn write(vms: &[v1::Vm]) -> Result<String> {
 }
 
 /// Whether a value clears its field.
-fn is_nothing(value: &Value) -> bool {
+fn clears_field(value: &Value) -> bool {
     match value {
         Value::Null => true,
         Value::Array(values) => values.is_empty(),
@@ -210,21 +210,21 @@ fn is_nothing(value: &Value) -> bool {
     }
 }
 
-/// Merges `mentioned` into `there`: maps key by key, other values as a whole.
-fn merge(there: &mut Value, mentioned: &Value) {
-    let Value::Object(fields) = mentioned else {
-        *there = mentioned.clone();
+/// Merges `patch` into `target`: maps key by key, other values as a whole.
+fn merge(target: &mut Value, patch: &Value) {
+    let Value::Object(fields) = patch else {
+        *target = patch.clone();
         return;
     };
-    if !there.is_object() {
-        *there = json!({});
+    if !target.is_object() {
+        *target = json!({});
     }
-    let Value::Object(there) = there else { return };
+    let Value::Object(target) = target else { return };
     for (name, value) in fields {
-        if is_nothing(value) {
-            there.remove(name);
+        if clears_field(value) {
+            target.remove(name);
         } else {
-            merge(there.entry(name.clone()).or_insert(Value::Null), value);
+            merge(target.entry(name.clone()).or_insert(Value::Null), value);
         }
     }
 }

@@ -129,20 +129,20 @@ const STALE: Option<v1::Freshness> =
 /// Shows the current usage of VMs.
 pub(crate) async fn top_vms(session: &Session, project: &str, top: &Order) -> Result<()> {
     let request = v1::ListUseRequest { project: project.to_owned(), freshness: STALE };
-    let answer = call!(session, MonitoringClient<_>, list_vm_use, request).await?;
-    show_top(session, answer, top, VM_COLUMNS)
+    let response = call!(session, MonitoringClient<_>, list_vm_use, request).await?;
+    show_top(session, response, top, VM_COLUMNS)
 }
 
 /// Shows the current usage of hosts.
 pub(crate) async fn top_hosts(session: &Session, top: &Order) -> Result<()> {
     let request = v1::ListUseRequest { freshness: STALE, ..Default::default() };
-    let answer = call!(session, MonitoringClient<_>, list_host_use, request).await?;
-    show_top(session, answer, top, HOST_COLUMNS)
+    let response = call!(session, MonitoringClient<_>, list_host_use, request).await?;
+    show_top(session, response, top, HOST_COLUMNS)
 }
 
 fn show_top(
     session: &Session,
-    answer: v1::ListUseResponse,
+    response: v1::ListUseResponse,
     top: &Order,
     columns: &[Column],
 ) -> Result<()> {
@@ -155,13 +155,13 @@ fn show_top(
         By::Sent => 5,
     };
     let amount = |row: &v1::Use| row.sample.as_ref().map_or(0.0, MEASURES[measure].of);
-    let mut rows = answer.uses;
+    let mut rows = response.uses;
     rows.sort_by(|one, other| amount(other).total_cmp(&amount(one)));
     /// The default limit for a table.
     const ROWS: usize = 20;
     let is_table = matches!(session.output.format, Format::Table | Format::Wide);
     rows.truncate(top.limit.unwrap_or(if is_table { ROWS } else { usize::MAX }));
-    tell_silent(&answer.silent);
+    warn_unreachable(&response.silent);
     session.output.rows(&rows, columns)
 }
 
@@ -199,7 +199,7 @@ fn show_series(session: &Session, series: &v1::Series, since_s: u32) -> Result<(
     if matches!(session.output.format, Format::Json | Format::Yaml) {
         return session.output.row(series, SERIES_COLUMNS);
     }
-    tell_silent(&series.silent);
+    warn_unreachable(&series.silent);
     let rows = if series.samples.is_empty() { Vec::new() } else { lines(series, since_s) };
     session.output.rows(&rows, SERIES_COLUMNS)
 }
@@ -218,7 +218,7 @@ fn lines(series: &v1::Series, since_s: u32) -> Vec<Value> {
         let mean = values.iter().sum::<f32>() / values.len() as f32;
         serde_json::json!({
             "name": name,
-            "line": spark(series, *of, since_s),
+            "line": sparkline(series, *of, since_s),
             "least": shown(least),
             "mean": shown(mean),
             "most": shown(most),
@@ -238,7 +238,7 @@ const WIDTH: u64 = 40;
     clippy::cast_precision_loss,
     reason = "a bar is one of eight"
 )]
-fn spark(series: &v1::Series, of: fn(&v1::Sample) -> f32, since_s: u32) -> String {
+fn sparkline(series: &v1::Series, of: fn(&v1::Sample) -> f32, since_s: u32) -> String {
     const BARS: [char; 8] = ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];
     let samples = &series.samples;
     let step_s = u64::from(series.step_seconds).max(1);
@@ -262,9 +262,9 @@ fn spark(series: &v1::Series, of: fn(&v1::Sample) -> f32, since_s: u32) -> Strin
     (0..since_s.div_ceil(each_s).min(WIDTH)).rev().map(bar).collect()
 }
 
-fn tell_silent(silent: &[String]) {
-    if !silent.is_empty() {
-        eprintln!("no metrics from {}: no response", silent.join(", "));
+fn warn_unreachable(nodes: &[String]) {
+    if !nodes.is_empty() {
+        eprintln!("no metrics from {}: no response", nodes.join(", "));
     }
 }
 
@@ -280,14 +280,14 @@ mod tests {
         let rest = (26..=40).map(|n| sample(n * 10, 7.5));
         let samples: Vec<v1::Sample> = rising.chain(rest).collect();
         let series = v1::Series { samples, step_seconds: 10, until: 410, ..Default::default() };
-        let line = spark(&series, |sample| sample.cpus, 400);
+        let line = sparkline(&series, |sample| sample.cpus, 400);
         assert_eq!(line, "▁▂▂▃▃▄▄▅▅▆▆▇▇██          ▅▅▅▅▅▅▅▅▅▅▅▅▅▅▅");
-        assert_eq!(spark(&v1::Series::default(), |sample| sample.cpus, 400).trim(), "");
+        assert_eq!(sparkline(&v1::Series::default(), |sample| sample.cpus, 400).trim(), "");
         // A bar is never shorter than a step, and the line ends now. These samples stopped 100 s ago.
         let few: Vec<v1::Sample> = (1..=20).map(|n| sample(n * 10, 1.0)).collect();
         let series =
             v1::Series { samples: few, step_seconds: 10, until: 310, ..Default::default() };
-        assert_eq!(spark(&series, |sample| sample.cpus, 300), "████████████████████          ");
+        assert_eq!(sparkline(&series, |sample| sample.cpus, 300), "████████████████████          ");
     }
 
     #[test]

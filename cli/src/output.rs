@@ -46,19 +46,19 @@ pub enum Format {
 /// A column: its header, whether only `-o wide` shows it, and how a cell is formatted.
 #[derive(Clone, Copy)]
 pub(crate) struct Column {
-    pub(crate) head: &'static str,
+    pub(crate) header: &'static str,
     pub(crate) wide: bool,
     pub(crate) cell: fn(&Value) -> String,
 }
 
 /// Returns a column that every table format shows.
-pub(crate) const fn column(head: &'static str, cell: fn(&Value) -> String) -> Column {
-    Column { head, wide: false, cell }
+pub(crate) const fn column(header: &'static str, cell: fn(&Value) -> String) -> Column {
+    Column { header, wide: false, cell }
 }
 
 /// Returns a column that `-o wide` shows, but not the default table.
-pub(crate) const fn wide(head: &'static str, cell: fn(&Value) -> String) -> Column {
-    Column { head, wide: true, cell }
+pub(crate) const fn wide(header: &'static str, cell: fn(&Value) -> String) -> Column {
+    Column { header, wide: true, cell }
 }
 
 /// Returns the value at a path such as `spec.vcpus`; `-` if it is missing or empty.
@@ -124,7 +124,7 @@ pub(crate) fn list(row: &Value, path: &str) -> String {
 
 impl Output {
     /// Returns the options for streaming: one object per line, and the header only the first time.
-    pub(crate) fn one_by_one(&self, is_first: bool) -> Output {
+    pub(crate) fn streaming(&self, is_first: bool) -> Output {
         let format = if self.is_structured() { Format::Ndjson } else { self.format };
         let no_headers = self.no_headers || !is_first;
         Output { format, no_headers, columns: self.columns.clone() }
@@ -172,10 +172,12 @@ impl Output {
                 let shown = self.shown(columns)?;
                 let mut writer = csv::Writer::from_writer(Vec::new());
                 if !self.no_headers {
-                    writer.write_record(shown.iter().map(|column| column.head))?;
+                    writer.write_record(shown.iter().map(|column| column.header))?;
                 }
                 for row in rows {
-                    writer.write_record(shown.iter().map(|column| as_text((column.cell)(row))))?;
+                    writer.write_record(
+                        shown.iter().map(|column| escape_formula((column.cell)(row))),
+                    )?;
                 }
                 print!("{}", String::from_utf8(writer.into_inner()?)?);
             }
@@ -193,9 +195,10 @@ impl Output {
             return Ok(columns.iter().filter(|column| all || !column.wide).collect());
         }
         let named = |name: &String| {
-            let found = columns.iter().find(|column| column.head.eq_ignore_ascii_case(name.trim()));
+            let found =
+                columns.iter().find(|column| column.header.eq_ignore_ascii_case(name.trim()));
             found.with_context(|| {
-                let heads: Vec<&str> = columns.iter().map(|column| column.head).collect();
+                let heads: Vec<&str> = columns.iter().map(|column| column.header).collect();
                 format!("there is no column {name:?}; use one of {}", heads.join(", "))
             })
         };
@@ -206,7 +209,7 @@ impl Output {
         let mut table = Table::new();
         table.load_style(presets::NOTHING).set_content_arrangement(ContentArrangement::Disabled);
         if !self.no_headers {
-            table.set_header(columns.iter().map(|column| column.head));
+            table.set_header(columns.iter().map(|column| column.header));
         }
         for row in rows {
             table.add_row(columns.iter().map(|column| (column.cell)(row)));
@@ -219,7 +222,7 @@ impl Output {
 }
 
 /// Escapes a cell that a spreadsheet would run as a formula. Any user could put one into a label.
-fn as_text(cell: String) -> String {
+fn escape_formula(cell: String) -> String {
     let is_plain = cell == "-" || cell.parse::<f64>().is_ok();
     match cell.starts_with(['=', '+', '-', '@']) && !is_plain {
         true => format!("'{cell}"),
@@ -252,7 +255,7 @@ mod tests {
             ("-5.5", "-5.5"),
             ("web=1", "web=1"),
         ] {
-            assert_eq!(as_text(cell.to_owned()), expected);
+            assert_eq!(escape_formula(cell.to_owned()), expected);
         }
     }
 

@@ -10,15 +10,15 @@ const MONTH_HOURS: u64 = 730;
 
 /// Parses a price in the cluster's currency. Returns millionths per hour, more than 0.
 pub(crate) fn parse(text: &str) -> Result<u64, String> {
-    let wrong = "use an amount per hour or month, such as 0.10/h or 72/month";
-    read(text).filter(|micros| *micros > 0).ok_or_else(|| wrong.to_owned())
+    let message = "use an amount per hour or month, such as 0.10/h or 72/month";
+    read(text).filter(|micros| *micros > 0).ok_or_else(|| message.to_owned())
 }
 
 /// Like [`parse`], but returns 0 for `none`.
 pub(crate) fn parse_or_none(text: &str) -> Result<u64, String> {
     match text {
         "none" => Ok(0),
-        text => parse(text).map_err(|wrong| format!("{wrong}, or `none`")),
+        text => parse(text).map_err(|message| format!("{message}, or `none`")),
     }
 }
 
@@ -51,7 +51,7 @@ fn amount(text: &str) -> Option<u64> {
 }
 
 /// Formats a price per hour and per month: `0.1008/h (73.58/month)`.
-pub(crate) fn both(micros: u64) -> String {
+pub(crate) fn per_hour_and_month(micros: u64) -> String {
     format!("{} ({}/month)", per_hour(micros), per_month(micros))
 }
 
@@ -70,7 +70,7 @@ pub(crate) fn at(row: &Value, path: &str) -> String {
 }
 
 /// Formats the savings of a row's spot machine over an ordinary one; `-` if there are none or they are unknown.
-pub(crate) fn saved(row: &Value) -> String {
+pub(crate) fn spot_savings(row: &Value) -> String {
     let price = |path| number(row, path).parse::<u64>().unwrap_or(0);
     let ordinary = price("rental.ordinaryPriceMicrosPerHour");
     match ordinary.checked_sub(price("rental.priceMicrosPerHour")) {
@@ -124,7 +124,7 @@ mod tests {
             (1_000_000, "1.00/h (730.00/month)"),
             (1, "0.000001/h (0.00/month)"),
         ] {
-            assert_eq!(both(micros), shown);
+            assert_eq!(per_hour_and_month(micros), shown);
         }
     }
 }

@@ -63,40 +63,40 @@ impl Pending {
     }
 
     /// Lists the operations that continue after the command has ended early; empty if there are none.
-    pub(crate) fn words(&self) -> String {
+    pub(crate) fn summary(&self) -> String {
         /// The most operations to list.
         const LINES_MAX: usize = 10;
         let lines = self.lines();
-        let mut words: Vec<String> = lines.values().take(LINES_MAX).cloned().collect();
+        let mut summary: Vec<String> = lines.values().take(LINES_MAX).cloned().collect();
         if let Some(more) = lines.len().checked_sub(LINES_MAX).filter(|more| *more > 0) {
-            words.push(format!("and {more} more: `novacron operation list`"));
+            summary.push(format!("and {more} more: `novacron operation list`"));
         }
-        words.join("\n")
+        summary.join("\n")
     }
 }
 
 /// Splits a text such as `VM web created` into object and verb.
-fn deed(what: &str) -> (&str, &str) {
+fn split_verb(what: &str) -> (&str, &str) {
     what.rsplit_once(' ').unwrap_or((what, "done"))
 }
 
 /// Returns the message for an operation that continues after the command has ended.
-pub(crate) fn goes_on(what: &str, why: &str, operation: &str) -> String {
-    let (object, done) = deed(what);
+pub(crate) fn still_running(what: &str, status_text: &str, operation: &str) -> String {
+    let (object, done) = split_verb(what);
     format!(
-        "{object} is not {done} yet: {why}\nThe operation continues: `novacron operation wait {operation}` follows \
+        "{object} is not {done} yet: {status_text}\nThe operation continues: `novacron operation wait {operation}` follows \
          it, `novacron operation cancel {operation}` cancels it"
     )
 }
 
 /// Returns the message for an operation that was rolled back or is stuck.
 fn failed(what: &str, ended: &v1::Operation) -> String {
-    let (object, done) = deed(what);
-    let why = match ended.message.as_str() {
+    let (object, done) = split_verb(what);
+    let status_text = match ended.message.as_str() {
         "" => ended.status.replace('_', " "),
         message => plain(message),
     };
-    let text = format!("{object} was not {done}: {why}");
+    let text = format!("{object} was not {done}: {status_text}");
     if ended.status != "stuck" {
         return text;
     }
@@ -115,53 +115,53 @@ fn failed(what: &str, ended: &v1::Operation) -> String {
 
 impl Session {
     /// Waits for the outcome's operation and prints the result. With `--async`, prints the operation instead.
-    pub(crate) async fn settle(&self, what: &str, outcome: Option<v1::Outcome>) -> Result<()> {
+    pub(crate) async fn finish(&self, what: &str, outcome: Option<v1::Outcome>) -> Result<()> {
         let outcome = outcome.unwrap_or_default();
-        let answer = serde_json::to_value(&outcome)?;
-        self.settle_with(what, &outcome, answer).await
+        let result = serde_json::to_value(&outcome)?;
+        self.finish_with(what, &outcome, result).await
     }
 
-    /// Like `settle`, but structured output also has the VM's name, since a command may change several.
-    pub(crate) async fn settle_vm(
+    /// Like `finish`, but structured output also has the VM's name, since a command may change several.
+    pub(crate) async fn finish_vm(
         &self,
         name: &str,
         done: &str,
         outcome: &v1::Outcome,
     ) -> Result<()> {
-        let mut answer = serde_json::to_value(outcome)?;
-        answer["name"] = name.into();
-        self.settle_with(&format!("VM {name} {done}"), outcome, answer).await
+        let mut result = serde_json::to_value(outcome)?;
+        result["name"] = name.into();
+        self.finish_with(&format!("VM {name} {done}"), outcome, result).await
     }
 
-    async fn settle_with(
+    async fn finish_with(
         &self,
         what: &str,
         outcome: &v1::Outcome,
-        mut answer: Value,
+        mut result: Value,
     ) -> Result<()> {
-        self.client.note(outcome.revision);
+        self.client.record_revision(outcome.revision);
         if self.no_wait && !outcome.operation.is_empty() {
-            return self.accepted(&outcome.operation, answer);
+            return self.accepted(&outcome.operation, result);
         }
-        answer["status"] = "done".into();
+        result["status"] = "done".into();
         if outcome.operation.is_empty() {
-            return self.tell(what, answer);
+            return self.report(what, result);
         }
         let (text, ended) = self.watch_operation(what, &outcome.operation).await?;
         // Report the name even if the user gave an id.
         if !ended.vm.is_empty() {
-            answer["name"] = ended.vm.into();
+            result["name"] = ended.vm.into();
         }
         if !ended.message.is_empty() {
-            answer["message"] = ended.message.into();
+            result["message"] = ended.message.into();
         }
-        self.tell(&text, answer)
+        self.report(&text, result)
     }
 
     /// Prints the operation for `--async`.
-    pub(crate) fn accepted(&self, operation: &str, answer: impl Serialize) -> Result<()> {
+    pub(crate) fn accepted(&self, operation: &str, result: impl Serialize) -> Result<()> {
         if self.output.is_structured() {
-            return self.tell("", answer);
+            return self.report("", result);
         }
         println!("{operation}");
         Ok(())
@@ -170,7 +170,7 @@ impl Session {
     /// Waits for an operation and prints its result.
     pub(crate) async fn await_operation(&self, what: &str, operation: &str) -> Result<()> {
         let (text, ended) = self.watch_operation(what, operation).await?;
-        self.tell(&text, ended)
+        self.report(&text, ended)
     }
 
     /// Waits for an operation. Returns the message to print and the finished operation.
@@ -181,16 +181,16 @@ impl Session {
     ) -> Result<(String, v1::Operation)> {
         /// Extra time after the timeout, for the last response.
         const GRACE: Duration = Duration::from_secs(2);
-        let begun = std::time::Instant::now();
+        let started = std::time::Instant::now();
         let bar = ProgressBar::new_spinner();
         bar.enable_steady_tick(Duration::from_millis(100));
         let mut last = v1::Operation::default();
-        self.pending.add(operation, goes_on(what, "accepted", operation));
-        let ended = self.client.wait(operation, self.timeout, |seen| {
-            bar.set_message(format!("{}: {}", deed(what).0, stage(seen)));
-            last = seen.clone();
+        self.pending.add(operation, still_running(what, "accepted", operation));
+        let ended = self.client.wait(operation, self.timeout, |current| {
+            bar.set_message(format!("{}: {}", split_verb(what).0, stage(current)));
+            last = current.clone();
             last.message = plain(&last.message);
-            self.pending.add(operation, goes_on(what, why(&last), operation));
+            self.pending.add(operation, still_running(what, status_text(&last), operation));
         });
         // A call to unreachable nodes would outlast the timeout.
         let ended = tokio::time::timeout(self.timeout.saturating_add(GRACE), ended)
@@ -199,10 +199,12 @@ impl Session {
         bar.finish_and_clear();
         self.pending.remove(operation);
         let ended = match ended {
-            Err(Error::Timeout(operation)) => return Err(not_yet(what, &operation, &last).into()),
+            Err(Error::Timeout(operation)) => {
+                return Err(timeout_error(what, &operation, &last).into());
+            }
             Err(error @ Error::Unreachable(_)) => {
                 if !self.output.is_structured() {
-                    eprintln!("{}", goes_on(what, why(&last), operation));
+                    eprintln!("{}", still_running(what, status_text(&last), operation));
                 }
                 return Err(error.into());
             }
@@ -214,7 +216,7 @@ impl Session {
                     "" => String::new(),
                     message => format!(" ({})", plain(message)),
                 };
-                let text = format!("{what} in {:.1} s{note}", begun.elapsed().as_secs_f64());
+                let text = format!("{what} in {:.1} s{note}", started.elapsed().as_secs_f64());
                 Ok((text, ended))
             }
             _ => Err(Exit::Stuck(failed(what, &ended)).into()),
@@ -223,12 +225,12 @@ impl Session {
 }
 
 /// Describes an operation's progress in one line.
-fn stage(seen: &v1::Operation) -> String {
-    let mut text = seen.status.clone();
-    if !seen.step.is_empty() && seen.status == "running" {
-        text = seen.step.clone();
+fn stage(current: &v1::Operation) -> String {
+    let mut text = current.status.clone();
+    if !current.step.is_empty() && current.status == "running" {
+        text = current.step.clone();
     }
-    if let Some(progress) = seen.progress.filter(|_| seen.step == "copy") {
+    if let Some(progress) = current.progress.filter(|_| current.step == "copy") {
         let mib = |bytes: u64| bytes >> 20;
         text = format!(
             "{text}, {} of {} MiB left, round {}, {} MiB/s written",
@@ -244,11 +246,11 @@ fn stage(seen: &v1::Operation) -> String {
             ));
         }
     }
-    if seen.message.is_empty() { text } else { format!("{text}: {}", plain(&seen.message)) }
+    if current.message.is_empty() { text } else { format!("{text}: {}", plain(&current.message)) }
 }
 
 /// Returns the operation's message, or else its status.
-fn why(last: &v1::Operation) -> &str {
+fn status_text(last: &v1::Operation) -> &str {
     match (last.message.as_str(), last.status.as_str()) {
         ("", "") => "accepted",
         ("", status) => status,
@@ -257,8 +259,8 @@ fn why(last: &v1::Operation) -> &str {
 }
 
 /// Returns the error for an expired timeout. A queued operation with a message is unplaceable, and counts as stuck.
-fn not_yet(what: &str, operation: &str, last: &v1::Operation) -> Exit {
-    let text = goes_on(what, why(last), operation);
+fn timeout_error(what: &str, operation: &str, last: &v1::Operation) -> Exit {
+    let text = still_running(what, status_text(last), operation);
     if last.status == "queued" && !last.ready && !last.message.is_empty() {
         Exit::Stuck(text)
     } else {
@@ -286,8 +288,8 @@ mod tests {
              `novacron operation abandon 7` gives it up",
         );
         let (kind, status) = ("delete".to_owned(), "stuck".to_owned());
-        let told = failed("VM web deleted", &v1::Operation { kind, status, ..Default::default() });
-        assert!(told.contains("retry") && !told.contains("abandon"), "{told}");
+        let text = failed("VM web deleted", &v1::Operation { kind, status, ..Default::default() });
+        assert!(text.contains("retry") && !text.contains("abandon"), "{text}");
     }
 
     #[test]
@@ -301,9 +303,9 @@ mod tests {
             pending.add("", "nothing goes on without an operation".to_owned());
             pending.add("ended", "this has ended".to_owned());
             pending.remove("ended");
-            let words = pending.words();
-            assert_eq!(words.lines().count(), expected, "{words}");
-            assert_eq!(words.contains("more: `novacron operation list`"), operations > 10);
+            let summary = pending.summary();
+            assert_eq!(summary.lines().count(), expected, "{summary}");
+            assert_eq!(summary.contains("more: `novacron operation list`"), operations > 10);
         };
         check(0, 0);
         check(1, 1);

@@ -19,10 +19,10 @@ impl Output {
 
 impl Session {
     /// Reports a result: as text on standard error or, in structured formats, as an object when the command ends.
-    pub(crate) fn tell(&self, text: &str, answer: impl Serialize) -> Result<()> {
+    pub(crate) fn report(&self, text: &str, result: impl Serialize) -> Result<()> {
         if self.output.is_structured() {
-            let answer = serde_json::to_value(answer)?;
-            self.answers().push(answer);
+            let result = serde_json::to_value(result)?;
+            self.results().push(result);
         } else if self.output.format != Format::Name {
             eprintln!("{text}");
         }
@@ -30,12 +30,12 @@ impl Session {
     }
 
     /// Prints the collected results: always a list if the command accepts several objects, else one object.
-    pub(crate) fn print_answers(&self, takes_many: bool) -> Result<()> {
-        let answers = std::mem::take(&mut *self.answers());
-        match answers.as_slice() {
+    pub(crate) fn print_results(&self, takes_many: bool) -> Result<()> {
+        let results = std::mem::take(&mut *self.results());
+        match results.as_slice() {
             _ if !self.output.is_structured() => Ok(()),
-            answers if takes_many => self.output.rows(answers, &[]),
-            answers => answers.iter().try_for_each(|answer| self.output.row(answer, &[])),
+            results if takes_many => self.output.rows(results, &[]),
+            results => results.iter().try_for_each(|result| self.output.row(result, &[])),
         }
     }
 }

@@ -8,7 +8,7 @@ use tokio::net::lookup_host;
 
 use crate::AccessOptions;
 
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Builds a request to a node, without a credential. The node's certificate has the cluster's server name, whatever its
 /// address.
@@ -27,7 +27,7 @@ pub(crate) async fn get(
     let client = reqwest::Client::builder()
         .tls_certs_only([authority])
         .resolve_to_addrs(&access.server_name, &found)
-        .connect_timeout(PATIENCE)
+        .connect_timeout(TIMEOUT)
         .http1_only()
         .no_proxy()
         .build()?;
@@ -36,8 +36,8 @@ pub(crate) async fn get(
 
 /// Fetches a node's metrics in Prometheus' text format.
 pub(crate) async fn metrics(access: &AccessOptions, address: &str) -> Result<String> {
-    let asked = get(access, address, "/metrics").await?;
-    let asked = asked.timeout(PATIENCE).bearer_auth(access.read()?.bearer);
-    let answer = asked.send().await.with_context(|| format!("{address} does not respond"))?;
-    Ok(answer.error_for_status()?.text().await?)
+    let request = get(access, address, "/metrics").await?;
+    let request = request.timeout(TIMEOUT).bearer_auth(access.read()?.bearer);
+    let response = request.send().await.with_context(|| format!("{address} does not respond"))?;
+    Ok(response.error_for_status()?.text().await?)
 }

@@ -16,18 +16,18 @@ use std::{
 use anyhow::{Context, Result, bail};
 use client::Upload;
 use domain::image::{
-    Part,
+    FileKind,
     content::{self, Content},
 };
 use tempfile::NamedTempFile;
 
 use crate::progress::Transfer;
-use checksum::{Hashers, Kind, Sum, WrongSum, last_step};
+use checksum::{Checksum, ChecksumMismatch, Hashers, Kind, file_name};
 
 /// The source of one file of an image.
 pub(crate) struct Source {
     /// Its role in the image; `None` for a disk in any format.
-    pub(crate) part: Option<Part>,
+    pub(crate) part: Option<FileKind>,
     /// A path or URL.
     pub(crate) from: String,
     /// The disk to take from an archive with several.
@@ -37,44 +37,44 @@ pub(crate) struct Source {
 }
 
 /// A checked local file, ready for upload.
-pub(crate) struct Local {
-    pub(crate) part: Part,
+pub(crate) struct LocalFile {
+    pub(crate) part: FileKind,
     pub(crate) upload: Upload,
     /// The downloaded, unpacked or converted file, which is deleted on drop.
-    _made: Option<NamedTempFile>,
+    _temporary: Option<NamedTempFile>,
 }
 
-pub(crate) fn is_address(from: &str) -> bool {
+pub(crate) fn is_url(from: &str) -> bool {
     from.starts_with("http://") || from.starts_with("https://")
 }
 
 impl Source {
     /// Returns a source that is converted only if nodes do not accept its format.
-    pub(crate) const fn new(part: Option<Part>, from: String) -> Source {
+    pub(crate) const fn new(part: Option<FileKind>, from: String) -> Source {
         Source { part, from, member: None, shrink: false }
     }
 
     /// Downloads the file if necessary, verifies its checksum, unpacks it, and checks its format.
-    pub(crate) async fn get(self, sum: Option<Sum>) -> Result<Local> {
+    pub(crate) async fn get(self, sum: Option<Checksum>) -> Result<LocalFile> {
         let download =
-            if is_address(&self.from) { Some(download::to_file(&self.from).await?) } else { None };
+            if is_url(&self.from) { Some(download::to_file(&self.from).await?) } else { None };
         // Ctrl-C drops this. The blocking task then stops, and deletes its temporary files.
         let caller = Arc::new(());
-        let waits = Arc::downgrade(&caller);
+        let alive = Arc::downgrade(&caller);
         let local =
-            tokio::task::spawn_blocking(move || self.inspect(download, sum, &waits)).await?;
+            tokio::task::spawn_blocking(move || self.inspect(download, sum, &alive)).await?;
         drop(caller);
         local
     }
 
     fn inspect(
         self,
-        mut made: Option<NamedTempFile>,
-        sum: Option<Sum>,
-        waits: &Weak<()>,
-    ) -> Result<Local> {
+        mut temporary: Option<NamedTempFile>,
+        sum: Option<Checksum>,
+        alive: &Weak<()>,
+    ) -> Result<LocalFile> {
         let from = &self.from;
-        let path = made.as_ref().map_or(Path::new(from), |file| file.path());
+        let path = temporary.as_ref().map_or(Path::new(from), |file| file.path());
         let mut path: PathBuf =
             path.canonicalize().with_context(|| format!("cannot find {}", path.display()))?;
         let unreadable = || format!("cannot read {from}");
@@ -83,19 +83,19 @@ impl Source {
         let mut hashers = None;
         if let Some(sum) = sum {
             let found =
-                hash(&mut file, sum.kind == Kind::Sha512, waits).with_context(unreadable)?;
-            sum.found_by(&found).map_err(|why| WrongSum(format!("{from} {why}")))?;
+                hash(&mut file, sum.kind == Kind::Sha512, alive).with_context(unreadable)?;
+            sum.verify(&found).map_err(|reason| ChecksumMismatch(format!("{from} {reason}")))?;
             file.rewind().with_context(unreadable)?;
             hashers = Some(found);
         }
-        let is_disk = !matches!(self.part, Some(Part::Kernel | Part::Initrd));
-        if let (Content::Packed(packing), true) = (Content::of(&head), is_disk) {
+        let is_disk = !matches!(self.part, Some(FileKind::Kernel | FileKind::Initrd));
+        if let (Content::Compressed(packing), true) = (Content::of(&head), is_disk) {
             let transfer = Transfer::start(&format!("unpacking {from}"), None);
             let mut unpacked = NamedTempFile::new().context("cannot create a temporary file")?;
             let to = unpacked.as_file_mut();
             let advance = |more| {
                 transfer.advance(more);
-                expect_caller(waits)
+                check_cancelled(alive)
             };
             let unpacking = crate::source::unpack::unpack(packing, file, to, advance);
             hashers = Some(unpacking.with_context(|| {
@@ -104,49 +104,49 @@ impl Source {
                 )
             })?);
             path = unpacked.path().to_owned();
-            made = Some(unpacked);
+            temporary = Some(unpacked);
         }
-        let expect_caller = || expect_caller(waits);
+        let check_cancelled = || check_cancelled(alive);
         if self.part.is_none()
-            && let Some(disk) = foreign::to_qcow2(&self, &path, &expect_caller)?
+            && let Some(disk) = foreign::to_qcow2(&self, &path, &check_cancelled)?
         {
             path = disk.path().to_owned();
-            (made, hashers) = (Some(disk), None);
+            (temporary, hashers) = (Some(disk), None);
         }
         let mut file = File::open(&path).with_context(unreadable)?;
         let head = self::head(&mut file).with_context(unreadable)?;
         let hashers = match hashers {
             Some(hashers) => hashers,
-            None => hash(&mut file, false, waits).with_context(unreadable)?,
+            None => hash(&mut file, false, alive).with_context(unreadable)?,
         };
         let part = self.part.map_or_else(|| Content::of(&head).disk(), Ok);
         let checked =
             part.and_then(|part| content::check(part, &head, hashers.size_bytes).map(|_| part));
         let part = match checked {
             Ok(part) => part,
-            Err(why) => bail!("{from} {}", why.replace("FILE", last_step(from))),
+            Err(reason) => bail!("{from} {}", reason.replace("FILE", file_name(from))),
         };
         let upload = Upload { path, sha256: hashers.sha256(), size_bytes: hashers.size_bytes };
-        Ok(Local { part, upload, _made: made })
+        Ok(LocalFile { part, upload, _temporary: temporary })
     }
 }
 
 /// Fails once the caller has been cancelled.
-fn expect_caller(waits: &Weak<()>) -> std::io::Result<()> {
-    match waits.strong_count() {
+fn check_cancelled(alive: &Weak<()>) -> std::io::Result<()> {
+    match alive.strong_count() {
         0 => Err(std::io::Error::other("the command was cancelled")),
         _ => Ok(()),
     }
 }
 
-fn hash(file: &mut File, wants_sha512: bool, waits: &Weak<()>) -> std::io::Result<Hashers> {
-    let (mut hashers, mut piece) = (Hashers::default(), vec![0; 1 << 20]);
+fn hash(file: &mut File, wants_sha512: bool, alive: &Weak<()>) -> std::io::Result<Hashers> {
+    let (mut hashers, mut chunk) = (Hashers::default(), vec![0; 1 << 20]);
     hashers.wants_sha512 = wants_sha512;
     loop {
-        expect_caller(waits)?;
-        match file.read(&mut piece)? {
+        check_cancelled(alive)?;
+        match file.read(&mut chunk)? {
             0 => return Ok(hashers),
-            count => hashers.update(&piece[..count]),
+            count => hashers.update(&chunk[..count]),
         }
     }
 }

@@ -162,11 +162,11 @@ pub(crate) fn parse_mib(text: &str) -> Result<u32, String> {
     let units = [('t', 1_048_576.0), ('g', 1024.0), ('m', 1.0)];
     let unit = units.iter().find_map(|(unit, mib)| Some((text.strip_suffix(*unit)?, *mib)));
     let (number, mib) = unit.unwrap_or((text, 1.0));
-    whole(number, mib).ok_or_else(|| "use a whole number of MiB, or 2G".to_owned())
+    parse_whole(number, mib).ok_or_else(|| "use a whole number of MiB, or 2G".to_owned())
 }
 
 /// Parses a number and multiplies it by `factor`; `None` if the product is not a whole number that fits.
-pub(crate) fn whole(text: &str, factor: f64) -> Option<u32> {
+pub(crate) fn parse_whole(text: &str, factor: f64) -> Option<u32> {
     let number = text.trim().parse::<f64>().ok()? * factor;
     // Only a whole number is printed without a point.
     number.to_string().parse().ok()
@@ -179,13 +179,13 @@ fn set<T>(field: &mut T, value: Option<T>) {
 }
 
 impl RentFlags {
-    fn put_into(self, rent: &mut Option<v1::Rent>) -> Result<()> {
+    fn apply_to(self, rent: &mut Option<v1::Rent>) -> Result<()> {
         match self.rent {
             None => {}
             Some(0) => *rent = None,
             Some(price) => rent.get_or_insert_default().price_max_micros_per_hour = price,
         }
-        let narrows = self.provider.is_some()
+        let has_constraints = self.provider.is_some()
             || self.region.is_some()
             || self.zone.is_some()
             || self.machine.is_some()
@@ -200,7 +200,7 @@ impl RentFlags {
                 set(&mut rent.shared_cpus, self.shared_cpus);
                 set(&mut rent.spot, self.spot);
             }
-            None if narrows => {
+            None if has_constraints => {
                 let text = "--provider, --region, --zone, --machine, --shared-cpus and --spot need the highest price; add it, \
                             as in --rent 0.10/h";
                 return Err(Exit::Usage(text.to_owned()).into());
@@ -213,7 +213,7 @@ impl RentFlags {
 
 impl SpecFlags {
     /// Applies the flags to a spec.
-    pub(crate) fn put_into(self, spec: &mut v1::VmSpec) -> Result<()> {
+    pub(crate) fn apply_to(self, spec: &mut v1::VmSpec) -> Result<()> {
         set(&mut spec.vcpus, self.vcpus);
         set(&mut spec.memory_mib, self.memory);
         set(&mut spec.image, self.image);
@@ -252,7 +252,7 @@ impl SpecFlags {
             spec.network_config = String::from_utf8(user_data::read(&path)?)
                 .with_context(|| format!("{} is not a text file", path.display()))?;
         }
-        self.rent.put_into(&mut spec.rent)?;
+        self.rent.apply_to(&mut spec.rent)?;
         change_labels(&self.labels, &mut spec.labels)?;
         let mut rules = spec.placement.clone().unwrap_or_default();
         change_labels(&self.host_labels, &mut rules.host_labels)?;
@@ -315,19 +315,19 @@ mod tests {
             let (mut found, mut expected) = (old.clone(), old.clone());
             take(&mut expected);
             let flags = std::iter::once(&"vm").chain(flags);
-            Flags::parse_from(flags).spec.put_into(&mut found).unwrap();
+            Flags::parse_from(flags).spec.apply_to(&mut found).unwrap();
             assert_eq!(found, expected);
         }
         for bad in ["tier", "-", ""] {
             let mut spec = old.clone();
             let flags = Flags::parse_from(["vm", &format!("--label={bad}")]).spec;
-            assert!(flags.put_into(&mut spec).is_err(), "{bad:?}");
+            assert!(flags.apply_to(&mut spec).is_err(), "{bad:?}");
         }
         for narrowing in
             ["--provider=aws", "--region=x", "--zone=x", "--machine=x", "--shared-cpus", "--spot"]
         {
             let flags = Flags::parse_from(["vm", narrowing]).spec;
-            let error = flags.put_into(&mut v1::VmSpec::default()).unwrap_err();
+            let error = flags.apply_to(&mut v1::VmSpec::default()).unwrap_err();
             assert!(error.to_string().contains("--rent 0.10/h"), "{narrowing}: {error}");
         }
     }

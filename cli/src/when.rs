@@ -11,13 +11,13 @@ pub(crate) fn seconds(text: &str) -> Result<u32, String> {
         'h' => 3_600,
         'd' => 86_400,
         'w' => 604_800,
-        _ => return text.parse().map_err(|_| WRONG.to_owned()),
+        _ => return text.parse().map_err(|_| USAGE.to_owned()),
     };
     let number = text.strip_suffix(unit).and_then(|number| number.parse::<u32>().ok());
-    number.and_then(|number| number.checked_mul(each)).ok_or_else(|| WRONG.to_owned())
+    number.and_then(|number| number.checked_mul(each)).ok_or_else(|| USAGE.to_owned())
 }
 
-const WRONG: &str = "use a time such as 90s, 6h or 7d";
+const USAGE: &str = "use a time such as 90s, 6h or 7d";
 
 /// The start of a range of events.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -9,7 +9,7 @@ use tonic::{Request, Status};
 use crate::{Client, Error};
 
 /// Timeout for each message of the stream.
-const SILENCE_MAX: Duration = Duration::from_secs(60);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A backup that was written to a file.
 #[derive(Clone, Debug)]
@@ -36,31 +36,37 @@ impl Client {
             request.metadata_mut().remove("grpc-timeout");
             BackupsClient::new(channel).back_up(request).await
         });
-        let mut pieces = opened.await?;
+        let mut chunks = opened.await?;
         let refused = |status: Status| Error::Refused(Box::new(status));
-        let unwritten = |error: std::io::Error| {
-            let why = format!("cannot write {}: {error}", path.display());
-            refused(Status::failed_precondition(why))
+        let write_failed = |error: std::io::Error| {
+            let message = format!("cannot write {}: {error}", path.display());
+            refused(Status::failed_precondition(message))
         };
         let mut options = File::options();
-        let mut file =
-            options.write(true).create_new(true).mode(0o600).open(path).await.map_err(unwritten)?;
+        let mut file = options
+            .write(true)
+            .create_new(true)
+            .mode(0o600)
+            .open(path)
+            .await
+            .map_err(write_failed)?;
         let (mut backup, mut bytes) = (None, 0);
         loop {
-            let piece = tokio::time::timeout(SILENCE_MAX, pieces.message()).await;
-            let late = |_| Status::unavailable(format!("no data arrived for {SILENCE_MAX:?}"));
-            let piece = piece.map_err(late).and_then(|piece| piece).map_err(refused)?;
-            let Some(piece) = piece else { break };
+            let chunk = tokio::time::timeout(IDLE_TIMEOUT, chunks.message()).await;
+            let timed_out =
+                |_| Status::unavailable(format!("no data arrived for {IDLE_TIMEOUT:?}"));
+            let chunk = chunk.map_err(timed_out).and_then(|chunk| chunk).map_err(refused)?;
+            let Some(chunk) = chunk else { break };
             let Some(expected) = &backup else {
-                let v1::BackUpResponse { revision, size_bytes, .. } = piece;
+                let v1::BackUpResponse { revision, size_bytes, .. } = chunk;
                 backup = Some(Backup { revision, size_bytes });
                 continue;
             };
-            file.write_all(&piece.data).await.map_err(unwritten)?;
-            bytes += piece.data.len() as u64;
+            file.write_all(&chunk.data).await.map_err(write_failed)?;
+            bytes += chunk.data.len() as u64;
             progress(bytes, expected.size_bytes);
         }
-        file.sync_all().await.map_err(unwritten)?;
+        file.sync_all().await.map_err(write_failed)?;
         backup
             .filter(|backup| backup.size_bytes == bytes)
             .ok_or_else(|| refused(Status::data_loss("the backup is truncated; try again")))

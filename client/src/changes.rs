@@ -20,7 +20,7 @@ use tokio::{
 };
 use tonic::{Code, Status, Streaming};
 
-use crate::{Client, Error, error::is_worth_another_try, pauses};
+use crate::{Client, Error, error::is_retryable, retry_delays};
 
 /// Most changes queued for sending; equal to the number that a node decides concurrently.
 const WINDOW: usize = 256;
@@ -30,16 +30,16 @@ const MESSAGE_BYTES_MAX: usize = 1 << 20;
 /// A stream that carries the changes of many concurrent callers. It opens on first use, and reopens on another node if
 /// it breaks. Changes are then sent again, which their request ids make safe.
 #[derive(Clone)]
-pub struct Changes {
+pub struct ChangeStream {
     client: Client,
-    open: Arc<Mutex<Option<Open>>>,
+    open: Arc<Mutex<Option<OpenStream>>>,
 }
 
 /// A stream that is not known to have ended.
 #[derive(Clone)]
-struct Open {
+struct OpenStream {
     /// Index of the node that the stream goes to.
-    number: usize,
+    node_index: usize,
     ids: Arc<AtomicU64>,
     sender: mpsc::Sender<v1::MakeChangesRequest>,
     waiting: Waiting,
@@ -51,24 +51,24 @@ type Waiting = Arc<Mutex<Option<HashMap<u64, oneshot::Sender<Result<Answer, Stat
 impl Client {
     /// Creates a stream for changes. It connects on first use.
     #[must_use]
-    pub fn changes(&self) -> Changes {
-        Changes { client: self.clone(), open: Arc::default() }
+    pub fn changes(&self) -> ChangeStream {
+        ChangeStream { client: self.clone(), open: Arc::default() }
     }
 }
 
-impl Changes {
+impl ChangeStream {
     /// Sends a change and waits until it is decided. The change must carry a mutation from [`Client::mutation`].
     ///
     /// # Errors
     /// As [`Client::call`].
     pub async fn make(&self, change: Change) -> Result<Answer, Error> {
         let deadline = Instant::now() + self.client.deadline;
-        let mut pauses = pauses();
+        let mut delays = retry_delays();
         loop {
             let open = self.open();
-            let attempt = tokio::time::timeout_at(deadline, open.ask(change.clone())).await;
-            let late = || Status::deadline_exceeded("the request timed out");
-            let status = match attempt.unwrap_or_else(|_| Err(late())) {
+            let attempt = tokio::time::timeout_at(deadline, open.send(change.clone())).await;
+            let timed_out = || Status::deadline_exceeded("the request timed out");
+            let status = match attempt.unwrap_or_else(|_| Err(timed_out())) {
                 Ok(Answer::Refusal(refusal)) => {
                     let v1::Refusal { code, message, details } = refusal;
                     Status::with_details(Code::from(code), message, details.into())
@@ -76,11 +76,11 @@ impl Changes {
                 Ok(answer) => return Ok(answer),
                 Err(broken) => broken,
             };
-            if !is_worth_another_try(&status) {
+            if !is_retryable(&status) {
                 return Err(Error::Refused(Box::new(status)));
             }
-            self.give_up(open.number);
-            let next = Instant::now() + pauses.next().unwrap_or_default();
+            self.switch_node(open.node_index);
+            let next = Instant::now() + delays.next().unwrap_or_default();
             if next >= deadline {
                 return Err(Error::Unreachable(Box::new(status)));
             }
@@ -88,75 +88,78 @@ impl Changes {
         }
     }
 
-    fn open(&self) -> Open {
+    fn open(&self) -> OpenStream {
         let mut open = lock(&self.open);
         if let Some(open) = open.as_ref().filter(|open| !open.sender.is_closed()) {
             return open.clone();
         }
         let (sender, receiver) = mpsc::channel(WINDOW);
         let waiting: Waiting = Arc::new(Mutex::new(Some(HashMap::new())));
-        let number = self.client.nodes.current();
-        let opened = Open { number, ids: Arc::default(), sender, waiting: waiting.clone() };
-        let asked = stream::unfold(receiver, async |mut receiver| {
+        let node_index = self.client.nodes.current();
+        let opened =
+            OpenStream { node_index, ids: Arc::default(), sender, waiting: waiting.clone() };
+        let requests = stream::unfold(receiver, async |mut receiver| {
             let next = receiver.recv().await?;
             Some((next, receiver))
         });
         let (channel, request) =
-            (self.client.nodes.get(number).channel, self.client.stream_request(asked));
+            (self.client.nodes.get(node_index).channel, self.client.stream_request(requests));
         tokio::spawn(async move {
             let ended = match ChangesClient::new(channel).make_changes(request).await {
-                Ok(answers) => hear(answers.into_inner(), &waiting).await,
+                Ok(responses) => receive_responses(responses.into_inner(), &waiting).await,
                 Err(refused) => refused,
             };
-            for (_, tell) in lock(&waiting).take().into_iter().flatten() {
-                let _ = tell.send(Err(ended.clone()));
+            for (_, reply) in lock(&waiting).take().into_iter().flatten() {
+                let _ = reply.send(Err(ended.clone()));
             }
         });
         open.insert(opened).clone()
     }
 
     /// Switches to the next node, unless another caller already has.
-    fn give_up(&self, number: usize) {
+    fn switch_node(&self, node_index: usize) {
         let mut open = lock(&self.open);
-        if open.as_ref().is_some_and(|open| open.number == number) {
+        if open.as_ref().is_some_and(|open| open.node_index == node_index) {
             *open = None;
-            self.client.nodes.move_on(number);
+            self.client.nodes.switch_to_next(node_index);
         }
     }
 }
 
-impl Open {
-    async fn ask(&self, change: Change) -> Result<Answer, Status> {
+impl OpenStream {
+    async fn send(&self, change: Change) -> Result<Answer, Status> {
         let broken = || Status::unavailable("the stream of changes broke");
         let id = self.ids.fetch_add(1, Ordering::Relaxed);
-        let asked = v1::MakeChangesRequest { id, change: Some(change) };
-        let bytes = asked.encoded_len();
+        let request = v1::MakeChangesRequest { id, change: Some(change) };
+        let bytes = request.encoded_len();
         if bytes > MESSAGE_BYTES_MAX {
-            let message =
-                format!("the change has {bytes} bytes; the limit is {MESSAGE_BYTES_MAX}");
+            let message = format!("the change has {bytes} bytes; the limit is {MESSAGE_BYTES_MAX}");
             return Err(Status::invalid_argument(message));
         }
-        let place = self.sender.reserve().await.map_err(|_| broken())?;
-        let (tell, answer) = oneshot::channel();
-        lock(&self.waiting).as_mut().ok_or_else(broken)?.insert(id, tell);
-        place.send(asked);
+        let permit = self.sender.reserve().await.map_err(|_| broken())?;
+        let (reply, answer) = oneshot::channel();
+        lock(&self.waiting).as_mut().ok_or_else(broken)?.insert(id, reply);
+        permit.send(request);
         answer.await.unwrap_or_else(|_| Err(broken()))
     }
 }
 
 /// Delivers responses to the waiting callers, and returns the status that ended the stream.
-async fn hear(mut answers: Streaming<v1::MakeChangesResponse>, waiting: &Waiting) -> Status {
+async fn receive_responses(
+    mut responses: Streaming<v1::MakeChangesResponse>,
+    waiting: &Waiting,
+) -> Status {
     loop {
-        let v1::MakeChangesResponse { id, answer } = match answers.message().await {
+        let v1::MakeChangesResponse { id, answer } = match responses.message().await {
             Ok(Some(answer)) => answer,
             Ok(None) => return Status::unavailable("the stream of changes ended"),
             // Whatever broke the stream, the outcome of pending changes is unknown.
             Err(status) => return Status::unavailable(status.message().to_owned()),
         };
-        let tell = lock(waiting).as_mut().and_then(|waiting| waiting.remove(&id));
-        if let (Some(tell), Some(answer)) = (tell, answer) {
+        let reply = lock(waiting).as_mut().and_then(|waiting| waiting.remove(&id));
+        if let (Some(reply), Some(answer)) = (reply, answer) {
             // The caller may have stopped waiting.
-            let _ = tell.send(Ok(answer));
+            let _ = reply.send(Ok(answer));
         }
     }
 }

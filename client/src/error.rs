@@ -55,7 +55,7 @@ impl Error {
 }
 
 /// Whether a retry, on this node or another, may succeed.
-pub(crate) fn is_worth_another_try(status: &Status) -> bool {
+pub(crate) fn is_retryable(status: &Status) -> bool {
     // A status sent by a node has no source. A transport error has one, and may have any code: a node that shuts down
     // gracefully resets its calls as INTERNAL.
     status.source().is_some()
@@ -63,23 +63,26 @@ pub(crate) fn is_worth_another_try(status: &Status) -> bool {
 }
 
 /// Builds [`Error::Unreachable`] from the error of each node, keyed by address.
-pub(crate) fn unanswered(said: BTreeMap<String, Status>) -> Error {
+pub(crate) fn all_unreachable(errors: BTreeMap<String, Status>) -> Error {
     /// Most nodes that the message lists.
-    const TOLD_MAX: usize = 5;
-    let mut words: Vec<String> =
-        said.iter().take(TOLD_MAX).map(|(node, it)| format!("{node}: {}", words(it))).collect();
-    if said.len() > TOLD_MAX {
-        words.push(format!("and {} more", said.len() - TOLD_MAX));
+    const LISTED_MAX: usize = 5;
+    let mut parts: Vec<String> = errors
+        .iter()
+        .take(LISTED_MAX)
+        .map(|(node, it)| format!("{node}: {}", message(it)))
+        .collect();
+    if errors.len() > LISTED_MAX {
+        parts.push(format!("and {} more", errors.len() - LISTED_MAX));
     }
     // Prefer a status sent by a node to a transport error: it has details.
-    let spoken = said.into_values().max_by_key(|status| !status.details().is_empty());
-    let spoken = spoken.unwrap_or_else(|| Status::unavailable(""));
-    let details = spoken.details().to_vec().into();
-    Error::Unreachable(Box::new(Status::with_details(spoken.code(), words.join("; "), details)))
+    let best = errors.into_values().max_by_key(|status| !status.details().is_empty());
+    let best = best.unwrap_or_else(|| Status::unavailable(""));
+    let details = best.details().to_vec().into();
+    Error::Unreachable(Box::new(Status::with_details(best.code(), parts.join("; "), details)))
 }
 
 /// Returns a node's message, or the root cause of a transport error.
-pub(crate) fn words(status: &Status) -> String {
+pub(crate) fn message(status: &Status) -> String {
     let mut cause = status.source();
     while let Some(deeper) = cause.and_then(|error| error.source()) {
         cause = Some(deeper);
@@ -94,14 +97,14 @@ mod tests {
     #[test]
     fn transport_errors_are_retried_and_refusals_are_not() {
         for code in (1..17).map(Code::from) {
-            let said = Status::new(code, "sent by a node");
+            let status = Status::new(code, "sent by a node");
             let again =
                 matches!(code, Code::Unavailable | Code::Cancelled | Code::DeadlineExceeded);
-            assert_eq!(is_worth_another_try(&said), again, "{code:?}");
+            assert_eq!(is_retryable(&status), again, "{code:?}");
         }
         for reason in (0..14).map(h2::Reason::from) {
             let broken = Status::from_error(Box::new(h2::Error::from(reason)));
-            assert!(is_worth_another_try(&broken), "{broken:?}");
+            assert!(is_retryable(&broken), "{broken:?}");
         }
     }
 }

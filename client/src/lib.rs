@@ -5,16 +5,16 @@
 
 mod backup;
 mod changes;
-mod contact;
+mod discovery;
 mod error;
+mod forward;
 mod nodes;
-mod pass_on;
 mod upload;
 mod watch;
 
 pub use backup::Backup;
-pub use changes::Changes;
-pub use contact::Contact;
+pub use changes::ChangeStream;
+pub use discovery::Discovery;
 pub use error::Error;
 pub use proto::v1;
 pub use tonic::Code;
@@ -78,7 +78,7 @@ const SEEN_AGE_MAX: Duration = Duration::from_secs(120);
 pub const MESSAGE_BYTES_MAX: usize = 64 << 20;
 
 /// Endless exponential backoff; the caller's deadline ends the retries.
-fn pauses() -> impl Iterator<Item = Duration> {
+fn retry_delays() -> impl Iterator<Item = Duration> {
     ExponentialBuilder::default()
         .with_min_delay(Duration::from_millis(20))
         .with_max_delay(Duration::from_secs(1))
@@ -87,7 +87,7 @@ fn pauses() -> impl Iterator<Item = Duration> {
         .build()
 }
 
-fn wrong(what: &str, error: &dyn std::fmt::Display) -> Error {
+fn invalid_option(what: &str, error: &dyn std::fmt::Display) -> Error {
     Error::Options(format!("{what}: {error}"))
 }
 
@@ -105,19 +105,19 @@ impl Client {
             seen: Arc::default(),
             deadline: options.deadline,
         }
-        .in_name_of(&options.bearer, options.traceparent)
+        .on_behalf_of(&options.bearer, options.traceparent)
     }
 
     /// Returns a client that shares these connections, with another credential and trace context.
     ///
     /// # Errors
     /// [`Error::Options`] if either is not a valid header value.
-    pub fn in_name_of(&self, bearer: &str, traceparent: Option<String>) -> Result<Client, Error> {
+    pub fn on_behalf_of(&self, bearer: &str, traceparent: Option<String>) -> Result<Client, Error> {
         let bearer = (!bearer.is_empty()).then(|| format!("Bearer {bearer}").parse()).transpose();
         let traceparent = traceparent.map(|text| text.parse()).transpose();
         Ok(Client {
-            bearer: bearer.map_err(|error| wrong("the credential", &error))?,
-            traceparent: traceparent.map_err(|error| wrong("the traceparent", &error))?,
+            bearer: bearer.map_err(|error| invalid_option("the credential", &error))?,
+            traceparent: traceparent.map_err(|error| invalid_option("the traceparent", &error))?,
             seen: Arc::default(),
             ..self.clone()
         })
@@ -128,20 +128,20 @@ impl Client {
     ///
     /// # Errors
     /// [`Error::Options`] if an address is invalid.
-    pub fn apart(&self) -> Result<Client, Error> {
-        Ok(Client { nodes: Arc::new(self.nodes.apart()?), ..self.clone() })
+    pub fn with_own_connections(&self) -> Result<Client, Error> {
+        Ok(Client { nodes: Arc::new(self.nodes.with_own_connections()?), ..self.clone() })
     }
 
     /// Returns a copy with another trace context, which shares the last seen revision. An invalid `traceparent` is
     /// omitted.
     #[must_use]
-    pub fn as_part_of(&self, traceparent: &str) -> Client {
+    pub fn with_traceparent(&self, traceparent: &str) -> Client {
         Client { traceparent: traceparent.parse().ok(), ..self.clone() }
     }
 
     /// Sets the timeout of each call.
     #[must_use]
-    pub fn within(self, deadline: Duration) -> Client {
+    pub fn with_timeout(self, deadline: Duration) -> Client {
         Client { deadline, ..self }
     }
 
@@ -151,37 +151,37 @@ impl Client {
     /// # Errors
     /// As [`Client::call`].
     pub async fn mutation(&self) -> Result<Option<v1::Mutation>, Error> {
-        let since_revision = match self.seen_lately() {
+        let since_revision = match self.recent_revision() {
             Some(revision) => revision,
-            None => self.learn_revision().await?,
+            None => self.fetch_revision().await?,
         };
         let request_id = uuid::Uuid::now_v7().to_string();
         Ok(Some(v1::Mutation { request_id, since_revision, validate_only: false }))
     }
 
     /// Records a revision from a response.
-    pub fn note(&self, revision: u64) {
+    pub fn record_revision(&self, revision: u64) {
         let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
         if revision >= seen.revision {
             *seen = Seen { revision, at: Some(Instant::now()) };
         }
     }
 
-    fn seen_lately(&self) -> Option<u64> {
+    fn recent_revision(&self) -> Option<u64> {
         let seen = *self.seen.lock().unwrap_or_else(PoisonError::into_inner);
         seen.at.is_some_and(|at| at.elapsed() < SEEN_AGE_MAX).then_some(seen.revision)
     }
 
-    async fn learn_revision(&self) -> Result<u64, Error> {
+    async fn fetch_revision(&self) -> Result<u64, Error> {
         // Any node with recent contact to the leader may respond.
         const AGE_MS_MAX: u32 = 30_000;
         let freshness = Some(v1::Freshness { max_age_ms: AGE_MS_MAX, ..Default::default() });
-        let ask = v1::GetClusterRequest { freshness };
-        let cluster = self.call(ask, async |channel, request| {
+        let message = v1::GetClusterRequest { freshness };
+        let cluster = self.call(message, async |channel, request| {
             v1::clusters_client::ClustersClient::new(channel).get_cluster(request).await
         });
         let revision = cluster.await?.revision;
-        self.note(revision);
+        self.record_revision(revision);
         Ok(revision)
     }
 
@@ -198,25 +198,25 @@ impl Client {
         Q: Clone,
     {
         let deadline = Instant::now() + self.deadline;
-        let mut pauses = pauses();
-        let mut said = BTreeMap::new();
+        let mut retry_delays = retry_delays();
+        let mut errors = BTreeMap::new();
         loop {
             let current = self.nodes.current();
             let nodes::Node { address, channel } = self.nodes.get(current);
             let left = deadline.saturating_duration_since(Instant::now());
             let request = self.request(message.clone(), left);
-            let answer = tokio::time::timeout_at(deadline, method(channel, request)).await;
-            let status = match answer {
-                Ok(Ok(answer)) => return Ok(answer.into_inner()),
-                Ok(Err(status)) if error::is_worth_another_try(&status) => status,
+            let response = tokio::time::timeout_at(deadline, method(channel, request)).await;
+            let status = match response {
+                Ok(Ok(response)) => return Ok(response.into_inner()),
+                Ok(Err(status)) if error::is_retryable(&status) => status,
                 Ok(Err(status)) => return Err(Error::Refused(Box::new(status))),
                 Err(_) => Status::deadline_exceeded("the request timed out"),
             };
-            said.insert(address.to_string(), status);
-            self.nodes.move_on(current);
-            let next = Instant::now() + pauses.next().unwrap_or_default();
+            errors.insert(address.to_string(), status);
+            self.nodes.switch_to_next(current);
+            let next = Instant::now() + retry_delays.next().unwrap_or_default();
             if next >= deadline {
-                return Err(error::unanswered(said));
+                return Err(error::all_unreachable(errors));
             }
             tokio::time::sleep_until(next).await;
         }
@@ -256,7 +256,7 @@ impl Client {
                         .await
                 })
                 .await?;
-            self.note(seen.etag);
+            self.record_revision(seen.etag);
             progress(&seen);
             if seen.done {
                 return Ok(seen);

@@ -10,7 +10,7 @@ use std::{
 
 use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint};
 
-use crate::{Error, wrong};
+use crate::{Error, invalid_option};
 
 /// Most addresses to learn; more than a cluster has nodes.
 const NODES_MAX: usize = 200;
@@ -48,7 +48,7 @@ impl Nodes {
     }
 
     /// The same nodes, over new connections.
-    pub(crate) fn apart(&self) -> Result<Nodes, Error> {
+    pub(crate) fn with_own_connections(&self) -> Result<Nodes, Error> {
         let known = self.all.read().unwrap_or_else(PoisonError::into_inner);
         let all = known.iter().map(|known| node(&known.address, &self.tls));
         Ok(Nodes {
@@ -63,9 +63,9 @@ impl Nodes {
     }
 
     /// Returns the node at this index, wrapping around.
-    pub(crate) fn get(&self, number: usize) -> Node {
+    pub(crate) fn get(&self, index: usize) -> Node {
         let all = self.all.read().unwrap_or_else(PoisonError::into_inner);
-        all[number % all.len()].clone()
+        all[index % all.len()].clone()
     }
 
     pub(crate) fn current(&self) -> usize {
@@ -73,14 +73,14 @@ impl Nodes {
     }
 
     /// Switches to the next node, unless another caller already has.
-    pub(crate) fn move_on(&self, from: usize) {
+    pub(crate) fn switch_to_next(&self, from: usize) {
         let order = Ordering::Relaxed;
         let _ = self.current.compare_exchange(from, from + 1, order, order);
     }
 
     /// Makes this node the current one.
-    pub(crate) fn choose(&self, number: usize) {
-        self.current.store(number, Ordering::Relaxed);
+    pub(crate) fn choose(&self, index: usize) {
+        self.current.store(index, Ordering::Relaxed);
     }
 
     /// Adds unknown nodes. Invalid addresses are skipped: they come from the cluster, so the caller cannot fix them.
@@ -97,7 +97,7 @@ impl Nodes {
 fn node(address: &str, tls: &ClientTlsConfig) -> Result<Node, Error> {
     let endpoint = Endpoint::from_shared(format!("https://{address}"))
         .and_then(|endpoint| endpoint.tls_config(tls.clone()))
-        .map_err(|error| wrong(address, &error))?
+        .map_err(|error| invalid_option(address, &error))?
         .connect_timeout(Duration::from_secs(2))
         .http2_keep_alive_interval(Duration::from_secs(5))
         .keep_alive_timeout(Duration::from_secs(5))

@@ -10,9 +10,9 @@ use tonic::Status;
 use crate::{Client, Error, error, nodes::Node};
 
 /// Payload of one message, bytes.
-const PIECE_BYTES: usize = 256 << 10;
+const CHUNK_BYTES: usize = 256 << 10;
 /// Timeout for an upload that makes no progress.
-const SILENCE_MAX: Duration = Duration::from_secs(60);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// An image file to upload.
 #[derive(Clone, Debug)]
@@ -39,7 +39,7 @@ impl Client {
         if files.is_empty() {
             return Err(Error::Options("there is no file to upload".to_owned()));
         }
-        let mut said = BTreeMap::new();
+        let mut errors = BTreeMap::new();
         let first = self.nodes.current();
         for number in first..first + self.nodes.count() {
             let Node { address, channel } = self.nodes.get(number);
@@ -56,13 +56,13 @@ impl Client {
             }
             match failed {
                 None => return Ok(holder),
-                Some(status) if error::is_worth_another_try(&status) => {
-                    said.insert(address.to_string(), status);
+                Some(status) if error::is_retryable(&status) => {
+                    errors.insert(address.to_string(), status);
                 }
                 Some(status) => return Err(Error::Refused(Box::new(status))),
             }
         }
-        Err(error::unanswered(said))
+        Err(error::all_unreachable(errors))
     }
 
     async fn upload_to(
@@ -74,34 +74,34 @@ impl Client {
         let open = tokio::fs::File::open(&file.path).await;
         let open = open.map_err(|error| unreadable(file, &error))?;
         let (sent, mut taken) = watch::channel(0);
-        let request = self.stream_request(pieces(file, open, sent));
+        let request = self.stream_request(chunks(file, open, sent));
         let mut client = UploadsClient::new(channel);
-        let answer = client.upload_image_file(request);
-        tokio::pin!(answer);
-        let mut told = 0;
+        let response = client.upload_image_file(request);
+        tokio::pin!(response);
+        let mut reported = 0;
         loop {
             tokio::select! {
-                answer = &mut answer => return Ok(answer?.into_inner().node),
-                more = tokio::time::timeout(SILENCE_MAX, taken.changed()) => match more {
+                response = &mut response => return Ok(response?.into_inner().node),
+                more = tokio::time::timeout(IDLE_TIMEOUT, taken.changed()) => match more {
                     Ok(Ok(())) => {
                         let now = *taken.borrow_and_update();
-                        progress(now - told);
-                        told = now;
+                        progress(now - reported);
+                        reported = now;
                     }
                     // Everything is sent; the node now verifies and stores the file.
                     Ok(Err(_)) => {
-                        let answer = tokio::time::timeout(SILENCE_MAX, &mut answer).await;
-                        return Ok(answer.map_err(|_| silent())??.into_inner().node);
+                        let response = tokio::time::timeout(IDLE_TIMEOUT, &mut response).await;
+                        return Ok(response.map_err(|_| stalled())??.into_inner().node);
                     }
-                    Err(_) => return Err(silent()),
+                    Err(_) => return Err(stalled()),
                 },
             }
         }
     }
 }
 
-fn silent() -> Status {
-    Status::unavailable(format!("the upload made no progress for {SILENCE_MAX:?}"))
+fn stalled() -> Status {
+    Status::unavailable(format!("the upload made no progress for {IDLE_TIMEOUT:?}"))
 }
 
 fn unreadable(file: &Upload, error: &std::io::Error) -> Status {
@@ -109,7 +109,7 @@ fn unreadable(file: &Upload, error: &std::io::Error) -> Status {
 }
 
 /// Yields a header with digest and size, then the data. A read error ends the stream early, which the node detects.
-fn pieces(
+fn chunks(
     file: &Upload,
     open: tokio::fs::File,
     sent: watch::Sender<u64>,
@@ -123,7 +123,7 @@ fn pieces(
         if let Some(first) = first {
             return Some((first, (None, open, sent)));
         }
-        let mut data = vec![0; PIECE_BYTES];
+        let mut data = vec![0; CHUNK_BYTES];
         let count = open.read(&mut data).await.ok().filter(|count| *count > 0)?;
         data.truncate(count);
         sent.send_modify(|sent| *sent += count as u64);

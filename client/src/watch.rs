@@ -8,7 +8,7 @@ use tonic::Streaming;
 use crate::{Client, Error};
 
 /// Reconnect after this long without a message: a node sends a bookmark every few seconds.
-const SILENCE_MAX: Duration = Duration::from_secs(20);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// A stream of events that reconnects when needed.
 pub struct Watch {
@@ -36,14 +36,14 @@ impl Watch {
                     self.stream.insert(opened)
                 }
             };
-            let Ok(message) = tokio::time::timeout(SILENCE_MAX, stream.message()).await else {
+            let Ok(message) = tokio::time::timeout(IDLE_TIMEOUT, stream.message()).await else {
                 self.stream = None;
                 continue;
             };
             match message {
                 Ok(Some(v1::WatchResponse { event: Some(event), .. })) => {
                     self.request.since_revision = event.revision;
-                    self.client.note(event.revision);
+                    self.client.record_revision(event.revision);
                     return Ok(event.into_inner());
                 }
                 Ok(Some(v1::WatchResponse { event: None, bookmark })) => {

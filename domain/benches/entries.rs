@@ -6,9 +6,9 @@
 #![allow(clippy::print_stdout, reason = "it prints its results")]
 #![allow(dead_code, reason = "the tests use the rest of the shared modules")]
 
-#[path = "../tests/law/sample.rs"]
+#[path = "../tests/state_machine/sample.rs"]
 mod sample;
-#[path = "../tests/law/world.rs"]
+#[path = "../tests/state_machine/world.rs"]
 mod world;
 
 use std::{
@@ -48,9 +48,9 @@ fn cluster(vms: u128) -> State {
     let mut applier = Applier::new(World::new().state);
     let mut apply = |command| drop(apply_as(&mut applier, 1, command).unwrap());
     for host in 1..=HOSTS {
-        let Command::Host(HostCommand::Grant(like)) = grant(host) else { unreachable!() };
+        let Command::Host(HostCommand::Grant(template)) = grant(host) else { unreachable!() };
         let capacity = Capacity { cpu_millicores: 1 << 30, memory_mib: 1 << 30, disk_mib: 1 << 30 };
-        apply(Command::Host(HostCommand::Grant(Box::new(Grant { capacity, ..*like }))));
+        apply(Command::Host(HostCommand::Grant(Box::new(Grant { capacity, ..*template }))));
     }
     for n in 0..vms {
         let mut spec = spec();
@@ -63,15 +63,21 @@ fn cluster(vms: u128) -> State {
             apply(place(n, 1));
         }
     }
-    let (volume, project, called) = (id(8), name("default"), name("first"));
-    let (size_mib, pool, goes_with_vm) = (1, None, false);
-    let create =
-        VolumeCommand::Create { volume, project, name: called, size_mib, pool, goes_with_vm };
+    let (volume, project, volume_name) = (id(8), name("default"), name("first"));
+    let (size_mib, pool, delete_with_vm) = (1, None, false);
+    let create = VolumeCommand::Create {
+        volume,
+        project,
+        name: volume_name,
+        size_mib,
+        pool,
+        delete_with_vm,
+    };
     apply(Command::Volume(create));
-    let like = &applier.state().volumes[&volume];
+    let template = &applier.state().volumes[&volume];
     let deleted = (100..100 + vms).map(|n| {
         let (pool, place) = (Some(name("unmounted")), Some(disk::Place::Pool(id(99))));
-        let row = Volume { id: id(n), pool, place, deleting: true, ..Volume::clone(like) };
+        let row = Volume { id: id(n), pool, place, deleting: true, ..Volume::clone(template) };
         Change::Volume(Row::Put(Arc::new(row)))
     });
     with_rows(applier.state(), deleted)
@@ -95,9 +101,9 @@ fn measure(vms: u128) -> Vec<(String, Duration)> {
         let took = time(|| {
             accepted = apply_as(&mut Applier::new(state.clone()), 1, command.clone()).is_ok();
         });
-        let shown = format!("{command:?}");
-        let words: Vec<_> = shown.split(|c: char| !c.is_alphanumeric()).take(2).collect();
-        (words.join(" ") + if accepted { "" } else { " (refused)" }, took)
+        let debug = format!("{command:?}");
+        let parts: Vec<_> = debug.split(|c: char| !c.is_alphanumeric()).take(2).collect();
+        (parts.join(" ") + if accepted { "" } else { " (refused)" }, took)
     };
     let mut rows: Vec<_> = sample::commands().into_iter().chain([grant(1)]).map(command).collect();
     let full = command(place(vms - BATCH_MAX as u128, BATCH_MAX)).1;

@@ -13,7 +13,7 @@ use crate::{
 ///
 /// # Errors
 /// [`Reason::Unauthenticated`], [`Reason::PermissionDenied`], [`Reason::NodeRemoved`] or [`Reason::DiskFull`].
-pub(crate) fn authorise(
+pub(crate) fn authorize(
     state: &State,
     principal: &Principal,
     command: &Command,
@@ -22,7 +22,7 @@ pub(crate) fn authorise(
     let denied = |message: String| Err(Rejected::new(Reason::PermissionDenied, message));
     let facts = command.facts();
     match (facts.access, principal) {
-        (Access::Founding, Principal::Founder) | (Access::Token, _) => {}
+        (Access::Init, Principal::Founder) | (Access::Token, _) => {}
         (Access::Node, Principal::Node(id)) => {
             if !state.nodes.contains_key(id) {
                 let message =
@@ -31,11 +31,11 @@ pub(crate) fn authorise(
             }
         }
         (Access::Role(needed), Principal::Credential(_)) => {
-            state.rights_of(principal, wall_ms)?.check(needed, || command.about(state))?;
+            state.rights_of(principal, wall_ms)?.check(needed, || command.scope(state))?;
         }
         (Access::Role(_), Principal::Node(_) | Principal::Joiner | Principal::Founder)
         | (Access::Node, Principal::Credential(_) | Principal::Joiner | Principal::Founder)
-        | (Access::Founding, Principal::Node(_) | Principal::Credential(_) | Principal::Joiner) => {
+        | (Access::Init, Principal::Node(_) | Principal::Credential(_) | Principal::Joiner) => {
             return denied("this caller is not allowed to request this".to_owned());
         }
     }

@@ -31,8 +31,8 @@ pub(crate) fn admit(
     bounds::check(spec, &mut violations);
     bounds::check_texts(state, spec, &mut violations);
     hardware::check(spec, &mut violations);
-    let known = old.map(|vm| &*vm.spec);
-    violations.extend(reference::check(state, project, offers, spec, known));
+    let old_spec = old.map(|vm| &*vm.spec);
+    violations.extend(reference::check(state, project, offers, spec, old_spec));
     // An existing VM keeps its image, even if its project has since got another image with the same name.
     let image = match old {
         Some(vm) => state.images.get(&vm.image),

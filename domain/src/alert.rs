@@ -12,7 +12,7 @@
 mod command;
 mod decide;
 mod evaluate;
-mod notice;
+mod notification;
 mod rule;
 mod signal;
 mod silence;
@@ -24,9 +24,9 @@ use serde::{Deserialize, Serialize};
 pub use command::AlertCommand;
 pub use evaluate::Trend;
 pub(crate) use evaluate::{evaluate, forget_project};
-pub use notice::Notice;
-pub(crate) use notice::ended;
-pub use rule::{Rule, Severity, Test};
+pub use notification::Notification;
+pub(crate) use notification::notification_ended;
+pub use rule::{Rule, RuleCondition, Severity};
 pub use signal::Signal;
 pub use silence::Silence;
 
@@ -48,7 +48,8 @@ pub struct Alert {
     /// The name of the rule that raised it.
     pub rule: Name,
     /// The object that the alert is about.
-    pub of: Subject,
+    #[serde(rename = "of")]
+    pub subject: Subject,
     /// The project, if the alert is about a VM.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub project: Option<Name>,
@@ -72,14 +73,14 @@ pub struct Alert {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub acknowledged: Option<Principal>,
     /// The state that receivers were last notified of.
-    #[serde(default)]
-    pub told: Told,
+    #[serde(rename = "told", default)]
+    pub notified: NotifiedState,
     /// The `notify` operation that is sending it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub notice: Option<OperationId>,
+    #[serde(rename = "notice", default, skip_serializing_if = "Option::is_none")]
+    pub notification: Option<OperationId>,
     /// Earliest retry of a failed notification: lease time, milliseconds.
-    #[serde(default)]
-    pub untold_until_ms: u64,
+    #[serde(rename = "untold_until_ms", default)]
+    pub notify_not_before_ms: u64,
     /// The entry that changed it last.
     pub revision: Revision,
 }
@@ -105,18 +106,19 @@ variants!(AlertState: as_str);
 #[serde(rename_all = "snake_case")]
 #[derive(strum::IntoStaticStr)]
 #[strum(serialize_all = "snake_case")]
-pub enum Told {
+pub enum NotifiedState {
     /// No receiver was notified that it fires, or all were notified that it is resolved.
     #[default]
     Nothing,
     /// Some receivers may have been notified that it fires.
     #[strum(serialize = "perhaps")]
-    Perhaps,
+    #[serde(rename = "perhaps")]
+    Uncertain,
     /// All receivers were notified that it fires.
     Firing,
 }
 
-variants!(Told: as_str);
+variants!(NotifiedState: as_str);
 
 /// The object that an alert is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -141,7 +143,7 @@ pub enum Subject {
 impl Subject {
     /// The subject's kind, as shown in the API and in notifications.
     #[must_use]
-    pub const fn noun(self) -> &'static str {
+    pub const fn kind(self) -> &'static str {
         match self {
             Subject::Cluster => "cluster",
             Subject::Node(_) => "node",
@@ -159,15 +161,15 @@ pub type AlertKey = (Name, Subject);
 
 impl RowId for Subject {
     fn text(&self) -> String {
-        let noun = self.noun();
+        let kind = self.kind();
         match *self {
-            Subject::Cluster => noun.to_owned(),
-            Subject::Node(id) => format!("{noun}/{id}"),
-            Subject::Host(id) => format!("{noun}/{id}"),
-            Subject::Vm(id) => format!("{noun}/{id}"),
-            Subject::Queue(class) => format!("{noun}/{}", class.as_str()),
-            Subject::Provider(id) => format!("{noun}/{id}"),
-            Subject::Pool(id) => format!("{noun}/{id}"),
+            Subject::Cluster => kind.to_owned(),
+            Subject::Node(id) => format!("{kind}/{id}"),
+            Subject::Host(id) => format!("{kind}/{id}"),
+            Subject::Vm(id) => format!("{kind}/{id}"),
+            Subject::Queue(class) => format!("{kind}/{}", class.as_str()),
+            Subject::Provider(id) => format!("{kind}/{id}"),
+            Subject::Pool(id) => format!("{kind}/{id}"),
         }
     }
 }
@@ -176,10 +178,10 @@ impl Resource for Alert {
     type Key = AlertKey;
     const KIND: &'static str = "alert";
     // An alert resolves by itself, so it does not block the deletion of its project.
-    const KEEPS_PROJECT: bool = false;
+    const BLOCKS_PROJECT_DELETION: bool = false;
 
     fn key(&self) -> AlertKey {
-        (self.rule.clone(), self.of)
+        (self.rule.clone(), self.subject)
     }
     fn name(&self) -> &str {
         &self.name
@@ -195,11 +197,13 @@ impl Resource for Alert {
 /// The leader's latest report about the voters.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Voters {
+pub struct VoterHealth {
     /// The number of unreachable voters.
-    pub silent: u32,
+    #[serde(rename = "silent")]
+    pub unreachable: u32,
     /// Failure tolerance: how many more voters can fail before the quorum is lost.
-    pub losable: u32,
+    #[serde(rename = "losable")]
+    pub failure_tolerance: u32,
     /// The reachable voters, if some voters are unreachable and the failure tolerance is 0. Empty otherwise.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub needed: BTreeSet<NodeId>,
@@ -209,26 +213,26 @@ impl Alert {
     /// Whether a notification is due: receivers do not know the current state, none is being sent, the retry delay has
     /// passed, and no silence applies.
     #[must_use]
-    pub fn is_news(&self, state: &State, wall_ms: u64) -> bool {
+    pub fn needs_notification(&self, state: &State, wall_ms: u64) -> bool {
         let differs = match self.state {
             AlertState::Pending => false,
-            AlertState::Firing => self.told != Told::Firing,
-            AlertState::Resolved => self.told != Told::Nothing,
+            AlertState::Firing => self.notified != NotifiedState::Firing,
+            AlertState::Resolved => self.notified != NotifiedState::Nothing,
         };
         differs
-            && self.notice.is_none()
-            && self.untold_until_ms <= state.now_ms
+            && self.notification.is_none()
+            && self.notify_not_before_ms <= state.now_ms
             && state.silence_of(self, wall_ms).is_none()
     }
 
     /// Whether the alert has been resolved for long enough to be deleted.
-    fn is_over(&self, now_ms: u64) -> bool {
-        let kept_ms = match self.told {
-            Told::Nothing => limit::ALERT_KEPT_MS,
-            Told::Perhaps | Told::Firing => limit::ALERT_UNTOLD_KEPT_MS,
+    fn is_expired(&self, now_ms: u64) -> bool {
+        let kept_ms = match self.notified {
+            NotifiedState::Nothing => limit::ALERT_KEPT_MS,
+            NotifiedState::Uncertain | NotifiedState::Firing => limit::ALERT_UNNOTIFIED_KEPT_MS,
         };
         self.state == AlertState::Resolved
-            && self.notice.is_none()
+            && self.notification.is_none()
             && self.since_ms + kept_ms <= now_ms
     }
 }

@@ -10,11 +10,11 @@ use crate::{
     envelope::{Envelope, Outcome},
     event::Event,
     fingerprint::{self, Format},
-    follow::follow,
     id::Digest,
     operation,
+    reconcile::reconcile,
     rejected::{Reason, Rejected},
-    request::Remembered,
+    request::CompletedRequest,
 };
 
 /// The result of applying one entry.
@@ -42,18 +42,18 @@ pub struct Applier {
     state: State,
     /// A checkpoint. If a command is refused after it has changed the state, the state is rebuilt from this and
     /// `since`.
-    kept: State,
+    checkpoint: State,
     since: Vec<(u64, Envelope)>,
 }
 
 /// Entries between checkpoints: at most this many are kept in memory and replayed.
-const KEPT_EVERY: usize = 64;
+const CHECKPOINT_INTERVAL: usize = 64;
 
 impl Applier {
     /// Creates an applier that starts from `state`.
     #[must_use]
     pub fn new(state: State) -> Applier {
-        Applier { kept: state.clone(), state, since: Vec::new() }
+        Applier { checkpoint: state.clone(), state, since: Vec::new() }
     }
 
     /// The state after the newest entry.
@@ -71,7 +71,7 @@ impl Applier {
     /// Advances past an entry without a command: a new leader's blank entry, or a membership change.
     pub fn skip(&mut self, index: u64) {
         self.state = self.state.skip(index);
-        self.keep();
+        self.take_checkpoint();
     }
 
     /// Applies the log entry `index`, which carries `envelope`. A refused command only advances the index, the time and
@@ -82,43 +82,43 @@ impl Applier {
     /// because all run the handler on the same state.
     pub fn apply(&mut self, index: u64, envelope: Envelope) -> Result<Outcome, Rejected> {
         let chain = self.state.chain;
-        let reply = match advance(&mut self.state, index, &envelope) {
+        let reply = match apply_entry(&mut self.state, index, &envelope) {
             Ok(reply) => {
                 self.since.push((index, envelope));
-                if self.since.len() >= KEPT_EVERY {
-                    self.keep();
+                if self.since.len() >= CHECKPOINT_INTERVAL {
+                    self.take_checkpoint();
                 }
                 return reply;
             }
-            Err(Torn(rejected)) => Err(rejected),
+            Err(PartiallyApplied(rejected)) => Err(rejected),
         };
-        self.mend(chain);
-        step(&mut self.state, index, envelope.at_ms);
-        refuse(&mut self.state, &reply);
-        self.keep();
+        self.replay(chain);
+        advance_index_and_time(&mut self.state, index, envelope.at_ms);
+        hash_unchanged(&mut self.state, &reply);
+        self.take_checkpoint();
         reply
     }
 
-    fn keep(&mut self) {
-        self.kept = self.state.clone();
+    fn take_checkpoint(&mut self) {
+        self.checkpoint = self.state.clone();
         self.since.clear();
     }
 
     /// Rebuilds the state from the checkpoint, and asserts that its history has the hash `chain`.
-    fn mend(&mut self, chain: Digest) {
-        self.state = self.kept.clone();
+    fn replay(&mut self, chain: Digest) {
+        self.state = self.checkpoint.clone();
         for (index, envelope) in &self.since {
-            let again = advance(&mut self.state, *index, envelope);
-            assert!(again.is_ok(), "entry {index} has a different result on replay");
+            let replayed = apply_entry(&mut self.state, *index, envelope);
+            assert!(replayed.is_ok(), "entry {index} has a different result on replay");
         }
         assert_eq!(self.state.chain, chain, "replaying the same entries gave a different state");
     }
 }
 
 /// The command was refused after it had begun to change the state.
-struct Torn(Rejected);
+struct PartiallyApplied(Rejected);
 
-fn step(state: &mut State, index: u64, at_ms: u64) {
+fn advance_index_and_time(state: &mut State, index: u64, at_ms: u64) {
     debug_assert!(index > state.index || state.index == 0, "{index} after {}", state.index);
     state.index = index;
     state.now_ms = state.now_ms.max(at_ms);
@@ -126,48 +126,48 @@ fn step(state: &mut State, index: u64, at_ms: u64) {
 }
 
 /// Applies one entry. After the outer `Err` the state is unusable and must be rebuilt.
-fn advance(
+fn apply_entry(
     state: &mut State,
     index: u64,
     envelope: &Envelope,
-) -> Result<Result<Outcome, Rejected>, Torn> {
-    step(state, index, envelope.at_ms);
+) -> Result<Result<Outcome, Rejected>, PartiallyApplied> {
+    advance_index_and_time(state, index, envelope.at_ms);
     let draft = Draft::new(std::mem::take(state), envelope.principal.clone(), envelope.wall_ms);
     let mut draft = draft.traced(envelope.trace);
-    let verdict = catch_unwind(AssertUnwindSafe(|| verdict(&mut draft, envelope)));
+    let decision = catch_unwind(AssertUnwindSafe(|| decision(&mut draft, envelope)));
     let bug =
         "NovaCron failed while deciding about the request; nothing was changed; please report it";
-    let verdict = verdict.unwrap_or_else(|_| Err(Rejected::new(Reason::Bug, bug)));
-    let reply = match verdict {
-        Ok(Verdict::Accepted) => return Ok(Ok(accept(state, draft, envelope))),
-        Ok(Verdict::Answered(outcome)) => Ok(outcome),
-        Err(rejected) if draft.is_changed() => return Err(Torn(rejected)),
+    let decision = decision.unwrap_or_else(|_| Err(Rejected::new(Reason::Bug, bug)));
+    let reply = match decision {
+        Ok(Decision::Accepted) => return Ok(Ok(accept(state, draft, envelope))),
+        Ok(Decision::Duplicate(outcome)) => Ok(outcome),
+        Err(rejected) if draft.is_changed() => return Err(PartiallyApplied(rejected)),
         Err(rejected) => Err(rejected),
     };
     *state = draft.finish().0;
-    refuse(state, &reply);
+    hash_unchanged(state, &reply);
     Ok(reply)
 }
 
-enum Verdict {
+enum Decision {
     Accepted,
     /// The same request was accepted before.
-    Answered(Outcome),
+    Duplicate(Outcome),
 }
 
 /// Checks for a repeated request, then authorizes, then runs the handler. In this order a retry does not fail on an
 /// etag that its own first attempt has changed.
-fn verdict(draft: &mut Draft, envelope: &Envelope) -> Result<Verdict, Rejected> {
+fn decision(draft: &mut Draft, envelope: &Envelope) -> Result<Decision, Rejected> {
     if let Some(request) = &envelope.request
-        && let Some(outcome) = draft.state().answered(&envelope.principal, request)?
+        && let Some(outcome) = draft.state().earlier_response(&envelope.principal, request)?
     {
-        return Ok(Verdict::Answered(outcome));
+        return Ok(Decision::Duplicate(outcome));
     }
-    access::authorise(draft.state(), &envelope.principal, &envelope.command, envelope.wall_ms)?;
+    access::authorize(draft.state(), &envelope.principal, &envelope.command, envelope.wall_ms)?;
     envelope.command.clone().decide(draft)?;
-    follow(draft);
-    operation::advance(draft);
-    Ok(Verdict::Accepted)
+    reconcile(draft);
+    operation::assign_workers(draft);
+    Ok(Decision::Accepted)
 }
 
 fn accept(state: &mut State, mut draft: Draft, envelope: &Envelope) -> Outcome {
@@ -187,7 +187,7 @@ fn accept(state: &mut State, mut draft: Draft, envelope: &Envelope) -> Outcome {
         })
     });
     if let Some(request) = &envelope.request {
-        state.requests.restore(Remembered {
+        state.requests.restore(CompletedRequest {
             principal: envelope.principal.clone(),
             id: request.id,
             digest: request.digest,
@@ -213,20 +213,20 @@ fn accept(state: &mut State, mut draft: Draft, envelope: &Envelope) -> Outcome {
         }
         state.events.push(event);
     }
-    state.chain = link(state, &effect);
+    state.chain = next_hash(state, &effect);
     outcome
 }
 
-fn refuse(state: &mut State, reply: &Result<Outcome, Rejected>) {
+fn hash_unchanged(state: &mut State, reply: &Result<Outcome, Rejected>) {
     let effect = match reply {
         Ok(_) => "answered",
         Err(rejected) => rejected.reason.code(),
     };
-    state.chain = link(state, effect.as_bytes());
+    state.chain = next_hash(state, effect.as_bytes());
 }
 
 /// Computes the next value of the history's chained hash.
-fn link(state: &State, effect: &[u8]) -> Digest {
+fn next_hash(state: &State, effect: &[u8]) -> Digest {
     let (index, now) = (state.index.to_be_bytes(), state.now_ms.to_be_bytes());
     let parts: [&[u8]; 4] = [state.chain.as_bytes(), &index, &now, effect];
     // The hash only detects accidental divergence between nodes. It is not a defence against attackers, so a fast one

@@ -1,7 +1,7 @@
 //! Canaries: real VMs that are created, started and deleted on each host in turn, per driver, to find broken hosts
 //! before users do.
 //!
-//! The next host and action are derived from the state ([`State::canary_turn`]). The leader proposes each step and
+//! The next host and action are derived from the state ([`State::host_with_canary_due`]). The leader proposes each step and
 //! supplies the new ids, because the state machine cannot generate any.
 
 use serde::{Deserialize, Serialize};
@@ -10,13 +10,13 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use crate::{
     Draft, State,
-    follow::Consequence,
     host::{Host, Schedule},
     id::{HostId, OperationId, VmId},
     limit,
     name::Name,
     operation::Status,
     project,
+    reconcile::Effect,
     rejected::{Category, Reason, Rejected},
     resource::{Facts, ResourceCommand},
     setting::Key,
@@ -57,19 +57,19 @@ pub enum CanaryCommand {
 
 impl Canary {
     /// Whether the canary is in progress and has not failed.
-    fn flies(&self) -> bool {
+    fn in_progress(&self) -> bool {
         self.vm.is_some() && self.failure.is_none()
     }
 
-    fn failed(self, why: &str) -> Canary {
+    fn failed(self, reason: &str) -> Canary {
         let failures = self.failures.saturating_add(1);
-        Canary { failure: Some(limit::clip(why)), failures, ..self }
+        Canary { failure: Some(limit::clip(reason)), failures, ..self }
     }
 }
 
 /// The next step with a canary.
-enum Act {
-    Make,
+enum CanaryStep {
+    Create,
     /// Its guest is running: delete it.
     Delete,
     /// Delete it without a result, because the host is not at fault.
@@ -77,9 +77,9 @@ enum Act {
     /// Record this failure and delete it.
     Fail(String),
     /// Record this failure; it is already being deleted.
-    Note(String),
+    RecordFailure(String),
     /// Its VM no longer exists: record the result.
-    Settle,
+    Finish,
 }
 
 /// The name of the canaries' project, and of their image.
@@ -91,11 +91,11 @@ pub fn name() -> Name {
 /// The canaries of one driver. Hosts whose last canary failed are scheduled separately, so a broken host delays no
 /// other, and a repair is noticed soon.
 #[derive(Default)]
-struct Lanes {
+struct DriverCanaries {
     /// A canary is in progress on a host without failures.
-    flies: bool,
+    in_progress: bool,
     /// A canary is in progress on a host with failures.
-    flies_again: bool,
+    retry_in_progress: bool,
     /// When the latest canary began on a host without failures.
     begun_ms: Option<u64>,
 }
@@ -103,9 +103,9 @@ struct Lanes {
 impl State {
     /// Returns a host whose canary needs a step now.
     #[must_use]
-    pub fn canary_turn(&self) -> Option<HostId> {
-        let under_way = self.canaries.keys().find(|host| act(self, **host).is_some());
-        under_way.copied().or_else(|| self.next_canary())
+    pub fn host_with_canary_due(&self) -> Option<HostId> {
+        let in_flight = self.canaries.keys().find(|host| next_step(self, **host).is_some());
+        in_flight.copied().or_else(|| self.next_canary())
     }
 
     /// Whether canaries are enabled: the interval is set and their image exists.
@@ -121,47 +121,47 @@ impl State {
         }
         let (interval_ms, memory_mib) =
             (self.setting(Key::CanaryIntervalMs), self.setting(Key::CanaryMemoryMib));
-        let mut lanes: BTreeMap<&Name, Lanes> = BTreeMap::new();
+        let mut lanes: BTreeMap<&Name, DriverCanaries> = BTreeMap::new();
         for (host, canary) in &self.canaries {
             let Some(host) = self.hosts.get(host) else { continue };
             let lanes = lanes.entry(&host.driver).or_default();
             if canary.failures > 0 {
-                lanes.flies_again |= canary.flies();
+                lanes.retry_in_progress |= canary.in_progress();
             } else {
-                lanes.flies |= canary.flies();
+                lanes.in_progress |= canary.in_progress();
                 lanes.begun_ms = lanes.begun_ms.max(Some(canary.begun_ms));
             }
         }
-        let is_over = |begun_ms: u64| begun_ms + interval_ms <= self.now_ms;
+        let interval_passed = |begun_ms: u64| begun_ms + interval_ms <= self.now_ms;
         // Skip a full host: a canary that does not fit would not show a fault.
-        let has_room = |host: &Host| {
-            let left = host.allocatable().minus(self.used_on(host.id));
-            left.cpu_millicores >= 1_000 && left.memory_mib >= memory_mib
+        let has_capacity = |host: &Host| {
+            let free = host.allocatable().minus(self.used_on(host.id));
+            free.cpu_millicores >= 1_000 && free.memory_mib >= memory_mib
         };
-        let none = (Canary::default(), Lanes::default());
+        let none = (Canary::default(), DriverCanaries::default());
         let due = self.hosts.values().filter_map(|host| {
             let canary = self.canaries.get(&host.id).unwrap_or(&none.0);
             let lanes = lanes.get(&host.driver).unwrap_or(&none.1);
             let is_due = if canary.failures > 0 {
-                !lanes.flies_again && is_over(canary.begun_ms)
+                !lanes.retry_in_progress && interval_passed(canary.begun_ms)
             } else {
-                !lanes.flies && lanes.begun_ms.is_none_or(is_over)
+                !lanes.in_progress && lanes.begun_ms.is_none_or(interval_passed)
             };
             // Skip zones, where each canary would rent a machine.
-            let takes = host.machine().is_some()
+            let is_eligible = host.machine().is_some()
                 && canary.vm.is_none()
                 && host.is_reachable()
                 && host.schedule == Schedule::Open;
-            (is_due && takes && has_room(host)).then_some((canary.begun_ms, host.id))
+            (is_due && is_eligible && has_capacity(host)).then_some((canary.begun_ms, host.id))
         });
         due.min().map(|(_, host)| host)
     }
 }
 
 /// Returns the next step for a host's existing canary.
-fn act(state: &State, host: HostId) -> Option<Act> {
+fn next_step(state: &State, host: HostId) -> Option<CanaryStep> {
     let canary = state.canaries.get(&host)?;
-    let Some(vm) = state.vms.get(&canary.vm?) else { return Some(Act::Settle) };
+    let Some(vm) = state.vms.get(&canary.vm?) else { return Some(CanaryStep::Finish) };
     let took_ms = state.now_ms.saturating_sub(canary.begun_ms);
     let late = |what: &str| {
         let seconds = limit::CANARY_MS_MAX / 1_000;
@@ -169,7 +169,7 @@ fn act(state: &State, host: HostId) -> Option<Act> {
     };
     if vm.deleting {
         let is_late = took_ms > 2 * limit::CANARY_MS_MAX && canary.failure.is_none();
-        return is_late.then(|| Act::Note(late("was not deleted")));
+        return is_late.then(|| CanaryStep::RecordFailure(late("was not deleted")));
     }
     // Its deletion was refused, so an admin has to delete it.
     if canary.failure.is_some() {
@@ -179,20 +179,20 @@ fn act(state: &State, host: HostId) -> Option<Act> {
     let operation = vm.operation.and_then(|operation| state.operations.get(&operation));
     let waits = instance.is_none() || operation.is_some_and(|it| it.status == Status::Queued);
     match (state.phase(vm), operation) {
-        (Phase::Running, None) => Some(Act::Delete),
+        (Phase::Running, None) => Some(CanaryStep::Delete),
         (Phase::Failed, _) => {
-            let why = instance.and_then(|instance| instance.failure.clone());
-            Some(Act::Fail(why.unwrap_or_else(|| "its guest does not run".to_owned())))
+            let reason = instance.and_then(|instance| instance.failure.clone());
+            Some(CanaryStep::Fail(reason.unwrap_or_else(|| "its guest does not run".to_owned())))
         }
         // Give up if the host was removed or is rebooting, or the canary got no worker or capacity: the host is not at
         // fault.
-        _ if !state.hosts.contains_key(&host) => Some(Act::GiveUp),
-        (Phase::Restarting, None) if vm::is_down_with_host(state, vm) => Some(Act::GiveUp),
-        (_, None) if waits => Some(Act::GiveUp),
-        (_, None) => Some(Act::Fail("its guest does not run".to_owned())),
+        _ if !state.hosts.contains_key(&host) => Some(CanaryStep::GiveUp),
+        (Phase::Restarting, None) if vm::is_down_with_host(state, vm) => Some(CanaryStep::GiveUp),
+        (_, None) if waits => Some(CanaryStep::GiveUp),
+        (_, None) => Some(CanaryStep::Fail("its guest does not run".to_owned())),
         (_, Some(_)) if took_ms <= limit::CANARY_MS_MAX => None,
-        (_, Some(_)) if waits => Some(Act::GiveUp),
-        (_, Some(_)) => Some(Act::Fail(late("did not run"))),
+        (_, Some(_)) if waits => Some(CanaryStep::GiveUp),
+        (_, Some(_)) => Some(CanaryStep::Fail(late("did not run"))),
     }
 }
 
@@ -205,25 +205,25 @@ impl ResourceCommand for CanaryCommand {
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {
         let CanaryCommand::Turn { host, vm, operation } = self;
         let state = draft.state();
-        if act(state, host).is_none() && state.next_canary() != Some(host) {
+        if next_step(state, host).is_none() && state.next_canary() != Some(host) {
             return Err(Rejected::new(Reason::Fenced, "no canary is due on this host"));
         }
-        draft.then(Consequence::CanaryTurn(host, vm, operation));
+        draft.add_effect(Effect::CanaryStep(host, vm, operation));
         Ok(())
     }
 }
 
 /// Takes the next step with a host's canary.
-pub(crate) fn turn(draft: &mut Draft, host: HostId, vm: VmId, operation: OperationId) {
+pub(crate) fn take_step(draft: &mut Draft, host: HostId, vm: VmId, operation: OperationId) {
     let state = draft.state();
-    let next = act(state, host).unwrap_or(Act::Make);
+    let next = next_step(state, host).unwrap_or(CanaryStep::Create);
     let canary = state.canaries.get(&host).cloned().unwrap_or_default();
     // A refused creation is not retried at once: another host comes first.
     let canary = match next {
-        Act::Make => {
+        CanaryStep::Create => {
             let begun_ms = draft.state().now_ms;
             let begun = Canary { vm: None, begun_ms, ran: false, failure: None, ..canary };
-            match whole(draft, |draft| make(draft, host, vm, operation)) {
+            match atomically(draft, |draft| create_vm(draft, host, vm, operation)) {
                 Ok(()) => Canary { vm: Some(vm), ..begun },
                 // The cluster has reached a limit: the host is not at fault.
                 Err(refused) if refused.reason.category() == Category::Exhausted => begun,
@@ -232,22 +232,26 @@ pub(crate) fn turn(draft: &mut Draft, host: HostId, vm: VmId, operation: Operati
                 Err(refused) => begun.failed(&refused.message),
             }
         }
-        Act::Delete => removed(draft, &canary, Canary { ran: true, ..canary.clone() }, operation),
-        Act::GiveUp => removed(draft, &canary, canary.clone(), operation),
-        Act::Fail(why) => removed(draft, &canary, canary.clone().failed(&why), operation),
-        Act::Note(why) => canary.failed(&why),
+        CanaryStep::Delete => {
+            delete_vm(draft, &canary, Canary { ran: true, ..canary.clone() }, operation)
+        }
+        CanaryStep::GiveUp => delete_vm(draft, &canary, canary.clone(), operation),
+        CanaryStep::Fail(reason) => {
+            delete_vm(draft, &canary, canary.clone().failed(&reason), operation)
+        }
+        CanaryStep::RecordFailure(reason) => canary.failed(&reason),
         // A canary that a user deleted before it ran leaves the failure count unchanged.
-        Act::Settle => {
+        CanaryStep::Finish => {
             let failures = if canary.ran && canary.failure.is_none() { 0 } else { canary.failures };
             Canary { vm: None, failures, ..canary }
         }
     };
     let is_known = canary.vm.is_some() || draft.state().hosts.contains_key(&host);
-    draft.note_canary(host, is_known.then_some(canary));
+    draft.set_canary(host, is_known.then_some(canary));
 }
 
 /// Runs `what` atomically: if it fails, the draft is unchanged.
-fn whole(
+fn atomically(
     draft: &mut Draft,
     what: impl FnOnce(&mut Draft) -> Result<(), Rejected>,
 ) -> Result<(), Rejected> {
@@ -258,9 +262,9 @@ fn whole(
 }
 
 /// Deletes the canary's VM. Returns the canary to store: `after` if the deletion is accepted.
-fn removed(draft: &mut Draft, before: &Canary, after: Canary, operation: OperationId) -> Canary {
+fn delete_vm(draft: &mut Draft, before: &Canary, after: Canary, operation: OperationId) -> Canary {
     let Some(vm) = before.vm else { return after };
-    match whole(draft, |draft| vm::delete(draft, vm, None, operation)) {
+    match atomically(draft, |draft| vm::delete(draft, vm, None, operation)) {
         Ok(()) => after,
         // The limit is temporary, so leave the canary unchanged and retry.
         Err(refused) if refused.reason.category() == Category::Exhausted => before.clone(),
@@ -270,18 +274,23 @@ fn removed(draft: &mut Draft, before: &Canary, after: Canary, operation: Operati
 }
 
 /// Drops the results of a removed host. If it still has a canary VM, they are dropped after that is deleted.
-pub(crate) fn host_gone(draft: &mut Draft, host: HostId) {
+pub(crate) fn host_removed(draft: &mut Draft, host: HostId) {
     if draft.state().canaries.get(&host).is_some_and(|canary| canary.vm.is_none()) {
-        draft.note_canary(host, None);
+        draft.set_canary(host, None);
     }
 }
 
-fn make(draft: &mut Draft, id: HostId, vm: VmId, operation: OperationId) -> Result<(), Rejected> {
+fn create_vm(
+    draft: &mut Draft,
+    id: HostId,
+    vm: VmId,
+    operation: OperationId,
+) -> Result<(), Rejected> {
     let state = draft.state();
     let host = state.hosts.get(&id).ok_or_else(|| Rejected::not_found("host", id))?.name.clone();
     let memory_mib = u32::try_from(state.setting(Key::CanaryMemoryMib)).unwrap_or(u32::MAX);
     if !state.projects.contains_key(&name()) {
-        project::make(draft, name())?;
+        project::create(draft, name())?;
     }
     let spec = VmSpec {
         failover_priority: 0,

@@ -6,7 +6,6 @@ pub use crate::protocol::{PROTOCOL_OLDEST, PROTOCOL_VERSION};
 use crate::{
     Draft, Feature, Revision, alert,
     credential::Credential,
-    follow::{Consequence, follow},
     host,
     id::{ClusterId, CredentialId, Digest, NodeId, StoreId, TokenId},
     lock,
@@ -15,6 +14,7 @@ use crate::{
     operation,
     principal::Role,
     project::Project,
+    reconcile::{Effect, reconcile},
     rejected::{Reason, Rejected, Violation},
     resource::{Facts, ResourceCommand},
     scope::Scope,
@@ -36,7 +36,7 @@ pub struct Cluster {
 /// The first command of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Founding {
+pub struct ClusterInit {
     /// The new cluster's id and name.
     pub cluster: Cluster,
     /// The initial protocol version.
@@ -58,10 +58,10 @@ pub struct Founding {
     /// SHA-256 of its secret.
     pub admin_sha256: Digest,
     /// One join token per expected node.
-    pub tokens: Vec<Invitation>,
+    pub tokens: Vec<InitialToken>,
 }
 
-impl Founding {
+impl ClusterInit {
     /// Builds the first node's row.
     #[must_use]
     pub fn first_node(&self, wall_ms: u64) -> Node {
@@ -76,7 +76,7 @@ impl Founding {
             protocol_max: self.protocol_version,
             disk_used_percent: 0,
             version: String::new(),
-            hosts_not_taken_up: Default::default(),
+            refused_hosts: Default::default(),
             joined_wall_ms: wall_ms,
             revision: Revision::ZERO,
         }
@@ -101,11 +101,11 @@ impl Founding {
 
     /// Builds the join tokens of the expected nodes.
     pub fn join_tokens(&self) -> impl Iterator<Item = JoinToken> {
-        self.tokens.iter().map(|invitation| JoinToken {
-            id: invitation.token,
-            secret_sha256: invitation.secret_sha256,
-            node: invitation.node.clone(),
-            expires_wall_ms: invitation.expires_wall_ms,
+        self.tokens.iter().map(|initial| JoinToken {
+            id: initial.token,
+            secret_sha256: initial.secret_sha256,
+            node: initial.node.clone(),
+            expires_wall_ms: initial.expires_wall_ms,
             used_by: None,
             revision: Revision::ZERO,
         })
@@ -115,7 +115,7 @@ impl Founding {
 /// A join token that is created with the cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Invitation {
+pub struct InitialToken {
     /// The token's id.
     pub token: TokenId,
     /// SHA-256 of its secret.
@@ -131,10 +131,11 @@ pub struct Invitation {
 #[serde(deny_unknown_fields)]
 pub enum ClusterCommand {
     /// Creates the cluster.
-    Found(Box<Founding>),
+    #[serde(rename = "Found")]
+    Create(Box<ClusterInit>),
     /// Advances time, so that leases and deadlines of operations expire. Carries the leader's hash of the history up to
     /// the previous tick, so that a node can detect that it has diverged.
-    Tick(Mark),
+    Tick(HistoryHash),
     /// Enables a newer protocol from the next entry on. A program that does not support it stops at this entry.
     Raise {
         /// The new protocol version.
@@ -145,7 +146,7 @@ pub enum ClusterCommand {
 /// A log index and the history's hash at that index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Mark {
+pub struct HistoryHash {
     /// The log index.
     pub index: u64,
     /// The chained hash of all events up to it.
@@ -155,68 +156,68 @@ pub struct Mark {
 impl ResourceCommand for ClusterCommand {
     fn facts(&self) -> Facts {
         match self {
-            ClusterCommand::Found(_) => Facts::FOUNDING,
+            ClusterCommand::Create(_) => Facts::INIT,
             ClusterCommand::Tick(_) | ClusterCommand::Raise { .. } => Facts::NODE,
         }
     }
 
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {
         match self {
-            ClusterCommand::Found(founding) => found(draft, *founding),
+            ClusterCommand::Create(init) => create(draft, *init),
             ClusterCommand::Tick(_) => {
-                draft.mark();
-                draft.then(Consequence::TimePassed);
+                draft.record_history_hash();
+                draft.add_effect(Effect::Tick);
                 Ok(())
             }
-            ClusterCommand::Raise { to } => raise(draft, to),
+            ClusterCommand::Raise { to } => raise_protocol(draft, to),
         }
     }
 }
 
 /// Handles a tick. Each kind of expiry runs with all its effects before the next. Workers, alerts and pending events
 /// come last, so they see the result.
-pub(crate) fn pass_time(draft: &mut Draft) {
+pub(crate) fn tick(draft: &mut Draft) {
     for expire in
-        [host::expire, host::settle_drains, operation::expire, lock::expire, snapshot::expire]
+        [host::expire, host::finish_drains, operation::expire, lock::expire, snapshot::expire]
     {
         expire(draft);
-        follow(draft);
+        reconcile(draft);
     }
-    operation::shrink_workers(draft);
+    operation::scale_down(draft);
     alert::evaluate(draft);
-    host::tell(draft);
+    host::emit_pending_events(draft);
 }
 
-fn raise(draft: &mut Draft, to: u32) -> Result<(), Rejected> {
-    let (now, common) = (draft.state().protocol_version, draft.state().protocol_common());
-    if to <= now || to > common {
+fn raise_protocol(draft: &mut Draft, to: u32) -> Result<(), Rejected> {
+    let (current, common) = (draft.state().protocol_version, draft.state().protocol_common());
+    if to <= current || to > common {
         let message = format!(
-            "protocol {now} is in force, and the newest that all nodes support is {common}"
+            "protocol {current} is in force, and the newest that all nodes support is {common}"
         );
         return Rejected::unless_empty(vec![Violation::new("to", message)]);
     }
     let had_lists = draft.state().has(Feature::SnapshotVolumes);
-    draft.raise(to);
+    draft.raise_protocol(to);
     if !had_lists && draft.state().has(Feature::SnapshotVolumes) {
-        draft.then(Consequence::UpgradeDisks);
+        draft.add_effect(Effect::UpgradeDisks);
     }
     Ok(())
 }
 
-fn found(draft: &mut Draft, founding: Founding) -> Result<(), Rejected> {
+fn create(draft: &mut Draft, init: ClusterInit) -> Result<(), Rejected> {
     if let Some(cluster) = &draft.state().cluster {
         let message = format!("this node already belongs to cluster {}", cluster.name);
         return Err(Rejected::new(Reason::ClusterExists, message));
     }
     let wall_ms = draft.wall_ms();
-    draft.found(founding.cluster.clone(), founding.protocol_version);
+    draft.init_cluster(init.cluster.clone(), init.protocol_version);
     draft.put(Project::new(Name::default_project(), false));
-    draft.put(founding.first_node(wall_ms));
-    draft.put(founding.admin(admin_name()));
-    founding.join_tokens().for_each(|token| draft.put(token));
-    let rules = alert::Rule::defaults(founding.protocol_version);
+    draft.put(init.first_node(wall_ms));
+    draft.put(init.admin(admin_name()));
+    init.join_tokens().for_each(|token| draft.put(token));
+    let rules = alert::Rule::defaults(init.protocol_version);
     rules.for_each(|rule| draft.put(rule));
-    draft.reply_object(Node::KIND, founding.node);
+    draft.reply_object(Node::KIND, init.node);
     Ok(())
 }
 

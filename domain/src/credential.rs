@@ -4,7 +4,7 @@ mod emergency;
 mod login;
 
 pub use emergency::Emergency;
-pub(crate) use login::end_logins;
+pub(crate) use login::revoke_logins;
 pub use login::{Login, SignIn};
 
 use std::sync::Arc;
@@ -20,7 +20,7 @@ use crate::{
     project,
     rejected::{Reason, Rejected},
     resource::{Facts, ResourceCommand},
-    scope::{About, Scope},
+    scope::{CommandScope, Scope},
     table::Resource,
 };
 
@@ -102,7 +102,7 @@ impl Resource for Credential {
     type Key = CredentialId;
     const KIND: &'static str = "credential";
     // Credentials are deleted with their project.
-    const KEEPS_PROJECT: bool = false;
+    const BLOCKS_PROJECT_DELETION: bool = false;
 
     fn key(&self) -> CredentialId {
         self.id
@@ -133,18 +133,22 @@ impl ResourceCommand for CredentialCommand {
         }
     }
 
-    fn about(&self, state: &State) -> About {
+    fn scope(&self, state: &State) -> CommandScope {
         match self {
             CredentialCommand::Create { scope: Scope::Cluster, .. }
             | CredentialCommand::SignIn(_)
-            | CredentialCommand::Emergency(_) => About::Cluster,
+            | CredentialCommand::Emergency(_) => CommandScope::Cluster,
             CredentialCommand::Create { scope: Scope::Project(project), .. } => {
-                About::project(project)
+                CommandScope::project(project)
             }
             CredentialCommand::Revoke { credential }
             | CredentialCommand::SignOut { credential } => {
                 let row = state.credentials.get(credential);
-                About::object(Credential::KIND, credential, row.and_then(|row| row.project()))
+                CommandScope::object(
+                    Credential::KIND,
+                    credential,
+                    row.and_then(|row| row.project()),
+                )
             }
         }
     }
@@ -178,7 +182,7 @@ impl ResourceCommand for CredentialCommand {
             }
             CredentialCommand::Revoke { credential } => revoke(draft, credential),
             CredentialCommand::SignIn(sign_in) => login::sign_in(draft, *sign_in),
-            CredentialCommand::Emergency(emergency) => emergency::let_in(draft, *emergency),
+            CredentialCommand::Emergency(emergency) => emergency::grant(draft, *emergency),
             CredentialCommand::SignOut { credential } => login::sign_out(draft, credential),
         }
     }
@@ -191,13 +195,18 @@ fn create(draft: &mut Draft, new: Credential) -> Result<(), Rejected> {
     }
     let mut others = state.credentials.values().filter(|other| !other.revoked);
     if others.any(|other| other.name == new.name && other.scope == new.scope) {
-        return Err(Rejected::taken(Credential::KIND, &new.name));
+        return Err(Rejected::name_taken(Credential::KIND, &new.name));
     }
     sweep(draft);
     // Root on a node needs emergency access when nothing else works.
     if new.emergency.is_none() {
         let project = new.scope.project();
-        project::room_for::<Credential>(draft, project, "credentials", limit::CREDENTIALS_MAX)?;
+        project::check_row_limit::<Credential>(
+            draft,
+            project,
+            "credentials",
+            limit::CREDENTIALS_MAX,
+        )?;
     }
     draft.reply_object(Credential::KIND, new.id);
     draft.put(new);
@@ -221,7 +230,7 @@ fn is_old(row: &Credential, wall_ms: u64) -> bool {
 }
 
 /// Fails if the project has valid credentials.
-pub(crate) fn none_for(draft: &Draft, project: &Name) -> Result<(), Rejected> {
+pub(crate) fn ensure_none_in_project(draft: &Draft, project: &Name) -> Result<(), Rejected> {
     let rows = of_project(draft.state(), project);
     let count = rows.filter(|row| row.is_valid(draft.wall_ms())).count();
     if count == 0 {
@@ -232,7 +241,7 @@ pub(crate) fn none_for(draft: &Draft, project: &Name) -> Result<(), Rejected> {
 }
 
 /// Deletes the credentials of a deleted project.
-pub(crate) fn forget(draft: &mut Draft, project: &Name) {
+pub(crate) fn forget_project(draft: &mut Draft, project: &Name) {
     let ids: Vec<CredentialId> = of_project(draft.state(), project).map(|row| row.id).collect();
     ids.into_iter().for_each(|id| draft.delete::<Credential>(id));
 }
@@ -249,8 +258,8 @@ fn revoke(draft: &mut Draft, id: CredentialId) -> Result<(), Rejected> {
     // Logins do not count, because they depend on an external issuer. Nor does emergency access, which expires within
     // an hour.
     let is_admin = |row: &Credential| {
-        let is_lasting = row.login.is_none() && row.emergency.is_none();
-        row.role == Role::Admin && row.scope.is_cluster() && is_lasting
+        let is_permanent = row.login.is_none() && row.emergency.is_none();
+        row.role == Role::Admin && row.scope.is_cluster() && is_permanent
     };
     let mut others = state.credentials.values().filter(|other| other.id != id);
     let another_admin = others.any(|other| is_admin(other) && other.is_valid(wall_ms));
@@ -259,12 +268,12 @@ fn revoke(draft: &mut Draft, id: CredentialId) -> Result<(), Rejected> {
         return Err(Rejected::new(Reason::LastAdmin, message));
     }
     let credential = credential.clone();
-    withdraw(draft, &credential);
+    mark_revoked(draft, &credential);
     draft.reply_object(Credential::KIND, id);
     Ok(())
 }
 
-fn withdraw(draft: &mut Draft, row: &Credential) {
+fn mark_revoked(draft: &mut Draft, row: &Credential) {
     let wall_ms = draft.wall_ms();
     let expires_wall_ms = match row.expires_wall_ms {
         0 => wall_ms,

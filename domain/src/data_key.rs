@@ -7,9 +7,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Draft, Revision, State,
-    follow::Consequence,
     id::ProviderId,
     name::Name,
+    reconcile::Effect,
     rejected::{Reason, Rejected},
     resource::{Facts, ResourceCommand},
     sealed::Sealed,
@@ -30,7 +30,8 @@ pub struct DataKey {
     #[serde(with = "serde_bytes")]
     pub by_recovery: Vec<u8>,
     /// When it was created, Unix milliseconds.
-    pub made_wall_ms: u64,
+    #[serde(rename = "made_wall_ms")]
+    pub created_wall_ms: u64,
     /// The entry that changed it last.
     pub revision: Revision,
 }
@@ -110,13 +111,13 @@ impl ResourceCommand for DataKeyCommand {
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {
         match self {
             DataKeyCommand::Create { version, by_authority, by_recovery, resealed } => {
-                let (made_wall_ms, revision) = (draft.wall_ms(), Revision::ZERO);
-                let new = DataKey { version, by_authority, by_recovery, made_wall_ms, revision };
+                let (created_wall_ms, revision) = (draft.wall_ms(), Revision::ZERO);
+                let new = DataKey { version, by_authority, by_recovery, created_wall_ms, revision };
                 create(draft, new, resealed)
             }
             DataKeyCommand::Wrap { version, by_authority } => {
                 let key = draft.state().data_keys.get(&version);
-                let key = key.ok_or_else(|| another(draft.state()))?;
+                let key = key.ok_or_else(|| wrong_version(draft.state()))?;
                 let new = DataKey { by_authority, ..DataKey::clone(key) };
                 draft.reply_object(DataKey::KIND, version);
                 draft.put(new);
@@ -130,14 +131,14 @@ fn create(draft: &mut Draft, new: DataKey, resealed: Option<Resealed>) -> Result
     let state = draft.state();
     let old = state.data_key().map_or(0, |key| key.version);
     if new.version.checked_sub(1) != Some(old) {
-        return Err(another(state));
+        return Err(wrong_version(state));
     }
     if let Some(resealed) = resealed {
-        if let Some(missed) = missed(state, &resealed, old) {
+        if let Some(missed) = find_unresealed(state, &resealed, old) {
             let message = format!("{missed} has changed in the meantime; try again");
             return Err(Rejected::new(Reason::EtagMismatch, message));
         }
-        draft.then(Consequence::Resealed(resealed));
+        draft.add_effect(Effect::Resealed(resealed));
     }
     if old > 0 {
         draft.delete::<DataKey>(old);
@@ -149,7 +150,7 @@ fn create(draft: &mut Draft, new: DataKey, resealed: Option<Resealed>) -> Result
 
 /// Names a provider or issuer whose current secret is not in `resealed`. Secrets sealed with a key older than `old`
 /// were abandoned earlier and are ignored.
-fn missed(state: &State, resealed: &Resealed, old: u32) -> Option<String> {
+fn find_unresealed(state: &State, resealed: &Resealed, old: u32) -> Option<String> {
     let is_missed = |secret: &Sealed, is_known: bool, revision: Revision| {
         secret.key == old && !(is_known && revision <= resealed.seen)
     };
@@ -166,7 +167,7 @@ fn missed(state: &State, resealed: &Resealed, old: u32) -> Option<String> {
 }
 
 /// Builds the error for a command that names the wrong key version.
-fn another(state: &State) -> Rejected {
+fn wrong_version(state: &State) -> Rejected {
     let message = match state.data_key() {
         Some(key) => format!(
             "the cluster has data key {} already; `novacron secret rotate` replaces it",

@@ -14,18 +14,18 @@ mod relocate;
 mod removal;
 mod work;
 
-pub use copies::{Copies, Moving};
-pub use desired::{Disks, Origin, Plugged, Rollback};
-pub use files::{Copied, Files, Home, Place, Whose};
+pub use copies::{Copies, DiskMove};
+pub use desired::{AttachedVolume, CloneSource, Disks, Rollback};
+pub use files::{CopyLocation, CopyReport, DiskOwner, Files, Place};
 pub use layer::Layer;
+pub(crate) use placement::{migration_blocker, record_created, vm_placed};
 pub use placement::{missing_disks, missing_pool};
-pub(crate) use placement::{note_made, placed, stays_with_disks};
 pub(crate) use reconcile::{reconcile, reconfigure, release_volumes};
 pub(crate) use relocate::{
-    assume_pivoted, begin_move, copied, destination, host_lost, is_irreversible, move_ended,
+    assume_pivoted, begin_move, copy_progress, destination, host_lost, is_irreversible, move_ended,
 };
-pub(crate) use removal::{copy_removed, files_removed, host_gone};
-pub use work::Errand;
+pub(crate) use removal::{copy_removed, files_removed, host_removed};
+pub use work::CopyTask;
 pub(crate) use work::FileWork;
 
 use std::sync::Arc;
@@ -42,36 +42,36 @@ use crate::{
 /// A row that owns disks.
 pub(crate) trait OwnsDisks {
     /// Identifies the row.
-    fn owner(&self) -> Whose;
+    fn owner(&self) -> DiskOwner;
     /// The size to which the disks can grow, MiB.
     fn size_mib(&self) -> u64;
     /// The name of the pool, if the disks are in one, and its identity once a host was chosen.
     fn pool(&self) -> Option<(&Name, Option<PoolId>)>;
     /// The location of the current copy. None until a host was chosen.
-    fn home(&self, state: &State) -> Option<Home>;
+    fn current_location(&self, state: &State) -> Option<CopyLocation>;
     /// The copies of the files.
     fn copies(&self) -> &Copies;
     /// The VM whose guest uses the disks.
     fn used_by(&self) -> Option<VmId>;
     /// Whether the files must exist, because they may hold data.
-    fn is_made(&self) -> bool;
+    fn is_created(&self) -> bool;
     /// Whether the row is being deleted.
     fn is_deleting(&self) -> bool;
     /// The entry that changed the row last.
     fn revision(&self) -> Revision;
     /// The current copy, if hosts are to remove it too.
-    fn deleted_copy(&self) -> Option<Home> {
+    fn deleted_copy(&self) -> Option<CopyLocation> {
         None
     }
     /// Writes the row with these copies.
     fn put_copies(&self, draft: &mut Draft, copies: Copies);
     /// Writes the row after a move has made `to` the current copy.
-    fn put_moved(&self, draft: &mut Draft, to: Home, copies: Copies);
+    fn put_moved(&self, draft: &mut Draft, to: CopyLocation, copies: Copies);
 }
 
 impl OwnsDisks for Vm {
-    fn owner(&self) -> Whose {
-        Whose::Vm(self.id)
+    fn owner(&self) -> DiskOwner {
+        DiskOwner::Vm(self.id)
     }
     fn size_mib(&self) -> u64 {
         let disks = self.spec.disks.iter().map(|disk| u64::from(disk.size_mib));
@@ -80,10 +80,10 @@ impl OwnsDisks for Vm {
     fn pool(&self) -> Option<(&Name, Option<PoolId>)> {
         Some((self.spec.pool.as_ref()?, self.pool))
     }
-    fn home(&self, state: &State) -> Option<Home> {
+    fn current_location(&self, state: &State) -> Option<CopyLocation> {
         let host = || state.instance_of(self.id).map(|instance| Place::Host(instance.host));
         let place = self.pool.map(Place::Pool).or_else(host)?;
-        Some(Home { place, pool: self.spec.pool.clone(), copy: self.copies.counts })
+        Some(CopyLocation { place, pool: self.spec.pool.clone(), copy: self.copies.current })
     }
     fn copies(&self) -> &Copies {
         &self.copies
@@ -91,7 +91,7 @@ impl OwnsDisks for Vm {
     fn used_by(&self) -> Option<VmId> {
         Some(self.id)
     }
-    fn is_made(&self) -> bool {
+    fn is_created(&self) -> bool {
         true
     }
     fn is_deleting(&self) -> bool {
@@ -103,16 +103,16 @@ impl OwnsDisks for Vm {
     fn put_copies(&self, draft: &mut Draft, copies: Copies) {
         draft.put(Vm { copies, ..self.clone() });
     }
-    fn put_moved(&self, draft: &mut Draft, to: Home, copies: Copies) {
+    fn put_moved(&self, draft: &mut Draft, to: CopyLocation, copies: Copies) {
         let spec = Arc::new(VmSpec { pool: to.pool, ..VmSpec::clone(&self.spec) });
         let pool = to.place.pool();
-        draft.put(Vm { spec, pool, disks_made: pool.is_some(), copies, ..self.clone() });
+        draft.put(Vm { spec, pool, disks_created: pool.is_some(), copies, ..self.clone() });
     }
 }
 
 impl OwnsDisks for Volume {
-    fn owner(&self) -> Whose {
-        Whose::Volume(self.id)
+    fn owner(&self) -> DiskOwner {
+        DiskOwner::Volume(self.id)
     }
     fn size_mib(&self) -> u64 {
         self.size_mib.into()
@@ -120,7 +120,7 @@ impl OwnsDisks for Volume {
     fn pool(&self) -> Option<(&Name, Option<PoolId>)> {
         Some((self.pool.as_ref()?, self.place.and_then(Place::pool)))
     }
-    fn home(&self, _: &State) -> Option<Home> {
+    fn current_location(&self, _: &State) -> Option<CopyLocation> {
         self.location()
     }
     fn copies(&self) -> &Copies {
@@ -129,8 +129,8 @@ impl OwnsDisks for Volume {
     fn used_by(&self) -> Option<VmId> {
         self.attached.map(|attached| attached.vm)
     }
-    fn is_made(&self) -> bool {
-        self.made
+    fn is_created(&self) -> bool {
+        self.created
     }
     fn is_deleting(&self) -> bool {
         self.deleting
@@ -138,23 +138,23 @@ impl OwnsDisks for Volume {
     fn revision(&self) -> Revision {
         self.revision
     }
-    fn deleted_copy(&self) -> Option<Home> {
+    fn deleted_copy(&self) -> Option<CopyLocation> {
         self.location().filter(|_| self.deleting)
     }
     fn put_copies(&self, draft: &mut Draft, copies: Copies) {
         draft.put(Volume { copies, ..self.clone() });
     }
-    fn put_moved(&self, draft: &mut Draft, to: Home, copies: Copies) {
+    fn put_moved(&self, draft: &mut Draft, to: CopyLocation, copies: Copies) {
         draft.put(Volume { place: Some(to.place), pool: to.pool, copies, ..self.clone() });
     }
 }
 
 impl State {
     /// The row that owns these files.
-    pub(crate) fn disk_owner(&self, of: Whose) -> Option<Arc<dyn OwnsDisks>> {
-        match of {
-            Whose::Volume(id) => Some(self.volumes.get(&id)?.clone()),
-            Whose::Vm(id) => Some(self.vms.get(&id)?.clone()),
+    pub(crate) fn disk_owner(&self, owner: DiskOwner) -> Option<Arc<dyn OwnsDisks>> {
+        match owner {
+            DiskOwner::Volume(id) => Some(self.volumes.get(&id)?.clone()),
+            DiskOwner::Vm(id) => Some(self.vms.get(&id)?.clone()),
         }
     }
 }

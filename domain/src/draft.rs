@@ -7,18 +7,18 @@ use std::{
 
 use crate::{
     Feature, Revision, State,
-    alert::{Subject, Trend, Voters},
+    alert::{Subject, Trend, VoterHealth},
     canary::Canary,
-    cluster::{Cluster, Mark},
+    cluster::{Cluster, HistoryHash},
     envelope::Outcome,
     event::{Change, RowKey},
-    follow::{Consequence, Recheck, RecheckQueue},
     host::Lease,
     id::{HostId, NodeId, OperationId, VmId},
     name::Name,
     node::Condition,
-    operation::{Class, Grown},
+    operation::{Class, ScaledWorkers},
     principal::Principal,
+    reconcile::{Effect, Recheck, RecheckQueue},
     rejected::{Reason, Rejected},
     resource::Registered,
     table::Row,
@@ -35,9 +35,9 @@ pub struct Draft {
     /// The latest version of each changed row.
     touched: BTreeMap<RowKey, Change>,
     /// The kinds of rows that the current handler may write. `None` outside a handler, where all may be written.
-    rule: Option<&'static [&'static str]>,
+    writable: Option<&'static [&'static str]>,
     /// The effects that handlers have requested, in order.
-    consequences: VecDeque<Consequence>,
+    effects: VecDeque<Effect>,
     /// The rechecks that changed rows have queued.
     rechecks: RecheckQueue,
     /// See [`Event::projects`](crate::event::Event::projects).
@@ -56,8 +56,8 @@ impl Draft {
             wall_ms,
             trace: None,
             touched: BTreeMap::new(),
-            rule: None,
-            consequences: VecDeque::new(),
+            writable: None,
+            effects: VecDeque::new(),
             rechecks: RecheckQueue::new(),
             projects: Vec::new(),
             changed: false,
@@ -119,7 +119,7 @@ impl Draft {
 
     /// Writes a row; its revision becomes the entry's.
     pub fn put<R: Registered>(&mut self, mut row: R) {
-        self.expect_own::<R>();
+        self.assert_writable::<R>();
         row.set_revision(self.revision());
         let row = Arc::new(row);
         let key = row.key();
@@ -131,7 +131,7 @@ impl Draft {
 
     /// Removes a row, if it exists.
     pub fn delete<R: Registered>(&mut self, key: R::Key) {
-        self.expect_own::<R>();
+        self.assert_writable::<R>();
         let Some(old) = R::table_mut(self.change()).remove(&key) else { return };
         R::reindex(self.change(), Some(&old), None);
         R::rechecks(Some(&old), None, &mut self.rechecks);
@@ -146,45 +146,45 @@ impl Draft {
     }
 
     /// Asserts, in debug builds, that a handler writes only rows of its own resource.
-    fn expect_own<R: Registered>(&self) {
+    fn assert_writable<R: Registered>(&self) {
         debug_assert!(
-            self.rule.is_none_or(|own| own.contains(&R::KIND)),
+            self.writable.is_none_or(|own| own.contains(&R::KIND)),
             "a handler of {:?} writes a row of {}: request it as an effect",
-            self.rule,
+            self.writable,
             R::KIND
         );
     }
 
     /// Runs a handler that may write only the kinds of rows in `writes`.
-    pub(crate) fn ruled<T>(
+    pub(crate) fn run_handler<T>(
         &mut self,
         writes: &'static [&'static str],
-        rule: impl FnOnce(&mut Draft) -> T,
+        handler: impl FnOnce(&mut Draft) -> T,
     ) -> T {
-        self.rule = Some(writes);
-        let decided = rule(self);
-        self.rule = None;
+        self.writable = Some(writes);
+        let decided = handler(self);
+        self.writable = None;
         decided
     }
 
     /// Runs `step` without the current handler's restriction on writes, then restores it.
     pub(crate) fn step(&mut self, step: impl FnOnce(&mut Draft)) {
-        let rule = self.rule.take();
+        let writable = self.writable.take();
         step(self);
-        self.rule = rule;
+        self.writable = writable;
     }
 
     /// Requests an effect on other resources' rows. Inside a handler it is queued; outside one it is applied at once.
-    pub(crate) fn then(&mut self, consequence: Consequence) {
-        match self.rule {
-            Some(_) => self.consequences.push_back(consequence),
-            None => consequence.carry_out(self),
+    pub(crate) fn add_effect(&mut self, effect: Effect) {
+        match self.writable {
+            Some(_) => self.effects.push_back(effect),
+            None => effect.apply(self),
         }
     }
 
     /// Takes the next effect from the queue.
-    pub(crate) fn next_consequence(&mut self) -> Option<Consequence> {
-        self.consequences.pop_front()
+    pub(crate) fn next_effect(&mut self) -> Option<Effect> {
+        self.effects.pop_front()
     }
 
     /// Queues a recheck of something whose own row has not changed.
@@ -203,13 +203,13 @@ impl Draft {
     }
 
     /// Queues pending events for VMs whose rows do not change.
-    pub(crate) fn will_tell(&mut self, vms: Vec<VmId>) {
-        self.change().untold.extend(vms);
+    pub(crate) fn queue_vm_events(&mut self, vms: Vec<VmId>) {
+        self.change().pending_vm_events.extend(vms);
     }
 
     /// Adds a VM's current row to this entry's event. Returns its approximate size, bytes.
-    pub(crate) fn tell(&mut self, vm: VmId) -> usize {
-        self.change().untold.remove(&vm);
+    pub(crate) fn emit_vm_event(&mut self, vm: VmId) -> usize {
+        self.change().pending_vm_events.remove(&vm);
         let Some(row) = self.state.vms.get(&vm) else { return 0 };
         let change = Change::Vm(Row::Put(row.clone()));
         let bytes = change.weight_bytes();
@@ -225,7 +225,7 @@ impl Draft {
     ///
     /// # Errors
     /// [`Reason::LimitReached`].
-    pub fn room_for(&self, what: &str, count: usize, max: usize) -> Result<(), Rejected> {
+    pub fn ensure_below_limit(&self, what: &str, count: usize, max: usize) -> Result<(), Rejected> {
         if count < max {
             return Ok(());
         }
@@ -253,59 +253,60 @@ impl Draft {
         self.change().leases.remove(&host);
     }
 
-    pub(crate) fn set_grown(&mut self, class: Class, grown: Option<Grown>) {
-        match grown {
-            Some(grown) => self.change().grown.insert(class, grown),
-            None => self.change().grown.remove(&class),
+    pub(crate) fn set_scaled_workers(&mut self, class: Class, scaled: Option<ScaledWorkers>) {
+        match scaled {
+            Some(scaled) => self.change().scaled_workers.insert(class, scaled),
+            None => self.change().scaled_workers.remove(&class),
         };
     }
 
-    pub(crate) fn found(&mut self, cluster: Cluster, protocol_version: u32) {
+    pub(crate) fn init_cluster(&mut self, cluster: Cluster, protocol_version: u32) {
         self.change().cluster = Some(cluster);
-        self.raise(protocol_version);
+        self.raise_protocol(protocol_version);
     }
 
-    pub(crate) fn raise(&mut self, protocol_version: u32) {
+    pub(crate) fn raise_protocol(&mut self, protocol_version: u32) {
         let state = self.change();
         state.protocol_version = protocol_version;
         state.protocol_since = state.index;
     }
 
-    pub(crate) fn note_condition(&mut self, node: NodeId, condition: Option<Condition>) {
+    pub(crate) fn set_condition(&mut self, node: NodeId, condition: Option<Condition>) {
         match condition {
             Some(condition) => self.change().conditions.insert(node, condition),
             None => self.change().conditions.remove(&node),
         };
     }
 
-    pub(crate) fn note_canary(&mut self, host: HostId, canary: Option<Canary>) {
+    pub(crate) fn set_canary(&mut self, host: HostId, canary: Option<Canary>) {
         match canary {
             Some(canary) => self.change().canaries.insert(host, canary),
             None => self.change().canaries.remove(&host),
         };
     }
 
-    pub(crate) fn note_voters(&mut self, voters: Voters) {
+    pub(crate) fn set_voter_health(&mut self, voters: VoterHealth) {
         self.change().voters = Some(voters);
     }
 
-    pub(crate) fn look_at_alerts(&mut self, next_ms: u64) {
-        self.change().alerts_look_ms = next_ms;
+    pub(crate) fn schedule_alert_evaluation(&mut self, next_ms: u64) {
+        self.change().next_alert_evaluation_ms = next_ms;
     }
 
     /// Replaces all trends of an alert rule.
-    pub(crate) fn set_trends(&mut self, rule: &Name, trends: BTreeMap<Subject, Trend>) {
-        let from = (rule.clone(), Subject::Cluster);
-        let old = self.state.trends.range(from..).take_while(|((of, _), _)| of == rule);
+    pub(crate) fn set_trends(&mut self, alert_rule: &Name, trends: BTreeMap<Subject, Trend>) {
+        let from = (alert_rule.clone(), Subject::Cluster);
+        let old = self.state.trends.range(from..).take_while(|((of, _), _)| of == alert_rule);
         let old: Vec<_> = old.map(|(key, _)| key.clone()).collect();
         old.iter().for_each(|key| drop(self.change().trends.remove(key)));
-        let new = trends.into_iter().map(|(of, trend)| ((rule.clone(), of), trend));
+        let new = trends.into_iter().map(|(of, trend)| ((alert_rule.clone(), of), trend));
         self.change().trends.extend(new);
     }
 
     /// Remembers the history's hash before this entry, for the next tick to compare.
-    pub(crate) fn mark(&mut self) {
-        self.change().mark = Mark { index: self.state.index, chain: self.state.chain };
+    pub(crate) fn record_history_hash(&mut self) {
+        self.change().last_tick_hash =
+            HistoryHash { index: self.state.index, chain: self.state.chain };
     }
 
     /// Takes the projects of the removed rows.

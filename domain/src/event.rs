@@ -2,7 +2,7 @@
 
 mod history;
 
-pub use history::{History, Past};
+pub use history::{History, PastState};
 
 use std::sync::Arc;
 
@@ -110,13 +110,13 @@ impl Change {
 
 /// The newest events, the same on every node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Ring {
+pub struct EventRing {
     events: Vector<Arc<Event>>,
     weight_bytes: usize,
     floor: Revision,
 }
 
-impl Ring {
+impl EventRing {
     /// Appends an event and drops the oldest ones that exceed the limits. The new event always stays.
     pub(crate) fn push(&mut self, event: Arc<Event>) {
         let now_ms = event.at_ms;

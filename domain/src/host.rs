@@ -20,29 +20,29 @@ mod encoded;
 mod fencing;
 mod lease;
 mod machine;
+mod pending_events;
+mod reachability;
 mod reserve;
 mod schedule;
-mod silence;
 mod space;
-mod untold;
 mod zone;
 
 pub use capability::{Capability, missing_migration};
 pub use capacity::Capacity;
 pub use command::{Grant, HostCommand};
 pub use fencing::{Evidence, Fencing};
-pub(crate) use fencing::{driven, guests_ended};
+pub(crate) use fencing::{guests_ended, host_of_caller};
 pub(crate) use lease::expire;
 pub use lease::{Absence, Lease, is_extended};
 pub use machine::Machine;
-pub use reserve::{Reserve, Share};
+pub(crate) use pending_events::emit_pending_events;
+pub use reachability::Status;
+pub use reserve::{FailoverReserve, ReserveShare};
 pub use schedule::Schedule;
-pub(crate) use schedule::{scheduled, settle_drains};
-pub use silence::Status;
-pub use space::{Room, Space};
-pub(crate) use untold::tell;
-pub use zone::{Closed, Shortage, Zone};
-pub(crate) use zone::{Refusal, add_zones, close, remove_zones, reopen};
+pub(crate) use schedule::{finish_drains, schedule_changed};
+pub use space::{DiskUsage, FileSystemUsage};
+pub use zone::{Backoff, Shortage, Zone};
+pub(crate) use zone::{Refusal, add_zones, back_off, clear_backoffs, remove_zones};
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -50,12 +50,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Draft, Fence, Revision, State, disk,
-    follow::{Recheck, RecheckQueue},
     id::{HostId, NodeId, OperationId, VmId},
     instance,
     label::Labels,
     name::Name,
     operation,
+    reconcile::{Recheck, RecheckQueue},
     table::{Resource, rename},
 };
 
@@ -175,35 +175,35 @@ impl State {
 }
 
 /// Revokes a host's lease immediately, and marks the host as unreachable.
-pub(crate) fn lose(draft: &mut Draft, id: HostId) {
+pub(crate) fn mark_unreachable(draft: &mut Draft, id: HostId) {
     draft.revoke_lease(id);
     draft.recheck(Recheck::HostReachability(id));
     if let Some(host) = draft.state().hosts.get(&id) {
-        let was_known = host.knows_its_guests();
-        let host = Host { status: host.kind.silent(), ..Host::clone(host) };
-        let is_known = host.knows_its_guests();
+        let was_known = host.is_guest_state_known();
+        let host = Host { status: host.kind.unreachable_status(), ..Host::clone(host) };
+        let is_known = host.is_guest_state_known();
         draft.put(host);
         if was_known && !is_known {
-            untold::note(draft, id);
+            pending_events::queue(draft, id);
         }
     }
 }
 
 /// Revokes the leases of a removed node's machines, so that no more VMs are placed on them. Leases of zones are left to
 /// expire: until then the node may still call the provider, so no other node may.
-pub(crate) fn node_gone(draft: &mut Draft, node: NodeId) {
-    let is_its = |host: &&Arc<Host>| host.node == node && host.zone().is_none();
-    let hosts: Vec<_> = draft.state().hosts.values().filter(is_its).map(|host| host.id).collect();
-    hosts.into_iter().for_each(|host| lose(draft, host));
+pub(crate) fn node_removed(draft: &mut Draft, node: NodeId) {
+    let on_node = |host: &&Arc<Host>| host.node == node && host.zone().is_none();
+    let hosts: Vec<_> = draft.state().hosts.values().filter(on_node).map(|host| host.id).collect();
+    hosts.into_iter().for_each(|host| mark_unreachable(draft, host));
 }
 
 /// Updates the operations, disk moves and instances on a host after its reachability or lease has changed.
-pub(crate) fn heard(draft: &mut Draft, id: HostId) {
+pub(crate) fn reachability_changed(draft: &mut Draft, id: HostId) {
     let state = draft.state();
     let ready = state.hosts.get(&id).is_some_and(|host| host.is_reachable());
     let busy = |vm: &VmId| state.vms.get(vm).is_some_and(|vm| vm.operation.is_some());
     let vms: Vec<_> = state.instances_on(id).map(|instance| instance.vm).filter(busy).collect();
-    operation::heard(draft, id, ready);
+    operation::reachability_changed(draft, id, ready);
     if !ready {
         disk::host_lost(draft, id);
         instance::withdraw_unprepared(draft, id);
@@ -215,7 +215,7 @@ pub(crate) fn heard(draft: &mut Draft, id: HostId) {
 }
 
 /// Marks a machine whose instances need more than its capacity.
-pub(crate) fn mark_overbooked(draft: &mut Draft, id: HostId) {
+pub(crate) fn mark_overcommitted(draft: &mut Draft, id: HostId) {
     let Some(host) = draft.state().hosts.get(&id) else { return };
-    draft.put(host.with(|machine| machine.shrank = true));
+    draft.put(host.with_machine(|machine| machine.overcommitted = true));
 }

@@ -6,7 +6,7 @@ mod decide;
 mod size;
 
 pub use command::ImageCommand;
-pub(crate) use size::count;
+pub(crate) use size::allocate_image_disks;
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -27,7 +27,7 @@ use crate::{
 #[serde(rename_all = "snake_case")]
 #[derive(strum::IntoStaticStr, strum::VariantArray)]
 #[strum(serialize_all = "snake_case")]
-pub enum Part {
+pub enum FileKind {
     /// A disk in qcow2 format.
     Qcow2,
     /// A disk in raw format.
@@ -38,13 +38,13 @@ pub enum Part {
     Initrd,
 }
 
-variants!(Part: as_str, ALL);
+variants!(FileKind: as_str, ALL);
 
-impl Part {
+impl FileKind {
     /// The inverse of `as_str`.
     #[must_use]
-    pub fn named(name: &str) -> Option<Part> {
-        Part::ALL.into_iter().find(|part| part.as_str() == name)
+    pub fn named(name: &str) -> Option<FileKind> {
+        FileKind::ALL.into_iter().find(|part| part.as_str() == name)
     }
 }
 
@@ -53,7 +53,7 @@ impl Part {
 #[serde(deny_unknown_fields)]
 pub struct File {
     /// Its role and format.
-    pub part: Part,
+    pub part: FileKind,
     /// SHA-256 of its bytes; its name in every store.
     pub sha256: Digest,
     /// Its length, bytes.
@@ -89,13 +89,13 @@ impl Image {
     /// Whether it is booted as a kernel, and so takes a command line.
     #[must_use]
     pub fn is_kernel(&self) -> bool {
-        self.files.iter().any(|file| file.part == Part::Kernel)
+        self.files.iter().any(|file| file.part == FileKind::Kernel)
     }
 
     /// Its disk file, if it has one.
     #[must_use]
     pub fn disk(&self) -> Option<&File> {
-        self.files.iter().find(|file| matches!(file.part, Part::Qcow2 | Part::Raw))
+        self.files.iter().find(|file| matches!(file.part, FileKind::Qcow2 | FileKind::Raw))
     }
 }
 
@@ -143,8 +143,8 @@ impl State {
 
     /// How many VMs use the image.
     #[must_use]
-    pub fn users_of(&self, image: ImageId) -> usize {
-        self.vms_of(image).count()
+    pub fn vm_count_of_image(&self, image: ImageId) -> usize {
+        self.vms_of_image(image).count()
     }
 }
 
@@ -156,8 +156,8 @@ impl Image {
         let rank = |node: NodeId| {
             Digest::of(&[self.id.into_untyped_uuid().as_bytes(), &node.to_be_bytes()])
         };
-        let mine = (rank(node), node);
-        let before = members.filter(|other| (rank(*other), *other) < mine).count();
+        let own_rank = (rank(node), node);
+        let before = members.filter(|other| (rank(*other), *other) < own_rank).count();
         before < limit::IMAGE_COPIES
     }
 }

@@ -31,28 +31,28 @@
 mod address;
 mod command;
 mod decide;
+mod duplicate_guest;
 mod next_action;
 mod pair;
 mod placement;
 mod removal;
 mod rented;
 mod report;
-mod seen;
+mod report_effects;
 mod stray;
-mod twin;
 mod unprepared;
 
-pub use address::Reached;
+pub use address::AddressReport;
 pub use command::InstanceCommand;
 pub use next_action::Action;
-pub(crate) use pair::{has_yielded, incoming, retire};
+pub(crate) use pair::{incoming, retire, source_has_left};
 pub use placement::Place;
-pub(crate) use placement::{adopt, book, refusal, try_again};
+pub(crate) use placement::{adopt, allocate, refusal, retry_failed};
 pub(crate) use removal::{Proof, remove};
-pub(crate) use rented::{expect_machine, may_stop, next_rental};
-pub use report::{Ended, Failure, Life, Observed, Report};
-pub(crate) use seen::{Seen, seen};
-pub use stray::{Found, StrayAction};
+pub(crate) use rented::{ensure_machine_exists, ensure_stoppable, next_rental};
+pub use report::{Ended, Failure, Liveness, Observed, Report};
+pub(crate) use report_effects::{ReportSummary, reported};
+pub use stray::{StrayAction, StrayReport};
 pub(crate) use unprepared::withdraw_unprepared;
 
 use std::{net::IpAddr, sync::Arc};
@@ -62,11 +62,11 @@ use serde::{Deserialize, Serialize};
 use crate::{
     Fence, Revision, State,
     disk::Layer,
-    follow::{Recheck, RecheckQueue},
     host::{Capacity, Host},
     id::{HostId, InstanceId, VmId},
     name::Name,
     project,
+    reconcile::{Recheck, RecheckQueue},
     rental::{MachineRecord, Rental},
     table::{Resource, shift},
     variants::variants,
@@ -101,7 +101,7 @@ variants!(Phase: ALL);
 impl Phase {
     /// Whether it has disks but no guest.
     #[must_use]
-    pub const fn is_at_rest(self) -> bool {
+    pub const fn is_powered_off(self) -> bool {
         matches!(self, Phase::Ready | Phase::Stopped)
     }
 
@@ -155,7 +155,7 @@ pub enum Role {
 /// The destination of a migration, as described by the target's driver.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Landing {
+pub struct MigrationEndpoint {
     /// The address that the sending driver connects to.
     pub address: String,
     /// The instance's definition on the target, in a format specific to the driver.
@@ -184,7 +184,8 @@ pub struct Instance {
     /// The generation of `spec`. 0 if it was adopted and has not been started since.
     pub generation: u32,
     /// The capacity allocated on its host: enough for `spec`, and for the spec of the VM's next start.
-    pub booked: Capacity,
+    #[serde(rename = "booked")]
+    pub allocated: Capacity,
     /// The number of reboots so far.
     #[serde(default)]
     pub reboots: u32,
@@ -211,11 +212,11 @@ pub struct Instance {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub inherited: bool,
     /// Whether its disks are kept as orphaned disks when it is removed, because its VM failed over without them.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub keeps: bool,
+    #[serde(rename = "keeps", default, skip_serializing_if = "std::ops::Not::not")]
+    pub keep_disks: bool,
     /// The address and definition for the source, while this instance is incoming and ready.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub landing: Option<Landing>,
+    #[serde(rename = "landing", default, skip_serializing_if = "Option::is_none")]
+    pub endpoint: Option<MigrationEndpoint>,
     /// The known IP addresses of the running or paused guest.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub addresses: Vec<IpAddr>,
@@ -236,7 +237,7 @@ pub struct Instance {
 impl Instance {
     /// Whether it was adopted and has not been started from a spec since.
     #[must_use]
-    pub const fn is_as_adopted(&self) -> bool {
+    pub const fn is_freshly_adopted(&self) -> bool {
         self.generation == 0
     }
 }
@@ -245,7 +246,7 @@ impl Resource for Instance {
     type Key = InstanceId;
     const KIND: &'static str = "instance";
     // Its VM blocks the deletion of the project.
-    const KEEPS_PROJECT: bool = false;
+    const BLOCKS_PROJECT_DELETION: bool = false;
 
     fn key(&self) -> InstanceId {
         self.id
@@ -269,12 +270,12 @@ impl Resource for Instance {
     }
 
     fn reindex(state: &mut State, old: Option<&Instance>, new: Option<&Instance>) {
-        let part = |instance: &Instance| (instance.role, instance.vm, instance.id);
-        let moved = old.map(part) != new.map(part);
-        let books =
-            moved || old.map(|instance| instance.booked) != new.map(|instance| instance.booked);
-        let books = new.or(old).map(|instance| instance.vm).filter(|_| books);
-        let booked = books.map(|vm| (vm, project::booked_before(state, vm, old)));
+        let identity = |instance: &Instance| (instance.role, instance.vm, instance.id);
+        let moved = old.map(identity) != new.map(identity);
+        let affected_vm = moved
+            || old.map(|instance| instance.allocated) != new.map(|instance| instance.allocated);
+        let affected_vm = new.or(old).map(|instance| instance.vm).filter(|_| affected_vm);
+        let allocated = affected_vm.map(|vm| (vm, project::allocation_before(state, vm, old)));
         if let Some(old) = old.filter(|_| moved) {
             let index = by_vm(state, old.role);
             if index.get(&old.vm) == Some(&old.id) {
@@ -286,22 +287,25 @@ impl Resource for Instance {
         if let Some(new) = new.filter(|_| moved) {
             by_vm(state, new.role).insert(new.vm, new.id);
         }
-        let takes = |instance: &Instance| (instance.host, instance.booked);
-        state.indexes.used.shift(old.map(takes), new.map(takes));
-        let rents = |instance: &Instance| {
+        let allocation = |instance: &Instance| (instance.host, instance.allocated);
+        state.indexes.used.shift(old.map(allocation), new.map(allocation));
+        let spend = |instance: &Instance| {
             let rental = instance.rental.as_ref()?;
             Some(((rental.provider, rental.project.clone()), rental.spend()))
         };
-        state.indexes.rented.shift(old.and_then(rents), new.and_then(rents));
-        let moves = |instance: &&Instance| instance.guarded;
-        state.indexes.movable.shift(old.filter(moves).map(takes), new.filter(moves).map(takes));
-        if let Some((vm, before)) = booked {
-            project::booking_changed(state, vm, before);
+        state.indexes.rented.shift(old.and_then(spend), new.and_then(spend));
+        let can_fail_over = |instance: &&Instance| instance.guarded;
+        state.indexes.movable.shift(
+            old.filter(can_fail_over).map(allocation),
+            new.filter(can_fail_over).map(allocation),
+        );
+        if let Some((vm, before)) = allocated {
+            project::allocation_changed(state, vm, before);
         }
         // Only a new or deleted instance, or a change of role, affects whether the VM is unplaced.
         let Some(vm) = new.or(old).filter(|_| moved).map(|instance| instance.vm) else { return };
-        let wants = state.vms.get(&vm).is_some_and(|vm| !vm.deleting);
-        let unplaced = wants && !state.indexes.instances_by_vm.contains_key(&vm);
+        let needs_host = state.vms.get(&vm).is_some_and(|vm| !vm.deleting);
+        let unplaced = needs_host && !state.indexes.instances_by_vm.contains_key(&vm);
         let was = state.indexes.unplaced.contains(&vm);
         shift(&mut state.indexes.unplaced, was.then_some(vm), unplaced.then_some(vm));
     }
@@ -310,7 +314,7 @@ impl Resource for Instance {
 fn by_vm(state: &mut State, role: Role) -> &mut imbl::OrdMap<VmId, InstanceId> {
     match role {
         Role::Active => &mut state.indexes.instances_by_vm,
-        Role::Incoming | Role::Retiring => &mut state.indexes.spares_by_vm,
+        Role::Incoming | Role::Retiring => &mut state.indexes.secondaries_by_vm,
     }
 }
 
@@ -329,19 +333,19 @@ impl State {
 
     /// The other instance of `vm`, if it has one: incoming or retiring.
     #[must_use]
-    pub fn spare_of(&self, vm: VmId) -> Option<&Arc<Instance>> {
-        self.instances.get(self.indexes.spares_by_vm.get(&vm)?)
+    pub fn secondary_of(&self, vm: VmId) -> Option<&Arc<Instance>> {
+        self.instances.get(self.indexes.secondaries_by_vm.get(&vm)?)
     }
 
     /// Every instance that is not its VM's active one.
-    pub fn spares(&self) -> impl Iterator<Item = &Arc<Instance>> {
-        self.indexes.spares_by_vm.values().filter_map(|id| self.instances.get(id))
+    pub fn secondaries(&self) -> impl Iterator<Item = &Arc<Instance>> {
+        self.indexes.secondaries_by_vm.values().filter_map(|id| self.instances.get(id))
     }
 
     /// The instance of `vm` on `host`; there is one at most.
     #[must_use]
     pub fn instance_on(&self, vm: VmId, host: HostId) -> Option<&Arc<Instance>> {
-        let instances = [self.instance_of(vm), self.spare_of(vm)];
+        let instances = [self.instance_of(vm), self.secondary_of(vm)];
         instances.into_iter().flatten().find(|instance| instance.host == host)
     }
 
@@ -359,7 +363,7 @@ impl State {
     /// Whether the row's observed state can be relied on: its host is not lost.
     #[must_use]
     pub fn is_known(&self, instance: &Instance) -> bool {
-        self.hosts.get(&instance.host).is_some_and(|host| host.knows_its_guests())
+        self.hosts.get(&instance.host).is_some_and(|host| host.is_guest_state_known())
     }
 
     /// Whether actions on `instance` are possible now: a node drives its host.

@@ -6,9 +6,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Draft, Revision, State,
-    follow::Consequence,
-    limit::{self, PLACE_BYTES_MAX},
+    limit::{self, EXTERNAL_NAME_BYTES_MAX},
     name::Name,
+    reconcile::Effect,
     rejected::{Rejected, Violation},
     resource::{Facts, ResourceCommand},
     sealed::Sealed,
@@ -53,9 +53,9 @@ impl Issuer {
         ];
         let wrong = texts
             .into_iter()
-            .filter(|(_, text, least)| !(*least..=PLACE_BYTES_MAX).contains(&text.len()));
-        let violations = wrong.map(|(field, _, least)| {
-            Violation::new(field, format!("must have {least} to {PLACE_BYTES_MAX} bytes"))
+            .filter(|(_, text, min)| !(*min..=EXTERNAL_NAME_BYTES_MAX).contains(&text.len()));
+        let violations = wrong.map(|(field, _, min)| {
+            Violation::new(field, format!("must have {min} to {EXTERNAL_NAME_BYTES_MAX} bytes"))
         });
         Rejected::unless_empty(violations.collect())
     }
@@ -109,9 +109,9 @@ impl ResourceCommand for IssuerCommand {
             IssuerCommand::Create(new) => {
                 let state = draft.state();
                 if state.issuers.contains_key(&new.name) {
-                    return Err(Rejected::taken(Issuer::KIND, &new.name));
+                    return Err(Rejected::name_taken(Issuer::KIND, &new.name));
                 }
-                draft.room_for("issuers", state.issuers.len(), limit::ISSUERS_MAX)?;
+                draft.ensure_below_limit("issuers", state.issuers.len(), limit::ISSUERS_MAX)?;
                 put(draft, *new, None)
             }
             IssuerCommand::Update(new) => {
@@ -123,7 +123,7 @@ impl ResourceCommand for IssuerCommand {
                 existing(draft.state(), &name)?;
                 draft.delete::<Issuer>(name.clone());
                 draft.reply_object(Issuer::KIND, &name);
-                draft.then(Consequence::IssuerGone(name));
+                draft.add_effect(Effect::IssuerDeleted(name));
                 Ok(())
             }
         }

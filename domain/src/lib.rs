@@ -46,7 +46,7 @@ mod apply;
 mod draft;
 pub mod envelope;
 pub mod event;
-mod follow;
+mod reconcile;
 pub mod rejected;
 pub mod request;
 

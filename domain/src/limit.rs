@@ -2,16 +2,16 @@
 //! shows them to users: a new one needs its row in node/tests/api/reference/limits.rs.
 
 /// Time between two attempts to migrate a VM away from a host that is being drained, milliseconds.
-pub const EVACUATION_PAUSE_MS: u64 = 30_000;
+pub const EVACUATION_RETRY_MS: u64 = 30_000;
 /// Highest priority of an operation.
 pub const PRIORITY_MAX: u8 = 100;
 /// The waiting time that one point of priority is worth in a queue, milliseconds. An operation that has waited for five
 /// minutes goes before every new one.
 pub const PRIORITY_POINT_MS: u64 = 3_000;
 /// How long the next operation of a queue waits before a worker is added for it, milliseconds.
-pub const TURN_PATIENCE_MS: u64 = 10_000;
+pub const SCALE_UP_WAIT_MS: u64 = 10_000;
 /// Time between two checks whether added workers are still needed, milliseconds.
-pub const WORKERS_LOOK_MS: u64 = 60_000;
+pub const SCALE_DOWN_INTERVAL_MS: u64 = 60_000;
 /// VMs that one VM may name in `failover_after`.
 pub const FAILOVER_AFTER_MAX: usize = 16;
 /// Storage pools of one host.
@@ -24,7 +24,7 @@ pub const ADDRESSES_MAX: usize = 16;
 /// may do so later.
 pub const DRIVER_CALL_MS_MAX: u64 = 120_000;
 /// How long after a host's lease is granted all its VMs are assumed to have been inspected, milliseconds.
-pub const LOOK_OVER_MS: u64 = 30_000;
+pub const HOST_INSPECTION_MS: u64 = 30_000;
 /// Most locks held at one time.
 pub const LOCKS_MAX: usize = 100_000;
 /// Most callers that wait for one lock.
@@ -66,9 +66,9 @@ pub const OFFERS_MAX: usize = 1_024;
 /// Bytes of a secret. The secrets of all providers must fit into the one command that reseals them.
 pub const SECRET_BYTES_MAX: usize = 8 * 1024;
 /// Images that are mapped to a provider's image in one region.
-pub const MAPPED_MAX: usize = 1_000;
+pub const MAPPED_IMAGES_MAX: usize = 1_000;
 /// Bytes of a provider's name for an account, a region, a zone, a machine type or an image.
-pub const PLACE_BYTES_MAX: usize = 255;
+pub const EXTERNAL_NAME_BYTES_MAX: usize = 255;
 /// The largest discount on a provider's list prices, percent.
 pub const PRICE_PERCENT_MIN: i32 = -99;
 /// The largest surcharge on a provider's list prices, percent.
@@ -78,13 +78,13 @@ pub const DOLLAR_MICROS_MAX: u64 = 1_000_000_000_000;
 /// Lowest average speed of an image upload to a provider, bytes per second. A slower upload is abandoned.
 pub const UPLOAD_BYTES_PER_S_MIN: u64 = 256 * 1024;
 /// Back-off for a machine type after a provider ran out of it, milliseconds. It doubles with each consecutive refusal.
-pub const CLOSED_MS_MIN: u64 = 600_000;
+pub const TYPE_BACKOFF_MS_MIN: u64 = 600_000;
 /// Longest back-off for a machine type, milliseconds.
-pub const CLOSED_MS_MAX: u64 = 6 * 3_600_000;
+pub const TYPE_BACKOFF_MS_MAX: u64 = 6 * 3_600_000;
 /// First back-off if the account's quota or the zone's addresses were used up, milliseconds. It doubles too.
-pub const CLOSED_QUOTA_MS_MIN: u64 = 120_000;
+pub const QUOTA_BACKOFF_MS_MIN: u64 = 120_000;
 /// Longest back-off for a quota or a zone, milliseconds.
-pub const CLOSED_QUOTA_MS_MAX: u64 = 900_000;
+pub const QUOTA_BACKOFF_MS_MAX: u64 = 900_000;
 /// Nodes that keep a copy of each image, besides those whose hosts use it.
 pub const IMAGE_COPIES: usize = 2;
 /// How long a canary may take to run, and then to be deleted, milliseconds.
@@ -98,7 +98,7 @@ pub const SILENCES_MAX: usize = 1_000;
 /// Longest silence, milliseconds.
 pub const SILENCE_MS_MAX: u64 = 365 * 86_400_000;
 /// Time between two evaluations of the alert rules, milliseconds of lease time.
-pub const ALERTS_LOOK_MS: u64 = 5_000;
+pub const ALERT_EVALUATION_INTERVAL_MS: u64 = 5_000;
 /// Longest time that a condition can be required to hold before its alert fires, milliseconds.
 pub const ALERT_FOR_MS_MAX: u64 = 7 * 86_400_000;
 /// Shortest period of a rule with `rises`, milliseconds.
@@ -108,17 +108,17 @@ pub const ALERT_WITHIN_MS_MAX: u64 = 7 * 86_400_000;
 /// How long a resolved alert is kept, milliseconds.
 pub const ALERT_KEPT_MS: u64 = 3_600_000;
 /// How long a resolved alert is kept while a receiver has not been notified of its end, milliseconds.
-pub const ALERT_UNTOLD_KEPT_MS: u64 = 7 * 86_400_000;
+pub const ALERT_UNNOTIFIED_KEPT_MS: u64 = 7 * 86_400_000;
 /// Most alerts of one rule, so that a rule that matches every VM cannot crowd out the others.
 pub const ALERTS_OF_RULE_MAX: usize = 1_000;
 /// How long a node's report about itself is valid, milliseconds of lease time.
-pub const CONDITION_MS: u64 = 90_000;
+pub const CONDITION_TTL_MS: u64 = 90_000;
 /// Bytes of an alert rule's summary, and of a silence's reason.
 pub const ALERT_SUMMARY_BYTES_MAX: usize = 500;
 /// Alerts in one notification.
-pub const NOTICE_ALERTS_MAX: usize = 100;
+pub const NOTIFICATION_ALERTS_MAX: usize = 100;
 /// Delay before a new notification after one has failed permanently, milliseconds.
-pub const NOTICE_PAUSE_MS: u64 = 300_000;
+pub const NOTIFICATION_RETRY_MS: u64 = 300_000;
 /// Largest difference between an entry's wall time and the clocks of most nodes, milliseconds. Their reported clocks
 /// are advanced by lease time, which stops while there is no leader.
 pub const CLOCK_SKEW_MS_MAX: u64 = 60_000;
@@ -144,7 +144,7 @@ pub const SESSIONS_OF_CREDENTIAL_MAX: usize = 100;
 /// How long a session lasts without a request, milliseconds.
 pub const SESSION_IDLE_MS: u64 = 12 * 3_600_000;
 /// Interval at which a session's use is recorded, milliseconds. A session may expire that much too early.
-pub const SESSION_STEP_MS: u64 = 3_600_000;
+pub const SESSION_RENEW_INTERVAL_MS: u64 = 3_600_000;
 /// How long a code for signing in is valid, milliseconds.
 pub const SESSION_CODE_MS: u64 = 120_000;
 /// Most issuers in a cluster.
@@ -156,7 +156,7 @@ pub const LOGIN_MS: u64 = 8 * 3_600_000;
 /// How long a login is kept after it has ended, milliseconds.
 pub const LOGIN_KEPT_MS: u64 = 24 * 3_600_000;
 /// Logins of one user, including ended ones that are still kept.
-pub const LOGINS_OF_PERSON_MAX: usize = 100;
+pub const LOGINS_OF_USER_MAX: usize = 100;
 /// How long emergency access lasts, milliseconds.
 pub const EMERGENCY_MS: u64 = 3_600_000;
 /// Most join tokens in a cluster, including used and expired ones until they are deleted.
@@ -205,7 +205,7 @@ pub const ABSENCE_MS_MAX: u64 = 2 * 3_600_000;
 /// Rows (reports, placements, renewals) that one command may carry.
 pub const BATCH_MAX: usize = 1024;
 /// Related VMs that the affinity rules of one plan's placements may cover. Every node checks them again in one entry.
-pub const PLAN_NEIGHBOURS_MAX: usize = 50_000;
+pub const PLAN_RELATED_VMS_MAX: usize = 50_000;
 /// Encoded bytes of one command, and so of one log entry.
 pub const COMMAND_BYTES_MAX: usize = 1024 * 1024;
 
@@ -235,7 +235,7 @@ pub const EVENT_BURST_BYTES_MAX: usize = 128 * 1024 * 1024;
 /// Restarts of a crashing guest wait 1 s, 2 s, 4 s … up to this, milliseconds.
 pub const RESTART_DELAY_MS_MAX: u64 = 5 * 60 * 1000;
 /// A guest that ran this long starts again with a fresh restart delay, milliseconds.
-pub const RESTART_FORGIVEN_MS: u64 = 10 * 60 * 1000;
+pub const RESTART_BACKOFF_RESET_MS: u64 = 10 * 60 * 1000;
 
 /// Cuts `text` to [`TEXT_BYTES_MAX`] at a character boundary: text from outside, such as a hypervisor's error, may be
 /// of any length.

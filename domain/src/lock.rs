@@ -22,7 +22,7 @@ use crate::{
     project,
     rejected::{Reason, Rejected, Violation},
     resource::{Facts, ResourceCommand},
-    scope::About,
+    scope::CommandScope,
     table::{Resource, shift},
 };
 
@@ -126,22 +126,22 @@ impl Resource for Lock {
         let waiting = self.waiters.iter().map(|waiter| waiter.owner.len() + 64);
         self.holder.owner.len() + waiting.sum::<usize>()
     }
-    fn left_in<'a>(state: &'a State, project: &'a Name) -> impl Iterator<Item = &'a Arc<Lock>> {
+    fn rows_in<'a>(state: &'a State, project: &'a Name) -> impl Iterator<Item = &'a Arc<Lock>> {
         state.locks_in(project)
     }
-    fn why_kept(&self, project: &Name, count: usize) -> String {
+    fn deletion_refusal(&self, project: &Name, count: usize) -> String {
         format!("project {project} has {count} held locks; release them first")
     }
 
     fn reindex(state: &mut State, old: Option<&Lock>, new: Option<&Lock>) {
-        let end = |lock: &Lock| (lock.ends_ms(), lock.key());
+        let end = |lock: &Lock| (lock.next_expiry_ms(), lock.key());
         shift(&mut state.indexes.locks_by_end, old.map(end), new.map(end));
     }
 }
 
 impl Lock {
     /// The next expiry: the holder's TTL or a waiter's timeout.
-    fn ends_ms(&self) -> u64 {
+    fn next_expiry_ms(&self) -> u64 {
         let waits = self.waiters.iter().map(|waiter| waiter.until_ms);
         waits.fold(self.holder.until_ms, u64::min)
     }
@@ -155,11 +155,11 @@ impl ResourceCommand for LockCommand {
         }
     }
 
-    fn about(&self, _: &State) -> About {
+    fn scope(&self, _: &State) -> CommandScope {
         let (LockCommand::Acquire { lock: (project, _), .. }
         | LockCommand::Renew { lock: (project, _), .. }
         | LockCommand::Release { lock: (project, _), .. }) = self;
-        About::project(project)
+        CommandScope::project(project)
     }
 
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {
@@ -168,13 +168,13 @@ impl ResourceCommand for LockCommand {
         | LockCommand::Release { lock: key, .. }) = &self;
         // Time may have passed since the last tick.
         let key = key.clone();
-        settle(draft, &key);
+        expire_one(draft, &key);
         match self {
             LockCommand::Acquire { ticket, owner, ttl_ms, wait_ms, .. } => {
                 // `wait_ms` is not validated yet, so it could overflow.
                 let until_ms = draft.state().now_ms.saturating_add(wait_ms);
-                let wish = Waiter { ticket, owner, ttl_ms, until_ms };
-                acquire(draft, key, wish, wait_ms)
+                let request = Waiter { ticket, owner, ttl_ms, until_ms };
+                acquire(draft, key, request, wait_ms)
             }
             LockCommand::Renew { fence, .. } => {
                 let lock = held(draft, &key, fence)?;
@@ -185,7 +185,7 @@ impl ResourceCommand for LockCommand {
             }
             LockCommand::Release { fence, .. } => {
                 let lock = held(draft, &key, fence)?;
-                pass_on(draft, lock);
+                grant_to_next(draft, lock);
                 draft.reply_object(Lock::KIND, &key.1);
                 Ok(())
             }
@@ -193,9 +193,9 @@ impl ResourceCommand for LockCommand {
     }
 }
 
-fn acquire(draft: &mut Draft, key: LockKey, wish: Waiter, wait_ms: u64) -> Result<(), Rejected> {
+fn acquire(draft: &mut Draft, key: LockKey, request: Waiter, wait_ms: u64) -> Result<(), Rejected> {
     let mut violations = Vec::new();
-    if !(limit::LOCK_TTL_MS_MIN..=limit::LOCK_TTL_MS_MAX).contains(&wish.ttl_ms) {
+    if !(limit::LOCK_TTL_MS_MIN..=limit::LOCK_TTL_MS_MAX).contains(&request.ttl_ms) {
         let bounds = format!("must be {} to {}", limit::LOCK_TTL_MS_MIN, limit::LOCK_TTL_MS_MAX);
         violations.push(Violation::new("ttl_ms", bounds));
     }
@@ -203,7 +203,7 @@ fn acquire(draft: &mut Draft, key: LockKey, wish: Waiter, wait_ms: u64) -> Resul
         let bounds = format!("must be at most {}", limit::LOCK_WAIT_MS_MAX);
         violations.push(Violation::new("wait_ms", bounds));
     }
-    if wish.owner.is_empty() || wish.owner.len() > limit::LOCK_OWNER_BYTES_MAX {
+    if request.owner.is_empty() || request.owner.len() > limit::LOCK_OWNER_BYTES_MAX {
         let bounds = format!("must be 1 to {} bytes", limit::LOCK_OWNER_BYTES_MAX);
         violations.push(Violation::new("owner", bounds));
     }
@@ -212,11 +212,11 @@ fn acquire(draft: &mut Draft, key: LockKey, wish: Waiter, wait_ms: u64) -> Resul
     if !state.projects.contains_key(&key.0) {
         return Err(Rejected::not_found("project", &key.0));
     }
-    let ticket = wish.ticket;
+    let ticket = request.ticket;
     match state.locks.get(&key).map(|lock| Lock::clone(lock)) {
         None => {
-            project::room_for::<Lock>(draft, Some(&key.0), "locks", limit::LOCKS_MAX)?;
-            let holder = grant(draft, wish);
+            project::check_row_limit::<Lock>(draft, Some(&key.0), "locks", limit::LOCKS_MAX)?;
+            let holder = grant(draft, request);
             let (project, name) = key;
             draft.put(Lock {
                 project,
@@ -244,7 +244,7 @@ fn acquire(draft: &mut Draft, key: LockKey, wish: Waiter, wait_ms: u64) -> Resul
                 );
                 return Err(Rejected::new(Reason::QueueFull, message));
             }
-            lock.waiters.push(wish);
+            lock.waiters.push(request);
             draft.put(lock);
         }
     }
@@ -261,18 +261,18 @@ fn held(draft: &Draft, key: &LockKey, fence: Fence) -> Result<Lock, Rejected> {
     })
 }
 
-fn grant(draft: &Draft, wish: Waiter) -> Holder {
+fn grant(draft: &Draft, request: Waiter) -> Holder {
     Holder {
-        ticket: wish.ticket,
-        owner: wish.owner,
+        ticket: request.ticket,
+        owner: request.owner,
         fence: draft.revision(),
-        ttl_ms: wish.ttl_ms,
-        until_ms: draft.state().now_ms + wish.ttl_ms,
+        ttl_ms: request.ttl_ms,
+        until_ms: draft.state().now_ms + request.ttl_ms,
     }
 }
 
 /// Grants the lock to the next waiter, or deletes it if there is none.
-fn pass_on(draft: &mut Draft, mut lock: Lock) {
+fn grant_to_next(draft: &mut Draft, mut lock: Lock) {
     if lock.waiters.is_empty() {
         return draft.delete::<Lock>(lock.key());
     }
@@ -282,15 +282,16 @@ fn pass_on(draft: &mut Draft, mut lock: Lock) {
 }
 
 /// Drops a lock's waiters that have timed out, then its holder if the TTL has expired.
-fn settle(draft: &mut Draft, key: &LockKey) {
+fn expire_one(draft: &mut Draft, key: &LockKey) {
     let now_ms = draft.state().now_ms;
-    let Some(lock) = draft.state().locks.get(key).filter(|lock| lock.ends_ms() < now_ms) else {
+    let Some(lock) = draft.state().locks.get(key).filter(|lock| lock.next_expiry_ms() < now_ms)
+    else {
         return;
     };
     let mut lock = Lock::clone(lock);
     lock.waiters.retain(|waiter| waiter.until_ms >= now_ms);
     if lock.holder.until_ms < now_ms {
-        pass_on(draft, lock);
+        grant_to_next(draft, lock);
     } else {
         draft.put(lock);
     }
@@ -300,11 +301,13 @@ fn settle(draft: &mut Draft, key: &LockKey) {
 pub(crate) fn expire(draft: &mut Draft) {
     for _ in 0..limit::BATCH_MAX {
         let state = draft.state();
-        let Some((ends_ms, key)) = state.indexes.locks_by_end.get_min().cloned() else { return };
-        if ends_ms >= state.now_ms {
+        let Some((next_expiry_ms, key)) = state.indexes.locks_by_end.get_min().cloned() else {
+            return;
+        };
+        if next_expiry_ms >= state.now_ms {
             return;
         }
-        settle(draft, &key);
+        expire_one(draft, &key);
     }
 }
 
@@ -312,7 +315,7 @@ impl State {
     /// The locks of a project, by name.
     pub fn locks_in(&self, project: &Name) -> impl Iterator<Item = &Arc<Lock>> {
         let from = (project.clone(), Name::first());
-        let found = self.locks.range(from..).take_while(move |((of, _), _)| of == project);
+        let found = self.locks.range(from..).take_while(move |((owner, _), _)| owner == project);
         found.map(|(_, lock)| lock)
     }
 }

@@ -4,23 +4,22 @@
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Draft, Revision, State,
-    follow::Consequence,
-    issuer,
-    limit::{self, PLACE_BYTES_MAX},
+    Draft, Revision, State, issuer,
+    limit::{self, EXTERNAL_NAME_BYTES_MAX},
     name::Name,
     principal::Role,
     project,
+    reconcile::Effect,
     rejected::{Reason, Rejected, Violation},
     resource::{Facts, ResourceCommand},
-    scope::{About, Scope},
+    scope::{CommandScope, Scope},
     table::{Resource, RowId},
 };
 
 /// A user or group, as the issuer identifies it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Who {
+pub enum MemberIdentity {
     /// One user, by the subject of their tokens. Names and email addresses are not used, because they can be
     /// reassigned.
     User(String),
@@ -28,18 +27,18 @@ pub enum Who {
     Group(String),
 }
 
-impl Who {
+impl MemberIdentity {
     /// The subject or the group's name.
     #[must_use]
     pub fn as_str(&self) -> &str {
         match self {
-            Who::User(text) | Who::Group(text) => text,
+            MemberIdentity::User(text) | MemberIdentity::Group(text) => text,
         }
     }
 }
 
 /// Identifies a member: the scope of the role, the issuer, and the user or group.
-pub type MemberKey = (Scope, Name, Who);
+pub type MemberKey = (Scope, Name, MemberIdentity);
 
 /// A role binding for a user or group.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -84,7 +83,7 @@ impl Resource for Member {
     type Key = MemberKey;
     const KIND: &'static str = "member";
     // Members are deleted with their project.
-    const KEEPS_PROJECT: bool = false;
+    const BLOCKS_PROJECT_DELETION: bool = false;
 
     fn key(&self) -> MemberKey {
         self.key.clone()
@@ -108,9 +107,9 @@ impl ResourceCommand for MemberCommand {
         }
     }
 
-    fn about(&self, _: &State) -> About {
+    fn scope(&self, _: &State) -> CommandScope {
         let (MemberCommand::Set { member, .. } | MemberCommand::Remove { member }) = self;
-        member.0.project().map_or(About::Cluster, About::project)
+        member.0.project().map_or(CommandScope::Cluster, CommandScope::project)
     }
 
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {
@@ -122,7 +121,7 @@ impl ResourceCommand for MemberCommand {
                 }
                 draft.reply_object(Member::KIND, member.2.as_str());
                 draft.delete::<Member>(member.clone());
-                draft.then(Consequence::MemberChanged(member));
+                draft.add_effect(Effect::MemberChanged(member));
                 Ok(())
             }
         }
@@ -131,14 +130,14 @@ impl ResourceCommand for MemberCommand {
 
 fn set(draft: &mut Draft, key: MemberKey, role: Role) -> Result<(), Rejected> {
     let state = draft.state();
-    let (scope, issuer, who) = &key;
+    let (scope, issuer, identity) = &key;
     issuer::existing(state, issuer)?;
-    if !(1..=PLACE_BYTES_MAX).contains(&who.as_str().len()) {
-        let field = match who {
-            Who::User(_) => "user",
-            Who::Group(_) => "group",
+    if !(1..=EXTERNAL_NAME_BYTES_MAX).contains(&identity.as_str().len()) {
+        let field = match identity {
+            MemberIdentity::User(_) => "user",
+            MemberIdentity::Group(_) => "group",
         };
-        let message = format!("must have 1 to {PLACE_BYTES_MAX} bytes");
+        let message = format!("must have 1 to {EXTERNAL_NAME_BYTES_MAX} bytes");
         return Rejected::unless_empty(vec![Violation::new(field, message)]);
     }
     if let Scope::Project(project) = scope {
@@ -146,9 +145,14 @@ fn set(draft: &mut Draft, key: MemberKey, role: Role) -> Result<(), Rejected> {
     }
     match state.members.get(&key) {
         Some(old) if old.role == role => {}
-        Some(_) => draft.then(Consequence::MemberChanged(key.clone())),
+        Some(_) => draft.add_effect(Effect::MemberChanged(key.clone())),
         None => {
-            project::room_for::<Member>(draft, scope.project(), "members", limit::MEMBERS_MAX)?;
+            project::check_row_limit::<Member>(
+                draft,
+                scope.project(),
+                "members",
+                limit::MEMBERS_MAX,
+            )?;
         }
     }
     draft.reply_object(Member::KIND, key.2.as_str());
@@ -161,7 +165,7 @@ fn of_project<'a>(state: &'a State, project: &Name) -> impl Iterator<Item = &'a 
 }
 
 /// Fails if the project has members.
-pub(crate) fn none_for(draft: &Draft, project: &Name) -> Result<(), Rejected> {
+pub(crate) fn ensure_none_in_project(draft: &Draft, project: &Name) -> Result<(), Rejected> {
     let count = of_project(draft.state(), project).count();
     if count == 0 {
         return Ok(());
@@ -178,7 +182,7 @@ pub(crate) fn forget_project(draft: &mut Draft, project: &Name) {
 
 /// Removes the members of a deleted issuer.
 pub(crate) fn forget_issuer(draft: &mut Draft, issuer: &Name) {
-    let keys = draft.state().members.keys().filter(|(_, of, _)| of == issuer);
+    let keys = draft.state().members.keys().filter(|(_, member_issuer, _)| member_issuer == issuer);
     let keys: Vec<MemberKey> = keys.cloned().collect();
     keys.into_iter().for_each(|key| draft.delete::<Member>(key));
 }

@@ -12,7 +12,7 @@ use crate::{
     label::{self, Labels},
     limit,
     name::Name,
-    operation::Terms,
+    operation::MigrationOptions,
     rejected::{Rejected, Violation},
     resource::{Facts, ResourceCommand},
     setting::Key,
@@ -31,7 +31,7 @@ pub struct MigrationPolicy {
     /// Matches the VMs that have all these labels.
     pub labels: Labels,
     /// The parameters of their migrations.
-    pub terms: Terms,
+    pub terms: MigrationOptions,
     /// The entry that changed it last.
     pub revision: Revision,
 }
@@ -49,7 +49,7 @@ pub enum MigrationPolicyCommand {
         /// See [`MigrationPolicy::labels`].
         labels: Labels,
         /// See [`MigrationPolicy::terms`].
-        terms: Terms,
+        terms: MigrationOptions,
     },
     /// Deletes a policy.
     Delete {
@@ -74,7 +74,7 @@ impl Resource for MigrationPolicy {
     fn text_bytes(&self) -> usize {
         self.labels.iter().map(|(label, value)| label.as_str().len() + value.len()).sum()
     }
-    fn why_kept(&self, project: &Name, _: usize) -> String {
+    fn deletion_refusal(&self, project: &Name, _: usize) -> String {
         let name = &self.name;
         format!("migration policy {name} applies to project {project}; delete the policy first")
     }
@@ -117,7 +117,11 @@ impl ResourceCommand for MigrationPolicyCommand {
                 check(state, project.as_ref(), &labels, &terms)?;
                 if !state.migration_policies.contains_key(&name) {
                     let count = state.migration_policies.len();
-                    draft.room_for("migration policies", count, limit::MIGRATION_POLICIES_MAX)?;
+                    draft.ensure_below_limit(
+                        "migration policies",
+                        count,
+                        limit::MIGRATION_POLICIES_MAX,
+                    )?;
                 }
                 draft.reply_object(MigrationPolicy::KIND, &name);
                 let revision = Revision::ZERO;
@@ -139,7 +143,7 @@ fn check(
     state: &State,
     project: Option<&Name>,
     labels: &Labels,
-    terms: &Terms,
+    terms: &MigrationOptions,
 ) -> Result<(), Rejected> {
     if let Some(project) = project.filter(|project| !state.projects.contains_key(*project)) {
         return Err(Rejected::not_found("project", project));
@@ -149,11 +153,11 @@ fn check(
         violations.extend(Violation::unless_within(field, value, min..=max));
     };
     let copy = &terms.copy;
-    let most_ms = u64::from(limit::DOWNTIME_MS_MAX);
-    within("policy.downtime_ms", copy.downtime_ms.into(), 1, most_ms);
+    let max_ms = u64::from(limit::DOWNTIME_MS_MAX);
+    within("policy.downtime_ms", copy.downtime_ms.into(), 1, max_ms);
     if copy.stalled_downtime_ms != 0 {
-        let least_ms = u64::from(copy.downtime_ms);
-        within("policy.stalled_downtime_ms", copy.stalled_downtime_ms.into(), least_ms, most_ms);
+        let min_ms = u64::from(copy.downtime_ms);
+        within("policy.stalled_downtime_ms", copy.stalled_downtime_ms.into(), min_ms, max_ms);
     }
     within(
         "policy.connections",

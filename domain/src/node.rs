@@ -45,8 +45,8 @@ pub struct Node {
     #[serde(default)]
     pub version: String,
     /// Configured hosts that it does not drive, each with the reason.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub hosts_not_taken_up: BTreeMap<Name, String>,
+    #[serde(rename = "hosts_not_taken_up", default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub refused_hosts: BTreeMap<Name, String>,
     /// Wall time when it joined, Unix milliseconds.
     pub joined_wall_ms: u64,
     /// The entry that changed it last.
@@ -110,11 +110,11 @@ impl Resource for Node {
 }
 
 impl State {
-    /// The node's last reported condition, unless it is older than [`limit::CONDITION_MS`].
+    /// The node's last reported condition, unless it is older than [`limit::CONDITION_TTL_MS`].
     #[must_use]
     pub fn condition_of(&self, node: NodeId) -> Option<&Condition> {
         let condition = self.conditions.get(&node)?;
-        (self.now_ms <= condition.at_ms + limit::CONDITION_MS).then_some(condition)
+        (self.now_ms <= condition.at_ms + limit::CONDITION_TTL_MS).then_some(condition)
     }
 
     /// The node called `name`.

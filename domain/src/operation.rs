@@ -29,18 +29,22 @@ mod volume;
 pub use class::Class;
 pub use command::OperationCommand;
 pub use kind::{Definition, Kind};
-pub(crate) use lifecycle::{end, expire, failed, free, notified, settle, vm_gone, withdraw};
-pub use migration::{CopyPolicy, CopyWish, Migration, Progress, Step, Terms, WhenSilent};
-pub(crate) use open::{accept, add, occupy, open, open_notice};
-pub(crate) use parent::{
-    come_back, end_drain, open_batch, open_drain, open_restore, refuse_part, settle_drain,
-    settle_whole,
+pub(crate) use lifecycle::{
+    end, expire, failed, guest_ended, notified, reconcile, release_subject, vm_deleted,
 };
-pub(crate) use probe::{heard, host_gone};
-pub use queue::Grown;
-pub(crate) use queue::{Queue, advance, begin, shrink_workers};
+pub use migration::{
+    CopyOverrides, CopyPolicy, Migration, MigrationOptions, OnNoResponse, Progress, Step,
+};
+pub(crate) use open::{accept, add, occupy, open, open_notification};
+pub(crate) use parent::{
+    cancel_drain, finish_drain_if_empty, finish_parent, open_batch, open_drain, open_restore,
+    record_refused_child, return_drained_vms,
+};
+pub(crate) use probe::{host_removed, reachability_changed};
+pub use queue::ScaledWorkers;
+pub(crate) use queue::{Queue, assign_workers, scale_down, update_readiness};
 pub use step::StepName;
-pub(crate) use volume::{copied, open_move, open_move_for};
+pub(crate) use volume::{copy_progress, open_move, open_move_for};
 
 use std::sync::Arc;
 
@@ -48,11 +52,11 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Revision, State,
-    follow::{Recheck, RecheckQueue},
     id::{HostId, OperationId, VmId, VolumeId},
     name::Name,
     principal::Principal,
     project,
+    reconcile::{Recheck, RecheckQueue},
     table::{Resource, shift},
     trace::Trace,
     variants::variants,
@@ -71,7 +75,8 @@ pub enum Status {
     Running,
     /// It was cancelled or superseded and is being rolled back.
     #[strum(serialize = "unwinding")]
-    Unwinding,
+    #[serde(rename = "unwinding")]
+    RollingBack,
     /// It succeeded.
     Done,
     /// It was undone.
@@ -87,7 +92,7 @@ impl Status {
     #[must_use]
     pub const fn is_final(self) -> bool {
         match self {
-            Status::Queued | Status::Running | Status::Unwinding => false,
+            Status::Queued | Status::Running | Status::RollingBack => false,
             Status::Done | Status::RolledBack | Status::Stuck => true,
         }
     }
@@ -100,15 +105,15 @@ impl Status {
             (Status::Queued, _)
             | (
                 Status::Running,
-                Status::Queued | Status::Unwinding | Status::Done | Status::Stuck,
+                Status::Queued | Status::RollingBack | Status::Done | Status::Stuck,
             )
-            | (Status::Running | Status::Unwinding | Status::Stuck, Status::RolledBack)
+            | (Status::Running | Status::RollingBack | Status::Stuck, Status::RolledBack)
             // A user retries or resumes it.
             | (Status::Stuck, Status::Queued | Status::Running)
             // Its goal was reached later.
             | (Status::Stuck, Status::Done)
             // A migration's guest had already left the source when the rollback began.
-            | (Status::Unwinding, Status::Running | Status::Stuck) => true,
+            | (Status::RollingBack, Status::Running | Status::Stuck) => true,
             _ => false,
         }
     }
@@ -126,7 +131,7 @@ pub struct Operation {
     pub subject: Subject,
     /// The class whose workers it uses.
     pub class: Class,
-    /// The trace of the request that started it, or of its parent; see [`Operation::place_in_trace`].
+    /// The trace of the request that started it, or of its parent; see [`Operation::span_context`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub trace: Option<Trace>,
     /// Its parent operation, if any.
@@ -242,7 +247,7 @@ impl Resource for Operation {
     type Key = OperationId;
     const KIND: &'static str = "operation";
     // Operations are history, and outlive their project.
-    const KEEPS_PROJECT: bool = false;
+    const BLOCKS_PROJECT_DELETION: bool = false;
 
     fn key(&self) -> OperationId {
         self.id
@@ -333,10 +338,13 @@ impl State {
     }
 
     /// The unfinished children of an operation.
-    pub fn unfinished_parts(&self, of: OperationId) -> impl Iterator<Item = &Arc<Operation>> {
+    pub fn unfinished_children(
+        &self,
+        parent: OperationId,
+    ) -> impl Iterator<Item = &Arc<Operation>> {
         use newtype_uuid::GenericUuid;
-        let from = (of, OperationId::from_untyped_uuid(uuid::Uuid::nil()));
-        let upto = (of, OperationId::from_untyped_uuid(uuid::Uuid::max()));
+        let from = (parent, OperationId::from_untyped_uuid(uuid::Uuid::nil()));
+        let upto = (parent, OperationId::from_untyped_uuid(uuid::Uuid::max()));
         self.indexes
             .operations_by_parent
             .range(from..=upto)
@@ -344,16 +352,16 @@ impl State {
     }
 
     /// The children of an operation that ended recently without success, newest first.
-    pub fn failed_parts(&self, of: OperationId) -> impl Iterator<Item = &Arc<Operation>> {
+    pub fn failed_children(&self, parent: OperationId) -> impl Iterator<Item = &Arc<Operation>> {
         /// Bounds the search, which only serves to explain a failure.
-        const LOOKED_AT: usize = 1_000;
-        let ended = self.indexes.operations_ended.iter().rev().take(LOOKED_AT);
+        const SCAN_MAX: usize = 1_000;
+        let ended = self.indexes.operations_ended.iter().rev().take(SCAN_MAX);
         let ended = ended.filter_map(|(_, id)| self.operations.get(id));
-        ended.filter(move |row| row.parent == Some(of) && row.status != Status::Done)
+        ended.filter(move |row| row.parent == Some(parent) && row.status != Status::Done)
     }
 
     /// The operations of a host that have not ended.
-    pub fn unfinished_of(&self, host: HostId) -> impl Iterator<Item = &Arc<Operation>> {
+    pub fn unfinished_on_host(&self, host: HostId) -> impl Iterator<Item = &Arc<Operation>> {
         use newtype_uuid::GenericUuid;
         let from = (host, OperationId::from_untyped_uuid(uuid::Uuid::nil()));
         let upto = (host, OperationId::from_untyped_uuid(uuid::Uuid::max()));
@@ -364,9 +372,10 @@ impl State {
     }
 
     /// The probes that are waiting for a response from a host's driver.
-    pub fn asked_of(&self, host: HostId) -> impl Iterator<Item = OperationId> {
-        let asks = |row: &&Arc<Operation>| row.kind == Kind::Probe && row.status == Status::Running;
-        self.unfinished_of(host).filter(asks).map(|row| row.id)
+    pub fn running_probes(&self, host: HostId) -> impl Iterator<Item = OperationId> {
+        let is_running_probe =
+            |row: &&Arc<Operation>| row.kind == Kind::Probe && row.status == Status::Running;
+        self.unfinished_on_host(host).filter(is_running_probe).map(|row| row.id)
     }
 
     /// The unfinished migration of `vm`: the operation and its migration data.

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::{
     State,
     disk::OwnsDisks,
-    host::Room,
+    host::FileSystemUsage,
     id::{HostId, PoolId},
     name::Name,
     rejected::{Reason, Rejected},
@@ -21,13 +21,13 @@ use crate::{
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Account {
     /// A known pool.
-    Of(PoolId),
+    Id(PoolId),
     /// The pool with this name on the owner's first host, which is not known yet.
     Named(Name),
 }
 
 /// Allocated space by pool, MiB.
-pub(crate) type Booked = Sums<Account, u64>;
+pub(crate) type Allocations = Sums<Account, u64>;
 
 /// A pool under one of its names.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -39,13 +39,13 @@ pub struct Pool {
     /// The hosts that see it under that name.
     pub hosts: BTreeSet<HostId>,
     /// Its size and free space, once a host has reported them.
-    pub room: Option<Room>,
+    pub usage: Option<FileSystemUsage>,
     /// The total size of its disks, MiB.
-    pub booked_mib: u64,
+    pub allocated_mib: u64,
     /// The most that can be allocated, MiB.
-    pub bookable_mib: u64,
+    pub allocatable_mib: u64,
     /// Other pools that hosts have under the same name.
-    pub namesakes: BTreeSet<PoolId>,
+    pub same_name: BTreeSet<PoolId>,
 }
 
 impl Vm {
@@ -57,19 +57,19 @@ impl Vm {
 }
 
 /// Counts the disks of a row that has changed: in their pool, and in the pool to which they are being moved.
-pub(crate) fn reindex<R: OwnsDisks>(booked: &mut Booked, old: Option<&R>, new: Option<&R>) {
+pub(crate) fn reindex<R: OwnsDisks>(allocated: &mut Allocations, old: Option<&R>, new: Option<&R>) {
     let current = |row: &R| match row.pool()? {
-        (_, Some(id)) => Some((Account::Of(id), row.size_mib())),
+        (_, Some(id)) => Some((Account::Id(id), row.size_mib())),
         (name, None) => {
             (!row.is_deleting()).then(|| (Account::Named(name.clone()), row.size_mib()))
         }
     };
-    booked.shift(old.and_then(current), new.and_then(current));
-    let coming = |row: &R| {
+    allocated.shift(old.and_then(current), new.and_then(current));
+    let incoming = |row: &R| {
         let pool = row.copies().moving.as_ref()?.to.place.pool()?;
-        Some((Account::Of(pool), row.size_mib()))
+        Some((Account::Id(pool), row.size_mib()))
     };
-    booked.shift(old.and_then(coming), new.and_then(coming));
+    allocated.shift(old.and_then(incoming), new.and_then(incoming));
 }
 
 impl State {
@@ -87,11 +87,19 @@ impl State {
         for (name, pools) in seen {
             let ids: BTreeSet<PoolId> = pools.keys().copied().collect();
             all.extend(pools.into_iter().map(|(id, hosts)| {
-                let room = self.room_in(id);
-                let bookable_mib = room.map_or(0, |room| self.overcommitted(room.size_mib));
-                let booked_mib = self.booked_in(id, &name);
-                let namesakes = ids.iter().copied().filter(|other| *other != id).collect();
-                Pool { name: name.clone(), id, hosts, room, booked_mib, bookable_mib, namesakes }
+                let usage = self.pool_usage(id);
+                let allocatable_mib = usage.map_or(0, |usage| self.overcommitted(usage.size_mib));
+                let allocated_mib = self.allocated_in(id, &name);
+                let same_name = ids.iter().copied().filter(|other| *other != id).collect();
+                Pool {
+                    name: name.clone(),
+                    id,
+                    hosts,
+                    usage,
+                    allocated_mib,
+                    allocatable_mib,
+                    same_name,
+                }
             }));
         }
         all
@@ -101,13 +109,13 @@ impl State {
     #[must_use]
     pub fn name_of_pool(&self, id: PoolId) -> Option<&Name> {
         let pools = self.hosts.values().flat_map(|host| host.pools());
-        pools.filter(|(_, there)| **there == id).map(|(name, _)| name).min()
+        pools.filter(|(_, other)| **other == id).map(|(name, _)| name).min()
     }
 
     /// The space allocated in a pool, including allocations that only name it so far, MiB.
-    fn booked_in(&self, id: PoolId, name: &Name) -> u64 {
-        let booked = |account| self.indexes.pooled.of(&account);
-        booked(Account::Of(id)) + booked(Account::Named(name.clone()))
+    fn allocated_in(&self, id: PoolId, name: &Name) -> u64 {
+        let allocated = |account| self.indexes.pooled.of(&account);
+        allocated(Account::Id(id)) + allocated(Account::Named(name.clone()))
     }
 
     /// Applies the overcommit setting to `mib`.
@@ -117,15 +125,15 @@ impl State {
 
     /// How much more can be allocated in a pool, MiB; `None` until a host has reported its usage. The actual free space
     /// also limits this, since other programs may write there.
-    fn left_in_pool(&self, id: PoolId, name: &Name) -> Option<u64> {
-        let room = self.room_in(id)?;
-        let left = self.overcommitted(room.size_mib).saturating_sub(self.booked_in(id, name));
-        Some(left.min(self.overcommitted(room.free_mib)))
+    fn available_in_pool(&self, id: PoolId, name: &Name) -> Option<u64> {
+        let usage = self.pool_usage(id)?;
+        let left = self.overcommitted(usage.size_mib).saturating_sub(self.allocated_in(id, name));
+        Some(left.min(self.overcommitted(usage.free_mib)))
     }
 }
 
 /// Refuses disks that do not fit in the pool. If several pools have that name, one with enough space suffices.
-pub(crate) fn expect_room(
+pub(crate) fn ensure_pool_capacity(
     state: &State,
     name: &Name,
     id: Option<PoolId>,
@@ -135,15 +143,15 @@ pub(crate) fn expect_room(
         Some(id) => [id].into(),
         None => state.hosts.values().filter_map(|host| host.pools().get(name)).copied().collect(),
     };
-    let mut most_mib = None;
+    let mut max_mib = None;
     for pool in pools {
-        let Some(left_mib) = state.left_in_pool(pool, name) else { return Ok(()) };
-        most_mib = most_mib.max(Some(left_mib));
+        let Some(available_mib) = state.available_in_pool(pool, name) else { return Ok(()) };
+        max_mib = max_mib.max(Some(available_mib));
     }
-    match most_mib {
-        Some(most_mib) if more_mib > most_mib => {
+    match max_mib {
+        Some(max_mib) if more_mib > max_mib => {
             let message = format!(
-                "pool {name} has room for {most_mib} MiB more, and this needs {more_mib} MiB; use another pool, or delete \
+                "pool {name} has room for {max_mib} MiB more, and this needs {more_mib} MiB; use another pool, or delete \
                  disks there"
             );
             Err(Rejected::new(Reason::PoolFull, message))
@@ -153,11 +161,11 @@ pub(crate) fn expect_room(
 }
 
 /// Refuses a new or changed VM if its pool lacks the additional space.
-pub(crate) fn expect_room_for_vm(state: &State, vm: &Vm) -> Result<(), Rejected> {
+pub(crate) fn ensure_pool_capacity_for_vm(state: &State, vm: &Vm) -> Result<(), Rejected> {
     let Some(name) = &vm.spec.pool else { return Ok(()) };
     let old_mib = state.vms.get(&vm.id).map_or(0, |old| old.pooled_mib());
     match vm.pooled_mib().saturating_sub(old_mib) {
         0 => Ok(()),
-        more_mib => expect_room(state, name, vm.pool, more_mib),
+        more_mib => ensure_pool_capacity(state, name, vm.pool, more_mib),
     }
 }

@@ -46,5 +46,5 @@ pub enum Access {
     /// A join token, which the command's handler checks.
     Token,
     /// Only the entry that creates the cluster.
-    Founding,
+    Init,
 }

@@ -11,11 +11,11 @@ pub use command::ProjectCommand;
 pub use offers::Offers;
 pub(crate) use offers::{forget_provider, offers};
 pub use quota::Quota;
-pub(crate) use quota::{room_for_operation, room_for_vm, room_for_volume};
-pub(crate) use share::room_for;
+pub(crate) use quota::{check_operation_quota, check_vm_quota, check_volume_quota};
+pub(crate) use share::check_row_limit;
 pub use usage::Usage;
 pub(crate) use usage::{
-    booked_before, booking_changed, operation_changed, vm_changed, volume_changed,
+    allocation_before, allocation_changed, operation_changed, vm_changed, volume_changed,
 };
 
 use std::sync::Arc;
@@ -45,14 +45,14 @@ pub struct Project {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub isolated: bool,
     /// The entry that created it. Anything older belonged to an earlier project with the same name. Since protocol 5.
-    #[serde(default, skip_serializing_if = "is_unknown")]
-    pub made: Revision,
+    #[serde(rename = "made", default, skip_serializing_if = "is_unknown")]
+    pub created_revision: Revision,
     /// The entry that changed it last.
     pub revision: Revision,
 }
 
-fn is_unknown(made: &Revision) -> bool {
-    *made == Revision::ZERO
+fn is_unknown(created_revision: &Revision) -> bool {
+    *created_revision == Revision::ZERO
 }
 
 impl Project {
@@ -60,8 +60,8 @@ impl Project {
     #[must_use]
     pub(crate) fn new(name: Name, isolated: bool) -> Project {
         let (quota, offers) = (Quota::default(), Offers::default());
-        let (made, revision) = (Revision::ZERO, Revision::ZERO);
-        Project { name, quota, offers, isolated, made, revision }
+        let (created_revision, revision) = (Revision::ZERO, Revision::ZERO);
+        Project { name, quota, offers, isolated, created_revision, revision }
     }
 
     /// Whether it may have its own credentials. A credential gives access to the project's VMs, so these must not reach
@@ -76,7 +76,7 @@ impl Resource for Project {
     type Key = Name;
     const KIND: &'static str = "project";
     // A project's own row does not block its deletion.
-    const KEEPS_PROJECT: bool = false;
+    const BLOCKS_PROJECT_DELETION: bool = false;
 
     fn key(&self) -> Name {
         self.name.clone()
@@ -97,12 +97,12 @@ fn existing<'a>(state: &'a State, name: &Name) -> Result<&'a Arc<Project>, Rejec
 }
 
 /// Creates a project, unless the limit is reached.
-pub(crate) fn make(draft: &mut Draft, name: Name) -> Result<(), Rejected> {
+pub(crate) fn create(draft: &mut Draft, name: Name) -> Result<(), Rejected> {
     let state = draft.state();
-    draft.room_for("projects", state.projects.len(), limit::PROJECTS_MAX)?;
+    draft.ensure_below_limit("projects", state.projects.len(), limit::PROJECTS_MAX)?;
     let isolated = state.has(Feature::Tenants);
-    let made = if isolated { draft.revision() } else { Revision::ZERO };
-    draft.put(Project { made, ..Project::new(name, isolated) });
+    let created_revision = if isolated { draft.revision() } else { Revision::ZERO };
+    draft.put(Project { created_revision, ..Project::new(name, isolated) });
     Ok(())
 }
 

@@ -53,7 +53,7 @@ pub struct Provider {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub images: BTreeMap<String, BTreeMap<ImageId, String>>,
     /// Overrides of its list prices.
-    #[serde(default, skip_serializing_if = "Prices::are_none")]
+    #[serde(default, skip_serializing_if = "Prices::is_empty")]
     pub prices: Prices,
     /// The epoch in which an admin added or confirmed it. In a later epoch it is on hold.
     pub epoch: u16,
@@ -124,9 +124,9 @@ impl State {
 
     /// The zones of a provider.
     pub fn zones_of(&self, provider: ProviderId) -> impl Iterator<Item = &Arc<Host>> {
-        let is_its =
+        let belongs =
             move |host: &&Arc<Host>| host.zone().is_some_and(|zone| zone.provider == provider);
-        self.hosts.values().filter(is_its)
+        self.hosts.values().filter(belongs)
     }
 
     /// How many VMs have machines at a provider, without those that are being deleted.
@@ -153,7 +153,7 @@ impl State {
     ///
     /// # Errors
     /// If one is not. The message names the first VMs.
-    pub fn expect_released(&self, provider: &Provider) -> Result<(), Rejected> {
+    pub fn ensure_released(&self, provider: &Provider) -> Result<(), Rejected> {
         const NAMED_MAX: usize = 5;
         let mut vms = self.unreleased_at(provider.id);
         if vms.is_empty() {
@@ -184,10 +184,10 @@ pub(crate) fn reseal(draft: &mut Draft, sealed: BTreeMap<ProviderId, Sealed>) {
 
 /// Removes a deleted image from the providers' image mappings.
 pub(crate) fn forget_image(draft: &mut Draft, image: ImageId) {
-    let knows = |provider: &&Arc<Provider>| {
+    let maps_image = |provider: &&Arc<Provider>| {
         provider.images.values().any(|images| images.contains_key(&image))
     };
-    let providers: Vec<_> = draft.state().providers.values().filter(knows).cloned().collect();
+    let providers: Vec<_> = draft.state().providers.values().filter(maps_image).cloned().collect();
     for provider in providers {
         let mut provider = Provider::clone(&provider);
         provider.images.values_mut().for_each(|images| drop(images.remove(&image)));

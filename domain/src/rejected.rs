@@ -252,12 +252,12 @@ impl Rejected {
 
     /// Nothing called `name` exists.
     #[must_use]
-    pub fn not_found(noun: &str, name: impl Display) -> Rejected {
-        Rejected::new(Reason::NotFound, format!("there is no {noun} {name}"))
+    pub fn not_found(kind: &str, name: impl Display) -> Rejected {
+        Rejected::new(Reason::NotFound, format!("there is no {kind} {name}"))
     }
 
-    /// Another object has the name. For names within a project, see [`Rejected::taken_in`].
-    pub(crate) fn taken(kind: &str, name: &Name) -> Rejected {
+    /// Another object has the name. For names within a project, see [`Rejected::name_taken_in`].
+    pub(crate) fn name_taken(kind: &str, name: &Name) -> Rejected {
         Rejected::new(
             Reason::NameTaken,
             format!("{kind} {name} exists already; choose another name"),
@@ -265,7 +265,7 @@ impl Rejected {
     }
 
     /// Another object of the project has the name.
-    pub(crate) fn taken_in(project: &Name, kind: &str, name: &Name) -> Rejected {
+    pub(crate) fn name_taken_in(project: &Name, kind: &str, name: &Name) -> Rejected {
         let message =
             format!("{kind} {name} exists already in project {project}; choose another name");
         Rejected::new(Reason::NameTaken, message)

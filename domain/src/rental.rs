@@ -5,8 +5,8 @@
 //! rent the machine afterwards, and two entries cannot both spend the remaining budget.
 
 mod choice;
+mod existing_machine;
 mod record;
-mod there;
 
 pub use record::MachineRecord;
 
@@ -122,32 +122,35 @@ impl Rental {
     /// The name under which a shortage of this machine is recorded. Spot and ordinary machines of a type run out
     /// separately.
     #[must_use]
-    pub fn offered_as(&self) -> String {
-        offered_as(&self.machine, self.spot.is_some())
+    pub fn backoff_key(&self) -> String {
+        backoff_key(&self.machine, self.spot.is_some())
     }
 
     /// The amount that counts against spending limits: the greater of its cost before and after the next start.
     #[must_use]
     pub fn spend(&self) -> Spend {
-        let (own, now) = (self.own(), self.now());
+        let (next_spend, current_spend) = (self.next_spend(), self.current_spend());
         Spend {
-            vcpus: own.vcpus.max(now.vcpus),
-            price_micros_per_hour: own.price_micros_per_hour.max(now.price_micros_per_hour),
+            vcpus: next_spend.vcpus.max(current_spend.vcpus),
+            price_micros_per_hour: next_spend
+                .price_micros_per_hour
+                .max(current_spend.price_micros_per_hour),
         }
     }
 
-    const fn own(&self) -> Spend {
+    const fn next_spend(&self) -> Spend {
         Spend { vcpus: self.vcpus, price_micros_per_hour: self.price_micros_per_hour }
     }
 
     /// The cost of the machine that the VM has until its next start.
-    fn now(&self) -> Spend {
-        self.until_start.unwrap_or_else(|| self.own())
+    fn current_spend(&self) -> Spend {
+        self.until_start.unwrap_or_else(|| self.next_spend())
     }
 
     /// Returns this rental for a VM that keeps the machine of `old` until its next start.
-    pub(crate) fn instead_of(self, old: &Rental) -> Rental {
-        let until_start = Some(old.now()).filter(|now| *now != self.own());
+    pub(crate) fn replacing(self, old: &Rental) -> Rental {
+        let until_start =
+            Some(old.current_spend()).filter(|current_spend| *current_spend != self.next_spend());
         Rental { until_start, ..self }
     }
 
@@ -165,7 +168,7 @@ impl State {
     /// cloud's operator may move machines.
     #[must_use]
     pub fn has_machine(&self, vm: VmId, since: Fence) -> bool {
-        let instances = [self.instance_of(vm), self.spare_of(vm)].into_iter().flatten();
+        let instances = [self.instance_of(vm), self.secondary_of(vm)].into_iter().flatten();
         let mut rentals = instances.filter_map(|instance| instance.rental.as_ref());
         rentals.any(|rental| rental.since == since)
     }
@@ -180,12 +183,13 @@ impl State {
     #[must_use]
     pub fn rented_from(&self, provider: ProviderId) -> Spend {
         let from = (provider, Name::first());
-        let projects = self.indexes.rented.range(from..).take_while(|((of, _), _)| *of == provider);
+        let projects =
+            self.indexes.rented.range(from..).take_while(|((owner, _), _)| *owner == provider);
         projects.fold(Spend::default(), |sum, (_, spend)| sum.plus(*spend))
     }
 }
 
-fn offered_as(machine: &str, spot: bool) -> String {
+fn backoff_key(machine: &str, spot: bool) -> String {
     if spot { format!("{machine} (spot)") } else { machine.to_owned() }
 }
 

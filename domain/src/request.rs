@@ -19,7 +19,7 @@ use crate::{
 /// again.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Remembered {
+pub struct CompletedRequest {
     /// The caller. Request ids are unique per principal.
     pub principal: Principal,
     /// The caller's idempotency key.
@@ -36,7 +36,7 @@ pub struct Remembered {
 
 type RequestKey = (Principal, RequestId);
 
-fn key_of(request: &Remembered) -> RequestKey {
+fn key_of(request: &CompletedRequest) -> RequestKey {
     (request.principal.clone(), request.id)
 }
 
@@ -45,7 +45,7 @@ fn key_of(request: &Remembered) -> RequestKey {
 pub struct Requests {
     /// Keyed by log index, so an insert copies only the newest nodes of this persistent map. Inserts into `by_key` land
     /// anywhere, so that map holds only plain data, which is cheap to copy.
-    by_index: OrdMap<u64, Arc<Remembered>>,
+    by_index: OrdMap<u64, Arc<CompletedRequest>>,
     by_key: OrdMap<RequestKey, u64>,
     floor: u64,
 }
@@ -69,20 +69,20 @@ impl Requests {
         self.by_key.is_empty()
     }
 
-    fn of(&self, key: &RequestKey) -> Option<&Remembered> {
+    fn get(&self, key: &RequestKey) -> Option<&CompletedRequest> {
         self.by_index.get(self.by_key.get(key)?).map(Arc::as_ref)
     }
 
     /// The requests of entries after `index`, oldest first.
-    pub fn since(&self, index: u64) -> impl Iterator<Item = Remembered> + Send + '_ {
-        self.by_index.range(index + 1..).map(|(_, request)| Remembered::clone(request))
+    pub fn since(&self, index: u64) -> impl Iterator<Item = CompletedRequest> + Send + '_ {
+        self.by_index.range(index + 1..).map(|(_, request)| CompletedRequest::clone(request))
     }
 
     pub(crate) fn set_floor(&mut self, floor: u64) {
         self.floor = floor;
     }
 
-    pub(crate) fn restore(&mut self, request: Remembered) {
+    pub(crate) fn restore(&mut self, request: CompletedRequest) {
         self.by_key.insert(key_of(&request), request.index);
         self.by_index.insert(request.index, Arc::new(request));
     }
@@ -109,12 +109,12 @@ impl State {
     /// # Errors
     /// [`Reason::RequestIdReused`] if the id was used for another message, and [`Reason::RequestTooOld`] if the request
     /// may have been executed and evicted.
-    pub fn answered(
+    pub fn earlier_response(
         &self,
         principal: &Principal,
         request: &Request,
     ) -> Result<Option<Outcome>, Rejected> {
-        if let Some(before) = self.requests.of(&(principal.clone(), request.id)) {
+        if let Some(before) = self.requests.get(&(principal.clone(), request.id)) {
             if before.digest == request.digest {
                 return Ok(Some(before.outcome.clone()));
             }
@@ -125,9 +125,8 @@ impl State {
             return Err(Rejected::new(Reason::RequestIdReused, message));
         }
         let since = request.since.unwrap_or(Revision::ZERO);
-        let judged_against = self.requests.floor;
-        let fresh =
-            judged_against == 0 || (since.epoch() == self.epoch && since.index() >= judged_against);
+        let floor = self.requests.floor;
+        let fresh = floor == 0 || (since.epoch() == self.epoch && since.index() >= floor);
         if fresh {
             return Ok(None);
         }

@@ -14,7 +14,7 @@ use crate::{
     principal::Access,
     project, provider, region,
     rejected::Rejected,
-    scope::About,
+    scope::CommandScope,
     session, setting, snapshot,
     table::{AnyRow, Resource, Row, Table},
     token, vm, volume,
@@ -44,8 +44,8 @@ pub(crate) trait ResourceCommand {
     /// Returns the access, growth and features of the command.
     fn facts(&self) -> Facts;
     /// Returns the command's target, for authors who have a role in one project only. They may not touch the cluster.
-    fn about(&self, _: &State) -> About {
-        About::Cluster
+    fn scope(&self, _: &State) -> CommandScope {
+        CommandScope::Cluster
     }
     /// Changes the draft, or refuses.
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected>;
@@ -105,8 +105,8 @@ macro_rules! resources {
             }
 
             /// Why `project` cannot be deleted, if it still has rows.
-            pub(crate) fn left_in(&self, project: &Name) -> Option<String> {
-                None$(.or_else(|| left_of::<$row>(self, project)))+
+            pub(crate) fn first_deletion_blocker(&self, project: &Name) -> Option<String> {
+                None$(.or_else(|| deletion_blocker::<$row>(self, project)))+
             }
         }
     };
@@ -128,8 +128,8 @@ macro_rules! commands {
                 match self { $(Command::$variant(command) => command.facts().since($protocol),)+ }
             }
 
-            pub(crate) fn about(&self, state: &State) -> About {
-                match self { $(Command::$variant(command) => command.about(state),)+ }
+            pub(crate) fn scope(&self, state: &State) -> CommandScope {
+                match self { $(Command::$variant(command) => command.scope(state),)+ }
             }
 
             /// Calls the command's handler, which may write only the listed rows.
@@ -137,7 +137,7 @@ macro_rules! commands {
                 match self {
                     $(Command::$variant(command) => {
                         const WRITES: &[&str] = &[$(<$row as Resource>::KIND),*];
-                        draft.ruled(WRITES, |draft| command.decide(draft))
+                        draft.run_handler(WRITES, |draft| command.decide(draft))
                     })+
                 }
             }
@@ -174,7 +174,7 @@ resources! {
     locks: Lock(lock::Lock) = 6,
 }
 
-// `since` is the first protocol that has any of the commands. A handler changes other rows through a `Consequence`.
+// `since` is the first protocol that has any of the commands. A handler changes other rows through a `Effect`.
 commands! {
     // Creating the cluster writes the first rows.
     Cluster(cluster::ClusterCommand) since 4 writes [
@@ -210,13 +210,13 @@ where
     R::table(state).values().map(|row| R::change(Row::Put(row.clone())))
 }
 
-fn left_of<R: Registered>(state: &State, project: &Name) -> Option<String> {
-    if !R::KEEPS_PROJECT {
+fn deletion_blocker<R: Registered>(state: &State, project: &Name) -> Option<String> {
+    if !R::BLOCKS_PROJECT_DELETION {
         return None;
     }
-    let mut rows = R::left_in(state, project);
+    let mut rows = R::rows_in(state, project);
     let first = rows.next()?;
-    Some(first.why_kept(project, 1 + rows.count()))
+    Some(first.deletion_refusal(project, 1 + rows.count()))
 }
 
 impl Command {

@@ -62,7 +62,7 @@ pub struct Rights {
 
 /// The target of a command, for authorization. An existing object's project comes from its row, never from the request.
 #[derive(Clone, Debug)]
-pub(crate) enum About {
+pub(crate) enum CommandScope {
     /// The cluster, or an object outside projects whose existence is no secret.
     Cluster,
     /// An object that is visible only in its project.
@@ -74,15 +74,19 @@ pub(crate) enum About {
     },
 }
 
-impl About {
+impl CommandScope {
     /// A project, or an object to be created in it.
-    pub(crate) fn project(name: &Name) -> About {
-        About::object(Project::KIND, name, Some(name))
+    pub(crate) fn project(name: &Name) -> CommandScope {
+        CommandScope::object(Project::KIND, name, Some(name))
     }
 
     /// The object `id` of `project`.
-    pub(crate) fn object(noun: &str, id: impl std::fmt::Display, project: Option<&Name>) -> About {
-        About::Object { project: project.cloned(), missing: Rejected::not_found(noun, id) }
+    pub(crate) fn object(
+        kind: &str,
+        id: impl std::fmt::Display,
+        project: Option<&Name>,
+    ) -> CommandScope {
+        CommandScope::Object { project: project.cloned(), missing: Rejected::not_found(kind, id) }
     }
 }
 
@@ -91,7 +95,7 @@ impl Rights {
     pub(crate) fn check(
         &self,
         needed: Role,
-        about: impl FnOnce() -> About,
+        target: impl FnOnce() -> CommandScope,
     ) -> Result<(), Rejected> {
         let denied = |message: String| Err(Rejected::new(Reason::PermissionDenied, message));
         if self.role < needed {
@@ -101,12 +105,12 @@ impl Rights {
             ));
         }
         let Scope::Project(own) = &self.scope else { return Ok(()) };
-        match about() {
-            About::Cluster => denied(format!(
+        match target() {
+            CommandScope::Cluster => denied(format!(
                 "this needs a role in the cluster; the credential has one in project {own} only"
             )),
-            About::Object { project: Some(project), .. } if project == *own => Ok(()),
-            About::Object { missing, .. } => Err(missing),
+            CommandScope::Object { project: Some(project), .. } if project == *own => Ok(()),
+            CommandScope::Object { missing, .. } => Err(missing),
         }
     }
 }

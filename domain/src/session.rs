@@ -7,12 +7,14 @@ use serde::{Deserialize, Serialize};
 use crate::{
     Draft, Revision, State,
     id::{CredentialId, Digest},
-    limit::{SESSION_CODE_MS, SESSION_IDLE_MS, SESSION_STEP_MS, SESSIONS_OF_CREDENTIAL_MAX},
+    limit::{
+        SESSION_CODE_MS, SESSION_IDLE_MS, SESSION_RENEW_INTERVAL_MS, SESSIONS_OF_CREDENTIAL_MAX,
+    },
     name::Name,
     principal::Principal,
     rejected::{Reason, Rejected},
     resource::{Facts, ResourceCommand},
-    scope::About,
+    scope::CommandScope,
     table::{Resource, RowId},
 };
 
@@ -39,8 +41,8 @@ impl Session {
     /// Whether a use at this wall time should renew it. Renewals are spaced out so that not every request writes to the
     /// log.
     #[must_use]
-    pub const fn is_due(&self, wall_ms: u64) -> bool {
-        self.ends_wall_ms < wall_ms + SESSION_IDLE_MS - SESSION_STEP_MS
+    pub const fn needs_renewal(&self, wall_ms: u64) -> bool {
+        self.ends_wall_ms < wall_ms + SESSION_IDLE_MS - SESSION_RENEW_INTERVAL_MS
     }
 }
 
@@ -94,7 +96,7 @@ impl Resource for Session {
     type Key = SessionKey;
     const KIND: &'static str = "session";
     // It ends with its credential.
-    const KEEPS_PROJECT: bool = false;
+    const BLOCKS_PROJECT_DELETION: bool = false;
 
     fn key(&self) -> SessionKey {
         self.key
@@ -126,10 +128,10 @@ impl ResourceCommand for SessionCommand {
         Facts::VIEWER
     }
 
-    fn about(&self, state: &State) -> About {
+    fn scope(&self, state: &State) -> CommandScope {
         let (credential, _) = self.session();
         let row = state.credentials.get(credential);
-        About::object(Session::KIND, credential, row.and_then(|row| row.project()))
+        CommandScope::object(Session::KIND, credential, row.and_then(|row| row.project()))
     }
 
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {
@@ -154,7 +156,7 @@ impl ResourceCommand for SessionCommand {
             }
             SessionCommand::Renew { session } => {
                 let row = draft.state().session(&session, false, wall_ms);
-                if let Some(row) = row.filter(|row| row.is_due(wall_ms)) {
+                if let Some(row) = row.filter(|row| row.needs_renewal(wall_ms)) {
                     let ends_wall_ms = wall_ms + SESSION_IDLE_MS;
                     draft.put(Session { ends_wall_ms, ..Session::clone(row) });
                 }
@@ -180,7 +182,7 @@ fn begin(draft: &mut Draft, key: SessionKey, is_code: bool) {
     sweep(draft);
     let of_credential = |state: &State| {
         let rows = state.sessions.range((key.0, Digest::ZERO)..);
-        let rows = rows.take_while(|((of, _), _)| *of == key.0);
+        let rows = rows.take_while(|((owner, _), _)| *owner == key.0);
         rows.map(|(key, row)| (row.ends_wall_ms, *key)).collect::<Vec<_>>()
     };
     let own = of_credential(draft.state());
@@ -191,8 +193,8 @@ fn begin(draft: &mut Draft, key: SessionKey, is_code: bool) {
         draft.delete::<Session>(oldest);
     }
     let opened_wall_ms = draft.wall_ms();
-    let lasts_ms = if is_code { SESSION_CODE_MS } else { SESSION_IDLE_MS };
-    let ends_wall_ms = opened_wall_ms + lasts_ms;
+    let ttl_ms = if is_code { SESSION_CODE_MS } else { SESSION_IDLE_MS };
+    let ends_wall_ms = opened_wall_ms + ttl_ms;
     draft.put(Session { key, is_code, opened_wall_ms, ends_wall_ms, revision: Revision::ZERO });
 }
 

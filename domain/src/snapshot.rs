@@ -68,7 +68,7 @@ impl Resource for Snapshot {
     type Key = SnapshotKey;
     const KIND: &'static str = "snapshot";
     // Its VM already blocks the project's deletion.
-    const KEEPS_PROJECT: bool = false;
+    const BLOCKS_PROJECT_DELETION: bool = false;
 
     fn key(&self) -> SnapshotKey {
         (self.vm, self.name.clone())
@@ -107,6 +107,6 @@ impl State {
     /// The snapshots of a VM, by name.
     pub fn snapshots_of(&self, vm: VmId) -> impl Iterator<Item = &Arc<Snapshot>> {
         let found = self.snapshots.range((vm, Name::first())..);
-        found.take_while(move |((of, _), _)| *of == vm).map(|(_, snapshot)| snapshot)
+        found.take_while(move |((owner, _), _)| *owner == vm).map(|(_, snapshot)| snapshot)
     }
 }

@@ -6,7 +6,7 @@ mod single_member;
 
 pub(crate) use record::is_zero;
 pub use record::{Loader, Meta, Record, RecordError, Records};
-pub use single_member::Anew;
+pub use single_member::NewEpoch;
 
 use std::ops::{Deref, DerefMut};
 
@@ -15,14 +15,14 @@ use imbl::{OrdMap, OrdSet};
 use self::indexes::Indexes;
 use crate::{
     Revision, Tables,
-    alert::{AlertKey, Trend, Voters},
+    alert::{AlertKey, Trend, VoterHealth},
     canary::Canary,
-    cluster::{Cluster, Mark},
-    event::Ring,
+    cluster::{Cluster, HistoryHash},
+    event::EventRing,
     host::Lease,
     id::{Digest, HostId, NodeId, VmId},
     node::Condition,
-    operation::{Class, Grown},
+    operation::{Class, ScaledWorkers},
     protocol::PROTOCOL_OLDEST,
     request::Requests,
 };
@@ -39,7 +39,7 @@ pub struct State {
     /// The hash of all entries so far, each with its effect.
     pub chain: Digest,
     /// The chain as it was at the last tick.
-    pub mark: Mark,
+    pub last_tick_hash: HistoryHash,
     /// The protocol version that is in force.
     pub protocol_version: u32,
     /// The index of the entry that put this version in force.
@@ -50,23 +50,23 @@ pub struct State {
     /// Leases of hosts; see [`crate::host::Lease`] for why they are not rows.
     pub leases: OrdMap<HostId, Lease>,
     /// The classes whose workers have grown. Not rows either, since they change with every burst of operations.
-    pub grown: OrdMap<Class, Grown>,
+    pub scaled_workers: OrdMap<Class, ScaledWorkers>,
     /// Each node's last health report.
     pub conditions: OrdMap<NodeId, Condition>,
     /// The results of each host's canaries.
     pub canaries: OrdMap<HostId, Canary>,
     /// The leader's last report about the voters.
-    pub voters: Option<Voters>,
+    pub voters: Option<VoterHealth>,
     /// Next evaluation of the alert rules: lease time, milliseconds.
-    pub alerts_look_ms: u64,
+    pub next_alert_evaluation_ms: u64,
     /// Past values for the alert rules that detect an increase.
     pub trends: OrdMap<AlertKey, Trend>,
     /// VMs with a pending event: their status changed because their host became unreachable or reachable again.
-    pub untold: OrdSet<VmId>,
+    pub pending_vm_events: OrdSet<VmId>,
     /// Recent requests with their responses, for retries.
     pub requests: Requests,
     /// The newest events.
-    pub events: Ring,
+    pub events: EventRing,
 
     pub(crate) tables: Tables,
     pub(crate) indexes: Indexes,
@@ -79,20 +79,20 @@ impl Default for State {
             index: 0,
             now_ms: 0,
             chain: Digest::ZERO,
-            mark: Mark { index: 0, chain: Digest::ZERO },
+            last_tick_hash: HistoryHash { index: 0, chain: Digest::ZERO },
             protocol_version: PROTOCOL_OLDEST,
             protocol_since: 0,
             cluster: None,
             leases: OrdMap::new(),
-            grown: OrdMap::new(),
+            scaled_workers: OrdMap::new(),
             conditions: OrdMap::new(),
             canaries: OrdMap::new(),
             voters: None,
-            alerts_look_ms: 0,
+            next_alert_evaluation_ms: 0,
             trends: OrdMap::new(),
-            untold: OrdSet::new(),
+            pending_vm_events: OrdSet::new(),
             requests: Requests::default(),
-            events: Ring::default(),
+            events: EventRing::default(),
             tables: Tables::default(),
             indexes: Indexes::default(),
         }
@@ -125,8 +125,8 @@ impl State {
     pub fn meta(&self) -> Meta {
         #[rustfmt::skip]
         let State {
-            epoch, index, now_ms, chain, mark, protocol_version, protocol_since, cluster, leases,
-            grown, conditions, canaries, voters, alerts_look_ms, trends, untold, requests, events,
+            epoch, index, now_ms, chain, last_tick_hash, protocol_version, protocol_since, cluster, leases,
+            scaled_workers, conditions, canaries, voters, next_alert_evaluation_ms, trends, pending_vm_events, requests, events,
             // Rows are records of their own, and indexes are rebuilt from them.
             tables: _, indexes: _,
         } = self;
@@ -135,18 +135,21 @@ impl State {
             index: *index,
             now_ms: *now_ms,
             chain: *chain,
-            mark: *mark,
+            last_tick_hash: *last_tick_hash,
             protocol_version: *protocol_version,
             protocol_since: *protocol_since,
             cluster: cluster.clone(),
             leases: leases.iter().map(|(host, lease)| (*host, *lease)).collect(),
-            grown: grown.iter().map(|(class, grown)| (*class, *grown)).collect(),
+            scaled_workers: scaled_workers
+                .iter()
+                .map(|(class, scaled_workers)| (*class, *scaled_workers))
+                .collect(),
             conditions: conditions.iter().map(|(node, it)| (*node, *it)).collect(),
             canaries: canaries.iter().map(|(host, it)| (*host, it.clone())).collect(),
             voters: voters.clone(),
-            alerts_look_ms: *alerts_look_ms,
+            next_alert_evaluation_ms: *next_alert_evaluation_ms,
             trends: trends.iter().map(|(key, trend)| (key.clone(), trend.clone())).collect(),
-            untold: untold.iter().copied().collect(),
+            pending_vm_events: pending_vm_events.iter().copied().collect(),
             requests_floor: requests.floor(),
             events_floor: events.floor(),
         }

@@ -12,7 +12,7 @@ use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    State, event::RowKey, follow::RecheckQueue, name::Name, resource::Registered,
+    State, event::RowKey, name::Name, reconcile::RecheckQueue, resource::Registered,
     state::RecordError,
 };
 
@@ -28,7 +28,7 @@ pub trait Resource: Clone + Sized + 'static {
     /// The resource's name in responses and events.
     const KIND: &'static str;
     /// Whether a project cannot be deleted while it has such rows.
-    const KEEPS_PROJECT: bool = true;
+    const BLOCKS_PROJECT_DELETION: bool = true;
 
     /// The row's key.
     fn key(&self) -> Self::Key;
@@ -39,7 +39,7 @@ pub trait Resource: Clone + Sized + 'static {
     /// The bytes in its variable-length fields, used to estimate an event's memory size.
     fn text_bytes(&self) -> usize;
     /// The rows of `project`, which block its deletion. Resources with many rows override this to use an index.
-    fn left_in<'a>(state: &'a State, project: &'a Name) -> impl Iterator<Item = &'a Arc<Self>>
+    fn rows_in<'a>(state: &'a State, project: &'a Name) -> impl Iterator<Item = &'a Arc<Self>>
     where
         Self: Registered,
     {
@@ -50,10 +50,10 @@ pub trait Resource: Clone + Sized + 'static {
     where
         Self: Registered,
     {
-        Self::left_in(state, project).count()
+        Self::rows_in(state, project).count()
     }
     /// The message that refuses to delete `project`, which has `count` such rows. `self` is the first of them.
-    fn why_kept(&self, project: &Name, count: usize) -> String {
+    fn deletion_refusal(&self, project: &Name, count: usize) -> String {
         let (s, them) = if count == 1 { ("", "it") } else { ("s", "them") };
         format!("project {project} has {count} {}{s}; delete {them} first", Self::KIND)
     }
@@ -143,7 +143,7 @@ impl<R: Registered> AnyRow for Row<R> {
     fn load(&self, state: &mut State) -> Result<(), RecordError> {
         let Row::Put(row) = self else { return Err(RecordError::Deleted(self.key())) };
         if R::table_mut(state).insert(row.key(), row.clone()).is_some() {
-            return Err(RecordError::Twice(self.key()));
+            return Err(RecordError::Duplicate(self.key()));
         }
         R::reindex(state, None, Some(row));
         Ok(())

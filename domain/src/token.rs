@@ -84,7 +84,11 @@ impl ResourceCommand for TokenCommand {
         match self {
             TokenCommand::Create { token, secret_sha256, node, expires_wall_ms } => {
                 sweep(draft);
-                draft.room_for("join tokens", draft.state().tokens.len(), limit::TOKENS_MAX)?;
+                draft.ensure_below_limit(
+                    "join tokens",
+                    draft.state().tokens.len(),
+                    limit::TOKENS_MAX,
+                )?;
                 draft.put(JoinToken {
                     id: token,
                     secret_sha256,
@@ -108,7 +112,7 @@ impl ResourceCommand for TokenCommand {
 }
 
 /// Marks a token as used by a node.
-pub(crate) fn used(draft: &mut Draft, id: TokenId, by: NodeId) {
+pub(crate) fn mark_used(draft: &mut Draft, id: TokenId, by: NodeId) {
     if let Some(token) = draft.state().tokens.get(&id) {
         let token = JoinToken { used_by: Some(by), ..JoinToken::clone(token) };
         draft.put(token);
@@ -132,7 +136,7 @@ fn sweep(draft: &mut Draft) {
 /// # Errors
 /// [`Reason::TokenUnknown`], [`Reason::TokenExpired`] or [`Reason::TokenScope`]. A used token is not an error here: the
 /// caller must check whether the same machine used it.
-pub fn present(
+pub fn verify(
     state: &State,
     secret_sha256: Digest,
     name: &Name,

@@ -79,17 +79,17 @@ impl Operation {
     /// it was accepted or resumed, so every node computes the same. An operation that no request started, such as a
     /// failover, has its own sampled trace.
     #[must_use]
-    pub fn place_in_trace(&self) -> Trace {
+    pub fn span_context(&self) -> Trace {
         let id = self.id.as_untyped_uuid();
         let span = (id.as_u64_pair().1 ^ self.accepted_ms).max(1);
         let own = Trace { id: TraceId(id.as_u128()), span, sampled: true };
-        self.trace.map_or(own, |asked| Trace { span, ..asked })
+        self.trace.map_or(own, |request| Trace { span, ..request })
     }
 
-    /// Makes the operation a child of `whole`, in the same trace.
+    /// Makes the operation a child of `parent`, in the same trace.
     #[must_use]
-    pub(crate) fn part_of(self, whole: &Operation) -> Operation {
-        Operation { parent: Some(whole.id), trace: Some(whole.place_in_trace()), ..self }
+    pub(crate) fn child_of(self, parent: &Operation) -> Operation {
+        Operation { parent: Some(parent.id), trace: Some(parent.span_context()), ..self }
     }
 }
 

@@ -14,16 +14,16 @@ mod evacuate;
 mod failover;
 mod guest;
 mod hardware;
+mod host_shutdown;
 mod label_index;
 mod mac;
 mod mutability;
-mod outage;
 mod phase;
 mod reference;
 mod relocate;
+mod restore_desired;
 mod selector;
 mod spec;
-mod take_back;
 mod unplaceable;
 mod update;
 mod user_data;
@@ -32,28 +32,28 @@ pub use adopt::Adoption;
 pub(crate) use adopt::adopted;
 pub use affinity::{Affinity, PlacementRules, Scoring, missing_label};
 pub use batch::Action;
-pub(crate) use batch::each;
+pub(crate) use batch::run_batch;
 pub use command::{SpecPatch, VmCommand};
 pub use cpu::{CPU_DEFAULT, CPU_HOST, Cpus, missing_cpu};
-pub(crate) use decide::{create, existing, expect_no_rollback, idle, settled};
+pub(crate) use decide::{create, ensure_idle, ensure_no_disk_move, ensure_no_rollback, existing};
 pub(crate) use deletion::{continue_deletion, delete};
-pub use evacuate::may_migrate;
-pub(crate) use evacuate::{can_migrate, evacuate, send_home};
+pub use evacuate::ensure_migratable;
+pub(crate) use evacuate::{can_migrate, evacuate, migrate_home};
 pub use failover::{awaits_failover, failovers, is_failing_over, why_unknown};
-pub(crate) use failover::{make_anew, relocate};
-pub(crate) use guest::{halted, instance_ended};
+pub(crate) use failover::{fail_over, recreate};
+pub(crate) use guest::{guest_halted, instance_ended};
 pub use hardware::{DiskBus, Firmware};
+pub use host_shutdown::is_down_with_host;
+pub(crate) use host_shutdown::shut_down_with_host;
 pub(crate) use label_index::LabelIndex;
 pub use mac::{InvalidMac, Mac};
-pub use mutability::{FIELDS, Takes};
-pub(crate) use outage::go_down_with;
-pub use outage::is_down_with_host;
+pub use mutability::{FIELDS, TakesEffect};
 pub use phase::Phase;
 pub(crate) use reference::Reference;
+pub(crate) use restore_desired::{ensure_undoable, restore_desired};
 pub(crate) use selector::Selector;
 pub use spec::{Disk, Failover, Network, Nic, RunPolicy, VmSpec, default_priority};
-pub(crate) use take_back::{may_take_back, take_back};
-pub use unplaceable::{unplaceable_message, without_hosts};
+pub use unplaceable::{redact_hosts, unplaceable_message};
 pub use user_data::UserData;
 
 use std::sync::Arc;
@@ -62,12 +62,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Revision, State,
-    disk::{self, Copies, Origin, Rollback},
-    follow::{Recheck, RecheckQueue},
+    disk::{self, CloneSource, Copies, Rollback},
     host::Capacity,
     id::{HostId, ImageId, OperationId, PoolId, VmId},
     name::Name,
     project,
+    reconcile::{Recheck, RecheckQueue},
     table::{Resource, rename, shift},
 };
 
@@ -100,7 +100,7 @@ pub struct Restarts {
 impl Restarts {
     /// Resets the backoff.
     #[must_use]
-    pub(crate) const fn forgiven(self) -> Restarts {
+    pub(crate) const fn reset_backoff(self) -> Restarts {
         Restarts { count: 0, not_before_ms: 0, ..self }
     }
 }
@@ -154,18 +154,18 @@ pub struct Vm {
     pub home: Option<HostId>,
     /// Until this lease time, milliseconds, a guest shutdown is attributed to a cancelled stop or to its host's
     /// shutdown, and the guest is restarted. 0: neither happened.
-    #[serde(default)]
-    pub stop_recalled_until_ms: u64,
+    #[serde(rename = "stop_recalled_until_ms", default)]
+    pub restart_if_shut_down_until_ms: u64,
     /// The pool that holds its disks, from its first placement until they are removed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pool: Option<PoolId>,
     /// Whether its disks were created in that pool. From then on hosts must find them there, and never recreate them.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub disks_made: bool,
+    #[serde(rename = "disks_made", default, skip_serializing_if = "std::ops::Not::not")]
+    pub disks_created: bool,
     /// The copies of its own disks, as opposed to its volumes.
-    #[serde(default, skip_serializing_if = "Copies::is_one")]
+    #[serde(default, skip_serializing_if = "Copies::is_default")]
     pub copies: Copies,
-    /// The allocated MAC addresses of its NICs; see [`Vm::card_macs`].
+    /// The allocated MAC addresses of its NICs; see [`Vm::nic_macs`].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub macs: Vec<Mac>,
     /// Whether its guest always gets a cloud-init seed, even without user data. False for adopted VMs and those from
@@ -180,7 +180,7 @@ pub struct Vm {
     pub rollback: Option<Rollback>,
     /// The snapshot of another VM from which it was cloned.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub origin: Option<Origin>,
+    pub origin: Option<CloneSource>,
     /// Whether its disks were created from that snapshot. Until then the snapshot cannot be deleted.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub cloned: bool,
@@ -199,7 +199,7 @@ pub struct Vm {
 impl Vm {
     /// Whether it was adopted itself, as opposed to cloned from an adopted VM.
     #[must_use]
-    pub const fn is_taken_over(&self) -> bool {
+    pub const fn is_adopted_original(&self) -> bool {
         self.adopted && self.origin.is_none()
     }
 
@@ -212,7 +212,7 @@ impl Vm {
     /// host.
     #[must_use]
     pub fn needs(&self) -> Capacity {
-        if self.copies.come_to_host() {
+        if self.copies.is_moving_to_host() {
             let spec = Arc::new(VmSpec { pool: None, ..VmSpec::clone(&self.spec) });
             return Vm { spec, copies: Copies::default(), ..self.clone() }.needs();
         }
@@ -238,13 +238,13 @@ impl Resource for Vm {
     fn text_bytes(&self) -> usize {
         self.spec.text_bytes()
     }
-    fn left_in<'a>(state: &'a State, project: &'a Name) -> impl Iterator<Item = &'a Arc<Vm>> {
+    fn rows_in<'a>(state: &'a State, project: &'a Name) -> impl Iterator<Item = &'a Arc<Vm>> {
         state.vms_in(project)
     }
     fn count_in(state: &State, project: &Name) -> usize {
         usize::try_from(state.usage_of(project).vms).unwrap_or(usize::MAX)
     }
-    fn why_kept(&self, project: &Name, count: usize) -> String {
+    fn deletion_refusal(&self, project: &Name, count: usize) -> String {
         format!("project {project} has {count} VMs; delete them first")
     }
 
@@ -300,7 +300,7 @@ impl State {
         self.indexes
             .vm_names
             .range(from..)
-            .take_while(move |((of, _), _)| of == project)
+            .take_while(move |((owner, _), _)| owner == project)
             .filter_map(|(_, id)| self.vms.get(id))
     }
 

@@ -15,7 +15,7 @@ mod deletion;
 mod relocate;
 
 pub use command::VolumeCommand;
-pub(crate) use deletion::{continue_deletion, forget_project, vm_gone};
+pub(crate) use deletion::{continue_deletion, forget_project, vm_deleted};
 
 use std::sync::Arc;
 
@@ -23,7 +23,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Revision, State,
-    disk::{self, Copies, Home, Layer, Place},
+    disk::{self, Copies, CopyLocation, Layer, Place},
     host::{Capacity, Host},
     id::{HostId, PoolId, VmId, VolumeId},
     name::Name,
@@ -42,8 +42,8 @@ pub struct Attachment {
     /// The number of the VM's disk change that attached it.
     pub change: u32,
     /// The number of the disk change that detaches it, once that is requested.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub leaves: Option<u32>,
+    #[serde(rename = "leaves", default, skip_serializing_if = "Option::is_none")]
+    pub detach_change: Option<u32>,
 }
 
 /// A volume.
@@ -65,17 +65,17 @@ pub struct Volume {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub place: Option<Place>,
     /// The copies of its files.
-    #[serde(default, skip_serializing_if = "Copies::is_one")]
+    #[serde(default, skip_serializing_if = "Copies::is_default")]
     pub copies: Copies,
     /// Whether its files were created. From then on hosts must find them, and never recreate them.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub made: bool,
+    #[serde(rename = "made", default, skip_serializing_if = "std::ops::Not::not")]
+    pub created: bool,
     /// The VM that has it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub attached: Option<Attachment>,
     /// Whether it is deleted with the VM that has it.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub goes_with_vm: bool,
+    #[serde(rename = "goes_with_vm", default, skip_serializing_if = "std::ops::Not::not")]
+    pub delete_with_vm: bool,
     /// Whether it is being deleted: a host must still remove its files.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub deleting: bool,
@@ -91,14 +91,18 @@ pub struct Volume {
 
 impl Volume {
     /// The host that it is on or moving to, and the capacity that it needs there.
-    pub(crate) fn takes(&self) -> Option<(HostId, Capacity)> {
-        let coming = self.copies.moving.as_ref().map(|moving| moving.to.place);
-        Some((self.place.into_iter().chain(coming).find_map(Place::host)?, self.size()))
+    pub(crate) fn host_allocation(&self) -> Option<(HostId, Capacity)> {
+        let destination = self.copies.moving.as_ref().map(|moving| moving.to.place);
+        Some((self.place.into_iter().chain(destination).find_map(Place::host)?, self.size()))
     }
 
     /// The location of the current copy, once a VM has had the volume.
-    pub(crate) fn location(&self) -> Option<Home> {
-        Some(Home { place: self.place?, pool: self.pool.clone(), copy: self.copies.counts })
+    pub(crate) fn location(&self) -> Option<CopyLocation> {
+        Some(CopyLocation {
+            place: self.place?,
+            pool: self.pool.clone(),
+            copy: self.copies.current,
+        })
     }
 
     /// The name and id of the pool that holds it, if any.
@@ -113,10 +117,10 @@ impl Volume {
     }
 
     /// Why a host cannot access it, worded to follow a count of hosts.
-    pub(crate) fn missing(&self, host: &Host) -> Option<String> {
-        let home = self.location();
-        let mut homes = home.iter().chain(self.copies.pivots_to());
-        let misses = homes.any(|home| !home.is_seen_by(host));
+    pub(crate) fn missing_on(&self, host: &Host) -> Option<String> {
+        let location = self.location();
+        let mut locations = location.iter().chain(self.copies.pivot_location());
+        let misses = locations.any(|location| !location.is_accessible_from(host));
         misses.then(|| format!("without volume {}", self.name))
     }
 }
@@ -137,7 +141,7 @@ impl Resource for Volume {
     fn text_bytes(&self) -> usize {
         0
     }
-    fn left_in<'a>(state: &'a State, project: &'a Name) -> impl Iterator<Item = &'a Arc<Volume>> {
+    fn rows_in<'a>(state: &'a State, project: &'a Name) -> impl Iterator<Item = &'a Arc<Volume>> {
         state.volumes_in(project)
     }
 
@@ -150,7 +154,10 @@ impl Resource for Volume {
         let vm = |row: &Volume| row.attached.map(|attached| (attached.vm, row.id));
         shift(&mut state.indexes.volumes_by_vm, old.and_then(vm), new.and_then(vm));
         disk::reindex(state, old, new);
-        state.indexes.used.shift(old.and_then(Volume::takes), new.and_then(Volume::takes));
+        state
+            .indexes
+            .used
+            .shift(old.and_then(Volume::host_allocation), new.and_then(Volume::host_allocation));
         project::volume_changed(state, old, new);
     }
 }
@@ -170,8 +177,11 @@ impl State {
     /// The volumes of a project by name, starting at `first`.
     pub fn volumes_from(&self, project: &Name, first: Name) -> impl Iterator<Item = &Arc<Volume>> {
         let from = (project.clone(), first);
-        let found =
-            self.indexes.volume_names.range(from..).take_while(move |((of, _), _)| of == project);
+        let found = self
+            .indexes
+            .volume_names
+            .range(from..)
+            .take_while(move |((owner, _), _)| owner == project);
         found.filter_map(|(_, id)| self.volumes.get(id))
     }
 
@@ -185,6 +195,6 @@ impl State {
 
     /// Whether a volume is being detached from `vm`.
     pub(crate) fn is_detaching(&self, vm: VmId) -> bool {
-        self.volumes_of(vm).any(|row| row.attached.is_some_and(|it| it.leaves.is_some()))
+        self.volumes_of(vm).any(|row| row.attached.is_some_and(|it| it.detach_change.is_some()))
     }
 }

@@ -6,7 +6,7 @@ use std::{collections::BTreeMap, path::PathBuf};
 use async_trait::async_trait;
 use domain::{
     Fence,
-    disk::{Errand, Files},
+    disk::{CopyTask, Files},
     host::{Capability, Shortage},
     id::VmId,
     operation::Progress,
@@ -14,7 +14,7 @@ use domain::{
     rental::MachineRecord,
 };
 
-use crate::{DriverError, ErrorKind, Order};
+use crate::{DriverError, ErrorKind, LaunchSpec};
 
 /// Pauses guests. [`Driver::resume`](crate::Driver::resume) resumes them, as it does migrated guests.
 #[async_trait]
@@ -33,7 +33,7 @@ pub trait Console: Send + Sync {
 /// Changes the disks and NICs of an existing instance.
 #[async_trait]
 pub trait Reconfigure: Send + Sync {
-    /// Reconciles disks and NICs with `order`, whether the guest runs or not: takes snapshots, rolls back, attaches,
+    /// Reconciles disks and NICs with `launch`, whether the guest runs or not: takes snapshots, rolls back, attaches,
     /// detaches and grows disks, and hotplugs NICs. When all is done, [`Observation::changes`] equals
     /// `order.disks.changes`. Layers that no snapshot needs are merged later, in the background.
     ///
@@ -41,7 +41,7 @@ pub trait Reconfigure: Send + Sync {
     /// guest.
     ///
     /// [`Observation::changes`]: crate::Observation::changes
-    async fn reconfigure(&self, order: &Order) -> Result<(), DriverError>;
+    async fn reconfigure(&self, launch: &LaunchSpec) -> Result<(), DriverError>;
 
     /// Deletes an unused copy of a volume or of a VM's own disks. Succeeds if the copy is already missing. Fails with a
     /// transient error while a guest has it open, which a cluster that was restored from a backup may not know.
@@ -50,19 +50,19 @@ pub trait Reconfigure: Send + Sync {
     /// Starts or continues copying a volume or a VM's own disks. Returns the progress, or `None` once the copy is
     /// complete, durable and current. The copy is cancelled if it is no longer polled.
     ///
-    /// `order` belongs to the VM that has the disks, whose guest may keep writing to them. Once the copy is in sync,
-    /// the progress shows no remaining bytes until `errand.pivots` is set. Then the guest pivots to the copy. Whichever
-    /// process dies at whichever moment, the next start finds all the guest's writes: until an `Order` names the copy
-    /// as current, it lists it in [`may_count`](domain::disk::Disks::may_count).
+    /// `launch` belongs to the VM that has the disks, whose guest may keep writing to them. Once the copy is in sync,
+    /// the progress shows no remaining bytes until `copy_task.pivots` is set. Then the guest pivots to the copy. Whichever
+    /// process dies at whichever moment, the next start finds all the guest's writes: until an `LaunchSpec` names the copy
+    /// as current, it lists it in [`pivot_target`](domain::disk::Disks::pivot_target).
     async fn copy_volume(
         &self,
-        errand: &Errand,
-        order: Option<&Order>,
+        task: &CopyTask,
+        launch: Option<&LaunchSpec>,
     ) -> Result<Option<Progress>, DriverError>;
 }
 
 /// The largest screenshot, bytes.
-pub const PICTURE_BYTES_MAX: usize = 32 << 20;
+pub const SCREENSHOT_BYTES_MAX: usize = 32 << 20;
 
 /// Shows the screens of guests.
 #[async_trait]
@@ -70,8 +70,8 @@ pub trait Screen: Send + Sync {
     /// Returns a local Unix socket that speaks VNC (RFB) for a running guest. It accepts several connections at a time.
     async fn screen_socket(&self, vm: VmId) -> Result<PathBuf, DriverError>;
 
-    /// Takes a screenshot of a running guest: a PNG of at most [`PICTURE_BYTES_MAX`].
-    async fn picture(&self, vm: VmId) -> Result<Vec<u8>, DriverError>;
+    /// Takes a screenshot of a running guest: a PNG of at most [`SCREENSHOT_BYTES_MAX`].
+    async fn screenshot(&self, vm: VmId) -> Result<Vec<u8>, DriverError>;
 }
 
 /// Rents machines, and knows what they cost.
@@ -82,7 +82,7 @@ pub trait Market: Send + Sync {
     async fn offers(&self) -> Result<(Vec<Offer>, u64), DriverError>;
 
     /// Whether the VM's machine was missing at the last observation because the provider had preempted it.
-    fn has_taken_back(&self, vm: VmId) -> bool;
+    fn was_preempted(&self, vm: VmId) -> bool;
 
     /// Sets the machines that the cluster's state has in the zone, replacing the previous set.
     fn expect_machines(&self, machines: BTreeMap<VmId, ExpectedMachine>);
@@ -91,7 +91,7 @@ pub trait Market: Send + Sync {
     fn machine(&self, vm: VmId) -> Option<MachineRecord>;
 
     /// A message for users about the last observation: why the provider stopped the machine, or refused its new type.
-    fn notice(&self, vm: VmId) -> Option<String>;
+    fn status_message(&self, vm: VmId) -> Option<String>;
 
     /// The cause of this refusal, if it is not the machine type.
     fn shortage(&self, refusal: &DriverError) -> Option<Shortage>;
@@ -110,7 +110,7 @@ pub struct ExpectedMachine {
 }
 
 /// The error for an unsupported capability.
-pub(crate) fn lacking(capability: Capability) -> DriverError {
+pub(crate) fn unsupported(capability: Capability) -> DriverError {
     let message = format!("the host's driver does not support `{}`", capability.as_str());
     DriverError::new(ErrorKind::Permanent, message)
 }

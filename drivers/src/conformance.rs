@@ -1,13 +1,13 @@
 //! The conformance suite that every driver must pass. A driver's test implements [`Fixture`] and calls [`run`].
 
-mod bare;
 mod disks;
 mod migration;
+mod minimal;
 mod renting;
 mod storage;
 
-pub use bare::order;
 pub use migration::run_migration;
+pub use minimal::launch_spec;
 pub use renting::{Renting, run_renting, run_renting_spot};
 
 use std::time::Duration;
@@ -20,21 +20,21 @@ use domain::{
     instance::{Ended, Observed},
 };
 
-use crate::{Driver, DriverError, ErrorKind, Order};
+use crate::{Driver, DriverError, ErrorKind, LaunchSpec};
 
 /// A driver under test, with hooks to inject faults.
 #[async_trait]
 pub trait Fixture: Send + Sync {
     /// The driver under test.
     fn driver(&self) -> &dyn Driver;
-    /// Returns an `Order` for a new VM, under this fence.
-    fn order(&self, fence: Fence) -> Order;
+    /// Returns an `LaunchSpec` for a new VM, under this fence.
+    fn launch_spec(&self, fence: Fence) -> LaunchSpec;
     /// Ends the guest without the driver's knowledge, like a crash.
     async fn crash(&self, vm: VmId);
     /// Hides a VM's disks from the driver, like an unmounted file system, or restores them.
-    async fn mislay(&self, vm: VmId, away: bool);
+    async fn hide_disks(&self, vm: VmId, hidden: bool);
     /// Timeout for a guest to reach a requested state.
-    fn patience(&self) -> Duration;
+    fn timeout(&self) -> Duration;
     /// Restarts the driver's process, if it has one. Guests keep running.
     async fn restart(&self) {}
 }
@@ -54,18 +54,18 @@ pub struct Failure {
 /// # Errors
 /// The first case that fails.
 pub async fn run(fixture: &dyn Fixture) -> Result<(), Failure> {
-    let cases: [(&'static str, Outcome<'_>); 11] = [
-        ("the full lifecycle", Box::pin(whole_life(fixture))),
+    let cases: [(&'static str, CaseFuture<'_>); 11] = [
+        ("the full lifecycle", Box::pin(lifecycle(fixture))),
         ("every call may be repeated", Box::pin(repeated(fixture))),
         ("a lower fence is refused", Box::pin(fenced(fixture))),
-        ("a crash is observed", Box::pin(crash_seen(fixture))),
+        ("a crash is observed", Box::pin(crash_is_observed(fixture))),
         ("calls on a missing instance", Box::pin(absent(fixture))),
-        ("release from every state", Box::pin(release_anywhere(fixture))),
-        ("guests outlive their driver", Box::pin(outlived(fixture))),
+        ("release from every state", Box::pin(release_in_every_state(fixture))),
+        ("guests outlive their driver", Box::pin(survives_restart(fixture))),
         ("a host has one owner", Box::pin(storage::owned(fixture))),
-        ("disks are orphaned", Box::pin(storage::set_aside(fixture))),
+        ("disks are orphaned", Box::pin(storage::orphaned(fixture))),
         ("missing disks are not recreated", Box::pin(storage::missing(fixture))),
-        ("disks change while the guest runs", Box::pin(disks::changed(fixture))),
+        ("disks change while the guest runs", Box::pin(disks::reconfigured(fixture))),
     ];
     for (case, outcome) in cases {
         outcome.await.map_err(|problem| Failure { case, problem })?;
@@ -73,23 +73,23 @@ pub async fn run(fixture: &dyn Fixture) -> Result<(), Failure> {
     Ok(())
 }
 
-type Outcome<'a> = std::pin::Pin<Box<dyn Future<Output = Result<(), String>> + Send + 'a>>;
+type CaseFuture<'a> = std::pin::Pin<Box<dyn Future<Output = Result<(), String>> + Send + 'a>>;
 
 fn fence(index: u64) -> Fence {
     Fence::new(1, index)
 }
 
 /// Whether the host is a provider's zone. Rented machines run as soon as they are created, and include their disks.
-fn rents(driver: &dyn Driver) -> bool {
+fn is_cloud(driver: &dyn Driver) -> bool {
     driver.market().is_some()
 }
 
 /// The expected state after `prepare`.
-fn made(driver: &dyn Driver) -> Observed {
-    if rents(driver) { Observed::Running } else { Observed::Ready }
+fn prepared_state(driver: &dyn Driver) -> Observed {
+    if is_cloud(driver) { Observed::Running } else { Observed::Ready }
 }
 
-async fn can(driver: &dyn Driver, capability: Capability) -> Result<bool, String> {
+async fn supports(driver: &dyn Driver, capability: Capability) -> Result<bool, String> {
     Ok(!ok(driver.lacks().await)?.contains(&capability))
 }
 
@@ -99,7 +99,7 @@ async fn await_instance(
     vm: VmId,
     expected: impl Fn(Observed) -> bool + Send,
 ) -> Result<(), String> {
-    let deadline = tokio::time::Instant::now() + fixture.patience();
+    let deadline = tokio::time::Instant::now() + fixture.timeout();
     loop {
         let seen = match fixture.driver().observe(vm).await {
             Ok(seen) if expected(seen.observed) => return Ok(()),
@@ -107,7 +107,7 @@ async fn await_instance(
             seen => seen.map(|seen| seen.observed),
         };
         if tokio::time::Instant::now() > deadline {
-            return Err(format!("the instance is {seen:?} after {:?}", fixture.patience()));
+            return Err(format!("the instance is {seen:?} after {:?}", fixture.timeout()));
         }
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
@@ -115,31 +115,35 @@ async fn await_instance(
 
 /// Repeats the shutdown request until the guest has ended. A booting guest misses the request, and a rebooting one
 /// refuses it.
-async fn shut_down(fixture: &dyn Fixture, order: &Order) -> Result<(), String> {
-    let deadline = tokio::time::Instant::now() + fixture.patience();
+async fn shut_down(fixture: &dyn Fixture, launch: &LaunchSpec) -> Result<(), String> {
+    let deadline = tokio::time::Instant::now() + fixture.timeout();
     while tokio::time::Instant::now() < deadline {
-        match fixture.driver().shutdown(order.vm, order.fence).await {
+        match fixture.driver().shutdown(launch.vm, launch.fence).await {
             Err(error) if error.kind == ErrorKind::Conflict => {}
-            answer => ok(answer)?,
+            result => ok(result)?,
         }
         for _ in 0..20 {
-            let seen = ok(fixture.driver().observe(order.vm).await)?.observed;
+            let seen = ok(fixture.driver().observe(launch.vm).await)?.observed;
             if matches!(seen, Observed::Stopped(_)) {
                 return Ok(());
             }
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
     }
-    let said = ok(fixture.driver().console_log(order.vm, 0, 1 << 20).await)?.0;
-    let said = String::from_utf8_lossy(&said[said.len().saturating_sub(500)..]).into_owned();
-    Err(format!("the guest did not shut down in {:?}; console output: {said}", fixture.patience()))
+    let console = ok(fixture.driver().console_log(launch.vm, 0, 1 << 20).await)?.0;
+    let console =
+        String::from_utf8_lossy(&console[console.len().saturating_sub(500)..]).into_owned();
+    Err(format!(
+        "the guest did not shut down in {:?}; console output: {console}",
+        fixture.timeout()
+    ))
 }
 
 fn ok<T>(result: Result<T, DriverError>) -> Result<T, String> {
     result.map_err(|error| error.to_string())
 }
 
-fn refused<T>(result: Result<T, DriverError>, kind: ErrorKind) -> Result<(), String> {
+fn expect_error<T>(result: Result<T, DriverError>, kind: ErrorKind) -> Result<(), String> {
     match result {
         Err(error) if error.kind == kind => Ok(()),
         Err(error) => Err(format!("refused as {:?}, not {kind:?}: {error}", error.kind)),
@@ -151,19 +155,19 @@ async fn pause(driver: &dyn Driver, vm: VmId, fence: Fence) -> Result<(), Driver
     driver.pausing()?.pause(vm, fence).await
 }
 
-async fn whole_life(fixture: &dyn Fixture) -> Result<(), String> {
+async fn lifecycle(fixture: &dyn Fixture) -> Result<(), String> {
     let driver = fixture.driver();
-    let order = fixture.order(fence(1));
-    let (id, under) = (order.vm, order.fence);
-    ok(driver.prepare(&order).await)?;
-    await_instance(fixture, id, |seen| seen == made(driver)).await?;
-    ok(driver.start(&order).await)?;
+    let launch = fixture.launch_spec(fence(1));
+    let (id, under) = (launch.vm, launch.fence);
+    ok(driver.prepare(&launch).await)?;
+    await_instance(fixture, id, |seen| seen == prepared_state(driver)).await?;
+    ok(driver.start(&launch).await)?;
     await_instance(fixture, id, |seen| seen == Observed::Running).await?;
     let seen = ok(driver.observe(id).await)?;
-    if seen.generation != Some(order.generation) || seen.fence != under {
+    if seen.generation != Some(launch.generation) || seen.fence != under {
         return Err(format!("generation or fence lost: {seen:?}"));
     }
-    if can(driver, Capability::Pause).await? {
+    if supports(driver, Capability::Pause).await? {
         ok(pause(driver, id, under).await)?;
         await_instance(fixture, id, |seen| seen == Observed::Paused).await?;
     }
@@ -174,9 +178,9 @@ async fn whole_life(fixture: &dyn Fixture) -> Result<(), String> {
     if ok(driver.observe(id).await)?.reboots != 1 {
         return Err("the reboot was not counted".into());
     }
-    shut_down(fixture, &order).await?;
+    shut_down(fixture, &launch).await?;
     await_instance(fixture, id, |seen| seen == Observed::Stopped(Ended::Shutdown)).await?;
-    ok(driver.start(&order).await)?;
+    ok(driver.start(&launch).await)?;
     ok(driver.kill(id, under).await)?;
     await_instance(fixture, id, |seen| seen == Observed::Stopped(Ended::Killed)).await?;
     if ok(driver.observe(id).await)?.starts != 2 {
@@ -195,16 +199,16 @@ async fn whole_life(fixture: &dyn Fixture) -> Result<(), String> {
 
 async fn repeated(fixture: &dyn Fixture) -> Result<(), String> {
     let driver = fixture.driver();
-    let order = fixture.order(fence(1));
-    let (id, under) = (order.vm, order.fence);
+    let launch = fixture.launch_spec(fence(1));
+    let (id, under) = (launch.vm, launch.fence);
     for _ in 0..2 {
-        ok(driver.prepare(&order).await)?;
+        ok(driver.prepare(&launch).await)?;
     }
     for _ in 0..2 {
-        ok(driver.start(&order).await)?;
+        ok(driver.start(&launch).await)?;
     }
     for _ in 0..2 {
-        if can(driver, Capability::Pause).await? {
+        if supports(driver, Capability::Pause).await? {
             ok(pause(driver, id, under).await)?;
         }
     }
@@ -222,8 +226,8 @@ async fn repeated(fixture: &dyn Fixture) -> Result<(), String> {
 
 async fn fenced(fixture: &dyn Fixture) -> Result<(), String> {
     let driver = fixture.driver();
-    let new = fixture.order(fence(9));
-    let old = Order { fence: fence(8), ..new.clone() };
+    let new = fixture.launch_spec(fence(9));
+    let old = LaunchSpec { fence: fence(8), ..new.clone() };
     let id = new.vm;
     ok(driver.prepare(&new).await)?;
     let stale = [
@@ -236,72 +240,72 @@ async fn fenced(fixture: &dyn Fixture) -> Result<(), String> {
         driver.release(id, old.fence).await,
     ];
     for result in stale {
-        refused(result, ErrorKind::Fenced)?;
+        expect_error(result, ErrorKind::Fenced)?;
     }
-    if can(driver, Capability::Pause).await? {
-        refused(pause(driver, id, old.fence).await, ErrorKind::Fenced)?;
+    if supports(driver, Capability::Pause).await? {
+        expect_error(pause(driver, id, old.fence).await, ErrorKind::Fenced)?;
     }
-    await_instance(fixture, id, |seen| seen == made(driver)).await?;
+    await_instance(fixture, id, |seen| seen == prepared_state(driver)).await?;
     ok(driver.release(id, new.fence).await)?;
     // The fence outlives the instance, so that a delayed call cannot recreate it.
     for late in [old, new] {
-        refused(driver.prepare(&late).await, ErrorKind::Fenced)?;
+        expect_error(driver.prepare(&late).await, ErrorKind::Fenced)?;
     }
     Ok(())
 }
 
-async fn crash_seen(fixture: &dyn Fixture) -> Result<(), String> {
+async fn crash_is_observed(fixture: &dyn Fixture) -> Result<(), String> {
     let driver = fixture.driver();
-    let order = fixture.order(fence(1));
+    let launch = fixture.launch_spec(fence(1));
     let mut changes = driver.changes();
-    ok(driver.prepare(&order).await)?;
-    ok(driver.start(&order).await)?;
-    fixture.crash(order.vm).await;
-    if rents(driver) {
+    ok(driver.prepare(&launch).await)?;
+    ok(driver.start(&launch).await)?;
+    fixture.crash(launch.vm).await;
+    if is_cloud(driver) {
         // Providers send no events, and do not report how a guest has ended.
-        await_instance(fixture, order.vm, |seen| matches!(seen, Observed::Stopped(_))).await?;
-        return ok(driver.release(order.vm, order.fence).await);
+        await_instance(fixture, launch.vm, |seen| matches!(seen, Observed::Stopped(_))).await?;
+        return ok(driver.release(launch.vm, launch.fence).await);
     }
-    await_instance(fixture, order.vm, |seen| seen == Observed::Stopped(Ended::Crashed)).await?;
-    let told = tokio::time::timeout(fixture.patience(), async {
+    await_instance(fixture, launch.vm, |seen| seen == Observed::Stopped(Ended::Crashed)).await?;
+    let notified = tokio::time::timeout(fixture.timeout(), async {
         while let Ok(vm) = changes.recv().await {
-            if vm == order.vm {
+            if vm == launch.vm {
                 return true;
             }
         }
         false
     });
-    if !told.await.unwrap_or(false) {
+    if !notified.await.unwrap_or(false) {
         return Err("the driver sent no change event for the crash".into());
     }
-    ok(driver.release(order.vm, order.fence).await)
+    ok(driver.release(launch.vm, launch.fence).await)
 }
 
 async fn absent(fixture: &dyn Fixture) -> Result<(), String> {
     let driver = fixture.driver();
-    let order = fixture.order(fence(1));
+    let launch = fixture.launch_spec(fence(1));
     // A zone reports an unknown VM as absent only after a minute. The zone's own tests cover that.
-    if !rents(driver) {
-        await_instance(fixture, order.vm, |seen| seen == Observed::Absent).await?;
+    if !is_cloud(driver) {
+        await_instance(fixture, launch.vm, |seen| seen == Observed::Absent).await?;
     }
-    refused(driver.start(&order).await, ErrorKind::NotFound)?;
-    await_instance(fixture, order.vm, |seen| seen == Observed::Absent).await?;
-    if can(driver, Capability::Pause).await? {
-        refused(pause(driver, order.vm, order.fence).await, ErrorKind::NotFound)?;
+    expect_error(driver.start(&launch).await, ErrorKind::NotFound)?;
+    await_instance(fixture, launch.vm, |seen| seen == Observed::Absent).await?;
+    if supports(driver, Capability::Pause).await? {
+        expect_error(pause(driver, launch.vm, launch.fence).await, ErrorKind::NotFound)?;
     }
-    ok(driver.release(order.vm, order.fence).await)
+    ok(driver.release(launch.vm, launch.fence).await)
 }
 
-async fn release_anywhere(fixture: &dyn Fixture) -> Result<(), String> {
+async fn release_in_every_state(fixture: &dyn Fixture) -> Result<(), String> {
     let driver = fixture.driver();
     for stage in 0..4 {
-        let order = fixture.order(fence(1));
-        let (id, under) = (order.vm, order.fence);
-        ok(driver.prepare(&order).await)?;
+        let launch = fixture.launch_spec(fence(1));
+        let (id, under) = (launch.vm, launch.fence);
+        ok(driver.prepare(&launch).await)?;
         if stage >= 1 {
-            ok(driver.start(&order).await)?;
+            ok(driver.start(&launch).await)?;
         }
-        if stage == 2 && can(driver, Capability::Pause).await? {
+        if stage == 2 && supports(driver, Capability::Pause).await? {
             ok(pause(driver, id, under).await)?;
         }
         if stage == 3 {
@@ -314,12 +318,12 @@ async fn release_anywhere(fixture: &dyn Fixture) -> Result<(), String> {
 }
 
 /// Guests and fences survive a restart of the driver.
-async fn outlived(fixture: &dyn Fixture) -> Result<(), String> {
+async fn survives_restart(fixture: &dyn Fixture) -> Result<(), String> {
     let driver = fixture.driver();
-    let order = fixture.order(fence(9));
-    let id = order.vm;
-    ok(driver.prepare(&order).await)?;
-    ok(driver.start(&order).await)?;
+    let launch = fixture.launch_spec(fence(9));
+    let id = launch.vm;
+    ok(driver.prepare(&launch).await)?;
+    ok(driver.start(&launch).await)?;
     await_instance(fixture, id, |seen| seen == Observed::Running).await?;
     let before = ok(driver.observe(id).await)?;
     fixture.restart().await;
@@ -328,8 +332,8 @@ async fn outlived(fixture: &dyn Fixture) -> Result<(), String> {
     if after != before {
         return Err(format!("the observation changed from {before:?} to {after:?}"));
     }
-    refused(driver.kill(id, fence(8)).await, ErrorKind::Fenced)?;
-    ok(driver.kill(id, order.fence).await)?;
+    expect_error(driver.kill(id, fence(8)).await, ErrorKind::Fenced)?;
+    ok(driver.kill(id, launch.fence).await)?;
     await_instance(fixture, id, |seen| seen == Observed::Stopped(Ended::Killed)).await?;
-    ok(driver.release(id, order.fence).await)
+    ok(driver.release(id, launch.fence).await)
 }

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use ::guard::{Level, Request, Warrant};
+use ::guard::{Level, Renewal, Request};
 use async_trait::async_trait;
 
 use crate::{DriverError, ErrorKind};
@@ -12,7 +12,7 @@ use crate::{DriverError, ErrorKind};
 pub trait Guard: Send + Sync + 'static {
     /// Allows guests to execute until the deadline of a lease renewal, and ends them then. Returns the level of
     /// protection that the guard guarantees under this lease.
-    async fn hold(&self, warrant: Warrant) -> Result<Level, DriverError>;
+    async fn hold(&self, warrant: Renewal) -> Result<Level, DriverError>;
 
     /// Ends every guest at once, including those whose failover policy is to stay.
     async fn end(&self) -> Result<(), DriverError>;
@@ -34,19 +34,19 @@ impl GuardProcess {
         GuardProcess { socket }
     }
 
-    async fn ask(&self, request: Request) -> Result<String, DriverError> {
+    async fn send(&self, request: Request) -> Result<String, DriverError> {
         let socket = self.socket.clone();
-        let asked = tokio::task::spawn_blocking(move || ::guard::ask(&socket, &request));
+        let result = tokio::task::spawn_blocking(move || ::guard::send(&socket, &request));
         // Connecting to a hung guard may block forever.
-        let asked = match tokio::time::timeout(2 * ::guard::PATIENCE, asked).await {
-            Ok(asked) => asked,
+        let result = match tokio::time::timeout(2 * ::guard::TIMEOUT, result).await {
+            Ok(result) => result,
             Err(_) => return Err(DriverError::new(ErrorKind::Transient, "the guard hangs")),
         };
         let failed = |error: &dyn std::fmt::Display| {
             DriverError::new(ErrorKind::Transient, error.to_string())
         };
-        match asked {
-            Ok(Ok(said)) => Ok(said),
+        match result {
+            Ok(Ok(response)) => Ok(response),
             Ok(Err(error)) => Err(failed(&error)),
             Err(error) => Err(failed(&error)),
         }
@@ -55,17 +55,17 @@ impl GuardProcess {
 
 #[async_trait]
 impl Guard for GuardProcess {
-    async fn hold(&self, warrant: Warrant) -> Result<Level, DriverError> {
-        let said = self.ask(Request::Hold(warrant)).await?;
+    async fn hold(&self, warrant: Renewal) -> Result<Level, DriverError> {
+        let response = self.send(Request::Hold(warrant)).await?;
         // An older guard has no watchdog and reports no level.
-        Ok(if said == Level::Watchdog.as_str() { Level::Watchdog } else { Level::Guard })
+        Ok(if response == Level::Watchdog.as_str() { Level::Watchdog } else { Level::Guard })
     }
 
     async fn end(&self) -> Result<(), DriverError> {
-        self.ask(Request::End).await.map(drop)
+        self.send(Request::KillAll).await.map(drop)
     }
 
     async fn dismiss(&self, lease: u64) -> Result<(), DriverError> {
-        self.ask(Request::Dismiss(lease)).await.map(drop)
+        self.send(Request::Dismiss(lease)).await.map(drop)
     }
 }

@@ -7,10 +7,10 @@ mod adoption;
 mod capability;
 mod error;
 mod guard;
-mod measured;
+mod instrumented;
+mod launch_spec;
 mod migration;
 mod observation;
-mod order;
 
 pub mod conformance;
 pub mod metrics;
@@ -21,15 +21,15 @@ pub mod simulator;
 
 pub use adoption::{ADOPTED, Adoptable};
 pub use capability::{
-    Console, ExpectedMachine, Market, PICTURE_BYTES_MAX, Pause, Reconfigure, Screen,
+    Console, ExpectedMachine, Market, Pause, Reconfigure, SCREENSHOT_BYTES_MAX, Screen,
 };
 pub use error::{DriverError, ErrorKind};
 pub use guard::{Guard, GuardProcess};
-pub use measured::Measured;
-pub use migration::{Departure, Migration};
-pub use observation::{FOREIGN_MAX, Foreign, Halt, Inventory, Observation, Overview, Usage};
-pub use order::Order;
-pub use owner::{Aside, ORPHANS_MAX, Orphan, Owner, Ownership};
+pub use instrumented::InstrumentedDriver;
+pub use launch_spec::LaunchSpec;
+pub use migration::{Migration, OutgoingMigration};
+pub use observation::{FOREIGN_MAX, Foreign, Halt, HostObservation, Inventory, Observation, Usage};
+pub use owner::{ORPHANS_MAX, Orphan, Owner, Ownership, ReleaseRequest};
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -37,10 +37,10 @@ use std::{
 };
 
 use async_trait::async_trait;
-use capability::lacking;
+use capability::unsupported;
 use domain::{
     Fence,
-    host::{Capability, Space},
+    host::{Capability, DiskUsage},
     id::{PoolId, VmId},
     name::Name,
     vm::Cpus,
@@ -59,15 +59,15 @@ pub trait Driver: Send + Sync + 'static {
 
     /// Observes all instances. One that the result does not mention is guaranteed to be absent. Foreign domains are
     /// only counted, in [`Inventory::foreign`].
-    async fn observe_all(&self) -> Result<Overview, DriverError>;
+    async fn observe_all(&self) -> Result<HostObservation, DriverError>;
 
     /// Creates the instance's disks and definition, without starting it.
-    async fn prepare(&self, order: &Order) -> Result<(), DriverError>;
+    async fn prepare(&self, launch: &LaunchSpec) -> Result<(), DriverError>;
 
-    /// Starts the guest with the spec in `order`, if the host's guard allows guests to execute under `order.lease`.
+    /// Starts the guest with the spec in `launch`, if the host's guard allows guests to execute under `launch_spec.lease`.
     /// This is checked after the guest exists and before its first instruction, so a guard whose deadline passes in
     /// between ends the guest.
-    async fn start(&self, order: &Order) -> Result<(), DriverError>;
+    async fn start(&self, launch: &LaunchSpec) -> Result<(), DriverError>;
 
     /// Asks the guest to shut down and returns at once. The guest may ignore the request, so repeat it.
     async fn shutdown(&self, vm: VmId, fence: Fence) -> Result<(), DriverError>;
@@ -87,7 +87,11 @@ pub trait Driver: Send + Sync + 'static {
     async fn release(&self, vm: VmId, fence: Fence) -> Result<(), DriverError>;
 
     /// Like `release`, but keeps disks that a guest may have written to, as orphaned disks.
-    async fn set_aside(&self, aside: &Aside, fence: Fence) -> Result<(), DriverError>;
+    async fn release_keep_disks(
+        &self,
+        request: &ReleaseRequest,
+        fence: Fence,
+    ) -> Result<(), DriverError>;
 
     /// Lists the disks on the host that belong to no VM in `placed`, at most [`ORPHANS_MAX`].
     async fn orphans(&self, placed: &BTreeSet<VmId>) -> Result<Vec<Orphan>, DriverError>;
@@ -96,14 +100,14 @@ pub trait Driver: Send + Sync + 'static {
     async fn delete_orphan(&self, id: &str) -> Result<(), DriverError>;
 
     /// Makes `owner` the owner of everything that the driver stores, replacing any previous owner.
-    async fn own(&self, owner: &Owner) -> Result<(), DriverError>;
+    async fn set_owner(&self, owner: &Owner) -> Result<(), DriverError>;
 
     /// Lists the pools that are mounted on the host, by their local names.
     async fn pools(&self) -> Result<BTreeMap<Name, PoolId>, DriverError>;
 
     /// Returns the size and free space of the file systems that hold disks, where known.
-    async fn space(&self) -> Result<Space, DriverError> {
-        Ok(Space::default())
+    async fn space(&self) -> Result<DiskUsage, DriverError> {
+        Ok(DiskUsage::default())
     }
 
     /// Removes all of a deleted VM's disks from the pool with this name and identity. Since protocol 6, only a driver that
@@ -143,7 +147,7 @@ pub trait Driver: Send + Sync + 'static {
     }
 
     /// Describes the VM that a foreign domain, given by name or id, would become. [`Driver::prepare`] adopts it if the
-    /// `Order` says so, without interrupting the guest. Until then no call changes the domain.
+    /// `LaunchSpec` says so, without interrupting the guest. Until then no call changes the domain.
     async fn adoptable(&self, _domain: &str) -> Result<Adoptable, DriverError> {
         let message = "the driver of this host cannot adopt VMs; use `novacron vm import`";
         Err(DriverError::new(ErrorKind::Permanent, message))
@@ -151,27 +155,27 @@ pub trait Driver: Send + Sync + 'static {
 
     /// Moves instances, if this driver can.
     fn migration(&self) -> Result<&dyn Migration, DriverError> {
-        Err(lacking(Capability::Migrate))
+        Err(unsupported(Capability::Migrate))
     }
 
     /// Pauses guests, if this driver can.
     fn pausing(&self) -> Result<&dyn Pause, DriverError> {
-        Err(lacking(Capability::Pause))
+        Err(unsupported(Capability::Pause))
     }
 
     /// Gives access to serial consoles, if this driver can.
     fn console(&self) -> Result<&dyn Console, DriverError> {
-        Err(lacking(Capability::Console))
+        Err(unsupported(Capability::Console))
     }
 
     /// Changes the disks and NICs of instances, if this driver can.
     fn reconfiguring(&self) -> Result<&dyn Reconfigure, DriverError> {
-        Err(lacking(Capability::Disks))
+        Err(unsupported(Capability::Disks))
     }
 
     /// Shows the screens of guests, if this driver can.
     fn screen(&self) -> Result<&dyn Screen, DriverError> {
-        Err(lacking(Capability::Screen))
+        Err(unsupported(Capability::Screen))
     }
 
     /// Gives access to offers and prices, if the host is a provider's zone.

@@ -1,6 +1,6 @@
 //! Metrics common to all drivers.
 
-use telemetry::{Counter, Described, Histogram, Label, SECONDS};
+use telemetry::{Counter, Histogram, Label, MetricDesc, SECONDS};
 
 const DRIVER: Label = Label { name: "driver", values: "the driver's kind: `libvirt`, `simulator`" };
 const CALL: Label = Label { name: "call", values: "what a driver can be asked, about 20" };
@@ -25,4 +25,4 @@ pub(crate) static CALL_SECONDS: Histogram<2> = Histogram::new(
 );
 
 /// Descriptions of all driver metrics.
-pub static INVENTORY: &[Described] = &[CALLS.described(), CALL_SECONDS.described()];
+pub static INVENTORY: &[MetricDesc] = &[CALLS.desc(), CALL_SECONDS.desc()];

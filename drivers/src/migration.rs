@@ -4,11 +4,11 @@ use async_trait::async_trait;
 use domain::{
     Fence,
     id::VmId,
-    instance::Landing,
+    instance::MigrationEndpoint,
     operation::{CopyPolicy, Progress},
 };
 
-use crate::{DriverError, Order};
+use crate::{DriverError, LaunchSpec};
 
 /// The capability to migrate instances.
 ///
@@ -16,8 +16,8 @@ use crate::{DriverError, Order};
 /// [`crate::Driver::resume`] is called. Neither host runs it on its own initiative, whichever response is lost.
 #[async_trait]
 pub trait Migration: Send + Sync {
-    /// Prepares the target for an incoming guest: creates everything in `order` except the guest.
-    async fn receive(&self, order: &Order) -> Result<Landing, DriverError>;
+    /// Prepares the target for an incoming guest: creates everything in `launch` except the guest.
+    async fn receive(&self, launch: &LaunchSpec) -> Result<MigrationEndpoint, DriverError>;
 
     /// Migrates the guest, and returns when it has left or the migration has failed. Joins a migration that is already
     /// running. A stopped instance's disks are sent by a guest that never executes, and the instance is observed as
@@ -26,7 +26,7 @@ pub trait Migration: Send + Sync {
     /// After success the instance is observed as [`domain::instance::Ended::Migrated`], which guarantees that the guest
     /// has not executed here since the copy was complete. A guest that has arrived must be resumed before it can be
     /// sent again.
-    async fn send(&self, departure: &Departure) -> Result<(), DriverError>;
+    async fn send(&self, outgoing: &OutgoingMigration) -> Result<(), DriverError>;
 
     /// Aborts an outgoing migration. When it returns, nothing is being sent, and no [`Migration::send`] can start under
     /// a lower fence.
@@ -36,22 +36,22 @@ pub trait Migration: Send + Sync {
     async fn progress(&self, vm: VmId) -> Result<Option<Progress>, DriverError>;
 
     /// Whether the guest's agent responds; `None` if no agent is connected.
-    async fn answers(&self, vm: VmId) -> Result<Option<bool>, DriverError>;
+    async fn ping_agent(&self, vm: VmId) -> Result<Option<bool>, DriverError>;
 }
 
 /// Parameters of an outgoing migration.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Departure {
+pub struct OutgoingMigration {
     /// The VM.
     pub vm: VmId,
     /// The fence of this call.
     pub fence: Fence,
     /// The target, as returned by [`Migration::receive`].
-    pub landing: Landing,
+    pub landing: MigrationEndpoint,
     /// Limits on bandwidth, downtime and rounds.
     pub policy: CopyPolicy,
     /// Whether the instance is expected to be stopped. The call fails if its state differs.
-    pub at_rest: bool,
+    pub offline: bool,
     /// Whether the disks are in a pool that the target shares, and so are not copied.
     pub pooled: bool,
 }

@@ -79,18 +79,18 @@ impl std::fmt::Display for Halt {
 impl Observation {
     /// A message for users if the hypervisor paused the guest on its own.
     #[must_use]
-    pub fn standstill(&self) -> Option<String> {
+    pub fn halt_message(&self) -> Option<String> {
         self.halted.map(|halt| format!("the guest is paused: {halt}"))
     }
 }
 
 /// Observations of all instances on a host.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Overview {
+pub struct HostObservation {
     /// The instances that could be observed.
     pub instances: Vec<Observation>,
     /// The instances that could not be observed, with the error. Their guests may be running.
-    pub unseen: BTreeMap<VmId, DriverError>,
+    pub errors: BTreeMap<VmId, DriverError>,
 }
 
 /// A guest's resource usage since its start.

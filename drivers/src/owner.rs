@@ -10,7 +10,7 @@ use std::{
 use domain::id::{ClusterId, HostId, VmId};
 use serde::{Deserialize, Serialize};
 
-const MARK: &str = "owner.json";
+const OWNER_FILE: &str = "owner.json";
 
 /// A host of a cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -25,7 +25,7 @@ pub struct Owner {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ownership {
     /// The driver has no directory: all its state ends with its process.
-    Nothing,
+    Stateless,
     /// The directory has no `owner.json`. It is new, not mounted, or was used only by an older release.
     Unmarked,
     /// The directory belongs to this owner.
@@ -37,7 +37,7 @@ pub enum Ownership {
 /// # Errors
 /// If `owner.json` cannot be read or parsed. A missing file is no error.
 pub fn read(directory: &Path) -> Result<Ownership> {
-    let path = directory.join(MARK);
+    let path = directory.join(OWNER_FILE);
     match std::fs::read(&path) {
         Ok(text) => serde_json::from_slice(&text).map(Ownership::Marked).map_err(|error| {
             let message = format!("{} is damaged, remove it: {error}", path.display());
@@ -53,7 +53,7 @@ pub fn read(directory: &Path) -> Result<Ownership> {
 /// # Errors
 /// If `owner.json` cannot be written.
 pub fn write(directory: &Path, owner: &Owner) -> Result<()> {
-    let path = directory.join(MARK);
+    let path = directory.join(OWNER_FILE);
     let temporary = path.with_extension("tmp");
     let mut file = File::create(&temporary)?;
     file.write_all(&serde_json::to_vec(owner)?)?;
@@ -64,7 +64,7 @@ pub fn write(directory: &Path, owner: &Owner) -> Result<()> {
 
 /// An instance to remove while its disks are kept as orphaned disks.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Aside {
+pub struct ReleaseRequest {
     /// The VM.
     pub vm: VmId,
     /// The VM's project; empty if the cluster does not know the VM.
@@ -72,7 +72,7 @@ pub struct Aside {
     /// The VM's name; empty if the cluster does not know the VM.
     pub name: String,
     /// The reason for the removal, shown to users.
-    pub why: String,
+    pub reason: String,
 }
 
 /// Disks on a host that belong to none of its cluster's instances.
@@ -92,7 +92,8 @@ pub struct Orphan {
     /// When they were orphaned, Unix milliseconds. 0: the instance has not been removed.
     pub since_wall_ms: u64,
     /// The reason, shown to users.
-    pub why: String,
+    #[serde(rename = "why")]
+    pub reason: String,
     /// Whether the guest is running. It is not ended automatically, because it may still be needed.
     pub running: bool,
 }
@@ -137,10 +138,10 @@ mod tests {
             assert_eq!(read(directory).unwrap(), Ownership::Marked(owner));
         }
         // Fields from a newer release are ignored.
-        let text = std::fs::read_to_string(directory.join(MARK)).unwrap();
-        std::fs::write(directory.join(MARK), text.replacen('{', "{\"more\":1,", 1)).unwrap();
+        let text = std::fs::read_to_string(directory.join(OWNER_FILE)).unwrap();
+        std::fs::write(directory.join(OWNER_FILE), text.replacen('{', "{\"more\":1,", 1)).unwrap();
         assert!(matches!(read(directory).unwrap(), Ownership::Marked(_)));
-        std::fs::write(directory.join(MARK), "{").unwrap();
+        std::fs::write(directory.join(OWNER_FILE), "{").unwrap();
         assert!(read(directory).unwrap_err().to_string().contains("remove it"));
     }
 

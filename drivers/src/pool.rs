@@ -9,22 +9,22 @@ use std::{
 use domain::id::{PoolId, VmId, VolumeId};
 use newtype_uuid::GenericUuid;
 
-const MARK: &str = "novacron-pool";
+const ID_FILE: &str = "novacron-pool";
 
 /// Makes a directory a pool and returns its id. An existing pool keeps its id.
 ///
 /// # Errors
 /// If the directory cannot be written.
-pub fn make(directory: &Path) -> Result<PoolId> {
+pub fn create(directory: &Path) -> Result<PoolId> {
     let id = PoolId::from_untyped_uuid(uuid::Uuid::now_v7());
-    let draft = directory.join(format!("{MARK}.{id}"));
-    let mut file = std::fs::File::create_new(&draft)?;
+    let temporary = directory.join(format!("{ID_FILE}.{id}"));
+    let mut file = std::fs::File::create_new(&temporary)?;
     writeln!(file, "{id}")?;
     file.sync_all()?;
     // If two processes race, the first link wins.
-    let made = std::fs::hard_link(&draft, directory.join(MARK));
-    std::fs::remove_file(&draft)?;
-    match made {
+    let linked = std::fs::hard_link(&temporary, directory.join(ID_FILE));
+    std::fs::remove_file(&temporary)?;
+    match linked {
         Err(error) if error.kind() != ErrorKind::AlreadyExists => Err(error),
         Ok(()) | Err(_) => identity(directory),
     }
@@ -35,8 +35,8 @@ pub fn make(directory: &Path) -> Result<PoolId> {
 /// # Errors
 /// [`ErrorKind::NotFound`] if the directory is not a pool, for example because it is not mounted.
 pub fn identity(directory: &Path) -> Result<PoolId> {
-    let text = std::fs::read_to_string(directory.join(MARK))?;
-    let damaged = |_| Error::new(ErrorKind::InvalidData, format!("its file {MARK} is damaged"));
+    let text = std::fs::read_to_string(directory.join(ID_FILE))?;
+    let damaged = |_| Error::new(ErrorKind::InvalidData, format!("its file {ID_FILE} is damaged"));
     text.trim().parse().map_err(damaged)
 }
 
@@ -48,8 +48,8 @@ pub fn directory_of(pool: &Path, vm: VmId, copy: u64) -> PathBuf {
 
 /// The directory for one copy of a volume, in a pool or in a host's directory.
 #[must_use]
-pub fn directory_of_volume(place: &Path, volume: VolumeId, copy: u64) -> PathBuf {
-    place.join("volumes").join(numbered(&volume.to_string(), copy))
+pub fn directory_of_volume(root: &Path, volume: VolumeId, copy: u64) -> PathBuf {
+    root.join("volumes").join(numbered(&volume.to_string(), copy))
 }
 
 fn numbered(name: &str, copy: u64) -> String {
@@ -67,11 +67,11 @@ mod tests {
     fn a_directory_is_a_pool_once_it_was_made_one() {
         let directory = tempfile::tempdir().unwrap();
         assert_eq!(identity(directory.path()).unwrap_err().kind(), ErrorKind::NotFound);
-        let id = make(directory.path()).unwrap();
-        assert_eq!(make(directory.path()).unwrap(), id);
+        let id = create(directory.path()).unwrap();
+        assert_eq!(create(directory.path()).unwrap(), id);
         assert_eq!(identity(directory.path()).unwrap(), id);
         assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), 1);
-        std::fs::write(directory.path().join(MARK), "?").unwrap();
+        std::fs::write(directory.path().join(ID_FILE), "?").unwrap();
         assert_eq!(identity(directory.path()).unwrap_err().kind(), ErrorKind::InvalidData);
     }
 }

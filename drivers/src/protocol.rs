@@ -3,9 +3,9 @@
 
 mod client;
 mod foreign;
-mod holdings;
 mod machine;
 mod server;
+mod storage;
 
 pub use client::RemoteDriver;
 pub use server::serve;
@@ -14,10 +14,10 @@ use std::sync::Arc;
 
 use domain::{
     Fence, codec,
-    disk::{Disks, Layer, Plugged},
+    disk::{AttachedVolume, Disks, Layer},
     id::{Digest, VmId},
     image::Image,
-    instance::{Ended, Landing, Observed},
+    instance::{Ended, MigrationEndpoint, Observed},
     label::Labels,
     name::Name,
     operation::CopyPolicy,
@@ -26,7 +26,7 @@ use domain::{
 use proto::driver as pb;
 use tonic::Status;
 
-use crate::{Departure, DriverError, ErrorKind, Halt, Observation, Order};
+use crate::{DriverError, ErrorKind, Halt, LaunchSpec, Observation, OutgoingMigration};
 
 /// The version this program speaks.
 pub const PROTOCOL: u32 = 5;
@@ -42,21 +42,21 @@ fn status(error: &DriverError) -> Status {
 }
 
 /// Converts a gRPC status. One without a kind is a transport error, so the call may have taken effect.
-fn failure(status: &Status) -> DriverError {
+fn from_status(status: &Status) -> DriverError {
     if status.code() == tonic::Code::Unimplemented {
         let message = "the host's driver does not support this; if it is an older version, restart the node to replace it";
-        return protocol(message);
+        return protocol_error(message);
     }
     let kind = status.metadata().get(KIND).and_then(|kind| kind.to_str().ok());
-    DriverError::new(kind_named(kind.unwrap_or_default()), status.message())
+    DriverError::new(parse_kind(kind.unwrap_or_default()), status.message())
 }
 
-fn kind_named(name: &str) -> ErrorKind {
+fn parse_kind(name: &str) -> ErrorKind {
     let kind = ErrorKind::ALL.into_iter().find(|kind| kind.as_str() == name);
     kind.unwrap_or(ErrorKind::Ambiguous)
 }
 
-fn protocol(what: impl std::fmt::Display) -> DriverError {
+fn protocol_error(what: impl std::fmt::Display) -> DriverError {
     DriverError::new(ErrorKind::Protocol, what.to_string())
 }
 
@@ -75,7 +75,7 @@ const fn observed_name(observed: Observed) -> &'static str {
     }
 }
 
-fn observed_named(name: &str) -> Option<Observed> {
+fn parse_observed(name: &str) -> Option<Observed> {
     let all = [
         Observed::Absent,
         Observed::Ready,
@@ -92,10 +92,10 @@ fn observed_named(name: &str) -> Option<Observed> {
 }
 
 fn vm(text: &str) -> Result<VmId, DriverError> {
-    text.parse().map_err(protocol)
+    text.parse().map_err(protocol_error)
 }
 
-fn write_earlier(volume: &Plugged) -> Option<(String, pb::Layers)> {
+fn write_earlier(volume: &AttachedVolume) -> Option<(String, pb::Layers)> {
     let numbers: Vec<_> = volume.earlier.iter().map(|layer| layer.as_u64()).collect();
     (!numbers.is_empty()).then(|| (volume.volume.to_string(), pb::Layers { numbers }))
 }
@@ -104,7 +104,7 @@ fn read_disks(order: &pb::Order) -> Result<Disks, DriverError> {
     if order.disks.is_empty() {
         return Ok(Disks::default());
     }
-    let mut disks: Disks = codec::decode(&order.disks).map_err(protocol)?;
+    let mut disks: Disks = codec::decode(&order.disks).map_err(protocol_error)?;
     for volume in &mut disks.volumes {
         if let Some(layers) = order.earlier_layers.get(&volume.volume.to_string()) {
             volume.earlier = layers.numbers.iter().copied().map(Layer::from_u64).collect();
@@ -114,7 +114,7 @@ fn read_disks(order: &pb::Order) -> Result<Disks, DriverError> {
 }
 
 /// Encodes an `Order`. Clears the fields that no driver needs, because an older driver rejects unknown fields.
-fn write_order(order: &Order) -> pb::Order {
+fn write_order(order: &LaunchSpec) -> pb::Order {
     let spec = VmSpec {
         labels: Labels::new(),
         placement: PlacementRules::default(),
@@ -131,7 +131,7 @@ fn write_order(order: &Order) -> pb::Order {
         generation: order.generation,
         reboots: order.reboots,
         pool: order.pool.map(|pool| pool.to_string()).unwrap_or_default(),
-        disks_made: order.disks_made,
+        disks_made: order.disks_created,
         disks: if order.disks == Disks::default() {
             Vec::new().into()
         } else {
@@ -148,7 +148,7 @@ fn write_order(order: &Order) -> pb::Order {
     }
 }
 
-fn write_departure(departure: &Departure) -> pb::Departure {
+fn write_departure(departure: &OutgoingMigration) -> pb::Departure {
     pb::Departure {
         vm: departure.vm.to_string(),
         fence: departure.fence.as_u64(),
@@ -160,16 +160,16 @@ fn write_departure(departure: &Departure) -> pb::Departure {
         rounds_max: departure.policy.rounds_max,
         connections: departure.policy.connections.into(),
         stalled_downtime_ms: departure.policy.stalled_downtime_ms,
-        at_rest: departure.at_rest,
+        at_rest: departure.offline,
         pooled: departure.pooled,
     }
 }
 
-fn read_departure(departure: pb::Departure) -> Result<Departure, DriverError> {
-    Ok(Departure {
+fn read_departure(departure: pb::Departure) -> Result<OutgoingMigration, DriverError> {
+    Ok(OutgoingMigration {
         vm: vm(&departure.vm)?,
         fence: Fence::from_u64(departure.fence),
-        landing: Landing { address: departure.address, definition: departure.definition },
+        landing: MigrationEndpoint { address: departure.address, definition: departure.definition },
         policy: CopyPolicy {
             bandwidth_mib_s: departure.bandwidth_mib_s,
             downtime_ms: departure.downtime_ms,
@@ -178,7 +178,7 @@ fn read_departure(departure: pb::Departure) -> Result<Departure, DriverError> {
             rounds_max: departure.rounds_max,
             stalled_downtime_ms: departure.stalled_downtime_ms,
         },
-        at_rest: departure.at_rest,
+        offline: departure.at_rest,
         pooled: departure.pooled,
     })
 }
@@ -187,69 +187,69 @@ fn path_text(path: &std::path::Path) -> String {
     path.to_string_lossy().into_owned()
 }
 
-fn read_order(order: &pb::Order) -> Result<Order, DriverError> {
-    let name = |text: &str| Name::new(text).map_err(protocol);
+fn read_order(order: &pb::Order) -> Result<LaunchSpec, DriverError> {
+    let name = |text: &str| Name::new(text).map_err(protocol_error);
     let file = |(sha256, path): (&String, &String)| {
         let digest =
-            Digest::from_hex(sha256).ok_or_else(|| protocol(format!("file {sha256:?}")))?;
+            Digest::from_hex(sha256).ok_or_else(|| protocol_error(format!("file {sha256:?}")))?;
         Ok((digest, path.into()))
     };
-    Ok(Order {
+    Ok(LaunchSpec {
         vm: vm(&order.vm)?,
         fence: Fence::from_u64(order.fence),
         lease: Fence::from_u64(order.lease),
         project: name(&order.project)?,
         isolated: order.isolated,
         name: name(&order.name)?,
-        spec: Arc::new(codec::decode(&order.spec).map_err(protocol)?),
+        spec: Arc::new(codec::decode(&order.spec).map_err(protocol_error)?),
         generation: order.generation,
         reboots: order.reboots,
         pool: match order.pool.as_str() {
             "" => None,
-            pool => Some(pool.parse().map_err(protocol)?),
+            pool => Some(pool.parse().map_err(protocol_error)?),
         },
         rental: None,
-        disks_made: order.disks_made,
+        disks_created: order.disks_made,
         disks: read_disks(order)?,
         macs: order
             .macs
             .iter()
-            .map(|mac| mac.parse().map_err(protocol))
+            .map(|mac| mac.parse().map_err(protocol_error))
             .collect::<Result<_, _>>()?,
         seeded: order.seeded,
-        image: std::sync::Arc::new(codec::decode(&order.image).map_err(protocol)?),
+        image: std::sync::Arc::new(codec::decode(&order.image).map_err(protocol_error)?),
         files: order.files.iter().map(file).collect::<Result<_, DriverError>>()?,
     })
 }
 
-fn write_observation(seen: &Observation) -> pb::Observation {
+fn write_observation(observation: &Observation) -> pb::Observation {
     pb::Observation {
-        vm: seen.vm.to_string(),
-        fence: seen.fence.as_u64(),
-        body: observed_name(seen.observed).to_owned(),
-        generation: seen.generation,
-        reboots: seen.reboots,
-        starts: seen.starts,
-        changes: seen.changes,
-        frozen: seen.frozen.as_u64(),
-        halted: seen.halted.map(Halt::as_str).unwrap_or_default().to_owned(),
+        vm: observation.vm.to_string(),
+        fence: observation.fence.as_u64(),
+        body: observed_name(observation.observed).to_owned(),
+        generation: observation.generation,
+        reboots: observation.reboots,
+        starts: observation.starts,
+        changes: observation.changes,
+        frozen: observation.frozen.as_u64(),
+        halted: observation.halted.map(Halt::as_str).unwrap_or_default().to_owned(),
     }
 }
 
-fn read_observation(seen: &pb::Observation) -> Result<Observation, DriverError> {
-    let observed =
-        observed_named(&seen.body).ok_or_else(|| protocol(format!("body {:?}", seen.body)))?;
+fn read_observation(observation: &pb::Observation) -> Result<Observation, DriverError> {
+    let observed = parse_observed(&observation.body)
+        .ok_or_else(|| protocol_error(format!("body {:?}", observation.body)))?;
     Ok(Observation {
-        vm: vm(&seen.vm)?,
-        fence: Fence::from_u64(seen.fence),
+        vm: vm(&observation.vm)?,
+        fence: Fence::from_u64(observation.fence),
         observed,
-        generation: seen.generation,
-        reboots: seen.reboots,
-        starts: seen.starts,
-        changes: seen.changes,
-        frozen: Layer::from_u64(seen.frozen),
+        generation: observation.generation,
+        reboots: observation.reboots,
+        starts: observation.starts,
+        changes: observation.changes,
+        frozen: Layer::from_u64(observation.frozen),
         // An unknown reason from a newer driver is dropped; the guest is still reported as paused.
-        halted: Halt::ALL.into_iter().find(|halt| halt.as_str() == seen.halted),
+        halted: Halt::ALL.into_iter().find(|halt| halt.as_str() == observation.halted),
     })
 }
 
@@ -265,7 +265,7 @@ mod tests {
     fn an_order_has_nothing_that_only_newer_drivers_read() {
         let name = Name::new("web").unwrap();
         let mut spec = VmSpec::new(name.clone(), 1, 64);
-        let order = |spec: &VmSpec, disk_mib| Order {
+        let order = |spec: &VmSpec, disk_mib| LaunchSpec {
             vm: TypedUuid::from_untyped_uuid(uuid::Uuid::nil()),
             fence: Revision::new(1, 2),
             lease: Revision::new(1, 2),
@@ -287,14 +287,14 @@ mod tests {
             }),
             pool: None,
             rental: None,
-            disks_made: false,
+            disks_created: false,
             disks: Disks::default(),
             macs: Vec::new(),
             seeded: false,
             files: Default::default(),
         };
         // Older drivers skip unknown protobuf fields.
-        let write = |order: &Order| pb::Order { machine: None, ..write_order(order) };
+        let write = |order: &LaunchSpec| pb::Order { machine: None, ..write_order(order) };
         let plain = write(&order(&spec, 0));
         let key = LabelKey::new("app.kubernetes.io/name").unwrap();
         spec.labels.insert(key.clone(), "web".to_owned());

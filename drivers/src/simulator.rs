@@ -16,7 +16,7 @@ mod world;
 
 pub use faults::{Call, Faults};
 pub use link::{Links, Wire, receive_guest};
-pub use record::{Execution, Places, Record, lose_power, records};
+pub use record::{Execution, Record, StateDirectories, lose_power, records};
 
 use std::{
     collections::BTreeMap,
@@ -37,11 +37,11 @@ use newtype_uuid::GenericUuid;
 use tokio::net::TcpListener;
 
 use crate::{DriverError, ErrorKind};
-use guard::Held;
+use guard::GuardLease;
 use migration::Shared;
 use random::Random;
-use record::{Found, Records};
-use world::{Domain, World};
+use record::{LoadedState, Records};
+use world::{Domain, HostState};
 
 /// The configuration of a simulated host.
 #[derive(Clone, Debug)]
@@ -109,27 +109,32 @@ impl Simulator {
     /// A host that has just booted.
     #[must_use]
     pub fn new(options: Options, boot: BootId) -> Simulator {
-        Simulator::with(options, boot, World::default())
+        Simulator::with(options, boot, HostState::default())
     }
 
     /// Opens a host from its records.
     ///
     /// # Errors
     /// If the records cannot be read.
-    pub fn open(options: Options, boot: BootId, places: Places) -> io::Result<Simulator> {
-        let Found { records, domains, fences, held, orphans } = Records::open(places)?;
+    pub fn open(
+        options: Options,
+        boot: BootId,
+        directories: StateDirectories,
+    ) -> io::Result<Simulator> {
+        let LoadedState { records, domains, fences, held, orphans } = Records::open(directories)?;
         let records = Some(records);
         // An external guard admits no guest before it has received a lease.
-        let held = held.or_else(|| options.guard.as_ref().map(|_| Held::default()));
-        let mut world = World { domains, fences, held, orphans, records, ..World::default() };
+        let held = held.or_else(|| options.guard.as_ref().map(|_| GuardLease::default()));
+        let mut world =
+            HostState { domains, fences, held, orphans, records, ..HostState::default() };
         world.expire();
         Ok(Simulator::with(options, boot, world))
     }
 
-    fn with(options: Options, boot: BootId, world: World) -> Simulator {
+    fn with(options: Options, boot: BootId, world: HostState) -> Simulator {
         // The foreign guest's id differs for each boot.
         let foreign = options.foreign.then(|| VmId::from_untyped_uuid(boot.into_untyped_uuid()));
-        let world = World { foreign, ..world };
+        let world = HostState { foreign, ..world };
         let random = Mutex::new(Random::new(options.seed));
         let booted = Instant::now();
         let shared = Shared::new(options.address.clone(), boot, world);
@@ -148,7 +153,7 @@ impl Simulator {
     }
 
     /// Ends the guests if the guard's deadline has passed, as a real guard does on its own.
-    pub fn look_at_the_time(&self) {
+    pub fn check_deadline(&self) {
         lock(&self.shared.world).expire();
     }
 
@@ -168,13 +173,13 @@ impl Simulator {
     }
 
     /// Changes a guest's state without a call, as a crash or a shutdown from inside does.
-    pub fn befall(&self, vm: VmId, observed: Observed) {
+    pub fn force_state(&self, vm: VmId, observed: Observed) {
         {
             let mut world = lock(&self.shared.world);
             if let Some(domain) = world.domains.get_mut(&vm) {
                 domain.state = observed;
             }
-            world.keep(vm, None);
+            world.persist(vm, None);
         }
         let _ = self.shared.changes.send(vm);
     }
@@ -184,25 +189,25 @@ impl Simulator {
         let mut world = lock(&self.shared.world);
         world.expire();
         let runs = |domain: &&Domain| domain.executes();
-        let doomed = world.domains.iter().filter(|(_, domain)| runs(domain)).map(|(vm, _)| *vm);
-        let doomed: Vec<VmId> = doomed.collect();
-        for vm in &doomed {
+        let crashed = world.domains.iter().filter(|(_, domain)| runs(domain)).map(|(vm, _)| *vm);
+        let crashed: Vec<VmId> = crashed.collect();
+        for vm in &crashed {
             if let Some(domain) = world.domains.get_mut(vm) {
                 domain.state = Observed::Stopped(Ended::Crashed);
             }
-            world.keep(*vm, None);
+            world.persist(*vm, None);
         }
         drop(world);
-        doomed.iter().for_each(|vm| drop(self.shared.changes.send(*vm)));
-        doomed.len()
+        crashed.iter().for_each(|vm| drop(self.shared.changes.send(*vm)));
+        crashed.len()
     }
 
     /// Removes a domain without a call, as an admin with a shell on the host could.
-    pub fn vanish(&self, vm: VmId) {
+    pub fn remove_domain(&self, vm: VmId) {
         {
             let mut world = lock(&self.shared.world);
             world.domains.remove(&vm);
-            world.keep(vm, None);
+            world.persist(vm, None);
         }
         let _ = self.shared.changes.send(vm);
     }
@@ -214,12 +219,12 @@ impl Simulator {
         call: Call,
         vm: VmId,
         fence: Fence,
-        effect: impl FnOnce(&mut World) -> Result<T, DriverError> + Send + 'static,
+        effect: impl FnOnce(&mut HostState) -> Result<T, DriverError> + Send + 'static,
     ) -> Result<T, DriverError> {
         let latency = Duration::from_millis(self.latency_ms());
-        let fault = self.faults().take(call).or_else(|| self.chance());
+        let fault = self.faults().take(call).or_else(|| self.random_fault());
         let shared = self.shared.clone();
-        let carried_out = tokio::spawn(async move {
+        let task = tokio::spawn(async move {
             tokio::time::sleep(latency).await;
             if let Some(kind) = fault
                 && kind != ErrorKind::Ambiguous
@@ -231,13 +236,15 @@ impl Simulator {
             world.claim(vm, fence)?;
             world.expire();
             let result = effect(&mut world);
-            world.keep(vm, Some(fence));
+            world.persist(vm, Some(fence));
             match fault {
-                Some(kind) => Err(DriverError::new(kind, format!("the response to {call:?} was lost"))),
+                Some(kind) => {
+                    Err(DriverError::new(kind, format!("the response to {call:?} was lost")))
+                }
                 None => result,
             }
         });
-        carried_out.await.unwrap_or_else(|error| {
+        task.await.unwrap_or_else(|error| {
             Err(DriverError::new(
                 ErrorKind::Ambiguous,
                 format!("{call:?} was interrupted: {error}"),
@@ -249,13 +256,13 @@ impl Simulator {
         let mut random = lock(&self.random);
         let Options { latency_ms_min, latency_ms_max, slow_per_mille, .. } = self.options;
         let is_slow = slow_per_mille > 0 && random.between(0, 999) < slow_per_mille;
-        let (least, most) = if is_slow { SLOW_MS } else { (latency_ms_min, latency_ms_max) };
-        random.between(least, most)
+        let (min, max) = if is_slow { SLOW_MS } else { (latency_ms_min, latency_ms_max) };
+        random.between(min, max)
     }
 
     /// Draws a random failure. Permanent kinds come only from [`Faults`]: at random they would fail VMs permanently and
     /// test nothing.
-    fn chance(&self) -> Option<ErrorKind> {
+    fn random_fault(&self) -> Option<ErrorKind> {
         const KINDS: [ErrorKind; 4] =
             [ErrorKind::Transient, ErrorKind::Throttled, ErrorKind::Conflict, ErrorKind::Ambiguous];
         let mut random = lock(&self.random);
@@ -269,6 +276,6 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-fn conflict(observed: Observed, wish: &str) -> DriverError {
-    DriverError::new(ErrorKind::Conflict, format!("cannot {wish} an instance that is {observed:?}"))
+fn conflict(observed: Observed, verb: &str) -> DriverError {
+    DriverError::new(ErrorKind::Conflict, format!("cannot {verb} an instance that is {observed:?}"))
 }

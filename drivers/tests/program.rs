@@ -16,21 +16,21 @@ use std::{
 
 use async_trait::async_trait;
 use domain::{Fence, id::VmId};
-use novacron_drivers::{Driver, Order, conformance, protocol::RemoteDriver};
+use novacron_drivers::{Driver, LaunchSpec, conformance, protocol::RemoteDriver};
 use tempfile::TempDir;
 
 /// Installs its dependencies on the first run.
 const EXAMPLE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../scripts/driver-example");
-const PATIENCE: Duration = Duration::from_secs(300);
+const START_TIMEOUT: Duration = Duration::from_secs(300);
 /// The example's exit code if it cannot be installed: `EX_UNAVAILABLE` of sysexits.h.
 const UNAVAILABLE: i32 = 69;
 
 /// Shell commands, run in the driver's directory, that crash the guest of $VM, hide its disks and restore them.
 const CRASH: (&str, &str) = ("CRASH", "kill -KILL $(cat instances/$VM/pid)");
-const MISLAY: (&str, &str) = ("MISLAY", "[ ! -e instances/$VM ] || mv instances/$VM away");
+const HIDE_DISKS: (&str, &str) = ("MISLAY", "[ ! -e instances/$VM ] || mv instances/$VM away");
 const RESTORE: (&str, &str) = ("RESTORE", "[ ! -e away ] || mv away instances/$VM");
 
-fn given((name, example): (&str, &str)) -> String {
+fn env_or_default((name, example): (&str, &str)) -> String {
     std::env::var(name).unwrap_or_else(|_| example.to_owned())
 }
 
@@ -53,7 +53,10 @@ impl Program {
 
     fn shell(&self, command: (&str, &str), vm: VmId) {
         let mut shell = Command::new("sh");
-        shell.args(["-c", &given(command)]).env("VM", vm.to_string()).current_dir(&self.state);
+        shell
+            .args(["-c", &env_or_default(command)])
+            .env("VM", vm.to_string())
+            .current_dir(&self.state);
         assert!(shell.status().unwrap().success(), "{command:?}");
     }
 }
@@ -64,19 +67,19 @@ fn socket(state: &TempDir) -> PathBuf {
 
 /// Starts the driver as a node does, and waits until it listens.
 fn run(state: &TempDir) -> Option<Child> {
-    let mut driver = Command::new(given(("DRIVER", EXAMPLE)));
+    let mut driver = Command::new(env_or_default(("DRIVER", EXAMPLE)));
     driver.arg("--socket").arg(socket(state)).arg("--state").arg(state.path());
     let mut driver = driver.args(["--uri", "qemu:///system"]).stdin(Stdio::null()).spawn().unwrap();
-    let begun = Instant::now();
+    let started = Instant::now();
     while UnixStream::connect(socket(state)).is_err() {
         match driver.try_wait().unwrap() {
             Some(status) if status.code() == Some(UNAVAILABLE) => return None,
             Some(status) => panic!("the driver ended with {status}"),
             None => {}
         }
-        if begun.elapsed() > PATIENCE {
+        if started.elapsed() > START_TIMEOUT {
             driver.kill().unwrap();
-            panic!("the driver does not listen after {PATIENCE:?}");
+            panic!("the driver does not listen after {START_TIMEOUT:?}");
         }
         std::thread::sleep(Duration::from_millis(50));
     }
@@ -97,19 +100,19 @@ impl conformance::Fixture for Program {
         &self.driver
     }
 
-    fn order(&self, fence: Fence) -> Order {
-        conformance::order(self.next.fetch_add(1, Ordering::Relaxed), fence)
+    fn launch_spec(&self, fence: Fence) -> LaunchSpec {
+        conformance::launch_spec(self.next.fetch_add(1, Ordering::Relaxed), fence)
     }
 
     async fn crash(&self, vm: VmId) {
         self.shell(CRASH, vm);
     }
 
-    async fn mislay(&self, vm: VmId, away: bool) {
-        self.shell(if away { MISLAY } else { RESTORE }, vm);
+    async fn hide_disks(&self, vm: VmId, hidden: bool) {
+        self.shell(if hidden { HIDE_DISKS } else { RESTORE }, vm);
     }
 
-    fn patience(&self) -> Duration {
+    fn timeout(&self) -> Duration {
         Duration::from_secs(30)
     }
 

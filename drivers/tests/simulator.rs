@@ -21,15 +21,16 @@ use domain::{
     operation::CopyPolicy,
     vm::Failover,
 };
-use guard::{Warrant, deadline, since_boot};
+use guard::{Renewal, deadline, since_boot};
 use newtype_uuid::{GenericUuid, TypedUuid, TypedUuidKind};
 use novacron_drivers::{
-    Departure, Driver, ErrorKind, Guard as _, Halt, Measured, Migration as _, Order,
-    conformance::{self, order},
+    Driver, ErrorKind, Guard as _, Halt, InstrumentedDriver, LaunchSpec, Migration as _,
+    OutgoingMigration,
+    conformance::{self, launch_spec},
     protocol::{self, RemoteDriver},
     simulator::{
-        Call, Execution, Links, Options, Places, Simulator, Wire, lose_power, receive_guest,
-        records,
+        Call, Execution, Links, Options, Simulator, StateDirectories, Wire, lose_power,
+        receive_guest, records,
     },
 };
 use tokio::net::TcpListener;
@@ -49,16 +50,16 @@ impl conformance::Fixture for Simulated {
     fn driver(&self) -> &dyn Driver {
         &self.driver
     }
-    fn order(&self, fence: Fence) -> Order {
-        order(self.next.fetch_add(1, Ordering::Relaxed), fence)
+    fn launch_spec(&self, fence: Fence) -> LaunchSpec {
+        launch_spec(self.next.fetch_add(1, Ordering::Relaxed), fence)
     }
     async fn crash(&self, vm: VmId) {
-        self.driver.befall(vm, Observed::Stopped(Ended::Crashed));
+        self.driver.force_state(vm, Observed::Stopped(Ended::Crashed));
     }
-    async fn mislay(&self, vm: VmId, away: bool) {
-        self.driver.mislay(vm, away);
+    async fn hide_disks(&self, vm: VmId, hidden: bool) {
+        self.driver.hide_disks(vm, hidden);
     }
-    fn patience(&self) -> Duration {
+    fn timeout(&self) -> Duration {
         Duration::from_secs(5)
     }
 }
@@ -84,8 +85,8 @@ async fn moves_guests() {
 }
 
 /// A host that stores its instances in files and receives guests over TCP.
-async fn apart(directory: &Path) -> Simulator {
-    let places = Places { volatile: directory.join("v"), durable: directory.join("d") };
+async fn persistent_host(directory: &Path) -> Simulator {
+    let places = StateDirectories { volatile: directory.join("v"), durable: directory.join("d") };
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = Some(listener.local_addr().unwrap().to_string());
     let driver = Simulator::open(Options { address, ..Options::default() }, id(1), places).unwrap();
@@ -94,54 +95,54 @@ async fn apart(directory: &Path) -> Simulator {
 }
 
 /// A VM's executions (whether each has ended, and its fence), and the fences that the host saw.
-fn seen(directory: &Path, order: &Order) -> (Vec<(bool, Option<u64>)>, Vec<u64>) {
+fn recorded(directory: &Path, order: &LaunchSpec) -> (Vec<(bool, Option<u64>)>, Vec<u64>) {
     let record = records(&directory.join("v")).unwrap().remove(&order.vm).unwrap();
-    let over = |it: &Execution| (it.ended_ns.is_some(), it.fence);
-    (record.executions.iter().map(over).collect(), record.fences)
+    let summary = |it: &Execution| (it.ended_ns.is_some(), it.fence);
+    (record.executions.iter().map(summary).collect(), record.fences)
 }
 
 /// Instances survive a driver restart. A power loss ends guests, but fences survive it.
 #[tokio::test]
 async fn keeps_its_instances() {
     let directory = tempfile::tempdir().unwrap();
-    let order = order(1, Fence::from_u64(5));
-    let driver = apart(directory.path()).await;
+    let order = launch_spec(1, Fence::from_u64(5));
+    let driver = persistent_host(directory.path()).await;
     driver.prepare(&order).await.unwrap();
     driver.start(&order).await.unwrap();
-    assert_eq!(seen(directory.path(), &order), (vec![(false, Some(5))], vec![5]));
+    assert_eq!(recorded(directory.path(), &order), (vec![(false, Some(5))], vec![5]));
     drop(driver);
 
-    let driver = apart(directory.path()).await;
+    let driver = persistent_host(directory.path()).await;
     assert_eq!(driver.observe(order.vm).await.unwrap().observed, Observed::Running);
     driver.kill(order.vm, Fence::from_u64(6)).await.unwrap();
-    driver.start(&Order { fence: Fence::from_u64(6), ..order.clone() }).await.unwrap();
+    driver.start(&LaunchSpec { fence: Fence::from_u64(6), ..order.clone() }).await.unwrap();
     drop(driver);
     lose_power(&directory.path().join("v")).unwrap();
 
-    let driver = apart(directory.path()).await;
+    let driver = persistent_host(directory.path()).await;
     let found = driver.observe(order.vm).await.unwrap();
     assert_eq!(found.observed, Observed::Stopped(Ended::Crashed));
     assert_eq!(driver.start(&order).await.unwrap_err().kind, ErrorKind::Fenced);
     let ended = vec![(true, Some(5)), (true, Some(6))];
-    assert_eq!(seen(directory.path(), &order), (ended, vec![5, 6]));
+    assert_eq!(recorded(directory.path(), &order), (ended, vec![5, 6]));
 }
 
 /// Starts a guest under a short lease. Also returns the guard's deadline.
-async fn guarded(directory: &Path) -> (Simulator, Order, Duration) {
-    let mut order = order(1, Fence::from_u64(5));
+async fn guarded(directory: &Path) -> (Simulator, LaunchSpec, Duration) {
+    let mut order = launch_spec(1, Fence::from_u64(5));
     Arc::make_mut(&mut order.spec).failover = Failover::Rebuild;
     order.lease = Fence::from_u64(4);
-    let driver = apart(directory).await;
+    let driver = persistent_host(directory).await;
     let ttl = Duration::from_secs(6);
-    let warrant = Warrant { lease: 4, asked: since_boot(), ttl };
+    let warrant = Renewal { lease: 4, requested_at: since_boot(), ttl };
     driver.hold(warrant).await.unwrap();
     driver.prepare(&order).await.unwrap();
     driver.start(&order).await.unwrap();
-    (driver, order, deadline(warrant.asked, ttl))
+    (driver, order, deadline(warrant.requested_at, ttl))
 }
 
 /// When the guest's first execution ended.
-fn ended_ns(directory: &Path, order: &Order) -> u128 {
+fn ended_ns(directory: &Path, order: &LaunchSpec) -> u128 {
     let record = records(&directory.join("v")).unwrap().remove(&order.vm).unwrap();
     u128::from(record.executions[0].ended_ns.unwrap())
 }
@@ -154,7 +155,7 @@ async fn is_guarded_while_its_driver_is_gone() {
     drop(driver);
     tokio::time::sleep(until.saturating_sub(since_boot()) + Duration::from_millis(50)).await;
     assert_eq!(ended_ns(directory.path(), &order), until.as_nanos());
-    let driver = apart(directory.path()).await;
+    let driver = persistent_host(directory.path()).await;
     let found = driver.observe(order.vm).await.unwrap();
     assert_eq!(found.observed, Observed::Stopped(Ended::Crashed));
     assert_eq!(ended_ns(directory.path(), &order), until.as_nanos());
@@ -176,7 +177,7 @@ async fn is_guarded_before_its_power_fails() {
 async fn moves_guests_between_processes() {
     let directories = [tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap()];
     let fixture = async |directory: &tempfile::TempDir| Simulated {
-        driver: apart(directory.path()).await,
+        driver: persistent_host(directory.path()).await,
         next: AtomicU64::new(1),
     };
     let (from, to) = (fixture(&directories[0]).await, fixture(&directories[1]).await);
@@ -189,14 +190,14 @@ struct Node(AtomicU64);
 
 #[async_trait]
 impl Links for Node {
-    async fn to(&self, boot: BootId) -> io::Result<Option<Box<dyn Wire>>> {
+    async fn connect(&self, boot: BootId) -> io::Result<Option<Box<dyn Wire>>> {
         if boot != id(1) {
             return Err(io::Error::other("it has restarted or no longer exists"));
         }
         self.0.fetch_add(1, Ordering::Relaxed);
-        let (near, far) = tokio::io::duplex(64);
-        tokio::spawn(receive_guest(Box::new(far)));
-        Ok(Some(Box::new(near)))
+        let (local, remote) = tokio::io::duplex(64);
+        tokio::spawn(receive_guest(Box::new(remote)));
+        Ok(Some(Box::new(local)))
     }
 }
 
@@ -215,15 +216,16 @@ async fn moves_guests_between_nodes() {
         (1, "the target host no longer exists"),
         (2, "cannot reach the target host: it has restarted"),
     ] {
-        let order = order(100 + boot, Fence::from_u64(1));
-        let gone = host(boot).driver;
-        let landing = gone.receive(&order).await.unwrap();
-        drop(gone);
+        let order = launch_spec(100 + boot, Fence::from_u64(1));
+        let dropped = host(boot).driver;
+        let landing = dropped.receive(&order).await.unwrap();
+        drop(dropped);
         from.driver.prepare(&order).await.unwrap();
         from.driver.start(&order).await.unwrap();
         let (vm, fence, policy) = (order.vm, order.fence, CopyPolicy::default());
-        let departure = Departure { vm, fence, landing, policy, at_rest: false, pooled: false };
-        let error = from.driver.send(&departure).await.unwrap_err();
+        let outgoing =
+            OutgoingMigration { vm, fence, landing, policy, offline: false, pooled: false };
+        let error = from.driver.send(&outgoing).await.unwrap_err();
         assert!(error.message.contains(expected), "{error}");
         assert_eq!(from.driver.observe(vm).await.unwrap().observed, Observed::Running);
     }
@@ -233,45 +235,45 @@ async fn moves_guests_between_nodes() {
 #[tokio::test]
 async fn conforms_over_the_driver_protocol() {
     struct Remote {
-        near: Arc<Simulator>,
-        far: Measured,
+        local: Arc<Simulator>,
+        remote: InstrumentedDriver,
         next: AtomicU64,
     }
     #[async_trait]
     impl conformance::Fixture for Remote {
         fn driver(&self) -> &dyn Driver {
-            &self.far
+            &self.remote
         }
-        fn order(&self, fence: Fence) -> Order {
-            order(self.next.fetch_add(1, Ordering::Relaxed), fence)
+        fn launch_spec(&self, fence: Fence) -> LaunchSpec {
+            launch_spec(self.next.fetch_add(1, Ordering::Relaxed), fence)
         }
         async fn crash(&self, vm: VmId) {
-            self.near.befall(vm, Observed::Stopped(Ended::Crashed));
+            self.local.force_state(vm, Observed::Stopped(Ended::Crashed));
         }
-        async fn mislay(&self, vm: VmId, away: bool) {
-            self.near.mislay(vm, away);
+        async fn hide_disks(&self, vm: VmId, hidden: bool) {
+            self.local.hide_disks(vm, hidden);
         }
-        fn patience(&self) -> Duration {
+        fn timeout(&self) -> Duration {
             Duration::from_secs(5)
         }
     }
     let directory = tempfile::tempdir().unwrap();
     let socket = directory.path().join("driver.sock");
     // A host with files, so that it has an owner.
-    let near = Arc::new(apart(directory.path()).await);
-    let (served, at) = (near.clone(), socket.clone());
+    let local = Arc::new(persistent_host(directory.path()).await);
+    let (served, at) = (local.clone(), socket.clone());
     let serving = tokio::spawn(async move { protocol::serve(served, &at).await });
     while !socket.exists() {
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
     // The metrics wrapper must not change behaviour.
-    let far = Measured::new("simulator", Arc::new(RemoteDriver::new(&socket)));
-    assert_eq!(far.inventory().await.unwrap(), near.inventory().await.unwrap());
+    let remote = InstrumentedDriver::new("simulator", Arc::new(RemoteDriver::new(&socket)));
+    assert_eq!(remote.inventory().await.unwrap(), local.inventory().await.unwrap());
     let lacks = BTreeSet::from([Capability::Console, Capability::Screen]);
-    assert_eq!(far.lacks().await.unwrap(), lacks);
+    assert_eq!(remote.lacks().await.unwrap(), lacks);
     // The stream of changes is opened in the background.
     tokio::time::sleep(Duration::from_millis(700)).await;
-    conformance::run(&Remote { near, far, next: AtomicU64::new(1) }).await.unwrap();
+    conformance::run(&Remote { local, remote, next: AtomicU64::new(1) }).await.unwrap();
     serving.abort();
 }
 
@@ -281,14 +283,14 @@ async fn fails_on_demand() {
     for kind in ErrorKind::ALL {
         let driver =
             simulator(Options { latency_ms_min: 0, latency_ms_max: 0, ..Options::default() });
-        let order = order(1, Fence::new(1, 1));
+        let order = launch_spec(1, Fence::new(1, 1));
         driver.faults().plan(Call::Prepare, kind);
         assert_eq!(driver.prepare(&order).await.unwrap_err().kind, kind);
         let expected =
             if kind == ErrorKind::Ambiguous { Observed::Ready } else { Observed::Absent };
         assert_eq!(driver.observe(order.vm).await.unwrap().observed, expected, "{kind:?}");
         driver.prepare(&order).await.unwrap();
-        assert_eq!(driver.faults().left(), 0);
+        assert_eq!(driver.faults().remaining(), 0);
     }
 }
 
@@ -301,7 +303,7 @@ async fn is_deterministic() {
         let start = tokio::time::Instant::now();
         let mut history = Vec::new();
         for n in 0..200 {
-            let result = driver.prepare(&order(n, Fence::new(1, 1))).await;
+            let result = driver.prepare(&launch_spec(n, Fence::new(1, 1))).await;
             history.push((result.map_err(|error| error.kind), start.elapsed()));
         }
         history
@@ -313,16 +315,16 @@ async fn is_deterministic() {
 #[tokio::test]
 async fn halts_guests_while_there_is_no_space() {
     let simulator = simulator(Options::default());
-    let (order, lease) = (order(1, Revision::new(1, 1)), Fence::ZERO);
+    let (order, lease) = (launch_spec(1, Revision::new(1, 1)), Fence::ZERO);
     simulator.prepare(&order).await.unwrap();
     simulator.start(&order).await.unwrap();
     for (full, observed, halted) in
         [(true, Observed::Paused, Some(Halt::NoSpace)), (false, Observed::Running, None)]
     {
-        simulator.fill(full);
+        simulator.set_disk_full(full);
         simulator.resume(order.vm, order.fence, lease).await.unwrap();
-        let seen = simulator.observe(order.vm).await.unwrap();
-        assert_eq!((seen.observed, seen.halted), (observed, halted));
+        let recorded = simulator.observe(order.vm).await.unwrap();
+        assert_eq!((recorded.observed, recorded.halted), (observed, halted));
         let disk = simulator.space().await.unwrap().disk.unwrap();
         assert_eq!(disk.free_mib == 0, full, "{disk:?}");
     }

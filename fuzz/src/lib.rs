@@ -5,7 +5,7 @@ use std::{fs, path::PathBuf};
 
 use domain::{
     State,
-    cluster::{Cluster, ClusterCommand, Founding, Invitation, PROTOCOL_VERSION},
+    cluster::{Cluster, ClusterCommand, ClusterInit, InitialToken, PROTOCOL_VERSION},
     codec,
     envelope::{Command, Envelope, Request},
     id::Digest,
@@ -17,7 +17,7 @@ use domain::{
 use newtype_uuid::{GenericUuid, TypedUuid, TypedUuidKind};
 
 /// Writes the samples to the directory in `SAMPLES`, if that variable is set.
-pub fn begin(samples: impl IntoIterator<Item = Vec<u8>>) {
+pub fn write_samples(samples: impl IntoIterator<Item = Vec<u8>>) {
     let Some(directory) = std::env::var_os("SAMPLES").map(PathBuf::from) else { return };
     for (n, sample) in samples.into_iter().enumerate() {
         fs::write(directory.join(format!("sample-{n}")), sample).expect("samples can be written");
@@ -34,7 +34,7 @@ pub fn history() -> (Vec<Vec<u8>>, State) {
     let name = |text: &str| Name::new(text).expect("the name is valid");
     let lock = (name("default"), name("deploy"));
     let commands = [
-        Command::Cluster(ClusterCommand::Found(Box::new(Founding {
+        Command::Cluster(ClusterCommand::Create(Box::new(ClusterInit {
             cluster: Cluster { id: id(1), name: name("sample") },
             protocol_version: PROTOCOL_VERSION,
             node: 1,
@@ -45,7 +45,7 @@ pub fn history() -> (Vec<Vec<u8>>, State) {
             key_sha256: Digest::ZERO,
             admin: id(3),
             admin_sha256: Digest::ZERO,
-            tokens: vec![Invitation {
+            tokens: vec![InitialToken {
                 token: id(4),
                 secret_sha256: Digest::ZERO,
                 node: Some(name("n2")),
@@ -56,7 +56,7 @@ pub fn history() -> (Vec<Vec<u8>>, State) {
         Command::Lock(LockCommand::Acquire {
             lock,
             ticket: id(5),
-            owner: "somebody".to_owned(),
+            owner: "client".to_owned(),
             ttl_ms: 5_000,
             wait_ms: 0,
         }),

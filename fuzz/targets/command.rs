@@ -4,7 +4,7 @@
 use domain::{codec, envelope::Envelope};
 
 libfuzzer_sys::fuzz_target!(
-    init: novacron_fuzz::begin(novacron_fuzz::history().0),
+    init: novacron_fuzz::write_samples(novacron_fuzz::history().0),
     |bytes: &[u8]| {
         if let Ok(envelope) = codec::decode::<Envelope>(bytes) {
             let again = codec::decode(&codec::encode(&envelope));

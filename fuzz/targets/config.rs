@@ -11,7 +11,7 @@ fn samples() -> [Vec<u8>; 2] {
 }
 
 libfuzzer_sys::fuzz_target!(
-    init: novacron_fuzz::begin(samples()),
+    init: novacron_fuzz::write_samples(samples()),
     |text: &str| {
         if let Err(problems) = Config::parse(text) {
             assert!(!problems.to_string().is_empty());

@@ -4,6 +4,6 @@
 use raft_store::fuzzed;
 
 libfuzzer_sys::fuzz_target!(
-    init: novacron_fuzz::begin([fuzzed::log_sample()]),
+    init: novacron_fuzz::write_samples([fuzzed::log_sample()]),
     |bytes: &[u8]| fuzzed::log(bytes)
 );

@@ -1,7 +1,7 @@
 //! Parses the headers of uploaded image files.
 #![no_main]
 
-use domain::image::{Part, content};
+use domain::image::{FileKind, content};
 
 fn sample() -> Vec<u8> {
     let mut head = vec![0; content::HEAD_BYTES];
@@ -9,8 +9,8 @@ fn sample() -> Vec<u8> {
     head
 }
 
-libfuzzer_sys::fuzz_target!(init: novacron_fuzz::begin([sample()]), |head: &[u8]| {
-    for part in [Part::Qcow2, Part::Raw, Part::Kernel, Part::Initrd] {
-        let _ = content::check(part, head, head.len() as u64);
+libfuzzer_sys::fuzz_target!(init: novacron_fuzz::write_samples([sample()]), |head: &[u8]| {
+    for kind in [FileKind::Qcow2, FileKind::Raw, FileKind::Kernel, FileKind::Initrd] {
+        let _ = content::check(kind, head, head.len() as u64);
     }
 });

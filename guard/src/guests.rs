@@ -22,19 +22,19 @@ impl Guests {
 
     /// Sends SIGKILL to the host's guests and returns the killed processes. Spared guests are killed only if `all` is
     /// set.
-    pub(crate) fn kill(&self, all: bool) -> Vec<Ending> {
-        pids().filter_map(|pid| self.kill_if(pid, |guest| all || !guest.stays)).collect()
+    pub(crate) fn kill(&self, all: bool) -> Vec<KilledProcess> {
+        pids().filter_map(|pid| self.kill_if(pid, |guest| all || !guest.spared)).collect()
     }
 
     /// Sends SIGKILL to one VM's guest.
-    pub(crate) fn kill_one(&self, id: &str) -> Vec<Ending> {
+    pub(crate) fn kill_one(&self, id: &str) -> Vec<KilledProcess> {
         pids().filter_map(|pid| self.kill_if(pid, |guest| guest.id == id)).collect()
     }
 
     /// Whether [`Guests::kill`] would kill any guest.
     pub(crate) fn has_any(&self, all: bool) -> bool {
         pids().any(|pid| {
-            Guest::of(pid).is_some_and(|guest| (all || !guest.stays) && self.has(pid, &guest))
+            Guest::of(pid).is_some_and(|guest| (all || !guest.spared) && self.has(pid, &guest))
         })
     }
 
@@ -46,15 +46,15 @@ impl Guests {
 
     /// Kills a process if it is a guest of this host and matches the predicate. It checks again after opening a pidfd,
     /// in case the PID was reused.
-    fn kill_if(&self, pid: Pid, doomed: impl Fn(&Guest) -> bool) -> Option<Ending> {
-        let is_doomed =
-            || Guest::of(pid).is_some_and(|guest| doomed(&guest) && self.has(pid, &guest));
-        if !is_doomed() {
+    fn kill_if(&self, pid: Pid, predicate: impl Fn(&Guest) -> bool) -> Option<KilledProcess> {
+        let is_target =
+            || Guest::of(pid).is_some_and(|guest| predicate(&guest) && self.has(pid, &guest));
+        if !is_target() {
             return None;
         }
         let process = pidfd_open(pid, PidfdFlags::empty()).ok()?;
-        let killed = is_doomed() && pidfd_send_signal(&process, Signal::KILL).is_ok();
-        killed.then_some(Ending(process))
+        let killed = is_target() && pidfd_send_signal(&process, Signal::KILL).is_ok();
+        killed.then_some(KilledProcess(process))
     }
 
     /// Whether a guest belongs to this host: it has a file or socket open in its instance directory, at least its
@@ -72,11 +72,11 @@ impl Guests {
 }
 
 /// The pidfd of a process that was sent SIGKILL. A process blocked on a disk may exit late or never.
-pub(crate) struct Ending(OwnedFd);
+pub(crate) struct KilledProcess(OwnedFd);
 
-impl Ending {
+impl KilledProcess {
     /// Whether the process has exited, with all its threads.
-    pub(crate) fn is_over(&self) -> bool {
+    pub(crate) fn has_exited(&self) -> bool {
         let mut process = [PollFd::new(&self.0, PollFlags::IN)];
         poll(&mut process, Some(&Timespec::default())).is_ok_and(|ready| ready == 1)
     }
@@ -107,7 +107,7 @@ struct Guest {
     /// Its VM's id.
     id: String,
     /// Whether it is spared when the lease expires.
-    stays: bool,
+    spared: bool,
 }
 
 impl Guest {
@@ -123,15 +123,15 @@ impl Guest {
             arguments.next()
         };
         let smbios = after(b"-smbios")?;
-        let says = |name: &str, value: &str| {
+        let has_field = |name: &str, value: &str| {
             let wanted = format!("{name}={value}");
             smbios.split(|byte| *byte == b',').any(|part| part == wanted.as_bytes())
         };
-        if !says("manufacturer", MANUFACTURER) {
+        if !has_field("manufacturer", MANUFACTURER) {
             return None;
         }
         let id = std::str::from_utf8(after(b"-uuid")?).ok()?.to_owned();
-        Some(Guest { id, stays: says("family", SPARED_FAMILY) })
+        Some(Guest { id, spared: has_field("family", SPARED_FAMILY) })
     }
 }
 
@@ -155,9 +155,9 @@ mod tests {
             ("qemu -smbios", None),
             ("", None),
         ];
-        for (text, stays) in rows {
+        for (text, spared) in rows {
             let guest = Guest::started_with(&text.replace(' ', "\0").into_bytes());
-            assert_eq!(guest.map(|guest| guest.stays), stays, "{text}");
+            assert_eq!(guest.map(|guest| guest.spared), spared, "{text}");
         }
     }
 

@@ -2,13 +2,13 @@
 //! socket.
 //!
 //! The node reports each renewal of the host's lease. The driver asks for permission before it lets a guest execute.
-//! Calls block for [`PATIENCE`] at most.
+//! Calls block for [`TIMEOUT`] at most.
 
 mod injected_bug;
 mod request;
 
 pub use injected_bug::InjectedBug;
-pub use request::{Level, Request, WATCHDOG, Warrant, deadline, lease_for, may_pet, since_boot};
+pub use request::{Level, Renewal, Request, WATCHDOG, deadline, lease_for, may_pet, since_boot};
 
 use std::{
     io::{BufRead, BufReader, Write},
@@ -18,7 +18,7 @@ use std::{
 };
 
 /// Timeout for a response.
-pub const PATIENCE: Duration = Duration::from_secs(1);
+pub const TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The SMBIOS manufacturer of every NovaCron guest. It appears in QEMU's arguments.
 pub const MANUFACTURER: &str = "NovaCron";
@@ -32,7 +32,7 @@ pub const SPARED_FAMILY: &str = "failover-stay";
 pub enum Error {
     /// The guard did not respond.
     #[error("the guard at {0} does not respond: {1}; check that novacron-guard is running")]
-    Silent(PathBuf, std::io::Error),
+    Unreachable(PathBuf, std::io::Error),
     /// The guard refused, for this reason.
     #[error("the guard refused: {0}")]
     Refused(String),
@@ -42,22 +42,22 @@ pub enum Error {
 ///
 /// # Errors
 /// If the guard does not respond in time, or refuses.
-pub fn ask(socket: &Path, request: &Request) -> Result<String, Error> {
-    let silent = |error| Error::Silent(socket.to_owned(), error);
-    let said = exchange(socket, request).map_err(silent)?;
-    match said.trim_end().split_once(' ').unwrap_or((said.trim_end(), "")) {
+pub fn send(socket: &Path, request: &Request) -> Result<String, Error> {
+    let unreachable = |error| Error::Unreachable(socket.to_owned(), error);
+    let response = exchange(socket, request).map_err(unreachable)?;
+    match response.trim_end().split_once(' ').unwrap_or((response.trim_end(), "")) {
         ("ok", rest) => Ok(rest.to_owned()),
-        (_, why) if said.ends_with('\n') => Err(Error::Refused(why.to_owned())),
-        _ => Err(silent(std::io::ErrorKind::UnexpectedEof.into())),
+        (_, reason) if response.ends_with('\n') => Err(Error::Refused(reason.to_owned())),
+        _ => Err(unreachable(std::io::ErrorKind::UnexpectedEof.into())),
     }
 }
 
 fn exchange(socket: &Path, request: &Request) -> std::io::Result<String> {
     let mut stream = UnixStream::connect(socket)?;
-    stream.set_read_timeout(Some(PATIENCE))?;
-    stream.set_write_timeout(Some(PATIENCE))?;
+    stream.set_read_timeout(Some(TIMEOUT))?;
+    stream.set_write_timeout(Some(TIMEOUT))?;
     stream.write_all(format!("{request}\n").as_bytes())?;
-    let mut said = String::new();
-    BufReader::new(stream).read_line(&mut said)?;
-    Ok(said)
+    let mut response = String::new();
+    BufReader::new(stream).read_line(&mut response)?;
+    Ok(response)
 }

@@ -6,7 +6,7 @@
 
 mod guests;
 mod record;
-mod trial;
+mod self_test;
 mod watchdog;
 
 use std::{
@@ -23,14 +23,14 @@ use std::{
 
 use anyhow::{Context, Result, bail, ensure};
 use clap::Parser;
-use guard::{Level, PATIENCE, Request, Warrant, deadline, may_pet, since_boot};
-use guests::{Ending, Guests};
-use record::{Held, Record};
+use guard::{Level, Renewal, Request, TIMEOUT, deadline, may_pet, since_boot};
+use guests::{Guests, KilledProcess};
+use record::{HeldLease, Record};
 use rustix::{
     mm::{MlockAllFlags, mlockall},
     process::Signal,
 };
-use trial::{VICTIM, pose, try_out};
+use self_test::{DUMMY_ARGUMENT, run_dummy_guest, run_self_test};
 use watchdog::Watchdog;
 
 /// Ends the guests of one host when the host cannot renew its lease.
@@ -51,16 +51,16 @@ struct Options {
 }
 
 /// Interval between checks of the deadline and scans for guests to kill.
-const LOOK_EVERY: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 fn main() -> ExitCode {
-    if std::env::args().nth(1).as_deref() == Some(VICTIM) {
-        return pose();
+    if std::env::args().nth(1).as_deref() == Some(DUMMY_ARGUMENT) {
+        return run_dummy_guest();
     }
     match run(&Options::parse()) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            say(&format!("{error:#}"));
+            log(&format!("{error:#}"));
             ExitCode::FAILURE
         }
     }
@@ -68,14 +68,14 @@ fn main() -> ExitCode {
 
 /// Standard error is the log: the unit's journal.
 #[allow(clippy::print_stderr, reason = "the guard avoids a logger, which could block it")]
-fn say(what: &str) {
+fn log(what: &str) {
     eprintln!("novacron-guard: {what}");
 }
 
 fn run(options: &Options) -> Result<()> {
     // Lock the pages, so that the guard need not be paged in when the machine is out of memory.
     if let Err(error) = mlockall(MlockAllFlags::CURRENT | MlockAllFlags::FUTURE) {
-        say(&format!("cannot lock its memory ({error}); set LimitMEMLOCK=infinity in the unit"));
+        log(&format!("cannot lock its memory ({error}); set LimitMEMLOCK=infinity in the unit"));
     }
     std::fs::create_dir_all(&options.instances)
         .with_context(|| format!("cannot create {}", options.instances.display()))?;
@@ -83,26 +83,26 @@ fn run(options: &Options) -> Result<()> {
     let guests = Guests::of(instances.clone());
     let record = Record::open(&options.socket.with_extension("state"))?;
     let held = record.read().context("cannot read the recorded lease")?;
-    let (watchdog, ending) = (OnceLock::new(), Arc::new(AtomicBool::new(false)));
-    signal_hook::flag::register(Signal::TERM.as_raw(), ending.clone())?;
-    let guard = Guard { record, held: Mutex::new(held), guests, watchdog, ending };
+    let (watchdog, stopping) = (OnceLock::new(), Arc::new(AtomicBool::new(false)));
+    signal_hook::flag::register(Signal::TERM.as_raw(), stopping.clone())?;
+    let guard = Guard { record, held: Mutex::new(held), guests, watchdog, stopping };
     std::thread::scope(|scope| {
         // Start this first: a restarted guard must enforce its deadline even if the rest fails.
         scope.spawn(|| guard.watch());
         let listener = loop {
             match guard.listen(options, &instances) {
                 Ok(listener) => break listener,
-                Err(error) => say(&format!("{error:#}")),
+                Err(error) => log(&format!("{error:#}")),
             }
             if guard.held().is_none() {
                 // There is no lease yet, so the cluster does not rely on this guard.
                 std::process::exit(1);
             }
-            std::thread::sleep(PATIENCE);
+            std::thread::sleep(TIMEOUT);
         };
         for stream in listener.incoming().flatten() {
-            if let Err(error) = guard.answer(&stream) {
-                say(&format!("cannot respond to a request: {error}"));
+            if let Err(error) = guard.respond(&stream) {
+                log(&format!("cannot respond to a request: {error}"));
             }
         }
     });
@@ -122,25 +122,25 @@ fn listen_at(socket: &Path) -> std::io::Result<UnixListener> {
 struct Guard {
     record: Record,
     /// `None` before the first lease since boot; until then the cluster does not know of this guard.
-    held: Mutex<Option<Held>>,
+    held: Mutex<Option<HeldLease>>,
     guests: Guests,
     /// Set once the watchdog is armed.
     watchdog: OnceLock<Watchdog>,
     /// Set by SIGTERM.
-    ending: Arc<AtomicBool>,
+    stopping: Arc<AtomicBool>,
 }
 
 impl Guard {
-    fn held(&self) -> Option<Held> {
+    fn held(&self) -> Option<HeldLease> {
         *self.held.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Runs the self-test, arms the watchdog and opens the socket.
     fn listen(&self, options: &Options, instances: &Path) -> Result<UnixListener> {
-        try_out(&self.guests, instances)?;
+        run_self_test(&self.guests, instances)?;
         if let (Some(device), None) = (&options.watchdog, self.watchdog.get()) {
             let watchdog = Watchdog::open(device)?;
-            say(&match watchdog.outlives_us() {
+            log(&match watchdog.survives_kill() {
                 true => {
                     format!("{} resets the machine if this guard hangs", device.display())
                 }
@@ -153,43 +153,43 @@ impl Guard {
         }
         let listener = listen_at(&options.socket)
             .with_context(|| format!("cannot listen on {}", options.socket.display()))?;
-        say(&format!("guarding {}", instances.display()));
+        log(&format!("guarding {}", instances.display()));
         Ok(listener)
     }
 
     /// Kills guests once the deadline has passed, and keeps scanning to catch guests that were still starting.
     fn watch(&self) {
-        let (mut over, mut endings) = (false, Vec::<Ending>::new());
+        let (mut expired, mut dying) = (false, Vec::<KilledProcess>::new());
         loop {
-            std::thread::sleep(LOOK_EVERY);
-            if self.ending.load(Ordering::SeqCst) {
-                self.leave();
+            std::thread::sleep(POLL_INTERVAL);
+            if self.stopping.load(Ordering::SeqCst) {
+                self.exit();
             }
             let (held, now) = (self.held(), since_boot());
-            let Some(held) = held.filter(|held| held.over || now >= held.until) else {
-                if over {
-                    say("the lease was renewed");
+            let Some(held) = held.filter(|held| held.kill_all || now >= held.until) else {
+                if expired {
+                    log("the lease was renewed");
                 }
-                over = false;
-                if held.is_none_or(|held| !held.watched || may_pet(held.until, now)) {
+                expired = false;
+                if held.is_none_or(|held| !held.has_watchdog || may_pet(held.until, now)) {
                     self.pet();
                 }
                 continue;
             };
             // Kill before logging.
-            let killed = self.guests.kill(held.over);
-            if !over {
-                say("the lease was not renewed in time: ending the guests");
+            let killed = self.guests.kill(held.kill_all);
+            if !expired {
+                log("the lease was not renewed in time: ending the guests");
             }
-            over = true;
+            expired = true;
             if !killed.is_empty() {
-                say(&format!("ended {} guests", killed.len()));
+                log(&format!("ended {} guests", killed.len()));
             }
-            endings.extend(killed);
-            endings.retain(|ending| !ending.is_over());
+            dying.extend(killed);
+            dying.retain(|process| !process.has_exited());
             // All guests have exited, and none starts without permission. Until then the watchdog runs down and resets
             // the machine.
-            if endings.is_empty() {
+            if dying.is_empty() {
                 self.pet();
             }
         }
@@ -197,93 +197,95 @@ impl Guard {
 
     fn pet(&self) {
         let Some(Err(error)) = self.watchdog.get().map(Watchdog::pet) else { return };
-        say(&format!("cannot reset the watchdog's timer: {error}"));
+        log(&format!("cannot reset the watchdog's timer: {error}"));
     }
 
     /// Exits. The watchdog stays armed while there is a guest to fence; restarting the guard in time prevents the
     /// reset.
-    fn leave(&self) -> ! {
-        if self.held().is_none_or(|held| !self.guests.has_any(held.over)) {
+    fn exit(&self) -> ! {
+        if self.held().is_none_or(|held| !self.guests.has_any(held.kill_all)) {
             let disarmed = self.watchdog.get().map(Watchdog::disarm);
             if let Some(Err(error)) = disarmed {
-                say(&format!("cannot disarm the watchdog: {error}"));
+                log(&format!("cannot disarm the watchdog: {error}"));
             }
         } else if self.watchdog.get().is_some() {
-            say("guests are running: without a guard the watchdog resets the machine soon");
+            log("guests are running: without a guard the watchdog resets the machine soon");
         }
         std::process::exit(0)
     }
 
-    fn answer(&self, stream: &UnixStream) -> Result<()> {
-        stream.set_read_timeout(Some(PATIENCE))?;
-        stream.set_write_timeout(Some(PATIENCE))?;
+    fn respond(&self, stream: &UnixStream) -> Result<()> {
+        stream.set_read_timeout(Some(TIMEOUT))?;
+        stream.set_write_timeout(Some(TIMEOUT))?;
         let mut line = String::new();
         BufReader::new(stream).read_line(&mut line)?;
-        let said = match line.parse().map_err(anyhow::Error::msg).and_then(|asked| self.take(asked))
-        {
-            Ok(said) => format!("{}\n", format!("ok {said}").trim_end()),
-            Err(why) => format!("no {why}\n"),
-        };
+        let response =
+            match line.parse().map_err(anyhow::Error::msg).and_then(|request| self.handle(request))
+            {
+                Ok(response) => format!("{}\n", format!("ok {response}").trim_end()),
+                Err(reason) => format!("no {reason}\n"),
+            };
         let mut stream = stream;
-        stream.write_all(said.as_bytes())?;
+        stream.write_all(response.as_bytes())?;
         Ok(())
     }
 
     /// Handles a request and returns the text that follows `ok`.
-    fn take(&self, request: Request) -> Result<&'static str> {
+    fn handle(&self, request: Request) -> Result<&'static str> {
         // Requests are handled one at a time, so a copy stays current. Holding the lock would block `watch`.
         let now = self.held().unwrap_or_default();
         let next = match request {
             Request::Ready => return Ok(""),
-            Request::May(lease, _)
-                if now.over || since_boot() >= now.until || lease != now.lease =>
+            Request::MayExecute(lease, _)
+                if now.kill_all || since_boot() >= now.until || lease != now.lease =>
             {
                 bail!("the host's lease has expired, or a new one was granted since")
             }
-            Request::May(_, vm) => {
+            Request::MayExecute(_, vm) => {
                 ensure!(self.guests.has_one(&vm), "the guest is not in the guard's directory");
                 // Checked last, so that a guard that stops after this check sees the guest and leaves the watchdog
                 // armed.
-                ensure!(!self.ending.load(Ordering::SeqCst), "the guard is stopping");
+                ensure!(!self.stopping.load(Ordering::SeqCst), "the guard is stopping");
                 return Ok("");
             }
-            Request::Hold(warrant) if warrant.lease < now.lease => {
+            Request::Hold(renewal) if renewal.lease < now.lease => {
                 bail!("the host was given a new lease since")
             }
-            Request::Hold(Warrant { lease, asked, ttl }) => {
-                let until = deadline(asked, ttl);
+            Request::Hold(Renewal { lease, requested_at, ttl }) => {
+                let until = deadline(requested_at, ttl);
                 // Renewals of one lease may come in any order.
                 let until = if lease == now.lease { until.max(now.until) } else { until };
-                let watched = self.level(ttl) == Level::Watchdog;
-                Held { lease, until, over: false, watched }
+                let has_watchdog = self.level(ttl) == Level::Watchdog;
+                HeldLease { lease, until, kill_all: false, has_watchdog }
             }
-            Request::End => Held { over: true, ..now },
+            Request::KillAll => HeldLease { kill_all: true, ..now },
             Request::Dismiss(lease) if lease < now.lease => {
                 bail!("the host was given a new lease since")
             }
-            Request::Dismiss(_) => return self.forget(),
+            Request::Dismiss(_) => return self.dismiss(),
         };
         // Write the record first. Only a renewal may fail to be written: a restarted guard then kills guests earlier,
         // which is safe.
         if let Err(error) = self.record.write(next) {
-            let renews = next.lease == now.lease && next.lease > 0 && !next.over && !now.over;
+            let renews =
+                next.lease == now.lease && next.lease > 0 && !next.kill_all && !now.kill_all;
             ensure!(renews, "cannot record the lease: {error}");
-            say(&format!("cannot record the renewed lease: {error}"));
+            log(&format!("cannot record the renewed lease: {error}"));
         }
         *self.held.lock().unwrap_or_else(PoisonError::into_inner) = Some(next);
-        Ok(if next.watched { Level::Watchdog } else { Level::Guard }.as_str())
+        Ok(if next.has_watchdog { Level::Watchdog } else { Level::Guard }.as_str())
     }
 
     /// Returns to the state before the first lease since boot.
-    fn forget(&self) -> Result<&'static str> {
+    fn dismiss(&self) -> Result<&'static str> {
         self.record.clear().context("cannot remove the recorded lease")?;
         *self.held.lock().unwrap_or_else(PoisonError::into_inner) = None;
-        say("this guard is no longer in use: guests are left alone");
+        log("this guard is no longer in use: guests are left alone");
         Ok("")
     }
 
     fn level(&self, ttl: Duration) -> Level {
-        let watchdog = self.watchdog.get().filter(|watchdog| watchdog.outlives_us());
+        let watchdog = self.watchdog.get().filter(|watchdog| watchdog.survives_kill());
         watchdog.map_or(Level::Guard, |_| Level::with_watchdog(ttl))
     }
 }

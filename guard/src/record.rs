@@ -8,13 +8,13 @@ use std::{
 
 /// The current lease and the deadline until which guests may execute, as time since boot.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Held {
+pub(crate) struct HeldLease {
     pub(crate) lease: u64,
     pub(crate) until: Duration,
     /// Whether every guest must be killed, spared ones too.
-    pub(crate) over: bool,
+    pub(crate) kill_all: bool,
     /// Whether the guard reported to the node that the watchdog resets the machine if the guard hangs.
-    pub(crate) watched: bool,
+    pub(crate) has_watchdog: bool,
 }
 
 /// The file with the lease. It is not synced: no guest survives a power loss, so the record need not either.
@@ -30,7 +30,7 @@ impl Record {
     }
 
     /// Reads the record. `None` if none was written since boot.
-    pub(crate) fn read(&self) -> Result<Option<Held>> {
+    pub(crate) fn read(&self) -> Result<Option<HeldLease>> {
         let text = match std::fs::read_to_string(&self.path) {
             Ok(text) => text,
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
@@ -39,17 +39,17 @@ impl Record {
         let damaged =
             || Error::new(ErrorKind::InvalidData, format!("{text:?} is not a valid record"));
         let words: Vec<&str> = text.split_ascii_whitespace().collect();
-        let (boot, lease, until_ns, over, watched) = match words[..] {
-            [boot, lease, until_ns, over] => (boot, lease, until_ns, over, false),
-            [boot, lease, until_ns, over, "watched"] => (boot, lease, until_ns, over, true),
+        let (boot, lease, until_ns, kill_all, has_watchdog) = match words[..] {
+            [boot, lease, until_ns, kill_all] => (boot, lease, until_ns, kill_all, false),
+            [boot, lease, until_ns, kill_all, "watched"] => (boot, lease, until_ns, kill_all, true),
             _ => return Err(damaged()),
         };
         let number = |word: &str| word.parse::<u64>().map_err(|_| damaged());
-        let held = Held {
+        let held = HeldLease {
             lease: number(lease)?,
             until: Duration::from_nanos(number(until_ns)?),
-            over: over == "over",
-            watched,
+            kill_all: kill_all == "over",
+            has_watchdog,
         };
         Ok((boot == self.boot).then_some(held))
     }
@@ -62,11 +62,11 @@ impl Record {
         }
     }
 
-    pub(crate) fn write(&self, held: Held) -> Result<()> {
-        let over = if held.over { "over" } else { "held" };
-        let watched = if held.watched { " watched" } else { "" };
+    pub(crate) fn write(&self, held: HeldLease) -> Result<()> {
+        let kill_all = if held.kill_all { "over" } else { "held" };
+        let has_watchdog = if held.has_watchdog { " watched" } else { "" };
         let (boot, lease, until_ns) = (&self.boot, held.lease, held.until.as_nanos());
-        let text = format!("{boot} {lease} {until_ns} {over}{watched}\n");
+        let text = format!("{boot} {lease} {until_ns} {kill_all}{has_watchdog}\n");
         let temporary = self.path.with_extension("tmp");
         std::fs::write(&temporary, text)?;
         std::fs::rename(&temporary, &self.path)
@@ -85,12 +85,12 @@ mod tests {
         assert_eq!(record.read().unwrap(), None);
         let until = Duration::from_nanos(7);
         // A guard of another release reads these lines after an upgrade.
-        for (over, watched, line) in [
+        for (kill_all, has_watchdog, line) in [
             (true, true, "5 7 over watched"),
             (false, true, "5 7 held watched"),
             (true, false, "5 7 over"),
         ] {
-            let held = Held { lease: 5, until, over, watched };
+            let held = HeldLease { lease: 5, until, kill_all, has_watchdog };
             record.write(held).unwrap();
             let written = std::fs::read_to_string(&path).unwrap();
             assert_eq!(written, format!("{} {line}\n", record.boot));

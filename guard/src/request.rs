@@ -6,11 +6,11 @@ use rustix::time::{ClockId, clock_gettime};
 
 /// A renewal of a host's lease that the cluster has decided.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Warrant {
+pub struct Renewal {
     /// The lease's fence: a later grant has a higher one.
     pub lease: u64,
     /// When the node requested the renewal, by [`since_boot`]. Read before anything was sent.
-    pub asked: Duration,
+    pub requested_at: Duration,
     /// How long the lease lasts from when the cluster decided.
     pub ttl: Duration,
 }
@@ -21,11 +21,11 @@ pub enum Request {
     /// Asks whether the guard has passed its self-test and can kill guests.
     Ready,
     /// Let guests execute until the deadline that follows from a renewal.
-    Hold(Warrant),
+    Hold(Renewal),
     /// Asks whether this VM's guest, which exists and is paused, may start or resume under this lease.
-    May(u64, String),
+    MayExecute(u64, String),
     /// Kill every guest now, spared ones too: the host was declared to be off.
-    End,
+    KillAll,
     /// Stop guarding and let guests execute. Carries the sender's lease; an older lease is refused.
     Dismiss(u64),
 }
@@ -79,11 +79,11 @@ pub fn may_pet(until: Duration, now: Duration) -> bool {
 }
 
 /// Returns the time at which the guard starts to kill guests. The cluster fails over when the lease expires by the
-/// leader's clock, which was read after `asked`. The deadline is earlier by the clock drift and the time that killing
+/// leader's clock, which was read after `requested_at`. The deadline is earlier by the clock drift and the time that killing
 /// takes.
 #[must_use]
-pub fn deadline(asked: Duration, ttl: Duration) -> Duration {
-    asked + (ttl * (100 - DRIFT_PERCENT) / 100).saturating_sub(KILL_BUDGET)
+pub fn deadline(requested_at: Duration, ttl: Duration) -> Duration {
+    requested_at + (ttl * (100 - DRIFT_PERCENT) / 100).saturating_sub(KILL_BUDGET)
 }
 
 /// Returns the lease TTL that lets guests execute for `time` after the renewal was requested.
@@ -102,25 +102,25 @@ pub fn since_boot() -> Duration {
         u64::try_from(time.tv_sec).unwrap_or_default(),
         u32::try_from(time.tv_nsec).unwrap_or_default(),
     );
-    pace_percent().map_or(time, |percent| time * percent / 100)
+    clock_speed_percent().map_or(time, |percent| time * percent / 100)
 }
 
 /// Clock speed for tests, from `NOVACRON_TEST_CLOCK_PERCENT`. Release builds ignore it.
-fn pace_percent() -> Option<u32> {
+fn clock_speed_percent() -> Option<u32> {
     static PERCENT: OnceLock<Option<u32>> = OnceLock::new();
-    let told = || std::env::var("NOVACRON_TEST_CLOCK_PERCENT").ok()?.parse().ok();
-    *PERCENT.get_or_init(|| told().filter(|_| cfg!(debug_assertions)))
+    let from_env = || std::env::var("NOVACRON_TEST_CLOCK_PERCENT").ok()?.parse().ok();
+    *PERCENT.get_or_init(|| from_env().filter(|_| cfg!(debug_assertions)))
 }
 
 impl fmt::Display for Request {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Request::Ready => write!(out, "ready"),
-            Request::Hold(Warrant { lease, asked, ttl }) => {
-                write!(out, "hold {lease} {} {}", asked.as_nanos(), ttl.as_millis())
+            Request::Hold(Renewal { lease, requested_at, ttl }) => {
+                write!(out, "hold {lease} {} {}", requested_at.as_nanos(), ttl.as_millis())
             }
-            Request::May(lease, vm) => write!(out, "may {lease} {vm}"),
-            Request::End => write!(out, "end"),
+            Request::MayExecute(lease, vm) => write!(out, "may {lease} {vm}"),
+            Request::KillAll => write!(out, "end"),
             Request::Dismiss(lease) => write!(out, "dismiss {lease}"),
         }
     }
@@ -135,13 +135,13 @@ impl FromStr for Request {
             |word: &str| word.parse::<u64>().map_err(|_| format!("{word} is not a number"));
         match words[..] {
             ["ready"] => Ok(Request::Ready),
-            ["hold", lease, asked_ns, ttl_ms] => Ok(Request::Hold(Warrant {
+            ["hold", lease, requested_ns, ttl_ms] => Ok(Request::Hold(Renewal {
                 lease: number(lease)?,
-                asked: Duration::from_nanos(number(asked_ns)?),
+                requested_at: Duration::from_nanos(number(requested_ns)?),
                 ttl: Duration::from_millis(number(ttl_ms)?),
             })),
-            ["may", lease, vm] => Ok(Request::May(number(lease)?, vm.to_owned())),
-            ["end"] => Ok(Request::End),
+            ["may", lease, vm] => Ok(Request::MayExecute(number(lease)?, vm.to_owned())),
+            ["end"] => Ok(Request::KillAll),
             ["dismiss", lease] => Ok(Request::Dismiss(number(lease)?)),
             _ => Err("unknown request".to_owned()),
         }
@@ -186,12 +186,12 @@ mod tests {
     /// Nodes and guards of different releases exchange these lines.
     #[test]
     fn requests_keep_their_released_lines_and_bad_lines_are_refused() {
-        let (asked, ttl) = (Duration::from_nanos(7_000_000_123), Duration::from_secs(20));
+        let (requested_at, ttl) = (Duration::from_nanos(7_000_000_123), Duration::from_secs(20));
         for (request, line) in [
             (Request::Ready, "ready"),
-            (Request::Hold(Warrant { lease: 9, asked, ttl }), "hold 9 7000000123 20000"),
-            (Request::May(u64::MAX, "vm".to_owned()), "may 18446744073709551615 vm"),
-            (Request::End, "end"),
+            (Request::Hold(Renewal { lease: 9, requested_at, ttl }), "hold 9 7000000123 20000"),
+            (Request::MayExecute(u64::MAX, "vm".to_owned()), "may 18446744073709551615 vm"),
+            (Request::KillAll, "end"),
             (Request::Dismiss(7), "dismiss 7"),
         ] {
             assert_eq!(request.to_string(), line);

@@ -18,7 +18,7 @@ use rustix::{
 pub(crate) struct Watchdog {
     device: File,
     /// Whether it stays armed when this process is killed.
-    outlives_us: bool,
+    survives_kill: bool,
 }
 
 impl Watchdog {
@@ -27,18 +27,18 @@ impl Watchdog {
         let opened = OpenOptions::new().write(true).open(path);
         let device = opened.with_context(|| format!("cannot open {}", path.display()))?;
         // A device that does not report its options is not relied on.
-        let outlives_us = options(&device).is_ok_and(|options| options & MAGIC_CLOSE != 0);
-        let watchdog = Watchdog { device, outlives_us };
-        let taken = watchdog.try_out();
-        if taken.is_err() {
+        let survives_kill = options(&device).is_ok_and(|options| options & MAGIC_CLOSE != 0);
+        let watchdog = Watchdog { device, survives_kill };
+        let configured = watchdog.configure();
+        if configured.is_err() {
             // An unusable watchdog must not reset the machine.
             let _ = watchdog.disarm();
         }
-        taken.with_context(|| format!("{} cannot be used as the watchdog", path.display()))?;
+        configured.with_context(|| format!("{} cannot be used as the watchdog", path.display()))?;
         Ok(watchdog)
     }
 
-    fn try_out(&self) -> Result<()> {
+    fn configure(&self) -> Result<()> {
         let wanted_s = i32::try_from(WATCHDOG.as_secs())?;
         let timeout_s = set_timeout(&self.device, wanted_s).context("its timeout cannot be set")?;
         ensure!(timeout_s == wanted_s, "its timeout is {timeout_s} s instead of {wanted_s} s");
@@ -47,8 +47,8 @@ impl Watchdog {
 
     /// Whether the watchdog still fires if this process is killed. Some devices disarm on any close, including the
     /// kernel's at process exit.
-    pub(crate) fn outlives_us(&self) -> bool {
-        self.outlives_us
+    pub(crate) fn survives_kill(&self) -> bool {
+        self.survives_kill
     }
 
     /// Resets the watchdog's timer.

@@ -7,7 +7,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use guard::{Error, Request, Warrant, ask, deadline, lease_for, since_boot};
+use guard::{Error, Renewal, Request, deadline, lease_for, send, since_boot};
 
 struct Host {
     directory: tempfile::TempDir,
@@ -29,9 +29,9 @@ impl Host {
     fn ask(&self, request: Request) -> Result<String, Error> {
         let begun = Instant::now();
         loop {
-            match ask(&self.socket(), &request) {
-                Err(Error::Silent(..)) if begun.elapsed() < Duration::from_secs(10) => {}
-                answer => return answer,
+            match send(&self.socket(), &request) {
+                Err(Error::Unreachable(..)) if begun.elapsed() < Duration::from_secs(10) => {}
+                response => return response,
             }
         }
     }
@@ -40,9 +40,9 @@ impl Host {
     fn hold(&self, lease: u64, time: Duration) {
         // Add the margins: 2 s for killing, 10% for drift.
         let ttl = (time + Duration::from_secs(2)) * 10 / 9 + Duration::from_millis(1);
-        let warrant = Warrant { lease, asked: since_boot(), ttl };
-        assert!(deadline(warrant.asked, ttl) >= warrant.asked + time);
-        self.ask(Request::Hold(warrant)).unwrap();
+        let renewal = Renewal { lease, requested_at: since_boot(), ttl };
+        assert!(deadline(renewal.requested_at, ttl) >= renewal.requested_at + time);
+        self.ask(Request::Hold(renewal)).unwrap();
     }
 
     /// Starts a dummy guest.
@@ -99,7 +99,7 @@ fn await_file(path: &Path) {
     }
 }
 
-fn await_end(child: &mut Child) {
+fn await_exit(child: &mut Child) {
     let begun = Instant::now();
     while child.try_wait().unwrap().is_none() {
         assert!(begun.elapsed() < Duration::from_secs(12), "the guest is still running");
@@ -107,16 +107,16 @@ fn await_end(child: &mut Child) {
     }
 }
 
-fn runs(child: &mut Child) -> bool {
+fn is_running(child: &mut Child) -> bool {
     child.try_wait().unwrap().is_none()
 }
 
 fn may(lease: u64) -> Request {
-    Request::May(lease, "b".to_owned())
+    Request::MayExecute(lease, "b".to_owned())
 }
 
 const OURS: &str = "type=1,manufacturer=NovaCron";
-const STAYS: &str = "type=1,manufacturer=NovaCron,family=failover-stay";
+const SPARED: &str = "type=1,manufacturer=NovaCron,family=failover-stay";
 const SECOND: Duration = Duration::from_secs(1);
 
 #[test]
@@ -124,7 +124,7 @@ fn guests_are_killed_only_when_the_lease_expires() {
     let (host, other) = (Host::start(), Host::start());
     host.ask(Request::Ready).unwrap();
     let mut guest = host.guest("a", OURS);
-    let mut spared = host.guest("b", STAYS);
+    let mut spared = host.guest("b", SPARED);
     let mut foreign = host.guest("c", "type=1,manufacturer=Somebody");
     let mut elsewhere = other.guest("a", OURS);
     // Before the first lease no guest may start.
@@ -133,32 +133,32 @@ fn guests_are_killed_only_when_the_lease_expires() {
     host.ask(may(5)).unwrap();
     assert!(matches!(host.ask(may(4)), Err(Error::Refused(_))));
     // The guard refuses a guest that it cannot find, since it could not kill it.
-    assert!(matches!(host.ask(Request::May(5, "z".to_owned())), Err(Error::Refused(_))));
+    assert!(matches!(host.ask(Request::MayExecute(5, "z".to_owned())), Err(Error::Refused(_))));
     std::thread::sleep(2 * SECOND);
-    assert!(runs(&mut guest), "ended while the lease held");
+    assert!(is_running(&mut guest), "ended while the lease held");
     host.hold(5, 5 * SECOND);
     // An older renewal that arrives late does not shorten the deadline.
     host.hold(5, Duration::ZERO);
     std::thread::sleep(5 * SECOND / 2);
-    assert!(runs(&mut guest), "ended while the lease held");
-    await_end(&mut guest);
+    assert!(is_running(&mut guest), "ended while the lease held");
+    await_exit(&mut guest);
     assert!(matches!(host.ask(may(5)), Err(Error::Refused(_))));
     // A guest started after the deadline is killed too, until a new lease is granted.
-    await_end(&mut host.guest("d", OURS));
+    await_exit(&mut host.guest("d", OURS));
     host.hold(6, 30 * SECOND);
     assert!(matches!(host.ask(may(5)), Err(Error::Refused(_))));
-    let stale = Request::Hold(Warrant { lease: 5, asked: since_boot(), ttl: 30 * SECOND });
+    let stale = Request::Hold(Renewal { lease: 5, requested_at: since_boot(), ttl: 30 * SECOND });
     assert!(matches!(host.ask(stale), Err(Error::Refused(_))));
     let mut again = host.guest("e", OURS);
     std::thread::sleep(SECOND / 2);
     for kept in [&mut again, &mut spared, &mut foreign, &mut elsewhere] {
-        assert!(runs(kept), "the guard killed a guest that it must spare");
+        assert!(is_running(kept), "the guard killed a guest that it must spare");
     }
-    host.ask(Request::End).unwrap();
-    await_end(&mut again);
-    await_end(&mut spared);
+    host.ask(Request::KillAll).unwrap();
+    await_exit(&mut again);
+    await_exit(&mut spared);
     for mut kept in [foreign, elsewhere] {
-        assert!(runs(&mut kept), "the guard killed a guest that it must spare");
+        assert!(is_running(&mut kept), "the guard killed a guest that it must spare");
         kept.kill().unwrap();
         kept.wait().unwrap();
     }
@@ -170,11 +170,11 @@ fn restarted_guard_keeps_its_deadline() {
     host.hold(7, 60 * SECOND);
     let mut guest = host.guest("a", OURS);
     host.restart();
-    host.ask(Request::May(7, "a".to_owned())).unwrap();
-    assert!(runs(&mut guest), "ended while the lease held");
+    host.ask(Request::MayExecute(7, "a".to_owned())).unwrap();
+    assert!(is_running(&mut guest), "ended while the lease held");
     host.hold(8, SECOND);
     host.restart();
-    await_end(&mut guest);
+    await_exit(&mut guest);
     assert!(matches!(host.ask(may(8)), Err(Error::Refused(_))));
 }
 
@@ -189,11 +189,11 @@ fn dismissed_guard_kills_no_guests() {
     std::thread::sleep(9 * SECOND / 2);
     host.restart();
     std::thread::sleep(SECOND / 2);
-    assert!(runs(&mut guest), "a dismissed guard killed the guest");
+    assert!(is_running(&mut guest), "a dismissed guard killed the guest");
     assert!(matches!(host.ask(may(7)), Err(Error::Refused(_))));
     // A renewal puts the guard back in use.
     host.hold(7, SECOND);
-    await_end(&mut guest);
+    await_exit(&mut guest);
 }
 
 /// A node announces its absence with a longer renewal. Shorter renewals, from before or after it, do not shorten the
@@ -204,9 +204,9 @@ fn extended_lease_is_not_shortened_by_renewals() {
     host.hold(7, 3 * SECOND);
     let mut guest = host.guest("a", OURS);
     let ttl = lease_for(6 * SECOND);
-    host.ask(Request::Hold(Warrant { lease: 7, asked: since_boot(), ttl })).unwrap();
+    host.ask(Request::Hold(Renewal { lease: 7, requested_at: since_boot(), ttl })).unwrap();
     host.hold(7, SECOND);
     std::thread::sleep(5 * SECOND);
-    assert!(runs(&mut guest), "ended while its node was away");
-    await_end(&mut guest);
+    assert!(is_running(&mut guest), "ended while its node was away");
+    await_exit(&mut guest);
 }

@@ -23,7 +23,7 @@ pub fn sweep() -> usize {
     labs.map(|lab| {
         let processes = processes_of(&lab);
         for pid in &processes {
-            cgroup::free(pid.as_raw_nonzero().get());
+            cgroup::lift_leftovers(pid.as_raw_nonzero().get());
             let _ = kill_process(*pid, Signal::KILL);
         }
         for mount in mounts_of(&lab) {

@@ -19,10 +19,10 @@ use std::{
 };
 
 use crate::{
-    apart::Apart,
     disk::Disk,
     fault::wall_clock::WallClock,
-    guard::{self, Boot},
+    guard::{self, BootId},
+    host_process::HostProcess,
     hypervisor::{self, Hypervisor, LIBVIRT_DRIVER},
     network::{BRIDGE, Network},
     node::Node,
@@ -33,7 +33,7 @@ use crate::{
 use anyhow::{Context, Result, bail, ensure};
 use cli::Access;
 use client::Client;
-use config::{Config, Real};
+use config::{Config, RealHost};
 use options::{ClusterOptions, Fencing, Hosts, Storage};
 
 /// A running cluster.
@@ -56,20 +56,23 @@ const PEER_PORT: u16 = 7201;
 const API_PORT: u16 = 7200;
 
 /// The access files for commands on the cluster's hosts, and on this machine.
-const INSIDE: &str = "inside.json";
+const HOST_ACCESS: &str = "inside.json";
 const ACCESS: &str = "access.json";
 
 /// How long a node may take to be ready.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
+pub(crate) const READY_TIMEOUT: Duration = Duration::from_secs(60);
 
 impl Cluster {
-    /// Sets up and starts a cluster. `tell` receives progress messages.
+    /// Sets up and starts a cluster. `report` receives progress messages.
     ///
     /// # Errors
     /// If a step fails. The processes started so far are stopped.
-    pub async fn start(options: ClusterOptions, mut tell: impl FnMut(&str)) -> Result<Cluster> {
-        ensure!(!options.real_too || options.hosts == Hosts::Apart, "hosts must be processes");
-        if options.real_too || options.hosts == Hosts::Real {
+    pub async fn start(options: ClusterOptions, mut report: impl FnMut(&str)) -> Result<Cluster> {
+        ensure!(
+            !options.with_hypervisors || options.hosts == Hosts::Processes,
+            "hosts must be processes"
+        );
+        if options.with_hypervisors || options.hosts == Hosts::Real {
             let driver = options.programs.join(LIBVIRT_DRIVER);
             ensure!(
                 driver.exists(),
@@ -77,8 +80,8 @@ impl Cluster {
                 driver.display()
             );
         }
-        let mut root = Root::make(&options.programs)?;
-        if options.real_too {
+        let mut root = Root::create(&options.programs)?;
+        if options.with_hypervisors {
             // The hypervisors must see the nodes' disks, which have the images.
             root.share()?;
         }
@@ -91,29 +94,30 @@ impl Cluster {
         };
         let network = match options.hosts {
             Hosts::Simulated => None,
-            Hosts::Bridged | Hosts::Apart | Hosts::Real => {
-                Some(Network::make(options.nodes + usize::from(options.extra_node), API_PORT)?)
+            Hosts::Bridged | Hosts::Processes | Hosts::Real => {
+                Some(Network::create(options.nodes + usize::from(options.extra_node), API_PORT)?)
             }
         };
         let mut cluster = Cluster { options, nodes: Vec::new(), network, access, root };
         let mut inside = Vec::new();
         for number in 0..cluster.options.nodes {
-            if cluster.options.hosts == Hosts::Real || cluster.options.real_too {
-                tell(&format!("hypervisor {}", number + 1));
+            if cluster.options.hosts == Hosts::Real || cluster.options.with_hypervisors {
+                report(&format!("hypervisor {}", number + 1));
             }
             inside.push(cluster.add(number)?);
         }
         std::fs::create_dir(cluster.pool())?;
         cluster.novacron(0, &["node", "make-pool", &cluster.pool().to_string_lossy()])?;
-        tell("creating the cluster");
-        let said = cluster.novacron(0, &["init", "--access-out", "access.json"])?;
+        report("creating the cluster");
+        let stdout = cluster.novacron(0, &["init", "--access-out", "access.json"])?;
         let access = std::fs::read_to_string(cluster.nodes[0].directory.join("access.json"))?;
         cluster.access = serde_json::from_str(&access)?;
         cluster.access.endpoints = inside.iter().map(ToString::to_string).collect();
-        cluster.write(INSIDE, &cluster.access)?;
+        cluster.write(HOST_ACCESS, &cluster.access)?;
         if let Some(network) = &cluster.network {
-            let doors = (0..inside.len()).map(|node| network.door(node).to_string());
-            cluster.access.endpoints = doors.collect();
+            let forwarded =
+                (0..inside.len()).map(|node| network.forwarded_address(node).to_string());
+            cluster.access.endpoints = forwarded.collect();
         }
         cluster.write(ACCESS, &cluster.access)?;
         cluster.run(0)?;
@@ -121,10 +125,10 @@ impl Cluster {
         for (setting, value) in &cluster.options.settings {
             cluster.novacron(0, &["setting", "set", setting, &value.to_string()])?;
         }
-        let tokens = said.lines().filter_map(|line| line.trim().strip_prefix("novacron join "));
+        let tokens = stdout.lines().filter_map(|line| line.trim().strip_prefix("novacron join "));
         let tokens: Vec<String> = tokens.map(str::to_owned).collect();
         for (number, token) in (1..cluster.options.nodes).zip(tokens) {
-            tell(&format!("node {} joins", number + 1));
+            report(&format!("node {} joins", number + 1));
             cluster.novacron(number, &["join", &token])?;
             cluster.run(number)?;
             cluster.await_ready(number).await?;
@@ -144,8 +148,9 @@ impl Cluster {
         let number = self.nodes.len();
         let api = self.add(number)?;
         self.access.endpoints.push(api.to_string());
-        let said = self.novacron(0, &["token", "create", "--node", &format!("n{}", number + 1)])?;
-        let token = said.trim().strip_prefix("novacron join ").context("there is no token")?;
+        let stdout =
+            self.novacron(0, &["token", "create", "--node", &format!("n{}", number + 1)])?;
+        let token = stdout.trim().strip_prefix("novacron join ").context("there is no token")?;
         self.novacron(number, &["join", token])?;
         self.run(number)?;
         self.await_ready(number).await?;
@@ -157,12 +162,12 @@ impl Cluster {
         let directory = self.root.path().join(format!("n{}", number + 1));
         std::fs::create_dir_all(&directory)?;
         let programs = self.options.programs.clone();
-        let space = self.network.as_ref().map(|network| network.space(number));
+        let netns = self.network.as_ref().map(|network| network.netns(number));
         // The extra node has no host, but it has an address on the hosts' network.
         let extra_node = self.options.extra_node && number == self.options.nodes;
         let hosts = if extra_node { Hosts::Bridged } else { self.options.hosts };
         let real = hosts == Hosts::Real;
-        let real_too = self.options.real_too && !extra_node;
+        let real_too = self.options.with_hypervisors && !extra_node;
         let hypervisor = match &self.network {
             Some(network) if real || real_too => {
                 let (files, ledgers) = (directory.join("h"), self.ledgers());
@@ -172,41 +177,41 @@ impl Cluster {
         };
         let disk = match self.options.storage {
             Storage::Directory => None,
-            Storage::Disk => Some(Disk::make(&directory.join("disk"), &directory.join("data"))?),
+            Storage::Disk => Some(Disk::create(&directory.join("disk"), &directory.join("data"))?),
         };
-        let (peer, api) = match space {
+        let (peer, api) = match netns {
             Some(_) => {
                 let address = Network::address(number);
                 ((address, PEER_PORT).into(), (address, API_PORT).into())
             }
             None => (free_address()?, free_address()?),
         };
-        let watched = real && self.options.fencing == Fencing::Watchdogs;
-        let apart = (hosts == Hosts::Apart)
-            .then(|| Apart::new(&directory, &programs, Network::address(number)));
+        let has_watchdog = real && self.options.fencing == Fencing::Watchdogs;
+        let host_process = (hosts == Hosts::Processes)
+            .then(|| HostProcess::new(&directory, &programs, Network::address(number)));
         let mut node = Node {
-            boot: real.then(|| Boot::first(&directory)).transpose()?,
+            boot: real.then(|| BootId::first(&directory)).transpose()?,
             slow: self.options.slow_clock == Some(number),
             guarded: real && self.options.fencing != Fencing::None,
-            watchdog: watched.then(|| Watchdog::make(&directory)).transpose()?,
+            watchdog: has_watchdog.then(|| Watchdog::create(&directory)).transpose()?,
             guard: None,
             wall_clock: self
                 .options
                 .movable_clocks
-                .then(|| WallClock::make(&directory))
+                .then(|| WallClock::create(&directory))
                 .transpose()?,
             real_state: directory.join(if real { "d" } else { "r" }),
             directory,
             programs,
             extra_node,
             previous: self.options.previous.clone().filter(|_| !extra_node),
-            space,
+            netns,
             hypervisor,
-            apart,
+            host_process,
             disk,
             process: None,
         };
-        node.make_data()?;
+        node.create_data()?;
         node.run_guard()?;
         let driver = real_too.then(|| hypervisor::write_driver(&node.directory, &node.programs));
         let driver = driver.transpose()?;
@@ -221,14 +226,14 @@ impl Cluster {
                 Storage::Disk => 1_000,
             }),
             has_host: !extra_node,
-            apart: node.apart.as_ref(),
-            real: node.hypervisor.as_ref().map(|hypervisor| Real {
+            host_process: node.host_process.as_ref(),
+            real: node.hypervisor.as_ref().map(|hypervisor| RealHost {
                 hypervisor,
                 state: &node.real_state,
                 program: driver.as_deref(),
             }),
             pool: &self.pool(),
-            pace: self.options.pace,
+            profile: self.options.profile,
             more_hosts: self.options.more_hosts,
             json_log: self.options.json_log,
             traces: self.options.traces,
@@ -250,7 +255,7 @@ impl Cluster {
     /// # Errors
     /// If the file cannot be written.
     pub fn write_access(&self, access: &Access) -> Result<()> {
-        self.write(INSIDE, access)
+        self.write(HOST_ACCESS, access)
     }
 
     fn write(&self, file: &str, access: &Access) -> Result<()> {
@@ -263,26 +268,26 @@ impl Cluster {
     /// # Errors
     /// If the command fails. The error has its standard error.
     pub fn novacron(&self, node: usize, arguments: &[&str]) -> Result<String> {
-        self.novacron_for(None, node, arguments)
+        self.novacron_traced(None, node, arguments)
     }
 
     /// Like [`Cluster::novacron`], with a `traceparent`.
     ///
     /// # Errors
     /// As [`Cluster::novacron`].
-    pub fn novacron_for(
+    pub fn novacron_traced(
         &self,
         trace: Option<&str>,
         node: usize,
         arguments: &[&str],
     ) -> Result<String> {
         let mut command = self.nodes[node].novacron();
-        let access = self.root.path().join(INSIDE);
+        let access = self.root.path().join(HOST_ACCESS);
         command.args(arguments).env("NOVACRON_ACCESS", access);
         let output = command.envs(trace.map(|trace| ("TRACEPARENT", trace))).output()?;
         if !output.status.success() {
-            let said = String::from_utf8_lossy(&output.stderr).into_owned();
-            bail!("novacron {}: {}: {said}", arguments.join(" "), output.status);
+            let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
+            bail!("novacron {}: {}: {stderr}", arguments.join(" "), output.status);
         }
         Ok(String::from_utf8_lossy(&output.stdout).into_owned())
     }
@@ -322,14 +327,14 @@ impl Cluster {
     ///
     /// # Errors
     /// If the file cannot be read or written.
-    pub fn bend(&self, node: usize, file: &str) -> Result<String> {
+    pub fn corrupt_copy(&self, node: usize, file: &str) -> Result<String> {
         let directory = &self.nodes[node].directory;
         let mut bytes = std::fs::read(directory.join(file))?;
         let middle = bytes.len() / 2;
         *bytes.get_mut(middle).context("the file is empty")? ^= 1;
-        let bent = format!("{file}.bent");
-        std::fs::write(directory.join(&bent), bytes)?;
-        Ok(bent)
+        let copy = format!("{file}.bent");
+        std::fs::write(directory.join(&copy), bytes)?;
+        Ok(copy)
     }
 
     /// Starts a node's process.
@@ -338,7 +343,7 @@ impl Cluster {
     /// If it cannot be started.
     pub fn run(&mut self, node: usize) -> Result<()> {
         let environment = self.options.bug.environment();
-        self.nodes[node].run_apart(environment)?;
+        self.nodes[node].run_host_process(environment)?;
         self.nodes[node].run(environment)
     }
 
@@ -347,7 +352,7 @@ impl Cluster {
     ///
     /// # Errors
     /// If the restore fails, or the node is not ready in time.
-    pub async fn begin_again(&mut self, node: usize, backup: &Path) -> Result<Client> {
+    pub async fn restore_backup(&mut self, node: usize, backup: &Path) -> Result<Client> {
         const FILE: &str = "again.json";
         for node in 0..self.nodes.len() {
             self.kill(node)?;
@@ -360,7 +365,7 @@ impl Cluster {
         self.access = Access { endpoints: self.access.endpoints.clone(), ..access };
         self.run(node)?;
         self.await_ready(node).await?;
-        self.client_with(vec![self.access.endpoints[node].clone()], PATIENCE)
+        self.client_with(vec![self.access.endpoints[node].clone()], READY_TIMEOUT)
     }
 
     /// Empties a node's data directory, as if its disk were replaced.
@@ -369,7 +374,7 @@ impl Cluster {
     /// If it cannot be emptied.
     pub fn wipe(&self, node: usize) -> Result<()> {
         std::fs::remove_dir_all(self.nodes[node].data())?;
-        self.nodes[node].make_data()
+        self.nodes[node].create_data()
     }
 }
 

@@ -39,35 +39,35 @@ pub(crate) struct Disk {
 const BYTES: u64 = 1 << 30;
 
 /// The timeout for the disk to become unused.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A file that is written without a sync until the power is cut. If all of it survives, the cut did not work.
-const WITNESS: &str = "witness";
+const PROBE_FILE: &str = "witness";
 
 /// The file that fills a disk.
 const BALLAST: &str = "ballast";
 
 impl Disk {
     /// Creates a disk and mounts it on a new directory.
-    pub(crate) fn make(image: &Path, mount: &Path) -> Result<Disk> {
+    pub(crate) fn create(image: &Path, mount: &Path) -> Result<Disk> {
         std::fs::create_dir_all(mount)?;
         // The image is sparse.
         File::create(image)?.set_len(BYTES)?;
-        tool(Command::new("mkfs.ext4").args(["-q", "-F", "-m", "0"]).arg(image))?;
+        run_tool(Command::new("mkfs.ext4").args(["-q", "-F", "-m", "0"]).arg(image))?;
         let disk = Disk { image: image.to_owned(), mount: mount.to_owned() };
         disk.mount()?;
         Ok(disk)
     }
 
     fn mount(&self) -> Result<()> {
-        tool(Command::new("mount").args(["-o", "loop"]).arg(&self.image).arg(&self.mount))
+        run_tool(Command::new("mount").args(["-o", "loop"]).arg(&self.image).arg(&self.mount))
     }
 
     /// Unmounts the disk, retrying until exiting processes have released it.
     fn unmount(&self) -> Result<()> {
         let begun = Instant::now();
-        while let Err(error) = tool(Command::new("umount").arg(&self.mount)) {
-            if begun.elapsed() > PATIENCE {
+        while let Err(error) = run_tool(Command::new("umount").arg(&self.mount)) {
+            if begun.elapsed() > TIMEOUT {
                 return Err(error);
             }
             std::thread::sleep(Duration::from_millis(20));
@@ -79,7 +79,7 @@ impl Disk {
     fn await_detached(&self) -> Result<()> {
         let begun = Instant::now();
         while self.is_attached()? {
-            ensure!(begun.elapsed() < PATIENCE, "{} stays mounted somewhere", self.mount.display());
+            ensure!(begun.elapsed() < TIMEOUT, "{} stays mounted somewhere", self.mount.display());
             std::thread::sleep(Duration::from_millis(10));
         }
         Ok(())
@@ -119,43 +119,42 @@ impl Disk {
     }
 
     /// Blocks all writes to the disk. Returns a blocked write, as evidence.
-    pub(crate) fn freeze(&self) -> Result<Waiting> {
-        tool(Command::new("fsfreeze").arg("-f").arg(&self.mount))?;
-        let witness = self.mount.join(WITNESS);
+    pub(crate) fn freeze(&self) -> Result<BlockedWrite> {
+        run_tool(Command::new("fsfreeze").arg("-f").arg(&self.mount))?;
+        let probe = self.mount.join(PROBE_FILE);
         let writes = std::thread::spawn(move || {
             let begun = Instant::now();
-            let written =
-                std::fs::write(&witness, b"w").and_then(|()| std::fs::remove_file(&witness));
+            let written = std::fs::write(&probe, b"w").and_then(|()| std::fs::remove_file(&probe));
             written.map(|()| begun.elapsed())
         });
-        Ok(Waiting(writes))
+        Ok(BlockedWrite(writes))
     }
 
     /// Unblocks writes.
     pub(crate) fn thaw(&self) -> Result<()> {
-        tool(Command::new("fsfreeze").arg("-u").arg(&self.mount))
+        run_tool(Command::new("fsfreeze").arg("-u").arg(&self.mount))
     }
 
-    /// Cuts and restores the power, which loses unsynced data. Returns how many bytes of the `WITNESS` file were lost.
+    /// Cuts and restores the power, which loses unsynced data. Returns how many bytes of the `PROBE_FILE` file were lost.
     /// The disk must be unused: a concurrent sync could succeed without being durable.
     pub(crate) fn cut_power(&self) -> Result<u64> {
-        let witness = self.mount.join(WITNESS);
-        let file = File::create(&witness)?;
+        let probe = self.mount.join(PROBE_FILE);
+        let file = File::create(&probe)?;
         let writer = std::thread::spawn(move || write_while_possible(file));
         // Wait until there is data to lose.
-        while std::fs::metadata(&witness)?.len() == 0 && !writer.is_finished() {
+        while std::fs::metadata(&probe)?.len() == 0 && !writer.is_finished() {
             std::thread::yield_now();
         }
-        go_down(&File::open(&self.mount)?).context("cannot cut the power")?;
+        shut_down(&File::open(&self.mount)?).context("cannot cut the power")?;
         let written = writer.join().map_err(|_| anyhow!("the writer thread panicked"))?;
         self.unmount()?;
         self.await_detached()?;
         self.mount()?;
-        let kept = std::fs::metadata(&witness).map_or(0, |metadata| metadata.len());
+        let kept = std::fs::metadata(&probe).map_or(0, |metadata| metadata.len());
         let lost = written.saturating_sub(kept);
         ensure!(lost > 0, "the power of {} was not cut: nothing was lost", self.mount.display());
         if kept > 0 {
-            std::fs::remove_file(&witness)?;
+            std::fs::remove_file(&probe)?;
         }
         Ok(lost)
     }
@@ -163,9 +162,9 @@ impl Disk {
 
 /// A write to a frozen disk.
 #[must_use]
-pub struct Waiting(std::thread::JoinHandle<std::io::Result<Duration>>);
+pub struct BlockedWrite(std::thread::JoinHandle<std::io::Result<Duration>>);
 
-impl Waiting {
+impl BlockedWrite {
     /// Returns how long the write was blocked, which proves the freeze. Call it after thawing the disk.
     ///
     /// # Errors
@@ -189,13 +188,13 @@ fn write_while_possible(mut file: File) -> u64 {
 
 impl Drop for Disk {
     fn drop(&mut self) {
-        let _ = tool(Command::new("umount").arg(&self.mount));
+        let _ = run_tool(Command::new("umount").arg(&self.mount));
     }
 }
 
 /// Shuts a file system down without flushing its journal.
 #[allow(unsafe_code, reason = "the ioctl has no safe wrapper")]
-fn go_down(root: &File) -> Result<(), Errno> {
+fn shut_down(root: &File) -> Result<(), Errno> {
     const EXT4_IOC_SHUTDOWN: Opcode = opcode::read::<u32>(b'X', 125);
     const WITHOUT_JOURNAL: u32 = 2;
     // SAFETY: the kernel reads one u32 for this opcode, and the setter holds one.
@@ -203,7 +202,7 @@ fn go_down(root: &File) -> Result<(), Errno> {
 }
 
 /// Runs a system tool.
-pub(crate) fn tool(command: &mut Command) -> Result<()> {
+pub(crate) fn run_tool(command: &mut Command) -> Result<()> {
     let command = command.env("PATH", programs::path());
     let output = command.stdin(Stdio::null()).output();
     let output = output.with_context(|| format!("cannot run {command:?}"))?;

@@ -24,7 +24,7 @@ pub struct DriverHost {
     command: Mutex<Command>,
     hypervisor: Hypervisor,
     directory: PathBuf,
-    around: Arc<Around>,
+    shared: Arc<SharedEnvironment>,
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -35,7 +35,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 const POOL: &str = "shared";
 
 /// The network and directory of hosts between which guests can migrate.
-struct Around {
+struct SharedEnvironment {
     network: Network,
     root: Root,
 }
@@ -46,8 +46,8 @@ impl DriverHost {
     /// # Errors
     /// If it cannot be started or is not ready in time.
     pub fn start(programs: &Path) -> Result<DriverHost> {
-        let around = Around::make(1, programs)?;
-        DriverHost::start_in(&around, 0, programs)
+        let shared = SharedEnvironment::create(1, programs)?;
+        DriverHost::start_in(&shared, 0, programs)
     }
 
     /// Starts two hosts between which guests can migrate.
@@ -55,20 +55,24 @@ impl DriverHost {
     /// # Errors
     /// If either cannot be started or is not ready in time.
     pub fn start_pair(programs: &Path) -> Result<[DriverHost; 2]> {
-        let around = Around::make(2, programs)?;
-        let start = |number| DriverHost::start_in(&around, number, programs);
+        let shared = SharedEnvironment::create(2, programs)?;
+        let start = |number| DriverHost::start_in(&shared, number, programs);
         Ok([start(0)?, start(1)?])
     }
 
-    fn start_in(around: &Arc<Around>, number: usize, programs: &Path) -> Result<DriverHost> {
-        let (network, root) = (&around.network, around.root.path());
+    fn start_in(
+        shared: &Arc<SharedEnvironment>,
+        number: usize,
+        programs: &Path,
+    ) -> Result<DriverHost> {
+        let (network, root) = (&shared.network, shared.root.path());
         let directory = root.join(number.to_string());
         std::fs::create_dir(&directory)?;
         let ledgers = root.join("ledgers");
         let files = directory.join("h");
         let hypervisor = Hypervisor::start(&files, number, network, programs, &ledgers)?;
         let log = std::fs::File::create(directory.join("driver.log"))?;
-        let mut command = network.space(number).command(programs.join(LIBVIRT_DRIVER));
+        let mut command = network.netns(number).command(programs.join(LIBVIRT_DRIVER));
         command
             .arg("--socket")
             .arg(directory.join("driver.sock"))
@@ -77,27 +81,27 @@ impl DriverHost {
             .args(["--virt-type", "qemu", "--uri", &hypervisor.uri()])
             .args(["--migration-uri", &hypervisor.migration_uri()])
             .arg("--pool")
-            .arg(format!("{POOL}={}", around.pool().display()))
+            .arg(format!("{POOL}={}", shared.pool().display()))
             .stdin(Stdio::null())
             .stdout(Stdio::null())
             .stderr(log);
         let driver = Mutex::new(command.spawn().context("cannot start the driver")?);
         let command = Mutex::new(command);
-        let host = DriverHost { driver, command, hypervisor, directory, around: around.clone() };
+        let host = DriverHost { driver, command, hypervisor, directory, shared: shared.clone() };
         host.await_ready()?;
         Ok(host)
     }
 
     fn await_ready(&self) -> Result<()> {
-        const PATIENCE: Duration = Duration::from_secs(30);
+        const TIMEOUT: Duration = Duration::from_secs(30);
         let begun = Instant::now();
         while !self.socket().exists() {
             if let Some(status) = lock(&self.driver).try_wait()? {
                 let log = std::fs::read_to_string(self.directory.join("driver.log"))?;
                 bail!("the driver exited with {status}:\n{log}");
             }
-            if begun.elapsed() > PATIENCE {
-                bail!("the driver was not ready after {PATIENCE:?}");
+            if begun.elapsed() > TIMEOUT {
+                bail!("the driver was not ready after {TIMEOUT:?}");
             }
             std::thread::sleep(Duration::from_millis(20));
         }
@@ -119,11 +123,11 @@ impl DriverHost {
         self.await_ready()
     }
 
-    /// Runs `act`, then kills libvirtd as if it had died before it saved what `act` did to its guests. It is started again.
+    /// Runs `action`, then kills libvirtd as if it had died before it saved what `action` did to its guests. It is started again.
     ///
     /// # Errors
     /// If libvirtd does not run, or its state cannot be read or written.
-    pub async fn kill_libvirtd_unsaved(&self, act: impl Future<Output = ()>) -> Result<()> {
+    pub async fn kill_libvirtd_unsaved(&self, action: impl Future<Output = ()>) -> Result<()> {
         let mut saved = Vec::new();
         for file in std::fs::read_dir(self.hypervisor.directory().join("run/qemu"))? {
             let path = file?.path();
@@ -131,7 +135,7 @@ impl DriverHost {
                 saved.push((std::fs::read(&path)?, path));
             }
         }
-        act.await;
+        action.await;
         let daemon = self.hypervisor.daemon().and_then(Pid::from_raw);
         kill_process(daemon.context("libvirtd does not run")?, Signal::STOP)?;
         saved.into_iter().try_for_each(|(state, path)| std::fs::write(path, state))?;
@@ -155,7 +159,7 @@ impl DriverHost {
     /// # Errors
     /// If its id cannot be read.
     pub fn pool(&self) -> Result<(Name, PoolId)> {
-        Ok((Name::new(POOL)?, drivers::pool::identity(&self.around.pool())?))
+        Ok((Name::new(POOL)?, drivers::pool::identity(&self.shared.pool())?))
     }
 
     /// Returns the path of the driver's record of an instance.
@@ -187,14 +191,14 @@ impl DriverHost {
     }
 }
 
-impl Around {
-    fn make(hosts: usize, programs: &Path) -> Result<Arc<Around>> {
+impl SharedEnvironment {
+    fn create(hosts: usize, programs: &Path) -> Result<Arc<SharedEnvironment>> {
         // No client uses the forwarded ports, so any port will do.
-        let root = Root::make(programs)?;
-        let around = Around { network: Network::make(hosts, 1)?, root };
-        std::fs::create_dir(around.pool())?;
-        drivers::pool::make(&around.pool())?;
-        Ok(Arc::new(around))
+        let root = Root::create(programs)?;
+        let shared = SharedEnvironment { network: Network::create(hosts, 1)?, root };
+        std::fs::create_dir(shared.pool())?;
+        drivers::pool::create(&shared.pool())?;
+        Ok(Arc::new(shared))
     }
 
     fn pool(&self) -> PathBuf {

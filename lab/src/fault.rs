@@ -5,8 +5,8 @@ pub(crate) mod damage;
 mod disk;
 mod host;
 mod hypervisor;
-pub(crate) mod late;
 mod network;
+pub(crate) mod packet_delay;
 pub(crate) mod proxy;
 pub(crate) mod syncs;
 pub(crate) mod wall_clock;
@@ -19,12 +19,12 @@ use std::{
 use anyhow::{Context, Result, ensure};
 use rustix::process::Signal;
 
-use crate::cluster::{Cluster, PATIENCE};
+use crate::cluster::{Cluster, READY_TIMEOUT};
 use cgroup::{Limit, Limited};
 use wall_clock::WallClock;
 
 /// The message of an injected panic. It must match `actors::injected_panic`.
-pub const PLANTED: &str = "a test planted this panic";
+pub const INJECTED_PANIC: &str = "a test planted this panic";
 
 impl Cluster {
     /// Kills a node with SIGKILL. Its guests keep running. Returns its exit status, if it had a process, which may have
@@ -77,21 +77,25 @@ impl Cluster {
     }
 
     /// Returns a node's exit status, if it has exited by itself.
-    pub fn ended(&mut self, node: usize) -> Option<ExitStatus> {
-        self.nodes[node].ended()
+    pub fn exit_status(&mut self, node: usize) -> Option<ExitStatus> {
+        self.nodes[node].exit_status()
     }
 
     /// Waits until a node exits by itself. Returns its exit code.
     ///
     /// # Errors
     /// If the timeout expires.
-    pub async fn await_end(&mut self, node: usize) -> Result<Option<i32>> {
+    pub async fn await_exit(&mut self, node: usize) -> Result<Option<i32>> {
         let begun = Instant::now();
         loop {
-            if let Some(status) = self.nodes[node].ended() {
+            if let Some(status) = self.nodes[node].exit_status() {
                 return Ok(status.code());
             }
-            ensure!(begun.elapsed() < PATIENCE, "node {} still runs after {PATIENCE:?}", node + 1);
+            ensure!(
+                begun.elapsed() < READY_TIMEOUT,
+                "node {} still runs after {READY_TIMEOUT:?}",
+                node + 1
+            );
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
     }
@@ -100,13 +104,13 @@ impl Cluster {
     ///
     /// # Errors
     /// If the trigger file cannot be written.
-    pub fn plant_panics(&self, node: usize) -> Result<()> {
-        Ok(std::fs::write(self.nodes[node].panics(), "")?)
+    pub fn inject_panics(&self, node: usize) -> Result<()> {
+        Ok(std::fs::write(self.nodes[node].panic_trigger(), "")?)
     }
 
     /// Returns the number of injected panics in a node's log.
     #[must_use]
-    pub fn planted_panics(&self, node: usize) -> usize {
-        self.log(node).lines().filter(|line| *line == PLANTED).count()
+    pub fn injected_panics(&self, node: usize) -> usize {
+        self.log(node).lines().filter(|line| *line == INJECTED_PANIC).count()
     }
 }

@@ -8,30 +8,30 @@ use std::{
 
 use anyhow::{Context, Result, ensure};
 
-use crate::network::Space;
+use crate::network::Netns;
 
 /// A host's own boot id: the machine's would be the same for all.
-pub(crate) struct Boot(PathBuf);
+pub(crate) struct BootId(PathBuf);
 
-impl Boot {
+impl BootId {
     /// Creates the first boot id of the host in `directory`.
-    pub(crate) fn first(directory: &Path) -> Result<Boot> {
-        let boot = Boot(directory.join("boot_id"));
-        boot.anew()?;
+    pub(crate) fn first(directory: &Path) -> Result<BootId> {
+        let boot = BootId(directory.join("boot_id"));
+        boot.renew()?;
         Ok(boot)
     }
 
     /// Changes the boot id, as a reboot does.
-    pub(crate) fn anew(&self) -> Result<()> {
+    pub(crate) fn renew(&self) -> Result<()> {
         Ok(std::fs::write(&self.0, format!("{}\n", uuid::Uuid::new_v4()))?)
     }
 
     /// Returns a command that sees this boot id.
-    pub(crate) fn command(&self, space: &Space, program: &std::ffi::OsStr) -> Command {
+    pub(crate) fn command(&self, netns: &Netns, program: &std::ffi::OsStr) -> Command {
         const SCRIPT: &str = r#"
             mount --bind "$1" /proc/sys/kernel/random/boot_id && shift && exec "$@"
         "#;
-        let mut command = space.command("unshare");
+        let mut command = netns.command("unshare");
         command
             .args(["--mount", "--propagation", "private", "sh", "-c", SCRIPT, "sh"])
             .arg(&self.0)
@@ -48,7 +48,7 @@ pub(crate) fn socket(directory: &Path) -> PathBuf {
 
 /// Starts a host's guard, and waits until it listens.
 pub(crate) fn start(mut command: Command, directory: &Path, instances: &Path) -> Result<Child> {
-    const PATIENCE: Duration = Duration::from_secs(60);
+    const TIMEOUT: Duration = Duration::from_secs(60);
     let file = directory.join("guard.log");
     let log = std::fs::OpenOptions::new().create(true).append(true).open(&file)?;
     let socket = socket(directory);
@@ -69,7 +69,7 @@ pub(crate) fn start(mut command: Command, directory: &Path, instances: &Path) ->
             let log = std::fs::read_to_string(&file)?;
             anyhow::bail!("the guard exited with {status}:\n{log}");
         }
-        ensure!(begun.elapsed() < PATIENCE, "the guard was not ready after {PATIENCE:?}");
+        ensure!(begun.elapsed() < TIMEOUT, "the guard was not ready after {TIMEOUT:?}");
         std::thread::sleep(Duration::from_millis(10));
     }
     Ok(guard)

@@ -9,7 +9,7 @@ use std::{
 use anyhow::{Context, Result, ensure};
 use domain::limit::IMAGE_COPIES;
 
-use crate::cluster::{Cluster, PATIENCE};
+use crate::cluster::{Cluster, READY_TIMEOUT};
 
 /// The files of the tiny guest. It prints `GUEST-UP` on its console once it has booted, and takes further instructions
 /// from its kernel command line.
@@ -28,12 +28,12 @@ impl Guest {
     ///
     /// # Errors
     /// If the build fails. It needs Debian's packages.
-    pub fn make(programs: &Path) -> Result<Guest> {
+    pub fn build(programs: &Path) -> Result<Guest> {
         let out = programs.join("guest");
         let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("guest/build");
-        let made = Command::new(script).arg(&out).output().context("cannot build the guest")?;
-        let said = String::from_utf8_lossy(&made.stderr);
-        ensure!(made.status.success(), "cannot build the guest: {said}");
+        let output = Command::new(script).arg(&out).output().context("cannot build the guest")?;
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        ensure!(output.status.success(), "cannot build the guest: {stderr}");
         let kernels = [out.join("vmlinux"), out.join("vmlinuz")];
         let kernel = kernels.into_iter().find(|path| path.exists()).context("it has no kernel")?;
         Ok(Guest { kernel, initrd: out.join("initrd.cpio"), disk: out.join("disk.raw") })
@@ -56,7 +56,7 @@ impl Guest {
             if holders >= copies {
                 return Ok(());
             }
-            ensure!(begun.elapsed() < PATIENCE, "{image} has {holders} of {copies} copies");
+            ensure!(begun.elapsed() < READY_TIMEOUT, "{image} has {holders} of {copies} copies");
             std::thread::sleep(Duration::from_millis(200));
         }
     }

@@ -15,7 +15,7 @@ use rustix::process::{Pid, Signal, kill_process};
 
 use crate::{
     cluster::Cluster,
-    network::{self, Network, Space},
+    network::{self, Netns, Network},
     programs, qemu,
 };
 
@@ -120,7 +120,7 @@ impl Hypervisor {
         std::fs::set_permissions(&hook, Permissions::from_mode(0o755))?;
         qemu::install(directory, ledgers)?;
         network.pki().write(&directory.join("etc/pki"), address)?;
-        let daemon = spawn(directory, &name, &network.space(number), programs)?;
+        let daemon = spawn(directory, &name, &network.netns(number), programs)?;
         let mut hypervisor = Hypervisor { directory: directory.to_owned(), address, daemon };
         hypervisor.await_ready()?;
         Ok(hypervisor)
@@ -139,23 +139,23 @@ impl Hypervisor {
     }
 
     fn await_ready(&mut self) -> Result<()> {
-        const PATIENCE: Duration = Duration::from_secs(30);
+        const TIMEOUT: Duration = Duration::from_secs(30);
         let begun = Instant::now();
         loop {
-            let asked = Command::new("timeout")
+            let probe = Command::new("timeout")
                 .args(["5", "virsh", "-q", "-c", &self.uri(), "version"])
                 .stdout(Stdio::null())
                 .stderr(Stdio::null())
                 .status()
                 .context("cannot run virsh")?;
-            if asked.success() {
+            if probe.success() {
                 return Ok(());
             }
             if let Some(status) = self.daemon.try_wait()? {
                 bail!("libvirtd exited with {status}; see {}/log", self.directory.display());
             }
-            if begun.elapsed() > PATIENCE {
-                bail!("libvirtd was not ready after {PATIENCE:?}");
+            if begun.elapsed() > TIMEOUT {
+                bail!("libvirtd was not ready after {TIMEOUT:?}");
             }
             std::thread::sleep(Duration::from_millis(50));
         }
@@ -170,13 +170,13 @@ impl Hypervisor {
     #[must_use]
     pub fn guests(&self) -> Vec<i32> {
         let mut pids = pids(&self.directory.join("run/qemu"));
-        pids.retain(|pid| is_called(*pid, "qemu-system"));
+        pids.retain(|pid| has_name(*pid, "qemu-system"));
         pids
     }
 
     /// Returns libvirtd's pid; `None` if it has exited or is still starting.
     pub(crate) fn daemon(&self) -> Option<i32> {
-        pid_in(&self.directory.join("run/libvirtd.pid")).filter(|pid| is_called(*pid, "libvirtd"))
+        pid_in(&self.directory.join("run/libvirtd.pid")).filter(|pid| has_name(*pid, "libvirtd"))
     }
 
     /// Kills libvirtd, which is then restarted. Its guests keep running.
@@ -192,12 +192,12 @@ impl Hypervisor {
     ///
     /// # Errors
     /// If the marker file cannot be written.
-    pub(crate) fn hold_networks(&self) -> Result<()> {
+    pub(crate) fn block_networks(&self) -> Result<()> {
         Ok(std::fs::write(self.directory.join(HOLD), "")?)
     }
 
     /// Whether the start of a network has been blocked.
-    pub(crate) fn network_was_held(&self) -> bool {
+    pub(crate) fn network_was_blocked(&self) -> bool {
         self.directory.join(HELD).exists()
     }
 
@@ -205,26 +205,26 @@ impl Hypervisor {
     ///
     /// # Errors
     /// If it was not blocked.
-    pub(crate) fn release_networks(&self) -> Result<()> {
+    pub(crate) fn unblock_networks(&self) -> Result<()> {
         Ok(std::fs::remove_file(self.directory.join(HOLD))?)
     }
 
     /// Kills libvirtd and all its children. The reaper then exits by itself.
     pub fn stop(&mut self) {
-        const PATIENCE: Duration = Duration::from_secs(5);
+        const TIMEOUT: Duration = Duration::from_secs(5);
         let _ = std::fs::write(self.directory.join(STOPPED), "");
         let daemon = self.daemon();
         let guests = self.guests();
         let helpers = pids(&self.directory.join("run/network"));
         let log = pid_in(&self.directory.join("run/virtlogd.pid"));
-        let log = log.filter(|pid| is_called(*pid, "virtlogd"));
+        let log = log.filter(|pid| has_name(*pid, "virtlogd"));
         for pid in daemon.into_iter().chain(guests).chain(helpers).chain(log) {
             if let Some(pid) = Pid::from_raw(pid) {
                 let _ = kill_process(pid, Signal::KILL);
             }
         }
         let begun = Instant::now();
-        while begun.elapsed() < PATIENCE {
+        while begun.elapsed() < TIMEOUT {
             match self.daemon.try_wait() {
                 Ok(None) => std::thread::sleep(Duration::from_millis(20)),
                 Ok(Some(_)) | Err(_) => return,
@@ -242,7 +242,7 @@ impl Drop for Hypervisor {
 }
 
 /// Whether a process exists and its name begins with `name`.
-fn is_called(pid: i32, name: &str) -> bool {
+fn has_name(pid: i32, name: &str) -> bool {
     std::fs::read_to_string(format!("/proc/{pid}/comm")).is_ok_and(|comm| comm.starts_with(name))
 }
 
@@ -290,7 +290,7 @@ fn write_settings(directory: &Path, address: Ipv4Addr) -> Result<()> {
     Ok(())
 }
 
-fn spawn(directory: &Path, name: &str, space: &Space, built: &Path) -> Result<Child> {
+fn spawn(directory: &Path, name: &str, netns: &Netns, built: &Path) -> Result<Child> {
     // Names and paths are passed as arguments, so the shell never parses them.
     const SCRIPT: &str = r#"
         set -e
@@ -319,14 +319,14 @@ fn spawn(directory: &Path, name: &str, space: &Space, built: &Path) -> Result<Ch
     let mut path = std::ffi::OsString::from(qemu::DIRECTORY);
     path.push(":");
     path.push(programs::path());
-    space
+    netns
         .command("unshare")
         .args(["--mount", "--uts", "--propagation", "slave", "sh", "-c", SCRIPT, "sh"])
         .arg(directory)
         .arg(name)
         .arg(built.join("novacron-lab-reaper"))
         .arg(STOPPED)
-        .arg(qemu::ends(directory))
+        .arg(qemu::exits_file(directory))
         .arg(DAEMONS)
         .arg(KVM.to_string())
         .env("PATH", path)
@@ -363,9 +363,9 @@ impl Cluster {
     pub fn virsh(&self, node: usize, arguments: &[&str]) -> Result<String> {
         let uri = self.libvirt_uri(node).context("it has no libvirt")?;
         let mut command = self.on_host(node, "timeout");
-        let said = command.args(["60", "virsh", "-q", "-c", &uri]).args(arguments).output()?;
-        let complaint = String::from_utf8_lossy(&said.stderr);
-        ensure!(said.status.success(), "virsh {}: {complaint}", arguments.join(" "));
-        Ok(String::from_utf8_lossy(&said.stdout).into_owned())
+        let output = command.args(["60", "virsh", "-q", "-c", &uri]).args(arguments).output()?;
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        ensure!(output.status.success(), "virsh {}: {stderr}", arguments.join(" "));
+        Ok(String::from_utf8_lossy(&output.stdout).into_owned())
     }
 }

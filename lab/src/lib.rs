@@ -3,7 +3,6 @@
 //! A lab stops each process that it started by its pid, even after a panic. It keeps all files in its own directory, so
 //! that several labs can run on one machine.
 
-mod apart;
 mod cleanup;
 mod cluster;
 mod disk;
@@ -11,6 +10,7 @@ mod driver;
 mod fault;
 mod guard;
 mod guest;
+mod host_process;
 mod hypervisor;
 mod network;
 mod node;
@@ -30,27 +30,27 @@ pub use cluster::{
     COLLECTOR, Cluster,
     clients::{begun_us, status},
     free_address,
-    options::{ClusterOptions, Fencing, Hosts, Pace, Storage, Traces},
+    options::{ClusterOptions, Fencing, Hosts, Profile, Storage, Traces},
 };
-pub use disk::{Waiting, is_possible as disks_are_possible};
+pub use disk::{BlockedWrite, is_possible as disks_are_possible};
 pub use driver::DriverHost;
 pub use drivers::simulator::Execution;
 pub use fault::{
-    PLANTED,
+    INJECTED_PANIC,
     cgroup::{Limit, Limited, is_possible as limits_are_possible},
-    damage::Flipped,
-    late::{Lateness, PacketDelay, is_possible as late_packets_are_possible},
+    damage::BitFlip,
+    packet_delay::{DelayStats, PacketDelay, is_possible as late_packets_are_possible},
     proxy::Proxy,
-    syncs::{SyncFault, TamperedSyncs, is_possible as tampered_syncs_are_possible},
+    syncs::{SyncFault, SyncFaultInjector, is_possible as tampered_syncs_are_possible},
     wall_clock::{WallClock, is_possible as wall_clocks_are_possible, stopped_clocks},
 };
 pub use guest::{Guest, idle_kernel};
 pub use hypervisor::is_possible;
-pub use network::{is_possible as bridges_are_possible, twice_is_possible};
+pub use network::{duplication_is_possible, is_possible as bridges_are_possible};
 pub use records::{
-    HostRecords, Told,
+    ExecutionRecord, HostRecords,
+    execution_history::{ExecutionHistory, Interval},
     ledger::Ledger,
-    witness::{ExecutionHistory, Interval},
 };
 pub use simulated_cloud::{SimulatedCloud, VENDORS, Vendor, VendorRegion};
 pub use watchdog::Watchdog;

@@ -19,7 +19,7 @@ use anyhow::{Context, Result, anyhow, bail, ensure};
 use rustix::thread::{LinkNameSpaceType, UnshareFlags, move_into_link_name_space, unshare_unsafe};
 use tokio::sync::oneshot;
 
-use crate::{fault::late::PacketDelay, pki::Pki, programs};
+use crate::{fault::packet_delay::PacketDelay, pki::Pki, programs};
 
 /// Checks that this machine supports such networks.
 ///
@@ -37,7 +37,7 @@ const HOSTS_MAX: usize = 200;
 /// The bridge's own address, which is also the source of forwarded connections.
 pub(crate) const BRIDGE: Ipv4Addr = Ipv4Addr::new(10, 77, 0, 254);
 /// The timeout for connecting a forwarded port to its host.
-const DOOR_PATIENCE: Duration = Duration::from_secs(5);
+const FORWARD_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The nftables rules. Cut links are elements of a set, so that a partition is one transaction.
 const RULES: &str = "
@@ -57,10 +57,10 @@ table bridge lab {
 
 /// A network namespace.
 #[derive(Debug)]
-pub(crate) struct Space(pub(crate) File);
+pub(crate) struct Netns(pub(crate) File);
 
-impl Space {
-    pub(crate) fn make() -> Result<Space> {
+impl Netns {
+    pub(crate) fn create() -> Result<Netns> {
         // `unshare` affects only its thread. That thread exits, and the open file keeps the namespace alive.
         let made = std::thread::spawn(|| -> Result<File> {
             #[allow(unsafe_code, reason = "the call is unsafe for other flags")]
@@ -69,7 +69,7 @@ impl Space {
             Ok(File::open("/proc/thread-self/ns/net")?)
         });
         let made = made.join().map_err(|_| anyhow!("the thread of a namespace has panicked"))?;
-        made.map(Space)
+        made.map(Netns)
     }
 
     /// Returns a path at which other processes can open the namespace while this process lives.
@@ -85,7 +85,7 @@ impl Space {
     }
 
     /// Runs a program in the namespace with this input, and returns its output.
-    pub(crate) fn feed(&self, program: &[&str], input: &str) -> Result<Vec<u8>> {
+    pub(crate) fn run(&self, program: &[&str], input: &str) -> Result<Vec<u8>> {
         let mut child = self
             .command(program[0])
             .args(&program[1..])
@@ -107,10 +107,10 @@ impl Space {
 /// A bridge and its hosts.
 #[derive(Debug)]
 pub(crate) struct Network {
-    bridge: Space,
-    hosts: Vec<Arc<Space>>,
+    bridge: Netns,
+    hosts: Vec<Arc<Netns>>,
     /// The loopback address that is forwarded to each host.
-    doors: Vec<SocketAddr>,
+    forwarded: Vec<SocketAddr>,
     /// The CA for the hypervisors' certificates.
     pki: Pki,
     /// Dropping this stops the port forwarding.
@@ -119,22 +119,23 @@ pub(crate) struct Network {
 
 impl Network {
     /// Creates a network. Each host's `port` is forwarded from a loopback port of this machine, for users and tests.
-    pub(crate) fn make(hosts: usize, port: u16) -> Result<Network> {
+    pub(crate) fn create(hosts: usize, port: u16) -> Result<Network> {
         ensure!(hosts <= HOSTS_MAX, "a network has at most {HOSTS_MAX} hosts");
-        let bridge = Space::make()?;
-        bridge.feed(
+        let bridge = Netns::create()?;
+        bridge.run(
             &["ip", "-batch", "-"],
             &format!(
                 "link set lo up\nlink add br0 type bridge\naddr add {BRIDGE}/24 dev br0\n\
                  link set br0 up\n"
             ),
         )?;
-        bridge.feed(&["nft", "-f", "-"], RULES)?;
-        let spaces =
-            (0..hosts).map(|host| plug(&bridge, host).map(Arc::new)).collect::<Result<_>>()?;
+        bridge.run(&["nft", "-f", "-"], RULES)?;
+        let namespaces = (0..hosts)
+            .map(|host| attach_host(&bridge, host).map(Arc::new))
+            .collect::<Result<_>>()?;
         let (open, closed) = oneshot::channel();
-        let doors = open_doors(&bridge, hosts, port, closed)?;
-        Ok(Network { bridge, hosts: spaces, doors, pki: Pki::make()?, _open: open })
+        let forwarded = forward_ports(&bridge, hosts, port, closed)?;
+        Ok(Network { bridge, hosts: namespaces, forwarded, pki: Pki::create()?, _open: open })
     }
 
     /// A host's address.
@@ -144,7 +145,7 @@ impl Network {
     }
 
     /// A host's namespace.
-    pub(crate) fn space(&self, host: usize) -> Arc<Space> {
+    pub(crate) fn netns(&self, host: usize) -> Arc<Netns> {
         self.hosts[host].clone()
     }
 
@@ -154,15 +155,15 @@ impl Network {
     }
 
     /// Returns the loopback address that is forwarded to a host.
-    pub(crate) fn door(&self, host: usize) -> SocketAddr {
-        self.doors[host]
+    pub(crate) fn forwarded_address(&self, host: usize) -> SocketAddr {
+        self.forwarded[host]
     }
 
     /// Listens on the bridge's address, which all hosts reach even during a partition.
     pub(crate) fn listen(&self, port: u16) -> Result<TcpListener> {
-        let space = self.bridge.0.try_clone()?;
+        let netns = self.bridge.0.try_clone()?;
         let listening = std::thread::spawn(move || -> Result<TcpListener> {
-            move_into_link_name_space(space.as_fd(), Some(LinkNameSpaceType::Network))?;
+            move_into_link_name_space(netns.as_fd(), Some(LinkNameSpaceType::Network))?;
             Ok(TcpListener::bind((BRIDGE, port))?)
         });
         listening.join().map_err(|_| anyhow!("the thread that listens has panicked"))?
@@ -176,7 +177,7 @@ impl Network {
             let (from, to) = (Network::address(*from), Network::address(*to));
             writeln!(rules, "add element bridge lab cut {{ {from} . {to} }}")?;
         }
-        self.bridge.feed(&["nft", "-f", "-"], &rules).map(drop)
+        self.bridge.run(&["nft", "-f", "-"], &rules).map(drop)
     }
 
     /// Returns how many packets were dropped on cut links so far. A partition that does not raise this had no effect.
@@ -185,28 +186,28 @@ impl Network {
     }
 
     /// Drops this percentage of the packets between hosts, at random.
-    pub(crate) fn lose(&self, percent: u32) -> Result<()> {
+    pub(crate) fn start_loss(&self, percent: u32) -> Result<()> {
         let rules = format!(
             "flush chain bridge lab loss\n\
              add rule bridge lab loss numgen random mod 100 < {percent} counter name lost drop\n"
         );
-        self.bridge.feed(&["nft", "-f", "-"], &rules).map(drop)
+        self.bridge.run(&["nft", "-f", "-"], &rules).map(drop)
     }
 
     /// Ends the packet loss. Returns how many packets were lost so far.
-    pub(crate) fn keep(&self) -> Result<u64> {
-        self.bridge.feed(&["nft", "flush", "chain", "bridge", "lab", "loss"], "")?;
+    pub(crate) fn stop_loss(&self) -> Result<u64> {
+        self.bridge.run(&["nft", "flush", "chain", "bridge", "lab", "loss"], "")?;
         self.count("bridge", "lost")
     }
 
     /// Duplicates this percentage of the packets between hosts, at random.
-    pub(crate) fn send_twice(&self, percent: u32) -> Result<()> {
+    pub(crate) fn start_duplication(&self, percent: u32) -> Result<()> {
         use std::fmt::Write;
         let hosts = self.hosts.len();
-        let mut rules = SECOND_TABLE.to_owned();
+        let mut rules = DUPLICATION_TABLE.to_owned();
         for from in 0..hosts {
             let (chain, link) = (format!("from{from}"), format!("p{from}"));
-            rules.push_str(&second_chain(&chain, &link));
+            rules.push_str(&duplication_chain(&chain, &link));
             for to in (0..hosts).filter(|to| *to != from) {
                 let address = Network::address(to);
                 writeln!(
@@ -216,42 +217,41 @@ impl Network {
                 )?;
             }
         }
-        self.bridge.feed(&["nft", "-f", "-"], &rules).map(drop)
+        self.bridge.run(&["nft", "-f", "-"], &rules).map(drop)
     }
 
     /// Ends the duplication. Returns how many packets were duplicated so far.
-    pub(crate) fn send_once(&self) -> Result<u64> {
+    pub(crate) fn stop_duplication(&self) -> Result<u64> {
         let chains = (0..self.hosts.len())
-            .map(|from| second_chain(&format!("from{from}"), &format!("p{from}")));
-        let rules = SECOND_TABLE.to_owned() + &chains.collect::<String>();
-        self.bridge.feed(&["nft", "-f", "-"], &rules)?;
+            .map(|from| duplication_chain(&format!("from{from}"), &format!("p{from}")));
+        let rules = DUPLICATION_TABLE.to_owned() + &chains.collect::<String>();
+        self.bridge.run(&["nft", "-f", "-"], &rules)?;
         self.count("netdev", "doubled")
     }
 
-    /// Delays the packets from other hosts to a host by up to `most`.
-    pub(crate) fn make_late(&self, host: usize, most: Duration) -> Result<PacketDelay> {
-        PacketDelay::begin(self.hosts[host].clone(), most)
+    /// Delays the packets from other hosts to a host by up to `max`.
+    pub(crate) fn delay_packets(&self, host: usize, max: Duration) -> Result<PacketDelay> {
+        PacketDelay::begin(self.hosts[host].clone(), max)
     }
 
     /// Limits a host's outgoing bandwidth, kbit/s.
-    pub(crate) fn narrow(&self, host: usize, rate_kbit: u32) -> Result<()> {
+    pub(crate) fn limit_bandwidth(&self, host: usize, rate_kbit: u32) -> Result<()> {
         let queue = format!(
             "qdisc replace dev eth0 root tbf rate {rate_kbit}kbit burst 16kb latency 400ms\n"
         );
-        self.hosts[host].feed(&["tc", "-batch", "-"], &queue).map(drop)
+        self.hosts[host].run(&["tc", "-batch", "-"], &queue).map(drop)
     }
 
     /// Removes the bandwidth limit. Returns how often a packet had to wait.
-    pub(crate) fn widen(&self, host: usize) -> Result<u64> {
-        let seen =
-            self.hosts[host].feed(&["tc", "-s", "-j", "qdisc", "show", "dev", "eth0"], "")?;
+    pub(crate) fn lift_bandwidth_limit(&self, host: usize) -> Result<u64> {
+        let seen = self.hosts[host].run(&["tc", "-s", "-j", "qdisc", "show", "dev", "eth0"], "")?;
         let seen: serde_json::Value = serde_json::from_slice(&seen)?;
-        self.hosts[host].feed(&["tc", "qdisc", "del", "dev", "eth0", "root"], "")?;
+        self.hosts[host].run(&["tc", "qdisc", "del", "dev", "eth0", "root"], "")?;
         seen[0]["overlimits"].as_u64().context("the qdisc has no statistics")
     }
 
     fn count(&self, family: &str, counter: &str) -> Result<u64> {
-        let listed = self.bridge.feed(&["nft", "-j", "list", "counters", family], "")?;
+        let listed = self.bridge.run(&["nft", "-j", "list", "counters", family], "")?;
         let listed: serde_json::Value = serde_json::from_slice(&listed)?;
         let counters = listed["nftables"].as_array().context("no list of counters")?;
         let mut rows = counters.iter().map(|row| &row["counter"]);
@@ -262,10 +262,10 @@ impl Network {
 }
 
 /// The table for duplicating packets. It sees them before the bridge does.
-const SECOND_TABLE: &str = "add table netdev lab\nadd counter netdev lab doubled\n";
+const DUPLICATION_TABLE: &str = "add table netdev lab\nadd counter netdev lab doubled\n";
 
 /// Returns the commands that create an empty chain in that table, for the packets from one link.
-fn second_chain(chain: &str, link: &str) -> String {
+fn duplication_chain(chain: &str, link: &str) -> String {
     format!(
         "add chain netdev lab {chain} {{ type filter hook ingress device {link} priority 0; }}\n\
          flush chain netdev lab {chain}\n"
@@ -276,20 +276,20 @@ fn second_chain(chain: &str, link: &str) -> String {
 ///
 /// # Errors
 /// If it cannot, with the reason.
-pub fn twice_is_possible() -> Result<(), String> {
+pub fn duplication_is_possible() -> Result<(), String> {
     is_possible()?;
-    let rules = SECOND_TABLE.to_owned()
-        + &second_chain("from", "lo")
+    let rules = DUPLICATION_TABLE.to_owned()
+        + &duplication_chain("from", "lo")
         + "add rule netdev lab from counter name doubled dup to \"lo\"\n";
-    let tried = Space::make().and_then(|space| space.feed(&["nft", "-f", "-"], &rules));
+    let tried = Netns::create().and_then(|netns| netns.run(&["nft", "-f", "-"], &rules));
     tried.map(drop).map_err(|error| format!("cannot duplicate packets here: {error:#}"))
 }
 
 /// Creates a host's namespace and connects it to the bridge.
-fn plug(bridge: &Space, host: usize) -> Result<Space> {
-    let space = Space::make()?;
-    let (address, path) = (Network::address(host), space.path());
-    bridge.feed(
+fn attach_host(bridge: &Netns, host: usize) -> Result<Netns> {
+    let netns = Netns::create()?;
+    let (address, path) = (Network::address(host), netns.path());
+    bridge.run(
         &["ip", "-batch", "-"],
         &format!(
             "link add p{host} type veth peer name eth0 netns {path}\n\
@@ -298,47 +298,47 @@ fn plug(bridge: &Space, host: usize) -> Result<Space> {
     )?;
     // No default route, so that connections to other networks fail at once instead of timing out.
     let links = format!("link set lo up\naddr add {address}/24 dev eth0\nlink set eth0 up\n");
-    space.feed(&["ip", "-batch", "-"], &links)?;
-    Ok(space)
+    netns.run(&["ip", "-batch", "-"], &links)?;
+    Ok(netns)
 }
 
 /// Forwards a loopback port to each host, until `closed`.
-fn open_doors(
-    bridge: &Space,
+fn forward_ports(
+    bridge: &Netns,
     hosts: usize,
     port: u16,
     closed: oneshot::Receiver<()>,
 ) -> Result<Vec<SocketAddr>> {
     let mut listeners = Vec::new();
-    let mut doors = Vec::new();
+    let mut forwarded = Vec::new();
     for host in 0..hosts {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
         listener.set_nonblocking(true)?;
-        doors.push(listener.local_addr()?);
+        forwarded.push(listener.local_addr()?);
         listeners.push((listener, SocketAddr::from((Network::address(host), port))));
     }
-    let space = bridge.0.try_clone()?;
+    let netns = bridge.0.try_clone()?;
     // A socket belongs to the namespace in which it was created: the listeners to the machine's, and this thread's
     // connections to the bridge's.
     std::thread::Builder::new().name("lab-doors".to_owned()).spawn(move || -> Result<()> {
-        move_into_link_name_space(space.as_fd(), Some(LinkNameSpaceType::Network))?;
+        move_into_link_name_space(netns.as_fd(), Some(LinkNameSpaceType::Network))?;
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         runtime.block_on(async {
             for (listener, host) in listeners {
-                tokio::spawn(keep_door(tokio::net::TcpListener::from_std(listener)?, host));
+                tokio::spawn(forward_port(tokio::net::TcpListener::from_std(listener)?, host));
             }
             let _ = closed.await;
             Ok(())
         })
     })?;
-    Ok(doors)
+    Ok(forwarded)
 }
 
-async fn keep_door(listener: tokio::net::TcpListener, host: SocketAddr) {
+async fn forward_port(listener: tokio::net::TcpListener, host: SocketAddr) {
     while let Ok((mut outside, _)) = listener.accept().await {
         tokio::spawn(async move {
             let inside = tokio::net::TcpStream::connect(host);
-            let Ok(Ok(mut inside)) = tokio::time::timeout(DOOR_PATIENCE, inside).await else {
+            let Ok(Ok(mut inside)) = tokio::time::timeout(FORWARD_TIMEOUT, inside).await else {
                 return;
             };
             let _ = outside.set_nodelay(true);

@@ -13,12 +13,12 @@ use anyhow::{Context, Result, ensure};
 use rustix::process::{Pid, Signal, kill_process, kill_process_group};
 
 use crate::{
-    apart::Apart,
     disk::Disk,
     fault::wall_clock::{self, WallClock},
-    guard::{self, Boot},
+    guard::{self, BootId},
+    host_process::HostProcess,
     hypervisor::{self, Hypervisor},
-    network::Space,
+    network::Netns,
     power,
     watchdog::Watchdog,
 };
@@ -39,15 +39,15 @@ pub(crate) struct Node {
     /// The binary of an earlier version, until the node is upgraded.
     pub(crate) previous: Option<PathBuf>,
     /// The host's own network, if it has one.
-    pub(crate) space: Option<Arc<Space>>,
+    pub(crate) netns: Option<Arc<Netns>>,
     pub(crate) hypervisor: Option<Hypervisor>,
     /// Where the driver of its hypervisor keeps its state.
     pub(crate) real_state: PathBuf,
     /// Its simulated host, if that is a separate process.
-    pub(crate) apart: Option<Apart>,
+    pub(crate) host_process: Option<HostProcess>,
     pub(crate) disk: Option<Disk>,
     /// Its host's boot id, unless it uses the machine's.
-    pub(crate) boot: Option<Boot>,
+    pub(crate) boot: Option<BootId>,
     /// Whether its host's clock runs 10 % slow.
     pub(crate) slow: bool,
     /// Its process's wall clock, if that can be moved.
@@ -68,7 +68,7 @@ impl Node {
 
     /// Creates the data directory of a node with a hypervisor as in docs/install.md, so that QEMU's user can traverse
     /// it. Other nodes create their own.
-    pub(crate) fn make_data(&self) -> Result<()> {
+    pub(crate) fn create_data(&self) -> Result<()> {
         if self.hypervisor.is_none() {
             return Ok(());
         }
@@ -80,9 +80,9 @@ impl Node {
 
     /// Returns a command that runs on the node's host.
     pub(crate) fn command(&self, program: impl AsRef<OsStr>) -> Command {
-        let mut command = match (&self.space, &self.boot) {
-            (Some(space), Some(boot)) => boot.command(space, program.as_ref()),
-            (Some(space), None) => space.command(program),
+        let mut command = match (&self.netns, &self.boot) {
+            (Some(netns), Some(boot)) => boot.command(netns, program.as_ref()),
+            (Some(netns), None) => netns.command(program),
             (None, _) => Command::new(program),
         };
         if self.slow {
@@ -107,7 +107,7 @@ impl Node {
         let log = std::fs::OpenOptions::new().create(true).append(true).open(self.log_file())?;
         let mut command = self.novacron();
         command.envs(self.wall_clock.iter().flat_map(WallClock::environment));
-        command.env("NOVACRON_TEST_PANICS", self.panics());
+        command.env("NOVACRON_TEST_PANICS", self.panic_trigger());
         command.env("NOVACRON_TEST_UNWANTED_S", UNWANTED_S);
         command.env("NOVACRON_TEST_REFUSED_S", REFUSED_S);
         command.arg("run").envs(environment).stdout(Stdio::null()).stderr(log);
@@ -116,20 +116,20 @@ impl Node {
     }
 
     /// Starts the simulated host's driver process, if there is one and it is not running.
-    pub(crate) fn run_apart<'a>(
+    pub(crate) fn run_host_process<'a>(
         &mut self,
         environment: impl IntoIterator<Item = (&'a str, &'a str)>,
     ) -> Result<()> {
-        if self.apart.is_none() || self.driver().is_some() {
+        if self.host_process.is_none() || self.driver().is_some() {
             return Ok(());
         }
-        let mut apart = self.apart.take().context("no host process")?;
-        let started = apart.start(|program| {
+        let mut host_process = self.host_process.take().context("no host process")?;
+        let started = host_process.start(|program| {
             let mut command = self.command(program);
             command.current_dir(&self.directory).envs(environment);
             command
         });
-        self.apart = Some(apart);
+        self.host_process = Some(host_process);
         started
     }
 
@@ -164,7 +164,7 @@ impl Node {
     }
 
     /// Returns the exit status of its process, if that has exited.
-    pub(crate) fn ended(&mut self) -> Option<ExitStatus> {
+    pub(crate) fn exit_status(&mut self) -> Option<ExitStatus> {
         self.process.as_mut()?.try_wait().ok().flatten()
     }
 
@@ -192,13 +192,13 @@ impl Node {
     /// See [`Disk::cut_power`].
     pub(crate) fn cut_power(&self) -> Result<u64> {
         ensure!(self.process.is_none(), "the node still runs");
-        if let Some(apart) = &self.apart {
+        if let Some(host_process) = &self.host_process {
             if let Some(hypervisor) = &self.hypervisor {
                 // libvirtd restarts in a moment, and starts no guest until then. It may be restarting already.
                 let _ = hypervisor.kill_daemon();
             }
             power::cut(&self.directory)?;
-            apart.lose_power()?;
+            host_process.lose_power()?;
         }
         self.disk()?.cut_power()
     }
@@ -226,7 +226,7 @@ impl Node {
     }
 
     /// Returns the file whose creation makes its actors panic.
-    pub(crate) fn panics(&self) -> PathBuf {
+    pub(crate) fn panic_trigger(&self) -> PathBuf {
         self.directory.join("panics")
     }
 
@@ -254,7 +254,7 @@ impl Drop for Node {
         for driver in self.driver().into_iter().chain(self.real_driver()) {
             let _ = kill_process(driver, Signal::KILL);
         }
-        if self.apart.is_some() {
+        if self.host_process.is_some() {
             // The disk is busy as long as any process runs on the host.
             let _ = power::cut(&self.directory);
         }

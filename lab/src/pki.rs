@@ -17,7 +17,7 @@ pub(crate) struct Pki {
 }
 
 impl Pki {
-    pub(crate) fn make() -> Result<Pki> {
+    pub(crate) fn create() -> Result<Pki> {
         let key = KeyPair::generate()?;
         let mut params = CertificateParams::default();
         params.distinguished_name.push(DnType::CommonName, "NovaCron lab");

@@ -17,14 +17,14 @@ const PROGRAMS: &[&str] = &["novacron", "novacron-driver", "novacron-guard", "qe
 /// # Errors
 /// If some have not exited after a minute.
 pub fn cut(directory: &Path) -> Result<usize> {
-    const PATIENCE: Duration = Duration::from_secs(60);
+    const TIMEOUT: Duration = Duration::from_secs(60);
     let (begun, mut ended) = (Instant::now(), 0);
     loop {
         let running = running(directory);
         if running.is_empty() {
             return Ok(ended);
         }
-        ensure!(begun.elapsed() < PATIENCE, "{} processes have not ended", running.len());
+        ensure!(begun.elapsed() < TIMEOUT, "{} processes have not ended", running.len());
         ended = ended.max(running.len());
         for pid in running {
             let _ = kill_process(pid, Signal::KILL);

@@ -75,6 +75,6 @@ pub(crate) fn records(directory: &Path) -> PathBuf {
 }
 
 /// Returns the file in which the reaper records when a host's processes had exited.
-pub(crate) fn ends(directory: &Path) -> PathBuf {
+pub(crate) fn exits_file(directory: &Path) -> PathBuf {
     directory.join("log/ends")
 }

@@ -1,7 +1,7 @@
 //! The hosts' records of when they ran which guests.
 
+pub(crate) mod execution_history;
 pub(crate) mod ledger;
-pub(crate) mod witness;
 
 use std::path::PathBuf;
 
@@ -9,7 +9,7 @@ use anyhow::Result;
 use drivers::simulator::{self, Execution};
 
 use crate::node::Node;
-use witness::ExecutionHistory;
+use execution_history::ExecutionHistory;
 
 /// The names and record directories of all hosts.
 #[derive(Clone, Debug)]
@@ -22,7 +22,7 @@ pub struct HostRecords {
 
 /// One host's records of one VM's guest.
 #[derive(Clone, Debug)]
-pub struct Told {
+pub struct ExecutionRecord {
     /// The host's name.
     pub host: String,
     /// The VM's id.
@@ -37,11 +37,11 @@ impl HostRecords {
     pub(crate) fn of(nodes: &[Node]) -> HostRecords {
         let (mut simulated, mut real) = (Vec::new(), Vec::new());
         for (node, number) in nodes.iter().zip(1..) {
-            if let Some(apart) = &node.apart {
-                simulated.push((format!("h{number}"), apart.state.clone()));
+            if let Some(host_process) = &node.host_process {
+                simulated.push((format!("h{number}"), host_process.state.clone()));
             }
             if let Some(hypervisor) = &node.hypervisor {
-                let letter = if node.apart.is_some() { 'r' } else { 'h' };
+                let letter = if node.host_process.is_some() { 'r' } else { 'h' };
                 real.push((format!("{letter}{number}"), hypervisor.directory().to_owned()));
             }
         }
@@ -52,27 +52,29 @@ impl HostRecords {
     ///
     /// # Errors
     /// If they cannot be read.
-    pub fn read(&self) -> Result<Vec<Told>> {
+    pub fn read(&self) -> Result<Vec<ExecutionRecord>> {
         let mut all = Vec::new();
         for (host, state) in &self.simulated {
-            all.extend(simulator::records(state)?.into_iter().map(|(vm, record)| Told {
-                host: host.clone(),
-                vm: vm.to_string(),
-                executions: record.executions,
-                fences: Some(record.fences),
+            all.extend(simulator::records(state)?.into_iter().map(|(vm, record)| {
+                ExecutionRecord {
+                    host: host.clone(),
+                    vm: vm.to_string(),
+                    executions: record.executions,
+                    fences: Some(record.fences),
+                }
             }));
         }
         let directories: Vec<_> = self.real.iter().map(|(_, directory)| &**directory).collect();
-        for (vm, witness) in ExecutionHistory::read_all(&directories)? {
+        for (vm, history) in ExecutionHistory::read_all(&directories)? {
             for (number, (host, _)) in self.real.iter().enumerate() {
-                let there = witness.intervals.iter().filter(|interval| interval.host == number);
-                let executions = there.map(|interval| Execution {
+                let on_host = history.intervals.iter().filter(|interval| interval.host == number);
+                let executions = on_host.map(|interval| Execution {
                     begun_ns: interval.begun_us * 1_000,
                     ended_ns: interval.ended_us.map(|ended_us| ended_us * 1_000),
                     fence: None,
                 });
                 let (host, vm, executions) = (host.clone(), vm.clone(), executions.collect());
-                all.push(Told { host, vm, executions, fences: None });
+                all.push(ExecutionRecord { host, vm, executions, fences: None });
             }
         }
         Ok(all)

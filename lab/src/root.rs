@@ -20,13 +20,13 @@ pub(crate) struct Root {
 }
 
 impl Root {
-    pub(crate) fn make(programs: &Path) -> Result<Root> {
+    pub(crate) fn create(programs: &Path) -> Result<Root> {
         // A short path, since QEMU's sockets are in it.
         let root = tempfile::Builder::new().prefix("nc").tempdir_in("/tmp")?;
         // QEMU's user must be able to traverse it.
         std::fs::set_permissions(root.path(), Permissions::from_mode(0o711))?;
         std::fs::write(root.path().join(cleanup::OWNER), std::process::id().to_string())?;
-        Ok(Root { directory: root, is_shared: false, _alive: attend(programs)? })
+        Ok(Root { directory: root, is_shared: false, _alive: spawn_cleaner(programs)? })
     }
 
     pub(crate) fn path(&self) -> &Path {
@@ -36,17 +36,17 @@ impl Root {
     /// Makes it a shared mount, so that later mounts and unmounts propagate to other mount namespaces.
     pub(crate) fn share(&mut self) -> Result<()> {
         let path = self.path();
-        disk::tool(Command::new("mount").arg("--bind").args([path, path]))?;
+        disk::run_tool(Command::new("mount").arg("--bind").args([path, path]))?;
         self.is_shared = true;
-        disk::tool(Command::new("mount").arg("--make-shared").arg(self.path()))
+        disk::run_tool(Command::new("mount").arg("--make-shared").arg(self.path()))
     }
 }
 
 /// Starts a helper that cleans up after this process has exited. It has its own process group, since a run is killed by
 /// its group.
-fn attend(programs: &Path) -> Result<ChildStdin> {
+fn spawn_cleaner(programs: &Path) -> Result<ChildStdin> {
     const WAIT: &str = r#"cat >/dev/null; exec "$0" --down"#;
-    let mut attendant = Command::new("sh")
+    let mut cleaner = Command::new("sh")
         .args(["-c", WAIT])
         .arg(programs.join("novacron-demo"))
         .process_group(0)
@@ -56,14 +56,14 @@ fn attend(programs: &Path) -> Result<ChildStdin> {
         .stderr(Stdio::null())
         .spawn()
         .context("cannot start the cleanup helper")?;
-    attendant.stdin.take().context("it has no input")
+    cleaner.stdin.take().context("it has no input")
 }
 
 impl Drop for Root {
     fn drop(&mut self) {
         if self.is_shared {
             // Unmount lazily: some processes may still be exiting.
-            let _ = disk::tool(Command::new("umount").arg("--lazy").arg(self.path()));
+            let _ = disk::run_tool(Command::new("umount").arg("--lazy").arg(self.path()));
         }
     }
 }

@@ -33,20 +33,20 @@ pub struct Message {
 
 /// The fault of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Blow {
+pub enum MessageFault {
     /// The connection is closed instead of delivering it.
     Drop,
     /// It and the following messages are delayed by this time.
-    Hold(Duration),
+    Delay(Duration),
     /// Blackhole: the connection stays open, but delivers nothing more in either direction.
-    Hole,
+    Blackhole,
 }
 
 /// A fault that is injected into one message, once.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Strike {
+pub struct FaultInjection {
     /// The kind of fault.
-    pub blow: Blow,
+    pub fault: MessageFault,
     /// The targeted message.
     pub message: Message,
 }
@@ -61,7 +61,7 @@ pub const MESSAGE_BYTES_MAX: usize = 32 << 20;
 impl Message {
     /// Identifies a message by its header; `None` for all other messages.
     #[must_use]
-    pub fn of(header: &[u8; HEADER_BYTES]) -> Option<Message> {
+    pub fn identify(header: &[u8; HEADER_BYTES]) -> Option<Message> {
         const REMOTE: u32 = 0x2000_8086;
         let word = |at: usize| {
             let bytes = header[4 * at..4 * at + 4].try_into();
@@ -85,12 +85,12 @@ impl Message {
     }
 }
 
-impl fmt::Display for Strike {
+impl fmt::Display for FaultInjection {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.blow {
-            Blow::Drop => write!(f, "drop")?,
-            Blow::Hold(time) => write!(f, "hold-{}ms", time.as_millis())?,
-            Blow::Hole => write!(f, "hole")?,
+        match self.fault {
+            MessageFault::Drop => write!(f, "drop")?,
+            MessageFault::Delay(time) => write!(f, "hold-{}ms", time.as_millis())?,
+            MessageFault::Blackhole => write!(f, "hole")?,
         }
         let procedure = match self.message.procedure {
             Procedure::Prepare => "prepare",
@@ -104,19 +104,19 @@ impl fmt::Display for Strike {
     }
 }
 
-impl FromStr for Strike {
+impl FromStr for FaultInjection {
     type Err = Error;
 
-    fn from_str(text: &str) -> Result<Strike> {
+    fn from_str(text: &str) -> Result<FaultInjection> {
         let words: Vec<&str> = text.split_whitespace().collect();
-        let [blow, procedure, side] = words[..] else { bail!("{text:?} is malformed") };
-        let blow = match blow {
-            "drop" => Blow::Drop,
-            "hole" => Blow::Hole,
+        let [fault, procedure, side] = words[..] else { bail!("{text:?} is malformed") };
+        let fault = match fault {
+            "drop" => MessageFault::Drop,
+            "hole" => MessageFault::Blackhole,
             held => {
                 let time = held.strip_prefix("hold-").and_then(|rest| rest.strip_suffix("ms"));
                 let time = time.with_context(|| format!("{held:?} is not a fault"))?;
-                Blow::Hold(Duration::from_millis(time.parse()?))
+                MessageFault::Delay(Duration::from_millis(time.parse()?))
             }
         };
         let procedure = match procedure {
@@ -129,7 +129,7 @@ impl FromStr for Strike {
             "reply" => Side::Reply,
             other => bail!("{other:?} is neither call nor reply"),
         };
-        Ok(Strike { blow, message: Message { procedure, side } })
+        Ok(FaultInjection { fault, message: Message { procedure, side } })
     }
 }
 
@@ -140,7 +140,7 @@ mod tests {
     #[test]
     fn faults_round_trip_through_text() {
         for text in ["drop prepare call", "hold-4000ms finish reply", "hole finish call"] {
-            assert_eq!(text.parse::<Strike>().unwrap().to_string(), text);
+            assert_eq!(text.parse::<FaultInjection>().unwrap().to_string(), text);
         }
         for text in [
             "",
@@ -152,7 +152,7 @@ mod tests {
             "drop finish word",
             "drop finish call now",
         ] {
-            assert!(text.parse::<Strike>().is_err(), "{text:?}");
+            assert!(text.parse::<FaultInjection>().is_err(), "{text:?}");
         }
     }
 
@@ -161,7 +161,7 @@ mod tests {
         let header = |program: u32, procedure: u32, kind: u32| {
             let words = [28, program, 1, procedure, kind, 7, 0];
             let bytes: Vec<u8> = words.into_iter().flat_map(u32::to_be_bytes).collect();
-            Message::of(&bytes.try_into().unwrap())
+            Message::identify(&bytes.try_into().unwrap())
         };
         let message = |procedure, side| Some(Message { procedure, side });
         for (program, procedure, kind, wanted) in [

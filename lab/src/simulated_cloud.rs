@@ -23,11 +23,11 @@ pub struct Vendor {
     /// Its name, and that of the provider.
     pub name: &'static str,
     /// Whether it supports idempotency keys. Otherwise a repeated request rents a second machine.
-    keeps_keys: bool,
+    idempotent: bool,
     /// How long a new machine is missing from listings.
-    late: Duration,
+    listing_lag: Duration,
     /// Whether a deleted machine leaves a NIC, an address or a disk behind.
-    leaves_parts: bool,
+    leaks_resources: bool,
 }
 
 /// All simulated vendors.
@@ -39,8 +39,8 @@ pub static VENDORS: [Vendor; 5] = [
     vendor("openstack", false, 3, false),
 ];
 
-const fn vendor(name: &'static str, keeps_keys: bool, late_s: u64, leaves_parts: bool) -> Vendor {
-    Vendor { name, keeps_keys, late: Duration::from_secs(late_s), leaves_parts }
+const fn vendor(name: &'static str, idempotent: bool, lag_s: u64, leaks_resources: bool) -> Vendor {
+    Vendor { name, idempotent, listing_lag: Duration::from_secs(lag_s), leaks_resources }
 }
 
 /// A region of a vendor.
@@ -51,7 +51,7 @@ pub struct VendorRegion {
     /// The region's name, which no other vendor has.
     pub name: String,
     /// Whether a repeated request returns the same machine.
-    pub keeps_keys: bool,
+    pub idempotent: bool,
 }
 
 type Regions = Arc<BTreeMap<String, Simulated>>;
@@ -66,16 +66,16 @@ pub struct SimulatedCloud {
 impl Vendor {
     /// Returns its first `count` regions.
     pub fn regions(&self, count: usize) -> impl Iterator<Item = VendorRegion> {
-        let (vendor, keeps_keys) = (self.name, self.keeps_keys);
+        let (vendor, idempotent) = (self.name, self.idempotent);
         let name = move |number: usize| format!("{vendor}-{number}");
-        (1..=count).map(move |number| VendorRegion { vendor, name: name(number), keeps_keys })
+        (1..=count).map(move |number| VendorRegion { vendor, name: name(number), idempotent })
     }
 
     fn open(&self, region: &str) -> Simulated {
         let opened = Simulated::new("lab", region);
-        opened.keep_keys(self.keeps_keys);
-        opened.list_late(self.late);
-        opened.leave_parts(self.leaves_parts);
+        opened.set_idempotent(self.idempotent);
+        opened.delay_listing(self.listing_lag);
+        opened.leave_leftovers(self.leaks_resources);
         opened
     }
 }
@@ -92,8 +92,8 @@ impl SimulatedCloud {
         };
         let regions: Regions = Arc::new(VENDORS.iter().flat_map(open).collect());
         let router = Router::new()
-            .route("/{region}", post(answer))
-            .route("/keeps-keys/{region}", post(answer))
+            .route("/{region}", post(respond))
+            .route("/keeps-keys/{region}", post(respond))
             .with_state(regions.clone());
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
         let url = format!("http://{}", listener.local_addr()?);
@@ -104,52 +104,52 @@ impl SimulatedCloud {
     /// The URL of a vendor's API.
     #[must_use]
     pub fn endpoint(&self, vendor: &Vendor) -> String {
-        let habit = if vendor.keeps_keys { "/keeps-keys" } else { "" };
-        format!("{}{habit}", self.url)
+        let prefix = if vendor.idempotent { "/keeps-keys" } else { "" };
+        format!("{}{prefix}", self.url)
     }
 
     /// Makes each region drop its responses to `count` changes, before any other fault.
-    pub fn lose_answers(&self, count: usize) {
+    pub fn lose_responses(&self, count: usize) {
         for region in self.regions.values() {
-            (0..count).for_each(|_| region.plant(Fault::LoseAnswer));
+            (0..count).for_each(|_| region.inject(Fault::LoseResponse));
         }
     }
 
     /// Schedules every fault in each region, each in a different order, plus random ones. Every region drops its first
     /// response to a change.
-    pub fn misbehave(&self, seed: u64) {
+    pub fn schedule_faults(&self, seed: u64) {
         for (region, number) in self.regions.values().zip(1_u8..) {
-            let [first, mut others @ ..] = Fault::EACH;
+            let [first, mut others @ ..] = Fault::ALL;
             let by = usize::from(number) % others.len();
             others.rotate_left(by);
-            region.plant(first);
-            others.into_iter().for_each(|fault| region.plant(fault));
-            region.misbehave(FAULTS_PERCENT, seed ^ (u64::from(number) << 32));
+            region.inject(first);
+            others.into_iter().for_each(|fault| region.inject(fault));
+            region.inject_randomly(FAULTS_PERCENT, seed ^ (u64::from(number) << 32));
         }
     }
 
     /// Returns the regions that still have scheduled faults, with those faults.
     #[must_use]
-    pub fn spared(&self) -> Vec<String> {
-        let left = self.regions.iter().map(|(name, region)| (name, region.planted()));
+    pub fn pending_faults(&self) -> Vec<String> {
+        let left = self.regions.iter().map(|(name, region)| (name, region.pending_faults()));
         let left = left.filter(|(_, faults)| !faults.is_empty());
         left.map(|(name, faults)| format!("{name} {faults:?}")).collect()
     }
 
     /// Preempts a random spot machine. Returns whether there was one.
-    pub fn take_back(&self, random: &mut fastrand::Rng) -> bool {
+    pub fn preempt(&self, random: &mut fastrand::Rng) -> bool {
         let all = self
             .regions
             .values()
             .flat_map(|region| region.spot().into_iter().map(move |machine| (region, machine)));
         let all: Vec<_> = all.collect();
         let chosen = random.choice(&all);
-        chosen.inspect(|(region, machine)| region.take_back(machine)).is_some()
+        chosen.inspect(|(region, machine)| region.preempt(machine)).is_some()
     }
 
     /// Stops all faults. Listings still lag.
-    pub fn calm(&self) {
-        self.regions.values().for_each(Simulated::calm);
+    pub fn stop_faults(&self) {
+        self.regions.values().for_each(Simulated::clear_faults);
     }
 
     /// Returns the VM id of each billed machine, sorted.
@@ -164,8 +164,8 @@ impl SimulatedCloud {
 
     /// Returns how many machines were rented for an order that already had one.
     #[must_use]
-    pub fn doubled(&self) -> u64 {
-        self.regions.values().map(Simulated::doubled).sum()
+    pub fn duplicates(&self) -> u64 {
+        self.regions.values().map(Simulated::duplicates).sum()
     }
 }
 
@@ -175,12 +175,12 @@ impl Drop for SimulatedCloud {
     }
 }
 
-async fn answer(
+async fn respond(
     State(regions): State<Regions>,
     Path(region): Path<String>,
     request: Bytes,
 ) -> (StatusCode, Vec<u8>) {
     let Some(region) = regions.get(&region) else { return (StatusCode::NOT_FOUND, Vec::new()) };
-    let (status, body) = region.answer(&request).await;
+    let (status, body) = region.reply(&request).await;
     (StatusCode::from_u16(status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR), body)
 }

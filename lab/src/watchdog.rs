@@ -31,22 +31,22 @@ const MAGIC_CLOSE: u32 = 0x0100;
 
 /// The state of the device.
 #[derive(Default)]
-struct Counter {
+struct Timer {
     timeout: Duration,
     /// The time of the last keepalive; `None` while the timer is stopped.
-    heard: Option<Instant>,
+    last_keepalive: Option<Instant>,
     /// Whether the last write had the magic character, so that closing stops the timer.
     may_close: bool,
     /// How often it has cut the host's power.
     resets: usize,
     /// Whether any close stops the timer, as on some real devices.
-    forgets: bool,
+    stops_on_close: bool,
 }
 
 /// A watchdog device; removed when dropped.
 pub struct Watchdog {
     path: PathBuf,
-    counter: Arc<Mutex<Counter>>,
+    timer: Arc<Mutex<Timer>>,
     dropped: Arc<AtomicBool>,
 }
 
@@ -61,19 +61,19 @@ impl Watchdog {
     ///
     /// # Errors
     /// If it cannot be mounted.
-    pub fn make(host: &Path) -> Result<Watchdog> {
-        Watchdog::with(host, Counter::default())
+    pub fn create(host: &Path) -> Result<Watchdog> {
+        Watchdog::with(host, Timer::default())
     }
 
     /// Creates a device whose timer stops on any close, even when the process that opened it dies.
     ///
     /// # Errors
-    /// As [`Watchdog::make`].
-    pub fn forgetful(host: &Path) -> Result<Watchdog> {
-        Watchdog::with(host, Counter { forgets: true, ..Counter::default() })
+    /// As [`Watchdog::create`].
+    pub fn without_magic_close(host: &Path) -> Result<Watchdog> {
+        Watchdog::with(host, Timer { stops_on_close: true, ..Timer::default() })
     }
 
-    fn with(host: &Path, counter: Counter) -> Result<Watchdog> {
+    fn with(host: &Path, timer: Timer) -> Result<Watchdog> {
         let path = host.join("watchdog");
         std::fs::write(&path, "")?;
         let kernel = OpenOptions::new().read(true).write(true).open("/dev/fuse")?;
@@ -81,11 +81,11 @@ impl Watchdog {
         let options = std::ffi::CString::new(options)?;
         mount("watchdog", &path, "fuse", MountFlags::NOSUID | MountFlags::NODEV, &*options)
             .with_context(|| format!("cannot mount on {}", path.display()))?;
-        let counter = Arc::new(Mutex::new(counter));
+        let timer = Arc::new(Mutex::new(timer));
         let dropped = Arc::new(AtomicBool::new(false));
-        let served = counter.clone();
+        let served = timer.clone();
         std::thread::spawn(move || serve(kernel, &served));
-        let (watched, ended, host) = (counter.clone(), dropped.clone(), host.to_owned());
+        let (watched, ended, host) = (timer.clone(), dropped.clone(), host.to_owned());
         std::thread::spawn(move || {
             while !ended.load(Ordering::Relaxed) {
                 std::thread::sleep(Duration::from_millis(20));
@@ -94,7 +94,7 @@ impl Watchdog {
                 }
             }
         });
-        Ok(Watchdog { path, counter, dropped })
+        Ok(Watchdog { path, timer, dropped })
     }
 
     /// Returns the device's path.
@@ -105,19 +105,19 @@ impl Watchdog {
 
     /// Whether the timer is running.
     #[must_use]
-    pub fn counts(&self) -> bool {
-        lock(&self.counter).heard.is_some()
+    pub fn is_armed(&self) -> bool {
+        lock(&self.timer).last_keepalive.is_some()
     }
 
     /// How often it has cut the host's power.
     #[must_use]
     pub fn resets(&self) -> usize {
-        lock(&self.counter).resets
+        lock(&self.timer).resets
     }
 
     /// Stops the timer after a power cut, until the device is opened again.
     pub(crate) fn power_off(&self) {
-        lock(&self.counter).heard = None;
+        lock(&self.timer).last_keepalive = None;
     }
 }
 
@@ -129,27 +129,29 @@ impl Drop for Watchdog {
     }
 }
 
-fn lock(counter: &Mutex<Counter>) -> MutexGuard<'_, Counter> {
-    counter.lock().unwrap_or_else(PoisonError::into_inner)
+fn lock(timer: &Mutex<Timer>) -> MutexGuard<'_, Timer> {
+    timer.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-impl Counter {
+impl Timer {
     /// Whether the timer has expired. Returns true only once for each expiry.
     fn fires(&mut self) -> bool {
-        let fires = self.heard.is_some_and(|heard| heard.elapsed() > self.timeout);
+        let fires = self
+            .last_keepalive
+            .is_some_and(|last_keepalive| last_keepalive.elapsed() > self.timeout);
         if fires {
-            self.heard = None;
+            self.last_keepalive = None;
             self.resets += 1;
         }
         fires
     }
 
-    fn hear(&mut self, bytes: &[u8]) {
-        self.heard = Some(Instant::now());
+    fn keepalive(&mut self, bytes: &[u8]) {
+        self.last_keepalive = Some(Instant::now());
         self.may_close = bytes.contains(&b'V');
     }
 
-    fn answer(&mut self, call: &Call<'_>) -> Result<Vec<u8>, Errno> {
+    fn handle(&mut self, call: &Call<'_>) -> Result<Vec<u8>, Errno> {
         const GETATTR: u32 = 3;
         const SETATTR: u32 = 4;
         const OPEN: u32 = 14;
@@ -164,18 +166,18 @@ impl Counter {
             GETATTR | SETATTR => Ok(attributes()),
             OPEN => {
                 const DIRECT: u32 = 1;
-                self.hear(&[]);
+                self.keepalive(&[]);
                 self.timeout = Duration::from_secs(60);
                 Ok(words(&[0, 0, DIRECT, 0]))
             }
             WRITE => {
                 let bytes = call.body.get(40..).ok_or(Errno::INVAL)?;
-                self.hear(bytes);
+                self.keepalive(bytes);
                 Ok(words(&[u32::try_from(bytes.len()).map_err(|_| Errno::INVAL)?, 0]))
             }
             IOCTL => {
                 if call.word(12)? == WDIOC_GETSUPPORT {
-                    let options = if self.forgets { 0 } else { MAGIC_CLOSE };
+                    let options = if self.stops_on_close { 0 } else { MAGIC_CLOSE };
                     return Ok(words(&[0, 0, 0, 0, options, 0, 0, 0, 0, 0, 0, 0, 0, 0]));
                 }
                 if call.word(12)? != WDIOC_SETTIMEOUT {
@@ -183,12 +185,12 @@ impl Counter {
                 }
                 let timeout_s = call.word(32)?;
                 self.timeout = Duration::from_secs(u64::from(timeout_s));
-                self.hear(&[]);
+                self.keepalive(&[]);
                 Ok(words(&[0, 0, 0, 0, timeout_s]))
             }
             RELEASE => {
-                if self.may_close || self.forgets {
-                    self.heard = None;
+                if self.may_close || self.stops_on_close {
+                    self.last_keepalive = None;
                 }
                 Ok(Vec::new())
             }
@@ -221,22 +223,22 @@ impl Call<'_> {
 }
 
 /// Serves FUSE requests until the file is unmounted.
-fn serve(mut kernel: File, counter: &Mutex<Counter>) {
+fn serve(mut kernel: File, timer: &Mutex<Timer>) {
     let mut buffer = vec![0; 1 << 16];
     // `read` retries after an interruption.
     while let Some(bytes) = read(&mut kernel, &mut buffer) {
         let Some(call) = Call::read(bytes) else { return };
-        if is_silent(call.operation) {
+        if needs_no_reply(call.operation) {
             continue;
         }
-        let (error, said) = match lock(counter).answer(&call) {
-            Ok(said) => (0, said),
+        let (error, reply) = match lock(timer).handle(&call) {
+            Ok(reply) => (0, reply),
             Err(error) => (-error.raw_os_error(), Vec::new()),
         };
-        let length = u32::try_from(16 + said.len()).unwrap_or(u32::MAX);
+        let length = u32::try_from(16 + reply.len()).unwrap_or(u32::MAX);
         let head = [length.to_ne_bytes(), error.to_ne_bytes()].concat();
         // This fails if the request was aborted, which is harmless.
-        let _ = kernel.write_all(&[&*head, &call.unique, &said].concat());
+        let _ = kernel.write_all(&[&*head, &call.unique, &reply].concat());
     }
 }
 
@@ -252,7 +254,7 @@ fn read<'a>(kernel: &mut File, buffer: &'a mut [u8]) -> Option<&'a [u8]> {
 }
 
 /// Whether a request needs no reply: `FORGET`, `INTERRUPT` and `BATCH_FORGET`.
-fn is_silent(operation: u32) -> bool {
+fn needs_no_reply(operation: u32) -> bool {
     matches!(operation, 2 | 36 | 42)
 }
 

@@ -20,33 +20,33 @@ mod pages;
 mod rest;
 
 // Handlers read and change the cluster only through these.
+mod caller_store;
 mod change;
-mod gate;
 mod relay;
 mod visible;
 
 // Lists: pages, filters and queries.
 mod filter;
 mod list;
-mod words;
+mod search_terms;
 
 // Connections to guests' consoles and screens.
-mod line;
+mod guest_connection;
 mod ticket;
 mod websocket;
 
 // Shared by all: errors, limits on open streams, and the format of secrets.
 mod errors;
-mod places;
+mod permits;
 mod secret;
 
+pub(crate) use caller_store::CallerStore;
 #[doc(hidden)]
 pub use errors::rejected as refusal;
 #[doc(hidden)]
-pub use filter::try_out as try_filter;
-pub(crate) use gate::Gate;
-pub(crate) use places::Places;
-pub use secret::{JoinSecret, bearer, fresh_secret};
+pub use filter::fuzz as try_filter;
+pub(crate) use permits::PermitPool;
+pub use secret::{JoinSecret, bearer, random_secret};
 
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
@@ -68,7 +68,7 @@ type Reply<M = v1::Outcome> = Result<tonic::Response<M>, Status>;
 #[derive(Clone)]
 pub struct Api {
     /// Access to the cluster with the caller's rights.
-    pub(crate) gate: Gate,
+    pub(crate) store: CallerStore,
     /// This node's identity and keys. The authority signs the certificates of joining nodes.
     pub(crate) files: Arc<Files>,
     /// The machines this node drives: their consoles are read here.
@@ -78,23 +78,23 @@ pub struct Api {
     /// This node's copies of images.
     pub(crate) images: Arc<actors::ImageFiles>,
     /// Open connections through this node to guests' consoles and screens.
-    pub(crate) lines: line::Lines,
+    pub(crate) guest_connections: guest_connection::GuestConnections,
     /// Unused websocket tickets.
     pub(crate) tickets: ticket::Tickets,
     /// Whether the node is stopping. Websockets watch this, because the listener no longer owns them.
     pub(crate) stopped: tokio::sync::watch::Receiver<bool>,
     /// Limits concurrent uploads.
-    pub(crate) uploads: Arc<Places>,
+    pub(crate) uploads: Arc<PermitPool>,
     /// Chunked uploads in progress, with one request for each chunk.
-    pub(crate) pieces: service::Pieces,
+    pub(crate) chunked_uploads: service::ChunkedUploads,
     /// Limits open change streams.
-    pub(crate) streams: Arc<Places>,
+    pub(crate) change_streams: Arc<PermitPool>,
     /// Limits open watches.
-    pub(crate) watches: Arc<Places>,
+    pub(crate) watches: Arc<PermitPool>,
     /// Limits concurrent backups.
     pub(crate) backups: Arc<tokio::sync::Semaphore>,
     /// Cache of converted events, shared by all watchers.
-    pub(crate) shown: Arc<visible::Shown>,
+    pub(crate) event_cache: Arc<visible::EventCache>,
     /// Request rates by address and by project.
     pub(crate) limits: Arc<auth::RateLimits>,
     /// Connections to the other nodes.
@@ -120,7 +120,7 @@ impl Api {
             Some(v1::Freshness { stale: true, .. }) => Consistency::AtLeast(domain::Revision::ZERO),
             Some(_) | None => Consistency::Linearizable,
         };
-        self.gate.read(consistency).await
+        self.store.read(consistency).await
     }
 }
 

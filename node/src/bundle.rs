@@ -19,11 +19,11 @@ use crate::config::problems;
 use redact::redacted;
 
 /// Number of newest events to include.
-const EVENTS: u32 = 1_000;
+const EVENTS_MAX: u32 = 1_000;
 /// Most VMs, operations, hosts and images to include, of each.
-const ROWS: u32 = 1_000;
+const ROWS_MAX: u32 = 1_000;
 /// Lines of the journal.
-const LINES: &str = "20000";
+const JOURNAL_LINES: &str = "20000";
 const ZSTD_LEVEL: i32 = 9;
 
 /// One file of a bundle.
@@ -49,9 +49,9 @@ impl Part {
 }
 
 /// Collects all parts. A part that cannot be collected contains the error instead.
-pub async fn gather(file: &Path, common: &Common) -> Vec<Part> {
+pub async fn collect(file: &Path, common: &Common) -> Vec<Part> {
     let client = common.client().map_err(|error| format!("{error:#}"));
-    let findings: Vec<Finding> = crate::doctor::examine(file, client.clone()).await;
+    let findings: Vec<Finding> = crate::doctor::check_all(file, client.clone()).await;
     let mut parts = vec![
         Part::new("version.txt", &format!("novacron {}\n", env!("CARGO_PKG_VERSION"))),
         Part::json("doctor.json", &findings),
@@ -62,23 +62,23 @@ pub async fn gather(file: &Path, common: &Common) -> Vec<Part> {
     match client {
         Ok(client) => {
             parts.extend(cluster(&client).await);
-            for (endpoint, told) in common.metrics(&client).await {
-                let text = told.unwrap_or_else(|error| format!("# {error:#}\n"));
+            for (endpoint, metrics) in common.metrics(&client).await {
+                let text = metrics.unwrap_or_else(|error| format!("# {error:#}\n"));
                 parts
                     .push(Part::new(&format!("metrics/{}.txt", endpoint.replace(':', "_")), &text));
             }
         }
-        Err(why) => parts.push(Part::new("cluster.json", &why)),
+        Err(reason) => parts.push(Part::new("cluster.json", &reason)),
     }
     parts
 }
 
 fn read(file: &Path) -> String {
-    std::fs::read_to_string(file).unwrap_or_else(|error| unread(file, &error))
+    std::fs::read_to_string(file).unwrap_or_else(|error| read_error(file, &error))
 }
 
-fn unread(file: &Path, why: &dyn std::fmt::Display) -> String {
-    format!("# {}: {why}\n", file.display())
+fn read_error(file: &Path, reason: &dyn std::fmt::Display) -> String {
+    format!("# {}: {reason}\n", file.display())
 }
 
 /// Returns the parsed configuration, without comments and with secret fields redacted. If it does not parse, returns
@@ -86,12 +86,12 @@ fn unread(file: &Path, why: &dyn std::fmt::Display) -> String {
 fn config(file: &Path) -> String {
     let text = match cli::read_text(file) {
         Ok(text) => text,
-        Err(error) => return unread(file, &error),
+        Err(error) => return read_error(file, &error),
     };
     match toml::from_str::<serde_json::Value>(&text) {
         Ok(value) => toml::to_string_pretty(&redact::without_secrets(value))
-            .unwrap_or_else(|error| unread(file, &error)),
-        Err(error) => unread(file, &problems::of_toml(&error, &text).trim_start()),
+            .unwrap_or_else(|error| read_error(file, &error)),
+        Err(error) => read_error(file, &problems::toml_error(&error, &text).trim_start()),
     }
 }
 
@@ -111,13 +111,13 @@ fn machine() -> String {
 /// Returns the journal of the node and the guards, newest last.
 async fn journal() -> String {
     /// A journal on a broken disk answers late, or never.
-    const PATIENCE: Duration = Duration::from_secs(30);
-    let asked = tokio::process::Command::new("journalctl")
-        .args(["--no-pager", "--output=short-iso-precise", "--lines", LINES])
+    const TIMEOUT: Duration = Duration::from_secs(30);
+    let command = tokio::process::Command::new("journalctl")
+        .args(["--no-pager", "--output=short-iso-precise", "--lines", JOURNAL_LINES])
         .args(["--unit=novacron.service", "--unit=novacron-guard@*.service"])
         .kill_on_drop(true)
         .output();
-    match tokio::time::timeout(PATIENCE, asked).await {
+    match tokio::time::timeout(TIMEOUT, command).await {
         Ok(Ok(output)) if output.status.success() => {
             String::from_utf8_lossy(&output.stdout).into_owned()
         }
@@ -125,17 +125,17 @@ async fn journal() -> String {
         Ok(Err(error)) => {
             format!("# journalctl: {error}; attach the node's standard error instead\n")
         }
-        Err(_) => format!("# journalctl did not finish within {PATIENCE:?}\n"),
+        Err(_) => format!("# journalctl did not finish within {TIMEOUT:?}\n"),
     }
 }
 
-macro_rules! ask {
+macro_rules! query {
     ($client:expr, $name:literal, $service:ident, $method:ident, $request:expr) => {{
-        let asked = $client.call($request, async |channel, request| {
+        let request = $client.call($request, async |channel, request| {
             $service::new(channel).max_decoding_message_size(64 << 20).$method(request).await
         });
-        match asked.await {
-            Ok(answer) => Part::json($name, &answer),
+        match request.await {
+            Ok(response) => Part::json($name, &response),
             Err(error) => Part::new($name, &format!("{error}\n")),
         }
     }};
@@ -143,8 +143,8 @@ macro_rules! ask {
 
 /// Fetches the cluster's status and resources through the API.
 async fn cluster(client: &Client) -> Vec<Part> {
-    let page = || Some(v1::Page { page_size: ROWS, ..Default::default() });
-    let events = v1::ListEventsRequest { limit: EVENTS, ..Default::default() };
+    let page = || Some(v1::Page { page_size: ROWS_MAX, ..Default::default() });
+    let events = v1::ListEventsRequest { limit: EVENTS_MAX, ..Default::default() };
     let vms = v1::ListVmsRequest { project: "-".to_owned(), page: page(), ..Default::default() };
     let newest = page().map(|page| v1::Page { order_by: "created_at desc".to_owned(), ..page });
     let operations = v1::ListOperationsRequest { page: newest, ..Default::default() };
@@ -153,13 +153,13 @@ async fn cluster(client: &Client) -> Vec<Part> {
     let status = v1::GetClusterRequest::default();
     let settings = v1::ListSettingsRequest::default();
     vec![
-        ask!(client, "cluster.json", ClustersClient, get_cluster, status),
-        ask!(client, "settings.json", SettingsClient, list_settings, settings),
-        ask!(client, "hosts.json", HostsClient, list_hosts, hosts),
-        ask!(client, "images.json", ImagesClient, list_images, images),
-        ask!(client, "operations.json", OperationsClient, list_operations, operations),
-        ask!(client, "vms.json", VmsClient, list_vms, vms),
-        ask!(client, "events.json", EventsClient, list_events, events),
+        query!(client, "cluster.json", ClustersClient, get_cluster, status),
+        query!(client, "settings.json", SettingsClient, list_settings, settings),
+        query!(client, "hosts.json", HostsClient, list_hosts, hosts),
+        query!(client, "images.json", ImagesClient, list_images, images),
+        query!(client, "operations.json", OperationsClient, list_operations, operations),
+        query!(client, "vms.json", VmsClient, list_vms, vms),
+        query!(client, "events.json", EventsClient, list_events, events),
     ]
 }
 
@@ -168,11 +168,11 @@ async fn cluster(client: &Client) -> Vec<Part> {
 /// # Errors
 /// If the file exists or cannot be written.
 pub fn write(parts: &[Part], out: &Path) -> Result<()> {
-    let place = || format!("cannot write {}", out.display());
+    let context = || format!("cannot write {}", out.display());
     let file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(out);
-    let file = file.with_context(place)?;
-    let packed = zstd::Encoder::new(file, ZSTD_LEVEL).with_context(place)?;
-    let mut archive = tar::Builder::new(packed);
+    let file = file.with_context(context)?;
+    let encoder = zstd::Encoder::new(file, ZSTD_LEVEL).with_context(context)?;
+    let mut archive = tar::Builder::new(encoder);
     let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
     for part in parts {
         let mut header = tar::Header::new_gnu();
@@ -180,9 +180,9 @@ pub fn write(parts: &[Part], out: &Path) -> Result<()> {
         header.set_mode(0o600);
         header.set_mtime(now.clone().unwrap_or(Duration::ZERO).as_secs());
         let name = Path::new("novacron-bundle").join(&part.name);
-        archive.append_data(&mut header, name, part.text.as_bytes()).with_context(place)?;
+        archive.append_data(&mut header, name, part.text.as_bytes()).with_context(context)?;
     }
-    let mut file = archive.into_inner().and_then(zstd::Encoder::finish).with_context(place)?;
-    file.flush().with_context(place)?;
-    file.sync_all().with_context(place)
+    let mut file = archive.into_inner().and_then(zstd::Encoder::finish).with_context(context)?;
+    file.flush().with_context(context)?;
+    file.sync_all().with_context(context)
 }

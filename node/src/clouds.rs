@@ -14,13 +14,13 @@ use domain::{
     provider::Provider,
     sealed::Sealed,
 };
-use drivers::{Driver, DriverError, ErrorKind, Measured};
+use drivers::{Driver, DriverError, ErrorKind, InstrumentedDriver};
 use futures_util::future::BoxFuture;
 
 use crate::sealing::Sealer;
 
 fn kind(provider: &Provider) -> Result<Kind, String> {
-    let kind = Kind::named(provider.kind.as_str());
+    let kind = Kind::parse(provider.kind.as_str());
     kind.ok_or_else(|| format!("this version has no driver for {}", provider.kind))
 }
 
@@ -42,10 +42,10 @@ pub(crate) struct Clouds {
     sealer: Sealer,
     cluster: ClusterId,
     /// The zones of a region share one machine listing and one rate limit.
-    regions: Mutex<BTreeMap<(ProviderId, String), Opened>>,
+    regions: Mutex<BTreeMap<(ProviderId, String), CachedRegion>>,
 }
 
-struct Opened {
+struct CachedRegion {
     /// The region is reopened when these change.
     credentials: Sealed,
     region: Arc<RentedRegion>,
@@ -65,14 +65,14 @@ impl Clouds {
         let mut regions = self.regions.lock().unwrap_or_else(PoisonError::into_inner);
         regions.retain(|(provider, _), _| state.providers.contains_key(provider));
         let key = (provider.id, name.to_owned());
-        let opened = regions.get(&key).filter(|it| it.credentials == provider.credentials);
-        if let Some(opened) = opened {
-            return Ok(opened.region.clone());
+        let cached = regions.get(&key).filter(|it| it.credentials == provider.credentials);
+        if let Some(cached) = cached {
+            return Ok(cached.region.clone());
         }
         let cloud = open(&self.sealer, state, provider, name)?;
         let region = Arc::new(RentedRegion::new(cloud));
         let credentials = provider.credentials.clone();
-        regions.insert(key, Opened { credentials, region: region.clone() });
+        regions.insert(key, CachedRegion { credentials, region: region.clone() });
         Ok(region)
     }
 }
@@ -89,7 +89,7 @@ impl actors::Clouds for Clouds {
         let kind = kind(provider)?;
         let region = self.region(state, provider, &zone.region)?;
         let driver = ZoneDriver::new(region, zone.zone.clone(), self.cluster, left);
-        Ok(Arc::new(Measured::new(kind.as_str(), Arc::new(driver))))
+        Ok(Arc::new(InstrumentedDriver::new(kind.as_str(), Arc::new(driver))))
     }
 
     fn check_credentials(
@@ -102,7 +102,9 @@ impl actors::Clouds for Clouds {
         let regions: Result<Vec<_>, _> =
             names.into_iter().map(|name| self.region(state, provider, name)).collect();
         Box::pin(async move {
-            for region in regions.map_err(|why| DriverError::new(ErrorKind::Permanent, why))? {
+            for region in
+                regions.map_err(|reason| DriverError::new(ErrorKind::Permanent, reason))?
+            {
                 region.cloud().account().await?;
                 region.cloud().machines().await?;
             }

@@ -2,7 +2,7 @@
 
 mod dashboard;
 mod dev;
-mod examine;
+mod diagnose;
 mod membership;
 mod node;
 mod notify;
@@ -18,7 +18,7 @@ use clap::{Parser, Subcommand};
 
 use dashboard::Dashboard;
 use dev::Dev;
-use examine::{ConfigVerb, Debug};
+use diagnose::{ConfigVerb, Debug};
 use membership::{Init, Join};
 use node::Node;
 use novacron::config::location;
@@ -124,10 +124,10 @@ pub(crate) async fn dispatch(cli: Cli) -> Result<()> {
         Command::Dashboard(options) => dashboard::run(options, &cli.common).await,
         Command::Dev(options) => dev::run(options).await,
         Command::Node(verb) => node::run(verb, cli.common).await,
-        Command::Config(ConfigVerb::Check(file)) => examine::check(&file),
-        Command::Doctor(file) => examine::doctor(&file, &cli.common).await,
+        Command::Config(ConfigVerb::Check(file)) => diagnose::check(&file),
+        Command::Doctor(file) => diagnose::doctor(&file, &cli.common).await,
         Command::Debug(Debug::Bundle { config, out }) => {
-            examine::bundle(&config, &out, &cli.common).await
+            diagnose::bundle(&config, &out, &cli.common).await
         }
         Command::Version => program::version(cli.common).await,
         Command::Completion { shell } => program::complete(shell),

@@ -328,7 +328,7 @@ impl Config {
     /// Like [`Config::read`], but also returns the text. A file may be a pipe, which can be read only once.
     fn read_with_text(path: &Path) -> Result<(Config, String), ConfigError> {
         let failed =
-            |what: &dyn std::fmt::Display| ConfigError(format!("{}: {what}", path.display()));
+            |problem: &dyn std::fmt::Display| ConfigError(format!("{}: {problem}", path.display()));
         let text = cli::read_text(path).map_err(|error| failed(&error))?;
         let config = Config::parse(&text).map_err(|error| failed(&format!("\n{error}")))?;
         Ok((config, text))
@@ -351,9 +351,9 @@ impl Config {
     /// # Errors
     /// As [`Config::read`].
     pub fn parse(text: &str) -> Result<Config, ConfigError> {
-        let mut config: Config =
-            toml::from_str(text).map_err(|error| ConfigError(problems::of_toml(&error, text)))?;
-        config.is_drafted = text.starts_with(draft::HEAD);
+        let mut config: Config = toml::from_str(text)
+            .map_err(|error| ConfigError(problems::toml_error(&error, text)))?;
+        config.is_drafted = text.starts_with(draft::HEADER);
         problems::check(&config, text)?;
         Ok(config)
     }

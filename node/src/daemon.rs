@@ -3,7 +3,8 @@
 use std::{net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
 
 use actors::{
-    ActorSystem, FencingAgent, ImageFiles, Leave, LocalHost, Monitor, NodeContext, Receiver, Zones,
+    ActorSystem, FencingAgent, ImageFiles, LocalHost, Monitor, NodeContext, Receiver, StopReason,
+    Zones,
 };
 use anyhow::{Context, Result};
 use domain::limit;
@@ -20,7 +21,7 @@ use tokio::{
 use tower::ServiceExt;
 
 use crate::{
-    api::{self, Api, Gate, Places},
+    api::{self, Api, CallerStore, PermitPool},
     clouds::Clouds,
     config::ApiSection,
     files::{self, Files},
@@ -71,8 +72,8 @@ pub struct Daemon {
     monitor: Arc<Monitor>,
     links: Arc<PeerLinks>,
     stop: watch::Sender<bool>,
-    serving: JoinHandle<()>,
-    renewing: JoinHandle<()>,
+    api_task: JoinHandle<()>,
+    renewal_task: JoinHandle<()>,
 }
 
 impl Daemon {
@@ -81,8 +82,8 @@ impl Daemon {
     /// # Errors
     /// If its data is damaged or in use, or it cannot listen on an address.
     pub async fn start(options: DaemonOptions, files: Files) -> Result<Daemon> {
-        allow_files();
-        take_small_pages();
+        raise_file_limit();
+        disable_huge_pages();
         // Must run before any metric is used.
         let _ = metrics::start();
         let files = Arc::new(files);
@@ -115,22 +116,22 @@ impl Daemon {
         let limits = Limits { connections: options.api.connections, ..Limits::default() };
         let zones = Zones::default();
         let api = Api {
-            gate: Gate::new(store.clone()),
+            store: CallerStore::new(store.clone()),
             files: files.clone(),
             hosts: options.hosts.clone(),
             zones: zones.clone(),
             images: images.clone(),
-            lines: Default::default(),
+            guest_connections: Default::default(),
             tickets: Default::default(),
             stopped: stopped.clone(),
-            shown: Default::default(),
+            event_cache: Default::default(),
             limits: api::rate_limits(options.api.requests_per_second),
             connections: Default::default(),
             sign_ins: Default::default(),
-            uploads: Places::new("uploads", limit::UPLOADS_MAX),
-            pieces: Default::default(),
-            streams: Places::new("streams of changes", limit::CHANGE_STREAMS_MAX),
-            watches: Places::new("watches", limit::WATCHES_MAX),
+            uploads: PermitPool::new("uploads", limit::UPLOADS_MAX),
+            chunked_uploads: Default::default(),
+            change_streams: PermitPool::new("streams of changes", limit::CHANGE_STREAMS_MAX),
+            watches: PermitPool::new("watches", limit::WATCHES_MAX),
             backups: Arc::new(Semaphore::new(1)),
             monitor: monitor.clone(),
             directory: options.directory.clone(),
@@ -140,18 +141,18 @@ impl Daemon {
             request.map(axum::body::Body::new)
         });
         let tls = files.identity.server(false)?;
-        let serving = tokio::spawn(listener::serve(listener, tls, service, limits, stopped));
+        let api_task = tokio::spawn(listener::serve(listener, tls, service, limits, stopped));
         let addresses = vec![options.peer_address.clone(), options.api_address.clone()];
         let clouds = options.rents.then(|| {
             let clouds = Clouds::new(Sealer::new(&files.authority), files.node.cluster);
             Arc::new(clouds) as Arc<dyn actors::Clouds>
         });
-        let of_files = files.clone();
+        let node_files = files.clone();
         let certificate_until_wall_ms = Arc::new(move || {
-            let (_, expiry_s) = of_files.certificate_validity_s().unwrap_or_default();
+            let (_, expiry_s) = node_files.certificate_validity_s().unwrap_or_default();
             u64::try_from(expiry_s).unwrap_or_default().saturating_mul(1_000)
         });
-        let renewing = tokio::spawn(renew(files, addresses));
+        let renewal_task = tokio::spawn(renew_certificate(files, addresses));
         let hosts = options.hosts.clone();
         let actors = ActorSystem::start(NodeContext {
             store: store.clone(),
@@ -170,7 +171,16 @@ impl Daemon {
         });
         let actors = actors.await.map_err(anyhow::Error::msg)?;
         options.links.open(&store);
-        Ok(Daemon { store, actors, hosts, monitor, links: options.links, stop, serving, renewing })
+        Ok(Daemon {
+            store,
+            actors,
+            hosts,
+            monitor,
+            links: options.links,
+            stop,
+            api_task,
+            renewal_task,
+        })
     }
 
     /// Returns the node's actors, for tests.
@@ -181,22 +191,22 @@ impl Daemon {
 
     /// Stops for an upgrade or a reboot. Announces the absence first, so that the cluster does not declare this node's
     /// hosts lost meanwhile.
-    pub async fn leave(self, why: Leave) {
-        self.hand_over().await;
-        self.rest().await;
-        actors::leave(&self.store, &self.hosts, why).await;
-        self.end().await;
+    pub async fn leave(self, reason: StopReason) {
+        self.transfer_leadership().await;
+        self.stop_actors().await;
+        actors::announce_absence(&self.store, &self.hosts, reason).await;
+        self.stop_api_and_store().await;
     }
 
     /// Stops gracefully: transfers leadership if possible, lets requests finish, and leaves all acknowledged data on
     /// disk. The leases of its hosts then expire.
     pub async fn stop(self) {
-        self.hand_over().await;
-        self.rest().await;
-        self.end().await;
+        self.transfer_leadership().await;
+        self.stop_actors().await;
+        self.stop_api_and_store().await;
     }
 
-    async fn hand_over(&self) {
+    async fn transfer_leadership(&self) {
         let status = self.store.status();
         if status.leads {
             for peer in status.voters.iter().filter(|voter| **voter != status.node) {
@@ -210,30 +220,30 @@ impl Daemon {
 
     /// Stops all nodes of a cluster. All actors stop before any store does, so that their last proposals have a quorum.
     pub async fn stop_all(daemons: Vec<Daemon>) {
-        future::join_all(daemons.iter().map(Daemon::rest)).await;
-        future::join_all(daemons.into_iter().map(Daemon::end)).await;
+        future::join_all(daemons.iter().map(Daemon::stop_actors)).await;
+        future::join_all(daemons.into_iter().map(Daemon::stop_api_and_store)).await;
     }
 
     /// Stops the actors and the renewal of the certificate.
-    async fn rest(&self) {
-        self.renewing.abort();
+    async fn stop_actors(&self) {
+        self.renewal_task.abort();
         self.actors.stop().await;
     }
 
     /// Stops the API and the store. The actors must have stopped.
-    async fn end(self) {
-        const PATIENCE: Duration = Duration::from_secs(5);
+    async fn stop_api_and_store(self) {
+        const TIMEOUT: Duration = Duration::from_secs(5);
         let flushed = tokio::task::spawn_blocking(move || self.monitor.flush());
-        let _ = tokio::time::timeout(PATIENCE, flushed).await;
+        let _ = tokio::time::timeout(TIMEOUT, flushed).await;
         self.stop.send_replace(true);
         self.links.close();
-        let _ = tokio::time::timeout(PATIENCE, self.serving).await;
+        let _ = tokio::time::timeout(TIMEOUT, self.api_task).await;
         self.store.shutdown().await;
     }
 }
 
 /// Raises the soft limit on open files to the hard limit: each connection needs one.
-fn allow_files() {
+fn raise_file_limit() {
     use rustix::process::{Resource, getrlimit, setrlimit};
     let mut limit = getrlimit(Resource::Nofile);
     limit.current = limit.maximum;
@@ -244,14 +254,14 @@ fn allow_files() {
 
 /// Disables transparent huge pages. A node touches its heap sparsely, and the kernel would zero 2 MiB for each page.
 /// Child processes inherit this; drivers enable them again, because guests benefit from them.
-fn take_small_pages() {
+fn disable_huge_pages() {
     if let Err(error) = rustix::thread::disable_transparent_huge_pages(true) {
         tracing::debug!(%error, "cannot disable transparent huge pages");
     }
 }
 
 /// Renews the node's certificate in time.
-async fn renew(files: Arc<Files>, addresses: Vec<String>) {
+async fn renew_certificate(files: Arc<Files>, addresses: Vec<String>) {
     /// Check often: a wrong clock may be corrected at any time.
     const INTERVAL: Duration = Duration::from_secs(60);
     loop {

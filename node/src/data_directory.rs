@@ -13,10 +13,10 @@ use crate::{
 };
 
 /// QEMU's group in Debian.
-const QEMU: &str = "libvirt-qemu";
-const PASSAGE: u32 = 0o710;
+const QEMU_GROUP: &str = "libvirt-qemu";
+const TRAVERSE_MODE: u32 = 0o710;
 /// The execute bits of group and others.
-const ANY_PASSAGE: u32 = 0o011;
+const TRAVERSE_BITS: u32 = 0o011;
 
 /// Creates the directory if needed, and lets QEMU traverse it if a host uses the system's libvirt.
 ///
@@ -26,26 +26,26 @@ pub fn prepare(config: &Config) -> io::Result<()> {
     let groups = std::fs::read_to_string("/etc/group").unwrap_or_default();
     let is_local =
         |host: &HostSection| host.driver.get_ref() == "libvirt" && host.uri == SYSTEM_LIBVIRT;
-    let qemu = group(&groups, QEMU).filter(|_| config.host.iter().any(is_local));
-    open_to(&config.node.data_directory, qemu)
+    let qemu = group(&groups, QEMU_GROUP).filter(|_| config.host.iter().any(is_local));
+    create_for_group(&config.node.data_directory, qemu)
 }
 
-fn open_to(data: &Path, qemu: Option<u32>) -> io::Result<()> {
+fn create_for_group(data: &Path, qemu: Option<u32>) -> io::Result<()> {
     if !data.exists() {
         // Parents get the default mode, since QEMU must traverse them too.
-        if let Some(above) = data.parent() {
-            std::fs::create_dir_all(above)?;
+        if let Some(parent) = data.parent() {
+            std::fs::create_dir_all(parent)?;
         }
         std::fs::DirBuilder::new().recursive(true).mode(0o700).create(data)?;
     }
     let metadata = data.metadata()?;
     if let Some(qemu) = qemu
         && metadata.is_dir()
-        && metadata.mode() & ANY_PASSAGE == 0
+        && metadata.mode() & TRAVERSE_BITS == 0
     {
         // If this fails, the later checks tell the user what to do.
         if std::os::unix::fs::chown(data, None, Some(qemu)).is_ok() {
-            std::fs::set_permissions(data, PermissionsExt::from_mode(PASSAGE))?;
+            std::fs::set_permissions(data, PermissionsExt::from_mode(TRAVERSE_MODE))?;
         }
     }
     Ok(())
@@ -66,22 +66,22 @@ mod tests {
     #[test]
     fn only_qemu_may_traverse_the_directory() {
         let directory = tempfile::tempdir().unwrap();
-        let above = directory.path().join("above");
-        let data = above.join("data");
-        let mine = group("root:x:0:\nlibvirt-qemu:x:64055:libvirt-qemu\n", QEMU);
-        assert_eq!((mine, group("kvm:x:104:\n", QEMU)), (Some(64055), None));
+        let parent = directory.path().join("above");
+        let data = parent.join("data");
+        let mine = group("root:x:0:\nlibvirt-qemu:x:64055:libvirt-qemu\n", QEMU_GROUP);
+        assert_eq!((mine, group("kvm:x:104:\n", QEMU_GROUP)), (Some(64055), None));
         let own = directory.path().metadata().unwrap().gid();
         let check = |before: Option<u32>, qemu: Option<u32>, expected: u32| {
             if let Some(mode) = before {
                 std::fs::set_permissions(&data, PermissionsExt::from_mode(mode)).unwrap();
             }
-            open_to(&data, qemu).unwrap();
+            create_for_group(&data, qemu).unwrap();
             assert_eq!(data.metadata().unwrap().mode() & 0o777, expected, "{before:?} {qemu:?}");
         };
         check(None, None, 0o700);
-        let usual = directory.path().join("usual");
-        std::fs::create_dir(&usual).unwrap();
-        assert_eq!(above.metadata().unwrap().mode(), usual.metadata().unwrap().mode());
+        let reference = directory.path().join("usual");
+        std::fs::create_dir(&reference).unwrap();
+        assert_eq!(parent.metadata().unwrap().mode(), reference.metadata().unwrap().mode());
         check(None, Some(own), 0o710);
         check(Some(0o755), Some(own), 0o755);
     }

@@ -22,9 +22,9 @@ use crate::{
     config::ApiSection,
     daemon::{Daemon, DaemonOptions},
     files::{self, Files},
-    founding::{self, Setup},
     hosts,
     links::PeerLinks,
+    node_setup::{self, Setup},
 };
 
 /// The size and behaviour of a development cluster.
@@ -41,7 +41,7 @@ pub struct DevOptions {
     /// How fast nodes expect each other to answer.
     pub timing: Timing,
     /// A hook that modifies each host before its node starts.
-    pub over: Option<Over>,
+    pub host_hook: Option<HostHook>,
     /// The receivers of alert notifications.
     pub receivers: Arc<[actors::Receiver]>,
     /// The agents that can power hosts off.
@@ -49,7 +49,7 @@ pub struct DevOptions {
 }
 
 /// Modifies a simulated host, for example to wrap its driver.
-pub type Over = Arc<dyn Fn(&mut LocalHost) + Send + Sync>;
+pub type HostHook = Arc<dyn Fn(&mut LocalHost) + Send + Sync>;
 
 /// A running cluster.
 pub struct DevCluster {
@@ -84,7 +84,7 @@ struct Member {
 
 /// The content of `dev.json`, from which the cluster is restarted.
 #[derive(serde::Serialize, serde::Deserialize)]
-struct Kept {
+struct SavedCluster {
     access: Access,
     members: Vec<Member>,
 }
@@ -95,28 +95,28 @@ impl DevCluster {
     /// # Errors
     /// If a node cannot be set up or started.
     pub async fn start(options: DevOptions) -> Result<DevCluster> {
-        let kept = options.directory.join("dev.json");
-        if let Ok(text) = std::fs::read_to_string(&kept) {
-            let Kept { access, members } =
-                serde_json::from_str(&text).with_context(|| format!("{}", kept.display()))?;
+        let saved_file = options.directory.join("dev.json");
+        if let Ok(text) = std::fs::read_to_string(&saved_file) {
+            let SavedCluster { access, members } =
+                serde_json::from_str(&text).with_context(|| format!("{}", saved_file.display()))?;
             let mut cluster = DevCluster { daemons: Vec::new(), access, options, members };
             for number in 0..cluster.members.len() {
                 let daemon = cluster.run(number).await?;
                 cluster.daemons.push(Some(daemon));
             }
-            cluster.hear_of_hosts().await?;
+            cluster.wait_for_hosts().await?;
             return Ok(cluster);
         }
-        let cluster = DevCluster::create(options, &kept).await?;
-        cluster.hear_of_hosts().await?;
+        let cluster = DevCluster::create(options, &saved_file).await?;
+        cluster.wait_for_hosts().await?;
         Ok(cluster)
     }
 
-    async fn create(options: DevOptions, kept: &Path) -> Result<DevCluster> {
+    async fn create(options: DevOptions, saved_file: &Path) -> Result<DevCluster> {
         let members: Vec<Member> = (1..=options.nodes)
             .map(|number| {
                 let directory = options.directory.join(format!("n{number}"));
-                Ok(Member { directory, peer: free()?, api: free()? })
+                Ok(Member { directory, peer: free_address()?, api: free_address()? })
             })
             .collect::<Result<_>>()?;
         let expect = (2..=options.nodes).map(name).map(Some).collect::<Vec<_>>();
@@ -130,40 +130,41 @@ impl DevCluster {
             hosts: Vec::new(),
         };
         let cluster_name = Name::new("dev")?;
-        let founded = founding::found(&setup, cluster_name, &expect).await?;
+        let created = node_setup::init(&setup, cluster_name, &expect).await?;
         let access = Access {
             endpoints: members.iter().map(|member| member.api.to_string()).collect(),
-            authority: founded.authority,
-            server_name: raft_store::identity::cluster_name(founded.cluster),
-            bearer: founded.bearer,
+            authority: created.authority,
+            server_name: raft_store::identity::cluster_name(created.cluster),
+            bearer: created.bearer,
         };
         let mut cluster = DevCluster { daemons: Vec::new(), access, options, members };
         let daemon = cluster.run(0).await?;
         cluster.daemons.push(Some(daemon));
-        for (number, (_, token)) in founded.tokens.into_iter().enumerate() {
+        for (number, (_, token)) in created.tokens.into_iter().enumerate() {
             let number = number + 1;
             cluster.join(number, name(number + 1), &token).await?;
             let daemon = cluster.run(number).await?;
             cluster.daemons.push(Some(daemon));
         }
-        let written = Kept { access: cluster.access.clone(), members: cluster.members.clone() };
-        files::write(kept, &serde_json::to_string_pretty(&written)?)?;
-        cluster.members.iter().try_for_each(|member| founding::finish(&member.directory))?;
+        let written =
+            SavedCluster { access: cluster.access.clone(), members: cluster.members.clone() };
+        files::write(saved_file, &serde_json::to_string_pretty(&written)?)?;
+        cluster.members.iter().try_for_each(|member| node_setup::finish(&member.directory))?;
         Ok(cluster)
     }
 
     /// Waits until all hosts are registered. Nodes register them after starting, and a client must find them at once.
-    async fn hear_of_hosts(&self) -> Result<()> {
-        const PATIENCE: Duration = Duration::from_secs(120);
+    async fn wait_for_hosts(&self) -> Result<()> {
+        const TIMEOUT: Duration = Duration::from_secs(120);
         let first = self.daemons.first().and_then(Option::as_ref).context("no node runs")?;
         // A reused cluster keeps its original nodes, whatever the options say now.
-        let (hosts, nodes, there) = (self.options.hosts, self.options.nodes, self.members.len());
-        let driven = (0..hosts).filter(|host| host % nodes < there).count();
+        let (hosts, nodes, existing) = (self.options.hosts, self.options.nodes, self.members.len());
+        let driven = (0..hosts).filter(|host| host % nodes < existing).count();
         let mut views = first.store.views();
         let known = views.wait_for(|view| view.state.hosts.len() >= driven);
-        tokio::time::timeout(PATIENCE, known).await.with_context(|| {
-            format!("not all hosts registered within {PATIENCE:?}; try fewer")
-        })??;
+        tokio::time::timeout(TIMEOUT, known)
+            .await
+            .with_context(|| format!("not all hosts registered within {TIMEOUT:?}; try fewer"))??;
         Ok(())
     }
 
@@ -180,7 +181,7 @@ impl DevCluster {
             api_address: &api_address,
             hosts: Vec::new(),
         };
-        founding::join(&setup, token).await.map(drop)
+        node_setup::join(&setup, token).await.map(drop)
     }
 
     async fn run(&self, number: usize) -> Result<Daemon> {
@@ -222,8 +223,10 @@ impl DevCluster {
                 ..SimulatorOptions::default()
             };
             let mut host = hosts::simulated(id, name, Capacity::default(), options);
-            if let (Some(over), Some(host)) = (&self.options.over, Arc::get_mut(&mut host)) {
-                over(host);
+            if let (Some(host_hook), Some(host)) =
+                (&self.options.host_hook, Arc::get_mut(&mut host))
+            {
+                host_hook(host);
             }
             host
         });
@@ -238,9 +241,9 @@ impl DevCluster {
     }
 
     /// Stops one node after announcing its absence, as for an upgrade.
-    pub async fn leave_node(&mut self, number: usize, why: actors::Leave) {
+    pub async fn leave_node(&mut self, number: usize, reason: actors::StopReason) {
         if let Some(daemon) = self.daemons[number].take() {
-            daemon.leave(why).await;
+            daemon.leave(reason).await;
         }
     }
 
@@ -249,11 +252,11 @@ impl DevCluster {
     /// # Errors
     /// When it cannot be started.
     pub async fn start_node(&mut self, number: usize) -> Result<()> {
-        let begun = Instant::now();
+        let begun_at = Instant::now();
         loop {
             match self.run(number).await {
                 // Raft's tasks may outlive its shutdown for a moment, and hold the directory's lock until then.
-                Err(error) if is_in_use(&error) && begun.elapsed() < PATIENCE => {
+                Err(error) if is_in_use(&error) && begun_at.elapsed() < TIMEOUT => {
                     tokio::time::sleep(Duration::from_millis(100)).await;
                 }
                 started => {
@@ -275,7 +278,7 @@ fn name(number: usize) -> Name {
 }
 
 /// Longest wait for a stopped node to release its directory.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 fn is_in_use(error: &anyhow::Error) -> bool {
     let error = error.downcast_ref();
@@ -284,7 +287,7 @@ fn is_in_use(error: &anyhow::Error) -> bool {
 
 /// Returns a free loopback address that this process has not handed out before, so that a stopped or not yet started
 /// node keeps its port. The port is below the ephemeral range, which another socket could take before the node listens.
-fn free() -> Result<SocketAddr> {
+fn free_address() -> Result<SocketAddr> {
     const TRIES: usize = 64;
     const PORTS: std::ops::Range<u16> = 10_240..32_768;
     static NEXT: LazyLock<AtomicU16> = LazyLock::new(|| {
@@ -353,7 +356,7 @@ pub async fn seed(access: &Access, count: u32) -> Result<()> {
                     VmsClient::new(channel).create_vm(request).await
                 });
                 match created.await {
-                    Ok(outcome) => client.note(outcome.revision),
+                    Ok(outcome) => client.record_revision(outcome.revision),
                     Err(error) if exists(&error) => {}
                     Err(error) => return Err(error),
                 }

@@ -9,62 +9,62 @@ mod system_limits;
 
 use std::{path::Path, time::Duration};
 
-use cli::{Finding, Verdict};
+use cli::{CheckStatus, Finding};
 use client::Client;
 
-pub(crate) use hosts::{LIBVIRT, SYSTEM_LIBVIRT};
-pub use ports::answers;
+pub(crate) use hosts::{LIBVIRT_SOCKETS, SYSTEM_LIBVIRT};
+pub use ports::running_version;
 
 use crate::{config::Config, files};
 
 /// Timeout for the checks of this machine's hypervisors and guards.
-const PATIENCE: Duration = Duration::from_secs(15);
+const TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Runs all checks for this configuration. `client` is the selected cluster's client, or the reason why there is none.
-pub async fn examine(file: &Path, client: Result<Client, String>) -> Vec<Finding> {
+pub async fn check_all(file: &Path, client: Result<Client, String>) -> Vec<Finding> {
     let config = match Config::read(file) {
         Ok(config) => config,
         Err(error) => {
             let remedy = "fix the file, or name another with --config FILE; `novacron config check` lists all problems";
             let mut findings = vec![Finding::bad("config", error.to_string(), remedy)];
-            findings.extend(of_cluster(client).await);
+            findings.extend(check_cluster(client).await);
             return findings;
         }
     };
     let mut findings = vec![Finding::good("config", format!("{} is valid", file.display()))];
     let data = config.node.data_directory.clone();
     // Blocks: it writes and syncs for up to 5 s.
-    let disk = tokio::task::spawn_blocking(move || disk::examine(&data)).await;
+    let disk = tokio::task::spawn_blocking(move || disk::check(&data)).await;
     findings.extend(disk.unwrap_or_default());
-    findings.extend(system_limits::examine(&config));
-    findings.extend(identity::examine(&config));
-    findings.extend(ports::examine(&config).await);
+    findings.extend(system_limits::check(&config));
+    findings.extend(identity::check(&config));
+    findings.extend(ports::check_ports(&config).await);
     // Blocks: it connects to the sockets of libvirt and the guards.
     let hosts = tokio::task::spawn_blocking(move || {
-        let found = config.host.iter().flat_map(|host| hosts::examine(&config, host));
+        let found = config.host.iter().flat_map(|host| hosts::check_host(&config, host));
         found.collect::<Vec<_>>()
     });
-    match tokio::time::timeout(PATIENCE, hosts).await {
+    match tokio::time::timeout(TIMEOUT, hosts).await {
         Ok(hosts) => findings.extend(hosts.unwrap_or_default()),
-        Err(_) => findings.push(silent_hosts()),
+        Err(_) => findings.push(hosts_timed_out()),
     }
-    findings.extend(of_cluster(client).await);
+    findings.extend(check_cluster(client).await);
     findings
 }
 
 /// Runs the checks of the cluster, which also work on a machine that is not a node.
-pub async fn of_cluster(client: Result<Client, String>) -> Vec<Finding> {
+pub async fn check_cluster(client: Result<Client, String>) -> Vec<Finding> {
     match client {
-        Ok(client) => cluster::examine(&client).await,
-        Err(why) => {
+        Ok(client) => cluster::check(&client).await,
+        Err(reason) => {
             let remedy = "to check the cluster too, select it with --access FILE or a context";
-            vec![Finding::skipped("cluster", why, remedy)]
+            vec![Finding::skipped("cluster", reason, remedy)]
         }
     }
 }
 
 /// Returns the problems that prevent this machine from becoming a node with this configuration.
-pub async fn obstacles(config: &Config) -> Vec<Finding> {
+pub async fn setup_problems(config: &Config) -> Vec<Finding> {
     let data = &config.node.data_directory;
     // Check this first: without these rights the later checks cannot see the data directory or libvirt.
     if rustix::fs::access(data, rustix::fs::Access::WRITE_OK) == Err(rustix::io::Errno::ACCESS) {
@@ -78,37 +78,38 @@ pub async fn obstacles(config: &Config) -> Vec<Finding> {
     }
     let mut findings = vec![disk::directory(data)];
     findings.extend(ports::listeners(config, None));
-    let of_hosts = config.clone();
+    let owned_config = config.clone();
     let hosts = tokio::task::spawn_blocking(move || {
-        let found = of_hosts.host.iter().flat_map(|host| hosts::needs(&of_hosts, host));
+        let found =
+            owned_config.host.iter().flat_map(|host| hosts::prerequisites(&owned_config, host));
         found.collect::<Vec<_>>()
     });
-    match tokio::time::timeout(PATIENCE, hosts).await {
+    match tokio::time::timeout(TIMEOUT, hosts).await {
         Ok(hosts) => findings.extend(hosts.unwrap_or_default()),
-        Err(_) => findings.push(silent_hosts()),
+        Err(_) => findings.push(hosts_timed_out()),
     }
-    findings.retain(|finding| finding.verdict == Verdict::Bad);
+    findings.retain(|finding| finding.verdict == CheckStatus::Bad);
     findings
 }
 
-fn silent_hosts() -> Finding {
+fn hosts_timed_out() -> Finding {
     Finding::bad(
         "hosts",
         format!(
-            "a hypervisor or guard accepted a connection, but did not respond within {PATIENCE:?}"
+            "a hypervisor or guard accepted a connection, but did not respond within {TIMEOUT:?}"
         ),
         "one of them hangs: check libvirtd and the guards with `systemctl status`, and restart it",
     )
 }
 
 /// Good, a warning above `warn`, bad above `bad`.
-fn grade(value: f64, warn: f64, bad: f64) -> Verdict {
+fn grade(value: f64, warn: f64, bad: f64) -> CheckStatus {
     if value > bad {
-        Verdict::Bad
+        CheckStatus::Bad
     } else if value > warn {
-        Verdict::Warning
+        CheckStatus::Warning
     } else {
-        Verdict::Good
+        CheckStatus::Good
     }
 }
 
@@ -134,10 +135,10 @@ mod tests {
                  peer_address = \"{}\"\napi_address = \"{api}\"\n{more}",
                     free[0]
                 );
-                let found = obstacles(&Config::parse(&text).unwrap()).await;
-                let told: Vec<&str> = found.iter().map(|it| it.check.as_str()).collect();
+                let found = setup_problems(&Config::parse(&text).unwrap()).await;
+                let actual: Vec<&str> = found.iter().map(|it| it.check.as_str()).collect();
                 let checks: Vec<&str> = expected.iter().map(|(check, _)| *check).collect();
-                assert_eq!(told, checks, "{found:?}");
+                assert_eq!(actual, checks, "{found:?}");
                 for (finding, (_, remedy)) in found.iter().zip(expected) {
                     assert!(finding.remedy.contains(remedy), "{remedy:?}: {finding:?}");
                 }
@@ -153,7 +154,7 @@ mod tests {
             std::fs::write(data.join("identity/node.json"), "").unwrap();
         };
         // A remote libvirt and its disks are not checked.
-        let far = |program: &str| {
+        let remote = |program: &str| {
             format!(
                 "[[host]]\nname = \"h1\"\ndriver = \"libvirt\"\nuri = \"qemu+tls://h1.example/system\"\n\
                  program = \"{program}\"\n"
@@ -162,13 +163,13 @@ mod tests {
         let taken = taken.local_addr().unwrap().to_string();
         check(&|_| {}, &free[1], "", &[]).await;
         check(&make(0o700), &free[1], "", &[]).await;
-        check(&make(0o700), &free[1], &far("/bin/sh"), &[]).await;
+        check(&make(0o700), &free[1], &remote("/bin/sh"), &[]).await;
         check(&|_| {}, &taken, "", &[("port.api", "ss -ltnp")]).await;
         check(&|_| {}, "192.0.2.1:7400", "", &[("port.api", "ip address")]).await;
         check(&|data| std::fs::write(data, "").unwrap(), &free[1], "", &[("data", "remove it")])
             .await;
         check(&set_up, &free[1], "", &[("data", "novacron run")]).await;
         let driver = ("host.h1.driver", "install it");
-        check(&|_| {}, &free[1], &far("/nowhere/driver"), &[driver]).await;
+        check(&|_| {}, &free[1], &remote("/nowhere/driver"), &[driver]).await;
     }
 }

@@ -10,9 +10,9 @@ use crate::{clock::wall_ms, config::Config, files::Files, sealing::Sealer};
 
 const PURPOSE: &str = "emergency";
 /// Lifetime of a proof, ms. Long enough for the clocks of two nodes to differ.
-const PROOF_MS: u64 = 300_000;
+const PROOF_TTL_MS: u64 = 300_000;
 /// Timeout of the request.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The request, sealed with a key that only this cluster's nodes have.
 #[derive(Serialize, Deserialize)]
@@ -26,7 +26,7 @@ struct Proof {
 /// # Errors
 /// If the proof is invalid or has expired.
 pub(crate) fn reason(authority: &Authority, proof: &str) -> Result<String, &'static str> {
-    let text = Sealer::new(authority).take_back(proof, PURPOSE);
+    let text = Sealer::new(authority).open_token(proof, PURPOSE);
     let proof = text.and_then(|text| serde_json::from_slice::<Proof>(&text).ok());
     let proof = proof.ok_or("the proof was not created by root on a node of this cluster")?;
     if wall_ms() < proof.until_ms { Ok(proof.reason) } else { Err("the proof has expired") }
@@ -39,8 +39,8 @@ pub(crate) fn reason(authority: &Authority, proof: &str) -> Result<String, &'sta
 pub async fn access(config: &Config, reason: &str) -> Result<cli::Access> {
     ensure!(!reason.trim().is_empty(), "--reason is empty; say why this is needed");
     let files = Files::load(&config.node.data_directory)?;
-    let proof = Proof { reason: reason.trim().to_owned(), until_ms: wall_ms() + PROOF_MS };
-    let proof = Sealer::new(&files.authority).lend(&serde_json::to_vec(&proof)?, PURPOSE);
+    let proof = Proof { reason: reason.trim().to_owned(), until_ms: wall_ms() + PROOF_TTL_MS };
+    let proof = Sealer::new(&files.authority).seal_token(&serde_json::to_vec(&proof)?, PURPOSE);
     let access = cli::Access {
         endpoints: vec![config.node.api_address.get_ref().clone()],
         authority: files.authority.certificate_pem().to_owned(),
@@ -53,13 +53,13 @@ pub async fn access(config: &Config, reason: &str) -> Result<cli::Access> {
         authority: access.authority.clone(),
         server_name: access.server_name.clone(),
         bearer: String::new(),
-        deadline: PATIENCE,
+        deadline: TIMEOUT,
         traceparent: None,
     })?;
     let request = v1::CreateEmergencyCredentialRequest { proof };
-    let made = client.call(request, async |channel, request| {
+    let response = client.call(request, async |channel, request| {
         CredentialsClient::new(channel).create_emergency_credential(request).await
     });
-    let made = made.await.context("the cluster did not grant emergency access")?;
-    Ok(cli::Access { bearer: made.bearer, ..access })
+    let response = response.await.context("the cluster did not grant emergency access")?;
+    Ok(cli::Access { bearer: response.bearer, ..access })
 }

@@ -51,7 +51,7 @@ const KEY: &str = "node.key";
 const AUTHORITY: &str = "ca.crt";
 const AUTHORITY_KEY: &str = "ca.key";
 
-fn folder(data: &Path) -> PathBuf {
+fn identity_directory(data: &Path) -> PathBuf {
     data.join("identity")
 }
 
@@ -63,7 +63,7 @@ pub(crate) fn images(data: &Path) -> PathBuf {
 /// Whether a data directory is set up already.
 #[must_use]
 pub fn is_set_up(data: &Path) -> bool {
-    folder(data).join(NODE).exists()
+    identity_directory(data).join(NODE).exists()
 }
 
 impl Files {
@@ -78,7 +78,7 @@ impl Files {
         certificate_pem: &str,
         key_pem: &str,
     ) -> Result<()> {
-        let directory = folder(data);
+        let directory = identity_directory(data);
         make_directory(&directory)?;
         write(&directory.join(AUTHORITY), authority.certificate_pem())?;
         write(&directory.join(AUTHORITY_KEY), authority.key_pem())?;
@@ -99,7 +99,7 @@ impl Files {
                 data.display()
             );
         }
-        let directory = folder(data);
+        let directory = identity_directory(data);
         let read = |name: &str| {
             let path = directory.join(name);
             std::fs::read_to_string(&path)
@@ -143,10 +143,10 @@ impl Files {
         let third_s = i64::try_from(identity::NODE_VALIDITY.as_secs() / 3)?;
         let key = std::fs::read_to_string(self.directory.join(KEY))?;
         let path = self.directory.join(CERTIFICATE);
-        let present = std::fs::read_to_string(&path).unwrap_or_default();
-        let is_whole = Identity::load(&present, &key, self.authority.certificate_pem()).is_ok();
-        let holds = |(begins_s, ends_s)| begins_s <= now_s && ends_s - now_s > third_s;
-        if is_whole && self.certificate_validity_s().is_ok_and(holds) {
+        let current = std::fs::read_to_string(&path).unwrap_or_default();
+        let is_intact = Identity::load(&current, &key, self.authority.certificate_pem()).is_ok();
+        let is_fresh = |(begins_s, ends_s)| begins_s <= now_s && ends_s - now_s > third_s;
+        if is_intact && self.certificate_validity_s().is_ok_and(is_fresh) {
             return Ok(false);
         }
         // Keep the key: with two files to replace, a crash or a full disk could leave a mismatched pair.
@@ -178,13 +178,13 @@ pub(crate) fn make_directory(path: &Path) -> Result<()> {
     if path.is_dir() {
         return Ok(());
     }
-    let above = parent_of(path);
-    make_directory(above)?;
+    let parent = parent_of(path);
+    make_directory(parent)?;
     std::fs::DirBuilder::new()
         .recursive(true)
         .mode(0o700)
         .create(path)
-        .and_then(|()| std::fs::File::open(above)?.sync_all())
+        .and_then(|()| std::fs::File::open(parent)?.sync_all())
         .with_context(|| format!("cannot create {}", path.display()))
 }
 
@@ -249,13 +249,13 @@ mod tests {
     fn a_certificate_is_renewed_when_it_ends_soon_or_does_not_hold_yet() {
         let directory = tempfile::tempdir().unwrap();
         let files = node(directory.path());
-        let key = std::fs::read(folder(directory.path()).join(KEY)).unwrap();
+        let key = std::fs::read(identity_directory(directory.path()).join(KEY)).unwrap();
         // Only the time of the check varies; certificates are issued with the real clock.
         for (days, renewed) in [(0, false), (59, false), (61, true), (-1, true), (-70, true)] {
             let done = files.renew_if_due(vec!["10.0.0.1:7401".into()], now_s() + days * DAY_S);
             assert_eq!(done.unwrap(), renewed, "{days}");
         }
-        assert_eq!(std::fs::read(folder(directory.path()).join(KEY)).unwrap(), key);
+        assert_eq!(std::fs::read(identity_directory(directory.path()).join(KEY)).unwrap(), key);
         let (begins_s, ends_s) = files.certificate_validity_s().unwrap();
         assert!(begins_s <= now_s() && ends_s > now_s() + 89 * DAY_S);
         // The authority is backdated, so it is valid even if a fast clock created it.
@@ -267,15 +267,15 @@ mod tests {
     fn missing_or_mismatched_certificate_is_replaced() {
         let directory = tempfile::tempdir().unwrap();
         drop(node(directory.path()));
-        let at = folder(directory.path());
+        let at = identity_directory(directory.path());
         let (_, other) = identity::signing_request().unwrap();
-        let spoils: [&dyn Fn(); 3] = [
+        let corruptions: [&dyn Fn(); 3] = [
             &|| std::fs::write(at.join(KEY), &other).unwrap(),
             &|| std::fs::write(at.join(CERTIFICATE), "").unwrap(),
             &|| std::fs::remove_file(at.join(CERTIFICATE)).unwrap(),
         ];
-        for spoil in spoils {
-            spoil();
+        for corrupt in corruptions {
+            corrupt();
             let files = Files::load(directory.path()).unwrap();
             assert!(files.renew_if_due(Vec::new(), now_s()).unwrap());
             assert!(!files.renew_if_due(Vec::new(), now_s()).unwrap());

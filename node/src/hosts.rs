@@ -19,7 +19,7 @@ use domain::{
     name::Name,
 };
 use drivers::{
-    Guard, GuardProcess, Measured,
+    Guard, GuardProcess, InstrumentedDriver,
     protocol::RemoteDriver,
     simulator::{Options, Simulator},
 };
@@ -42,20 +42,20 @@ pub fn local_hosts(
     let mut hosts = Vec::new();
     for section in sections {
         let name = Name::new(section.name.get_ref())?;
-        let id = kept_id(data, &name)?;
+        let id = load_or_create_id(data, &name)?;
         let reserved = Capacity { memory_mib: section.reserved_memory_mib, ..Capacity::default() };
         hosts.push(match section.driver.get_ref().as_str() {
-            "libvirt" => apart(data, section, id, name, reserved, "libvirt")?,
-            "program" => apart(data, section, id, name, reserved, "program")?,
+            "libvirt" => with_driver_process(data, section, id, name, reserved, "libvirt")?,
+            "program" => with_driver_process(data, section, id, name, reserved, "program")?,
             _ => {
-                let whole = Options::default();
+                let defaults = Options::default();
                 let options = Options {
                     seed: seed(&name),
-                    capacity: section.capacity(whole.capacity),
+                    capacity: section.capacity(defaults.capacity),
                     pools: section.pools.keys().map(simulated_pool).collect(),
                     failures_per_mille: section.failures_per_mille,
                     links: Some(links.clone()),
-                    ..whole
+                    ..defaults
                 };
                 simulated(id, name, reserved, options)
             }
@@ -65,7 +65,7 @@ pub fn local_hosts(
 }
 
 /// Creates a host whose driver is a separate, supervised process.
-fn apart(
+fn with_driver_process(
     data: &Path,
     section: &HostSection,
     id: HostId,
@@ -89,14 +89,14 @@ fn apart(
         host: name.clone(),
     };
     let driver = Arc::new(RemoteDriver::new(&process.socket));
-    let driver = Arc::new(Measured::new(kind, driver));
-    tokio::spawn(process.watch());
+    let driver = Arc::new(InstrumentedDriver::new(kind, driver));
+    tokio::spawn(process.supervise());
     let guard_socket = section.guard.clone();
     let former_guard = guards::former(data, &name, guard_socket.as_deref())?;
     let guard = section.guard.clone().map(GuardProcess::new);
     let guard = guard.map(|guard| Arc::new(guard) as Arc<dyn Guard>);
     let section = section.clone();
-    let offered = Box::new(move |whole| section.capacity(whole));
+    let offered = Box::new(move |total| section.capacity(total));
     Ok(Arc::new(LocalHost {
         id,
         name,
@@ -106,7 +106,7 @@ fn apart(
         driver,
         guard,
         guard_socket,
-        held_until_ns: AtomicU64::new(0),
+        guard_deadline_ns: AtomicU64::new(0),
         refusal: Default::default(),
         former_guard,
     }))
@@ -114,8 +114,8 @@ fn apart(
 
 /// Where a host's driver process keeps its disks and records.
 pub(crate) fn state_directory(data: &Path, section: &HostSection) -> PathBuf {
-    let usual = || data.join("drivers").join(section.name.get_ref());
-    section.state_directory.clone().unwrap_or_else(usual)
+    let default_path = || data.join("drivers").join(section.name.get_ref());
+    section.state_directory.clone().unwrap_or_else(default_path)
 }
 
 /// Returns the path of a host's driver program.
@@ -146,51 +146,51 @@ struct DriverProcess {
 impl DriverProcess {
     /// Supervises the driver: starts it whenever its socket accepts no connection. A driver that outlived its node is
     /// kept, unless its configuration has changed.
-    async fn watch(self) {
-        const SOON: Duration = Duration::from_millis(100);
-        const PAUSE: Duration = Duration::from_secs(1);
-        const PAUSE_MAX: Duration = Duration::from_secs(30);
-        let mut pause = PAUSE;
-        let mut is_ours = false;
+    async fn supervise(self) {
+        const RECONNECT_DELAY: Duration = Duration::from_millis(100);
+        const RESTART_DELAY: Duration = Duration::from_secs(1);
+        const RESTART_DELAY_MAX: Duration = Duration::from_secs(30);
+        let mut delay = RESTART_DELAY;
+        let mut is_checked = false;
         loop {
             if let Ok(mut driver) = UnixStream::connect(&self.socket).await {
-                if !is_ours {
-                    self.end_if_changed(&driver);
-                    is_ours = true;
+                if !is_checked {
+                    self.terminate_if_changed(&driver);
+                    is_checked = true;
                 }
-                pause = PAUSE;
+                delay = RESTART_DELAY;
                 // Nothing is sent on this connection; the read ends when the driver exits.
                 let _ = tokio::io::copy(&mut driver, &mut tokio::io::sink()).await;
-                tokio::time::sleep(SOON).await;
+                tokio::time::sleep(RECONNECT_DELAY).await;
                 continue;
             }
-            is_ours = true;
+            is_checked = true;
             let started = std::time::Instant::now();
             let ended = self.run().await;
             tracing::warn!(host = %self.host, %ended, "the driver exited; restarting it");
-            if started.elapsed() > PAUSE_MAX {
-                pause = PAUSE;
+            if started.elapsed() > RESTART_DELAY_MAX {
+                delay = RESTART_DELAY;
             }
-            tokio::time::sleep(pause).await;
-            pause = (pause * 2).min(PAUSE_MAX);
+            tokio::time::sleep(delay).await;
+            delay = (delay * 2).min(RESTART_DELAY_MAX);
         }
     }
 
     /// Terminates a driver whose arguments differ or whose program was replaced. Guests keep running meanwhile.
-    fn end_if_changed(&self, driver: &UnixStream) {
+    fn terminate_if_changed(&self, driver: &UnixStream) {
         let pid = driver.peer_cred().ok().and_then(|peer| peer.pid());
         let Some(pid) = pid.and_then(Pid::from_raw) else { return };
         let file = format!("/proc/{}/cmdline", pid.as_raw_nonzero());
         let Ok(line) = std::fs::read(file) else { return };
         // Arguments are NUL-terminated. Compare only the tail: the program, and a script's interpreter, come first.
         let line = line.strip_suffix(&[0]).unwrap_or(&line);
-        let had: Vec<&[u8]> = line.split(|byte| *byte == 0).collect();
+        let actual: Vec<&[u8]> = line.split(|byte| *byte == 0).collect();
         let arguments = self.arguments();
-        let wanted: Vec<&[u8]> = arguments.iter().map(|argument| argument.as_bytes()).collect();
+        let expected: Vec<&[u8]> = arguments.iter().map(|argument| argument.as_bytes()).collect();
         let program = std::fs::read_link(format!("/proc/{}/exe", pid.as_raw_nonzero()));
         let replaced =
             program.is_ok_and(|path| path.as_os_str().as_bytes().ends_with(b" (deleted)"));
-        if replaced || !had.ends_with(&wanted) {
+        if replaced || !actual.ends_with(&expected) {
             tracing::info!(host = %self.host, "the driver's program or configuration has changed; restarting the driver");
             let _ = kill_process(pid, Signal::TERM);
         }
@@ -241,9 +241,9 @@ pub fn simulated(id: HostId, name: Name, reserved: Capacity, options: Options) -
     let boot = BootId::from_untyped_uuid(uuid::Uuid::now_v7());
     let driver = Arc::new(Simulator::new(options, boot));
     let guard = Some(driver.clone() as Arc<dyn Guard>);
-    let driver = Arc::new(Measured::new("simulator", driver));
-    let held_until_ns = AtomicU64::new(0);
-    let offered = Box::new(|whole| whole);
+    let driver = Arc::new(InstrumentedDriver::new("simulator", driver));
+    let guard_deadline_ns = AtomicU64::new(0);
+    let offered = Box::new(|total| total);
     Arc::new(LocalHost {
         id,
         name,
@@ -253,7 +253,7 @@ pub fn simulated(id: HostId, name: Name, reserved: Capacity, options: Options) -
         driver,
         guard,
         guard_socket: None,
-        held_until_ns,
+        guard_deadline_ns,
         refusal: Default::default(),
         former_guard: None,
     })
@@ -274,7 +274,7 @@ fn seed(name: &Name) -> u64 {
 }
 
 /// Returns a host's id from the data directory, creating it on first use.
-pub(crate) fn kept_id(data: &Path, name: &Name) -> Result<HostId> {
+pub(crate) fn load_or_create_id(data: &Path, name: &Name) -> Result<HostId> {
     let directory = data.join("hosts");
     files::make_directory(&directory)?;
     let path = directory.join(name.as_str());
@@ -282,6 +282,6 @@ pub(crate) fn kept_id(data: &Path, name: &Name) -> Result<HostId> {
         return text.trim().parse().with_context(|| format!("{} is damaged", path.display()));
     }
     let id = HostId::from_untyped_uuid(uuid::Uuid::now_v7());
-    adoption::keep(data, name, id)?;
+    adoption::save_host_id(data, name, id)?;
     Ok(id)
 }

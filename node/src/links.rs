@@ -48,7 +48,7 @@ impl PeerLinks {
 
 #[tonic::async_trait]
 impl Links for PeerLinks {
-    async fn to(&self, boot: BootId) -> io::Result<Option<Box<dyn Wire>>> {
+    async fn connect(&self, boot: BootId) -> io::Result<Option<Box<dyn Wire>>> {
         let store = self.0.lock().unwrap_or_else(PoisonError::into_inner).clone();
         let store = store.ok_or_else(|| io::Error::other("this node is not running"))?;
         let view = store.view();

@@ -25,20 +25,20 @@ use crate::config::{LogFormat, LogSection};
 
 /// Filters for noisy libraries. `openraft::raft` logs every call made after Raft has stopped; the cause is logged once
 /// elsewhere.
-const QUIET: &str = "ractor=off,sled=warn,openraft=error,openraft::raft=off,h2=warn,hyper=warn,tower=warn,rustls=warn,runtime=off,tokio=off";
+const LIBRARY_FILTERS: &str = "ractor=off,sled=warn,openraft=error,openraft::raft=off,h2=warn,hyper=warn,tower=warn,rustls=warn,runtime=off,tokio=off";
 
 /// The node's name for log lines. Unset in `novacron dev`, where nodes share a process.
 static NODE: OnceLock<String> = OnceLock::new();
 
 /// Sets the node's name for all later log lines.
-pub fn of_node(name: &str) {
+pub fn set_node_name(name: &str) {
     let _ = NODE.set(name.to_owned());
 }
 
 /// Starts logging to standard error. A second start changes nothing.
 pub fn start(section: &LogSection) {
-    let filter = EnvFilter::try_new(format!("{QUIET},{}", section.level))
-        .unwrap_or_else(|_| EnvFilter::new(format!("{QUIET},info")));
+    let filter = EnvFilter::try_new(format!("{LIBRARY_FILTERS},{}", section.level))
+        .unwrap_or_else(|_| EnvFilter::new(format!("{LIBRARY_FILTERS},info")));
     let registry = tracing_subscriber::registry().with(filter);
     let lines = tracing_subscriber::fmt::layer().with_writer(std::io::stderr);
     // Only the first call in a process can succeed; tests start several nodes in one.
@@ -47,16 +47,16 @@ pub fn start(section: &LogSection) {
             .with(lines.with_ansi(std::io::stderr().is_terminal()).with_target(false))
             .try_init(),
         LogFormat::Json => {
-            registry.with(lines.event_format(Objects).fmt_fields(JsonFields::new())).try_init()
+            registry.with(lines.event_format(JsonLines).fmt_fields(JsonFields::new())).try_init()
         }
     };
 }
 
 /// One JSON object per line: `timestamp`, `level`, `node`, `message`, `target`, and the fields of the event and its
 /// spans. docs/logging.md has their names.
-struct Objects;
+struct JsonLines;
 
-impl<S, N> FormatEvent<S, N> for Objects
+impl<S, N> FormatEvent<S, N> for JsonLines
 where
     S: Subscriber + for<'a> LookupSpan<'a>,
     N: for<'a> FormatFields<'a> + 'static,
@@ -76,10 +76,11 @@ where
                 continue;
             }
             let extensions = span.extensions();
-            let said = extensions.get::<FormattedFields<N>>();
-            let said =
-                said.and_then(|said| serde_json::from_str::<Map<String, Value>>(&said.fields).ok());
-            for (name, value) in said.into_iter().flatten() {
+            let span_fields = extensions.get::<FormattedFields<N>>();
+            let span_fields = span_fields.and_then(|span_fields| {
+                serde_json::from_str::<Map<String, Value>>(&span_fields.fields).ok()
+            });
+            for (name, value) in span_fields.into_iter().flatten() {
                 fields.0.entry(name).or_insert(value);
             }
         }
@@ -159,7 +160,7 @@ mod tests {
         let written = Written::default();
         let writer = written.clone();
         let lines = tracing_subscriber::fmt::layer().with_writer(move || writer.clone());
-        let lines = lines.event_format(Objects).fmt_fields(JsonFields::new());
+        let lines = lines.event_format(JsonLines).fmt_fields(JsonFields::new());
         let subscriber = tracing_subscriber::registry().with(lines);
         tracing::subscriber::with_default(subscriber, || {
             let (phase, vm_id): (Option<&str>, Option<&str>) = (None, Some("a \"name\"\n"));

@@ -32,32 +32,32 @@ fn main() -> ExitCode {
             return ExitCode::FAILURE;
         }
     };
-    let tell = panic::take_hook();
+    let default_hook = panic::take_hook();
     panic::set_hook(Box::new(move |panic| {
-        if !has_read_enough(panic.payload()) {
-            tell(panic);
+        if !is_broken_pipe(panic.payload()) {
+            default_hook(panic);
         }
     }));
     let done = panic::catch_unwind(AssertUnwindSafe(|| runtime.block_on(command::dispatch(cli))));
     let result = done.unwrap_or_else(|panic| {
-        if has_read_enough(&*panic) { Ok(()) } else { panic::resume_unwind(panic) }
+        if is_broken_pipe(&*panic) { Ok(()) } else { panic::resume_unwind(panic) }
     });
     // A store that hangs on a broken disk must not prevent the exit.
     runtime.shutdown_timeout(std::time::Duration::from_secs(2));
     match result {
         Ok(()) => ExitCode::SUCCESS,
-        Err(error) if cli::is_told(&error) => ExitCode::from(code(&error)),
+        Err(error) if cli::is_reported(&error) => ExitCode::from(exit_code(&error)),
         Err(error) => {
             // Standard error may be a closed pipe.
             let _ = std::io::stderr().write_all(message(&error).as_bytes());
-            ExitCode::from(code(&error))
+            ExitCode::from(exit_code(&error))
         }
     }
 }
 
 /// Formats an error for the user: its causes, each invalid field, and a hint.
 fn message(error: &anyhow::Error) -> String {
-    let mut text = format!("error: {}{}\n", told(error), cli::reason_in_brackets(error));
+    let mut text = format!("error: {}{}\n", with_causes(error), cli::reason_in_brackets(error));
     let Some(refused) = error.downcast_ref::<client::Error>() else { return text };
     for (field, problem) in refused.violations().iter().skip(1) {
         text.push_str(&format!("       {field}: {problem}\n"));
@@ -80,7 +80,7 @@ const UNREACHABLE: &str = "       \
 ";
 
 /// Formats an error with its causes, skipping a cause that the previous message already ends with.
-fn told(error: &anyhow::Error) -> String {
+fn with_causes(error: &anyhow::Error) -> String {
     let mut text = String::new();
     for cause in error.chain().map(ToString::to_string) {
         if text.is_empty() {
@@ -93,13 +93,13 @@ fn told(error: &anyhow::Error) -> String {
 }
 
 /// Whether a panic is `println!` failing on a closed pipe, as with `| head`. Only its message identifies it.
-fn has_read_enough(panic: &(dyn Any + Send)) -> bool {
+fn is_broken_pipe(panic: &(dyn Any + Send)) -> bool {
     let message = panic.downcast_ref::<String>();
     message.is_some_and(|message| message.starts_with("failed printing to stdout: Broken pipe"))
 }
 
 /// Returns the exit code: 3 if the data directory is damaged, else the CLI's code.
-fn code(error: &anyhow::Error) -> u8 {
+fn exit_code(error: &anyhow::Error) -> u8 {
     use raft_store::{DamageError, StoreError};
     let is_damage = |cause: &(dyn std::error::Error + 'static)| {
         let Some(StoreError::Damage(damage)) = cause.downcast_ref() else { return false };
@@ -127,9 +127,9 @@ mod tests {
             source: std::io::Error::other("no such address"),
         };
         let expected = "cannot listen for peers on 127.0.0.1:7401: no such address";
-        assert_eq!(told(&listen.into()), expected);
+        assert_eq!(with_causes(&listen.into()), expected);
         let causes = Err::<(), _>(anyhow!("c")).context("b").context("a").unwrap_err();
-        assert_eq!(told(&causes), "a: b: c");
+        assert_eq!(with_causes(&causes), "a: b: c");
     }
 
     /// systemd does not restart the service after exit code 3.
@@ -144,7 +144,7 @@ mod tests {
             (DamageError::Damaged { file, offset: 7, what }, 3),
         ] {
             let error = anyhow::Error::from(StoreError::Damage(damage)).context("cannot start");
-            assert_eq!(code(&error), expected, "{error:#}");
+            assert_eq!(exit_code(&error), expected, "{error:#}");
         }
     }
 }

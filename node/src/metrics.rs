@@ -18,9 +18,12 @@ use domain::{
     vm::Phase,
 };
 use raft_store::Store;
-use telemetry::{Counter, Described, Gauge, Histogram, Label, Level, Recorder, SECONDS, Sum};
+use telemetry::{
+    Counter, Gauge, Histogram, Label, MetricDesc, ObservableCounter, Recorder, SECONDS,
+    UpDownCounter,
+};
 
-const FACE: Label = Label {
+const PROTOCOL: Label = Label {
     name: "face",
     values: "`grpc`, `rest`; `stream` for a change sent over the stream `Changes/MakeChanges`",
 };
@@ -40,7 +43,7 @@ pub(crate) static REQUESTS: Counter<3> = Counter::new(
     "novacron_api_requests_total",
     "API requests that have been answered.",
     [
-        FACE,
+        PROTOCOL,
         METHOD,
         Label {
             name: "code",
@@ -51,13 +54,17 @@ pub(crate) static REQUESTS: Counter<3> = Counter::new(
 pub(crate) static REQUEST_SECONDS: Histogram<2> = Histogram::new(
     "novacron_api_request_duration_seconds",
     "Time from an API request to the headers of its response.",
-    [FACE, METHOD],
+    [PROTOCOL, METHOD],
     SECONDS,
 );
-pub(crate) static REQUESTS_UNDER_WAY: Level<1> =
-    Level::new("novacron_api_requests_under_way", "API requests that are being processed.", [FACE]);
-pub(crate) static WATCHERS: Level<0> = Level::new("novacron_watchers", "Open watches.", []);
-pub(crate) static WATCHED: Counter<0> =
+pub(crate) static REQUESTS_IN_FLIGHT: UpDownCounter<1> = UpDownCounter::new(
+    "novacron_api_requests_under_way",
+    "API requests that are being processed.",
+    [PROTOCOL],
+);
+pub(crate) static WATCHERS: UpDownCounter<0> =
+    UpDownCounter::new("novacron_watchers", "Open watches.", []);
+pub(crate) static WATCH_EVENTS: Counter<0> =
     Counter::new("novacron_watch_events_total", "Events sent to watches.", []);
 
 static BUILD: Gauge<1> = Gauge::new(
@@ -70,7 +77,7 @@ static STARTED: Gauge<0> = Gauge::new(
     "Start time of the process, as a Unix timestamp.",
     [],
 );
-static CPU: Sum<0> = Sum::new(
+static CPU: ObservableCounter<0> = ObservableCounter::new(
     "novacron_process_cpu_seconds_total",
     "CPU time used by the process, in whole seconds.",
     [],
@@ -84,7 +91,7 @@ static DISK: Gauge<1> = Gauge::new(
     "Size and free space of the file system with the data directory, without blocks reserved for root.",
     [Label { name: "what", values: "`total`, `free`" }],
 );
-static KEPT: Gauge<1> = Gauge::new(
+static DATA_BYTES: Gauge<1> = Gauge::new(
     "novacron_data_bytes",
     "Disk space used by each part of the data directory.",
     [Label {
@@ -146,7 +153,7 @@ static ALERTS: Gauge<2> = Gauge::new(
         Label { name: "severity", values: "`info`, `warning`, `critical`" },
     ],
 );
-static HELD: Gauge<1> = Gauge::new(
+static GUARD_REMAINING: Gauge<1> = Gauge::new(
     "novacron_host_guard_remaining_seconds",
     "Time until the guard ends the guests of a host of this node, unless the lease is renewed.",
     [HOST],
@@ -173,44 +180,44 @@ static LOCKS: Gauge<0> = Gauge::new("novacron_locks_held", "Locks that are held.
 static IMAGES: Gauge<0> = Gauge::new("novacron_images", "Images in the cluster.", []);
 
 /// The metrics of this crate.
-static OWN: &[Described] = &[
-    REQUESTS.described(),
-    REQUEST_SECONDS.described(),
-    REQUESTS_UNDER_WAY.described(),
-    WATCHERS.described(),
-    WATCHED.described(),
-    BUILD.described(),
-    STARTED.described(),
-    CPU.described(),
-    RESIDENT.described(),
-    FILES.described(),
-    DISK.described(),
-    KEPT.described(),
-    CERTIFICATE.described(),
-    LEASE_TIME.described(),
-    VMS.described(),
-    HOSTS.described(),
-    HOST_UP.described(),
-    HOST_CAPACITY.described(),
-    HOST_USED.described(),
-    HELD.described(),
-    QUEUED.described(),
-    QUEUE_AGE.described(),
-    WORKERS.described(),
-    BUSY.described(),
-    OPEN.described(),
-    STUCK.described(),
-    LOCKS.described(),
-    IMAGES.described(),
-    CLOCK_SKEW.described(),
-    ALERTS.described(),
-    CANARY_FAILURES.described(),
+static OWN: &[MetricDesc] = &[
+    REQUESTS.desc(),
+    REQUEST_SECONDS.desc(),
+    REQUESTS_IN_FLIGHT.desc(),
+    WATCHERS.desc(),
+    WATCH_EVENTS.desc(),
+    BUILD.desc(),
+    STARTED.desc(),
+    CPU.desc(),
+    RESIDENT.desc(),
+    FILES.desc(),
+    DISK.desc(),
+    DATA_BYTES.desc(),
+    CERTIFICATE.desc(),
+    LEASE_TIME.desc(),
+    VMS.desc(),
+    HOSTS.desc(),
+    HOST_UP.desc(),
+    HOST_CAPACITY.desc(),
+    HOST_USED.desc(),
+    GUARD_REMAINING.desc(),
+    QUEUED.desc(),
+    QUEUE_AGE.desc(),
+    WORKERS.desc(),
+    BUSY.desc(),
+    OPEN.desc(),
+    STUCK.desc(),
+    LOCKS.desc(),
+    IMAGES.desc(),
+    CLOCK_SKEW.desc(),
+    ALERTS.desc(),
+    CANARY_FAILURES.desc(),
 ];
 
 /// Returns the metrics of all crates in a node.
 #[must_use]
-pub fn inventory() -> &'static [&'static [Described]] {
-    static ALL: std::sync::OnceLock<[&[Described]; 7]> = std::sync::OnceLock::new();
+pub fn inventory() -> &'static [&'static [MetricDesc]] {
+    static ALL: std::sync::OnceLock<[&[MetricDesc]; 7]> = std::sync::OnceLock::new();
     ALL.get_or_init(|| {
         [
             OWN,
@@ -239,7 +246,7 @@ pub(crate) fn start() -> Option<Recorder> {
 
 impl Node {
     /// Renders all metrics in Prometheus' text format. Reads files, so call it on a blocking thread.
-    pub(crate) fn tell(&self) -> String {
+    pub(crate) fn render(&self) -> String {
         let Some(recorder) = start() else { return String::new() };
         recorder.read(|| {
             raft_store::metrics::sample(&self.store);
@@ -247,8 +254,8 @@ impl Node {
             cluster(&view.state);
             rented::sample(&view.state);
             for host in &self.hosts {
-                if let Some(left) = host.held_for() {
-                    HELD.set([host.name.to_string()], left);
+                if let Some(remaining) = host.guard_time_left() {
+                    GUARD_REMAINING.set([host.name.to_string()], remaining);
                 }
             }
             disk(&self.directory);
@@ -299,7 +306,7 @@ fn cluster(state: &State) {
         QUEUED.set(labels, state.waiting_count(class));
         QUEUE_AGE.set(labels, seconds(age_ms));
         WORKERS.set(labels, state.workers(class));
-        BUSY.set(labels, state.busy(class));
+        BUSY.set(labels, state.busy_workers(class));
     }
     OPEN.set::<&str>([], state.open_operations());
     STUCK.set::<&str>([], state.stuck_operations());
@@ -328,11 +335,11 @@ fn cluster(state: &State) {
 
 fn disk(directory: &Path) {
     if let Some(disk) = actors::Disk::of(directory) {
-        DISK.set(["total"], disk.whole_bytes);
+        DISK.set(["total"], disk.total_bytes);
         DISK.set(["free"], disk.free_bytes);
     }
     for part in ["log", "snapshot", "state", "images", "drivers"] {
-        KEPT.set([part], bytes_in(&directory.join(part)));
+        DATA_BYTES.set([part], bytes_in(&directory.join(part)));
     }
 }
 
@@ -355,13 +362,13 @@ fn process() {
     let pages = statm.split(' ').nth(1).and_then(|pages| pages.parse::<u64>().ok());
     RESIDENT.set::<&str>([], pages.unwrap_or_default() * rustix::param::page_size() as u64);
     FILES.set::<&str>([], std::fs::read_dir("/proc/self/fd").map_or(0, Iterator::count));
-    if let Some(began) = began() {
+    if let Some(began) = start_time() {
         STARTED.set::<&str>([], began);
     }
 }
 
 /// Returns this process's start time since the Unix epoch.
-fn began() -> Option<Duration> {
+fn start_time() -> Option<Duration> {
     let stat = std::fs::read_to_string("/proc/self/stat").ok()?;
     // The process name, in parentheses, may contain spaces.
     let ticks: u64 = stat.rsplit_once(')')?.1.split_whitespace().nth(19)?.parse().ok()?;

@@ -11,7 +11,7 @@
 //! `seal` fails and suggests `novacron secret init`. So the recovery key is shown only to an admin who asks for it, and
 //! is not lost in the output of a script that adds a provider.
 //!
-//! Replace the secret with [`Sealer::mark`] before `Api::change` computes the message's digest. The digest is in the
+//! Replace the secret with [`Sealer::keyed_hash`] before `Api::change` computes the message's digest. The digest is in the
 //! log, and a short secret could be guessed from it.
 //!
 //! **For drivers**, call `open` with the same id at each use. Its errors tell the user what to do.
@@ -42,9 +42,9 @@ const DATA_KEY: &str = "data key";
 
 /// Seals and opens secrets, with keys derived from the authority's key.
 pub struct Sealer {
-    wrapping: LessSafeKey,
-    marking: hmac::Key,
-    lending: LessSafeKey,
+    wrapping_key: LessSafeKey,
+    digest_key: hmac::Key,
+    token_key: LessSafeKey,
 }
 
 impl Sealer {
@@ -54,10 +54,10 @@ impl Sealer {
         // Use only the PEM body, so that headers and line lengths do not matter.
         let lines = authority.key_pem().lines().map(str::trim);
         let key: String = lines.filter(|line| !line.starts_with('-')).collect();
-        let marking = derived(key.as_bytes(), "request", hmac::HMAC_SHA256);
-        let [wrapping, lending] =
+        let digest_key = derive_key(key.as_bytes(), "request", hmac::HMAC_SHA256);
+        let [wrapping_key, token_key] =
             [DATA_KEY, "lent"].map(|purpose| key_for(key.as_bytes(), purpose));
-        Sealer { wrapping, marking, lending }
+        Sealer { wrapping_key, digest_key, token_key }
     }
 
     /// Seals a secret for the object `bound_to`. It cannot be opened for another object.
@@ -66,8 +66,8 @@ impl Sealer {
     /// If it is too long, or the cluster's data key is missing or locked.
     pub fn seal(&self, state: &State, text: &[u8], bound_to: &str) -> Result<Sealed, Rejected> {
         if text.len() > limit::SECRET_BYTES_MAX {
-            let most = limit::SECRET_BYTES_MAX;
-            let message = format!("has {} bytes; at most {most} are allowed", text.len());
+            let max = limit::SECRET_BYTES_MAX;
+            let message = format!("has {} bytes; at most {max} are allowed", text.len());
             return Err(proto::convert::invalid("credentials", message));
         }
         let (row, key) = self.data_key(state).map_err(locked)?;
@@ -92,21 +92,21 @@ impl Sealer {
 
     /// Returns an HMAC that replaces a secret in request digests. It reveals nothing without the authority's key.
     #[must_use]
-    pub fn mark(&self, text: &[u8]) -> Vec<u8> {
-        hmac::sign(&self.marking, text).as_ref().to_vec()
+    pub fn keyed_hash(&self, text: &[u8]) -> Vec<u8> {
+        hmac::sign(&self.digest_key, text).as_ref().to_vec()
     }
 
     /// Encrypts data that a client stores and returns to any node. The client can neither read nor change it.
     #[must_use]
-    pub fn lend(&self, text: &[u8], purpose: &str) -> String {
-        URL_SAFE_NO_PAD.encode(seal(&self.lending, 0, text, purpose).bytes)
+    pub fn seal_token(&self, text: &[u8], purpose: &str) -> String {
+        URL_SAFE_NO_PAD.encode(seal(&self.token_key, 0, text, purpose).bytes)
     }
 
-    /// Decrypts the result of [`Sealer::lend`]. `None` if it was altered or has another purpose.
+    /// Decrypts the result of [`Sealer::seal_token`]. `None` if it was altered or has another purpose.
     #[must_use]
-    pub fn take_back(&self, text: &str, purpose: &str) -> Option<Vec<u8>> {
+    pub fn open_token(&self, text: &str, purpose: &str) -> Option<Vec<u8>> {
         let bytes = URL_SAFE_NO_PAD.decode(text).ok()?;
-        open(&self.lending, &Sealed { key: 0, bytes }, purpose)
+        open(&self.token_key, &Sealed { key: 0, bytes }, purpose)
     }
 
     /// Returns the data key's row, and the derived key that seals secrets.
@@ -114,7 +114,7 @@ impl Sealer {
         let row: &DataKey = state.data_key().ok_or(
             "the cluster has no data key yet to encrypt secrets with; run `novacron secret init`",
         )?;
-        let bytes = unwrapped(&self.wrapping, row.version, &row.by_authority).ok_or(
+        let bytes = unwrap_key(&self.wrapping_key, row.version, &row.by_authority).ok_or(
             "secrets are locked, since the cluster was restored from a backup; run `novacron secret unlock` with the recovery key",
         )?;
         Ok((row, key_for(&bytes, SECRET)))
@@ -127,17 +127,17 @@ fn locked(message: String) -> Rejected {
 
 /// Derives a key for one purpose from `secret`.
 fn key_for(secret: &[u8], purpose: &str) -> LessSafeKey {
-    LessSafeKey::new(derived(secret, purpose, &CHACHA20_POLY1305))
+    LessSafeKey::new(derive_key(secret, purpose, &CHACHA20_POLY1305))
 }
 
-fn derived<L: hkdf::KeyType, K: for<'a> From<hkdf::Okm<'a, L>>>(
+fn derive_key<L: hkdf::KeyType, K: for<'a> From<hkdf::Okm<'a, L>>>(
     secret: &[u8],
     purpose: &str,
     algorithm: L,
 ) -> K {
-    let whole = hkdf::Salt::new(hkdf::HKDF_SHA256, b"novacron").extract(secret);
+    let master = hkdf::Salt::new(hkdf::HKDF_SHA256, b"novacron").extract(secret);
     let info = [purpose.as_bytes()];
-    whole.expand(&info, algorithm).expect("keys are shorter than HKDF allows").into()
+    master.expand(&info, algorithm).expect("keys are shorter than HKDF allows").into()
 }
 
 fn random<const N: usize>() -> [u8; N] {
@@ -171,10 +171,10 @@ fn open(key: &LessSafeKey, sealed: &Sealed, bound_to: &str) -> Option<Vec<u8>> {
     Some(bytes)
 }
 
-fn wrapped(key: &LessSafeKey, version: u32, data_key: &[u8]) -> Vec<u8> {
+fn wrap_key(key: &LessSafeKey, version: u32, data_key: &[u8]) -> Vec<u8> {
     seal(key, version, data_key, DATA_KEY).bytes
 }
 
-fn unwrapped(key: &LessSafeKey, version: u32, bytes: &[u8]) -> Option<Vec<u8>> {
+fn unwrap_key(key: &LessSafeKey, version: u32, bytes: &[u8]) -> Option<Vec<u8>> {
     open(key, &Sealed { key: version, bytes: bytes.to_vec() }, DATA_KEY)
 }

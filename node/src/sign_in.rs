@@ -23,7 +23,7 @@ use serde_json::{Map, Value};
 
 use self::{
     configuration::{AGE_MAX, AGE_MIN, Configuration, Configurations},
-    http::Answer,
+    http::JsonResponse,
     token::{Claims, Expected, Refusal, check},
 };
 
@@ -36,7 +36,7 @@ pub(crate) struct Client<'a> {
 
 /// The random values of one browser sign-in.
 #[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct Proof {
+pub(crate) struct SignInSecrets {
     /// Returned in the redirect; prevents CSRF.
     pub(crate) state: String,
     /// Returned in the ID token; prevents replay.
@@ -47,10 +47,10 @@ pub(crate) struct Proof {
 
 /// A user whom the provider has authenticated.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct Person {
+pub(crate) struct User {
     pub(crate) subject: String,
     /// Display name: user name, email, name or subject, whichever comes first.
-    pub(crate) called: String,
+    pub(crate) display_name: String,
     pub(crate) groups: Vec<String>,
     /// SHA-256 of the ID token.
     pub(crate) token_sha256: Digest,
@@ -58,7 +58,7 @@ pub(crate) struct Person {
 
 /// A device authorization response (RFC 8628).
 #[derive(Debug, Deserialize)]
-pub(crate) struct Device {
+pub(crate) struct DeviceAuthorization {
     pub(crate) device_code: String,
     pub(crate) user_code: String,
     pub(crate) verification_uri: String,
@@ -69,13 +69,13 @@ pub(crate) struct Device {
     pub(crate) interval: u32,
 }
 
-impl Device {
+impl DeviceAuthorization {
     /// Parses the response. Google calls the address `verification_url`.
-    fn read(mut told: Map<String, Value>) -> Result<Device, String> {
-        if let Some(address) = told.remove("verification_url") {
-            told.entry("verification_uri").or_insert(address);
+    fn read(mut fields: Map<String, Value>) -> Result<DeviceAuthorization, String> {
+        if let Some(address) = fields.remove("verification_url") {
+            fields.entry("verification_uri").or_insert(address);
         }
-        let read = serde_json::from_value(Value::Object(told));
+        let read = serde_json::from_value(Value::Object(fields));
         read.map_err(|error| format!("sent an invalid response: {error}"))
     }
 }
@@ -87,18 +87,18 @@ const fn interval() -> u32 {
 
 /// The result of polling the device flow.
 #[derive(Debug)]
-pub(crate) enum Confirmed {
+pub(crate) enum DevicePoll {
     /// The code is not confirmed yet.
     Pending,
     /// Still pending, and the client must poll less often.
     SlowDown,
     /// This user has confirmed it.
-    By(Person),
+    Confirmed(User),
 }
 
 /// Why a sign-in failed.
 #[derive(Debug)]
-pub(crate) enum Problem {
+pub(crate) enum SignInError {
     /// The provider is unreachable or its response is invalid.
     Provider(String),
     /// The provider refused, or its token was rejected.
@@ -113,23 +113,23 @@ struct Tokens {
 }
 
 #[derive(Deserialize)]
-struct Failure {
+struct ErrorResponse {
     error: String,
     #[serde(default)]
     error_description: String,
 }
 
-impl Failure {
-    fn words(self) -> String {
-        let Failure { error, error_description } = self;
+impl ErrorResponse {
+    fn message(self) -> String {
+        let ErrorResponse { error, error_description } = self;
         let text = format!("the identity provider says {error} {error_description}");
         domain::limit::clip_to(text.trim_end(), 300)
     }
 }
 
 /// Returns the issuer identifier that the provider at this URL publishes.
-pub(crate) async fn name_at(url: &str) -> Result<String, String> {
-    Ok(Configuration::read(url).await?.issuer)
+pub(crate) async fn discover_issuer(url: &str) -> Result<String, String> {
+    Ok(Configuration::fetch(url).await?.issuer)
 }
 
 /// Runs sign-in flows, and caches the providers' configurations.
@@ -142,20 +142,20 @@ impl SignIns {
         &self,
         client: &Client<'_>,
         redirect: &str,
-        proof: &Proof,
-    ) -> Result<String, Problem> {
-        let known = self.known(client).await?;
-        let challenge = Digest::sha256(proof.verifier.as_bytes());
+        secrets: &SignInSecrets,
+    ) -> Result<String, SignInError> {
+        let configuration = self.configuration(client).await?;
+        let challenge = Digest::sha256(secrets.verifier.as_bytes());
         let challenge = URL_SAFE_NO_PAD.encode(challenge.as_bytes());
-        let mut url = Url::parse(&known.authorization_endpoint)
-            .map_err(|error| Problem::Provider(error.to_string()))?;
+        let mut url = Url::parse(&configuration.authorization_endpoint)
+            .map_err(|error| SignInError::Provider(error.to_string()))?;
         url.query_pairs_mut().extend_pairs([
             ("response_type", "code"),
             ("client_id", &client.issuer.client_id),
             ("redirect_uri", redirect),
             ("scope", &scope(client.issuer)),
-            ("state", &proof.state),
-            ("nonce", &proof.nonce),
+            ("state", &secrets.state),
+            ("nonce", &secrets.nonce),
             ("code_challenge", &challenge),
             ("code_challenge_method", "S256"),
         ]);
@@ -167,35 +167,41 @@ impl SignIns {
         &self,
         client: &Client<'_>,
         redirect: &str,
-        proof: &Proof,
+        secrets: &SignInSecrets,
         code: &str,
-    ) -> Result<Person, Problem> {
-        let known = self.known(client).await?;
+    ) -> Result<User, SignInError> {
+        let configuration = self.configuration(client).await?;
         let form = [
             ("grant_type", "authorization_code"),
             ("code", code),
             ("redirect_uri", redirect),
-            ("code_verifier", &proof.verifier),
+            ("code_verifier", &secrets.verifier),
         ];
-        let answer = ask(&known, client, &known.token_endpoint, &form).await?;
-        if !answer.is_success() {
-            return Err(Problem::Refused(failure(&answer)?.words()));
+        let response =
+            post_form(&configuration, client, &configuration.token_endpoint, &form).await?;
+        if !response.is_success() {
+            return Err(SignInError::Refused(failure(&response)?.message()));
         }
-        self.identify(&known, client, &answer, Some(&proof.nonce)).await
+        self.identify(&configuration, client, &response, Some(&secrets.nonce)).await
     }
 
     /// Requests a code for the user to confirm.
-    pub(crate) async fn begin_device(&self, client: &Client<'_>) -> Result<Device, Problem> {
-        let known = self.known(client).await?;
-        let Some(endpoint) = &known.device_authorization_endpoint else {
-            let why = "the identity provider lacks the device flow, which the CLI needs; use the dashboard";
-            return Err(Problem::Refused(why.to_owned()));
+    pub(crate) async fn begin_device(
+        &self,
+        client: &Client<'_>,
+    ) -> Result<DeviceAuthorization, SignInError> {
+        let configuration = self.configuration(client).await?;
+        let Some(endpoint) = &configuration.device_authorization_endpoint else {
+            let reason = "the identity provider lacks the device flow, which the CLI needs; use the dashboard";
+            return Err(SignInError::Refused(reason.to_owned()));
         };
-        let answer = ask(&known, client, endpoint, &[("scope", &scope(client.issuer))]).await?;
-        if !answer.is_success() {
-            return Err(Problem::Refused(failure(&answer)?.words()));
+        let response =
+            post_form(&configuration, client, endpoint, &[("scope", &scope(client.issuer))])
+                .await?;
+        if !response.is_success() {
+            return Err(SignInError::Refused(failure(&response)?.message()));
         }
-        answer.read().and_then(Device::read).map_err(Problem::Provider)
+        response.read().and_then(DeviceAuthorization::read).map_err(SignInError::Provider)
     }
 
     /// Polls whether the user has confirmed the code.
@@ -203,58 +209,64 @@ impl SignIns {
         &self,
         client: &Client<'_>,
         device_code: &str,
-    ) -> Result<Confirmed, Problem> {
-        let known = self.known(client).await?;
+    ) -> Result<DevicePoll, SignInError> {
+        let configuration = self.configuration(client).await?;
         let grant_type = "urn:ietf:params:oauth:grant-type:device_code";
         let form = [("grant_type", grant_type), ("device_code", device_code)];
-        let answer = ask(&known, client, &known.token_endpoint, &form).await?;
-        if answer.is_success() {
-            let person = self.identify(&known, client, &answer, None).await?;
-            return Ok(Confirmed::By(person));
+        let response =
+            post_form(&configuration, client, &configuration.token_endpoint, &form).await?;
+        if response.is_success() {
+            let user = self.identify(&configuration, client, &response, None).await?;
+            return Ok(DevicePoll::Confirmed(user));
         }
-        let failure = failure(&answer)?;
+        let failure = failure(&response)?;
         match failure.error.as_str() {
-            "authorization_pending" => Ok(Confirmed::Pending),
-            "slow_down" => Ok(Confirmed::SlowDown),
-            _ => Err(Problem::Refused(failure.words())),
+            "authorization_pending" => Ok(DevicePoll::Pending),
+            "slow_down" => Ok(DevicePoll::SlowDown),
+            _ => Err(SignInError::Refused(failure.message())),
         }
     }
 
-    async fn known(&self, client: &Client<'_>) -> Result<std::sync::Arc<Configuration>, Problem> {
-        self.0.get(&client.issuer.url, AGE_MAX).await.map_err(Problem::Provider)
+    async fn configuration(
+        &self,
+        client: &Client<'_>,
+    ) -> Result<std::sync::Arc<Configuration>, SignInError> {
+        self.0.get(&client.issuer.url, AGE_MAX).await.map_err(SignInError::Provider)
     }
 
     /// Verifies the ID token in a response, and returns its user.
     async fn identify(
         &self,
-        known: &Configuration,
+        configuration: &Configuration,
         client: &Client<'_>,
-        answer: &Answer,
+        response: &JsonResponse,
         nonce: Option<&str>,
-    ) -> Result<Person, Problem> {
-        let tokens: Tokens = answer.read().map_err(Problem::Provider)?;
+    ) -> Result<User, SignInError> {
+        let tokens: Tokens = response.read().map_err(SignInError::Provider)?;
         let Issuer { url, client_id, groups_claim, .. } = client.issuer;
         let expected = Expected { issuer: url, client_id, nonce };
-        let mut checked = check(&tokens.id_token, &known.keys, &expected);
+        let mut checked = check(&tokens.id_token, &configuration.keys, &expected);
         if matches!(checked, Err(Refusal::UnknownKey)) {
-            let newer = self.0.get(url, AGE_MIN).await.map_err(Problem::Provider)?;
+            let newer = self.0.get(url, AGE_MIN).await.map_err(SignInError::Provider)?;
             checked = check(&tokens.id_token, &newer.keys, &expected);
         }
         let claims = checked.map_err(|refusal| {
-            let why = match refusal {
+            let reason = match refusal {
                 Refusal::UnknownKey => "is signed with a key that the provider does not publish",
-                Refusal::Wrong(ref why) => why,
+                Refusal::Invalid(ref reason) => reason,
             };
-            Problem::Refused(format!("the ID token {why}"))
+            SignInError::Refused(format!("the ID token {reason}"))
         })?;
         let groups = match Claims::groups(&claims.others, groups_claim) {
             Some(groups) => groups,
-            None => asked_groups(known, &claims.sub, &tokens.access_token, groups_claim).await?,
+            None => {
+                fetch_groups(configuration, &claims.sub, &tokens.access_token, groups_claim).await?
+            }
         };
         let names = ["preferred_username", "email", "name"].into_iter();
-        let called = names.filter_map(|name| claims.others.get(name)?.as_str()).next();
-        Ok(Person {
-            called: called.unwrap_or(&claims.sub).to_owned(),
+        let display_name = names.filter_map(|name| claims.others.get(name)?.as_str()).next();
+        Ok(User {
+            display_name: display_name.unwrap_or(&claims.sub).to_owned(),
             token_sha256: Digest::sha256(tokens.id_token.as_bytes()),
             groups,
             subject: claims.sub,
@@ -263,45 +275,46 @@ impl SignIns {
 }
 
 /// Fetches the groups from the userinfo endpoint; some providers omit them from the token.
-async fn asked_groups(
-    known: &Configuration,
+async fn fetch_groups(
+    configuration: &Configuration,
     subject: &str,
     access_token: &str,
     claim: &str,
-) -> Result<Vec<String>, Problem> {
-    let Some(url) = known.userinfo_endpoint.as_ref().filter(|_| !access_token.is_empty()) else {
+) -> Result<Vec<String>, SignInError> {
+    let Some(url) = configuration.userinfo_endpoint.as_ref().filter(|_| !access_token.is_empty())
+    else {
         return Ok(Vec::new());
     };
-    let told: Map<String, Value> =
-        http::get(url, Some(access_token)).await.map_err(Problem::Provider)?;
-    if told.get("sub").and_then(Value::as_str) != Some(subject) {
-        return Err(Problem::Provider(format!("{url} returned another user")));
+    let fields: Map<String, Value> =
+        http::get(url, Some(access_token)).await.map_err(SignInError::Provider)?;
+    if fields.get("sub").and_then(Value::as_str) != Some(subject) {
+        return Err(SignInError::Provider(format!("{url} returned another user")));
     }
-    Ok(Claims::groups(&told, claim).unwrap_or_default())
+    Ok(Claims::groups(&fields, claim).unwrap_or_default())
 }
 
 fn scope(issuer: &Issuer) -> String {
     format!("openid {}", issuer.scopes).trim_end().to_owned()
 }
 
-fn failure(answer: &Answer) -> Result<Failure, Problem> {
-    answer.read().map_err(Problem::Provider)
+fn failure(response: &JsonResponse) -> Result<ErrorResponse, SignInError> {
+    response.read().map_err(SignInError::Provider)
 }
 
 /// Posts a form with the client's credentials.
-async fn ask(
-    known: &Configuration,
+async fn post_form(
+    configuration: &Configuration,
     client: &Client<'_>,
     url: &str,
     form: &[(&str, &str)],
-) -> Result<Answer, Problem> {
+) -> Result<JsonResponse, SignInError> {
     let id = client.issuer.client_id.as_str();
     let mut form = form.to_vec();
     let login = client.secret.as_deref().map(|secret| (id, secret));
-    let login = login.filter(|_| !known.takes_secret_in_form());
+    let login = login.filter(|_| !configuration.takes_secret_in_form());
     if login.is_none() {
         form.push(("client_id", id));
         form.extend(client.secret.as_deref().map(|secret| ("client_secret", secret)));
     }
-    http::post(url, &form, login).await.map_err(Problem::Provider)
+    http::post(url, &form, login).await.map_err(SignInError::Provider)
 }

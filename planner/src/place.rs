@@ -5,13 +5,13 @@
 
 mod failover;
 mod filter;
+mod host_fit;
 mod score;
 mod target;
-mod verdict;
 
 pub use failover::failover;
-pub use target::{Fate, evacuation, leavers, targets};
-pub use verdict::{Verdict, verdicts};
+pub use host_fit::{HostFit, host_fits};
+pub use target::{DrainOutcome, evacuation, next_evacuations, targets};
 
 use std::{
     collections::{BTreeMap, BinaryHeap},
@@ -20,10 +20,10 @@ use std::{
 
 use domain::{
     State,
-    host::{Capacity, Host, Reserve, Share},
+    host::{Capacity, FailoverReserve, Host, ReserveShare},
     id::{HostId, VmId},
     instance::Instance,
-    limit::PLAN_NEIGHBOURS_MAX,
+    limit::PLAN_RELATED_VMS_MAX,
     name::Name,
     vm::{Affinity, Vm, VmSpec, is_failing_over, unplaceable_message},
 };
@@ -60,27 +60,27 @@ impl<'a> Candidate<'a> {
         }
     }
 
-    fn take(&mut self, want: &Want) {
-        self.used = self.used.plus(want.booked);
-        if want.movable {
-            self.movable = self.movable.plus(want.booked);
+    fn allocate(&mut self, request: &PlacementRequest) {
+        self.used = self.used.plus(request.allocation);
+        if request.movable {
+            self.movable = self.movable.plus(request.allocation);
         }
     }
 
-    fn share(&self, state: &State) -> Option<Share> {
-        let share = Share::of(state, self.host, self.used)?;
-        Some(Share { movable: share.movable.plus(self.movable), ..share })
+    fn share(&self, state: &State) -> Option<ReserveShare> {
+        let share = ReserveShare::of(state, self.host, self.used)?;
+        Some(ReserveShare { movable: share.movable.plus(self.movable), ..share })
     }
 }
 
 /// The requirements of a VM that is to be placed.
-struct Want<'a> {
+struct PlacementRequest<'a> {
     state: &'a State,
-    booked: Capacity,
+    allocation: Capacity,
     /// The only host that it may go to.
-    only: Option<&'a Name>,
+    pinned_host: Option<&'a Name>,
     /// The host it must leave.
-    leaves: Option<HostId>,
+    excluded_host: Option<HostId>,
     vm: &'a Vm,
     /// The spec that it will run with. A migrating guest keeps the spec that it was started with.
     spec: &'a VmSpec,
@@ -90,32 +90,32 @@ struct Want<'a> {
     /// Whether it fails over when its host is lost.
     movable: bool,
     /// The failover reserve that the placement must keep, if any.
-    reserve: Option<Reserve>,
+    reserve: Option<FailoverReserve>,
 }
 
-impl<'a> Want<'a> {
+impl<'a> PlacementRequest<'a> {
     /// Collects a VM's requirements, given the placements `planned` so far.
-    fn of(state: &'a State, vm: &'a Vm, planned: &[(VmId, HostId)]) -> Want<'a> {
-        Want {
+    fn of(state: &'a State, vm: &'a Vm, planned: &[(VmId, HostId)]) -> PlacementRequest<'a> {
+        PlacementRequest {
             state,
-            booked: vm.needs(),
-            only: vm.spec.host.as_ref(),
-            leaves: None,
+            allocation: vm.needs(),
+            pinned_host: vm.spec.host.as_ref(),
+            excluded_host: None,
             vm,
             spec: &vm.spec,
             from: None,
             affinity: Affinity::of(state, vm, planned),
-            movable: vm.spec.failover.goes_elsewhere(),
+            movable: vm.spec.failover.is_enabled(),
             reserve: None,
         }
     }
 
     /// Adapts the requirements for migrating `instance`.
-    fn moving(self, state: &'a State, instance: &'a Instance) -> Want<'a> {
+    fn for_migration(self, state: &'a State, instance: &'a Instance) -> PlacementRequest<'a> {
         let from = state.hosts.get(&instance.host).map(|host| &**host);
-        Want {
-            booked: instance.booked,
-            leaves: Some(instance.host),
+        PlacementRequest {
+            allocation: instance.allocated,
+            excluded_host: Some(instance.host),
             spec: &instance.spec,
             from,
             ..self
@@ -123,12 +123,12 @@ impl<'a> Want<'a> {
     }
 
     /// Adds the requirement to keep the failover reserve, unless the VM is failing over.
-    fn beside(self, state: &State, vm: &Vm, hosts: &[Candidate]) -> Want<'a> {
+    fn with_reserve(self, state: &State, vm: &Vm, hosts: &[Candidate]) -> PlacementRequest<'a> {
         if is_failing_over(state, vm) {
             return self;
         }
-        let reserve = Reserve::of(state, hosts.iter().filter_map(|host| host.share(state)));
-        Want { reserve, ..self }
+        let reserve = FailoverReserve::of(state, hosts.iter().filter_map(|host| host.share(state)));
+        PlacementRequest { reserve, ..self }
     }
 
     /// Whether only its size and pinned host decide where it fits.
@@ -144,10 +144,10 @@ impl<'a> Want<'a> {
 }
 
 /// The size and pinned host of an ordinary VM. VMs with equal values fit on the same hosts.
-type Same<'a> = (Capacity, Option<&'a Name>);
+type PlacementClass<'a> = (Capacity, Option<&'a Name>);
 
 /// Plans hosts for the VMs that have no instance, until `limit` are placed or their affinity rules cover
-/// [`PLAN_NEIGHBOURS_MAX`] VMs. Unplaceable VMs do not block others.
+/// [`PLAN_RELATED_VMS_MAX`] VMs. Unplaceable VMs do not block others.
 #[must_use]
 pub fn place(state: &State, limit: usize) -> Placement {
     let mut hosts: Vec<Candidate> =
@@ -160,35 +160,36 @@ pub fn place(state: &State, limit: usize) -> Placement {
         .map(|(index, candidate)| (score::spread(candidate), std::cmp::Reverse(index)))
         .collect();
     // A plan only adds to hosts, so a size that is unplaceable once stays so for the rest of the plan.
-    let mut hopeless: BTreeMap<Same, Arc<str>> = BTreeMap::new();
+    let mut unplaceable: BTreeMap<PlacementClass, Arc<str>> = BTreeMap::new();
     let mut neighbours = 0;
     for vm in state.unplaced() {
-        if placement.placed.len() >= limit || neighbours >= PLAN_NEIGHBOURS_MAX {
+        if placement.placed.len() >= limit || neighbours >= PLAN_RELATED_VMS_MAX {
             break;
         }
-        let want = Want::of(state, vm, &placement.placed).beside(state, vm, &hosts);
-        let (same, ordinary) = ((want.booked, want.only), want.is_ordinary());
-        if ordinary && let Some(reason) = hopeless.get(&same) {
+        let request =
+            PlacementRequest::of(state, vm, &placement.placed).with_reserve(state, vm, &hosts);
+        let (class, ordinary) = ((request.allocation, request.pinned_host), request.is_ordinary());
+        if ordinary && let Some(reason) = unplaceable.get(&class) {
             placement.unplaceable.insert(vm.id, reason.clone());
             continue;
         }
         let found = match ordinary {
-            true => best(&hosts, &mut ranking, &want),
-            false => target::best(&hosts, &want, |_| true),
+            true => best(&hosts, &mut ranking, &request),
+            false => target::best(&hosts, &request, |_| true),
         };
         match found {
             Some(index) => {
                 let candidate = &mut hosts[index];
-                candidate.take(&want);
-                neighbours += want.affinity.cost();
+                candidate.allocate(&request);
+                neighbours += request.affinity.cost();
                 placement.placed.push((vm.id, candidate.host.id));
                 ranking.push((score::spread(candidate), std::cmp::Reverse(index)));
             }
             None => {
-                let reason: Arc<str> = explain(&hosts, &want).into();
+                let reason: Arc<str> = explain(&hosts, &request).into();
                 placement.unplaceable.insert(vm.id, reason.clone());
                 if ordinary {
-                    hopeless.insert(same, reason);
+                    unplaceable.insert(class, reason);
                 }
             }
         }
@@ -200,9 +201,9 @@ pub fn place(state: &State, limit: usize) -> Placement {
 fn best(
     hosts: &[Candidate],
     ranking: &mut BinaryHeap<(score::Score, std::cmp::Reverse<usize>)>,
-    want: &Want,
+    request: &PlacementRequest,
 ) -> Option<usize> {
-    let mut passed_over = Vec::new();
+    let mut skipped = Vec::new();
     let mut found = None;
     while let Some(entry) = ranking.pop() {
         let index = entry.1.0;
@@ -210,31 +211,31 @@ fn best(
         if entry.0 != score::spread(&hosts[index]) {
             continue;
         }
-        if filter::refusal(&hosts[index], want).is_none() {
+        if filter::refusal(&hosts[index], request).is_none() {
             found = Some(index);
             break;
         }
-        passed_over.push(entry);
+        skipped.push(entry);
     }
-    ranking.extend(passed_over);
+    ranking.extend(skipped);
     found
 }
 
 /// Explains why no host can take the VM, with the number of hosts for each reason.
-fn explain(hosts: &[Candidate], want: &Want) -> String {
+fn explain(hosts: &[Candidate], request: &PlacementRequest) -> String {
     if hosts.is_empty() {
         return "the cluster has no hosts yet".to_owned();
     }
     let mut counts: BTreeMap<String, usize> = BTreeMap::new();
-    for refusal in hosts.iter().filter_map(|host| filter::refusal(host, want)) {
+    for refusal in hosts.iter().filter_map(|host| filter::refusal(host, request)) {
         *counts.entry(refusal).or_default() += 1;
     }
     // Each host may have a different reason, so limit them to keep the message readable.
     const REASONS_MAX: usize = 8;
     let others: usize = counts.values().skip(REASONS_MAX).sum();
-    let told = counts.into_iter().take(REASONS_MAX);
+    let listed = counts.into_iter().take(REASONS_MAX);
     let mut parts: Vec<String> =
-        told.map(|(refusal, count)| format!("{count} {refusal}")).collect();
+        listed.map(|(refusal, count)| format!("{count} {refusal}")).collect();
     if others > 0 {
         parts.push(format!("{others} for other reasons"));
     }

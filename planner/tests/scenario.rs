@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 
 use domain::{
     State,
-    cluster::{Cluster, ClusterCommand, Founding, PROTOCOL_VERSION},
+    cluster::{Cluster, ClusterCommand, ClusterInit, PROTOCOL_VERSION},
     envelope::{Command, Envelope},
     host::{Capacity, Grant, HostCommand},
     id::{Digest, HostId, VmId},
@@ -13,7 +13,7 @@ use domain::{
     instance::{InstanceCommand, Observed, Place, Report},
     label::LabelKey,
     name::Name,
-    operation::CopyWish,
+    operation::CopyOverrides,
     principal::Principal,
     project::{Offers, ProjectCommand},
     provider::{NewZone, ProviderCommand},
@@ -24,7 +24,7 @@ use domain::{
     vm::{Cpus, Failover, Scoring, SpecPatch, VmCommand, VmSpec},
 };
 use newtype_uuid::{GenericUuid, TypedUuid, TypedUuidKind};
-use novacron_planner::place::{failover, place, targets, verdicts};
+use novacron_planner::place::{failover, host_fits, place, targets};
 use uuid::Uuid;
 
 fn id<K: TypedUuidKind>(n: u64) -> TypedUuid<K> {
@@ -36,15 +36,15 @@ fn name(text: &str) -> Name {
 }
 
 /// Splits a VM's description into its project and the rest.
-fn parted(vm: &str) -> (&str, &str) {
+fn split_project(vm: &str) -> (&str, &str) {
     vm.split_once(':').unwrap_or(("default", vm))
 }
 
 /// Builds a state. A host is `cpus/memory_mib`, optionally followed by `:driver`, or by `$price` for a zone. A VM is
 /// `[project:]cpus/memory_mib[@host]`.
-fn world(hosts: &[&str], vms: &[&str]) -> State {
+fn build_state(hosts: &[&str], vms: &[&str]) -> State {
     let mut state = State::default();
-    let found = Founding {
+    let found = ClusterInit {
         cluster: Cluster { id: id(1), name: name("test") },
         protocol_version: PROTOCOL_VERSION,
         node: 1,
@@ -57,7 +57,11 @@ fn world(hosts: &[&str], vms: &[&str]) -> State {
         admin_sha256: Digest::ZERO,
         tokens: Vec::new(),
     };
-    apply(&mut state, Principal::Founder, Command::Cluster(ClusterCommand::Found(Box::new(found))));
+    apply(
+        &mut state,
+        Principal::Founder,
+        Command::Cluster(ClusterCommand::Create(Box::new(found))),
+    );
     let mut zones = Vec::new();
     for (n, host) in (1..).zip(hosts) {
         let (host, price) = host.split_once('$').unwrap_or((host, ""));
@@ -108,7 +112,7 @@ fn world(hosts: &[&str], vms: &[&str]) -> State {
     };
     apply(&mut state, Principal::Credential(id(1)), Command::Image(image));
     for (n, vm) in (1..).zip(vms) {
-        let (project, vm) = parted(vm);
+        let (project, vm) = split_project(vm);
         let project = name(project);
         if !state.projects.contains_key(&project) {
             let create = ProjectCommand::Create { name: project.clone() };
@@ -185,7 +189,7 @@ fn apply(state: &mut State, principal: Principal, command: Command) {
 
 /// Compares the plan with `expected`, and checks that `decide` accepts every placement.
 fn check(hosts: &[&str], vms: &[&str], expected: &[&str]) {
-    let mut state = world(hosts, vms);
+    let mut state = build_state(hosts, vms);
     let plan = place(&state, 1000);
     assert_eq!(plan, place(&state, 1000), "the same state gives the same plan");
     let mut lines = Vec::new();
@@ -233,7 +237,7 @@ fn scenarios() {
     // Unplaceable VMs do not block others, even if there are more of them than the limit.
     let mut vms = vec!["99/100"; 1_100];
     vms.push("1/100");
-    let state = world(&["4/1000"], &vms);
+    let state = build_state(&["4/1000"], &vms);
     let plan = place(&state, 1_000);
     assert_eq!((plan.placed.len(), plan.unplaceable.len()), (1, 1_100));
     // The other filters also apply to a pinned VM.
@@ -253,7 +257,7 @@ fn scenarios() {
 /// offers.
 fn check_rules(hosts: &[&str], vms: &[&str], expected: &[&str]) {
     let sizes = (vec!["8/8000"; hosts.len()], vec!["1/100"; vms.len()]);
-    let mut state = world(&sizes.0, &sizes.1);
+    let mut state = build_state(&sizes.0, &sizes.1);
     let pair = |text: &str| {
         let (label, value) = text.split_once('=').unwrap();
         (LabelKey::from(name(label)), value.to_owned())
@@ -327,7 +331,7 @@ fn check_rules(hosts: &[&str], vms: &[&str], expected: &[&str]) {
 /// Places VMs of the given memory with the failover reserve enabled. `!` marks a VM that can fail over.
 fn check_reserve(hosts: &[&str], vms: &[&str], expected: &[&str]) {
     let sizes: Vec<_> = vms.iter().map(|vm| format!("1/{}", vm.trim_end_matches('!'))).collect();
-    let mut state = world(hosts, &sizes.iter().map(String::as_str).collect::<Vec<_>>());
+    let mut state = build_state(hosts, &sizes.iter().map(String::as_str).collect::<Vec<_>>());
     let admin = Principal::Credential(id(1));
     let setting = SettingCommand::Set { key: Key::FailoverReserve, value: 1 };
     apply(&mut state, admin.clone(), Command::Setting(setting));
@@ -398,7 +402,7 @@ fn a_zone_is_ranked_by_its_price() {
         &["1/500", "1/500", "1/500"],
         &["vm1: h2", "vm2: h2", "vm3: h3"],
     );
-    check_verdicts(
+    check_host_fits(
         &["99/99999$30", "4/1000", "99/99999$20"],
         &["1/500"],
         None,
@@ -414,10 +418,11 @@ fn a_zone_is_ranked_by_its_price() {
 
 /// Checks the target for migrating a VM off the first host.
 fn check_target(hosts: &[&str], expected: &str) {
-    let mut state = world(hosts, &["1/100"]);
+    let mut state = build_state(hosts, &["1/100"]);
     move_to(&mut state, id(1), id(1));
-    let wish = CopyWish::default();
-    let migrate = VmCommand::Migrate { vm: id(1), to: None, wish, priority: 100, operation: id(9) };
+    let overrides = CopyOverrides::default();
+    let migrate =
+        VmCommand::Migrate { vm: id(1), to: None, overrides, priority: 100, operation: id(9) };
     apply(&mut state, Principal::Credential(id(1)), Command::Vm(migrate));
     let plan = targets(&state);
     let found = plan.placed.first().map(|(_, host)| state.hosts[host].name.to_string());
@@ -501,16 +506,16 @@ fn placement_respects_labels_cpus_and_affinity() {
 }
 
 /// Checks the result of each host for the first VM.
-fn check_verdicts(hosts: &[&str], vms: &[&str], on: Option<u64>, expected: &[&str]) {
-    let mut state = world(hosts, vms);
+fn check_host_fits(hosts: &[&str], vms: &[&str], on: Option<u64>, expected: &[&str]) {
+    let mut state = build_state(hosts, vms);
     let ids: Vec<VmId> = state.vms.keys().copied().collect();
     if let Some(host) = on {
         move_to(&mut state, ids[0], id(host));
     }
-    let verdicts = verdicts(&state, &state.vms[&ids[0]]).into_iter().map(|verdict| {
-        let host = &state.hosts[&verdict.host].name;
-        let here = if verdict.here { " here" } else { "" };
-        format!("{host}{here} {} %: {}", verdict.free_ppm / 10_000, verdict.refusals.join(", "))
+    let verdicts = host_fits(&state, &state.vms[&ids[0]]).into_iter().map(|fit| {
+        let host = &state.hosts[&fit.host].name;
+        let here = if fit.here { " here" } else { "" };
+        format!("{host}{here} {} %: {}", fit.free_ppm / 10_000, fit.refusals.join(", "))
     });
     assert_eq!(verdicts.collect::<Vec<_>>(), expected);
 }
@@ -518,8 +523,8 @@ fn check_verdicts(hosts: &[&str], vms: &[&str], on: Option<u64>, expected: &[&st
 #[test]
 fn explanation_covers_every_host() {
     // The preferred host comes first, and every reason is listed.
-    check_verdicts(&["2/1000", "8/4000"], &["1/500"], None, &["h1 100 %: ", "h2 100 %: "]);
-    check_verdicts(
+    check_host_fits(&["2/1000", "8/4000"], &["1/500"], None, &["h1 100 %: ", "h2 100 %: "]);
+    check_host_fits(
         &["1/100", "4/1000", "1/1000"],
         &["2/500@h2"],
         None,
@@ -530,7 +535,12 @@ fn explanation_covers_every_host() {
         ],
     );
     // The VM's own allocation counts as free.
-    check_verdicts(&["2/1000", "8/4000"], &["2/1000"], Some(1), &["h1 here 100 %: ", "h2 100 %: "]);
+    check_host_fits(
+        &["2/1000", "8/4000"],
+        &["2/1000"],
+        Some(1),
+        &["h1 here 100 %: ", "h2 100 %: "],
+    );
 }
 
 /// Puts all VMs on the first host, powers it off, and checks the waves of at most `parallel` failovers. A VM is
@@ -547,14 +557,14 @@ fn check_failover_in(
     parallel: u64,
     expected: &[&str],
 ) {
-    let sizes: Vec<_> = vms.iter().map(|vm| format!("{}:1/100", parted(vm).0)).collect();
-    let mut state = world(hosts, &sizes.iter().map(String::as_str).collect::<Vec<_>>());
+    let sizes: Vec<_> = vms.iter().map(|vm| format!("{}:1/100", split_project(vm).0)).collect();
+    let mut state = build_state(hosts, &sizes.iter().map(String::as_str).collect::<Vec<_>>());
     state.protocol_version = protocol;
     let ids: Vec<_> = state.vms.keys().copied().collect();
     let (node, admin) = (Principal::Node(1), Principal::Credential(id(1)));
     let setting = SettingCommand::Set { key: Key::FailoversParallel, value: parallel };
     apply(&mut state, admin.clone(), Command::Setting(setting));
-    for (vm, (_, text)) in ids.iter().zip(vms.iter().map(|vm| parted(vm))) {
+    for (vm, (_, text)) in ids.iter().zip(vms.iter().map(|vm| split_project(vm))) {
         let (priority, after) = text.split_once('>').unwrap_or((text, ""));
         let patch = SpecPatch {
             failover: Some(Failover::Rebuild),
@@ -587,7 +597,7 @@ fn check_failover_in(
         let placed: Vec<_> = plan.placed.iter().map(|(vm, _)| *vm).collect();
         waves.push(names(placed.clone()));
         let rows = (10_000 + state.index..).zip(placed).map(|(n, vm)| (vm, id(n)));
-        let relocate = InstanceCommand::Relocate(rows.collect());
+        let relocate = InstanceCommand::FailOver(rows.collect());
         apply(&mut state, node.clone(), Command::Instance(relocate));
         for (vm, host) in plan.placed {
             assert!(state.instance_of(vm).is_none(), "decide accepts what the planner plans");
@@ -600,7 +610,7 @@ fn check_failover_in(
 /// VMs with affinity to each other fail over together.
 #[test]
 fn a_group_is_not_held_by_its_lost_host() {
-    let mut state = world(&["8/8000", "8/8000", "8/8000"], &["1/100", "1/100"]);
+    let mut state = build_state(&["8/8000", "8/8000", "8/8000"], &["1/100", "1/100"]);
     let ids: Vec<_> = state.vms.keys().copied().collect();
     let (node, admin) = (Principal::Node(1), Principal::Credential(id(1)));
     for vm in &ids {
@@ -629,22 +639,22 @@ fn move_to(state: &mut State, vm: VmId, host: HostId) {
     let instance = state.instance_of(vm).unwrap().clone();
     let generation = Some(state.vms[&vm].generation);
     let report =
-        Report { generation, ..Report::seen(instance.id, instance.fence, Observed::Running) };
+        Report { generation, ..Report::new(instance.id, instance.fence, Observed::Running) };
     apply(state, node, Command::Instance(InstanceCommand::Report(vec![report])));
 }
 
 #[test]
 fn failovers() {
-    let roomy = &["9/9000", "9/9000"];
+    let large_hosts = &["9/9000", "9/9000"];
     // By priority, then by age, up to the parallel limit.
-    check_failover(roomy, &["50", "90", "50"], 1, &["vm2", "vm1", "vm3"]);
-    check_failover(roomy, &["50", "90", "50"], 2, &["vm2 vm1", "vm3"]);
+    check_failover(large_hosts, &["50", "90", "50"], 1, &["vm2", "vm1", "vm3"]);
+    check_failover(large_hosts, &["50", "90", "50"], 2, &["vm2 vm1", "vm3"]);
     // `failover_after` overrides priority. A name that is not among the lost VMs causes no wait.
-    check_failover(roomy, &["90>vm2", "10", "50>nobody"], 9, &["vm3 vm2", "vm1"]);
-    check_failover(roomy, &["90>vm2", "80>vm3", "10"], 9, &["vm3", "vm2", "vm1"]);
+    check_failover(large_hosts, &["90>vm2", "10", "50>nobody"], 9, &["vm3 vm2", "vm1"]);
+    check_failover(large_hosts, &["90>vm2", "80>vm3", "10"], 9, &["vm3", "vm2", "vm1"]);
     // A cycle is broken at the highest priority.
-    check_failover(roomy, &["10>vm2", "20>vm1"], 9, &["vm2", "vm1"]);
-    check_failover(roomy, &["50>vm1"], 9, &["vm1"]);
+    check_failover(large_hosts, &["10>vm2", "20>vm1"], 9, &["vm2", "vm1"]);
+    check_failover(large_hosts, &["50>vm1"], 9, &["vm1"]);
     // An unplaceable VM keeps its instance, and does not block others.
     check_failover(
         &["9/9000", "1/9000"],
@@ -657,32 +667,32 @@ fn failovers() {
 
 #[test]
 fn projects_take_turns_to_leave_a_lost_host() {
-    let roomy = &["9/9000", "9/9000"];
+    let large_hosts = &["9/9000", "9/9000"];
     // Priority applies within a project.
     let vms = &["red:100", "red:100", "red:100", "blue:10", "blue:20"];
-    check_failover(roomy, vms, 1, &["vm1", "vm5", "vm2", "vm4", "vm3"]);
-    check_failover(roomy, vms, 2, &["vm1 vm5", "vm2 vm4", "vm3"]);
-    check_failover(roomy, vms, 9, &["vm1 vm5 vm2 vm4 vm3"]);
+    check_failover(large_hosts, vms, 1, &["vm1", "vm5", "vm2", "vm4", "vm3"]);
+    check_failover(large_hosts, vms, 2, &["vm1 vm5", "vm2 vm4", "vm3"]);
+    check_failover(large_hosts, vms, 9, &["vm1 vm5 vm2 vm4 vm3"]);
     // Before protocol 5 it applies across projects.
-    check_failover_in(4, roomy, vms, 1, &["vm1", "vm2", "vm3", "vm5", "vm4"]);
+    check_failover_in(4, large_hosts, vms, 1, &["vm1", "vm2", "vm3", "vm5", "vm4"]);
     // A VM that waits for another yields its position to the next VM of its project.
     let vms = &["red:90>vm2", "red:10", "blue:50", "blue:50"];
-    check_failover(roomy, vms, 2, &["vm2 vm3", "vm1 vm4"]);
+    check_failover(large_hosts, vms, 2, &["vm2 vm3", "vm1 vm4"]);
     // A cycle is broken even while other projects have failovers in progress.
     let vms = &["red:10>vm2", "red:20>vm1", "blue:50", "blue:50"];
-    check_failover(roomy, vms, 2, &["vm2 vm3", "vm1 vm4"]);
+    check_failover(large_hosts, vms, 2, &["vm2 vm3", "vm1 vm4"]);
     // An unplaceable VM does not use up its project's turn.
-    let (hosts, says) =
+    let (hosts, reason) =
         (&["9/9000", "2/9000"], "no host of 2 can run it: 1 unreachable, 1 without enough cpu");
     let vms = &["red:100", "blue:90", "blue:80"];
-    check_failover(hosts, vms, 9, &["vm1 vm2", &format!("vm3: {says}")]);
+    check_failover(hosts, vms, 9, &["vm1 vm2", &format!("vm3: {reason}")]);
 }
 
 #[test]
 fn host_that_misses_renewals_gets_no_vms() {
     // The age of the lease of h1, the larger host, and the expected host of the first VM.
     for (age_ms, expected) in [(2_000, 1), (6_000, 2)] {
-        let mut state = world(&["8/8000", "2/1000"], &["1/100", "1/100"]);
+        let mut state = build_state(&["8/8000", "2/1000"], &["1/100", "1/100"]);
         state.now_ms += age_ms;
         state.leases[&id(2)].at_ms = state.now_ms;
         let hosts: Vec<HostId> = place(&state, 10).placed.iter().map(|(_, host)| *host).collect();
@@ -692,14 +702,17 @@ fn host_that_misses_renewals_gets_no_vms() {
 
 #[test]
 fn disks_must_fit_into_the_reported_free_space() {
-    use domain::host::{Room, Space};
+    use domain::host::{DiskUsage, FileSystemUsage};
     // The host offers 2^30 MiB. Each case: file system size, free space, and whether a disk of 200 MiB fits.
     for (size_mib, free_mib, fits) in
         [(1 << 30, 200, true), (1 << 30, 199, false), (1 << 29, 100, true), (1 << 31, 199, false)]
     {
-        let mut state = world(&["4/1000"], &[]);
+        let mut state = build_state(&["4/1000"], &[]);
         let (host, fence) = (id(1), state.hosts[&id(1)].fence);
-        let space = Space { disk: Some(Room { size_mib, free_mib }), ..Space::default() };
+        let space = DiskUsage {
+            disk: Some(FileSystemUsage { size_mib, free_mib }),
+            ..DiskUsage::default()
+        };
         let report = Command::Host(HostCommand::Space { host, fence, space });
         apply(&mut state, Principal::Node(1), report);
         let disks = vec![domain::vm::Disk { size_mib: 200 }];

@@ -23,21 +23,23 @@ pub fn declared(method: &MethodDescriptor) -> Result<(String, String), Box<dyn E
     let extension = extension.ok_or("novacron/access.proto declares no option `access`")?;
     let options = method.options();
     let access = options.get_extension(&extension);
-    let word = |field: &str| {
+    let enum_name = |field: &str| {
         let value = access.as_message()?.get_field_by_name(field)?.as_enum_number()?;
         let kind = access.as_message()?.descriptor().get_field_by_name(field)?.kind();
         Some(kind.as_enum()?.get_value(value)?.name().to_owned())
     };
-    let (role, scope) = (word("role").unwrap_or_default(), word("scope").unwrap_or_default());
+    let (role, scope) =
+        (enum_name("role").unwrap_or_default(), enum_name("scope").unwrap_or_default());
     let needs_credential = ["VIEWER", "OPERATOR", "ADMIN"].contains(&role.as_str());
-    let is_whole = match scope.as_str() {
+    let is_complete = match scope.as_str() {
         "CLUSTER" | "PROJECT" => needs_credential,
         _ => ["NONE", "JOIN_TOKEN", "SIGN_IN"].contains(&role.as_str()),
     };
-    if is_whole {
+    if is_complete {
         return Ok((role, scope));
     }
-    let remedy = "add `option (access) = {role: …, scope: …}`; novacron/access.proto lists the values";
+    let remedy =
+        "add `option (access) = {role: …, scope: …}`; novacron/access.proto lists the values";
     Err(format!("{} does not declare who may call it: {remedy}", name(method)).into())
 }
 
@@ -50,7 +52,7 @@ pub fn methods(pool: &DescriptorPool) -> Result<String, Box<dyn Error>> {
             "NONE" => "Needs::Nothing".to_owned(),
             "JOIN_TOKEN" => "Needs::JoinToken".to_owned(),
             "SIGN_IN" => "Needs::SignIn".to_owned(),
-            _ => format!("Needs::Role(Role::{}, Reach::{})", camel(&role), camel(&scope)),
+            _ => format!("Needs::Role(Role::{}, Reach::{})", camel_case(&role), camel_case(&scope)),
         };
         writeln!(table, "Method {{ name: {:?}, needs: {needs} }},", name(&method))?;
     }
@@ -75,7 +77,7 @@ pub fn routes(pool: &DescriptorPool) -> Result<String, Box<dyn Error>> {
 }
 
 /// `VIEWER` as `Viewer`.
-fn camel(word: &str) -> String {
-    let (first, rest) = word.split_at(1);
+fn camel_case(enum_name: &str) -> String {
+    let (first, rest) = enum_name.split_at(1);
     first.to_owned() + &rest.to_lowercase()
 }

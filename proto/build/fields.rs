@@ -49,9 +49,9 @@ pub fn comment(file: &FileDescriptorProto, path: &[i32]) -> Option<String> {
 /// Extracts the values of a list `a, b or c`. It must be delimited by `.`, `:`, `;` or the ends of the comment.
 fn words(comment: &str) -> Option<Vec<&str>> {
     let is_word = |word: &&str| {
-        let is_small =
+        let is_allowed =
             |letter: u8| matches!(letter, b'a'..=b'z' | b'0'..=b'9' | b'_' | b'-' | b' ');
-        word.bytes().all(is_small)
+        word.bytes().all(is_allowed)
     };
     comment.split(['.', ':', ';']).find_map(|part| {
         let (first, last) = part.trim().split_once(" or ")?;

@@ -123,7 +123,7 @@ mod tests {
         assert_eq!(shared.into_inner(), event(7));
 
         let sent = WatchResponse { event: Some(merged), bookmark: 0 };
-        let come = WatchResponse::decode(&*sent.encode_to_vec()).unwrap();
-        assert_eq!(come.event.unwrap().into_inner(), event(8));
+        let received = WatchResponse::decode(&*sent.encode_to_vec()).unwrap();
+        assert_eq!(received.event.unwrap().into_inner(), event(8));
     }
 }

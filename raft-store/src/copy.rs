@@ -8,7 +8,7 @@ mod pace;
 mod rows;
 mod writer;
 
-pub(crate) use writer::{Copier, WAIT};
+pub(crate) use writer::{BATCH_WAIT, Copier};
 
 use std::{
     panic::{AssertUnwindSafe, catch_unwind},
@@ -18,7 +18,7 @@ use std::{
 use domain::{
     Revision, codec,
     event::{Change, Event},
-    request::Remembered,
+    request::CompletedRequest,
     state::{Loader, Meta, Record},
 };
 use serde::{Deserialize, Serialize};
@@ -47,7 +47,7 @@ pub(crate) enum CopyError {
     #[error(transparent)]
     Sled(#[from] sled::Error),
     #[error("{0}")]
-    Wrong(String),
+    Invalid(String),
 }
 
 pub(crate) fn open(directory: &Path) -> Result<sled::Db, CopyError> {
@@ -55,14 +55,14 @@ pub(crate) fn open(directory: &Path) -> Result<sled::Db, CopyError> {
     // are read from disk every time.
     const CACHE_BYTES: u64 = 32 << 20;
     // sled starts seven threads that poll once a second. They inherit this thread's timer slack.
-    environment::shares_wakeups();
+    environment::set_timer_slack();
     // No flush thread: it would also move data around in the file forever (ADR 0016).
     let config =
         sled::Config::new().path(directory).cache_capacity(CACHE_BYTES).flush_every_ms(None);
     // sled releases its file lock shortly after its last handle is dropped.
     let mut attempts = 20;
     loop {
-        match guarded(|| Ok(config.open()?)) {
+        match catch_panic(|| Ok(config.open()?)) {
             Err(CopyError::Sled(sled::Error::Io(_))) if attempts > 0 => attempts -= 1,
             result => return result,
         }
@@ -71,7 +71,7 @@ pub(crate) fn open(directory: &Path) -> Result<sled::Db, CopyError> {
 }
 
 /// Turns a panic into an error. sled panics on unexpected data on disk.
-fn guarded<T>(f: impl FnOnce() -> Result<T, CopyError>) -> Result<T, CopyError> {
+fn catch_panic<T>(f: impl FnOnce() -> Result<T, CopyError>) -> Result<T, CopyError> {
     catch_unwind(AssertUnwindSafe(f)).unwrap_or(Err(CopyError::Panicked))
 }
 
@@ -82,7 +82,7 @@ const THREAD: &str = "state-copy";
 pub(crate) fn load(directory: &Path) -> Result<View, CopyError> {
     let reading = || {
         let db = open(directory)?;
-        let read = guarded(|| read(&db));
+        let read = catch_panic(|| read(&db));
         // Drop it separately, in this thread: sled syncs on drop and panics if that fails, and a panic during unwinding
         // aborts the process.
         drop(db);
@@ -91,31 +91,32 @@ pub(crate) fn load(directory: &Path) -> Result<View, CopyError> {
     std::thread::scope(|scope| {
         let thread = std::thread::Builder::new().name(THREAD.to_owned());
         let thread = thread.spawn_scoped(scope, reading);
-        let thread = thread.map_err(|error| CopyError::Wrong(error.to_string()))?;
+        let thread = thread.map_err(|error| CopyError::Invalid(error.to_string()))?;
         thread.join().unwrap_or(Err(CopyError::Panicked))
     })
 }
 
 fn read(db: &sled::Db) -> Result<View, CopyError> {
-    let wrong = |what: &str| CopyError::Wrong(what.to_owned());
+    let invalid = |what: &str| CopyError::Invalid(what.to_owned());
     let summary = db.get(Key::Summary.bytes())?.ok_or(CopyError::Absent)?;
-    let summary: Summary = rows::unseal(&Key::Summary, &summary).map_err(CopyError::Wrong)?;
+    let summary: Summary = rows::unseal(&Key::Summary, &summary).map_err(CopyError::Invalid)?;
     let mut loader = Loader::default();
     let mut push =
-        |record| loader.push(record).map_err(|error| CopyError::Wrong(error.to_string()));
+        |record| loader.push(record).map_err(|error| CopyError::Invalid(error.to_string()));
     push(Record::Meta(Box::new(summary.meta.clone())))?;
 
     let mut fingerprint = Fingerprint::default();
     for row in db.scan_prefix(Key::ROWS) {
         let (key, value) = row?;
         fingerprint.toggle(&key, &value);
-        let change: Change = rows::unseal_raw(&key, &value).map_err(CopyError::Wrong)?;
+        let change: Change = rows::unseal_raw(&key, &value).map_err(CopyError::Invalid)?;
         push(Record::Row(change))?;
     }
     for row in db.scan_prefix(Key::REQUESTS) {
         let (key, value) = row?;
         fingerprint.toggle(&key, &value);
-        let requests: Vec<Remembered> = rows::unseal_raw(&key, &value).map_err(CopyError::Wrong)?;
+        let requests: Vec<CompletedRequest> =
+            rows::unseal_raw(&key, &value).map_err(CopyError::Invalid)?;
         // The oldest row may also contain expired requests.
         let kept = requests.into_iter().filter(|it| it.index > summary.meta.requests_floor);
         for request in kept {
@@ -123,24 +124,24 @@ fn read(db: &sled::Db) -> Result<View, CopyError> {
         }
     }
     if fingerprint != summary.fingerprint {
-        return Err(wrong("the rows do not match their fingerprint"));
+        return Err(invalid("the rows do not match their fingerprint"));
     }
     let mut count = 0;
     let floor = summary.meta.events_floor;
     for row in db.range(ring_begin(db, floor)?..Key::EVENTS_END.to_vec()) {
         let (key, value) = row?;
-        let events: Vec<Event> = rows::unseal_packed(&key, &value).map_err(CopyError::Wrong)?;
+        let events: Vec<Event> = rows::unseal_packed(&key, &value).map_err(CopyError::Invalid)?;
         for event in events.into_iter().filter(|event| event.revision > floor) {
             push(Record::Event(event.into()))?;
             count += 1;
         }
     }
     if count != summary.events {
-        return Err(wrong("the number of events does not match the summary"));
+        return Err(invalid("the number of events does not match the summary"));
     }
-    let state = loader.finish().map_err(|error| CopyError::Wrong(error.to_string()))?;
+    let state = loader.finish().map_err(|error| CopyError::Invalid(error.to_string()))?;
     if codec::encode(&state.meta()) != codec::encode(&summary.meta) {
-        return Err(wrong("the rows do not match the summary"));
+        return Err(invalid("the rows do not match the summary"));
     }
     let header = summary.header;
     Ok(View { state, at: header.at, members: header.members, members_at: header.members_at })

@@ -14,7 +14,7 @@ use domain::{codec, id::StoreId};
 use rustix::fs::{FlockOperation, flock};
 use serde::{Deserialize, Serialize};
 
-use crate::{error::DamageError, wal::Past};
+use crate::{error::DamageError, wal::LogInfo};
 
 /// Records that a directory has been used. It is stored outside the log, so that a missing log is never mistaken for a
 /// new one.
@@ -32,52 +32,54 @@ pub(crate) struct Marker {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) seal: Option<NonZeroU32>,
     /// Identity of the marker file when it was written. Set once the log is sealed.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    place: Option<Place>,
-    #[serde(default, skip_serializing_if = "Trust::is_whole")]
-    pub(crate) trust: Trust,
+    #[serde(rename = "place", default, skip_serializing_if = "Option::is_none")]
+    identity: Option<FileIdentity>,
+    #[serde(rename = "trust", default, skip_serializing_if = "Integrity::is_complete")]
+    pub(crate) integrity: Integrity,
 }
 
 /// Whether a directory contains all data that its node has acknowledged.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Trust {
+pub(crate) enum Integrity {
     /// Nothing is known or suspected to be missing.
     #[default]
-    Whole,
+    #[serde(rename = "Whole")]
+    Complete,
     /// The directory is a copy and may be outdated. Peers have to confirm that it is complete.
     Copied,
     /// Acknowledged data is lost: peers have seen acknowledgements beyond it.
-    Forgot,
+    #[serde(rename = "Forgot")]
+    LostData,
 }
 
-impl Trust {
-    fn is_whole(&self) -> bool {
-        *self == Trust::Whole
+impl Integrity {
+    fn is_complete(&self) -> bool {
+        *self == Integrity::Complete
     }
 }
 
 /// Identifies a file. A copy has a different identity, even with the same content.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Place {
+struct FileIdentity {
     inode: u64,
     /// Creation time, Unix nanoseconds. 0 if the file system does not report it.
     made_ns: u64,
 }
 
-impl Place {
-    fn of(file: &File) -> std::io::Result<Place> {
-        let about = file.metadata()?;
-        let made = about.created().ok().and_then(|made| made.duration_since(UNIX_EPOCH).ok());
+impl FileIdentity {
+    fn of(file: &File) -> std::io::Result<FileIdentity> {
+        let metadata = file.metadata()?;
+        let made = metadata.created().ok().and_then(|made| made.duration_since(UNIX_EPOCH).ok());
         let made_ns = made.and_then(|made| u64::try_from(made.as_nanos()).ok()).unwrap_or(0);
-        Ok(Place { inode: about.ino(), made_ns })
+        Ok(FileIdentity { inode: metadata.ino(), made_ns })
     }
 }
 
 impl Marker {
     fn new(store: StoreId) -> Marker {
-        let trust = Trust::Whole;
-        Marker { store, begun: false, boots: 0, seal: None, place: None, trust }
+        let integrity = Integrity::Complete;
+        Marker { store, begun: false, boots: 0, seal: None, identity: None, integrity }
     }
 
     fn read(path: &Path) -> Result<Option<Marker>, DamageError> {
@@ -94,9 +96,11 @@ impl Marker {
             let file = path.to_owned();
             DamageError::Damaged { file, offset: 0, what }
         })?;
-        let here = Place::of(&file).map_err(DamageError::io(path))?;
-        if marker.place.is_some_and(|place| place != here) && marker.trust == Trust::Whole {
-            marker.trust = Trust::Copied;
+        let here = FileIdentity::of(&file).map_err(DamageError::io(path))?;
+        if marker.identity.is_some_and(|identity| identity != here)
+            && marker.integrity == Integrity::Complete
+        {
+            marker.integrity = Integrity::Copied;
         }
         Ok(Some(marker))
     }
@@ -136,7 +140,7 @@ impl Directory {
         let marker = Marker::read(&root.join("marker"))?.unwrap_or_else(|| Marker::new(fresh));
         let directory =
             Directory { root: root.to_owned(), marker: Mutex::new(marker), _lock: lock };
-        directory.amend(|marker| marker.boots += 1)?;
+        directory.update_marker(|marker| marker.boots += 1)?;
         Ok(directory)
     }
 
@@ -145,29 +149,32 @@ impl Directory {
     }
 
     /// Changes the marker, on disk first and then in memory.
-    pub(crate) fn amend(&self, change: impl FnOnce(&mut Marker)) -> Result<(), DamageError> {
+    pub(crate) fn update_marker(
+        &self,
+        change: impl FnOnce(&mut Marker),
+    ) -> Result<(), DamageError> {
         let mut marker = self.marker.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut amended = marker.clone();
-        change(&mut amended);
-        if amended != *marker {
-            write_whole(&self.root.join("marker"), |file| {
-                amended.place = amended.seal.map(|_| Place::of(file)).transpose()?;
-                Ok(codec::encode(&amended))
+        let mut updated = marker.clone();
+        change(&mut updated);
+        if updated != *marker {
+            write_atomically(&self.root.join("marker"), |file| {
+                updated.identity = updated.seal.map(|_| FileIdentity::of(file)).transpose()?;
+                Ok(codec::encode(&updated))
             })?;
-            *marker = amended;
+            *marker = updated;
         }
         Ok(())
     }
 
     /// Records that the log has been written to.
-    pub(crate) fn begin(&self) -> Result<(), DamageError> {
-        self.amend(|marker| marker.begun = true)
+    pub(crate) fn mark_used(&self) -> Result<(), DamageError> {
+        self.update_marker(|marker| marker.begun = true)
     }
 
     /// Returns the marker's information about the log.
-    pub(crate) fn past(&self) -> Past {
+    pub(crate) fn log_info(&self) -> LogInfo {
         let Marker { begun, seal, .. } = self.marker();
-        Past { begun, seal }
+        LogInfo { begun, seal }
     }
 
     /// Whether the directory is a copy, so that peers have to confirm that it is complete.
@@ -175,10 +182,10 @@ impl Directory {
     /// # Errors
     /// If it is known to have lost acknowledged data.
     pub(crate) fn is_copy(&self) -> Result<bool, DamageError> {
-        match self.marker().trust {
-            Trust::Whole => Ok(false),
-            Trust::Copied => Ok(true),
-            Trust::Forgot => Err(DamageError::forgot(&self.root)),
+        match self.marker().integrity {
+            Integrity::Complete => Ok(false),
+            Integrity::Copied => Ok(true),
+            Integrity::LostData => Err(DamageError::lost_data(&self.root)),
         }
     }
 
@@ -200,7 +207,7 @@ impl Directory {
 }
 
 /// Replaces a small file atomically: a crash leaves the old or the new content.
-fn write_whole(
+fn write_atomically(
     path: &Path,
     content: impl FnOnce(&File) -> std::io::Result<Vec<u8>>,
 ) -> Result<(), DamageError> {
@@ -234,13 +241,13 @@ mod tests {
     #[test]
     fn marker_keeps_its_released_bytes() {
         for (header, last_field, expected) in [
-            (b"\x85", &b""[..], Trust::Whole),
-            (b"\x86", b"\xa5trust\xa6Copied", Trust::Copied),
-            (b"\x86", b"\xa5trust\xa6Forgot", Trust::Forgot),
+            (b"\x85", &b""[..], Integrity::Complete),
+            (b"\x86", b"\xa5trust\xa6Copied", Integrity::Copied),
+            (b"\x86", b"\xa5trust\xa6Forgot", Integrity::LostData),
         ] {
             let bytes = [header, RELEASED, last_field].concat();
             let marker: Marker = codec::decode(&bytes).unwrap();
-            assert_eq!((marker.trust, codec::encode(&marker)), (expected, bytes));
+            assert_eq!((marker.integrity, codec::encode(&marker)), (expected, bytes));
         }
     }
 }

@@ -42,55 +42,55 @@ pub(crate) fn wall_ms() -> u64 {
 /// interval on the wall clock, so the proposals of all nodes share a sync and a message, and the tasks of one node
 /// share a wakeup. Correctness does not depend on synchronised clocks.
 #[must_use]
-pub fn until_turn(every: Duration, wall_ms: u64) -> Duration {
+pub fn until_next_interval(every: Duration, wall_ms: u64) -> Duration {
     /// Offset of each run, so that a small clock correction does not cause a second run.
-    const LATER_MS: u64 = 20;
+    const OFFSET_MS: u64 = 20;
     let every_ms = u64::try_from(every.as_millis()).unwrap_or(u64::MAX).max(1);
-    let left_ms = every_ms - wall_ms.saturating_sub(LATER_MS) % every_ms;
-    let is_over = left_ms < every_ms / 20;
-    Duration::from_millis(if is_over { left_ms + every_ms } else { left_ms })
+    let left_ms = every_ms - wall_ms.saturating_sub(OFFSET_MS) % every_ms;
+    let is_too_soon = left_ms < every_ms / 20;
+    Duration::from_millis(if is_too_soon { left_ms + every_ms } else { left_ms })
 }
 
 /// Where blocking work runs.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Aside {
+pub(crate) enum BlockingWork {
     /// On a separate thread.
     Thread,
     /// Inline, because thread scheduling is not deterministic.
     #[cfg(feature = "simulation")]
-    Here,
+    Inline,
 }
 
-impl Aside {
+impl BlockingWork {
     pub(crate) async fn run<T: Send + 'static>(
         self,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> io::Result<T> {
         match self {
-            Aside::Thread => Ok(tokio::task::spawn_blocking(work).await?),
+            BlockingWork::Thread => Ok(tokio::task::spawn_blocking(work).await?),
             #[cfg(feature = "simulation")]
-            Aside::Here => Ok(work()),
+            BlockingWork::Inline => Ok(work()),
         }
     }
 
     /// Like `run`, at low priority. For long background work.
-    pub(crate) async fn run_yielding<T: Send + 'static>(
+    pub(crate) async fn run_low_priority<T: Send + 'static>(
         self,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> io::Result<T> {
         match self {
-            Aside::Thread => {
-                let (tell, done) = oneshot::channel();
+            BlockingWork::Thread => {
+                let (sender, done) = oneshot::channel();
                 let work = Arc::new(Mutex::new(Some(work)));
                 let take = |work: &Mutex<Option<_>>| {
                     work.lock().unwrap_or_else(PoisonError::into_inner).take()
                 };
                 let thread = std::thread::Builder::new().name("snapshot".to_owned());
-                let theirs = work.clone();
+                let shared = work.clone();
                 let spawned = thread.spawn(move || {
-                    yields();
-                    if let Some(work) = take(&theirs) {
-                        let _ = tell.send(work());
+                    lower_priority();
+                    if let Some(work) = take(&shared) {
+                        let _ = sender.send(work());
                     }
                 });
                 // If no thread can be spawned, fall back to the blocking pool.
@@ -102,13 +102,13 @@ impl Aside {
                 done.await.map_err(|_| io::Error::other("the thread panicked"))
             }
             #[cfg(feature = "simulation")]
-            Aside::Here => Ok(work()),
+            BlockingWork::Inline => Ok(work()),
         }
     }
 }
 
 /// Lowers this thread's priority, in favour of threads that serve requests.
-pub(crate) fn yields() {
+pub(crate) fn lower_priority() {
     /// A tenth of the normal weight. Not the lowest, because the work must finish on a busy machine too.
     const NICE: i32 = 10;
     let _ = rustix::process::setpriority_process(Some(rustix::thread::gettid()), NICE);
@@ -116,7 +116,7 @@ pub(crate) fn yields() {
 
 /// Sets the timer slack of this thread and of those that it starts, so that their timers can share wakeups with others.
 /// For background threads.
-pub(crate) fn shares_wakeups() {
+pub(crate) fn set_timer_slack() {
     /// 250 ms: a heartbeat wakes the node within that time anyway.
     const SLACK: NonZeroU64 = NonZeroU64::new(250_000_000).expect("it is not zero");
     let _ = rustix::thread::set_current_timer_slack(Some(SLACK));
@@ -129,7 +129,7 @@ impl<T: AsyncRead + AsyncWrite + Send + Unpin> Wire for T {}
 #[derive(Clone)]
 pub(crate) struct Environment {
     pub(crate) clocks: Clocks,
-    pub(crate) aside: Aside,
+    pub(crate) blocking: BlockingWork,
     pub(crate) dial: Arc<dyn Dial>,
 }
 
@@ -175,7 +175,7 @@ mod tests {
             (10_000, 7_003_020, 7_000),
             (10_000, 7_009_600, 10_420),
         ] {
-            let left = until_turn(Duration::from_millis(every_ms), wall_ms);
+            let left = until_next_interval(Duration::from_millis(every_ms), wall_ms);
             assert_eq!(left, Duration::from_millis(left_ms), "{every_ms} at {wall_ms}");
         }
     }

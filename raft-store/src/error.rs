@@ -62,7 +62,7 @@ impl DamageError {
         move |source| DamageError::Io { path, source }
     }
 
-    pub(crate) fn forgot(directory: &std::path::Path) -> DamageError {
+    pub(crate) fn lost_data(directory: &std::path::Path) -> DamageError {
         let what = "it was replaced by an older copy, or the disk lost synced data: other nodes know \
                     that this node acknowledged data that it no longer has";
         DamageError::Inconsistent { directory: directory.to_owned(), what: what.to_owned() }

@@ -13,7 +13,7 @@ use crate::{
 
 /// Reads `bytes` as a segment of the log, and as the records of a frame.
 pub fn log(bytes: &[u8]) {
-    frame::is_any(bytes);
+    frame::contains_frame(bytes);
     frame::records(bytes);
 }
 
@@ -27,11 +27,11 @@ pub fn log_sample() -> Vec<u8> {
         Record::Entry(LogEntry { at, payload: Payload::Members(Members::default()) }),
         Record::Purge(at),
     ];
-    records.iter().flat_map(|record| measured(codec::encode(record))).collect()
+    records.iter().flat_map(|record| with_length(codec::encode(record))).collect()
 }
 
 /// Prefixes a record with its length.
-fn measured(record: Vec<u8>) -> Vec<u8> {
+fn with_length(record: Vec<u8>) -> Vec<u8> {
     let length = u32::try_from(record.len()).unwrap_or(u32::MAX);
     [length.to_le_bytes().to_vec(), record].concat()
 }
@@ -53,6 +53,6 @@ pub fn snapshot_sample(state: &State) -> Vec<u8> {
     let at = Some(Position { term: 1, node: 1, index: state.index });
     let header = codec::encode(&Header { at, members: Members::default(), members_at: at });
     let length = u16::try_from(header.len()).unwrap_or(u16::MAX);
-    let records = state.records().flat_map(|record| measured(codec::encode(&record)));
+    let records = state.records().flat_map(|record| with_length(codec::encode(&record)));
     length.to_le_bytes().into_iter().chain(header).chain(records).collect()
 }

@@ -56,11 +56,11 @@ fn provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }
 
-fn read(what: impl std::fmt::Display) -> IdentityError {
+fn read_error(what: impl std::fmt::Display) -> IdentityError {
     IdentityError::Read(what.to_string())
 }
 
-fn fresh(common_name: &str, validity: Duration) -> CertificateParams {
+fn new_params(common_name: &str, validity: Duration) -> CertificateParams {
     let mut params = CertificateParams::default();
     let mut name = DistinguishedName::new();
     name.push(DnType::CommonName, common_name);
@@ -88,7 +88,8 @@ impl Authority {
     /// If the operating system provides no randomness.
     pub fn create(cluster_name: &str) -> Result<Authority, IdentityError> {
         let key = KeyPair::generate()?;
-        let mut params = fresh(&format!("NovaCron cluster {cluster_name}"), AUTHORITY_VALIDITY);
+        let mut params =
+            new_params(&format!("NovaCron cluster {cluster_name}"), AUTHORITY_VALIDITY);
         // Backdate it: it is never renewed, and the clock may be ahead when the cluster is created.
         params.not_before = (SystemTime::UNIX_EPOCH + AUTHORITY_BEGINS).into();
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
@@ -105,9 +106,9 @@ impl Authority {
     pub fn load(certificate_pem: &str, key_pem: &str) -> Result<Authority, IdentityError> {
         let key = KeyPair::from_pem(key_pem)?;
         let der = certificate(certificate_pem)?;
-        let (_, parsed) = x509_parser::parse_x509_certificate(&der).map_err(read)?;
+        let (_, parsed) = x509_parser::parse_x509_certificate(&der).map_err(read_error)?;
         if parsed.public_key().raw != key.subject_public_key_info() || !parsed.is_ca() {
-            return Err(read("the CA's certificate and key do not match"));
+            return Err(read_error("the CA's certificate and key do not match"));
         }
         let issuer = Issuer::from_ca_cert_pem(certificate_pem, key)?;
         let (certificate_pem, key_pem) = (certificate_pem.to_owned(), key_pem.to_owned());
@@ -135,7 +136,7 @@ impl Authority {
         let request = CertificateSigningRequestParams::from_pem(request_pem)?;
         let algorithm = PublicKeyData::algorithm(&request.public_key);
         if algorithm != &rcgen::PKCS_ECDSA_P256_SHA256 {
-            return Err(read("the key must be an ECDSA P-256 key"));
+            return Err(read_error("the key must be an ECDSA P-256 key"));
         }
         Ok(subject.params()?.signed_by(&request.public_key, &self.issuer)?.pem())
     }
@@ -155,7 +156,7 @@ pub struct Subject {
 impl Subject {
     fn params(&self) -> Result<CertificateParams, IdentityError> {
         let names = [node_name(self.cluster, self.node), cluster_name(self.cluster)];
-        let mut params = fresh(&names[0], NODE_VALIDITY);
+        let mut params = new_params(&names[0], NODE_VALIDITY);
         let mut alternatives = Vec::new();
         for name in names {
             alternatives.push(SanType::DnsName(name.as_str().try_into()?));
@@ -205,7 +206,7 @@ pub(crate) fn server_name(
     cluster: ClusterId,
     node: NodeId,
 ) -> Result<ServerName<'static>, IdentityError> {
-    node_name(cluster, node).try_into().map_err(read)
+    node_name(cluster, node).try_into().map_err(read_error)
 }
 
 /// Generates a key and a signing request for it: `(request, key)`, PEM.
@@ -279,7 +280,7 @@ impl Identity {
             .with_protocol_versions(&[&rustls::version::TLS13])?;
         let builder = if peers_only {
             let verifier = WebPkiClientVerifier::builder_with_provider(self.roots()?, provider());
-            builder.with_client_cert_verifier(verifier.build().map_err(read)?)
+            builder.with_client_cert_verifier(verifier.build().map_err(read_error)?)
         } else {
             builder.with_no_client_auth()
         };
@@ -310,7 +311,7 @@ impl Identity {
 }
 
 fn certificate(pem: &str) -> Result<CertificateDer<'static>, IdentityError> {
-    CertificateDer::from_pem_slice(pem.as_bytes()).map_err(read)
+    CertificateDer::from_pem_slice(pem.as_bytes()).map_err(read_error)
 }
 
 fn certified(
@@ -320,7 +321,7 @@ fn certified(
 ) -> Result<CertifiedKey, IdentityError> {
     // Include the CA certificate, so that a joining node can compare it with the pin in its token.
     let chain = vec![certificate(certificate_pem)?, authority.clone()];
-    let key = PrivateKeyDer::from_pem_slice(key_pem.as_bytes()).map_err(read)?;
+    let key = PrivateKeyDer::from_pem_slice(key_pem.as_bytes()).map_err(read_error)?;
     Ok(CertifiedKey::from_der(chain, key, &provider())?)
 }
 

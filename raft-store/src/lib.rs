@@ -14,10 +14,11 @@
 pub mod fuzzed;
 pub mod identity;
 pub mod listener;
-pub mod rescue;
+pub mod offline;
 #[cfg(feature = "simulation")]
 pub mod simulation;
 
+mod ack_tracker;
 mod clock;
 mod copy;
 mod directory;
@@ -35,9 +36,8 @@ mod transport;
 mod types;
 mod view;
 mod wal;
-mod witness;
 
-pub use environment::{Wire, until_turn};
+pub use environment::{Wire, until_next_interval};
 pub use error::DamageError;
 pub use guard::InjectedBug;
 pub use store::{
@@ -46,7 +46,7 @@ pub use store::{
 };
 pub use transport::Fetch;
 pub use types::{Members, Position};
-pub use view::{Happened, View};
+pub use view::{ChangeMarker, View};
 pub use wal::{SyncPolicy, WalOptions};
 
 #[cfg(test)]

@@ -2,7 +2,7 @@
 //!
 //! Connections are closed when the loop ends. Otherwise they would keep responding for a node that has stopped.
 
-mod ending;
+mod stoppable_body;
 
 use std::{
     collections::BTreeMap,
@@ -32,7 +32,7 @@ use tokio_rustls::{TlsAcceptor, server::TlsStream};
 use tonic::transport::server::{Connected, TcpConnectInfo, TlsConnectInfo};
 use tower::Service;
 
-use ending::Ending;
+use stoppable_body::StoppableBody;
 
 /// Limits that apply to a client before it is authenticated.
 #[derive(Clone, Copy, Debug)]
@@ -81,13 +81,13 @@ pub async fn serve<S, B>(
 {
     let tls = TlsAcceptor::from(Arc::new(tls));
     let slots = Arc::new(Semaphore::new(limits.connections));
-    let callers = Arc::new(Callers::default());
+    let counts = Arc::new(ConnectionCounts::default());
     let builder = builder(&limits);
     let graceful = GracefulShutdown::new();
     let mut connections = JoinSet::new();
     let stopping = stop.clone();
     let service = tower::util::MapResponse::new(service, move |response| {
-        Ending::of(response, stopping.clone())
+        StoppableBody::of(response, stopping.clone())
     });
     loop {
         let accepted = tokio::select! {
@@ -96,14 +96,16 @@ pub async fn serve<S, B>(
             accepted = accept(&listener, &slots) => accepted,
         };
         let Some((tcp, address, slot)) = accepted else { continue };
-        let Some(place) = Callers::admit(&callers, address, limits.connections.div_ceil(2)) else {
+        let Some(permit) =
+            ConnectionCounts::admit(&counts, address, limits.connections.div_ceil(2))
+        else {
             tracing::debug!(%address, "a caller has too many connections");
             continue;
         };
         let (tls, service, builder) = (tls.clone(), service.clone(), builder.clone());
         let watcher = graceful.watcher();
         connections.spawn(async move {
-            let _held = (slot, place);
+            let _held = (slot, permit);
             let _ = tcp.set_nodelay(true);
             let stream = match tokio::time::timeout(limits.handshake, handshake(&tls, tcp)).await {
                 Ok(Ok(stream)) => stream,
@@ -114,7 +116,7 @@ pub async fn serve<S, B>(
                 Err(_) => return,
             };
             let seen = Arc::new(AtomicBool::new(false));
-            let service = introduce(service, stream.connect_info(), seen.clone());
+            let service = with_connect_info(service, stream.connect_info(), seen.clone());
             // HTTP/1.1 or HTTP/2, as the client chooses. An upgrade to a WebSocket ends this task and releases its
             // permits; the handler limits such connections.
             let connection = builder.serve_connection_with_upgrades(TokioIo::new(stream), service);
@@ -151,7 +153,7 @@ async fn accept(
 /// Returns the key under which limits count a client: its IPv4 address, or its IPv6 /64, since one client may control
 /// all of that.
 #[must_use]
-pub fn whose(address: IpAddr) -> IpAddr {
+pub fn client_key(address: IpAddr) -> IpAddr {
     match address.to_canonical() {
         IpAddr::V4(address) => address.into(),
         IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),
@@ -160,34 +162,34 @@ pub fn whose(address: IpAddr) -> IpAddr {
 
 /// Open connections by client address, so that one client cannot lock out the others.
 #[derive(Default)]
-struct Callers(Mutex<BTreeMap<IpAddr, usize>>);
+struct ConnectionCounts(Mutex<BTreeMap<IpAddr, usize>>);
 
-impl Callers {
-    /// Returns a permit for one more connection, unless the client already has `most`.
-    fn admit(this: &Arc<Callers>, address: IpAddr, most: usize) -> Option<Place> {
-        let whose = whose(address);
+impl ConnectionCounts {
+    /// Returns a permit for one more connection, unless the client already has `limit`.
+    fn admit(this: &Arc<ConnectionCounts>, address: IpAddr, limit: usize) -> Option<ClientPermit> {
+        let client_key = client_key(address);
         let mut all = this.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let count = all.entry(whose).or_default();
-        if *count >= most {
+        let count = all.entry(client_key).or_default();
+        if *count >= limit {
             return None;
         }
         *count += 1;
-        Some(Place { whose, callers: this.clone() })
+        Some(ClientPermit { client_key, counts: this.clone() })
     }
 }
 
-struct Place {
-    whose: IpAddr,
-    callers: Arc<Callers>,
+struct ClientPermit {
+    client_key: IpAddr,
+    counts: Arc<ConnectionCounts>,
 }
 
-impl Drop for Place {
+impl Drop for ClientPermit {
     fn drop(&mut self) {
-        let mut all = self.callers.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(count) = all.get_mut(&self.whose) {
+        let mut all = self.counts.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(count) = all.get_mut(&self.client_key) {
             *count -= 1;
             if *count == 0 {
-                all.remove(&self.whose);
+                all.remove(&self.client_key);
             }
         }
     }
@@ -203,12 +205,12 @@ async fn handshake(tls: &TlsAcceptor, mut tcp: TcpStream) -> std::io::Result<Tls
         return tls.accept(tcp).await;
     }
     let text = "this port speaks TLS only: use https://\n";
-    let answer = format!(
+    let response = format!(
         "HTTP/1.1 400 Bad Request\r\ncontent-type: text/plain\r\ncontent-length: {}\r\n\
          connection: close\r\n\r\n{text}",
         text.len()
     );
-    tcp.write_all(answer.as_bytes()).await?;
+    tcp.write_all(response.as_bytes()).await?;
     tcp.shutdown().await?;
     Err(std::io::Error::other("the client does not use TLS"))
 }
@@ -234,7 +236,7 @@ fn builder(limits: &Limits) -> auto::Builder<TokioExecutor> {
 }
 
 /// Adds the client's address and certificates to each request, where tonic and handlers expect them.
-fn introduce<S>(
+fn with_connect_info<S>(
     service: S,
     caller: TlsConnectInfo<TcpConnectInfo>,
     seen: Arc<AtomicBool>,
@@ -262,19 +264,20 @@ mod tests {
 
     #[test]
     fn connections_are_limited_per_client() {
-        const MOST: usize = 2;
-        let callers = Arc::new(Callers::default());
-        let enter = |address: &str| Callers::admit(&callers, address.parse().unwrap(), MOST);
-        let mut places = vec![enter("10.0.0.1").unwrap(), enter("::ffff:10.0.0.1").unwrap()];
+        const LIMIT: usize = 2;
+        let counts = Arc::new(ConnectionCounts::default());
+        let enter =
+            |address: &str| ConnectionCounts::admit(&counts, address.parse().unwrap(), LIMIT);
+        let mut permits = vec![enter("10.0.0.1").unwrap(), enter("::ffff:10.0.0.1").unwrap()];
         assert!(enter("10.0.0.1").is_none());
         assert!(enter("10.0.0.2").is_some());
-        places.pop();
+        permits.pop();
         assert!(enter("10.0.0.1").is_some());
         // An IPv6 /64 counts as one client.
-        places.extend([enter("fd00::1").unwrap(), enter("fd00::ff:1").unwrap()]);
+        permits.extend([enter("fd00::1").unwrap(), enter("fd00::ff:1").unwrap()]);
         assert!(enter("fd00::2:0:0:3").is_none());
         assert!(enter("fd00:0:0:1::1").is_some());
-        places.clear();
-        assert!(callers.0.lock().unwrap().is_empty());
+        permits.clear();
+        assert!(counts.0.lock().unwrap().is_empty());
     }
 }

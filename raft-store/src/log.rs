@@ -79,7 +79,7 @@ impl RaftLogReader<TypeConfig> for Log {
     {
         let (from, upto) = bounds(&range);
         let upto = upto.min(self.last_index().map_or(0, |last| last + 1));
-        let pieces = stream::try_unfold((self.clone(), from), move |(log, from)| async move {
+        let chunks = stream::try_unfold((self.clone(), from), move |(log, from)| async move {
             if from >= upto {
                 return Ok(None);
             }
@@ -91,7 +91,7 @@ impl RaftLogReader<TypeConfig> for Log {
             let next = last.log_id.index + 1;
             Ok(Some((stream::iter(entries.into_iter().map(Ok)), (log, next))))
         });
-        futures_util::TryStreamExt::try_flatten(pieces)
+        futures_util::TryStreamExt::try_flatten(chunks)
     }
 
     async fn read_vote(&mut self) -> io::Result<Option<VoteOf<TypeConfig>>> {
@@ -122,7 +122,7 @@ impl RaftLogStorage<TypeConfig> for Log {
     /// reads without waiting for a leader.
     async fn save_committed(&mut self, committed: Option<LogIdOf<TypeConfig>>) -> io::Result<()> {
         if let Some(committed) = committed {
-            self.0.write_lazily(Record::Committed(committed.into()));
+            self.0.write_deferred(Record::Committed(committed.into()));
         }
         Ok(())
     }

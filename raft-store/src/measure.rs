@@ -10,10 +10,10 @@ use bytes::Bytes;
 
 use crate::{
     types::{LogEntry, Payload, Position},
-    wal::{Journal, Past, Record, Wal, WalOptions},
+    wal::{Journal, LogInfo, Record, Wal, WalOptions},
 };
 
-/// Appends batches of `together` entries to a new log in `directory`, waiting for each batch to be synced. Returns
+/// Appends batches of `batch_size` entries to a new log in `directory`, waiting for each batch to be synced. Returns
 /// entries per second.
 ///
 /// # Errors
@@ -21,24 +21,24 @@ use crate::{
 pub fn appended_per_s(
     directory: &Path,
     entry_bytes: usize,
-    together: u64,
-    lasting: Duration,
+    batch_size: u64,
+    duration: Duration,
 ) -> io::Result<f64> {
     /// Entries kept when the log is purged, as after a snapshot.
     const KEPT: u64 = 10_000;
-    let wal = Wal::open(directory, WalOptions::default(), Past::default());
+    let wal = Wal::open(directory, WalOptions::default(), LogInfo::default());
     let wal = wal.map_err(io::Error::other)?;
     let payload = Bytes::from(vec![b'x'; entry_bytes]);
     let at = |index| Position { term: 1, node: 1, index };
     let (begun, mut index, mut purged) = (Instant::now(), 0, 0);
-    while begun.elapsed() < lasting {
-        let mut records: Vec<Record> = (index + 1..=index + together)
+    while begun.elapsed() < duration {
+        let mut records: Vec<Record> = (index + 1..=index + batch_size)
             .map(|index| {
                 let payload = Payload::Proposal(payload.clone());
                 Record::Entry(LogEntry { at: at(index), payload })
             })
             .collect();
-        index += together;
+        index += batch_size;
         if index - purged > 2 * KEPT {
             purged = index - KEPT;
             records.push(Record::Purge(at(purged)));

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use telemetry::{Counter, Described, Gauge, Histogram, Label, SECONDS, SYNC_SECONDS};
+use telemetry::{Counter, Gauge, Histogram, Label, MetricDesc, SECONDS, SYNC_SECONDS};
 
 use crate::{Store, transport::wire::Proposed};
 
@@ -82,7 +82,7 @@ static SILENCE: Gauge<1> = Gauge::new(
     "Time since a follower last responded. Reported only by the leader, for followers that have responded to it.",
     [FOLLOWER],
 );
-static LOSABLE: Gauge<0> = Gauge::new(
+static FAILURE_TOLERANCE: Gauge<0> = Gauge::new(
     "novacron_raft_losable_voters",
     "How many more voters can fail before the quorum is lost. Reported only by the leader.",
     [],
@@ -91,26 +91,26 @@ static EVENTS: Gauge<0> =
     Gauge::new("novacron_events_kept", "Events kept, from which a watch can resume.", []);
 
 /// All metrics of the store.
-pub static INVENTORY: &[Described] = &[
-    COMMIT.described(),
-    PROPOSALS.described(),
-    LEADER_CHECKS.described(),
-    SYNC.described(),
-    WRITTEN.described(),
-    SNAPSHOT.described(),
-    COPY.described(),
-    TERM.described(),
-    IS_LEADER.described(),
-    LAST.described(),
-    APPLIED.described(),
-    SNAPSHOT_AT.described(),
-    PURGED.described(),
-    VOTERS.described(),
-    LEARNERS.described(),
-    LAG.described(),
-    SILENCE.described(),
-    LOSABLE.described(),
-    EVENTS.described(),
+pub static INVENTORY: &[MetricDesc] = &[
+    COMMIT.desc(),
+    PROPOSALS.desc(),
+    LEADER_CHECKS.desc(),
+    SYNC.desc(),
+    WRITTEN.desc(),
+    SNAPSHOT.desc(),
+    COPY.desc(),
+    TERM.desc(),
+    IS_LEADER.desc(),
+    LAST.desc(),
+    APPLIED.desc(),
+    SNAPSHOT_AT.desc(),
+    PURGED.desc(),
+    VOTERS.desc(),
+    LEARNERS.desc(),
+    LAG.desc(),
+    SILENCE.desc(),
+    FAILURE_TOLERANCE.desc(),
+    EVENTS.desc(),
 ];
 
 /// Updates the gauges from the store's current status.
@@ -131,12 +131,12 @@ pub fn sample(store: &Store) {
         let named = [named.unwrap_or_else(|| node.to_string())];
         let matched = follower.matched.map_or(0, |at| at.index);
         LAG.set(named.clone(), last.saturating_sub(matched));
-        if let Some(silent_ms) = follower.silent_ms {
+        if let Some(silent_ms) = follower.last_contact_ms {
             SILENCE.set(named, Duration::from_millis(silent_ms));
         }
     }
     if status.leads {
-        LOSABLE.set::<&str>([], status.losable());
+        FAILURE_TOLERANCE.set::<&str>([], status.failure_tolerance());
     }
     EVENTS.set::<&str>([], view.state.events.len());
 }
@@ -173,7 +173,7 @@ impl Proposals {
     }
 
     /// Records a proposal's outcome and, if it was applied, its duration.
-    pub(crate) fn note(&self, proposed: &Proposed, took: Duration) {
+    pub(crate) fn record(&self, proposed: &Proposed, took: Duration) {
         match proposed {
             Proposed::Accepted(_) => self.accepted.increment(1),
             Proposed::Rejected(_) => self.rejected.increment(1),

@@ -93,8 +93,8 @@ fn newest_snapshot(directory: &Path) -> Result<(Option<Read>, Option<DamageError
             }
             Err(error @ DamageError::Damaged { .. }) => {
                 tracing::error!(%error, "a snapshot is damaged; setting it aside as *.damaged");
-                let aside = path.with_extension("damaged");
-                std::fs::rename(&path, &aside).map_err(DamageError::io(&path))?;
+                let renamed = path.with_extension("damaged");
+                std::fs::rename(&path, &renamed).map_err(DamageError::io(&path))?;
                 damage.get_or_insert(error);
             }
             // The file may be intact, so do not fall back. The cause must be fixed first.

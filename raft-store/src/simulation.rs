@@ -21,11 +21,11 @@ use tokio::sync::mpsc;
 use crate::{
     InjectedBug,
     directory::Directory,
-    environment::{Aside, Clocks, Dial, Environment, Wire},
+    environment::{BlockingWork, Clocks, Dial, Environment, Wire},
     recovery,
     store::{Options, Store, StoreError},
     transport,
-    wal::{Done, Index, Journal, Lazy, Record},
+    wal::{DeferredRecords, Done, Index, Journal, Record},
 };
 
 /// The node at the other end of a connection. Replaces its certificate.
@@ -33,7 +33,7 @@ use crate::{
 pub struct Caller(pub NodeId);
 
 /// The result of connecting to a peer.
-pub type Wired = io::Result<Box<dyn Wire>>;
+pub type DialResult = io::Result<Box<dyn Wire>>;
 
 /// The simulated environment of a store.
 pub struct World {
@@ -42,17 +42,17 @@ pub struct World {
     /// Wall time, Unix milliseconds.
     pub wall_ms: fn() -> u64,
     /// Connects to an address.
-    pub dial: fn(String) -> BoxFuture<'static, Wired>,
+    pub dial: fn(String) -> BoxFuture<'static, DialResult>,
     /// Incoming connections.
     pub incoming: BoxStream<'static, (Caller, Box<dyn Wire>)>,
     /// The log's disk, which survives a crash of the node.
     pub disk: Arc<Disk>,
 }
 
-struct Dialer(fn(String) -> BoxFuture<'static, Wired>);
+struct Dialer(fn(String) -> BoxFuture<'static, DialResult>);
 
 impl Dial for Dialer {
-    fn dial(&self, _: NodeId, address: String) -> BoxFuture<'static, Wired> {
+    fn dial(&self, _: NodeId, address: String) -> BoxFuture<'static, DialResult> {
         (self.0)(address)
     }
 }
@@ -65,11 +65,11 @@ impl Store {
     pub async fn open_simulated(options: Options, world: World) -> Result<Store, StoreError> {
         let directory = Directory::open(&options.directory, options.store)?;
         let log = Arc::new(MemoryLog::open(world.disk));
-        directory.begin()?;
+        directory.mark_used()?;
         let base = recovery::recover(&directory, &log.index(), false)?;
         let environment = Environment {
             clocks: Clocks { since_boot: world.since_boot, wall_ms: world.wall_ms },
-            aside: Aside::Here,
+            blocking: BlockingWork::Inline,
             dial: Arc::new(Dialer(world.dial)),
         };
         let store = Store::assemble(options, directory, log, base, environment).await?;
@@ -109,10 +109,10 @@ async fn serve(
 
 /// A simulated disk for a node's log, with synced and unsynced records.
 #[derive(Debug, Default)]
-pub struct Disk(Mutex<Platters>);
+pub struct Disk(Mutex<DiskContent>);
 
 #[derive(Debug, Default)]
-struct Platters {
+struct DiskContent {
     synced: Index,
     /// Unsynced records, in write order.
     written: Vec<Record>,
@@ -122,25 +122,25 @@ impl Disk {
     /// Simulates a power loss. `kept` gets the number of unsynced records and returns how many of the first survive.
     /// Returns the number lost.
     pub fn lose_power(&self, kept: impl FnOnce(usize) -> usize) -> usize {
-        let mut platters = self.platters();
-        let written = std::mem::take(&mut platters.written);
+        let mut content = self.content();
+        let written = std::mem::take(&mut content.written);
         let kept = kept(written.len()).min(written.len());
-        written[..kept].iter().for_each(|record| platters.synced.note(record));
+        written[..kept].iter().for_each(|record| content.synced.apply(record));
         written.len() - kept
     }
 
     /// Makes all written records durable. Also models a process crash, after which the kernel still writes them.
     pub fn sync(&self) {
-        let mut platters = self.platters();
-        let written = std::mem::take(&mut platters.written);
-        written.iter().for_each(|record| platters.synced.note(record));
+        let mut content = self.content();
+        let written = std::mem::take(&mut content.written);
+        written.iter().for_each(|record| content.synced.apply(record));
     }
 
     fn write(&self, records: &[Record]) {
-        self.platters().written.extend_from_slice(records);
+        self.content().written.extend_from_slice(records);
     }
 
-    fn platters(&self) -> MutexGuard<'_, Platters> {
+    fn content(&self) -> MutexGuard<'_, DiskContent> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -148,16 +148,16 @@ impl Disk {
 /// A node's log on a simulated disk.
 struct MemoryLog {
     index: RwLock<Index>,
-    lazy: Lazy,
+    deferred: DeferredRecords,
     queue: mpsc::UnboundedSender<(Vec<Record>, Done)>,
 }
 
 impl MemoryLog {
     fn open(disk: Arc<Disk>) -> MemoryLog {
-        let index = RwLock::new(disk.platters().synced.clone());
+        let index = RwLock::new(disk.content().synced.clone());
         let (queue, writes) = mpsc::unbounded_channel();
         tokio::spawn(write(disk, writes));
-        MemoryLog { index, lazy: Lazy::default(), queue }
+        MemoryLog { index, deferred: DeferredRecords::default(), queue }
     }
 }
 
@@ -184,18 +184,18 @@ impl Journal for MemoryLog {
     }
 
     fn write(&self, mut records: Vec<Record>, done: Done) {
-        records.extend(self.lazy.take());
+        records.extend(self.deferred.take());
         {
             let mut index = self.index.write().unwrap_or_else(PoisonError::into_inner);
-            records.iter().for_each(|record| index.note(record));
+            records.iter().for_each(|record| index.apply(record));
         }
         if let Err(refused) = self.queue.send((records, done)) {
             (refused.0.1)(Err(io::Error::other("the log is closed")));
         }
     }
 
-    fn write_lazily(&self, record: Record) {
-        self.lazy.put(record);
+    fn write_deferred(&self, record: Record) {
+        self.deferred.put(record);
     }
 
     fn seal(&self, _: NonZeroU32) {}

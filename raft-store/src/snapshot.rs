@@ -143,7 +143,8 @@ pub(crate) fn parse(path: &Path, file: impl Read) -> Result<(SnapshotFile, State
         let mut rest = frame.as_slice();
         while let Some((length, tail)) = rest.split_first_chunk::<4>() {
             let length = u32::from_le_bytes(*length) as usize;
-            let encoded = tail.get(..length).ok_or_else(|| reader.damaged("a record is truncated"))?;
+            let encoded =
+                tail.get(..length).ok_or_else(|| reader.damaged("a record is truncated"))?;
             let record = codec::decode(encoded).map_err(|error| reader.newer(&error))?;
             loader.push(record).map_err(|error| match error {
                 RecordError::Newer(_) => {
@@ -151,7 +152,7 @@ pub(crate) fn parse(path: &Path, file: impl Read) -> Result<(SnapshotFile, State
                 }
                 RecordError::Meta
                 | RecordError::Deleted(_)
-                | RecordError::Twice(_)
+                | RecordError::Duplicate(_)
                 | RecordError::Order(_) => reader.damaged(&error.to_string()),
             })?;
             rest = &tail[length..];

@@ -22,11 +22,11 @@ use tokio::sync::watch;
 
 use crate::{
     InjectedBug,
-    environment::Aside,
+    environment::BlockingWork,
     metrics,
     snapshot::{self, Header, SnapshotFile},
     types::{
-        Answer, LogEntry, LogId, Members, Payload, Position, SnapshotMeta, StoredMembership,
+        ApplyResult, LogEntry, LogId, Members, Payload, Position, SnapshotMeta, StoredMembership,
         TypeConfig,
     },
     view::View,
@@ -50,7 +50,7 @@ pub struct StateMachine {
     views: watch::Sender<Arc<View>>,
     directory: PathBuf,
     current: Current,
-    aside: Aside,
+    blocking: BlockingWork,
 }
 
 impl StateMachine {
@@ -59,54 +59,54 @@ impl StateMachine {
         view: View,
         current: Option<SnapshotFile>,
         directory: PathBuf,
-        aside: Aside,
+        blocking: BlockingWork,
     ) -> (StateMachine, watch::Receiver<Arc<View>>) {
         let (views, receiver) = watch::channel(Arc::new(view));
         let current = Arc::new(Mutex::new(current));
-        (StateMachine { views, directory, current, aside }, receiver)
+        (StateMachine { views, directory, current, blocking }, receiver)
     }
 }
 
 /// Builds the next view from log entries.
-pub(crate) struct Successor {
+pub(crate) struct ViewBuilder {
     applier: Applier,
     at: Option<Position>,
     members: Members,
     members_at: Option<Position>,
 }
 
-impl Successor {
-    pub(crate) fn of(view: View) -> Successor {
+impl ViewBuilder {
+    pub(crate) fn of(view: View) -> ViewBuilder {
         let View { state, at, members, members_at } = view;
-        Successor { applier: Applier::new(state), at, members, members_at }
+        ViewBuilder { applier: Applier::new(state), at, members, members_at }
     }
 
     /// Applies the next entry.
-    pub(crate) fn take(&mut self, entry: LogEntry) -> io::Result<Answer> {
+    pub(crate) fn apply(&mut self, entry: LogEntry) -> io::Result<ApplyResult> {
         let index = entry.at.index;
-        let answer = match entry.payload {
+        let response = match entry.payload {
             Payload::Blank => {
                 self.applier.skip(index);
-                Answer(None)
+                ApplyResult(None)
             }
             Payload::Members(members) => {
                 self.applier.skip(index);
                 self.members = members;
                 self.members_at = Some(entry.at);
-                Answer(None)
+                ApplyResult(None)
             }
             Payload::Proposal(bytes) => {
                 let envelope = decode(self.applier.state(), index, &bytes)?;
-                Answer(Some(self.applier.apply(index, envelope)))
+                ApplyResult(Some(self.applier.apply(index, envelope)))
             }
         };
         self.at = Some(entry.at);
-        Ok(answer)
+        Ok(response)
     }
 
     /// Returns the view after the last applied entry.
     pub(crate) fn view(self) -> View {
-        let Successor { applier, at, members, members_at } = self;
+        let ViewBuilder { applier, at, members, members_at } = self;
         View { state: applier.finish(), at, members, members_at }
     }
 }
@@ -121,7 +121,7 @@ fn decode(state: &State, index: u64, bytes: &Bytes) -> io::Result<Envelope> {
         );
         io::Error::new(io::ErrorKind::InvalidData, message)
     })?;
-    if let Some(to) = begins(state, &envelope.command)
+    if let Some(to) = new_protocol(state, &envelope.command)
         && to > PROTOCOL_VERSION
     {
         let message = format!(
@@ -131,8 +131,8 @@ fn decode(state: &State, index: u64, bytes: &Bytes) -> io::Result<Envelope> {
         return Err(io::Error::new(io::ErrorKind::InvalidData, message));
     }
     if let Command::Cluster(ClusterCommand::Tick(mark)) = &envelope.command
-        && mark.index == state.mark.index
-        && mark.chain != state.mark.chain
+        && mark.index == state.last_tick_hash.index
+        && mark.chain != state.last_tick_hash.chain
     {
         let message = format!(
             "this node's state differs from the leader's at entry {}: it has diverged and must \
@@ -145,10 +145,10 @@ fn decode(state: &State, index: u64, bytes: &Bytes) -> io::Result<Envelope> {
 }
 
 /// Returns the protocol version that `command` puts in force, if any.
-fn begins(state: &State, command: &Command) -> Option<u32> {
+fn new_protocol(state: &State, command: &Command) -> Option<u32> {
     let Command::Cluster(command) = command else { return None };
     match command {
-        ClusterCommand::Found(founding) => Some(founding.protocol_version),
+        ClusterCommand::Create(founding) => Some(founding.protocol_version),
         // The state machine refuses a version that not all nodes support.
         ClusterCommand::Raise { to } => Some(*to).filter(|to| *to <= state.protocol_common()),
         ClusterCommand::Tick(_) => None,
@@ -168,8 +168,8 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     where
         S: Stream<Item = io::Result<EntryResponder<TypeConfig>>> + Unpin + OptionalSend,
     {
-        let mut next_view = Successor::of(View::clone(&self.views.borrow()));
-        let mut answers = Vec::new();
+        let mut next_view = ViewBuilder::of(View::clone(&self.views.borrow()));
+        let mut responses = Vec::new();
         while let Some((mut entry, responder)) = entries.try_next().await? {
             let mut next = None;
             // Inject the bug only after the cluster has formed.
@@ -180,20 +180,20 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
                 }
             }
             for (entry, responder) in [(entry, responder)].into_iter().chain(next) {
-                let answer = next_view.take(LogEntry::of(entry))?;
-                answers.extend(responder.map(|responder| (responder, answer)));
+                let response = next_view.apply(LogEntry::of(entry))?;
+                responses.extend(responder.map(|responder| (responder, response)));
             }
         }
         let view = next_view.view();
         debug_check(&view.state);
         // Publish the view before responding, so that clients read their own writes.
         let mut view = Arc::new(view);
-        self.views.send_if_modified(|shown| {
-            std::mem::swap(shown, &mut view);
+        self.views.send_if_modified(|published| {
+            std::mem::swap(published, &mut view);
             false
         });
-        for (responder, answer) in answers {
-            responder.send(answer);
+        for (responder, response) in responses {
+            responder.send(response);
         }
         // Wake the watchers (there may be a thousand) and free the old view only after responding.
         self.views.send_modify(|_| ());
@@ -206,7 +206,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
             view: self.views.borrow().clone(),
             directory: self.directory.clone(),
             current: self.current.clone(),
-            aside: self.aside,
+            blocking: self.blocking,
         }
     }
 
@@ -217,7 +217,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     ) -> io::Result<()> {
         let begun = std::time::Instant::now();
         let directory = self.directory.clone();
-        let installed = self.aside.run(move || {
+        let installed = self.blocking.run(move || {
             let (file, state) = match snapshot.state {
                 Some(state) => (snapshot.file, state),
                 None => {
@@ -246,7 +246,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
 
     async fn get_current_snapshot(&mut self) -> io::Result<Option<Snapshot>> {
         let current = self.current.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        current.map(announce).transpose()
+        current.map(to_raft_snapshot).transpose()
     }
 }
 
@@ -255,7 +255,7 @@ pub struct Builder {
     view: Arc<View>,
     directory: PathBuf,
     current: Current,
-    aside: Aside,
+    blocking: BlockingWork,
 }
 
 impl RaftSnapshotBuilder<TypeConfig> for Builder {
@@ -264,7 +264,7 @@ impl RaftSnapshotBuilder<TypeConfig> for Builder {
     async fn build_snapshot(&mut self) -> io::Result<Snapshot> {
         let begun = std::time::Instant::now();
         let (view, directory) = (self.view.clone(), self.directory.clone());
-        let written = self.aside.run_yielding(move || {
+        let written = self.blocking.run_low_priority(move || {
             let header =
                 Header { at: view.at, members: view.members.clone(), members_at: view.members_at };
             snapshot::write(&directory, header, &view.state)
@@ -276,11 +276,11 @@ impl RaftSnapshotBuilder<TypeConfig> for Builder {
         if current.as_ref().is_none_or(|current| current.header.at <= file.header.at) {
             *current = Some(file.clone());
         }
-        announce(file)
+        to_raft_snapshot(file)
     }
 }
 
-fn announce(file: SnapshotFile) -> io::Result<Snapshot> {
+fn to_raft_snapshot(file: SnapshotFile) -> io::Result<Snapshot> {
     let header = file.header.clone();
     let membership = openraft::Membership::try_from(header.members)?;
     let meta = SnapshotMeta {

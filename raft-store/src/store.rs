@@ -8,9 +8,9 @@ mod options;
 mod propose;
 mod raft_clock;
 mod read;
-mod remember;
+mod share_acks;
 
-pub(crate) use core::{Core, Folders};
+pub(crate) use core::{Core, Directories};
 pub use membership::{Follower, Status};
 pub use options::{Founder, Options, Timing};
 pub use propose::ProposeError;
@@ -24,7 +24,7 @@ use std::{
 };
 
 use domain::{
-    cluster::{ClusterCommand, Founding},
+    cluster::{ClusterCommand, ClusterInit},
     envelope::{Command, Outcome, Request},
     id::{Digest, NodeId},
     principal::Principal,
@@ -38,19 +38,19 @@ use tokio::{
 use tokio_rustls::TlsConnector;
 
 use crate::{
+    ack_tracker::AckTracker,
     copy::{self, Copier},
     directory::Directory,
-    environment::{Aside, Clocks, Environment, Tls},
+    environment::{BlockingWork, Clocks, Environment, Tls},
     error::DamageError,
     identity::{Identity, IdentityError},
     log::Log,
     recovery::{self, Base},
     state_machine::StateMachine,
-    transport::{self, Fetch, Me, Network, Pool},
+    transport::{self, Fetch, LocalNode, Network, Pool},
     types::Peer,
     view::View,
     wal::{Journal, Wal},
-    witness::Witness,
 };
 
 /// An error from opening a store or creating a cluster.
@@ -111,9 +111,9 @@ impl Store {
         let (root, wal_options, store) = (options.directory.clone(), options.wal, options.store);
         let opened = tokio::task::spawn_blocking(move || {
             let directory = Directory::open(&root, store)?;
-            let wal = Wal::open(&directory.log(), wal_options, directory.past())?;
+            let wal = Wal::open(&directory.log(), wal_options, directory.log_info())?;
             // The log now contains its first checkpoint.
-            directory.begin()?;
+            directory.mark_used()?;
             let base = recovery::recover(&directory, &wal.index(), true)?;
             Ok::<_, DamageError>((directory, wal, base))
         });
@@ -122,22 +122,23 @@ impl Store {
         let connector = TlsConnector::from(Arc::new(identity.client()?));
         let environment = Environment {
             clocks: Clocks::MACHINE,
-            aside: Aside::Thread,
+            blocking: BlockingWork::Thread,
             dial: Arc::new(Tls { cluster: options.cluster, connector }),
         };
         let (listener, tls) = (listen(options.peer_address).await?, identity.server(true)?);
         let copy = (directory.copy(), base.copy.clone());
         let mut store =
             Store::assemble(options, directory, Arc::new(wal), base, environment).await?;
-        let copier = Copier::start(copy.0.clone(), store.core.views.clone(), copy.1, copy::WAIT);
+        let copier =
+            Copier::start(copy.0.clone(), store.core.views.clone(), copy.1, copy::BATCH_WAIT);
         let (core, stopped) = (store.core.clone(), store.running.stop.subscribe());
-        let ebbing = log_size::watch(core.clone(), stopped.clone());
+        let purging = log_size::watch(core.clone(), stopped.clone());
         let sealing = core.clone().seal(Arc::downgrade(&store.running.directory), stopped.clone());
         let running = Arc::get_mut(&mut store.running).expect("it is not shared yet");
         running.copier = Some(copier.map_err(DamageError::io(&copy.0))?);
         let serving = transport::serve(listener, tls, core, stopped);
         running.serve(async {
-            tokio::join!(serving, ebbing, sealing);
+            tokio::join!(serving, purging, sealing);
         });
         Ok(store)
     }
@@ -153,21 +154,25 @@ impl Store {
         let config = options.timing.raft_config().map_err(StoreError::Raft)?;
         let is_copy = directory.is_copy()?;
         let marker = directory.marker();
-        let me = Me {
+        let me = LocalNode {
             cluster: options.cluster,
             node: options.node,
             store: marker.store,
             boots: marker.boots,
         };
-        let (machine, views) =
-            StateMachine::new(base.view, base.snapshot, directory.snapshots(), environment.aside);
-        let witness = Arc::new(Witness::new(log.clone(), views.clone(), is_copy));
-        let pool = Arc::new(Pool::new(me.clone(), environment, views.clone(), witness));
+        let (machine, views) = StateMachine::new(
+            base.view,
+            base.snapshot,
+            directory.snapshots(),
+            environment.blocking,
+        );
+        let ack_tracker = Arc::new(AckTracker::new(log.clone(), views.clone(), is_copy));
+        let pool = Arc::new(Pool::new(me.clone(), environment, views.clone(), ack_tracker));
         let network = Network(pool.clone());
         let raft = openraft::Raft::new(options.node, config, network, Log(log.clone()), machine)
             .await
             .map_err(|error| StoreError::Raft(error.to_string()))?;
-        let folders = Folders {
+        let folders = Directories {
             root: directory.root().to_owned(),
             snapshots: directory.snapshots(),
             shared: options.shared,
@@ -182,7 +187,7 @@ impl Store {
         };
         let core = Arc::new(core);
         let directory = Arc::downgrade(&running.directory);
-        tokio::spawn(remember::keep(core.clone(), directory, running.stop.subscribe()));
+        tokio::spawn(share_acks::run(core.clone(), directory, running.stop.subscribe()));
         tokio::spawn(raft_clock::drive(core.clone(), running.stop.subscribe()));
         Ok(Store { core, running: Arc::new(running) })
     }
@@ -191,7 +196,11 @@ impl Store {
     ///
     /// # Errors
     /// If the directory already belongs to a cluster, or the log cannot be written.
-    pub async fn found(&self, peer_address: &str, founding: Founding) -> Result<(), StoreError> {
+    pub async fn create_cluster(
+        &self,
+        peer_address: &str,
+        founding: ClusterInit,
+    ) -> Result<(), StoreError> {
         let peers: BTreeMap<u64, Peer> =
             [(self.core.me.node, Peer { address: peer_address.to_owned() })].into();
         let begun = self.core.raft.initialize(peers).await;
@@ -205,8 +214,8 @@ impl Store {
         {
             return Err(StoreError::Raft(error.to_string()));
         }
-        let found = Command::Cluster(ClusterCommand::Found(Box::new(founding)));
-        self.propose(Principal::Founder, None, found).await?;
+        let create_cluster = Command::Cluster(ClusterCommand::Create(Box::new(founding)));
+        self.propose(Principal::Founder, None, create_cluster).await?;
         Ok(())
     }
 
@@ -301,14 +310,14 @@ impl Store {
 
     /// Shuts down, with all acknowledged data on disk. Does not transfer leadership; see [`Store::transfer_leader`].
     pub async fn shutdown(&self) {
-        const PATIENCE: Duration = Duration::from_secs(5);
+        const TIMEOUT: Duration = Duration::from_secs(5);
         self.running.stop.send_replace(true);
-        let _ = tokio::time::timeout(PATIENCE, self.core.raft.shutdown()).await;
+        let _ = tokio::time::timeout(TIMEOUT, self.core.raft.shutdown()).await;
         let serving = self.running.serving.lock().ok().and_then(|mut serving| serving.take());
         if let Some(serving) = serving {
-            let _ = tokio::time::timeout(PATIENCE, serving).await;
+            let _ = tokio::time::timeout(TIMEOUT, serving).await;
         }
-        self.core.leave_behind().await;
+        self.core.flush_acks().await;
         let running = self.running.clone();
         let closed = tokio::task::spawn_blocking(move || {
             running.log.close();

@@ -8,7 +8,7 @@ mod snapshot;
 
 use domain::{
     State,
-    cluster::{Cluster, ClusterCommand, Founding, PROTOCOL_VERSION},
+    cluster::{Cluster, ClusterCommand, ClusterInit, PROTOCOL_VERSION},
     codec,
     envelope::{Command, Envelope, Request},
     id::Digest,
@@ -43,7 +43,7 @@ fn entry(index: u64) -> LogEntry {
 /// Returns command `index` of a small history. The first creates the cluster; each later one creates a project.
 fn command(index: u64) -> Envelope {
     let command = if index == 1 {
-        Command::Cluster(ClusterCommand::Found(Box::new(Founding {
+        Command::Cluster(ClusterCommand::Create(Box::new(ClusterInit {
             cluster: Cluster { id: id(1), name: name("test") },
             protocol_version: PROTOCOL_VERSION,
             node: 1,

@@ -1,9 +1,9 @@
 //! Transport between nodes: gRPC, always over mutual TLS.
 
 mod client;
+mod commit_notice;
 mod file;
 mod heartbeat;
-mod notice;
 mod peer_auth;
 pub(crate) mod pipe;
 mod pool;
@@ -28,9 +28,9 @@ const HEADER: &str = "novacron-header-bin";
 const REMOVED: &str = "novacron-removed";
 /// Sent with each Raft request: the sender's progress at startup, and the last acknowledgement that it knows from the
 /// receiver.
-const GREETING: &str = "novacron-greeting-bin";
+const HELLO: &str = "novacron-greeting-bin";
 /// Set on a refusal that tells a node that it has lost acknowledged data.
-const FORGOT: &str = "novacron-forgot";
+const LOST_DATA: &str = "novacron-forgot";
 /// The id of the process that responds to a Raft request.
 const RUN: &str = "novacron-run";
 /// Largest message, bytes: a chunk of a snapshot, a batch of entries, or one large entry.
@@ -38,7 +38,7 @@ const MESSAGE_BYTES_MAX: usize = 16 << 20;
 
 /// The identity that this node sends to peers.
 #[derive(Clone, Debug)]
-pub struct Me {
+pub struct LocalNode {
     /// The cluster.
     pub cluster: ClusterId,
     /// The node.
@@ -49,7 +49,7 @@ pub struct Me {
     pub boots: u64,
 }
 
-impl Me {
+impl LocalNode {
     fn header(&self, to: NodeId, epoch: u16) -> BinaryMetadataValue {
         let header = Header {
             cluster: self.cluster.into_untyped_uuid().as_bytes().to_vec().into(),

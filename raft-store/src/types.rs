@@ -23,7 +23,7 @@ impl std::fmt::Display for Proposal {
 
 /// The result of applying an entry. `None` for blank and membership entries.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Answer(pub Option<Result<Outcome, Rejected>>);
+pub struct ApplyResult(pub Option<Result<Outcome, Rejected>>);
 
 /// A peer's address.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -37,7 +37,7 @@ openraft::declare_raft_types!(
     /// Our type configuration.
     pub TypeConfig:
         D = Proposal,
-        R = Answer,
+        R = ApplyResult,
         NodeId = u64,
         Node = Peer,
         AsyncRuntime = crate::runtime::Runtime,

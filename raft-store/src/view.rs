@@ -19,18 +19,18 @@ pub struct View {
 
 /// A marker that changes with each new event or leader. Entries that only advance time leave it equal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Happened {
+pub struct ChangeMarker {
     event: Revision,
     /// Term and leader of the last applied entry.
-    leads: Option<(u64, NodeId)>,
+    leader: Option<(u64, NodeId)>,
 }
 
 impl View {
     /// Returns the change marker of this view.
     #[must_use]
-    pub fn happened(&self) -> Happened {
-        let leads = self.at.map(|at| (at.term, at.node));
-        Happened { event: self.state.events.newest(), leads }
+    pub fn change_marker(&self) -> ChangeMarker {
+        let leader = self.at.map(|at| (at.term, at.node));
+        ChangeMarker { event: self.state.events.newest(), leader }
     }
 
     /// Returns the revision of the last applied entry.

@@ -31,9 +31,9 @@ use std::{
 use serde::{Deserialize, Serialize};
 
 use crate::{
+    ack_tracker::Acks,
     error::DamageError,
     types::{Ballot, LogEntry, Position},
-    witness::Memory,
 };
 
 /// One change to the log.
@@ -44,8 +44,8 @@ pub(crate) enum Record {
         ballot: Option<Ballot>,
         purged: Option<Position>,
         committed: Option<Position>,
-        #[serde(default, skip_serializing_if = "Memory::is_empty")]
-        remembered: Memory,
+        #[serde(default, skip_serializing_if = "Acks::is_empty")]
+        remembered: Acks,
     },
     Entry(LogEntry),
     Ballot(Ballot),
@@ -55,7 +55,7 @@ pub(crate) enum Record {
     Purge(Position),
     Committed(Position),
     /// The known acknowledgements of the voters. Since protocol 5.
-    Remembered(Memory),
+    Remembered(Acks),
 }
 
 impl Record {
@@ -75,7 +75,7 @@ impl Record {
 
 /// The marker's information about a log, needed to open it.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Past {
+pub(crate) struct LogInfo {
     /// Whether the log has been written to. If so, a missing log is an error, not a new log.
     pub(crate) begun: bool,
     /// The seed of its frame checksums, if it is sealed.
@@ -115,7 +115,7 @@ pub(crate) trait Journal: Send + Sync {
     fn write(&self, records: Vec<Record>, done: Done);
 
     /// Defers `record` until the next write. A later record of the same kind replaces it.
-    fn write_lazily(&self, record: Record);
+    fn write_deferred(&self, record: Record);
 
     /// Seals all frames from now on. Releases before protocol 5 cannot read them.
     fn seal(&self, seal: NonZeroU32);
@@ -138,9 +138,9 @@ impl dyn Journal + '_ {
 
 /// Records deferred until the next write, at most one of each kind.
 #[derive(Default)]
-pub(crate) struct Lazy(Mutex<Vec<Record>>);
+pub(crate) struct DeferredRecords(Mutex<Vec<Record>>);
 
-impl Lazy {
+impl DeferredRecords {
     pub(crate) fn put(&self, record: Record) {
         let kind = std::mem::discriminant(&record);
         let mut waiting = lock(&self.0);
@@ -156,7 +156,7 @@ impl Lazy {
 /// The log of one node, in files.
 pub(crate) struct Wal {
     index: Arc<RwLock<Index>>,
-    lazy: Lazy,
+    deferred: DeferredRecords,
     queue: Mutex<Option<mpsc::Sender<Write>>>,
     writer: Mutex<Option<std::thread::JoinHandle<()>>>,
     slowest_ms: Arc<AtomicU32>,
@@ -169,18 +169,18 @@ impl Wal {
     pub(crate) fn open(
         directory: &Path,
         options: WalOptions,
-        past: Past,
+        info: LogInfo,
     ) -> Result<Wal, DamageError> {
         std::fs::create_dir_all(directory).map_err(DamageError::io(directory))?;
-        let recovered = recovery::recover(directory, past.seal)?;
-        if past.begun && recovered.tail.segment == 0 {
+        let recovered = recovery::recover(directory, info.seal)?;
+        if info.begun && recovered.tail.segment == 0 {
             return Err(DamageError::Inconsistent {
                 directory: directory.to_owned(),
                 what: "the log is missing, although this directory was in use".to_owned(),
             });
         }
         let index = Arc::new(RwLock::new(recovered.index));
-        let seal = Arc::new(AtomicU32::new(past.seal.map_or(0, NonZeroU32::get)));
+        let seal = Arc::new(AtomicU32::new(info.seal.map_or(0, NonZeroU32::get)));
         let tail = recovered.tail;
         let writer = writer::Writer::open(directory, options, tail, index.clone(), seal.clone())
             .map_err(DamageError::io(directory))?;
@@ -191,7 +191,7 @@ impl Wal {
             .spawn(move || writer.run(&writes))
             .map_err(DamageError::io(directory))?;
         let (queue, writer) = (Mutex::new(Some(queue)), Mutex::new(Some(writer)));
-        Ok(Wal { index, lazy: Lazy::default(), queue, writer, slowest_ms, seal })
+        Ok(Wal { index, deferred: DeferredRecords::default(), queue, writer, slowest_ms, seal })
     }
 }
 
@@ -204,10 +204,10 @@ impl Journal for Wal {
         // Hold the lock until the records are queued, so that index and file have the same order.
         let queue = lock(&self.queue);
         // Deferred records go last: a commit index must not precede the entries that it covers.
-        records.extend(self.lazy.take());
+        records.extend(self.deferred.take());
         {
             let mut index = self.index.write().unwrap_or_else(PoisonError::into_inner);
-            records.iter().for_each(|record| index.note(record));
+            records.iter().for_each(|record| index.apply(record));
         }
         let refused = match &*queue {
             Some(sender) => sender.send(Write { records, done }).err().map(|error| error.0),
@@ -219,8 +219,8 @@ impl Journal for Wal {
         }
     }
 
-    fn write_lazily(&self, record: Record) {
-        self.lazy.put(record);
+    fn write_deferred(&self, record: Record) {
+        self.deferred.put(record);
     }
 
     fn seal(&self, seal: NonZeroU32) {

@@ -4,7 +4,7 @@
 //! bounds. Each crate lists its metrics in `INVENTORY`. The inventories produce docs/metrics.md, the `# HELP` lines and
 //! the buckets of histograms.
 //!
-//! Events are recorded when they happen, in the process's recorder ([`Counter`], [`Histogram`], [`Level`]). Current
+//! Events are recorded when they happen, in the process's recorder ([`Counter`], [`Histogram`], [`UpDownCounter`]). Current
 //! values ([`Gauge`]) are read from the node's state at each scrape and are not kept, so no series outlives its object.
 
 /// Handles of single series, which callers may cache.
@@ -17,10 +17,10 @@ mod recorder;
 pub mod trace;
 
 pub use metric::{
-    Attendance, Counter, Described, Gauge, Histogram, Kind, Label, Level, Metric, Number, Present,
-    SECONDS, SYNC_SECONDS, Sum,
+    CountGuard, Counter, Gauge, Histogram, Kind, Label, Metric, MetricDesc, Number,
+    ObservableCounter, SECONDS, SYNC_SECONDS, UpDownCounter, UpDownSeries,
 };
 pub use recorder::{Recorder, render};
 
 /// The metrics of this crate.
-pub static INVENTORY: &[Described] = &[trace::SPANS.described()];
+pub static INVENTORY: &[MetricDesc] = &[trace::SPANS.desc()];

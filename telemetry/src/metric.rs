@@ -38,7 +38,7 @@ pub enum Kind {
 
 /// A metric's description, for scrapes and documentation.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Described {
+pub struct MetricDesc {
     /// Its name, with its unit.
     pub name: &'static str,
     /// Its Prometheus type.
@@ -56,36 +56,36 @@ pub struct Metric<const LABELS: usize, Use> {
     help: &'static str,
     labels: [Label; LABELS],
     kind: Kind,
-    how: PhantomData<Use>,
+    usage: PhantomData<Use>,
 }
 
 /// A counter that is incremented when an event happens.
-pub type Counter<const LABELS: usize> = Metric<LABELS, Counted>;
+pub type Counter<const LABELS: usize> = Metric<LABELS, CounterUse>;
 /// A distribution of durations or sizes, recorded when they occur.
-pub type Histogram<const LABELS: usize> = Metric<LABELS, Spread>;
+pub type Histogram<const LABELS: usize> = Metric<LABELS, HistogramUse>;
 /// A gauge that counts things in progress, updated as they begin and end.
-pub type Level<const LABELS: usize> = Metric<LABELS, Kept>;
+pub type UpDownCounter<const LABELS: usize> = Metric<LABELS, UpDownUse>;
 /// A gauge that is set at each scrape.
-pub type Gauge<const LABELS: usize> = Metric<LABELS, Read>;
+pub type Gauge<const LABELS: usize> = Metric<LABELS, GaugeUse>;
 
 /// A counter whose total since the process started is set at each scrape.
-pub type Sum<const LABELS: usize> = Metric<LABELS, Summed>;
+pub type ObservableCounter<const LABELS: usize> = Metric<LABELS, ObservableUse>;
 
 /// See [`Counter`].
 #[derive(Clone, Copy, Debug)]
-pub struct Counted;
+pub struct CounterUse;
 /// See [`Histogram`].
 #[derive(Clone, Copy, Debug)]
-pub struct Spread;
+pub struct HistogramUse;
 /// See [`Level`].
 #[derive(Clone, Copy, Debug)]
-pub struct Kept;
+pub struct UpDownUse;
 /// See [`Gauge`].
 #[derive(Clone, Copy, Debug)]
-pub struct Read;
-/// See [`Sum`].
+pub struct GaugeUse;
+/// See [`ObservableCounter`].
 #[derive(Clone, Copy, Debug)]
-pub struct Summed;
+pub struct ObservableUse;
 
 impl<const LABELS: usize, Use> Metric<LABELS, Use> {
     const fn make(
@@ -94,13 +94,13 @@ impl<const LABELS: usize, Use> Metric<LABELS, Use> {
         labels: [Label; LABELS],
         kind: Kind,
     ) -> Self {
-        Metric { name, help, labels, kind, how: PhantomData }
+        Metric { name, help, labels, kind, usage: PhantomData }
     }
 
     /// Returns its description for an inventory.
     #[must_use]
-    pub const fn described(&'static self) -> Described {
-        Described { name: self.name, kind: self.kind, help: self.help, labels: &self.labels }
+    pub const fn desc(&'static self) -> MetricDesc {
+        MetricDesc { name: self.name, kind: self.kind, help: self.help, labels: &self.labels }
     }
 
     fn key<S: Into<SharedString>>(&self, values: [S; LABELS]) -> Key {
@@ -145,47 +145,47 @@ impl<const LABELS: usize> Histogram<LABELS> {
     }
 }
 
-impl<const LABELS: usize> Level<LABELS> {
+impl<const LABELS: usize> UpDownCounter<LABELS> {
     /// Defines the gauge. Its name ends in its unit, if it has one.
     #[must_use]
     pub const fn new(
         name: &'static str,
         help: &'static str,
         labels: [Label; LABELS],
-    ) -> Level<LABELS> {
+    ) -> UpDownCounter<LABELS> {
         Metric::make(name, help, labels, Kind::Gauge)
     }
 
     /// Increments the gauge until the result is dropped.
     #[must_use]
-    pub fn enter<S: Into<SharedString>>(&self, values: [S; LABELS]) -> Present {
+    pub fn enter<S: Into<SharedString>>(&self, values: [S; LABELS]) -> CountGuard {
         self.of(values).enter()
     }
 
     /// Returns the series for these label values, which may be cached.
-    pub fn of<S: Into<SharedString>>(&self, values: [S; LABELS]) -> Attendance {
+    pub fn of<S: Into<SharedString>>(&self, values: [S; LABELS]) -> UpDownSeries {
         let key = self.key(values);
-        Attendance(metrics::with_recorder(|recorder| recorder.register_gauge(&key, &METADATA)))
+        UpDownSeries(metrics::with_recorder(|recorder| recorder.register_gauge(&key, &METADATA)))
     }
 }
 
 /// One series of a [`Level`].
 #[derive(Clone)]
-pub struct Attendance(metrics::Gauge);
+pub struct UpDownSeries(metrics::Gauge);
 
-impl Attendance {
+impl UpDownSeries {
     /// Increments the gauge until the result is dropped.
     #[must_use]
-    pub fn enter(&self) -> Present {
+    pub fn enter(&self) -> CountGuard {
         self.0.increment(1.0);
-        Present(self.0.clone())
+        CountGuard(self.0.clone())
     }
 }
 
 /// Decrements its [`Level`] when dropped.
-pub struct Present(metrics::Gauge);
+pub struct CountGuard(metrics::Gauge);
 
-impl Drop for Present {
+impl Drop for CountGuard {
     fn drop(&mut self) {
         self.0.decrement(1.0);
     }
@@ -210,14 +210,14 @@ impl<const LABELS: usize> Gauge<LABELS> {
     }
 }
 
-impl<const LABELS: usize> Sum<LABELS> {
+impl<const LABELS: usize> ObservableCounter<LABELS> {
     /// Defines the counter. Its name ends in `_total`.
     #[must_use]
     pub const fn new(
         name: &'static str,
         help: &'static str,
         labels: [Label; LABELS],
-    ) -> Sum<LABELS> {
+    ) -> ObservableCounter<LABELS> {
         Metric::make(name, help, labels, Kind::Counter)
     }
 

@@ -4,12 +4,12 @@ use std::{sync::OnceLock, time::Duration};
 
 use metrics_exporter_prometheus::{Matcher, PrometheusBuilder, PrometheusHandle};
 
-use crate::{Described, Kind};
+use crate::{Kind, MetricDesc};
 
 /// The recorder of this process. Nodes in one process share it, so their counts add up.
 #[derive(Clone)]
 pub struct Recorder {
-    inventory: &'static [&'static [Described]],
+    inventory: &'static [&'static [MetricDesc]],
     counted: PrometheusHandle,
 }
 
@@ -17,14 +17,14 @@ impl Recorder {
     /// Installs the global recorder for these inventories. Later calls return the same one. `None` if another recorder
     /// is installed.
     #[must_use]
-    pub fn start(inventory: &'static [&'static [Described]]) -> Option<Recorder> {
+    pub fn start(inventory: &'static [&'static [MetricDesc]]) -> Option<Recorder> {
         static STARTED: OnceLock<Option<PrometheusHandle>> = OnceLock::new();
         let started = STARTED.get_or_init(|| {
             let recorder = builder(inventory).build_recorder();
             let handle = recorder.handle();
             metrics::set_global_recorder(recorder).ok()?;
             describe(inventory);
-            keep(handle.clone());
+            spawn_upkeep(handle.clone());
             Some(handle)
         });
         started.clone().map(|counted| Recorder { inventory, counted })
@@ -44,7 +44,7 @@ impl Recorder {
 
 /// Drains histogram samples into their buckets every 5 s. Otherwise they would pile up in a process that is never
 /// scraped.
-fn keep(handle: PrometheusHandle) {
+fn spawn_upkeep(handle: PrometheusHandle) {
     const INTERVAL: Duration = Duration::from_secs(5);
     let kept = std::thread::Builder::new().name("metrics".to_owned()).spawn(move || {
         loop {
@@ -56,7 +56,7 @@ fn keep(handle: PrometheusHandle) {
     drop(kept);
 }
 
-fn builder(inventory: &[&[Described]]) -> PrometheusBuilder {
+fn builder(inventory: &[&[MetricDesc]]) -> PrometheusBuilder {
     inventory.iter().copied().flatten().fold(PrometheusBuilder::new(), |builder, metric| {
         let Kind::Histogram(buckets) = metric.kind else { return builder };
         let named = Matcher::Full(metric.name.to_owned());
@@ -64,7 +64,7 @@ fn builder(inventory: &[&[Described]]) -> PrometheusBuilder {
     })
 }
 
-fn describe(inventory: &[&[Described]]) {
+fn describe(inventory: &[&[MetricDesc]]) {
     for metric in inventory.iter().copied().flatten() {
         metrics::with_recorder(|recorder| match metric.kind {
             Kind::Counter => {
@@ -80,8 +80,8 @@ fn describe(inventory: &[&[Described]]) {
 
 /// Renders inventories as a Markdown table, sorted by name.
 #[must_use]
-pub fn render(inventory: &[&[Described]]) -> String {
-    let mut metrics: Vec<&Described> = inventory.iter().copied().flatten().collect();
+pub fn render(inventory: &[&[MetricDesc]]) -> String {
+    let mut metrics: Vec<&MetricDesc> = inventory.iter().copied().flatten().collect();
     metrics.sort_by_key(|metric| metric.name);
     let rows = metrics.iter().map(|metric| {
         let kind = match metric.kind {
@@ -100,15 +100,15 @@ pub fn render(inventory: &[&[Described]]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{Counter, Gauge, Histogram, Label, Level};
+    use crate::{Counter, Gauge, Histogram, Label, UpDownCounter};
 
     const OF: Label = Label { name: "of", values: "`a`, `b`" };
     static COUNTED: Counter<1> = Counter::new("counted_total", "What happens.", [OF]);
     static TOOK: Histogram<0> = Histogram::new("took_seconds", "How long.", [], &[1.0, 2.0]);
-    static THERE: Level<0> = Level::new("there", "How many.", []);
+    static THERE: UpDownCounter<0> = UpDownCounter::new("there", "How many.", []);
     static READ: Gauge<1> = Gauge::new("read", "What is.", [OF]);
-    static INVENTORY: &[&[Described]] =
-        &[&[COUNTED.described(), TOOK.described(), THERE.described(), READ.described()]];
+    static INVENTORY: &[&[MetricDesc]] =
+        &[&[COUNTED.desc(), TOOK.desc(), THERE.desc(), READ.desc()]];
 
     #[test]
     fn counters_persist_and_gauges_last_one_scrape() {
@@ -125,7 +125,7 @@ mod tests {
             "there 1",
             "read{of=\"a\"} 7",
         ] {
-            assert!(first.lines().any(|told| told == line), "{line} is not in:\n{first}");
+            assert!(first.lines().any(|rendered| rendered == line), "{line} is not in:\n{first}");
         }
         drop(present);
         let second = recorder.read(|| READ.set(["b"], 8_u64));
@@ -135,7 +135,11 @@ mod tests {
             ("read{of=\"b\"} 8", true),
             ("read{of=\"a\"} 7", false),
         ] {
-            assert_eq!(second.lines().any(|told| told == line), is_there, "{line}:\n{second}");
+            assert_eq!(
+                second.lines().any(|rendered| rendered == line),
+                is_there,
+                "{line}:\n{second}"
+            );
         }
     }
 }

@@ -46,15 +46,15 @@ const QUEUE: usize = 8_192;
 /// Interval between exports.
 const INTERVAL: Duration = Duration::from_secs(1);
 /// Timeout of an export.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 
-static TELLER: OnceLock<Teller> = OnceLock::new();
+static EXPORTER: OnceLock<TraceExporter> = OnceLock::new();
 
-struct Teller {
+struct TraceExporter {
     processor: BatchSpanProcessor,
     scope: InstrumentationScope,
     /// Sampling threshold: a trace is sampled if the low 56 bits of its id are below it.
-    below: u64,
+    sample_below: u64,
 }
 
 /// The collector and sampling rate for traces.
@@ -80,7 +80,7 @@ pub fn start(options: Options) -> Result<(), String> {
     let mut exporter = opentelemetry_otlp::SpanExporter::builder()
         .with_tonic()
         .with_endpoint(&options.endpoint)
-        .with_timeout(PATIENCE);
+        .with_timeout(TIMEOUT);
     if options.endpoint.starts_with("https:") {
         let mut tls = ClientTlsConfig::new();
         if let Some(authority) = options.authority {
@@ -91,7 +91,7 @@ pub fn start(options: Options) -> Result<(), String> {
     let exporter = exporter.build().map_err(|error| error.to_string())?;
     let batches =
         BatchConfigBuilder::default().with_max_queue_size(QUEUE).with_scheduled_delay(INTERVAL);
-    let mut processor = BatchSpanProcessor::builder(Counted::new(exporter))
+    let mut processor = BatchSpanProcessor::builder(CountingExporter::new(exporter))
         .with_batch_config(batches.build())
         .build();
     let mut resource = Resource::builder_empty()
@@ -102,8 +102,8 @@ pub fn start(options: Options) -> Result<(), String> {
     }
     processor.set_resource(&resource.build());
     let scope = InstrumentationScope::builder("novacron").build();
-    let teller = Teller { processor, scope, below: threshold(options.percent) };
-    TELLER.set(teller).map_err(|_| "tracing has already been started".to_owned())
+    let tracer = TraceExporter { processor, scope, sample_below: threshold(options.percent) };
+    EXPORTER.set(tracer).map_err(|_| "tracing has already been started".to_owned())
 }
 
 #[expect(
@@ -118,9 +118,9 @@ fn threshold(percent: f64) -> u64 {
 
 /// Flushes queued spans, blocking for 5 s at most.
 pub fn stop() {
-    if let Some(teller) = TELLER.get() {
+    if let Some(tracer) = EXPORTER.get() {
         // The process is exiting, so errors are ignored.
-        let _ = teller.processor.shutdown();
+        let _ = tracer.processor.shutdown();
     }
 }
 
@@ -142,15 +142,16 @@ pub async fn within<F: Future>(trace: Trace, work: F) -> F::Output {
 /// Returns the context for a request and its parent span's id. Without an incoming context it starts a trace, with
 /// parent 0.
 #[must_use]
-pub fn enter(brought: Option<Trace>) -> (Trace, u64) {
-    brought.map_or_else(|| (begin(), 0), |above| (Trace { span: random(), ..above }, above.span))
+pub fn enter(incoming: Option<Trace>) -> (Trace, u64) {
+    incoming
+        .map_or_else(|| (begin(), 0), |parent| (Trace { span: random(), ..parent }, parent.span))
 }
 
 /// Starts a trace. Sampling follows from its id, as usual in OpenTelemetry.
 fn begin() -> Trace {
     let id = u128::from(random()) << 64 | u128::from(random());
     let low = u64::try_from(id & ((1 << 56) - 1)).unwrap_or(0);
-    let sampled = TELLER.get().is_some_and(|teller| low < teller.below);
+    let sampled = EXPORTER.get().is_some_and(|tracer| low < tracer.sample_below);
     Trace { id: TraceId(id.max(1)), span: random(), sampled }
 }
 
@@ -166,7 +167,7 @@ fn random() -> u64 {
 
 /// A span, which is exported when dropped.
 pub struct Span {
-    place: Trace,
+    context: Trace,
     parent: u64,
     kind: SpanKind,
     name: Cow<'static, str>,
@@ -179,15 +180,15 @@ pub struct Span {
 impl Span {
     /// Starts a child of `parent`. `None` if the trace is not sampled or tracing is off.
     #[must_use]
-    pub fn below(parent: Trace, name: impl Into<Cow<'static, str>>) -> Option<Span> {
+    pub fn child_of(parent: Trace, name: impl Into<Cow<'static, str>>) -> Option<Span> {
         Span::at(Trace { span: random(), ..parent }, parent.span, name)
     }
 
     /// Starts a span with a given context. `parent` is 0 for a root span.
     #[must_use]
-    pub fn at(place: Trace, parent: u64, name: impl Into<Cow<'static, str>>) -> Option<Span> {
-        (place.sampled && TELLER.get().is_some()).then(|| Span {
-            place,
+    pub fn at(context: Trace, parent: u64, name: impl Into<Cow<'static, str>>) -> Option<Span> {
+        (context.sampled && EXPORTER.get().is_some()).then(|| Span {
+            context,
             parent,
             kind: SpanKind::Internal,
             name: name.into(),
@@ -200,13 +201,13 @@ impl Span {
 
     /// Returns its context, for child spans.
     #[must_use]
-    pub fn place(&self) -> Trace {
-        self.place
+    pub fn context(&self) -> Trace {
+        self.context
     }
 
     /// Marks it as a server span.
     #[must_use]
-    pub fn answers(mut self) -> Span {
+    pub fn server(mut self) -> Span {
         self.kind = SpanKind::Server;
         self
     }
@@ -220,29 +221,29 @@ impl Span {
     }
 
     /// Adds an attribute.
-    pub fn say(&mut self, name: &'static str, value: impl Into<String>) {
+    pub fn set_attribute(&mut self, name: &'static str, value: impl Into<String>) {
         self.attributes.push(KeyValue::new(name, value.into()));
     }
 
     /// Prevents its export.
-    pub fn forget(&mut self) {
-        self.place.sampled = false;
+    pub fn discard(&mut self) {
+        self.context.sampled = false;
     }
 
     /// Sets its status to error.
-    pub fn fail(&mut self, why: impl Into<Cow<'static, str>>) {
-        self.status = Status::error(why);
+    pub fn fail(&mut self, message: impl Into<Cow<'static, str>>) {
+        self.status = Status::error(message);
     }
 }
 
 impl Drop for Span {
     fn drop(&mut self) {
-        let Some(teller) = TELLER.get().filter(|_| self.place.sampled) else { return };
+        let Some(tracer) = EXPORTER.get().filter(|_| self.context.sampled) else { return };
         let ended = self.ended.unwrap_or_else(SystemTime::now).max(self.begun);
-        teller.processor.on_end(SpanData {
+        tracer.processor.on_end(SpanData {
             span_context: SpanContext::new(
-                self.place.id.0.into(),
-                self.place.span.into(),
+                self.context.id.0.into(),
+                self.context.span.into(),
                 TraceFlags::SAMPLED,
                 false,
                 TraceState::NONE,
@@ -258,25 +259,25 @@ impl Drop for Span {
             events: SpanEvents::default(),
             links: SpanLinks::default(),
             status: std::mem::replace(&mut self.status, Status::Unset),
-            instrumentation_scope: teller.scope.clone(),
+            instrumentation_scope: tracer.scope.clone(),
         });
     }
 }
 
 /// An exporter that counts sent and failed spans, and logs once when exports begin to fail.
 #[derive(Debug)]
-struct Counted {
+struct CountingExporter {
     exporter: opentelemetry_otlp::SpanExporter,
     is_failing: AtomicBool,
 }
 
-impl Counted {
-    fn new(exporter: opentelemetry_otlp::SpanExporter) -> Counted {
-        Counted { exporter, is_failing: AtomicBool::new(false) }
+impl CountingExporter {
+    fn new(exporter: opentelemetry_otlp::SpanExporter) -> CountingExporter {
+        CountingExporter { exporter, is_failing: AtomicBool::new(false) }
     }
 }
 
-impl SpanExporter for Counted {
+impl SpanExporter for CountingExporter {
     async fn export(&self, batch: Vec<SpanData>) -> OTelSdkResult {
         let count = batch.len() as u64;
         let sent = self.exporter.export(batch).await;

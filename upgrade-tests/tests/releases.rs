@@ -6,11 +6,11 @@
 #![allow(clippy::wildcard_enum_match_arm, reason = "tests pick the variants they are about")]
 #![allow(dead_code, reason = "other test programs use the rest of the shared modules")]
 
-#[path = "../../domain/tests/law/random_cluster.rs"]
+#[path = "../../domain/tests/state_machine/random_cluster.rs"]
 mod random_cluster;
-#[path = "../../domain/tests/law/sample.rs"]
+#[path = "../../domain/tests/state_machine/sample.rs"]
 mod sample;
-#[path = "../../domain/tests/law/world.rs"]
+#[path = "../../domain/tests/state_machine/world.rs"]
 mod world;
 
 #[allow(warnings, clippy::all, reason = "a copy of code that is linted elsewhere")]

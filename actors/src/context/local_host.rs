@@ -38,7 +38,7 @@ pub struct LocalHost {
     /// The guard's socket, if the guard is a separate process. The driver must report the same path.
     pub guard_socket: Option<PathBuf>,
     /// The guard's deadline, nanoseconds since boot. 0: unknown.
-    pub held_until_ns: AtomicU64,
+    pub guard_deadline_ns: AtomicU64,
     /// Start and reason of the current failure to drive the host.
     pub refusal: Mutex<Option<(Instant, String)>>,
     /// A previously configured guard that must be dismissed.
@@ -47,28 +47,31 @@ pub struct LocalHost {
 
 impl LocalHost {
     /// Records why this node cannot drive the host. `None` clears the reason.
-    pub(crate) fn note_refusal(&self, why: Option<String>) {
+    pub(crate) fn set_refusal(&self, reason: Option<String>) {
         let mut refusal = self.refusal.lock().unwrap_or_else(PoisonError::into_inner);
         let since = refusal.as_ref().map_or_else(Instant::now, |(since, _)| *since);
-        *refusal = why.map(|why| (since, why));
+        *refusal = reason.map(|reason| (since, reason));
     }
 
-    /// Returns why this node cannot drive the host, if that has lasted for at least `least`.
+    /// Returns why this node cannot drive the host, if that has lasted for at least `min_duration`.
     #[must_use]
-    pub fn refused_for(&self, least: Duration) -> Option<String> {
+    pub fn refused_for(&self, min_duration: Duration) -> Option<String> {
         let refusal = self.refusal.lock().unwrap_or_else(PoisonError::into_inner);
-        refusal.as_ref().filter(|(since, _)| since.elapsed() >= least).map(|(_, why)| why.clone())
+        refusal
+            .as_ref()
+            .filter(|(since, _)| since.elapsed() >= min_duration)
+            .map(|(_, reason)| reason.clone())
     }
 
-    pub(crate) fn note_held(&self, until: Option<Duration>) {
+    pub(crate) fn set_guard_deadline(&self, until: Option<Duration>) {
         let until_ns = until.map_or(0, |until| u64::try_from(until.as_nanos()).unwrap_or(u64::MAX));
-        self.held_until_ns.store(until_ns, Ordering::Relaxed);
+        self.guard_deadline_ns.store(until_ns, Ordering::Relaxed);
     }
 
     /// Returns the time until the guard ends the guests unless the lease is renewed.
     #[must_use]
-    pub fn held_for(&self) -> Option<Duration> {
-        let until_ns = self.held_until_ns.load(Ordering::Relaxed);
+    pub fn guard_time_left(&self) -> Option<Duration> {
+        let until_ns = self.guard_deadline_ns.load(Ordering::Relaxed);
         (until_ns > 0).then(|| Duration::from_nanos(until_ns).saturating_sub(since_boot()))
     }
 }
@@ -79,24 +82,24 @@ pub struct FormerGuard {
     guard: Arc<dyn Guard>,
     /// Deletes the record of this guard.
     forget: Box<dyn Fn() + Send + Sync>,
-    is_told: AtomicBool,
+    is_dismissed: AtomicBool,
 }
 
 impl FormerGuard {
     /// Wraps `guard`. `forget` is called once the guard is dismissed.
     #[must_use]
     pub fn new(guard: Arc<dyn Guard>, forget: Box<dyn Fn() + Send + Sync>) -> FormerGuard {
-        FormerGuard { guard, forget, is_told: AtomicBool::new(false) }
+        FormerGuard { guard, forget, is_dismissed: AtomicBool::new(false) }
     }
 
     /// Dismisses the guard once. Each renewal retries this, since the guard may be down.
     pub(crate) async fn dismiss(&self, lease: Fence) {
-        if self.is_told.load(Ordering::Relaxed) {
+        if self.is_dismissed.load(Ordering::Relaxed) {
             return;
         }
         match self.guard.dismiss(lease.as_u64()).await {
             Ok(()) => {
-                self.is_told.store(true, Ordering::Relaxed);
+                self.is_dismissed.store(true, Ordering::Relaxed);
                 (self.forget)();
                 tracing::info!(
                     "the previously configured guard was dismissed and no longer ends guests"

@@ -24,7 +24,7 @@ pub type LeaseRemaining = Arc<dyn Fn() -> Duration + Send + Sync>;
 
 /// Creates the drivers of cloud zones, and checks credentials.
 pub trait Clouds: Send + Sync {
-    /// Creates the driver of a zone. The driver makes no changes once too little of the lease is `left`.
+    /// Creates the driver of a zone. The driver makes no changes once too little of the lease is `remaining`.
     ///
     /// # Errors
     /// A message for users, if the driver cannot be created.
@@ -32,7 +32,7 @@ pub trait Clouds: Send + Sync {
         &self,
         state: &State,
         host: &Host,
-        left: LeaseRemaining,
+        remaining: LeaseRemaining,
     ) -> Result<Arc<dyn Driver>, String>;
 
     /// Checks that each region of a provider accepts the credentials and allows listing machines.
@@ -77,12 +77,12 @@ impl Zones {
         // A new boot id gives each driver its own lease: it does not know its predecessor's calls in flight.
         let boot = BootId::from_untyped_uuid(uuid::Uuid::now_v7());
         let (zones, id) = (self.clone(), host.id);
-        let left = move || {
+        let remaining = move || {
             // A replaced driver has no lease time left.
             let own = zones.get(id).filter(|host| host.boot == boot);
-            own.and_then(|host| host.held_for()).unwrap_or_default()
+            own.and_then(|host| host.guard_time_left()).unwrap_or_default()
         };
-        let driver = clouds.zone(state, host, Arc::new(left))?;
+        let driver = clouds.zone(state, host, Arc::new(remaining))?;
         let local = Arc::new(LocalHost {
             id,
             name: host.name.clone(),
@@ -93,7 +93,7 @@ impl Zones {
             driver,
             guard: None,
             guard_socket: None,
-            held_until_ns: AtomicU64::new(0),
+            guard_deadline_ns: AtomicU64::new(0),
             refusal: Mutex::default(),
             former_guard: None,
         });
@@ -112,7 +112,7 @@ impl Refusals {
     }
 
     /// Records a failed request, if its credentials were refused.
-    pub(crate) fn note(&self, provider: &Provider, error: &DriverError) {
+    pub(crate) fn record(&self, provider: &Provider, error: &DriverError) {
         if error.kind == ErrorKind::Auth
             && self.lock().insert(provider.id, Instant::now()).is_none()
         {

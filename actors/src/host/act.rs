@@ -1,22 +1,22 @@
 //! One call to a host's driver for each action.
 
 use domain::instance::Action;
-use drivers::{Aside, DriverError, ErrorKind};
+use drivers::{DriverError, ErrorKind, ReleaseRequest};
 
-use super::instance::{More, Task, within};
+use super::instance::{ReportDetails, Task, with_timeout};
 
 /// The reason recorded for disks that are orphaned by a failover.
-const LEFT_BEHIND: &str = "the VM was started elsewhere when this host was lost";
+const FAILOVER_REASON: &str = "the VM was started elsewhere when this host was lost";
 
 impl Task {
     /// Calls the driver for the action.
-    pub(super) async fn act(&self) -> Result<More, DriverError> {
+    pub(super) async fn act(&self) -> Result<ReportDetails, DriverError> {
         let (vm, fence, driver) = (self.row.vm, self.row.fence, self.driver());
-        let Some(action) = self.action else { return Ok(More::default()) };
+        let Some(action) = self.action else { return Ok(ReportDetails::default()) };
         let call = async {
-            let mut more = More::default();
+            let mut details = ReportDetails::default();
             match action {
-                Action::Rest
+                Action::Idle
                 | Action::Wait(_)
                 | Action::Observe
                 | Action::Send
@@ -35,29 +35,29 @@ impl Task {
                 Action::Release => {
                     driver.release(vm, fence).await?;
                     self.discard().await?;
-                    more.cleared = self.is_deleted;
+                    details.cleared = self.is_deleted;
                 }
-                Action::SetAside => {
-                    let aside = Aside {
+                Action::ReleaseKeepingDisks => {
+                    let orphan = ReleaseRequest {
                         vm,
                         project: self.order.project.to_string(),
                         name: self.order.name.to_string(),
-                        why: LEFT_BEHIND.to_owned(),
+                        reason: FAILOVER_REASON.to_owned(),
                     };
-                    driver.set_aside(&aside, fence).await?;
-                    more.cleared = self.is_deleted && !self.discards;
+                    driver.release_keep_disks(&orphan, fence).await?;
+                    details.cleared = self.is_deleted && !self.discards;
                 }
                 Action::Receive => {
-                    more.landing = Some(driver.migration()?.receive(&self.order).await?);
+                    details.landing = Some(driver.migration()?.receive(&self.order).await?);
                 }
                 Action::Abort => {
                     driver.migration()?.abort(vm, fence).await?;
-                    more.still = true;
+                    details.still = true;
                 }
             }
-            Ok(more)
+            Ok(details)
         };
-        within(call).await
+        with_timeout(call).await
     }
 
     /// Removes a deleted VM's disks from their pool, as protocols 4 and 5 expect.
@@ -70,7 +70,7 @@ impl Task {
         let (vm, fence) = (self.row.vm, self.row.fence);
         match self.driver().discard(vm, fence, pool, identity).await {
             // The disks were never seen to be created, so there may be nothing to remove.
-            Err(error) if !self.order.disks_made && error.kind != ErrorKind::Fenced => {
+            Err(error) if !self.order.disks_created && error.kind != ErrorKind::Fenced => {
                 tracing::warn!(vm = %self.row.vm, %error, "cannot delete the VM's files in its pool, if it has any there; leaving them");
                 Ok(())
             }

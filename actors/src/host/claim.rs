@@ -12,35 +12,35 @@ use guard::since_boot;
 use raft_store::{Consistency, ProposeError};
 use tokio::time::Instant;
 
-use super::{HostState, LocalHost, guarding, instance, regrant::Regrant};
+use super::{HostState, LocalHost, host_guard, instance, regrant::Regrant};
 
 /// Delay after the first refusal, and the longest delay. Each claim costs a log entry.
-const PAUSE: Duration = Duration::from_millis(500);
-const PAUSE_MAX: Duration = Duration::from_secs(5);
+const RETRY_DELAY: Duration = Duration::from_millis(500);
+const RETRY_DELAY_MAX: Duration = Duration::from_secs(5);
 
 /// The retry state of a claim.
 pub(super) struct Claim {
     not_before: Instant,
     /// Delay after the next refusal.
-    pause: Duration,
+    delay: Duration,
     /// The revisions of the relevant rows at the last refusal.
-    standing: Option<Standing>,
+    basis: Option<ClaimBasis>,
     /// The last reason that was logged.
-    told: Option<String>,
+    logged: Option<String>,
     /// Whether the host's guests must be ended because they may be running elsewhere.
-    must_end: bool,
+    must_kill_guests: bool,
 }
 
 /// Revisions of the rows that decide a claim: the host with this id, and the host with this name.
-type Standing = [Option<Revision>; 2];
+type ClaimBasis = [Option<Revision>; 2];
 
-fn standing(state: &State, host: &LocalHost) -> Standing {
+fn basis(state: &State, host: &LocalHost) -> ClaimBasis {
     let rows = [state.hosts.get(&host.id), state.host_named(&host.name)];
     rows.map(|row| row.map(|row| row.revision))
 }
 
 /// Returns the node that drives another host with this name.
-fn named_so<'a>(state: &'a State, host: &LocalHost) -> Option<&'a Name> {
+fn node_with_same_host_name<'a>(state: &'a State, host: &LocalHost) -> Option<&'a Name> {
     let other = state.host_named(&host.name).filter(|other| other.id != host.id)?;
     state.nodes.get(&other.node).map(|node| &node.name)
 }
@@ -48,115 +48,115 @@ fn named_so<'a>(state: &'a State, host: &LocalHost) -> Option<&'a Name> {
 impl Default for Claim {
     fn default() -> Claim {
         let not_before = Instant::now();
-        Claim { not_before, pause: PAUSE, standing: None, told: None, must_end: false }
+        Claim { not_before, delay: RETRY_DELAY, basis: None, logged: None, must_kill_guests: false }
     }
 }
 
 impl Claim {
     /// Whether to claim now: the delay has passed, or the relevant rows have changed.
-    fn is_due(&self, now: Standing) -> bool {
-        Instant::now() >= self.not_before || self.standing.is_some_and(|then| then != now)
+    fn is_due(&self, now: ClaimBasis) -> bool {
+        Instant::now() >= self.not_before || self.basis.is_some_and(|then| then != now)
     }
 
     /// Records a failed claim. Returns whether the reason is new and should be logged.
-    fn refused(&mut self, error: &ProposeError, standing: Standing) -> bool {
+    fn refused(&mut self, error: &ProposeError, basis: ClaimBasis) -> bool {
         // A refusal repeats until the state changes, so back off.
         let decided = matches!(error, ProposeError::Rejected(_));
-        self.put_off(error.to_string(), decided, standing)
+        self.back_off(error.to_string(), decided, basis)
     }
 
     /// Delays the next claim, with backoff if the failure was `decided`. Returns whether the reason is new.
-    fn put_off(&mut self, why: String, decided: bool, standing: Standing) -> bool {
-        let (pause, next) = match decided {
-            true => (self.pause, (self.pause * 2).min(PAUSE_MAX)),
-            false => (PAUSE, PAUSE),
+    fn back_off(&mut self, reason: String, decided: bool, basis: ClaimBasis) -> bool {
+        let (delay, next) = match decided {
+            true => (self.delay, (self.delay * 2).min(RETRY_DELAY_MAX)),
+            false => (RETRY_DELAY, RETRY_DELAY),
         };
-        self.pause = next;
-        self.rest(why, pause, standing)
+        self.delay = next;
+        self.schedule_retry(reason, delay, basis)
     }
 
-    /// Like `put_off`, for an unresponsive driver. Uses a fixed reason, since the error varies while a driver keeps
+    /// Like `back_off`, for an unresponsive driver. Uses a fixed reason, since the error varies while a driver keeps
     /// restarting.
-    fn unanswered(&mut self, pause: Duration, standing: Standing) -> bool {
-        self.rest("its driver does not respond".to_owned(), pause, standing)
+    fn driver_unreachable(&mut self, delay: Duration, basis: ClaimBasis) -> bool {
+        self.schedule_retry("its driver does not respond".to_owned(), delay, basis)
     }
 
-    fn rest(&mut self, why: String, pause: Duration, standing: Standing) -> bool {
-        self.standing = Some(standing);
-        self.not_before = Instant::now() + pause.mul_f64(0.75 + fastrand::f64() / 2.0);
-        let is_news = self.told.as_ref() != Some(&why);
-        self.told = Some(why);
-        is_news
+    fn schedule_retry(&mut self, reason: String, delay: Duration, basis: ClaimBasis) -> bool {
+        self.basis = Some(basis);
+        self.not_before = Instant::now() + delay.mul_f64(0.75 + fastrand::f64() / 2.0);
+        let is_new = self.logged.as_ref() != Some(&reason);
+        self.logged = Some(reason);
+        is_new
     }
 }
 
 impl HostState {
     /// Returns whether this node may act on the host. Claims the host if this node does not hold its lease.
     pub(super) async fn hold_lease(&mut self, state: &State) -> bool {
-        let node = self.tools.store.node();
-        let held = guarding::held(&self.tools.store, state, &self.tools.host).is_some();
+        let node = self.context.store.node();
+        let held = host_guard::held(&self.context.store, state, &self.context.host).is_some();
         if held && self.owned {
             self.claim = Claim::default();
             // For a zone, the sweep determines whether the provider is reachable.
-            if self.tools.provider.is_none() {
-                self.tools.host.note_refusal(None);
+            if self.context.provider.is_none() {
+                self.context.host.set_refusal(None);
             }
             return true;
         }
         self.seen = None;
-        if !held && self.tools.provider.is_some() {
-            self.tools.host.note_held(None);
+        if !held && self.context.provider.is_some() {
+            self.context.host.set_guard_deadline(None);
         }
         // Only members can drive hosts. A new node waits until its state includes itself.
         if !state.nodes.contains_key(&node) {
             return false;
         }
-        if self.claim.must_end {
-            self.claim.must_end = !guarding::end_all(&self.tools.host).await;
+        if self.claim.must_kill_guests {
+            self.claim.must_kill_guests = !host_guard::kill_all_guests(&self.context.host).await;
         }
-        let standing = standing(state, &self.tools.host);
-        if !self.claim.is_due(standing) {
+        let basis = basis(state, &self.context.host);
+        if !self.claim.is_due(basis) {
             return false;
         }
-        let inventory = match instance::within(self.tools.host.driver.inventory()).await {
+        let inventory = match instance::with_timeout(self.context.host.driver.inventory()).await {
             Ok(inventory) => inventory,
             Err(error) => {
-                let mut pause = PAUSE;
-                if let Some(provider) = &self.tools.provider {
-                    self.tools.refusals.note(provider, &error);
-                    pause = PAUSE_MAX;
+                let mut delay = RETRY_DELAY;
+                if let Some(provider) = &self.context.provider {
+                    self.context.refusals.record(provider, &error);
+                    delay = RETRY_DELAY_MAX;
                 }
-                if self.claim.unanswered(pause, standing) {
-                    tracing::warn!(host = %self.tools.host.name, %error, "the host's driver does not respond; retrying");
+                if self.claim.driver_unreachable(delay, basis) {
+                    tracing::warn!(host = %self.context.host.name, %error, "the host's driver does not respond; retrying");
                 }
-                let why = format!("its driver does not respond: {error}");
-                self.tools.host.note_refusal(Some(why));
+                let reason = format!("its driver does not respond: {error}");
+                self.context.host.set_refusal(Some(reason));
                 return false;
             }
         };
         // A zone has no disks that outlive their machines.
-        let owned = match self.tools.provider {
+        let owned = match self.context.provider {
             Some(_) => Ok(()),
-            None => self.own(state, inventory.ownership).await,
+            None => self.verify_owner(state, inventory.ownership).await,
         };
-        if let Err(why) = owned {
-            if self.claim.put_off(why.clone(), true, standing) {
-                tracing::warn!(host = %self.tools.host.name, why = why, "this node cannot drive the host; retrying");
+        if let Err(reason) = owned {
+            if self.claim.back_off(reason.clone(), true, basis) {
+                tracing::warn!(host = %self.context.host.name, why = reason, "this node cannot drive the host; retrying");
             }
-            self.tools.host.note_refusal(Some(why));
+            self.context.host.set_refusal(Some(reason));
             return false;
         }
         self.owned = true;
         let grant = Grant {
-            host: self.tools.host.id,
-            name: self.tools.host.name.clone(),
-            driver: match &self.tools.provider {
+            host: self.context.host.id,
+            name: self.context.host.name.clone(),
+            driver: match &self.context.provider {
                 Some(provider) => provider.kind.clone(),
                 None => inventory.kind,
             },
-            capacity: (self.tools.host.offered)(inventory.capacity),
-            reserved: self.tools.host.reserved,
-            boot: self.tools.host.boot,
+            capacity: (self.context.host.offered)(inventory.capacity),
+            reserved: self.context.host.reserved,
+            boot: self.context.host.boot,
             foreign: inventory.foreign,
         };
         self.regrant = Some(Regrant::new(grant.clone()));
@@ -164,22 +164,22 @@ impl HostState {
         if held {
             return true;
         }
-        let (host, driver) = (&self.tools.host, grant.driver.clone());
+        let (host, driver) = (&self.context.host, grant.driver.clone());
         match self.request_lease(grant).await {
             Ok(()) => {
                 tracing::info!(host = %host.name, dest_provider = %driver, "this node now drives the host");
-                host.note_refusal(None);
+                host.set_refusal(None);
             }
             Err(error) => {
-                host.note_refusal(Some(match named_so(state, host) {
+                host.set_refusal(Some(match node_with_same_host_name(state, host) {
                     Some(node) => format!("{error}: node {node} drives the host with that name"),
                     None => error.to_string(),
                 }));
-                if self.claim.refused(&error, standing) {
+                if self.claim.refused(&error, basis) {
                     tracing::warn!(host = %host.name, %error, "cannot obtain the host's lease; retrying");
                 }
-                if guarding::says_dead(&error) {
-                    self.claim.must_end = !guarding::end_all(host).await;
+                if host_guard::is_confirmed_dead(&error) {
+                    self.claim.must_kill_guests = !host_guard::kill_all_guests(host).await;
                 }
             }
         }
@@ -188,12 +188,19 @@ impl HostState {
 
     /// Requests a new lease, and passes it to the guard.
     pub(super) async fn request_lease(&self, grant: Grant) -> Result<(), ProposeError> {
-        let (store, asked) = (&self.tools.store, since_boot());
+        let (store, requested_at) = (&self.context.store, since_boot());
         let command = Command::Host(HostCommand::Grant(Box::new(grant)));
         let fence = store.propose_as_node(command).await?.revision;
         // The next renewal would do this too, but guests cannot start until then.
         if let Ok(view) = store.read(Consistency::AtLeast(fence)).await {
-            guarding::renewed(store, &view.state, &self.tools.host, fence, asked).await;
+            host_guard::forward_renewal(
+                store,
+                &view.state,
+                &self.context.host,
+                fence,
+                requested_at,
+            )
+            .await;
         }
         Ok(())
     }
@@ -205,7 +212,7 @@ mod tests {
 
     use super::*;
 
-    const NOW: Standing = [None, None];
+    const NOW: ClaimBasis = [None, None];
 
     // Pause the clock, so that no delay elapses on a slow machine.
     #[tokio::test(start_paused = true)]
@@ -213,18 +220,24 @@ mod tests {
         let refusal = ProposeError::from(Rejected::new(Reason::NameTaken, "the name is taken"));
         let mut claim = Claim::default();
         assert!(claim.is_due(NOW));
-        for pause_ms in [500, 1_000, 2_000, 4_000, 5_000, 5_000] {
+        for delay_ms in [500, 1_000, 2_000, 4_000, 5_000, 5_000] {
             let before = Instant::now();
-            let is_news = claim.refused(&refusal, NOW);
-            assert_eq!(is_news, pause_ms == 500, "the reason was already logged");
-            let pause = claim.not_before - before;
-            assert!(pause >= Duration::from_millis(pause_ms * 3 / 4), "{pause:?}");
-            assert!(pause <= Duration::from_millis(pause_ms * 5 / 4 + 100), "{pause:?}");
+            let is_new = claim.refused(&refusal, NOW);
+            assert_eq!(is_new, delay_ms == 500, "the reason was already logged");
+            let delay = claim.not_before - before;
+            assert!(delay >= Duration::from_millis(delay_ms * 3 / 4), "{delay:?}");
+            assert!(delay <= Duration::from_millis(delay_ms * 5 / 4 + 100), "{delay:?}");
             assert!(!claim.is_due(NOW));
         }
         assert!(claim.is_due([Some(Revision::ZERO), None]));
         // An unresponsive driver is logged only once.
-        assert_eq!([claim.unanswered(PAUSE, NOW), claim.unanswered(PAUSE, NOW)], [true, false]);
+        assert_eq!(
+            [
+                claim.driver_unreachable(RETRY_DELAY, NOW),
+                claim.driver_unreachable(RETRY_DELAY, NOW)
+            ],
+            [true, false]
+        );
         // The claim was not refused, so it is retried soon.
         let before = Instant::now();
         assert!(claim.refused(&ProposeError::Unavailable("no leader".to_owned()), NOW));

@@ -11,14 +11,14 @@ use backon::{BackoffBuilder, ExponentialBuilder};
 use domain::{
     Feature, State,
     id::VmId,
-    instance::{Action, Instance, Landing, Life, Observed, Phase, Report, Role},
+    instance::{Action, Instance, Liveness, MigrationEndpoint, Observed, Phase, Report, Role},
     limit,
     name::Name,
     operation::{Operation, Progress},
     provider::Provider,
     trace::Trace,
 };
-use drivers::{Departure, Driver, DriverError, ErrorKind, Observation, Order};
+use drivers::{Driver, DriverError, ErrorKind, LaunchSpec, Observation, OutgoingMigration};
 use raft_store::{Consistency, Store};
 use telemetry::trace::Span;
 
@@ -28,11 +28,11 @@ use crate::{context::Refusals, files::ImageFiles, reporter::Reporter};
 /// Exit reason: the action is done.
 pub(super) const FINISHED: &str = "finished";
 /// Exit reason: the guest was asked to shut down.
-pub(super) const ASKED: &str = "asked";
+pub(super) const SHUTDOWN_REQUESTED: &str = "asked";
 /// Exit reason: the provider is still working, so check again later.
 pub(super) const PENDING: &str = "pending";
 /// Exit reason: the action failed, and the failure has already been reported.
-pub(super) const KNOWN: &str = "it failed with the same error as before";
+pub(super) const KNOWN_FAILURE: &str = "it failed with the same error as before";
 /// Timeout of a driver call. A call that times out may still have taken effect.
 const CALL_TIMEOUT: Duration = Duration::from_millis(limit::DRIVER_CALL_MS_MAX);
 /// Attempts before a transient failure is reported.
@@ -40,7 +40,7 @@ const ATTEMPTS: usize = 5;
 
 /// The context that the actors of one host share.
 #[derive(Clone)]
-pub(super) struct Tools {
+pub(super) struct HostContext {
     pub(super) store: Store,
     pub(super) host: Arc<LocalHost>,
     pub(super) reporter: Reporter,
@@ -52,27 +52,27 @@ pub(super) struct Tools {
 
 /// The fields of a report besides the observation.
 #[derive(Default, PartialEq, Eq)]
-pub(super) struct More {
-    pub(super) landing: Option<Landing>,
+pub(super) struct ReportDetails {
+    pub(super) landing: Option<MigrationEndpoint>,
     pub(super) progress: Option<Progress>,
     pub(super) still: bool,
     pub(super) agent: bool,
-    pub(super) life: Option<Life>,
+    pub(super) life: Option<Liveness>,
     pub(super) cleared: bool,
     /// Forces a report even if nothing has changed.
-    pub(super) asked: bool,
+    pub(super) force: bool,
 }
 
 /// An action on an instance, with its inputs.
 pub(super) struct Task {
-    pub(super) tools: Tools,
+    pub(super) context: HostContext,
     pub(super) row: Instance,
-    pub(super) order: Order,
+    pub(super) order: LaunchSpec,
     /// Target and policy of an outgoing migration.
-    pub(super) departure: Option<Departure>,
+    pub(super) departure: Option<OutgoingMigration>,
     pub(super) action: Option<Action>,
     /// Whether image files must be fetched first.
-    missing: bool,
+    needs_image: bool,
     /// Whether an operation is waiting, so that every failure is reported.
     pub(super) awaited: bool,
     /// Whether the VM is being deleted.
@@ -84,24 +84,25 @@ pub(super) struct Task {
     /// The trace context of the current step of the VM's operation.
     trace: Option<Trace>,
     /// The span that adds fields to all log lines of the action.
-    context: tracing::Span,
+    span: tracing::Span,
 }
 
 /// Creates the logging span of an action.
-fn context(
+fn span(
     vm: VmId,
     action: Option<Action>,
     driver: &Name,
     operation: Option<&Operation>,
 ) -> tracing::Span {
-    let leaves = matches!(action, Some(Action::Release | Action::SetAside | Action::Send));
+    let is_source =
+        matches!(action, Some(Action::Release | Action::ReleaseKeepingDisks | Action::Send));
     let step = operation.and_then(|operation| operation.steps.last());
     // Use the error level, so that the span is enabled at every log level.
     tracing::error_span!(
         "instance",
         vm_id = %vm,
-        source_provider = leaves.then_some(driver.as_str()),
-        dest_provider = (!leaves).then_some(driver.as_str()),
+        source_provider = is_source.then_some(driver.as_str()),
+        dest_provider = (!is_source).then_some(driver.as_str()),
         phase = step.map(|(step, _)| step.as_str()),
     )
 }
@@ -109,14 +110,14 @@ fn context(
 impl Task {
     /// Collects the inputs of an action. `None` if the VM, its host or its image no longer exists.
     pub(super) fn new(
-        tools: &Tools,
+        context: &HostContext,
         state: &State,
         instance: &Instance,
         action: Option<Action>,
     ) -> Option<Task> {
         let vm = state.vms.get(&instance.vm)?;
         let host = state.hosts.get(&instance.host)?;
-        let mut order = Order {
+        let mut order = LaunchSpec {
             vm: vm.id,
             fence: instance.fence,
             lease: host.fence,
@@ -127,13 +128,13 @@ impl Task {
             generation: vm.generation,
             reboots: instance.reboots,
             pool: vm.pool,
-            disks_made: match &vm.spec.pool {
-                Some(_) => vm.disks_made,
+            disks_created: match &vm.spec.pool {
+                Some(_) => vm.disks_created,
                 None => instance.role == Role::Active && instance.starts > 0,
             },
             rental: instance.rental.clone(),
             disks: state.disks_of(vm),
-            macs: vm.card_macs(),
+            macs: vm.nic_macs(),
             seeded: vm.seeded,
             image: state.images.get(&vm.image)?.clone(),
             files: BTreeMap::new(),
@@ -147,58 +148,59 @@ impl Task {
             // A start satisfies all earlier reboot requests.
             order.reboots = vm.reboots;
         }
-        let landing = state.spare_of(vm.id).and_then(|spare| spare.landing.clone());
+        let landing = state.secondary_of(vm.id).and_then(|spare| spare.endpoint.clone());
         let policy = state.migration_of(vm.id).map(|(_, migration)| migration.terms.copy);
-        let departure = landing.zip(policy).map(|(landing, policy)| Departure {
+        let departure = landing.zip(policy).map(|(landing, policy)| OutgoingMigration {
             vm: vm.id,
             fence: instance.fence,
             landing,
             policy,
-            at_rest: instance.phase.is_at_rest(),
+            offline: instance.phase.is_powered_off(),
             pooled: vm.pool.is_some(),
         });
-        let makes = matches!(action, Some(Action::Prepare | Action::Start | Action::Receive));
-        let missing = match tools.images.paths(&order.image) {
+        let creates_guest =
+            matches!(action, Some(Action::Prepare | Action::Start | Action::Receive));
+        let needs_image = match context.images.paths(&order.image) {
             Some(files) => {
                 order.files = files;
                 false
             }
             // Providers use their own images.
-            None => makes && tools.provider.is_none(),
+            None => creates_guest && context.provider.is_none(),
         };
-        let (tools, row, awaited) = (tools.clone(), instance.clone(), vm.operation.is_some());
+        let (context, row, awaited) = (context.clone(), instance.clone(), vm.operation.is_some());
         let operation = vm.operation.and_then(|operation| state.operations.get(&operation));
         let trace = operation.map(|operation| {
-            let place = operation.place_in_trace();
+            let place = operation.span_context();
             operation.steps.len().checked_sub(1).map_or(place, |step| place.step(step))
         });
-        let context = context(vm.id, action, &host.driver, operation.map(|it| &**it));
+        let span = span(vm.id, action, &host.driver, operation.map(|it| &**it));
         Some(Task {
-            tools,
+            context,
             row,
             order,
             departure,
             action,
-            missing,
+            needs_image,
             awaited,
             is_deleted: vm.deleting,
             discards: vm.deleting && vm.pool.is_some() && !state.has(Feature::UnifiedRemoval),
             resets: vm.reset,
             trace,
-            context,
+            span,
         })
     }
 
     pub(super) fn driver(&self) -> &dyn Driver {
-        &*self.tools.host.driver
+        &*self.context.host.driver
     }
 
     /// Runs the action and observes the result. Retries transient failures.
     async fn run(&self) -> Result<(), String> {
-        if self.missing {
-            return self.bring().await;
+        if self.needs_image {
+            return self.fetch_image().await;
         }
-        if let Some(provider) = &self.tools.provider {
+        if let Some(provider) = &self.context.provider {
             return self.rent(provider).await;
         }
         match self.action {
@@ -207,16 +209,16 @@ impl Task {
             Some(Action::Validate) => return self.validate().await,
             Some(_) | None => {}
         }
-        let mut pauses = ExponentialBuilder::default()
+        let mut delays = ExponentialBuilder::default()
             .with_min_delay(Duration::from_millis(50))
             .with_max_delay(Duration::from_secs(2))
             .with_max_times(ATTEMPTS - 1)
             .with_jitter()
             .build();
         loop {
-            let (more, failure) = match self.act().await {
-                Ok(more) => (more, None),
-                Err(error) => (More::default(), Some(error)),
+            let (details, failure) = match self.act().await {
+                Ok(details) => (details, None),
+                Err(error) => (ReportDetails::default(), Some(error)),
             };
             if let Some(error) = &failure {
                 if error.kind == ErrorKind::Fenced {
@@ -224,48 +226,53 @@ impl Task {
                 }
                 tracing::debug!(instance = %self.row.id, action = ?self.action, %error, "an action failed");
             }
-            let seen = within(self.driver().observe(self.row.vm)).await;
+            let seen = with_timeout(self.driver().observe(self.row.vm)).await;
             if let (Ok(seen), None) = (&seen, &failure)
-                && let Some(why) = self.stands_still(seen)
+                && let Some(reason) = self.still_paused_error(seen)
             {
                 // Report every time, so that the delay before the next resume grows.
-                return self.report(seen, Some(why), More { asked: true, ..more }).await;
+                return self
+                    .report(seen, Some(reason), ReportDetails { force: true, ..details })
+                    .await;
             }
-            let pause = pauses.next();
-            match (seen, failure, pause) {
+            let delay = delays.next();
+            match (seen, failure, delay) {
                 // The failure may be transient, or the action may have taken effect anyway.
-                (Ok(seen), Some(error), Some(pause)) if !error.kind.is_permanent() => {
+                (Ok(seen), Some(error), Some(delay)) if !error.kind.is_permanent() => {
                     if self.is_progress(&seen) {
-                        return self.report(&seen, None, more).await;
+                        return self.report(&seen, None, details).await;
                     }
-                    tokio::time::sleep(pause).await;
+                    tokio::time::sleep(delay).await;
                 }
-                (Ok(seen), failure, _) => return self.report(&seen, failure, more).await,
-                (Err(_), _, Some(pause)) => tokio::time::sleep(pause).await,
-                (Err(error), _, None) => return Err(format!("cannot observe the instance: {error}")),
+                (Ok(seen), failure, _) => return self.report(&seen, failure, details).await,
+                (Err(_), _, Some(delay)) => tokio::time::sleep(delay).await,
+                (Err(error), _, None) => {
+                    return Err(format!("cannot observe the instance: {error}"));
+                }
             }
         }
     }
 
     /// Fetches the image's files. That may take long and leave this task stale, so the action is not run afterwards;
     /// the instance is rechecked instead.
-    async fn bring(&self) -> Result<(), String> {
-        let brought = self.tools.images.bring(&self.tools.store, &self.order.image).await;
-        let Err(error) = brought else { return Ok(()) };
-        match within(self.driver().observe(self.row.vm)).await {
-            Ok(seen) => self.report(&seen, Some(error), More::default()).await,
+    async fn fetch_image(&self) -> Result<(), String> {
+        let fetched =
+            self.context.images.fetch_missing(&self.context.store, &self.order.image).await;
+        let Err(error) = fetched else { return Ok(()) };
+        match with_timeout(self.driver().observe(self.row.vm)).await {
+            Ok(seen) => self.report(&seen, Some(error), ReportDetails::default()).await,
             Err(error) => Err(format!("cannot observe the instance: {error}")),
         }
     }
 
     /// Returns the reason if a guest is still paused after it was resumed.
-    fn stands_still(&self, seen: &Observation) -> Option<DriverError> {
+    fn still_paused_error(&self, seen: &Observation) -> Option<DriverError> {
         let again = self.action == Some(Action::Resume) && seen.observed == Observed::Paused;
         again.then(|| {
-            let why = seen.standstill();
-            let why =
-                why.unwrap_or_else(|| "the guest is still paused after it was resumed".to_owned());
-            DriverError::new(ErrorKind::Transient, why)
+            let reason = seen.halt_message();
+            let reason = reason
+                .unwrap_or_else(|| "the guest is still paused after it was resumed".to_owned());
+            DriverError::new(ErrorKind::Transient, reason)
         })
     }
 
@@ -280,8 +287,8 @@ impl Task {
     /// Whether a failure is reported only once and then waited out: a lock held by another process, or a provider's
     /// transient error.
     fn waits_for(&self, kind: ErrorKind) -> bool {
-        match self.tools.provider {
-            Some(_) => rented::may_pass(kind),
+        match self.context.provider {
+            Some(_) => rented::is_retryable(kind),
             None => kind == ErrorKind::Locked,
         }
     }
@@ -290,21 +297,27 @@ impl Task {
         &self,
         seen: &Observation,
         failure: Option<DriverError>,
-        more: More,
+        details: ReportDetails,
     ) -> Result<(), String> {
         let waits = failure.as_ref().is_some_and(|error| self.waits_for(error.kind));
-        let is_rented = self.tools.provider.is_some();
+        let is_rented = self.context.provider.is_some();
         let shortage = failure.as_ref().and_then(|error| self.shortage(error));
-        let failure = failure.map(|error| rented::told(&error, is_rented));
+        let failure = failure.map(|error| rented::to_failure(&error, is_rented));
         let failed = failure.is_some();
         let same = failure.as_ref().map(|failure| &failure.message) == self.row.failure.as_ref();
         // A provider words the same error differently each time.
-        let known = same || (waits && self.tools.provider.is_some() && self.row.failure.is_some());
-        let release = matches!(self.action, Some(Action::Release | Action::SetAside));
+        let known =
+            same || (waits && self.context.provider.is_some() && self.row.failure.is_some());
+        let release = matches!(self.action, Some(Action::Release | Action::ReleaseKeepingDisks));
         // Only a report frees the volumes of a failed instance.
         let detaches = self.action == Some(Action::Reconfigure) && self.row.phase == Phase::Failed;
-        let counts = failed && (self.awaited || detaches) && !waits;
-        if !self.is_progress(seen) && known && !release && !counts && more == More::default() {
+        let must_report = failed && (self.awaited || detaches) && !waits;
+        if !self.is_progress(seen)
+            && known
+            && !release
+            && !must_report
+            && details == ReportDetails::default()
+        {
             // Nothing to report. The desired state remains, and the instance is rechecked.
             return if failed { Err("it keeps failing".to_owned()) } else { Ok(()) };
         }
@@ -314,33 +327,34 @@ impl Task {
             starts: seen.starts,
             changes: seen.changes,
             frozen: seen.frozen,
-            landing: more.landing,
-            progress: more.progress,
-            still: more.still,
-            agent: more.agent,
-            life: more.life,
-            cleared: more.cleared,
+            endpoint: details.landing,
+            progress: details.progress,
+            send_aborted: details.still,
+            agent: details.agent,
+            liveness: details.life,
+            released: details.cleared,
             failure,
-            taken_back: rented::taken_back(self.driver(), &self.row, seen.observed),
+            preempted: rented::preemption(self.driver(), &self.row, seen.observed),
             shortage,
-            ..Report::seen(self.row.id, self.row.fence, seen.observed)
+            ..Report::new(self.row.id, self.row.fence, seen.observed)
         };
         self.send_report(self.with_machine(report)).await?;
         if failed { Err("it keeps failing".to_owned()) } else { Ok(()) }
     }
 
     pub(super) async fn send_report(&self, report: Report) -> Result<(), String> {
-        let span = self.trace.and_then(|place| Span::below(place, "report"));
-        let told = self.tools.reporter.report(report).await.map_err(|error| error.to_string())?;
+        let span = self.trace.and_then(|trace| Span::child_of(trace, "report"));
+        let revision =
+            self.context.reporter.report(report).await.map_err(|error| error.to_string())?;
         drop(span);
         // Wait until the report is applied here, so that the next pass does not see the old row.
-        let read = self.tools.store.read(Consistency::AtLeast(told)).await;
+        let read = self.context.store.read(Consistency::AtLeast(revision)).await;
         read.map(drop).map_err(|error| error.to_string())
     }
 }
 
 /// Limits a driver call to `CALL_TIMEOUT`. A timeout is `Ambiguous`: the call may have taken effect.
-pub(crate) async fn within<T>(
+pub(crate) async fn with_timeout<T>(
     call: impl Future<Output = Result<T, DriverError>>,
 ) -> Result<T, DriverError> {
     let timed_out =

@@ -14,7 +14,7 @@ use drivers::{Driver, DriverError, ExpectedMachine};
 use super::instance::Task;
 
 /// Passes the rows' machines to a zone's driver, so that it can ask for each by its id.
-pub(super) fn expect(driver: &dyn Driver, state: &State, zone: HostId) {
+pub(super) fn expect_machines(driver: &dyn Driver, state: &State, zone: HostId) {
     let Some(market) = driver.market() else { return };
     let machines = state.instances_on(zone).filter_map(|row| {
         let id = row.machine.as_ref().map(|machine| machine.id.clone());
@@ -24,7 +24,7 @@ pub(super) fn expect(driver: &dyn Driver, state: &State, zone: HostId) {
 }
 
 /// Returns the machine that the driver saw for the row, unless it belongs to another rental.
-fn seen(driver: &dyn Driver, state: &State, row: &Instance) -> Option<MachineRecord> {
+fn observed_machine(driver: &dyn Driver, state: &State, row: &Instance) -> Option<MachineRecord> {
     let machine =
         driver.market().filter(|_| state.has(Feature::MachineRecords))?.machine(row.vm)?;
     row.rental.as_ref().is_none_or(|rental| rental.since == machine.since).then_some(machine)
@@ -34,11 +34,13 @@ fn seen(driver: &dyn Driver, state: &State, row: &Instance) -> Option<MachineRec
 /// waits for the next report, unless it has no rental recorded.
 pub(super) fn is_outdated(driver: &dyn Driver, state: &State, row: &Instance) -> bool {
     let may_report = row.role == Role::Active && (row.failure.is_none() || row.rental.is_none());
-    may_report && seen(driver, state, row).is_some_and(|it| row.machine.as_deref() != Some(&it))
+    may_report
+        && observed_machine(driver, state, row)
+            .is_some_and(|it| row.machine.as_deref() != Some(&it))
 }
 
 /// Adds the machine to a report, and the driver's message about it.
-pub(super) fn complete(
+pub(super) fn add_machine(
     driver: &dyn Driver,
     state: &State,
     row: &Instance,
@@ -49,15 +51,15 @@ pub(super) fn complete(
     };
     // A new driver does not know that an earlier one has stopped the machine.
     let was_stopped = row.phase == Phase::Stopped && report.observed != Observed::Running;
-    let notice = market.notice(row.vm).filter(|_| !was_stopped);
+    let notice = market.status_message(row.vm).filter(|_| !was_stopped);
     let notice = notice.map(|message| Failure { permanent: false, message, refused: false });
-    let machine = seen(driver, state, row).map(Arc::new);
+    let machine = observed_machine(driver, state, row).map(Arc::new);
     Report { machine, failure: report.failure.or(notice), ..report }
 }
 
 impl Task {
     pub(super) fn with_machine(&self, report: Report) -> Report {
-        complete(self.driver(), &self.tools.store.view().state, &self.row, report)
+        add_machine(self.driver(), &self.context.store.view().state, &self.row, report)
     }
 
     /// Returns the cause of a provider's refusal. Protocol 5 has no field for it.
@@ -65,7 +67,7 @@ impl Task {
         let market = self
             .driver()
             .market()
-            .filter(|_| self.tools.store.view().state.has(Feature::Shortages));
+            .filter(|_| self.context.store.view().state.has(Feature::Shortages));
         market?.shortage(refusal)
     }
 }

@@ -4,21 +4,21 @@ use std::time::Duration;
 
 use domain::{
     State,
-    instance::{Action, Ended, Life, Observed},
+    instance::{Action, Ended, Liveness, Observed},
 };
 use drivers::{DriverError, ErrorKind, Migration};
 use tokio::time::{Instant, MissedTickBehavior, interval, timeout};
 
-use super::instance::{More, Task, within};
+use super::instance::{ReportDetails, Task, with_timeout};
 
 /// Interval between progress reports.
-const PROGRESS: Duration = Duration::from_secs(3);
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(3);
 /// Polling interval for a guest that is arriving or being validated.
-const LOOK: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Total timeout for a response from the guest agent.
-const AGENT_PATIENCE: Duration = Duration::from_secs(10);
+const AGENT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Time in which a migrated guest must show a sign of life.
-const SIGN_OF_LIFE: Duration = Duration::from_secs(30);
+const LIVENESS_TIMEOUT: Duration = Duration::from_secs(30);
 
 impl Task {
     /// Sends the guest and reports progress. Has no timeout, since the operation has a deadline. Returns as soon as the
@@ -27,49 +27,53 @@ impl Task {
         let Some(departure) = &self.departure else { return Ok(()) };
         let migration = match self.driver().migration() {
             Ok(migration) => migration,
-            Err(error) => return self.tell(Err(error), false).await,
+            Err(error) => return self.report_transfer(Err(error), false).await,
         };
-        let mut views = self.tools.store.views();
+        let mut views = self.context.store.views();
         let wanted = |state: &State| {
             let row = state.instances.get(&self.row.id);
             row.is_some_and(|row| {
                 row.fence == self.row.fence && state.next_action(row) == Action::Send
             })
         };
-        let agent = !departure.at_rest && self.agent_answers(migration).await == Some(true);
-        if !wanted(&self.tools.store.view().state) {
+        let agent = !departure.offline && self.agent_responds(migration).await == Some(true);
+        if !wanted(&self.context.store.view().state) {
             return Ok(());
         }
         let mut sending = migration.send(departure);
-        let mut beat = interval(PROGRESS);
-        beat.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        beat.tick().await;
+        let mut ticker = interval(PROGRESS_INTERVAL);
+        ticker.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        ticker.tick().await;
         loop {
             tokio::select! {
-                sent = &mut sending => return self.tell(sent, agent).await,
+                sent = &mut sending => return self.report_transfer(sent, agent).await,
                 _ = views.changed() => {
                     let state = views.borrow_and_update().state.clone();
                     if !wanted(&state) {
                         return Ok(());
                     }
                 }
-                _ = beat.tick() => self.tell_progress(migration).await,
+                _ = ticker.tick() => self.report_progress(migration).await,
             }
         }
     }
 
     /// Reports the result of the transfer. After an ambiguous result it is requested again, and the driver then waits
     /// for the transfer in progress.
-    async fn tell(&self, sent: Result<(), DriverError>, agent: bool) -> Result<(), String> {
+    async fn report_transfer(
+        &self,
+        sent: Result<(), DriverError>,
+        agent: bool,
+    ) -> Result<(), String> {
         let failure = sent.err();
         if let Some(error) = &failure
             && matches!(error.kind, ErrorKind::Ambiguous | ErrorKind::Fenced)
         {
             return Err(error.to_string());
         }
-        let seen = within(self.driver().observe(self.row.vm)).await;
+        let seen = with_timeout(self.driver().observe(self.row.vm)).await;
         let seen = seen.map_err(|error| format!("cannot observe the instance: {error}"))?;
-        let at_rest = self.row.phase.is_at_rest();
+        let at_rest = self.row.phase.is_powered_off();
         let left = match seen.observed {
             Observed::Stopped(Ended::Migrated) | Observed::Absent => true,
             Observed::Stopped(_) => !at_rest,
@@ -79,31 +83,31 @@ impl Task {
             | Observed::Incoming
             | Observed::Arrived => false,
         };
-        let more = More { agent: agent && left, ..More::default() };
-        self.report(&seen, failure.filter(|_| !left), more).await
+        let details = ReportDetails { agent: agent && left, ..ReportDetails::default() };
+        self.report(&seen, failure.filter(|_| !left), details).await
     }
 
-    async fn tell_progress(&self, migration: &dyn Migration) {
+    async fn report_progress(&self, migration: &dyn Migration) {
         let vm = self.row.vm;
-        let Ok(Some(progress)) = within(migration.progress(vm)).await else { return };
-        let Ok(seen) = within(self.driver().observe(vm)).await else { return };
+        let Ok(Some(progress)) = with_timeout(migration.progress(vm)).await else { return };
+        let Ok(seen) = with_timeout(self.driver().observe(vm)).await else { return };
         if self.row.phase.next(seen.observed) == self.row.phase {
-            let more = More { progress: Some(progress), ..More::default() };
-            if let Err(why) = self.report(&seen, None, more).await {
-                tracing::debug!(%vm, why = why, "cannot report the progress of a migration");
+            let details = ReportDetails { progress: Some(progress), ..ReportDetails::default() };
+            if let Err(reason) = self.report(&seen, None, details).await {
+                tracing::debug!(%vm, why = reason, "cannot report the progress of a migration");
             }
         }
     }
 
     /// Observes whether the guest has arrived, after its source has ended. Reports any state except `Incoming`.
     pub(super) async fn observe_arrival(&self) -> Result<(), String> {
-        let seen = within(self.driver().observe(self.row.vm)).await;
+        let seen = with_timeout(self.driver().observe(self.row.vm)).await;
         let seen = seen.map_err(|error| format!("cannot observe the instance: {error}"))?;
         if seen.observed == Observed::Incoming {
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
             return Ok(());
         }
-        self.report(&seen, None, More { asked: true, ..More::default() }).await
+        self.report(&seen, None, ReportDetails { force: true, ..ReportDetails::default() }).await
     }
 
     /// Waits for a sign of life: growing CPU time, and a response from the guest agent if that responded before the
@@ -111,45 +115,47 @@ impl Task {
     pub(super) async fn validate(&self) -> Result<(), String> {
         let (vm, begun) = (self.row.vm, Instant::now());
         let migration = self.driver().migration().map_err(|error| error.to_string())?;
-        let state = self.tools.store.view().state.clone();
+        let state = self.context.store.view().state.clone();
         let agent = state.migration_of(vm).is_some_and(|(_, migration)| migration.agent);
-        let (mut before, mut asked) = (None, false);
+        let (mut before, mut has_sampled) = (None, false);
         let wanted = || {
-            let state = self.tools.store.view().state.clone();
+            let state = self.context.store.view().state.clone();
             let row = state.instances.get(&self.row.id);
             row.is_some_and(|row| state.next_action(row) == Action::Validate)
         };
-        while begun.elapsed() < SIGN_OF_LIFE {
+        while begun.elapsed() < LIVENESS_TIMEOUT {
             if !wanted() {
                 return Ok(());
             }
-            let used = within(self.driver().usage(vm)).await.ok().map(|usage| usage.cpu_ns);
+            let used = with_timeout(self.driver().usage(vm)).await.ok().map(|usage| usage.cpu_ns);
             if let (Some(before), Some(used)) = (before, used)
                 && used > before
-                && (!agent || self.agent_answers(migration).await == Some(true))
+                && (!agent || self.agent_responds(migration).await == Some(true))
             {
-                let seen = within(self.driver().observe(vm)).await;
+                let seen = with_timeout(self.driver().observe(vm)).await;
                 let seen = seen.map_err(|error| format!("cannot observe the instance: {error}"))?;
-                let more = More { life: Some(Life::Seen), ..More::default() };
-                return self.report(&seen, None, more).await;
+                let details =
+                    ReportDetails { life: Some(Liveness::Alive), ..ReportDetails::default() };
+                return self.report(&seen, None, details).await;
             }
-            asked |= before.is_some() && used.is_some();
+            has_sampled |= before.is_some() && used.is_some();
             before = before.or(used);
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
-        if !asked {
+        if !has_sampled {
             return Err("cannot check the guest for a sign of life".to_owned());
         }
-        let why = format!("the guest has shown no sign of life for {} s", SIGN_OF_LIFE.as_secs());
-        let seen = within(self.driver().observe(vm)).await;
+        let reason =
+            format!("the guest has shown no sign of life for {} s", LIVENESS_TIMEOUT.as_secs());
+        let seen = with_timeout(self.driver().observe(vm)).await;
         let seen = seen.map_err(|error| format!("cannot observe the instance: {error}"))?;
-        let more = More { life: Some(Life::Missed), ..More::default() };
-        self.report(&seen, Some(DriverError::new(ErrorKind::Transient, why)), more).await
+        let details = ReportDetails { life: Some(Liveness::TimedOut), ..ReportDetails::default() };
+        self.report(&seen, Some(DriverError::new(ErrorKind::Transient, reason)), details).await
     }
 
     /// Whether the guest agent responds. `None` if there is no agent, or the driver call fails.
-    async fn agent_answers(&self, migration: &dyn Migration) -> Option<bool> {
-        let answer = timeout(AGENT_PATIENCE, migration.answers(self.row.vm)).await.ok()?;
-        answer.ok().flatten()
+    async fn agent_responds(&self, migration: &dyn Migration) -> Option<bool> {
+        let response = timeout(AGENT_TIMEOUT, migration.ping_agent(self.row.vm)).await.ok()?;
+        response.ok().flatten()
     }
 }

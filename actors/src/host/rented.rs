@@ -10,13 +10,13 @@ use domain::{
 use drivers::{Driver, DriverError, ErrorKind};
 use newtype_uuid::GenericUuid;
 
-use super::instance::{KNOWN, More, PENDING, Task, within};
+use super::instance::{KNOWN_FAILURE, PENDING, ReportDetails, Task, with_timeout};
 
 /// Exit reason: a known failure that only an admin can fix, and no operation is waiting any more.
 pub(super) const BLOCKED: &str = "blocked";
 
 /// Whether the same request may succeed later without any change.
-pub(super) const fn may_pass(kind: ErrorKind) -> bool {
+pub(super) const fn is_retryable(kind: ErrorKind) -> bool {
     match kind {
         ErrorKind::Transient
         | ErrorKind::NotFound
@@ -34,7 +34,7 @@ pub(super) const fn may_pass(kind: ErrorKind) -> bool {
 }
 
 /// Converts a provider's error into the failure to report for the VM, if any.
-fn of_the_vm(error: DriverError) -> Option<DriverError> {
+fn vm_failure(error: DriverError) -> Option<DriverError> {
     match error.kind {
         // Only an observation shows what happened.
         ErrorKind::Ambiguous => None,
@@ -61,7 +61,7 @@ const fn is_refusal(kind: ErrorKind) -> bool {
 
 /// Converts an error into a report's failure. Only providers set `refused`. A host with a full disk does not: it also
 /// reports under protocol 4, which lacks the field.
-pub(super) fn told(error: &DriverError, is_rented: bool) -> Failure {
+pub(super) fn to_failure(error: &DriverError, is_rented: bool) -> Failure {
     Failure {
         permanent: error.kind.is_permanent(),
         message: error.to_string(),
@@ -69,62 +69,64 @@ pub(super) fn told(error: &DriverError, is_rented: bool) -> Failure {
     }
 }
 
-/// Whether a failure to release a machine is worth reporting, after the message `told`. Words with digits are ignored,
+/// Whether a failure to release a machine is worth reporting, after the message `reported`. Words with digits are ignored,
 /// since providers include times and ids. Transient errors do not replace an earlier message.
-fn is_news(told: Option<&str>, why: &DriverError) -> bool {
+fn is_new_failure(reported: Option<&str>, cause: &DriverError) -> bool {
     fn wording(text: &str) -> impl Iterator<Item = &str> {
         text.split_whitespace().filter(|word| !word.contains(|it: char| it.is_ascii_digit()))
     }
-    let passes =
-        matches!(why.kind, ErrorKind::Transient | ErrorKind::Throttled | ErrorKind::NotFound);
-    told.is_none_or(|told| !passes && !wording(told).eq(wording(&limit::clip(&why.to_string()))))
+    let is_transient =
+        matches!(cause.kind, ErrorKind::Transient | ErrorKind::Throttled | ErrorKind::NotFound);
+    reported.is_none_or(|reported| {
+        !is_transient && !wording(reported).eq(wording(&limit::clip(&cause.to_string())))
+    })
 }
 
 /// Returns an operation id for recreating the VM, if the provider has preempted its machine.
-pub(super) fn taken_back(
+pub(super) fn preemption(
     driver: &dyn Driver,
     row: &Instance,
     seen: Observed,
 ) -> Option<OperationId> {
     let is_spot = row.rental.as_ref().is_some_and(|rental| rental.spot.is_some());
     let market = driver.market().filter(|_| is_spot && seen == Observed::Absent)?;
-    let mint = || OperationId::from_untyped_uuid(uuid::Uuid::now_v7());
-    market.has_taken_back(row.vm).then(mint)
+    let new_id = || OperationId::from_untyped_uuid(uuid::Uuid::now_v7());
+    market.was_preempted(row.vm).then(new_id)
 }
 
 impl Task {
     /// Runs the action once, and reports the observed state.
     pub(super) async fn rent(&self, provider: &Provider) -> Result<(), String> {
         let done = self.act().await;
-        let may_go_on = done.as_ref().is_err_and(|error| error.kind != ErrorKind::Permanent);
+        let may_continue = done.as_ref().is_err_and(|error| error.kind != ErrorKind::Permanent);
         let rebooted = done.is_ok() && self.action == Some(Action::Reboot);
-        let (more, failure) = match done {
-            Ok(more) => (more, None),
+        let (details, failure) = match done {
+            Ok(details) => (details, None),
             Err(error) => {
                 if is_refusal(error.kind) {
                     tracing::info!(provider = %provider.name, %error, "the provider refuses the machine");
                 } else {
                     tracing::debug!(instance = %self.row.id, action = ?self.action, %error, "a request to a provider failed");
                 }
-                self.tools.refusals.note(provider, &error);
+                self.context.refusals.record(provider, &error);
                 if error.kind == ErrorKind::Fenced {
                     return Err(error.to_string());
                 }
                 if self.is_deleted {
-                    return self.tell_kept(error).await;
+                    return self.report_release_failure(error).await;
                 }
-                (More::default(), of_the_vm(error))
+                (ReportDetails::default(), vm_failure(error))
             }
         };
-        let mut seen = match within(self.driver().observe(self.row.vm)).await {
+        let mut seen = match with_timeout(self.driver().observe(self.row.vm)).await {
             Ok(seen) => seen,
             Err(error) => {
-                self.tools.refusals.note(provider, &error);
+                self.context.refusals.record(provider, &error);
                 return Err(match failure {
-                    _ if error.kind == ErrorKind::Auth => KNOWN.to_owned(),
+                    _ if error.kind == ErrorKind::Auth => KNOWN_FAILURE.to_owned(),
                     Some(failure) => failure.to_string(),
                     // The machine is being created or changed, or may still appear.
-                    None if may_pass(error.kind) => PENDING.to_owned(),
+                    None if is_retryable(error.kind) => PENDING.to_owned(),
                     None => format!("cannot observe the instance: {error}"),
                 });
             }
@@ -137,41 +139,42 @@ impl Task {
                 seen.generation = Some(self.order.generation);
             }
         }
-        let moved = self.is_progress(&seen);
+        let has_progressed = self.is_progress(&seen);
         // The action may have taken effect despite the error.
-        let failure = failure.filter(|error| error.kind.is_permanent() || !moved);
-        if may_go_on && self.is_misled(seen.observed) {
+        let failure = failure.filter(|error| error.kind.is_permanent() || !has_progressed);
+        if may_continue && self.is_misleading(seen.observed) {
             return Err(failure.map_or_else(|| PENDING.to_owned(), |failure| failure.to_string()));
         }
-        let releases = matches!(self.action, Some(Action::Release | Action::SetAside));
+        let releases = matches!(self.action, Some(Action::Release | Action::ReleaseKeepingDisks));
         let released = releases && seen.observed == Observed::Absent;
-        if failure.is_none() && !moved && !released {
+        if failure.is_none() && !has_progressed && !released {
             return Err(PENDING.to_owned());
         }
-        self.report(&seen, failure, more).await
+        self.report(&seen, failure, details).await
     }
 
     /// Reports why the machine of a deleted VM was not released, once per reason. Needs no observation, since only a
     /// successful release removes the instance.
-    async fn tell_kept(&self, error: DriverError) -> Result<(), String> {
-        let Some(why) = of_the_vm(error) else { return Err(PENDING.to_owned()) };
-        let is_news = is_news(self.row.failure.as_deref(), &why);
-        let counts = self.awaited && why.kind.is_permanent();
-        if is_news || counts {
-            let failure = Some(told(&why, true));
-            let seen = Report::seen(self.row.id, self.row.fence, Observed::Absent);
+    async fn report_release_failure(&self, error: DriverError) -> Result<(), String> {
+        let Some(cause) = vm_failure(error) else { return Err(PENDING.to_owned()) };
+        let is_new_failure = is_new_failure(self.row.failure.as_deref(), &cause);
+        let must_report = self.awaited && cause.kind.is_permanent();
+        if is_new_failure || must_report {
+            let failure = Some(to_failure(&cause, true));
+            let seen = Report::new(self.row.id, self.row.fence, Observed::Absent);
             self.send_report(Report { failure, ..seen }).await?;
         }
-        let known = if why.kind.is_permanent() && !self.awaited { BLOCKED } else { KNOWN };
-        Err(if is_news { why.to_string() } else { known.to_owned() })
+        let known =
+            if cause.kind.is_permanent() && !self.awaited { BLOCKED } else { KNOWN_FAILURE };
+        Err(if is_new_failure { cause.to_string() } else { known.to_owned() })
     }
 
     /// Whether the observation makes a failed action look complete. A missing machine does not prove that its other
     /// resources or pending requests are gone. A machine that is stopped after `Prepare` may have failed to be created.
-    const fn is_misled(&self, seen: Observed) -> bool {
+    const fn is_misleading(&self, seen: Observed) -> bool {
         matches!(
             (self.action, seen),
-            (Some(Action::Release | Action::SetAside), Observed::Absent)
+            (Some(Action::Release | Action::ReleaseKeepingDisks), Observed::Absent)
                 | (Some(Action::Prepare), Observed::Stopped(_))
         )
     }
@@ -184,7 +187,7 @@ mod tests {
     #[test]
     fn release_failure_is_reported_once_per_reason() {
         let locked = "VM 105 is locked, since 19:40 (conflict)";
-        for (told, kind, message, expected) in [
+        for (reported, kind, message, expected) in [
             (None, ErrorKind::Transient, "no answer", true),
             (
                 Some("no answer (transient)"),
@@ -197,8 +200,8 @@ mod tests {
             // A transient error does not replace the message about the lock.
             (Some(locked), ErrorKind::Transient, "no answer", false),
         ] {
-            let found = is_news(told, &DriverError::new(kind, message));
-            assert_eq!(found, expected, "{message} after {told:?}");
+            let found = is_new_failure(reported, &DriverError::new(kind, message));
+            assert_eq!(found, expected, "{message} after {reported:?}");
         }
     }
 
@@ -210,8 +213,8 @@ mod tests {
             (ErrorKind::Transient, true, false),
             (ErrorKind::Capacity, false, false),
         ] {
-            let told = told(&DriverError::new(kind, "full"), is_rented);
-            assert_eq!(told.refused, refused, "{kind:?}, rented: {is_rented}");
+            let failure = to_failure(&DriverError::new(kind, "full"), is_rented);
+            assert_eq!(failure.refused, refused, "{kind:?}, rented: {is_rented}");
         }
     }
 }

@@ -11,19 +11,19 @@ use domain::{
 use tokio::{sync::broadcast::error::RecvError, time::Instant};
 
 use super::{
-    ASK_AGAIN, HostState, INTERVAL, LOOK_AGAIN, PAUSE, RETRY, RETRY_BLOCKED, instance,
-    rented::BLOCKED,
+    HostState, INTERVAL, MIN_INTERVAL, PROVIDER_POLL_INTERVAL, RETRY_BLOCKED, RETRY_DELAY,
+    SHUTDOWN_INTERVAL, instance, rented::BLOCKED,
 };
 use crate::metrics;
 
 impl HostState {
     /// Queues the instances that have changed or whose timers have expired.
-    pub(super) fn gather(&mut self, state: &State) {
+    pub(super) fn queue_due(&mut self, state: &State) {
         let news = self.seen.and_then(|seen| {
             let events = state.events.after(seen).ok()?;
             Some(events.flat_map(|event| &event.changes).collect::<Vec<_>>())
         });
-        let here = self.tools.host.id;
+        let host = self.context.host.id;
         match news {
             Some(changes) => {
                 let vms = changes.into_iter().filter_map(|change| {
@@ -41,10 +41,10 @@ impl HostState {
                 });
                 // Changes usually come several per VM, so deduplicate.
                 let vms: BTreeSet<VmId> = vms.collect();
-                let instances = vms.into_iter().filter_map(|vm| state.instance_on(vm, here));
+                let instances = vms.into_iter().filter_map(|vm| state.instance_on(vm, host));
                 instances.for_each(|instance| self.ready.push(instance.id));
             }
-            None => state.instances_on(here).for_each(|instance| self.ready.push(instance.id)),
+            None => state.instances_on(host).for_each(|instance| self.ready.push(instance.id)),
         }
         self.seen = Some(state.revision());
         let now = Instant::now();
@@ -56,37 +56,39 @@ impl HostState {
 
     /// Schedules the next check of an instance whose action has ended with this reason.
     pub(super) fn reschedule(&mut self, instance: InstanceId, reason: Option<&str>) {
-        if reason.is_some_and(|why| why != instance::FINISHED) {
+        if reason.is_some_and(|cause| cause != instance::FINISHED) {
             // One timer for each instance: each further one would start its own endless series of attempts.
             self.due.retain(|(_, other)| *other != instance);
         }
         match reason {
             None | Some(instance::FINISHED) => self.ready.push(instance),
-            Some(instance::ASKED) => drop(self.due.insert((Instant::now() + ASK_AGAIN, instance))),
-            Some(instance::PENDING) => {
-                self.due.insert((Instant::now() + LOOK_AGAIN, instance));
+            Some(instance::SHUTDOWN_REQUESTED) => {
+                self.due.insert((Instant::now() + SHUTDOWN_INTERVAL, instance));
             }
-            Some(why) => {
+            Some(instance::PENDING) => {
+                self.due.insert((Instant::now() + PROVIDER_POLL_INTERVAL, instance));
+            }
+            Some(cause) => {
                 metrics::failed(instance::NAME);
-                if why != instance::KNOWN && why != BLOCKED {
-                    tracing::warn!(instance = %instance, why = why, "an action on an instance failed; retrying");
+                if cause != instance::KNOWN_FAILURE && cause != BLOCKED {
+                    tracing::warn!(instance = %instance, why = cause, "an action on an instance failed; retrying");
                 }
                 self.ready.remove(instance);
-                let delay = if why == BLOCKED { RETRY_BLOCKED } else { RETRY };
+                let delay = if cause == BLOCKED { RETRY_BLOCKED } else { RETRY_DELAY };
                 self.due.insert((Instant::now() + delay, instance));
             }
         }
     }
 
     /// Returns the time of the next pass if no event comes first.
-    pub(super) fn next_wake(&self, acts: bool) -> Instant {
+    pub(super) fn next_wake(&self, may_act: bool) -> Instant {
         let now = Instant::now();
-        if !self.working.is_empty() || !self.asking.is_empty() || self.volumes.removes() {
+        if !self.running.is_empty() || !self.probes.is_empty() || self.volumes.is_removing() {
             // Return soon, so that the actor can handle the exit messages of its children.
-            return now + PAUSE;
+            return now + MIN_INTERVAL;
         }
         // Without the lease, ignore the timers: another node may drive the host now.
-        if !acts || !self.asked.is_empty() || self.volumes.copies() {
+        if !may_act || !self.probed_at.is_empty() || self.volumes.is_copying() {
             return now + INTERVAL;
         }
         let due = self.due.first().map(|(at, _)| *at);
@@ -94,7 +96,7 @@ impl HostState {
     }
 
     /// Handles a change notification from the driver, or a lost one, by scheduling a sweep of all instances.
-    pub(super) fn note(&mut self, _: &Result<VmId, RecvError>) {
+    pub(super) fn on_driver_change(&mut self, _: &Result<VmId, RecvError>) {
         self.next_sweep = Instant::now();
     }
 }

@@ -13,13 +13,13 @@ pub(super) struct ShutdownGrace(BTreeMap<InstanceId, (u64, Instant)>);
 
 impl ShutdownGrace {
     /// Returns `Kill` for a shutdown whose grace period has expired, otherwise `action`.
-    pub(super) fn judge(&mut self, instance: InstanceId, action: Action) -> Action {
+    pub(super) fn escalate(&mut self, instance: InstanceId, action: Action) -> Action {
         let Action::Shutdown { since_ms, grace_ms } = action else {
             self.0.remove(&instance);
             return action;
         };
-        let asked = self.0.get(&instance).filter(|(since, _)| *since == since_ms);
-        match asked.map(|(_, at)| at.elapsed()) {
+        let requested = self.0.get(&instance).filter(|(since, _)| *since == since_ms);
+        match requested.map(|(_, at)| at.elapsed()) {
             Some(elapsed) if elapsed >= Duration::from_millis(grace_ms) => Action::Kill,
             Some(_) => action,
             None => {
@@ -52,13 +52,13 @@ mod tests {
             (1, ask(2), ask(2)),
             (9, ask(2), ask(2)),
             (1, ask(2), Action::Kill),
-            (0, Action::Rest, Action::Rest),
+            (0, Action::Idle, Action::Idle),
             (0, ask(2), ask(2)),
         ];
         let mut grace = ShutdownGrace::default();
         for (number, (seconds, wanted, done)) in steps.into_iter().enumerate() {
             tokio::time::advance(Duration::from_secs(seconds)).await;
-            assert_eq!(grace.judge(instance, wanted), done, "step {number}");
+            assert_eq!(grace.escalate(instance, wanted), done, "step {number}");
         }
     }
 }

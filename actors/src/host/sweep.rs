@@ -12,10 +12,12 @@ use domain::{
     instance::{Failure, Instance, Observed, Phase, Report, Role},
 };
 use drivers::Observation;
-use raft_store::until_turn;
+use raft_store::until_next_interval;
 use tokio::time::Instant;
 
-use super::{HostState, instance::within, machine_record, rented::taken_back, zone::goes};
+use super::{
+    HostState, instance::with_timeout, machine_record, rented::preemption, zone::is_deleting,
+};
 use crate::context::wall_ms;
 
 impl HostState {
@@ -23,55 +25,56 @@ impl HostState {
         if Instant::now() < self.next_sweep {
             return;
         }
-        self.next_sweep = Instant::now() + until_turn(self.sweep_interval(state), wall_ms());
-        let is_zone = self.tools.provider.is_some();
+        self.next_sweep =
+            Instant::now() + until_next_interval(self.sweep_interval(state), wall_ms());
+        let is_zone = self.context.provider.is_some();
         if !is_zone {
-            self.tell_pools(state).await;
-            self.tell_space(state).await;
+            self.report_pools(state).await;
+            self.report_space(state).await;
         }
-        machine_record::expect(&*self.tools.host.driver, state, self.tools.host.id);
-        self.tell_driver(state).await;
-        let observed = match within(self.tools.host.driver.observe_all()).await {
+        machine_record::expect_machines(&*self.context.host.driver, state, self.context.host.id);
+        self.report_capabilities(state).await;
+        let observed = match with_timeout(self.context.host.driver.observe_all()).await {
             Ok(observed) => observed,
             Err(error) => {
-                self.note_silence(&error);
-                tracing::warn!(host = %self.tools.host.name, %error, "cannot list the instances on the host; retrying");
+                self.record_list_failure(&error);
+                tracing::warn!(host = %self.context.host.name, %error, "cannot list the instances on the host; retrying");
                 return;
             }
         };
-        let mut unseen = observed.unseen;
+        let mut unseen = observed.errors;
         for (vm, error) in &unseen {
-            tracing::warn!(%vm, host = %self.tools.host.name, %error, "cannot inspect an instance; retrying");
+            tracing::warn!(%vm, host = %self.context.host.name, %error, "cannot inspect an instance; retrying");
         }
         let mut observed: BTreeMap<VmId, Observation> =
             observed.instances.into_iter().map(|seen| (seen.vm, seen)).collect();
         if is_zone {
-            self.tools.host.note_refusal(None);
-            self.look_for_missing(state, &mut observed, &mut unseen).await;
+            self.context.host.set_refusal(None);
+            self.look_up_missing(state, &mut observed, &mut unseen).await;
         }
-        let there = observed.keys().chain(unseen.keys()).copied().collect();
-        if !is_zone && self.has_lost_disks(state, &there).await {
-            tracing::error!(host = %self.tools.host.name, "the disks of the host's VMs are missing; check that their file system is mounted");
+        let present = observed.keys().chain(unseen.keys()).copied().collect();
+        if !is_zone && self.has_lost_disks(state, &present).await {
+            tracing::error!(host = %self.context.host.name, "the disks of the host's VMs are missing; check that their file system is mounted");
             return;
         }
         let mut reports = tokio::task::JoinSet::new();
-        for instance in state.instances_on(self.tools.host.id) {
+        for instance in state.instances_on(self.context.host.id) {
             // A running action reports its instance itself.
-            if self.working.contains_key(&instance.id) || unseen.contains_key(&instance.vm) {
+            if self.running.contains_key(&instance.id) || unseen.contains_key(&instance.vm) {
                 continue;
             }
-            if is_zone && goes(state, instance) {
+            if is_zone && is_deleting(state, instance) {
                 continue;
             }
-            let (driver, seen) = (&*self.tools.host.driver, observed.get(&instance.vm));
+            let (driver, seen) = (&*self.context.host.driver, observed.get(&instance.vm));
             let is_outdated =
                 seen.is_some() && machine_record::is_outdated(driver, state, instance);
             let record = || is_outdated.then(|| report_of(instance, seen));
             if let Some(report) = difference(instance, seen).or_else(record) {
-                let taken_back = taken_back(driver, instance, report.observed);
-                let report = Report { taken_back, ..report };
-                let report = machine_record::complete(driver, state, instance, report);
-                let reporter = self.tools.reporter.clone();
+                let preempted = preemption(driver, instance, report.observed);
+                let report = Report { preempted, ..report };
+                let report = machine_record::add_machine(driver, state, instance, report);
+                let reporter = self.context.reporter.clone();
                 reports.spawn(async move { reporter.report(report).await });
             }
         }
@@ -81,20 +84,20 @@ impl HostState {
             }
         }
         if is_zone {
-            return self.settle_unwanted(state).await;
+            return self.collect_garbage(state).await;
         }
-        let strays: Vec<_> =
+        let orphans: Vec<_> =
             observed.values().filter(|seen| !self.belongs_here(state, seen.vm)).collect();
-        self.settle_strays(&strays).await;
+        self.reconcile_orphans(&orphans).await;
     }
 
     /// Reports the pools that the host sees, if they differ from the state.
-    async fn tell_pools(&self, state: &State) {
+    async fn report_pools(&self, state: &State) {
         // Do not wait for a hanging file system.
-        const PATIENCE: Duration = Duration::from_secs(3);
-        let host = &self.tools.host;
+        const TIMEOUT: Duration = Duration::from_secs(3);
+        let host = &self.context.host;
         let Some(row) = state.hosts.get(&host.id) else { return };
-        let Ok(Ok(pools)) = tokio::time::timeout(PATIENCE, host.driver.pools()).await else {
+        let Ok(Ok(pools)) = tokio::time::timeout(TIMEOUT, host.driver.pools()).await else {
             tracing::warn!(host = %host.name, "cannot inspect the host's pools; retrying");
             return;
         };
@@ -102,54 +105,54 @@ impl HostState {
             return;
         }
         let command = HostCommand::Pools { host: host.id, fence: row.fence, pools };
-        if let Err(error) = self.tools.store.propose_as_node(Command::Host(command)).await {
+        if let Err(error) = self.context.store.propose_as_node(Command::Host(command)).await {
             tracing::debug!(host = %host.name, %error, "cannot report the host's pools");
         }
     }
 
     /// Reports disk usage if it differs from the state. At most once a minute, to ignore short-lived changes.
-    async fn tell_space(&mut self, state: &State) {
-        const PATIENCE: Duration = Duration::from_secs(3);
-        const PAUSE: Duration = Duration::from_secs(60);
-        let host = &self.tools.host;
+    async fn report_space(&mut self, state: &State) {
+        const TIMEOUT: Duration = Duration::from_secs(3);
+        const MIN_INTERVAL: Duration = Duration::from_secs(60);
+        let host = &self.context.host;
         let Some(row) = state.hosts.get(&host.id).filter(|_| state.has(Feature::DiskSpace)) else {
             return;
         };
-        if Instant::now() < self.next_word {
+        if Instant::now() < self.next_space_report {
             return;
         }
-        let Ok(Ok(seen)) = tokio::time::timeout(PATIENCE, host.driver.space()).await else {
+        let Ok(Ok(seen)) = tokio::time::timeout(TIMEOUT, host.driver.space()).await else {
             tracing::debug!(host = %host.name, "cannot get the disk usage from the host's driver");
             return;
         };
-        let space = state.news_of_space(row, seen);
+        let space = state.usage_to_report(row, seen);
         if space.is_empty() {
             return;
         }
         let command = HostCommand::Space { host: host.id, fence: row.fence, space };
-        if let Err(error) = self.tools.store.propose_as_node(Command::Host(command)).await {
+        if let Err(error) = self.context.store.propose_as_node(Command::Host(command)).await {
             tracing::debug!(host = %host.name, %error, "cannot report the host's disk usage");
             return;
         }
-        self.next_word = Instant::now() + PAUSE;
+        self.next_space_report = Instant::now() + MIN_INTERVAL;
     }
 
     /// Reports the CPUs that the host can give its guests and the capabilities that its driver lacks, if they differ
     /// from the state. Checked when the actor starts, and then every 10 minutes in case another hypervisor was
     /// installed.
-    async fn tell_driver(&mut self, state: &State) {
-        const PATIENCE: Duration = Duration::from_secs(5);
-        const PAUSE: Duration = Duration::from_secs(600);
-        let host = &self.tools.host;
+    async fn report_capabilities(&mut self, state: &State) {
+        const TIMEOUT: Duration = Duration::from_secs(5);
+        const MIN_INTERVAL: Duration = Duration::from_secs(600);
+        let host = &self.context.host;
         let Some(row) = state.hosts.get(&host.id).filter(|_| state.has(Feature::Capabilities))
         else {
             return;
         };
-        if Instant::now() < self.next_look {
+        if Instant::now() < self.next_driver_check {
             return;
         }
         let both = async { tokio::try_join!(host.driver.cpus(), host.driver.lacks()) };
-        let Ok(Ok((cpus, lacks))) = tokio::time::timeout(PATIENCE, both).await else {
+        let Ok(Ok((cpus, lacks))) = tokio::time::timeout(TIMEOUT, both).await else {
             tracing::debug!(host = %host.name, "cannot get the capabilities of the host's driver");
             return;
         };
@@ -158,16 +161,16 @@ impl HostState {
         let lacks =
             (lacks != row.lacks).then_some(HostCommand::Capabilities { host: id, fence, lacks });
         for command in [cpus, lacks].into_iter().flatten() {
-            if let Err(error) = self.tools.store.propose_as_node(Command::Host(command)).await {
+            if let Err(error) = self.context.store.propose_as_node(Command::Host(command)).await {
                 tracing::debug!(host = %host.name, %error, "cannot report the capabilities of the host's driver");
                 return;
             }
         }
-        self.next_look = Instant::now() + PAUSE;
+        self.next_driver_check = Instant::now() + MIN_INTERVAL;
     }
 
     pub(super) fn belongs_here(&self, state: &State, vm: VmId) -> bool {
-        state.instance_on(vm, self.tools.host.id).is_some()
+        state.instance_on(vm, self.context.host.id).is_some()
     }
 }
 
@@ -198,11 +201,11 @@ fn report_of(row: &Instance, seen: Option<&Observation>) -> Report {
         starts: seen.map_or(0, |seen| seen.starts),
         changes: seen.map_or(0, |seen| seen.changes),
         frozen: seen.map_or(Layer::FIRST, |seen| seen.frozen),
-        failure: seen.and_then(Observation::standstill).map(|message| Failure {
+        failure: seen.and_then(Observation::halt_message).map(|message| Failure {
             permanent: false,
             message,
             refused: false,
         }),
-        ..Report::seen(row.id, row.fence, observed)
+        ..Report::new(row.id, row.fence, observed)
     }
 }

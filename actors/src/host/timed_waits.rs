@@ -37,15 +37,15 @@ mod tests {
     async fn wait_ends_by_local_time_without_a_log_entry() {
         let instance = InstanceId::from_untyped_uuid(uuid::Uuid::from_u128(1));
         // Time elapsed of a 900 ms wait, the state's lease time, and the expected lease time for the instance.
-        for (after_ms, told_ms, late_ms) in
+        for (after_ms, state_ms, expected_ms) in
             [(0, 5_000, 5_000), (899, 5_100, 5_100), (900, 5_100, 5_900), (900, 6_000, 6_000)]
         {
             let mut waits = TimedWaits::default();
             let at = waits.begin(instance, 5_000, 5_900);
             assert_eq!(at - Instant::now(), Duration::from_millis(900));
             tokio::time::advance(Duration::from_millis(after_ms)).await;
-            assert_eq!(waits.end(instance, told_ms), late_ms, "after {after_ms} ms");
-            assert_eq!(waits.end(instance, told_ms), told_ms, "the wait has ended");
+            assert_eq!(waits.end(instance, state_ms), expected_ms, "after {after_ms} ms");
+            assert_eq!(waits.end(instance, state_ms), state_ms, "the wait has ended");
         }
     }
 }

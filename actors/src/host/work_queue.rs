@@ -8,24 +8,24 @@ use domain::id::InstanceId;
 #[derive(Debug, Default)]
 pub(super) struct WorkQueue {
     order: VecDeque<InstanceId>,
-    waits: BTreeSet<InstanceId>,
+    queued: BTreeSet<InstanceId>,
 }
 
 impl WorkQueue {
     pub(super) fn push(&mut self, instance: InstanceId) {
-        if self.waits.insert(instance) {
+        if self.queued.insert(instance) {
             self.order.push_back(instance);
         }
     }
 
     pub(super) fn pop(&mut self) -> Option<InstanceId> {
         let next = self.order.pop_front()?;
-        self.waits.remove(&next);
+        self.queued.remove(&next);
         Some(next)
     }
 
     pub(super) fn remove(&mut self, instance: InstanceId) {
-        if self.waits.remove(&instance) {
+        if self.queued.remove(&instance) {
             self.order.retain(|waiting| *waiting != instance);
         }
     }

@@ -19,22 +19,22 @@ use crate::context::{FencingAgent, NodeContext};
 const RETRY_MIN: Duration = Duration::from_secs(2);
 const RETRY_MAX: Duration = Duration::from_secs(60);
 /// A host whose lease was not renewed for this long counts as unreachable, ms.
-const BEATS_MISSED_MS: u64 = 1_500;
+const UNREACHABLE_AFTER_MS: u64 = 1_500;
 /// Bytes of a failed agent's stderr that are kept.
-const SAID_BYTES_MAX: usize = 500;
+const STDERR_BYTES_MAX: usize = 500;
 
 /// The unreachable hosts, and the last run of each one's agent.
 #[derive(Default)]
 pub(super) struct Fencers {
     /// Since when this leader itself has seen each host unreachable. The state may describe an outage that is long
     /// over, as after a cold start of the cluster.
-    silent: BTreeMap<HostId, Instant>,
-    sent: BTreeMap<HostId, Sent>,
+    unreachable: BTreeMap<HostId, Instant>,
+    last_run: BTreeMap<HostId, AgentRun>,
 }
 
-struct Sent {
+struct AgentRun {
     work: JoinHandle<()>,
-    times: u32,
+    retries: u32,
     at: Instant,
 }
 
@@ -46,57 +46,60 @@ impl Fencers {
         for agent in context.agents.iter() {
             let Some(host) = view.state.host_named(&agent.host) else { continue };
             // If the host's node responds, the machine is not off, whatever delays its lease.
-            let answers = followers
+            let responds = followers
                 .get(&host.node)
-                .and_then(|follower| follower.silent_ms)
-                .is_some_and(|silent_ms| silent_ms < BEATS_MISSED_MS);
+                .and_then(|follower| follower.last_contact_ms)
+                .is_some_and(|silent_ms| silent_ms < UNREACHABLE_AFTER_MS);
             let is_local = context.hosts.iter().any(|local| local.id == host.id);
-            if answers || is_local || !is_due(&view.state, host) {
-                self.silent.remove(&host.id);
-                self.sent.remove(&host.id);
+            if responds || is_local || !is_due(&view.state, host) {
+                self.unreachable.remove(&host.id);
+                self.last_run.remove(&host.id);
                 continue;
             }
-            let patience_ms = view.state.setting(Key::FencingAfterMs) - BEATS_MISSED_MS;
-            let patience = Duration::from_millis(patience_ms);
-            let since = *self.silent.entry(host.id).or_insert_with(Instant::now);
-            if since.elapsed() < patience {
+            let timeout_ms = view.state.setting(Key::FencingAfterMs) - UNREACHABLE_AFTER_MS;
+            let timeout = Duration::from_millis(timeout_ms);
+            let since = *self.unreachable.entry(host.id).or_insert_with(Instant::now);
+            if since.elapsed() < timeout {
                 continue;
             }
-            let times = match self.sent.get(&host.id) {
-                Some(sent) if !sent.work.is_finished() || sent.at.elapsed() < pause(sent.times) => {
+            let retries = match self.last_run.get(&host.id) {
+                Some(last_run)
+                    if !last_run.work.is_finished()
+                        || last_run.at.elapsed() < retry_delay(last_run.retries) =>
+                {
                     continue;
                 }
-                Some(sent) => sent.times.saturating_add(1),
+                Some(last_run) => last_run.retries.saturating_add(1),
                 None => 0,
             };
             let work = tokio::spawn(fence(store.clone(), agent.clone(), Host::clone(host)));
-            self.sent.insert(host.id, Sent { work, times, at: Instant::now() });
+            self.last_run.insert(host.id, AgentRun { work, retries, at: Instant::now() });
         }
     }
 }
 
-fn pause(times: u32) -> Duration {
-    (RETRY_MIN * 2_u32.saturating_pow(times.min(8))).min(RETRY_MAX)
+fn retry_delay(retries: u32) -> Duration {
+    (RETRY_MIN * 2_u32.saturating_pow(retries.min(8))).min(RETRY_MAX)
 }
 
 /// Whether a host is unreachable and a VM is waiting to fail over from it. A host with an announced absence is waited
 /// for. A host without a lease in this epoch is left to admins.
 fn is_due(state: &State, host: &Host) -> bool {
-    let silent = match (host.status, state.leases.get(&host.id)) {
+    let unreachable = match (host.status, state.leases.get(&host.id)) {
         (Status::Lost, _) => true,
         (Status::Ready, Some(lease)) => {
-            state.now_ms > lease.at_ms + BEATS_MISSED_MS
+            state.now_ms > lease.at_ms + UNREACHABLE_AFTER_MS
                 && lease.away_until_ms(state.now_ms).is_none()
         }
         (Status::Ready, None) | (Status::Unattended, _) => false,
     };
     let known = |evidence: Evidence| evidence > Evidence::Guard;
-    silent
+    unreachable
         && host.fence.epoch() == state.epoch
         && !host.ended().is_some_and(known)
         && state.instances_on(host.id).any(|instance| {
             let wants = state.vms.get(&instance.vm).is_some_and(|vm| {
-                vm.spec.failover.goes_elsewhere()
+                vm.spec.failover.is_enabled()
                     && matches!(vm.desired, Desired::Running | Desired::Paused)
             });
             let active =
@@ -121,8 +124,8 @@ async fn fence(store: Store, agent: FencingAgent, host: Host) {
         return;
     }
     tracing::warn!(host = %host.name, program = %agent.program.display(), "the host is unreachable; powering it off with its fencing agent");
-    if let Err(why) = run(&agent).await {
-        tracing::error!(host = %host.name, why = why, "the fencing agent failed; retrying");
+    if let Err(reason) = run(&agent).await {
+        tracing::error!(host = %host.name, why = reason, "the fencing agent failed; retrying");
         return;
     }
     let command = HostCommand::PoweredOff { host: host.id, boot, fence: host.fence };
@@ -152,6 +155,6 @@ async fn run(agent: &FencingAgent) -> Result<(), String> {
     if output.status.success() {
         return Ok(());
     }
-    let said = String::from_utf8_lossy(&output.stderr).trim().to_owned();
-    Err(format!("{}: {}", output.status, domain::limit::clip_to(&said, SAID_BYTES_MAX)))
+    let stderr = String::from_utf8_lossy(&output.stderr).trim().to_owned();
+    Err(format!("{}: {}", output.status, domain::limit::clip_to(&stderr, STDERR_BYTES_MAX)))
 }

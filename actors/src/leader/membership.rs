@@ -13,9 +13,9 @@ use raft_store::{Status, Store};
 const LAG_MAX: u64 = 1_000;
 /// How long a learner must stay caught up before it is promoted: longer than an outage can go unnoticed. Until then the
 /// cluster tolerates fewer failures.
-const STEADY: Duration = Duration::from_secs(2);
+const STEADY_AFTER: Duration = Duration::from_secs(2);
 /// A peer that has not responded for this long is not steady, ms.
-const SILENCE_MS_MAX: u64 = 1_000;
+const UNREACHABLE_AFTER_MS: u64 = 1_000;
 
 /// A change of the Raft membership.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -44,7 +44,7 @@ pub struct Group {
     /// Followers that have been caught up and reachable for at least 2 s.
     pub steady: BTreeSet<NodeId>,
     /// Followers that responded within the last second.
-    pub heard: BTreeSet<NodeId>,
+    pub reachable: BTreeSet<NodeId>,
     /// Voters that have been unreachable for longer than the grace period.
     pub lost: BTreeSet<NodeId>,
     /// The setting `voters-max`.
@@ -57,8 +57,9 @@ pub struct Group {
 pub fn next_change(group: &Group) -> Option<Change> {
     due_change(group).filter(|change| match change {
         Change::Voters(voters) => {
-            let there = |node: &&NodeId| **node == group.me || group.heard.contains(node);
-            2 * voters.iter().filter(there).count() > voters.len()
+            let is_reachable =
+                |node: &&NodeId| **node == group.me || group.reachable.contains(node);
+            2 * voters.iter().filter(is_reachable).count() > voters.len()
         }
         Change::Add(_) | Change::Remove(_) | Change::StepDown(_) => true,
     })
@@ -69,15 +70,15 @@ fn due_change(group: &Group) -> Option<Change> {
     if let Some(node) = group.members.iter().find(|node| !known(node)) {
         return Some(Change::Add(*node));
     }
-    let expelled = |node: &&NodeId| !group.members.contains(node);
-    if let Some(node) = group.learners.iter().find(expelled) {
+    let is_removed = |node: &&NodeId| !group.members.contains(node);
+    if let Some(node) = group.learners.iter().find(is_removed) {
         return Some(Change::Remove(*node));
     }
     let swap = |gone: Option<&NodeId>, new: Option<&NodeId>| {
         let stay = group.voters.iter().filter(|node| Some(*node) != gone);
         Some(Change::Voters(stay.chain(new).copied().collect()))
     };
-    if let Some(node) = group.voters.iter().find(expelled) {
+    if let Some(node) = group.voters.iter().find(is_removed) {
         if *node == group.me {
             return group.steady.intersection(&group.voters).next().map(|to| Change::StepDown(*to));
         }
@@ -87,9 +88,9 @@ fn due_change(group: &Group) -> Option<Change> {
     if group.voters.len() > group.voters_max {
         // Demote lost voters first, and never the leader.
         let others = || group.voters.iter().filter(|node| **node != group.me);
-        let least =
+        let demoted =
             others().find(|node| group.lost.contains(node)).or_else(|| others().next_back())?;
-        return swap(Some(least), None);
+        return swap(Some(demoted), None);
     }
     let spare = spare?;
     if group.voters.len() < group.voters_max {
@@ -103,7 +104,7 @@ fn due_change(group: &Group) -> Option<Change> {
 #[derive(Default)]
 pub(crate) struct Observer {
     steady_since: BTreeMap<NodeId, Instant>,
-    silent_since: BTreeMap<NodeId, Instant>,
+    unreachable_since: BTreeMap<NodeId, Instant>,
 }
 
 impl Observer {
@@ -116,7 +117,7 @@ impl Observer {
         let unfinished = status.unfinished.clone().map(Change::Voters);
         let Some(change) = unfinished.or_else(|| next_change(&group)) else { return };
         let address = |node| view.state.nodes.get(&node).map(|row| row.peer_address.clone());
-        let made = match &change {
+        let result = match &change {
             Change::Add(node) => match address(*node) {
                 Some(address) => store.add_learner(*node, &address).await,
                 None => return,
@@ -125,7 +126,7 @@ impl Observer {
             Change::Remove(node) => store.remove_peer(*node).await,
             Change::StepDown(to) => store.transfer_leader(*to).await,
         };
-        match made {
+        match result {
             Ok(()) => tracing::info!(?change, "the Raft membership was changed"),
             Err(error) => {
                 tracing::warn!(?change, %error, "cannot change the Raft membership; retrying")
@@ -137,21 +138,21 @@ impl Observer {
         let now = Instant::now();
         for (node, follower) in &status.followers {
             let matched = follower.matched.map_or(0, |at| at.index);
-            let near = matched + LAG_MAX >= status.last_index.unwrap_or(0);
-            let heard = follower.silent_ms.is_some_and(|ms| ms <= SILENCE_MS_MAX);
-            if near && heard {
+            let is_caught_up = matched + LAG_MAX >= status.last_index.unwrap_or(0);
+            let reachable = follower.last_contact_ms.is_some_and(|ms| ms <= UNREACHABLE_AFTER_MS);
+            if is_caught_up && reachable {
                 self.steady_since.entry(*node).or_insert(now);
             } else {
                 self.steady_since.remove(node);
             }
-            if heard {
-                self.silent_since.remove(node);
+            if reachable {
+                self.unreachable_since.remove(node);
             } else {
-                self.silent_since.entry(*node).or_insert(now);
+                self.unreachable_since.entry(*node).or_insert(now);
             }
         }
         self.steady_since.retain(|node, _| status.followers.contains_key(node));
-        self.silent_since.retain(|node, _| status.followers.contains_key(node));
+        self.unreachable_since.retain(|node, _| status.followers.contains_key(node));
     }
 
     fn group(&self, status: &Status, state: &State) -> Group {
@@ -160,15 +161,15 @@ impl Observer {
             let past = since.iter().filter(|(_, since)| since.elapsed() >= than);
             past.map(|(node, _)| *node).collect::<BTreeSet<_>>()
         };
-        let lost = longer(&self.silent_since, grace);
-        let is_heard = |node: &&NodeId| !self.silent_since.contains_key(*node);
+        let lost = longer(&self.unreachable_since, grace);
+        let is_reachable = |node: &&NodeId| !self.unreachable_since.contains_key(*node);
         Group {
             me: status.node,
             members: state.nodes.keys().copied().collect(),
             voters: status.voters.clone(),
             learners: status.learners.clone(),
-            steady: longer(&self.steady_since, STEADY),
-            heard: status.followers.keys().filter(is_heard).copied().collect(),
+            steady: longer(&self.steady_since, STEADY_AFTER),
+            reachable: status.followers.keys().filter(is_reachable).copied().collect(),
             lost: lost.intersection(&status.voters).copied().collect(),
             voters_max: usize::try_from(state.setting(Key::VotersMax)).unwrap_or(1),
         }
@@ -213,10 +214,10 @@ mod tests {
             (&[1, 2, 3, 4], &[1, 2, 3, 4], &[], &[2, 3, 4], &[], voters(&[1, 2, 3])),
         ];
         for (members, voting, learners, steady, lost, expected) in table {
-            let heard = voting.iter().chain(*learners).filter(|node| !lost.contains(node));
+            let reachable = voting.iter().chain(*learners).filter(|node| !lost.contains(node));
             let group = Group {
                 me: 1,
-                heard: heard.copied().collect(),
+                reachable: reachable.copied().collect(),
                 members: set(members),
                 voters: set(voting),
                 learners: set(learners),
@@ -241,11 +242,12 @@ mod tests {
             (&[1, 2, 3, 4, 5], 5, &[3, 4, 5], true),
             (&[1, 2], 2, &[], true),
         ];
-        for (voting, removed, heard, changes) in table {
+        for (voting, removed, reachable, changes) in table {
             let voters = set(voting);
             let members = voters.iter().copied().filter(|node| node != removed).collect();
-            let heard = set(heard);
-            let group = Group { me: 1, members, voters, heard, voters_max: 5, ..Group::default() };
+            let reachable = set(reachable);
+            let group =
+                Group { me: 1, members, voters, reachable, voters_max: 5, ..Group::default() };
             assert_eq!(next_change(&group).is_some(), *changes, "{group:?}");
         }
     }

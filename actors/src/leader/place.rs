@@ -41,21 +41,21 @@ impl Placer {
         let state = for_planning(store);
         self.explains |= explain;
         let waits = state.unplaced().next().is_some();
-        let looks = waits && Instant::now() >= self.next;
+        let is_due = waits && Instant::now() >= self.next;
         self.placed = 0;
-        if looks {
+        if is_due {
             let plan = self.plan(state.clone()).await;
             self.placed = plan.placed.len();
             let explain = std::mem::take(&mut self.explains);
             propose(store, &state, plan, InstanceCommand::Place, explain).await;
         }
-        others(store, &state, explain).await;
-        (waits && !looks).then_some(self.next)
+        plan_moves(store, &state, explain).await;
+        (waits && !is_due).then_some(self.next)
     }
 
     /// Returns the least time between two passes, so that changes are batched. The first change is handled at once.
     /// Each placement, and each report that follows it, delays the writes that clients wait for.
-    pub(super) fn pause(&self) -> Duration {
+    pub(super) fn min_interval(&self) -> Duration {
         /// More than this arrive between two passes only from clients that do not wait for their VMs.
         const FEW: usize = 16;
         match self.placed {
@@ -77,7 +77,7 @@ impl Placer {
             Err(_) => Placement::default(),
         });
         let found = (plan.placed.len(), plan.unplaceable.len());
-        self.next = Instant::now() + rest(begun.elapsed(), found);
+        self.next = Instant::now() + delay_after(begun.elapsed(), found);
         plan
     }
 }
@@ -91,7 +91,7 @@ fn for_planning(store: &Store) -> State {
     for host in view.state.hosts.values() {
         let follower = followers.get(&host.node).filter(|_| host.node != store.node());
         let is_unreachable =
-            follower.is_some_and(|it| it.silent_ms.is_none_or(|ms| ms > UNREACHABLE_MS));
+            follower.is_some_and(|it| it.last_contact_ms.is_none_or(|ms| ms > UNREACHABLE_MS));
         let is_away = || view.state.away_for_ms(host.id).is_some();
         if is_unreachable && host.machine().is_some() && host.is_reachable() && !is_away() {
             let lost = Host { status: Status::Lost, ..Host::clone(host) };
@@ -103,14 +103,14 @@ fn for_planning(store: &Store) -> State {
 
 /// Returns the delay before the next plan, given the last one's duration and its numbers of placed and unplaceable VMs.
 /// Unplaceable VMs get about a tenth of the time. At most 1 s.
-fn rest(took: Duration, (placed, hopeless): (usize, usize)) -> Duration {
+fn delay_after(took: Duration, (placed, unplaceable): (usize, usize)) -> Duration {
     const TIMES: f64 = 9.0;
     const LONGEST: Duration = Duration::from_secs(1);
-    took.mul_f64(TIMES * hopeless as f64 / (placed + hopeless).max(1) as f64).min(LONGEST)
+    took.mul_f64(TIMES * unplaceable as f64 / (placed + unplaceable).max(1) as f64).min(LONGEST)
 }
 
 /// Plans failovers, drains and migration targets.
-async fn others(store: &Store, state: &State, explain: bool) {
+async fn plan_moves(store: &Store, state: &State, explain: bool) {
     relocate(store, state, explain).await;
     if explain {
         evacuate(store, state).await;
@@ -126,7 +126,7 @@ async fn relocate(store: &Store, state: &State, explain: bool) {
     let mut plan = planner::place::failover(state);
     let rows: Vec<_> = plan.placed.drain(..).map(|(vm, _)| (vm, operation())).collect();
     for rows in rows.chunks(limit::BATCH_MAX) {
-        let command = Command::Instance(InstanceCommand::Relocate(rows.to_vec()));
+        let command = Command::Instance(InstanceCommand::FailOver(rows.to_vec()));
         if let Err(error) = store.propose_as_node(command).await {
             tracing::debug!(%error, "cannot commit a failover");
         }
@@ -143,12 +143,13 @@ async fn evacuate(store: &Store, state: &State) {
     let workers = usize::try_from(state.workers(Class::Migrations)).unwrap_or(usize::MAX);
     // Migrations requested by users do not count, so they cannot block a drain. The queue is ordered by priority.
     let ours = |operation: &&Arc<Operation>| matches!(operation.author, Principal::Node(_));
-    let room = (2 * workers).saturating_sub(state.waiting(Class::Migrations).filter(ours).count());
-    let leavers = planner::place::leavers(state, room.min(limit::BATCH_MAX));
-    if leavers.is_empty() {
+    let free_slots =
+        (2 * workers).saturating_sub(state.waiting(Class::Migrations).filter(ours).count());
+    let vms = planner::place::next_evacuations(state, free_slots.min(limit::BATCH_MAX));
+    if vms.is_empty() {
         return;
     }
-    let rows = leavers.into_iter().map(|vm| (vm, operation())).collect();
+    let rows = vms.into_iter().map(|vm| (vm, operation())).collect();
     if let Err(error) =
         store.propose_as_node(Command::Instance(InstanceCommand::Evacuate(rows))).await
     {
@@ -160,7 +161,7 @@ async fn propose(
     store: &Store,
     state: &State,
     plan: Placement,
-    how: fn(Vec<Place>) -> InstanceCommand,
+    to_command: fn(Vec<Place>) -> InstanceCommand,
     explain: bool,
 ) {
     if !plan.placed.is_empty() {
@@ -168,20 +169,22 @@ async fn propose(
             let instance = InstanceId::from_untyped_uuid(uuid::Uuid::now_v7());
             Place { vm, instance, host }
         });
-        if let Err(error) = store.propose_as_node(Command::Instance(how(rows.collect()))).await {
+        if let Err(error) =
+            store.propose_as_node(Command::Instance(to_command(rows.collect()))).await
+        {
             tracing::debug!(%error, "cannot commit a placement");
         }
     }
-    let news: BTreeMap<_, _> = plan
+    let changed: BTreeMap<_, _> = plan
         .unplaceable
         .into_iter()
-        .filter(|(vm, reason)| why(state, *vm) != Some(&*limit::clip(reason)))
+        .filter(|(vm, reason)| recorded_reason(state, *vm) != Some(&*limit::clip(reason)))
         // The rest are recorded in later passes.
         .take(limit::BATCH_MAX)
         .map(|(vm, reason)| (vm, reason.to_string()))
         .collect();
-    if explain && !news.is_empty() {
-        let command = Command::Vm(VmCommand::Unplaceable(news));
+    if explain && !changed.is_empty() {
+        let command = Command::Vm(VmCommand::Unplaceable(changed));
         if let Err(error) = store.propose_as_node(command).await {
             tracing::debug!(%error, "cannot record why VMs are unplaceable");
         }
@@ -189,7 +192,7 @@ async fn propose(
 }
 
 /// Returns the recorded reason why a VM is unplaceable.
-fn why(state: &State, vm: VmId) -> Option<&str> {
+fn recorded_reason(state: &State, vm: VmId) -> Option<&str> {
     match state.migration_of(vm) {
         Some((operation, _)) => Some(&operation.message),
         None => state.vms.get(&vm)?.placement_failure.as_deref(),
@@ -203,7 +206,7 @@ mod tests {
     #[test]
     fn only_unplaceable_vms_delay_the_next_plan() {
         // Duration of the plan, placed VMs, unplaceable VMs, and the expected delay.
-        for (took_ms, placed, hopeless, ms) in [
+        for (took_ms, placed, unplaceable, ms) in [
             (10, 0, 0, 0),
             (10, 1, 0, 0),
             (10, 1_024, 0, 0),
@@ -212,8 +215,8 @@ mod tests {
             (10, 50, 50, 45),
             (2_000, 0, 100_000, 1_000),
         ] {
-            let rests = rest(Duration::from_millis(took_ms), (placed, hopeless));
-            assert_eq!(rests, Duration::from_millis(ms), "{placed} placed, {hopeless} not");
+            let delay = delay_after(Duration::from_millis(took_ms), (placed, unplaceable));
+            assert_eq!(delay, Duration::from_millis(ms), "{placed} placed, {unplaceable} not");
         }
     }
 }

@@ -6,7 +6,7 @@ use domain::{
     Feature,
     envelope::Command,
     id::HostId,
-    instance::{Instance, InstanceCommand, Phase, Reached, Role},
+    instance::{AddressReport, Instance, InstanceCommand, Phase, Role},
     limit,
 };
 use futures_util::{StreamExt, stream};
@@ -14,19 +14,19 @@ use raft_store::Store;
 
 use crate::{
     context::{LocalHost, NodeContext},
-    errands::Errands,
-    host::guarding,
+    host::host_guard,
     periodic::PeriodicTask,
+    task_set::TaskSet,
 };
 
 /// Guests with known addresses are polled once in this many runs, the others in every run.
-const SELDOM: u64 = 6;
+const FULL_POLL_EVERY: u64 = 6;
 
 #[derive(Default)]
 pub(super) struct Addresses {
-    turns: u64,
+    runs: u64,
     /// One task per host, so that an unresponsive provider delays no other host.
-    errands: Errands<HostId, ()>,
+    tasks: TaskSet<HostId, ()>,
 }
 
 impl PeriodicTask for Addresses {
@@ -39,11 +39,11 @@ impl PeriodicTask for Addresses {
         if !state.has(Feature::GuestAddresses) {
             return;
         }
-        let all = self.turns.is_multiple_of(SELDOM);
-        self.turns += 1;
-        self.errands.ended().await;
-        for host in context.driven() {
-            if guarding::held(&context.store, &state, &host).is_none() {
+        let all = self.runs.is_multiple_of(FULL_POLL_EVERY);
+        self.runs += 1;
+        self.tasks.finished().await;
+        for host in context.driven_hosts() {
+            if host_guard::held(&context.store, &state, &host).is_none() {
                 continue;
             }
             let here = state.instances_on(host.id).filter(|instance| has_network(instance));
@@ -51,16 +51,16 @@ impl PeriodicTask for Addresses {
             let guests: Vec<_> = wanted.cloned().collect();
             if !guests.is_empty() {
                 let store = context.store.clone();
-                self.errands
-                    .begin(host.id, async move { tell(&store, find(&host, guests).await).await });
+                self.tasks
+                    .spawn(host.id, async move { report(&store, find(&host, guests).await).await });
             }
         }
     }
 }
 
-async fn tell(store: &Store, found: Vec<Reached>) {
+async fn report(store: &Store, found: Vec<AddressReport>) {
     for rows in found.chunks(limit::BATCH_MAX) {
-        let command = Command::Instance(InstanceCommand::Reached(rows.to_vec()));
+        let command = Command::Instance(InstanceCommand::Addresses(rows.to_vec()));
         if let Err(error) = store.propose_as_node(command).await {
             tracing::debug!(%error, "cannot report the guests' addresses");
         }
@@ -74,17 +74,17 @@ fn has_network(instance: &Instance) -> bool {
 }
 
 /// Polls a host's driver, and returns the addresses that have changed.
-async fn find(host: &LocalHost, guests: Vec<Arc<Instance>>) -> Vec<Reached> {
+async fn find(host: &LocalHost, guests: Vec<Arc<Instance>>) -> Vec<AddressReport> {
     /// Concurrent driver calls.
     const PARALLEL: usize = 8;
     /// Timeout of a driver call. The driver itself waits 5 s for a hanging guest agent.
     const TIMEOUT: Duration = Duration::from_secs(15);
-    let asked = stream::iter(guests).map(|instance| async move {
-        let answer = tokio::time::timeout(TIMEOUT, host.driver.addresses(instance.vm)).await;
-        let mut addresses = answer.ok()?.ok()?;
+    let polls = stream::iter(guests).map(|instance| async move {
+        let response = tokio::time::timeout(TIMEOUT, host.driver.addresses(instance.vm)).await;
+        let mut addresses = response.ok()?.ok()?;
         addresses.truncate(limit::ADDRESSES_MAX);
-        let row = Reached { instance: instance.id, fence: instance.fence, addresses };
+        let row = AddressReport { instance: instance.id, fence: instance.fence, addresses };
         (row.addresses != instance.addresses).then_some(row)
     });
-    asked.buffer_unordered(PARALLEL).filter_map(|row| async move { row }).collect().await
+    polls.buffer_unordered(PARALLEL).filter_map(|row| async move { row }).collect().await
 }

@@ -10,7 +10,7 @@ use std::{
 
 use domain::{
     Feature, State,
-    alert::{Alert, AlertCommand, AlertKey, AlertState, Notice, Told, Voters},
+    alert::{Alert, AlertCommand, AlertKey, AlertState, Notification, NotifiedState, VoterHealth},
     envelope::Command,
     id::{NodeId, OperationId},
     operation::Class,
@@ -23,7 +23,7 @@ use tokio::{task::JoinHandle, time::Instant};
 use self::payload::Payload;
 use crate::{
     context::{NodeContext, Receiver, ReceiverKind, wall_ms},
-    periodic::{On, PeriodicTask},
+    periodic::{PeriodicTask, RunsOn},
 };
 
 /// Timeout of a request to a receiver.
@@ -32,23 +32,23 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 const RETRY_MIN: Duration = Duration::from_secs(2);
 const RETRY_MAX: Duration = Duration::from_secs(60);
 /// Refresh interval. Alertmanager resolves alerts that are not sent again.
-const REPEAT: Duration = Duration::from_secs(60);
+const REFRESH_INTERVAL: Duration = Duration::from_secs(60);
 /// How long Alertmanager keeps an alert firing without a refresh.
 const ALERT_TTL: Duration = Duration::from_secs(300);
 /// A voter that has not responded for this long is reported as unreachable, ms.
-const SILENCE_MS_MAX: u64 = 5_000;
+const UNREACHABLE_AFTER_MS: u64 = 5_000;
 
 #[derive(Default)]
 pub(super) struct Alerts {
-    under_way: BTreeMap<OperationId, Telling>,
-    heard: LastDelivered,
-    repeating: Option<JoinHandle<()>>,
-    next_repeat: Option<Instant>,
+    deliveries: BTreeMap<OperationId, Delivery>,
+    delivered: LastDelivered,
+    refreshing: Option<JoinHandle<()>>,
+    next_refresh: Option<Instant>,
 }
 
-struct Telling {
+struct Delivery {
     work: JoinHandle<()>,
-    times: u32,
+    retries: u32,
     at: Instant,
 }
 
@@ -58,15 +58,15 @@ type LastDelivered = Arc<Mutex<BTreeMap<(usize, AlertKey), (AlertState, u64)>>>;
 
 impl Drop for Alerts {
     fn drop(&mut self) {
-        let deliveries = self.under_way.values().map(|telling| &telling.work);
-        deliveries.chain(&self.repeating).for_each(JoinHandle::abort);
+        let deliveries = self.deliveries.values().map(|delivery| &delivery.work);
+        deliveries.chain(&self.refreshing).for_each(JoinHandle::abort);
     }
 }
 
 impl PeriodicTask for Alerts {
     const NAME: &str = "alerts";
     const EVERY: Duration = Duration::from_secs(1);
-    const ON: On = On::Leader;
+    const ON: RunsOn = RunsOn::Leader;
 
     /// Starts deliveries without waiting for them.
     async fn run(&mut self, context: &NodeContext) {
@@ -78,85 +78,90 @@ impl PeriodicTask for Alerts {
             voters.needed.clear();
         }
         if state.voters.as_ref() != Some(&voters) {
-            let Voters { silent, losable, needed } = voters;
-            propose(store, AlertCommand::Voters { silent, losable, needed }).await;
+            let VoterHealth { unreachable, failure_tolerance, needed } = voters;
+            propose(store, AlertCommand::Voters { unreachable, failure_tolerance, needed }).await;
         }
         if context.receivers.is_empty() {
             return;
         }
-        let news = state.news(wall_ms());
-        if !news.is_empty() {
+        let pending = state.alerts_to_notify(wall_ms());
+        if !pending.is_empty() {
             let operation = OperationId::from_untyped_uuid(uuid::Uuid::now_v7());
-            propose(store, AlertCommand::Notify { operation, alerts: news }).await;
+            propose(store, AlertCommand::Notify { operation, alerts: pending }).await;
         }
-        if state.busy(Class::MonitoringAlerts) > 0 {
-            let notices: Vec<Notice> = state.notices().collect();
-            self.under_way.retain(|id, _| notices.iter().any(|notice| notice.operation == *id));
-            let mut heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
-            heard.retain(|(_, alert), _| state.alerts.contains_key(alert));
-            drop(heard);
-            for notice in notices {
-                self.notify(context, state, notice);
+        if state.busy_workers(Class::MonitoringAlerts) > 0 {
+            let notifications: Vec<Notification> = state.notifications().collect();
+            self.deliveries.retain(|id, _| {
+                notifications.iter().any(|notification| notification.operation == *id)
+            });
+            let mut delivered = self.delivered.lock().unwrap_or_else(PoisonError::into_inner);
+            delivered.retain(|(_, alert), _| state.alerts.contains_key(alert));
+            drop(delivered);
+            for notification in notifications {
+                self.notify(context, state, notification);
             }
         }
-        if self.next_repeat.is_none_or(|next| Instant::now() >= next)
-            && self.repeating.as_ref().is_none_or(JoinHandle::is_finished)
+        if self.next_refresh.is_none_or(|next| Instant::now() >= next)
+            && self.refreshing.as_ref().is_none_or(JoinHandle::is_finished)
         {
-            self.next_repeat = Some(Instant::now() + REPEAT);
-            self.repeating = Alerts::repeat(context, state);
+            self.next_refresh = Some(Instant::now() + REFRESH_INTERVAL);
+            self.refreshing = Alerts::refresh(context, state);
         }
     }
 }
 
 impl Alerts {
-    fn notify(&mut self, context: &NodeContext, state: &State, notice: Notice) {
-        let times = match self.under_way.get(&notice.operation) {
-            Some(telling) => {
-                let pause = (RETRY_MIN * 2_u32.saturating_pow(telling.times.min(8))).min(RETRY_MAX);
-                if !telling.work.is_finished() || telling.at.elapsed() < pause {
+    fn notify(&mut self, context: &NodeContext, state: &State, notification: Notification) {
+        let retries = match self.deliveries.get(&notification.operation) {
+            Some(delivery) => {
+                let delay =
+                    (RETRY_MIN * 2_u32.saturating_pow(delivery.retries.min(8))).min(RETRY_MAX);
+                if !delivery.work.is_finished() || delivery.at.elapsed() < delay {
                     return;
                 }
-                telling.times.saturating_add(1)
+                delivery.retries.saturating_add(1)
             }
             None => 0,
         };
         // Pending alerts are not sent. Alerts that were silenced in the meantime wait.
         let now_ms = wall_ms();
-        let told = |alert: &&Alert| {
+        let is_sendable = |alert: &&Alert| {
             alert.state != AlertState::Pending && state.silence_of(alert, now_ms).is_none()
         };
-        let alerts: Vec<Alert> = notice.alerts.iter().filter(told).cloned().collect();
+        let alerts: Vec<Alert> = notification.alerts.iter().filter(is_sendable).cloned().collect();
         let work = deliver(
             context.store.clone(),
             context.receivers.clone(),
             Payload::of(state, &alerts),
-            notice.operation,
-            self.heard.clone(),
+            notification.operation,
+            self.delivered.clone(),
         );
-        let telling = Telling { work: tokio::spawn(work), times, at: Instant::now() };
-        self.under_way.insert(notice.operation, telling);
+        let delivery = Delivery { work: tokio::spawn(work), retries, at: Instant::now() };
+        self.deliveries.insert(notification.operation, delivery);
     }
 
     /// Resends all firing alerts that Alertmanagers may know. That includes silenced ones, which they would otherwise
     /// resolve.
-    fn repeat(context: &NodeContext, state: &State) -> Option<JoinHandle<()>> {
-        let told =
-            |alert: &&Arc<Alert>| alert.state == AlertState::Firing && alert.told != Told::Nothing;
+    fn refresh(context: &NodeContext, state: &State) -> Option<JoinHandle<()>> {
+        let was_sent = |alert: &&Arc<Alert>| {
+            alert.state == AlertState::Firing && alert.notified != NotifiedState::Nothing
+        };
         let alerts: Vec<Alert> =
-            state.alerts.values().filter(told).map(|alert| Alert::clone(alert)).collect();
+            state.alerts.values().filter(was_sent).map(|alert| Alert::clone(alert)).collect();
         if alerts.is_empty() {
             return None;
         }
         let (receivers, payload) = (context.receivers.clone(), Payload::of(state, &alerts));
         Some(tokio::spawn(async move {
-            let hears = |receiver: &&Receiver| receiver.kind == ReceiverKind::Alertmanager;
-            for receiver in receivers.iter().filter(hears) {
+            let is_alertmanager =
+                |receiver: &&Receiver| receiver.kind == ReceiverKind::Alertmanager;
+            for receiver in receivers.iter().filter(is_alertmanager) {
                 let payload = payload.without(|alert| alert.severity < receiver.min_severity);
                 if payload.alerts.is_empty() {
                     continue;
                 }
-                if let Err(why) = send(receiver, &payload, None).await {
-                    tracing::warn!(receiver = %receiver.name, why = why, "cannot refresh firing alerts at a receiver; retrying");
+                if let Err(reason) = send(receiver, &payload, None).await {
+                    tracing::warn!(receiver = %receiver.name, why = reason, "cannot refresh firing alerts at a receiver; retrying");
                 }
             }
         }))
@@ -164,25 +169,27 @@ impl Alerts {
 }
 
 /// Returns the health of the voters, as the leader sees it.
-fn voters(store: &Store) -> Voters {
+fn voters(store: &Store) -> VoterHealth {
     /// A voter that has not responded for longer counts as failed, as in
-    /// [`Status::losable`](raft_store::Status::losable).
-    const COUNTED_ON_MS: u64 = 2_000;
+    /// [`Status::failure_tolerance`](raft_store::Status::failure_tolerance).
+    const FAILED_AFTER_MS: u64 = 2_000;
     let status = store.status();
-    let silent_for = |voter: &NodeId, ms_max: u64| {
+    let unreachable_for = |voter: &NodeId, ms_max: u64| {
         let follower = status.followers.get(voter);
-        let heard = follower.and_then(|follower| follower.silent_ms);
-        *voter != status.node && heard.is_none_or(|ms| ms > ms_max)
+        let last_contact_ms = follower.and_then(|follower| follower.last_contact_ms);
+        *voter != status.node && last_contact_ms.is_none_or(|ms| ms > ms_max)
     };
-    let silent = status.voters.iter().filter(|voter| silent_for(voter, SILENCE_MS_MAX)).count();
-    let there = status.voters.iter().copied().filter(|voter| !silent_for(voter, COUNTED_ON_MS));
-    let there: BTreeSet<NodeId> = there.collect();
-    let losable = status.losable();
-    let is_short = losable == 0 && there != status.voters;
-    Voters {
-        silent: u32::try_from(silent).unwrap_or(u32::MAX),
-        losable: u32::try_from(losable).unwrap_or(u32::MAX),
-        needed: if is_short { there } else { BTreeSet::new() },
+    let silent =
+        status.voters.iter().filter(|voter| unreachable_for(voter, UNREACHABLE_AFTER_MS)).count();
+    let reachable =
+        status.voters.iter().copied().filter(|voter| !unreachable_for(voter, FAILED_AFTER_MS));
+    let reachable: BTreeSet<NodeId> = reachable.collect();
+    let losable = status.failure_tolerance();
+    let is_short = losable == 0 && reachable != status.voters;
+    VoterHealth {
+        unreachable: u32::try_from(silent).unwrap_or(u32::MAX),
+        failure_tolerance: u32::try_from(losable).unwrap_or(u32::MAX),
+        needed: if is_short { reachable } else { BTreeSet::new() },
     }
 }
 
@@ -198,51 +205,52 @@ async fn deliver(
     receivers: Arc<[Receiver]>,
     payload: Payload,
     operation: OperationId,
-    heard: LastDelivered,
+    delivered: LastDelivered,
 ) {
-    let (mut took, mut failures) = (Vec::new(), Vec::new());
+    let (mut accepted, mut failures) = (Vec::new(), Vec::new());
     for (number, receiver) in receivers.iter().enumerate() {
-        let news = payload.without(|alert| {
-            let heard = heard.lock().unwrap_or_else(PoisonError::into_inner);
-            let last = heard.get(&(number, (alert.rule.clone(), alert.of)));
+        let pending = payload.without(|alert| {
+            let delivered = delivered.lock().unwrap_or_else(PoisonError::into_inner);
+            let last = delivered.get(&(number, (alert.rule.clone(), alert.subject)));
             alert.severity < receiver.min_severity
                 || last == Some(&(alert.state, alert.fired_wall_ms))
         });
-        if news.alerts.is_empty() {
+        if pending.alerts.is_empty() {
             continue;
         }
-        match send(receiver, &news, Some(news.key(operation))).await {
+        match send(receiver, &pending, Some(pending.key(operation))).await {
             Ok(()) => {
-                took.push(receiver.name.as_str());
-                let mut heard = heard.lock().unwrap_or_else(PoisonError::into_inner);
-                heard.extend(news.alerts.iter().map(|(alert, _)| {
-                    let key = (number, (alert.rule.clone(), alert.of));
+                accepted.push(receiver.name.as_str());
+                let mut delivered = delivered.lock().unwrap_or_else(PoisonError::into_inner);
+                delivered.extend(pending.alerts.iter().map(|(alert, _)| {
+                    let key = (number, (alert.rule.clone(), alert.subject));
                     (key, (alert.state, alert.fired_wall_ms))
                 }));
             }
-            Err(why) => failures.push(format!("{}: {why}", receiver.name)),
+            Err(reason) => failures.push(format!("{}: {reason}", receiver.name)),
         }
     }
-    let answer = match (failures.is_empty(), took.is_empty()) {
+    let result = match (failures.is_empty(), accepted.is_empty()) {
         (true, true) => Ok("no receiver needed a notification".to_owned()),
-        (true, false) => Ok(format!("notified {}", took.join(", "))),
+        (true, false) => Ok(format!("notified {}", accepted.join(", "))),
         (false, _) => Err(failures.join("; ")),
     };
-    if let Err(why) = &answer {
-        tracing::warn!(%operation, why = why, "cannot send a notification about alerts to all receivers");
+    if let Err(reason) = &result {
+        tracing::warn!(%operation, why = reason, "cannot send a notification about alerts to all receivers");
     }
-    let told = payload.alerts.iter();
-    let told = told.map(|(alert, _)| ((alert.rule.clone(), alert.of), alert.state)).collect();
-    propose(&store, AlertCommand::Notified { operation, answer, told }).await;
+    let states = payload.alerts.iter();
+    let states =
+        states.map(|(alert, _)| ((alert.rule.clone(), alert.subject), alert.state)).collect();
+    propose(&store, AlertCommand::Notified { operation, result, sent: states }).await;
 }
 
 /// Sends a payload to one receiver. `key` is the idempotency key, which is the same for a retry.
 async fn send(receiver: &Receiver, payload: &Payload, key: Option<String>) -> Result<(), String> {
     let failed = |error: reqwest::Error| {
         // The URL may contain a secret.
-        let why = error.without_url();
-        let mut text = why.to_string();
-        let mut cause = std::error::Error::source(&why);
+        let reason = error.without_url();
+        let mut text = reason.to_string();
+        let mut cause = std::error::Error::source(&reason);
         while let Some(error) = cause {
             text = format!("{text}: {error}");
             cause = error.source();
@@ -265,8 +273,8 @@ async fn send(receiver: &Receiver, payload: &Payload, key: Option<String>) -> Re
     if let Some(bearer) = &receiver.bearer {
         request = request.bearer_auth(bearer);
     }
-    let answer = request.send().await.map_err(failed)?;
-    let status = answer.status();
+    let response = request.send().await.map_err(failed)?;
+    let status = response.status();
     if status.is_success() {
         return Ok(());
     }

@@ -11,7 +11,7 @@ use newtype_uuid::GenericUuid;
 
 use crate::{
     context::NodeContext,
-    periodic::{On, PeriodicTask},
+    periodic::{PeriodicTask, RunsOn},
 };
 
 #[derive(Default)]
@@ -20,18 +20,18 @@ pub(super) struct Canaries;
 impl PeriodicTask for Canaries {
     const NAME: &str = "canaries";
     const EVERY: Duration = Duration::from_secs(1);
-    const ON: On = On::Leader;
+    const ON: RunsOn = RunsOn::Leader;
     const OWN_THREAD: bool = false;
 
     async fn run(&mut self, NodeContext { store, .. }: &NodeContext) {
-        let Some(host) = store.view().state.canary_turn() else { return };
+        let Some(host) = store.view().state.host_with_canary_due() else { return };
         let (vm, operation) = (uuid::Uuid::now_v7(), uuid::Uuid::now_v7());
-        let turn = CanaryCommand::Turn {
+        let command = CanaryCommand::Turn {
             host,
             vm: VmId::from_untyped_uuid(vm),
             operation: OperationId::from_untyped_uuid(operation),
         };
-        if let Err(error) = store.propose_as_node(Command::Canary(turn)).await {
+        if let Err(error) = store.propose_as_node(Command::Canary(command)).await {
             tracing::warn!(%error, "cannot create or delete a canary; retrying");
         }
     }

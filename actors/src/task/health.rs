@@ -21,11 +21,11 @@ use crate::{
 const INTERVAL: Duration = Duration::from_secs(30);
 
 /// A failure to drive a host is reported only after this long, since drivers need time to start.
-const SETTLING: Duration = Duration::from_secs(5);
+const STARTUP_GRACE: Duration = Duration::from_secs(5);
 
 #[derive(Default)]
 pub(super) struct Health {
-    told: Option<Instant>,
+    reported: Option<Instant>,
     /// The slowest sync since the last report.
     slowest_sync_ms: u32,
 }
@@ -43,28 +43,29 @@ impl PeriodicTask for Health {
             protocol_max: PROTOCOL_VERSION,
             peer_address: context.peer_address.clone(),
             api_address: context.api_address.clone(),
-            hosts_not_taken_up: Default::default(),
+            refused_hosts: Default::default(),
         };
         let view = context.store.view();
         if view.state.has(Feature::RefusedHosts) {
             let refused = context
                 .hosts
                 .iter()
-                .filter_map(|host| Some((host.name.clone(), host.refused_for(SETTLING)?)));
-            report.hosts_not_taken_up = refused.collect();
+                .filter_map(|host| Some((host.name.clone(), host.refused_for(STARTUP_GRACE)?)));
+            report.refused_hosts = refused.collect();
         }
         let known = view.state.nodes.get(&context.store.node());
-        let told = known.is_some_and(|node| {
+        let reported = known.is_some_and(|node| {
             node.disk_used_percent == report.disk_used_percent
                 && node.version == report.version
                 && node.protocol_max == report.protocol_max
                 && node.peer_address == report.peer_address
                 && node.api_address == report.api_address
                 // Compare only the hosts: the wording of the reasons keeps changing.
-                && node.hosts_not_taken_up.keys().eq(report.hosts_not_taken_up.keys())
+                && node.refused_hosts.keys().eq(report.refused_hosts.keys())
         });
-        let is_due = self.told.is_none_or(|told| told.elapsed() >= INTERVAL);
-        if known.is_some() && (!told || is_due || clock_was_set(&view.state, context.store.node()))
+        let is_due = self.reported.is_none_or(|reported| reported.elapsed() >= INTERVAL);
+        if known.is_some()
+            && (!reported || is_due || clock_was_set(&view.state, context.store.node()))
         {
             self.slowest_sync_ms = self.slowest_sync_ms.max(context.store.slowest_sync_ms());
             report.condition = Some(OwnCondition {
@@ -74,7 +75,7 @@ impl PeriodicTask for Health {
             });
             let command = Command::Node(NodeCommand::Report(Box::new(report)));
             match context.store.propose_as_node(command).await {
-                Ok(_) => *self = Health { told: Some(Instant::now()), slowest_sync_ms: 0 },
+                Ok(_) => *self = Health { reported: Some(Instant::now()), slowest_sync_ms: 0 },
                 Err(error) => tracing::debug!(%error, "cannot report the node's health"),
             }
         }
@@ -84,8 +85,8 @@ impl PeriodicTask for Health {
 /// Whether this node's wall clock deviates from its last report, because it was set or there was no leader for a while.
 /// The wall time of entries is derived from these reports.
 fn clock_was_set(state: &State, node: NodeId) -> bool {
-    let told = state.condition_of(node).filter(|condition| condition.wall_ms > 0);
-    told.is_some_and(|condition| {
+    let reported = state.condition_of(node).filter(|condition| condition.wall_ms > 0);
+    reported.is_some_and(|condition| {
         condition.wall_ms_at(state.now_ms).abs_diff(wall_ms()) > limit::CLOCK_SKEW_MS_MAX / 2
     })
 }

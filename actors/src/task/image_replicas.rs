@@ -22,15 +22,15 @@ impl PeriodicTask for ImageReplicas {
         if !state.nodes.contains_key(&me) {
             return;
         }
-        if let Err(error) = drop_unneeded(store, files).await {
+        if let Err(error) = remove_unused(store, files).await {
             tracing::warn!(%error, "cannot remove unused image files; retrying");
         }
         for image in state.images.values().filter(|image| !image.files.is_empty()) {
-            let here = image.files.iter().all(|file| files.path(file.sha256).is_some());
-            let told = image.holders.contains(&me);
-            let wanted = told || image.is_kept_by(me, state.nodes.keys().copied());
-            if (here != told || wanted && !here)
-                && let Err(error) = files.bring(store, image).await
+            let has_files = image.files.iter().all(|file| files.path(file.sha256).is_some());
+            let is_holder = image.holders.contains(&me);
+            let wanted = is_holder || image.is_kept_by(me, state.nodes.keys().copied());
+            if (has_files != is_holder || wanted && !has_files)
+                && let Err(error) = files.fetch_missing(store, image).await
             {
                 tracing::warn!(image = %image.name, %error, "cannot copy an image to this node; retrying");
             }
@@ -48,13 +48,13 @@ impl PeriodicTask for ImageReplicas {
 }
 
 /// Removes files that no image has used for an hour.
-async fn drop_unneeded(store: &Store, files: &ImageFiles) -> io::Result<()> {
-    if files.unneeded(&store.view().state)?.is_empty() {
+async fn remove_unused(store: &Store, files: &ImageFiles) -> io::Result<()> {
+    if files.unused(&store.view().state)?.is_empty() {
         return Ok(());
     }
     // This node's view may be stale, and lack the image that uses them.
     let Ok(newest) = store.read(Consistency::Linearizable).await else { return Ok(()) };
-    for file in files.unneeded(&newest.state)? {
+    for file in files.unused(&newest.state)? {
         tracing::info!(file = %file.display(), "removing an image file that no image uses");
         std::fs::remove_file(file)?;
     }

@@ -12,7 +12,7 @@ use domain::{
 use guard::since_boot;
 use raft_store::{Consistency, Store, View};
 
-use crate::{context::NodeContext, host::guarding, periodic::PeriodicTask};
+use crate::{context::NodeContext, host::host_guard, periodic::PeriodicTask};
 
 #[derive(Default)]
 pub(super) struct LeaseRenewal;
@@ -25,25 +25,28 @@ impl PeriodicTask for LeaseRenewal {
 
     async fn run(&mut self, context: &NodeContext) {
         let store = &context.store;
-        for rows in guarding::renewable(store, &context.driven()).chunks(limit::BATCH_MAX) {
+        for rows in host_guard::renewable(store, &context.driven_hosts()).chunks(limit::BATCH_MAX) {
             // Take the time before proposing: the guards must not count the lease from a later time than the cluster
             // does.
-            let (asked, answers) =
+            let (requested_at, has_responses) =
                 (since_boot(), store.view().state.has(Feature::RenewalResponses));
             let renew = HostCommand::Renew(rows.iter().map(|(_, row)| *row).collect());
-            let answer = match store.propose_as_node(Command::Host(renew)).await {
-                Ok(answer) => answer,
+            let outcome = match store.propose_as_node(Command::Host(renew)).await {
+                Ok(outcome) => outcome,
                 Err(error) => {
                     tracing::debug!(%error, "cannot renew the leases");
                     continue;
                 }
             };
-            let Some(view) = after(store, &answer, answers).await else { continue };
-            let renewed = rows.iter().filter(|(_, (host, _))| is_extended(&answer, *host));
+            let Some(view) = view_after(store, &outcome, has_responses).await else { continue };
+            let renewed = rows.iter().filter(|(_, (host, _))| is_extended(&outcome, *host));
             let guards = renewed.map(|(local, (_, lease))| {
                 let (store, local, view, lease) =
                     (store.clone(), local.clone(), view.clone(), *lease);
-                async move { guarding::renewed(&store, &view.state, &local, lease, asked).await }
+                async move {
+                    host_guard::forward_renewal(&store, &view.state, &local, lease, requested_at)
+                        .await
+                }
             });
             guards.collect::<tokio::task::JoinSet<()>>().join_all().await;
         }
@@ -52,15 +55,15 @@ impl PeriodicTask for LeaseRenewal {
 
 /// Returns a view from which the guards may be given the renewed leases.
 ///
-/// From protocol 5 on, the `answer` lists the renewed leases, and any view that includes their grants will do. Each
+/// From protocol 5 on, the `outcome` lists the renewed leases, and any view that includes their grants will do. Each
 /// fence belongs to one grant, which alone sets the lease's TTL, and a lease renewed under a fence was held under it
 /// when the renewal was applied. This node's view includes the grants, since it proposed their fences. So the guards
 /// get renewals in time even if this node is slow to apply entries.
 ///
 /// Before protocol 5, this node must apply the entry and check that it still holds the leases.
-async fn after(store: &Store, answer: &Outcome, says_whose: bool) -> Option<Arc<View>> {
-    if says_whose {
+async fn view_after(store: &Store, outcome: &Outcome, lists_leases: bool) -> Option<Arc<View>> {
+    if lists_leases {
         return Some(store.view());
     }
-    store.read(Consistency::AtLeast(answer.revision)).await.ok()
+    store.read(Consistency::AtLeast(outcome.revision)).await.ok()
 }

@@ -16,7 +16,7 @@ use futures_util::{StreamExt, stream};
 use crate::{
     context::{LocalHost, NodeContext, wall_ms},
     machine_load,
-    monitor::Measured,
+    monitor::SeriesSubject,
     periodic::PeriodicTask,
     series::{self, Sample, Step},
 };
@@ -24,10 +24,10 @@ use crate::{
 #[derive(Default)]
 pub(super) struct Monitor {
     /// The previous counters, and when they were read.
-    counted: BTreeMap<Measured, (Instant, Usage)>,
+    readings: BTreeMap<SeriesSubject, (Instant, Usage)>,
     /// Number of the last 10 s slot that was sampled.
     last: u64,
-    turns: u64,
+    runs: u64,
 }
 
 impl PeriodicTask for Monitor {
@@ -44,28 +44,28 @@ impl PeriodicTask for Monitor {
         }
         self.last = now;
         let view = context.store.view();
-        let counted = count(&context.hosts, &view.state).await;
+        let readings = read_counters(&context.hosts, &view.state).await;
         let mut samples = BTreeMap::new();
         let mut next = BTreeMap::new();
-        for (of, host, at, usage) in counted {
-            if let Some((before, old)) = self.counted.get(&of) {
+        for (subject, host, at, usage) in readings {
+            if let Some((before, old)) = self.readings.get(&subject) {
                 let sample = rates(*old, usage, at.duration_since(*before));
-                samples.insert(of, sample);
+                samples.insert(subject, sample);
                 // A simulated host's usage is the sum of its VMs' usage.
                 if let Some(host) = host {
-                    let whole: &mut Sample = samples.entry(Measured::Host(host)).or_default();
-                    *whole = whole.and(sample);
+                    let total: &mut Sample = samples.entry(SeriesSubject::Host(host)).or_default();
+                    *total = total.plus(sample);
                 }
             }
-            next.insert(of, (at, usage));
+            next.insert(subject, (at, usage));
         }
-        self.counted = next;
+        self.readings = next;
         let (monitor, state) = (&context.monitor, &view.state);
-        self.turns += 1;
+        self.runs += 1;
         // Once an hour, but not at startup, when the node's state may still be incomplete.
-        let sweeps = self.turns.is_multiple_of(360);
-        monitor.note(at_s, samples);
-        monitor.write_some();
+        let sweeps = self.runs.is_multiple_of(360);
+        monitor.record(at_s, samples);
+        monitor.write_batch();
         if sweeps
             && let Err(error) = series::sweep(&monitor.directory, |file| is_wanted(state, file))
         {
@@ -84,25 +84,25 @@ fn is_wanted(state: &State, file: &str) -> bool {
 }
 
 /// A reading: the subject, the simulated host to which it adds, the time, and the counters.
-type Counted = (Measured, Option<HostId>, Instant, Usage);
+type Reading = (SeriesSubject, Option<HostId>, Instant, Usage);
 
 /// Reads the counters of this machine and of all running guests.
-async fn count(hosts: &[std::sync::Arc<LocalHost>], state: &State) -> Vec<Counted> {
+async fn read_counters(hosts: &[std::sync::Arc<LocalHost>], state: &State) -> Vec<Reading> {
     /// Concurrent driver calls.
     const PARALLEL: usize = 16;
     /// Timeout of one call.
     const TIMEOUT: Duration = Duration::from_secs(5);
     /// Timeout of all calls together, so that the next run is not delayed.
-    const TURN: Duration = Duration::from_secs(8);
-    let end = tokio::time::Instant::now() + TURN;
+    const TOTAL_TIMEOUT: Duration = Duration::from_secs(8);
+    let end = tokio::time::Instant::now() + TOTAL_TIMEOUT;
     let machine = machine_load::usage();
-    let mut counted = Vec::new();
+    let mut readings = Vec::new();
     let mut guests = Vec::new();
     for local in hosts {
         let simulated =
             state.hosts.get(&local.id).is_none_or(|host| host.driver.as_str() == "simulator");
         if !simulated && let Some(usage) = machine {
-            counted.push((Measured::Host(local.id), None, Instant::now(), usage));
+            readings.push((SeriesSubject::Host(local.id), None, Instant::now(), usage));
         }
         let running =
             state.instances_on(local.id).filter(|instance| instance.phase == Phase::Running);
@@ -110,15 +110,15 @@ async fn count(hosts: &[std::sync::Arc<LocalHost>], state: &State) -> Vec<Counte
             running.map(|instance| (local.clone(), instance.vm, simulated.then_some(local.id))),
         );
     }
-    let asked = stream::iter(guests).map(|(local, vm, host)| async move {
+    let requests = stream::iter(guests).map(|(local, vm, host)| async move {
         let usage = tokio::time::timeout(TIMEOUT, local.driver.usage(vm)).await.ok()?.ok()?;
-        Some((Measured::Vm(vm), host, Instant::now(), usage))
+        Some((SeriesSubject::Vm(vm), host, Instant::now(), usage))
     });
-    let mut answers = asked.buffer_unordered(PARALLEL);
-    while let Ok(Some(answer)) = tokio::time::timeout_at(end, answers.next()).await {
-        counted.extend(answer);
+    let mut responses = requests.buffer_unordered(PARALLEL);
+    while let Ok(Some(response)) = tokio::time::timeout_at(end, responses.next()).await {
+        readings.extend(response);
     }
-    counted
+    readings
 }
 
 #[expect(
@@ -126,13 +126,13 @@ async fn count(hosts: &[std::sync::Arc<LocalHost>], state: &State) -> Vec<Counte
     clippy::cast_possible_truncation,
     reason = "the values are only displayed"
 )]
-fn rates(old: Usage, new: Usage, within: Duration) -> Sample {
+fn rates(old: Usage, new: Usage, elapsed: Duration) -> Sample {
     // A restarted guest's counters start from zero. A counter also drops when a disk or NIC is removed; its rate is
     // then 0.
     let old = if new.cpu_ns < old.cpu_ns { Usage::default() } else { old };
     let rate = |old: u64, new: u64| {
         let grown = new.saturating_sub(old);
-        (grown as f64 / within.as_secs_f64().max(0.001)) as f32
+        (grown as f64 / elapsed.as_secs_f64().max(0.001)) as f32
     };
     Sample {
         cpus: rate(old.cpu_ns, new.cpu_ns) / 1e9,
@@ -151,7 +151,7 @@ mod tests {
     #[test]
     fn decreasing_counters_give_no_false_usage() {
         let old = Usage { cpu_ns: 5_000_000_000, network_sent_bytes: 1_000, ..Usage::default() };
-        let within = Duration::from_secs(10);
+        let elapsed = Duration::from_secs(10);
         for (new, cpus, sent, what) in [
             (
                 Usage { cpu_ns: 15_000_000_000, network_sent_bytes: 3_000, ..old },
@@ -159,10 +159,15 @@ mod tests {
                 200.0,
                 "used",
             ),
-            (Usage { cpu_ns: 15_000_000_000, network_sent_bytes: 10, ..old }, 1.0, 0.0, "NIC removed"),
+            (
+                Usage { cpu_ns: 15_000_000_000, network_sent_bytes: 10, ..old },
+                1.0,
+                0.0,
+                "NIC removed",
+            ),
             (Usage { cpu_ns: 1_000_000_000, network_sent_bytes: 10, ..old }, 0.1, 1.0, "restarted"),
         ] {
-            let rates = rates(old, new, within);
+            let rates = rates(old, new, elapsed);
             assert_eq!((rates.cpus, rates.sent), (cpus, sent), "{what}");
         }
     }

@@ -20,9 +20,9 @@ use tokio::time::Instant;
 
 use crate::{
     context::{LocalHost, NodeContext},
-    errands::Errands,
-    host::{guarding, within},
+    host::{host_guard, with_timeout},
     periodic::PeriodicTask,
+    task_set::TaskSet,
 };
 
 /// Interval between readings of a region. `RETRY` is the delay after a failure.
@@ -41,14 +41,14 @@ struct Reading {
     next: Instant,
     /// If the reading was held back as suspicious: the revision of the provider's last update. Another update confirms
     /// it.
-    doubted: Option<Revision>,
+    held_back: Option<Revision>,
 }
 
 #[derive(Default)]
 pub(super) struct Offers {
     readings: BTreeMap<Key, Reading>,
     /// Readings in progress.
-    errands: Errands<Key, Reading>,
+    tasks: TaskSet<Key, Reading>,
 }
 
 impl PeriodicTask for Offers {
@@ -60,30 +60,30 @@ impl PeriodicTask for Offers {
         // Query each region through one of its zones.
         let mut regions: BTreeMap<Key, Arc<LocalHost>> = BTreeMap::new();
         for local in context.zones.all() {
-            let host = guarding::held(store, &state, &local);
+            let host = host_guard::held(store, &state, &local);
             if let Some(zone) = host.and_then(Host::zone) {
                 regions.entry((zone.provider, zone.region.clone())).or_insert(local);
             }
         }
-        self.readings.extend(self.errands.ended().await);
+        self.readings.extend(self.tasks.finished().await);
         self.readings.retain(|key, _| regions.contains_key(key));
         for (key, local) in regions {
             let is_confirmed = match self.readings.get(&key) {
-                Some(last) if was_updated(&state, key.0, last.doubted) => true,
+                Some(last) if was_updated(&state, key.0, last.held_back) => true,
                 Some(last) if Instant::now() < last.next => continue,
                 Some(_) | None => false,
             };
             let (store, state, region) = (store.clone(), state.clone(), key.clone());
             let reading = async move { read(&store, &state, &region, &local, is_confirmed).await };
-            self.errands.begin(key, reading);
+            self.tasks.spawn(key, reading);
         }
     }
 }
 
 /// Whether an admin has updated the provider since a reading was held back.
-fn was_updated(state: &State, provider: ProviderId, doubted: Option<Revision>) -> bool {
+fn was_updated(state: &State, provider: ProviderId, held_back: Option<Revision>) -> bool {
     let row = state.providers.get(&provider);
-    row.zip(doubted).is_some_and(|(row, doubted)| row.updated != doubted)
+    row.zip(held_back).is_some_and(|(row, held_back)| row.updated != held_back)
 }
 
 /// Reads a region's offers, and proposes them if they have changed.
@@ -94,11 +94,11 @@ async fn read(
     local: &LocalHost,
     is_confirmed: bool,
 ) -> Reading {
-    let again = |after| Reading { next: Instant::now() + after, doubted: None };
+    let again = |after| Reading { next: Instant::now() + after, held_back: None };
     let Some(row) = state.providers.get(provider) else { return again(RETRY) };
     let Some(market) = local.driver.market() else { return again(INTERVAL) };
     let old = state.regions.get(&(*provider, region.clone()));
-    let (mut offers, priced_wall_ms) = match within(market.offers()).await {
+    let (mut offers, priced_wall_ms) = match with_timeout(market.offers()).await {
         Ok(read) => read,
         Err(error) => {
             tracing::warn!(provider = %row.name, region, %error, "cannot read the region's machine types; retrying");
@@ -132,7 +132,7 @@ async fn read(
     if !is_confirmed && let Some(why) = old.and_then(|old| suspicious_change(&old.offers, &offers))
     {
         tracing::warn!(provider = %row.name, region, why, "the region's machine types or prices have changed a lot; keeping the old ones. If the change is right, accept it with `novacron provider update {}`", row.name);
-        return Reading { doubted: Some(row.updated), ..again(INTERVAL) };
+        return Reading { held_back: Some(row.updated), ..again(INTERVAL) };
     }
     let has_spot = offers.iter().any(|offer| offer.spot_price_micros_per_hour > 0);
     let lost_spot = !has_spot && old.is_some_and(|old| old.has_spot());
@@ -188,9 +188,9 @@ mod tests {
 
     #[test]
     fn only_small_changes_are_accepted_without_confirmation() {
-        let check = |old: &[u64], new: &[u64], doubted: Option<&str>| {
+        let check = |old: &[u64], new: &[u64], held_back: Option<&str>| {
             let found = suspicious_change(&offers(old), &offers(new));
-            assert_eq!(found.as_deref(), doubted, "{old:?} to {new:?}");
+            assert_eq!(found.as_deref(), held_back, "{old:?} to {new:?}");
         };
         check(&[], &[5], None);
         check(&[10, 10], &[20, 5], None);

@@ -9,7 +9,7 @@ use domain::{
 
 use crate::{
     context::NodeContext,
-    periodic::{On, PeriodicTask},
+    periodic::{PeriodicTask, RunsOn},
 };
 
 #[derive(Default)]
@@ -18,7 +18,7 @@ pub(super) struct Protocol;
 impl PeriodicTask for Protocol {
     const NAME: &str = "protocol";
     const EVERY: Duration = Duration::from_secs(1);
-    const ON: On = On::Leader;
+    const ON: RunsOn = RunsOn::Leader;
     const OWN_THREAD: bool = false;
 
     async fn run(&mut self, NodeContext { store, .. }: &NodeContext) {

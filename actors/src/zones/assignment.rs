@@ -24,9 +24,9 @@ pub(super) enum ZoneRole {
 /// Returns the role of `node` for a host.
 pub(super) fn role(state: &State, host: &Host, node: NodeId) -> ZoneRole {
     /// Delay per position in the order.
-    const TURN: Duration = Duration::from_secs(2);
+    const DELAY_STEP: Duration = Duration::from_secs(2);
     /// Caps the delay, so that nodes that are down or drive no zones cannot hold up the others for long.
-    const TURNS_MAX: usize = 10;
+    const STEPS_MAX: usize = 10;
     let provider = host.zone().and_then(|zone| state.providers.get(&zone.provider));
     let Some((zone, provider)) = host.zone().zip(provider) else { return ZoneRole::None };
     if provider.is_on_hold(state) || provider.refusal.is_some() {
@@ -36,19 +36,19 @@ pub(super) fn role(state: &State, host: &Host, node: NodeId) -> ZoneRole {
         return if host.node == node { ZoneRole::Drives } else { ZoneRole::None };
     }
     let region: [&[u8]; 2] = [provider.id.as_untyped_uuid().as_bytes(), zone.region.as_bytes()];
-    let before = turn(region, state.nodes.keys().copied(), node);
-    ZoneRole::Standby(TURN * u32::try_from(before.min(TURNS_MAX)).unwrap_or(u32::MAX))
+    let before = position(region, state.nodes.keys().copied(), node);
+    ZoneRole::Standby(DELAY_STEP * u32::try_from(before.min(STEPS_MAX)).unwrap_or(u32::MAX))
 }
 
 /// Returns the position of `node` in the order in which `nodes` claim a region's zones.
-fn turn(
+fn position(
     [provider, region]: [&[u8]; 2],
     nodes: impl Iterator<Item = NodeId>,
     node: NodeId,
 ) -> usize {
-    let place = |node: NodeId| (Digest::of(&[provider, region, &node.to_be_bytes()]), node);
-    let own = place(node);
-    nodes.filter(|other| place(*other) < own).count()
+    let rank = |node: NodeId| (Digest::of(&[provider, region, &node.to_be_bytes()]), node);
+    let own = rank(node);
+    nodes.filter(|other| rank(*other) < own).count()
 }
 
 #[cfg(test)]
@@ -58,10 +58,10 @@ mod tests {
     /// Returns the nodes in the order in which they claim a region's zones.
     fn order(region: &str, nodes: &[NodeId]) -> Vec<NodeId> {
         let mut order = nodes.to_vec();
-        let place = |node| turn([b"provider", region.as_bytes()], nodes.iter().copied(), node);
-        order.sort_by_key(|node| place(*node));
-        let places: Vec<_> = order.iter().map(|node| place(*node)).collect();
-        assert_eq!(places, (0..nodes.len()).collect::<Vec<_>>(), "two nodes claim {region} at once");
+        let rank = |node| position([b"provider", region.as_bytes()], nodes.iter().copied(), node);
+        order.sort_by_key(|node| rank(*node));
+        let ranks: Vec<_> = order.iter().map(|node| rank(*node)).collect();
+        assert_eq!(ranks, (0..nodes.len()).collect::<Vec<_>>(), "two nodes claim {region} at once");
         order
     }
 

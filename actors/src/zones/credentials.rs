@@ -21,8 +21,8 @@ use tokio::time::Instant;
 
 use crate::{
     context::{Clouds, Refusals},
-    errands::Errands,
-    host::within,
+    host::with_timeout,
+    task_set::TaskSet,
 };
 
 /// A provider is closed when its checks have been refused for this long. It is half of a VM operation's default deadline, so that
@@ -77,7 +77,7 @@ pub(super) struct CredentialChecks {
     /// Each series with the last version of its provider's row.
     series: BTreeMap<ProviderId, (Arc<Provider>, Series)>,
     /// Checks that are under way. Each returns whether the credentials were accepted.
-    running: Errands<ProviderId, bool>,
+    running: TaskSet<ProviderId, bool>,
 }
 
 impl CredentialChecks {
@@ -89,7 +89,7 @@ impl CredentialChecks {
         state: &State,
         refusals: &Refusals,
     ) {
-        let ended = self.running.ended().await;
+        let ended = self.running.finished().await;
         let mut refusals = refusals.lock();
         refusals.retain(|_, at| at.elapsed() < RECENT);
         let mut before = std::mem::take(&mut self.series);
@@ -113,10 +113,10 @@ impl CredentialChecks {
             let slowdown = if is_refused_here { 1 } else { nodes };
             let mut series = series.map_or_else(|| Series::new(slowdown), |(_, series)| series);
             if let Some(closes) = series.start_check() {
-                let check = within(clouds.check_credentials(state, provider));
+                let check = with_timeout(clouds.check_credentials(state, provider));
                 let (store, provider) = (store.clone(), provider.clone());
                 self.running
-                    .begin(id, async move { record(&store, &provider, check.await, closes).await });
+                    .spawn(id, async move { record(&store, &provider, check.await, closes).await });
             }
             self.series.insert(id, (provider.clone(), series));
         }

@@ -5,32 +5,39 @@ use std::{fs::File, os::unix::fs::FileExt, path::Path, time::Instant};
 use anyhow::Result;
 
 use crate::{
-    book::{Aim, Book},
-    field::Extent,
+    results::{Results, Target},
+    test_bed::RunConfig,
 };
 
 const ENTRY_BYTES: usize = 256;
 /// Batch sizes, in entries.
-const TOGETHER: [u64; 3] = [1, 16, 256];
+const BATCH_SIZES: [u64; 3] = [1, 16, 256];
 
-pub(crate) fn measure(extent: &Extent, book: &mut Book) -> Result<()> {
-    let lasting = extent.lasting.counted / 2;
-    for together in TOGETHER {
+pub(crate) fn measure(config: &RunConfig, results: &mut Results) -> Result<()> {
+    let duration = config.duration.measured / 2;
+    for batch_size in BATCH_SIZES {
         let (mut ours, mut plain) = (Vec::new(), Vec::new());
-        for _ in 0..extent.rounds {
+        for _ in 0..config.rounds {
             let directory = tempfile::Builder::new().prefix("nc-log").tempdir_in("/tmp")?;
             let at = directory.path();
             ours.push(raft_store::measure::appended_per_s(
                 &at.join("log"),
                 ENTRY_BYTES,
-                together,
-                lasting,
+                batch_size,
+                duration,
             )?);
-            plain.push(plain_file(&at.join("plain"), together, lasting)?);
+            plain.push(plain_file(&at.join("plain"), batch_size, duration)?);
         }
-        let case = format!("{together} entries of {ENTRY_BYTES} bytes together");
+        let case = format!("{batch_size} entries of {ENTRY_BYTES} bytes together");
         let figures = (ours, plain);
-        book.beside(12, &case, "entries per s", figures, "plain file", Aim::TimesAtLeast(0.9));
+        results.compare(
+            12,
+            &case,
+            "entries per s",
+            figures,
+            "plain file",
+            Target::TimesAtLeast(0.9),
+        );
     }
     Ok(())
 }
@@ -40,20 +47,20 @@ pub(crate) fn measure(extent: &Extent, book: &mut Book) -> Result<()> {
 const FILE_BYTES: usize = 16 << 20;
 
 /// Writes and syncs batches to a plain file. Returns entries per second.
-fn plain_file(path: &Path, together: u64, lasting: std::time::Duration) -> Result<f64> {
+fn plain_file(path: &Path, batch_size: u64, duration: std::time::Duration) -> Result<f64> {
     let file = File::create(path)?;
     file.write_all_at(&vec![0; FILE_BYTES], 0)?;
     file.sync_all()?;
-    let bytes = vec![b'x'; ENTRY_BYTES * usize::try_from(together)?];
+    let bytes = vec![b'x'; ENTRY_BYTES * usize::try_from(batch_size)?];
     let (begun, mut entries, mut at) = (Instant::now(), 0, 0);
-    while begun.elapsed() < lasting {
+    while begun.elapsed() < duration {
         if at + bytes.len() > FILE_BYTES {
             at = 0;
         }
         file.write_all_at(&bytes, at as u64)?;
         at += bytes.len();
         file.sync_data()?;
-        entries += together;
+        entries += batch_size;
     }
     Ok(entries as f64 / begun.elapsed().as_secs_f64())
 }

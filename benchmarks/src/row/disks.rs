@@ -14,9 +14,9 @@ use anyhow::{Context, Result, ensure};
 use lab::{Cluster, ClusterOptions, Guest, Hosts};
 
 use crate::{
-    book::{Aim, Book},
-    field::Extent,
-    twin::{FOREIGN, LOOK, PATIENCE, Twin, until_up},
+    baseline_guest::{BaselineGuest, DOMAIN_NAME, POLL_INTERVAL, TIMEOUT, await_up},
+    results::{Results, Target},
+    test_bed::RunConfig,
 };
 
 /// Size of the guest's disk. Little of it is written.
@@ -26,17 +26,21 @@ const WRITTEN_MIB: usize = 64;
 /// The numbers of layers to measure.
 const LAYERS: [usize; 3] = [1, 8, 31];
 /// Polling interval for the guest's write counter.
-const TICK: Duration = Duration::from_micros(200);
+const SAMPLE_INTERVAL: Duration = Duration::from_micros(200);
 /// How long the guest writes before and after a snapshot.
-const AROUND: Duration = Duration::from_millis(200);
+const MARGIN: Duration = Duration::from_millis(200);
 
 /// Measures the row, if this machine can run guests.
-pub(crate) async fn measure(extent: &Extent, programs: &Path, book: &mut Book) -> Result<()> {
-    if let Err(why) = lab::is_possible() {
-        println!("17  is not measured: {why}");
+pub(crate) async fn measure(
+    config: &RunConfig,
+    programs: &Path,
+    results: &mut Results,
+) -> Result<()> {
+    if let Err(reason) = lab::is_possible() {
+        println!("17  is not measured: {reason}");
         return Ok(());
     }
-    let guest = Guest::make(programs)?;
+    let guest = Guest::build(programs)?;
     let cluster = Cluster::start(ClusterOptions::new(1, Hosts::Real, programs.to_owned()), |_| ());
     let cluster = cluster.await?;
     guest.import(&cluster, "tiny")?;
@@ -47,59 +51,73 @@ pub(crate) async fn measure(extent: &Extent, programs: &Path, book: &mut Book) -
     let shown: serde_json::Value = serde_json::from_str(&shown)?;
     let id = shown["id"].as_str().context("the VM has no id")?;
     let directory = cluster.instance_directory(0, id);
-    until_up(&directory.join("console.log"), Instant::now()).await?;
-    let twin = Twin::of(&cluster, 0, id)?;
-    plain(&twin.file("disk-0.qcow2"))?;
-    twin.boot(&cluster, 0).await?;
-    let ours = Typist::of(&cluster, id, |name| directory.join(name))?;
-    let theirs = Typist::of(&cluster, &twin.id, |name| PathBuf::from(twin.file(name)))?;
+    await_up(&directory.join("console.log"), Instant::now()).await?;
+    let baseline = BaselineGuest::of(&cluster, 0, id)?;
+    create_plain_disk(&baseline.file("disk-0.qcow2"))?;
+    baseline.boot(&cluster, 0).await?;
+    let ours = GuestShell::of(&cluster, id, |name| directory.join(name))?;
+    let theirs = GuestShell::of(&cluster, &baseline.id, |name| PathBuf::from(baseline.file(name)))?;
 
-    let (mut still, mut beside) = (Vec::new(), Vec::new());
-    for round in 0..extent.guests {
+    let (mut stalls, mut baseline_values) = (Vec::new(), Vec::new());
+    for round in 0..config.guests {
         let name = format!("s{round}");
-        still.push(
+        stalls.push(
             ours.longest_pause(|| cluster.novacron(0, &["snapshot", "create", "db", &name]))?,
         );
         cluster.novacron(0, &["snapshot", "delete", "db", &name])?;
-        let words = ["snapshot-create-as", FOREIGN, &name, "--disk-only", "--no-metadata"];
-        beside.push(theirs.longest_pause(|| cluster.virsh(0, &words))?);
+        let arguments = ["snapshot-create-as", DOMAIN_NAME, &name, "--disk-only", "--no-metadata"];
+        baseline_values.push(theirs.longest_pause(|| cluster.virsh(0, &arguments))?);
     }
     let case = "a snapshot while the guest writes";
-    book.beside(17, case, "ms without a write", (still, beside), "virsh", Aim::TimesAtMost(1.0));
+    results.compare(
+        17,
+        case,
+        "ms without a write",
+        (stalls, baseline_values),
+        "virsh",
+        Target::TimesAtMost(1.0),
+    );
 
     let mut layers = 1;
-    let mut place = 0;
+    let mut range = 0;
     for wanted in LAYERS {
         while layers < wanted {
             ours.write(0)?;
             cluster.novacron(0, &["snapshot", "create", "db", &format!("l{layers}")])?;
             layers += 1;
         }
-        let (mut rates, mut beside) = (Vec::new(), Vec::new());
-        for _ in 0..extent.rounds {
+        let (mut rates, mut baseline_values) = (Vec::new(), Vec::new());
+        for _ in 0..config.rounds {
             // Always write to a range that is unallocated in the file or the top layer.
-            place += 1;
-            rates.push(ours.write(place)?);
-            beside.push(theirs.write(place)?);
+            range += 1;
+            rates.push(ours.write(range)?);
+            baseline_values.push(theirs.write(range)?);
         }
         let case = format!("writes with {wanted} layers");
-        book.beside(17, &case, "MiB/s", (rates, beside), "plain qcow2", Aim::TimesAtLeast(0.9));
+        results.compare(
+            17,
+            &case,
+            "MiB/s",
+            (rates, baseline_values),
+            "plain qcow2",
+            Target::TimesAtLeast(0.9),
+        );
     }
 
     let mut took = Vec::new();
-    for round in 0..extent.guests {
+    for round in 0..config.guests {
         let name = format!("clone-{round}");
         let begun = Instant::now();
         cluster.novacron(0, &["vm", "create", &name, "--from", "db/l1"])?;
         took.push(begun.elapsed().as_secs_f64());
         cluster.novacron(0, &["vm", "delete", &name])?;
     }
-    book.alone(17, "a clone of 10 GiB, until its guest starts", "s", took, Aim::AtMost(1.0));
-    twin.delete(&cluster, 0)
+    results.add(17, "a clone of 10 GiB, until its guest starts", "s", took, Target::AtMost(1.0));
+    baseline.delete(&cluster, 0)
 }
 
 /// Creates an empty qcow2 disk without a backing file.
-fn plain(file: &str) -> Result<()> {
+fn create_plain_disk(file: &str) -> Result<()> {
     let mut image = Command::new("qemu-img");
     let made = image.args(["create", "-q", "-f", "qcow2", file, &format!("{DISK_MIB}M")]);
     ensure!(made.status()?.success(), "qemu-img cannot create a disk");
@@ -107,22 +125,22 @@ fn plain(file: &str) -> Result<()> {
 }
 
 /// Runs shell commands in a guest through its console.
-struct Typist {
+struct GuestShell {
     socket: PathBuf,
     log: PathBuf,
     /// The QEMU process.
     pid: i32,
 }
 
-impl Typist {
-    fn of(cluster: &Cluster, id: &str, file: impl Fn(&str) -> PathBuf) -> Result<Typist> {
+impl GuestShell {
+    fn of(cluster: &Cluster, id: &str, file: impl Fn(&str) -> PathBuf) -> Result<GuestShell> {
         let pid = *cluster.guests_of(0, id).first().context("its QEMU does not run")?;
-        Ok(Typist { socket: file("console.sock"), log: file("console.log"), pid })
+        Ok(GuestShell { socket: file("console.sock"), log: file("console.log"), pid })
     }
 
-    /// Writes the range number `place` of the disk. Returns the speed, MiB/s.
-    fn write(&self, place: usize) -> Result<f64> {
-        let seek = place * WRITTEN_MIB;
+    /// Writes the range number `range` of the disk. Returns the speed, MiB/s.
+    fn write(&self, range: usize) -> Result<f64> {
+        let seek = range * WRITTEN_MIB;
         let begun = Instant::now();
         self.run(&format!(
             "dd if=/dev/zero of=/dev/vda bs=1M count={WRITTEN_MIB} seek={seek} oflag=direct"
@@ -132,17 +150,17 @@ impl Typist {
 
     /// Runs a command in the guest and waits for it.
     fn run(&self, command: &str) -> Result<()> {
-        let said = || -> Result<usize> {
+        let marker_count = || -> Result<usize> {
             let text = std::fs::read(&self.log)?;
             Ok(String::from_utf8_lossy(&text).matches("it has ended").count())
         };
-        let (before, begun) = (said()?, Instant::now());
+        let (before, begun) = (marker_count()?, Instant::now());
         // Keep the socket open, or unread input is lost. The quotes keep the echoed input from matching the marker.
         let mut console = UnixStream::connect(&self.socket)?;
         writeln!(console, "{command}\necho it has e''nded")?;
-        while said()? == before {
-            ensure!(begun.elapsed() < PATIENCE, "timed out in the guest: {command}");
-            std::thread::sleep(LOOK);
+        while marker_count()? == before {
+            ensure!(begun.elapsed() < TIMEOUT, "timed out in the guest: {command}");
+            std::thread::sleep(POLL_INTERVAL);
         }
         Ok(())
     }
@@ -150,13 +168,13 @@ impl Typist {
     /// Returns the guest's longest write stall while `act` runs, ms.
     fn longest_pause(&self, act: impl FnOnce() -> Result<String>) -> Result<f64> {
         self.run("while [ ! -e /stop ]; do dd if=/dev/zero of=/dev/vda bs=4k count=1000 oflag=direct; done 2>/dev/null &")?;
-        let over = AtomicBool::new(false);
+        let finished = AtomicBool::new(false);
         let longest = std::thread::scope(|scope| {
             let watch = scope.spawn(|| -> Result<Duration> {
                 let (mut written, mut since) = (self.written()?, Instant::now());
                 let mut longest = Duration::ZERO;
-                while !over.load(Ordering::Relaxed) {
-                    std::thread::sleep(TICK);
+                while !finished.load(Ordering::Relaxed) {
+                    std::thread::sleep(SAMPLE_INTERVAL);
                     let now = self.written()?;
                     if now != written {
                         longest = longest.max(since.elapsed());
@@ -165,10 +183,10 @@ impl Typist {
                 }
                 Ok(longest)
             });
-            std::thread::sleep(AROUND);
+            std::thread::sleep(MARGIN);
             let done = act();
-            std::thread::sleep(AROUND);
-            over.store(true, Ordering::Relaxed);
+            std::thread::sleep(MARGIN);
+            finished.store(true, Ordering::Relaxed);
             done.and(watch.join().expect("it does not panic"))
         });
         self.run("touch /stop; wait; rm /stop")?;

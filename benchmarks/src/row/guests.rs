@@ -14,40 +14,45 @@ use client::{
 use lab::{Cluster, ClusterOptions, Guest, Hosts, begun_us};
 
 use crate::{
-    book::{Aim, Book},
-    field::Extent,
-    ours::NODES,
-    twin::{FOREIGN, LOOK, PATIENCE, Twin, until_up},
+    baseline_guest::{BaselineGuest, DOMAIN_NAME, POLL_INTERVAL, TIMEOUT, await_up},
+    novacron::NODES,
+    results::{Results, Target},
+    test_bed::RunConfig,
 };
 
 /// Name of the guests' image.
 const IMAGE: &str = "tiny";
 /// Kernel command line: the guest prints a tick every 100 ms.
-const WORDS: &str = "g.tick=0.1 g.noshell=1";
+const CMDLINE: &str = "g.tick=0.1 g.noshell=1";
 /// Name of the VM that is migrated, and whose definition is copied for `virsh`.
 const MODEL: &str = "model";
 
 /// Measures the row, if this machine can run guests.
-pub(crate) async fn measure(extent: &Extent, programs: &Path, book: &mut Book) -> Result<()> {
-    if let Err(why) = lab::is_possible() {
-        println!("11  is not measured: {why}");
+pub(crate) async fn measure(
+    config: &RunConfig,
+    programs: &Path,
+    results: &mut Results,
+) -> Result<()> {
+    if let Err(reason) = lab::is_possible() {
+        println!("11  is not measured: {reason}");
         return Ok(());
     }
-    let guest = Guest::make(programs)?;
+    let guest = Guest::build(programs)?;
     let options = ClusterOptions::new(NODES, Hosts::Real, programs.to_owned());
     let cluster = Cluster::start(options, |_| ()).await?;
     cluster.await_voters(NODES).await?;
     guest.import(&cluster, IMAGE)?;
-    let mut hosts = Beside { client: cluster.client()?, cluster, home: 0, settle: extent.settle };
+    let mut hosts =
+        SharedHosts { client: cluster.client()?, cluster, home: 0, settle: config.settle_time };
     // Do not pin it to a host, since it will be migrated.
     let model = hosts.create(MODEL, "").await?;
     hosts.home = hosts.host_of(MODEL).await?;
-    hosts.measure_boots(extent.guests, &model, book).await?;
-    hosts.measure_moves(extent.guests, &model, book).await
+    hosts.measure_boots(config.guests, &model, results).await?;
+    hosts.measure_migrations(config.guests, &model, results).await
 }
 
 /// Hosts that run both NovaCron's VMs and a foreign VM.
-struct Beside {
+struct SharedHosts {
     cluster: Cluster,
     client: Client,
     /// Index of the model VM's host, on which the other guests boot too.
@@ -56,18 +61,18 @@ struct Beside {
 }
 
 /// The timings of a migration.
-struct Move {
+struct MigrationTimes {
     /// From the start of the copy to the switch. For `virsh`, the whole command.
     took_ms: f64,
     /// From the request until the guest runs on the target.
-    there_ms: f64,
+    total_ms: f64,
     /// Downtime: how long the guest ran on neither host.
-    down_ms: f64,
+    downtime_ms: f64,
 }
 
-impl Beside {
+impl SharedHosts {
     /// Measures the time from the request until the guest is up.
-    async fn measure_boots(&self, rounds: usize, model: &str, book: &mut Book) -> Result<()> {
+    async fn measure_boots(&self, rounds: usize, model: &str, results: &mut Results) -> Result<()> {
         let (mut ours, mut virsh) = (Vec::new(), Vec::new());
         for round in 0..rounds {
             let name = format!("boot-{round}");
@@ -75,43 +80,62 @@ impl Beside {
             ours.push(self.boot(&name).await?);
             self.delete(&name).await?;
             tokio::time::sleep(self.settle).await;
-            let twin = Twin::of(&self.cluster, self.home, model)?;
-            virsh.push(twin.boot(&self.cluster, self.home).await?);
-            twin.delete(&self.cluster, self.home)?;
+            let baseline = BaselineGuest::of(&self.cluster, self.home, model)?;
+            virsh.push(baseline.boot(&self.cluster, self.home).await?);
+            baseline.delete(&self.cluster, self.home)?;
         }
         let case = "asked for, until the guest is up";
-        book.beside(11, case, "s", (ours, virsh), "virsh", Aim::TimesAtMost(1.15));
+        results.compare(11, case, "s", (ours, virsh), "virsh", Target::TimesAtMost(1.15));
         Ok(())
     }
 
     /// Measures migrations back and forth between two hosts.
-    async fn measure_moves(&self, rounds: usize, model: &str, book: &mut Book) -> Result<()> {
-        let twin = Twin::of(&self.cluster, self.home, model)?;
-        twin.boot(&self.cluster, self.home).await?;
+    async fn measure_migrations(
+        &self,
+        rounds: usize,
+        model: &str,
+        results: &mut Results,
+    ) -> Result<()> {
+        let baseline = BaselineGuest::of(&self.cluster, self.home, model)?;
+        baseline.boot(&self.cluster, self.home).await?;
         let (mut ours, mut virsh) = (Vec::new(), Vec::new());
-        let (mut here, mut there) = (self.home, (self.home + 1) % NODES);
+        let (mut source, mut destination) = (self.home, (self.home + 1) % NODES);
         for _ in 0..rounds {
             tokio::time::sleep(self.settle).await;
-            ours.push(self.migrate(model, there).await?);
+            ours.push(self.migrate(model, destination).await?);
             tokio::time::sleep(self.settle).await;
-            virsh.push(twin.migrate(&self.cluster, here, there).await?);
-            (here, there) = (there, here);
+            virsh.push(baseline.migrate(&self.cluster, source, destination).await?);
+            (source, destination) = (destination, source);
         }
-        twin.delete(&self.cluster, here)?;
-        let both = |figure: fn(&Move) -> f64| {
+        baseline.delete(&self.cluster, source)?;
+        let both = |figure: fn(&MigrationTimes) -> f64| {
             (ours.iter().map(figure).collect(), virsh.iter().map(figure).collect())
         };
         let case = "moved while it runs";
-        let aim = Aim::TimesAtMost(1.1);
-        book.beside(11, case, "ms, copy to switch", both(|one| one.took_ms), "virsh", aim);
-        book.beside(11, case, "ms, asked to there", both(|one| one.there_ms), "virsh", Aim::Told);
-        book.beside(
+        let limit = Target::TimesAtMost(1.1);
+        results.compare(
+            11,
+            case,
+            "ms, copy to switch",
+            both(|times| times.took_ms),
+            "virsh",
+            limit,
+        );
+        results.compare(
+            11,
+            case,
+            "ms, asked to there",
+            both(|times| times.total_ms),
+            "virsh",
+            Target::None,
+        );
+        results.compare(
             11,
             case,
             "ms, executed by nobody",
-            both(|one| one.down_ms),
+            both(|times| times.downtime_ms),
             "virsh",
-            Aim::Told,
+            Target::None,
         );
         Ok(())
     }
@@ -121,7 +145,7 @@ impl Beside {
         let begun = Instant::now();
         let host = format!("h{}", self.home + 1);
         let id = self.create(name, &host).await?;
-        until_up(&self.cluster.console_file(&host, &id), begun).await?;
+        await_up(&self.cluster.console_file(&host, &id), begun).await?;
         Ok(begun.elapsed().as_secs_f64())
     }
 
@@ -132,7 +156,7 @@ impl Beside {
             memory_mib: 96,
             image: IMAGE.to_owned(),
             host: host.to_owned(),
-            cmdline: WORDS.to_owned(),
+            cmdline: CMDLINE.to_owned(),
             ..Default::default()
         };
         let asked = v1::CreateVmRequest {
@@ -156,8 +180,8 @@ impl Beside {
                 let number = vm.host.strip_prefix('h').context("unexpected host name")?;
                 return Ok(number.parse::<usize>()? - 1);
             }
-            ensure!(begun.elapsed() < PATIENCE, "{name} is {}: {}", vm.phase, vm.message);
-            tokio::time::sleep(LOOK).await;
+            ensure!(begun.elapsed() < TIMEOUT, "{name} is {}: {}", vm.phase, vm.message);
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
@@ -172,56 +196,78 @@ impl Beside {
 
     /// Waits for an operation, and fails unless it is `done`.
     async fn ended(&self, operation: &str) -> Result<v1::Operation> {
-        let ended = self.client.wait(operation, PATIENCE, |_| ()).await?;
+        let ended = self.client.wait(operation, TIMEOUT, |_| ()).await?;
         ensure!(ended.status == "done", "{} is {}: {}", ended.kind, ended.status, ended.message);
         Ok(ended)
     }
 
-    /// Migrates the model VM, whose id is `id`, to the host `there`.
-    async fn migrate(&self, id: &str, there: usize) -> Result<Move> {
+    /// Migrates the model VM, whose id is `id`, to the host `destination`.
+    async fn migrate(&self, id: &str, destination: usize) -> Result<MigrationTimes> {
         let since_us = now_us()?;
         let asked = v1::MigrateVmRequest {
             mutation: self.client.mutation().await?,
             vm: MODEL.to_owned(),
-            host: format!("h{}", there + 1),
+            host: format!("h{}", destination + 1),
             ..Default::default()
         };
         let call = async |channel, request| VmsClient::new(channel).migrate_vm(request).await;
         let outcome = self.client.call(asked, call).await?;
         let ended = self.ended(&outcome.operation).await?;
-        let begun = |step| begun_us(&ended, step).with_context(|| format!("the migration has no step {step}"));
+        let begun = |step| {
+            begun_us(&ended, step).with_context(|| format!("the migration has no step {step}"))
+        };
         let took_us = begun("validate")? - begun("copy")?;
-        let (there_ms, down_ms) = went_on(&self.cluster, id, there, since_us).await?;
-        Ok(Move { took_ms: took_us as f64 / 1_000.0, there_ms, down_ms })
+        let (total_ms, downtime_ms) =
+            await_resumed(&self.cluster, id, destination, since_us).await?;
+        Ok(MigrationTimes { took_ms: took_us as f64 / 1_000.0, total_ms, downtime_ms })
     }
 }
 
-impl Twin {
+impl BaselineGuest {
     /// Migrates the guest with `virsh`.
-    async fn migrate(&self, cluster: &Cluster, here: usize, there: usize) -> Result<Move> {
+    async fn migrate(
+        &self,
+        cluster: &Cluster,
+        source: usize,
+        destination: usize,
+    ) -> Result<MigrationTimes> {
         let since_us = now_us()?;
-        let daemon = cluster.migration_uri(there).context("there is no hypervisor")?;
-        let data = cluster.memory_uri(there);
-        let words = ["migrate", "--live", "--p2p", "--tls", "--persistent", "--undefinesource"];
-        cluster.virsh(here, &[&words[..], &[FOREIGN, &daemon, "--migrateuri", &data]].concat())?;
+        let daemon = cluster.migration_uri(destination).context("there is no hypervisor")?;
+        let data = cluster.memory_uri(destination);
+        let arguments = ["migrate", "--live", "--p2p", "--tls", "--persistent", "--undefinesource"];
+        cluster.virsh(
+            source,
+            &[&arguments[..], &[DOMAIN_NAME, &daemon, "--migrateuri", &data]].concat(),
+        )?;
         let took_ms = (now_us()? - since_us) as f64 / 1_000.0;
-        let (there_ms, down_ms) = went_on(cluster, &self.id, there, since_us).await?;
-        Ok(Move { took_ms, there_ms, down_ms })
+        let (total_ms, downtime_ms) =
+            await_resumed(cluster, &self.id, destination, since_us).await?;
+        Ok(MigrationTimes { took_ms, total_ms, downtime_ms })
     }
 }
 
 /// Waits until a guest runs on `host`. Returns the time since `since_us` and the downtime, ms.
-async fn went_on(cluster: &Cluster, vm: &str, host: usize, since_us: u64) -> Result<(f64, f64)> {
+async fn await_resumed(
+    cluster: &Cluster,
+    vm: &str,
+    host: usize,
+    since_us: u64,
+) -> Result<(f64, f64)> {
     let begun = Instant::now();
     loop {
-        let witness = cluster.witness(vm)?;
+        let witness = cluster.execution_history(vm)?;
         ensure!(witness.overlaps().is_empty(), "two hosts execute a guest: {witness:?}");
-        if let Some(there) = witness.begun_since(host, since_us) {
-            let gap_us = witness.gap_before_us(&there).context("the guest did not run on any host before")?;
-            return Ok(((there.begun_us - since_us) as f64 / 1_000.0, gap_us as f64 / 1_000.0));
+        if let Some(destination) = witness.begun_since(host, since_us) {
+            let gap_us = witness
+                .gap_before_us(&destination)
+                .context("the guest did not run on any host before")?;
+            return Ok((
+                (destination.begun_us - since_us) as f64 / 1_000.0,
+                gap_us as f64 / 1_000.0,
+            ));
         }
-        ensure!(begun.elapsed() < PATIENCE, "the guest did not resume: {witness:?}");
-        tokio::time::sleep(LOOK).await;
+        ensure!(begun.elapsed() < TIMEOUT, "the guest did not resume: {witness:?}");
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 

@@ -5,65 +5,76 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 
 use crate::{
-    book::{Aim, Book},
-    field::{Extent, Field},
     load::TICKS_PER_S,
-    ours::{NODES, Ours},
-    row::writes::Put,
+    novacron::{NODES, NovaCron},
+    results::{Results, Target},
+    row::writes::EtcdPut,
+    test_bed::{RunConfig, TestBed},
 };
 
 /// Time for background work to end after a load. The copy in sled waits a minute before it writes.
-pub(crate) const SETTLE: Duration = Duration::from_secs(90);
+pub(crate) const SETTLE_TIME: Duration = Duration::from_secs(90);
 
 /// Initial timeout of a read attempt after a restart.
-const EACH: Duration = Duration::from_millis(50);
+const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(50);
 /// Timeout of a restart.
-const LONGEST: Duration = Duration::from_secs(90);
+const RESTART_TIMEOUT: Duration = Duration::from_secs(90);
 
-pub(crate) async fn measure(field: &mut Field, book: &mut Book) -> Result<()> {
-    let case = format!("{} VMs or values", field.extent.vms);
-    let mut put = Put::new(field.channels(1).await?.remove(0));
-    for value in 0..field.extent.vms {
+pub(crate) async fn measure(bed: &mut TestBed, results: &mut Results) -> Result<()> {
+    let case = format!("{} VMs or values", bed.config.vms);
+    let mut put = EtcdPut::new(bed.channels(1).await?.remove(0));
+    for value in 0..bed.config.vms {
         put.put(format!("vm-{value}")).await?;
     }
-    tokio::time::sleep(SETTLE.min(field.extent.idle * 2)).await;
-    let pids = field.ours.pids()?;
-    field.etcd.pause()?;
-    let revision = field.ours.revision().await?;
-    let ours = Idle::watch(&pids, field.extent.idle).await?;
-    let entries = field.ours.revision().await? - revision;
-    field.etcd.resume(field.extent.settle).await?;
-    field.ours.pause()?;
-    let etcd = Idle::watch(&field.etcd.pids(), field.extent.idle).await?;
-    field.ours.resume(field.extent.settle).await?;
+    tokio::time::sleep(SETTLE_TIME.min(bed.config.idle * 2)).await;
+    let pids = bed.ours.pids()?;
+    bed.etcd.pause()?;
+    let revision = bed.ours.revision().await?;
+    let ours = IdleUsage::watch(&pids, bed.config.idle).await?;
+    let entries = bed.ours.revision().await? - revision;
+    bed.etcd.resume(bed.config.settle_time).await?;
+    bed.ours.pause()?;
+    let etcd = IdleUsage::watch(&bed.etcd.pids(), bed.config.idle).await?;
+    bed.ours.resume(bed.config.settle_time).await?;
     let cpu = (ours.busiest_percent(), etcd.busiest_percent());
-    book.beside(13, &case, "% of a core, the busiest node", cpu, "etcd", Aim::AtMost(2.0));
+    results.compare(13, &case, "% of a core, the busiest node", cpu, "etcd", Target::AtMost(2.0));
     let entries = vec![entries as f64 / ours.seconds];
-    book.alone(13, &case, "log entries per s", entries, Aim::AtMost(5.0));
-    let written = |idle: &Idle| idle.written_kib.map(|kib| kib / idle.seconds / NODES as f64);
+    results.add(13, &case, "log entries per s", entries, Target::AtMost(5.0));
+    let written = |idle: &IdleUsage| idle.written_kib.map(|kib| kib / idle.seconds / NODES as f64);
     let written = (written(&ours).into_iter().collect(), written(&etcd).into_iter().collect());
-    book.beside(13, &case, "KiB per s to the disk, a node", written, "etcd", Aim::Told);
+    results.compare(13, &case, "KiB per s to the disk, a node", written, "etcd", Target::None);
     let memory = (ours.memory_mib(), etcd.memory_mib());
-    book.beside(8, &case, "MiB of memory, the largest node", memory, "etcd", Aim::AtMost(256.0));
-    restart(field, book, &case).await
+    results.compare(
+        8,
+        &case,
+        "MiB of memory, the largest node",
+        memory,
+        "etcd",
+        Target::AtMost(256.0),
+    );
+    restart(bed, results, &case).await
 }
 
 /// Measures the same with running VMs, whose usage their nodes sample every 10 s.
-pub(crate) async fn measure_running(ours: &Ours, extent: &Extent, book: &mut Book) -> Result<()> {
-    let case = format!("{} VMs that run and are measured", extent.vms);
-    tokio::time::sleep(SETTLE.min(extent.idle * 2)).await;
+pub(crate) async fn measure_running(
+    ours: &NovaCron,
+    config: &RunConfig,
+    results: &mut Results,
+) -> Result<()> {
+    let case = format!("{} VMs that run and are measured", config.vms);
+    tokio::time::sleep(SETTLE_TIME.min(config.idle * 2)).await;
     let revision = ours.revision().await?;
-    let idle = Idle::watch(&ours.pids()?, extent.idle).await?;
+    let idle = IdleUsage::watch(&ours.pids()?, config.idle).await?;
     let entries = ours.revision().await? - revision;
     let cpu = idle.busiest_percent();
-    book.alone(13, &case, "% of a core, the busiest node", cpu, Aim::Told);
+    results.add(13, &case, "% of a core, the busiest node", cpu, Target::None);
     let entries = vec![entries as f64 / idle.seconds];
-    book.alone(13, &case, "log entries per s", entries, Aim::Told);
+    results.add(13, &case, "log entries per s", entries, Target::None);
     let written = idle.written_kib.map(|kib| kib / idle.seconds / NODES as f64);
     let written = written.into_iter().collect();
-    book.alone(13, &case, "KiB per s to the disk, a node", written, Aim::Told);
+    results.add(13, &case, "KiB per s to the disk, a node", written, Target::None);
     let memory = idle.memory_mib();
-    book.alone(8, &case, "MiB of memory, the largest node", memory, Aim::Told);
+    results.add(8, &case, "MiB of memory, the largest node", memory, Target::None);
     Ok(())
 }
 
@@ -73,15 +84,15 @@ fn highest(figures: Vec<f64>) -> Vec<f64> {
 }
 
 /// Measures and records the restart time of a follower.
-async fn restart(field: &mut Field, book: &mut Book, case: &str) -> Result<()> {
-    let took = restarts(&mut field.ours, field.extent.rounds).await?;
-    book.alone(8, case, "s from a start to an answered read", took, Aim::AtMost(1.0));
+async fn restart(bed: &mut TestBed, results: &mut Results, case: &str) -> Result<()> {
+    let took = restarts(&mut bed.ours, bed.config.rounds).await?;
+    results.add(8, case, "s from a start to an answered read", took, Target::AtMost(1.0));
     Ok(())
 }
 
 /// Kills and restarts a follower `rounds` times. Returns each time from the start to the first successful read,
 /// seconds.
-pub(crate) async fn restarts(ours: &mut Ours, rounds: usize) -> Result<Vec<f64>> {
+pub(crate) async fn restarts(ours: &mut NovaCron, rounds: usize) -> Result<Vec<f64>> {
     let mut took = Vec::new();
     for _ in 0..rounds {
         let (nodes, cluster) = (ours.nodes, &mut ours.cluster);
@@ -93,9 +104,12 @@ pub(crate) async fn restarts(ours: &mut Ours, rounds: usize) -> Result<Vec<f64>>
         let endpoint = vec![cluster.access.endpoints[follower].clone()];
         // Use a new client for each attempt, to avoid its backoff. The timeout grows, so that a slow machine succeeds
         // too.
-        let patience = || EACH + begun.elapsed() / 20;
-        while lab::status(&cluster.client_with(endpoint.clone(), patience())?).await.is_err() {
-            ensure!(begun.elapsed() < LONGEST, "the node is not ready after {LONGEST:?}");
+        let timeout = || ATTEMPT_TIMEOUT + begun.elapsed() / 20;
+        while lab::status(&cluster.client_with(endpoint.clone(), timeout())?).await.is_err() {
+            ensure!(
+                begun.elapsed() < RESTART_TIMEOUT,
+                "the node is not ready after {RESTART_TIMEOUT:?}"
+            );
         }
         took.push(begun.elapsed().as_secs_f64());
     }
@@ -103,21 +117,21 @@ pub(crate) async fn restarts(ours: &mut Ours, rounds: usize) -> Result<Vec<f64>>
 }
 
 /// The resource usage of idle nodes.
-pub(crate) struct Idle {
-    before: Vec<Used>,
-    after: Vec<Used>,
+pub(crate) struct IdleUsage {
+    before: Vec<ProcessUsage>,
+    after: Vec<ProcessUsage>,
     /// Data written to the disk by all processes. `None` if the kernel has no statistics for it.
     written_kib: Option<f64>,
     seconds: f64,
 }
 
-impl Idle {
-    pub(crate) async fn watch(pids: &[u32], lasting: Duration) -> Result<Idle> {
-        let (before, kib, begun) = (Used::of(pids)?, disk_kib(), Instant::now());
-        tokio::time::sleep(lasting).await;
+impl IdleUsage {
+    pub(crate) async fn watch(pids: &[u32], duration: Duration) -> Result<IdleUsage> {
+        let (before, kib, begun) = (ProcessUsage::of(pids)?, disk_kib(), Instant::now());
+        tokio::time::sleep(duration).await;
         let written_kib = disk_kib().zip(kib).map(|(after, before)| after - before);
         let seconds = begun.elapsed().as_secs_f64();
-        Ok(Idle { before, after: Used::of(pids)?, written_kib, seconds })
+        Ok(IdleUsage { before, after: ProcessUsage::of(pids)?, written_kib, seconds })
     }
 
     /// Returns the resident memory of the largest node.
@@ -131,8 +145,8 @@ impl Idle {
     }
 
     fn cpu_percent(&self) -> Vec<f64> {
-        let each = self.before.iter().zip(&self.after);
-        each.map(|(before, after)| (after.cpu_s - before.cpu_s) / self.seconds * 100.0).collect()
+        let pairs = self.before.iter().zip(&self.after);
+        pairs.map(|(before, after)| (after.cpu_s - before.cpu_s) / self.seconds * 100.0).collect()
     }
 }
 
@@ -147,28 +161,28 @@ fn disk_kib() -> Option<f64> {
 }
 
 /// A process's CPU time so far, and its resident memory.
-struct Used {
+struct ProcessUsage {
     cpu_s: f64,
     memory_mib: f64,
 }
 
-impl Used {
-    fn of(pids: &[u32]) -> Result<Vec<Used>> {
-        pids.iter().map(|pid| Used::of_one(*pid)).collect()
+impl ProcessUsage {
+    fn of(pids: &[u32]) -> Result<Vec<ProcessUsage>> {
+        pids.iter().map(|pid| ProcessUsage::of_one(*pid)).collect()
     }
 
-    fn of_one(pid: u32) -> Result<Used> {
+    fn of_one(pid: u32) -> Result<ProcessUsage> {
         let read = |file: &str| std::fs::read_to_string(format!("/proc/{pid}/{file}"));
         let stat = read("stat")?;
         let after_name = stat.rsplit_once(')').context("a stat without a name")?.1;
         let ticks: Vec<f64> = after_name.split_whitespace().flat_map(str::parse).collect();
         // `utime` and `stime` are fields 14 and 15. The pid, name and state are not in `ticks`.
         let cpu_s = (ticks[10] + ticks[11]) / TICKS_PER_S;
-        let field = |text: &str, name: &str| -> Option<u64> {
+        let bed = |text: &str, name: &str| -> Option<u64> {
             let line = text.lines().find_map(|line| line.strip_prefix(name))?;
             line.split_whitespace().next()?.parse().ok()
         };
-        let memory_kib = field(&read("status")?, "VmRSS:").context("no VmRSS")?;
-        Ok(Used { cpu_s, memory_mib: memory_kib as f64 / 1024.0 })
+        let memory_kib = bed(&read("status")?, "VmRSS:").context("no VmRSS")?;
+        Ok(ProcessUsage { cpu_s, memory_mib: memory_kib as f64 / 1024.0 })
     }
 }

@@ -12,36 +12,40 @@ use client::{
 };
 
 use crate::{
-    book::{Aim, Book},
-    field::Field,
-    ours::Ours,
-    row::writes::{Maker, create},
+    novacron::NovaCron,
+    results::{Results, Target},
+    row::writes::{Writer, create},
+    test_bed::TestBed,
 };
 
 /// Number of times that the first page is requested.
 const PAGES: usize = 200;
 /// Concurrent clients that create the VMs.
-pub(crate) const MAKERS: usize = 64;
+pub(crate) const WRITERS: usize = 64;
 /// Longest wait for the operations to end.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(300);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(300);
 
 /// Measures the row. The VMs remain for later rows.
-pub(crate) async fn measure(field: &Field, book: &mut Book) -> Result<()> {
-    let vms = field.extent.vms;
-    make(&field.clients(MAKERS).await?, 0..vms, true).await?;
-    field.ours.settled(PATIENCE).await?;
-    let (p95, whole) = times(&field.ours, vms, field.extent.rounds).await?;
-    book.alone(5, &format!("first page of {vms} VMs"), "ms, p95", vec![p95], Aim::AtMost(5.0));
-    book.alone(5, &format!("all of {vms} VMs"), "ms", whole, Aim::AtMost(100.0));
+pub(crate) async fn measure(bed: &TestBed, results: &mut Results) -> Result<()> {
+    let vms = bed.config.vms;
+    create_vms(&bed.clients(WRITERS).await?, 0..vms, true).await?;
+    bed.ours.wait_until_idle(TIMEOUT).await?;
+    let (p95, full_list) = list_times(&bed.ours, vms, bed.config.rounds).await?;
+    results.add(5, &format!("first page of {vms} VMs"), "ms, p95", vec![p95], Target::AtMost(5.0));
+    results.add(5, &format!("all of {vms} VMs"), "ms", full_list, Target::AtMost(100.0));
     Ok(())
 }
 
 /// Returns the p95 latency of a filtered first page of 100 VMs, and the time for the whole list in each round, ms.
-pub(crate) async fn times(ours: &Ours, vms: usize, rounds: usize) -> Result<(f64, Vec<f64>)> {
+pub(crate) async fn list_times(
+    ours: &NovaCron,
+    vms: usize,
+    rounds: usize,
+) -> Result<(f64, Vec<f64>)> {
     let client = ours.clients(1).await?.remove(0);
     let mut pages = Vec::new();
     for _ in 0..PAGES {
-        let asked = Instant::now();
+        let started = Instant::now();
         let page = v1::Page {
             page_size: 100,
             filter: "labels.turn=0 AND name:listed".to_owned(),
@@ -49,13 +53,13 @@ pub(crate) async fn times(ours: &Ours, vms: usize, rounds: usize) -> Result<(f64
         };
         let listed = list(&client, page).await?;
         ensure!(listed.vms.len() == 100.min(vms), "a page has {} VMs", listed.vms.len());
-        pages.push(asked.elapsed().as_secs_f64() * 1_000.0);
+        pages.push(started.elapsed().as_secs_f64() * 1_000.0);
     }
     pages.sort_by(f64::total_cmp);
     let p95 = pages[pages.len() * 95 / 100];
-    let mut whole = Vec::new();
+    let mut full_list = Vec::new();
     for _ in 0..rounds {
-        let asked = Instant::now();
+        let started = Instant::now();
         let mut page = v1::Page { page_size: 1_000, ..Default::default() };
         let mut seen = 0;
         loop {
@@ -67,25 +71,25 @@ pub(crate) async fn times(ours: &Ours, vms: usize, rounds: usize) -> Result<(f64
             }
         }
         ensure!(seen >= vms, "the list has {seen} VMs");
-        whole.push(asked.elapsed().as_secs_f64() * 1_000.0);
+        full_list.push(started.elapsed().as_secs_f64() * 1_000.0);
     }
-    Ok((p95, whole))
+    Ok((p95, full_list))
 }
 
 /// Creates the VMs with these numbers, spread over the clients.
-pub(crate) async fn make(clients: &[Client], vms: Range<usize>, stopped: bool) -> Result<()> {
-    let mut makers = tokio::task::JoinSet::new();
+pub(crate) async fn create_vms(clients: &[Client], vms: Range<usize>, stopped: bool) -> Result<()> {
+    let mut writers = tokio::task::JoinSet::new();
     let step = clients.len();
     for (number, client) in clients.iter().cloned().enumerate() {
-        let (maker, vms) = (Maker::calls(client), vms.clone());
-        makers.spawn(async move {
+        let (writer, vms) = (Writer::unary(client), vms.clone());
+        writers.spawn(async move {
             for vm in vms.skip(number).step_by(step) {
-                create(&maker, &format!("listed-{vm}"), stopped).await?;
+                create(&writer, &format!("listed-{vm}"), stopped).await?;
             }
             anyhow::Ok(())
         });
     }
-    while let Some(made) = makers.join_next().await {
+    while let Some(made) = writers.join_next().await {
         made??;
     }
     Ok(())

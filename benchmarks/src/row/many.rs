@@ -13,43 +13,47 @@ use client::{
 };
 
 use crate::{
-    book::{Aim, Book},
-    field::Extent,
-    ours::Ours,
+    novacron::NovaCron,
+    results::{Results, Target},
     row::{
         idle,
-        lists::{MAKERS, PATIENCE, list, make},
+        lists::{TIMEOUT, WRITERS, create_vms, list},
     },
+    test_bed::RunConfig,
 };
 
 /// Simulated hosts per node.
-const HOSTS_EACH: usize = 34;
+const HOSTS_PER_NODE: usize = 34;
 /// Nomad's published placement rate for a million containers on 5,000 real hosts.
 const NOMAD_PER_S: f64 = 3_750.0;
 
 /// Measures the row, on a cluster of its own.
-pub(crate) async fn measure(extent: &Extent, programs: PathBuf, book: &mut Book) -> Result<()> {
-    let ours = Ours::with_hosts(programs, HOSTS_EACH).await?;
+pub(crate) async fn measure(
+    config: &RunConfig,
+    programs: PathBuf,
+    results: &mut Results,
+) -> Result<()> {
+    let ours = NovaCron::with_hosts(programs, HOSTS_PER_NODE).await?;
     let client = ours.clients(1).await?.remove(0);
     let hosts = hosts(&client).await?;
-    let case = format!("{} VMs on {} hosts", extent.vms, hosts.len());
+    let case = format!("{} VMs on {} hosts", config.vms, hosts.len());
     // Cordon all hosts until all VMs exist, then uncordon them one by one. Placed VMs are prepared and started while
     // placement continues.
     for host in &hosts {
-        schedule(&client, host, false).await?;
+        set_schedulable(&client, host, false).await?;
     }
-    make(&ours.clients(MAKERS).await?, 0..extent.vms, false).await?;
+    create_vms(&ours.clients(WRITERS).await?, 0..config.vms, false).await?;
     let begun = Instant::now();
     for host in &hosts {
-        schedule(&client, host, true).await?;
+        set_schedulable(&client, host, true).await?;
     }
-    none(&client, "phase=pending").await?;
-    let placed = extent.vms as f64 / begun.elapsed().as_secs_f64();
-    none(&client, "phase!=running").await?;
+    await_no_match(&client, "phase=pending").await?;
+    let placed = config.vms as f64 / begun.elapsed().as_secs_f64();
+    await_no_match(&client, "phase!=running").await?;
     let run = begun.elapsed().as_secs_f64();
-    book.alone(6, &case, "durable placements per s", vec![placed], Aim::AtLeast(NOMAD_PER_S));
-    book.alone(6, &case, "s from a free host until all run", vec![run], Aim::Told);
-    idle::measure_running(&ours, extent, book).await
+    results.add(6, &case, "durable placements per s", vec![placed], Target::AtLeast(NOMAD_PER_S));
+    results.add(6, &case, "s from a free host until all run", vec![run], Target::None);
+    idle::measure_running(&ours, config, results).await
 }
 
 async fn hosts(client: &Client) -> Result<Vec<String>> {
@@ -61,26 +65,30 @@ async fn hosts(client: &Client) -> Result<Vec<String>> {
 }
 
 /// Uncordons or cordons a host.
-async fn schedule(client: &Client, host: &str, open: bool) -> Result<()> {
+async fn set_schedulable(client: &Client, host: &str, schedulable: bool) -> Result<()> {
     let request =
         v1::ScheduleHostRequest { mutation: client.mutation().await?, host: host.to_owned() };
     let call = async |channel, request| {
         let mut hosts = HostsClient::new(channel);
-        if open { hosts.uncordon_host(request).await } else { hosts.cordon_host(request).await }
+        if schedulable {
+            hosts.uncordon_host(request).await
+        } else {
+            hosts.cordon_host(request).await
+        }
     };
     client.call(request, call).await?;
     Ok(())
 }
 
 /// Waits until no VM matches the filter.
-async fn none(client: &Client, filter: &str) -> Result<()> {
+async fn await_no_match(client: &Client, filter: &str) -> Result<()> {
     let begun = Instant::now();
     loop {
         let page = v1::Page { page_size: 1, filter: filter.to_owned(), ..Default::default() };
         if list(client, page).await?.vms.is_empty() {
             return Ok(());
         }
-        ensure!(begun.elapsed() < PATIENCE, "there are VMs with {filter} after {PATIENCE:?}");
+        ensure!(begun.elapsed() < TIMEOUT, "there are VMs with {filter} after {TIMEOUT:?}");
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
 }

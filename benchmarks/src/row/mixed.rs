@@ -9,61 +9,61 @@ use client::{
 };
 
 use crate::{
-    book::{Aim, Book},
-    field::Field,
-    load::{Asker, Askers, pace},
-    ours::Ours,
-    row::writes::{Maker, update},
+    load::{LoadClient, LoadClients, run_fixed_rate},
+    novacron::NovaCron,
+    results::{Results, Target},
+    row::writes::{Writer, update},
+    test_bed::TestBed,
 };
 
 /// Requests per second.
 pub(crate) const PER_S: u32 = 10_000;
 const READS_PERCENT: u8 = 90;
 /// Number of clients.
-const ASKERS: usize = 256;
+const CLIENTS: usize = 256;
 
 /// Measures the row, using the VMs that were created for row 5.
-pub(crate) async fn measure(field: &Field, book: &mut Book) -> Result<()> {
-    let extent = &field.extent;
-    field.etcd.pause()?;
-    let vms = extent.vms;
-    let seen = pace(askers(&field.ours, vms).await?, PER_S, extent.mixed).await?;
-    field.etcd.resume(field.extent.settle).await?;
+pub(crate) async fn measure(bed: &TestBed, results: &mut Results) -> Result<()> {
+    let config = &bed.config;
+    bed.etcd.pause()?;
+    let vms = config.vms;
+    let stats = run_fixed_rate(workers(&bed.ours, vms).await?, PER_S, config.mixed).await?;
+    bed.etcd.resume(bed.config.settle_time).await?;
     let case = format!("{PER_S} a second, {READS_PERCENT} % reads, of {vms} VMs");
-    let held = Aim::AtLeast(f64::from(PER_S) * 0.99);
-    book.alone(4, &case, "per s", vec![seen.per_s], held);
-    book.alone(4, &case, "ms, p50", vec![seen.p50_ms], Aim::Told);
-    book.alone(4, &case, "ms, p95", vec![seen.p95_ms], Aim::AtMost(20.0));
-    book.alone(4, &case, "ms, p99", vec![seen.p99_ms], Aim::AtMost(100.0));
+    let target = Target::AtLeast(f64::from(PER_S) * 0.99);
+    results.add(4, &case, "per s", vec![stats.per_s], target);
+    results.add(4, &case, "ms, p50", vec![stats.p50_ms], Target::None);
+    results.add(4, &case, "ms, p95", vec![stats.p95_ms], Target::AtMost(20.0));
+    results.add(4, &case, "ms, p99", vec![stats.p99_ms], Target::AtMost(100.0));
     Ok(())
 }
 
 /// Returns this row's clients, for a cluster with `vms` VMs.
-pub(crate) async fn askers(ours: &Ours, vms: usize) -> Result<Askers> {
-    let clients = ours.many_clients(ASKERS).await?.into_iter();
+pub(crate) async fn workers(ours: &NovaCron, vms: usize) -> Result<LoadClients> {
+    let clients = ours.many_clients(CLIENTS).await?.into_iter();
     Ok(clients.map(|client| Box::new(Mixed::new(client, vms, READS_PERCENT)) as _).collect())
 }
 
 /// Reads a random one of row 5's VMs, or changes its label.
 pub(crate) struct Mixed {
     client: Client,
-    maker: Maker,
+    writer: Writer,
     vms: usize,
     reads_percent: u8,
 }
 
 impl Mixed {
     pub(crate) fn new(client: Client, vms: usize, reads_percent: u8) -> Mixed {
-        Mixed { maker: Maker::calls(client.clone()), client, vms, reads_percent }
+        Mixed { writer: Writer::unary(client.clone()), client, vms, reads_percent }
     }
 }
 
 #[async_trait]
-impl Asker for Mixed {
-    async fn ask(&mut self) -> Result<()> {
+impl LoadClient for Mixed {
+    async fn request(&mut self) -> Result<()> {
         let vm = format!("listed-{}", fastrand::usize(..self.vms));
         if fastrand::u8(..100) >= self.reads_percent {
-            return update(&self.maker, &vm, fastrand::u64(..)).await;
+            return update(&self.writer, &vm, fastrand::u64(..)).await;
         }
         let request = v1::GetVmRequest { vm, ..Default::default() };
         let call = async |channel, request| VmsClient::new(channel).get_vm(request).await;

@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Instant};
 use anyhow::{Result, anyhow, ensure};
 use domain::{
     State,
-    cluster::{Cluster, ClusterCommand, Founding, PROTOCOL_VERSION},
+    cluster::{Cluster, ClusterCommand, ClusterInit, PROTOCOL_VERSION},
     envelope::{Command, Envelope},
     host::{Capacity, Grant, HostCommand},
     id::Digest,
@@ -18,27 +18,33 @@ use newtype_uuid::{GenericUuid, TypedUuid, TypedUuidKind};
 use planner::place::place;
 
 use crate::{
-    book::{Aim, Book},
-    field::Extent,
+    results::{Results, Target},
+    test_bed::RunConfig,
 };
 
 /// Numbers of hosts, and the target placements per second.
-const AIMS: [(u64, f64); 2] = [(1_000, 50_000.0), (10_000, 20_000.0)];
+const TARGETS: [(u64, f64); 2] = [(1_000, 50_000.0), (10_000, 20_000.0)];
 /// Number of VMs to place.
 const VMS: u64 = 10_000;
 
-pub(crate) fn measure(extent: &Extent, book: &mut Book) -> Result<()> {
-    for (hosts, aim) in AIMS {
-        let (hosts, vms) = (hosts / extent.fewer, VMS / extent.fewer);
-        let state = world(hosts, vms)?;
+pub(crate) fn measure(config: &RunConfig, results: &mut Results) -> Result<()> {
+    for (hosts, target) in TARGETS {
+        let (hosts, vms) = (hosts / config.scale_divisor, VMS / config.scale_divisor);
+        let state = build_state(hosts, vms)?;
         let mut per_s = Vec::new();
-        for _ in 0..extent.rounds {
+        for _ in 0..config.rounds {
             let begun = Instant::now();
             let placement = place(&state, usize::MAX);
             per_s.push(vms as f64 / begun.elapsed().as_secs_f64());
             ensure!(placement.placed.len() as u64 == vms, "some VMs are unplaceable");
         }
-        book.alone(7, &format!("{hosts} hosts"), "placements per s", per_s, Aim::AtLeast(aim));
+        results.add(
+            7,
+            &format!("{hosts} hosts"),
+            "placements per s",
+            per_s,
+            Target::AtLeast(target),
+        );
     }
     Ok(())
 }
@@ -48,9 +54,9 @@ pub(crate) fn id<K: TypedUuidKind>(number: u64) -> TypedUuid<K> {
 }
 
 /// Returns a state with `hosts` empty hosts and `vms` unplaced VMs.
-pub(crate) fn world(hosts: u64, vms: u64) -> Result<State> {
+pub(crate) fn build_state(hosts: u64, vms: u64) -> Result<State> {
     let mut state = State::default();
-    let founding = Founding {
+    let founding = ClusterInit {
         cluster: Cluster { id: id(1), name: Name::new("bench")? },
         protocol_version: PROTOCOL_VERSION,
         node: 1,
@@ -63,8 +69,8 @@ pub(crate) fn world(hosts: u64, vms: u64) -> Result<State> {
         admin_sha256: Digest::ZERO,
         tokens: Vec::new(),
     };
-    let found = Command::Cluster(ClusterCommand::Found(Box::new(founding)));
-    apply(&mut state, Principal::Founder, found)?;
+    let create_cluster = Command::Cluster(ClusterCommand::Create(Box::new(founding)));
+    apply(&mut state, Principal::Founder, create_cluster)?;
     for number in 1..=hosts {
         let grant = Grant {
             host: id(number),

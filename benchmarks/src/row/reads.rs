@@ -10,45 +10,45 @@ use tonic::transport::Channel;
 
 use crate::{
     api::{RangeRequest, kv_client::KvClient},
-    book::Book,
-    field::Field,
-    load::Asker,
-    row::writes::{Lock, Maker, Put},
+    load::LoadClient,
+    results::Results,
+    row::writes::{EtcdPut, Lock, Writer},
+    test_bed::TestBed,
 };
 
 /// Whether reads are stale, their name, and the target as a multiple of etcd's throughput.
-const AIMS: [(bool, &str, f64); 2] = [(false, "linearizable", 1.5), (true, "stale", 2.0)];
+const TARGETS: [(bool, &str, f64); 2] = [(false, "linearizable", 1.5), (true, "stale", 2.0)];
 
-pub(crate) async fn measure(field: &Field, book: &mut Book) -> Result<()> {
-    let maker = Maker::calls(field.clients(1).await?.remove(0));
-    Lock::named(maker, KEY).ask().await?;
-    Put::new(field.channels(1).await?.remove(0)).put(KEY.to_owned()).await?;
-    for (stale, name, aim) in AIMS {
-        for clients in &field.extent.clients {
+pub(crate) async fn measure(bed: &TestBed, results: &mut Results) -> Result<()> {
+    let writer = Writer::unary(bed.clients(1).await?.remove(0));
+    Lock::named(writer, KEY).request().await?;
+    EtcdPut::new(bed.channels(1).await?.remove(0)).put(KEY.to_owned()).await?;
+    for (stale, name, target) in TARGETS {
+        for clients in &bed.config.clients {
             let ours = async |_| {
-                let clients = field.clients(*clients).await?.into_iter();
+                let clients = bed.clients(*clients).await?.into_iter();
                 Ok(clients.map(|client| Box::new(GetLock::new(client, stale)) as _).collect())
             };
             let etcd = async |_| {
-                let channels = field.channels(*clients).await?.into_iter();
-                Ok(channels.map(|channel| Box::new(Get::new(channel, stale)) as _).collect())
+                let channels = bed.channels(*clients).await?.into_iter();
+                Ok(channels.map(|channel| Box::new(EtcdGet::new(channel, stale)) as _).collect())
             };
-            let both = field.drive_both(ours, etcd).await?;
-            both.write(book, 3, &format!("{name}, {clients} clients"), aim)?;
+            let both = bed.drive_both(ours, etcd).await?;
+            both.write(results, 3, &format!("{name}, {clients} clients"), target)?;
         }
     }
     Ok(())
 }
 
 /// Gets a value from etcd.
-pub(crate) struct Get {
+pub(crate) struct EtcdGet {
     channel: KvClient<Channel>,
     stale: bool,
 }
 
-impl Get {
-    pub(crate) fn new(channel: Channel, stale: bool) -> Get {
-        Get { channel: KvClient::new(channel), stale }
+impl EtcdGet {
+    pub(crate) fn new(channel: Channel, stale: bool) -> EtcdGet {
+        EtcdGet { channel: KvClient::new(channel), stale }
     }
 }
 
@@ -56,12 +56,12 @@ impl Get {
 pub(crate) const KEY: &str = "read";
 
 #[async_trait]
-impl Asker for Get {
-    async fn ask(&mut self) -> Result<()> {
+impl LoadClient for EtcdGet {
+    async fn request(&mut self) -> Result<()> {
         let request =
             RangeRequest { key: KEY.into(), serializable: self.stale, ..Default::default() };
-        let answer = self.channel.range(request).await?.into_inner();
-        ensure!(!answer.kvs.is_empty(), "there is no {KEY}");
+        let response = self.channel.range(request).await?.into_inner();
+        ensure!(!response.kvs.is_empty(), "there is no {KEY}");
         Ok(())
     }
 }
@@ -79,8 +79,8 @@ impl GetLock {
 }
 
 #[async_trait]
-impl Asker for GetLock {
-    async fn ask(&mut self) -> Result<()> {
+impl LoadClient for GetLock {
+    async fn request(&mut self) -> Result<()> {
         let freshness = v1::Freshness { stale: self.stale, ..Default::default() };
         let request = v1::GetLockRequest {
             lock: KEY.to_owned(),

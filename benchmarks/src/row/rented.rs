@@ -25,16 +25,16 @@ use client::{
 
 use self::openstack::{Fault, OpenStack, REGION};
 use crate::{
-    book::{Aim, Book},
-    field::Extent,
-    load::{Asker, Askers, pace},
-    ours::{IMAGE, Ours},
-    row::{lists::PATIENCE, writes::spec},
+    load::{LoadClient, LoadClients, run_fixed_rate},
+    novacron::{IMAGE, NovaCron},
+    results::{Results, Target},
+    row::{lists::TIMEOUT, writes::spec},
+    test_bed::RunConfig,
 };
 
 /// Names of the healthy and the failing provider.
-const WELL: &str = "well";
-const SICK: &str = "sick";
+const HEALTHY: &str = "well";
+const FAILING: &str = "sick";
 /// VMs on the cluster's own hosts, and operations on them per second.
 const OWN: (usize, u32) = (16, 40);
 /// VMs and operations per second at the healthy provider. A cloud gets at most ten requests a second.
@@ -45,65 +45,81 @@ const WAITING: usize = 16;
 const PRICES: (u64, u64) = (1_000, 1_000_000);
 
 /// Measures the row, on a cluster of its own.
-pub(crate) async fn measure(extent: &Extent, programs: PathBuf, book: &mut Book) -> Result<()> {
-    sweep::measure(extent, book).await?;
-    let scene = Scene::set(programs).await?;
-    let mut seen: [[Vec<f64>; 2]; 2] = Default::default();
+pub(crate) async fn measure(
+    config: &RunConfig,
+    programs: PathBuf,
+    results: &mut Results,
+) -> Result<()> {
+    sweep::measure(config, results).await?;
+    let scenario = Scenario::start(programs).await?;
+    let mut latencies: [[Vec<f64>; 2]; 2] = Default::default();
     // A smoke test uses only one fault.
-    let faults = if extent.rounds > 1 { Fault::ALL.len() } else { 1 };
+    let faults = if config.rounds > 1 { Fault::ALL.len() } else { 1 };
     for fault in Fault::ALL.into_iter().take(faults) {
-        for (turn, fault) in [None, Some(fault)].into_iter().enumerate() {
-            let p99_ms = scene.play(fault, extent.lasting.counted * 4).await?;
-            seen.iter_mut().zip(p99_ms).for_each(|(whose, p99_ms)| whose[turn].push(p99_ms));
+        for (index, fault) in [None, Some(fault)].into_iter().enumerate() {
+            let p99_ms = scenario.run(fault, config.duration.measured * 4).await?;
+            latencies
+                .iter_mut()
+                .zip(p99_ms)
+                .for_each(|(location, p99_ms)| location[index].push(p99_ms));
         }
     }
-    for (whose, [without, with]) in ["on own hosts", "at another provider"].into_iter().zip(seen) {
-        let case = format!("start and stop {whose} while a provider is ill");
-        book.beside(16, &case, "ms, p99", (with, without), "all well", Aim::TimesAtMost(1.25));
+    for (location, [without, with]) in
+        ["on own hosts", "at another provider"].into_iter().zip(latencies)
+    {
+        let case = format!("start and stop {location} while a provider is ill");
+        results.compare(
+            16,
+            &case,
+            "ms, p99",
+            (with, without),
+            "all well",
+            Target::TimesAtMost(1.25),
+        );
     }
     Ok(())
 }
 
 /// A cluster with VMs on its own hosts and at two providers.
-struct Scene {
-    ours: Ours,
+struct Scenario {
+    ours: NovaCron,
     own: Vec<Arc<Vm>>,
     rented: Vec<Arc<Vm>>,
     /// The VMs at the failing provider.
     waiting: Vec<Arc<Vm>>,
-    sick: OpenStack,
-    _well: OpenStack,
+    failing: OpenStack,
+    _healthy: OpenStack,
 }
 
-impl Scene {
-    async fn set(programs: PathBuf) -> Result<Scene> {
-        let ours = Ours::start(programs).await?;
+impl Scenario {
+    async fn start(programs: PathBuf) -> Result<Scenario> {
+        let ours = NovaCron::start(programs).await?;
         let client = ours.clients(1).await?.remove(0);
-        let (well, sick) = (OpenStack::start().await?, OpenStack::start().await?);
+        let (healthy, failing) = (OpenStack::start().await?, OpenStack::start().await?);
         create_data_key(&client).await?;
-        for (name, cloud) in [(WELL, &well), (SICK, &sick)] {
-            add(&client, name, cloud).await?;
+        for (name, cloud) in [(HEALTHY, &healthy), (FAILING, &failing)] {
+            add_provider(&client, name, cloud).await?;
         }
-        offer(&client).await?;
+        allow_providers(&client).await?;
         let own = create(&ours, OWN.0, None).await?;
-        let rented = create(&ours, RENTED.0, Some(WELL)).await?;
-        let waiting = create(&ours, WAITING, Some(SICK)).await?;
-        Ok(Scene { ours, own, rented, waiting, sick, _well: well })
+        let rented = create(&ours, RENTED.0, Some(HEALTHY)).await?;
+        let waiting = create(&ours, WAITING, Some(FAILING)).await?;
+        Ok(Scenario { ours, own, rented, waiting, failing, _healthy: healthy })
     }
 
     /// Injects `fault`, if any, at the failing provider and reboots its VMs. Returns the p99 latency of starts and
     /// stops meanwhile, on the cluster's own hosts and at the healthy provider, ms.
-    async fn play(&self, fault: Option<Fault>, lasting: Duration) -> Result<[f64; 2]> {
-        self.ours.settled(PATIENCE).await?;
-        self.sick.suffer(fault);
+    async fn run(&self, fault: Option<Fault>, duration: Duration) -> Result<[f64; 2]> {
+        self.ours.wait_until_idle(TIMEOUT).await?;
+        self.failing.inject(fault);
         for vm in &self.waiting {
             vm.reboot().await?;
         }
         let (own, rented) = tokio::try_join!(
-            pace(switches(&self.own), OWN.1, lasting),
-            pace(switches(&self.rented), RENTED.1, lasting)
+            run_fixed_rate(toggles(&self.own), OWN.1, duration),
+            run_fixed_rate(toggles(&self.rented), RENTED.1, duration)
         )?;
-        self.sick.suffer(None);
+        self.failing.inject(None);
         Ok([own.p99_ms, rented.p99_ms])
     }
 }
@@ -117,7 +133,7 @@ async fn create_data_key(client: &Client) -> Result<()> {
 }
 
 /// Adds a cloud as a provider, and maps the VMs' image.
-async fn add(client: &Client, name: &str, cloud: &OpenStack) -> Result<()> {
+async fn add_provider(client: &Client, name: &str, cloud: &OpenStack) -> Result<()> {
     let asked = v1::CreateProviderRequest {
         mutation: client.mutation().await?,
         name: name.to_owned(),
@@ -143,8 +159,8 @@ async fn add(client: &Client, name: &str, cloud: &OpenStack) -> Result<()> {
 }
 
 /// Allows the default project to rent from both providers.
-async fn offer(client: &Client) -> Result<()> {
-    let providers = [WELL, SICK].map(|provider| v1::RentOffer {
+async fn allow_providers(client: &Client) -> Result<()> {
+    let providers = [HEALTHY, FAILING].map(|provider| v1::RentOffer {
         provider: provider.to_owned(),
         vm_price_max_micros_per_hour: PRICES.0,
         price_max_micros_per_hour: PRICES.1,
@@ -161,7 +177,7 @@ async fn offer(client: &Client) -> Result<()> {
 }
 
 /// Creates `count` running VMs at a provider, or on the cluster's own hosts.
-async fn create(ours: &Ours, count: usize, provider: Option<&str>) -> Result<Vec<Arc<Vm>>> {
+async fn create(ours: &NovaCron, count: usize, provider: Option<&str>) -> Result<Vec<Arc<Vm>>> {
     let spec = match provider {
         None => spec(0),
         Some(name) => v1::VmSpec {
@@ -173,7 +189,7 @@ async fn create(ours: &Ours, count: usize, provider: Option<&str>) -> Result<Vec
             ..spec(0)
         },
     };
-    let (mut vms, mut made) = (Vec::new(), Vec::new());
+    let (mut vms, mut outcomes) = (Vec::new(), Vec::new());
     for (number, client) in ours.many_clients(count).await?.into_iter().enumerate() {
         let name = format!("{}-{number}", provider.unwrap_or("own"));
         let asked = v1::CreateVmRequest {
@@ -183,11 +199,11 @@ async fn create(ours: &Ours, count: usize, provider: Option<&str>) -> Result<Vec
             ..Default::default()
         };
         let call = async |channel, request| VmsClient::new(channel).create_vm(request).await;
-        made.push(client.call(asked, call).await?);
-        vms.push(Arc::new(Vm { client, name, runs: AtomicBool::new(true) }));
+        outcomes.push(client.call(asked, call).await?);
+        vms.push(Arc::new(Vm { client, name, is_running: AtomicBool::new(true) }));
     }
-    for (vm, made) in vms.iter().zip(&made) {
-        vm.wait(made).await?;
+    for (vm, outcomes) in vms.iter().zip(&outcomes) {
+        vm.wait(outcomes).await?;
     }
     Ok(vms)
 }
@@ -196,7 +212,7 @@ async fn create(ours: &Ours, count: usize, provider: Option<&str>) -> Result<Vec
 struct Vm {
     client: Client,
     name: String,
-    runs: AtomicBool,
+    is_running: AtomicBool,
 }
 
 impl Vm {
@@ -209,26 +225,26 @@ impl Vm {
         Ok(())
     }
 
-    async fn wait(&self, asked: &v1::Outcome) -> Result<()> {
-        let ended = self.client.wait(&asked.operation, PATIENCE, |_| ()).await?;
+    async fn wait(&self, outcome: &v1::Outcome) -> Result<()> {
+        let ended = self.client.wait(&outcome.operation, TIMEOUT, |_| ()).await?;
         ensure!(ended.status == "done", "VM {}: {} {}", self.name, ended.status, ended.message);
         Ok(())
     }
 }
 
 /// Alternately stops and starts a VM, waiting for each operation.
-struct Switch(Arc<Vm>);
+struct PowerToggle(Arc<Vm>);
 
-fn switches(vms: &[Arc<Vm>]) -> Askers {
-    vms.iter().map(|vm| Box::new(Switch(vm.clone())) as _).collect()
+fn toggles(vms: &[Arc<Vm>]) -> LoadClients {
+    vms.iter().map(|vm| Box::new(PowerToggle(vm.clone())) as _).collect()
 }
 
 #[async_trait]
-impl Asker for Switch {
-    async fn ask(&mut self) -> Result<()> {
-        let Vm { client, name, runs } = &*self.0;
+impl LoadClient for PowerToggle {
+    async fn request(&mut self) -> Result<()> {
+        let Vm { client, name, is_running } = &*self.0;
         let (mutation, vm) = (client.mutation().await?, name.clone());
-        let asked = if runs.fetch_not(Ordering::Relaxed) {
+        let asked = if is_running.fetch_not(Ordering::Relaxed) {
             let asked = v1::StopVmRequest { mutation, vm, force: true, ..Default::default() };
             let call = async |channel, request| VmsClient::new(channel).stop_vm(request).await;
             client.call(asked, call).await?

@@ -6,14 +6,14 @@ use anyhow::Result;
 use lab::{ClusterOptions, Hosts};
 
 use crate::{
-    book::{Aim, Book},
-    field::Extent,
-    load::{Askers, pace},
-    ours::{NODES, Ours},
+    load::{LoadClients, run_fixed_rate},
+    novacron::{NODES, NovaCron},
+    results::{Results, Target},
     row::{
-        lists::{MAKERS, PATIENCE, make},
+        lists::{TIMEOUT, WRITERS, create_vms},
         mixed::Mixed,
     },
+    test_bed::RunConfig,
 };
 
 /// Writes per second.
@@ -22,34 +22,53 @@ const PER_S: u32 = 1_000;
 const ALWAYS: u64 = 100;
 
 /// Multiple of the usual load duration, since the p99 of a short load is noisy.
-const LONGER: u32 = 3;
+const DURATION_FACTOR: u32 = 3;
 
-pub(crate) async fn measure(extent: &Extent, programs: &Path, book: &mut Book) -> Result<()> {
+pub(crate) async fn measure(
+    config: &RunConfig,
+    programs: &Path,
+    results: &mut Results,
+) -> Result<()> {
     let (always, seldom) =
-        (start(extent, programs, Some(ALWAYS)).await?, start(extent, programs, None).await?);
-    let (mut ours, mut beside) = (Vec::new(), Vec::new());
-    for _ in 0..extent.rounds {
-        for (cluster, times) in [(&always, &mut ours), (&seldom, &mut beside)] {
-            cluster.resume(extent.settle).await?;
-            let clients = cluster.many_clients(MAKERS).await?.into_iter();
-            let change = |client| Box::new(Mixed::new(client, extent.vms, 0)) as _;
-            let askers: Askers = clients.map(change).collect();
-            times.push(pace(askers, PER_S, LONGER * extent.lasting.counted).await?.p99_ms);
+        (start(config, programs, Some(ALWAYS)).await?, start(config, programs, None).await?);
+    let (mut ours, mut baseline) = (Vec::new(), Vec::new());
+    for _ in 0..config.rounds {
+        for (cluster, times) in [(&always, &mut ours), (&seldom, &mut baseline)] {
+            cluster.resume(config.settle_time).await?;
+            let clients = cluster.many_clients(WRITERS).await?.into_iter();
+            let change = |client| Box::new(Mixed::new(client, config.vms, 0)) as _;
+            let workers: LoadClients = clients.map(change).collect();
+            times.push(
+                run_fixed_rate(workers, PER_S, DURATION_FACTOR * config.duration.measured)
+                    .await?
+                    .p99_ms,
+            );
             cluster.pause()?;
         }
     }
     let case =
-        format!("{PER_S} changes a second, of {} VMs, while snapshots are written", extent.vms);
-    book.beside(8, &case, "ms, p99", (ours, beside), "while none is", Aim::TimesAtMost(2.0));
+        format!("{PER_S} changes a second, of {} VMs, while snapshots are written", config.vms);
+    results.compare(
+        8,
+        &case,
+        "ms, p99",
+        (ours, baseline),
+        "while none is",
+        Target::TimesAtMost(2.0),
+    );
     Ok(())
 }
 
 /// Starts a cluster, creates its VMs, and suspends it.
-async fn start(extent: &Extent, programs: &Path, snapshot_entries: Option<u64>) -> Result<Ours> {
-    let options = Ours::options(NODES, Hosts::Simulated, programs.to_owned());
-    let ours = Ours::of(ClusterOptions { snapshot_entries, ..options }).await?;
-    make(&ours.many_clients(MAKERS).await?, 0..extent.vms, true).await?;
-    ours.settled(PATIENCE).await?;
+async fn start(
+    config: &RunConfig,
+    programs: &Path,
+    snapshot_entries: Option<u64>,
+) -> Result<NovaCron> {
+    let options = NovaCron::options(NODES, Hosts::Simulated, programs.to_owned());
+    let ours = NovaCron::with_options(ClusterOptions { snapshot_entries, ..options }).await?;
+    create_vms(&ours.many_clients(WRITERS).await?, 0..config.vms, true).await?;
+    ours.wait_until_idle(TIMEOUT).await?;
     ours.pause()?;
     Ok(ours)
 }

@@ -12,16 +12,16 @@ use tokio_stream::wrappers::TcpListenerStream;
 use tonic::{Request, Response, Status};
 
 use crate::{
-    book::{Aim, Book},
-    field::Extent,
-    load::{Askers, Seen, drive},
-    ours::Ours,
-    row::writes::{Lock, Maker},
+    load::{LoadClients, LoadStats, run_closed_loop},
+    novacron::NovaCron,
+    results::{Results, Target},
+    row::writes::{Lock, Writer},
+    test_bed::RunConfig,
 };
 
 const CLIENTS: usize = 64;
 /// Clients that share one connection.
-const CLIENTS_OF_CONNECTION: usize = 8;
+const CLIENTS_PER_CONNECTION: usize = 8;
 
 /// A collector that discards spans.
 struct Sink;
@@ -36,45 +36,56 @@ impl TraceService for Sink {
     }
 }
 
-pub(crate) async fn measure(extent: &Extent, programs: PathBuf, book: &mut Book) -> Result<()> {
+pub(crate) async fn measure(
+    config: &RunConfig,
+    programs: PathBuf,
+    results: &mut Results,
+) -> Result<()> {
     let listener = TcpListener::bind("127.0.0.1:0").await?;
     let collector: SocketAddr = listener.local_addr()?;
     let sink = tonic::transport::Server::builder()
         .add_service(TraceServiceServer::new(Sink))
         .serve_with_incoming(TcpListenerStream::new(listener));
     let sink = tokio::spawn(sink);
-    let traced = Ours::traced(programs.clone(), collector).await?;
+    let traced = NovaCron::traced(programs.clone(), collector).await?;
     traced.pause()?;
-    let silent = Ours::start(programs).await?;
-    let (mut with, mut without): (Vec<Seen>, Vec<Seen>) = Default::default();
+    let untraced = NovaCron::start(programs).await?;
+    let (mut with, mut without): (Vec<LoadStats>, Vec<LoadStats>) = Default::default();
     // Alternate which cluster goes first.
-    for round in 0..extent.rounds * 2 {
-        let (one, other) = if round % 2 == 0 { (&silent, &traced) } else { (&traced, &silent) };
+    for round in 0..config.rounds * 2 {
+        let (one, other) = if round % 2 == 0 { (&untraced, &traced) } else { (&traced, &untraced) };
         for cluster in [one, other] {
             let idle = if std::ptr::eq(cluster, one) { other } else { one };
             idle.pause()?;
-            cluster.resume(extent.settle).await?;
-            let seen = drive(lockers(cluster, round).await?, extent.lasting).await?;
-            if std::ptr::eq(cluster, &traced) { with.push(seen) } else { without.push(seen) }
+            cluster.resume(config.settle_time).await?;
+            let stats = run_closed_loop(lockers(cluster, round).await?, config.duration).await?;
+            if std::ptr::eq(cluster, &traced) { with.push(stats) } else { without.push(stats) }
         }
     }
     sink.abort();
     ensure!(with.len() == without.len(), "a round is missing");
-    let all = |figure: fn(&Seen) -> f64| {
+    let all = |figure: fn(&LoadStats) -> f64| {
         (with.iter().map(figure).collect(), without.iter().map(figure).collect())
     };
     let case = format!("lock, {CLIENTS} clients, 5 % of calls traced");
-    book.beside(14, &case, "per s", all(|seen| seen.per_s), "no traces", Aim::TimesAtLeast(0.95));
-    book.beside(14, &case, "ms, p50", all(|seen| seen.p50_ms), "no traces", Aim::Told);
-    book.beside(14, &case, "ms, p99", all(|seen| seen.p99_ms), "no traces", Aim::Told);
+    results.compare(
+        14,
+        &case,
+        "per s",
+        all(|stats| stats.per_s),
+        "no traces",
+        Target::TimesAtLeast(0.95),
+    );
+    results.compare(14, &case, "ms, p50", all(|stats| stats.p50_ms), "no traces", Target::None);
+    results.compare(14, &case, "ms, p99", all(|stats| stats.p99_ms), "no traces", Target::None);
     Ok(())
 }
 
-async fn lockers(ours: &Ours, round: usize) -> Result<Askers> {
-    let few = ours.clients(CLIENTS.div_ceil(CLIENTS_OF_CONNECTION)).await?;
-    let clients = few.into_iter().cycle().take(CLIENTS).enumerate();
-    let askers = clients.map(|(number, client)| {
-        Box::new(Lock::named(Maker::calls(client), &format!("traces-{round}-{number}"))) as _
+async fn lockers(ours: &NovaCron, round: usize) -> Result<LoadClients> {
+    let connections = ours.clients(CLIENTS.div_ceil(CLIENTS_PER_CONNECTION)).await?;
+    let clients = connections.into_iter().cycle().take(CLIENTS).enumerate();
+    let workers = clients.map(|(number, client)| {
+        Box::new(Lock::named(Writer::unary(client), &format!("traces-{round}-{number}"))) as _
     });
-    Ok(askers.collect())
+    Ok(workers.collect())
 }

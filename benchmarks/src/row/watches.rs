@@ -16,83 +16,83 @@ use tonic::{Streaming, transport::Channel};
 
 use crate::{
     api::{self, WatchCreateRequest, watch_client::WatchClient, watch_request::RequestUnion},
-    book::{Aim, Book},
-    field::Field,
-    load::{Asker, Askers, histogram, pace},
-    row::writes::{Maker, Put, create, update},
+    load::{LoadClient, LoadClients, histogram, run_fixed_rate},
+    results::{Results, Target},
+    row::writes::{EtcdPut, Writer, create, update},
+    test_bed::TestBed,
 };
 
 /// Writes per second, and the number of rounds.
-const CHANGES: [(u32, usize); 2] = [(100, 3), (MORE, 1)];
+const CHANGES: [(u32, usize); 2] = [(100, 3), (OVERLOAD_RATE, 1)];
 /// A rate that overloads the machine. Only NovaCron is measured at it: etcd then manages ten writes a second.
-const MORE: u32 = 1_000;
+const OVERLOAD_RATE: u32 = 1_000;
 /// Number of writing clients.
-const CHANGERS: usize = 32;
+const WRITERS: usize = 32;
 /// Events that have not arrived this long after the last write count as lost.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
-pub(crate) async fn measure(field: &Field, book: &mut Book) -> Result<()> {
+pub(crate) async fn measure(bed: &TestBed, results: &mut Results) -> Result<()> {
     let begun = Instant::now();
-    let watchers = field.extent.watchers;
-    for (number, client) in field.clients(CHANGERS).await?.into_iter().enumerate() {
-        create(&Maker::calls(client), &format!("{PREFIX}{number}"), true).await?;
+    let watchers = bed.config.watchers;
+    for (number, client) in bed.clients(WRITERS).await?.into_iter().enumerate() {
+        create(&Writer::unary(client), &format!("{PREFIX}{number}"), true).await?;
     }
-    field.ours.settled(PATIENCE).await?;
+    bed.ours.wait_until_idle(TIMEOUT).await?;
     for (changes, rounds) in CHANGES {
         let (mut ours, mut etcd) = (Vec::new(), Vec::new());
-        for round in 0..rounds.min(field.extent.rounds) {
-            field.etcd.pause()?;
-            let revision = field.ours.revision().await?;
-            let clients = field.clients(watchers).await?;
+        for round in 0..rounds.min(bed.config.rounds) {
+            bed.etcd.pause()?;
+            let revision = bed.ours.revision().await?;
+            let clients = bed.clients(watchers).await?;
             // Create the event that confirms to each watcher that its watch has started.
-            let maker = Maker::calls(clients[0].clone());
-            create(&maker, &format!("first-{changes}-{round}"), true).await?;
-            let mut follow: Vec<Box<dyn Follow>> = Vec::new();
+            let writer = Writer::unary(clients[0].clone());
+            create(&writer, &format!("first-{changes}-{round}"), true).await?;
+            let mut watches: Vec<Box<dyn Watcher>> = Vec::new();
             for client in clients {
-                follow.push(Box::new(Ours::begin(&client, revision).await?));
+                watches.push(Box::new(VmWatch::begin(&client, revision).await?));
             }
-            let mut askers: Askers = Vec::new();
-            for (number, client) in field.clients(CHANGERS).await?.into_iter().enumerate() {
+            let mut workers: LoadClients = Vec::new();
+            for (number, client) in bed.clients(WRITERS).await?.into_iter().enumerate() {
                 let vm = format!("{PREFIX}{number}");
-                askers.push(Box::new(Change { maker: Maker::calls(client), vm, begun }));
+                workers.push(Box::new(LabelStamp { writer: Writer::unary(client), vm, begun }));
             }
-            ours.push(watched(follow, askers, changes, field, begun).await?);
-            if changes == MORE {
-                field.etcd.resume(field.extent.settle).await?;
+            ours.push(run_round(watches, workers, changes, bed, begun).await?);
+            if changes == OVERLOAD_RATE {
+                bed.etcd.resume(bed.config.settle_time).await?;
                 continue;
             }
-            field.ours.pause()?;
-            field.etcd.resume(field.extent.settle).await?;
-            let mut follow: Vec<Box<dyn Follow>> = Vec::new();
-            for channel in field.channels(watchers).await? {
-                follow.push(Box::new(Etcd::begin(channel).await?));
+            bed.ours.pause()?;
+            bed.etcd.resume(bed.config.settle_time).await?;
+            let mut watches: Vec<Box<dyn Watcher>> = Vec::new();
+            for channel in bed.channels(watchers).await? {
+                watches.push(Box::new(EtcdWatch::begin(channel).await?));
             }
-            let channels = field.channels(CHANGERS).await?.into_iter();
-            let put = |channel| Box::new(Stamp { put: Put::new(channel), begun }) as _;
-            match watched(follow, channels.map(put).collect(), changes, field, begun).await {
+            let channels = bed.channels(WRITERS).await?.into_iter();
+            let put = |channel| Box::new(EtcdStamp { put: EtcdPut::new(channel), begun }) as _;
+            match run_round(watches, channels.map(put).collect(), changes, bed, begun).await {
                 Ok(seen) => etcd.push(seen),
                 // etcd sometimes fails a write under this load. That does not invalidate NovaCron's result.
                 Err(error) => eprintln!("etcd has no result for this round: {error:#}"),
             }
-            field.ours.resume(field.extent.settle).await?;
+            bed.ours.resume(bed.config.settle_time).await?;
         }
-        let all = |figure: fn(&Watched) -> f64| {
+        let all = |figure: fn(&WatchStats) -> f64| {
             (ours.iter().map(figure).collect(), etcd.iter().map(figure).collect())
         };
         let peer = if etcd.is_empty() { "" } else { "etcd" };
         let case = format!("{watchers} watchers, {changes} changes a second");
-        book.beside(9, &case, "ms, p50", all(|it| it.p50_ms), peer, Aim::Told);
+        results.compare(9, &case, "ms, p50", all(|it| it.p50_ms), peer, Target::None);
         let p99 = all(|it| it.p99_ms);
-        book.beside(9, &case, "ms, p99", p99, peer, Aim::AtMost(100.0));
-        book.beside(9, &case, "changes made, per s", all(|it| it.per_s), peer, Aim::Told);
+        results.compare(9, &case, "ms, p99", p99, peer, Target::AtMost(100.0));
+        results.compare(9, &case, "changes made, per s", all(|it| it.per_s), peer, Target::None);
         let lost = all(|it| it.lost as f64);
-        book.beside(9, &case, "news that did not come", lost, peer, Aim::AtMost(0.0));
+        results.compare(9, &case, "news that did not come", lost, peer, Target::AtMost(0.0));
     }
     Ok(())
 }
 
 /// The statistics of one round.
-struct Watched {
+struct WatchStats {
     p50_ms: f64,
     p99_ms: f64,
     /// Completed writes per second.
@@ -103,22 +103,22 @@ struct Watched {
 
 /// A watcher.
 #[async_trait]
-trait Follow: Send {
+trait Watcher: Send {
     /// Waits for events, and returns the request times of their writes, µs since the row began. Skips other events.
     async fn next(&mut self) -> Result<Vec<u64>>;
 }
 
-async fn watched(
-    follow: Vec<Box<dyn Follow>>,
-    askers: Askers,
+async fn run_round(
+    watches: Vec<Box<dyn Watcher>>,
+    workers: LoadClients,
     changes: u32,
-    field: &Field,
+    bed: &TestBed,
     begun: Instant,
-) -> Result<Watched> {
+) -> Result<WatchStats> {
     let expected = Arc::new(AtomicU64::new(u64::MAX));
-    let watchers = follow.len() as u64;
+    let watchers = watches.len() as u64;
     let mut watching = JoinSet::new();
-    for mut one in follow {
+    for mut watcher in watches {
         let expected = expected.clone();
         watching.spawn(async move {
             let (mut times, mut seen) = (histogram()?, 0);
@@ -128,14 +128,15 @@ async fn watched(
                     return anyhow::Ok((times, seen));
                 }
                 // Nothing signals the last write, so wake up periodically to check.
-                let came = tokio::time::timeout(Duration::from_millis(500), one.next()).await;
-                for asked_us in came.unwrap_or_else(|_| Ok(Vec::new()))? {
-                    let late_us = micros(begun).saturating_sub(asked_us);
-                    times.saturating_record(late_us.max(1));
+                let received =
+                    tokio::time::timeout(Duration::from_millis(500), watcher.next()).await;
+                for sent_us in received.unwrap_or_else(|_| Ok(Vec::new()))? {
+                    let delay_us = micros(begun).saturating_sub(sent_us);
+                    times.saturating_record(delay_us.max(1));
                     seen += 1;
                 }
                 if expected.load(Ordering::Relaxed) < u64::MAX {
-                    let end = end.get_or_insert_with(|| Instant::now() + PATIENCE);
+                    let end = end.get_or_insert_with(|| Instant::now() + TIMEOUT);
                     if Instant::now() > *end {
                         return Ok((times, seen));
                     }
@@ -143,19 +144,19 @@ async fn watched(
             }
         });
     }
-    let paced = pace(askers, changes, field.extent.lasting.counted).await?;
-    let made = paced.asked;
+    let paced = run_fixed_rate(workers, changes, bed.config.duration.measured).await?;
+    let made = paced.measured;
     expected.store(made, Ordering::Relaxed);
     let (mut times, mut seen) = (histogram()?, 0);
-    while let Some(one) = watching.join_next().await {
-        let (of_one, count) = one.context("a watcher panicked")??;
-        times.add(of_one)?;
+    while let Some(watcher) = watching.join_next().await {
+        let (watcher_times, count) = watcher.context("a watcher panicked")??;
+        times.add(watcher_times)?;
         seen += count;
         ensure!(count <= made, "a watcher received {count} changes, but only {made} were made");
     }
     let millis = |quantile| times.value_at_quantile(quantile) as f64 / 1_000.0;
     let (p50_ms, p99_ms) = (millis(0.5), millis(0.99));
-    Ok(Watched { p50_ms, p99_ms, per_s: paced.per_s, lost: made * watchers - seen })
+    Ok(WatchStats { p50_ms, p99_ms, per_s: paced.per_s, lost: made * watchers - seen })
 }
 
 fn micros(begun: Instant) -> u64 {
@@ -163,22 +164,22 @@ fn micros(begun: Instant) -> u64 {
 }
 
 /// Writes the current time into a VM's label.
-struct Change {
-    maker: Maker,
+struct LabelStamp {
+    writer: Writer,
     vm: String,
     begun: Instant,
 }
 
 #[async_trait]
-impl Asker for Change {
-    async fn ask(&mut self) -> Result<()> {
-        update(&self.maker, &self.vm, micros(self.begun)).await
+impl LoadClient for LabelStamp {
+    async fn request(&mut self) -> Result<()> {
+        update(&self.writer, &self.vm, micros(self.begun)).await
     }
 }
 
 /// Writes the current time to an etcd key.
-struct Stamp {
-    put: Put,
+struct EtcdStamp {
+    put: EtcdPut,
     begun: Instant,
 }
 
@@ -188,29 +189,29 @@ const PREFIX: &str = "watched-";
 const PREFIX_END: &str = "watched.";
 
 #[async_trait]
-impl Asker for Stamp {
-    async fn ask(&mut self) -> Result<()> {
-        let key = format!("{PREFIX}{}", fastrand::usize(..CHANGERS));
+impl LoadClient for EtcdStamp {
+    async fn request(&mut self) -> Result<()> {
+        let key = format!("{PREFIX}{}", fastrand::usize(..WRITERS));
         self.put.put_stamped(key, micros(self.begun)).await
     }
 }
 
-struct Ours(client::Watch);
+struct VmWatch(client::Watch);
 
-impl Ours {
+impl VmWatch {
     /// Starts a watch from a revision that has a later event. Receiving that event confirms that the watch is running.
-    async fn begin(client: &Client, since_revision: u64) -> Result<Ours> {
+    async fn begin(client: &Client, since_revision: u64) -> Result<VmWatch> {
         let kinds = vec!["vm".to_owned()];
         let request = v1::WatchRequest { since_revision, kinds, ..Default::default() };
         let mut watch = client.watch(request);
-        let first = tokio::time::timeout(PATIENCE, watch.next()).await;
+        let first = tokio::time::timeout(TIMEOUT, watch.next()).await;
         first.context("a watch did not deliver an earlier change")??;
-        Ok(Ours(watch))
+        Ok(VmWatch(watch))
     }
 }
 
 #[async_trait]
-impl Follow for Ours {
+impl Watcher for VmWatch {
     async fn next(&mut self) -> Result<Vec<u64>> {
         let event = self.0.next().await?;
         let labels = event.changes.iter().filter_map(|change| {
@@ -218,31 +219,32 @@ impl Follow for Ours {
             vm.spec.as_ref()?.labels.get("turn")?.parse().ok()
         });
         // The label is 0 when a VM is created.
-        Ok(labels.filter(|asked_us| *asked_us > 0).collect())
+        Ok(labels.filter(|sent_us| *sent_us > 0).collect())
     }
 }
 
-struct Etcd(Streaming<api::WatchResponse>);
+struct EtcdWatch(Streaming<api::WatchResponse>);
 
-impl Etcd {
-    async fn begin(channel: Channel) -> Result<Etcd> {
+impl EtcdWatch {
+    async fn begin(channel: Channel) -> Result<EtcdWatch> {
         let create = WatchCreateRequest { key: PREFIX.into(), range_end: PREFIX_END.into() };
-        let asked = api::WatchRequest { request_union: Some(RequestUnion::CreateRequest(create)) };
+        let request =
+            api::WatchRequest { request_union: Some(RequestUnion::CreateRequest(create)) };
         // Keep the request stream open, or the watch ends.
         let requests = futures_util::StreamExt::chain(
-            futures_util::stream::iter([asked]),
+            futures_util::stream::iter([request]),
             futures_util::stream::pending(),
         );
         let stream = WatchClient::new(channel).max_decoding_message_size(64 << 20);
         let mut stream = { stream }.watch(requests).await?.into_inner();
         let created = stream.message().await?.is_some_and(|it| it.created);
         ensure!(created, "etcd did not start the watch");
-        Ok(Etcd(stream))
+        Ok(EtcdWatch(stream))
     }
 }
 
 #[async_trait]
-impl Follow for Etcd {
+impl Watcher for EtcdWatch {
     async fn next(&mut self) -> Result<Vec<u64>> {
         let response = self.0.message().await?.context("etcd ended a watch")?;
         let values = response.events.into_iter().filter_map(|event| {

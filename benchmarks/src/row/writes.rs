@@ -5,7 +5,7 @@ use std::path::Path;
 use anyhow::{Result, bail};
 use async_trait::async_trait;
 use client::{
-    Changes, Client,
+    ChangeStream, Client,
     v1::{
         self, locks_client::LocksClient, make_changes_request::Change,
         make_changes_response::Answer, vms_client::VmsClient,
@@ -15,120 +15,129 @@ use tonic::transport::Channel;
 
 use crate::{
     api::{PutRequest, kv_client::KvClient},
-    book::Book,
-    field::{Both, Extent, Field},
-    load::{Asker, Askers},
-    ours::IMAGE,
-    row::lists::PATIENCE,
+    load::{LoadClient, LoadClients},
+    novacron::IMAGE,
+    results::Results,
+    row::lists::TIMEOUT,
+    test_bed::{PairedStats, RunConfig, TestBed},
 };
 
 /// Numbers of clients, and the target as a multiple of etcd's throughput.
-const AIMS: [(usize, f64); 4] = [(1, 1.0), (16, 1.3), (64, 1.5), (256, 1.5)];
+const TARGETS: [(usize, f64); 4] = [(1, 1.0), (16, 1.3), (64, 1.5), (256, 1.5)];
 /// The target multiple for streams.
-const STREAMED: f64 = 5.0;
+const STREAM_TARGET: f64 = 5.0;
 /// Number of streams that the clients share.
 const STREAMS: usize = 8;
 
 /// Measures row 1.
-pub(crate) async fn measure(programs: &Path, extent: &Extent, book: &mut Book) -> Result<()> {
-    let field = Field::start(programs.to_owned(), extent.clone()).await?;
+pub(crate) async fn measure(
+    programs: &Path,
+    config: &RunConfig,
+    results: &mut Results,
+) -> Result<()> {
+    let bed = TestBed::start(programs.to_owned(), config.clone()).await?;
     for kind in ["lock", "label"] {
-        for clients in &extent.clients {
-            measure_calls(&field, kind, *clients, book).await?;
+        for clients in &config.clients {
+            measure_calls(&bed, kind, *clients, results).await?;
         }
     }
-    drop(field);
-    for clients in &extent.clients {
+    drop(bed);
+    for clients in &config.clients {
         // Use a new cluster each time: the VMs of earlier loads would exhaust its limits and its hosts' capacity.
-        let field = Field::start(programs.to_owned(), extent.clone()).await?;
-        measure_calls(&field, "create", *clients, book).await?;
+        let bed = TestBed::start(programs.to_owned(), config.clone()).await?;
+        measure_calls(&bed, "create", *clients, results).await?;
     }
     Ok(())
 }
 
-async fn measure_calls(field: &Field, kind: &str, clients: usize, book: &mut Book) -> Result<()> {
-    let aim = AIMS.iter().find(|(of, _)| *of >= clients).map_or(1.0, |(_, aim)| *aim);
+async fn measure_calls(
+    bed: &TestBed,
+    kind: &str,
+    clients: usize,
+    results: &mut Results,
+) -> Result<()> {
+    let target = TARGETS.iter().find(|(of, _)| *of >= clients).map_or(1.0, |(_, target)| *target);
     let ours = async |round: usize| {
-        let makers = field.clients(clients).await?.into_iter().map(Maker::calls);
-        askers(kind, &format!("{kind}-{clients}-{round}"), makers).await
+        let writers = bed.clients(clients).await?.into_iter().map(Writer::unary);
+        workers(kind, &format!("{kind}-{clients}-{round}"), writers).await
     };
-    let both = beside_puts(field, clients, ours).await?;
-    both.write_changes(book, 1, &format!("{kind}, {clients} clients"), aim)
+    let both = compare_with_puts(bed, clients, ours).await?;
+    both.write_changes(results, 1, &format!("{kind}, {clients} clients"), target)
 }
 
 /// Measures row 2: many clients that share a few streams, compared with as many etcd clients that make unary puts.
-pub(crate) async fn measure_streams(field: &mut Field, book: &mut Book) -> Result<()> {
-    let clients = field.extent.clients.iter().copied().max().unwrap_or(1);
+pub(crate) async fn measure_streams(bed: &mut TestBed, results: &mut Results) -> Result<()> {
+    let clients = bed.config.clients.iter().copied().max().unwrap_or(1);
     for kind in ["lock", "label", "create"] {
         if kind == "create" {
             // Shorten the load, to stay within the limits of unplaced VMs and of VMs per cluster.
-            field.extent.lasting = field.extent.lasting.divided(3);
+            bed.config.duration = bed.config.duration.divided(3);
         }
-        let field = &*field;
+        let bed = &*bed;
         let ours = async |round: usize| {
-            field.ours.settled(PATIENCE).await?;
-            let streams = field.ours.clients(STREAMS.min(clients)).await?;
-            let streams: Vec<Maker> = streams.into_iter().map(Maker::stream).collect();
-            let makers = streams.into_iter().cycle().take(clients);
-            askers(kind, &format!("{kind}-streamed-{round}"), makers).await
+            bed.ours.wait_until_idle(TIMEOUT).await?;
+            let streams = bed.ours.clients(STREAMS.min(clients)).await?;
+            let streams: Vec<Writer> = streams.into_iter().map(Writer::stream).collect();
+            let writers = streams.into_iter().cycle().take(clients);
+            workers(kind, &format!("{kind}-streamed-{round}"), writers).await
         };
-        let both = beside_puts(field, clients, ours).await?;
-        both.write_changes(book, 2, &format!("{kind}, {clients} at a time"), STREAMED)?;
+        let both = compare_with_puts(bed, clients, ours).await?;
+        both.write_changes(results, 2, &format!("{kind}, {clients} at a time"), STREAM_TARGET)?;
     }
     Ok(())
 }
 
-pub(crate) async fn askers(
+pub(crate) async fn workers(
     kind: &str,
     prefix: &str,
-    makers: impl Iterator<Item = Maker>,
-) -> Result<Askers> {
-    let mut askers: Askers = Vec::new();
-    for (number, maker) in makers.enumerate() {
+    writers: impl Iterator<Item = Writer>,
+) -> Result<LoadClients> {
+    let mut workers: LoadClients = Vec::new();
+    for (number, writer) in writers.enumerate() {
         let name = format!("{prefix}-{number}");
-        askers.push(match kind {
-            "lock" => Box::new(Lock::named(maker, &name)),
-            "label" => Box::new(Label::new(maker, name).await?),
-            _ => Box::new(Create::new(maker, name)),
+        workers.push(match kind {
+            "lock" => Box::new(Lock::named(writer, &name)),
+            "label" => Box::new(Label::new(writer, name).await?),
+            _ => Box::new(Create::new(writer, name)),
         });
     }
-    Ok(askers)
+    Ok(workers)
 }
 
 /// Loads both clusters. etcd's values are as large as each write is in NovaCron's log.
-async fn beside_puts(
-    field: &Field,
+async fn compare_with_puts(
+    bed: &TestBed,
     clients: usize,
-    ours: impl AsyncFn(usize) -> Result<Askers>,
-) -> Result<Both> {
+    ours: impl AsyncFn(usize) -> Result<LoadClients>,
+) -> Result<PairedStats> {
     let puts = async |bytes| {
-        let channels = field.channels(clients).await?.into_iter();
-        Ok(channels.map(|channel| Box::new(Put::of_bytes(channel, bytes)) as _).collect())
+        let channels = bed.channels(clients).await?.into_iter();
+        Ok(channels.map(|channel| Box::new(EtcdPut::of_bytes(channel, bytes)) as _).collect())
     };
-    field.drive_both(ours, puts).await
+    bed.drive_both(ours, puts).await
 }
 
 /// Sends writes, as unary calls or over a stream.
 #[derive(Clone)]
-pub(crate) struct Maker {
+pub(crate) struct Writer {
     client: Client,
-    stream: Option<Changes>,
+    stream: Option<ChangeStream>,
 }
 
-impl Maker {
-    pub(crate) fn calls(client: Client) -> Maker {
-        Maker { client, stream: None }
+impl Writer {
+    pub(crate) fn unary(client: Client) -> Writer {
+        Writer { client, stream: None }
     }
 
-    pub(crate) fn stream(client: Client) -> Maker {
-        Maker { stream: Some(client.changes()), client }
+    pub(crate) fn stream(client: Client) -> Writer {
+        Writer { stream: Some(client.changes()), client }
     }
 
     async fn mutation(&self) -> Result<Option<v1::Mutation>> {
         Ok(self.client.mutation().await?)
     }
 
-    async fn make(&self, change: Change) -> Result<Answer> {
+    async fn send(&self, change: Change) -> Result<Answer> {
         if let Some(stream) = &self.stream {
             return Ok(stream.make(change).await?);
         }
@@ -139,11 +148,13 @@ impl Maker {
             }};
         }
         Ok(match change {
-            Change::CreateVm(asked) => Answer::Outcome(call!(VmsClient<_>, create_vm, asked)),
-            Change::UpdateVm(asked) => Answer::Outcome(call!(VmsClient<_>, update_vm, asked)),
-            Change::AcquireLock(asked) => Answer::Lock(call!(LocksClient<_>, acquire_lock, asked)),
-            Change::ReleaseLock(asked) => {
-                Answer::Outcome(call!(LocksClient<_>, release_lock, asked))
+            Change::CreateVm(request) => Answer::Outcome(call!(VmsClient<_>, create_vm, request)),
+            Change::UpdateVm(request) => Answer::Outcome(call!(VmsClient<_>, update_vm, request)),
+            Change::AcquireLock(request) => {
+                Answer::Lock(call!(LocksClient<_>, acquire_lock, request))
+            }
+            Change::ReleaseLock(request) => {
+                Answer::Outcome(call!(LocksClient<_>, release_lock, request))
             }
             Change::DeleteVm(_)
             | Change::StartVm(_)
@@ -165,18 +176,18 @@ const KEYS: usize = 10_000;
 const TTL_MS: u64 = 3_600_000;
 
 /// Puts values into etcd.
-pub(crate) struct Put {
+pub(crate) struct EtcdPut {
     channel: KvClient<Channel>,
     value: Vec<u8>,
 }
 
-impl Put {
-    pub(crate) fn new(channel: Channel) -> Put {
-        Put::of_bytes(channel, VALUE_BYTES)
+impl EtcdPut {
+    pub(crate) fn new(channel: Channel) -> EtcdPut {
+        EtcdPut::of_bytes(channel, VALUE_BYTES)
     }
 
-    fn of_bytes(channel: Channel, bytes: usize) -> Put {
-        Put { channel: KvClient::new(channel), value: vec![b'x'; bytes] }
+    fn of_bytes(channel: Channel, bytes: usize) -> EtcdPut {
+        EtcdPut { channel: KvClient::new(channel), value: vec![b'x'; bytes] }
     }
 
     /// Puts a value that starts with `stamp`.
@@ -193,46 +204,47 @@ impl Put {
 }
 
 #[async_trait]
-impl Asker for Put {
-    async fn ask(&mut self) -> Result<()> {
+impl LoadClient for EtcdPut {
+    async fn request(&mut self) -> Result<()> {
         self.put(format!("key-{:05}", fastrand::usize(..KEYS))).await
     }
 }
 
 /// Alternately acquires and releases its own lock.
 pub(crate) struct Lock {
-    maker: Maker,
+    writer: Writer,
     lock: String,
     fence: Option<u64>,
 }
 
 impl Lock {
-    pub(crate) fn named(maker: Maker, lock: &str) -> Lock {
-        Lock { maker, lock: lock.to_owned(), fence: None }
+    pub(crate) fn named(writer: Writer, lock: &str) -> Lock {
+        Lock { writer, lock: lock.to_owned(), fence: None }
     }
 }
 
 #[async_trait]
-impl Asker for Lock {
-    async fn ask(&mut self) -> Result<()> {
-        let mutation = self.maker.mutation().await?;
+impl LoadClient for Lock {
+    async fn request(&mut self) -> Result<()> {
+        let mutation = self.writer.mutation().await?;
         let lock = self.lock.clone();
         let Some(fence) = self.fence else {
-            let asked = v1::AcquireLockRequest {
+            let request = v1::AcquireLockRequest {
                 mutation,
                 lock,
                 owner: "benchmark".to_owned(),
                 ttl_ms: TTL_MS,
                 ..Default::default()
             };
-            let Answer::Lock(granted) = self.maker.make(Change::AcquireLock(asked)).await? else {
+            let Answer::Lock(granted) = self.writer.send(Change::AcquireLock(request)).await?
+            else {
                 bail!("unexpected response to a lock request");
             };
             self.fence = Some(granted.fence);
             return Ok(());
         };
         let held = v1::HeldLockRequest { mutation, lock, fence, ..Default::default() };
-        self.maker.make(Change::ReleaseLock(held)).await?;
+        self.writer.send(Change::ReleaseLock(held)).await?;
         // Clear it only after success: until then the lock may still be held.
         self.fence = None;
         Ok(())
@@ -252,73 +264,73 @@ pub(crate) fn spec(label: u64) -> v1::VmSpec {
 
 /// Repeatedly changes a label of its own VM.
 pub(crate) struct Label {
-    maker: Maker,
+    writer: Writer,
     vm: String,
-    turn: u64,
+    counter: u64,
 }
 
 impl Label {
     /// Creates the VM first.
-    pub(crate) async fn new(maker: Maker, vm: String) -> Result<Label> {
-        create(&maker, &vm, true).await?;
-        Ok(Label::of(maker, vm))
+    pub(crate) async fn new(writer: Writer, vm: String) -> Result<Label> {
+        create(&writer, &vm, true).await?;
+        Ok(Label::of(writer, vm))
     }
 
     /// Uses an existing VM.
-    pub(crate) fn of(maker: Maker, vm: String) -> Label {
-        Label { maker, vm, turn: 0 }
+    pub(crate) fn of(writer: Writer, vm: String) -> Label {
+        Label { writer, vm, counter: 0 }
     }
 }
 
 #[async_trait]
-impl Asker for Label {
-    async fn ask(&mut self) -> Result<()> {
-        self.turn += 1;
-        update(&self.maker, &self.vm, self.turn).await
+impl LoadClient for Label {
+    async fn request(&mut self) -> Result<()> {
+        self.counter += 1;
+        update(&self.writer, &self.vm, self.counter).await
     }
 }
 
 /// Changes the label of a VM.
-pub(crate) async fn update(maker: &Maker, vm: &str, label: u64) -> Result<()> {
-    let asked = v1::UpdateVmRequest {
-        mutation: maker.mutation().await?,
+pub(crate) async fn update(writer: &Writer, vm: &str, label: u64) -> Result<()> {
+    let request = v1::UpdateVmRequest {
+        mutation: writer.mutation().await?,
         vm: vm.to_owned(),
         spec: Some(spec(label)),
         ..Default::default()
     };
-    maker.make(Change::UpdateVm(asked)).await?;
+    writer.send(Change::UpdateVm(request)).await?;
     Ok(())
 }
 
 /// Creates a stopped VM with each request.
 pub(crate) struct Create {
-    maker: Maker,
+    writer: Writer,
     prefix: String,
     made: u64,
 }
 
 impl Create {
-    pub(crate) fn new(maker: Maker, prefix: String) -> Create {
-        Create { maker, prefix, made: 0 }
+    pub(crate) fn new(writer: Writer, prefix: String) -> Create {
+        Create { writer, prefix, made: 0 }
     }
 }
 
 #[async_trait]
-impl Asker for Create {
-    async fn ask(&mut self) -> Result<()> {
+impl LoadClient for Create {
+    async fn request(&mut self) -> Result<()> {
         self.made += 1;
-        create(&self.maker, &format!("{}-{}", self.prefix, self.made), true).await
+        create(&self.writer, &format!("{}-{}", self.prefix, self.made), true).await
     }
 }
 
-pub(crate) async fn create(maker: &Maker, name: &str, stopped: bool) -> Result<()> {
-    let asked = v1::CreateVmRequest {
-        mutation: maker.mutation().await?,
+pub(crate) async fn create(writer: &Writer, name: &str, stopped: bool) -> Result<()> {
+    let request = v1::CreateVmRequest {
+        mutation: writer.mutation().await?,
         name: name.to_owned(),
         spec: Some(spec(0)),
         stopped,
         ..Default::default()
     };
-    maker.make(Change::CreateVm(asked)).await?;
+    writer.send(Change::CreateVm(request)).await?;
     Ok(())
 }

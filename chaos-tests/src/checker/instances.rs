@@ -3,14 +3,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use lab::{Execution, Told};
+use lab::{Execution, ExecutionRecord};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::Judgement;
+use super::CheckResult;
 use crate::{
     history::{End, Event, operations},
-    workload::lives,
+    workload::lifecycles,
 };
 
 pub(crate) const MODEL: &str = "body";
@@ -26,58 +26,58 @@ pub(crate) struct Instance {
 
 impl Instance {
     /// Splits a record into the VM's id and the rest.
-    pub(crate) fn of(told: Told) -> (String, Instance) {
-        let Told { host, vm, executions, fences } = told;
+    pub(crate) fn from_record(record: ExecutionRecord) -> (String, Instance) {
+        let ExecutionRecord { host, vm, executions, fences } = record;
         (vm, Instance { host, executions, fences })
     }
 }
 
-pub(super) fn judge(events: &[Event], judgement: &mut Judgement) {
+pub(super) fn check(events: &[Event], result: &mut CheckResult) {
     let mut instances: Vec<(String, Instance)> = Vec::new();
     for row in operations(events, MODEL) {
-        let End::Ok(_, told) = row.end else { continue };
-        match serde_json::from_value(told) {
+        let End::Ok(_, record) = row.end else { continue };
+        match serde_json::from_value(record) {
             Ok(instance) => instances.push((row.key, instance)),
-            Err(error) => judgement.complain(MODEL, &row.key, format!("corrupt record: {error}")),
+            Err(error) => result.add_violation(MODEL, &row.key, format!("corrupt record: {error}")),
         }
     }
     if instances.is_empty() {
         // The history has no host records.
         return;
     }
-    let executing = judge_instances(&instances, judgement);
+    let executing = check_instances(&instances, result);
     let real = instances.iter().filter(|(_, instance)| instance.fences.is_none());
     let real: BTreeSet<&str> = real.map(|(vm, _)| &**vm).collect();
-    for row in operations(events, lives::MODEL) {
+    for row in operations(events, lifecycles::MODEL) {
         if let (true, End::Ok(_, found)) = (row.f == "found", &row.end) {
-            judge_end(&row.key, found, &executing, judgement);
+            check_final_state(&row.key, found, &executing, result);
             let is_real = found["id"].as_str().is_some_and(|vm| real.contains(vm));
-            judgement.compared.real_lives += usize::from(is_real);
+            result.counts.real_lifecycles += usize::from(is_real);
         }
     }
 }
 
 /// Checks that at the end a running VM runs on exactly one host, and any other VM on none.
-fn judge_end(
+fn check_final_state(
     name: &str,
     found: &Value,
     executing: &BTreeMap<&str, usize>,
-    judgement: &mut Judgement,
+    result: &mut CheckResult,
 ) {
     let Some(vm) = found["id"].as_str() else { return };
     let hosts = executing.get(vm).copied().unwrap_or_default();
     let phase = found["phase"].as_str().unwrap_or_default();
-    let due = usize::from(phase == "running");
-    if hosts != due {
-        let what = format!("it is {phase} at the end, but {hosts} hosts execute it");
-        judgement.complain(MODEL, name, what);
+    let expected = usize::from(phase == "running");
+    if hosts != expected {
+        let message = format!("it is {phase} at the end, but {hosts} hosts execute it");
+        result.add_violation(MODEL, name, message);
     }
 }
 
 /// Checks the hosts' records. Returns on how many hosts each VM still runs.
-pub(crate) fn judge_instances<'a>(
+pub(crate) fn check_instances<'a>(
     instances: &'a [(String, Instance)],
-    judgement: &mut Judgement,
+    result: &mut CheckResult,
 ) -> BTreeMap<&'a str, usize> {
     let mut vms: BTreeMap<&str, Vec<&Instance>> = BTreeMap::new();
     for (vm, instance) in instances {
@@ -86,72 +86,72 @@ pub(crate) fn judge_instances<'a>(
     let mut executing = BTreeMap::new();
     for (vm, instances) in vms {
         for instance in &instances {
-            judge_instance(vm, instance, judgement);
+            check_instance(vm, instance, result);
         }
         let all = instances
             .iter()
             .flat_map(|instance| instance.executions.iter().map(|it| (it, &*instance.host)));
         let mut all: Vec<(&Execution, &str)> = all.collect();
         all.sort_by_key(|(it, _)| it.begun_ns);
-        judge_overlaps(vm, &all, judgement);
-        judge_order(vm, &all, judgement);
-        judgement.compared.executions += all.len();
+        check_overlaps(vm, &all, result);
+        check_order(vm, &all, result);
+        result.counts.executions += all.len();
         if instances.iter().any(|instance| instance.fences.is_none()) {
-            judgement.compared.real += all.len();
+            result.counts.real += all.len();
         }
         let hosts: BTreeSet<&str> = all.iter().map(|(_, host)| *host).collect();
-        judgement.compared.moved += usize::from(hosts.len() > 1);
+        result.counts.moved += usize::from(hosts.len() > 1);
         executing.insert(vm, all.iter().filter(|(it, _)| it.ended_ns.is_none()).count());
     }
     executing
 }
 
-fn judge_instance(vm: &str, instance: &Instance, judgement: &mut Judgement) {
+fn check_instance(vm: &str, instance: &Instance, result: &mut CheckResult) {
     let (host, Some(fences)) = (&instance.host, &instance.fences) else { return };
     for pair in fences.windows(2) {
         if let [before, after] = pair
             && after < before
         {
-            let what = format!("{host} acted under fence {after} after it had seen {before}");
-            judgement.complain(MODEL, vm, what);
+            let message = format!("{host} acted under fence {after} after it had seen {before}");
+            result.add_violation(MODEL, vm, message);
         }
     }
     for execution in instance.executions.iter().filter(|it| it.fence.is_none()) {
-        let what = format!("{host} executed it at {} ns without a request", execution.begun_ns);
-        judgement.complain(MODEL, vm, what);
+        let message = format!("{host} executed it at {} ns without a request", execution.begun_ns);
+        result.add_violation(MODEL, vm, message);
     }
 }
 
 /// Checks that no two executions overlap. `all` is sorted by start time.
-fn judge_overlaps(vm: &str, all: &[(&Execution, &str)], judgement: &mut Judgement) {
-    let mut told: BTreeSet<(&str, &str)> = BTreeSet::new();
+fn check_overlaps(vm: &str, all: &[(&Execution, &str)], result: &mut CheckResult) {
+    let mut reported: BTreeSet<(&str, &str)> = BTreeSet::new();
     for (at, (one, host)) in all.iter().enumerate() {
         let end = one.ended_ns.unwrap_or(u64::MAX);
         let later = all.iter().skip(at + 1).take_while(|(other, _)| other.begun_ns < end);
-        for (other, there) in later {
+        for (other, other_host) in later {
             // An execution of zero length overlaps nothing.
             let overlap_ns = end.min(other.ended_ns.unwrap_or(u64::MAX)) - other.begun_ns;
-            if overlap_ns > 0 && told.insert((*host, *there)) {
-                let what = format!(
-                    "{host} and {there} executed it concurrently, from {} ns on",
+            if overlap_ns > 0 && reported.insert((*host, *other_host)) {
+                let message = format!(
+                    "{host} and {other_host} executed it concurrently, from {} ns on",
                     other.begun_ns
                 );
-                judgement.complain(MODEL, vm, what);
+                result.add_violation(MODEL, vm, message);
             }
         }
     }
 }
 
 /// Checks that a VM's fence does not decrease when it moves to another host.
-fn judge_order(vm: &str, all: &[(&Execution, &str)], judgement: &mut Judgement) {
+fn check_order(vm: &str, all: &[(&Execution, &str)], result: &mut CheckResult) {
     for pair in all.windows(2) {
         let [(before, from), (after, to)] = pair else { continue };
         if from != to && after.fence < before.fence && after.fence.is_some() {
-            let what = format!(
+            let message = format!(
                 "{to} executed it under fence {:?} after {from} had under {:?}",
                 after.fence, before.fence
             );
-            judgement.complain(MODEL, vm, what);
+            result.add_violation(MODEL, vm, message);
         }
     }
 }

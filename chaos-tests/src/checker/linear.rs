@@ -26,7 +26,7 @@ pub(crate) struct Entry<S> {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Linear {
+pub(crate) enum Linearizable {
     Yes,
     /// Not linearizable. Has the index of the entry at which the longest attempt failed.
     No(usize),
@@ -39,9 +39,9 @@ pub(crate) enum Linear {
 struct Node {
     entry: usize,
     /// For an invocation, the index of its completion.
-    answer: Option<usize>,
-    before: usize,
-    after: usize,
+    completion: Option<usize>,
+    prev: usize,
+    next: usize,
 }
 
 /// Searches for a linearization, visiting at most `states_max` states.
@@ -49,29 +49,29 @@ pub(crate) fn linearize<M: Model>(
     start: M::State,
     entries: &[Entry<M::Step>],
     states_max: usize,
-) -> Linear {
-    let mut nodes = list(entries);
-    let mut known = entries.iter().filter(|entry| entry.returned_ns.is_some()).count();
+) -> Linearizable {
+    let mut nodes = build_list(entries);
+    let mut remaining = entries.iter().filter(|entry| entry.returned_ns.is_some()).count();
     let mut done = vec![0_u64; entries.len().div_ceil(64)];
-    let (mut tried, mut taken) = (HashSet::new(), Vec::new());
-    let (mut state, mut at) = (start, nodes[0].after);
+    let (mut visited, mut stack) = (HashSet::new(), Vec::new());
+    let (mut state, mut at) = (start, nodes[0].next);
     let (mut furthest, mut stuck) = (0, 0);
-    while known > 0 {
-        let Node { entry, answer, after, .. } = nodes[at];
+    while remaining > 0 {
+        let Node { entry, completion, next: after, .. } = nodes[at];
         let is_known = usize::from(entries[entry].returned_ns.is_some());
-        if let Some(answer) = answer {
+        if let Some(completion) = completion {
             let next = M::apply(&state, &entries[entry].step);
             let bit = (entry / 64, 1 << (entry % 64));
             done[bit.0] |= bit.1;
-            if let Some(next) = next.filter(|next| tried.insert((done.clone(), next.clone()))) {
-                if tried.len() > states_max {
-                    return Linear::Undecided;
+            if let Some(next) = next.filter(|next| visited.insert((done.clone(), next.clone()))) {
+                if visited.len() > states_max {
+                    return Linearizable::Undecided;
                 }
-                taken.push((at, std::mem::replace(&mut state, next)));
-                known -= is_known;
-                take(&mut nodes, at);
-                take(&mut nodes, answer);
-                at = nodes[0].after;
+                stack.push((at, std::mem::replace(&mut state, next)));
+                remaining -= is_known;
+                unlink(&mut nodes, at);
+                unlink(&mut nodes, completion);
+                at = nodes[0].next;
             } else {
                 done[bit.0] &= !bit.1;
                 at = after;
@@ -79,25 +79,25 @@ pub(crate) fn linearize<M: Model>(
             continue;
         }
         // This operation completed without being linearized, so backtrack.
-        if taken.len() >= furthest {
-            (furthest, stuck) = (taken.len(), entry);
+        if stack.len() >= furthest {
+            (furthest, stuck) = (stack.len(), entry);
         }
-        let Some((last, before)) = taken.pop() else { return Linear::No(stuck) };
+        let Some((last, before)) = stack.pop() else { return Linearizable::No(stuck) };
         state = before;
-        let Node { entry, answer, .. } = nodes[last];
+        let Node { entry, completion, .. } = nodes[last];
         done[entry / 64] &= !(1 << (entry % 64));
-        known += usize::from(entries[entry].returned_ns.is_some());
+        remaining += usize::from(entries[entry].returned_ns.is_some());
         // Restore in the reverse order of removal.
-        put(&mut nodes, answer.unwrap_or(last));
-        put(&mut nodes, last);
-        at = nodes[last].after;
+        relink(&mut nodes, completion.unwrap_or(last));
+        relink(&mut nodes, last);
+        at = nodes[last].next;
     }
-    Linear::Yes
+    Linearizable::Yes
 }
 
 /// Builds the list of invocations and completions in time order, after a head node. Indeterminate operations complete
 /// last.
-fn list<S>(entries: &[Entry<S>]) -> Vec<Node> {
+fn build_list<S>(entries: &[Entry<S>]) -> Vec<Node> {
     let mut order = Vec::new();
     for (entry, Entry { invoked_ns, returned_ns, .. }) in entries.iter().enumerate() {
         // Invocations sort before completions at the same time, so the two count as concurrent.
@@ -105,31 +105,31 @@ fn list<S>(entries: &[Entry<S>]) -> Vec<Node> {
         order.push((returned_ns.unwrap_or(u64::MAX), true, entry));
     }
     order.sort_unstable();
-    let mut nodes = vec![Node { entry: 0, answer: None, before: 0, after: 1 }];
+    let mut nodes = vec![Node { entry: 0, completion: None, prev: 0, next: 1 }];
     let mut calls = vec![0; entries.len()];
-    for (_, is_answer, entry) in order {
+    for (_, is_completion, entry) in order {
         let at = nodes.len();
-        nodes.push(Node { entry, answer: None, before: at - 1, after: at + 1 });
-        if is_answer {
-            nodes[calls[entry]].answer = Some(at);
+        nodes.push(Node { entry, completion: None, prev: at - 1, next: at + 1 });
+        if is_completion {
+            nodes[calls[entry]].completion = Some(at);
         } else {
             calls[entry] = at;
         }
     }
     // The tail is never reached: the completion of a determinate operation comes first.
     let last = nodes.len() - 1;
-    nodes.push(Node { entry: 0, answer: None, before: last, after: last + 1 });
+    nodes.push(Node { entry: 0, completion: None, prev: last, next: last + 1 });
     nodes
 }
 
-fn take(nodes: &mut [Node], at: usize) {
-    let Node { before, after, .. } = nodes[at];
-    nodes[before].after = after;
-    nodes[after].before = before;
+fn unlink(nodes: &mut [Node], at: usize) {
+    let Node { prev, next, .. } = nodes[at];
+    nodes[prev].next = next;
+    nodes[next].prev = prev;
 }
 
-fn put(nodes: &mut [Node], at: usize) {
-    let Node { before, after, .. } = nodes[at];
-    nodes[before].after = at;
-    nodes[after].before = at;
+fn relink(nodes: &mut [Node], at: usize) {
+    let Node { prev, next, .. } = nodes[at];
+    nodes[prev].next = at;
+    nodes[next].prev = at;
 }

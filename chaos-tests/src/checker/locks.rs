@@ -3,7 +3,7 @@
 
 use std::{cmp::Reverse, collections::BTreeMap};
 
-use super::{Judgement, number};
+use super::{CheckResult, number};
 use crate::{
     history::{End, Event, Operation, operations},
     workload::locks::{FENCED, MODEL, held_by},
@@ -22,33 +22,33 @@ struct Grant {
     lost_ns: u64,
 }
 
-pub(super) fn judge(events: &[Event], judgement: &mut Judgement) {
+pub(super) fn check(events: &[Event], result: &mut CheckResult) {
     let mut locks: BTreeMap<String, Vec<Operation>> = BTreeMap::new();
     for operation in operations(events, MODEL) {
         locks.entry(operation.key.clone()).or_default().push(operation);
     }
     for (lock, operations) in locks {
         let mut grants = grants(&operations);
-        judgement.compared.grants +=
+        result.counts.grants +=
             grants.iter().filter(|grant| grant.held_ns < grant.until_ns).count();
         grants.sort_unstable_by_key(|grant| grant.held_ns);
-        judge_fences(&lock, &grants, judgement);
-        judge_holding(&lock, &grants, judgement);
-        judge_writes(&lock, &operations, &grants, judgement);
-        judge_refusals(&lock, &operations, &grants, judgement);
+        check_fences(&lock, &grants, result);
+        check_exclusion(&lock, &grants, result);
+        check_writes(&lock, &operations, &grants, result);
+        check_refusals(&lock, &operations, &grants, result);
     }
 }
 
 fn grants(operations: &[Operation]) -> Vec<Grant> {
     let mut grants: Vec<Grant> = Vec::new();
     for row in operations {
-        let asked = |field: &str| number(&row.asked, field);
-        let until_ns = row.invoked_ns + asked("ttl_ms") * 1_000_000;
+        let argument = |field: &str| number(&row.arguments, field);
+        let until_ns = row.invoked_ns + argument("ttl_ms") * 1_000_000;
         match (row.f.as_str(), &row.end) {
             ("acquire", End::Ok(at, granted)) => {
                 grants.push(Grant {
                     fence: number(granted, "fence"),
-                    owner: row.asked["owner"].as_str().unwrap_or_default().to_owned(),
+                    owner: row.arguments["owner"].as_str().unwrap_or_default().to_owned(),
                     invoked_ns: row.invoked_ns,
                     held_ns: *at,
                     until_ns,
@@ -56,8 +56,8 @@ fn grants(operations: &[Operation]) -> Vec<Grant> {
                 });
             }
             ("renew" | "release", end) => {
-                let of = grants.iter_mut().find(|grant| grant.fence == asked("fence"));
-                let Some(grant) = of else { continue };
+                let renewed = grants.iter_mut().find(|grant| grant.fence == argument("fence"));
+                let Some(grant) = renewed else { continue };
                 grant.lost_ns = grant.lost_ns.min(lost_ns(row));
                 if row.f == "release" {
                     // The lock may be free as soon as the release is invoked.
@@ -76,49 +76,53 @@ fn grants(operations: &[Operation]) -> Vec<Grant> {
 fn lost_ns(row: &Operation) -> u64 {
     match &row.end {
         End::Ok(at, _) if row.f == "release" => *at,
-        End::Fail(at, why) if why == FENCED => *at,
+        End::Fail(at, reason) if reason == FENCED => *at,
         End::Ok(..) | End::Fail(..) | End::Unknown => u64::MAX,
     }
 }
 
-fn judge_fences(lock: &str, grants: &[Grant], judgement: &mut Judgement) {
+fn check_fences(lock: &str, grants: &[Grant], result: &mut CheckResult) {
     for (at, grant) in grants.iter().enumerate() {
         let Grant { fence, invoked_ns, .. } = grant;
         if grants[..at].iter().any(|other| other.fence == *fence) {
-            judgement.complain(MODEL, lock, format!("the fence {fence} was granted twice"));
+            result.add_violation(MODEL, lock, format!("the fence {fence} was granted twice"));
         }
         // Compare with the grants that were acknowledged before this one was invoked.
         let before = grants[..at].iter().filter(|other| other.held_ns < *invoked_ns);
         let highest = before.map(|other| other.fence).max().unwrap_or_default();
         if *fence < highest {
-            let what = format!("the fence {fence} was granted at {invoked_ns} ns, after {highest}");
-            judgement.complain(MODEL, lock, what);
+            let message =
+                format!("the fence {fence} was granted at {invoked_ns} ns, after {highest}");
+            result.add_violation(MODEL, lock, message);
         }
     }
 }
 
-fn judge_holding(lock: &str, grants: &[Grant], judgement: &mut Judgement) {
+fn check_exclusion(lock: &str, grants: &[Grant], result: &mut CheckResult) {
     let mut last: Option<&Grant> = None;
     for grant in grants.iter().filter(|grant| grant.held_ns < grant.until_ns) {
         if let Some(last) = last.filter(|last| grant.held_ns < last.until_ns) {
             let (one, other) = (last.fence, grant.fence);
             let ms = (last.until_ns - grant.held_ns) / 1_000_000;
-            let what = format!("fences {one} and {other} were held concurrently for {ms} ms");
-            judgement.complain(MODEL, lock, what);
+            let message = format!("fences {one} and {other} were held concurrently for {ms} ms");
+            result.add_violation(MODEL, lock, message);
         }
         last = Some(last.filter(|last| last.until_ns > grant.until_ns).unwrap_or(grant));
     }
 }
 
 /// Checks that the protected resource never refuses a holder during its grant.
-fn judge_writes(lock: &str, rows: &[Operation], grants: &[Grant], judgement: &mut Judgement) {
+fn check_writes(lock: &str, rows: &[Operation], grants: &[Grant], result: &mut CheckResult) {
     for row in rows.iter().filter(|row| row.f == "write") {
-        let (fence, End::Fail(at, why)) = (number(&row.asked, "fence"), &row.end) else { continue };
+        let (fence, End::Fail(at, reason)) = (number(&row.arguments, "fence"), &row.end) else {
+            continue;
+        };
         let in_time = |grant: &&Grant| grant.fence == fence && *at < grant.until_ns;
         if let Some(grant) = grants.iter().find(in_time) {
             let ms = (grant.until_ns - at) / 1_000_000;
-            let what = format!("the holder of {fence} was refused, {ms} ms before its end: {why}");
-            judgement.complain(MODEL, lock, what);
+            let message =
+                format!("the holder of {fence} was refused, {ms} ms before its end: {reason}");
+            result.add_violation(MODEL, lock, message);
         }
     }
 }
@@ -126,7 +130,7 @@ fn judge_writes(lock: &str, rows: &[Operation], grants: &[Grant], judgement: &mu
 /// Checks the holder that each refusal names. It is certainly wrong if, before the refused request was invoked, that
 /// holder had released the lock or been fenced, or a later fence had been granted. An elapsed TTL proves nothing: it
 /// counts in lease time, which stops while there is no leader.
-fn judge_refusals(lock: &str, rows: &[Operation], grants: &[Grant], judgement: &mut Judgement) {
+fn check_refusals(lock: &str, rows: &[Operation], grants: &[Grant], result: &mut CheckResult) {
     let mut latest_first: Vec<&Grant> = grants.iter().collect();
     latest_first.sort_unstable_by_key(|grant| Reverse(grant.fence));
     let (mut holders, mut next_ns) = (BTreeMap::new(), u64::MAX);
@@ -135,15 +139,16 @@ fn judge_refusals(lock: &str, rows: &[Operation], grants: &[Grant], judgement: &
         next_ns = next_ns.min(grant.held_ns);
     }
     for row in rows.iter().filter(|row| row.f == "acquire") {
-        let End::Fail(_, why) = &row.end else { continue };
+        let End::Fail(_, reason) = &row.end else { continue };
         // If a grant was never acknowledged, its end is unknown.
-        let holder = held_by(why).and_then(|owner| holders.get(owner));
+        let holder = held_by(reason).and_then(|owner| holders.get(owner));
         let Some((fence, lost_ns)) = holder else { continue };
-        judgement.compared.refusals += 1;
+        result.counts.refusals += 1;
         if *lost_ns < row.invoked_ns {
             let at_ns = row.invoked_ns;
-            let what = format!("refused at {at_ns} ns for {fence}, which had ended at {lost_ns} ns");
-            judgement.complain(MODEL, lock, what);
+            let message =
+                format!("refused at {at_ns} ns for {fence}, which had ended at {lost_ns} ns");
+            result.add_violation(MODEL, lock, message);
         }
     }
 }

@@ -7,13 +7,13 @@ use domain::limit::REQUEST_WINDOW_MS;
 use serde_json::Value;
 
 use super::{
-    Judgement,
-    linear::{Entry, Linear, Model, linearize},
+    CheckResult,
+    linear::{Entry, Linearizable, Model, linearize},
     number,
 };
 use crate::{
     history::{End, Event, Operation, TOO_OLD, operations},
-    workload::registers::{MODEL, NOT_THAT_ONE},
+    workload::registers::{ETAG_MISMATCH, MODEL},
 };
 
 /// The search's limit of states: a few hundred MiB.
@@ -49,12 +49,12 @@ impl Model for Register {
     }
 }
 
-pub(super) fn judge(events: &[Event], judgement: &mut Judgement) {
+pub(super) fn check(events: &[Event], result: &mut CheckResult) {
     let mut keys: BTreeMap<String, Vec<Operation>> = BTreeMap::new();
     for operation in operations(events, MODEL) {
         if operation.f == "list" {
-            judgement.compared.listed += usize::from(matches!(operation.end, End::Ok(..)));
-            for row in listed(&operation) {
+            result.counts.listed += usize::from(matches!(operation.end, End::Ok(..)));
+            for row in split_list(&operation) {
                 keys.entry(row.key.clone()).or_default().push(row);
             }
         } else {
@@ -62,52 +62,54 @@ pub(super) fn judge(events: &[Event], judgement: &mut Judgement) {
         }
     }
     for (key, operations) in keys {
-        judge_order(&key, &operations, judgement);
-        judge_weak_reads(&key, &operations, judgement);
-        judge_etags(&key, &operations, judgement);
-        judge_repeats(MODEL, &key, &operations, judgement);
+        check_linearizable(&key, &operations, result);
+        check_weak_reads(&key, &operations, result);
+        check_etags(&key, &operations, result);
+        check_repeats(MODEL, &key, &operations, result);
     }
 }
 
 /// Splits a list into one read for each register that was in use at its invocation. A missing register reads as null.
-fn listed(list: &Operation) -> Vec<Operation> {
-    let End::Ok(at, told) = &list.end else { return Vec::new() };
-    let names = list.asked["registers"].as_array().into_iter().flatten();
+fn split_list(list: &Operation) -> Vec<Operation> {
+    let End::Ok(at, values) = &list.end else { return Vec::new() };
+    let names = list.arguments["registers"].as_array().into_iter().flatten();
     let row = |name: &str| Operation {
         f: list.f.clone(),
         key: name.to_owned(),
-        asked: Value::Null,
+        arguments: Value::Null,
         invoked_ns: list.invoked_ns,
-        end: End::Ok(*at, told[name].clone()),
+        end: End::Ok(*at, values[name].clone()),
     };
     names.filter_map(Value::as_str).map(row).collect()
 }
 
-fn judge_order(key: &str, operations: &[Operation], judgement: &mut Judgement) {
+fn check_linearizable(key: &str, operations: &[Operation], result: &mut CheckResult) {
     let entries: Vec<Entry<Step>> = operations.iter().filter_map(entry).collect();
-    judgement.compared.keys += 1;
+    result.counts.keys += 1;
     match linearize::<Register>(0, &entries, STATES_MAX) {
-        Linear::Yes => {}
-        Linear::Undecided => judgement.undecided.push(key.to_owned()),
-        Linear::No(at) => {
+        Linearizable::Yes => {}
+        Linearizable::Undecided => result.undecided.push(key.to_owned()),
+        Linearizable::No(at) => {
             let Entry { invoked_ns, returned_ns, step } = &entries[at];
             let until = returned_ns.unwrap_or_default();
-            let what = format!("not linearizable: {step:?} from {invoked_ns} to {until} ns");
-            judgement.complain(MODEL, key, what);
+            let message = format!("not linearizable: {step:?} from {invoked_ns} to {until} ns");
+            result.add_violation(MODEL, key, message);
         }
     }
 }
 
 /// Converts an operation for the search; `None` if it is not a linearizable operation that may have taken effect.
 fn entry(operation: &Operation) -> Option<Entry<Step>> {
-    let asked = |field: &str| number(&operation.asked, field);
+    let argument = |field: &str| number(&operation.arguments, field);
     let (f, end) = (operation.f.as_str(), &operation.end);
     let step = match (f, end) {
         ("read", End::Ok(_, seen)) => Step::Read(number(seen, "value")),
-        ("write", End::Ok(..) | End::Unknown) => Step::Write(asked("value")),
-        ("swap", End::Ok(..)) => Step::Swap(asked("from"), asked("value")),
-        ("swap", End::Fail(_, why)) if why == NOT_THAT_ONE => Step::Mismatch(asked("from")),
-        ("swap", End::Unknown) => Step::MaybeSwap(asked("from"), asked("value")),
+        ("write", End::Ok(..) | End::Unknown) => Step::Write(argument("value")),
+        ("swap", End::Ok(..)) => Step::Swap(argument("from"), argument("value")),
+        ("swap", End::Fail(_, reason)) if reason == ETAG_MISMATCH => {
+            Step::Mismatch(argument("from"))
+        }
+        ("swap", End::Unknown) => Step::MaybeSwap(argument("from"), argument("value")),
         _ => return None,
     };
     let returned_ns = match end {
@@ -118,26 +120,26 @@ fn entry(operation: &Operation) -> Option<Entry<Step>> {
 }
 
 /// Checks weak reads and lists: the write of the value had been invoked, and the revision is recent enough.
-fn judge_weak_reads(key: &str, operations: &[Operation], judgement: &mut Judgement) {
+fn check_weak_reads(key: &str, operations: &[Operation], result: &mut CheckResult) {
     for read in operations {
         let End::Ok(returned_ns, seen) = &read.end else { continue };
-        let Some(least) = least(read, operations) else { continue };
+        let Some(least) = min_revision(read, operations) else { continue };
         let (f, at_ns) = (&read.f, read.invoked_ns);
         let (value, etag) = (number(seen, "value"), number(seen, "etag"));
         if etag < least {
-            let what = if seen.is_null() {
+            let message = if seen.is_null() {
                 format!("{f} at {at_ns} ns missed it, although it existed at {least}")
             } else {
                 format!("{f} at {at_ns} ns saw revision {etag}, older than {least}")
             };
-            judgement.complain(MODEL, key, what);
+            result.add_violation(MODEL, key, message);
         }
         let begun = |change: &Operation| {
-            number(&change.asked, "value") == value && change.invoked_ns <= *returned_ns
+            number(&change.arguments, "value") == value && change.invoked_ns <= *returned_ns
         };
         if value != 0 && !operations.iter().filter(|row| is_change(row)).any(begun) {
-            let what = format!("{f} saw {value}, which was not written yet");
-            judgement.complain(MODEL, key, what);
+            let message = format!("{f} saw {value}, which was not written yet");
+            result.add_violation(MODEL, key, message);
         }
     }
 }
@@ -148,69 +150,76 @@ fn is_change(row: &Operation) -> bool {
 
 /// Returns the oldest revision that a weak read may return: the requested one, the newest acknowledged before its
 /// maximum age or, for a list, the newest that any client had seen. `None` for other operations.
-fn least(read: &Operation, operations: &[Operation]) -> Option<u64> {
-    let age_ns = number(&read.asked, "age_ms") * 1_000_000;
+fn min_revision(read: &Operation, operations: &[Operation]) -> Option<u64> {
+    let age_ns = number(&read.arguments, "age_ms") * 1_000_000;
     let before_ns = read.invoked_ns.saturating_sub(age_ns);
-    let told = |counts: fn(&Operation) -> bool| {
+    let acknowledged = |counts: fn(&Operation) -> bool| {
         let rows = operations.iter().filter(|row| counts(row));
         let known = rows.filter_map(|row| match &row.end {
-            End::Ok(at, told) if *at <= before_ns => Some(number(told, "etag")),
+            End::Ok(at, acknowledged) if *at <= before_ns => Some(number(acknowledged, "etag")),
             End::Ok(..) | End::Fail(..) | End::Unknown => None,
         });
         known.max().unwrap_or_default()
     };
     match read.f.as_str() {
         "read-any" => Some(0),
-        "read-since" => Some(number(&read.asked, "since")),
-        "read-aged" => Some(told(is_change)),
-        "list" => Some(told(|_| true)),
+        "read-since" => Some(number(&read.arguments, "since")),
+        "read-aged" => Some(acknowledged(is_change)),
+        "list" => Some(acknowledged(|_| true)),
         _ => None,
     }
 }
 
 /// Checks that each value has one etag. Values are unique, and only writes change the etag of a VM that never starts,
 /// so two etags mean a duplicate write. The initial value is skipped: its VM is still being created.
-fn judge_etags(key: &str, operations: &[Operation], judgement: &mut Judgement) {
+fn check_etags(key: &str, operations: &[Operation], result: &mut CheckResult) {
     let mut etags: BTreeMap<u64, BTreeSet<u64>> = BTreeMap::new();
     for row in operations {
-        let End::Ok(_, told) = &row.end else { continue };
+        let End::Ok(_, returned) = &row.end else { continue };
         let value = match row.f.as_str() {
-            "write" | "swap" => number(&row.asked, "value"),
-            "read" | "read-any" | "read-since" | "read-aged" | "list" => number(told, "value"),
+            "write" | "swap" => number(&row.arguments, "value"),
+            "read" | "read-any" | "read-since" | "read-aged" | "list" => number(returned, "value"),
             _ => continue,
         };
-        let etag = number(told, "etag");
+        let etag = number(returned, "etag");
         if value != 0 && etag != 0 {
             etags.entry(value).or_default().insert(etag);
         }
     }
     for (value, etags) in etags.iter().filter(|(_, etags)| etags.len() > 1) {
-        judgement.complain(MODEL, key, format!("{value} was written more than once: at {etags:?}"));
+        result.add_violation(
+            MODEL,
+            key,
+            format!("{value} was written more than once: at {etags:?}"),
+        );
     }
 }
 
 /// Checks that a repeated request id does not take effect again. It gets the first response or, only after the request
 /// window, is refused as too old.
-pub(super) fn judge_repeats(
+pub(super) fn check_repeats(
     model: &'static str,
     key: &str,
     operations: &[Operation],
-    judgement: &mut Judgement,
+    result: &mut CheckResult,
 ) {
-    for again in operations.iter().filter(|row| row.f == "again") {
-        let first = number(&again.asked, "etag");
-        judgement.compared.repeated += usize::from(again.end != End::Unknown);
-        match &again.end {
-            End::Ok(_, answer) if number(answer, "etag") != first => {
-                let what = format!("a request took effect at {first}, and again: {answer}");
-                judgement.complain(model, key, what);
+    for retry in operations.iter().filter(|row| row.f == "again") {
+        let first = number(&retry.arguments, "etag");
+        result.counts.repeated += usize::from(retry.end != End::Unknown);
+        match &retry.end {
+            End::Ok(_, response) if number(response, "etag") != first => {
+                let message = format!("a request took effect at {first}, and again: {response}");
+                result.add_violation(model, key, message);
             }
-            End::Fail(at, why) if why == TOO_OLD && may_be_forgotten(first, *at, operations) => {
-                judgement.compared.forgotten += 1;
+            End::Fail(at, reason)
+                if reason == TOO_OLD && may_have_expired(first, *at, operations) =>
+            {
+                result.counts.expired += 1;
             }
-            End::Fail(_, why) => {
-                let what = format!("a request took effect at {first}, and was then refused: {why}");
-                judgement.complain(model, key, what);
+            End::Fail(_, reason) => {
+                let message =
+                    format!("a request took effect at {first}, and was then refused: {reason}");
+                result.add_violation(model, key, message);
             }
             End::Ok(..) | End::Unknown => {}
         }
@@ -220,9 +229,8 @@ pub(super) fn judge_repeats(
 /// Whether the request that wrote `etag` may have expired by `at_ns`. The window counts in lease time, which is never
 /// faster than real time, so no margin is needed. A flood of requests can shorten the window, but no run sends nearly
 /// enough.
-fn may_be_forgotten(etag: u64, at_ns: u64, operations: &[Operation]) -> bool {
-    let told =
-        |row: &&Operation| matches!(&row.end, End::Ok(_, told) if number(told, "etag") == etag);
-    let sent_ns = operations.iter().filter(told).map(|row| row.invoked_ns).min();
+fn may_have_expired(etag: u64, at_ns: u64, operations: &[Operation]) -> bool {
+    let acknowledged = |row: &&Operation| matches!(&row.end, End::Ok(_, acknowledged) if number(acknowledged, "etag") == etag);
+    let sent_ns = operations.iter().filter(acknowledged).map(|row| row.invoked_ns).min();
     sent_ns.is_some_and(|sent_ns| at_ns.saturating_sub(sent_ns) > REQUEST_WINDOW_MS * 1_000_000)
 }

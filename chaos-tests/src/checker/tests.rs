@@ -1,6 +1,6 @@
 //! Tests the checkers with small literal histories: valid ones pass, and each kind of anomaly is found.
 
-use super::{Judgement, judge};
+use super::{CheckResult, check_history};
 use crate::history::{Event, Kind};
 
 /// Lines are `PROCESS TYPE MODEL F KEY [VALUE or ERROR]`; each is 100 ms after the one before it. `+SECONDS` is a pause.
@@ -31,18 +31,22 @@ fn events(text: &str) -> Vec<Event> {
     events.collect()
 }
 
-fn said(judgement: &Judgement) -> String {
-    let all = judgement.violations.iter().map(|it| format!("{} {}: {}", it.model, it.key, it.what));
+fn violations_text(result: &CheckResult) -> String {
+    let all = result.violations.iter().map(|it| format!("{} {}: {}", it.model, it.key, it.message));
     all.collect::<Vec<_>>().join("; ")
 }
 
 /// Checks a history. `expected` is part of the violation's text; empty for a valid history.
 fn check(name: &str, text: &str, expected: &str) {
-    let judgement = judge(&events(text));
-    let said = said(&judgement);
-    assert!(judgement.undecided.is_empty(), "{name}");
-    let right = if expected.is_empty() { said.is_empty() } else { said.contains(expected) };
-    assert!(right, "{name}: {said:?} and not {expected:?}");
+    let result = check_history(&events(text));
+    let violations_text = violations_text(&result);
+    assert!(result.undecided.is_empty(), "{name}");
+    let right = if expected.is_empty() {
+        violations_text.is_empty()
+    } else {
+        violations_text.contains(expected)
+    };
+    assert!(right, "{name}: {violations_text:?} and not {expected:?}");
 }
 
 #[test]
@@ -471,7 +475,12 @@ fn backups() {
                      "#;
     let rows = [
         ("all is there", 12, r#"ok backup restored r0 {"value":1,"etag":11}"#, ""),
-        ("an indeterminate write is restored", 12, r#"ok backup restored r0 {"value":2,"etag":12}"#, ""),
+        (
+            "an indeterminate write is restored",
+            12,
+            r#"ok backup restored r0 {"value":2,"etag":12}"#,
+            "",
+        ),
         (
             "it is too old",
             10,
@@ -484,15 +493,20 @@ fn backups() {
             r#"ok backup restored r0 {"value":0,"etag":10}"#,
             "expected 1 at 11",
         ),
-        (
-            "another value",
-            12,
-            r#"ok backup restored r0 {"value":7,"etag":11}"#,
-            "expected 1 at 11",
-        ),
+        ("another value", 12, r#"ok backup restored r0 {"value":7,"etag":11}"#, "expected 1 at 11"),
         ("it is not there", 12, "fail backup restored r0 NOT_FOUND", "NOT_FOUND"),
-        ("another field has changed since", 12, r#"ok backup restored r0 {"value":1,"etag":99}"#, ""),
-        ("it was never written", 12, r#"ok backup restored r1 {"value":0,"etag":9}"#, "restored at 9"),
+        (
+            "another field has changed since",
+            12,
+            r#"ok backup restored r0 {"value":1,"etag":99}"#,
+            "",
+        ),
+        (
+            "it was never written",
+            12,
+            r#"ok backup restored r1 {"value":0,"etag":9}"#,
+            "restored at 9",
+        ),
     ];
     for (name, revision, restored, expected) in rows {
         let key = if restored.contains("r1") { "r1" } else { "r0" };

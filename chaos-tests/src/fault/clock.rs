@@ -17,76 +17,81 @@ use client::{
 use lab::WallClock;
 use tokio::task::JoinSet;
 
-use super::{Fault, Proof, Site};
+use super::{Evidence, Fault, FaultContext};
 
 /// The offset in seconds: far longer than any lease.
-const OFF_S: std::ops::RangeInclusive<i64> = 30..=300;
+const OFFSET_S: std::ops::RangeInclusive<i64> = 30..=300;
 /// The time between jumps, so that most happen while there is a leader and locks are held.
-const JUMP: Duration = Duration::from_secs(1);
+const JUMP_INTERVAL: Duration = Duration::from_secs(1);
 /// The interval for polling the log. The leader may change before the fault is healed.
-const LOOK: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 #[derive(Default)]
 pub(super) struct ClockJump {
     /// The tasks that move the clocks.
     jumps: JoinSet<()>,
     /// The tasks that poll the log, one through each node.
-    looks: JoinSet<()>,
+    pollers: JoinSet<()>,
     /// The largest offset seen in a log entry's timestamp, seconds.
-    most_off_s: Arc<AtomicU64>,
+    max_offset_s: Arc<AtomicU64>,
 }
 
 #[async_trait]
 impl Fault for ClockJump {
-    async fn strike(&mut self, site: &mut Site) -> Result<Vec<usize>> {
-        let everybody = site.random.bool();
-        let leader = site.leader.filter(|_| !everybody);
-        let victims = leader.map_or_else(|| (0..site.nodes()).collect(), |leader| vec![leader]);
+    async fn inject(&mut self, ctx: &mut FaultContext) -> Result<Vec<usize>> {
+        let all_nodes = ctx.random.bool();
+        let leader = ctx.leader.filter(|_| !all_nodes);
+        let victims = leader.map_or_else(|| (0..ctx.nodes()).collect(), |leader| vec![leader]);
         for victim in &victims {
-            let random = fastrand::Rng::with_seed(site.random.u64(..));
-            self.jumps.spawn(jump(site.cluster.wall_clock(*victim)?, random));
+            let random = fastrand::Rng::with_seed(ctx.random.u64(..));
+            self.jumps.spawn(jump(ctx.cluster.wall_clock(*victim)?, random));
         }
-        for node in 0..site.nodes() {
-            self.looks.spawn(watch_offset(site.cluster.client_of(node)?, self.most_off_s.clone()));
+        for node in 0..ctx.nodes() {
+            self.pollers
+                .spawn(watch_offset(ctx.cluster.client_of(node)?, self.max_offset_s.clone()));
         }
         Ok(victims)
     }
 
-    async fn mend(&mut self, site: &mut Site) -> Result<Proof> {
-        self.looks.abort_all();
+    async fn heal(&mut self, ctx: &mut FaultContext) -> Result<Evidence> {
+        self.pollers.abort_all();
         self.jumps.shutdown().await;
-        for node in 0..site.nodes() {
-            site.cluster.wall_clock(node)?.set(0)?;
+        for node in 0..ctx.nodes() {
+            ctx.cluster.wall_clock(node)?.set(0)?;
         }
-        let off_s = self.most_off_s.load(Ordering::Relaxed);
-        let told = format!("the newest entry of the log was up to {off_s} s off");
-        Ok(if off_s < OFF_S.start().unsigned_abs() / 2 { Err(told) } else { Ok(told) })
+        let offset_s = self.max_offset_s.load(Ordering::Relaxed);
+        let evidence = format!("the newest entry of the log was up to {offset_s} s off");
+        Ok(if offset_s < OFFSET_S.start().unsigned_abs() / 2 {
+            Err(evidence)
+        } else {
+            Ok(evidence)
+        })
     }
 }
 
 /// Keeps moving a clock.
 async fn jump(clock: WallClock, mut random: fastrand::Rng) {
     loop {
-        let off_s = random.i64(OFF_S);
-        let off_s = if random.bool() { off_s } else { -off_s };
+        let offset_s = random.i64(OFFSET_S);
+        let offset_s = if random.bool() { offset_s } else { -offset_s };
         // If this fails, the log shows no offset and the fault has no evidence.
-        let _ = clock.set(off_s);
-        tokio::time::sleep(JUMP).await;
+        let _ = clock.set(offset_s);
+        tokio::time::sleep(JUMP_INTERVAL).await;
     }
 }
 
 /// Polls the newest log entry, and records the largest offset.
-async fn watch_offset(client: Client, most_off_s: Arc<AtomicU64>) {
+async fn watch_offset(client: Client, max_offset_s: Arc<AtomicU64>) {
     let mut before = None;
     loop {
-        if let Ok((revision, off_s)) = newest(&client).await {
+        if let Ok((revision, offset_s)) = newest(&client).await {
             // Count only new entries: an old one may just mean that there is no leader.
             if before.is_some_and(|before| revision > before) {
-                most_off_s.fetch_max(off_s, Ordering::Relaxed);
+                max_offset_s.fetch_max(offset_s, Ordering::Relaxed);
             }
             before = Some(revision);
         }
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 

@@ -3,7 +3,7 @@
 use anyhow::{Context, Result};
 use async_trait::async_trait;
 
-use super::{Fault, Proof, Site};
+use super::{Evidence, Fault, FaultContext};
 
 #[derive(Default)]
 pub(super) struct Crash {
@@ -13,23 +13,23 @@ pub(super) struct Crash {
 
 #[async_trait]
 impl Fault for Crash {
-    async fn strike(&mut self, site: &mut Site) -> Result<Vec<usize>> {
-        let Some(victim) = site.take() else { return Ok(Vec::new()) };
-        self.before = site.cluster.crashed_guests(victim);
-        if site.cluster.crash_guests(victim).is_err() {
+    async fn inject(&mut self, ctx: &mut FaultContext) -> Result<Vec<usize>> {
+        let Some(victim) = ctx.reserve() else { return Ok(Vec::new()) };
+        self.before = ctx.cluster.crashed_guests(victim);
+        if ctx.cluster.crash_guests(victim).is_err() {
             // Its driver is still starting.
-            site.give_back(victim);
+            ctx.release(victim);
             return Ok(Vec::new());
         }
         self.victim = Some(victim);
         Ok(vec![victim])
     }
 
-    async fn mend(&mut self, site: &mut Site) -> Result<Proof> {
+    async fn heal(&mut self, ctx: &mut FaultContext) -> Result<Evidence> {
         let victim = self.victim.take().context("no guests crashed")?;
-        let count = site.cluster.crashed_guests(victim).saturating_sub(self.before);
-        site.give_back(victim);
-        let told = format!("{count} guests crashed");
-        Ok(if count > 0 { Ok(told) } else { Err(told) })
+        let count = ctx.cluster.crashed_guests(victim).saturating_sub(self.before);
+        ctx.release(victim);
+        let evidence = format!("{count} guests crashed");
+        Ok(if count > 0 { Ok(evidence) } else { Err(evidence) })
     }
 }

@@ -3,9 +3,9 @@
 
 use anyhow::{Context, Result};
 use async_trait::async_trait;
-use lab::Flipped;
+use lab::BitFlip;
 
-use super::{Fault, Proof, Site};
+use super::{Evidence, Fault, FaultContext};
 
 /// The exit code of a node with corrupt data.
 const DAMAGED: i32 = 3;
@@ -13,37 +13,37 @@ const DAMAGED: i32 = 3;
 /// Flips one bit of synced data.
 #[derive(Default)]
 pub(super) struct FlippedBit {
-    victim: Option<(usize, Flipped)>,
+    victim: Option<(usize, BitFlip)>,
 }
 
 #[async_trait]
 impl Fault for FlippedBit {
-    async fn strike(&mut self, site: &mut Site) -> Result<Vec<usize>> {
-        let Some(victim) = site.take() else { return Ok(Vec::new()) };
-        site.cluster.kill(victim)?;
-        let flipped = site.cluster.flip_bit(victim)?;
-        site.cluster.run(victim)?;
+    async fn inject(&mut self, ctx: &mut FaultContext) -> Result<Vec<usize>> {
+        let Some(victim) = ctx.reserve() else { return Ok(Vec::new()) };
+        ctx.cluster.kill(victim)?;
+        let flipped = ctx.cluster.flip_bit(victim)?;
+        ctx.cluster.run(victim)?;
         let Some(flipped) = flipped else {
-            site.give_back(victim);
+            ctx.release(victim);
             return Ok(Vec::new());
         };
         self.victim = Some((victim, flipped));
         Ok(vec![victim])
     }
 
-    async fn mend(&mut self, site: &mut Site) -> Result<Proof> {
+    async fn heal(&mut self, ctx: &mut FaultContext) -> Result<Evidence> {
         let (victim, flipped) = self.victim.take().context("no bit is flipped")?;
-        let refused = site.has_stopped(victim).await;
-        if !refused && site.views().await[victim].is_some() {
-            site.complain(victim, "it serves with a corrupt log".to_owned());
+        let refused = ctx.await_exit(victim).await;
+        if !refused && ctx.views().await[victim].is_some() {
+            ctx.add_violation(victim, "it serves with a corrupt log".to_owned());
         }
-        let ended = site.cluster.kill(victim)?;
-        flipped.mend()?;
-        site.cluster.run(victim)?;
-        site.give_back(victim);
+        let ended = ctx.cluster.kill(victim)?;
+        flipped.repair()?;
+        ctx.cluster.run(victim)?;
+        ctx.release(victim);
         let code = ended.and_then(|ended| ended.code());
-        let told = format!("its node exited with {code:?}");
-        Ok(if refused && code == Some(DAMAGED) { Ok(told) } else { Err(told) })
+        let evidence = format!("its node exited with {code:?}");
+        Ok(if refused && code == Some(DAMAGED) { Ok(evidence) } else { Err(evidence) })
     }
 }
 
@@ -55,24 +55,24 @@ pub(super) struct TornTail {
 
 #[async_trait]
 impl Fault for TornTail {
-    async fn strike(&mut self, site: &mut Site) -> Result<Vec<usize>> {
-        let Some(victim) = site.take() else { return Ok(Vec::new()) };
-        site.cluster.kill(victim)?;
-        self.victim = Some((victim, site.cluster.tear_tail(victim)?));
+    async fn inject(&mut self, ctx: &mut FaultContext) -> Result<Vec<usize>> {
+        let Some(victim) = ctx.reserve() else { return Ok(Vec::new()) };
+        ctx.cluster.kill(victim)?;
+        self.victim = Some((victim, ctx.cluster.tear_tail(victim)?));
         Ok(vec![victim])
     }
 
-    async fn mend(&mut self, site: &mut Site) -> Result<Proof> {
+    async fn heal(&mut self, ctx: &mut FaultContext) -> Result<Evidence> {
         let (victim, bytes) = self.victim.take().context("no write was torn")?;
-        site.cluster.run(victim)?;
-        let refused = site.has_stopped(victim).await;
+        ctx.cluster.run(victim)?;
+        let refused = ctx.await_exit(victim).await;
         if refused {
-            site.complain(victim, "it does not start after a torn write".to_owned());
-            site.cluster.kill(victim)?;
-            site.cluster.run(victim)?;
+            ctx.add_violation(victim, "it does not start after a torn write".to_owned());
+            ctx.cluster.kill(victim)?;
+            ctx.cluster.run(victim)?;
         }
-        site.give_back(victim);
-        let told = format!("{bytes} bytes of a torn write, its node exited: {refused}");
-        Ok(if refused { Err(told) } else { Ok(told) })
+        ctx.release(victim);
+        let evidence = format!("{bytes} bytes of a torn write, its node exited: {refused}");
+        Ok(if refused { Err(evidence) } else { Ok(evidence) })
     }
 }

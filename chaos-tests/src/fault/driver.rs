@@ -3,7 +3,7 @@
 use anyhow::{Context, Result};
 use async_trait::async_trait;
 
-use super::{Fault, Proof, Site};
+use super::{Evidence, Fault, FaultContext};
 
 #[derive(Default)]
 pub(super) struct DriverKilled {
@@ -14,8 +14,8 @@ pub(super) struct DriverKilled {
 
 impl DriverKilled {
     /// Returns the pid of the current driver of the chosen kind.
-    fn serving(&self, site: &Site, node: usize) -> Option<i32> {
-        let cluster = &site.cluster;
+    fn driver_pid(&self, ctx: &FaultContext, node: usize) -> Option<i32> {
+        let cluster = &ctx.cluster;
         let pid = if self.is_real { cluster.real_driver(node) } else { cluster.driver(node) };
         pid.map(|pid| pid.as_raw_nonzero().get())
     }
@@ -23,30 +23,30 @@ impl DriverKilled {
 
 #[async_trait]
 impl Fault for DriverKilled {
-    async fn strike(&mut self, site: &mut Site) -> Result<Vec<usize>> {
-        let Some(victim) = site.take() else { return Ok(Vec::new()) };
-        self.is_real = site.random.bool();
-        let Some(pid) = self.serving(site, victim) else {
+    async fn inject(&mut self, ctx: &mut FaultContext) -> Result<Vec<usize>> {
+        let Some(victim) = ctx.reserve() else { return Ok(Vec::new()) };
+        self.is_real = ctx.random.bool();
+        let Some(pid) = self.driver_pid(ctx, victim) else {
             // It is still starting.
-            site.give_back(victim);
+            ctx.release(victim);
             return Ok(Vec::new());
         };
         (self.victim, self.pid) = (Some(victim), pid);
         if self.is_real {
-            site.cluster.kill_real_driver(victim)?;
+            ctx.cluster.kill_real_driver(victim)?;
         } else {
-            site.cluster.kill_driver(victim)?;
+            ctx.cluster.kill_driver(victim)?;
         }
         Ok(vec![victim])
     }
 
-    async fn mend(&mut self, site: &mut Site) -> Result<Proof> {
+    async fn heal(&mut self, ctx: &mut FaultContext) -> Result<Evidence> {
         let victim = self.victim.take().context("no driver was killed")?;
-        let next = self.serving(site, victim).filter(|pid| *pid != self.pid);
-        site.give_back(victim);
-        let whose = if self.is_real { "hypervisor's" } else { "simulated host's" };
+        let next = self.driver_pid(ctx, victim).filter(|pid| *pid != self.pid);
+        ctx.release(victim);
+        let host_kind = if self.is_real { "hypervisor's" } else { "simulated host's" };
         Ok(match next {
-            Some(next) => Ok(format!("a {whose} driver: {} killed, {next} started", self.pid)),
+            Some(next) => Ok(format!("a {host_kind} driver: {} killed, {next} started", self.pid)),
             None => Err("the node did not restart the driver".to_owned()),
         })
     }

@@ -9,44 +9,44 @@ use client::{
     v1::{self, clusters_client::ClustersClient, tokens_client::TokensClient},
 };
 
-use super::{Fault, Proof, Site};
+use super::{Evidence, Fault, FaultContext};
 
 /// The deadline for a request.
 const DEADLINE: Duration = Duration::from_secs(3);
 /// The deadline for repeated attempts, which delay the healing of other faults.
-const SHORTLY: Duration = Duration::from_secs(1);
+const RETRY_DEADLINE: Duration = Duration::from_secs(1);
 
 #[derive(Default)]
 pub(super) struct ExtraNode;
 
 #[async_trait]
 impl Fault for ExtraNode {
-    async fn strike(&mut self, site: &mut Site) -> Result<Vec<usize>> {
-        let client = site.client(DEADLINE)?;
+    async fn inject(&mut self, ctx: &mut FaultContext) -> Result<Vec<usize>> {
+        let client = ctx.client(DEADLINE)?;
         // It may still be a member, if the last removal failed or a late join succeeded.
-        if site.lingers || !leave(site, &client).await? {
+        if ctx.extra_node_remains || !remove(ctx, &client).await? {
             return Ok(Vec::new());
         }
-        let (_, name) = site.cluster.extra_node();
+        let (_, name) = ctx.cluster.extra_node();
         match token(&client, name).await {
-            Ok(token) => site.cluster.extra_node_joins(&token)?,
+            Ok(token) => ctx.cluster.start_extra_node(&token)?,
             Err(_) => return Ok(Vec::new()),
         }
-        Ok((0..site.nodes()).collect())
+        Ok((0..ctx.nodes()).collect())
     }
 
-    async fn mend(&mut self, site: &mut Site) -> Result<Proof> {
-        let (number, name) = site.cluster.extra_node();
-        let views = site.views().await.into_iter().flatten();
+    async fn heal(&mut self, ctx: &mut FaultContext) -> Result<Evidence> {
+        let (number, name) = ctx.cluster.extra_node();
+        let views = ctx.views().await.into_iter().flatten();
         let newest = views.max_by_key(|view| (view.term, view.revision)).unwrap_or_default();
         let joined = newest.nodes.into_iter().find(|node| node.name == name);
-        let ended = site.cluster.ended(number);
+        let ended = ctx.cluster.exit_status(number);
         // Exit code 1 is allowed: the node gave up on a join that had in fact succeeded.
-        if let Some(how) = ended.filter(|how| joined.is_some() && how.code() != Some(1)) {
-            site.complain(number, format!("it exited by itself as a member: {how}"));
+        if let Some(status) = ended.filter(|status| joined.is_some() && status.code() != Some(1)) {
+            ctx.add_violation(number, format!("it exited by itself as a member: {status}"));
         }
-        site.lingers = true;
-        see_out(site).await?;
+        ctx.extra_node_remains = true;
+        finish_removal(ctx).await?;
         Ok(match joined {
             None => Err("it did not join in time".to_owned()),
             Some(node) => Ok(format!("it joined as node {}, {}", node.id, node.role)),
@@ -55,10 +55,10 @@ impl Fault for ExtraNode {
 }
 
 /// Retries a pending removal of the extra node. While that node leads, no fault can target the leader.
-pub(super) async fn see_out(site: &mut Site) -> Result<()> {
-    if site.lingers {
-        let client = site.client(SHORTLY)?;
-        site.lingers = !leave(site, &client).await?;
+pub(super) async fn finish_removal(ctx: &mut FaultContext) -> Result<()> {
+    if ctx.extra_node_remains {
+        let client = ctx.client(RETRY_DEADLINE)?;
+        ctx.extra_node_remains = !remove(ctx, &client).await?;
     }
     Ok(())
 }
@@ -67,8 +67,8 @@ pub(super) async fn see_out(site: &mut Site) -> Result<()> {
 ///
 /// # Errors
 /// If its process cannot be stopped.
-pub(crate) async fn leave(site: &mut Site, client: &Client) -> Result<bool> {
-    let (_, node) = site.cluster.extra_node();
+pub(crate) async fn remove(ctx: &mut FaultContext, client: &Client) -> Result<bool> {
+    let (_, node) = ctx.cluster.extra_node();
     let removed = async {
         let request = v1::RemoveNodeRequest { mutation: client.mutation().await?, node };
         let call = client.call(request, async |channel, request| {
@@ -82,7 +82,7 @@ pub(crate) async fn leave(site: &mut Site, client: &Client) -> Result<bool> {
         Err(error) if error.reason() == "NOT_FOUND" => {}
         Err(_) => return Ok(false),
     }
-    site.cluster.extra_node_leaves()?;
+    ctx.cluster.stop_extra_node()?;
     Ok(true)
 }
 

@@ -2,32 +2,32 @@
 
 use anyhow::{Context, Result};
 use async_trait::async_trait;
-use lab::{SyncFault, TamperedSyncs};
+use lab::{SyncFault, SyncFaultInjector};
 
-use super::{Fault, Proof, Site};
+use super::{Evidence, Fault, FaultContext};
 
 #[derive(Default)]
 pub(super) struct FailingDisk {
-    victim: Option<(usize, TamperedSyncs)>,
+    victim: Option<(usize, SyncFaultInjector)>,
 }
 
 #[async_trait]
 impl Fault for FailingDisk {
-    async fn strike(&mut self, site: &mut Site) -> Result<Vec<usize>> {
-        let Some(victim) = site.take() else { return Ok(Vec::new()) };
-        self.victim = Some((victim, site.cluster.tamper_with_syncs(victim, SyncFault::Fail)?));
+    async fn inject(&mut self, ctx: &mut FaultContext) -> Result<Vec<usize>> {
+        let Some(victim) = ctx.reserve() else { return Ok(Vec::new()) };
+        self.victim = Some((victim, ctx.cluster.inject_sync_fault(victim, SyncFault::Fail)?));
         Ok(vec![victim])
     }
 
-    async fn mend(&mut self, site: &mut Site) -> Result<Proof> {
+    async fn heal(&mut self, ctx: &mut FaultContext) -> Result<Evidence> {
         let (victim, syncs) = self.victim.take().context("no disk fails")?;
         let failed = syncs.end()?;
-        let stopped = failed > 0 && site.has_stopped(victim).await;
+        let stopped = failed > 0 && ctx.await_exit(victim).await;
         // It may be slow to stop, and must be restarted in any case.
-        site.cluster.kill(victim)?;
-        site.cluster.run(victim)?;
-        site.give_back(victim);
-        let told = format!("{failed} syncs failed, its node stopped: {stopped}");
-        Ok(if failed > 0 { Ok(told) } else { Err(told) })
+        ctx.cluster.kill(victim)?;
+        ctx.cluster.run(victim)?;
+        ctx.release(victim);
+        let evidence = format!("{failed} syncs failed, its node stopped: {stopped}");
+        Ok(if failed > 0 { Ok(evidence) } else { Err(evidence) })
     }
 }

@@ -3,32 +3,33 @@
 use anyhow::{Context, Result};
 use async_trait::async_trait;
 
-use super::{Fault, Proof, Site};
+use super::{Evidence, Fault, FaultContext};
 
 #[derive(Default)]
 pub(super) struct FullDisk {
     victim: Option<usize>,
-    took_no_more: bool,
+    write_failed: bool,
 }
 
 #[async_trait]
 impl Fault for FullDisk {
-    async fn strike(&mut self, site: &mut Site) -> Result<Vec<usize>> {
-        let Some(victim) = site.take() else { return Ok(Vec::new()) };
+    async fn inject(&mut self, ctx: &mut FaultContext) -> Result<Vec<usize>> {
+        let Some(victim) = ctx.reserve() else { return Ok(Vec::new()) };
         self.victim = Some(victim);
-        self.took_no_more = site.cluster.fill_disk(victim, 100)?;
+        self.write_failed = ctx.cluster.fill_disk(victim, 100)?;
         Ok(vec![victim])
     }
 
-    async fn mend(&mut self, site: &mut Site) -> Result<Proof> {
+    async fn heal(&mut self, ctx: &mut FaultContext) -> Result<Evidence> {
         let victim = self.victim.take().context("no disk is full")?;
-        let stopped = site.cluster.ended(victim).is_some();
-        site.cluster.free_disk(victim)?;
+        let stopped = ctx.cluster.exit_status(victim).is_some();
+        ctx.cluster.free_disk(victim)?;
         // It may be about to stop, so restart it in any case.
-        site.cluster.kill(victim)?;
-        site.cluster.run(victim)?;
-        site.give_back(victim);
-        let told = format!("a write failed: {}, its node stopped: {stopped}", self.took_no_more);
-        Ok(if self.took_no_more { Ok(told) } else { Err(told) })
+        ctx.cluster.kill(victim)?;
+        ctx.cluster.run(victim)?;
+        ctx.release(victim);
+        let evidence =
+            format!("a write failed: {}, its node stopped: {stopped}", self.write_failed);
+        Ok(if self.write_failed { Ok(evidence) } else { Err(evidence) })
     }
 }

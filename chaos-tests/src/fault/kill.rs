@@ -5,7 +5,7 @@ use std::os::unix::process::ExitStatusExt;
 use anyhow::{Context, Result};
 use async_trait::async_trait;
 
-use super::{Fault, Proof, Site};
+use super::{Evidence, Fault, FaultContext};
 
 pub(super) const SIGKILL: i32 = 9;
 
@@ -18,27 +18,28 @@ pub(super) struct Kill {
 
 #[async_trait]
 impl Fault for Kill {
-    async fn strike(&mut self, site: &mut Site) -> Result<Vec<usize>> {
-        let Some(victim) = site.take() else { return Ok(Vec::new()) };
+    async fn inject(&mut self, ctx: &mut FaultContext) -> Result<Vec<usize>> {
+        let Some(victim) = ctx.reserve() else { return Ok(Vec::new()) };
         self.victim = Some(victim);
-        let ended = site.cluster.kill(victim)?;
+        let ended = ctx.cluster.kill(victim)?;
         self.signal = ended.and_then(|status| status.signal());
-        if site.random.bool() {
-            site.cluster.run(victim)?;
+        if ctx.random.bool() {
+            ctx.cluster.run(victim)?;
         }
         Ok(vec![victim])
     }
 
-    async fn mend(&mut self, site: &mut Site) -> Result<Proof> {
+    async fn heal(&mut self, ctx: &mut FaultContext) -> Result<Evidence> {
         let victim = self.victim.take().context("no node was killed")?;
         // It may have been restarted already.
-        if let Some(how) = site.cluster.ended(victim) {
-            site.complain(victim, format!("it exited by itself after a restart: {how}"));
+        if let Some(status) = ctx.cluster.exit_status(victim) {
+            ctx.add_violation(victim, format!("it exited by itself after a restart: {status}"));
         }
-        site.cluster.kill(victim)?;
-        site.cluster.run(victim)?;
-        site.give_back(victim);
-        let told = format!("its process was ended by signal {}", self.signal.unwrap_or_default());
-        Ok(if self.signal == Some(SIGKILL) { Ok(told) } else { Err(told) })
+        ctx.cluster.kill(victim)?;
+        ctx.cluster.run(victim)?;
+        ctx.release(victim);
+        let evidence =
+            format!("its process was ended by signal {}", self.signal.unwrap_or_default());
+        Ok(if self.signal == Some(SIGKILL) { Ok(evidence) } else { Err(evidence) })
     }
 }

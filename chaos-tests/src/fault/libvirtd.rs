@@ -3,7 +3,7 @@
 use anyhow::{Context, Result};
 use async_trait::async_trait;
 
-use super::{Fault, Proof, Site};
+use super::{Evidence, Fault, FaultContext};
 
 #[derive(Default)]
 pub(super) struct LibvirtdKilled {
@@ -14,23 +14,23 @@ pub(super) struct LibvirtdKilled {
 
 #[async_trait]
 impl Fault for LibvirtdKilled {
-    async fn strike(&mut self, site: &mut Site) -> Result<Vec<usize>> {
-        let Some(victim) = site.take() else { return Ok(Vec::new()) };
-        let daemon = site.cluster.libvirtd(victim);
-        if daemon.is_none() || site.cluster.kill_libvirtd(victim).is_err() {
+    async fn inject(&mut self, ctx: &mut FaultContext) -> Result<Vec<usize>> {
+        let Some(victim) = ctx.reserve() else { return Ok(Vec::new()) };
+        let daemon = ctx.cluster.libvirtd(victim);
+        if daemon.is_none() || ctx.cluster.kill_libvirtd(victim).is_err() {
             // It is still starting.
-            site.give_back(victim);
+            ctx.release(victim);
             return Ok(Vec::new());
         }
-        self.guests = site.cluster.guests(victim);
+        self.guests = ctx.cluster.guests(victim);
         (self.victim, self.pid) = (Some(victim), daemon.context("no libvirtd")?);
         Ok(vec![victim])
     }
 
-    async fn mend(&mut self, site: &mut Site) -> Result<Proof> {
+    async fn heal(&mut self, ctx: &mut FaultContext) -> Result<Evidence> {
         let victim = self.victim.take().context("no libvirtd was killed")?;
-        site.give_back(victim);
-        let next = site.cluster.libvirtd(victim).filter(|pid| *pid != self.pid);
+        ctx.release(victim);
+        let next = ctx.cluster.libvirtd(victim).filter(|pid| *pid != self.pid);
         Ok(match next {
             Some(next) => {
                 let guests = self.guests.len();

@@ -6,7 +6,7 @@ use anyhow::{Context, Result};
 use async_trait::async_trait;
 use lab::{Limit, Limited};
 
-use super::{Fault, Proof, Site, kill::SIGKILL};
+use super::{Evidence, Fault, FaultContext, kill::SIGKILL};
 
 pub(super) struct Limits {
     limit: Limit,
@@ -14,41 +14,41 @@ pub(super) struct Limits {
 }
 
 impl Limits {
-    pub(super) fn of(limit: Limit) -> Limits {
+    pub(super) fn new(limit: Limit) -> Limits {
         Limits { limit, victim: None }
     }
 }
 
 #[async_trait]
 impl Fault for Limits {
-    async fn strike(&mut self, site: &mut Site) -> Result<Vec<usize>> {
-        let Some(victim) = site.take() else { return Ok(Vec::new()) };
-        self.victim = Some((victim, site.cluster.limit(victim, self.limit)?));
+    async fn inject(&mut self, ctx: &mut FaultContext) -> Result<Vec<usize>> {
+        let Some(victim) = ctx.reserve() else { return Ok(Vec::new()) };
+        self.victim = Some((victim, ctx.cluster.limit(victim, self.limit)?));
         Ok(vec![victim])
     }
 
-    async fn mend(&mut self, site: &mut Site) -> Result<Proof> {
+    async fn heal(&mut self, ctx: &mut FaultContext) -> Result<Evidence> {
         let (victim, limited) = self.victim.take().context("no node is limited")?;
         let count = limited.end()?;
         // A node that exceeded its memory limit was killed, and takes a moment to exit.
         let may_end = matches!(self.limit, Limit::Memory(_)) && count > 0;
-        let mut ended = site.cluster.ended(victim);
+        let mut ended = ctx.cluster.exit_status(victim);
         for _ in 0..if may_end { 20 } else { 0 } {
             if ended.is_none() {
                 tokio::time::sleep(Duration::from_millis(50)).await;
-                ended = site.cluster.ended(victim);
+                ended = ctx.cluster.exit_status(victim);
             }
         }
-        if let Some(how) = ended {
-            if !may_end || how.signal() != Some(SIGKILL) {
-                site.complain(victim, format!("it exited under {:?}: {how}", self.limit));
+        if let Some(status) = ended {
+            if !may_end || status.signal() != Some(SIGKILL) {
+                ctx.add_violation(victim, format!("it exited under {:?}: {status}", self.limit));
             }
-            site.cluster.kill(victim)?;
-            site.cluster.run(victim)?;
+            ctx.cluster.kill(victim)?;
+            ctx.cluster.run(victim)?;
         }
-        site.give_back(victim);
-        let ended = ended.map(|how| format!(", its node: {how}")).unwrap_or_default();
-        let told = format!("{:?}, reached {count} times{ended}", self.limit);
-        Ok(if count > 0 { Ok(told) } else { Err(told) })
+        ctx.release(victim);
+        let ended = ended.map(|status| format!(", its node: {status}")).unwrap_or_default();
+        let evidence = format!("{:?}, reached {count} times{ended}", self.limit);
+        Ok(if count > 0 { Ok(evidence) } else { Err(evidence) })
     }
 }

@@ -3,7 +3,7 @@
 use anyhow::{Context, Result};
 use async_trait::async_trait;
 
-use super::{Fault, Proof, Site};
+use super::{Evidence, Fault, FaultContext};
 
 #[derive(Default)]
 pub(super) struct Panics {
@@ -13,19 +13,19 @@ pub(super) struct Panics {
 
 #[async_trait]
 impl Fault for Panics {
-    async fn strike(&mut self, site: &mut Site) -> Result<Vec<usize>> {
-        let Some(victim) = site.take() else { return Ok(Vec::new()) };
+    async fn inject(&mut self, ctx: &mut FaultContext) -> Result<Vec<usize>> {
+        let Some(victim) = ctx.reserve() else { return Ok(Vec::new()) };
         self.victim = Some(victim);
-        self.before = site.cluster.planted_panics(victim);
-        site.cluster.plant_panics(victim)?;
+        self.before = ctx.cluster.injected_panics(victim);
+        ctx.cluster.inject_panics(victim)?;
         Ok(vec![victim])
     }
 
-    async fn mend(&mut self, site: &mut Site) -> Result<Proof> {
+    async fn heal(&mut self, ctx: &mut FaultContext) -> Result<Evidence> {
         let victim = self.victim.take().context("no panic was injected")?;
-        let count = site.cluster.planted_panics(victim).saturating_sub(self.before);
-        site.give_back(victim);
-        let told = format!("{count} actors panicked");
-        Ok(if count > 0 { Ok(told) } else { Err(told) })
+        let count = ctx.cluster.injected_panics(victim).saturating_sub(self.before);
+        ctx.release(victim);
+        let evidence = format!("{count} actors panicked");
+        Ok(if count > 0 { Ok(evidence) } else { Err(evidence) })
     }
 }

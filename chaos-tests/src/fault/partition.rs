@@ -3,17 +3,17 @@
 use anyhow::Result;
 use async_trait::async_trait;
 
-use super::{Fault, Proof, Site};
+use super::{Evidence, Fault, FaultContext};
 
 /// The topology of a partition.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Shape {
     /// The leader is isolated in both directions.
-    LeaderAlone,
+    LeaderIsolated,
     /// The leader can send, but not receive.
-    LeaderDeaf,
+    LeaderCannotReceive,
     /// The leader can receive, but not send.
-    LeaderMute,
+    LeaderCannotSend,
     /// A majority and a minority that cannot reach each other.
     Halves,
     /// A majorities ring: each node reaches a majority, and no two reach the same one.
@@ -33,26 +33,26 @@ pub(super) fn make(shape: Shape) -> Box<dyn Fault> {
 
 #[async_trait]
 impl Fault for Partition {
-    async fn strike(&mut self, site: &mut Site) -> Result<Vec<usize>> {
-        let nodes = site.nodes();
+    async fn inject(&mut self, ctx: &mut FaultContext) -> Result<Vec<usize>> {
+        let nodes = ctx.nodes();
         let mut order: Vec<usize> = (0..nodes).collect();
-        site.random.shuffle(&mut order);
-        if let Some(leader) = site.leader.filter(|_| site.at_leader) {
+        ctx.random.shuffle(&mut order);
+        if let Some(leader) = ctx.leader.filter(|_| ctx.targets_leader) {
             // Put the leader first, on the side that is reported as affected.
             order.retain(|node| *node != leader);
             order.insert(0, leader);
         }
         let links = match self.shape {
-            Shape::LeaderAlone | Shape::LeaderDeaf | Shape::LeaderMute => {
-                let Some(leader) = site.leader else { return Ok(Vec::new()) };
+            Shape::LeaderIsolated | Shape::LeaderCannotReceive | Shape::LeaderCannotSend => {
+                let Some(leader) = ctx.leader else { return Ok(Vec::new()) };
                 order.retain(|node| *node == leader);
                 let others = (0..nodes).filter(|node| *node != leader);
                 let pairs = others.flat_map(|node| [(leader, node), (node, leader)]);
                 let shape = self.shape;
                 let cut = pairs.filter(|(from, to)| match shape {
-                    Shape::LeaderDeaf => *to == leader,
-                    Shape::LeaderMute => *from == leader,
-                    Shape::LeaderAlone | Shape::Halves | Shape::Ring | Shape::Bridge => true,
+                    Shape::LeaderCannotReceive => *to == leader,
+                    Shape::LeaderCannotSend => *from == leader,
+                    Shape::LeaderIsolated | Shape::Halves | Shape::Ring | Shape::Bridge => true,
                 });
                 cut.collect()
             }
@@ -67,16 +67,16 @@ impl Fault for Partition {
             }
             Shape::Ring => ring(&order),
         };
-        self.dropped = site.cluster.dropped()?;
-        site.cluster.cut(&links)?;
+        self.dropped = ctx.cluster.dropped()?;
+        ctx.cluster.cut(&links)?;
         Ok(order)
     }
 
-    async fn mend(&mut self, site: &mut Site) -> Result<Proof> {
-        site.cluster.heal()?;
-        let dropped = site.cluster.dropped()? - self.dropped;
-        let told = format!("{dropped} packets dropped");
-        Ok(if dropped > 0 { Ok(told) } else { Err(told) })
+    async fn heal(&mut self, ctx: &mut FaultContext) -> Result<Evidence> {
+        ctx.cluster.heal()?;
+        let dropped = ctx.cluster.dropped()? - self.dropped;
+        let evidence = format!("{dropped} packets dropped");
+        Ok(if dropped > 0 { Ok(evidence) } else { Err(evidence) })
     }
 }
 
@@ -91,8 +91,8 @@ fn ring(order: &[usize]) -> Vec<(usize, usize)> {
     let count = order.len();
     let reach = (count / 2).div_ceil(2);
     let near = |a: usize, b: usize| {
-        let apart = a.abs_diff(b);
-        apart.min(count - apart) <= reach
+        let distance = a.abs_diff(b);
+        distance.min(count - distance) <= reach
     };
     let pairs = (0..count).flat_map(|a| (0..count).map(move |b| (a, b)));
     let far = pairs.filter(|(a, b)| !near(*a, *b));
@@ -109,8 +109,11 @@ mod tests {
             let order: Vec<usize> = (0..count).collect();
             let cut = ring(&order);
             for node in order {
-                let heard = count - cut.iter().filter(|(from, _)| *from == node).count();
-                assert!(heard > count / 2 && heard < count, "{node} of {count} hears {heard}");
+                let reachable = count - cut.iter().filter(|(from, _)| *from == node).count();
+                assert!(
+                    reachable > count / 2 && reachable < count,
+                    "{node} of {count} hears {reachable}"
+                );
             }
         }
     }

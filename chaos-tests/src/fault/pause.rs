@@ -3,7 +3,7 @@
 use anyhow::{Context, Result};
 use async_trait::async_trait;
 
-use super::{Fault, Proof, Site};
+use super::{Evidence, Fault, FaultContext};
 
 #[derive(Default)]
 pub(super) struct Pause {
@@ -12,19 +12,19 @@ pub(super) struct Pause {
 
 #[async_trait]
 impl Fault for Pause {
-    async fn strike(&mut self, site: &mut Site) -> Result<Vec<usize>> {
-        let Some(victim) = site.take() else { return Ok(Vec::new()) };
+    async fn inject(&mut self, ctx: &mut FaultContext) -> Result<Vec<usize>> {
+        let Some(victim) = ctx.reserve() else { return Ok(Vec::new()) };
         self.victim = Some(victim);
-        site.cluster.pause(victim)?;
+        ctx.cluster.pause(victim)?;
         Ok(vec![victim])
     }
 
-    async fn mend(&mut self, site: &mut Site) -> Result<Proof> {
+    async fn heal(&mut self, ctx: &mut FaultContext) -> Result<Evidence> {
         let victim = self.victim.take().context("no node was paused")?;
-        let state = site.cluster.process_state(victim);
-        site.cluster.resume(victim)?;
-        site.give_back(victim);
-        let told = format!("its process was in the state {}", state.unwrap_or('?'));
-        Ok(if state == Some('T') { Ok(told) } else { Err(told) })
+        let state = ctx.cluster.process_state(victim);
+        ctx.cluster.resume(victim)?;
+        ctx.release(victim);
+        let evidence = format!("its process was in the state {}", state.unwrap_or('?'));
+        Ok(if state == Some('T') { Ok(evidence) } else { Err(evidence) })
     }
 }

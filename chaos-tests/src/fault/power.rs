@@ -3,7 +3,7 @@
 use anyhow::Result;
 use async_trait::async_trait;
 
-use super::{Fault, Proof, Site};
+use super::{Evidence, Fault, FaultContext};
 
 pub(super) struct PowerCut {
     all: bool,
@@ -12,39 +12,39 @@ pub(super) struct PowerCut {
 }
 
 impl PowerCut {
-    pub(super) fn of_one() -> PowerCut {
+    pub(super) fn one_node() -> PowerCut {
         PowerCut { all: false, victims: Vec::new(), lost_bytes: 0 }
     }
 
-    pub(super) fn of_all() -> PowerCut {
-        PowerCut { all: true, ..PowerCut::of_one() }
+    pub(super) fn all_nodes() -> PowerCut {
+        PowerCut { all: true, ..PowerCut::one_node() }
     }
 }
 
 #[async_trait]
 impl Fault for PowerCut {
-    async fn strike(&mut self, site: &mut Site) -> Result<Vec<usize>> {
-        self.victims.extend(site.take());
+    async fn inject(&mut self, ctx: &mut FaultContext) -> Result<Vec<usize>> {
+        self.victims.extend(ctx.reserve());
         if self.all && !self.victims.is_empty() {
             // Then take every other node that is not reserved.
-            site.at_leader = false;
-            while let Some(other) = site.take() {
+            ctx.targets_leader = false;
+            while let Some(other) = ctx.reserve() {
                 self.victims.push(other);
             }
         }
         for victim in &self.victims {
-            site.cluster.kill(*victim)?;
+            ctx.cluster.kill(*victim)?;
         }
         for victim in &self.victims {
-            self.lost_bytes += site.cluster.cut_power(*victim)?;
+            self.lost_bytes += ctx.cluster.cut_power(*victim)?;
         }
         Ok(self.victims.clone())
     }
 
-    async fn mend(&mut self, site: &mut Site) -> Result<Proof> {
+    async fn heal(&mut self, ctx: &mut FaultContext) -> Result<Evidence> {
         for victim in self.victims.drain(..) {
-            site.cluster.run(victim)?;
-            site.give_back(victim);
+            ctx.cluster.run(victim)?;
+            ctx.release(victim);
         }
         Ok(Ok(format!("{} KiB that were not synced are lost", self.lost_bytes >> 10)))
     }

@@ -3,7 +3,7 @@
 use anyhow::{Context, Result};
 use async_trait::async_trait;
 
-use super::{Fault, Proof, Site};
+use super::{Evidence, Fault, FaultContext};
 
 #[derive(Default)]
 pub(super) struct QemusKilled {
@@ -13,20 +13,20 @@ pub(super) struct QemusKilled {
 
 #[async_trait]
 impl Fault for QemusKilled {
-    async fn strike(&mut self, site: &mut Site) -> Result<Vec<usize>> {
-        let Some(victim) = site.take() else { return Ok(Vec::new()) };
-        self.killed = site.cluster.kill_guests(victim)?;
+    async fn inject(&mut self, ctx: &mut FaultContext) -> Result<Vec<usize>> {
+        let Some(victim) = ctx.reserve() else { return Ok(Vec::new()) };
+        self.killed = ctx.cluster.kill_guests(victim)?;
         if self.killed == 0 {
             // This host has no guests. The nemesis tries again later.
-            site.give_back(victim);
+            ctx.release(victim);
             return Ok(Vec::new());
         }
         self.victim = Some(victim);
         Ok(vec![victim])
     }
 
-    async fn mend(&mut self, site: &mut Site) -> Result<Proof> {
-        site.give_back(self.victim.take().context("no QEMU was killed")?);
+    async fn heal(&mut self, ctx: &mut FaultContext) -> Result<Evidence> {
+        ctx.release(self.victim.take().context("no QEMU was killed")?);
         Ok(Ok(format!("{} QEMUs were killed", self.killed)))
     }
 }

@@ -5,7 +5,7 @@ use std::process::ExitStatus;
 use anyhow::{Context, Result};
 use async_trait::async_trait;
 
-use super::{Fault, Proof, Site};
+use super::{Evidence, Fault, FaultContext};
 
 #[derive(Default)]
 pub(super) struct Restart {
@@ -13,35 +13,35 @@ pub(super) struct Restart {
     /// Its exit status.
     ended: Option<ExitStatus>,
     /// Whether it was upgraded.
-    replaced: bool,
+    upgraded: bool,
 }
 
 #[async_trait]
 impl Fault for Restart {
-    async fn strike(&mut self, site: &mut Site) -> Result<Vec<usize>> {
-        let Some(victim) = site.take_to_restart() else { return Ok(Vec::new()) };
-        if site.cluster.ended(victim).is_some() {
-            // Leave it for `restart_ended` to report.
-            site.give_back(victim);
+    async fn inject(&mut self, ctx: &mut FaultContext) -> Result<Vec<usize>> {
+        let Some(victim) = ctx.reserve_for_restart() else { return Ok(Vec::new()) };
+        if ctx.cluster.exit_status(victim).is_some() {
+            // Leave it for `restart_exited` to report.
+            ctx.release(victim);
             return Ok(Vec::new());
         }
         self.victim = Some(victim);
-        self.replaced = site.cluster.is_previous(victim);
-        self.ended = site.restart(victim).await?;
+        self.upgraded = ctx.cluster.is_previous(victim);
+        self.ended = ctx.restart(victim).await?;
         Ok(vec![victim])
     }
 
-    async fn mend(&mut self, site: &mut Site) -> Result<Proof> {
+    async fn heal(&mut self, ctx: &mut FaultContext) -> Result<Evidence> {
         let victim = self.victim.take().context("no node was stopped")?;
-        site.give_back(victim);
+        ctx.release(victim);
         let code = self.ended.and_then(|ended| ended.code());
-        let view = site.views().await.swap_remove(victim);
+        let view = ctx.views().await.swap_remove(victim);
         let name = format!("n{}", victim + 1);
         let row = view.iter().flat_map(|view| &view.nodes).find(|node| node.name == name);
-        let speaks = row.map_or(0, |node| node.protocol_max);
-        let program = if self.replaced { "the next" } else { "the same" };
-        let told =
-            format!("it exited with {code:?}; {program} binary supports protocol {speaks}");
-        Ok(if code == Some(0) && row.is_some() { Ok(told) } else { Err(told) })
+        let protocol = row.map_or(0, |node| node.protocol_max);
+        let program = if self.upgraded { "the next" } else { "the same" };
+        let evidence =
+            format!("it exited with {code:?}; {program} binary supports protocol {protocol}");
+        Ok(if code == Some(0) && row.is_some() { Ok(evidence) } else { Err(evidence) })
     }
 }

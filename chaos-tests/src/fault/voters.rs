@@ -6,8 +6,8 @@ use anyhow::Result;
 use async_trait::async_trait;
 use client::v1;
 
-use super::{Fault, Proof, Site};
-use crate::afterwards::{VOTERS, set_setting, votes_max};
+use super::{Evidence, Fault, FaultContext};
+use crate::final_checks::{VOTERS, set_setting, voters_max};
 
 /// The deadline for a request.
 const DEADLINE: Duration = Duration::from_secs(3);
@@ -19,28 +19,28 @@ pub(super) struct Voters {
 
 #[async_trait]
 impl Fault for Voters {
-    async fn strike(&mut self, site: &mut Site) -> Result<Vec<usize>> {
-        self.before = voters(site).await;
-        let fewer = site.random.usize(3..site.nodes());
-        match set_setting(&site.client(DEADLINE)?, VOTERS, fewer as u64).await {
-            Ok(()) => Ok((0..site.nodes()).collect()),
+    async fn inject(&mut self, ctx: &mut FaultContext) -> Result<Vec<usize>> {
+        self.before = voters(ctx).await;
+        let fewer = ctx.random.usize(3..ctx.nodes());
+        match set_setting(&ctx.client(DEADLINE)?, VOTERS, fewer as u64).await {
+            Ok(()) => Ok((0..ctx.nodes()).collect()),
             // The change may have taken effect anyway. The next attempt overwrites it.
             Err(_) => Ok(Vec::new()),
         }
     }
 
-    async fn mend(&mut self, site: &mut Site) -> Result<Proof> {
-        let after = voters(site).await;
+    async fn heal(&mut self, ctx: &mut FaultContext) -> Result<Evidence> {
+        let after = voters(ctx).await;
         // If this fails, the final checks restore the setting.
-        let _ = set_setting(&site.client(DEADLINE)?, VOTERS, votes_max(site.nodes())).await;
-        let told = format!("{} voters became {after}", self.before);
-        Ok(if after == self.before || after == 0 { Err(told) } else { Ok(told) })
+        let _ = set_setting(&ctx.client(DEADLINE)?, VOTERS, voters_max(ctx.nodes())).await;
+        let evidence = format!("{} voters became {after}", self.before);
+        Ok(if after == self.before || after == 0 { Err(evidence) } else { Ok(evidence) })
     }
 }
 
 /// Returns the number of voters according to the node with the highest term; 0 if no node responds.
-async fn voters(site: &Site) -> usize {
-    let views = site.views().await.into_iter().flatten();
+async fn voters(ctx: &FaultContext) -> usize {
+    let views = ctx.views().await.into_iter().flatten();
     let votes = |node: &&v1::Node| matches!(node.role.as_str(), "leader" | "voter");
     let newest = views.max_by_key(|view| (view.term, view.revision));
     newest.map_or(0, |view| view.nodes.iter().filter(votes).count())

@@ -13,7 +13,7 @@ use domain::{
     lock::{LockCommand, LockKey},
     migration_policy::MigrationPolicyCommand,
     name::Name,
-    operation::Terms,
+    operation::MigrationOptions,
     principal::Principal,
     rejected::{Reason, Rejected},
 };
@@ -27,8 +27,8 @@ use crate::{
 };
 
 /// The numbers of register clients and lock clients on each node.
-const READERS: u64 = 2;
-const HOLDERS: u64 = 2;
+const REGISTER_CLIENTS: u64 = 2;
+const LOCK_CLIENTS: u64 = 2;
 /// The number of registers in use at a time. Each is replaced after about `STEPS_MAX` operations, to keep the
 /// linearizability search small.
 const REGISTERS: u64 = 3;
@@ -43,7 +43,7 @@ pub(super) fn admin() -> CredentialId {
 
 /// State that all clients share, outside the system under test.
 #[derive(Default)]
-pub(super) struct Resource {
+pub(super) struct SharedState {
     /// The highest fence that each lock's resource has seen.
     fences: RefCell<BTreeMap<String, u64>>,
     /// The last value written. Values are unique.
@@ -53,32 +53,32 @@ pub(super) struct Resource {
     /// The number of running clients.
     busy: Cell<usize>,
     /// The earliest acknowledged writes.
-    kept: RefCell<Vec<Made>>,
+    kept: RefCell<Vec<AckedWrite>>,
 }
 
 /// An acknowledged write and its revision.
 #[derive(Clone)]
-struct Made {
+struct AckedWrite {
     key: String,
     etag: u64,
     request: Request,
     command: Command,
 }
 
-impl Resource {
+impl SharedState {
     /// Whether all clients have stopped.
     pub(super) fn is_idle(&self) -> bool {
         self.busy.get() == 0
     }
 
-    fn keep(&self, made: Made) {
+    fn keep(&self, acked: AckedWrite) {
         let mut kept = self.kept.borrow_mut();
         if kept.len() < KEPT {
-            kept.push(made);
+            kept.push(acked);
         }
     }
 
-    fn old(&self) -> Option<Made> {
+    fn pop_kept(&self) -> Option<AckedWrite> {
         self.kept.borrow_mut().pop()
     }
 
@@ -111,28 +111,28 @@ struct Client {
 }
 
 /// Counts a client as running until it ends or its node crashes.
-struct Busy(Rc<Common>);
+struct RunningGuard(Rc<Common>);
 
-impl Busy {
-    fn new(common: &Rc<Common>) -> Busy {
-        common.resource.busy.set(common.resource.busy.get() + 1);
-        Busy(common.clone())
+impl RunningGuard {
+    fn new(common: &Rc<Common>) -> RunningGuard {
+        common.shared.busy.set(common.shared.busy.get() + 1);
+        RunningGuard(common.clone())
     }
 }
 
-impl Drop for Busy {
+impl Drop for RunningGuard {
     fn drop(&mut self) {
-        self.0.resource.busy.set(self.0.resource.busy.get() - 1);
+        self.0.shared.busy.set(self.0.shared.busy.get() - 1);
     }
 }
 
 /// Starts the clients of a node.
 pub(super) fn start(store: &Store, common: &Rc<Common>, seed: u64) {
-    for number in 0..READERS + HOLDERS {
+    for number in 0..REGISTER_CLIENTS + LOCK_CLIENTS {
         let random = fastrand::Rng::with_seed(seed.wrapping_add(number));
         let client = Client { store: store.clone(), common: common.clone(), random };
-        let busy = Busy::new(common);
-        if number < READERS {
+        let busy = RunningGuard::new(common);
+        if number < REGISTER_CLIENTS {
             tokio::task::spawn_local(async move { client.use_registers(busy).await });
         } else {
             tokio::task::spawn_local(async move { client.use_locks(busy).await });
@@ -141,10 +141,10 @@ pub(super) fn start(store: &Store, common: &Rc<Common>, seed: u64) {
 }
 
 impl Client {
-    async fn use_registers(mut self, _busy: Busy) {
+    async fn use_registers(mut self, _busy: RunningGuard) {
         let mut process = self.common.history.process(registers::MODEL);
         while !self.common.is_over.get() {
-            let key = self.common.resource.register(&mut self.random);
+            let key = self.common.shared.register(&mut self.random);
             match self.random.u8(..10) {
                 0..5 => self.read(&mut process, &key).await,
                 5..9 => self.write(&mut process, &key).await,
@@ -152,15 +152,15 @@ impl Client {
             }
             self.think(0..60).await;
         }
-        while let Some(old) = self.common.resource.old() {
-            self.again(&mut process, old).await;
+        while let Some(pop_kept) = self.common.shared.pop_kept() {
+            self.repeat(&mut process, pop_kept).await;
         }
     }
 
     async fn read(&mut self, process: &mut Process, key: &str) {
         let call = process.invoke("read", key, Value::Null);
         match self.store.read(Consistency::Linearizable).await {
-            Ok(view) => call.ok(held(&view, key)),
+            Ok(view) => call.ok(register_value(&view, key)),
             Err(error) => call.fail(error.to_string()),
         }
     }
@@ -169,48 +169,51 @@ impl Client {
         const AGE_MS: u64 = 500;
         if self.random.bool() {
             let call = process.invoke("read-any", key, Value::Null);
-            return call.ok(held(&self.store.view(), key));
+            return call.ok(register_value(&self.store.view(), key));
         }
         let call = process.invoke("read-aged", key, json!({ "age_ms": AGE_MS }));
         match self.store.read(Consistency::MaxAge(Duration::from_millis(AGE_MS))).await {
-            Ok(view) => call.ok(held(&view, key)),
+            Ok(view) => call.ok(register_value(&view, key)),
             Err(error) => call.fail(error.to_string()),
         }
     }
 
     async fn write(&mut self, process: &mut Process, key: &str) {
-        let value = next(&self.common.resource.values);
+        let value = next(&self.common.shared.values);
         let command = Command::MigrationPolicy(MigrationPolicyCommand::Set {
             name: name(key),
             project: None,
             labels: [(name("value").into(), value.to_string())].into(),
-            terms: Terms::default(),
+            terms: MigrationOptions::default(),
         });
         let request = self.request(&value.to_string());
         let call = process.invoke("write", key, json!({ "value": value }));
-        let answer = self.propose(Some(request.clone()), command.clone()).await;
-        hear(call, &answer, |outcome| json!({ "etag": outcome.revision.as_u64() }));
-        let Ok(done) = answer else { return };
-        let made = Made { key: key.to_owned(), etag: done.revision.as_u64(), request, command };
+        let response = self.propose(Some(request.clone()), command.clone()).await;
+        record_result(call, &response, |outcome| json!({ "etag": outcome.revision.as_u64() }));
+        let Ok(done) = response else { return };
+        let acked =
+            AckedWrite { key: key.to_owned(), etag: done.revision.as_u64(), request, command };
         if self.random.u8(..100) < 20 {
-            self.again(process, made.clone()).await;
+            self.repeat(process, acked.clone()).await;
         }
-        self.common.resource.keep(made);
+        self.common.shared.keep(acked);
     }
 
     /// Repeats an acknowledged request.
-    async fn again(&self, process: &mut Process, made: Made) {
-        let Made { key, etag, request, command } = made;
+    async fn repeat(&self, process: &mut Process, acked: AckedWrite) {
+        let AckedWrite { key, etag, request, command } = acked;
         let call = process.invoke("again", &key, json!({ "etag": etag }));
-        let again = self.propose(Some(request), command).await;
-        match &again {
+        let repeat = self.propose(Some(request), command).await;
+        match &repeat {
             // This is not a refusal, so it must not count as a `fail`.
-            Err(ProposeError::Unavailable(why)) => call.info(why.clone()),
-            again => hear(call, again, |outcome| json!({ "etag": outcome.revision.as_u64() })),
+            Err(ProposeError::Unavailable(reason)) => call.info(reason.clone()),
+            repeat => {
+                record_result(call, repeat, |outcome| json!({ "etag": outcome.revision.as_u64() }))
+            }
         }
     }
 
-    async fn use_locks(mut self, _busy: Busy) {
+    async fn use_locks(mut self, _busy: RunningGuard) {
         let mut process = self.common.history.process(locks::MODEL);
         while !self.common.is_over.get() {
             let lock = format!("lock-{}", self.random.u64(..LOCKS));
@@ -225,35 +228,35 @@ impl Client {
         let number = self.random.u128(..);
         // A new owner name for each attempt, so that a refusal identifies the grant.
         let (ticket, owner): (TicketId, _) = (id(number), format!("{:08x}", number >> 96));
-        let asked = json!({ "owner": owner, "ttl_ms": ttl_ms, "wait_ms": 0 });
-        let call = process.invoke("acquire", lock, asked);
+        let arguments = json!({ "owner": owner, "ttl_ms": ttl_ms, "wait_ms": 0 });
+        let call = process.invoke("acquire", lock, arguments);
         let acquire = LockCommand::Acquire { lock: key.clone(), ticket, owner, ttl_ms, wait_ms: 0 };
         let request = self.request(&ticket.to_string());
-        let answer = self.propose(Some(request), Command::Lock(acquire)).await;
+        let response = self.propose(Some(request), Command::Lock(acquire)).await;
         // The fence is the revision of the granting entry.
-        hear(call, &answer, |outcome| json!({ "fence": outcome.revision.as_u64() }));
-        let Ok(fence) = answer.map(|outcome| outcome.revision) else { return };
-        let asked = json!({ "fence": fence.as_u64() });
+        record_result(call, &response, |outcome| json!({ "fence": outcome.revision.as_u64() }));
+        let Ok(fence) = response.map(|outcome| outcome.revision) else { return };
+        let arguments = json!({ "fence": fence.as_u64() });
         for _ in 0..self.random.u8(1..4) {
-            let call = process.invoke("write", lock, asked.clone());
-            match self.common.resource.write(lock, fence.as_u64()) {
+            let call = process.invoke("write", lock, arguments.clone());
+            match self.common.shared.write(lock, fence.as_u64()) {
                 Ok(()) => call.ok(json!({})),
-                Err(why) => return call.fail(why),
+                Err(reason) => return call.fail(reason),
             }
             if self.random.u8(..100) < 30 {
                 let renew = LockCommand::Renew { lock: key.clone(), fence };
-                let asked = json!({ "fence": fence.as_u64(), "ttl_ms": ttl_ms });
-                let call = process.invoke("renew", lock, asked);
-                let answer = self.propose(None, Command::Lock(renew)).await;
-                hear(call, &answer, |_| json!({}));
+                let arguments = json!({ "fence": fence.as_u64(), "ttl_ms": ttl_ms });
+                let call = process.invoke("renew", lock, arguments);
+                let response = self.propose(None, Command::Lock(renew)).await;
+                record_result(call, &response, |_| json!({}));
             }
             self.think(20..ttl_ms / 2).await;
         }
         if self.random.u8(..100) < 80 {
             let release = LockCommand::Release { lock: key, fence };
-            let call = process.invoke("release", lock, asked);
-            let answer = self.propose(None, Command::Lock(release)).await;
-            hear(call, &answer, |_| json!({}));
+            let call = process.invoke("release", lock, arguments);
+            let response = self.propose(None, Command::Lock(release)).await;
+            record_result(call, &response, |_| json!({}));
         }
     }
 
@@ -284,7 +287,7 @@ fn lock_key(lock: &str) -> LockKey {
 }
 
 /// Reads a register's value and etag from a view.
-fn held(view: &View, key: &str) -> Value {
+fn register_value(view: &View, key: &str) -> Value {
     let row = view.state.migration_policies.get(&name(key));
     let value = row.and_then(|row| row.labels.get(&name("value").into())?.parse::<u64>().ok());
     let etag = row.map(|row| row.revision.as_u64());
@@ -292,23 +295,27 @@ fn held(view: &View, key: &str) -> Value {
 }
 
 /// Records a result. A refusal is a `fail` unless an earlier attempt may have taken effect.
-fn hear(call: Call<'_>, answer: &Result<Outcome, ProposeError>, value: impl Fn(&Outcome) -> Value) {
-    match answer {
+fn record_result(
+    call: Call<'_>,
+    response: &Result<Outcome, ProposeError>,
+    value: impl Fn(&Outcome) -> Value,
+) {
+    match response {
         Ok(outcome) => call.ok(value(outcome)),
-        Err(ProposeError::Rejected(refused)) if is_final(refused.reason) => {
-            call.fail(word(refused));
+        Err(ProposeError::Rejected(refused)) if is_definite(refused.reason) => {
+            call.fail(reason_or_message(refused));
         }
-        Err(ProposeError::Unavailable(why)) => call.fail(why.clone()),
+        Err(ProposeError::Unavailable(reason)) => call.fail(reason.clone()),
         Err(error) => call.info(error.to_string()),
     }
 }
 
-fn is_final(reason: Reason) -> bool {
+fn is_definite(reason: Reason) -> bool {
     matches!(reason, Reason::LockHeld | Reason::Fenced | Reason::NotFound | Reason::RequestTooOld)
 }
 
 /// Returns a refusal's stable reason or, for a held lock, its message, which names the holder.
-fn word(refused: &Rejected) -> String {
+fn reason_or_message(refused: &Rejected) -> String {
     if refused.reason == Reason::LockHeld {
         return refused.message.clone();
     }

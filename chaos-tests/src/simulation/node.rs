@@ -10,7 +10,7 @@ use std::{
 };
 
 use domain::{
-    cluster::{Cluster, ClusterCommand, Founding, Invitation, PROTOCOL_VERSION},
+    cluster::{Cluster, ClusterCommand, ClusterInit, InitialToken, PROTOCOL_VERSION},
     envelope::Command,
     id::{Digest, NodeId},
     name::Name,
@@ -33,19 +33,19 @@ const PORT: u16 = 7_000;
 
 thread_local! {
     /// The offset of all wall clocks in this thread's simulation.
-    static WALL_OFF_MS: Cell<i64> = const { Cell::new(0) };
+    static WALL_OFFSET_MS: Cell<i64> = const { Cell::new(0) };
     /// The total time for which the machines in this thread's simulation were suspended.
-    static SLEPT: Cell<Duration> = const { Cell::new(Duration::ZERO) };
+    static SUSPENDED: Cell<Duration> = const { Cell::new(Duration::ZERO) };
 }
 
 /// Sets the total time for which all machines were suspended. Their clocks advance by it, but their timers do not.
-pub(super) fn set_slept(slept: Duration) {
-    SLEPT.set(slept);
+pub(super) fn set_suspended(suspended: Duration) {
+    SUSPENDED.set(suspended);
 }
 
 /// Sets the offset of all wall clocks.
-pub(super) fn set_wall_clocks(off_ms: i64) {
-    WALL_OFF_MS.set(off_ms);
+pub(super) fn set_wall_clocks(offset_ms: i64) {
+    WALL_OFFSET_MS.set(offset_ms);
 }
 
 /// Returns the timing of a local network, with frequent snapshots.
@@ -79,19 +79,19 @@ fn address(machine: Machine) -> String {
 
 /// An action that the nemesis requests from a node.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Ask {
+pub(super) enum NodeAction {
     Snapshot,
-    HandOver(NodeId),
+    TransferLeader(NodeId),
 }
 
 /// State that all nodes share, outside the simulation.
 pub(super) struct Common {
     pub(super) history: Arc<History>,
     pub(super) is_over: Cell<bool>,
-    pub(super) resource: clients::Resource,
+    pub(super) shared: clients::SharedState,
     /// The desired voters; empty for all nodes.
     pub(super) voters: RefCell<BTreeSet<NodeId>>,
-    pub(super) is_founding: Cell<bool>,
+    pub(super) is_forming: Cell<bool>,
     /// The node id of each machine.
     pub(super) ids: RefCell<BTreeMap<Machine, NodeId>>,
     pub(super) count: u64,
@@ -103,7 +103,7 @@ pub(super) struct Node {
     /// `None` while the node is down.
     pub(super) store: RefCell<Option<Store>>,
     /// The pending request from the nemesis.
-    pub(super) asked: RefCell<Option<Ask>>,
+    pub(super) requested: RefCell<Option<NodeAction>>,
     /// The index and term of the last applied entry that was checked.
     pub(super) seen: Cell<Option<(u64, u64)>>,
 }
@@ -135,11 +135,11 @@ pub(super) async fn run(
         wal: WalOptions::default(),
     };
     let world = World {
-        since_boot: || turmoil::sim_elapsed().unwrap_or_default() + SLEPT.get(),
+        since_boot: || turmoil::sim_elapsed().unwrap_or_default() + SUSPENDED.get(),
         wall_ms: || {
-            let since = turmoil::since_epoch().unwrap_or_default() + SLEPT.get();
-            let right_ms = u64::try_from(since.as_millis()).unwrap_or(u64::MAX);
-            right_ms.saturating_add_signed(WALL_OFF_MS.get())
+            let since = turmoil::since_epoch().unwrap_or_default() + SUSPENDED.get();
+            let true_ms = u64::try_from(since.as_millis()).unwrap_or(u64::MAX);
+            true_ms.saturating_add_signed(WALL_OFFSET_MS.get())
         },
         dial: |address| {
             Box::pin(
@@ -151,22 +151,22 @@ pub(super) async fn run(
     };
     let store = Store::open_simulated(options, world).await?;
     node.store.replace(Some(store.clone()));
-    if number == Founder::NODE && common.is_founding.get() {
-        found(&store, &common).await?;
+    if number == Founder::NODE && common.is_forming.get() {
+        create_cluster(&store, &common).await?;
     }
-    tokio::task::spawn_local(lead(store.clone(), node.clone(), common.clone()));
+    tokio::task::spawn_local(run_leader_tasks(store.clone(), node.clone(), common.clone()));
     let seed = fastrand::u64(..);
     clients::start(&store, &common, seed);
     anyhow::bail!("{}", store.stopped().await)
 }
 
 /// Carries out the nemesis' requests, and stands in for the leader's actors: advances lease time and sets the voters.
-async fn lead(store: Store, node: Rc<Node>, common: Rc<Common>) {
+async fn run_leader_tasks(store: Store, node: Rc<Node>, common: Rc<Common>) {
     loop {
         tokio::time::sleep(Duration::from_millis(300)).await;
-        match node.asked.take() {
-            Some(Ask::Snapshot) => drop(store.snapshot().await),
-            Some(Ask::HandOver(to)) => drop(store.transfer_leader(to).await),
+        match node.requested.take() {
+            Some(NodeAction::Snapshot) => drop(store.snapshot().await),
+            Some(NodeAction::TransferLeader(to)) => drop(store.transfer_leader(to).await),
             None => {}
         }
         let status = store.status();
@@ -175,10 +175,10 @@ async fn lead(store: Store, node: Rc<Node>, common: Rc<Common>) {
             if voters.is_empty() {
                 voters = common.ids.borrow().values().copied().collect();
             }
-            if voters != status.voters && voters.len() > 1 && !common.is_founding.get() {
+            if voters != status.voters && voters.len() > 1 && !common.is_forming.get() {
                 drop(store.set_voters(voters).await);
             }
-            let mark = store.view().state.mark;
+            let mark = store.view().state.last_tick_hash;
             // After an error, the next tick follows anyway.
             let _ = store.propose_as_node(Command::Cluster(ClusterCommand::Tick(mark))).await;
         }
@@ -203,8 +203,8 @@ async fn accept(
 }
 
 /// Creates the cluster on the first node, and adds the others.
-async fn found(store: &Store, common: &Common) -> anyhow::Result<()> {
-    store.found(&address(1), founding(common.count)).await?;
+async fn create_cluster(store: &Store, common: &Common) -> anyhow::Result<()> {
+    store.create_cluster(&address(1), initial_state(common.count)).await?;
     for machine in 2..=common.count {
         let join = Join {
             secret_sha256: Digest::sha256(&machine.to_be_bytes()),
@@ -221,18 +221,18 @@ async fn found(store: &Store, common: &Common) -> anyhow::Result<()> {
         store.add_learner(node, &address(machine)).await?;
     }
     // Now that all have joined, the leader makes them voters.
-    common.is_founding.set(false);
+    common.is_forming.set(false);
     Ok(())
 }
 
-fn founding(nodes: u64) -> Founding {
-    let invite = |machine: Machine| Invitation {
+fn initial_state(nodes: u64) -> ClusterInit {
+    let invite = |machine: Machine| InitialToken {
         token: id(u128::from(machine)),
         secret_sha256: Digest::sha256(&machine.to_be_bytes()),
         node: None,
         expires_wall_ms: u64::MAX,
     };
-    Founding {
+    ClusterInit {
         cluster: Cluster { id: id(7), name: name("simulated") },
         protocol_version: PROTOCOL_VERSION,
         node: 1,

@@ -15,7 +15,7 @@ use turmoil::Sim;
 
 use super::{
     clients,
-    node::{Ask, Common, Machine, Node, host, run},
+    node::{Common, Machine, Node, NodeAction, host, run},
     trace::Trace,
 };
 use crate::{checker::Violation, history::History};
@@ -34,10 +34,10 @@ pub(super) struct Nodes {
 impl Nodes {
     pub(super) fn new(count: u64, home: &Path, history: Arc<History>) -> Nodes {
         let new = |node| {
-            let (disk, store, asked) = Default::default();
-            (node, Rc::new(Node { disk, store, asked, seen: Cell::new(None) }))
+            let (disk, store, requested) = Default::default();
+            (node, Rc::new(Node { disk, store, requested, seen: Cell::new(None) }))
         };
-        let resource = clients::Resource::default();
+        let shared = clients::SharedState::default();
         let (is_over, home) = (Cell::new(false), home.to_owned());
         let ids = RefCell::new([(1, Founder::NODE)].into());
         Nodes {
@@ -45,9 +45,9 @@ impl Nodes {
             common: Rc::new(Common {
                 history,
                 is_over,
-                resource,
+                shared,
                 voters: RefCell::default(),
-                is_founding: Cell::new(true),
+                is_forming: Cell::new(true),
                 ids,
                 count,
                 home,
@@ -59,7 +59,7 @@ impl Nodes {
     }
 
     /// Adds the nodes to a simulation.
-    pub(super) fn place(&self, sim: &mut Sim<'static>) {
+    pub(super) fn add_to(&self, sim: &mut Sim<'static>) {
         for (number, node) in &self.all {
             let (number, node, common) = (*number, node.clone(), self.common.clone());
             sim.host(host(number), move || {
@@ -97,12 +97,12 @@ impl Nodes {
         self.common.ids.borrow()[&machine]
     }
 
-    pub(super) fn ask(&self, machine: Machine, what: Ask) {
-        self.all[&machine].asked.replace(Some(what));
+    pub(super) fn request(&self, machine: Machine, action: NodeAction) {
+        self.all[&machine].requested.replace(Some(action));
     }
 
     /// Sets the desired voters; empty for all nodes.
-    pub(super) fn let_vote(&self, machines: &[Machine]) {
+    pub(super) fn set_voters(&self, machines: &[Machine]) {
         self.common.voters.replace(machines.iter().map(|machine| self.id(*machine)).collect());
     }
 
@@ -142,18 +142,18 @@ impl Nodes {
 
     /// Whether all nodes have the same state, and all clients have stopped.
     pub(super) fn agree(&self) -> bool {
-        let held = |node: &Node| {
+        let state = |node: &Node| {
             let store = node.store.borrow();
             let view = store.as_ref()?.view();
             Some((view.at, view.chain()))
         };
-        let mut all = self.all.values().map(|node| held(node));
+        let mut all = self.all.values().map(|node| state(node));
         let first = all.next().flatten();
-        first.is_some() && all.all(|held| held == first) && self.common.resource.is_idle()
+        first.is_some() && all.all(|state| state == first) && self.common.shared.is_idle()
     }
 
     /// Checks each node's leadership and last applied entry against all earlier observations.
-    pub(super) fn inspect(&self, trace: &Trace) {
+    pub(super) fn check_invariants(&self, trace: &Trace) {
         for (number, node) in &self.all {
             let Some(store) = node.store.borrow().clone() else { continue };
             let status = store.status();
@@ -161,12 +161,12 @@ impl Nodes {
                 let (term, id) = (status.term, self.id(*number));
                 let mut leaders = self.leaders.borrow_mut();
                 if leaders.insert((term, id)) {
-                    trace.note(&format!("n{number} leads in term {term}"));
+                    trace.record(&format!("n{number} leads in term {term}"));
                     if let Some((_, later)) =
                         leaders.range((term, id)..).nth(1).filter(|it| it.0 == term)
                     {
                         let what = format!("node {id} leads in term {term} after node {later}");
-                        self.complain("leaders", &host(*number), what);
+                        self.add_violation("leaders", &host(*number), what);
                     }
                 }
             }
@@ -175,12 +175,12 @@ impl Nodes {
             if node.seen.replace(Some((at.index, at.term))) == Some((at.index, at.term)) {
                 continue;
             }
-            trace.note(&format!("n{number} applied {}.{} {}", at.term, at.index, view.chain()));
-            let held = (at.term, view.chain());
-            let known = *self.applied.borrow_mut().entry(at.index).or_insert(held);
-            if known != held {
-                let what = format!("entry {} is {held:?}, and was {known:?}", at.index);
-                self.complain("history", &host(*number), what);
+            trace.record(&format!("n{number} applied {}.{} {}", at.term, at.index, view.chain()));
+            let state = (at.term, view.chain());
+            let known = *self.applied.borrow_mut().entry(at.index).or_insert(state);
+            if known != state {
+                let what = format!("entry {} is {state:?}, and was {known:?}", at.index);
+                self.add_violation("history", &host(*number), what);
             }
         }
     }
@@ -193,11 +193,11 @@ impl Nodes {
         self.leaders.borrow().len()
     }
 
-    fn complain(&self, model: &'static str, key: &str, what: String) {
+    fn add_violation(&self, model: &'static str, key: &str, message: String) {
         let mut violations = self.violations.borrow_mut();
         // A divergence would be reported again at every check.
         if violations.len() < 100 {
-            violations.push(Violation { model, key: key.to_owned(), what });
+            violations.push(Violation { model, key: key.to_owned(), message });
         }
     }
 }

@@ -9,7 +9,7 @@ use std::{
 
 use domain::id::Digest;
 
-use super::link;
+use super::extend_chain;
 
 pub(super) struct Trace {
     count: Cell<u64>,
@@ -24,9 +24,9 @@ impl Trace {
         Ok(Trace { count, digest, file: RefCell::new(file) })
     }
 
-    pub(super) fn note(&self, line: &str) {
+    pub(super) fn record(&self, line: &str) {
         self.count.set(self.count.get() + 1);
-        self.digest.set(link(self.digest.get(), line));
+        self.digest.set(extend_chain(self.digest.get(), line));
         if let Some(file) = &mut *self.file.borrow_mut() {
             // The file is only for debugging. Runs are compared by the hash.
             let _ = writeln!(file, "{line}");

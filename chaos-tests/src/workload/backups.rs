@@ -26,7 +26,7 @@ impl Backups {
     }
 
     /// Takes one backup after another until the load stops.
-    pub(crate) fn make_them(self: &Arc<Backups>, load: &Load, seed: u64) -> JoinSet<()> {
+    pub(crate) fn spawn_client(self: &Arc<Backups>, load: &Load, seed: u64) -> JoinSet<()> {
         let (backups, load) = (self.clone(), load.clone());
         let mut random = fastrand::Rng::with_seed(seed ^ (1 << 56));
         let mut all = JoinSet::new();
@@ -40,12 +40,12 @@ impl Backups {
                 let name = format!("{number}.backup");
                 let path = backups.directory.join(&name);
                 let call = process.invoke("make", &name, Value::Null);
-                let made = load.to_read(&mut random).back_up(&path, |_, _| ()).await;
-                call.hear_of(&made, |made| json!({ "revision": made.revision }));
-                let gone = if made.is_ok() { backups.put(path) } else { Some(path) };
-                if let Some(gone) = gone {
+                let result = load.read_client(&mut random).back_up(&path, |_, _| ()).await;
+                call.record_read(&result, |result| json!({ "revision": result.revision }));
+                let obsolete = if result.is_ok() { backups.replace_last(path) } else { Some(path) };
+                if let Some(obsolete) = obsolete {
                     // The file is missing if the backup never started.
-                    let _ = std::fs::remove_file(gone);
+                    let _ = std::fs::remove_file(obsolete);
                 }
             }
         });
@@ -64,7 +64,7 @@ impl Backups {
         }
     }
 
-    fn put(&self, path: PathBuf) -> Option<PathBuf> {
+    fn replace_last(&self, path: PathBuf) -> Option<PathBuf> {
         self.last.lock().unwrap_or_else(PoisonError::into_inner).replace(path)
     }
 }
@@ -80,7 +80,7 @@ pub(crate) async fn read_outcomes(
     let mut process = load.history.process(MODEL);
     for register in registers.names() {
         let call = process.invoke("restored", &register, json!({ "backup": name }));
-        let found = registers.ask(client, &register).await;
-        call.hear_of(&found, |(value, etag)| json!({ "value": value, "etag": etag }));
+        let found = registers.read_unrecorded(client, &register).await;
+        call.record_read(&found, |(value, etag)| json!({ "value": value, "etag": etag }));
     }
 }

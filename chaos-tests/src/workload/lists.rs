@@ -24,7 +24,7 @@ const ELEMENTS_MAX: usize = 60;
 /// The list in use.
 pub(crate) struct Lists {
     name: Mutex<String>,
-    made: AtomicU64,
+    created: AtomicU64,
     next_element: AtomicU64,
 }
 
@@ -33,18 +33,23 @@ impl Lists {
     ///
     /// # Errors
     /// If a request fails.
-    pub(crate) async fn make(load: &Load) -> Result<Arc<Lists>, Error> {
+    pub(crate) async fn create(load: &Load) -> Result<Arc<Lists>, Error> {
         let lists = Lists {
             name: Mutex::default(),
-            made: AtomicU64::new(0),
+            created: AtomicU64::new(0),
             next_element: AtomicU64::new(1),
         };
-        lists.renew(&load.patient).await?;
+        lists.start_new_list(&load.patient).await?;
         Ok(Arc::new(lists))
     }
 
     /// Starts clients that read and append until the load stops.
-    pub(crate) fn use_them(self: &Arc<Lists>, load: &Load, clients: u64, seed: u64) -> JoinSet<()> {
+    pub(crate) fn spawn_clients(
+        self: &Arc<Lists>,
+        load: &Load,
+        clients: u64,
+        seed: u64,
+    ) -> JoinSet<()> {
         let mut all = JoinSet::new();
         for number in 0..clients {
             let (lists, load) = (self.clone(), load.clone());
@@ -62,20 +67,22 @@ impl Lists {
 
     async fn step(&self, load: &Load, process: &mut Process, random: &mut fastrand::Rng) {
         let name = self.name.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        let Some((spec, etag)) = read(load.to_read(random), process, &name).await else { return };
+        let Some((spec, etag)) = read(load.read_client(random), process, &name).await else {
+            return;
+        };
         let count = elements(&spec).len();
         if count >= ELEMENTS_MAX {
             // If this fails, the next client tries again.
-            let _ = self.renew(&load.patient).await;
+            let _ = self.start_new_list(&load.patient).await;
         } else if random.bool() {
             let element = self.next_element.fetch_add(1, Ordering::Relaxed);
             let mut spec = spec;
             spec.labels.insert(format!("e{count:02}"), element.to_string());
-            let way = load.way(random);
+            let transport = load.transport(random);
             // A request that is never sent is not recorded.
-            let Ok(Some(mutation)) = way.client().mutation().await else { return };
-            let asked = json!({ "element": element, "at": count });
-            let call = process.invoke("append", &name, asked);
+            let Ok(Some(mutation)) = transport.client().mutation().await else { return };
+            let arguments = json!({ "element": element, "at": count });
+            let call = process.invoke("append", &name, arguments);
             let request = v1::UpdateVmRequest {
                 mutation: Some(mutation),
                 vm: name,
@@ -83,13 +90,13 @@ impl Lists {
                 etag,
                 ..Default::default()
             };
-            let answer = vms::update(way, request).await;
-            call.hear(&answer, |done| json!({ "etag": done.revision }));
+            let response = vms::update(transport, request).await;
+            call.record_write(&response, |done| json!({ "etag": done.revision }));
         }
     }
 
-    async fn renew(&self, client: &Client) -> Result<(), Error> {
-        let name = format!("l{}", self.made.fetch_add(1, Ordering::Relaxed));
+    async fn start_new_list(&self, client: &Client) -> Result<(), Error> {
+        let name = format!("l{}", self.created.fetch_add(1, Ordering::Relaxed));
         vms::create(client, &name).await?;
         *self.name.lock().unwrap_or_else(PoisonError::into_inner) = name;
         Ok(())
@@ -99,20 +106,20 @@ impl Lists {
 async fn read(client: &Client, process: &mut Process, name: &str) -> Option<(v1::VmSpec, u64)> {
     let call = process.invoke("read", name, Value::Null);
     let request = v1::GetVmRequest { vm: name.to_owned(), ..Default::default() };
-    let answer = vms::get(client, request).await;
-    let told = |vm: &v1::Vm| json!(elements(&vm.spec.clone().unwrap_or_default()));
-    call.hear_of(&answer, told);
-    let vm = answer.ok()?;
+    let response = vms::get(client, request).await;
+    let to_json = |vm: &v1::Vm| json!(elements(&vm.spec.clone().unwrap_or_default()));
+    call.record_read(&response, to_json);
+    let vm = response.ok()?;
     Some((vm.spec?, vm.etag))
 }
 
 /// Returns the elements in order.
 fn elements(spec: &v1::VmSpec) -> Vec<u64> {
-    let places: BTreeMap<&String, u64> = spec
+    let by_label: BTreeMap<&String, u64> = spec
         .labels
         .iter()
         .filter(|(label, _)| label.starts_with('e'))
         .filter_map(|(label, element)| Some((label, element.parse().ok()?)))
         .collect();
-    places.into_values().collect()
+    by_label.into_values().collect()
 }

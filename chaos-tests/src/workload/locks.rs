@@ -49,7 +49,7 @@ impl Resource {
 }
 
 /// Starts clients that acquire locks until the load stops.
-pub(crate) fn take(load: &Load, clients: u64, seed: u64) -> JoinSet<()> {
+pub(crate) fn spawn_clients(load: &Load, clients: u64, seed: u64) -> JoinSet<()> {
     let resource = Arc::new(Resource::default());
     let mut all = JoinSet::new();
     for number in 0..clients {
@@ -57,11 +57,11 @@ pub(crate) fn take(load: &Load, clients: u64, seed: u64) -> JoinSet<()> {
         let mut random = fastrand::Rng::with_seed(seed ^ (number << 32));
         all.spawn(async move {
             let mut process = load.history.process(MODEL);
-            let mut turn = 0_u64;
+            let mut attempt = 0_u64;
             while !load.is_over() {
                 // A new owner name for each attempt, so that a refusal identifies the grant.
-                turn += 1;
-                let owner = format!("holder-{number}-{turn}");
+                attempt += 1;
+                let owner = format!("holder-{number}-{attempt}");
                 let lock = format!("lock-{}", random.usize(..LOCKS));
                 hold(&load, &mut process, &resource, &lock, &owner, &mut random).await;
                 think(&mut random, 50..300).await;
@@ -80,10 +80,10 @@ async fn hold(
     owner: &str,
     random: &mut fastrand::Rng,
 ) {
-    let (client, ttl_ms) = (load.to_change(random), random.u64(TTL_MS));
+    let (client, ttl_ms) = (load.write_client(random), random.u64(TTL_MS));
     let wait_ms = if random.bool() { WAIT_MS } else { 0 };
-    let asked = json!({ "owner": owner, "ttl_ms": ttl_ms, "wait_ms": wait_ms });
-    let call = process.invoke("acquire", lock, asked);
+    let arguments = json!({ "owner": owner, "ttl_ms": ttl_ms, "wait_ms": wait_ms });
+    let call = process.invoke("acquire", lock, arguments);
     let granted = acquire(client, lock, owner, ttl_ms, wait_ms).await;
     // A request that is still queued may be granted later, so it is indeterminate.
     let fence = match &granted {
@@ -95,7 +95,7 @@ async fn hold(
         }
         Err(_) => 0,
     };
-    call.hear(&granted, |granted| json!({ "fence": granted.fence }));
+    call.record_write(&granted, |granted| json!({ "fence": granted.fence }));
     if granted.is_err() {
         return;
     }
@@ -103,21 +103,21 @@ async fn hold(
         let call = process.invoke("write", lock, json!({ "fence": fence }));
         match resource.write(lock, fence) {
             Ok(()) => call.ok(json!({})),
-            Err(why) => return call.fail(why),
+            Err(reason) => return call.fail(reason),
         }
         if random.u8(..100) < 30 {
-            let asked = json!({ "fence": fence, "ttl_ms": ttl_ms });
-            let call = process.invoke("renew", lock, asked);
-            let renewed = renew(load.to_change(random), lock, fence).await;
-            call.hear(&renewed, |_| json!({}));
+            let arguments = json!({ "fence": fence, "ttl_ms": ttl_ms });
+            let call = process.invoke("renew", lock, arguments);
+            let renewed = renew(load.write_client(random), lock, fence).await;
+            call.record_write(&renewed, |_| json!({}));
         }
         // In total, this may exceed the TTL.
         think(random, 20..ttl_ms / 2).await;
     }
     if random.u8(..100) < 80 {
         let call = process.invoke("release", lock, json!({ "fence": fence }));
-        let released = release(load.to_change(random), lock, fence).await;
-        call.hear(&released, |_| json!({}));
+        let released = release(load.write_client(random), lock, fence).await;
+        call.record_write(&released, |_| json!({}));
     }
 }
 
@@ -136,29 +136,33 @@ async fn acquire(
         ttl_ms,
         wait_ms,
     };
-    let asked = client.call(request, async |channel, request| {
+    let call = client.call(request, async |channel, request| {
         LocksClient::new(channel).acquire_lock(request).await
     });
-    asked.await
+    call.await
 }
 
 async fn renew(client: &Client, lock: &str, fence: u64) -> Result<v1::Outcome, Error> {
-    let request = held(client, lock, fence).await?;
-    let asked = client.call(request, async |channel, request| {
+    let request = held_request(client, lock, fence).await?;
+    let call = client.call(request, async |channel, request| {
         LocksClient::new(channel).renew_lock(request).await
     });
-    asked.await
+    call.await
 }
 
 async fn release(client: &Client, lock: &str, fence: u64) -> Result<v1::Outcome, Error> {
-    let request = held(client, lock, fence).await?;
-    let asked = client.call(request, async |channel, request| {
+    let request = held_request(client, lock, fence).await?;
+    let call = client.call(request, async |channel, request| {
         LocksClient::new(channel).release_lock(request).await
     });
-    asked.await
+    call.await
 }
 
-async fn held(client: &Client, lock: &str, fence: u64) -> Result<v1::HeldLockRequest, Error> {
+async fn held_request(
+    client: &Client,
+    lock: &str,
+    fence: u64,
+) -> Result<v1::HeldLockRequest, Error> {
     let (mutation, lock) = (client.mutation().await?, lock.to_owned());
     Ok(v1::HeldLockRequest { mutation, project: String::new(), lock, fence })
 }

@@ -25,9 +25,9 @@ const CLASSES: [&str; 2] = ["monitoring-alerts", "cost-analysis"];
 /// The page size for lists.
 const PAGE: u32 = 500;
 /// How long operations may take to end after all faults are healed.
-const SETTLE: Duration = Duration::from_secs(90);
+const CONVERGE_TIMEOUT: Duration = Duration::from_secs(90);
 /// The polling interval.
-const LOOK: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Counts the probes, to name them.
 #[derive(Default)]
@@ -37,7 +37,12 @@ pub(crate) struct Queue {
 
 impl Queue {
     /// Starts clients that probe hosts until the load stops.
-    pub(crate) fn fill(self: &Arc<Queue>, load: &Load, clients: u64, seed: u64) -> JoinSet<()> {
+    pub(crate) fn spawn_clients(
+        self: &Arc<Queue>,
+        load: &Load,
+        clients: u64,
+        seed: u64,
+    ) -> JoinSet<()> {
         let mut all = JoinSet::new();
         for number in 0..clients {
             let (queue, load) = (self.clone(), load.clone());
@@ -47,7 +52,7 @@ impl Queue {
                 while !load.is_over() {
                     think(&mut random, 500..4_000).await;
                     let name = format!("q{}", queue.begun.fetch_add(1, Ordering::Relaxed));
-                    ask(&load, &mut process, &name, &mut random).await;
+                    probe(&load, &mut process, &name, &mut random).await;
                 }
             });
         }
@@ -55,21 +60,22 @@ impl Queue {
     }
 }
 
-async fn ask(load: &Load, process: &mut Process, name: &str, random: &mut fastrand::Rng) {
-    let client = load.to_change(random);
+async fn probe(load: &Load, process: &mut Process, name: &str, random: &mut fastrand::Rng) {
+    let client = load.write_client(random);
     // A request that is never sent is not recorded.
     let Ok(Some(mutation)) = client.mutation().await else { return };
     let class = CLASSES[random.usize(..CLASSES.len())].to_owned();
     let call = process.invoke("probe", name, json!({ "class": class }));
     let request = v1::ProbeHostsRequest { mutation: Some(mutation), hosts: Vec::new(), class };
-    let answer = send(client, request.clone()).await;
-    let told = |done: &v1::Outcome| json!({ "operation": done.operation, "etag": done.revision });
-    call.hear(&answer, told);
-    if let Ok(done) = answer
+    let response = send(client, request.clone()).await;
+    let to_json =
+        |done: &v1::Outcome| json!({ "operation": done.operation, "etag": done.revision });
+    call.record_write(&response, to_json);
+    if let Ok(done) = response
         && random.u8(..100) < 20
     {
         let call = process.invoke("again", name, json!({ "etag": done.revision }));
-        call.hear(&send(load.to_change(random), request).await, told);
+        call.record_write(&send(load.write_client(random), request).await, to_json);
     }
 }
 
@@ -88,11 +94,11 @@ pub(crate) async fn read_outcomes(load: &Load) -> Result<(), Error> {
     let begun = Instant::now();
     let all = loop {
         let all = list(&load.patient).await?;
-        let rests = |it: &v1::Operation| it.done || it.status == "stuck";
-        if all.iter().all(rests) || begun.elapsed() > SETTLE {
+        let has_ended = |it: &v1::Operation| it.done || it.status == "stuck";
+        if all.iter().all(has_ended) || begun.elapsed() > CONVERGE_TIMEOUT {
             break all;
         }
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     };
     let mut process = load.history.process(MODEL);
     for operation in all {

@@ -15,14 +15,14 @@ use serde_json::{Value, json};
 use tokio::task::JoinSet;
 
 use super::{
-    Load, Way, think,
+    Load, Transport, think,
     vms::{IMAGE, create, get, list, spec, update, value},
 };
 use crate::history::Process;
 
 pub(crate) const MODEL: &str = "register";
 /// The refusal of a failed compare-and-swap.
-pub(crate) const NOT_THAT_ONE: &str = "ETAG_MISMATCH";
+pub(crate) const ETAG_MISMATCH: &str = "ETAG_MISMATCH";
 
 /// The number of registers in use at a time.
 const IN_USE: usize = 8;
@@ -53,24 +53,24 @@ struct Register {
 
 /// An acknowledged write and its revision.
 #[derive(Clone)]
-struct Made {
+struct AckedWrite {
     request: v1::UpdateVmRequest,
     etag: u64,
 }
 
 /// A reservoir sample of all acknowledged writes, so that old ones are included.
 #[derive(Default)]
-struct Kept {
+struct Reservoir {
     offered: usize,
-    changes: Vec<Made>,
+    changes: Vec<AckedWrite>,
 }
 
 /// All registers, in use and retired.
 pub(crate) struct Registers {
     in_use: Mutex<Vec<Arc<Register>>>,
-    left: Mutex<Vec<Arc<Register>>>,
-    kept: Mutex<Kept>,
-    made: AtomicU64,
+    retired: Mutex<Vec<Arc<Register>>>,
+    kept: Mutex<Reservoir>,
+    created: AtomicU64,
     next_value: AtomicU64,
 }
 
@@ -79,21 +79,21 @@ impl Registers {
     ///
     /// # Errors
     /// If a request fails.
-    pub(crate) async fn make(load: &Load) -> Result<Arc<Registers>, Error> {
+    pub(crate) async fn set_up(load: &Load) -> Result<Arc<Registers>, Error> {
         let image = v1::CreateImageRequest {
             mutation: load.patient.mutation().await?,
             name: IMAGE.to_owned(),
             ..Default::default()
         };
-        let made = load.patient.call(image, async |channel, request| {
+        let created = load.patient.call(image, async |channel, request| {
             ImagesClient::new(channel).create_image(request).await
         });
-        load.patient.note(made.await?.revision);
+        load.patient.record_revision(created.await?.revision);
         let registers = Arc::new(Registers {
             in_use: Mutex::default(),
-            left: Mutex::default(),
+            retired: Mutex::default(),
             kept: Mutex::default(),
-            made: AtomicU64::new(0),
+            created: AtomicU64::new(0),
             next_value: AtomicU64::new(1),
         });
         let mut process = load.history.process(MODEL);
@@ -105,7 +105,7 @@ impl Registers {
     }
 
     /// Starts clients that use the registers until the load stops.
-    pub(crate) fn use_them(
+    pub(crate) fn spawn_clients(
         self: &Arc<Registers>,
         load: &Load,
         clients: u64,
@@ -132,9 +132,9 @@ impl Registers {
     /// If a read fails. It stops there and returns that register's name.
     pub(crate) async fn read_all(&self, load: &Load, node: usize) -> Result<(), String> {
         let mut process = load.history.process(MODEL);
-        let patient = load.node(node).clone().within(super::PATIENT);
+        let patient = load.node(node).clone().with_timeout(super::LONG_DEADLINE);
         let all: Vec<_> =
-            [&self.in_use, &self.left].iter().flat_map(|all| lock(all).clone()).collect();
+            [&self.in_use, &self.retired].iter().flat_map(|all| lock(all).clone()).collect();
         for register in all {
             if !read(&patient, &mut process, &register, "read", None).await {
                 return Err(register.name.clone());
@@ -145,7 +145,7 @@ impl Registers {
 
     /// Returns the names of all registers, including retired ones.
     pub(crate) fn names(&self) -> Vec<String> {
-        let all = [&self.in_use, &self.left];
+        let all = [&self.in_use, &self.retired];
         all.iter().flat_map(|all| lock(all).clone()).map(|register| register.name.clone()).collect()
     }
 
@@ -153,7 +153,11 @@ impl Registers {
     ///
     /// # Errors
     /// If the request fails.
-    pub(crate) async fn ask(&self, client: &Client, name: &str) -> Result<(u64, u64), Error> {
+    pub(crate) async fn read_unrecorded(
+        &self,
+        client: &Client,
+        name: &str,
+    ) -> Result<(u64, u64), Error> {
         let request = v1::GetVmRequest { vm: name.to_owned(), ..Default::default() };
         let vm = get(client, request).await?;
         Ok((value(&vm), vm.etag))
@@ -168,47 +172,48 @@ impl Registers {
         let mut process = load.history.process(MODEL);
         let value = self.value();
         let call = process.invoke("write", &register.name, json!({ "value": value }));
-        let answer =
-            change(Way::Call(&load.patient), &register, value, 0).await.map(|(outcome, _)| outcome);
-        call.hear(&answer, |outcome| json!({ "etag": outcome.revision }));
-        Ok(answer?.revision)
+        let response = change(Transport::Call(&load.patient), &register, value, 0)
+            .await
+            .map(|(outcome, _)| outcome);
+        call.record_write(&response, |outcome| json!({ "etag": outcome.revision }));
+        Ok(response?.revision)
     }
 
     async fn create(&self, load: &Load, process: &mut Process) -> Result<Arc<Register>, Error> {
-        let name = format!("r{}", self.made.fetch_add(1, Ordering::Relaxed));
+        let name = format!("r{}", self.created.fetch_add(1, Ordering::Relaxed));
         let call = process.invoke("create", &name, json!({}));
-        let made = create(&load.patient, &name).await;
-        call.hear(&made, |made| json!({ "id": made.id, "etag": made.etag }));
-        let seen = Mutex::new((0, made?.etag));
+        let created = create(&load.patient, &name).await;
+        call.record_write(&created, |created| json!({ "id": created.id, "etag": created.etag }));
+        let seen = Mutex::new((0, created?.etag));
         let (steps, replaced) = (Mutex::default(), AtomicBool::new(false));
         Ok(Arc::new(Register { name, seen, steps, replaced }))
     }
 
     async fn step(&self, load: &Load, process: &mut Process, random: &mut fastrand::Rng) {
-        let turn = random.u8(..100);
-        if turn < LISTS_PERCENT {
-            return self.list(load.to_read(random), process).await;
+        let roll = random.u8(..100);
+        if roll < LISTS_PERCENT {
+            return self.list(load.read_client(random), process).await;
         }
-        if turn < LISTS_PERCENT + OLD_PERCENT
-            && let Some(old) = self.old(random)
+        if roll < LISTS_PERCENT + OLD_PERCENT
+            && let Some(sample_kept) = self.sample_kept(random)
         {
-            return again(load.way(random), process, old).await;
+            return repeat(load.transport(random), process, sample_kept).await;
         }
-        let place = random.usize(..IN_USE);
-        let register = self.in_use()[place].clone();
-        if register.is_spent() {
+        let index = random.usize(..IN_USE);
+        let register = self.in_use()[index].clone();
+        if register.is_exhausted() {
             // Only one client creates the replacement.
             if !register.replaced.swap(true, Ordering::Relaxed) {
                 match self.create(load, process).await {
                     Ok(new) => {
-                        lock(&self.left).push(std::mem::replace(&mut self.in_use()[place], new));
+                        lock(&self.retired).push(std::mem::replace(&mut self.in_use()[index], new));
                     }
                     Err(_) => register.replaced.store(false, Ordering::Relaxed),
                 }
             }
             return;
         }
-        let client = load.to_read(random);
+        let client = load.read_client(random);
         let (seen, etag) = *lock(&register.seen);
         let known = match random.u8(..100) {
             0..35 => read(client, process, &register, "read", None).await,
@@ -235,8 +240,8 @@ impl Registers {
         let used: Vec<String> =
             self.in_use().iter().map(|register| register.name.clone()).collect();
         let call = process.invoke("list", "all", json!({ "registers": used }));
-        let answer = list(client, PAGE, FILTER).await;
-        call.hear_of(&answer, |vms| {
+        let response = list(client, PAGE, FILTER).await;
+        call.record_read(&response, |vms| {
             let vms = vms.iter().filter(|vm| used.contains(&vm.name));
             let rows =
                 vms.map(|vm| (vm.name.clone(), json!({ "value": value(vm), "etag": vm.etag })));
@@ -244,55 +249,55 @@ impl Registers {
         });
     }
 
-    fn keep(&self, made: Made, random: &mut fastrand::Rng) {
+    fn keep(&self, acked: AckedWrite, random: &mut fastrand::Rng) {
         let mut kept = lock(&self.kept);
         kept.offered += 1;
-        let place = random.usize(..kept.offered);
+        let index = random.usize(..kept.offered);
         if kept.changes.len() < KEPT {
-            kept.changes.push(made);
-        } else if let Some(other) = kept.changes.get_mut(place) {
-            *other = made;
+            kept.changes.push(acked);
+        } else if let Some(other) = kept.changes.get_mut(index) {
+            *other = acked;
         }
     }
 
-    fn old(&self, random: &mut fastrand::Rng) -> Option<Made> {
+    fn sample_kept(&self, random: &mut fastrand::Rng) -> Option<AckedWrite> {
         let kept = lock(&self.kept);
         random.choice(&kept.changes).cloned()
     }
 
-    /// Writes a new value, as a compare-and-swap if `over` is given. Sometimes repeats the acknowledged request.
+    /// Writes a new value, as a compare-and-swap if `expected` is given. Sometimes repeats the acknowledged request.
     /// Returns whether the result is definite.
     async fn change(
         &self,
         load: &Load,
         process: &mut Process,
         register: &Register,
-        over: Option<(u64, u64)>,
+        expected: Option<(u64, u64)>,
         random: &mut fastrand::Rng,
     ) -> bool {
-        let (value, way) = (self.value(), load.way(random));
-        let call = match over {
+        let (value, transport) = (self.value(), load.transport(random));
+        let call = match expected {
             None => process.invoke("write", &register.name, json!({ "value": value })),
             Some((from, _)) => {
-                let asked = json!({ "from": from, "value": value });
-                process.invoke("swap", &register.name, asked)
+                let arguments = json!({ "from": from, "value": value });
+                process.invoke("swap", &register.name, arguments)
             }
         };
-        let etag = over.map_or(0, |(_, etag)| etag);
-        let answer = change(way, register, value, etag).await;
-        call.hear(&answer, |(outcome, _)| json!({ "etag": outcome.revision }));
-        match answer {
+        let etag = expected.map_or(0, |(_, etag)| etag);
+        let response = change(transport, register, value, etag).await;
+        call.record_write(&response, |(outcome, _)| json!({ "etag": outcome.revision }));
+        match response {
             Ok((outcome, request)) => {
-                way.client().note(outcome.revision);
-                register.note(value, outcome.revision);
-                let made = Made { request, etag: outcome.revision };
+                transport.client().record_revision(outcome.revision);
+                register.observe(value, outcome.revision);
+                let acked = AckedWrite { request, etag: outcome.revision };
                 if random.u8(..100) < 20 {
-                    again(load.way(random), process, made.clone()).await;
+                    repeat(load.transport(random), process, acked.clone()).await;
                 }
-                self.keep(made, random);
+                self.keep(acked, random);
                 true
             }
-            Err(error) => error.reason() == NOT_THAT_ONE,
+            Err(error) => error.reason() == ETAG_MISMATCH,
         }
     }
 
@@ -306,7 +311,7 @@ impl Registers {
 }
 
 impl Register {
-    fn is_spent(&self) -> bool {
+    fn is_exhausted(&self) -> bool {
         let (steps, unknown) = *lock(&self.steps);
         steps >= STEPS_MAX || unknown >= UNKNOWN_MAX
     }
@@ -317,7 +322,7 @@ impl Register {
         steps.1 += usize::from(!known);
     }
 
-    fn note(&self, value: u64, etag: u64) {
+    fn observe(&self, value: u64, etag: u64) {
         let mut seen = lock(&self.seen);
         if etag > seen.1 {
             *seen = (value, etag);
@@ -337,40 +342,40 @@ async fn read(
     f: &'static str,
     freshness: Option<v1::Freshness>,
 ) -> bool {
-    let asked = freshness.as_ref().map_or(
+    let arguments = freshness.as_ref().map_or(
         json!({}),
         |freshness| json!({ "since": freshness.min_revision, "age_ms": freshness.max_age_ms }),
     );
-    let call = process.invoke(f, &register.name, asked);
+    let call = process.invoke(f, &register.name, arguments);
     let request = v1::GetVmRequest { vm: register.name.clone(), freshness, ..Default::default() };
-    let answer = get(client, request).await;
-    call.hear_of(&answer, |vm| json!({ "value": value(vm), "etag": vm.etag }));
-    if let Ok(vm) = &answer {
-        register.note(value(vm), vm.etag);
+    let response = get(client, request).await;
+    call.record_read(&response, |vm| json!({ "value": value(vm), "etag": vm.etag }));
+    if let Ok(vm) = &response {
+        register.observe(value(vm), vm.etag);
     }
-    answer.is_ok()
+    response.is_ok()
 }
 
 async fn change(
-    way: Way<'_>,
+    transport: Transport<'_>,
     register: &Register,
     value: u64,
     etag: u64,
 ) -> Result<(v1::Outcome, v1::UpdateVmRequest), Error> {
     let request = v1::UpdateVmRequest {
-        mutation: way.client().mutation().await?,
+        mutation: transport.client().mutation().await?,
         vm: register.name.clone(),
         spec: Some(spec(value)),
         etag,
         ..Default::default()
     };
-    Ok((update(way, request.clone()).await?, request))
+    Ok((update(transport, request.clone()).await?, request))
 }
 
 /// Repeats an acknowledged request.
-async fn again(way: Way<'_>, process: &mut Process, made: Made) {
-    let Made { request, etag } = made;
+async fn repeat(transport: Transport<'_>, process: &mut Process, acked: AckedWrite) {
+    let AckedWrite { request, etag } = acked;
     let call = process.invoke("again", &request.vm, json!({ "etag": etag }));
-    let answer = update(way, request).await;
-    call.hear(&answer, |again| json!({ "etag": again.revision }));
+    let response = update(transport, request).await;
+    call.record_write(&response, |repeat| json!({ "etag": repeat.revision }));
 }

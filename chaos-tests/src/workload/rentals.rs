@@ -10,7 +10,7 @@ use tokio::task::JoinSet;
 
 use super::{
     Load,
-    lives::{Ask, send},
+    lifecycles::{VmCall, send},
     think,
 };
 use crate::history::Process;
@@ -20,20 +20,20 @@ pub(crate) const MODEL: &str = "rental";
 pub(crate) const IMAGE: &str = "tiny";
 
 /// The share of VMs that are not deleted.
-const LEFT_PERCENT: u8 = 20;
+const KEPT_PERCENT: u8 = 20;
 /// The share of VMs on spot machines.
 const SPOT_PERCENT: u8 = 40;
 /// The time from creating a VM to deleting it.
-const KEPT_MS: std::ops::Range<u64> = 0..20_000;
+const LIFETIME_MS: std::ops::Range<u64> = 0..20_000;
 /// A VM's price limit, millionths per hour. The largest machine type costs less.
 const PRICE_MAX: u64 = 1_000_000;
 /// The timeout and interval for retrying a failed request with the same request id.
-const PERSISTS: Duration = Duration::from_secs(60);
-const AGAIN: Duration = Duration::from_secs(1);
+const RETRY_TIMEOUT: Duration = Duration::from_secs(60);
+const RETRY_DELAY: Duration = Duration::from_secs(1);
 
 /// Creates VMs round-robin across the regions, each at a random moment within `time`. Clients do not wait for machines,
 /// so requests continue while a zone changes its node.
-pub(crate) fn make(
+pub(crate) fn spawn_clients(
     load: &Load,
     vms: usize,
     regions: &[VendorRegion],
@@ -43,31 +43,31 @@ pub(crate) fn make(
     let mut all = JoinSet::new();
     for (number, region) in regions.iter().cycle().take(vms).enumerate() {
         let mut random = fastrand::Rng::with_seed(seed ^ ((number as u64) << 32));
-        let (load, region, begins) = (load.clone(), region.clone(), time.mul_f64(random.f64()));
+        let (load, region, delay) = (load.clone(), region.clone(), time.mul_f64(random.f64()));
         all.spawn(async move {
-            tokio::time::sleep(begins).await;
-            live(&load, &format!("m{number}"), &region, &mut random).await;
+            tokio::time::sleep(delay).await;
+            run_lifecycle(&load, &format!("m{number}"), &region, &mut random).await;
         });
     }
     all
 }
 
-async fn live(load: &Load, name: &str, region: &VendorRegion, random: &mut fastrand::Rng) {
+async fn run_lifecycle(load: &Load, name: &str, region: &VendorRegion, random: &mut fastrand::Rng) {
     let mut process = load.history.process(MODEL);
     let is_spot = random.u8(..100) < SPOT_PERCENT;
     let create = |mutation| {
-        Ask::Create(Box::new(v1::CreateVmRequest {
+        VmCall::Create(Box::new(v1::CreateVmRequest {
             mutation,
             name: name.to_owned(),
             spec: Some(spec(region, is_spot)),
             ..Default::default()
         }))
     };
-    if !act(load, &mut process, "create", name, create).await {
+    if !submit(load, &mut process, "create", name, create).await {
         return;
     }
-    think(random, KEPT_MS).await;
-    if random.u8(..100) >= LEFT_PERCENT {
+    think(random, LIFETIME_MS).await;
+    if random.u8(..100) >= KEPT_PERCENT {
         delete(load, &mut process, name).await;
     }
 }
@@ -107,47 +107,47 @@ pub(crate) async fn delete_all(load: &Load, names: impl IntoIterator<Item = Stri
 async fn delete(load: &Load, process: &mut Process, name: &str) {
     let delete = |mutation| {
         let vm = name.to_owned();
-        Ask::Delete(v1::DeleteVmRequest { mutation, vm, ..Default::default() })
+        VmCall::Delete(v1::DeleteVmRequest { mutation, vm, ..Default::default() })
     };
-    act(load, process, "delete", name, delete).await;
+    submit(load, process, "delete", name, delete).await;
 }
 
 /// Retries a request until it is accepted or the timeout expires. Returns whether it was accepted.
-async fn act(
+async fn submit(
     load: &Load,
     process: &mut Process,
     f: &'static str,
     name: &str,
-    ask: impl FnOnce(Option<v1::Mutation>) -> Ask,
+    request: impl FnOnce(Option<v1::Mutation>) -> VmCall,
 ) -> bool {
     let client = &load.patient;
     // A request that is never sent is not recorded.
     let Ok(mutation) = client.mutation().await else { return false };
-    let ask = ask(mutation);
+    let request = request(mutation);
     let call = process.invoke(f, name, Value::Null);
     let begun = Instant::now();
-    let answer = loop {
-        let answer = send(client, ask.clone()).await;
-        if answer.is_ok() || begun.elapsed() > PERSISTS {
-            break answer;
+    let response = loop {
+        let response = send(client, request.clone()).await;
+        if response.is_ok() || begun.elapsed() > RETRY_TIMEOUT {
+            break response;
         }
-        tokio::time::sleep(AGAIN).await;
+        tokio::time::sleep(RETRY_DELAY).await;
     };
-    call.hear(&answer, |done: &v1::Outcome| json!({ "id": done.object }));
-    if let Ok(done) = &answer {
-        client.note(done.revision);
+    call.record_write(&response, |done: &v1::Outcome| json!({ "id": done.object }));
+    if let Ok(done) = &response {
+        client.record_revision(done.revision);
     }
-    answer.is_ok()
+    response.is_ok()
 }
 
 /// Records the VMs for which machines are billed. Call it when the cluster is at rest.
-pub(crate) fn note_billed(load: &Load, cloud: &SimulatedCloud) {
+pub(crate) fn record_billed(load: &Load, cloud: &SimulatedCloud) {
     let mut process = load.history.process(MODEL);
     process.invoke("billed", "cloud", Value::Null).ok(json!(cloud.billed()));
 }
 
 /// Records how many machines were rented for orders that already had one.
-pub(crate) fn note_doubled(load: &Load, cloud: &SimulatedCloud) {
+pub(crate) fn record_duplicates(load: &Load, cloud: &SimulatedCloud) {
     let mut process = load.history.process(MODEL);
-    process.invoke("doubled", "cloud", Value::Null).ok(json!(cloud.doubled()));
+    process.invoke("doubled", "cloud", Value::Null).ok(json!(cloud.duplicates()));
 }

@@ -9,13 +9,13 @@ use client::{
     },
 };
 
-use super::{HostKind, Way};
+use super::{HostKind, Transport};
 
 pub(super) const IMAGE: &str = "none";
 const LABEL: &str = "value";
 
 /// The timeout for creating a stopped VM.
-const MADE_WITHIN: Duration = Duration::from_secs(30);
+const CREATE_TIMEOUT: Duration = Duration::from_secs(30);
 
 pub(super) async fn get(client: &Client, request: v1::GetVmRequest) -> Result<v1::Vm, Error> {
     let got = client
@@ -59,27 +59,27 @@ pub(super) async fn create(client: &Client, name: &str) -> Result<v1::Vm, Error>
         stopped: true,
         ..Default::default()
     };
-    let made = client
+    let created = client
         .call(request, async |channel, request| VmsClient::new(channel).create_vm(request).await);
-    let made = made.await?;
-    if !made.operation.is_empty() {
-        client.wait(&made.operation, MADE_WITHIN, |_| ()).await?;
+    let created = created.await?;
+    if !created.operation.is_empty() {
+        client.wait(&created.operation, CREATE_TIMEOUT, |_| ()).await?;
     }
-    get(client, v1::GetVmRequest { vm: made.object, ..Default::default() }).await
+    get(client, v1::GetVmRequest { vm: created.object, ..Default::default() }).await
 }
 
 pub(super) async fn update(
-    way: Way<'_>,
+    transport: Transport<'_>,
     request: v1::UpdateVmRequest,
 ) -> Result<v1::Outcome, Error> {
-    match way {
-        Way::Call(client) => {
+    match transport {
+        Transport::Call(client) => {
             let done = client.call(request, async |channel, request| {
                 VmsClient::new(channel).update_vm(request).await
             });
             done.await
         }
-        Way::Stream(_, changes) => match changes.make(Change::UpdateVm(request)).await? {
+        Transport::Stream(_, changes) => match changes.make(Change::UpdateVm(request)).await? {
             Answer::Outcome(outcome) => Ok(outcome),
             other @ (Answer::Lock(_) | Answer::Refusal(_)) => {
                 unreachable!("an update was answered with {other:?}")
@@ -95,7 +95,7 @@ pub(super) fn spec(value: u64) -> v1::VmSpec {
         memory_mib: 16,
         image: IMAGE.to_owned(),
         labels: [(LABEL.to_owned(), value.to_string())].into(),
-        placement: Some(HostKind::Simulated.only()),
+        placement: Some(HostKind::Simulated.placement()),
         ..Default::default()
     }
 }

@@ -22,9 +22,9 @@ pub(crate) const MODEL: &str = "watch";
 /// Events within this time are recorded as one line of the history.
 const BATCH: Duration = Duration::from_secs(1);
 /// The delay before a retry.
-const PAUSE: Duration = Duration::from_millis(100);
+const RETRY_DELAY: Duration = Duration::from_millis(100);
 /// How long a watcher may take to catch up at the end.
-const PATIENCE: Duration = Duration::from_secs(60);
+const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The watchers, and the revision at which they stop; 0 until that is set.
 pub(crate) struct Watchers {
@@ -34,7 +34,7 @@ pub(crate) struct Watchers {
 
 impl Watchers {
     /// Starts a watcher on each node, after the revision `since`.
-    pub(crate) fn begin(load: &Load, since: u64) -> Watchers {
+    pub(crate) fn start(load: &Load, since: u64) -> Watchers {
         let until = Arc::new(AtomicU64::new(0));
         let mut tasks = JoinSet::new();
         for node in 0..load.nodes() {
@@ -44,7 +44,7 @@ impl Watchers {
     }
 
     /// Waits until all watchers have reached this revision. Returns a message for each that does not.
-    pub(crate) async fn end(mut self, at: u64) -> Vec<String> {
+    pub(crate) async fn stop_at(mut self, at: u64) -> Vec<String> {
         self.until.store(at, Ordering::Relaxed);
         let mut behind = Vec::new();
         while let Some(ended) = self.tasks.join_next().await {
@@ -73,7 +73,7 @@ async fn watch(load: Load, node: usize, since: u64, until: Arc<AtomicU64>) -> Op
             // The next events have been compacted.
             Ok(None) => match newest(client).await {
                 Ok(now) => gap = Some(now),
-                Err(_) => tokio::time::sleep(PAUSE).await,
+                Err(_) => tokio::time::sleep(RETRY_DELAY).await,
             },
             Err(_) => {}
         }
@@ -85,16 +85,19 @@ async fn watch(load: Load, node: usize, since: u64, until: Arc<AtomicU64>) -> Op
             batched = Instant::now();
         }
         if let Some(now) = gap {
-            let told = json!({ "after": last, "to": now });
-            process.invoke("gap", &key, Value::Null).ok(told);
+            let range = json!({ "after": last, "to": now });
+            process.invoke("gap", &key, Value::Null).ok(range);
             last = now;
             sent = follow(client.clone(), now);
         }
         if arrived {
             return None;
         }
-        if until > 0 && Instant::now() > *deadline.get_or_insert(Instant::now() + PATIENCE) {
-            return Some(format!("{key} reached {last}, but not {until}, within {PATIENCE:?}"));
+        if until > 0 && Instant::now() > *deadline.get_or_insert(Instant::now() + CATCH_UP_TIMEOUT)
+        {
+            return Some(format!(
+                "{key} reached {last}, but not {until}, within {CATCH_UP_TIMEOUT:?}"
+            ));
         }
     }
 }
@@ -113,7 +116,7 @@ fn follow(client: Client, since: u64) -> mpsc::Receiver<v1::Event> {
                 }
                 Err(error) if error.code() == Some(client::Code::OutOfRange) => return,
                 Err(_) if send.is_closed() => return,
-                Err(_) => tokio::time::sleep(PAUSE).await,
+                Err(_) => tokio::time::sleep(RETRY_DELAY).await,
             }
         }
     });

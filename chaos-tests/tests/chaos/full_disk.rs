@@ -6,11 +6,11 @@ use std::time::{Duration, Instant};
 use client::v1::{self, projects_client::ProjectsClient};
 use lab::Storage;
 
-use crate::trial::{NODES, Trial, is_possible};
+use crate::fixture::{Fixture, NODES, is_possible};
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
-async fn make_project(client: &client::Client, name: &str) -> Result<(), client::Error> {
+async fn create_project(client: &client::Client, name: &str) -> Result<(), client::Error> {
     let mutation = client.mutation().await.unwrap();
     let request = v1::CreateProjectRequest { mutation, name: name.to_owned() };
     let made = client.call(request, async |channel, request| {
@@ -33,7 +33,7 @@ async fn await_growth(client: &client::Client, possible: bool) {
     let begun = Instant::now();
     for n in 0.. {
         let name = format!("probe-{possible}-{n}");
-        match make_project(client, &name).await {
+        match create_project(client, &name).await {
             Ok(()) if possible => return,
             Ok(()) => {}
             Err(error) => {
@@ -43,7 +43,7 @@ async fn await_growth(client: &client::Client, possible: bool) {
                 }
             }
         }
-        assert!(begun.elapsed() < PATIENCE, "growth is still possible: {}", !possible);
+        assert!(begun.elapsed() < TIMEOUT, "growth is still possible: {}", !possible);
         tokio::time::sleep(Duration::from_millis(200)).await;
     }
 }
@@ -53,34 +53,34 @@ async fn a_full_disk_stops_growth_and_then_its_node() {
     if !is_possible() {
         return;
     }
-    let mut trial = Trial::start(Storage::Disk).await.unwrap();
-    let client = trial.cluster.client().unwrap();
-    make_project(&client, "before").await.unwrap();
+    let mut fixture = Fixture::start(Storage::Disk).await.unwrap();
+    let client = fixture.cluster.client().unwrap();
+    create_project(&client, "before").await.unwrap();
 
     // Nearly full: creating is refused, and deleting works.
-    let victim = trial.cluster.leader().await.unwrap().unwrap();
-    trial.cluster.fill_disk(victim, 93).unwrap();
+    let victim = fixture.cluster.leader().await.unwrap().unwrap();
+    fixture.cluster.fill_disk(victim, 93).unwrap();
     await_growth(&client, false).await;
     delete_project(&client, "before").await.unwrap();
-    trial.cluster.free_disk(victim).unwrap();
+    fixture.cluster.free_disk(victim).unwrap();
     await_growth(&client, true).await;
 
     // Suddenly full, under load: the node cannot write its log and stops. The others continue.
-    let writers = trial.counters.write(&client);
+    let writers = fixture.counters.write(&client);
     tokio::time::sleep(Duration::from_secs(1)).await;
-    trial.cluster.fill_disk(victim, 100).unwrap();
-    let code = trial.cluster.await_end(victim).await.unwrap();
+    fixture.cluster.fill_disk(victim, 100).unwrap();
+    let code = fixture.cluster.await_exit(victim).await.unwrap();
     // Not exit code 3: its data is intact.
-    assert_eq!(code, Some(1), "{}", trial.cluster.log(victim));
-    trial.cluster.kill(victim).unwrap();
-    trial.await_progress(&[victim]).await.unwrap();
-    let said = trial.cluster.log(victim);
-    assert!(said.contains("space"), "the log gives no reason:\n{said}");
-    assert!(!said.contains("panicked"), "{said}");
+    assert_eq!(code, Some(1), "{}", fixture.cluster.log(victim));
+    fixture.cluster.kill(victim).unwrap();
+    fixture.await_progress(&[victim]).await.unwrap();
+    let log = fixture.cluster.log(victim);
+    assert!(log.contains("space"), "the log gives no reason:\n{log}");
+    assert!(!log.contains("panicked"), "{log}");
     drop(writers);
 
     // With free space it restarts and has all writes.
-    trial.cluster.free_disk(victim).unwrap();
-    trial.recover(&[victim]).await.unwrap();
-    assert!(trial.counters.acknowledged() > NODES as u64);
+    fixture.cluster.free_disk(victim).unwrap();
+    fixture.recover(&[victim]).await.unwrap();
+    assert!(fixture.counters.acknowledged() > NODES as u64);
 }

@@ -4,38 +4,35 @@
 use std::{path::PathBuf, time::Duration};
 
 use lab::InjectedBug;
-use novacron_chaos_tests::{Plan, Summary, is_possible, notices, run};
+use novacron_chaos_tests::{Plan, Summary, is_detected, is_possible, run};
 use tokio::sync::Mutex;
 
 /// One run at a time: ten nodes on one machine would cause timeouts.
-static ONE: Mutex<()> = Mutex::const_new(());
+static RUN_LOCK: Mutex<()> = Mutex::const_new(());
 
 fn number(variable: &str) -> Option<u64> {
     std::env::var(variable).ok()?.parse().ok()
 }
 
 async fn run_with(bug: InjectedBug, seconds: u64) -> Option<Summary> {
-    if let Err(why) = is_possible() {
-        assert!(std::env::var_os("REQUIRE_REAL_VMS").is_none(), "{why}");
-        println!("SKIPPED the general run: {why}");
+    if let Err(reason) = is_possible() {
+        assert!(std::env::var_os("REQUIRE_REAL_VMS").is_none(), "{reason}");
+        println!("SKIPPED the general run: {reason}");
         return None;
     }
-    let _one = ONE.lock().await;
+    let _one = RUN_LOCK.lock().await;
     let seed = number("SEED").unwrap_or_else(|| fastrand::u64(..));
     let test = std::env::current_exe().unwrap();
     let programs: PathBuf = test.ancestors().nth(2).unwrap().to_owned();
     let previous = programs.with_file_name("previous").join("novacron");
     if !previous.exists() {
-        println!(
-            "SKIPPED upgrades: {} is missing; scripts/previous builds it",
-            previous.display()
-        );
+        println!("SKIPPED upgrades: {} is missing; scripts/previous builds it", previous.display());
     }
     let plan = Plan {
         seed,
         nodes: 5,
         previous: Some(previous).filter(|file| file.exists() && bug == InjectedBug::Nothing),
-        storm: Duration::from_secs(seconds),
+        fault_time: Duration::from_secs(seconds),
         bug,
         out: programs.join("chaos").join(format!("{seed}-{bug}")),
         programs,
@@ -67,6 +64,6 @@ async fn injected_bugs_are_detected() {
     ];
     for bug in bugs {
         let Some(summary) = run_with(bug, 300).await else { return };
-        assert!(notices(bug, &summary.violations), "{bug} was not detected: {summary}");
+        assert!(is_detected(bug, &summary.violations), "{bug} was not detected: {summary}");
     }
 }

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use lab::Storage;
 
-use crate::trial::{NODES, Trial, is_possible};
+use crate::fixture::{Fixture, NODES, is_possible};
 
 /// Then a new cluster starts, so that cuts hit clusters from one second old to after a purge of the log.
 const CUTS_PER_CLUSTER: u64 = 10;
@@ -23,23 +23,23 @@ async fn nothing_acknowledged_is_lost() {
     let seed = number("SEED").unwrap_or_else(|| fastrand::u64(..));
     let mut random = fastrand::Rng::with_seed(seed);
     let (begun, mut acknowledged, mut lost) = (Instant::now(), 0, 0);
-    let mut trial = None;
+    let mut fixture = None;
     for cut in 0..cuts {
         if cut % CUTS_PER_CLUSTER == 0 {
             println!("after {cut} cuts {acknowledged} writes acknowledged, none lost");
-            trial = Some(Trial::start(Storage::Disk).await.unwrap());
+            fixture = Some(Fixture::start(Storage::Disk).await.unwrap());
         }
-        let trial = trial.as_mut().unwrap();
+        let fixture = fixture.as_mut().unwrap();
         // Half of the cuts hit all nodes, so that no peer can supply what a disk has lost.
         let victims = if cut % 2 == 0 { (0..NODES).collect() } else { vec![random.usize(..NODES)] };
         let load = Duration::from_millis(random.u64(200..2_000));
-        let before = trial.counters.acknowledged();
+        let before = fixture.counters.acknowledged();
         let fail = |error| -> ! {
             panic!("SEED={seed}, cut {cut} of {victims:?} after {load:?}: {error:#}")
         };
-        lost += trial.cut(&victims, load).await.unwrap_or_else(|error| fail(error));
-        trial.recover(&victims).await.unwrap_or_else(|error| fail(error));
-        acknowledged += trial.counters.acknowledged() - before;
+        lost += fixture.cut_power(&victims, load).await.unwrap_or_else(|error| fail(error));
+        fixture.recover(&victims).await.unwrap_or_else(|error| fail(error));
+        acknowledged += fixture.counters.acknowledged() - before;
     }
     println!(
         "{cuts} power cuts in {:.0?}: {acknowledged} writes acknowledged and kept, {} KiB not \

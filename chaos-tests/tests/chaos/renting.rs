@@ -3,12 +3,12 @@
 use std::path::PathBuf;
 
 use lab::InjectedBug;
-use novacron_chaos_tests::{Rented, RentingPlan, notices, rent};
+use novacron_chaos_tests::{RentingPlan, RentingResult, is_detected, rent};
 
 /// Enough for each region to lose a response, and for a node to be killed meanwhile.
 const VMS: usize = 20;
 
-async fn rent_with(bug: InjectedBug) -> Rented {
+async fn rent_with(bug: InjectedBug) -> RentingResult {
     let seed = std::env::var("SEED").ok().and_then(|seed| seed.parse().ok());
     let seed = seed.unwrap_or_else(|| fastrand::u64(..));
     let test = std::env::current_exe().unwrap();
@@ -31,5 +31,5 @@ async fn billed_machines_match_the_vms() {
 async fn blind_retry_of_a_launch_is_detected() {
     let bug = InjectedBug::RetryWithoutLooking;
     let rented = rent_with(bug).await;
-    assert!(notices(bug, &rented.violations), "{rented}");
+    assert!(is_detected(bug, &rented.violations), "{rented}");
 }

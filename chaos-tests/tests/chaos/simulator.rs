@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 use lab::InjectedBug;
 
 /// Seeds that once found a bug.
-const KEPT: [u64; 4] = [1, 64_734_316_491_875, 64_734_316_491_954, 105_744_350_751_413];
+const REGRESSION_SEEDS: [u64; 4] = [1, 64_734_316_491_875, 64_734_316_491_954, 105_744_350_751_413];
 
 fn simulate(arguments: &[&str]) -> Command {
     let test = std::env::current_exe().unwrap();
@@ -17,28 +17,28 @@ fn simulate(arguments: &[&str]) -> Command {
 
 #[test]
 fn regression_seeds_pass() {
-    let mut too_late = 0;
-    for seed in KEPT {
+    let mut with_expired = 0;
+    for seed in REGRESSION_SEEDS {
         let output = simulate(&["--seed", &seed.to_string(), "--seconds", "8"]).output().unwrap();
-        let told = String::from_utf8_lossy(&output.stdout);
-        assert!(output.status.success(), "{told}");
-        too_late += usize::from(!told.contains(r#""forgotten":0,"#));
+        let stdout = String::from_utf8_lossy(&output.stdout);
+        assert!(output.status.success(), "{stdout}");
+        with_expired += usize::from(!stdout.contains(r#""forgotten":0,"#));
     }
     // Not in every seed: if the leader changes after the suspend, lease time does not advance.
-    assert!(too_late > 0, "no request was repeated after its id had expired");
+    assert!(with_expired > 0, "no request was repeated after its id had expired");
 }
 
 /// Runs a seed in two processes at once and compares the traces. It tries seeds until one has all main faults and
 /// enough operations.
 #[test]
 fn one_seed_is_one_run() {
-    if let Err(why) = lab::stopped_clocks() {
-        assert!(std::env::var_os("REQUIRE_REAL_VMS").is_none(), "{why}");
-        return println!("SKIPPED one_seed_is_one_run: {why}");
+    if let Err(reason) = lab::stopped_clocks() {
+        assert!(std::env::var_os("REQUIRE_REAL_VMS").is_none(), "{reason}");
+        return println!("SKIPPED one_seed_is_one_run: {reason}");
     }
     let directory = tempfile::tempdir().unwrap();
     let traces = [1, 2].map(|run| directory.path().join(run.to_string()));
-    let is_rich = |seed: u64| {
+    let is_eventful = |seed: u64| {
         let seed = seed.to_string();
         let runs = traces.each_ref().map(|trace| {
             let trace = trace.to_str().unwrap();
@@ -49,14 +49,14 @@ fn one_seed_is_one_run() {
             assert!(run.wait().unwrap().success(), "seed {seed}");
         }
         let [one, other] = traces.each_ref().map(|trace| std::fs::read_to_string(trace).unwrap());
-        let apart = one.lines().zip(other.lines()).find(|(one, other)| one != other);
-        assert_eq!(apart, None, "seed {seed}");
+        let difference = one.lines().zip(other.lines()).find(|(one, other)| one != other);
+        assert_eq!(difference, None, "seed {seed}");
         let events = one.lines().count();
         assert_eq!(other.lines().count(), events, "seed {seed}");
         let faults = [" power-cut ", " alone ", " halves "];
         events > 10_000 && faults.iter().all(|fault| one.contains(fault))
     };
-    assert!((77..97).any(is_rich), "no seed has enough faults and operations");
+    assert!((77..97).any(is_eventful), "no seed has enough faults and operations");
 }
 
 #[test]

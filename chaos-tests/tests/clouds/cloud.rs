@@ -33,34 +33,37 @@ impl Cloud {
     /// Puts a proxy in front of the mock; `None` unless `scripts/clouds` has started it.
     pub async fn open(vendor: &'static Vendor) -> Option<Cloud> {
         let variable = format!("CLOUDS_{}", vendor.name.to_uppercase());
-        let there = env::var(&variable).ok()?;
+        let mock_url = env::var(&variable).ok()?;
         let file =
             |of: &str| std::fs::read_to_string(env::var(format!("{variable}_{of}")).unwrap());
-        let (mut project, mut url) = (None, there.clone());
+        let (mut project, mut url) = (None, mock_url.clone());
         // Wrappers add the features that some mocks lack.
         let upstream = match vendor.name {
-            "aws" => ec2::before(there.clone()).await,
+            "aws" => ec2::start_proxy(mock_url.clone()).await,
             "hetzner" => {
-                let its = project.insert(Project::before(&there).await);
-                url = its.url.trim_end_matches("/v1").to_owned();
+                let wrapper = project.insert(Project::start_proxy(&mock_url).await);
+                url = wrapper.url.trim_end_matches("/v1").to_owned();
                 url.clone()
             }
             "proxmox" => {
-                let pve =
-                    pve::Pve::before(there.clone(), file("CERTIFICATE").unwrap().as_bytes()).await;
+                let pve = pve::Pve::start_proxy(
+                    mock_url.clone(),
+                    file("CERTIFICATE").unwrap().as_bytes(),
+                )
+                .await;
                 url = pve.url.clone();
                 url.clone()
             }
-            _ => there.clone(),
+            _ => mock_url.clone(),
         };
-        let proxy = Proxy::before(vendor, upstream).await;
+        let proxy = Proxy::start(vendor, upstream).await;
         let credentials = match vendor.name {
             "aws" => "[default]\naws_access_key_id = any\naws_secret_access_key = any\n".to_owned(),
             "azure" => format!(
                 r#"{{"appId": "a", "password": "secret", "tenant": "t", "activeDirectoryEndpointUrl": "{}"}}"#,
                 proxy.url
             ),
-            "google" => file("KEY").unwrap().replace(&there, &proxy.url),
+            "google" => file("KEY").unwrap().replace(&mock_url, &proxy.url),
             "proxmox" => pve::TOKEN.to_owned(),
             _ => "any".to_owned(),
         };
@@ -72,12 +75,12 @@ impl Cloud {
     }
 
     /// Counts the resources that exist already.
-    pub async fn begin(&self) {
-        self.before.store(self.things().await, Ordering::Relaxed);
+    pub async fn count_baseline(&self) {
+        self.before.store(self.count_resources().await, Ordering::Relaxed);
     }
 
     /// Records that an existing machine was adopted, and will be deleted with its VM.
-    pub fn note_adoption(&self) {
+    pub fn record_adoption(&self) {
         self.before.fetch_sub(1, Ordering::Relaxed);
     }
 
@@ -93,14 +96,14 @@ impl Cloud {
     }
 
     /// Whether as many resources are billed as at the start: no disk, NIC or address has leaked.
-    pub async fn is_as_before(&self) -> bool {
-        self.things().await == self.before.load(Ordering::Relaxed)
+    pub async fn has_no_leaks(&self) -> bool {
+        self.count_resources().await == self.before.load(Ordering::Relaxed)
     }
 
-    async fn things(&self) -> usize {
+    async fn count_resources(&self) -> usize {
         let mut count = self.project.as_ref().map_or(0, |project| project.addresses());
-        for part in self.vendor.parts {
-            count += self.list(part).await.matches(self.vendor.thing).count();
+        for part in self.vendor.other_resources {
+            count += self.list(part).await.matches(self.vendor.resource_marker).count();
         }
         count
     }
@@ -109,15 +112,15 @@ impl Cloud {
     async fn list(&self, what: &str) -> String {
         let (mut text, mut next) = (String::new(), Some(what.to_owned()));
         while let Some(what) = next {
-            let page = self.ask(&what).await;
-            let told: Value = serde_json::from_str(&page).unwrap_or_default();
+            let page = self.query(&what).await;
+            let json: Value = serde_json::from_str(&page).unwrap_or_default();
             let path = what.split('?').next().unwrap();
-            next = if let Some(link) = told["nextLink"].as_str() {
+            next = if let Some(link) = json["nextLink"].as_str() {
                 Some(link.replace(&self.url, ""))
-            } else if let Some(token) = told["nextPageToken"].as_str() {
+            } else if let Some(token) = json["nextPageToken"].as_str() {
                 Some(format!("{path}?pageToken={token}"))
             } else {
-                let number = told["meta"]["pagination"]["next_page"].as_u64();
+                let number = json["meta"]["pagination"]["next_page"].as_u64();
                 number.map(|number| format!("{path}?page={number}"))
             };
             text += &page;
@@ -126,7 +129,7 @@ impl Cloud {
     }
 
     /// Sends a request that bypasses the proxy: a path to read, or an EC2 action.
-    pub async fn ask(&self, what: &str) -> String {
+    pub async fn query(&self, what: &str) -> String {
         let request = match what.starts_with('/') {
             true => self.client.get(format!("{}{what}", self.url)),
             false => self
@@ -135,9 +138,9 @@ impl Cloud {
                 .header("content-type", "application/x-www-form-urlencoded")
                 .body(format!("{what}&Version=2016-11-15")),
         };
-        let answer =
+        let response =
             request.header("authorization", self.proxy.authorization()).send().await.unwrap();
-        let (status, text) = (answer.status(), answer.text().await.unwrap());
+        let (status, text) = (response.status(), response.text().await.unwrap());
         if status == StatusCode::NOT_FOUND {
             // On Azure, the resource group is created with the first machine.
             return String::new();

@@ -14,7 +14,7 @@ mod proxy;
 #[path = "../../../drivers/cloud/tests/proxmox/pve.rs"]
 mod pve;
 mod run;
-mod scene;
+mod scenario;
 mod script;
 mod vendor;
 
@@ -28,7 +28,7 @@ use vendor::VENDORS;
 const WAVES: usize = 10;
 const VMS: usize = 4;
 /// The interval between waves.
-const PAUSE: Duration = Duration::from_secs(3);
+const WAVE_INTERVAL: Duration = Duration::from_secs(3);
 
 #[tokio::test(flavor = "multi_thread")]
 async fn five_clouds_bill_exactly_the_desired_machines() {
@@ -41,14 +41,14 @@ async fn five_clouds_bill_exactly_the_desired_machines() {
         clouds.push(cloud);
     }
     let run = Run::start(clouds).await;
-    let spot_prices = scene::aws::refuse_spot_prices(&run);
-    run.offer().await;
+    let spot_prices = scenario::aws::refuse_spot_prices(&run);
+    run.add_providers().await;
     assert!(spot_prices.count() > 0, "spot prices were not requested");
     drop(spot_prices);
-    scene::aws::profile_with_role(&run);
-    run.misbehave().await;
+    scenario::aws::profile_with_role(&run);
+    run.schedule_faults().await;
     for wave in 0..WAVES {
-        run.make(wave);
+        run.create_wave(wave);
         // Delete two running VMs and, in every other wave, one whose machine is still being created.
         if wave % 2 == 1 {
             run.delete(wave, wave % VMS);
@@ -57,21 +57,21 @@ async fn five_clouds_bill_exactly_the_desired_machines() {
             run.delete(before, (before + 1) % VMS);
             run.delete(before, (before + 2) % VMS);
         }
-        let until = Instant::now() + PAUSE;
+        let until = Instant::now() + WAVE_INTERVAL;
         while Instant::now() < until {
-            run.look().await;
+            run.differences().await;
         }
     }
-    run.settle("the billed machines match the VMs").await;
+    run.await_billing("the billed machines match the VMs").await;
     run.expect_all_faults();
-    scene::play(&run).await;
-    run.settle("the billed machines match the VMs").await;
+    scenario::run_all(&run).await;
+    run.await_billing("the billed machines match the VMs").await;
     run.expect_none_was_closed();
-    scene::refused_for_long(&run).await;
+    scenario::refused_for_long(&run).await;
     // The zones have new drivers, which read the prices again.
-    scene::aws::preempted_without_tags(&run).await;
-    run.settle("the billed machines match the VMs").await;
+    scenario::aws::preempted_without_tags(&run).await;
+    run.await_billing("the billed machines match the VMs").await;
     run.delete_all();
-    run.settle("nothing is billed").await;
-    run.expect_no_twins();
+    run.await_billing("nothing is billed").await;
+    run.expect_no_duplicates();
 }

@@ -18,46 +18,46 @@ use serde_json::Value;
 
 use super::{
     script::{Action, Script},
-    vendor::{Asks, Refusal, Vendor},
+    vendor::{Refusal, RequestKind, Vendor},
 };
 
 /// A fault of a request.
 #[derive(Clone, Copy, Debug)]
 pub enum Fault {
     /// The request takes effect, but its response is lost.
-    LoseAnswer,
+    LoseResponse,
     /// The request fails with 503 and has no effect.
-    Break,
+    Unavailable,
     /// The request has no effect, and the response is an HTML page.
-    Page,
+    HtmlPage,
     Refuse(Refusal),
     /// Lists are stale for some seconds.
-    Late,
+    StaleList,
     /// The list is truncated after its first page, or in the middle if it has no pages.
-    Cut,
+    TruncatedList,
 }
 
 /// The faults that each cloud gets.
-const FAULTS: [(Asks, Fault); 14] = [
-    (Asks::Machine, Fault::LoseAnswer),
-    (Asks::Change, Fault::LoseAnswer),
-    (Asks::Machine, Fault::Break),
-    (Asks::List, Fault::Break),
-    (Asks::Machine, Fault::Page),
-    (Asks::List, Fault::Page),
-    (Asks::Machine, Fault::Refuse(Refusal::Throttled)),
-    (Asks::Change, Fault::Refuse(Refusal::Throttled)),
-    (Asks::Machine, Fault::Refuse(Refusal::Quota)),
-    (Asks::List, Fault::Late),
-    (Asks::Machine, Fault::Refuse(Refusal::Capacity)),
-    (Asks::List, Fault::Cut),
-    (Asks::Change, Fault::Refuse(Refusal::Expired)),
-    (Asks::Machine, Fault::LoseAnswer),
+const FAULTS: [(RequestKind, Fault); 14] = [
+    (RequestKind::Create, Fault::LoseResponse),
+    (RequestKind::Change, Fault::LoseResponse),
+    (RequestKind::Create, Fault::Unavailable),
+    (RequestKind::List, Fault::Unavailable),
+    (RequestKind::Create, Fault::HtmlPage),
+    (RequestKind::List, Fault::HtmlPage),
+    (RequestKind::Create, Fault::Refuse(Refusal::Throttled)),
+    (RequestKind::Change, Fault::Refuse(Refusal::Throttled)),
+    (RequestKind::Create, Fault::Refuse(Refusal::Quota)),
+    (RequestKind::List, Fault::StaleList),
+    (RequestKind::Create, Fault::Refuse(Refusal::Capacity)),
+    (RequestKind::List, Fault::TruncatedList),
+    (RequestKind::Change, Fault::Refuse(Refusal::Expired)),
+    (RequestKind::Create, Fault::LoseResponse),
 ];
 /// One request in this many gets a fault. With more, the drivers' circuit breakers would open for 30 s.
-const EVERY: usize = 4;
+const FAULT_ONE_IN: usize = 4;
 /// How long lists are stale.
-const LATE: Duration = Duration::from_secs(5);
+const STALE_TIME: Duration = Duration::from_secs(5);
 
 pub struct Proxy {
     vendor: &'static Vendor,
@@ -66,29 +66,29 @@ pub struct Proxy {
     /// Its rules take precedence over the faults.
     pub script: Script,
     client: reqwest::Client,
-    seen: Mutex<Seen>,
+    seen: Mutex<ProxyState>,
 }
 
 #[derive(Default)]
-struct Seen {
-    faults: VecDeque<(Asks, Fault)>,
+struct ProxyState {
+    faults: VecDeque<(RequestKind, Fault)>,
     /// The numbers of requests to create a machine, to change something, and to list.
     counts: [usize; 3],
     /// The last response to each list request.
-    lists: BTreeMap<String, Answer>,
+    lists: BTreeMap<String, StoredResponse>,
     late: Option<Instant>,
     /// The last `Authorization` header that the cloud accepted.
     authorization: String,
 }
 
 #[derive(Clone)]
-struct Answer {
+struct StoredResponse {
     status: StatusCode,
     headers: HeaderMap,
     text: String,
 }
 
-impl IntoResponse for Answer {
+impl IntoResponse for StoredResponse {
     fn into_response(self) -> Response {
         (self.status, self.headers, self.text).into_response()
     }
@@ -102,7 +102,7 @@ fn broken(text: String) -> Response {
 
 impl Proxy {
     /// Starts a proxy for the cloud at `upstream`.
-    pub async fn before(vendor: &'static Vendor, upstream: String) -> Arc<Proxy> {
+    pub async fn start(vendor: &'static Vendor, upstream: String) -> Arc<Proxy> {
         let _ = rustls::crypto::ring::default_provider().install_default();
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
@@ -114,19 +114,19 @@ impl Proxy {
         proxy
     }
 
-    fn seen(&self) -> MutexGuard<'_, Seen> {
+    fn seen(&self) -> MutexGuard<'_, ProxyState> {
         self.seen.lock().unwrap()
     }
 
     /// Schedules all faults, beginning with the one at this index.
-    pub fn misbehave(&self, first: usize) {
+    pub fn schedule_faults(&self, first: usize) {
         let mut faults = VecDeque::from(FAULTS);
         faults.rotate_left(first);
         self.seen().faults = faults;
     }
 
     /// Returns the faults that have not been injected yet.
-    pub fn spared(&self) -> Vec<(Asks, Fault)> {
+    pub fn pending_faults(&self) -> Vec<(RequestKind, Fault)> {
         self.seen().faults.iter().copied().collect()
     }
 
@@ -135,26 +135,26 @@ impl Proxy {
     }
 
     /// Returns the fault to inject into a request, if any.
-    fn fault(&self, asks: Option<Asks>) -> Option<Fault> {
+    fn fault(&self, kind: Option<RequestKind>) -> Option<Fault> {
         let mut seen = self.seen();
-        let asks = asks?;
-        if asks == Asks::List && seen.late.is_some_and(|late| late.elapsed() < LATE) {
-            return Some(Fault::Late);
+        let kind = kind?;
+        if kind == RequestKind::List && seen.late.is_some_and(|late| late.elapsed() < STALE_TIME) {
+            return Some(Fault::StaleList);
         }
-        seen.counts[asks as usize] += 1;
-        if !seen.counts[asks as usize].is_multiple_of(EVERY) {
+        seen.counts[kind as usize] += 1;
+        if !seen.counts[kind as usize].is_multiple_of(FAULT_ONE_IN) {
             return None;
         }
-        let next = seen.faults.iter().position(|(whom, _)| *whom == asks)?;
+        let next = seen.faults.iter().position(|(target, _)| *target == kind)?;
         let (_, fault) = seen.faults.remove(next)?;
-        println!("{}: {asks:?} request gets {fault:?}", self.vendor.name);
-        if matches!(fault, Fault::Late) {
+        println!("{}: {kind:?} request gets {fault:?}", self.vendor.name);
+        if matches!(fault, Fault::StaleList) {
             seen.late = Some(Instant::now());
         }
         Some(fault)
     }
 
-    async fn forward(&self, request: &Request) -> Answer {
+    async fn forward(&self, request: &Request) -> StoredResponse {
         let Request { method, uri, headers, body } = request;
         let mut headers = headers.clone();
         for own in [header::HOST, header::CONTENT_LENGTH] {
@@ -162,21 +162,21 @@ impl Proxy {
         }
         let url = format!("{}{uri}", self.upstream);
         let sent = self.client.request(method.clone(), url).headers(headers).body(body.clone());
-        let answer = sent.send().await.unwrap();
-        let (status, mut headers) = (answer.status(), answer.headers().clone());
+        let response = sent.send().await.unwrap();
+        let (status, mut headers) = (response.status(), response.headers().clone());
         for own in [header::CONTENT_LENGTH, header::TRANSFER_ENCODING, header::CONNECTION] {
             headers.remove(own);
         }
-        if let Some(shown) =
+        if let Some(credentials) =
             request.headers.get(header::AUTHORIZATION).filter(|_| status.is_success())
         {
-            self.seen().authorization = shown.to_str().unwrap().to_owned();
+            self.seen().authorization = credentials.to_str().unwrap().to_owned();
         }
-        Answer { status, headers, text: answer.text().await.unwrap() }
+        StoredResponse { status, headers, text: response.text().await.unwrap() }
     }
 
-    fn refuse(&self, why: Refusal) -> Response {
-        let (status, text) = self.vendor.refuse(why);
+    fn refuse(&self, reason: Refusal) -> Response {
+        let (status, text) = self.vendor.refuse(reason);
         (StatusCode::from_u16(status).unwrap(), text).into_response()
     }
 }
@@ -215,49 +215,50 @@ async fn handle(
             Action::Respond(..) | Action::Defer(..) | Action::Edit(_) => {}
         }
     }
-    let asks = proxy.vendor.asks(&line);
-    match proxy.fault(asks) {
+    let kind = proxy.vendor.classify(&line);
+    match proxy.fault(kind) {
         None => {
-            let mut answer = proxy.forward(&request).await;
+            let mut response = proxy.forward(&request).await;
             for rule in &rules {
                 let Action::Edit(edit) = &rule.action else { continue };
-                let edited = edit(&answer.text);
-                if edited != answer.text && rule.apply() {
-                    answer.text = edited;
+                let edited = edit(&response.text);
+                if edited != response.text && rule.apply() {
+                    response.text = edited;
                 }
             }
-            if asks == Some(Asks::List) {
-                proxy.seen().lists.insert(line, answer.clone());
+            if kind == Some(RequestKind::List) {
+                proxy.seen().lists.insert(line, response.clone());
             }
-            answer.into_response()
+            response.into_response()
         }
-        Some(Fault::LoseAnswer) => {
+        Some(Fault::LoseResponse) => {
             proxy.forward(&request).await;
             broken(String::new())
         }
-        Some(Fault::Break) => StatusCode::SERVICE_UNAVAILABLE.into_response(),
-        Some(Fault::Page) => Html("<html><body>Be right back!</body></html>").into_response(),
-        Some(Fault::Refuse(why)) => match proxy.vendor.full {
-            Some((place, machine)) if why == Refusal::Capacity => {
+        Some(Fault::Unavailable) => StatusCode::SERVICE_UNAVAILABLE.into_response(),
+        Some(Fault::HtmlPage) => Html("<html><body>Be right back!</body></html>").into_response(),
+        Some(Fault::Refuse(reason)) => match proxy.vendor.no_capacity {
+            Some((place, machine)) if reason == Refusal::Capacity => {
                 let mut wanted: Value = serde_json::from_str(&request.body).unwrap();
                 *wanted.pointer_mut(place).unwrap() = machine.into();
                 request.body = wanted.to_string();
                 proxy.forward(&request).await.into_response()
             }
-            Some(_) | None => proxy.refuse(why),
+            Some(_) | None => proxy.refuse(reason),
         },
-        Some(Fault::Late) => {
+        Some(Fault::StaleList) => {
             let before = proxy.seen().lists.get(&line).cloned();
             match before {
-                Some(answer) => answer.into_response(),
+                Some(response) => response.into_response(),
                 None => proxy.forward(&request).await.into_response(),
             }
         }
-        Some(Fault::Cut) => {
-            let Answer { status, headers, text } = proxy.forward(&request).await;
+        Some(Fault::TruncatedList) => {
+            let StoredResponse { status, headers, text } = proxy.forward(&request).await;
             match proxy.vendor.next_page {
                 Some(next) => {
-                    Answer { status, headers, text: text.replace(next, "nothing") }.into_response()
+                    StoredResponse { status, headers, text: text.replace(next, "nothing") }
+                        .into_response()
                 }
                 None => broken(text[..text.len() / 2].to_owned()),
             }

@@ -16,9 +16,9 @@ use super::{
 
 const NODES: usize = 3;
 /// The polling interval.
-const LOOK: Duration = Duration::from_secs(2);
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// How long the cluster may take to converge. Drivers wait a minute for a machine that may still appear.
-const CALM: Duration = Duration::from_secs(240);
+const CONVERGE_TIMEOUT: Duration = Duration::from_secs(240);
 const IMAGE: &str = "tiny";
 
 pub struct Run {
@@ -54,11 +54,11 @@ impl Run {
         self.cluster.novacron(0, arguments).unwrap_or_else(|error| self.fail(&format!("{error:#}")))
     }
 
-    pub fn rows(&self, noun: &str) -> Vec<Value> {
-        serde_json::from_str(&self.novacron(&[noun, "list", "--output", "json"])).unwrap()
+    pub fn rows(&self, resource: &str) -> Vec<Value> {
+        serde_json::from_str(&self.novacron(&[resource, "list", "--output", "json"])).unwrap()
     }
 
-    pub fn say(&self, what: &str) {
+    pub fn log(&self, what: &str) {
         println!("{:3.0?} {what}", self.begun.elapsed());
     }
 
@@ -70,7 +70,7 @@ impl Run {
     }
 
     /// Adds the providers to the cluster, and waits until VMs can be rented everywhere.
-    pub async fn offer(&self) {
+    pub async fn add_providers(&self) {
         self.novacron(&["secret", "init"]);
         self.novacron(&["image", "create", IMAGE]);
         for cloud in &self.clouds {
@@ -94,23 +94,26 @@ impl Run {
         for Vendor { name, .. } in &VENDORS {
             // The first line is the table's header.
             while self.novacron(&["provider", "offers", name]).lines().count() < 2 {
-                assert!(self.begun.elapsed() < CALM, "the prices of {name} are not known");
-                tokio::time::sleep(LOOK).await;
+                assert!(
+                    self.begun.elapsed() < CONVERGE_TIMEOUT,
+                    "the prices of {name} are not known"
+                );
+                tokio::time::sleep(POLL_INTERVAL).await;
             }
         }
-        self.say("there are offers everywhere");
+        self.log("there are offers everywhere");
     }
 
     /// Schedules all faults at each cloud, in a different order.
-    pub async fn misbehave(&self) {
+    pub async fn schedule_faults(&self) {
         for (number, cloud) in self.clouds.iter().enumerate() {
-            cloud.begin().await;
-            cloud.proxy.misbehave(number);
+            cloud.count_baseline().await;
+            cloud.proxy.schedule_faults(number);
         }
     }
 
     /// Creates a wave of VMs. Each can run at only one of the clouds.
-    pub fn make(&self, wave: usize) {
+    pub fn create_wave(&self, wave: usize) {
         let names = VENDORS.iter().map(|vendor| vendor.name);
         let all = names.flat_map(|cloud| (0..VMS).map(move |number| (cloud, number)));
         let manifest = all.map(|(cloud, number)| {
@@ -121,7 +124,7 @@ impl Run {
         });
         let file = self.write("vms.yaml", &manifest.collect::<String>());
         self.novacron(&["apply", "--file", &file, "--async"]);
-        self.say(&format!("wave {wave}"));
+        self.log(&format!("wave {wave}"));
     }
 
     /// Creates one VM at a cloud, with further options of `vm create`.
@@ -151,30 +154,31 @@ impl Run {
     }
 
     /// Lists the differences from the desired state.
-    pub async fn look(&self) -> Vec<String> {
-        tokio::time::sleep(LOOK).await;
+    pub async fn differences(&self) -> Vec<String> {
+        tokio::time::sleep(POLL_INTERVAL).await;
         let vms = self.rows("vm");
-        let mut open = Vec::new();
+        let mut pending = Vec::new();
         for cloud in &self.clouds {
             let name = cloud.vendor.name;
-            let its = vms.iter().filter(|vm| vm["name"].as_str().unwrap().starts_with(name));
-            let mut wanted: Vec<&str> = its.clone().map(|vm| vm["id"].as_str().unwrap()).collect();
+            let cloud_vms = vms.iter().filter(|vm| vm["name"].as_str().unwrap().starts_with(name));
+            let mut wanted: Vec<&str> =
+                cloud_vms.clone().map(|vm| vm["id"].as_str().unwrap()).collect();
             wanted.sort_unstable();
-            let waiting = its.filter(|vm| vm["phase"] != "running").count();
+            let waiting = cloud_vms.filter(|vm| vm["phase"] != "running").count();
             let billed = cloud.billed().await;
-            let is_left = wanted.is_empty() && !cloud.is_as_before().await;
-            if billed != wanted || waiting > 0 || is_left {
+            let has_leaks = wanted.is_empty() && !cloud.has_no_leaks().await;
+            if billed != wanted || waiting > 0 || has_leaks {
                 let (wanted, billed) = (wanted.len(), billed.len());
-                open.push(format!(
+                pending.push(format!(
                     "{name}: {wanted} VMs, of which {waiting} do not run, and {billed} machines"
                 ));
             }
         }
-        open
+        pending
     }
 
     /// Replaces a provider's credentials. Its zones get new drivers then.
-    pub fn enter_credentials(&self, cloud: &Cloud, credentials: &str) -> Result<(), String> {
+    pub fn update_credentials(&self, cloud: &Cloud, credentials: &str) -> Result<(), String> {
         let name = cloud.vendor.name;
         let file = self.write(name, credentials);
         let updated =
@@ -183,32 +187,32 @@ impl Run {
     }
 
     /// Waits until the billed machines match the VMs, and all VMs run.
-    pub async fn settle(&self, so: &str) {
-        let (begun, mut told) = (Instant::now(), Vec::new());
+    pub async fn await_billing(&self, description: &str) {
+        let (begun, mut reported) = (Instant::now(), Vec::new());
         loop {
-            let open = self.look().await;
-            if open.is_empty() {
-                return self.say(so);
+            let pending = self.differences().await;
+            if pending.is_empty() {
+                return self.log(description);
             }
-            if open != told {
-                self.say(&open.join("\n     "));
-                told = open;
+            if pending != reported {
+                self.log(&pending.join("\n     "));
+                reported = pending;
             }
-            if begun.elapsed() > CALM {
-                self.fail(&format!("waited {CALM:?} for: {so}"));
+            if begun.elapsed() > CONVERGE_TIMEOUT {
+                self.fail(&format!("waited {CONVERGE_TIMEOUT:?} for: {description}"));
             }
         }
     }
 
     pub fn expect_all_faults(&self) {
         for cloud in &self.clouds {
-            let spared = cloud.proxy.spared();
-            assert!(spared.is_empty(), "{} did not get {spared:?}", cloud.vendor.name);
+            let pending = cloud.proxy.pending_faults();
+            assert!(pending.is_empty(), "{} did not get {pending:?}", cloud.vendor.name);
         }
     }
 
     /// Checks the logs for duplicate machines: nodes delete those, so the clouds do not show them.
-    pub fn expect_no_twins(&self) {
+    pub fn expect_no_duplicates(&self) {
         if self.was_logged("two machines were rented") {
             self.fail("a machine was rented twice");
         }
@@ -225,7 +229,7 @@ impl Run {
     }
 
     /// Saves the nodes' logs, and fails the test.
-    pub fn fail(&self, why: &str) -> ! {
+    pub fn fail(&self, reason: &str) -> ! {
         let vms = self.cluster.novacron(0, &["vm", "list", "--output", "wide"]);
         println!("{}", vms.unwrap_or_default());
         std::fs::create_dir_all(&self.out).unwrap();
@@ -233,6 +237,6 @@ impl Run {
             let file = self.out.join(format!("n{}.log", node + 1));
             std::fs::write(file, self.cluster.log(node)).unwrap();
         }
-        panic!("{why}; the nodes' logs are in {}", self.out.display());
+        panic!("{reason}; the nodes' logs are in {}", self.out.display());
     }
 }

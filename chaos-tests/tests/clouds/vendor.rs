@@ -10,7 +10,7 @@ pub struct Vendor {
     /// The image's id in this cloud.
     pub image: &'static str,
     /// The method and a part of the request that creates a machine.
-    pub makes: (&'static str, &'static str),
+    pub create_request: (&'static str, &'static str),
     /// Parts of the requests that list machines and their resources.
     lists: &'static [&'static str],
     /// The field that links to a list's next page, if lists have pages.
@@ -21,19 +21,19 @@ pub struct Vendor {
     codes: [(u16, &'static str); 4],
     /// The JSON pointer to a request's machine type, and a type for which the mock has no capacity. The mock then fails
     /// as the real cloud does: later, and with leftover resources.
-    pub full: Option<(&'static str, &'static str)>,
+    pub no_capacity: Option<(&'static str, &'static str)>,
     /// The request that lists the billed machines.
     pub machines: &'static str,
     /// The requests that list other billed resources.
-    pub parts: &'static [&'static str],
+    pub other_resources: &'static [&'static str],
     /// A string that occurs once for each resource in their responses.
-    pub thing: &'static str,
+    pub resource_marker: &'static str,
 }
 
 /// The kind of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Asks {
-    Machine,
+pub enum RequestKind {
+    Create,
     Change,
     List,
 }
@@ -58,7 +58,7 @@ pub static VENDORS: [Vendor; 5] = [
         region: "eu-central-1",
         // An image that moto has.
         image: "ami-12c6146b",
-        makes: ("POST", "Action=RunInstances&"),
+        create_request: ("POST", "Action=RunInstances&"),
         lists: &["MaxResults="],
         next_page: Some("nextToken"),
         refusal: XML,
@@ -68,18 +68,18 @@ pub static VENDORS: [Vendor; 5] = [
             (500, "InsufficientInstanceCapacity"),
             (400, "RequestExpired"),
         ],
-        full: None,
+        no_capacity: None,
         machines: "Action=DescribeInstances&Filter.1.Name=instance-state-name&Filter.1.Value.1=pending&Filter.1.Value.2=running\
                    &Filter.1.Value.3=stopping&Filter.1.Value.4=stopped",
         // NICs are not listed: unlike EC2, moto keeps those of terminated machines.
-        parts: &["Action=DescribeVolumes", "Action=DescribeAddresses"],
-        thing: "<item>",
+        other_resources: &["Action=DescribeVolumes", "Action=DescribeAddresses"],
+        resource_marker: "<item>",
     },
     Vendor {
         name: "azure",
         region: "westeurope",
         image: "Debian:debian-12:12-gen2:latest",
-        makes: ("PUT", "/virtualMachines/"),
+        create_request: ("PUT", "/virtualMachines/"),
         lists: &["virtualMachines?", "networkInterfaces?", "publicIPAddresses?", "disks?"],
         next_page: Some("nextLink"),
         refusal: JSON,
@@ -89,10 +89,10 @@ pub static VENDORS: [Vendor; 5] = [
             (409, "SkuNotAvailable"),
             (401, "ExpiredAuthenticationToken"),
         ],
-        full: Some(("/properties/hardwareProfile/vmSize", "Standard_D96as_v5")),
+        no_capacity: Some(("/properties/hardwareProfile/vmSize", "Standard_D96as_v5")),
         machines: "/subscriptions/00000000-0000-4000-8000-000000000001/providers/Microsoft.Compute/virtualMachines\
                    ?api-version=2025-04-01",
-        parts: &[
+        other_resources: &[
             "/subscriptions/00000000-0000-4000-8000-000000000001/resourceGroups/novacron/providers/Microsoft.Network\
              /networkInterfaces?api-version=2024-07-01",
             "/subscriptions/00000000-0000-4000-8000-000000000001/resourceGroups/novacron/providers/Microsoft.Network\
@@ -100,13 +100,13 @@ pub static VENDORS: [Vendor; 5] = [
             "/subscriptions/00000000-0000-4000-8000-000000000001/resourceGroups/novacron/providers/Microsoft.Compute\
              /disks?api-version=2025-01-02",
         ],
-        thing: "\"provisioningState\"",
+        resource_marker: "\"provisioningState\"",
     },
     Vendor {
         name: "google",
         region: "europe-west4",
         image: "projects/debian-cloud/global/images/debian-12-bookworm-v20261201",
-        makes: ("POST", "/instances?"),
+        create_request: ("POST", "/instances?"),
         lists: &["/aggregated/"],
         next_page: Some("nextPageToken"),
         refusal: JSON,
@@ -116,16 +116,16 @@ pub static VENDORS: [Vendor; 5] = [
             (400, "ZONE_RESOURCE_POOL_EXHAUSTED"),
             (401, "authError"),
         ],
-        full: Some(("/machineType", "zones/europe-west4-a/machineTypes/n2d-standard-48")),
+        no_capacity: Some(("/machineType", "zones/europe-west4-a/machineTypes/n2d-standard-48")),
         machines: "/compute/v1/projects/shop-1/aggregated/instances",
-        parts: &["/compute/v1/projects/shop-1/aggregated/disks"],
-        thing: "\"sizeGb\"",
+        other_resources: &["/compute/v1/projects/shop-1/aggregated/disks"],
+        resource_marker: "\"sizeGb\"",
     },
     Vendor {
         name: "hetzner",
         region: "eu-central",
         image: "debian-13",
-        makes: ("POST", "/v1/servers {"),
+        create_request: ("POST", "/v1/servers {"),
         lists: &["sort=id:asc"],
         next_page: Some("next_page"),
         refusal: JSON,
@@ -135,16 +135,16 @@ pub static VENDORS: [Vendor; 5] = [
             (412, "resource_unavailable"),
             (401, "unauthorized"),
         ],
-        full: None,
+        no_capacity: None,
         machines: "/v1/servers",
-        parts: &["/v1/servers"],
-        thing: "\"server_type\"",
+        other_resources: &["/v1/servers"],
+        resource_marker: "\"server_type\"",
     },
     Vendor {
         name: "proxmox",
         region: "fakecluster",
         image: "debian-12",
-        makes: ("POST", "/clone "),
+        create_request: ("POST", "/clone "),
         lists: &["/cluster/resources ", "/qemu "],
         next_page: None,
         refusal: EXTJS,
@@ -155,34 +155,34 @@ pub static VENDORS: [Vendor; 5] = [
             (200, "no space left on device"),
             (401, ""),
         ],
-        full: None,
+        no_capacity: None,
         machines: "/api2/json/cluster/resources",
-        parts: &[
+        other_resources: &[
             "/api2/json/cluster/resources",
             "/api2/json/nodes/pve1/storage/local-lvm/content",
             "/api2/json/nodes/pve2/storage/local-lvm/content",
         ],
-        thing: "\"vmid\"",
+        resource_marker: "\"vmid\"",
     },
 ];
 
 impl Vendor {
     /// Classifies a request that changes or lists something. `line` has its method, path and body.
-    pub fn asks(&self, line: &str) -> Option<Asks> {
+    pub fn classify(&self, line: &str) -> Option<RequestKind> {
         const READS: [&str; 4] = ["GET ", "/token ", "Action=Describe", "Action=Get"];
         let has = |part: &&str| line.contains(part);
-        if line.starts_with(self.makes.0) && has(&self.makes.1) {
-            Some(Asks::Machine)
+        if line.starts_with(self.create_request.0) && has(&self.create_request.1) {
+            Some(RequestKind::Create)
         } else if !READS.iter().any(has) {
-            Some(Asks::Change)
+            Some(RequestKind::Change)
         } else {
-            self.lists.iter().any(has).then_some(Asks::List)
+            self.lists.iter().any(has).then_some(RequestKind::List)
         }
     }
 
     /// Returns the status and body of a refusal.
-    pub fn refuse(&self, why: Refusal) -> (u16, String) {
-        match self.codes[why as usize] {
+    pub fn refuse(&self, reason: Refusal) -> (u16, String) {
+        match self.codes[reason as usize] {
             (status, "") => (status, String::new()),
             (status, code) => (status, self.refusal(code, "The test refuses this: quota or not.")),
         }

@@ -14,8 +14,8 @@ use super::base;
 /// Returns the path of a cluster's cache. It is named after the server name, so that clusters are never mixed up.
 fn file(base: &Path, server_name: &str) -> Option<PathBuf> {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-');
-    let good = !server_name.starts_with('.') && server_name.chars().all(is_plain);
-    (good && !server_name.is_empty())
+    let is_safe = !server_name.starts_with('.') && server_name.chars().all(is_plain);
+    (is_safe && !server_name.is_empty())
         .then(|| base.join("nodes").join(format!("{server_name}.json")))
 }
 
@@ -25,7 +25,7 @@ pub(crate) fn nodes(server_name: &str) -> Vec<String> {
 }
 
 /// Caches the nodes. Errors are ignored: the access file still has its endpoints.
-pub(crate) fn keep(server_name: &str, nodes: &[String]) {
+pub(crate) fn store(server_name: &str, nodes: &[String]) {
     if let Ok(base) = base()
         && !nodes.is_empty()
         && read(&base, server_name) != nodes

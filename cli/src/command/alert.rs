@@ -93,7 +93,7 @@ pub struct Rule {
     #[arg(help = signals())]
     signal: String,
     #[command(flatten)]
-    test: Test,
+    test: Condition,
     /// The period for --rises, in seconds.
     #[arg(long, value_name = "SECONDS", default_value_t = 3_600)]
     within: u64,
@@ -123,7 +123,7 @@ fn signals() -> String {
 /// The condition that raises an alert.
 #[derive(Args, Clone, Debug)]
 #[group(required = true, multiple = false)]
-struct Test {
+struct Condition {
     /// The signal is above this value.
     #[arg(long, value_name = "VALUE", allow_negative_numbers = true)]
     above: Option<i64>,
@@ -225,7 +225,7 @@ pub(crate) async fn run(session: &Session, alerts: Alerts) -> Result<()> {
             let project = project.of(session);
             let request = v1::AcknowledgeAlertRequest { mutation, rule, name, project };
             let outcome = call!(session, AlertsClient<_>, acknowledge_alert, request).await?;
-            session.settle(&what, Some(outcome)).await
+            session.finish(&what, Some(outcome)).await
         }
     }
 }
@@ -236,7 +236,7 @@ pub(crate) async fn run_rule(session: &Session, verb: RuleVerb) -> Result<()> {
             let what = format!("alert rule {} set", rule.name);
             let request = rule.request(session.client.mutation().await?)?;
             let outcome = call!(session, AlertsClient<_>, set_alert_rule, request).await?;
-            session.settle(&what, Some(outcome)).await
+            session.finish(&what, Some(outcome)).await
         }
         RuleVerb::Get { name } => {
             let request = v1::GetAlertRuleRequest { alert_rule: name, freshness: None };
@@ -254,7 +254,7 @@ pub(crate) async fn run_rule(session: &Session, verb: RuleVerb) -> Result<()> {
             let mutation = session.client.mutation().await?;
             let request = v1::DeleteAlertRuleRequest { mutation, alert_rule: name };
             let outcome = call!(session, AlertsClient<_>, delete_alert_rule, request).await?;
-            session.settle(&what, Some(outcome)).await
+            session.finish(&what, Some(outcome)).await
         }
     }
 }
@@ -265,7 +265,7 @@ pub(crate) async fn run_silence(session: &Session, verb: SilenceVerb) -> Result<
             let what = format!("silence {} set", silence.name);
             let request = silence.request(session.client.mutation().await?)?;
             let outcome = call!(session, AlertsClient<_>, set_silence, request).await?;
-            session.settle(&what, Some(outcome)).await
+            session.finish(&what, Some(outcome)).await
         }
         SilenceVerb::List => {
             let request = v1::ListSilencesRequest::default();
@@ -277,14 +277,14 @@ pub(crate) async fn run_silence(session: &Session, verb: SilenceVerb) -> Result<
             let mutation = session.client.mutation().await?;
             let request = v1::DeleteSilenceRequest { mutation, silence: name };
             let outcome = call!(session, AlertsClient<_>, delete_silence, request).await?;
-            session.settle(&what, Some(outcome)).await
+            session.finish(&what, Some(outcome)).await
         }
     }
 }
 
 impl Rule {
     fn request(self, mutation: Option<v1::Mutation>) -> Result<v1::SetAlertRuleRequest> {
-        let Test { above, below, absent: _, rises } = self.test;
+        let Condition { above, below, absent: _, rises } = self.test;
         let (test, value) = match (above, below, rises) {
             (Some(value), ..) => ("above", value),
             (_, Some(value), _) => ("below", value),

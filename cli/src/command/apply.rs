@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use anyhow::{Context, Result, bail};
 use clap::Args;
 use client::{
-    Changes,
+    ChangeStream,
     v1::{
         self, make_changes_request::Change, make_changes_response::Answer, vms_client::VmsClient,
     },
@@ -17,9 +17,9 @@ use super::vm;
 use crate::{
     Session, call,
     exit::Exit,
-    manifest::{self, Wanted},
+    manifest::{self, VmManifest},
     output::{Column, at, column, list, plain, wide},
-    progress::goes_on,
+    progress::still_running,
     report::{failure, reason_in_brackets},
 };
 
@@ -37,7 +37,7 @@ pub struct Apply {
 }
 
 /// How many VMs are read or changed concurrently.
-const AT_A_TIME: usize = 64;
+const CONCURRENCY: usize = 64;
 
 /// A VM's desired spec and its current state.
 struct DesiredVm {
@@ -49,7 +49,7 @@ struct DesiredVm {
 }
 
 impl DesiredVm {
-    async fn of(session: &Session, wanted: Wanted) -> Result<DesiredVm> {
+    async fn of(session: &Session, wanted: VmManifest) -> Result<DesiredVm> {
         let old = match vm::get(session, &wanted.project, &wanted.name).await {
             Ok(vm) => Some(vm),
             Err(error) if crate::exit_code(&error) == 4 => None,
@@ -72,26 +72,28 @@ impl DesiredVm {
 /// Reads the manifest, and asks the cluster what applying it would do to each VM.
 async fn planned(session: &Session, apply: &Apply) -> Result<Vec<(DesiredVm, v1::PlannedVm)>> {
     let wanted = stream::iter(manifest::read(&apply.file, &apply.project.of(session))?);
-    let aims = wanted.map(|wanted| DesiredVm::of(session, wanted)).buffered(AT_A_TIME);
-    let aims: Vec<DesiredVm> = aims.try_collect().await?;
-    let new = aims.iter().filter(|aim| aim.old.is_none());
-    let new: Vec<_> = new.map(|aim| (aim.project.as_str(), aim.name.as_str(), &aim.spec)).collect();
+    let desired_vms = wanted.map(|wanted| DesiredVm::of(session, wanted)).buffered(CONCURRENCY);
+    let desired_vms: Vec<DesiredVm> = desired_vms.try_collect().await?;
+    let new = desired_vms.iter().filter(|desired| desired.old.is_none());
+    let new: Vec<_> = new
+        .map(|desired| (desired.project.as_str(), desired.name.as_str(), &desired.spec))
+        .collect();
     vm::identity::warn_of_duplicates(session, &new).await?;
     let mut planned = Vec::new();
-    for vms in calls(aims.iter().map(DesiredVm::wanted))? {
+    for vms in batches(desired_vms.iter().map(DesiredVm::wanted))? {
         let request = v1::PlanVmsRequest { vms, freshness: None };
         planned.extend(call!(session, VmsClient<_>, plan_vms, request).await?.vms);
     }
-    Ok(aims.into_iter().zip(planned).collect())
+    Ok(desired_vms.into_iter().zip(planned).collect())
 }
 
 /// Splits VMs into batches that each fit into one request.
-fn calls(vms: impl Iterator<Item = v1::WantedVm>) -> Result<Vec<Vec<v1::WantedVm>>> {
+fn batches(vms: impl Iterator<Item = v1::WantedVm>) -> Result<Vec<Vec<v1::WantedVm>>> {
     /// The most VMs in a request.
-    const TOGETHER: usize = 1_000;
+    const BATCH_MAX: usize = 1_000;
     /// The most bytes of VMs in a request. A node accepts 1 MiB, and the rest of the request is small.
     const BYTES_MAX: usize = 1_000_000;
-    let (mut calls, mut bytes): (Vec<Vec<_>>, _) = (Vec::new(), 0);
+    let (mut batches, mut bytes): (Vec<Vec<_>>, _) = (Vec::new(), 0);
     for vm in vms {
         // 8 bytes for the protobuf tag and length.
         let more = vm.encoded_len() + 8;
@@ -101,17 +103,17 @@ fn calls(vms: impl Iterator<Item = v1::WantedVm>) -> Result<Vec<Vec<v1::WantedVm
                 vm.name
             );
         }
-        let last = calls.last().map_or(TOGETHER, Vec::len);
-        if last == TOGETHER || bytes + more > BYTES_MAX {
-            calls.push(Vec::new());
+        let last = batches.last().map_or(BATCH_MAX, Vec::len);
+        if last == BATCH_MAX || bytes + more > BYTES_MAX {
+            batches.push(Vec::new());
             bytes = 0;
         }
         bytes += more;
-        if let Some(call) = calls.last_mut() {
+        if let Some(call) = batches.last_mut() {
             call.push(vm);
         }
     }
-    Ok(calls)
+    Ok(batches)
 }
 
 /// Sends all changes concurrently and waits for them. Sends none if the plan refuses any. A later failure affects only
@@ -119,8 +121,9 @@ fn calls(vms: impl Iterator<Item = v1::WantedVm>) -> Result<Vec<Vec<v1::WantedVm
 pub(crate) async fn run(session: &Session, apply: Apply) -> Result<()> {
     let planned = planned(session, &apply).await?;
     let refused = planned.iter().filter(|(_, row)| row.action == "refused");
-    let refused: Vec<String> =
-        refused.map(|(aim, row)| format!("VM {}: {}", aim.name, plain(&row.message))).collect();
+    let refused: Vec<String> = refused
+        .map(|(desired, row)| format!("VM {}: {}", desired.name, plain(&row.message)))
+        .collect();
     // A single VM is sent anyway, so that the user gets the cluster's own error.
     if !refused.is_empty() && planned.len() > 1 {
         let (count, all) = (refused.len(), planned.len());
@@ -130,28 +133,28 @@ pub(crate) async fn run(session: &Session, apply: Apply) -> Result<()> {
         );
         return Err(Exit::Usage(text).into());
     }
-    let (all, mut differ) = (planned.len(), Vec::new());
-    for (aim, row) in planned {
+    let (all, mut changed) = (planned.len(), Vec::new());
+    for (desired, row) in planned {
         match row.action.as_str() {
-            "unchanged" => eprintln!("VM {}: unchanged", aim.name),
+            "unchanged" => eprintln!("VM {}: unchanged", desired.name),
             action => {
                 if action == "update" {
-                    eprintln!("VM {}: {}", aim.name, in_words(&row));
+                    eprintln!("VM {}: {}", desired.name, describe_changes(&row));
                 }
-                differ.push(aim);
+                changed.push(desired);
             }
         }
     }
     let changes = session.client.changes();
-    let asked = stream::iter(differ).map(|aim| one(session, &changes, aim));
-    let asked: Vec<ApplyResult> = asked.buffered(AT_A_TIME).collect().await;
+    let results = stream::iter(changed).map(|desired| apply_vm(session, &changes, desired));
+    let results: Vec<ApplyResult> = results.buffered(CONCURRENCY).collect().await;
     let mut failed = Vec::new();
-    for ApplyResult { name, done, outcome } in asked {
-        let settled = match outcome {
-            Ok(outcome) => session.settle_vm(&name, done, &outcome).await,
+    for ApplyResult { name, done, outcome } in results {
+        let finished = match outcome {
+            Ok(outcome) => session.finish_vm(&name, done, &outcome).await,
             Err(error) => Err(error),
         };
-        if let Err(error) = settled {
+        if let Err(error) = finished {
             // With a single VM, the returned error is enough.
             if all > 1 && session.output.is_structured() {
                 eprintln!("{}", failure(&error));
@@ -177,46 +180,51 @@ struct ApplyResult {
 }
 
 /// Creates or updates one VM.
-async fn one(session: &Session, changes: &Changes, aim: DesiredVm) -> ApplyResult {
-    let (name, done) = (aim.name.clone(), if aim.old.is_none() { "created" } else { "updated" });
-    let outcome = ask(session, changes, aim).await;
+async fn apply_vm(session: &Session, changes: &ChangeStream, desired: DesiredVm) -> ApplyResult {
+    let (name, done) =
+        (desired.name.clone(), if desired.old.is_none() { "created" } else { "updated" });
+    let outcome = send_change(session, changes, desired).await;
     if let Ok(outcome) = &outcome {
         let (what, operation) = (format!("VM {name} {done}"), &outcome.operation);
-        session.pending.add(operation, goes_on(&what, "accepted", operation));
+        session.pending.add(operation, still_running(&what, "accepted", operation));
     }
     let outcome = outcome.with_context(|| format!("VM {name}"));
     ApplyResult { name, done, outcome }
 }
 
-async fn ask(session: &Session, changes: &Changes, aim: DesiredVm) -> Result<v1::Outcome> {
-    let DesiredVm { project, name, old, spec } = aim;
+async fn send_change(
+    session: &Session,
+    changes: &ChangeStream,
+    desired: DesiredVm,
+) -> Result<v1::Outcome> {
+    let DesiredVm { project, name, old, spec } = desired;
     let (mutation, spec) = (session.client.mutation().await?, Some(spec));
     let change = match old {
         None => {
-            let asked =
+            let request =
                 v1::CreateVmRequest { mutation, project, name, spec, stopped: false, from: None };
-            Change::CreateVm(asked)
+            Change::CreateVm(request)
         }
         // The spec is based on this version of the VM, so send its etag.
         Some(vm) => {
-            let asked = v1::UpdateVmRequest { mutation, project, vm: vm.id, spec, etag: vm.etag };
-            Change::UpdateVm(asked)
+            let request = v1::UpdateVmRequest { mutation, project, vm: vm.id, spec, etag: vm.etag };
+            Change::UpdateVm(request)
         }
     };
     match changes.make(change).await? {
         Answer::Outcome(outcome) => Ok(outcome),
-        answer @ (Answer::Lock(_) | Answer::Refusal(_)) => {
-            bail!("the node sent an unexpected response: {answer:?}")
+        response @ (Answer::Lock(_) | Answer::Refusal(_)) => {
+            bail!("the node sent an unexpected response: {response:?}")
         }
     }
 }
 
 /// Describes each changed field with its old and new value, and when the change takes effect.
-fn in_words(row: &v1::PlannedVm) -> String {
+fn describe_changes(row: &v1::PlannedVm) -> String {
     /// User data and kernel command lines may hold secrets, and CI systems keep the printed plan in their logs.
-    const UNTOLD: [&str; 3] = ["user_data", "network_config", "cmdline"];
+    const REDACTED: [&str; 3] = ["user_data", "network_config", "cmdline"];
     let changes = row.changes.iter().map(|change| {
-        if UNTOLD.contains(&change.field.as_str()) {
+        if REDACTED.contains(&change.field.as_str()) {
             return format!("{} changes", change.field);
         }
         let value = |text: &str| if text.is_empty() { "-".to_owned() } else { plain(text) };
@@ -243,7 +251,7 @@ const PLAN_COLUMNS: &[Column] = &[
     column("MESSAGE", |row| at(row, "message")),
     column("CHANGES", |row| {
         serde_json::from_value::<v1::PlannedVm>(row.clone())
-            .map(|row| in_words(&row))
+            .map(|row| describe_changes(&row))
             .unwrap_or_default()
     }),
 ];
@@ -281,16 +289,16 @@ mod tests {
                 name: "web".to_owned(),
                 spec: Some(v1::VmSpec { user_data: "x".repeat(bytes), ..Default::default() }),
             };
-            match (calls(std::iter::repeat_n(vm, count)), expected) {
-                (Ok(calls), Ok(expected)) => {
-                    assert_eq!(calls.iter().map(Vec::len).collect::<Vec<_>>(), expected);
-                    for vms in calls {
+            match (batches(std::iter::repeat_n(vm, count)), expected) {
+                (Ok(batches), Ok(expected)) => {
+                    assert_eq!(batches.iter().map(Vec::len).collect::<Vec<_>>(), expected);
+                    for vms in batches {
                         let call = v1::PlanVmsRequest { vms, freshness: None };
                         assert!(call.encoded_len() < 1 << 20);
                     }
                 }
                 (found, expected) => {
-                    let found = found.map(|calls| calls.len()).unwrap_err().to_string();
+                    let found = found.map(|batches| batches.len()).unwrap_err().to_string();
                     assert!(found.contains(expected.unwrap_err()), "{found}");
                 }
             }

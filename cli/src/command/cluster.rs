@@ -72,14 +72,14 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let request =
                 v1::RemoveNodeRequest { mutation: session.client.mutation().await?, node };
             let outcome = call!(session, ClustersClient<_>, remove_node, request).await?;
-            session.settle(&what, Some(outcome)).await
+            session.finish(&what, Some(outcome)).await
         }
         Verb::Backup { out } if out.as_os_str() == "-" => back_up_to_stdout(session).await,
         Verb::Backup { out } => back_up(session, &out).await,
         Verb::TransferLeader { node } => {
             let request = v1::TransferLeaderRequest { node };
-            let answer = call!(session, ClustersClient<_>, transfer_leader, request).await?;
-            session.tell(&format!("node {} is the leader now", answer.leader), answer)
+            let response = call!(session, ClustersClient<_>, transfer_leader, request).await?;
+            session.report(&format!("node {} is the leader now", response.leader), response)
         }
     }
 }
@@ -87,19 +87,20 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
 async fn back_up(session: &Session, out: &Path) -> Result<()> {
     anyhow::ensure!(!out.exists(), "{} exists already; give another --out", out.display());
     // A partial file must not look like a backup. It is removed with its directory, even after Ctrl-C.
-    let unwritten = || format!("cannot write {}", out.display());
-    let above = out.parent().filter(|above| !above.as_os_str().is_empty());
-    let folder = tempfile::tempdir_in(above.unwrap_or(Path::new("."))).with_context(unwritten)?;
+    let write_error = || format!("cannot write {}", out.display());
+    let parent = out.parent().filter(|parent| !parent.as_os_str().is_empty());
+    let folder =
+        tempfile::tempdir_in(parent.unwrap_or(Path::new("."))).with_context(write_error)?;
     let part = folder.path().join("backup");
     let bar = ProgressBar::no_length();
-    let made = session.client.back_up(&part, |bytes, all| {
+    let download = session.client.back_up(&part, |bytes, all| {
         bar.set_length(all);
         bar.set_position(bytes);
     });
-    let made = made.await;
+    let download = download.await;
     bar.finish_and_clear();
-    let backup = made?;
-    std::fs::rename(&part, out).with_context(unwritten)?;
+    let backup = download?;
+    std::fs::rename(&part, out).with_context(write_error)?;
     let text = format!(
         "cluster backed up to {}: revision {}, {} KiB",
         out.display(),
@@ -107,12 +108,12 @@ async fn back_up(session: &Session, out: &Path) -> Result<()> {
         backup.size_bytes.div_ceil(1_024)
     );
     // 64-bit numbers are strings, as in the API's JSON.
-    let answer = json!({
+    let response = json!({
         "file": out.display().to_string(),
         "revision": backup.revision.to_string(),
         "sizeBytes": backup.size_bytes.to_string(),
     });
-    session.tell(&text, answer)
+    session.report(&text, response)
 }
 
 /// Writes a backup to standard output. It is downloaded in full first, so that a pipe never gets a partial one.
@@ -138,12 +139,12 @@ const STATE: Column = column("STATE", |row| at(row, "state"));
 
 async fn status(session: &Session) -> Result<()> {
     // Without a quorum, one node's possibly stale view is all that can be shown.
-    const PATIENCE: Duration = Duration::from_secs(4);
-    let known = known(session).await?;
+    const TIMEOUT: Duration = Duration::from_secs(4);
+    let stale_view = stale_view(session).await?;
     let request = v1::GetClusterRequest::default();
-    let asked = async { call!(session, ClustersClient<_>, get_cluster, request).await };
-    let Ok(cluster) = tokio::time::timeout(PATIENCE, asked).await else {
-        return undecided(session, &known).await;
+    let response = async { call!(session, ClustersClient<_>, get_cluster, request).await };
+    let Ok(cluster) = tokio::time::timeout(TIMEOUT, response).await else {
+        return status_without_quorum(session, &stale_view).await;
     };
     let cluster = cluster?;
     let is_text = match session.output.format {
@@ -159,7 +160,7 @@ async fn status(session: &Session) -> Result<()> {
         println!("cluster    {} ({})", cluster.name, cluster.id);
         println!("leader     {} (term {})", cluster.leader, cluster.term);
         if sees_all {
-            print_condition(&cluster);
+            print_health(&cluster);
         }
         println!("protocol   {}", cluster.protocol_version);
         println!();
@@ -167,10 +168,10 @@ async fn status(session: &Session) -> Result<()> {
     if !sees_all {
         return session.output.rows(&cluster.nodes, ADDRESSES);
     }
-    nodes(session, &cluster, |node| heard(&cluster, node))
+    nodes(session, &cluster, |node| reachability(&cluster, node))
 }
 
-fn print_condition(cluster: &v1::Cluster) {
+fn print_health(cluster: &v1::Cluster) {
     let votes = |node: &&v1::Node| matches!(node.role.as_str(), "leader" | "voter");
     let voters = cluster.nodes.iter().filter(votes).count();
     // Only the leader knows which voters are reachable.
@@ -180,24 +181,24 @@ fn print_condition(cluster: &v1::Cluster) {
         println!("voters     {voters}; the leader did not report how many of them can fail");
     }
     println!("hosts      {} of {} ready", cluster.hosts_ready, cluster.hosts);
-    not_taken_up(cluster).iter().for_each(|host| println!("           {host}"));
+    undriven_hosts(cluster).iter().for_each(|host| println!("           {host}"));
     println!("vms        {}", cluster.vms);
     println!("operations {} unfinished", cluster.open_operations);
 }
 
 /// Returns one node's view of the cluster, which may be stale.
-pub(crate) async fn known(session: &Session) -> Result<v1::Cluster> {
+pub(crate) async fn stale_view(session: &Session) -> Result<v1::Cluster> {
     let freshness = Some(v1::Freshness { stale: true, ..Default::default() });
     let request = v1::GetClusterRequest { freshness };
     Ok(call!(session, ClustersClient<_>, get_cluster, request).await?)
 }
 
 /// Returns a message for each host that a node has in its configuration but does not drive.
-pub(crate) fn not_taken_up(cluster: &v1::Cluster) -> Vec<String> {
+pub(crate) fn undriven_hosts(cluster: &v1::Cluster) -> Vec<String> {
     let mut hosts = Vec::new();
     for node in &cluster.nodes {
-        for (host, why) in &node.hosts_not_taken_up {
-            hosts.push(format!("{} does not drive host {host}: {}", node.name, plain(why)));
+        for (host, reason) in &node.hosts_not_taken_up {
+            hosts.push(format!("{} does not drive host {host}: {}", node.name, plain(reason)));
         }
     }
     hosts.sort();
@@ -224,7 +225,7 @@ fn is_from_leader(cluster: &v1::Cluster) -> bool {
 }
 
 /// Describes whether the leader can reach a node.
-fn heard(cluster: &v1::Cluster, node: &v1::Node) -> String {
+fn reachability(cluster: &v1::Cluster, node: &v1::Node) -> String {
     /// A voter that has not responded for longer counts as unreachable.
     const SILENCE_MS_MAX: u64 = 2_000;
     match node.silent_ms {
@@ -239,17 +240,17 @@ fn heard(cluster: &v1::Cluster, node: &v1::Node) -> String {
 
 /// Shows the status without a quorum: one node's view, which nodes are reachable, and how long until the guard ends
 /// that node's guests.
-async fn undecided(session: &Session, known: &v1::Cluster) -> Result<()> {
-    const PATIENCE: Duration = Duration::from_secs(2);
+async fn status_without_quorum(session: &Session, stale_view: &v1::Cluster) -> Result<()> {
+    const TIMEOUT: Duration = Duration::from_secs(2);
     if matches!(session.output.format, Format::Table | Format::Wide) {
-        let reached = session.client.roll_call(PATIENCE).await;
-        println!("cluster    {} ({})", known.name, known.id);
-        println!("quorum     none, as node {} sees it", known.answered_by);
+        let reached = session.client.probe_all(TIMEOUT).await;
+        println!("cluster    {} ({})", stale_view.name, stale_view.id);
+        println!("quorum     none, as node {} sees it", stale_view.answered_by);
         println!(
             "known      {} VMs on {} hosts at revision {}, which may be outdated. Lists show them with --stale",
-            known.vms, known.hosts, known.revision
+            stale_view.vms, stale_view.hosts, stale_view.revision
         );
-        for row in &known.guarded_hosts {
+        for row in &stale_view.guarded_hosts {
             let left = match row.ends_in_ms {
                 0 => "its guard ends guests that may fail over".to_owned(),
                 ms => format!(
@@ -260,15 +261,15 @@ async fn undecided(session: &Session, known: &v1::Cluster) -> Result<()> {
             println!("host       {}: {left}", row.host);
         }
         println!();
-        nodes(session, known, |node| match reached.get(&node.api_address) {
+        nodes(session, stale_view, |node| match reached.get(&node.api_address) {
             Some(None) => "reachable".to_owned(),
-            Some(Some(why)) => format!("unreachable: {}", plain(why)),
+            Some(Some(reason)) => format!("unreachable: {}", plain(reason)),
             None => "unknown".to_owned(),
         })?;
     } else if session.output.format == Format::Csv {
-        nodes(session, known, |_| "unknown".to_owned())?;
+        nodes(session, stale_view, |_| "unknown".to_owned())?;
     } else {
-        session.output.row(known, COLUMNS)?;
+        session.output.row(stale_view, COLUMNS)?;
     }
     anyhow::bail!("the cluster has no quorum; start the missing nodes")
 }
@@ -287,7 +288,7 @@ mod tests {
         let check = |from_leader: bool, node: v1::Node, expected: &str| {
             let (leader, answered_by) = ("n2".to_owned(), "n3".to_owned());
             let cluster = v1::Cluster { leader, answered_by, from_leader, ..Default::default() };
-            assert_eq!(heard(&cluster, &node), expected);
+            assert_eq!(reachability(&cluster, &node), expected);
         };
         check(true, node("leader", None), "reachable");
         check(true, node("voter", Some(300)), "reachable");

@@ -54,7 +54,7 @@ fn run_in(directory: &Path, verb: Verb, output: &Output) -> Result<()> {
     let choose = |name: &str| {
         std::fs::write(directory.join("current"), name).context("cannot select the context")
     };
-    let known = |name: &str| {
+    let ensure_exists = |name: &str| {
         let is_known = is_name(name) && path(name).exists();
         ensure!(is_known, "there is no context {name}; `novacron context list` shows all");
         Ok(())
@@ -78,13 +78,13 @@ fn run_in(directory: &Path, verb: Verb, output: &Output) -> Result<()> {
             Ok(())
         }
         Verb::Use { name } => {
-            known(&name)?;
+            ensure_exists(&name)?;
             choose(&name)?;
             eprintln!("commands use context {name} now");
             Ok(())
         }
         Verb::Remove { name } => {
-            known(&name)?;
+            ensure_exists(&name)?;
             let file = path(&name);
             std::fs::remove_file(&file)
                 .with_context(|| format!("cannot remove {}", file.display()))?;
@@ -127,7 +127,7 @@ mod tests {
     use super::*;
 
     #[derive(Parser)]
-    struct Line {
+    struct Arguments {
         #[command(subcommand)]
         verb: Verb,
         #[command(flatten)]
@@ -142,7 +142,7 @@ mod tests {
         std::fs::write(&file, access.to_string()).unwrap();
         let file = file.to_str().unwrap();
         let check = |words: &[&str], works: bool, current: Option<&str>| {
-            let line = Line::parse_from([&["context"], words].concat());
+            let line = Arguments::parse_from([&["context"], words].concat());
             let done = run_in(&contexts, line.verb, &line.output);
             assert_eq!(done.is_ok(), works, "{words:?}: {done:?}");
             assert_eq!(current_in(&contexts).unwrap().as_deref(), current, "{words:?}");

@@ -72,27 +72,28 @@ pub(crate) async fn run(session: &Session, verb: CredentialVerb) -> Result<()> {
     let mutation = session.client.mutation().await?;
     match verb {
         CredentialVerb::Create { name, access_out, role, owner: Owner { project }, ttl } => {
-            session.expect_owner(&project).await?;
+            session.ensure_project_option(&project).await?;
             let file = access_out.map(NewAccess::prepare).transpose()?;
             let what = format!("credential {name} created");
-            let of = Some(project.clone()).filter(|project| !project.is_empty());
-            let of = of.or_else(|| session.own_project.clone());
+            let scope = Some(project.clone()).filter(|project| !project.is_empty());
+            let scope = scope.or_else(|| session.own_project.clone());
             let request =
                 v1::CreateCredentialRequest { mutation, name, role, ttl_seconds: ttl, project };
-            let answer = call!(session, CredentialsClient<_>, create_credential, request).await?;
-            shown_once("credential", &answer.bearer)?;
+            let response = call!(session, CredentialsClient<_>, create_credential, request).await?;
+            ensure_secret("credential", &response.bearer)?;
             if let Some(file) = file {
-                let path = file.write(&session.access.read()?.given_to(&answer.bearer, of))?;
+                let path =
+                    file.write(&session.access.read()?.with_bearer(&response.bearer, scope))?;
                 let path = path.display();
                 let text = format!(
                     "{what}. Give {path} to its user, who runs `novacron context add NAME {path}`"
                 );
-                return session.tell(&text, answer.outcome);
+                return session.report(&text, response.outcome);
             }
             if session.output.is_structured() {
-                return session.tell("", answer);
+                return session.report("", response);
             }
-            println!("{}", answer.bearer);
+            println!("{}", response.bearer);
             eprintln!(
                 "This secret is shown only once. Clients send it as `Authorization: Bearer …`."
             );
@@ -105,17 +106,17 @@ pub(crate) async fn run(session: &Session, verb: CredentialVerb) -> Result<()> {
             session.output.rows(&rows, COLUMNS)
         }
         CredentialVerb::Revoke { name, owner: Owner { project } } => {
-            session.expect_owner(&project).await?;
+            session.ensure_project_option(&project).await?;
             let what = format!("credential {name} revoked");
             let request = v1::RevokeCredentialRequest { mutation, credential: name, project };
             let outcome = call!(session, CredentialsClient<_>, revoke_credential, request).await?;
-            session.settle(&what, Some(outcome)).await
+            session.finish(&what, Some(outcome)).await
         }
     }
 }
 
 /// Fails if the secret is missing. The response to a retried request has the object, but not its secret.
-pub(crate) fn shown_once(noun: &str, secret: &str) -> Result<()> {
+pub(crate) fn ensure_secret(noun: &str, secret: &str) -> Result<()> {
     let remedy = format!("find it with `novacron {noun} list`, revoke it and create another");
     anyhow::ensure!(!secret.is_empty(), "the {noun} was created, but its secret is lost: {remedy}");
     Ok(())

@@ -78,7 +78,7 @@ impl EventFilter {
     }
 
     /// Whether a change matches the filter. The cluster filters a watch by author only.
-    fn admits(&self, change: &v1::Change) -> bool {
+    fn matches(&self, change: &v1::Change) -> bool {
         let kinds = self.kinds();
         let name = self.selector.as_ref().map(|(_, name)| name);
         let is_kind =
@@ -111,31 +111,31 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     match since {
         Some(Since::Time(time)) => request.since = time.to_string(),
         Some(Since::Revision(revision)) => {
-            request.since_revision = in_this_epoch(session, revision).await?;
+            request.since_revision = with_current_epoch(session, revision).await?;
         }
         None => {}
     }
-    let answer = call!(session, EventsClient<_>, list_events, request).await?;
+    let response = call!(session, EventsClient<_>, list_events, request).await?;
     if !follow {
-        return show(&session.output, &answer.events, limit, |_| ());
+        return show(&session.output, &response.events, limit, |_| ());
     }
     // The header is printed with the first event.
-    let mut output = session.output.one_by_one(true);
-    if !answer.events.is_empty() {
-        show(&output, &answer.events, limit, description::align)?;
-        output = session.output.one_by_one(false);
+    let mut output = session.output.streaming(true);
+    if !response.events.is_empty() {
+        show(&output, &response.events, limit, description::align)?;
+        output = session.output.streaming(false);
     }
     let by = about.by.clone().unwrap_or_default();
-    let request = v1::WatchRequest { since_revision: answer.revision, by, ..Default::default() };
+    let request = v1::WatchRequest { since_revision: response.revision, by, ..Default::default() };
     let mut watch = session.client.watch(request);
     loop {
         let mut event = watch.next().await?;
-        event.changes.retain(|change| about.admits(change));
+        event.changes.retain(|change| about.matches(change));
         // Some events have no table row, and appear only in structured output.
-        let is_told = output.is_structured() || !description::rows(&event).is_empty();
-        if !event.changes.is_empty() && is_told {
+        let is_shown = output.is_structured() || !description::rows(&event).is_empty();
+        if !event.changes.is_empty() && is_shown {
             show(&output, &[event], u32::MAX, description::align)?;
-            output = session.output.one_by_one(false);
+            output = session.output.streaming(false);
         }
     }
 }
@@ -157,11 +157,11 @@ fn show(
 }
 
 /// Adds the current epoch, in the high bits, to a revision as lists show it.
-async fn in_this_epoch(session: &Session, revision: u64) -> Result<u64> {
+async fn with_current_epoch(session: &Session, revision: u64) -> Result<u64> {
     if revision == 0 || revision > description::REVISION_MAX {
         return Ok(revision);
     }
-    Ok((cluster::known(session).await?.revision & !description::REVISION_MAX) | revision)
+    Ok((cluster::stale_view(session).await?.revision & !description::REVISION_MAX) | revision)
 }
 
 #[cfg(test)]
@@ -193,7 +193,7 @@ mod tests {
         ];
         let check = |flags: &[&str], expected: &[usize]| {
             let about = Flags::parse_from([&["events"], flags].concat()).about;
-            let found = all.iter().enumerate().filter(|(_, change)| about.admits(change));
+            let found = all.iter().enumerate().filter(|(_, change)| about.matches(change));
             let found: Vec<usize> = found.map(|(at, _)| at).collect();
             assert_eq!(found, expected, "{flags:?}");
         };

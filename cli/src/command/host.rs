@@ -141,9 +141,9 @@ pub(crate) const COLUMNS: &[Column] = &[
     column("NODE", |row| at(row, "node")),
     column("DRIVER", |row| at(row, "driver")),
     column("VMS", |row| number(row, "vms")),
-    column("CPU", |row| share(row, "usedCpuMillicores", "cpuMillicores")),
-    column("MEMORY", |row| share(row, "usedMemoryMib", "memoryMib")),
-    wide("DISK", |row| share(row, "usedDiskMib", "diskMib")),
+    column("CPU", |row| usage_percent(row, "usedCpuMillicores", "cpuMillicores")),
+    column("MEMORY", |row| usage_percent(row, "usedMemoryMib", "memoryMib")),
+    wide("DISK", |row| usage_percent(row, "usedDiskMib", "diskMib")),
     wide("DISK FREE", |row| mib(row, "freeDiskMib")),
     column("FENCING", fencing),
     wide("POOLS", |row| list(row, "pools")),
@@ -195,7 +195,7 @@ fn fencing(row: &serde_json::Value) -> String {
 }
 
 /// Returns the usage in percent; `-` for a provider's zone, which has no capacity.
-fn share(row: &serde_json::Value, used: &str, whole: &str) -> String {
+fn usage_percent(row: &serde_json::Value, used: &str, whole: &str) -> String {
     let amount = |path: &str| number(row, path).parse::<u64>().unwrap_or(0);
     let percent = (amount(used) * 100).checked_div(amount(whole));
     percent.map_or_else(|| "-".to_owned(), |percent| format!("{percent} %"))
@@ -214,8 +214,8 @@ pub(crate) async fn run(session: &Session, verb: HostVerb) -> Result<()> {
             let (hosts, _) = all_pages!(session, HostsClient<_>, list_hosts, request, hosts);
             session.output.rows(&hosts, COLUMNS)?;
             // This only adds hints, so errors are ignored.
-            if let Ok(cluster) = cluster::known(session).await {
-                cluster::not_taken_up(&cluster).iter().for_each(|host| eprintln!("{host}"));
+            if let Ok(cluster) = cluster::stale_view(session).await {
+                cluster::undriven_hosts(&cluster).iter().for_each(|host| eprintln!("{host}"));
             }
             Ok(())
         }
@@ -231,44 +231,44 @@ pub(crate) async fn run(session: &Session, verb: HostVerb) -> Result<()> {
             confirm.ask(&format!("Delete orphaned disk {orphan} on host {name}?")).await?;
             let request = v1::DeleteOrphanRequest { host: name, orphan: orphan.clone(), end_guest };
             call!(session, HostsClient<_>, delete_orphan, request).await?;
-            session.settle(&format!("orphaned disk {orphan} deleted"), None).await
+            session.finish(&format!("orphaned disk {orphan} deleted"), None).await
         }
         HostVerb::Cordon { name } => {
             let mutation = session.client.mutation().await?;
             let request = v1::ScheduleHostRequest { mutation, host: name.clone() };
             let outcome = call!(session, HostsClient<_>, cordon_host, request).await?;
-            session.settle(&format!("host {name} cordoned"), Some(outcome)).await
+            session.finish(&format!("host {name} cordoned"), Some(outcome)).await
         }
         HostVerb::Uncordon { name } => {
             let mutation = session.client.mutation().await?;
             let request = v1::ScheduleHostRequest { mutation, host: name.clone() };
             let outcome = call!(session, HostsClient<_>, uncordon_host, request).await?;
-            session.settle(&format!("host {name} uncordoned"), Some(outcome)).await
+            session.finish(&format!("host {name} uncordoned"), Some(outcome)).await
         }
         HostVerb::Restore { name } => {
             let mutation = session.client.mutation().await?;
             let request = v1::ScheduleHostRequest { mutation, host: name.clone() };
             let outcome = call!(session, HostsClient<_>, restore_host, request).await?;
-            session.settle(&format!("host {name} restored"), Some(outcome)).await
+            session.finish(&format!("host {name} restored"), Some(outcome)).await
         }
         HostVerb::Drain { name, dry_run: true } => {
-            session.output.rows(&fates(session, &name).await?, DRAIN_COLUMNS)
+            session.output.rows(&preview_drain(session, &name).await?, DRAIN_COLUMNS)
         }
         HostVerb::Drain { name, dry_run: false } => drain(session, &name).await,
         HostVerb::Label { name, labels } => {
             let what = format!("labels of host {name} changed");
-            let (remove, give): (Vec<_>, Vec<_>) =
+            let (remove, to_set): (Vec<_>, Vec<_>) =
                 labels.into_iter().partition(|label| label.ends_with('-') && !label.contains('='));
             let mut request = v1::LabelHostRequest {
                 mutation: session.client.mutation().await?,
                 host: name,
                 ..Default::default()
             };
-            read_labels(&give, &mut request.set)?;
+            read_labels(&to_set, &mut request.set)?;
             request.remove =
                 remove.iter().map(|label| label.trim_end_matches('-').to_owned()).collect();
             let outcome = call!(session, HostsClient<_>, label_host, request).await?;
-            session.settle(&what, Some(outcome)).await
+            session.finish(&what, Some(outcome)).await
         }
         HostVerb::Probe { names, class } => probe(session, names, class).await,
         HostVerb::ConfirmDead { name } => {
@@ -276,14 +276,14 @@ pub(crate) async fn run(session: &Session, verb: HostVerb) -> Result<()> {
             let mutation = session.client.mutation().await?;
             let request = v1::ConfirmHostDeadRequest { mutation, host: name };
             let outcome = call!(session, HostsClient<_>, confirm_host_dead, request).await?;
-            session.settle(&what, Some(outcome)).await
+            session.finish(&what, Some(outcome)).await
         }
         HostVerb::Remove { name } => {
             let what = format!("host {name} removed");
             let request =
                 v1::RemoveHostRequest { mutation: session.client.mutation().await?, host: name };
             let outcome = call!(session, HostsClient<_>, remove_host, request).await?;
-            session.settle(&what, Some(outcome)).await
+            session.finish(&what, Some(outcome)).await
         }
     }
 }
@@ -293,7 +293,7 @@ async fn probe(session: &Session, hosts: Vec<String>, class: String) -> Result<(
     let mutation = session.client.mutation().await?;
     let request = v1::ProbeHostsRequest { mutation, hosts, class };
     let outcome = call!(session, OperationsClient<_>, probe_hosts, request).await?;
-    session.client.note(outcome.revision);
+    session.client.record_revision(outcome.revision);
     if session.no_wait {
         return session.accepted(&outcome.operation, &outcome);
     }
@@ -301,8 +301,9 @@ async fn probe(session: &Session, hosts: Vec<String>, class: String) -> Result<(
     let filter = format!("parent={}", outcome.operation);
     let page = v1::Page { filter, page_size: 1000, ..Default::default() };
     let request = v1::ListOperationsRequest { page: Some(page), freshness: None };
-    let (parts, _) = all_pages!(session, OperationsClient<_>, list_operations, request, operations);
-    session.output.rows(&parts, PROBE_COLUMNS)?;
+    let (children, _) =
+        all_pages!(session, OperationsClient<_>, list_operations, request, operations);
+    session.output.rows(&children, PROBE_COLUMNS)?;
     let (text, _) = ended?;
     if !session.output.is_structured() {
         eprintln!("{text}");
@@ -310,36 +311,36 @@ async fn probe(session: &Session, hosts: Vec<String>, class: String) -> Result<(
     Ok(())
 }
 
-async fn fates(session: &Session, host: &str) -> Result<Vec<v1::DrainRow>> {
+async fn preview_drain(session: &Session, host: &str) -> Result<Vec<v1::DrainRow>> {
     let request = v1::PreviewDrainRequest { host: host.to_owned() };
     Ok(call!(session, HostsClient<_>, preview_drain, request).await?.vms)
 }
 
 /// Drains a host, waits until all VMs that can leave have left, and lists the others.
 async fn drain(session: &Session, name: &str) -> Result<()> {
-    const LOOK: Duration = Duration::from_millis(500);
+    const POLL_INTERVAL: Duration = Duration::from_millis(500);
     let request = v1::ScheduleHostRequest {
         mutation: session.client.mutation().await?,
         host: name.to_owned(),
     };
     let outcome = call!(session, HostsClient<_>, drain_host, request).await?;
-    session.client.note(outcome.revision);
+    session.client.record_revision(outcome.revision);
     if session.no_wait {
         return session.accepted(&outcome.operation, &outcome);
     }
-    let goes_on = format!(
+    let hint = format!(
         "The drain continues: `novacron host drain {name}` follows it, `novacron host uncordon {name}` stops it"
     );
-    session.pending.add(&outcome.operation, format!("host {name} is not drained yet\n{goes_on}"));
-    let begun = Instant::now();
+    session.pending.add(&outcome.operation, format!("host {name} is not drained yet\n{hint}"));
+    let started = Instant::now();
     let bar = ProgressBar::new_spinner();
     bar.enable_steady_tick(Duration::from_millis(100));
-    let mut told = BTreeMap::new();
+    let mut reported = BTreeMap::new();
     loop {
-        let left = fates(session, name).await?;
+        let left = preview_drain(session, name).await?;
         for row in left.iter().filter(|row| row.fate != "stays" && !row.reason.is_empty()) {
             let (vm, reason) = ((row.project.clone(), row.vm.clone()), row.reason.clone());
-            if told.insert(vm, reason).as_ref() != Some(&row.reason) {
+            if reported.insert(vm, reason).as_ref() != Some(&row.reason) {
                 let (vm, reason) = (&row.vm, plain(&row.reason));
                 if !session.output.is_structured() {
                     bar.suspend(|| eprintln!("VM {vm} is still on the host: {reason}"));
@@ -355,26 +356,26 @@ async fn drain(session: &Session, name: &str) -> Result<()> {
         if stay.len() == left.len() {
             bar.finish_and_clear();
             if stay.is_empty() {
-                let took = begun.elapsed().as_secs_f64();
-                let mut answer = serde_json::to_value(&outcome)?;
-                answer["status"] = "done".into();
-                return session.tell(&format!("host {name} drained in {took:.1} s"), answer);
+                let took = started.elapsed().as_secs_f64();
+                let mut result = serde_json::to_value(&outcome)?;
+                result["status"] = "done".into();
+                return session.report(&format!("host {name} drained in {took:.1} s"), result);
             }
             session.output.rows(&stay, DRAIN_COLUMNS)?;
             let text = format!("host {name} is not empty: {} VMs cannot leave", stay.len());
             return Err(Exit::Stuck(text).into());
         }
         bar.set_message(format!("host {name}: {} VMs left to migrate", left.len() - stay.len()));
-        if begun.elapsed() > session.timeout {
+        if started.elapsed() > session.timeout {
             bar.finish_and_clear();
             session.output.rows(&left, DRAIN_COLUMNS)?;
             let text = format!(
-                "host {name} is not drained yet: {} VMs are still on it\n{goes_on}",
+                "host {name} is not drained yet: {} VMs are still on it\n{hint}",
                 left.len() - stay.len()
             );
             return Err(Exit::Timeout(text).into());
         }
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
@@ -392,7 +393,7 @@ mod tests {
             (json!({ "used": "1500" }), "-"),
             (json!({}), "-"),
         ] {
-            assert_eq!(share(&row, "used", "whole"), expected, "{row}");
+            assert_eq!(usage_percent(&row, "used", "whole"), expected, "{row}");
         }
     }
 }

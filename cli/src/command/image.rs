@@ -8,7 +8,7 @@ use client::{
     Upload,
     v1::{self, images_client::ImagesClient},
 };
-use domain::{image::Part, name::Name};
+use domain::{image::FileKind, name::Name};
 use tonic::{Code, Status};
 
 use super::project::Owner;
@@ -18,10 +18,10 @@ use crate::{
     output::{self, Column, at, column, number, wide},
     progress::Transfer,
     source::{
-        Local, Source,
+        LocalFile, Source,
         catalogue::{self, Mirrors, Published},
-        checksum::{Kind, Sum, last_step},
-        download, is_address,
+        checksum::{Checksum, Kind, file_name},
+        download, is_url,
     },
     text::read_text,
 };
@@ -100,13 +100,13 @@ pub struct Create {
     #[arg(long, value_name = "FILE|URL", requires = "kernel")]
     initrd: Option<String>,
     #[command(flatten)]
-    sums: Sums,
+    sums: ChecksumFlags,
 }
 
 /// The expected checksum of the disk or kernel, before it is unpacked.
 #[derive(Args, Clone, Debug)]
 #[group(multiple = false)]
-struct Sums {
+struct ChecksumFlags {
     /// The SHA-256 checksum of the disk or kernel, as it is published: before unpacking. Required for a URL without
     /// TLS.
     #[arg(long, value_name = "HEX")]
@@ -148,12 +148,12 @@ fn size(row: &serde_json::Value) -> String {
 }
 
 /// The error for a download that has neither TLS nor a checksum.
-const UNPROVED: &str =
+const UNVERIFIED: &str =
     "a download without TLS could be forged: use https, or a single file with its checksum";
 
-impl Sums {
+impl ChecksumFlags {
     /// Returns the expected checksum of the file `from`, if the user gave one.
-    async fn read(&self, from: &str) -> Result<Option<Sum>> {
+    async fn read(&self, from: &str) -> Result<Option<Checksum>> {
         let (flag, given, kind) = match (&self.sha256, &self.sha512, &self.checksum) {
             (Some(given), ..) => ("--sha256", given, Some(Kind::Sha256)),
             (_, Some(given), _) => ("--sha512", given, Some(Kind::Sha512)),
@@ -161,15 +161,15 @@ impl Sums {
             (None, None, None) => return Ok(None),
         };
         let text = match kind {
-            None if given.starts_with("http://") => bail!("{flag}: {UNPROVED}"),
-            None if is_address(given) => download::text(given).await?,
+            None if given.starts_with("http://") => bail!("{flag}: {UNVERIFIED}"),
+            None if is_url(given) => download::text(given).await?,
             None if Path::new(given).is_file() => {
                 read_text(Path::new(given)).with_context(|| format!("cannot read {given}"))?
             }
             _ => given.clone(),
         };
-        let sum = Sum::pick(&text, last_step(from));
-        let sum = sum.map_err(|why| anyhow::anyhow!("{flag}: {given} {why}"))?;
+        let sum = Checksum::pick(&text, file_name(from));
+        let sum = sum.map_err(|reason| anyhow::anyhow!("{flag}: {given} {reason}"))?;
         if let Some(kind) = kind.filter(|kind| *kind != sum.kind) {
             bail!("{flag}: {given} is a {}, not a {}", sum.kind.as_str(), kind.as_str());
         }
@@ -178,14 +178,15 @@ impl Sums {
 }
 
 /// Refuses an invalid or taken name before anything is downloaded or unpacked.
-pub(crate) async fn expect_free(
+pub(crate) async fn ensure_name_free(
     session: &Session,
     project: &str,
     name: &str,
 ) -> Result<(), client::Error> {
-    let refused = |code, why: String| client::Error::Refused(Box::new(Status::new(code, why)));
-    Name::new(name).map_err(|why| refused(Code::InvalidArgument, format!("name: {why}")))?;
-    let is_of_one = !project.is_empty() || session.own_project.is_some();
+    let refused =
+        |code, reason: String| client::Error::Refused(Box::new(Status::new(code, reason)));
+    Name::new(name).map_err(|reason| refused(Code::InvalidArgument, format!("name: {reason}")))?;
+    let is_in_project = !project.is_empty() || session.own_project.is_some();
     let request = v1::GetImageRequest {
         image: name.to_owned(),
         project: project.to_owned(),
@@ -193,7 +194,7 @@ pub(crate) async fn expect_free(
     };
     match call!(session, ImagesClient<_>, get_image, request).await {
         // A project's image may have the same name as a cluster-wide one.
-        Ok(found) if found.project.is_empty() && is_of_one => Ok(()),
+        Ok(found) if found.project.is_empty() && is_in_project => Ok(()),
         Ok(_) => Err(refused(
             Code::AlreadyExists,
             format!("image {name} exists already; choose another name"),
@@ -204,15 +205,15 @@ pub(crate) async fn expect_free(
 }
 
 /// Fetches and checks an image's files. Returns them with the image's origin.
-async fn get(sources: Vec<Source>, sums: &Sums) -> Result<(Vec<Local>, String)> {
+async fn get(sources: Vec<Source>, sums: &ChecksumFlags) -> Result<(Vec<LocalFile>, String)> {
     let origin = match sources.first() {
         Some(first) => first.from.clone(),
         None => "no bytes: for simulated hosts".to_owned(),
     };
     let mut sum = sums.read(&origin).await?;
-    let unproved = sources.iter().any(|source| source.from.starts_with("http://"));
-    if unproved && (sum.is_none() || sources.len() > 1) {
-        bail!(UNPROVED);
+    let unverified = sources.iter().any(|source| source.from.starts_with("http://"));
+    if unverified && (sum.is_none() || sources.len() > 1) {
+        bail!(UNVERIFIED);
     }
     let mut files = Vec::new();
     for source in sources {
@@ -221,23 +222,23 @@ async fn get(sources: Vec<Source>, sums: &Sums) -> Result<(Vec<Local>, String)> 
     Ok((files, origin))
 }
 
-async fn create(session: &Session, asked: Create) -> Result<()> {
-    let Create { name, owner, from, mirrors, disk, qcow2, raw, kernel, initrd, sums } = asked;
+async fn create(session: &Session, options: Create) -> Result<()> {
+    let Create { name, owner, from, mirrors, disk, qcow2, raw, kernel, initrd, sums } = options;
     let project = owner.project;
-    session.expect_owner(&project).await?;
+    session.ensure_project_option(&project).await?;
     let published = from.map(|from| catalogue::find(&from, &mirrors)).transpose()?;
     let name = name.or(published.as_ref().map(Published::default_name)).unwrap_or_default();
     let sources = [
         (None, disk),
-        (Some(Part::Qcow2), qcow2),
-        (Some(Part::Raw), raw),
-        (Some(Part::Kernel), kernel),
-        (Some(Part::Initrd), initrd),
+        (Some(FileKind::Qcow2), qcow2),
+        (Some(FileKind::Raw), raw),
+        (Some(FileKind::Kernel), kernel),
+        (Some(FileKind::Initrd), initrd),
     ];
     let sources = sources.into_iter().filter_map(|(part, from)| Some(Source::new(part, from?)));
     let sources: Vec<Source> = sources.collect();
     if published.is_some() || !sources.is_empty() {
-        expect_free(session, &project, &name).await?;
+        ensure_name_free(session, &project, &name).await?;
     }
     let (files, origin) = match published {
         Some(image) => {
@@ -248,16 +249,16 @@ async fn create(session: &Session, asked: Create) -> Result<()> {
         None => get(sources, &sums).await?,
     };
     let what = format!("image {name} created");
-    let outcome = make(session, project, name, &files, origin).await?;
-    session.settle(&what, Some(outcome)).await
+    let outcome = upload_and_create(session, project, name, &files, origin).await?;
+    session.finish(&what, Some(outcome)).await
 }
 
 /// Uploads files and creates an image from them.
-pub(crate) async fn make(
+pub(crate) async fn upload_and_create(
     session: &Session,
     project: String,
     name: String,
-    files: &[Local],
+    files: &[LocalFile],
     origin: String,
 ) -> Result<v1::Outcome> {
     let holder = if files.is_empty() {
@@ -280,7 +281,7 @@ pub(crate) async fn make(
 
 pub(crate) async fn run(session: &Session, verb: ImageVerb) -> Result<()> {
     match verb {
-        ImageVerb::Create(asked) => create(session, *asked).await,
+        ImageVerb::Create(options) => create(session, *options).await,
         ImageVerb::Catalogue(mirrors) => catalogue::show(&session.output, &mirrors),
         ImageVerb::Get { name, owner } => {
             let project = owner.project;
@@ -298,10 +299,10 @@ pub(crate) async fn run(session: &Session, verb: ImageVerb) -> Result<()> {
             let what = format!("image {name} deleted");
             let mutation = session.client.mutation().await?;
             let project = owner.project;
-            session.expect_owner(&project).await?;
+            session.ensure_project_option(&project).await?;
             let request = v1::DeleteImageRequest { mutation, image: name, project };
             let outcome = call!(session, ImagesClient<_>, delete_image, request).await?;
-            session.settle(&what, Some(outcome)).await
+            session.finish(&what, Some(outcome)).await
         }
     }
 }

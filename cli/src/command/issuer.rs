@@ -102,7 +102,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 mutation, name, url, client_id, client_secret, groups_claim, scopes,
             };
             let outcome = call!(session, IssuersClient<_>, create_issuer, request).await?;
-            session.settle(&what, Some(outcome)).await
+            session.finish(&what, Some(outcome)).await
         }
         Verb::Get { name } => {
             let request = v1::GetIssuerRequest { issuer: name, freshness: None };
@@ -126,24 +126,24 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 etag: 0,
             };
             let outcome = call!(session, IssuersClient<_>, update_issuer, request).await?;
-            session.settle(&what, Some(outcome)).await
+            session.finish(&what, Some(outcome)).await
         }
         Verb::Delete { name } => {
             let what = format!("issuer {name} deleted, with its members");
             let mutation = session.client.mutation().await?;
             let request = v1::DeleteIssuerRequest { mutation, issuer: name };
             let outcome = call!(session, IssuersClient<_>, delete_issuer, request).await?;
-            session.settle(&what, Some(outcome)).await
+            session.finish(&what, Some(outcome)).await
         }
         Verb::Access { file } => {
-            let access = session.access.read()?.given_to("", None);
+            let access = session.access.read()?.with_bearer("", None);
             ensure!(!access.endpoints.is_empty(), "no node of the cluster is known");
             let path = NewAccess::prepare(file)?.write(&access)?;
             let path = path.display();
             let text = format!(
                 "{path} has no secret. Its users run `novacron context add NAME {path}`, then `novacron login`"
             );
-            session.tell(&text, serde_json::json!({ "file": path.to_string() }))
+            session.report(&text, serde_json::json!({ "file": path.to_string() }))
         }
     }
 }

@@ -38,7 +38,7 @@ pub struct LockRequest {
 
 /// A held lock and its fencing token.
 #[derive(Clone, Debug, Args)]
-pub struct Held {
+pub struct HeldLock {
     /// The name of the lock.
     name: String,
     /// The fencing token that `acquire` printed.
@@ -53,9 +53,9 @@ pub enum Verb {
     /// Acquire a lock, and print its fencing token.
     Acquire(LockRequest),
     /// Renew a lock before it expires.
-    Renew(Held),
+    Renew(HeldLock),
     /// Release a lock.
-    Release(Held),
+    Release(HeldLock),
     /// Run a command while holding a lock.
     ///
     /// The command gets the fencing token in NOVACRON_FENCE. It is killed when the lock is lost. If it fails, the exit code
@@ -104,7 +104,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::Acquire(wish) => {
             let fence = acquire(session, &wish).await?;
             if session.output.is_structured() {
-                return session.tell(
+                return session.report(
                     "",
                     serde_json::json!({ "lock": wish.name, "fence": fence.to_string() }),
                 );
@@ -114,14 +114,14 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         }
         Verb::Renew(held) => {
             let outcome = renew(session, &held).await?;
-            session.settle(&format!("lock {} renewed", held.name), Some(outcome)).await
+            session.finish(&format!("lock {} renewed", held.name), Some(outcome)).await
         }
         Verb::Release(held) => {
             let request = request(session, &held).await?;
             let outcome = call!(session, LocksClient<_>, release_lock, request).await?;
-            session.settle(&format!("lock {} released", held.name), Some(outcome)).await
+            session.finish(&format!("lock {} released", held.name), Some(outcome)).await
         }
-        Verb::Run { wish, command } => run_under(session, wish, command).await,
+        Verb::Run { wish, command } => run_with_lock(session, wish, command).await,
         Verb::Get { name, project } => {
             let request =
                 v1::GetLockRequest { project: project.of(session), lock: name, freshness: None };
@@ -141,7 +141,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     }
 }
 
-async fn request(session: &Session, held: &Held) -> Result<v1::HeldLockRequest, client::Error> {
+async fn request(session: &Session, held: &HeldLock) -> Result<v1::HeldLockRequest, client::Error> {
     Ok(v1::HeldLockRequest {
         mutation: session.client.mutation().await?,
         project: held.project.of(session),
@@ -151,8 +151,8 @@ async fn request(session: &Session, held: &Held) -> Result<v1::HeldLockRequest, 
 }
 
 /// Waits until the lock is acquired, and returns its fence.
-async fn acquire(session: &Session, wish: &LockRequest) -> Result<u64> {
-    let owner = match wish.owner.as_str() {
+async fn acquire(session: &Session, options: &LockRequest) -> Result<u64> {
+    let owner = match options.owner.as_str() {
         "" => format!(
             "{}:{}",
             rustix::system::uname().nodename().to_string_lossy(),
@@ -162,29 +162,33 @@ async fn acquire(session: &Session, wish: &LockRequest) -> Result<u64> {
     };
     let request = v1::AcquireLockRequest {
         mutation: session.client.mutation().await?,
-        project: wish.project.of(session),
-        lock: wish.name.clone(),
+        project: options.project.of(session),
+        lock: options.name.clone(),
         owner,
-        ttl_ms: wish.ttl.saturating_mul(1_000),
-        wait_ms: wish.wait.saturating_mul(1_000),
+        ttl_ms: options.ttl.saturating_mul(1_000),
+        wait_ms: options.wait.saturating_mul(1_000),
     };
     // Repeating the same request keeps its position in the queue.
     loop {
-        let answer = call!(session, LocksClient<_>, acquire_lock, request.clone()).await?;
-        if answer.held {
-            return Ok(answer.fence);
+        let response = call!(session, LocksClient<_>, acquire_lock, request.clone()).await?;
+        if response.held {
+            return Ok(response.fence);
         }
     }
 }
 
-async fn renew(session: &Session, held: &Held) -> Result<v1::Outcome, client::Error> {
+async fn renew(session: &Session, held: &HeldLock) -> Result<v1::Outcome, client::Error> {
     let request = request(session, held).await?;
     call!(session, LocksClient<_>, renew_lock, request).await
 }
 
-async fn run_under(session: &Session, wish: LockRequest, command: Vec<String>) -> Result<()> {
-    let fence = acquire(session, &wish).await?;
-    let held = Held { name: wish.name.clone(), fence, project: wish.project.clone() };
+async fn run_with_lock(
+    session: &Session,
+    options: LockRequest,
+    command: Vec<String>,
+) -> Result<()> {
+    let fence = acquire(session, &options).await?;
+    let held = HeldLock { name: options.name.clone(), fence, project: options.project.clone() };
     // The lock was granted at an unknown time during the wait. Renew it, and count from before that request.
     let mut granted = Instant::now();
     renew(session, &held).await?;
@@ -196,26 +200,26 @@ async fn run_under(session: &Session, wish: LockRequest, command: Vec<String>) -
         .kill_on_drop(true)
         .spawn()
         .with_context(|| format!("cannot run {program}"))?;
-    let ttl = Duration::from_secs(wish.ttl);
+    let ttl = Duration::from_secs(options.ttl);
     let mut renewal = tokio::time::interval(ttl / 3);
     renewal.tick().await;
     let status = loop {
         tokio::select! {
             status = child.wait() => break status?,
             _ = renewal.tick() => {
-                let asked = Instant::now();
+                let sent_at = Instant::now();
                 let left = ttl.saturating_sub(granted.elapsed());
                 let renewed = tokio::time::timeout(left, renew(session, &held)).await.ok();
                 match renewed {
-                    Some(Ok(_)) => granted = asked,
+                    Some(Ok(_)) => granted = sent_at,
                     Some(Err(client::Error::Refused(status))) => {
-                        end(&mut child).await;
+                        kill(&mut child).await;
                         bail!("the lock was lost, so the command was killed: {}", status.message());
                     }
                     // No response. The lock is still held until its TTL expires.
                     Some(Err(_)) | None if granted.elapsed() < ttl => {}
                     Some(Err(_)) | None => {
-                        end(&mut child).await;
+                        kill(&mut child).await;
                         bail!("the lock could not be renewed in time, so the command was killed");
                     }
                 }
@@ -231,6 +235,6 @@ async fn run_under(session: &Session, wish: LockRequest, command: Vec<String>) -
 }
 
 /// Kills the command, which the lock no longer protects.
-async fn end(child: &mut Child) {
+async fn kill(child: &mut Child) {
     let _ = child.kill().await;
 }

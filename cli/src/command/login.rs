@@ -24,10 +24,10 @@ pub struct Login {
 }
 
 /// Added to the polling interval on `slow_down` (RFC 8628).
-const SLOWER: Duration = Duration::from_secs(5);
+const SLOW_DOWN_STEP: Duration = Duration::from_secs(5);
 
 /// Calls a method of the sessions service.
-macro_rules! ask {
+macro_rules! query {
     ($client:expr, $method:ident, $request:expr) => {
         $client.call($request, async |channel, request| {
             SessionsClient::new(channel).$method(request).await
@@ -36,38 +36,38 @@ macro_rules! ask {
 }
 
 pub(crate) async fn login(session: &Session, login: Login) -> Result<()> {
-    expect_replaceable(session).await?;
+    ensure_replaceable(session).await?;
     // Sign in without a credential: the one in the file may have expired.
-    let client = session.client.in_name_of("", None)?;
-    let issuer = choose(&client, login.issuer).await?;
+    let client = session.client.on_behalf_of("", None)?;
+    let issuer = choose_issuer(&client, login.issuer).await?;
     let begin = v1::BeginDeviceSignInRequest { issuer, project: login.project };
-    let begun = ask!(client, begin_device_sign_in, begin).await?;
-    let (url, code) = (plain(&begun.url), plain(&begun.user_code));
+    let sign_in = query!(client, begin_device_sign_in, begin).await?;
+    let (url, code) = (plain(&sign_in.url), plain(&sign_in.user_code));
     eprintln!("To sign in, open {url} in a browser and enter the code {code}");
-    if !begun.complete_url.is_empty() {
-        eprintln!("or open {}", plain(&begun.complete_url));
+    if !sign_in.complete_url.is_empty() {
+        eprintln!("or open {}", plain(&sign_in.complete_url));
     }
     eprintln!("Confirm it only if you have started this command yourself.");
-    let (bearer, who) = confirmed(&client, begun).await?;
-    let project = Some(who.project.clone()).filter(|project| !project.is_empty());
+    let (bearer, signed_in) = await_confirmation(&client, sign_in).await?;
+    let project = Some(signed_in.project.clone()).filter(|project| !project.is_empty());
     session.access.replace_bearer(&bearer, project)?;
-    let place = match who.project.as_str() {
+    let scope = match signed_in.project.as_str() {
         "" => "the whole cluster".to_owned(),
         project => format!("project {project}"),
     };
     let text = format!(
-        "signed in as {}, with the role {} in {place}, until {}",
-        who.credential, who.role, who.expires_at
+        "signed in as {}, with the role {} in {scope}, until {}",
+        signed_in.credential, signed_in.role, signed_in.expires_at
     );
-    session.tell(&text, who)
+    session.report(&text, signed_in)
 }
 
 /// Refuses to overwrite a valid credential that did not come from a sign-in: its secret was shown only once.
-async fn expect_replaceable(session: &Session) -> Result<()> {
+async fn ensure_replaceable(session: &Session) -> Result<()> {
     if session.access.read()?.bearer.is_empty() {
         return Ok(());
     }
-    match ask!(session.client, get_session, v1::GetSessionRequest {}).await {
+    match query!(session.client, get_session, v1::GetSessionRequest {}).await {
         Ok(own) => ensure!(
             !own.issuer.is_empty(),
             "the access file has the credential {}, which signing in would overwrite; use another one: `novacron issuer access \
@@ -80,11 +80,11 @@ async fn expect_replaceable(session: &Session) -> Result<()> {
     Ok(())
 }
 
-async fn choose(client: &Client, named: Option<String>) -> Result<String> {
+async fn choose_issuer(client: &Client, named: Option<String>) -> Result<String> {
     if let Some(named) = named {
         return Ok(named);
     }
-    let issuers = ask!(client, list_sign_ins, v1::ListSignInsRequest {}).await?.issuers;
+    let issuers = query!(client, list_sign_ins, v1::ListSignInsRequest {}).await?.issuers;
     match issuers.as_slice() {
         [] => bail!(
             "nobody can sign in to this cluster yet; an admin adds an issuer with `novacron issuer create`"
@@ -97,32 +97,32 @@ async fn choose(client: &Client, named: Option<String>) -> Result<String> {
 }
 
 /// Polls until the user has confirmed the code. The interval doubles while the issuer is unreachable.
-async fn confirmed(
+async fn await_confirmation(
     client: &Client,
-    begun: v1::BeginDeviceSignInResponse,
+    sign_in: v1::BeginDeviceSignInResponse,
 ) -> Result<(String, v1::Session)> {
-    let deadline = Instant::now() + Duration::from_secs(begun.expires_in_seconds.into());
-    let mut interval = Duration::from_secs(begun.interval_seconds.max(1).into());
-    let mut lost = None;
+    let deadline = Instant::now() + Duration::from_secs(sign_in.expires_in_seconds.into());
+    let mut interval = Duration::from_secs(sign_in.interval_seconds.max(1).into());
+    let mut last_error = None;
     while Instant::now() + interval < deadline {
         sleep(interval).await;
-        let request = v1::FinishDeviceSignInRequest { ticket: begun.ticket.clone() };
-        let answer = match ask!(client, finish_device_sign_in, request).await {
+        let request = v1::FinishDeviceSignInRequest { ticket: sign_in.ticket.clone() };
+        let response = match query!(client, finish_device_sign_in, request).await {
             Err(error) if error.reason() == "ISSUER_UNREACHABLE" => {
                 interval *= 2;
-                lost = Some(error);
+                last_error = Some(error);
                 continue;
             }
-            answer => answer?,
+            response => response?,
         };
-        lost = None;
-        match answer.status.as_str() {
-            "slow_down" => interval += SLOWER,
-            "done" => return Ok((answer.bearer, answer.session.unwrap_or_default())),
+        last_error = None;
+        match response.status.as_str() {
+            "slow_down" => interval += SLOW_DOWN_STEP,
+            "done" => return Ok((response.bearer, response.session.unwrap_or_default())),
             _ => {}
         }
     }
-    if let Some(error) = lost {
+    if let Some(error) = last_error {
         return Err(error.into());
     }
     bail!("the code was not entered in time; run `novacron login` again")
@@ -130,7 +130,7 @@ async fn confirmed(
 
 pub(crate) async fn logout(session: &Session) -> Result<()> {
     ensure!(!session.access.read()?.bearer.is_empty(), "you are not signed in");
-    ask!(session.client, delete_session, v1::DeleteSessionRequest {}).await?;
+    query!(session.client, delete_session, v1::DeleteSessionRequest {}).await?;
     session.access.replace_bearer("", None)?;
-    session.tell("signed out", v1::DeleteSessionResponse {})
+    session.report("signed out", v1::DeleteSessionResponse {})
 }

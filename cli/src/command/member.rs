@@ -21,7 +21,7 @@ pub enum Verb {
     )]
     Add {
         #[command(flatten)]
-        who: Who,
+        who: Principal,
         /// The role: viewer, operator or admin.
         #[arg(long, default_value = "viewer")]
         role: String,
@@ -33,7 +33,7 @@ pub enum Verb {
     #[command(visible_alias = "rm")]
     Remove {
         #[command(flatten)]
-        who: Who,
+        who: Principal,
     },
 }
 
@@ -45,7 +45,7 @@ pub enum Verb {
         "The only project in which they have the role. Default: the whole cluster or, with a project's credential, that project"
     )
 ))]
-pub struct Who {
+pub struct Principal {
     /// The issuer that knows them.
     #[arg(long, value_name = "NAME")]
     issuer: String,
@@ -59,8 +59,8 @@ pub struct Who {
     owner: Owner,
 }
 
-impl Who {
-    fn called(&self) -> &str {
+impl Principal {
+    fn name(&self) -> &str {
         self.user.as_deref().or(self.group.as_deref()).unwrap_or_default()
     }
 }
@@ -76,13 +76,13 @@ const COLUMNS: &[Column] = &[
 pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     match verb {
         Verb::Add { who, role } => {
-            let what = format!("{} has the role {role}", who.called());
+            let what = format!("{} has the role {role}", who.name());
             let mutation = session.client.mutation().await?;
-            let Who { issuer, user, group, owner: Owner { project } } = who;
+            let Principal { issuer, user, group, owner: Owner { project } } = who;
             let (user, group) = (user.unwrap_or_default(), group.unwrap_or_default());
             let request = v1::AddMemberRequest { mutation, issuer, user, group, role, project };
             let outcome = call!(session, MembersClient<_>, add_member, request).await?;
-            session.settle(&what, Some(outcome)).await
+            session.finish(&what, Some(outcome)).await
         }
         Verb::List => {
             let request = v1::ListMembersRequest::default();
@@ -90,13 +90,13 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             session.output.rows(&rows, COLUMNS)
         }
         Verb::Remove { who } => {
-            let what = format!("{} removed", who.called());
+            let what = format!("{} removed", who.name());
             let mutation = session.client.mutation().await?;
-            let Who { issuer, user, group, owner: Owner { project } } = who;
+            let Principal { issuer, user, group, owner: Owner { project } } = who;
             let (user, group) = (user.unwrap_or_default(), group.unwrap_or_default());
             let request = v1::RemoveMemberRequest { mutation, issuer, user, group, project };
             let outcome = call!(session, MembersClient<_>, remove_member, request).await?;
-            session.settle(&what, Some(outcome)).await
+            session.finish(&what, Some(outcome)).await
         }
     }
 }

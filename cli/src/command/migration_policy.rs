@@ -114,7 +114,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let request = policy.request(mutation)?;
             let outcome =
                 call!(session, MigrationPoliciesClient<_>, set_migration_policy, request).await?;
-            session.settle(&what, Some(outcome)).await
+            session.finish(&what, Some(outcome)).await
         }
         Verb::Get { name } => {
             let request = v1::GetMigrationPolicyRequest { migration_policy: name, freshness: None };
@@ -140,7 +140,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let outcome =
                 call!(session, MigrationPoliciesClient<_>, delete_migration_policy, request)
                     .await?;
-            session.settle(&what, Some(outcome)).await
+            session.finish(&what, Some(outcome)).await
         }
     }
 }

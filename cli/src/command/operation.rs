@@ -114,25 +114,25 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let request = v1::CancelOperationRequest { mutation, operation: id.clone() };
             let outcome = call!(session, OperationsClient<_>, cancel_operation, request).await?;
             session
-                .tell(&format!("operation {id} cancelled; its changes are being undone"), outcome)
+                .report(&format!("operation {id} cancelled; its changes are being undone"), outcome)
         }
         Verb::Retry { id } => {
             let mutation = session.client.mutation().await?;
             let request = v1::RetryOperationRequest { mutation, operation: id.clone() };
             let outcome = call!(session, OperationsClient<_>, retry_operation, request).await?;
-            session.settle(&format!("operation {id} completed"), Some(outcome)).await
+            session.finish(&format!("operation {id} completed"), Some(outcome)).await
         }
         Verb::Resume { id } => {
             let mutation = session.client.mutation().await?;
             let request = v1::ResumeOperationRequest { mutation, operation: id.clone() };
             let outcome = call!(session, OperationsClient<_>, resume_operation, request).await?;
-            session.settle(&format!("operation {id} completed"), Some(outcome)).await
+            session.finish(&format!("operation {id} completed"), Some(outcome)).await
         }
         Verb::Abandon { id } => {
             let mutation = session.client.mutation().await?;
             let request = v1::AbandonOperationRequest { mutation, operation: id.clone() };
             let outcome = call!(session, OperationsClient<_>, abandon_operation, request).await?;
-            session.tell(&format!("operation {id} abandoned"), outcome)
+            session.report(&format!("operation {id} abandoned"), outcome)
         }
         Verb::Queues => {
             let request = v1::ListQueuesRequest { freshness: None };

@@ -78,8 +78,8 @@ impl Machine {
     fn parse(text: &str) -> Result<Machine, String> {
         let parts: Vec<&str> = text.splitn(3, '/').filter(|part| !part.is_empty()).collect();
         let [provider, region, machine] = parts[..] else {
-            let wrong = "use PROVIDER/REGION/MACHINE, as in aws/eu-central-1/m6a.large";
-            return Err(wrong.to_owned());
+            let message = "use PROVIDER/REGION/MACHINE, as in aws/eu-central-1/m6a.large";
+            return Err(message.to_owned());
         };
         let [provider, region, machine] = [provider, region, machine].map(str::to_owned);
         Ok(Machine { provider, region, machine })
@@ -118,7 +118,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             (what, call!(session, ProvidersClient<_>, set_currency, request).await?)
         }
     };
-    session.settle(&what, Some(outcome)).await
+    session.finish(&what, Some(outcome)).await
 }
 
 #[cfg(test)]
@@ -134,8 +134,8 @@ mod tests {
         };
         check("aws/eu-central-1/m6a.large", Some(["aws", "eu-central-1", "m6a.large"]));
         check("lab/RegionOne/gpu/a100", Some(["lab", "RegionOne", "gpu/a100"]));
-        for wrong in ["", "aws", "aws/m6a.large", "aws//m6a.large", "/eu/m", "aws/eu/"] {
-            check(wrong, None);
+        for message in ["", "aws", "aws/m6a.large", "aws//m6a.large", "/eu/m", "aws/eu/"] {
+            check(message, None);
         }
     }
 }

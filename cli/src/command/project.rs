@@ -125,7 +125,7 @@ fn count(text: &str) -> Result<Limit, String> {
 
 fn size(text: &str) -> Result<Limit, String> {
     limit(text, |text| {
-        parse_mib(text).map(u64::from).map_err(|why| format!("{why}, or `unlimited`"))
+        parse_mib(text).map(u64::from).map_err(|reason| format!("{reason}, or `unlimited`"))
     })
 }
 
@@ -162,7 +162,7 @@ fn names(given: Vec<String>, old: Vec<String>) -> Vec<String> {
 
 impl Change {
     /// Returns the request that applies these options to the project.
-    fn of(self, old: v1::Project) -> v1::UpdateProjectRequest {
+    fn into_request(self, old: v1::Project) -> v1::UpdateProjectRequest {
         let (quota, offers) = (old.quota.unwrap_or_default(), old.offers.unwrap_or_default());
         let changed = |limit: Option<Limit>, old| limit.map_or(old, |Limit(limit)| limit);
         v1::UpdateProjectRequest {
@@ -233,18 +233,18 @@ async fn get(session: &Session, name: String) -> Result<v1::Project, client::Err
 impl Session {
     /// Refuses `--project` for a credential or an image until all nodes understand it. A node of the first release
     /// would give the credential its role in the whole cluster, or delete an image that all projects use.
-    pub(crate) async fn expect_owner(&self, project: &str) -> Result<()> {
+    pub(crate) async fn ensure_project_option(&self, project: &str) -> Result<()> {
         if project.is_empty() {
             return Ok(());
         }
         let request = v1::GetClusterRequest::default();
         let cluster = call!(self, ClustersClient<_>, get_cluster, request).await?;
-        Ok(knows_owners(cluster.protocol_version)?)
+        Ok(check_protocol(cluster.protocol_version)?)
     }
 }
 
 /// Fails unless, in this protocol, all nodes know that credentials and images may belong to a project.
-fn knows_owners(protocol: u32) -> Result<(), Exit> {
+fn check_protocol(protocol: u32) -> Result<(), Exit> {
     const SINCE: u32 = 5;
     if protocol >= SINCE {
         return Ok(());
@@ -271,7 +271,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         }
         Verb::Update { name, change } => {
             let what = format!("project {name} updated");
-            let request = change.of(get(session, name).await?);
+            let request = change.into_request(get(session, name).await?);
             let request = v1::UpdateProjectRequest { mutation, ..request };
             (what, call!(session, ProjectsClient<_>, update_project, request).await?)
         }
@@ -281,7 +281,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             (what, call!(session, ProjectsClient<_>, delete_project, request).await?)
         }
     };
-    session.settle(&what, Some(outcome)).await
+    session.finish(&what, Some(outcome)).await
 }
 
 #[cfg(test)]
@@ -326,7 +326,8 @@ mod tests {
             ),
         ];
         for (flags, expected, offered) in table {
-            let given = Flags::parse_from([&["update"], flags].concat()).change.of(old.clone());
+            let given =
+                Flags::parse_from([&["update"], flags].concat()).change.into_request(old.clone());
             assert_eq!(
                 (given.quota, given.offers.as_ref()),
                 (Some(expected), Some(offered)),
@@ -345,7 +346,7 @@ mod tests {
     #[test]
     fn project_option_needs_protocol_5() {
         for (protocol, expected) in [(0, false), (4, false), (5, true), (6, true)] {
-            assert_eq!(knows_owners(protocol).is_ok(), expected, "{protocol}");
+            assert_eq!(check_protocol(protocol).is_ok(), expected, "{protocol}");
         }
     }
 }

@@ -22,7 +22,7 @@ pub enum Verb {
     #[command(
         after_help = "Examples:\n  novacron provider create aws --kind aws --region eu-central-1 --credentials ~/.aws/credentials --vcpus-max 32 --price-max 2.00/h\n  novacron provider create lab --kind openstack --credentials clouds.yaml --profile lab --vcpus-max 64 --price-max 500/month"
     )]
-    Create(Box<New>),
+    Create(Box<NewProvider>),
     /// Show a provider: what is rented there, what it costs, and its zones.
     #[command(visible_alias = "show")]
     Get {
@@ -105,7 +105,7 @@ pub enum Verb {
 
 /// A new account.
 #[derive(Args, Clone, Debug)]
-pub struct New {
+pub struct NewProvider {
     /// The name of the provider. The names of its zones begin with it.
     name: String,
     /// The kind of cloud. `novacron` is another cluster; `simulator` rents nothing.
@@ -118,7 +118,7 @@ pub struct New {
     #[arg(long, value_name = "URL", default_value = "")]
     endpoint: String,
     #[command(flatten)]
-    key: Key,
+    key: CredentialFlags,
     /// The most virtual CPUs that may be rented at one time.
     #[arg(long, value_name = "N", value_parser = value_parser!(u32).range(1..))]
     vcpus_max: u32,
@@ -129,7 +129,7 @@ pub struct New {
 
 /// The credentials of a cloud account.
 #[derive(Args, Clone, Debug)]
-pub struct Key {
+pub struct CredentialFlags {
     /// The file with the credentials, as the vendor provides it: AWS' credentials file, clouds.yaml, openrc, or an
     /// access file of NovaCron. The cluster stores it encrypted and never shows it.
     #[arg(long, value_name = "FILE")]
@@ -145,7 +145,7 @@ pub struct Change {
     /// The name or id of the provider.
     name: String,
     #[command(flatten)]
-    key: Key,
+    key: CredentialFlags,
     /// The most virtual CPUs that may be rented at one time; 0 to rent nothing more.
     #[arg(long, value_name = "N")]
     vcpus_max: Option<u32>,
@@ -154,7 +154,7 @@ pub struct Change {
     price_max: Option<u64>,
 }
 
-impl Key {
+impl CredentialFlags {
     fn read(&self) -> Result<Vec<u8>> {
         let read = |path: &Path| {
             std::fs::read(path).with_context(|| format!("cannot read {}", path.display()))
@@ -242,9 +242,9 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let request = v1::UploadImageRequest { provider: name, region, image };
             // Sent like a stream: without a deadline, and to one node only.
             let (channel, request) = session.client.stream(request);
-            let answer = ProvidersClient::new(channel).upload_image(request).await;
+            let response = ProvidersClient::new(channel).upload_image(request).await;
             let refused = |status| client::Error::Refused(Box::new(status));
-            (what, answer.map_err(refused)?.into_inner())
+            (what, response.map_err(refused)?.into_inner())
         }
         Verb::Confirm { name } => {
             let what = format!("provider {name} confirmed");
@@ -269,7 +269,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             return session.output.rows(&offers, OFFER_COLUMNS);
         }
     };
-    session.settle(&what, Some(outcome)).await
+    session.finish(&what, Some(outcome)).await
 }
 
 impl Change {
@@ -285,7 +285,7 @@ impl Change {
     }
 }
 
-impl New {
+impl NewProvider {
     fn request(self) -> Result<v1::CreateProviderRequest> {
         Ok(v1::CreateProviderRequest {
             mutation: None,
@@ -332,8 +332,8 @@ fn show(session: &Session, provider: &v1::Provider) -> Result<()> {
     let (cost, limit) = (provider.price_micros_per_hour, provider.price_max_micros_per_hour);
     println!(
         "cost       {} of {}, in {}",
-        price::both(cost),
-        price::both(limit),
+        price::per_hour_and_month(cost),
+        price::per_hour_and_month(limit),
         plain(&provider.currency)
     );
     if provider.price_percent != 0 {
@@ -344,7 +344,7 @@ fn show(session: &Session, provider: &v1::Provider) -> Result<()> {
             "price      {} in {} costs {}",
             plain(&price.machine),
             plain(&price.region),
-            price::both(price.price_micros_per_hour)
+            price::per_hour_and_month(price.price_micros_per_hour)
         );
     }
     println!("foreign    {}, which NovaCron never changes", provider.foreign);
@@ -360,8 +360,8 @@ fn show(session: &Session, provider: &v1::Provider) -> Result<()> {
         provider.zones.iter().map(|it| (&it.region, &it.offers_failure)).collect();
     failures.sort_unstable();
     failures.dedup();
-    for (region, why) in failures.into_iter().filter(|(_, why)| !why.is_empty()) {
-        println!("types      in {}: {}", plain(region), plain(why));
+    for (region, reason) in failures.into_iter().filter(|(_, reason)| !reason.is_empty()) {
+        println!("types      in {}: {}", plain(region), plain(reason));
     }
     for zone in provider.zones.iter().filter(|zone| !zone.refusal.is_empty()) {
         println!("sold out   in {}: {}", plain(&zone.zone), plain(&zone.refusal));

@@ -60,7 +60,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let request = v1::UnlockSecretsRequest { mutation, recovery_key };
             let outcome = call!(session, SecretsClient<_>, unlock_secrets, request).await?;
             session
-                .settle("the recovery key is right, and secrets can be used", Some(outcome))
+                .finish("the recovery key is right, and secrets can be used", Some(outcome))
                 .await
         }
     }
@@ -74,15 +74,15 @@ async fn data_key(session: &Session) -> Result<v1::DataKey> {
 async fn create(session: &Session, replaces: u32, discard_secrets: bool) -> Result<()> {
     let mutation = session.client.mutation().await?;
     let request = v1::CreateDataKeyRequest { mutation, replaces, discard_secrets };
-    let answer = call!(session, SecretsClient<_>, create_data_key, request).await?;
+    let response = call!(session, SecretsClient<_>, create_data_key, request).await?;
     ensure!(
-        !answer.recovery_key.is_empty(),
+        !response.recovery_key.is_empty(),
         "the key was created, but its recovery key is lost; run `novacron secret rotate` for another"
     );
     if session.output.is_structured() {
-        return session.tell("", answer);
+        return session.report("", response);
     }
-    println!("{}", answer.recovery_key);
+    println!("{}", response.recovery_key);
     eprintln!(
         "This is the recovery key of data key {}. It is shown only once: keep it outside of the cluster, and apart from its \
          backups. Without it the secrets in them cannot be used.",

@@ -41,8 +41,8 @@ pub(crate) async fn run(session: &Session, verb: SettingVerb) -> Result<()> {
     let (setting, value) = match verb {
         SettingVerb::List => {
             let request = v1::ListSettingsRequest::default();
-            let answer = call!(session, SettingsClient<_>, list_settings, request).await?;
-            return session.output.rows(&answer.settings, COLUMNS);
+            let response = call!(session, SettingsClient<_>, list_settings, request).await?;
+            return session.output.rows(&response.settings, COLUMNS);
         }
         SettingVerb::Set { name, value } => (name, Some(value)),
         SettingVerb::Reset { name } => (name, None),
@@ -52,5 +52,5 @@ pub(crate) async fn run(session: &Session, verb: SettingVerb) -> Result<()> {
     let mutation = session.client.mutation().await?;
     let request = v1::SetSettingRequest { mutation, setting, value };
     let outcome = call!(session, SettingsClient<_>, set_setting, request).await?;
-    session.settle(&what, Some(outcome)).await
+    session.finish(&what, Some(outcome)).await
 }

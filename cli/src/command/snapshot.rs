@@ -15,7 +15,7 @@ use crate::{
 
 /// A snapshot, by VM and name.
 #[derive(Args, Clone, Debug)]
-pub struct Which {
+pub struct SnapshotRef {
     /// The name or id of the VM.
     vm: String,
     /// The name of the snapshot.
@@ -24,7 +24,7 @@ pub struct Which {
     project: Project,
 }
 
-impl Which {
+impl SnapshotRef {
     async fn request(self, session: &Session) -> Result<v1::SnapshotRequest> {
         Ok(v1::SnapshotRequest {
             mutation: session.client.mutation().await?,
@@ -58,7 +58,7 @@ pub enum Verb {
     },
     /// Show one snapshot.
     #[command(visible_alias = "show")]
-    Get(Which),
+    Get(SnapshotRef),
     /// List the snapshots of a VM, or of all VMs.
     #[command(visible_alias = "ls")]
     List {
@@ -72,7 +72,7 @@ pub enum Verb {
     #[command(visible_alias = "rm")]
     Delete {
         #[command(flatten)]
-        which: Which,
+        which: SnapshotRef,
         #[command(flatten)]
         confirm: Confirm,
     },
@@ -113,7 +113,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 must_freeze,
             };
             let outcome = call!(session, SnapshotsClient<_>, create_snapshot, request).await?;
-            session.settle(&done, Some(outcome)).await
+            session.finish(&done, Some(outcome)).await
         }
         Verb::Get(which) => {
             let project = which.project.of(session);
@@ -136,7 +136,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let done = format!("snapshot {} of VM {} deleted", which.snapshot, which.vm);
             let request = which.request(session).await?;
             let outcome = call!(session, SnapshotsClient<_>, delete_snapshot, request).await?;
-            session.settle(&done, Some(outcome)).await
+            session.finish(&done, Some(outcome)).await
         }
     }
 }
@@ -152,7 +152,7 @@ pub(crate) async fn get(
 }
 
 /// Rolls a VM's disks back to a snapshot.
-pub(crate) async fn roll_back(session: &Session, which: Which) -> Result<()> {
+pub(crate) async fn roll_back(session: &Session, which: SnapshotRef) -> Result<()> {
     let done = format!("VM {} rolled back", which.vm);
     let list = format!("novacron snapshot list {}", which.vm);
     let request = which.request(session).await?;
@@ -163,7 +163,7 @@ pub(crate) async fn roll_back(session: &Session, which: Which) -> Result<()> {
     for volume in snapshot.skipped_volumes {
         eprintln!("warning: volume {} is not rolled back: {}", volume.name, volume.message);
     }
-    session.settle(&done, Some(outcome)).await?;
+    session.finish(&done, Some(outcome)).await?;
     eprintln!("the disks' previous contents are kept for a day: `{list}` shows them as replaced-N");
     Ok(())
 }

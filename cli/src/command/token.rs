@@ -4,7 +4,7 @@ use anyhow::Result;
 use clap::Subcommand;
 use client::v1::{self, tokens_client::TokensClient};
 
-use super::credential::shown_once;
+use super::credential::ensure_secret;
 use crate::{
     Session, all_pages, call,
     output::{Column, at, column},
@@ -46,13 +46,13 @@ pub(crate) async fn run(session: &Session, verb: TokenVerb) -> Result<()> {
     match verb {
         TokenVerb::Create { node, ttl } => {
             let request = v1::CreateTokenRequest { mutation, node, ttl_seconds: ttl };
-            let answer = call!(session, TokensClient<_>, create_token, request).await?;
-            shown_once("token", &answer.token)?;
+            let response = call!(session, TokensClient<_>, create_token, request).await?;
+            ensure_secret("token", &response.token)?;
             if session.output.is_structured() {
-                return session.tell("", answer);
+                return session.report("", response);
             }
             eprintln!("Run this on the new machine. It works only once:");
-            println!("novacron join {}", answer.token);
+            println!("novacron join {}", response.token);
             Ok(())
         }
         TokenVerb::List => {
@@ -64,7 +64,7 @@ pub(crate) async fn run(session: &Session, verb: TokenVerb) -> Result<()> {
             let what = format!("token {id} revoked");
             let request = v1::RevokeTokenRequest { mutation, token: id };
             let outcome = call!(session, TokensClient<_>, revoke_token, request).await?;
-            session.settle(&what, Some(outcome)).await
+            session.finish(&what, Some(outcome)).await
         }
     }
 }

@@ -38,14 +38,14 @@ pub struct Top {
 
 /// The cluster at one moment.
 #[derive(Clone, Debug, Default)]
-struct Seen {
+struct Sample {
     cluster: v1::Cluster,
     hosts: Vec<Value>,
     vms: Vec<Value>,
     operations: Vec<Value>,
 }
 
-async fn sample(session: &Session) -> Result<Seen> {
+async fn sample(session: &Session) -> Result<Sample> {
     fn values<T: Serialize>(rows: &[T]) -> Result<Vec<Value>> {
         Ok(rows.iter().map(serde_json::to_value).collect::<Result<_, _>>()?)
     }
@@ -65,7 +65,7 @@ async fn sample(session: &Session) -> Result<Seen> {
     };
     let operations = v1::ListOperationsRequest { page: Some(newest), freshness };
     let operations = call!(session, OperationsClient<_>, list_operations, operations);
-    Ok(Seen {
+    Ok(Sample {
         cluster: cluster.await?,
         // A project's credential may not list hosts.
         hosts: match session.own_project {
@@ -110,17 +110,17 @@ async fn show(
             }
         }
     });
-    let look_after = async |pause| {
-        tokio::time::sleep(pause).await;
+    let sample_after = async |delay| {
+        tokio::time::sleep(delay).await;
         sample(session).await
     };
-    let mut looking = Box::pin(look_after(Duration::ZERO));
+    let mut sampling = Box::pin(sample_after(Duration::ZERO));
     loop {
         terminal.draw(|frame| screen.draw(frame))?;
         tokio::select! {
-            seen = &mut looking => {
+            seen = &mut sampling => {
                 screen.show(seen);
-                looking = Box::pin(look_after(interval));
+                sampling = Box::pin(sample_after(interval));
             }
             event = pressed.recv() => {
                 let event = event.context("the terminal was closed")?;
@@ -142,11 +142,11 @@ impl Screen {
         if key.modifiers.contains(KeyModifiers::CONTROL) && key.code == KeyCode::Char('c') {
             return true;
         }
-        if self.types {
+        if self.is_typing {
             match key.code {
-                KeyCode::Enter => self.types = false,
+                KeyCode::Enter => self.is_typing = false,
                 KeyCode::Esc => {
-                    self.types = false;
+                    self.is_typing = false;
                     self.filter.clear();
                 }
                 KeyCode::Backspace => drop(self.filter.pop()),
@@ -157,14 +157,14 @@ impl Screen {
         }
         match key.code {
             KeyCode::Char('q') | KeyCode::Esc => return true,
-            KeyCode::Char('1') => self.go(View::Vms),
-            KeyCode::Char('2') => self.go(View::Hosts),
-            KeyCode::Char('3') => self.go(View::Operations),
-            KeyCode::Char('4') => self.go(View::Nodes),
-            KeyCode::Tab => self.go(self.view.next()),
+            KeyCode::Char('1') => self.switch_to(View::Vms),
+            KeyCode::Char('2') => self.switch_to(View::Hosts),
+            KeyCode::Char('3') => self.switch_to(View::Operations),
+            KeyCode::Char('4') => self.switch_to(View::Nodes),
+            KeyCode::Tab => self.switch_to(self.view.next()),
             KeyCode::Char('s') | KeyCode::Right => self.sort_by_next(),
             KeyCode::Char('r') => self.reversed = !self.reversed,
-            KeyCode::Char('/') => self.types = true,
+            KeyCode::Char('/') => self.is_typing = true,
             KeyCode::Down | KeyCode::Char('j') => self.scroll(1),
             KeyCode::Up | KeyCode::Char('k') => self.scroll(-1),
             KeyCode::PageDown => self.scroll(20),

@@ -1,11 +1,11 @@
 //! VMs.
 
 mod adopt;
+mod bulk;
 mod console;
 mod delete;
 pub(super) mod identity;
 pub(super) mod import;
-mod many;
 mod placement;
 mod screen;
 mod ssh;
@@ -17,10 +17,10 @@ pub use verb::{MigrateFlags, Project, Selection, Verb};
 use std::{collections::BTreeSet, slice};
 
 use anyhow::Result;
+use bulk::Action;
 use client::v1::{
     self, operations_client::OperationsClient, vms_client::VmsClient, volumes_client::VolumesClient,
 };
-use many::Action;
 
 use super::{snapshot, volume};
 use crate::{
@@ -62,7 +62,7 @@ pub(crate) const COLUMNS: &[Column] = &[
     wide("PROVIDER", |row| at(row, "rental.provider")),
     wide("MACHINE", |row| at(row, "rental.machine")),
     wide("PRICE", |row| price::at(row, "rental.priceMicrosPerHour")),
-    wide("SPOT SAVES", price::saved),
+    wide("SPOT SAVES", price::spot_savings),
     wide("REBOOT", |row| if row["restartNeeded"] == true { "needed" } else { "-" }.to_owned()),
 ];
 
@@ -74,8 +74,8 @@ const SPOT: &str = "SPOT SAVES";
 /// Returns the columns for one VM. Its message and rental are shown without `-o wide`.
 fn columns_of(vm: &v1::Vm) -> Vec<Column> {
     let is_shown = |column: &Column| match &vm.rental {
-        _ if column.head == "MESSAGE" => !vm.message.is_empty(),
-        Some(rental) => RENTED.contains(&column.head) || rental.spot && column.head == SPOT,
+        _ if column.header == "MESSAGE" => !vm.message.is_empty(),
+        Some(rental) => RENTED.contains(&column.header) || rental.spot && column.header == SPOT,
         None => false,
     };
     COLUMNS.iter().map(|it| Column { wide: it.wide && !is_shown(it), ..*it }).collect()
@@ -116,7 +116,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         }
         Verb::Describe { name, project } => describe(session, &project.of(session), &name).await,
         Verb::Why { name, project, host } => {
-            placement::why(session, project.of(session), name, host).await
+            placement::explain(session, project.of(session), name, host).await
         }
         Verb::Logs { name, project, follow } => {
             console::logs(session, &project.of(session), &name, follow).await
@@ -138,20 +138,20 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::Update { name, project, spec } => {
             update(session, &project.of(session), &name, *spec).await
         }
-        Verb::Start(selection) => many::each(session, selection, Action::Start).await,
+        Verb::Start(selection) => bulk::each(session, selection, Action::Start).await,
         Verb::Stop { selection, force } => {
-            many::each(session, selection, Action::Stop { force }).await
+            bulk::each(session, selection, Action::Stop { force }).await
         }
         Verb::Reboot { selection, force } => {
-            many::each(session, selection, Action::Reboot { force }).await
+            bulk::each(session, selection, Action::Reboot { force }).await
         }
-        Verb::Pause(selection) => many::each(session, selection, Action::Pause).await,
-        Verb::Resume(selection) => many::each(session, selection, Action::Resume).await,
+        Verb::Pause(selection) => bulk::each(session, selection, Action::Pause).await,
+        Verb::Resume(selection) => bulk::each(session, selection, Action::Resume).await,
         Verb::Migrate { selection, flags } => {
-            many::each(session, selection, Action::Migrate(&flags)).await
+            bulk::each(session, selection, Action::Migrate(&flags)).await
         }
         Verb::MoveDisks { name, to, project } => {
-            move_disks(session, project.of(session), name, to.told()).await
+            move_disks(session, project.of(session), name, to.pool_and_label()).await
         }
         Verb::Attach { name, volume, project } => {
             volume::attach(session, project.of(session), name, volume).await
@@ -175,14 +175,14 @@ fn show_manifest(session: &Session, vms: &[v1::Vm]) -> Option<Result<()>> {
 }
 
 /// Returns the default spec, small enough for a first try.
-pub(crate) fn modest() -> v1::VmSpec {
+pub(crate) fn default_spec() -> v1::VmSpec {
     v1::VmSpec { vcpus: 1, memory_mib: 256, ..Default::default() }
 }
 
 /// Returns the default spec with the flags applied.
 fn new_spec(flags: SpecFlags) -> Result<v1::VmSpec> {
-    let mut spec = modest();
-    flags.put_into(&mut spec)?;
+    let mut spec = default_spec();
+    flags.apply_to(&mut spec)?;
     if spec.image.is_empty() {
         let text = "a VM needs an image: name one with --image; `novacron image list` shows all";
         return Err(Exit::Usage(text.to_owned()).into());
@@ -200,13 +200,13 @@ async fn cloned_spec(
 ) -> Result<v1::VmSpec> {
     let found =
         snapshot::get(session, project.to_owned(), vm.to_owned(), snapshot.to_owned()).await?;
-    let had = found.skipped_volumes.iter().filter(|volume| volume.reason != "attached_later");
-    for volume in found.volumes.iter().chain(had.map(|volume| &volume.name)) {
+    let skipped = found.skipped_volumes.iter().filter(|volume| volume.reason != "attached_later");
+    for volume in found.volumes.iter().chain(skipped.map(|volume| &volume.name)) {
         eprintln!("warning: volume {volume} of VM {vm} is not cloned; a clone gets no volumes");
     }
     let origin = found.spec.unwrap_or_default();
     let mut spec = v1::VmSpec { deletion_protection: false, ..identity::for_clone(&origin) };
-    flags.put_into(&mut spec)?;
+    flags.apply_to(&mut spec)?;
     identity::explain_clone(vm, &origin, &spec);
     Ok(spec)
 }
@@ -227,7 +227,7 @@ async fn move_disks(
     for volume in staying {
         eprintln!("warning: volume {} is not moved; use `novacron volume move`", volume.name);
     }
-    session.settle(&format!("disks of VM {name} moved to {place}"), Some(outcome)).await
+    session.finish(&format!("disks of VM {name} moved to {place}"), Some(outcome)).await
 }
 
 /// Refuses to detach a volume that is not attached to the named VM.
@@ -242,8 +242,8 @@ async fn ensure_attached(session: &Session, project: &str, vm: &str, volume: &st
     if found.vm == vm.name {
         return Ok(());
     }
-    let has_it = if found.vm.is_empty() { "no VM" } else { &found.vm };
-    Err(Exit::Usage(format!("volume {volume} is not attached to VM {}, but to {has_it}", vm.name))
+    let owner = if found.vm.is_empty() { "no VM" } else { &found.vm };
+    Err(Exit::Usage(format!("volume {volume} is not attached to VM {}, but to {owner}", vm.name))
         .into())
 }
 
@@ -265,7 +265,7 @@ pub(crate) async fn create(
         from,
     };
     let outcome = call!(session, VmsClient<_>, create_vm, request).await?;
-    session.settle_vm(&name, "created", &outcome).await
+    session.finish_vm(&name, "created", &outcome).await
 }
 
 pub(crate) async fn get(session: &Session, project: &str, name: &str) -> Result<v1::Vm> {
@@ -351,7 +351,7 @@ fn describe_text(value: &serde_json::Value) -> String {
 async fn update(session: &Session, project: &str, name: &str, flags: SpecFlags) -> Result<()> {
     let vm = get(session, project, name).await?;
     let mut spec = vm.spec.unwrap_or_default();
-    flags.put_into(&mut spec)?;
+    flags.apply_to(&mut spec)?;
     let request = v1::UpdateVmRequest {
         mutation: session.client.mutation().await?,
         project: project.to_owned(),
@@ -360,7 +360,7 @@ async fn update(session: &Session, project: &str, name: &str, flags: SpecFlags) 
         etag: vm.etag,
     };
     let outcome = call!(session, VmsClient<_>, update_vm, request).await?;
-    session.settle_vm(name, "updated", &outcome).await?;
+    session.finish_vm(name, "updated", &outcome).await?;
     let vm = get(session, project, name).await?;
     // If its host is lost, the VM starts elsewhere with the whole change.
     if vm.restart_needed && vm.phase != "unknown" {

@@ -14,7 +14,7 @@ use crate::{
 
 /// The options of `volume create`.
 #[derive(Args, Clone, Debug)]
-pub struct New {
+pub struct NewVolume {
     /// The name of the volume.
     name: String,
     #[command(flatten)]
@@ -44,7 +44,7 @@ pub struct Destination {
 
 impl Destination {
     /// Returns the pool for the API (empty for the host), and a description for messages.
-    pub(crate) fn told(self) -> (String, String) {
+    pub(crate) fn pool_and_label(self) -> (String, String) {
         let place = self.to.as_ref().map_or("its host".to_owned(), |pool| format!("pool {pool}"));
         (self.to.unwrap_or_default(), place)
     }
@@ -57,7 +57,7 @@ pub enum Verb {
     #[command(
         after_help = "Examples:\n  novacron volume create data --size 20G\n  novacron vm attach web data"
     )]
-    Create(New),
+    Create(NewVolume),
     /// Show one volume.
     #[command(visible_alias = "show")]
     Get {
@@ -132,7 +132,7 @@ const COLUMNS: &[Column] = &[
 
 pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     match verb {
-        Verb::Create(New { name, project, size, pool, delete_with_vm }) => {
+        Verb::Create(NewVolume { name, project, size, pool, delete_with_vm }) => {
             let request = v1::CreateVolumeRequest {
                 mutation: session.client.mutation().await?,
                 project: project.of(session),
@@ -142,7 +142,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 delete_with_vm,
             };
             let outcome = call!(session, VolumesClient<_>, create_volume, request).await?;
-            session.settle(&format!("volume {name} created"), Some(outcome)).await
+            session.finish(&format!("volume {name} created"), Some(outcome)).await
         }
         Verb::Get { name, project } => {
             let request = v1::GetVolumeRequest {
@@ -171,10 +171,10 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 etag: 0,
             };
             let outcome = call!(session, VolumesClient<_>, update_volume, request).await?;
-            session.settle(&format!("volume {name} resized"), Some(outcome)).await
+            session.finish(&format!("volume {name} resized"), Some(outcome)).await
         }
         Verb::Move { name, to, project } => {
-            let (pool, place) = to.told();
+            let (pool, place) = to.pool_and_label();
             let request = v1::MoveVolumeRequest {
                 mutation: session.client.mutation().await?,
                 project: project.of(session),
@@ -182,7 +182,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 pool,
             };
             let outcome = call!(session, VolumesClient<_>, move_volume, request).await?;
-            session.settle(&format!("volume {name} moved to {place}"), Some(outcome)).await
+            session.finish(&format!("volume {name} moved to {place}"), Some(outcome)).await
         }
         Verb::Delete { name, project, confirm } => {
             let of = project.of(session);
@@ -196,7 +196,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 etag: 0,
             };
             let outcome = call!(session, VolumesClient<_>, delete_volume, request).await?;
-            session.settle(&format!("volume {name} deleted"), Some(outcome)).await
+            session.finish(&format!("volume {name} deleted"), Some(outcome)).await
         }
     }
 }
@@ -212,7 +212,7 @@ pub(crate) async fn attach(
     let mutation = session.client.mutation().await?;
     let request = v1::AttachVolumeRequest { mutation, project, volume, vm };
     let outcome = call!(session, VolumesClient<_>, attach_volume, request).await?;
-    session.settle(&done, Some(outcome)).await
+    session.finish(&done, Some(outcome)).await
 }
 
 /// Detaches a volume from its VM.
@@ -221,7 +221,7 @@ pub(crate) async fn detach(session: &Session, project: String, volume: String) -
     let mutation = session.client.mutation().await?;
     let request = v1::DetachVolumeRequest { mutation, project, volume };
     let outcome = call!(session, VolumesClient<_>, detach_volume, request).await?;
-    session.settle(&done, Some(outcome)).await
+    session.finish(&done, Some(outcome)).await
 }
 
 /// Returns all volumes of a project.

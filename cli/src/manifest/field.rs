@@ -2,10 +2,10 @@
 
 use serde_json::{Map, Value as Json, json};
 
-use super::tree::{Mistake, Node, Value};
+use super::tree::{LineError, Node, Value};
 use crate::{
     price,
-    spec::{parse_mib, whole},
+    spec::{parse_mib, parse_whole},
 };
 
 /// A field of a manifest.
@@ -29,7 +29,7 @@ enum Kind {
     Price,
     /// A price as in the API: millionths per hour.
     Micros,
-    Switch,
+    Bool,
     Word(&'static [&'static str]),
     Base64,
     Labels,
@@ -63,7 +63,7 @@ const SPEC: &[Field] = &[
     short(field("nics", Kind::List(&Kind::Fields(NIC)), "nics: [nat, 'bridge:br0']"), "nic"),
     field("cpu", Kind::Text, "cpu: x86-64-v3"),
     field("firmware", Kind::Word(&["bios", "uefi", "uefi-secure"]), "firmware: uefi"),
-    field("tpm", Kind::Switch, "tpm: true"),
+    field("tpm", Kind::Bool, "tpm: true"),
     field("diskBus", Kind::Word(&["virtio", "sata"]), "diskBus: sata"),
     field("cmdline", Kind::Text, "cmdline: quiet"),
     field("userData", Kind::Text, "userData: \"#cloud-config\""),
@@ -74,7 +74,7 @@ const SPEC: &[Field] = &[
     field("failover", Kind::Word(&["stay", "rebuild", "restart"]), "failover: rebuild"),
     field("failoverPriority", Kind::Number, "failoverPriority: 80"),
     field("failoverAfter", Kind::List(&Kind::Text), "failoverAfter: [db]"),
-    field("deletionProtection", Kind::Switch, "deletionProtection: true"),
+    field("deletionProtection", Kind::Bool, "deletionProtection: true"),
     field("host", Kind::Text, "host: h1"),
     field("placement", Kind::Fields(PLACEMENT), "placement: {scoring: pack}"),
     field("rent", Kind::Fields(RENT), "rent: {priceMax: 0.10/h}"),
@@ -98,8 +98,8 @@ const RENT: &[Field] = &[
     field("region", Kind::Text, "region: eu-central-1"),
     field("zone", Kind::Text, "zone: eu-central-1a"),
     field("machine", Kind::Text, "machine: m6a.large"),
-    field("sharedCpus", Kind::Switch, "sharedCpus: true"),
-    field("spot", Kind::Switch, "spot: true"),
+    field("sharedCpus", Kind::Bool, "sharedCpus: true"),
+    field("spot", Kind::Bool, "spot: true"),
 ];
 
 /// The errors found in a file.
@@ -107,19 +107,19 @@ const RENT: &[Field] = &[
 pub(super) struct Problems {
     /// The number of the current document, if the file has several.
     pub(super) document: Option<usize>,
-    pub(super) found: Vec<Mistake>,
+    pub(super) found: Vec<LineError>,
 }
 
 impl Problems {
     pub(super) fn add(&mut self, line: usize, field: &str, problem: impl std::fmt::Display) {
         let document = self.document.map(|number| format!("document {number}, "));
         let text = format!("{}{field}: {problem}", document.unwrap_or_default());
-        self.found.push(Mistake { line, text });
+        self.found.push(LineError { line, text });
     }
 }
 
 /// Drops case and separators, so that `memoryMib`, `memory_mib` and `Memory-MiB` are equal.
-fn bare(name: &str) -> String {
+fn normalize(name: &str) -> String {
     name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
 }
 
@@ -128,9 +128,9 @@ impl Field {
         [self.name, self.short].into_iter().filter(|name| !name.is_empty())
     }
 
-    fn is_called(&self, name: &str) -> bool {
-        let name = bare(name);
-        self.names().any(|own| bare(own) == name)
+    fn has_name(&self, name: &str) -> bool {
+        let name = normalize(name);
+        self.names().any(|own| normalize(own) == name)
     }
 
     /// Converts a value to the API's JSON; null if it is empty or invalid.
@@ -168,7 +168,7 @@ impl Field {
                 let list = Value::List(vec![node.clone()]);
                 self.read(kind, &Node { line: node.line, value: list }, at, problems)
             }
-            (kind, Value::Text(text)) => kind.one(text).unwrap_or_else(|| {
+            (kind, Value::Text(text)) => kind.parse_scalar(text).unwrap_or_else(|| {
                 let (remedy, example) = (kind.remedy(), self.example);
                 problems.add(
                     node.line,
@@ -192,21 +192,22 @@ impl Field {
 
 impl Kind {
     /// Parses a scalar.
-    fn one(&self, text: &str) -> Option<Json> {
+    fn parse_scalar(&self, text: &str) -> Option<Json> {
         match self {
             Kind::Text => Some(text.into()),
-            Kind::Number => whole(text, 1.0).map(Json::from),
+            Kind::Number => parse_whole(text, 1.0).map(Json::from),
             Kind::Size => parse_mib(text).ok().map(Json::from),
             Kind::Price => price::parse(text).ok().map(Json::from),
             Kind::Micros => text.parse::<u64>().ok().map(Json::from),
-            Kind::Switch => match &*text.to_lowercase() {
+            Kind::Bool => match &*text.to_lowercase() {
                 "true" | "yes" | "on" => Some(true.into()),
                 "false" | "no" | "off" => Some(false.into()),
                 _ => None,
             },
-            Kind::Word(words) => {
-                words.iter().find(|word| bare(word) == bare(text)).map(|word| (*word).into())
-            }
+            Kind::Word(words) => words
+                .iter()
+                .find(|word| normalize(word) == normalize(text))
+                .map(|word| (*word).into()),
             Kind::Base64 => {
                 let spec = json!({ "userDataBytes": text });
                 serde_json::from_value::<client::v1::VmSpec>(spec).ok().map(|_| text.into())
@@ -221,7 +222,7 @@ impl Kind {
             Kind::Number => "use a whole number".to_owned(),
             Kind::Size => "use a number of MiB, or one with M, G or T".to_owned(),
             Kind::Price | Kind::Micros => "use an amount per hour or month".to_owned(),
-            Kind::Switch => "use true or false".to_owned(),
+            Kind::Bool => "use true or false".to_owned(),
             Kind::Word(words) => format!("use {}", words.join(" or ")),
             Kind::Base64 => "use base64".to_owned(),
             Kind::Labels | Kind::Fields(_) => "use names and values".to_owned(),
@@ -244,12 +245,13 @@ pub(super) fn read(
     };
     for entry in entries {
         let at = format!("{at}.{}", entry.name);
-        let Some(field) = fields.iter().find(|field| field.is_called(&entry.name)) else {
+        let Some(field) = fields.iter().find(|field| field.has_name(&entry.name)) else {
             problems.add(entry.line, &at, unknown(fields, &entry.name));
             continue;
         };
         // Under its API name the price is in millionths, as `vm get -o manifest` writes it.
-        let is_micros = matches!(field.kind, Kind::Price) && bare(field.name) == bare(&entry.name);
+        let is_micros =
+            matches!(field.kind, Kind::Price) && normalize(field.name) == normalize(&entry.name);
         let kind = if is_micros { &Kind::Micros } else { &field.kind };
         let value = field.read(kind, &entry.value, &at, problems);
         if read.insert(field.name.to_owned(), value).is_some() {
@@ -265,7 +267,7 @@ pub(super) fn read(
 fn unknown(fields: &'static [Field], name: &str) -> String {
     for field in fields {
         if let Kind::Fields(within) = field.kind
-            && within.iter().any(|field| field.is_called(name))
+            && within.iter().any(|field| field.has_name(name))
         {
             return format!("belongs under `{}`; move it there", field.name);
         }
@@ -295,7 +297,7 @@ mod tests {
                 Kind::Number => "number".to_owned(),
                 Kind::Size => "size".to_owned(),
                 Kind::Price | Kind::Micros => "price".to_owned(),
-                Kind::Switch => "true or false".to_owned(),
+                Kind::Bool => "true or false".to_owned(),
                 Kind::Word(words) => words.join(", "),
                 Kind::Base64 => "base64".to_owned(),
                 Kind::Labels => "labels".to_owned(),
@@ -335,7 +337,7 @@ mod tests {
         let known: Vec<&str> = known.split('`').skip(1).step_by(2).skip(1).collect();
         assert!(!known.is_empty());
         for name in known {
-            assert!(fields.iter().any(|field| field.is_called(name)), "{name} cannot be in a file");
+            assert!(fields.iter().any(|field| field.has_name(name)), "{name} cannot be in a file");
         }
         for field in fields {
             assert_eq!(unknown(field.name), "", "the API has no such field");

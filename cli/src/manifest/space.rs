@@ -1,9 +1,9 @@
 //! Detects Unicode spaces in a manifest that look like ordinary ones.
 
-use super::tree::Mistake;
+use super::tree::LineError;
 
 /// Finds the first unusual space where YAML needs an ordinary one, as in text copied from a web page.
-pub(super) fn find(text: &str) -> Option<Mistake> {
+pub(super) fn find(text: &str) -> Option<LineError> {
     let strange = |c: char| {
         matches!(c, '\u{200b}' | '\u{feff}') || (c.is_whitespace() && !matches!(c, ' ' | '\t'))
     };
@@ -20,6 +20,6 @@ pub(super) fn find(text: &str) -> Option<Mistake> {
             space => format!("the unusual space U+{:04X}", u32::from(space)),
         };
         let text = format!("there is {name} {place}; type an ordinary space instead");
-        Some(Mistake { line: index + 1, text })
+        Some(LineError { line: index + 1, text })
     })
 }

@@ -9,19 +9,19 @@ use serde_saphyr::granit_parser::{Event, Options, Parser, ScalarStyle, ScanError
 
 /// An error with its line number.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct Mistake {
+pub(crate) struct LineError {
     pub(crate) line: usize,
     pub(crate) text: String,
 }
 
-impl fmt::Display for Mistake {
+impl fmt::Display for LineError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "line {}: {}", self.line, self.text)
     }
 }
 
-fn mistake<T>(line: usize, text: impl Into<String>) -> Result<T, Mistake> {
-    Err(Mistake { line, text: text.into() })
+fn line_error<T>(line: usize, text: impl Into<String>) -> Result<T, LineError> {
+    Err(LineError { line, text: text.into() })
 }
 
 /// A value with its line number.
@@ -59,7 +59,7 @@ pub(super) struct Entry {
 }
 
 /// Parses all documents of a file.
-pub(super) fn documents(text: &str) -> Result<Vec<Node>, Mistake> {
+pub(super) fn documents(text: &str) -> Result<Vec<Node>, LineError> {
     let mut reader = Reader { events: events(text), anchors: HashMap::new(), nodes: 0 };
     let mut documents = Vec::new();
     loop {
@@ -76,10 +76,10 @@ pub(super) fn documents(text: &str) -> Result<Vec<Node>, Mistake> {
 }
 
 /// Returns the first line number of each document. Fails if the text is not YAML.
-pub(crate) fn beginnings(text: &str) -> Result<Vec<usize>, Mistake> {
+pub(crate) fn document_starts(text: &str) -> Result<Vec<usize>, LineError> {
     let mut lines = Vec::new();
     for event in events(text) {
-        let (event, span) = event.map_err(|error| no_yaml(&error))?;
+        let (event, span) = event.map_err(|error| invalid_yaml(&error))?;
         if matches!(event, Event::DocumentStart(..)) {
             lines.push(span.start.line());
         }
@@ -93,8 +93,8 @@ fn events(text: &str) -> Parser<'_, StrInput<'_>> {
     Parser::new_from_str_with_options(text, options)
 }
 
-fn no_yaml(error: &ScanError) -> Mistake {
-    Mistake {
+fn invalid_yaml(error: &ScanError) -> LineError {
+    LineError {
         line: error.marker().line(),
         text: format!("this is not valid YAML: {}", error.info()),
     }
@@ -109,15 +109,15 @@ struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
-    fn next(&mut self) -> Result<(Event<'a>, usize), Mistake> {
+    fn next(&mut self) -> Result<(Event<'a>, usize), LineError> {
         match self.events.next() {
             Some(Ok((event, span))) => Ok((event, span.start.line())),
-            Some(Err(error)) => Err(no_yaml(&error)),
+            Some(Err(error)) => Err(invalid_yaml(&error)),
             None => Ok((Event::StreamEnd, 0)),
         }
     }
 
-    fn node(&mut self, event: Event<'a>, line: usize) -> Result<Node, Mistake> {
+    fn node(&mut self, event: Event<'a>, line: usize) -> Result<Node, LineError> {
         self.count(1, line)?;
         let (value, anchor) = if let Event::Scalar(text, style, anchor, tag) = event {
             let bare = style == ScalarStyle::Plain && tag.is_none();
@@ -128,14 +128,14 @@ impl<'a> Reader<'a> {
         } else if let Event::MappingStart(_, anchor, _) = event {
             (Value::Fields(self.fields()?), anchor)
         } else if let Event::Alias(id) = event {
-            let Some(there) = self.anchors.get(&id) else {
-                return mistake(line, "an alias refers to itself; write the value out");
+            let Some(target) = self.anchors.get(&id) else {
+                return line_error(line, "an alias refers to itself; write the value out");
             };
-            let (there, nodes) = (there.value.clone(), size(there));
+            let (target, nodes) = (target.value.clone(), size(target));
             self.count(nodes, line)?;
-            (there, 0)
+            (target, 0)
         } else {
-            return mistake(line, "a value is missing");
+            return line_error(line, "a value is missing");
         };
         let node = Node { line, value };
         if anchor != 0 {
@@ -145,7 +145,7 @@ impl<'a> Reader<'a> {
         Ok(node)
     }
 
-    fn list(&mut self) -> Result<Vec<Node>, Mistake> {
+    fn list(&mut self) -> Result<Vec<Node>, LineError> {
         let mut items = Vec::new();
         loop {
             let (event, line) = self.next()?;
@@ -156,7 +156,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    fn fields(&mut self) -> Result<Vec<Entry>, Mistake> {
+    fn fields(&mut self) -> Result<Vec<Entry>, LineError> {
         let (mut entries, mut names, mut merged) = (Vec::new(), HashSet::new(), Vec::new());
         loop {
             let (event, line) = self.next()?;
@@ -164,7 +164,7 @@ impl<'a> Reader<'a> {
                 break;
             }
             let Value::Text(name) = self.node(event, line)?.value else {
-                return mistake(line, "a name is needed before the colon");
+                return line_error(line, "a name is needed before the colon");
             };
             let (event, at) = self.next()?;
             let value = self.node(event, at)?;
@@ -173,7 +173,7 @@ impl<'a> Reader<'a> {
             } else if names.insert(name.clone()) {
                 entries.push(Entry { line, name, value });
             } else {
-                return mistake(line, format!("`{name}` appears twice; remove one"));
+                return line_error(line, format!("`{name}` appears twice; remove one"));
             }
         }
         // Explicit keys override merged ones.
@@ -184,7 +184,7 @@ impl<'a> Reader<'a> {
                 }
                 Value::List(items) => merged.extend(items.into_iter().rev()),
                 Value::Text(_) | Value::Null => {
-                    return mistake(line, "`<<` takes names and values, or a list of them");
+                    return line_error(line, "`<<` takes names and values, or a list of them");
                 }
             }
         }
@@ -192,11 +192,11 @@ impl<'a> Reader<'a> {
     }
 
     /// Limits the number of nodes: nested aliases could otherwise exhaust memory.
-    fn count(&mut self, nodes: usize, line: usize) -> Result<(), Mistake> {
+    fn count(&mut self, nodes: usize, line: usize) -> Result<(), LineError> {
         const NODES_MAX: usize = 4_000_000;
         self.nodes += nodes;
         if self.nodes > NODES_MAX {
-            return mistake(line, "the file has too many values; split it");
+            return line_error(line, "the file has too many values; split it");
         }
         Ok(())
     }

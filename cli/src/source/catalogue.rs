@@ -8,10 +8,10 @@ use serde::Deserialize;
 use serde_json::json;
 
 use super::{
-    Local, Source,
-    checksum::{Sum, WrongSum, last_step},
-    download::{self, may_change_on_the_way},
-    is_address,
+    LocalFile, Source,
+    checksum::{Checksum, ChecksumMismatch, file_name},
+    download::{self, is_insecure},
+    is_url,
 };
 use crate::{
     exit::Exit,
@@ -21,7 +21,7 @@ use crate::{
 /// The catalogue. The file documents its fields.
 const CATALOGUE: &str = include_str!("catalogue.toml");
 /// How many names to suggest for an unknown one.
-const PROPOSALS: usize = 3;
+const SUGGESTIONS: usize = 3;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -89,7 +89,7 @@ fn all(mirrors: &Mirrors) -> Result<Vec<Published>> {
         if mirror.is_empty() {
             continue;
         }
-        if !is_address(url) {
+        if !is_url(url) {
             bail!("--mirror: {mirror:?} has no URL; give one such as debian=https://HOST/FOLDER");
         }
         let mut known = false;
@@ -115,30 +115,30 @@ fn all(mirrors: &Mirrors) -> Result<Vec<Published>> {
 /// If there is none. The message suggests similar names.
 pub(crate) fn find(name: &str, mirrors: &Mirrors) -> Result<Published> {
     let images = all(mirrors)?;
-    let asked = name.to_lowercase();
+    let query = name.to_lowercase();
     let is_end = |letter: char| !letter.is_ascii_alphanumeric() && letter != '.';
-    let mut words = asked.split(is_end).filter(|word| !word.is_empty());
+    let mut words = query.split(is_end).filter(|word| !word.is_empty());
     let distribution = words.next().unwrap_or_default();
     let words: Vec<&str> = words.collect();
-    let is_meant = |image: &&Published| {
+    let is_match = |image: &&Published| {
         let version = image.name.split(':').nth(1).unwrap_or_default();
         image.distribution() == distribution
             && words.iter().all(|word| *word == version || *word == image.codename)
     };
-    if let Some(image) = images.iter().find(is_meant) {
+    if let Some(image) = images.iter().find(is_match) {
         return Ok(image.clone());
     }
-    if is_address(name) || Path::new(name).exists() {
+    if is_url(name) || Path::new(name).exists() {
         bail!("--from takes a well-known name, such as debian:13; give {name} with --disk");
     }
-    let likeness = |image: &Published| {
-        let like = |word: &str| strsim::jaro_winkler(&asked, word);
+    let similarity = |image: &Published| {
+        let like = |word: &str| strsim::jaro_winkler(&query, word);
         like(&image.name).max(like(&image.codename))
     };
     let mut nearest: Vec<&Published> = images.iter().collect();
-    nearest.sort_by(|one, other| likeness(other).total_cmp(&likeness(one)));
+    nearest.sort_by(|one, other| similarity(other).total_cmp(&similarity(one)));
     let names: Vec<&str> =
-        nearest.iter().take(PROPOSALS).map(|image| image.name.as_str()).collect();
+        nearest.iter().take(SUGGESTIONS).map(|image| image.name.as_str()).collect();
     let names = names.join(", ");
     Err(Exit::NotFound(format!(
         "--from: there is no well-known image {name:?}; the nearest are {names}; `novacron image catalogue` shows all"
@@ -161,14 +161,14 @@ impl Published {
     }
 
     fn sums_url(&self) -> String {
-        let folder = self.file.trim_end_matches(last_step(&self.file));
+        let folder = self.file.trim_end_matches(file_name(&self.file));
         format!("{}/{folder}{}", self.base, self.sums)
     }
 
     /// Downloads the disk and verifies it with the given checksum, or else the published one. Also returns its origin:
     /// name, URL and checksum.
-    pub(crate) async fn get(&self, given: Option<Sum>) -> Result<(Local, String)> {
-        if given.is_none() && may_change_on_the_way(&self.base) {
+    pub(crate) async fn get(&self, given: Option<Checksum>) -> Result<(LocalFile, String)> {
+        if given.is_none() && is_insecure(&self.base) {
             bail!(
                 "--mirror: {} works without TLS, so the image and its checksum could be forged: use https, or give the \
                  checksum with --checksum",
@@ -184,8 +184,8 @@ impl Published {
             let source = Source::new(None, self.url());
             match source.get(Some(sum.clone())).await {
                 // A new build may have been published between the two downloads.
-                Err(error) if is_first && error.is::<WrongSum>() => is_first = false,
-                Err(error) if given.is_none() && error.is::<WrongSum>() => {
+                Err(error) if is_first && error.is::<ChecksumMismatch>() => is_first = false,
+                Err(error) if given.is_none() && error.is::<ChecksumMismatch>() => {
                     return Err(error.context(format!(
                         "{} does not match {}; if a new build is being published, try again later",
                         self.name,
@@ -197,11 +197,11 @@ impl Published {
         }
     }
 
-    async fn published_sum(&self) -> Result<Sum> {
+    async fn published_sum(&self) -> Result<Checksum> {
         let url = self.sums_url();
         let text = download::text(&url).await;
         let sum = text.and_then(|text| {
-            Sum::pick(&text, last_step(&self.file)).map_err(|why| anyhow!("{url} {why}"))
+            Checksum::pick(&text, file_name(&self.file)).map_err(|why| anyhow!("{url} {why}"))
         });
         sum.with_context(|| {
             format!(

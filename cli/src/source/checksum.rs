@@ -7,17 +7,17 @@ use sha2::Digest;
 /// A file does not match its checksum.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
-pub(crate) struct WrongSum(pub(crate) String);
+pub(crate) struct ChecksumMismatch(pub(crate) String);
 
 /// The expected checksum of a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Sum {
+pub(crate) struct Checksum {
     pub(crate) kind: Kind,
     hex: String,
 }
 
 /// The format that `--checksum` accepts.
-impl fmt::Display for Sum {
+impl fmt::Display for Checksum {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let kind = match self.kind {
             Kind::Sha256 => "sha256",
@@ -43,9 +43,9 @@ impl Kind {
     }
 }
 
-impl Sum {
+impl Checksum {
     /// Infers the algorithm from the number of digits.
-    fn of(hex: &str) -> Result<Sum, String> {
+    fn of(hex: &str) -> Result<Checksum, String> {
         let kind = match hex.len() {
             64 => Kind::Sha256,
             128 => Kind::Sha512,
@@ -53,7 +53,7 @@ impl Sum {
                 return Err(format!("has {other} digits; a SHA-256 has 64 and a SHA-512 has 128"));
             }
         };
-        Ok(Sum { kind, hex: hex.to_ascii_lowercase() })
+        Ok(Checksum { kind, hex: hex.to_ascii_lowercase() })
     }
 
     /// Finds a file's checksum in a text: a bare checksum, one with its algorithm in front, or lines in the GNU or BSD
@@ -61,10 +61,10 @@ impl Sum {
     ///
     /// # Errors
     /// If there is none, or they conflict. The message is meant to follow the text's name.
-    pub(crate) fn pick(text: &str, file: &str) -> Result<Sum, String> {
+    pub(crate) fn pick(text: &str, file: &str) -> Result<Checksum, String> {
         let signed = text.split("-----BEGIN PGP SIGNATURE-----").next().unwrap_or_default();
         let lines: Vec<(&str, &str)> = signed.lines().filter_map(read).collect();
-        let named: Vec<_> = lines.iter().filter(|(_, name)| last_step(name) == file).collect();
+        let named: Vec<_> = lines.iter().filter(|(_, name)| file_name(name) == file).collect();
         let candidates = match (named.as_slice(), lines.as_slice()) {
             (_, []) => return Err("has no checksum in it".to_owned()),
             // A single checksum applies even if it names another file.
@@ -78,10 +78,10 @@ impl Sum {
             }
             (named, _) => named.to_vec(),
         };
-        let sums: Vec<_> = candidates.into_iter().map(|(hex, _)| Sum::of(hex)).collect();
+        let sums: Vec<_> = candidates.into_iter().map(|(hex, _)| Checksum::of(hex)).collect();
         let strongest = sums.iter().flatten().max_by_key(|sum| sum.kind);
         let Some(sum) = strongest else {
-            return sums.into_iter().next().unwrap_or_else(|| Sum::of(""));
+            return sums.into_iter().next().unwrap_or_else(|| Checksum::of(""));
         };
         if sums.iter().flatten().any(|other| other.kind == sum.kind && other != sum) {
             return Err(format!("has several checksums of {file}; give the right one itself"));
@@ -90,7 +90,7 @@ impl Sum {
     }
 
     /// Compares it with the checksum of the hashed data.
-    pub(crate) fn found_by(&self, hashers: &Hashers) -> Result<(), String> {
+    pub(crate) fn verify(&self, hashers: &Hashers) -> Result<(), String> {
         let found = match self.kind {
             Kind::Sha256 => hex(&hashers.sha256.clone().finalize()),
             Kind::Sha512 => hex(&hashers.sha512.clone().finalize()),
@@ -115,7 +115,7 @@ fn read(line: &str) -> Option<(&str, &str)> {
 }
 
 /// Returns the file name in a path or URL.
-pub(crate) fn last_step(path: &str) -> &str {
+pub(crate) fn file_name(path: &str) -> &str {
     let path =
         if path.contains("://") { path.split(['?', '#']).next().unwrap_or(path) } else { path };
     path.rsplit('/').next().unwrap_or(path)
@@ -132,12 +132,12 @@ pub(crate) struct Hashers {
 }
 
 impl Hashers {
-    pub(crate) fn update(&mut self, piece: &[u8]) {
-        self.sha256.update(piece);
+    pub(crate) fn update(&mut self, chunk: &[u8]) {
+        self.sha256.update(chunk);
         if self.wants_sha512 {
-            self.sha512.update(piece);
+            self.sha512.update(chunk);
         }
-        self.size_bytes += piece.len() as u64;
+        self.size_bytes += chunk.len() as u64;
     }
 
     pub(crate) fn sha256(&self) -> String {
@@ -187,7 +187,7 @@ mod tests {
             ("<html>404</html>".to_owned(), Err("no checksum in it")),
         ];
         for (text, expected) in table {
-            match (Sum::pick(&text, "disk.qcow2"), expected) {
+            match (Checksum::pick(&text, "disk.qcow2"), expected) {
                 (Err(found), Err(expected)) => assert!(found.contains(expected), "{text}: {found}"),
                 (found, expected) => {
                     let found = found.map(|sum| sum.hex);
@@ -205,7 +205,7 @@ mod tests {
             ("https://host/a/disk.qcow2?token=a/b#c", "disk.qcow2"),
         ];
         for (path, expected) in table {
-            assert_eq!(last_step(path), expected);
+            assert_eq!(file_name(path), expected);
         }
     }
 }

@@ -10,23 +10,23 @@ use std::{io, path::Path};
 
 use anyhow::{Context, Result, anyhow};
 use domain::image::{
-    Part,
+    FileKind,
     content::{self, Content},
 };
 use tempfile::NamedTempFile;
 
-use super::{Source, checksum::last_step, unpack};
+use super::{Source, checksum::file_name, unpack};
 use crate::progress::Transfer;
 pub(crate) use archive::{description, is_archive};
 use extent::Extent;
 use format::Format;
 
-/// Converts a disk to qcow2; `None` if nodes accept the file unchanged. `expect_caller` is polled, and its error
+/// Converts a disk to qcow2; `None` if nodes accept the file unchanged. `check_cancelled` is polled, and its error
 /// cancels the work.
 pub(crate) fn to_qcow2(
     source: &Source,
     path: &Path,
-    expect_caller: &dyn Fn() -> io::Result<()>,
+    check_cancelled: &dyn Fn() -> io::Result<()>,
 ) -> Result<Option<NamedTempFile>> {
     let from = &source.from;
     let unreadable = || format!("cannot read {from}");
@@ -34,11 +34,11 @@ pub(crate) fn to_qcow2(
     let head = file.head().with_context(unreadable)?;
     if is_archive(&head) {
         let disk = archive::disk(path, source.member.as_deref());
-        let (name, disk) = disk.map_err(|why| refused(from, &why))?;
-        return of_archive(&format!("{name} in {from}"), disk, expect_caller).map(Some);
+        let (name, disk) = disk.map_err(|reason| refused(from, &reason))?;
+        return convert_member(&format!("{name} in {from}"), disk, check_cancelled).map(Some);
     }
     let format = Format::of(&head, &file.tail().with_context(unreadable)?);
-    let format = match format.map_err(|why| refused(from, &why))? {
+    let format = match format.map_err(|reason| refused(from, &reason))? {
         // Without qemu-img, upload it unchanged: it is a raw disk with a harmless footer.
         Some(Format::FixedVhd) if !qemu_img::is_installed() => return Ok(None),
         Some(format) => format,
@@ -50,58 +50,62 @@ pub(crate) fn to_qcow2(
         }
         None => return Ok(None),
     };
-    qemu_img::convert(from, &file, format, expect_caller).map(Some)
+    qemu_img::convert(from, &file, format, check_cancelled).map(Some)
 }
 
-/// Returns an error that begins with the file's name. `FILE` in `why` is replaced with that name.
-fn refused(from: &str, why: &str) -> anyhow::Error {
-    anyhow!("{from} {}", why.replace("FILE", last_step(from)))
+/// Returns an error that begins with the file's name. `FILE` in `reason` is replaced with that name.
+fn refused(from: &str, reason: &str) -> anyhow::Error {
+    anyhow!("{from} {}", reason.replace("FILE", file_name(from)))
 }
 
 /// Converts a disk without extracting it from its archive, unless it has to be decompressed first.
-fn of_archive(
+fn convert_member(
     name: &str,
     mut disk: Extent,
-    expect_caller: &dyn Fn() -> io::Result<()>,
+    check_cancelled: &dyn Fn() -> io::Result<()>,
 ) -> Result<NamedTempFile> {
     let unreadable = || format!("cannot read {name}");
     let mut head = disk.head().with_context(unreadable)?;
     let mut unpacked = None;
-    if let Content::Packed(packing) = Content::of(&head) {
+    if let Content::Compressed(packing) = Content::of(&head) {
         let transfer = Transfer::start(&format!("unpacking {name}"), None);
-        let mut made = NamedTempFile::new().context("cannot create a temporary file")?;
+        let mut temporary = NamedTempFile::new().context("cannot create a temporary file")?;
         let advance = |more| {
             transfer.advance(more);
-            expect_caller()
+            check_cancelled()
         };
         let packed = disk.reader().with_context(unreadable)?;
-        unpack::unpack(packing, packed, made.as_file_mut(), advance).with_context(|| {
+        unpack::unpack(packing, packed, temporary.as_file_mut(), advance).with_context(|| {
             format!(
                 "cannot unpack {name}; check that it is complete and that TMPDIR has free space"
             )
         })?;
-        disk = Extent::whole(made.path()).with_context(unreadable)?;
+        disk = Extent::whole(temporary.path()).with_context(unreadable)?;
         head = disk.head().with_context(unreadable)?;
-        unpacked = Some(made);
+        unpacked = Some(temporary);
     }
     let tail = disk.tail().with_context(unreadable)?;
     let format = Format::of(&head, &tail).and_then(|format| match format {
         Some(format) => Ok(format),
-        None => plain(&head, disk.size),
+        None => native_format(&head, disk.size),
     });
-    let converted =
-        qemu_img::convert(name, &disk, format.map_err(|why| refused(name, &why))?, expect_caller);
+    let converted = qemu_img::convert(
+        name,
+        &disk,
+        format.map_err(|reason| refused(name, &reason))?,
+        check_cancelled,
+    );
     drop(unpacked);
     converted
 }
 
 /// Checks a qcow2 or raw disk, and returns its format.
-fn plain(head: &[u8], size: u64) -> Result<Format, String> {
+fn native_format(head: &[u8], size: u64) -> Result<Format, String> {
     let part = Content::of(head).disk()?;
     content::check(part, head, size)?;
     match part {
-        Part::Qcow2 => Ok(Format::Qcow2),
-        Part::Raw | Part::Kernel | Part::Initrd => Ok(Format::Raw),
+        FileKind::Qcow2 => Ok(Format::Qcow2),
+        FileKind::Raw | FileKind::Kernel | FileKind::Initrd => Ok(Format::Raw),
     }
 }
 

@@ -5,7 +5,7 @@ use std::{
     io::{self, BufReader, Read, Seek, SeekFrom, Write},
 };
 
-use domain::image::content::Packing;
+use domain::image::content::Compression;
 use liblzma::{
     bufread::XzDecoder,
     stream::{CONCATENATED, Stream},
@@ -15,18 +15,18 @@ use super::checksum::Hashers;
 
 /// The decompressor's memory limit, bytes. `xz -9` needs 65 MiB.
 const MEMORY_BYTES_MAX: u64 = 512 << 20;
-const PIECE_BYTES: usize = 1 << 20;
+const CHUNK_BYTES: usize = 1 << 20;
 
-fn reader(packing: Packing, file: impl Read + 'static) -> io::Result<Box<dyn Read>> {
-    let file = BufReader::with_capacity(PIECE_BYTES, file);
+fn reader(packing: Compression, file: impl Read + 'static) -> io::Result<Box<dyn Read>> {
+    let file = BufReader::with_capacity(CHUNK_BYTES, file);
     Ok(match packing {
-        Packing::Gzip => Box::new(flate2::bufread::MultiGzDecoder::new(file)),
-        Packing::Xz => {
+        Compression::Gzip => Box::new(flate2::bufread::MultiGzDecoder::new(file)),
+        Compression::Xz => {
             let stream = Stream::new_stream_decoder(MEMORY_BYTES_MAX, CONCATENATED)?;
             Box::new(XzDecoder::new_stream(file, stream))
         }
         // zstd limits its window to 128 MiB by default.
-        Packing::Zstd => Box::new(zstd::Decoder::with_buffer(file)?),
+        Compression::Zstd => Box::new(zstd::Decoder::with_buffer(file)?),
     })
 }
 
@@ -36,26 +36,26 @@ fn reader(packing: Packing, file: impl Read + 'static) -> io::Result<Box<dyn Rea
 /// # Errors
 /// If the data is corrupt or the output cannot be written.
 pub(crate) fn unpack(
-    packing: Packing,
+    packing: Compression,
     from: impl Read + 'static,
     to: &mut File,
     advance: impl Fn(u64) -> io::Result<()>,
 ) -> io::Result<Hashers> {
     let mut reader = reader(packing, from)?;
-    let (mut hashers, mut piece) = (Hashers::default(), vec![0; PIECE_BYTES]);
+    let (mut hashers, mut chunk) = (Hashers::default(), vec![0; CHUNK_BYTES]);
     loop {
-        let count = match reader.read(&mut piece) {
+        let count = match reader.read(&mut chunk) {
             Ok(0) => break,
             Ok(count) => count,
             Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
             Err(error) => return Err(error),
         };
-        let piece = &piece[..count];
-        hashers.update(piece);
-        if piece.iter().all(|byte| *byte == 0) {
+        let chunk = &chunk[..count];
+        hashers.update(chunk);
+        if chunk.iter().all(|byte| *byte == 0) {
             to.seek(SeekFrom::Start(hashers.size_bytes))?;
         } else {
-            to.write_all(piece)?;
+            to.write_all(chunk)?;
         }
         advance(count as u64)?;
     }
@@ -84,13 +84,13 @@ mod tests {
         };
         let zstd = zstd::encode_all(disk.as_slice(), 1).unwrap();
         let table = [
-            (Packing::Gzip, gzip.clone(), true),
-            (Packing::Xz, xz.clone(), true),
-            (Packing::Zstd, zstd.clone(), true),
-            (Packing::Gzip, gzip[..gzip.len() - 9].to_vec(), false),
-            (Packing::Xz, xz[..xz.len() - 9].to_vec(), false),
-            (Packing::Zstd, zstd[..zstd.len() - 9].to_vec(), false),
-            (Packing::Xz, gzip, false),
+            (Compression::Gzip, gzip.clone(), true),
+            (Compression::Xz, xz.clone(), true),
+            (Compression::Zstd, zstd.clone(), true),
+            (Compression::Gzip, gzip[..gzip.len() - 9].to_vec(), false),
+            (Compression::Xz, xz[..xz.len() - 9].to_vec(), false),
+            (Compression::Zstd, zstd[..zstd.len() - 9].to_vec(), false),
+            (Compression::Xz, gzip, false),
         ];
         for (packing, packed, good) in table {
             let (mut from, mut to) = (tempfile::tempfile().unwrap(), tempfile::tempfile().unwrap());
@@ -107,8 +107,8 @@ mod tests {
             let from = tempfile::tempfile().unwrap();
             (&from).write_all(&packed).unwrap();
             (&from).rewind().unwrap();
-            let given_up = unpack(packing, from, &mut to, |_| Err(io::Error::other("enough")));
-            assert!(given_up.is_err(), "{packing:?}");
+            let cancelled = unpack(packing, from, &mut to, |_| Err(io::Error::other("enough")));
+            assert!(cancelled.is_err(), "{packing:?}");
         }
     }
 }

@@ -6,7 +6,7 @@ use anyhow::{Context, Result};
 
 use crate::{
     exit::Exit,
-    manifest::{Mistake, beginnings},
+    manifest::{LineError, document_starts},
     text::decode,
 };
 
@@ -26,8 +26,8 @@ pub(super) fn read_and_check(path: &Path) -> Result<Vec<u8>> {
     match check(&data) {
         Ok(None) => {}
         Ok(Some(warning)) => eprintln!("warning: {}: {warning}", path.display()),
-        Err(mistake) => {
-            let text = format!("{}, {mistake}", path.display());
+        Err(error) => {
+            let text = format!("{}, {error}", path.display());
             return Err(Exit::Usage(text).into());
         }
     }
@@ -38,34 +38,34 @@ pub(super) fn read_and_check(path: &Path) -> Result<Vec<u8>> {
 ///
 /// # Errors
 /// If the data begins with `#cloud-config` but is not a single valid YAML document.
-pub(crate) fn check(data: &[u8]) -> Result<Option<String>, Mistake> {
+pub(crate) fn check(data: &[u8]) -> Result<Option<String>, LineError> {
     if data.starts_with(b"\x1f\x8b") {
-        return Ok(packed(data));
+        return Ok(check_gzip(data));
     }
     let Ok(text) = std::str::from_utf8(data) else {
         return Ok(Some("cloud-init ignores it: it is neither text nor packed by gzip".to_owned()));
     };
-    let warning = beginning(text);
+    let warning = check_prefix(text);
     if text.split_whitespace().next() == Some("#cloud-config")
-        && let Some(line) = beginnings(text)?.get(1)
+        && let Some(line) = document_starts(text)?.get(1)
     {
         let text = "a second document begins here, but cloud-init reads only one; merge them";
-        return Err(Mistake { line: *line, text: text.to_owned() });
+        return Err(LineError { line: *line, text: text.to_owned() });
     }
     Ok(warning)
 }
 
-fn packed(data: &[u8]) -> Option<String> {
+fn check_gzip(data: &[u8]) -> Option<String> {
     /// Only the start is checked.
     const BYTES: u64 = 4096;
     let mut text = Vec::new();
     match flate2::read::MultiGzDecoder::new(data).take(BYTES).read_to_end(&mut text) {
-        Ok(_) => beginning(&String::from_utf8_lossy(&text)),
+        Ok(_) => check_prefix(&String::from_utf8_lossy(&text)),
         Err(error) => Some(format!("it cannot be unpacked ({error}); pack it again")),
     }
 }
 
-fn beginning(text: &str) -> Option<String> {
+fn check_prefix(text: &str) -> Option<String> {
     let is_mime = || {
         let start: Vec<u8> = text.bytes().take(4096).collect();
         String::from_utf8_lossy(&start).to_lowercase().contains("mime-version:")
@@ -121,7 +121,7 @@ mod tests {
         for (data, word) in table {
             let found = match check(data) {
                 Ok(warning) => warning.unwrap_or_default(),
-                Err(mistake) => mistake.to_string(),
+                Err(error) => error.to_string(),
             };
             let text = String::from_utf8_lossy(data);
             assert!(found.contains(word) && found.is_empty() == word.is_empty(), "{text}: {found}");

@@ -52,12 +52,12 @@ pub(super) fn check_texts(state: &State, spec: &VmSpec, violations: &mut Vec<Vio
         let message = "is the same as spec.placement.near, and no VM can satisfy both; remove one";
         violations.push(Violation::new("spec.placement.apart_from", message));
     }
-    if rules.domain.is_some() && !rules.has_neighbours() {
+    if rules.domain.is_some() && !rules.has_affinity() {
         let message =
             "has an effect only with near or apart_from; add one of them, or remove domain";
         violations.push(Violation::new("spec.placement.domain", message));
     }
-    let wrong = match (spec.failover, &spec.host, &spec.pool) {
+    let problem = match (spec.failover, &spec.host, &spec.pool) {
         (Failover::Stay, ..) => None,
         (Failover::Rebuild | Failover::Restart, Some(_), _) => {
             Some("a VM that is pinned to a host cannot fail over to another; use stay")
@@ -70,15 +70,15 @@ pub(super) fn check_texts(state: &State, spec: &VmSpec, violations: &mut Vec<Vio
         ),
         (Failover::Rebuild, None, None) | (Failover::Restart, None, Some(_)) => None,
     };
-    if let Some(message) = wrong {
+    if let Some(message) = problem {
         violations.push(Violation::new("spec.failover", message));
     }
     check_rent(spec, violations);
     if spec.cmdline.chars().any(char::is_control) {
         violations.push(Violation::new("spec.cmdline", "contains a control character; remove it"));
     }
-    let named = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'-' | b'_' | b'.');
-    if spec.cpu.len() > limit::CPU_BYTES_MAX || !spec.cpu.bytes().all(named) {
+    let is_valid_byte = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'-' | b'_' | b'.');
+    if spec.cpu.len() > limit::CPU_BYTES_MAX || !spec.cpu.bytes().all(is_valid_byte) {
         let message = "is not a CPU model; use x86-64-v2, x86-64-v3, host, or a model that `host get -o json` lists";
         violations.push(Violation::new("spec.cpu", message));
     }
@@ -101,12 +101,12 @@ fn check_rent(spec: &VmSpec, violations: &mut Vec<Violation>) {
     let texts =
         [("region", &rent.region), ("zone", &rent.zone), ("machine", &rent.machine)].into_iter();
     for (field, text) in texts.filter_map(|(field, text)| Some((field, text.as_ref()?))) {
-        if text.is_empty() || text.len() > limit::PLACE_BYTES_MAX {
-            let message = format!("must have 1 to {} bytes", limit::PLACE_BYTES_MAX);
+        if text.is_empty() || text.len() > limit::EXTERNAL_NAME_BYTES_MAX {
+            let message = format!("must have 1 to {} bytes", limit::EXTERNAL_NAME_BYTES_MAX);
             violations.push(Violation::new(format!("spec.rent.{field}"), message));
         }
     }
-    let bound = [
+    let own_host_features = [
         (spec.pool.is_some(), "disks in a pool"),
         (spec.host.is_some(), "a pinned host"),
         (!spec.disks.is_empty(), "further disks"),
@@ -118,7 +118,7 @@ fn check_rent(spec: &VmSpec, violations: &mut Vec<Violation>) {
         (!spec.network_config.is_empty(), "a network configuration"),
         (spec.nics.iter().any(|nic| nic.network != Network::Nat), "a bridge"),
     ];
-    if let Some((_, what)) = bound.iter().find(|(is_so, _)| *is_so) {
+    if let Some((_, what)) = own_host_features.iter().find(|(is_used, _)| *is_used) {
         let message = format!("a VM with {what} cannot be rented; leave out one of them");
         violations.push(Violation::new("spec.rent", message));
     }

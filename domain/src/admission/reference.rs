@@ -17,11 +17,11 @@ pub(super) fn check(
     spec: &VmSpec,
     old: Option<&VmSpec>,
 ) -> Vec<Violation> {
-    let known = |new: &Reference<'_>| {
+    let is_unchanged = |new: &Reference<'_>| {
         old.is_some_and(|old| old.references().any(|(_, reference)| reference == *new))
     };
-    let new = spec.references().filter(|(_, reference)| !known(reference));
-    let wrong = new.filter_map(|(field, reference)| {
+    let new = spec.references().filter(|(_, reference)| !is_unchanged(reference));
+    let violations = new.filter_map(|(field, reference)| {
         let message = match (reference, offers) {
             (Reference::Image(name), _) if state.image_in(project, name).is_none() => {
                 format!("there is no image {name}; create it with `novacron image create`")
@@ -68,7 +68,7 @@ pub(super) fn check(
         };
         Some(Violation::new(field, message))
     });
-    wrong.collect()
+    violations.collect()
 }
 
 /// Whether the spec wants a spot machine from a provider that has none. False until the provider's prices have been

@@ -49,16 +49,20 @@ pub enum AlertCommand {
         /// The `notify` operation.
         operation: OperationId,
         /// The receivers that were notified, or why one was not.
-        answer: Result<String, String>,
+        #[serde(rename = "answer")]
+        result: Result<String, String>,
         /// The state of each alert at the time it was sent.
-        told: Vec<(AlertKey, AlertState)>,
+        #[serde(rename = "told")]
+        sent: Vec<(AlertKey, AlertState)>,
     },
     /// Reports the number of unreachable voters and the failure tolerance. Only the leader proposes it.
     Voters {
         /// The number of unreachable voters.
-        silent: u32,
+        #[serde(rename = "silent")]
+        unreachable: u32,
         /// See the signal [`Signal::LosableVoters`](super::Signal::LosableVoters).
-        losable: u32,
+        #[serde(rename = "losable")]
+        failure_tolerance: u32,
         /// See [`Voters::needed`](super::Voters::needed).
         #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
         needed: BTreeSet<NodeId>,

@@ -1,6 +1,6 @@
 //! Handlers of the alert commands.
 
-use super::{Alert, AlertCommand, AlertKey, AlertState, Voters, notice, rule, silence};
+use super::{Alert, AlertCommand, AlertKey, AlertState, VoterHealth, notification, rule, silence};
 use crate::{
     Draft,
     rejected::{Reason, Rejected},
@@ -14,12 +14,12 @@ pub(super) fn decide(draft: &mut Draft, command: AlertCommand) -> Result<(), Rej
         AlertCommand::Acknowledge { alert } => acknowledge(draft, &alert),
         AlertCommand::SetSilence(silence) => silence::set(draft, *silence),
         AlertCommand::DeleteSilence { silence } => silence::delete(draft, silence),
-        AlertCommand::Notify { operation, alerts } => notice::begin(draft, operation, alerts),
-        AlertCommand::Notified { operation, answer, told } => {
-            notice::note(draft, operation, answer, &told)
+        AlertCommand::Notify { operation, alerts } => notification::begin(draft, operation, alerts),
+        AlertCommand::Notified { operation, result, sent } => {
+            notification::record_result(draft, operation, result, &sent)
         }
-        AlertCommand::Voters { silent, losable, needed } => {
-            draft.note_voters(Voters { silent, losable, needed });
+        AlertCommand::Voters { unreachable, failure_tolerance, needed } => {
+            draft.set_voter_health(VoterHealth { unreachable, failure_tolerance, needed });
             Ok(())
         }
     }

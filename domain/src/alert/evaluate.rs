@@ -4,7 +4,9 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
-use super::{Alert, AlertKey, AlertState, Rule, Silence, Subject, Test, Told, signal};
+use super::{
+    Alert, AlertKey, AlertState, NotifiedState, Rule, RuleCondition, Silence, Subject, signal,
+};
 use crate::{Draft, Feature, Revision, State, limit, name::Name};
 
 /// Recent samples of a signal, oldest first: lease time in milliseconds, and value.
@@ -14,9 +16,9 @@ pub struct Trend(Vec<(u64, i64)>);
 impl Trend {
     /// Drops samples older than `within_ms` and adds `value`. Samples are at least a twelfth of `within_ms` apart.
     fn with(mut self, now_ms: u64, value: i64, within_ms: u64) -> Trend {
-        const PARTS: u64 = 12;
+        const SAMPLES: u64 = 12;
         self.0.retain(|(at_ms, _)| at_ms + within_ms >= now_ms);
-        if self.0.last().is_none_or(|(at_ms, _)| at_ms + within_ms / PARTS <= now_ms) {
+        if self.0.last().is_none_or(|(at_ms, _)| at_ms + within_ms / SAMPLES <= now_ms) {
             self.0.push((now_ms, value));
         }
         self
@@ -24,94 +26,102 @@ impl Trend {
 
     /// Returns `value` minus the lowest sample.
     fn rise(&self, value: i64) -> i64 {
-        let least = self.0.iter().map(|(_, value)| *value).min();
-        least.map_or(0, |least| value.saturating_sub(least))
+        let min = self.0.iter().map(|(_, value)| *value).min();
+        min.map_or(0, |min| value.saturating_sub(min))
     }
 }
 
 /// Evaluates all rules, if an evaluation is due.
 pub(crate) fn evaluate(draft: &mut Draft) {
     let now_ms = draft.state().now_ms;
-    if now_ms < draft.state().alerts_look_ms {
+    if now_ms < draft.state().next_alert_evaluation_ms {
         return;
     }
-    draft.look_at_alerts(now_ms + limit::ALERTS_LOOK_MS);
+    draft.schedule_alert_evaluation(now_ms + limit::ALERT_EVALUATION_INTERVAL_MS);
     let rules: Vec<_> = draft.state().alert_rules.values().cloned().collect();
     for rule in rules {
-        apply(draft, &rule);
+        evaluate_rule(draft, &rule);
     }
     sweep(draft);
 }
 
-fn apply(draft: &mut Draft, rule: &Rule) {
-    let found = signal::find(draft.state(), rule, draft.wall_ms());
-    let mut holds: BTreeMap<Subject, Option<i64>> = BTreeMap::new();
-    if rule.test == Test::Absent {
+fn evaluate_rule(draft: &mut Draft, rule: &Rule) {
+    let found = signal::sample(draft.state(), rule, draft.wall_ms());
+    let mut matching: BTreeMap<Subject, Option<i64>> = BTreeMap::new();
+    if rule.test == RuleCondition::Absent {
         if found.is_empty() {
-            holds.insert(Subject::Cluster, None);
+            matching.insert(Subject::Cluster, None);
         }
     } else {
         let mut trends = BTreeMap::new();
-        for (of, value) in found {
-            if is_so(draft.state(), rule, of, value, &mut trends) {
-                holds.insert(of, Some(value));
+        for (subject, value) in found {
+            if meets_condition(draft.state(), rule, subject, value, &mut trends) {
+                matching.insert(subject, Some(value));
             }
         }
         draft.set_trends(&rule.name, trends);
     }
-    let over: Vec<Alert> = draft
+    let stale: Vec<Alert> = draft
         .state()
         .alerts_of(&rule.name)
-        .filter(|alert| !holds.contains_key(&alert.of) && alert.state != AlertState::Resolved)
+        .filter(|alert| {
+            !matching.contains_key(&alert.subject) && alert.state != AlertState::Resolved
+        })
         .cloned()
         .collect();
-    for alert in over {
-        end(draft, alert);
+    for alert in stale {
+        resolve(draft, alert);
     }
-    let mut count = make_room(draft, rule, &holds);
-    for (of, value) in holds {
-        count += usize::from(hold(draft, rule, of, value, count));
+    let mut count = evict_resolved(draft, rule, &matching);
+    for (subject, value) in matching {
+        count += usize::from(create_or_advance(draft, rule, subject, value, count));
     }
 }
 
 /// Deletes the rule's resolved alerts that need no notification, if new alerts would exceed its limit. Returns the
 /// number of alerts that the rule has afterwards.
-fn make_room(draft: &mut Draft, rule: &Rule, holds: &BTreeMap<Subject, Option<i64>>) -> usize {
+fn evict_resolved(
+    draft: &mut Draft,
+    rule: &Rule,
+    matching: &BTreeMap<Subject, Option<i64>>,
+) -> usize {
     let state = draft.state();
     let count = state.alerts_of(&rule.name).count();
-    let is_new = |of: &&Subject| !state.alerts.contains_key(&(rule.name.clone(), **of));
-    let new = holds.keys().filter(is_new).count();
+    let is_new = |subject: &&Subject| !state.alerts.contains_key(&(rule.name.clone(), **subject));
+    let new = matching.keys().filter(is_new).count();
     if !state.has(Feature::AlertEviction) || count + new <= limit::ALERTS_OF_RULE_MAX {
         return count;
     }
-    let is_over = |alert: &&Alert| {
+    let is_evictable = |alert: &&Alert| {
         alert.state == AlertState::Resolved
-            && alert.told == Told::Nothing
-            && alert.notice.is_none()
-            && !holds.contains_key(&alert.of)
+            && alert.notified == NotifiedState::Nothing
+            && alert.notification.is_none()
+            && !matching.contains_key(&alert.subject)
     };
-    let over: Vec<_> = state.alerts_of(&rule.name).filter(is_over).map(|it| it.of).collect();
-    let left = count - over.len();
-    over.into_iter().for_each(|of| draft.delete::<Alert>((rule.name.clone(), of)));
-    left
+    let stale: Vec<_> =
+        state.alerts_of(&rule.name).filter(is_evictable).map(|it| it.subject).collect();
+    let remaining = count - stale.len();
+    stale.into_iter().for_each(|subject| draft.delete::<Alert>((rule.name.clone(), subject)));
+    remaining
 }
 
-fn is_so(
+fn meets_condition(
     state: &State,
     rule: &Rule,
-    of: Subject,
+    subject: Subject,
     value: i64,
     trends: &mut BTreeMap<Subject, Trend>,
 ) -> bool {
     match rule.test {
-        Test::Above(most) => value > most,
-        Test::Below(least) => value < least,
-        Test::Absent => false,
-        Test::Rises { by, within_ms } => {
-            let before = state.trends.get(&(rule.name.clone(), of)).cloned().unwrap_or_default();
+        RuleCondition::Above(max) => value > max,
+        RuleCondition::Below(min) => value < min,
+        RuleCondition::Absent => false,
+        RuleCondition::Rises { by, within_ms } => {
+            let before =
+                state.trends.get(&(rule.name.clone(), subject)).cloned().unwrap_or_default();
             let trend = before.with(state.now_ms, value, within_ms);
             let rises = trend.rise(value) >= by;
-            trends.insert(of, trend);
+            trends.insert(subject, trend);
             rises
         }
     }
@@ -119,13 +129,20 @@ fn is_so(
 
 /// Creates or advances the alert of a subject that meets the rule's condition. `count` is the rule's number of alerts.
 /// Returns whether an alert was created.
-fn hold(draft: &mut Draft, rule: &Rule, of: Subject, value: Option<i64>, count: usize) -> bool {
+fn create_or_advance(
+    draft: &mut Draft,
+    rule: &Rule,
+    subject: Subject,
+    value: Option<i64>,
+    count: usize,
+) -> bool {
     let (now_ms, wall_ms) = (draft.state().now_ms, draft.wall_ms());
-    let known = draft.state().alerts.get(&(rule.name.clone(), of)).map(|it| Alert::clone(it));
-    let is_new = known.is_none();
+    let existing =
+        draft.state().alerts.get(&(rule.name.clone(), subject)).map(|it| Alert::clone(it));
+    let is_new = existing.is_none();
     let full =
         count >= limit::ALERTS_OF_RULE_MAX || draft.state().alerts.len() >= limit::ALERTS_MAX;
-    let alert = match known {
+    let alert = match existing {
         Some(alert) if alert.state != AlertState::Resolved => alert,
         // The condition holds again.
         Some(alert) => Alert {
@@ -141,7 +158,7 @@ fn hold(draft: &mut Draft, rule: &Rule, of: Subject, value: Option<i64>, count: 
         None if full => return false,
         None => Alert {
             rule: rule.name.clone(),
-            of,
+            subject,
             project: None,
             name: String::new(),
             state: AlertState::Pending,
@@ -152,18 +169,18 @@ fn hold(draft: &mut Draft, rule: &Rule, of: Subject, value: Option<i64>, count: 
             fired_wall_ms: 0,
             resolved_wall_ms: 0,
             acknowledged: None,
-            told: Told::Nothing,
-            notice: None,
-            untold_until_ms: 0,
+            notified: NotifiedState::Nothing,
+            notification: None,
+            notify_not_before_ms: 0,
             revision: Revision::ZERO,
         },
     };
-    let (project, name) = match (is_new, of, rule.test) {
+    let (project, name) = match (is_new, subject, rule.test) {
         (false, ..) => (alert.project.clone(), alert.name.clone()),
-        (true, Subject::Cluster, Test::Absent) => {
-            (rule.project.clone(), signal::named(draft.state(), of).1)
+        (true, Subject::Cluster, RuleCondition::Absent) => {
+            (rule.project.clone(), signal::project_and_name(draft.state(), subject).1)
         }
-        (true, ..) => signal::named(draft.state(), of),
+        (true, ..) => signal::project_and_name(draft.state(), subject),
     };
     let alert = Alert { project, name, ..alert };
     let begins = alert.since_ms == now_ms;
@@ -179,10 +196,10 @@ fn hold(draft: &mut Draft, rule: &Rule, of: Subject, value: Option<i64>, count: 
 }
 
 /// Resolves an alert. A pending alert that no receiver can know of is deleted instead.
-pub(super) fn end(draft: &mut Draft, alert: Alert) {
-    let unheard = alert.told == Told::Nothing && alert.notice.is_none();
-    if alert.state == AlertState::Pending && unheard {
-        return draft.delete::<Alert>((alert.rule, alert.of));
+pub(super) fn resolve(draft: &mut Draft, alert: Alert) {
+    let never_notified = alert.notified == NotifiedState::Nothing && alert.notification.is_none();
+    if alert.state == AlertState::Pending && never_notified {
+        return draft.delete::<Alert>((alert.rule, alert.subject));
     }
     let (since_ms, resolved_wall_ms) = (draft.state().now_ms, draft.wall_ms());
     draft.put(Alert { state: AlertState::Resolved, since_ms, resolved_wall_ms, ..alert });
@@ -194,8 +211,8 @@ pub(crate) fn forget_project(draft: &mut Draft, project: &Name) {
     if !draft.state().has(Feature::Tenants) {
         return;
     }
-    let is_its = |alert: &&Arc<Alert>| alert.project.as_ref() == Some(project);
-    let alerts: Vec<_> = draft.state().alerts.values().filter(is_its).cloned().collect();
+    let in_project = |alert: &&Arc<Alert>| alert.project.as_ref() == Some(project);
+    let alerts: Vec<_> = draft.state().alerts.values().filter(in_project).cloned().collect();
     for alert in alerts {
         draft.put(Alert { project: None, ..Alert::clone(&alert) });
     }
@@ -204,11 +221,11 @@ pub(crate) fn forget_project(draft: &mut Draft, project: &Name) {
 /// Deletes old resolved alerts and expired silences.
 fn sweep(draft: &mut Draft) {
     let (state, wall_ms) = (draft.state(), draft.wall_ms());
-    let over = state.alerts.iter().filter(|(_, alert)| alert.is_over(state.now_ms));
-    let over: Vec<AlertKey> = over.map(|(key, _)| key.clone()).collect();
+    let stale = state.alerts.iter().filter(|(_, alert)| alert.is_expired(state.now_ms));
+    let stale: Vec<AlertKey> = stale.map(|(key, _)| key.clone()).collect();
     let ended = state.silences.values().filter(|silence| silence.until_wall_ms <= wall_ms);
     let ended: Vec<Name> = ended.map(|silence| silence.name.clone()).collect();
-    over.into_iter().for_each(|key| draft.delete::<Alert>(key));
+    stale.into_iter().for_each(|key| draft.delete::<Alert>(key));
     ended.into_iter().for_each(|name| draft.delete::<Silence>(name));
 }
 
@@ -222,11 +239,11 @@ mod tests {
 
     #[test]
     fn resolved_alerts_are_evicted_for_new_ones() {
-        const MOST: u64 = limit::ALERTS_OF_RULE_MAX as u64;
+        const MAX: u64 = limit::ALERTS_OF_RULE_MAX as u64;
         let rule = Rule {
             name: Name::default_project(),
             signal: Signal::DiskUsedPercent,
-            test: Test::Above(80),
+            test: RuleCondition::Above(80),
             for_ms: 0,
             project: None,
             labels: Default::default(),
@@ -234,9 +251,9 @@ mod tests {
             summary: String::new(),
             revision: Revision::ZERO,
         };
-        let over = |node: u64, told: Told| Alert {
+        let stale = |node: u64, notified: NotifiedState| Alert {
             rule: rule.name.clone(),
-            of: Subject::Node(node),
+            subject: Subject::Node(node),
             project: None,
             name: String::new(),
             state: AlertState::Resolved,
@@ -247,25 +264,25 @@ mod tests {
             fired_wall_ms: 0,
             resolved_wall_ms: 0,
             acknowledged: None,
-            told,
-            notice: None,
-            untold_until_ms: 0,
+            notified,
+            notification: None,
+            notify_not_before_ms: 0,
             revision: Revision::ZERO,
         };
         // Alert 1 stays because its resolution has not been sent yet, and alert 2 because its condition holds again.
-        for (protocol_version, new, left) in [
-            (5, MOST + 1, 2),
+        for (protocol_version, new, remaining) in [
+            (5, MAX + 1, 2),
             (5, 2, limit::ALERTS_OF_RULE_MAX),
-            (4, MOST + 1, limit::ALERTS_OF_RULE_MAX),
+            (4, MAX + 1, limit::ALERTS_OF_RULE_MAX),
         ] {
             let state = State { protocol_version, ..State::default() };
             let mut draft = Draft::new(state, Principal::Founder, 0);
-            draft.put(over(1, Told::Firing));
-            (2..=MOST).for_each(|node| draft.put(over(node, Told::Nothing)));
-            let holds = [2, new].map(|node| (Subject::Node(node), None)).into();
-            let found = make_room(&mut draft, &rule, &holds);
-            assert_eq!(found, left, "protocol {protocol_version}, node {new}");
-            assert_eq!(draft.state().alerts_of(&rule.name).count(), left);
+            draft.put(stale(1, NotifiedState::Firing));
+            (2..=MAX).for_each(|node| draft.put(stale(node, NotifiedState::Nothing)));
+            let matching = [2, new].map(|node| (Subject::Node(node), None)).into();
+            let found = evict_resolved(&mut draft, &rule, &matching);
+            assert_eq!(found, remaining, "protocol {protocol_version}, node {new}");
+            assert_eq!(draft.state().alerts_of(&rule.name).count(), remaining);
         }
     }
 }

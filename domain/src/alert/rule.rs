@@ -24,7 +24,7 @@ pub struct Rule {
     /// The signal that the rule evaluates.
     pub signal: Signal,
     /// The condition that raises an alert.
-    pub test: Test,
+    pub test: RuleCondition,
     /// How long the condition must hold before the alert fires, milliseconds of lease time.
     pub for_ms: u64,
     /// Selects the VMs of this project. `None`: all projects.
@@ -44,7 +44,7 @@ pub struct Rule {
 /// A condition on the value of a signal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Test {
+pub enum RuleCondition {
     /// The value is greater than this.
     Above(i64),
     /// The value is less than this.
@@ -93,7 +93,7 @@ impl Resource for Rule {
         let labels = self.labels.iter().map(|(label, value)| label.as_str().len() + value.len());
         self.summary.len() + labels.sum::<usize>()
     }
-    fn why_kept(&self, project: &Name, _: usize) -> String {
+    fn deletion_refusal(&self, project: &Name, _: usize) -> String {
         format!("alert rule {} applies to project {project}; delete the rule first", self.name)
     }
 }
@@ -101,6 +101,7 @@ impl Resource for Rule {
 impl Rule {
     /// Returns the rules of a new cluster that starts with this protocol version.
     pub(crate) fn defaults(protocol: u32) -> impl Iterator<Item = Rule> {
+        use RuleCondition::{Above, Below, Rises};
         use Severity::{Critical, Warning};
         use Signal::{
             CanaryFailures, CertificateDays, ClockSkewMs, DiskUsedPercent, EmergencyAccess,
@@ -108,7 +109,6 @@ impl Rule {
             ProviderRefused, QueueAgeS, SilentVoters, StuckOperations, SyncMs, VmDown,
             ZoneUnattended,
         };
-        use Test::{Above, Below, Rises};
         const MINUTE: u64 = 60_000;
         const HOUR: u64 = 60 * MINUTE;
         [
@@ -273,15 +273,15 @@ pub(super) fn set(draft: &mut Draft, rule: Rule) -> Result<(), Rejected> {
     }
     check(&rule)?;
     if !state.alert_rules.contains_key(&rule.name) {
-        draft.room_for("alert rules", state.alert_rules.len(), limit::ALERT_RULES_MAX)?;
+        draft.ensure_below_limit("alert rules", state.alert_rules.len(), limit::ALERT_RULES_MAX)?;
     }
     let same = |old: &Rule| {
         (old.signal, old.test, &old.project, &old.labels)
             == (rule.signal, rule.test, &rule.project, &rule.labels)
     };
-    let looks_at_the_same = state.alert_rules.get(&rule.name).is_some_and(|old| same(old));
+    let same_query = state.alert_rules.get(&rule.name).is_some_and(|old| same(old));
     draft.reply_object(Rule::KIND, &rule.name);
-    if !looks_at_the_same {
+    if !same_query {
         draft.set_trends(&rule.name, BTreeMap::new());
     }
     draft.put(rule);
@@ -295,10 +295,10 @@ fn check(rule: &Rule) -> Result<(), Rejected> {
         refuse("rule.for_ms", format!("must be 0 to {}", limit::ALERT_FOR_MS_MAX));
     }
     let signal = rule.signal.definition();
-    if let Test::Rises { by, within_ms } = rule.test {
-        let (least, most) = (limit::ALERT_WITHIN_MS_MIN, limit::ALERT_WITHIN_MS_MAX);
-        if !(least..=most).contains(&within_ms) {
-            refuse("rule.within_ms", format!("must be {least} to {most}"));
+    if let RuleCondition::Rises { by, within_ms } = rule.test {
+        let (min, max) = (limit::ALERT_WITHIN_MS_MIN, limit::ALERT_WITHIN_MS_MAX);
+        if !(min..=max).contains(&within_ms) {
+            refuse("rule.within_ms", format!("must be {min} to {max}"));
         }
         if by <= 0 {
             refuse("rule.value", "must be at least 1, the rise that triggers the alert".to_owned());
@@ -307,7 +307,7 @@ fn check(rule: &Rule) -> Result<(), Rejected> {
             refuse("rule.test", format!("{} is either 0 or 1; use above or below", signal.name));
         }
     }
-    if rule.project.is_some() && !signal.is_of_vms {
+    if rule.project.is_some() && !signal.applies_to_vms {
         refuse(
             "rule.project",
             format!("{} does not apply to VMs; leave the project out", signal.name),
@@ -326,11 +326,11 @@ fn check(rule: &Rule) -> Result<(), Rejected> {
         );
     }
     for (label, value) in &rule.labels {
-        let most = limit::LABEL_VALUE_BYTES_MAX;
-        if value.len() > most {
+        let max = limit::LABEL_VALUE_BYTES_MAX;
+        if value.len() > max {
             refuse(
                 &format!("rule.labels.{label}"),
-                format!("has {} bytes; at most {most} are allowed", value.len()),
+                format!("has {} bytes; at most {max} are allowed", value.len()),
             );
         }
     }
@@ -354,7 +354,7 @@ pub(super) fn delete(draft: &mut Draft, name: Name) -> Result<(), Rejected> {
     let alerts: Vec<Alert> = draft.state().alerts_of(&name).map(Alert::clone).collect();
     for alert in alerts {
         match alert.state {
-            AlertState::Pending | AlertState::Firing => super::evaluate::end(draft, alert),
+            AlertState::Pending | AlertState::Firing => super::evaluate::resolve(draft, alert),
             AlertState::Resolved => {}
         }
     }
@@ -368,8 +368,8 @@ impl State {
     /// The alerts of a rule.
     pub fn alerts_of(&self, rule: &Name) -> impl Iterator<Item = &Alert> {
         let from = (rule.clone(), super::Subject::Cluster);
-        let of = rule.clone();
-        let range = self.alerts.range(from..).take_while(move |((rule, _), _)| *rule == of);
+        let name = rule.clone();
+        let range = self.alerts.range(from..).take_while(move |((rule, _), _)| *rule == name);
         range.map(|(_, alert)| &**alert)
     }
 }

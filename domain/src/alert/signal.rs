@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::{Rule, Subject};
 use crate::{
     Feature, State,
-    host::{Host, Room, Schedule},
+    host::{FileSystemUsage, Host, Schedule},
     label::has_all,
     name::Name,
     node::Condition,
@@ -67,113 +67,136 @@ pub struct Definition {
     /// The name in the API and the CLI; its last word is the unit, where there is one.
     pub name: &'static str,
     /// The kind of subject, such as `host`.
-    pub of: &'static str,
+    pub subject_kind: &'static str,
     /// The description for users.
     pub meaning: &'static str,
     /// Whether rules may name a project.
-    pub is_of_vms: bool,
+    pub applies_to_vms: bool,
     /// Whether rules may name labels.
     pub has_labels: bool,
     /// Whether it is an amount that may rise.
     pub can_rise: bool,
 }
 
-const fn of_vms(name: &'static str, meaning: &'static str) -> Definition {
-    Definition { name, of: "VM", meaning, is_of_vms: true, has_labels: true, can_rise: false }
+const fn vm_signal(name: &'static str, meaning: &'static str) -> Definition {
+    Definition {
+        name,
+        subject_kind: "VM",
+        meaning,
+        applies_to_vms: true,
+        has_labels: true,
+        can_rise: false,
+    }
 }
 
 /// Defines a signal whose value is 0 or 1.
-const fn fact(name: &'static str, of: &'static str, meaning: &'static str) -> Definition {
-    Definition { can_rise: false, ..amount(name, of, meaning) }
+const fn boolean(
+    name: &'static str,
+    subject_kind: &'static str,
+    meaning: &'static str,
+) -> Definition {
+    Definition { can_rise: false, ..gauge(name, subject_kind, meaning) }
 }
 
-const fn amount(name: &'static str, of: &'static str, meaning: &'static str) -> Definition {
-    Definition { name, of, meaning, is_of_vms: false, has_labels: false, can_rise: true }
+const fn gauge(
+    name: &'static str,
+    subject_kind: &'static str,
+    meaning: &'static str,
+) -> Definition {
+    Definition {
+        name,
+        subject_kind,
+        meaning,
+        applies_to_vms: false,
+        has_labels: false,
+        can_rise: true,
+    }
 }
 
 /// A subject and the signal's value for it.
-pub(super) type Found = (Subject, i64);
+pub(super) type Sample = (Subject, i64);
 
 impl Signal {
     /// Returns the signal's name, description and properties.
     #[must_use]
     pub const fn definition(self) -> Definition {
         match self {
-            Signal::VmDown => {
-                of_vms("vm-down", "1 for a VM that should be running but is not, 0 for one that is")
-            }
+            Signal::VmDown => vm_signal(
+                "vm-down",
+                "1 for a VM that should be running but is not, 0 for one that is",
+            ),
             Signal::VmRunning => {
-                of_vms("vm-running", "1 for a VM whose guest is running, 0 for any other")
+                vm_signal("vm-running", "1 for a VM whose guest is running, 0 for any other")
             }
             Signal::HostUp => Definition {
                 name: "host-up",
-                of: "host",
+                subject_kind: "host",
                 meaning: "1 for a host of your own that holds its lease, 0 for one that is lost",
-                is_of_vms: false,
+                applies_to_vms: false,
                 has_labels: true,
                 can_rise: false,
             },
             Signal::SilentVoters => {
-                amount("silent-voters", "cluster", "number of voters that the leader cannot reach")
+                gauge("silent-voters", "cluster", "number of voters that the leader cannot reach")
             }
-            Signal::LosableVoters => amount(
+            Signal::LosableVoters => gauge(
                 "losable-voters",
                 "cluster",
                 "how many more voters can fail before the quorum is lost; only in clusters of three nodes or more",
             ),
             Signal::StuckOperations => {
-                amount("stuck-operations", "cluster", "number of operations that are stuck")
+                gauge("stuck-operations", "cluster", "number of operations that are stuck")
             }
-            Signal::QueueAgeS => amount(
+            Signal::QueueAgeS => gauge(
                 "queue-age-s",
                 "queue",
                 "how long the next operation of the queue has been waiting for a worker, in seconds",
             ),
             Signal::DiskUsedPercent => {
-                amount("disk-used-percent", "node", "usage of the node's data disk, in percent")
+                gauge("disk-used-percent", "node", "usage of the node's data disk, in percent")
             }
-            Signal::SyncMs => amount(
+            Signal::SyncMs => gauge(
                 "sync-ms",
                 "node",
                 "the slowest sync of the node's log in the last 30 s, in milliseconds",
             ),
             Signal::CertificateDays => {
-                amount("certificate-days", "node", "days until the node's certificate expires")
+                gauge("certificate-days", "node", "days until the node's certificate expires")
             }
-            Signal::ClockSkewMs => amount(
+            Signal::ClockSkewMs => gauge(
                 "clock-skew-ms",
                 "node",
                 "how far the node's clock differs from the leader's, in milliseconds",
             ),
-            Signal::CanaryFailures => amount(
+            Signal::CanaryFailures => gauge(
                 "canary-failures",
                 "host",
                 "number of consecutive canaries that have failed on the host",
             ),
-            Signal::ProviderRefused => fact(
+            Signal::ProviderRefused => boolean(
                 "provider-refused",
                 "provider",
                 "1 for a provider that refuses its credentials, else 0",
             ),
-            Signal::ProviderOnHold => fact(
+            Signal::ProviderOnHold => boolean(
                 "provider-on-hold",
                 "provider",
                 "1 for a provider that is on hold since the cluster was restored or recovered, else 0",
             ),
-            Signal::ZoneUnattended => fact(
+            Signal::ZoneUnattended => boolean(
                 "zone-unattended",
                 "zone",
                 "1 for a zone that no node drives, else 0; only while its provider is neither refused nor on hold",
             ),
             Signal::PoolUsedPercent => {
-                amount("pool-used-percent", "pool", "usage of the storage pool, in percent")
+                gauge("pool-used-percent", "pool", "usage of the storage pool, in percent")
             }
-            Signal::HostDiskUsedPercent => amount(
+            Signal::HostDiskUsedPercent => gauge(
                 "host-disk-used-percent",
                 "host",
                 "usage of the disk that the host keeps VMs on, in percent",
             ),
-            Signal::EmergencyAccess => amount(
+            Signal::EmergencyAccess => gauge(
                 "emergency-access",
                 "cluster",
                 "number of credentials that are valid for an emergency",
@@ -213,8 +236,8 @@ impl Signal {
 }
 
 /// Returns the signal's value for each subject that the rule selects, each subject once.
-pub(super) fn find(state: &State, rule: &Rule, wall_ms: u64) -> Vec<Found> {
-    let whole = |value: i64| vec![(Subject::Cluster, value)];
+pub(super) fn sample(state: &State, rule: &Rule, wall_ms: u64) -> Vec<Sample> {
+    let cluster_wide = |value: i64| vec![(Subject::Cluster, value)];
     let nodes = |value: &dyn Fn(&Condition) -> i64| {
         let known = state.nodes.keys().filter_map(|node| Some((*node, state.condition_of(*node)?)));
         known.map(|(node, condition)| (Subject::Node(node), value(condition))).collect()
@@ -246,15 +269,15 @@ pub(super) fn find(state: &State, rule: &Rule, wall_ms: u64) -> Vec<Found> {
             hosts.map(|host| (Subject::Host(host.id), is_up(host))).collect()
         }
         Signal::SilentVoters => {
-            state.voters.as_ref().map_or_else(Vec::new, |it| whole(it.silent.into()))
+            state.voters.as_ref().map_or_else(Vec::new, |it| cluster_wide(it.unreachable.into()))
         }
         // With fewer than three nodes the failure tolerance is always 0, so an alert would be noise.
         Signal::LosableVoters => {
             let voters = state.voters.as_ref().filter(|_| state.nodes.len() >= 3);
-            voters.map_or_else(Vec::new, |it| whole(it.losable.into()))
+            voters.map_or_else(Vec::new, |it| cluster_wide(it.failure_tolerance.into()))
         }
         Signal::StuckOperations => {
-            whole(i64::try_from(state.stuck_operations()).unwrap_or(i64::MAX))
+            cluster_wide(i64::try_from(state.stuck_operations()).unwrap_or(i64::MAX))
         }
         Signal::QueueAgeS => {
             let age_s = |class: Class| {
@@ -299,7 +322,7 @@ pub(super) fn find(state: &State, rule: &Rule, wall_ms: u64) -> Vec<Found> {
         Signal::PoolUsedPercent => {
             let pools = state.hosts.values().filter_map(|host| host.space());
             let pools = pools.flat_map(|space| &space.pools);
-            pools.map(|(pool, room)| (Subject::Pool(*pool), used_percent(*room))).collect()
+            pools.map(|(pool, usage)| (Subject::Pool(*pool), used_percent(*usage))).collect()
         }
         Signal::HostDiskUsedPercent => {
             let disk = |host: &Arc<Host>| {
@@ -310,24 +333,24 @@ pub(super) fn find(state: &State, rule: &Rule, wall_ms: u64) -> Vec<Found> {
         Signal::EmergencyAccess => {
             let rows = state.credentials.values().filter(|row| row.emergency.is_some());
             let valid = rows.filter(|row| row.is_valid(wall_ms)).count();
-            whole(i64::try_from(valid).unwrap_or(i64::MAX))
+            cluster_wide(i64::try_from(valid).unwrap_or(i64::MAX))
         }
     }
 }
 
-fn used_percent(room: Room) -> i64 {
-    i64::try_from(room.used_percent()).unwrap_or(i64::MAX)
+fn used_percent(usage: FileSystemUsage) -> i64 {
+    i64::try_from(usage.used_percent()).unwrap_or(i64::MAX)
 }
 
-fn providers(state: &State, is_so: impl Fn(&Provider) -> bool) -> Vec<Found> {
+fn providers(state: &State, predicate: impl Fn(&Provider) -> bool) -> Vec<Sample> {
     let all = state.providers.values();
-    all.map(|it| (Subject::Provider(it.id), i64::from(is_so(it)))).collect()
+    all.map(|it| (Subject::Provider(it.id), i64::from(predicate(it)))).collect()
 }
 
 /// Returns a subject's project and display name.
-pub(super) fn named(state: &State, of: Subject) -> (Option<Name>, String) {
+pub(super) fn project_and_name(state: &State, subject: Subject) -> (Option<Name>, String) {
     let name = |name: Option<&Name>| name.map(Name::to_string).unwrap_or_default();
-    match of {
+    match subject {
         Subject::Cluster => (None, name(state.cluster.as_ref().map(|it| &it.name))),
         Subject::Node(id) => (None, name(state.nodes.get(&id).map(|it| &it.name))),
         Subject::Host(id) => (None, name(state.hosts.get(&id).map(|it| &it.name))),

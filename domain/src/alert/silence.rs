@@ -24,8 +24,8 @@ pub struct Silence {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub project: Option<Name>,
     /// Matches the alerts whose subject has this name. `None`: any subject.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub of: Option<Name>,
+    #[serde(rename = "of", default, skip_serializing_if = "Option::is_none")]
+    pub subject: Option<Name>,
     /// Expiry: wall time, Unix milliseconds.
     pub until_wall_ms: u64,
     /// The author's reason; never empty.
@@ -40,7 +40,7 @@ impl Resource for Silence {
     type Key = Name;
     const KIND: &'static str = "silence";
     // A silence expires by itself, so it does not block the deletion of its project.
-    const KEEPS_PROJECT: bool = false;
+    const BLOCKS_PROJECT_DELETION: bool = false;
 
     fn key(&self) -> Name {
         self.name.clone()
@@ -60,39 +60,36 @@ impl State {
     /// Returns a silence that matches the alert at this wall time.
     #[must_use]
     pub fn silence_of(&self, alert: &Alert, wall_ms: u64) -> Option<&Silence> {
-        let holds = |silence: &&Silence| {
+        let applies = |silence: &&Silence| {
             let any = |wanted: &Option<Name>, is: &str| {
                 wanted.as_ref().is_none_or(|wanted| wanted.as_str() == is)
             };
             wall_ms < silence.until_wall_ms
                 && any(&silence.rule, alert.rule.as_str())
                 && any(&silence.project, alert.project.as_ref().map_or("", Name::as_str))
-                && any(&silence.of, &alert.name)
+                && any(&silence.subject, &alert.name)
         };
-        self.silences.values().map(|silence| &**silence).find(holds)
+        self.silences.values().map(|silence| &**silence).find(applies)
     }
 }
 
 pub(super) fn set(draft: &mut Draft, silence: Silence) -> Result<(), Rejected> {
     let mut violations = Vec::new();
     let mut refuse = |field: &str, message: String| violations.push(Violation::new(field, message));
-    let (now_ms, most_ms) = (draft.wall_ms(), limit::SILENCE_MS_MAX);
+    let (now_ms, max_ms) = (draft.wall_ms(), limit::SILENCE_MS_MAX);
     if silence.until_wall_ms <= now_ms {
         refuse("what.until", "is in the past".to_owned());
-    } else if silence.until_wall_ms > now_ms + most_ms {
-        refuse("what.until", format!("is more than {} days away", most_ms / 86_400_000));
+    } else if silence.until_wall_ms > now_ms + max_ms {
+        refuse("what.until", format!("is more than {} days away", max_ms / 86_400_000));
     }
     if silence.reason.trim().is_empty() || silence.reason.len() > limit::ALERT_SUMMARY_BYTES_MAX {
-        let most = limit::ALERT_SUMMARY_BYTES_MAX;
-        refuse(
-            "what.reason",
-            format!("must be 1 to {most} bytes; say why the alerts are silenced"),
-        );
+        let max = limit::ALERT_SUMMARY_BYTES_MAX;
+        refuse("what.reason", format!("must be 1 to {max} bytes; say why the alerts are silenced"));
     }
     Rejected::unless_empty(violations)?;
     let state = draft.state();
     if !state.silences.contains_key(&silence.name) {
-        draft.room_for("silences", state.silences.len(), limit::SILENCES_MAX)?;
+        draft.ensure_below_limit("silences", state.silences.len(), limit::SILENCES_MAX)?;
     }
     draft.reply_object(Silence::KIND, &silence.name);
     let author = draft.principal().clone();

@@ -29,7 +29,7 @@ pub struct Emergency {
 }
 
 /// Creates a short-lived admin credential.
-pub(super) fn let_in(draft: &mut Draft, emergency: Emergency) -> Result<(), Rejected> {
+pub(super) fn grant(draft: &mut Draft, emergency: Emergency) -> Result<(), Rejected> {
     let Emergency { credential: id, name, reason, secret_sha256 } = emergency;
     let new = Credential {
         id,

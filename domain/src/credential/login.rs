@@ -5,13 +5,13 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Credential, create, is_old, withdraw};
+use super::{Credential, create, is_old, mark_revoked};
 use crate::{
     Draft, Revision, State,
     id::{CredentialId, Digest},
     issuer,
-    limit::{LOGIN_MS, LOGINS_OF_PERSON_MAX},
-    member::{Member, MemberKey, Who},
+    limit::{LOGIN_MS, LOGINS_OF_USER_MAX},
+    member::{Member, MemberIdentity, MemberKey},
     name::Name,
     principal::Principal,
     rejected::{Reason, Rejected, Violation},
@@ -71,15 +71,15 @@ pub(super) fn sign_in(draft: &mut Draft, sign_in: SignIn) -> Result<(), Rejected
         let message = "this sign-in was used already; sign in again";
         return Err(Rejected::new(Reason::Unauthenticated, message));
     }
-    let is_theirs =
+    let is_same_user =
         |login: &&&Login| login.subject == sign_in.subject && *login.issuer() == sign_in.issuer;
-    if logins.iter().filter(is_theirs).count() >= LOGINS_OF_PERSON_MAX {
+    if logins.iter().filter(is_same_user).count() >= LOGINS_OF_USER_MAX {
         let message = format!(
-            "you have signed in {LOGINS_OF_PERSON_MAX} times since yesterday; use an existing login, or wait"
+            "you have signed in {LOGINS_OF_USER_MAX} times since yesterday; use an existing login, or wait"
         );
         return Err(Rejected::new(Reason::LimitReached, message));
     }
-    let (scope, member) = chosen(state, &sign_in)?;
+    let (scope, member) = choose_member(state, &sign_in)?;
     let (role, member) = (member.role, member.key());
     let SignIn { credential: id, name, subject, secret_sha256, token_sha256, .. } = sign_in;
     let new = Credential {
@@ -98,34 +98,37 @@ pub(super) fn sign_in(draft: &mut Draft, sign_in: SignIn) -> Result<(), Rejected
 }
 
 /// Chooses the login's scope, and the member with the highest role among those that match the user in that scope.
-fn chosen<'a>(state: &'a State, sign_in: &SignIn) -> Result<(Scope, &'a Arc<Member>), Rejected> {
-    let is_them = |member: &&Arc<Member>| {
+fn choose_member<'a>(
+    state: &'a State,
+    sign_in: &SignIn,
+) -> Result<(Scope, &'a Arc<Member>), Rejected> {
+    let matches_user = |member: &&Arc<Member>| {
         let (_, issuer, who) = &member.key;
         *issuer == sign_in.issuer
             && match who {
-                Who::User(subject) => *subject == sign_in.subject,
-                Who::Group(group) => sign_in.groups.contains(group),
+                MemberIdentity::User(subject) => *subject == sign_in.subject,
+                MemberIdentity::Group(group) => sign_in.groups.contains(group),
             }
     };
-    let theirs: Vec<&Arc<Member>> = state.members.values().filter(is_them).collect();
+    let memberships: Vec<&Arc<Member>> = state.members.values().filter(matches_user).collect();
     // Members are sorted by scope, the cluster first.
-    let mut scopes: Vec<&Scope> = theirs.iter().map(|member| &member.key.0).collect();
+    let mut scopes: Vec<&Scope> = memberships.iter().map(|member| &member.key.0).collect();
     scopes.dedup();
     let scope = match (&sign_in.project, scopes.first()) {
         (Some(project), _) => Scope::Project(project.clone()),
         (None, None) => return Err(no_role(sign_in)),
         (None, Some(first)) if first.is_cluster() || scopes.len() == 1 => Scope::clone(first),
-        (None, Some(_)) => return Err(several(&scopes)),
+        (None, Some(_)) => return Err(ambiguous_project(&scopes)),
     };
-    let counts = |member: &&Arc<Member>| match &scope {
+    let applies = |member: &&Arc<Member>| match &scope {
         Scope::Cluster => member.key.0.is_cluster(),
         Scope::Project(project) => member.key.0.covers(project),
     };
-    let best = theirs.into_iter().filter(counts).max_by_key(|member| member.role);
+    let best = memberships.into_iter().filter(applies).max_by_key(|member| member.role);
     best.map(|member| (scope, member)).ok_or_else(|| no_role(sign_in))
 }
 
-fn several(scopes: &[&Scope]) -> Rejected {
+fn ambiguous_project(scopes: &[&Scope]) -> Rejected {
     let projects = scopes.iter().filter_map(|scope| scope.project());
     let projects = projects.map(Name::as_str).collect::<Vec<_>>().join(", ");
     let violation = Violation::new("project", format!("choose one of your projects: {projects}"));
@@ -136,9 +139,10 @@ fn several(scopes: &[&Scope]) -> Rejected {
 /// Builds an error with a command that the user can forward to an admin.
 fn no_role(sign_in: &SignIn) -> Rejected {
     let SignIn { issuer, subject, project, .. } = sign_in;
-    let there = project.as_ref().map_or_else(String::new, |name| format!(" in project {name}"));
+    let in_project =
+        project.as_ref().map_or_else(String::new, |name| format!(" in project {name}"));
     let message = format!(
-        "you have no role{there} yet; an admin can give you one with `novacron member add --issuer {issuer} --user {subject}`"
+        "you have no role{in_project} yet; an admin can give you one with `novacron member add --issuer {issuer} --user {subject}`"
     );
     Rejected::new(Reason::PermissionDenied, message)
 }
@@ -152,14 +156,14 @@ pub(super) fn sign_out(draft: &mut Draft, id: CredentialId) -> Result<(), Reject
         return Err(Rejected::new(Reason::PermissionDenied, message));
     };
     draft.reply_object(Credential::KIND, id);
-    withdraw(draft, &row);
+    mark_revoked(draft, &row);
     Ok(())
 }
 
-/// Revokes the logins for which `is_meant` returns true.
-pub(crate) fn end_logins(draft: &mut Draft, is_meant: impl Fn(&Login) -> bool) {
+/// Revokes the logins for which `predicate` returns true.
+pub(crate) fn revoke_logins(draft: &mut Draft, predicate: impl Fn(&Login) -> bool) {
     let rows = draft.state().credentials.values().filter(|row| !row.revoked);
-    let rows = rows.filter(|row| row.login.as_ref().is_some_and(&is_meant));
+    let rows = rows.filter(|row| row.login.as_ref().is_some_and(&predicate));
     let rows: Vec<Arc<Credential>> = rows.cloned().collect();
-    rows.iter().for_each(|row| withdraw(draft, row));
+    rows.iter().for_each(|row| mark_revoked(draft, row));
 }

@@ -17,22 +17,23 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Copied, Files, Home, Place, Whose};
+use super::{CopyLocation, CopyReport, DiskOwner, Files, Place};
 use crate::id::{HostId, OperationId};
 
 /// A move of disk files that is in progress.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Moving {
+#[serde(rename = "Moving")]
+pub struct DiskMove {
     /// The operation.
     pub operation: OperationId,
     /// The host that copies the files.
     pub host: HostId,
     /// The destination.
-    pub to: Home,
+    pub to: CopyLocation,
     /// Whether the host may already have pivoted to the new copy.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub pivots: bool,
+    #[serde(rename = "pivots", default, skip_serializing_if = "std::ops::Not::not")]
+    pub may_pivot: bool,
 }
 
 /// The copies of one row's disk files.
@@ -40,103 +41,104 @@ pub struct Moving {
 #[serde(default, deny_unknown_fields)]
 pub struct Copies {
     /// The number of the current copy.
-    #[serde(skip_serializing_if = "crate::state::is_zero")]
-    pub counts: u64,
+    #[serde(rename = "counts", skip_serializing_if = "crate::state::is_zero")]
+    pub current: u64,
     /// The move in progress, whose copy is to become current.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub moving: Option<Moving>,
+    pub moving: Option<DiskMove>,
     /// Unused copies that are to be removed.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub left: Vec<Home>,
+    #[serde(rename = "left", skip_serializing_if = "Vec::is_empty")]
+    pub unused: Vec<CopyLocation>,
 }
 
 impl Copies {
     /// Whether only the original copy exists, which is the default.
-    pub(crate) fn is_one(&self) -> bool {
+    pub(crate) fn is_default(&self) -> bool {
         *self == Copies::default()
     }
 
     /// Whether hosts have files to copy or remove.
-    pub(crate) fn has_errands(&self) -> bool {
-        self.moving.is_some() || !self.left.is_empty()
+    pub(crate) fn has_tasks(&self) -> bool {
+        self.moving.is_some() || !self.unused.is_empty()
     }
 
     /// Returns the copies with `moving` as the move in progress.
-    pub(crate) fn with(&self, moving: Moving) -> Copies {
+    pub(crate) fn with_move(&self, moving: DiskMove) -> Copies {
         Copies { moving: Some(moving), ..self.clone() }
     }
 
     /// Returns the move in progress, if its destination has this copy number.
-    pub(crate) fn move_to(&self, copy: u64) -> Option<&Moving> {
+    pub(crate) fn move_to(&self, copy: u64) -> Option<&DiskMove> {
         self.moving.as_ref().filter(|moving| moving.to.copy == copy)
     }
 
     /// Returns the move's destination, if the host may already have pivoted to it.
-    pub(crate) fn pivots_to(&self) -> Option<&Home> {
-        self.moving.as_ref().filter(|moving| moving.pivots).map(|moving| &moving.to)
+    pub(crate) fn pivot_location(&self) -> Option<&CopyLocation> {
+        self.moving.as_ref().filter(|moving| moving.may_pivot).map(|moving| &moving.to)
     }
 
-    /// Like `pivots_to`, in the form that drivers use.
-    pub(crate) fn may_count(&self, of: Whose) -> Option<Files> {
-        self.pivots_to().map(|home| home.files(of))
+    /// Like `pivot_location`, in the form that drivers use.
+    pub(crate) fn pivot_target(&self, owner: DiskOwner) -> Option<Files> {
+        self.pivot_location().map(|location| location.files(owner))
     }
 
     /// Applies a host's progress report about files that a VM uses. Once nothing remains to be copied, the host may
     /// pivot.
-    pub(crate) fn told(&self, copied: &Copied) -> Copies {
-        let is_in_step = match copied {
-            Copied::Partly(progress) => progress.remaining_bytes == 0,
-            Copied::Whole | Copied::Failed(_) => false,
+    pub(crate) fn with_progress(&self, report: &CopyReport) -> Copies {
+        let is_synced = match report {
+            CopyReport::InProgress(progress) => progress.remaining_bytes == 0,
+            CopyReport::Complete | CopyReport::Failed(_) => false,
         };
-        let pivots = |moving: &Moving| moving.pivots || is_in_step;
+        let may_pivot = |moving: &DiskMove| moving.may_pivot || is_synced;
         let moving = self.moving.as_ref();
-        let moving = moving.map(|moving| Moving { pivots: pivots(moving), ..moving.clone() });
+        let moving =
+            moving.map(|moving| DiskMove { may_pivot: may_pivot(moving), ..moving.clone() });
         Copies { moving, ..self.clone() }
     }
 
     /// Marks the move as possibly pivoted, without a report from its host. `None` if there is no move.
-    pub(crate) fn past_recall(&self) -> Option<Copies> {
-        let moving = Moving { pivots: true, ..self.moving.clone()? };
+    pub(crate) fn assume_pivoted(&self) -> Option<Copies> {
+        let moving = DiskMove { may_pivot: true, ..self.moving.clone()? };
         Some(Copies { moving: Some(moving), ..self.clone() })
     }
 
     /// Cancels this operation's move. `None` if it has no move, or the host may have pivoted.
-    pub(crate) fn undone(&self, operation: OperationId) -> Option<Copies> {
+    pub(crate) fn cancelled(&self, operation: OperationId) -> Option<Copies> {
         let moving = self.moving.as_ref()?;
-        let can_be = moving.operation == operation && !moving.pivots;
-        can_be.then(|| self.without_move())
+        let can_cancel = moving.operation == operation && !moving.may_pivot;
+        can_cancel.then(|| self.without_move())
     }
 
     /// Drops the move, and lists its copy for removal.
     pub(crate) fn without_move(&self) -> Copies {
-        let coming = self.moving.iter().map(|moving| moving.to.clone());
-        let left = self.left.iter().cloned().chain(coming).collect();
-        Copies { counts: self.counts, moving: None, left }
+        let destination = self.moving.iter().map(|moving| moving.to.clone());
+        let unused = self.unused.iter().cloned().chain(destination).collect();
+        Copies { current: self.current, moving: None, unused }
     }
 
     /// Completes the move: its copy becomes current, and `before` is listed for removal.
-    pub(crate) fn arrived(&self, before: Option<Home>) -> Copies {
-        let counts = self.moving.as_ref().map_or(self.counts, |moving| moving.to.copy);
-        let left = self.left.iter().cloned().chain(before).collect();
-        Copies { counts, moving: None, left }
+    pub(crate) fn completed(&self, before: Option<CopyLocation>) -> Copies {
+        let current = self.moving.as_ref().map_or(self.current, |moving| moving.to.copy);
+        let unused = self.unused.iter().cloned().chain(before).collect();
+        Copies { current, moving: None, unused }
     }
 
     /// Drops the copies that no longer exist. If the move's destination was lost with its host, the old copy stays
     /// current.
-    pub(crate) fn after_removal(&self, is_gone: impl Fn(&Home) -> bool) -> Copies {
-        let left = self.left.iter().filter(|home| !is_gone(home)).cloned().collect();
-        let moving = self.moving.clone().filter(|moving| !is_gone(&moving.to));
-        Copies { moving, left, ..self.clone() }
+    pub(crate) fn after_removal(&self, is_removed: impl Fn(&CopyLocation) -> bool) -> Copies {
+        let unused = self.unused.iter().filter(|location| !is_removed(location)).cloned().collect();
+        let moving = self.moving.clone().filter(|moving| !is_removed(&moving.to));
+        Copies { moving, unused, ..self.clone() }
     }
 
     /// The copies after the disks were recreated from their image. Those in pools are still to be removed.
     pub(crate) fn recreated(&self) -> Copies {
-        let left = self.left.iter().filter(|home| matches!(home.place, Place::Pool(_)));
-        Copies { left: left.cloned().collect(), ..Copies::default() }
+        let unused = self.unused.iter().filter(|location| matches!(location.place, Place::Pool(_)));
+        Copies { unused: unused.cloned().collect(), ..Copies::default() }
     }
 
     /// Whether the files are moving from a pool to a host.
-    pub(crate) fn come_to_host(&self) -> bool {
+    pub(crate) fn is_moving_to_host(&self) -> bool {
         self.moving.as_ref().is_some_and(|moving| matches!(moving.to.place, Place::Host(_)))
     }
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Files, Layer, Whose};
+use super::{DiskOwner, Files, Layer};
 use crate::{
     State,
     id::{PoolId, VmId, VolumeId},
@@ -34,7 +34,7 @@ pub struct Disks {
     pub rollback: Option<Rollback>,
     /// The snapshot of another VM from which the disks are cloned.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub origin: Option<Origin>,
+    pub origin: Option<CloneSource>,
     /// Whether the VM's own disks came from an adopted guest, not from the image.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub adopted: bool,
@@ -42,25 +42,25 @@ pub struct Disks {
     #[serde(skip_serializing_if = "is_zero")]
     pub copy: u64,
     /// The destination of a move. It replaces the current copy, disk by disk, once the files record the pivot.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub may_count: Option<Files>,
+    #[serde(rename = "may_count", skip_serializing_if = "Option::is_none")]
+    pub pivot_target: Option<Files>,
     /// The attached volumes, in the order of attachment.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub volumes: Vec<Plugged>,
+    pub volumes: Vec<AttachedVolume>,
 }
 
 impl Disks {
     /// Whether the VM's own disks are the original files of an adopted guest. Drivers never create those.
     #[must_use]
-    pub const fn are_taken_over(&self) -> bool {
+    pub const fn are_adopted_originals(&self) -> bool {
         self.adopted && self.origin.is_none() && self.copy == 0
     }
 
     /// Whether any disk may have pivoted to a copy that the log does not yet record as current.
     #[must_use]
-    pub fn may_move(&self) -> bool {
+    pub fn may_have_pivoted(&self) -> bool {
         let mut volumes = self.volumes.iter();
-        self.may_count.is_some() || volumes.any(|plugged| plugged.may_count.is_some())
+        self.pivot_target.is_some() || volumes.any(|volume| volume.pivot_target.is_some())
     }
 }
 
@@ -77,7 +77,8 @@ pub struct Rollback {
 /// The source of cloned disks: a snapshot of another VM.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Origin {
+#[serde(rename = "Origin")]
+pub struct CloneSource {
     /// The source VM.
     pub vm: VmId,
     /// The snapshot's layer. The clone starts with the content below it.
@@ -92,7 +93,7 @@ pub struct Origin {
 /// A volume that is attached to a VM.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Plugged {
+pub struct AttachedVolume {
     /// The volume's id. Guests see a prefix of it as the disk's serial number.
     pub volume: VolumeId,
     /// Its size, MiB. It only grows.
@@ -104,10 +105,11 @@ pub struct Plugged {
     #[serde(default, skip_serializing_if = "is_zero")]
     pub copy: u64,
     /// The destination of a move. It replaces the current copy once the files record the pivot.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub may_count: Option<Files>,
+    #[serde(rename = "may_count", default, skip_serializing_if = "Option::is_none")]
+    pub pivot_target: Option<Files>,
     /// Whether it was created and may hold data. If so, it is never recreated.
-    pub made: bool,
+    #[serde(rename = "made")]
+    pub created: bool,
     /// The newest layer at the time it was attached. The VM's later snapshots include the volume.
     pub since: Layer,
     /// The layers of snapshots that include the volume although they are older than `since`, in order. They are
@@ -117,11 +119,11 @@ pub struct Plugged {
     pub earlier: Vec<Layer>,
 }
 
-impl Plugged {
+impl AttachedVolume {
     /// The current copy of its files.
     #[must_use]
     pub fn files(&self) -> Files {
-        Files { of: Whose::Volume(self.volume), copy: self.copy, pool: self.pool.clone() }
+        Files { owner: DiskOwner::Volume(self.volume), copy: self.copy, pool: self.pool.clone() }
     }
 }
 
@@ -129,9 +131,10 @@ impl State {
     /// Returns the desired state of a VM's disks, in addition to its spec.
     #[must_use]
     pub fn disks_of(&self, vm: &Vm) -> Disks {
-        let (copy, may_count) = (vm.copies.counts, vm.copies.may_count(Whose::Vm(vm.id)));
+        let (copy, pivot_target) =
+            (vm.copies.current, vm.copies.pivot_target(DiskOwner::Vm(vm.id)));
         if vm.changes == 0 && vm.origin.is_none() {
-            return Disks { adopted: vm.adopted, copy, may_count, ..Disks::default() };
+            return Disks { adopted: vm.adopted, copy, pivot_target, ..Disks::default() };
         }
         let mut kept: Vec<_> =
             self.snapshots_of(vm.id).map(|row| (row.layer, row.must_freeze)).collect();
@@ -144,38 +147,39 @@ impl State {
             origin: vm.origin,
             adopted: vm.adopted,
             copy,
-            may_count,
-            volumes: self.plugged(vm.id),
+            pivot_target,
+            volumes: self.attached_volumes(vm.id),
         }
     }
 
     /// Returns the volumes that `vm` should have, in the order of attachment.
-    fn plugged(&self, vm: VmId) -> Vec<Plugged> {
+    fn attached_volumes(&self, vm: VmId) -> Vec<AttachedVolume> {
         let attached = |row: &Arc<Volume>| Some((row.attached?, row.clone()));
         let mut all: Vec<_> = self.volumes_of(vm).filter_map(attached).collect();
-        all.retain(|(attached, _)| attached.leaves.is_none());
+        all.retain(|(attached, _)| attached.detach_change.is_none());
         all.sort_by_key(|(attached, row)| (attached.since, row.id));
-        let plugged = |(Attachment { since, .. }, row): (Attachment, Arc<Volume>)| Plugged {
-            volume: row.id,
-            size_mib: row.size_mib,
-            pool: row.pool_with_identity(),
-            copy: row.copies.counts,
-            may_count: row.copies.may_count(Whose::Volume(row.id)),
-            made: row.made,
-            since,
-            earlier: self.layers_kept_of(row.id).filter(|layer| *layer <= since).collect(),
-        };
-        all.into_iter().map(plugged).collect()
+        let attached_volumes =
+            |(Attachment { since, .. }, row): (Attachment, Arc<Volume>)| AttachedVolume {
+                volume: row.id,
+                size_mib: row.size_mib,
+                pool: row.pool_with_identity(),
+                copy: row.copies.current,
+                pivot_target: row.copies.pivot_target(DiskOwner::Volume(row.id)),
+                created: row.created,
+                since,
+                earlier: self.layers_kept_of(row.id).filter(|layer| *layer <= since).collect(),
+            };
+        all.into_iter().map(attached_volumes).collect()
     }
 
     /// Returns a VM that has yet to be cloned from the snapshot of `vm` at `layer`. Without a layer: from any snapshot
     /// of `vm`.
-    pub(crate) fn clone_of(&self, vm: VmId, layer: Option<Layer>) -> Option<&Arc<Vm>> {
+    pub(crate) fn pending_clone_of(&self, vm: VmId, layer: Option<Layer>) -> Option<&Arc<Vm>> {
         use newtype_uuid::GenericUuid;
         let first = VmId::from_untyped_uuid(uuid::Uuid::nil());
         let clones = self.indexes.clones.range((vm, layer.unwrap_or_default(), first)..);
-        let mut clones =
-            clones.take_while(|(of, it, _)| *of == vm && layer.is_none_or(|layer| *it == layer));
+        let mut clones = clones
+            .take_while(|(source, it, _)| *source == vm && layer.is_none_or(|layer| *it == layer));
         clones.find_map(|(_, _, clone)| self.vms.get(clone))
     }
 }

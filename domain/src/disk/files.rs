@@ -38,7 +38,7 @@ impl Place {
 /// The owner of disk files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Whose {
+pub enum DiskOwner {
     /// A volume.
     Volume(VolumeId),
     /// A VM, which owns the disks that it was created with.
@@ -50,7 +50,8 @@ pub enum Whose {
 #[serde(deny_unknown_fields)]
 pub struct Files {
     /// The owner.
-    pub of: Whose,
+    #[serde(rename = "of")]
+    pub owner: DiskOwner,
     /// The copy number; 0 for the original.
     pub copy: u64,
     /// The name and id of its pool. `None`: it is on the host.
@@ -60,7 +61,7 @@ pub struct Files {
 /// The location of a copy.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Home {
+pub struct CopyLocation {
     /// On a host, or in a pool.
     pub place: Place,
     /// The pool's name, if it is in a pool.
@@ -69,21 +70,21 @@ pub struct Home {
     pub copy: u64,
 }
 
-impl Home {
-    pub(crate) fn files(&self, of: Whose) -> Files {
-        Files { of, copy: self.copy, pool: self.pool.clone().zip(self.place.pool()) }
+impl CopyLocation {
+    pub(crate) fn files(&self, owner: DiskOwner) -> Files {
+        Files { owner, copy: self.copy, pool: self.pool.clone().zip(self.place.pool()) }
     }
 
     /// Whether it has this number, and is in this place if one is given. The number alone can repeat: rebuilt disks are
     /// copy 0 again.
-    pub(crate) fn is(&self, copy: u64, place: Option<Place>) -> bool {
+    pub(crate) fn matches(&self, copy: u64, place: Option<Place>) -> bool {
         self.copy == copy && place.is_none_or(|place| place == self.place)
     }
 
     /// Whether the host can access this copy. Drivers find a pool by its name, and then check its id.
-    pub(crate) fn is_seen_by(&self, host: &Host) -> bool {
+    pub(crate) fn is_accessible_from(&self, host: &Host) -> bool {
         match self.place {
-            Place::Host(there) => there == host.id,
+            Place::Host(id) => id == host.id,
             Place::Pool(pool) => {
                 let name = self.pool.as_ref();
                 name.and_then(|name| host.pools().get(name)) == Some(&pool)
@@ -95,11 +96,13 @@ impl Home {
 /// A host's report about copying disk files.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Copied {
+pub enum CopyReport {
     /// In progress, with the total and remaining bytes.
-    Partly(Progress),
+    #[serde(rename = "partly")]
+    InProgress(Progress),
     /// The copy is complete and synced. If a guest uses the disks, it has pivoted to the copy.
-    Whole,
+    #[serde(rename = "whole")]
+    Complete,
     /// The attempt failed for this reason, and will be retried.
     Failed(String),
 }

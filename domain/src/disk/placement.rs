@@ -8,7 +8,7 @@ use crate::{Draft, State, host::Host, id::VmId, vm::Vm};
 /// Returns why a host cannot access the VM's own disks, worded to follow a count of hosts.
 #[must_use]
 pub fn missing_pool(vm: &Vm, host: &Host) -> Option<String> {
-    if vm.copies.pivots_to().is_some_and(|home| !home.is_seen_by(host)) {
+    if vm.copies.pivot_location().is_some_and(|location| !location.is_accessible_from(host)) {
         return Some("without the place to which its disks were being moved".to_owned());
     }
     lacks_pool(vm, host)
@@ -18,7 +18,7 @@ pub(super) fn lacks_pool(vm: &Vm, host: &Host) -> Option<String> {
     let wanted = vm.spec.pool.as_ref()?;
     match (host.pools().get(wanted), vm.pool) {
         (None, _) => Some(format!("without pool {wanted}")),
-        (Some(there), Some(made)) if *there != made => {
+        (Some(pool_on_host), Some(expected)) if *pool_on_host != expected => {
             Some(format!("where pool {wanted} is a different one"))
         }
         (Some(_), _) => None,
@@ -35,12 +35,12 @@ pub fn missing_disks(state: &State, vm: &Vm, host: &Host) -> Option<String> {
     {
         return Some("without the snapshot that the VM is cloned from".to_owned());
     }
-    state.volumes_of(vm.id).find_map(|volume| volume.missing(host))
+    state.volumes_of(vm.id).find_map(|volume| volume.missing_on(host))
 }
 
 /// Returns why the VM's disks prevent it from leaving its host.
-pub(crate) fn stays_with_disks(state: &State, vm: &Vm) -> Option<String> {
-    if state.instance_of(vm.id).is_some_and(|instance| instance.is_as_adopted()) {
+pub(crate) fn migration_blocker(state: &State, vm: &Vm) -> Option<String> {
+    if state.instance_of(vm.id).is_some_and(|instance| instance.is_freshly_adopted()) {
         return Some(
             "it was not started since it was adopted; start or reboot it first".to_owned(),
         );
@@ -49,7 +49,8 @@ pub(crate) fn stays_with_disks(state: &State, vm: &Vm) -> Option<String> {
     if !done {
         return Some("a change of its disks is not finished".to_owned());
     }
-    if let Some(volume) = state.volumes_of(vm.id).find(|volume| volume.takes().is_some()) {
+    if let Some(volume) = state.volumes_of(vm.id).find(|volume| volume.host_allocation().is_some())
+    {
         return Some(format!(
             "its volume {} is on the host and not in a pool; detach it first",
             volume.name
@@ -62,11 +63,11 @@ pub(crate) fn stays_with_disks(state: &State, vm: &Vm) -> Option<String> {
 }
 
 /// Updates a VM that was placed: clears its placement failure, and records the id of the pool that its host has.
-pub(crate) fn placed(draft: &mut Draft, id: VmId) {
+pub(crate) fn vm_placed(draft: &mut Draft, id: VmId) {
     let state = draft.state();
     let Some(vm) = state.vms.get(&id) else { return };
-    let there = |name| Some(*state.host_of(vm)?.pools().get(name)?);
-    let pool = vm.pool.or_else(|| vm.spec.pool.as_ref().and_then(there));
+    let pool_on_host = |name| Some(*state.host_of(vm)?.pools().get(name)?);
+    let pool = vm.pool.or_else(|| vm.spec.pool.as_ref().and_then(pool_on_host));
     if vm.placement_failure.is_some() || pool != vm.pool {
         let vm = Vm { placement_failure: None, pool, ..Vm::clone(vm) };
         draft.put(vm);
@@ -74,10 +75,10 @@ pub(crate) fn placed(draft: &mut Draft, id: VmId) {
 }
 
 /// Records that the VM's disks exist in its pool, after an instance was prepared.
-pub(crate) fn note_made(draft: &mut Draft, id: VmId) {
+pub(crate) fn record_created(draft: &mut Draft, id: VmId) {
     let Some(vm) = draft.state().vms.get(&id) else { return };
-    if vm.pool.is_some() && !vm.disks_made {
-        let vm = Vm { disks_made: true, ..Vm::clone(vm) };
+    if vm.pool.is_some() && !vm.disks_created {
+        let vm = Vm { disks_created: true, ..Vm::clone(vm) };
         draft.put(vm);
     }
 }

@@ -10,10 +10,10 @@ use newtype_uuid::GenericUuid;
 use super::{Layer, placement::lacks_pool};
 use crate::{
     Draft, Feature,
-    follow::Recheck,
     host::{Capacity, Host},
     id::{HostId, InstanceId, VmId},
     instance::{self, Instance, Phase, Proof, Role},
+    reconcile::Recheck,
     snapshot::Snapshot,
     vm::{Vm, VmSpec},
 };
@@ -28,30 +28,30 @@ pub(crate) fn upgrade(draft: &mut Draft) {
     });
     listed.collect::<Vec<_>>().into_iter().for_each(|row| draft.put(row));
     for vm in draft.state().indexes.deleting_in_pools.clone() {
-        instance::remove(draft, clearing_instance(vm), Proof::NeverCreated);
+        instance::remove(draft, cleanup_instance_id(vm), Proof::NeverCreated);
         draft.recheck(Recheck::Vm(vm));
     }
 }
 
 /// Records that a host has removed a deleted VM's disks from their pool.
-pub(crate) fn cleared(draft: &mut Draft, id: VmId) {
+pub(crate) fn record_disks_removed(draft: &mut Draft, id: VmId) {
     let Some(vm) = draft.state().vms.get(&id).filter(|vm| vm.pool.is_some()) else { return };
-    let vm = Vm { pool: None, disks_made: false, ..Vm::clone(vm) };
+    let vm = Vm { pool: None, disks_created: false, ..Vm::clone(vm) };
     draft.put(vm);
 }
 
 /// Places the instance that removes a deleted VM's disks on a reachable host with their pool: the next one after `last`,
 /// which has failed.
-pub(crate) fn clear(draft: &mut Draft, id: VmId, last: Option<HostId>) {
+pub(crate) fn place_cleanup_instance(draft: &mut Draft, id: VmId, last: Option<HostId>) {
     let state = draft.state();
     let Some(vm) = state.vms.get(&id).filter(|vm| vm.pool.is_some()) else { return };
-    let has_it = |host: &&Arc<Host>| host.is_reachable() && lacks_pool(vm, host).is_none();
+    let has_pool = |host: &&Arc<Host>| host.is_reachable() && lacks_pool(vm, host).is_none();
     let next =
-        state.hosts.values().filter(has_it).min_by_key(|host| (Some(host.id) <= last, host.id));
+        state.hosts.values().filter(has_pool).min_by_key(|host| (Some(host.id) <= last, host.id));
     let Some(host) = next else { return };
     let fence = draft.revision();
     let instance = Instance {
-        id: clearing_instance(id),
+        id: cleanup_instance_id(id),
         vm: id,
         host: host.id,
         role: Role::Active,
@@ -60,7 +60,7 @@ pub(crate) fn clear(draft: &mut Draft, id: VmId, last: Option<HostId>) {
         // It never runs, and allocates no capacity.
         spec: Arc::new(VmSpec { vcpus: 0, memory_mib: 0, ..VmSpec::clone(&vm.spec) }),
         generation: vm.generation,
-        booked: Capacity::default(),
+        allocated: Capacity::default(),
         reboots: vm.reboots,
         starts: 0,
         changes: 0,
@@ -69,8 +69,8 @@ pub(crate) fn clear(draft: &mut Draft, id: VmId, last: Option<HostId>) {
         failure: None,
         guarded: false,
         inherited: false,
-        keeps: false,
-        landing: None,
+        keep_disks: false,
+        endpoint: None,
         addresses: Vec::new(),
         rental: None,
         lost_rental: None,
@@ -81,26 +81,26 @@ pub(crate) fn clear(draft: &mut Draft, id: VmId, last: Option<HostId>) {
 }
 
 /// Moves those instances off unreachable hosts, and rechecks the VMs that have none.
-pub(crate) fn clear_all(draft: &mut Draft) {
+pub(crate) fn recheck_cleanups(draft: &mut Draft) {
     if draft.state().has(Feature::UnifiedRemoval) {
         return;
     }
     for vm in draft.state().indexes.deleting_in_pools.clone() {
         let instance =
-            draft.state().instance_of(vm).filter(|instance| instance.id == clearing_instance(vm));
+            draft.state().instance_of(vm).filter(|instance| instance.id == cleanup_instance_id(vm));
         let host = instance.and_then(|instance| draft.state().hosts.get(&instance.host));
         if let (Some(instance), Some(host)) = (instance, host)
             && !host.is_reachable()
         {
             let (instance, host) = (instance.id, host.id);
             instance::remove(draft, instance, Proof::NeverCreated);
-            clear(draft, vm, Some(host));
+            place_cleanup_instance(draft, vm, Some(host));
         }
         draft.recheck(Recheck::Vm(vm));
     }
 }
 
 /// The id of the instance that only removes a VM's disks.
-fn clearing_instance(vm: VmId) -> InstanceId {
+fn cleanup_instance_id(vm: VmId) -> InstanceId {
     InstanceId::from_untyped_uuid(vm.into_untyped_uuid())
 }

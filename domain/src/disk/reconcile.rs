@@ -24,7 +24,7 @@ use crate::{
 pub(crate) fn reconfigure(draft: &mut Draft, id: VmId, rollback: Option<Rollback>) {
     let Some(vm) = draft.state().vms.get(&id).cloned() else { return };
     // A rollback gives the guest different disks, so reset its crash back-off.
-    let restarts = if rollback.is_some() { vm.restarts.forgiven() } else { vm.restarts };
+    let restarts = if rollback.is_some() { vm.restarts.reset_backoff() } else { vm.restarts };
     let rollback = rollback.or(vm.rollback);
     draft.put(Vm { changes: vm.changes + 1, rollback, restarts, ..Vm::clone(&vm) });
     if let Some(instance) = draft.state().instance_of(id).cloned() {
@@ -41,31 +41,32 @@ pub(crate) fn reconcile(draft: &mut Draft, id: VmId) {
     // A powered-off host holds no disk open, and cannot report that itself.
     let host = instance.as_ref().and_then(|instance| state.hosts.get(&instance.host));
     let is_off = host.is_some_and(|host| host.ended() > Some(Evidence::Guard));
-    let left = match &instance {
+    let released = match &instance {
         _ if state.may_write_elsewhere(id) => 0,
         Some(instance) if !is_off => instance.changes,
         Some(_) | None => vm.changes,
     };
     let operation = vm.operation.and_then(|operation| state.operations.get(&operation));
-    let detached = operation.filter(|it| it.kind == Kind::Detach && is_off && it.changes <= left);
+    let detached =
+        operation.filter(|it| it.kind == Kind::Detach && is_off && it.changes <= released);
     let detached = detached.map(|operation| operation.id);
     let Some(instance) = instance else {
-        reconcile_volumes(draft, id, 0, left);
+        reconcile_volumes(draft, id, 0, released);
         return cancel_late_snapshot(draft, id);
     };
     let done = instance.changes;
-    let there = !matches!(instance.phase, Phase::Reserved | Phase::Failed);
+    let disks_exist = !matches!(instance.phase, Phase::Reserved | Phase::Failed);
     let rollback = vm.rollback.filter(|_| done < vm.changes);
-    let cloned = vm.cloned || (there && vm.origin.is_some());
+    let cloned = vm.cloned || (disks_exist && vm.origin.is_some());
     if rollback != vm.rollback || cloned != vm.cloned {
         draft.put(Vm { rollback, cloned, ..Vm::clone(&vm) });
     }
     if done == vm.changes {
-        note_size(draft, &vm, &instance);
+        sync_instance_spec(draft, &vm, &instance);
     }
     mark_taken(draft, id, done, instance.frozen);
     cancel_late_snapshot(draft, id);
-    reconcile_volumes(draft, id, done, left);
+    reconcile_volumes(draft, id, done, released);
     if let Some(operation) = detached {
         operation::end(draft, operation, Status::Done, String::new());
     }
@@ -96,7 +97,11 @@ fn cancel_late_snapshot(draft: &mut Draft, id: VmId) {
     let is_late = |row: &&Arc<Snapshot>| !row.taken && row.until_ms == 0;
     let Some(row) = state.snapshots_of(id).find(is_late).cloned() else { return };
     let from = (Some(id), OperationId::from_untyped_uuid(uuid::Uuid::nil()));
-    let stuck = state.indexes.operations_stuck.range(from..).take_while(|(of, _)| *of == Some(id));
+    let stuck = state
+        .indexes
+        .operations_stuck
+        .range(from..)
+        .take_while(|(stuck_vm, _)| *stuck_vm == Some(id));
     let mut stuck = stuck.filter_map(|(_, stuck)| state.operations.get(stuck));
     let stuck = stuck.find(|it| it.kind == Kind::Snapshot && it.changes == row.change).cloned();
     if let Some(stuck) = stuck {
@@ -107,16 +112,16 @@ fn cancel_late_snapshot(draft: &mut Draft, id: VmId) {
     reconfigure(draft, id, None);
 }
 
-/// Marks the volumes attached by the first `made` changes as created, and frees those detached by the first `left`.
-fn reconcile_volumes(draft: &mut Draft, vm: VmId, made: u32, left: u32) {
+/// Marks the volumes attached by the first `created` changes as created, and frees those detached by the first `released`.
+fn reconcile_volumes(draft: &mut Draft, vm: VmId, created: u32, released: u32) {
     let volumes: Vec<_> = draft.state().volumes_of(vm).cloned().collect();
     for row in volumes {
         let Some(attached) = row.attached else { continue };
-        let has_left = attached.leaves.is_some_and(|change| change <= left);
-        let made = row.made || attached.change <= made;
-        if has_left || made != row.made {
-            let attached = (!has_left).then_some(attached);
-            draft.put(Volume { made, attached, ..Volume::clone(&row) });
+        let is_released = attached.detach_change.is_some_and(|change| change <= released);
+        let created = row.created || attached.change <= created;
+        if is_released || created != row.created {
+            let attached = (!is_released).then_some(attached);
+            draft.put(Volume { created, attached, ..Volume::clone(&row) });
         }
     }
 }
@@ -136,17 +141,18 @@ pub(crate) fn release_volumes(draft: &mut Draft, id: VmId) {
 
 /// Copies the VM's disks, NICs and pool into its instance's spec, because they change without a restart. Disks that
 /// moved to a pool no longer count against the host's capacity.
-fn note_size(draft: &mut Draft, vm: &Vm, instance: &Instance) {
+fn sync_instance_spec(draft: &mut Draft, vm: &Vm, instance: &Instance) {
     let VmSpec { root_disk_mib, disks, nics, pool, .. } = &*vm.spec;
-    let now = &instance.spec;
-    let is_so = (now.root_disk_mib, &now.disks, &now.nics) == (*root_disk_mib, disks, nics);
-    let disk_mib = instance.booked.disk_mib.min(vm.needs().disk_mib);
-    if is_so && now.pool == *pool && instance.booked.disk_mib == disk_mib {
+    let current = &instance.spec;
+    let is_unchanged =
+        (current.root_disk_mib, &current.disks, &current.nics) == (*root_disk_mib, disks, nics);
+    let disk_mib = instance.allocated.disk_mib.min(vm.needs().disk_mib);
+    if is_unchanged && current.pool == *pool && instance.allocated.disk_mib == disk_mib {
         return;
     }
     let (root_disk_mib, disks, nics, pool) =
         (*root_disk_mib, disks.clone(), nics.clone(), pool.clone());
-    let spec = VmSpec { root_disk_mib, disks, nics, pool, ..VmSpec::clone(now) };
-    let booked = Capacity { disk_mib, ..instance.booked };
-    draft.put(Instance { spec: Arc::new(spec), booked, ..Instance::clone(instance) });
+    let spec = VmSpec { root_disk_mib, disks, nics, pool, ..VmSpec::clone(current) };
+    let allocated = Capacity { disk_mib, ..instance.allocated };
+    draft.put(Instance { spec: Arc::new(spec), allocated, ..Instance::clone(instance) });
 }

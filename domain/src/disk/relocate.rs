@@ -2,15 +2,15 @@
 
 use std::sync::Arc;
 
-use super::{Copied, Copies, Home, Moving, OwnsDisks, Place, Whose};
+use super::{Copies, CopyLocation, CopyReport, DiskMove, DiskOwner, OwnsDisks, Place};
 use crate::{
     Draft, State,
-    follow::Consequence,
     host::Capability,
     id::{HostId, OperationId},
     name::Name,
     operation::{self, Kind, Operation, Status, Subject},
     pool,
+    reconcile::Effect,
     rejected::{Reason, Rejected},
     vm::{self, Vm},
     volume::Volume,
@@ -22,36 +22,37 @@ pub(crate) fn destination(
     vm: &Vm,
     pool: Option<Name>,
     copy: u64,
-) -> Result<(HostId, Home), Rejected> {
-    vm::idle(vm)?;
-    vm::settled(state, vm)?;
-    let refuse = |why: &str| {
-        let message = format!("the disks of VM {} cannot be moved: {why}", vm.name);
+) -> Result<(HostId, CopyLocation), Rejected> {
+    vm::ensure_idle(vm)?;
+    vm::ensure_no_disk_move(state, vm)?;
+    let refuse = |reason: &str| {
+        let message = format!("the disks of VM {} cannot be moved: {reason}", vm.name);
         Rejected::new(Reason::VmState, message)
     };
     let instance = state.instance_of(vm.id).ok_or_else(|| refuse("it has no host yet"))?;
     let host = state.hosts.get(&instance.host).filter(|host| host.is_reachable());
     let host = host.ok_or_else(|| refuse("its host is unreachable; try again when it is back"))?;
-    host.expect(Capability::Disks)?;
-    if instance.is_as_adopted() {
+    host.require(Capability::Disks)?;
+    if instance.is_freshly_adopted() {
         return Err(refuse("it was not started since it was adopted; start or reboot it first"));
     }
     if !instance.phase.has_disks() {
         return Err(refuse("they are still being prepared; try again later"));
     }
-    let leaves = |row: &&Arc<Volume>| row.attached.is_some_and(|it| it.leaves.is_some());
-    if let Some(volume) = state.volumes_of(vm.id).find(leaves) {
+    let is_detaching =
+        |row: &&Arc<Volume>| row.attached.is_some_and(|it| it.detach_change.is_some());
+    if let Some(volume) = state.volumes_of(vm.id).find(is_detaching) {
         return Err(refuse(&format!(
             "the guest has not released volume {}; unmount it in the guest, or stop the VM",
             volume.name
         )));
     }
-    if let Some(why) = instance.failure.as_ref().filter(|_| instance.changes < vm.changes) {
+    if let Some(reason) = instance.failure.as_ref().filter(|_| instance.changes < vm.changes) {
         // The copy would be blocked behind that change.
-        return Err(refuse(&format!("an earlier disk change keeps failing: {why}")));
+        return Err(refuse(&format!("an earlier disk change keeps failing: {reason}")));
     }
     let place = match &pool {
-        None if vm.spec.failover.goes_elsewhere() => {
+        None if vm.spec.failover.is_enabled() => {
             return Err(refuse(
                 "the VM fails over to other hosts, which needs its disks in a pool; set its failover to stay \
                  first",
@@ -66,7 +67,7 @@ pub(crate) fn destination(
             Rejected::new(Reason::HostUnfit, message)
         })?),
     };
-    Ok((host.id, Home { place, pool, copy }))
+    Ok((host.id, CopyLocation { place, pool, copy }))
 }
 
 /// Begins a move if the destination has enough space. `fits_host` checks that for a host, with the row's new copies, and
@@ -74,61 +75,72 @@ pub(crate) fn destination(
 pub(crate) fn begin_move(
     draft: &mut Draft,
     row: &impl OwnsDisks,
-    moving: Moving,
+    moving: DiskMove,
     fits_host: impl FnOnce(&State, Copies) -> Result<(), Rejected>,
     open: impl FnOnce(&Draft) -> Result<Operation, Rejected>,
 ) -> Result<(), Rejected> {
-    let copies = row.copies().with(moving.clone());
+    let copies = row.copies().with_move(moving.clone());
     match moving.to.files(row.owner()).pool {
-        Some((name, id)) => pool::expect_room(draft.state(), &name, Some(id), row.size_mib())?,
+        Some((name, id)) => {
+            pool::ensure_pool_capacity(draft.state(), &name, Some(id), row.size_mib())?
+        }
         None => fits_host(draft.state(), copies.clone())?,
     }
     let opened = open(draft)?;
     row.put_copies(draft, copies);
     reallocate(draft, row.owner());
-    draft.then(Consequence::Begin(Box::new(opened)));
+    draft.add_effect(Effect::BeginOperation(Box::new(opened)));
     draft.reply_operation(moving.operation);
     Ok(())
 }
 
 /// Updates the host capacity allocated to a VM's instance. A volume's allocation is derived from its row.
-fn reallocate(draft: &mut Draft, of: Whose) {
-    if let Whose::Vm(vm) = of {
-        draft.then(Consequence::SpecChanged(vm));
+fn reallocate(draft: &mut Draft, owner: DiskOwner) {
+    if let DiskOwner::Vm(vm) = owner {
+        draft.add_effect(Effect::SpecChanged(vm));
     }
 }
 
 /// Sends the new locations to the host of the VM that uses the disks, and fences orders that name the old ones.
 fn notify_host(draft: &mut Draft, row: &dyn OwnsDisks) {
     if let Some(vm) = row.used_by() {
-        draft.then(Consequence::Reconfigure(vm, None));
+        draft.add_effect(Effect::Reconfigure(vm, None));
     }
 }
 
 /// Records a host's progress with a copy. A report about a cancelled copy is ignored.
-pub(crate) fn copied(draft: &mut Draft, of: Whose, copy: u64, copied: Copied) {
-    let Some(row) = draft.state().disk_owner(of) else { return };
+pub(crate) fn copy_progress(
+    draft: &mut Draft,
+    owner: DiskOwner,
+    copy: u64,
+    copy_progress: CopyReport,
+) {
+    let Some(row) = draft.state().disk_owner(owner) else { return };
     let Some(moving) = row.copies().move_to(copy).cloned() else { return };
-    if copied == Copied::Whole {
-        row.put_moved(draft, moving.to, row.copies().arrived(row.home(draft.state())));
-        reallocate(draft, of);
+    if copy_progress == CopyReport::Complete {
+        row.put_moved(
+            draft,
+            moving.to,
+            row.copies().completed(row.current_location(draft.state())),
+        );
+        reallocate(draft, owner);
         notify_host(draft, &*row);
     } else if row.used_by().is_some() {
-        let copies = row.copies().told(&copied);
+        let copies = row.copies().with_progress(&copy_progress);
         if copies != *row.copies() {
             row.put_copies(draft, copies);
             notify_host(draft, &*row);
         }
     }
-    operation::copied(draft, moving.operation, copied);
+    operation::copy_progress(draft, moving.operation, copy_progress);
 }
 
 /// The rows whose disks an operation can be moving.
-fn moved_by(state: &State, operation: &Operation) -> Vec<Whose> {
+fn moved_by(state: &State, operation: &Operation) -> Vec<DiskOwner> {
     match operation.subject {
-        Subject::Volume { id, .. } => vec![Whose::Volume(id)],
+        Subject::Volume { id, .. } => vec![DiskOwner::Volume(id)],
         Subject::Vm { id, .. } => {
-            state.volumes_of(id).map(|row| row.owner()).chain([Whose::Vm(id)]).collect()
+            state.volumes_of(id).map(|row| row.owner()).chain([DiskOwner::Vm(id)]).collect()
         }
         Subject::Host { .. } | Subject::Cluster | Subject::Alerts { .. } | Subject::Vms { .. } => {
             Vec::new()
@@ -136,23 +148,24 @@ fn moved_by(state: &State, operation: &Operation) -> Vec<Whose> {
     }
 }
 
-fn move_of(state: &State, of: Whose) -> Option<Moving> {
-    state.disk_owner(of)?.copies().moving.clone()
+fn move_of(state: &State, owner: DiskOwner) -> Option<DiskMove> {
+    state.disk_owner(owner)?.copies().moving.clone()
 }
 
 /// Whether an operation is a move whose copy is in use already, or may be.
 pub(crate) fn is_irreversible(state: &State, operation: &Operation) -> bool {
-    let pivots =
-        |of| move_of(state, of).is_some_and(|it| it.operation == operation.id && it.pivots);
+    let may_pivot = |owner| {
+        move_of(state, owner).is_some_and(|it| it.operation == operation.id && it.may_pivot)
+    };
     operation.kind == Kind::Move
-        && (operation.changes > 0 || moved_by(state, operation).into_iter().any(pivots))
+        && (operation.changes > 0 || moved_by(state, operation).into_iter().any(may_pivot))
 }
 
 /// Cancels the move of an operation that has ended. If the copy may be in use already, its host finishes the move instead.
 pub(crate) fn move_ended(draft: &mut Draft, ended: &Operation) {
-    for of in moved_by(draft.state(), ended) {
-        if let Some(row) = draft.state().disk_owner(of)
-            && let Some(copies) = row.copies().undone(ended.id)
+    for owner in moved_by(draft.state(), ended) {
+        if let Some(row) = draft.state().disk_owner(owner)
+            && let Some(copies) = row.copies().cancelled(ended.id)
         {
             row.put_copies(draft, copies);
             notify_host(draft, &*row);
@@ -163,9 +176,9 @@ pub(crate) fn move_ended(draft: &mut Draft, ended: &Operation) {
 /// Makes all moves irreversible when the cluster continues from an earlier state. They may have finished since, and only
 /// the files show that.
 pub(crate) fn assume_pivoted(draft: &mut Draft) {
-    for of in draft.state().indexes.file_work.moves().collect::<Vec<_>>() {
-        if let Some(row) = draft.state().disk_owner(of)
-            && let Some(copies) = row.copies().past_recall()
+    for owner in draft.state().indexes.file_work.moves().collect::<Vec<_>>() {
+        if let Some(row) = draft.state().disk_owner(owner)
+            && let Some(copies) = row.copies().assume_pivoted()
         {
             row.put_copies(draft, copies);
         }
@@ -175,10 +188,10 @@ pub(crate) fn assume_pivoted(draft: &mut Draft) {
 /// Rolls back the moves of a host that has become unreachable.
 pub(crate) fn host_lost(draft: &mut Draft, host: HostId) {
     let state = draft.state();
-    let moves = state.indexes.file_work.moves().filter_map(|of| move_of(state, of));
-    let lost = moves.filter(|it| it.host == host && !it.pivots).map(|it| it.operation);
+    let moves = state.indexes.file_work.moves().filter_map(|owner| move_of(state, owner));
+    let lost = moves.filter(|it| it.host == host && !it.may_pivot).map(|it| it.operation);
     for operation in lost.collect::<Vec<OperationId>>() {
-        let why = "the host that copied the disks was lost; move them again".to_owned();
-        operation::end(draft, operation, Status::RolledBack, why);
+        let reason = "the host that copied the disks was lost; move them again".to_owned();
+        operation::end(draft, operation, Status::RolledBack, reason);
     }
 }

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use super::{Files, Home, Place, Whose};
-use crate::{Draft, Fence, follow::Consequence, host, id::HostId, rejected::Rejected, volume};
+use super::{CopyLocation, DiskOwner, Files, Place};
+use crate::{Draft, Fence, host, id::HostId, reconcile::Effect, rejected::Rejected, volume};
 
 /// Records a host's report of removed files. Fails if the host's lease was granted again in the meantime.
 pub(crate) fn files_removed(
@@ -12,32 +12,38 @@ pub(crate) fn files_removed(
     fence: Fence,
     files: Vec<Files>,
 ) -> Result<(), Rejected> {
-    host::driven(draft, host, fence)?;
-    for Files { of, copy, pool } in files {
+    host::host_of_caller(draft, host, fence)?;
+    for Files { owner, copy, pool } in files {
         let place = pool.map_or(Place::Host(host), |(_, pool)| Place::Pool(pool));
-        draft.then(Consequence::CopyRemoved(of, copy, Some(place)));
+        draft.add_effect(Effect::CopyRemoved(owner, copy, Some(place)));
     }
     Ok(())
 }
 
 /// Drops the copies of one row for which `is_removed` returns true.
-pub(crate) fn copy_removed(draft: &mut Draft, of: Whose, is_removed: impl Fn(&Home) -> bool) {
-    let Some(row) = draft.state().disk_owner(of) else { return };
+pub(crate) fn copy_removed(
+    draft: &mut Draft,
+    owner: DiskOwner,
+    is_removed: impl Fn(&CopyLocation) -> bool,
+) {
+    let Some(row) = draft.state().disk_owner(owner) else { return };
     let copies = row.copies().after_removal(&is_removed);
-    match of {
-        Whose::Volume(id) if row.is_deleting() => {
-            let has_current = row.deleted_copy().is_some_and(|home| !is_removed(&home));
+    match owner {
+        DiskOwner::Volume(id) if row.is_deleting() => {
+            let has_current = row.deleted_copy().is_some_and(|location| !is_removed(&location));
             volume::continue_deletion(draft, id, copies, has_current);
         }
         _ if copies != *row.copies() => row.put_copies(draft, copies),
-        Whose::Volume(_) | Whose::Vm(_) => {}
+        DiskOwner::Volume(_) | DiskOwner::Vm(_) => {}
     }
 }
 
 /// Drops the copies on a host that was removed. Files that were moving to it stay where they were.
-pub(crate) fn host_gone(draft: &mut Draft, host: HostId) {
+pub(crate) fn host_removed(draft: &mut Draft, host: HostId) {
     let (work, place) = (&draft.state().indexes.file_work, Place::Host(host));
-    let removals = work.removals_in(place, None).map(|(of, _)| of);
-    let owners: BTreeSet<Whose> = work.moves().chain(removals).collect();
-    owners.into_iter().for_each(|of| copy_removed(draft, of, |home| home.place == place));
+    let removals = work.removals_in(place, None).map(|(owner, _)| owner);
+    let owners: BTreeSet<DiskOwner> = work.moves().chain(removals).collect();
+    owners
+        .into_iter()
+        .for_each(|owner| copy_removed(draft, owner, |location| location.place == place));
 }

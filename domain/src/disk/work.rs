@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, sync::Arc};
 use imbl::OrdSet;
 use newtype_uuid::GenericUuid;
 
-use super::{Files, Home, Moving, OwnsDisks, Place, Whose};
+use super::{CopyLocation, DiskMove, DiskOwner, Files, OwnsDisks, Place};
 use crate::{
     Fence, State,
     host::{Capability, Host},
@@ -17,34 +17,34 @@ use crate::{
 
 /// A task for a host: copy these disk files.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Errand {
+pub struct CopyTask {
     /// The source.
     pub from: Files,
     /// The destination.
     pub to: Files,
     /// Whether the source was created. If so, its files must exist.
-    pub made: bool,
+    pub created: bool,
     /// The fence of this task. It supersedes tasks with lower fences.
     pub fence: Fence,
     /// The VM that uses the files. Its guest may write to them during the copy.
     pub vm: Option<VmId>,
     /// Whether the host may pivot to the copy. If a VM uses the files, the host waits for this once nothing remains to
     /// be copied.
-    pub pivots: bool,
+    pub may_pivot: bool,
 }
 
 impl State {
     /// Returns the copies that `host` has to remove: its local ones, and those in pools where it is its turn.
     pub fn files_to_remove(&self, host: HostId) -> impl Iterator<Item = Files> {
         let local = self.indexes.file_work.removals_in(Place::Host(host), None);
-        let local = local.map(|(of, copy)| Files { of, copy, pool: None });
+        let local = local.map(|(owner, copy)| Files { owner, copy, pool: None });
         let pools = self.hosts.get(&host).into_iter().flat_map(|row| row.pools());
         let pooled = pools.flat_map(move |(name, id)| {
             let removals =
                 || self.indexes.file_work.removals_in(Place::Pool(*id), Some(name.clone()));
             let is_ours = removals().next().is_some() && self.remover_in(name, *id) == Some(host);
             let ours = is_ours.then(removals).into_iter().flatten();
-            ours.map(|(of, copy)| Files { of, copy, pool: Some((name.clone(), *id)) })
+            ours.map(|(owner, copy)| Files { owner, copy, pool: Some((name.clone(), *id)) })
         });
         local.chain(pooled).take(limit::BATCH_MAX)
     }
@@ -52,73 +52,78 @@ impl State {
     /// The host that removes files from a pool now. Reachable hosts with the pool take turns, so one that fails blocks
     /// nothing. A driver that lacks [`Capability::Disks`] can only remove the disks of deleted VMs, so others go first.
     fn remover_in(&self, name: &Name, pool: PoolId) -> Option<HostId> {
-        const TURN_MS: u64 = 30_000;
+        const ROTATION_MS: u64 = 30_000;
         let has_pool = |host: &&Arc<Host>| host.pools().get(name) == Some(&pool);
         let hosts = self.hosts.values().filter(|host| host.is_reachable()).filter(has_pool);
-        let (able, others): (Vec<_>, Vec<_>) = hosts.partition(|host| host.can(Capability::Disks));
-        let hosts = if able.is_empty() { others } else { able };
-        let turn = usize::try_from(self.now_ms / TURN_MS).ok()?.checked_rem(hosts.len())?;
+        let (capable, others): (Vec<_>, Vec<_>) =
+            hosts.partition(|host| host.supports(Capability::Disks));
+        let hosts = if capable.is_empty() { others } else { capable };
+        let turn = usize::try_from(self.now_ms / ROTATION_MS).ok()?.checked_rem(hosts.len())?;
         Some(hosts[turn].id)
     }
 
     /// Returns the files that `host` has to copy now. Files that a VM uses are copied by the VM's host, after all other
     /// changes to its disks are finished.
-    pub fn files_to_copy(&self, host: HostId) -> impl Iterator<Item = Errand> {
-        let errands = self.indexes.file_work.moves().filter_map(move |of| {
-            let owner = self.disk_owner(of)?;
-            let (from, moving) = (owner.home(self)?, owner.copies().moving.as_ref()?);
-            let (carrier, fence) = match owner.used_by() {
-                None => (self.copier(&from, moving)?, owner.revision()),
+    pub fn files_to_copy(&self, host: HostId) -> impl Iterator<Item = CopyTask> {
+        let tasks = self.indexes.file_work.moves().filter_map(move |owner| {
+            let row = self.disk_owner(owner)?;
+            let (from, moving) = (row.current_location(self)?, row.copies().moving.as_ref()?);
+            let (copying_host, fence) = match row.used_by() {
+                None => (self.copier(&from, moving)?, row.revision()),
                 Some(vm) => {
-                    let (row, instance) = (self.vms.get(&vm)?, self.instance_of(vm)?);
-                    let is_ready = instance.changes >= row.changes && instance.phase.has_disks();
-                    (is_ready && !row.deleting).then_some((instance.host, instance.fence))?
+                    let (vm_row, instance) = (self.vms.get(&vm)?, self.instance_of(vm)?);
+                    let is_ready = instance.changes >= vm_row.changes && instance.phase.has_disks();
+                    (is_ready && !vm_row.deleting).then_some((instance.host, instance.fence))?
                 }
             };
-            (carrier == host).then(|| Errand {
-                from: from.files(of),
-                to: moving.to.files(of),
-                made: owner.is_made(),
+            (copying_host == host).then(|| CopyTask {
+                from: from.files(owner),
+                to: moving.to.files(owner),
+                created: row.is_created(),
                 fence,
-                vm: owner.used_by(),
-                pivots: moving.pivots,
+                vm: row.used_by(),
+                may_pivot: moving.may_pivot,
             })
         });
-        errands.take(limit::COPIES_OF_HOST_MAX)
+        tasks.take(limit::COPIES_OF_HOST_MAX)
     }
 
     /// Chooses the host that copies files which no VM uses: the host that began, or another if that one is lost. If the
     /// source was on the lost host, the other host only checks whether the copy is complete.
-    fn copier(&self, from: &Home, moving: &Moving) -> Option<HostId> {
-        let begun = self.hosts.get(&moving.host);
-        if begun.is_some_and(|host| host.is_reachable()) {
+    fn copier(&self, from: &CopyLocation, moving: &DiskMove) -> Option<HostId> {
+        let original = self.hosts.get(&moving.host);
+        if original.is_some_and(|host| host.is_reachable()) {
             return Some(moving.host);
         }
-        let can_end = |host: &&Arc<Host>| match from.place {
+        let can_finish = |host: &&Arc<Host>| match from.place {
             Place::Host(_) => true,
             // The lost host may still be copying until it is removed, and two hosts would write the same files.
-            Place::Pool(_) => begun.is_none() && from.is_seen_by(host),
+            Place::Pool(_) => original.is_none() && from.is_accessible_from(host),
         };
         let mut hosts = self.hosts.values().filter(|host| host.is_reachable());
-        hosts.find(|host| moving.to.is_seen_by(host) && can_end(host)).map(|host| host.id)
+        hosts
+            .find(|host| moving.to.is_accessible_from(host) && can_finish(host))
+            .map(|host| host.id)
     }
 }
 
 /// A copy to remove: its place, the name of its pool, its owner and its number.
-type Removal = (Place, Option<Name>, Whose, u64);
+type Removal = (Place, Option<Name>, DiskOwner, u64);
 
 /// The index of pending moves and removals.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct FileWork {
-    moves: OrdSet<Whose>,
+    moves: OrdSet<DiskOwner>,
     removals: OrdSet<Removal>,
 }
 
 /// One row's entries in the index of removals.
 fn removals_of(row: &impl OwnsDisks) -> BTreeSet<Removal> {
-    let (of, current) = (row.owner(), row.deleted_copy());
-    let removal = |home: &Home| (home.place, home.files(of).pool.map(|it| it.0), of, home.copy);
-    row.copies().left.iter().chain(&current).map(removal).collect()
+    let (owner, current) = (row.owner(), row.deleted_copy());
+    let removal = |location: &CopyLocation| {
+        (location.place, location.files(owner).pool.map(|it| it.0), owner, location.copy)
+    };
+    row.copies().unused.iter().chain(&current).map(removal).collect()
 }
 
 impl FileWork {
@@ -134,7 +139,7 @@ impl FileWork {
     }
 
     /// The volumes and VMs whose files are being moved.
-    pub(super) fn moves(&self) -> impl Iterator<Item = Whose> {
+    pub(super) fn moves(&self) -> impl Iterator<Item = DiskOwner> {
         self.moves.iter().copied()
     }
 
@@ -143,15 +148,15 @@ impl FileWork {
         &self,
         place: Place,
         pool: Option<Name>,
-    ) -> impl Iterator<Item = (Whose, u64)> {
-        let first = Whose::Volume(VolumeId::from_untyped_uuid(uuid::Uuid::nil()));
+    ) -> impl Iterator<Item = (DiskOwner, u64)> {
+        let first = DiskOwner::Volume(VolumeId::from_untyped_uuid(uuid::Uuid::nil()));
         let found = self.removals.range((place, pool.clone(), first, 0)..);
         let found = found.take_while(move |(at, name, ..)| (*at, name) == (place, &pool));
-        found.map(|(_, _, of, copy)| (*of, *copy))
+        found.map(|(_, _, owner, copy)| (*owner, *copy))
     }
 
     /// The volumes and VMs that have a copy to remove anywhere.
-    pub(crate) fn removals(&self) -> impl Iterator<Item = Whose> {
-        self.removals.iter().map(|(_, _, of, _)| *of)
+    pub(crate) fn removals(&self) -> impl Iterator<Item = DiskOwner> {
+        self.removals.iter().map(|(_, _, owner, _)| *owner)
     }
 }

@@ -70,7 +70,7 @@ pub struct History<'a> {
 }
 
 /// The cluster right after an event.
-pub struct Past {
+pub struct PastState {
     /// The current state, with the event's VMs and hosts as they were then. Only for display: other rows and indexes
     /// are current.
     pub state: State,
@@ -169,7 +169,7 @@ impl<'a> History<'a> {
             if let Some(vm) = state.vms.get(id) {
                 versions.end_with(vm.revision, vm);
             }
-            instances.extend(state.instance_of(*id).into_iter().chain(state.spare_of(*id)));
+            instances.extend(state.instance_of(*id).into_iter().chain(state.secondary_of(*id)));
         }
         instances.extend(self.instances_by_host.keys().flat_map(|id| state.instances_on(*id)));
         for instance in instances {
@@ -184,13 +184,13 @@ impl<'a> History<'a> {
 
     /// Returns the cluster right after `event`, which must be one of those given to [`History::of`].
     #[must_use]
-    pub fn after(&self, event: &Event) -> Past {
+    pub fn after(&self, event: &Event) -> PastState {
         let mut state = self.state.clone();
         state.now_ms = event.at_ms;
         // Leases have no events.
         state.leases.clear();
         let mut past =
-            Past { state, unknown_phase: BTreeSet::new(), unknown_spec: BTreeSet::new() };
+            PastState { state, unknown_phase: BTreeSet::new(), unknown_spec: BTreeSet::new() };
         for vm in event.changes.iter().filter_map(vm_of).collect::<BTreeSet<_>>() {
             self.restore_vm(&mut past, vm, event.revision);
         }
@@ -211,7 +211,7 @@ impl<'a> History<'a> {
         rows.filter(move |instance| instance.fence <= revision)
     }
 
-    fn restore_vm(&self, past: &mut Past, id: VmId, revision: Revision) {
+    fn restore_vm(&self, past: &mut PastState, id: VmId, revision: Revision) {
         let Some(versions) = self.vms.get(&id) else { return };
         let Some(vm) = versions.nearest(revision) else { return };
         let state = &mut past.state;
@@ -221,7 +221,7 @@ impl<'a> History<'a> {
             state.operations.insert(operation.id, operation.clone());
         }
         state.indexes.instances_by_vm.remove(&id);
-        state.indexes.spares_by_vm.remove(&id);
+        state.indexes.secondaries_by_vm.remove(&id);
         let mut is_known = self.complete.contains(&id);
         for instance in self.existing(self.instances_by_vm.get(&id), revision) {
             state.instances.insert(instance.id, instance.clone());
@@ -234,7 +234,7 @@ impl<'a> History<'a> {
                 is_known =
                     instance.revision <= revision && host.is_some_and(|host| host.covers(revision));
             } else {
-                state.indexes.spares_by_vm.insert(id, instance.id);
+                state.indexes.secondaries_by_vm.insert(id, instance.id);
             }
         }
         let has_row = versions.covers(revision);
@@ -250,12 +250,12 @@ impl<'a> History<'a> {
     fn restore_usage(&self, state: &mut State, host: HostId, revision: Revision) {
         for instance in self.state.instances_on(host) {
             state.indexes.instances_by_host.remove(&(host, instance.id));
-            state.indexes.used.shift(Some((host, instance.booked)), None);
+            state.indexes.used.shift(Some((host, instance.allocated)), None);
         }
         for instance in self.existing(self.instances_by_host.get(&host), revision) {
             state.instances.insert(instance.id, instance.clone());
             state.indexes.instances_by_host.insert((host, instance.id));
-            state.indexes.used.shift(None, Some((host, instance.booked)));
+            state.indexes.used.shift(None, Some((host, instance.allocated)));
         }
     }
 }

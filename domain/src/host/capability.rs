@@ -64,7 +64,7 @@ impl Capability {
 impl Host {
     /// Whether the host's driver has this capability.
     #[must_use]
-    pub fn can(&self, capability: Capability) -> bool {
+    pub fn supports(&self, capability: Capability) -> bool {
         !self.lacks.contains(&capability)
     }
 
@@ -72,8 +72,8 @@ impl Host {
     ///
     /// # Errors
     /// [`Reason::HostUnfit`] if it does not. The message suggests an alternative.
-    pub fn expect(&self, capability: Capability) -> Result<(), Rejected> {
-        if self.can(capability) {
+    pub fn require(&self, capability: Capability) -> Result<(), Rejected> {
+        if self.supports(capability) {
             return Ok(());
         }
         let (name, driver, refusal) = (&self.name, &self.driver, capability.refusal());
@@ -88,6 +88,6 @@ pub fn missing_migration(from: &Host, to: &Host) -> Option<String> {
     if from.driver != to.driver {
         return Some(format!("with another hypervisor ({})", to.driver));
     }
-    let both = from.can(Capability::Migrate) && to.can(Capability::Migrate);
+    let both = from.supports(Capability::Migrate) && to.supports(Capability::Migrate);
     (!both).then(|| "unable to migrate VMs".to_owned())
 }

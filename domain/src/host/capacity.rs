@@ -32,21 +32,21 @@ impl Capacity {
         }
     }
 
-    /// Whether `self` plus `used` fits into `whole`.
+    /// Whether `self` plus `used` fits into `total`.
     #[must_use]
-    pub fn fits(self, whole: Capacity, used: Capacity) -> bool {
-        self.shortage(whole, used).is_none()
+    pub fn fits(self, total: Capacity, used: Capacity) -> bool {
+        self.shortage(total, used).is_none()
     }
 
-    /// Names the first amount in which `self` plus `used` exceeds `whole`.
+    /// Names the first amount in which `self` plus `used` exceeds `total`.
     #[must_use]
-    pub fn shortage(self, whole: Capacity, used: Capacity) -> Option<&'static str> {
-        let with = self.plus(used);
-        if with.cpu_millicores > whole.cpu_millicores {
+    pub fn shortage(self, total: Capacity, used: Capacity) -> Option<&'static str> {
+        let needed = self.plus(used);
+        if needed.cpu_millicores > total.cpu_millicores {
             Some("cpu")
-        } else if with.memory_mib > whole.memory_mib {
+        } else if needed.memory_mib > total.memory_mib {
             Some("memory")
-        } else if with.disk_mib > whole.disk_mib {
+        } else if needed.disk_mib > total.disk_mib {
             Some("disk")
         } else {
             None
@@ -65,7 +65,7 @@ impl Capacity {
 
     /// The greater of each amount.
     #[must_use]
-    pub fn at_least(self, other: Capacity) -> Capacity {
+    pub fn max_each(self, other: Capacity) -> Capacity {
         Capacity {
             cpu_millicores: self.cpu_millicores.max(other.cpu_millicores),
             memory_mib: self.memory_mib.max(other.memory_mib),

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::{Capability, Capacity, Fencing, Schedule, Space, decide};
+use super::{Capability, Capacity, DiskUsage, Fencing, Schedule, decide};
 use crate::{
     Draft, Feature, Fence,
     id::{BootId, HostId, OperationId, PoolId, VmId},
@@ -77,7 +77,7 @@ pub enum HostCommand {
         /// The lease's fence.
         fence: Fence,
         /// Only the file systems whose usage has changed by at least a step.
-        space: Space,
+        space: DiskUsage,
     },
     /// The lease holder's report of the CPU models that a host offers to guests.
     Cpus {

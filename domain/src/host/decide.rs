@@ -4,16 +4,16 @@ use std::collections::BTreeMap;
 
 use super::{
     Capacity, Evidence, Grant, Host, HostCommand, Kind, Lease, Machine, Status, Zone, fencing,
-    lease, schedule, space, untold,
+    lease, pending_events, schedule, space,
 };
 use crate::{
     Draft, Feature, canary,
     disk::Place,
-    follow::Consequence,
     id::HostId,
     label::LabelKey,
     limit,
     principal::Principal,
+    reconcile::Effect,
     rejected::{Reason, Rejected, Violation},
     setting::Key,
     table::Resource,
@@ -21,10 +21,10 @@ use crate::{
 
 pub(super) fn decide(draft: &mut Draft, command: HostCommand) -> Result<(), Rejected> {
     match command {
-        HostCommand::Grant(grant) => take_up(draft, *grant),
+        HostCommand::Grant(grant) => grant_lease(draft, *grant),
         HostCommand::Renew(rows) => lease::renew(draft, &rows),
         HostCommand::Away { hosts, for_ms, with_guests } => {
-            lease::leave(draft, &hosts, for_ms, with_guests)
+            lease::announce_absence(draft, &hosts, for_ms, with_guests)
         }
         HostCommand::Schedule { host, schedule, operation } => {
             schedule::set(draft, host, schedule, operation)
@@ -34,40 +34,40 @@ pub(super) fn decide(draft: &mut Draft, command: HostCommand) -> Result<(), Reje
         }
         HostCommand::Label { host, labels } => label(draft, host, labels),
         HostCommand::Pools { host, fence, pools } => {
-            let host = fencing::driven(draft, host, fence)?;
+            let host = fencing::host_of_caller(draft, host, fence)?;
             if pools.len() > limit::HOST_POOLS_MAX {
                 let message = format!("a host can have at most {} pools", limit::HOST_POOLS_MAX);
                 return Err(Rejected::new(Reason::TooLarge, message));
             }
-            draft.put(host.with(|machine| {
+            draft.put(host.with_machine(|machine| {
                 // Drop the usage of pools that this host no longer has; another host will report it.
-                machine.space.pools.retain(|id, _| pools.values().any(|there| there == id));
+                machine.space.pools.retain(|id, _| pools.values().any(|other| other == id));
                 machine.pools = pools;
             }));
             Ok(())
         }
         HostCommand::Space { host, fence, space } => {
-            let host = fencing::driven(draft, host, fence)?;
-            space::note(draft, host, space)
+            let host = fencing::host_of_caller(draft, host, fence)?;
+            space::record(draft, host, space)
         }
         HostCommand::Cpus { host, fence, cpus } => {
-            let host = fencing::driven(draft, host, fence)?;
+            let host = fencing::host_of_caller(draft, host, fence)?;
             if cpus.models.len() > limit::HOST_CPUS_MAX {
                 let message =
                     format!("a host can have at most {} CPU models", limit::HOST_CPUS_MAX);
                 return Err(Rejected::new(Reason::TooLarge, message));
             }
-            draft.put(host.with(|machine| machine.cpus = cpus));
+            draft.put(host.with_machine(|machine| machine.cpus = cpus));
             Ok(())
         }
         HostCommand::Capabilities { host, fence, lacks } => {
-            let host = fencing::driven(draft, host, fence)?;
+            let host = fencing::host_of_caller(draft, host, fence)?;
             draft.put(Host { lacks, ..host });
             Ok(())
         }
         HostCommand::Fencing { host, fence, fencing } => {
-            let host = fencing::driven(draft, host, fence)?;
-            draft.put(host.with(|machine| machine.fencing = fencing));
+            let host = fencing::host_of_caller(draft, host, fence)?;
+            draft.put(host.with_machine(|machine| machine.fencing = fencing));
             lease::end_absence(draft, &host);
             Ok(())
         }
@@ -79,7 +79,7 @@ pub(super) fn decide(draft: &mut Draft, command: HostCommand) -> Result<(), Reje
     }
 }
 
-fn take_up(draft: &mut Draft, grant: Grant) -> Result<(), Rejected> {
+fn grant_lease(draft: &mut Draft, grant: Grant) -> Result<(), Rejected> {
     let Principal::Node(node) = *draft.principal() else {
         return Err(Rejected::new(
             Reason::PermissionDenied,
@@ -90,7 +90,7 @@ fn take_up(draft: &mut Draft, grant: Grant) -> Result<(), Rejected> {
     let old = state.hosts.get(&grant.host).cloned();
     let holder = state.host_named(&grant.name).map(|host| host.id);
     if holder.is_some_and(|id| id != grant.host) {
-        return Err(Rejected::taken("a host named", &grant.name));
+        return Err(Rejected::name_taken("a host named", &grant.name));
     }
     if old.is_none() {
         // A grant without capacity is for a zone. A zone that was deleted with its provider must not be recreated as a
@@ -98,7 +98,7 @@ fn take_up(draft: &mut Draft, grant: Grant) -> Result<(), Rejected> {
         if state.has(Feature::Renting) && grant.capacity == Capacity::default() {
             return Err(Rejected::not_found(Host::KIND, grant.host));
         }
-        draft.room_for("hosts", state.hosts.len(), limit::HOSTS_MAX)?;
+        draft.ensure_below_limit("hosts", state.hosts.len(), limit::HOSTS_MAX)?;
     }
     if !grant.reserved.fits(grant.capacity, Capacity::default()) {
         let violation = Violation::new("hosts.reserved", "exceeds the host's capacity");
@@ -136,7 +136,7 @@ fn take_up(draft: &mut Draft, grant: Grant) -> Result<(), Rejected> {
         );
         return Err(Rejected::new(Reason::HostUnfit, message));
     }
-    let was_unknown = old.as_ref().is_some_and(|old| !old.knows_its_guests());
+    let was_unknown = old.as_ref().is_some_and(|old| !old.is_guest_state_known());
     let fence = draft.revision();
     let ttl_ms = state.setting(Key::HostLeaseTtlMs);
     let before = state.leases.get(&grant.host);
@@ -164,7 +164,7 @@ fn take_up(draft: &mut Draft, grant: Grant) -> Result<(), Rejected> {
         revision: fence,
     });
     if was_unknown {
-        untold::note(draft, grant.host);
+        pending_events::queue(draft, grant.host);
     }
     draft.reply_object(Host::KIND, grant.host);
     Ok(())
@@ -231,10 +231,10 @@ fn remove(draft: &mut Draft, id: HostId) -> Result<(), Rejected> {
         return Err(Rejected::new(Reason::HostInUse, message));
     }
     let drain = host.drain;
-    draft.then(Consequence::VolumesGone(id));
-    draft.then(Consequence::HostGone(id, drain));
+    draft.add_effect(Effect::DropHostFiles(id));
+    draft.add_effect(Effect::HostRemoved(id, drain));
     draft.revoke_lease(id);
-    canary::host_gone(draft, id);
+    canary::host_removed(draft, id);
     draft.delete::<Host>(id);
     draft.reply_object(Host::KIND, id);
     Ok(())
@@ -249,7 +249,7 @@ mod tests {
 
     #[test]
     fn deleted_zone_is_not_recreated_as_a_machine() {
-        let check = |cpu_millicores, protocol_version, is_taken_up| {
+        let check = |cpu_millicores, protocol_version, is_granted| {
             let state = State { protocol_version, ..State::default() };
             let mut draft = Draft::new(state, Principal::Node(1), 0);
             let grant = Grant {
@@ -261,8 +261,8 @@ mod tests {
                 boot: BootId::from_untyped_uuid(uuid::Uuid::from_u128(2)),
                 foreign: 0,
             };
-            let taken_up = decide(&mut draft, HostCommand::Grant(Box::new(grant))).is_ok();
-            assert_eq!(taken_up, is_taken_up, "{cpu_millicores} in protocol {protocol_version}");
+            let granted = decide(&mut draft, HostCommand::Grant(Box::new(grant))).is_ok();
+            assert_eq!(granted, is_granted, "{cpu_millicores} in protocol {protocol_version}");
         };
         check(1_000, 5, true);
         check(0, 5, false);

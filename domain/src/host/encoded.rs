@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Capability, Capacity, Evidence, Fencing, Host, Kind, Machine, Schedule, Space, Status, Zone,
+    Capability, Capacity, DiskUsage, Evidence, Fencing, Host, Kind, Machine, Schedule, Status, Zone,
 };
 use crate::{
     Fence, Revision,
@@ -36,8 +36,8 @@ pub(super) struct Encoded {
     labels: Labels,
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pools: BTreeMap<Name, PoolId>,
-    #[serde(default, skip_serializing_if = "Space::is_empty")]
-    space: Space,
+    #[serde(default, skip_serializing_if = "DiskUsage::is_empty")]
+    space: DiskUsage,
     #[serde(default, skip_serializing_if = "Cpus::is_unknown")]
     cpus: Cpus,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -70,7 +70,7 @@ impl From<Encoded> for Host {
                 pools: row.pools,
                 space: row.space,
                 cpus: row.cpus,
-                shrank: row.shrank,
+                overcommitted: row.shrank,
                 fencing: row.fencing,
                 ended: row.ended,
             }),
@@ -116,7 +116,7 @@ impl From<Host> for Encoded {
             space: machine.space,
             cpus: machine.cpus,
             drain: host.drain,
-            shrank: machine.shrank,
+            shrank: machine.overcommitted,
             fencing: machine.fencing,
             granted_ms: host.granted_ms,
             ended: machine.ended,

@@ -9,11 +9,11 @@ use serde::{Deserialize, Serialize};
 use super::Host;
 use crate::{
     Draft, Fence,
-    follow::{Recheck, follow},
     id::{BootId, HostId},
     instance::Instance,
     migration,
     principal::Principal,
+    reconcile::{Recheck, reconcile},
     rejected::{Reason, Rejected},
     setting::Key,
     variants::variants,
@@ -40,7 +40,7 @@ variants!(Fencing: as_str);
 impl Fencing {
     /// The setting that decides whether an expired lease counts as evidence with this mechanism. `None` without a
     /// mechanism.
-    const fn counts_by(self) -> Option<Key> {
+    const fn trust_setting(self) -> Option<Key> {
         match self {
             Fencing::None => None,
             Fencing::Guard => Some(Key::FailoverByGuard),
@@ -77,8 +77,8 @@ impl Evidence {
 }
 
 /// Returns the host, if `fence` is that of its latest lease and the command comes from the host's node.
-pub(crate) fn driven(draft: &Draft, id: HostId, fence: Fence) -> Result<Host, Rejected> {
-    let host = held(draft, id, fence)?;
+pub(crate) fn host_of_caller(draft: &Draft, id: HostId, fence: Fence) -> Result<Host, Rejected> {
+    let host = host_with_fence(draft, id, fence)?;
     if matches!(*draft.principal(), Principal::Node(node) if node == host.node) {
         return Ok(host);
     }
@@ -93,19 +93,19 @@ pub(super) fn powered_off(
     boot: BootId,
     fence: Fence,
 ) -> Result<(), Rejected> {
-    let host = held(draft, id, fence)?;
+    let host = host_with_fence(draft, id, fence)?;
     if host.boot() != Some(boot) {
         return Err(Rejected::new(Reason::Fenced, "the host has rebooted since"));
     }
-    super::lose(draft, id);
-    follow(draft);
-    end(draft, id, Evidence::Agent);
+    super::mark_unreachable(draft, id);
+    reconcile(draft);
+    record_evidence(draft, id, Evidence::Agent);
     draft.recheck(Recheck::Pools);
     Ok(())
 }
 
 /// Returns the host, if `fence` is that of its latest lease.
-fn held(draft: &Draft, id: HostId, fence: Fence) -> Result<Host, Rejected> {
+fn host_with_fence(draft: &Draft, id: HostId, fence: Fence) -> Result<Host, Rejected> {
     let host = draft.state().hosts.get(&id).ok_or_else(|| Rejected::not_found("host", id))?;
     if host.fence != fence {
         return Err(Rejected::new(Reason::Fenced, "the host was given a new lease since"));
@@ -123,36 +123,36 @@ pub(super) fn confirm_dead(draft: &mut Draft, id: HostId, boot: BootId) -> Resul
         return Err(Rejected::new(Reason::HostUnfit, message));
     };
     let is_away = state.away_for_ms(id).is_some();
-    if (host.knows_its_guests() && !is_away) || machine.boot != boot {
+    if (host.is_guest_state_known() && !is_away) || machine.boot != boot {
         let message =
             format!("host {} is reachable again or has rebooted; check its state again", host.name);
         return Err(Rejected::new(Reason::HostUnfit, message));
     }
     if is_away {
         // The host announced that it would return, so it still has a lease. Revoke that first.
-        super::lose(draft, id);
+        super::mark_unreachable(draft, id);
         draft.recheck(Recheck::Pools);
-        follow(draft);
+        reconcile(draft);
     }
-    end(draft, id, Evidence::Person);
+    record_evidence(draft, id, Evidence::Person);
     draft.reply_object("host", id);
     Ok(())
 }
 
 /// Records an expired lease as evidence, if the host had a guard or watchdog and the settings trust it.
-pub(super) fn lapsed(draft: &mut Draft, id: HostId) {
+pub(super) fn lease_expired(draft: &mut Draft, id: HostId) {
     let state = draft.state();
     let Some(host) = state.hosts.get(&id) else { return };
-    if host.fencing().counts_by().is_some_and(|key| state.setting(key) == 1) {
-        end(draft, id, Evidence::Guard);
+    if host.fencing().trust_setting().is_some_and(|key| state.setting(key) == 1) {
+        record_evidence(draft, id, Evidence::Guard);
     }
 }
 
 /// Records that the guests covered by `evidence` have ended. If the machine is off, the rechecks that follow remove the
 /// instances of VMs that are being deleted. Other instances stay, because their disks may be intact.
-fn end(draft: &mut Draft, id: HostId, evidence: Evidence) {
+fn record_evidence(draft: &mut Draft, id: HostId, evidence: Evidence) {
     let Some(host) = draft.state().hosts.get(&id) else { return };
-    let host = host.with(|machine| machine.ended = machine.ended.max(Some(evidence)));
+    let host = host.with_machine(|machine| machine.ended = machine.ended.max(Some(evidence)));
     draft.put(host);
 }
 

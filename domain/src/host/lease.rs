@@ -17,9 +17,9 @@ use super::Host;
 use crate::{
     Draft, Feature, Fence, State,
     envelope::Outcome,
-    follow::{Consequence, Recheck, follow},
     id::{BootId, HostId},
     limit,
+    reconcile::{Effect, Recheck, reconcile},
     rejected::{Reason, Rejected, Violation},
 };
 
@@ -73,31 +73,31 @@ impl Lease {
         Lease { at_ms: now_ms, absence, ..self }
     }
 
-    fn left(self, now_ms: u64, for_ms: u64) -> Lease {
-        let until_ms = self.ends_ms().max(now_ms + for_ms);
+    fn with_absence(self, now_ms: u64, for_ms: u64) -> Lease {
+        let until_ms = self.expires_ms().max(now_ms + for_ms);
         Lease { absence: Some(Absence { since_ms: now_ms, until_ms }), ..self.renewed(now_ms) }
     }
 
     /// When it expires, unless it is renewed. This is never before a deadline that a guard received under its fence.
     #[must_use]
-    pub fn ends_ms(&self) -> u64 {
+    pub fn expires_ms(&self) -> u64 {
         let absent_ms = self.absence.map_or(0, |absence| absence.until_ms);
         absent_ms.max(self.at_ms + self.ttl_ms)
     }
 
     /// Whether it has expired at `now_ms`.
     #[must_use]
-    pub fn is_lapsed(&self, now_ms: u64) -> bool {
-        now_ms > self.ends_ms()
+    pub fn is_expired(&self, now_ms: u64) -> bool {
+        now_ms > self.expires_ms()
     }
 
     /// The end of the announced absence, if the host's node has not returned yet.
     #[must_use]
     pub fn away_until_ms(&self, now_ms: u64) -> Option<u64> {
         /// A renewal this soon after the announcement may have been in flight, and does not show that the node is back.
-        const ON_ITS_WAY_MS: u64 = 5_000;
+        const IN_FLIGHT_MS: u64 = 5_000;
         let absence = self.absence?;
-        let is_back = self.at_ms > absence.since_ms + ON_ITS_WAY_MS;
+        let is_back = self.at_ms > absence.since_ms + IN_FLIGHT_MS;
         (!is_back && now_ms <= absence.until_ms).then_some(absence.until_ms)
     }
 }
@@ -145,7 +145,7 @@ pub(super) fn renew(draft: &mut Draft, rows: &[(HostId, Fence)]) -> Result<(), R
 }
 
 /// Records an announced absence for these hosts. `with_guests`: their machine shuts down, and the guests with it.
-pub(super) fn leave(
+pub(super) fn announce_absence(
     draft: &mut Draft,
     rows: &[(HostId, Fence)],
     for_ms: u64,
@@ -155,22 +155,22 @@ pub(super) fn leave(
         let message = format!("must be at most {}", limit::ABSENCE_MS_MAX);
         return Rejected::unless_empty(vec![Violation::new("for_ms", message)]);
     }
-    extend(draft, rows, |lease, now_ms| lease.left(now_ms, for_ms))?;
+    extend(draft, rows, |lease, now_ms| lease.with_absence(now_ms, for_ms))?;
     if with_guests {
         rows.iter().for_each(|(host, fence)| {
             if draft.state().leases.get(host).is_some_and(|lease| lease.fence == *fence) {
-                draft.then(Consequence::GoDown(*host));
+                draft.add_effect(Effect::HostShutdown(*host));
             }
         });
     }
     Ok(())
 }
 
-/// Applies `longer` to the leases that are still held with these fences. The response lists the other hosts.
+/// Applies `update` to the leases that are still held with these fences. The response lists the other hosts.
 fn extend(
     draft: &mut Draft,
     rows: &[(HostId, Fence)],
-    longer: impl Fn(Lease, u64) -> Lease,
+    update: impl Fn(Lease, u64) -> Lease,
 ) -> Result<(), Rejected> {
     if rows.len() > limit::BATCH_MAX {
         return Err(Rejected::new(Reason::TooLarge, "too many rows in one command"));
@@ -182,7 +182,7 @@ fn extend(
         let ready = state.hosts.get(host).is_some_and(|host| host.is_reachable());
         match state.leases.get(host) {
             Some(lease) if ready && lease.fence == *fence => {
-                let lease = longer(*lease, now_ms);
+                let lease = update(*lease, now_ms);
                 draft.grant_lease(*host, lease);
             }
             Some(_) | None => {
@@ -192,39 +192,39 @@ fn extend(
     }
     // The response is part of the history that nodes compare, and protocol 4 has none.
     if !others.is_empty() && draft.state().has(Feature::RenewalResponses) {
-        draft.reply_object(OTHERS, others);
+        draft.reply_object(NOT_EXTENDED, others);
     }
     Ok(())
 }
 
 /// The object kind of a response that lists the hosts whose leases were not extended.
-const OTHERS: &str = "hosts that are not held";
+const NOT_EXTENDED: &str = "hosts that are not held";
 
 /// Whether a host's lease was extended, according to the response to a
 /// [`HostCommand::Renew`](super::HostCommand::Renew) or [`HostCommand::Away`](super::HostCommand::Away) that named the
 /// host. Before protocol 5 the response does not say, and this always returns true.
 #[must_use]
-pub fn is_extended(answer: &Outcome, host: HostId) -> bool {
+pub fn is_extended(response: &Outcome, host: HostId) -> bool {
     let host = host.to_string();
-    answer.kind != OTHERS || !answer.object.split(' ').any(|other| other == host)
+    response.kind != NOT_EXTENDED || !response.object.split(' ').any(|other| other == host)
 }
 
 /// Marks the hosts whose leases have expired as unreachable, and records any evidence that this gives.
 pub(crate) fn expire(draft: &mut Draft) {
     let state = draft.state();
-    let lapsed: Vec<HostId> = state
+    let expired: Vec<HostId> = state
         .leases
         .iter()
-        .filter(|(_, lease)| lease.is_lapsed(state.now_ms))
+        .filter(|(_, lease)| lease.is_expired(state.now_ms))
         .map(|(host, _)| *host)
         .collect();
-    for id in &lapsed {
-        super::lose(draft, *id);
-        follow(draft);
-        super::fencing::lapsed(draft, *id);
-        follow(draft);
+    for id in &expired {
+        super::mark_unreachable(draft, *id);
+        reconcile(draft);
+        super::fencing::lease_expired(draft, *id);
+        reconcile(draft);
     }
-    if !lapsed.is_empty() {
+    if !expired.is_empty() {
         draft.recheck(Recheck::Pools);
     }
 }

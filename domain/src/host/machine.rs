@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Capacity, Evidence, Fencing, Grant, Host, Kind, Space};
+use super::{Capacity, DiskUsage, Evidence, Fencing, Grant, Host, Kind};
 use crate::{
     id::{BootId, PoolId},
     name::Name,
@@ -23,12 +23,12 @@ pub struct Machine {
     /// The pools that it can access, by their names on this host.
     pub pools: BTreeMap<Name, PoolId>,
     /// The usage of its file systems, as last reported.
-    pub space: Space,
+    pub space: DiskUsage,
     /// The CPU models that it offers to guests.
     pub cpus: Cpus,
     /// Set if its allocations exceeded its capacity, for example because it returned with less.
     /// Each grant recomputes it.
-    pub shrank: bool,
+    pub overcommitted: bool,
     /// The mechanism that ends its guests when its lease is not renewed.
     pub fencing: Fencing,
     /// The proof that its guests have ended, if it is lost and there is any.
@@ -38,7 +38,7 @@ pub struct Machine {
 impl Machine {
     /// Builds the machine for a new lease. `used` is the capacity allocated on it, and `before` its previous state.
     pub(super) fn granted(grant: &Grant, used: Capacity, before: Option<&Machine>) -> Machine {
-        let whole = grant.capacity.minus(grant.reserved);
+        let allocatable = grant.capacity.minus(grant.reserved);
         Machine {
             capacity: grant.capacity,
             reserved: grant.reserved,
@@ -47,7 +47,7 @@ impl Machine {
             pools: before.map(|before| before.pools.clone()).unwrap_or_default(),
             space: before.map(|before| before.space.clone()).unwrap_or_default(),
             cpus: before.map(|before| before.cpus.clone()).unwrap_or_default(),
-            shrank: !used.fits(whole, Capacity::default()),
+            overcommitted: !used.fits(allocatable, Capacity::default()),
             // The node reports the guard once it has verified it under the new lease.
             fencing: Fencing::None,
             ended: None,
@@ -66,7 +66,7 @@ impl Host {
     }
 
     /// Returns a copy with `change` applied to its machine. A zone is returned unchanged.
-    pub(crate) fn with(&self, change: impl FnOnce(&mut Machine)) -> Host {
+    pub(crate) fn with_machine(&self, change: impl FnOnce(&mut Machine)) -> Host {
         let mut host = self.clone();
         match &mut host.kind {
             Kind::Machine(machine) => change(machine),
@@ -93,10 +93,10 @@ impl Host {
         self.machine().and_then(|machine| machine.ended)
     }
 
-    /// Whether it is marked as overbooked; see [`Machine::shrank`].
+    /// Whether it is marked as overbooked; see [`Machine::overcommitted`].
     #[must_use]
-    pub fn shrank(&self) -> bool {
-        self.machine().is_some_and(|machine| machine.shrank)
+    pub fn overcommitted(&self) -> bool {
+        self.machine().is_some_and(|machine| machine.overcommitted)
     }
 
     /// The pools that it can access, by their names on this host.

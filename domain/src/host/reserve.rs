@@ -13,7 +13,7 @@ use crate::{
 
 /// One host's contribution to the reserve.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Share {
+pub struct ReserveShare {
     /// The host.
     pub host: HostId,
     /// Its free capacity; zero if it takes no new instances.
@@ -22,35 +22,38 @@ pub struct Share {
     pub movable: Capacity,
 }
 
-impl Share {
+impl ReserveShare {
     /// Computes the share of a host on which `used` is allocated. `None` for a zone.
     #[must_use]
-    pub fn of(state: &State, host: &Host, used: Capacity) -> Option<Share> {
+    pub fn of(state: &State, host: &Host, used: Capacity) -> Option<ReserveShare> {
         host.machine()?;
-        let free = if host.takes_instances() {
+        let free = if host.is_schedulable() {
             host.allocatable().minus(used)
         } else {
             Capacity::default()
         };
-        Some(Share { host: host.id, free, movable: state.movable_on(host.id) })
+        Some(ReserveShare { host: host.id, free, movable: state.movable_on(host.id) })
     }
 }
 
 /// The free capacity of all machines, and how much the loss of each would need.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Reserve {
-    shares: Vec<Share>,
+pub struct FailoverReserve {
+    shares: Vec<ReserveShare>,
     free: Capacity,
 }
 
-impl Reserve {
+impl FailoverReserve {
     /// Sums up the hosts' shares. `None` if the reserve is disabled.
     #[must_use]
-    pub fn of(state: &State, shares: impl Iterator<Item = Share>) -> Option<Reserve> {
+    pub fn of(
+        state: &State,
+        shares: impl Iterator<Item = ReserveShare>,
+    ) -> Option<FailoverReserve> {
         if state.setting(Key::FailoverReserve) == 0 {
             return None;
         }
-        let mut reserve = Reserve::default();
+        let mut reserve = FailoverReserve::default();
         for share in shares {
             reserve.free = reserve.free.plus(share.free);
             reserve.shares.push(share);

@@ -5,10 +5,10 @@ use serde::{Deserialize, Serialize};
 use super::Host;
 use crate::{
     Draft,
-    follow::{Consequence, follow},
     id::{HostId, OperationId, VmId},
     limit, operation,
     principal::Principal,
+    reconcile::{Effect, reconcile},
     rejected::{Reason, Rejected},
     variants::variants,
 };
@@ -42,10 +42,10 @@ pub(super) fn restore(
     }
     set(draft, id, Schedule::Open, None)?;
     // Apply the effects first: they end the drain and its queued migrations, which frees their slots.
-    follow(draft);
+    reconcile(draft);
     let host = draft.state().hosts.get(&id).ok_or_else(|| Rejected::not_found("host", id))?;
     let opened = operation::open_restore(draft, host, operation)?;
-    draft.then(Consequence::ComeBack(id, Box::new(opened), moves));
+    draft.add_effect(Effect::ReturnDrainedVms(id, Box::new(opened), moves));
     Ok(())
 }
 
@@ -61,53 +61,53 @@ pub(super) fn set(
     let mut host = Host { schedule, ..Host::clone(host) };
     draft.reply_object("host", id);
     if schedule == Schedule::Draining {
-        let under_way = host.drain.filter(|drain| {
+        let in_progress = host.drain.filter(|drain| {
             draft.state().operations.get(drain).is_some_and(|drain| !drain.status.is_final())
         });
-        match (under_way, operation) {
+        match (in_progress, operation) {
             // A drain is already in progress.
             (Some(drain), _) => draft.reply_operation(drain),
             (None, Some(operation)) => {
                 let opened = operation::open_drain(draft, &host, operation)?;
                 host.drain = Some(operation);
-                draft.then(Consequence::Begin(Box::new(opened)));
+                draft.add_effect(Effect::BeginOperation(Box::new(opened)));
                 draft.reply_operation(operation);
             }
             (None, None) => {}
         }
     }
     draft.put(host);
-    draft.then(Consequence::Scheduled(id));
+    draft.add_effect(Effect::ScheduleChanged(id));
     Ok(())
 }
 
 /// Updates a host's operations after its schedule has changed. A drain ends when the host is empty or no longer
 /// draining.
-pub(crate) fn scheduled(draft: &mut Draft, id: HostId) {
+pub(crate) fn schedule_changed(draft: &mut Draft, id: HostId) {
     let state = draft.state();
     if state.hosts.get(&id).is_some_and(|host| host.schedule == Schedule::Draining) {
-        return operation::settle_drain(draft, id);
+        return operation::finish_drain_if_empty(draft, id);
     }
-    operation::end_drain(draft, id);
+    operation::cancel_drain(draft, id);
     let state = draft.state();
     let waiting: Vec<_> = state
         .instances_on(id)
         .filter_map(|instance| state.migration_of(instance.vm))
         .filter(|(operation, _)| operation.status == operation::Status::Queued)
-        .filter(|(_, migration)| migration.way_back.is_none())
+        .filter(|(_, migration)| migration.back_to.is_none())
         .filter(|(operation, _)| matches!(operation.author, Principal::Node(_)))
         .map(|(operation, _)| operation.id)
         .collect();
     for operation in waiting {
-        let why = "the host is not drained any more".to_owned();
-        operation::end(draft, operation, operation::Status::RolledBack, why);
+        let reason = "the host is not drained any more".to_owned();
+        operation::end(draft, operation, operation::Status::RolledBack, reason);
     }
 }
 
 /// Ends the drains of empty hosts. Called at each tick.
-pub(crate) fn settle_drains(draft: &mut Draft) {
+pub(crate) fn finish_drains(draft: &mut Draft) {
     let draining = draft.state().hosts.values().filter(|host| host.drain.is_some());
     for id in draining.map(|host| host.id).collect::<Vec<_>>() {
-        operation::settle_drain(draft, id);
+        operation::finish_drain_if_empty(draft, id);
     }
 }

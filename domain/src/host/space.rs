@@ -18,14 +18,14 @@ use crate::{
 /// The size and free space of a file system.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Room {
+pub struct FileSystemUsage {
     /// Its size, MiB.
     pub size_mib: u64,
     /// Its free space, MiB.
     pub free_mib: u64,
 }
 
-impl Room {
+impl FileSystemUsage {
     /// How much of it is used, percent.
     #[must_use]
     pub fn used_percent(self) -> u64 {
@@ -34,13 +34,13 @@ impl Room {
     }
 
     /// Whether the size has changed from `known`, or the free space by at least one step.
-    fn is_news(self, known: Option<Room>) -> bool {
+    fn differs_enough(self, known: Option<FileSystemUsage>) -> bool {
         /// One step is the file system's size divided by this.
         const STEPS: u64 = 50;
         known.is_none_or(|known| {
-            let moved_mib = self.free_mib.abs_diff(known.free_mib);
+            let delta_mib = self.free_mib.abs_diff(known.free_mib);
             known.size_mib != self.size_mib
-                || moved_mib > 0 && moved_mib.saturating_mul(STEPS) >= self.size_mib
+                || delta_mib > 0 && delta_mib.saturating_mul(STEPS) >= self.size_mib
         })
     }
 }
@@ -48,27 +48,28 @@ impl Room {
 /// A host's report about its file systems.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-pub struct Space {
+#[serde(rename = "Space")]
+pub struct DiskUsage {
     /// The file system that holds the host's local disks.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub disk: Option<Room>,
+    pub disk: Option<FileSystemUsage>,
     /// The file systems of its pools.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub pools: BTreeMap<PoolId, Room>,
+    pub pools: BTreeMap<PoolId, FileSystemUsage>,
 }
 
-impl Space {
+impl DiskUsage {
     /// Whether it lists no file system.
     #[must_use]
     pub fn is_empty(&self) -> bool {
-        *self == Space::default()
+        *self == DiskUsage::default()
     }
 }
 
 impl Host {
     /// The host's reported file systems. `None` for a zone.
     #[must_use]
-    pub fn space(&self) -> Option<&Space> {
+    pub fn space(&self) -> Option<&DiskUsage> {
         self.machine().map(|machine| &machine.space)
     }
 
@@ -88,37 +89,45 @@ impl Host {
 impl State {
     /// A pool's size and free space, from the latest report of any host.
     #[must_use]
-    pub fn room_in(&self, pool: PoolId) -> Option<Room> {
+    pub fn pool_usage(&self, pool: PoolId) -> Option<FileSystemUsage> {
         self.hosts.values().find_map(|host| host.space()?.pools.get(&pool).copied())
     }
 
-    /// Returns the part of `seen` that differs enough from the state to be reported.
+    /// Returns the part of `observed` that differs enough from the state to be reported.
     #[must_use]
-    pub fn news_of_space(&self, host: &Host, seen: Space) -> Space {
+    pub fn usage_to_report(&self, host: &Host, observed: DiskUsage) -> DiskUsage {
         let known = host.space().and_then(|space| space.disk);
-        let pools = seen.pools.into_iter().filter(|(pool, room)| room.is_news(self.room_in(*pool)));
-        Space { disk: seen.disk.filter(|disk| disk.is_news(known)), pools: pools.collect() }
+        let pools = observed
+            .pools
+            .into_iter()
+            .filter(|(pool, usage)| usage.differs_enough(self.pool_usage(*pool)));
+        DiskUsage {
+            disk: observed.disk.filter(|disk| disk.differs_enough(known)),
+            pools: pools.collect(),
+        }
     }
 }
 
 /// Records a host's report. It replaces other hosts' reports about the same pools.
-pub(super) fn note(draft: &mut Draft, host: Host, told: Space) -> Result<(), Rejected> {
-    if told.pools.len() > limit::HOST_POOLS_MAX {
+pub(super) fn record(draft: &mut Draft, host: Host, report: DiskUsage) -> Result<(), Rejected> {
+    if report.pools.len() > limit::HOST_POOLS_MAX {
         let message = format!("a host can have at most {} pools", limit::HOST_POOLS_MAX);
         return Err(Rejected::new(Reason::TooLarge, message));
     }
-    let spoke = |other: &&Arc<Host>| {
+    let reported_same_pool = |other: &&Arc<Host>| {
         let pools = other.space().filter(|_| other.id != host.id).map(|space| &space.pools);
-        pools.is_some_and(|pools| pools.keys().any(|pool| told.pools.contains_key(pool)))
+        pools.is_some_and(|pools| pools.keys().any(|pool| report.pools.contains_key(pool)))
     };
-    for other in draft.state().hosts.values().filter(spoke).cloned().collect::<Vec<_>>() {
-        draft.put(other.with(|machine| {
-            machine.space.pools.retain(|pool, _| !told.pools.contains_key(pool));
+    for other in
+        draft.state().hosts.values().filter(reported_same_pool).cloned().collect::<Vec<_>>()
+    {
+        draft.put(other.with_machine(|machine| {
+            machine.space.pools.retain(|pool, _| !report.pools.contains_key(pool));
         }));
     }
-    draft.put(host.with(|machine| {
-        machine.space.disk = told.disk.or(machine.space.disk);
-        machine.space.pools.extend(told.pools);
+    draft.put(host.with_machine(|machine| {
+        machine.space.disk = report.disk.or(machine.space.disk);
+        machine.space.pools.extend(report.pools);
     }));
     Ok(())
 }

@@ -33,13 +33,13 @@ pub struct Zone {
     pub foreign: u32,
     /// The machine types that the provider recently refused.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub closed: BTreeMap<String, Closed>,
+    pub closed: BTreeMap<String, Backoff>,
 }
 
 /// The back-off for a machine type that the provider refused.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Closed {
+pub struct Backoff {
     /// Earliest retry: lease time, milliseconds.
     pub until_ms: u64,
     /// The number of consecutive refusals.
@@ -102,13 +102,13 @@ impl State {
     /// Returns the VMs whose machines or disks may be on a host. For a zone these are the VMs of its whole region,
     /// because a cloud's operator may move machines to another zone.
     #[must_use]
-    pub fn vms_around(&self, id: HostId) -> BTreeSet<VmId> {
+    pub fn vms_in_region(&self, id: HostId) -> BTreeSet<VmId> {
         fn region(host: &Host) -> Option<(ProviderId, &str)> {
             host.zone().map(|zone| (zone.provider, zone.region.as_str()))
         }
         let own = self.hosts.get(&id).and_then(|host| region(host));
-        let is_near = |host: &&Arc<Host>| host.id == id || own.is_some() && region(host) == own;
-        let near = self.hosts.values().filter(is_near);
+        let in_region = |host: &&Arc<Host>| host.id == id || own.is_some() && region(host) == own;
+        let near = self.hosts.values().filter(in_region);
         near.flat_map(|host| self.instances_on(host.id)).map(|instance| instance.vm).collect()
     }
 }
@@ -151,8 +151,10 @@ pub(crate) fn add_zones(
 /// them completes those deletions.
 pub(crate) fn remove_zones(draft: &mut Draft, zones: Vec<HostId>) {
     for zone in zones {
-        let left: Vec<_> = draft.state().instances_on(zone).map(|instance| instance.id).collect();
-        left.into_iter()
+        let remaining: Vec<_> =
+            draft.state().instances_on(zone).map(|instance| instance.id).collect();
+        remaining
+            .into_iter()
             .for_each(|instance| instance::remove(draft, instance, Proof::ProviderDeleted));
         draft.revoke_lease(zone);
         draft.delete::<Host>(zone);
@@ -160,31 +162,31 @@ pub(crate) fn remove_zones(draft: &mut Draft, zones: Vec<HostId>) {
 }
 
 /// Closes a machine type that the provider refused, with exponential back-off.
-pub(crate) fn close(draft: &mut Draft, id: HostId, refusal: Refusal) {
+pub(crate) fn back_off(draft: &mut Draft, id: HostId, refusal: Refusal) {
     let Some(host) = draft.state().hosts.get(&id) else { return };
     let (mut host, now_ms) = (Host::clone(host), draft.state().now_ms);
     let Kind::Rented(zone) = &mut host.kind else { return };
-    let quota = (limit::CLOSED_QUOTA_MS_MIN, limit::CLOSED_QUOTA_MS_MAX);
-    let (machine, (least_ms, most_ms)) = match refusal.shortage {
-        None => (refusal.machine, (limit::CLOSED_MS_MIN, limit::CLOSED_MS_MAX)),
+    let quota = (limit::QUOTA_BACKOFF_MS_MIN, limit::QUOTA_BACKOFF_MS_MAX);
+    let (machine, (min_ms, max_ms)) = match refusal.shortage {
+        None => (refusal.machine, (limit::TYPE_BACKOFF_MS_MIN, limit::TYPE_BACKOFF_MS_MAX)),
         Some(Shortage::Quota) => (refusal.machine, quota),
         Some(Shortage::Zone) => (ALL_TYPES.to_owned(), quota),
     };
     let before = zone.closed.get(&machine).map_or(0, |closed| closed.times);
-    let until_ms = now_ms + (least_ms << before.min(8)).min(most_ms);
+    let until_ms = now_ms + (min_ms << before.min(8)).min(max_ms);
     let why = if draft.state().has(Feature::Shortages) {
         limit::clip(&refusal.why)
     } else {
         String::new()
     };
     // Keep expired entries only while they are recent enough to lengthen the next back-off.
-    zone.closed.retain(|_, closed| closed.until_ms + limit::CLOSED_MS_MAX > now_ms);
-    zone.closed.insert(machine, Closed { until_ms, times: before + 1, why });
+    zone.closed.retain(|_, closed| closed.until_ms + limit::TYPE_BACKOFF_MS_MAX > now_ms);
+    zone.closed.insert(machine, Backoff { until_ms, times: before + 1, why });
     draft.put(host);
 }
 
 /// Opens all machine types in a provider's zones.
-pub(crate) fn reopen(draft: &mut Draft, provider: ProviderId) {
+pub(crate) fn clear_backoffs(draft: &mut Draft, provider: ProviderId) {
     if !draft.state().has(Feature::ReopenZones) {
         return;
     }

@@ -9,7 +9,7 @@ use crate::{
     name::Name,
     rejected::Rejected,
     resource::{Facts, ResourceCommand},
-    scope::About,
+    scope::CommandScope,
     table::Resource,
 };
 
@@ -68,17 +68,17 @@ impl ResourceCommand for ImageCommand {
         }
     }
 
-    fn about(&self, state: &State) -> About {
+    fn scope(&self, state: &State) -> CommandScope {
         match self {
-            ImageCommand::Create { project: Some(project), .. } => About::project(project),
+            ImageCommand::Create { project: Some(project), .. } => CommandScope::project(project),
             ImageCommand::Delete { image } => match state.images.get(image) {
                 // Every project can see a shared image, so the error need not hide that it exists.
-                Some(row) if row.project.is_none() => About::Cluster,
-                row => About::object(Image::KIND, image, row.and_then(|row| row.project())),
+                Some(row) if row.project.is_none() => CommandScope::Cluster,
+                row => CommandScope::object(Image::KIND, image, row.and_then(|row| row.project())),
             },
             ImageCommand::Create { project: None, .. }
             | ImageCommand::Held { .. }
-            | ImageCommand::Measured { .. } => About::Cluster,
+            | ImageCommand::Measured { .. } => CommandScope::Cluster,
         }
     }
 

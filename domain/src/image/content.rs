@@ -1,7 +1,7 @@
 //! Detects a file's type from its first bytes. A file that is not a disk must be refused at import, or the mistake
 //! would show only when a guest fails to boot.
 
-use super::Part;
+use super::FileKind;
 use crate::limit;
 
 /// The number of leading bytes needed for detection. The signature of a CD has the highest offset.
@@ -22,7 +22,7 @@ pub enum Content {
         boots_as_disk: bool,
     },
     /// A compressed file that the CLI can decompress.
-    Packed(Packing),
+    Compressed(Compression),
     /// A known format that no guest can boot from.
     Other {
         /// Its description, worded to follow "is".
@@ -36,7 +36,7 @@ pub enum Content {
 
 /// A compression format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Packing {
+pub enum Compression {
     /// gzip.
     Gzip,
     /// xz.
@@ -50,7 +50,7 @@ const TEXT: Content = Content::Other {
     what: "a text file, perhaps an error message",
     remedy: "check what it says, and download the file again",
 };
-const PAGE: Content = Content::Other {
+const HTML: Content = Content::Other {
     what: "a web page (HTML), perhaps the error page of a download",
     remedy: "check what it says, and download the file again",
 };
@@ -60,11 +60,11 @@ const fn foreign(what: &'static str) -> Content {
 }
 
 /// File signatures: offset, bytes and the type that they indicate.
-const MARKS: &[(usize, &[u8], Content)] = &[
+const SIGNATURES: &[(usize, &[u8], Content)] = &[
     (0, b"QFI\xfb", Content::Qcow2),
-    (0, b"\x1f\x8b\x08", Content::Packed(Packing::Gzip)),
-    (0, b"\xfd7zXZ\0", Content::Packed(Packing::Xz)),
-    (0, b"\x28\xb5\x2f\xfd", Content::Packed(Packing::Zstd)),
+    (0, b"\x1f\x8b\x08", Content::Compressed(Compression::Gzip)),
+    (0, b"\xfd7zXZ\0", Content::Compressed(Compression::Xz)),
+    (0, b"\x28\xb5\x2f\xfd", Content::Compressed(Compression::Zstd)),
     (0, b"KDMV", foreign("a VMware disk (vmdk)")),
     (0, b"COWD", foreign("a VMware disk (vmdk)")),
     (
@@ -114,26 +114,29 @@ impl Content {
     /// Detects the type from a file's first [`HEAD_BYTES`], or from the whole file if it is shorter.
     #[must_use]
     pub fn of(head: &[u8]) -> Content {
-        let has =
-            |at: usize, mark: &[u8]| head.get(at..).is_some_and(|rest| rest.starts_with(mark));
+        let has = |at: usize, signature: &[u8]| {
+            head.get(at..).is_some_and(|rest| rest.starts_with(signature))
+        };
         if head.is_empty() {
             return Content::Other { what: "empty", remedy: "download the file again" };
         }
-        if let Some((.., content)) = MARKS.iter().find(|(at, mark, _)| has(*at, mark)) {
+        if let Some((.., content)) =
+            SIGNATURES.iter().find(|(at, signature, _)| has(*at, signature))
+        {
             return *content;
         }
         let boots_as_disk = has(510, b"\x55\xaa");
         match (has(32_769, b"CD001"), boots_as_disk) {
             (true, _) => Content::Cd { boots_as_disk },
             (false, true) => Content::Disk,
-            (false, false) if is_page(head) => PAGE,
+            (false, false) if is_html(head) => HTML,
             (false, false) if is_text(head) => TEXT,
             (false, false) => Content::Unknown,
         }
     }
 
     /// Returns the description, worded to follow "is", and the remedy.
-    const fn words(self) -> (&'static str, &'static str) {
+    const fn describe(self) -> (&'static str, &'static str) {
         match self {
             Content::Qcow2 => ("a qcow2 disk", "import it as qcow2"),
             Content::Disk => ("a raw disk", "import it as raw"),
@@ -146,13 +149,13 @@ impl Content {
                 "a CD image (iso)",
                 "use the distribution's cloud image; imported as raw, this one boots as from a USB stick",
             ),
-            Content::Packed(Packing::Gzip) => {
+            Content::Compressed(Compression::Gzip) => {
                 ("compressed with gzip", "decompress it with `gunzip FILE`")
             }
-            Content::Packed(Packing::Xz) => {
+            Content::Compressed(Compression::Xz) => {
                 ("compressed with xz", "decompress it with `unxz FILE`")
             }
-            Content::Packed(Packing::Zstd) => {
+            Content::Compressed(Compression::Zstd) => {
                 ("compressed with zstd", "decompress it with `unzstd FILE`")
             }
             Content::Other { what, remedy } => (what, remedy),
@@ -161,7 +164,7 @@ impl Content {
     }
 
     fn refused<T>(self) -> Result<T, String> {
-        let (what, remedy) = self.words();
+        let (what, remedy) = self.describe();
         Err(format!("is {what}; {remedy}"))
     }
 
@@ -169,13 +172,13 @@ impl Content {
     ///
     /// # Errors
     /// If the file is not a disk. The message has its type and a remedy, and is worded to follow the file's name.
-    pub fn disk(self) -> Result<Part, String> {
+    pub fn disk(self) -> Result<FileKind, String> {
         match self {
-            Content::Qcow2 => Ok(Part::Qcow2),
-            Content::Disk => Ok(Part::Raw),
+            Content::Qcow2 => Ok(FileKind::Qcow2),
+            Content::Disk => Ok(FileKind::Raw),
             Content::Kernel
             | Content::Cd { .. }
-            | Content::Packed(_)
+            | Content::Compressed(_)
             | Content::Other { .. }
             | Content::Unknown => self.refused(),
         }
@@ -184,19 +187,21 @@ impl Content {
 
 /// Whether the file begins with text, as an error page or a list of checksums does, but no disk.
 fn is_text(head: &[u8]) -> bool {
-    let begin = &head[..head.len().min(512)];
-    let is_sign = |byte: &u8| !byte.is_ascii_control() || matches!(byte, b'\t' | b'\n' | b'\r');
+    let prefix = &head[..head.len().min(512)];
+    let is_printable =
+        |byte: &u8| !byte.is_ascii_control() || matches!(byte, b'\t' | b'\n' | b'\r');
     // The last character may be truncated.
     let is_utf8 =
-        std::str::from_utf8(begin).map_or_else(|error| error.error_len().is_none(), |_| true);
-    is_utf8 && begin.iter().all(is_sign)
+        std::str::from_utf8(prefix).map_or_else(|error| error.error_len().is_none(), |_| true);
+    is_utf8 && prefix.iter().all(is_printable)
 }
 
 /// Whether the text begins like an HTML page.
-fn is_page(text: &[u8]) -> bool {
+fn is_html(text: &[u8]) -> bool {
     let text = text.strip_prefix(b"\xef\xbb\xbf").unwrap_or(text).trim_ascii_start();
-    let begins =
-        |mark: &[u8]| text.get(..mark.len()).is_some_and(|begin| begin.eq_ignore_ascii_case(mark));
+    let begins = |signature: &[u8]| {
+        text.get(..signature.len()).is_some_and(|prefix| prefix.eq_ignore_ascii_case(signature))
+    };
     begins(b"<!doctype html") || begins(b"<html")
 }
 
@@ -205,22 +210,24 @@ fn is_page(text: &[u8]) -> bool {
 ///
 /// # Errors
 /// If the format differs, or the disk is unusable or too large. The message is worded to follow the file's name.
-pub fn check(part: Part, head: &[u8], size_bytes: u64) -> Result<u32, String> {
+pub fn check(part: FileKind, head: &[u8], size_bytes: u64) -> Result<u32, String> {
     let content = Content::of(head);
     let disk_bytes = match (part, content) {
-        (Part::Qcow2, Content::Qcow2) => qcow2(head)?,
-        (Part::Raw, Content::Disk | Content::Unknown | Content::Cd { boots_as_disk: true }) => {
+        (FileKind::Qcow2, Content::Qcow2) => qcow2(head)?,
+        (FileKind::Raw, Content::Disk | Content::Unknown | Content::Cd { boots_as_disk: true }) => {
             size_bytes
         }
         // A kernel may be compressed, and an initrd may have any format.
         (
-            Part::Kernel | Part::Initrd,
-            Content::Kernel | Content::Packed(_) | Content::Disk | Content::Unknown,
+            FileKind::Kernel | FileKind::Initrd,
+            Content::Kernel | Content::Compressed(_) | Content::Disk | Content::Unknown,
         ) => 0,
-        (Part::Qcow2, Content::Unknown) => {
+        (FileKind::Qcow2, Content::Unknown) => {
             return Err("is not a qcow2 disk; if it is a raw disk, import it as raw".to_owned());
         }
-        (Part::Qcow2 | Part::Raw | Part::Kernel | Part::Initrd, _) => return content.refused(),
+        (FileKind::Qcow2 | FileKind::Raw | FileKind::Kernel | FileKind::Initrd, _) => {
+            return content.refused();
+        }
     };
     let disk_mib = u32::try_from(disk_bytes.div_ceil(1 << 20)).unwrap_or(u32::MAX);
     if disk_mib > limit::DISK_MIB_MAX {
@@ -239,7 +246,7 @@ fn qcow2(head: &[u8]) -> Result<u64, String> {
     };
     let (version, backing, size) = (number(4, 4), number(8, 8), number(24, 8));
     let incompatible = if version == Some(2) { Some(0) } else { number(72, 8) };
-    let why = match (version, backing, size, incompatible) {
+    let reason = match (version, backing, size, incompatible) {
         (Some(2 | 3), Some(0), Some(size), Some(features)) if features & EXTERNAL_DATA == 0 => {
             return Ok(size);
         }
@@ -248,7 +255,7 @@ fn qcow2(head: &[u8]) -> Result<u64, String> {
         (Some(1), ..) => "is a qcow disk of version 1",
         _ => return Err("has a header that cannot be read; download the file again".to_owned()),
     };
-    Err(format!("{why}; {CONVERT}"))
+    Err(format!("{reason}; {CONVERT}"))
 }
 
 #[cfg(test)]
@@ -256,10 +263,10 @@ mod tests {
     use super::*;
 
     /// Builds a header of zeros with these signatures.
-    fn head(marks: &[(usize, &[u8])]) -> Vec<u8> {
+    fn head(signatures: &[(usize, &[u8])]) -> Vec<u8> {
         let mut head = vec![0; HEAD_BYTES];
-        for (at, mark) in marks {
-            head[*at..at + mark.len()].copy_from_slice(mark);
+        for (at, signature) in signatures {
+            head[*at..at + signature.len()].copy_from_slice(signature);
         }
         head
     }
@@ -272,10 +279,10 @@ mod tests {
     #[test]
     fn content_must_match_the_declared_format() {
         const SIZE: u64 = 5 << 20;
-        use Part::{Initrd, Kernel, Qcow2, Raw};
+        use FileKind::{Initrd, Kernel, Qcow2, Raw};
         let boots: &[(usize, &[u8])] = &[(510, b"\x55\xaa")];
         let page = b"\n<!DOCTYPE html><title>404 Not Found</title>".to_vec();
-        let table: &[(Part, Vec<u8>, Result<u32, &str>)] = &[
+        let table: &[(FileKind, Vec<u8>, Result<u32, &str>)] = &[
             (Qcow2, disk(3, 0, 0), Ok(49)),
             (Qcow2, disk(2, 0, 0xff), Ok(49)),
             (Qcow2, disk(3, 0, 1), Ok(49)),
@@ -322,10 +329,10 @@ mod tests {
         ];
         for (part, head, expected) in table {
             let found = check(*part, head, SIZE);
-            let begin = &head[..head.len().min(40)];
+            let prefix = &head[..head.len().min(40)];
             match (&found, expected) {
                 (Err(found), Err(expected)) => assert!(found.contains(expected), "{found}"),
-                _ => assert_eq!(found, expected.map_err(str::to_owned), "{part:?} {begin:x?}"),
+                _ => assert_eq!(found, expected.map_err(str::to_owned), "{part:?} {prefix:x?}"),
             }
         }
     }
@@ -334,8 +341,8 @@ mod tests {
     fn disks_are_distinguished_from_other_files() {
         let cd: &[(usize, &[u8])] = &[(32_769, b"CD001"), (510, b"\x55\xaa")];
         let table = [
-            (disk(3, 0, 0), Ok(Part::Qcow2)),
-            (head(&[(510, b"\x55\xaa")]), Ok(Part::Raw)),
+            (disk(3, 0, 0), Ok(FileKind::Qcow2)),
+            (head(&[(510, b"\x55\xaa")]), Ok(FileKind::Raw)),
             (head(&[]), Err("if it is a raw disk")),
             (head(cd), Err("USB stick")),
             (head(&[(0, b"vhdxfile")]), Err("qemu-img")),

@@ -1,13 +1,13 @@
 //! Handlers of the image commands.
 
-use super::{Image, ImageCommand, Part, size};
+use super::{FileKind, Image, ImageCommand, size};
 use crate::{
     Draft, Revision,
-    follow::Consequence,
     id::{ImageId, NodeId},
     limit,
     principal::Principal,
     project::{self, Project},
+    reconcile::Effect,
     rejected::{Reason, Rejected, Violation},
     table::Resource,
 };
@@ -22,7 +22,7 @@ pub(super) fn decide(draft: &mut Draft, command: ImageCommand) -> Result<(), Rej
                 Image { id: image, name, project, files, disk_mib, origin, holders, revision },
             )
         }
-        ImageCommand::Held { image } => held(draft, image),
+        ImageCommand::Held { image } => add_holder(draft, image),
         ImageCommand::Measured { image, disk_mib } => size::measured(draft, image, disk_mib),
         ImageCommand::Delete { image } => delete(draft, image),
     }
@@ -35,13 +35,16 @@ fn create(draft: &mut Draft, image: Image) -> Result<(), Rejected> {
         return Err(Rejected::not_found(Project::KIND, project));
     }
     if state.indexes.image_names.contains_key(&(image.project.clone(), image.name.clone())) {
-        return Err(Rejected::taken(Image::KIND, &image.name));
+        return Err(Rejected::name_taken(Image::KIND, &image.name));
     }
-    project::room_for::<Image>(draft, image.project.as_ref(), "images", limit::IMAGES_MAX)?;
-    let mut parts: Vec<Part> = image.files.iter().map(|file| file.part).collect();
+    project::check_row_limit::<Image>(draft, image.project.as_ref(), "images", limit::IMAGES_MAX)?;
+    let mut parts: Vec<FileKind> = image.files.iter().map(|file| file.part).collect();
     parts.sort_unstable();
     match parts.as_slice() {
-        [] | [Part::Qcow2 | Part::Raw] | [Part::Kernel] | [Part::Kernel, Part::Initrd] => {}
+        []
+        | [FileKind::Qcow2 | FileKind::Raw]
+        | [FileKind::Kernel]
+        | [FileKind::Kernel, FileKind::Initrd] => {}
         _ => {
             let message = "must be one disk, or a kernel with an optional initrd";
             return Rejected::unless_empty(vec![Violation::new("files", message)]);
@@ -57,7 +60,7 @@ fn create(draft: &mut Draft, image: Image) -> Result<(), Rejected> {
     Ok(())
 }
 
-fn held(draft: &mut Draft, id: ImageId) -> Result<(), Rejected> {
+fn add_holder(draft: &mut Draft, id: ImageId) -> Result<(), Rejected> {
     let Principal::Node(node) = *draft.principal() else {
         return Err(Rejected::new(
             Reason::PermissionDenied,
@@ -77,13 +80,13 @@ fn held(draft: &mut Draft, id: ImageId) -> Result<(), Rejected> {
 fn delete(draft: &mut Draft, id: ImageId) -> Result<(), Rejected> {
     let state = draft.state();
     let image = state.images.get(&id).ok_or_else(|| Rejected::not_found(Image::KIND, id))?;
-    let users = state.users_of(id);
+    let users = state.vm_count_of_image(id);
     if users > 0 {
         let message = format!("image {} is used by {users} VMs; delete them first", image.name);
         return Err(Rejected::new(Reason::ImageInUse, message));
     }
     draft.delete::<Image>(id);
-    draft.then(Consequence::ImageGone(id));
+    draft.add_effect(Effect::ImageDeleted(id));
     draft.reply_object(Image::KIND, id);
     Ok(())
 }

@@ -11,10 +11,10 @@ use newtype_uuid::GenericUuid;
 use super::Image;
 use crate::{
     Draft, State,
-    follow::Consequence,
     host::Capacity,
     id::{HostId, ImageId, VmId},
     instance::Instance,
+    reconcile::Effect,
     rejected::Rejected,
     table::Resource,
     vm::Vm,
@@ -22,11 +22,11 @@ use crate::{
 
 /// VMs that one entry updates. The image gets its size only with the last of them, so the node keeps reporting it until
 /// then.
-const AT_A_TIME: usize = 256;
+const VMS_PER_ENTRY: usize = 256;
 
 impl State {
     /// The VMs that use the image.
-    pub(super) fn vms_of(&self, image: ImageId) -> impl Iterator<Item = VmId> {
+    pub(super) fn vms_of_image(&self, image: ImageId) -> impl Iterator<Item = VmId> {
         let from = (image, VmId::from_untyped_uuid(uuid::Uuid::nil()));
         let upto = (image, VmId::from_untyped_uuid(uuid::Uuid::max()));
         self.indexes.vms_by_image.range(from..=upto).map(|(_, vm)| *vm)
@@ -39,8 +39,8 @@ pub(super) fn measured(draft: &mut Draft, id: ImageId, disk_mib: u32) -> Result<
     if image.disk_mib > 0 || disk_mib == 0 || image.disk().is_none() {
         return Ok(());
     }
-    let is_last = uncounted(state, id).nth(AT_A_TIME).is_none();
-    draft.then(Consequence::DiskMeasured(id, disk_mib));
+    let is_last = unallocated(state, id).nth(VMS_PER_ENTRY).is_none();
+    draft.add_effect(Effect::DiskMeasured(id, disk_mib));
     if is_last {
         draft.put(Image { disk_mib, ..Image::clone(&image) });
     }
@@ -48,39 +48,39 @@ pub(super) fn measured(draft: &mut Draft, id: ImageId, disk_mib: u32) -> Result<
 }
 
 /// The VMs that use the image's disk but have no allocation for it yet.
-fn uncounted(state: &State, image: ImageId) -> impl Iterator<Item = &Arc<Vm>> {
-    let vms = state.vms_of(image).filter_map(|vm| state.vms.get(&vm));
-    vms.filter(|vm| vm.spec.has_disk_of_image() && vm.image_disk_mib == 0)
+fn unallocated(state: &State, image: ImageId) -> impl Iterator<Item = &Arc<Vm>> {
+    let vms = state.vms_of_image(image).filter_map(|vm| state.vms.get(&vm));
+    vms.filter(|vm| vm.spec.uses_image_disk_size() && vm.image_disk_mib == 0)
 }
 
 /// Allocates the image's disk for the next batch of VMs.
-pub(crate) fn count(draft: &mut Draft, image: ImageId, disk_mib: u32) {
-    let vms = uncounted(draft.state(), image).take(AT_A_TIME);
+pub(crate) fn allocate_image_disks(draft: &mut Draft, image: ImageId, disk_mib: u32) {
+    let vms = unallocated(draft.state(), image).take(VMS_PER_ENTRY);
     for vm in vms.cloned().collect::<Vec<_>>() {
-        count_for(draft, Vm { image_disk_mib: disk_mib, ..Vm::clone(&vm) });
+        allocate_for_vm(draft, Vm { image_disk_mib: disk_mib, ..Vm::clone(&vm) });
     }
 }
 
 /// Allocates a VM's image disk on each host where it has an instance, or in its pool.
-fn count_for(draft: &mut Draft, vm: Vm) {
+fn allocate_for_vm(draft: &mut Draft, vm: Vm) {
     let state = draft.state();
     let disk = Capacity { disk_mib: vm.image_disk_mib.into(), ..Capacity::default() };
-    let instances = state.instance_of(vm.id).into_iter().chain(state.spare_of(vm.id));
+    let instances = state.instance_of(vm.id).into_iter().chain(state.secondary_of(vm.id));
     let instances = instances.filter(|_| vm.spec.pool.is_none());
     let instances: Vec<Instance> = instances.map(|instance| Instance::clone(instance)).collect();
     draft.put(vm);
     for instance in instances {
         let host = instance.host;
-        draft.put(Instance { booked: instance.booked.plus(disk), ..instance });
-        note_overbooked(draft, host);
+        draft.put(Instance { allocated: instance.allocated.plus(disk), ..instance });
+        mark_if_overcommitted(draft, host);
     }
 }
 
-fn note_overbooked(draft: &mut Draft, id: HostId) {
+fn mark_if_overcommitted(draft: &mut Draft, id: HostId) {
     let state = draft.state();
     let Some(host) = state.hosts.get(&id) else { return };
-    if !host.shrank() && !state.used_on(id).fits(host.allocatable(), Capacity::default()) {
-        let host = host.with(|machine| machine.shrank = true);
+    if !host.overcommitted() && !state.used_on(id).fits(host.allocatable(), Capacity::default()) {
+        let host = host.with_machine(|machine| machine.overcommitted = true);
         draft.put(host);
     }
 }

@@ -4,7 +4,7 @@ use std::net::IpAddr;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Instance, Phase, report::drives};
+use super::{Instance, Phase, report::accepts_reports};
 use crate::{
     Draft, Fence,
     id::{InstanceId, NodeId},
@@ -14,7 +14,7 @@ use crate::{
 /// A host's report of the IP addresses of a guest's NICs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Reached {
+pub struct AddressReport {
     /// The instance.
     pub instance: InstanceId,
     /// The instance's fence when the addresses were read.
@@ -24,12 +24,12 @@ pub struct Reached {
 }
 
 /// Records the addresses, unless the report is stale or the guest has ended.
-pub(super) fn note(draft: &mut Draft, node: NodeId, mut row: Reached) {
+pub(super) fn record(draft: &mut Draft, node: NodeId, mut row: AddressReport) {
     let Some(instance) = draft.state().instances.get(&row.instance).cloned() else { return };
     row.addresses.truncate(limit::ADDRESSES_MAX);
     if instance.fence == row.fence
-        && drives(draft, node, &instance)
-        && instance.phase.executes()
+        && accepts_reports(draft, node, &instance)
+        && instance.phase.is_in_memory()
         && instance.addresses != row.addresses
     {
         draft.put(Instance { addresses: row.addresses, ..Instance::clone(&instance) });
@@ -39,7 +39,7 @@ pub(super) fn note(draft: &mut Draft, node: NodeId, mut row: Reached) {
 impl Phase {
     /// Whether a guest is in memory: running or paused.
     #[must_use]
-    pub const fn executes(self) -> bool {
+    pub const fn is_in_memory(self) -> bool {
         matches!(self, Phase::Running | Phase::Paused)
     }
 }

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Found, Place, Reached, Report, decide};
+use super::{AddressReport, Place, Report, StrayReport, decide};
 use crate::{
     Draft, Feature,
     id::{OperationId, VmId},
@@ -19,15 +19,18 @@ pub enum InstanceCommand {
     /// Assigns targets to waiting migrations, as the planner proposes.
     Reserve(Vec<Place>),
     /// Fails over VMs of lost hosts, each with the given operation id.
-    Relocate(Vec<(VmId, OperationId)>),
+    #[serde(rename = "Relocate")]
+    FailOver(Vec<(VmId, OperationId)>),
     /// Migrates VMs off draining hosts, each with the given operation id.
     Evacuate(Vec<(VmId, OperationId)>),
     /// Reports the states that a node's drivers observed.
     Report(Vec<Report>),
     /// Reports the IP addresses of a node's guests.
-    Reached(Vec<Reached>),
+    #[serde(rename = "Reached")]
+    Addresses(Vec<AddressReport>),
     /// Reports instances that hosts found after a restore, and that the state has on other hosts. Since protocol 6.
-    Found(Vec<Found>),
+    #[serde(rename = "Found")]
+    ClaimStrays(Vec<StrayReport>),
 }
 
 impl ResourceCommand for InstanceCommand {
@@ -36,7 +39,7 @@ impl ResourceCommand for InstanceCommand {
             let is_refused = report.failure.as_ref().is_some_and(|failure| failure.refused);
             facts
                 .needs_if(report.changes > 0, Feature::DiskChanges)
-                .needs_if(report.taken_back.is_some() || is_refused, Feature::Renting)
+                .needs_if(report.preempted.is_some() || is_refused, Feature::Renting)
                 .needs_if(report.machine.is_some(), Feature::MachineRecords)
                 .needs_if(report.shortage.is_some(), Feature::Shortages)
         };
@@ -44,10 +47,10 @@ impl ResourceCommand for InstanceCommand {
             InstanceCommand::Place(_)
             | InstanceCommand::Reserve(_)
             | InstanceCommand::Evacuate(_)
-            | InstanceCommand::Relocate(_) => Facts::NODE,
+            | InstanceCommand::FailOver(_) => Facts::NODE,
             InstanceCommand::Report(rows) => rows.iter().fold(Facts::NODE, with_report),
-            InstanceCommand::Reached(_) => Facts::NODE.needs(Feature::GuestAddresses),
-            InstanceCommand::Found(_) => Facts::NODE.needs(Feature::Strays),
+            InstanceCommand::Addresses(_) => Facts::NODE.needs(Feature::GuestAddresses),
+            InstanceCommand::ClaimStrays(_) => Facts::NODE.needs(Feature::Strays),
         }
     }
 

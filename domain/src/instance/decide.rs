@@ -2,10 +2,9 @@
 
 use super::{InstanceCommand, address, placement, report, stray};
 use crate::{
-    Draft,
-    follow::{Consequence, follow},
-    limit,
+    Draft, limit,
     principal::Principal,
+    reconcile::{Effect, reconcile},
     rejected::{Reason, Rejected},
 };
 
@@ -18,45 +17,45 @@ pub(super) fn decide(draft: &mut Draft, command: InstanceCommand) -> Result<(), 
     };
     let rows = match &command {
         InstanceCommand::Place(rows) | InstanceCommand::Reserve(rows) => rows.len(),
-        InstanceCommand::Evacuate(rows) | InstanceCommand::Relocate(rows) => rows.len(),
+        InstanceCommand::Evacuate(rows) | InstanceCommand::FailOver(rows) => rows.len(),
         InstanceCommand::Report(rows) => rows.len(),
-        InstanceCommand::Reached(rows) => rows.len(),
-        InstanceCommand::Found(rows) => rows.len(),
+        InstanceCommand::Addresses(rows) => rows.len(),
+        InstanceCommand::ClaimStrays(rows) => rows.len(),
     };
     if rows > limit::BATCH_MAX {
         let message = format!("{rows} rows; at most {} fit in one command", limit::BATCH_MAX);
         return Err(Rejected::new(Reason::TooLarge, message));
     }
     match command {
-        InstanceCommand::Place(rows) => each(draft, rows, placement::place),
-        InstanceCommand::Reserve(rows) => each(draft, rows, placement::reserve),
+        InstanceCommand::Place(rows) => apply_each(draft, rows, placement::place),
+        InstanceCommand::Reserve(rows) => apply_each(draft, rows, placement::reserve),
         InstanceCommand::Evacuate(rows) => {
-            each(draft, rows, |draft, (vm, operation)| {
-                draft.then(Consequence::Evacuate(vm, operation));
+            apply_each(draft, rows, |draft, (vm, operation)| {
+                draft.add_effect(Effect::Evacuate(vm, operation));
             });
         }
-        InstanceCommand::Relocate(rows) => {
-            each(draft, rows, |draft, (vm, operation)| {
-                draft.then(Consequence::Relocate(vm, operation));
+        InstanceCommand::FailOver(rows) => {
+            apply_each(draft, rows, |draft, (vm, operation)| {
+                draft.add_effect(Effect::FailOver(vm, operation));
             });
         }
         InstanceCommand::Report(rows) => {
-            each(draft, rows, |draft, row| report::note(draft, node, row))
+            apply_each(draft, rows, |draft, row| report::record(draft, node, row))
         }
-        InstanceCommand::Reached(rows) => {
-            each(draft, rows, |draft, row| address::note(draft, node, row));
+        InstanceCommand::Addresses(rows) => {
+            apply_each(draft, rows, |draft, row| address::record(draft, node, row));
         }
-        InstanceCommand::Found(rows) => {
-            each(draft, rows, |draft, row| stray::claim(draft, node, row))
+        InstanceCommand::ClaimStrays(rows) => {
+            apply_each(draft, rows, |draft, row| stray::claim(draft, node, row))
         }
     }
     Ok(())
 }
 
 /// Applies the items one by one, each with all its effects and rechecks.
-fn each<T>(draft: &mut Draft, rows: Vec<T>, mut take: impl FnMut(&mut Draft, T)) {
+fn apply_each<T>(draft: &mut Draft, rows: Vec<T>, mut apply: impl FnMut(&mut Draft, T)) {
     for row in rows {
-        take(draft, row);
-        follow(draft);
+        apply(draft, row);
+        reconcile(draft);
     }
 }

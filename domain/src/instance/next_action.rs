@@ -14,7 +14,7 @@ use crate::{
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action {
     /// Nothing to do.
-    Rest,
+    Idle,
     /// Nothing to do before this lease time, milliseconds.
     Wait(u64),
     /// Create the instance's disks and definition.
@@ -39,7 +39,7 @@ pub enum Action {
     /// End the guest, remove the instance and its disks.
     Release,
     /// End the guest and remove the instance, but keep its disks as orphaned disks.
-    SetAside,
+    ReleaseKeepingDisks,
     /// Prepare to receive a migrating guest.
     Receive,
     /// Observe the instance and report its state.
@@ -60,28 +60,28 @@ impl State {
     pub fn next_action(&self, instance: &Instance) -> Action {
         // Without its lease, a host must not act: another host may own the VM by now.
         if !self.is_reachable(instance) {
-            return Action::Rest;
+            return Action::Idle;
         }
-        let Some(vm) = self.vms.get(&instance.vm) else { return Action::Rest };
-        if instance.keeps || (!vm.deleting && was_left_behind(vm, instance)) {
-            return Action::SetAside;
+        let Some(vm) = self.vms.get(&instance.vm) else { return Action::Idle };
+        if instance.keep_disks || (!vm.deleting && was_left_behind(vm, instance)) {
+            return Action::ReleaseKeepingDisks;
         }
         if vm.deleting {
             let waits = instance.role == Role::Active && self.awaits_worker(vm);
-            return if waits { Action::Rest } else { Action::Release };
+            return if waits { Action::Idle } else { Action::Release };
         }
         match instance.role {
             Role::Active => {}
             Role::Incoming => return self.next_for_incoming(instance),
             // Keep the source's disks until the guest has been validated on the target, or the helper guest of a
             // stopped VM has been killed there.
-            Role::Retiring if self.validates(instance.vm) || self.has_arrived(instance.vm) => {
-                return Action::Rest;
+            Role::Retiring if self.is_validating(instance.vm) || self.has_arrived(instance.vm) => {
+                return Action::Idle;
             }
             // The source's disks may be all that is left of the VM. Poll, because this host gets no event when the
             // other one returns.
             Role::Retiring if instance.phase == Phase::Yielded && self.is_lost(instance.vm) => {
-                return Action::Wait(self.now_ms + limit::LOOK_OVER_MS / 10);
+                return Action::Wait(self.now_ms + limit::HOST_INSPECTION_MS / 10);
             }
             Role::Retiring => return Action::Release,
         }
@@ -89,15 +89,15 @@ impl State {
             return action;
         }
         // Restarting a crashed guest is not an operation, so it needs no worker.
-        let again = vm.restarts.not_before_ms > 0 && instance.phase.is_at_rest();
-        if self.awaits_worker(vm) && !again {
-            return Action::Rest;
+        let is_restart = vm.restarts.not_before_ms > 0 && instance.phase.is_powered_off();
+        if self.awaits_worker(vm) && !is_restart {
+            return Action::Idle;
         }
-        if self.may_have_a_twin(instance) && instance.phase != Phase::Running {
-            return Action::Wait(self.now_ms + limit::LOOK_OVER_MS / 10);
+        if self.may_run_elsewhere(instance) && instance.phase != Phase::Running {
+            return Action::Wait(self.now_ms + limit::HOST_INSPECTION_MS / 10);
         }
-        let lags = instance.changes < vm.changes;
-        if lags && vm.rollback.is_some() && instance.phase.executes() {
+        let has_pending_changes = instance.changes < vm.changes;
+        if has_pending_changes && vm.rollback.is_some() && instance.phase.is_in_memory() {
             // The rollback would discard anything that the guest writes from now on.
             return Action::Kill;
         }
@@ -105,14 +105,15 @@ impl State {
         let releases = instance.phase == Phase::Failed
             && self.has(Feature::DetachFromFailed)
             && self.is_detaching(vm.id);
-        let changes = next == Action::Rest && lags && (instance.phase.has_disks() || releases);
+        let changes =
+            next == Action::Idle && has_pending_changes && (instance.phase.has_disks() || releases);
         if changes { Action::Reconfigure } else { next }
     }
 
     /// Returns the action that brings the active instance towards the VM's desired state.
     fn next_for_active(&self, instance: &Instance, vm: &Vm) -> Action {
         match (instance.phase, vm.desired) {
-            (Phase::Failed | Phase::Yielded, _) => Action::Rest,
+            (Phase::Failed | Phase::Yielded, _) => Action::Idle,
             // This helper guest only carried the disks of a stopped VM, and has never executed.
             (Phase::Arrived, _) => Action::Kill,
             (Phase::Reserved, _) => Action::Prepare,
@@ -121,12 +122,12 @@ impl State {
                     not_before if not_before > self.now_ms => Action::Wait(not_before),
                     // Poll, because this host gets no event when the other instance is removed.
                     _ if vm.pool.is_some() && self.may_write_elsewhere(vm.id) => {
-                        Action::Wait(self.now_ms + limit::LOOK_OVER_MS / 10)
+                        Action::Wait(self.now_ms + limit::HOST_INSPECTION_MS / 10)
                     }
                     _ => Action::Start,
                 }
             }
-            (Phase::Ready | Phase::Stopped, Desired::Stopped | Desired::Killed) => Action::Rest,
+            (Phase::Ready | Phase::Stopped, Desired::Stopped | Desired::Killed) => Action::Idle,
             (Phase::Running, Desired::Running) if instance.reboots < vm.reboots => {
                 // A spot machine that stops is lost with its disks.
                 let is_spot = instance.rental.as_ref().is_some_and(|rental| rental.spot.is_some());
@@ -137,7 +138,7 @@ impl State {
                     || !self.has(Feature::Reboots);
                 if in_place { Action::Reboot } else { self.shut_down(vm) }
             }
-            (Phase::Running, Desired::Running) | (Phase::Paused, Desired::Paused) => Action::Rest,
+            (Phase::Running, Desired::Running) | (Phase::Paused, Desired::Paused) => Action::Idle,
             (Phase::Running, Desired::Paused) => Action::Pause,
             (Phase::Paused, Desired::Running) => self.resume_by(vm, u64::MAX),
             (Phase::Running, Desired::Stopped) => self.shut_down(vm),
@@ -176,17 +177,19 @@ impl State {
         })
     }
 
-    fn validates(&self, vm: VmId) -> bool {
+    fn is_validating(&self, vm: VmId) -> bool {
         self.migration_of(vm).is_some_and(|(_, migration)| migration.step == Step::Validate)
     }
 
     /// Whether the guest of the VM's other instance may still execute, and so write to the disks in its pool.
     pub(crate) fn may_write_elsewhere(&self, vm: VmId) -> bool {
-        self.spare_of(vm).is_some_and(|spare| {
-            let host = self.hosts.get(&spare.host);
-            let ended = host.and_then(|host| host.ended()).is_some_and(|how| how.covers(spare));
+        self.secondary_of(vm).is_some_and(|secondary| {
+            let host = self.hosts.get(&secondary.host);
+            let ended = host
+                .and_then(|host| host.ended())
+                .is_some_and(|evidence| evidence.covers(secondary));
             !ended
-                && match spare.phase {
+                && match secondary.phase {
                     Phase::Running | Phase::Paused | Phase::Arrived | Phase::Failed => true,
                     Phase::Reserved | Phase::Ready | Phase::Stopped | Phase::Yielded => false,
                 }
@@ -210,25 +213,27 @@ impl State {
             Phase::Reserved => Action::Receive,
             Phase::Ready if source_ended => Action::Observe,
             // The instance was observed as ready, but its address for the source has not been reported.
-            Phase::Ready if instance.landing.is_none() => Action::Receive,
+            Phase::Ready if instance.endpoint.is_none() => Action::Receive,
             Phase::Ready
             | Phase::Arrived
             | Phase::Failed
             | Phase::Running
             | Phase::Paused
             | Phase::Stopped
-            | Phase::Yielded => Action::Rest,
+            | Phase::Yielded => Action::Idle,
         }
     }
 
     /// Returns the action that a migration requires of the VM's active instance, if any.
     fn next_for_migrating(&self, instance: &Instance) -> Option<Action> {
         let (operation, migration) = self.migration_of(instance.vm)?;
-        let unwinding = operation.status == Status::Unwinding;
-        let incoming = self.spare_of(instance.vm).is_some_and(|spare| spare.role == Role::Incoming);
+        let rolling_back = operation.status == Status::RollingBack;
+        let incoming = self
+            .secondary_of(instance.vm)
+            .is_some_and(|secondary| secondary.role == Role::Incoming);
         match (migration.step, instance.phase) {
-            (Step::Copy, Phase::Yielded) => Some(Action::Rest),
-            (Step::Copy, _) if incoming && unwinding => Some(Action::Abort),
+            (Step::Copy, Phase::Yielded) => Some(Action::Idle),
+            (Step::Copy, _) if incoming && rolling_back => Some(Action::Abort),
             // A guest that is paused here may be running nowhere, or be about to run on the target. It must not be
             // resumed before the target is abandoned.
             (Step::Copy, _) if incoming => Some(Action::Send),

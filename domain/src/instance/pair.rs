@@ -4,28 +4,31 @@
 use super::{Ended, Instance, Observed, Phase, Proof, Report, Role};
 use crate::{
     Draft,
-    follow::Consequence,
     host::Evidence,
     id::VmId,
     limit,
     operation::{Status, Step},
+    reconcile::Effect,
 };
 
 /// Handles a report about an instance that is, or was, one of a pair. Returns false if the report needs the ordinary
 /// handling.
-pub(super) fn note(draft: &mut Draft, old: &Instance, report: &Report) -> bool {
+pub(super) fn record(draft: &mut Draft, old: &Instance, report: &Report) -> bool {
     match old.role {
-        Role::Incoming => note_target(draft, old, report),
-        Role::Retiring => note_retiring(draft, old, report),
+        Role::Incoming => record_target(draft, old, report),
+        Role::Retiring => record_retiring(draft, old, report),
         Role::Active => {
             let migration = draft.state().migration_of(old.vm);
             let Some((_, migration)) = migration else { return false };
             match migration.step {
-                Step::Copy if incoming(draft, old.vm).is_some() => note_source(draft, old, report),
+                Step::Copy if incoming(draft, old.vm).is_some() => {
+                    record_source(draft, old, report)
+                }
                 Step::Reserve | Step::Prepare | Step::Copy | Step::Retire => return false,
                 Step::Validate => {
-                    if let Some(life) = report.life.filter(|_| old.phase == Phase::Running) {
-                        draft.then(Consequence::GuestShown(old.vm, life));
+                    if let Some(liveness) = report.liveness.filter(|_| old.phase == Phase::Running)
+                    {
+                        draft.add_effect(Effect::GuestValidated(old.vm, liveness));
                     }
                     return false;
                 }
@@ -35,7 +38,7 @@ pub(super) fn note(draft: &mut Draft, old: &Instance, report: &Report) -> bool {
     true
 }
 
-fn note_source(draft: &mut Draft, old: &Instance, report: &Report) {
+fn record_source(draft: &mut Draft, old: &Instance, report: &Report) {
     let mut new = Instance::clone(old);
     match (old.phase, report.observed) {
         (_, Observed::Running) => new.phase = Phase::Running,
@@ -44,41 +47,41 @@ fn note_source(draft: &mut Draft, old: &Instance, report: &Report) {
         (_, Observed::Stopped(Ended::Migrated)) => new.phase = Phase::Yielded,
         (Phase::Ready | Phase::Stopped, Observed::Ready | Observed::Stopped(_)) => {}
         (_, Observed::Stopped(ended)) => {
-            return draft.then(Consequence::CopyFailed(old.vm, ended));
+            return draft.add_effect(Effect::CopyFailed(old.vm, ended));
         }
         (_, Observed::Absent | Observed::Ready | Observed::Incoming | Observed::Arrived) => {
-            return draft.then(Consequence::CopyFailed(old.vm, Ended::Crashed));
+            return draft.add_effect(Effect::CopyFailed(old.vm, Ended::Crashed));
         }
     }
     new.starts = new.starts.max(report.starts);
     new.failure = failure(report);
     let vm = new.vm;
     let stays = new.phase != Phase::Yielded;
-    let yields = !stays && old.phase != Phase::Yielded;
+    let just_left = !stays && old.phase != Phase::Yielded;
     if new != *old {
         draft.put(new);
     }
-    let agent = yields && report.agent;
+    let agent = just_left && report.agent;
     if report.progress.is_some() || agent {
-        draft.then(Consequence::Copied(vm, report.progress, agent));
+        draft.add_effect(Effect::MigrationProgress(vm, report.progress, agent));
     }
     let Some(target) = incoming(draft, vm) else { return };
-    let unwinding = draft
+    let rolling_back = draft
         .state()
         .migration_of(vm)
-        .is_some_and(|(operation, _)| operation.status == Status::Unwinding);
-    if unwinding && stays && report.still {
+        .is_some_and(|(operation, _)| operation.status == Status::RollingBack);
+    if rolling_back && stays && report.send_aborted {
         return retire(draft, target);
     }
     // Earlier observations of the target were made before the source ended. A new fence discards those in flight, so
     // only a later observation counts.
-    if yields && target.phase != Phase::Arrived {
+    if just_left && target.phase != Phase::Arrived {
         draft.put(Instance { fence: draft.revision(), ..target });
     }
 }
 
-fn note_target(draft: &mut Draft, old: &Instance, report: &Report) {
-    let source_ended = has_yielded(draft, old.vm);
+fn record_target(draft: &mut Draft, old: &Instance, report: &Report) {
+    let source_ended = source_has_left(draft, old.vm);
     let mut new = Instance::clone(old);
     new.phase = match report.observed {
         Observed::Arrived => Phase::Arrived,
@@ -89,12 +92,12 @@ fn note_target(draft: &mut Draft, old: &Instance, report: &Report) {
         Observed::Running => Phase::Arrived,
         // The guest has not arrived, and the source can no longer send it.
         _ if source_ended => Phase::Failed,
-        Observed::Absent if report.landing.is_none() => Phase::Reserved,
+        Observed::Absent if report.endpoint.is_none() => Phase::Reserved,
         Observed::Absent | Observed::Ready | Observed::Paused | Observed::Stopped(_) => {
             Phase::Ready
         }
     };
-    new.landing = report.landing.clone().or(new.landing);
+    new.endpoint = report.endpoint.clone().or(new.endpoint);
     new.starts = new.starts.max(report.starts);
     new.failure = failure(report);
     if report.failure.as_ref().is_some_and(|failure| failure.permanent) {
@@ -105,7 +108,7 @@ fn note_target(draft: &mut Draft, old: &Instance, report: &Report) {
     }
 }
 
-fn note_retiring(draft: &mut Draft, old: &Instance, report: &Report) {
+fn record_retiring(draft: &mut Draft, old: &Instance, report: &Report) {
     if report.observed == Observed::Absent {
         super::remove(draft, old.id, Proof::Absent);
     } else if failure(report) != old.failure {
@@ -117,13 +120,13 @@ fn failure(report: &Report) -> Option<String> {
     report.failure.as_ref().map(|failure| limit::clip(&failure.message))
 }
 
-pub(crate) fn has_yielded(draft: &Draft, vm: VmId) -> bool {
+pub(crate) fn source_has_left(draft: &Draft, vm: VmId) -> bool {
     draft.state().instance_of(vm).is_some_and(|source| source.phase == Phase::Yielded)
 }
 
 pub(crate) fn incoming(draft: &Draft, vm: VmId) -> Option<Instance> {
-    let spare = draft.state().spare_of(vm)?;
-    (spare.role == Role::Incoming).then(|| Instance::clone(spare))
+    let secondary = draft.state().secondary_of(vm)?;
+    (secondary.role == Role::Incoming).then(|| Instance::clone(secondary))
 }
 
 /// Marks an instance for release. If its machine is known to be off, removes the row at once.
@@ -135,7 +138,7 @@ pub(crate) fn retire(draft: &mut Draft, target: Instance) {
     draft.put(Instance {
         role: Role::Retiring,
         fence: draft.revision(),
-        landing: None,
+        endpoint: None,
         failure: None,
         ..target
     });

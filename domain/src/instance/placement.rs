@@ -8,10 +8,10 @@ use super::{Instance, Phase, Proof, Role, next_rental};
 use crate::{
     Draft, Feature, State,
     disk::{Layer, missing_disks, missing_pool},
-    follow::Consequence,
-    host::{Capability, Host, Reserve, Share, missing_migration},
+    host::{Capability, FailoverReserve, Host, ReserveShare, missing_migration},
     id::{HostId, InstanceId, VmId},
     operation::{Class, Status},
+    reconcile::Effect,
     rental::Rental,
     setting::Key,
     vm::{Affinity, Vm, is_failing_over, missing_cpu, missing_label},
@@ -49,9 +49,9 @@ pub(super) fn place(draft: &mut Draft, row: Place) {
 /// host.
 fn put(draft: &mut Draft, row: &Place, vm: &Vm, host: &Host, rental: Option<Arc<Rental>>) {
     let state = draft.state();
-    let is_left = |spare: &Arc<Instance>| spare.host == row.host;
+    let is_on_host = |secondary: &Arc<Instance>| secondary.host == row.host;
     let taken = state.indexes.instances_by_vm.contains_key(&vm.id)
-        || state.spare_of(vm.id).is_some_and(is_left);
+        || state.secondary_of(vm.id).is_some_and(is_on_host);
     if taken || state.instances.contains_key(&row.instance) {
         return;
     }
@@ -65,31 +65,31 @@ fn put(draft: &mut Draft, row: &Place, vm: &Vm, host: &Host, rental: Option<Arc<
         role: Role::Active,
         spec: vm.spec.clone(),
         generation: vm.generation,
-        booked: vm.needs(),
+        allocated: vm.needs(),
         // A VM from a lost host must not repeat its earlier reboots.
         reboots: vm.reboots,
         starts: 0,
         // A host that cannot change disks never reports finished changes.
-        changes: if host.can(Capability::Disks) { 0 } else { vm.changes },
+        changes: if host.supports(Capability::Disks) { 0 } else { vm.changes },
         frozen: Layer::FIRST,
         ended: None,
         failure: None,
-        guarded: vm.spec.failover.goes_elsewhere(),
+        guarded: vm.spec.failover.is_enabled(),
         inherited: false,
-        keeps: false,
-        landing: None,
+        keep_disks: false,
+        endpoint: None,
         addresses: Vec::new(),
         rental,
         lost_rental: None,
         machine: None,
         revision: fence,
     });
-    draft.then(Consequence::Placed(vm.id));
+    draft.add_effect(Effect::Placed(vm.id));
 }
 
 fn fits(state: &State, vm: &Vm, host: &Host) -> bool {
-    let fits = host.takes_instances()
-        && may_be_on(state, vm, host)
+    let fits = host.is_schedulable()
+        && is_allowed_on(state, vm, host)
         && missing_cpu(&vm.spec, None, host).is_none()
         && vm.spec.host.as_ref().is_none_or(|name| *name == host.name)
         && vm.needs().fits(host.allocatable(), state.used_on(host.id));
@@ -101,15 +101,15 @@ pub(crate) fn refusal(state: &State, vm: &Vm, host: &Host) -> Option<String> {
     if fits(state, vm, host) {
         return None;
     }
-    if !host.takes_instances() {
+    if !host.is_schedulable() {
         return Some("not open for VMs".to_owned());
     }
-    let short = vm.needs().shortage(host.allocatable(), state.used_on(host.id));
-    let why = missing_label(&vm.spec.placement, host)
+    let shortage = vm.needs().shortage(host.allocatable(), state.used_on(host.id));
+    let reason = missing_label(&vm.spec.placement, host)
         .or_else(|| Affinity::of(state, vm, &[]).refusal(host))
         .or_else(|| missing_cpu(&vm.spec, None, host))
-        .or_else(|| short.map(|short| format!("without enough {short}")));
-    Some(why.unwrap_or_else(|| "with no free capacity beyond the failover reserve".to_owned()))
+        .or_else(|| shortage.map(|shortage| format!("without enough {shortage}")));
+    Some(reason.unwrap_or_else(|| "with no free capacity beyond the failover reserve".to_owned()))
 }
 
 /// Creates the instance of an adopted guest. The VM's handler has already checked that it fits.
@@ -125,15 +125,15 @@ pub(crate) fn adopt(draft: &mut Draft, row: Place, rental: Option<Arc<Rental>>) 
 
 /// Allocates host capacity for the spec of a VM's next start. If the VM may no longer fail over, also clears `guarded`
 /// at once: the host may have restarted the guest unguarded without having reported it yet.
-pub(crate) fn book(draft: &mut Draft, id: VmId) {
+pub(crate) fn allocate(draft: &mut Draft, id: VmId) {
     let state = draft.state();
     let (Some(vm), Some(instance)) = (state.vms.get(&id), state.instance_of(id)) else { return };
-    let booked = vm.needs().at_least(instance.booked);
-    let guarded = instance.guarded && vm.spec.failover.goes_elsewhere();
+    let allocated = vm.needs().max_each(instance.allocated);
+    let guarded = instance.guarded && vm.spec.failover.is_enabled();
     // The VM's handler has already refused changes for which no machine exists. On an error, keep the current rental: a
     // machine that no row records gets deleted.
     let rental = next_rental(state, vm, instance).unwrap_or_else(|_| instance.rental.clone());
-    let mut instance = Instance { booked, guarded, rental, ..Instance::clone(instance) };
+    let mut instance = Instance { allocated, guarded, rental, ..Instance::clone(instance) };
     if instance.machine.is_some() && instance.phase == Phase::Running {
         // The message was about the size that the provider refused.
         instance.failure = None;
@@ -142,7 +142,7 @@ pub(crate) fn book(draft: &mut Draft, id: VmId) {
 }
 
 /// Retries a VM's failed instance, because the cause may have been fixed.
-pub(crate) fn try_again(draft: &mut Draft, vm: VmId) {
+pub(crate) fn retry_failed(draft: &mut Draft, vm: VmId) {
     let state = draft.state();
     let failed = state.instance_of(vm).filter(|instance| instance.phase == Phase::Failed);
     let Some(instance) = failed else { return };
@@ -162,13 +162,14 @@ fn keeps_reserve(state: &State, vm: &Vm, host: &Host) -> bool {
         return true;
     }
     let hosts = state.hosts.values();
-    let shares = hosts.filter_map(|host| Share::of(state, host, state.used_on(host.id)));
-    let movable = vm.spec.failover.goes_elsewhere();
-    Reserve::of(state, shares).is_none_or(|reserve| reserve.allows(host.id, vm.needs(), movable))
+    let shares = hosts.filter_map(|host| ReserveShare::of(state, host, state.used_on(host.id)));
+    let movable = vm.spec.failover.is_enabled();
+    FailoverReserve::of(state, shares)
+        .is_none_or(|reserve| reserve.allows(host.id, vm.needs(), movable))
 }
 
 /// Whether the VM's host labels and disks, and the affinity rules of this and other VMs, allow the host.
-fn may_be_on(state: &State, vm: &Vm, host: &Host) -> bool {
+fn is_allowed_on(state: &State, vm: &Vm, host: &Host) -> bool {
     missing_label(&vm.spec.placement, host).is_none()
         && missing_pool(vm, host).is_none()
         && missing_disks(state, vm, host).is_none()
@@ -178,23 +179,23 @@ fn may_be_on(state: &State, vm: &Vm, host: &Host) -> bool {
 /// Assigns the target of a VM's migration. Does nothing if the plan is outdated.
 pub(super) fn reserve(draft: &mut Draft, row: Place) {
     let state = draft.state();
-    let Some((waits, migration)) = state.migration_of(row.vm) else { return };
+    let Some((operation, migration)) = state.migration_of(row.vm) else { return };
     let Some(vm) = state.vms.get(&row.vm) else { return };
     let (Some(source), Some(host)) = (state.instance_of(row.vm), state.hosts.get(&row.host)) else {
         return;
     };
     let Some(from) = state.hosts.get(&source.host) else { return };
-    let fits = host.takes_instances()
+    let fits = host.is_schedulable()
         && state.is_reachable(source)
         && source.host != host.id
-        && may_be_on(state, vm, host)
+        && is_allowed_on(state, vm, host)
         && missing_cpu(&source.spec, Some(from), host).is_none()
         && (!state.has(Feature::Capabilities) || missing_migration(from, host).is_none())
         && migration.to.is_none_or(|to| to == host.id)
-        && source.booked.fits(host.allocatable(), state.used_on(host.id));
-    let turn = waits.status == Status::Queued && state.has_slot(source.host, host.id);
-    let taken = state.spare_of(row.vm).is_some() || state.instances.contains_key(&row.instance);
-    if !fits || !turn || taken {
+        && source.allocated.fits(host.allocatable(), state.used_on(host.id));
+    let can_begin = operation.status == Status::Queued && state.has_slot(source.host, host.id);
+    let taken = state.secondary_of(row.vm).is_some() || state.instances.contains_key(&row.instance);
+    if !fits || !can_begin || taken {
         return;
     }
     let (source, fence) = (source.clone(), draft.revision());
@@ -207,20 +208,20 @@ pub(super) fn reserve(draft: &mut Draft, row: Place) {
         starts: 0,
         ended: None,
         failure: None,
-        landing: None,
+        endpoint: None,
         ..Instance::clone(&source)
     });
-    draft.then(Consequence::Reserved(row.vm));
+    draft.add_effect(Effect::TargetReserved(row.vm));
 }
 
 impl State {
     /// The non-active instances of the migrations in progress. A migration with an unreachable host is excluded, so it
     /// takes no slot.
     pub fn migrating(&self) -> impl Iterator<Item = &Arc<Instance>> {
-        self.spares().filter(|spare| {
-            let other = self.instance_of(spare.vm);
-            self.migration_of(spare.vm).is_some()
-                && self.is_reachable(spare)
+        self.secondaries().filter(|secondary| {
+            let other = self.instance_of(secondary.vm);
+            self.migration_of(secondary.vm).is_some()
+                && self.is_reachable(secondary)
                 && other.is_some_and(|other| self.is_reachable(other))
         })
     }
@@ -228,13 +229,13 @@ impl State {
     /// Whether another migration may begin between these hosts.
     #[must_use]
     pub fn has_slot(&self, from: HostId, to: HostId) -> bool {
-        let within = |count: usize, most: u64| (count as u64) < most;
+        let within = |count: usize, max: u64| (count as u64) < max;
         let per_host = self.setting(Key::MigrationsPerHost);
-        let touches = |spare: &Instance, host: HostId| {
-            spare.host == host
-                || self.instance_of(spare.vm).is_some_and(|instance| instance.host == host)
+        let touches = |secondary: &Instance, host: HostId| {
+            secondary.host == host
+                || self.instance_of(secondary.vm).is_some_and(|instance| instance.host == host)
         };
-        let at = |host| self.migrating().filter(|spare| touches(spare, host)).count();
+        let at = |host| self.migrating().filter(|secondary| touches(secondary, host)).count();
         within(self.migrating().count(), self.workers(Class::Migrations))
             && within(at(from), per_host)
             && within(at(to), per_host)

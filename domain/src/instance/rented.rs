@@ -2,53 +2,59 @@
 
 use std::sync::Arc;
 
-use super::{Ended, Failure, Instance, Observed, Phase, Proof, Report, Seen};
+use super::{Ended, Failure, Instance, Observed, Phase, Proof, Report, ReportSummary};
 use crate::{
     Draft, Feature, State,
-    follow::Consequence,
     host::Refusal,
     limit,
+    reconcile::Effect,
     rejected::{Reason, Rejected},
     rental::Rental,
     vm::{Failover, Vm, VmSpec},
 };
 
 /// Handles a report that the machine is missing. Returns true if the report needs no further handling.
-pub(super) fn note(draft: &mut Draft, old: &Instance, vm: &Vm, report: &Report) -> bool {
+pub(super) fn handle_missing_machine(
+    draft: &mut Draft,
+    old: &Instance,
+    vm: &Vm,
+    report: &Report,
+) -> bool {
     let (Observed::Absent, Some(rental)) = (report.observed, &old.rental) else { return false };
-    let out_of = |why: &str| {
-        let (machine, shortage, why) = (rental.offered_as(), report.shortage, why.to_owned());
-        Consequence::OutOf(old.host, Refusal { machine, shortage, why })
+    let refused = |why: &str| {
+        let (machine, shortage, why) = (rental.backoff_key(), report.shortage, why.to_owned());
+        Effect::MachineRefused(old.host, Refusal { machine, shortage, why })
     };
     if let Some(failure) = report.failure.as_ref().filter(|failure| failure.refused) {
         // The VM is placed again: with another machine type, in another zone, or later.
-        draft.then(out_of(&failure.message));
+        draft.add_effect(refused(&failure.message));
         super::remove(draft, old.id, Proof::Absent);
         return true;
     }
-    let was_there = match old.phase {
+    let existed = match old.phase {
         Phase::Ready | Phase::Running | Phase::Paused | Phase::Stopped => true,
         Phase::Reserved | Phase::Failed | Phase::Arrived | Phase::Yielded => false,
     };
-    if !was_there {
+    if !existed {
         return false;
     }
-    let taken_back = report.taken_back.map(|operation| (operation, taken_back(draft, rental)));
+    let preempted =
+        report.preempted.map(|operation| (operation, preemption_message(draft, rental)));
     // A machine that was terminated on purpose is replaced only if the VM's failover is `Rebuild`. A spot machine also
     // ends when its guest shuts down, perhaps because its work is done, so it is replaced only if it was preempted.
-    let is_made_anew = rental.spot.is_none() || taken_back.is_some();
-    if vm.spec.failover == Failover::Rebuild && is_made_anew {
+    let can_recreate = rental.spot.is_none() || preempted.is_some();
+    if vm.spec.failover == Failover::Rebuild && can_recreate {
         super::remove(draft, old.id, Proof::Absent);
-        if let Some((operation, why)) = taken_back {
+        if let Some((operation, why)) = preempted {
             // The provider has no spare machines of this type for now.
-            draft.then(out_of(&why));
-            draft.then(Consequence::MakeAnew(vm.id, operation, why));
+            draft.add_effect(refused(&why));
+            draft.add_effect(Effect::Recreate(vm.id, operation, why));
         }
         return true;
     }
     let ended =
-        taken_back.map_or("its machine was ended at the provider".to_owned(), |(_, why)| why);
-    let message = match vm.is_taken_over() {
+        preempted.map_or("its machine was ended at the provider".to_owned(), |(_, why)| why);
+    let message = match vm.is_adopted_original() {
         true => format!("{ended}, or has lost its tags there; delete the VM"),
         false => format!("{ended}, and its disks with it; `novacron vm start` rents a new one"),
     };
@@ -61,22 +67,22 @@ pub(super) fn note(draft: &mut Draft, old: &Instance, vm: &Vm, report: &Report) 
         addresses: Vec::new(),
         ..Instance::clone(old)
     };
-    lose_machine(draft.state(), &mut new);
+    mark_machine_missing(draft.state(), &mut new);
     draft.put(new);
     let (ended, failure) = (Some(Ended::Killed), Some(message));
-    draft.then(Consequence::Seen(Seen {
+    draft.add_effect(Effect::InstanceReported(ReportSummary {
         vm: vm.id,
         started: false,
         ended,
         halted: false,
-        silent: false,
+        unresponsive: false,
         failure,
     }));
     true
 }
 
 /// Stops counting a machine that is missing. The next start chooses a new machine, if that is still allowed.
-pub(super) fn lose_machine(state: &State, instance: &mut Instance) {
+pub(super) fn mark_machine_missing(state: &State, instance: &mut Instance) {
     let rental = instance.rental.take();
     if state.has(Feature::MachineRecords) {
         instance.lost_rental = rental.or(instance.lost_rental.take());
@@ -91,11 +97,11 @@ pub(super) fn record_machine(state: &State, instance: &mut Instance, vm: &Vm, re
     }
     let seen = report.machine.as_ref();
     if instance.rental.is_none() {
-        let is_its = |rental: &Arc<Rental>| seen.is_none_or(|seen| seen.since == rental.since);
+        let matches = |rental: &Arc<Rental>| seen.is_none_or(|seen| seen.since == rental.since);
         // A row that lost its machine before protocol 6 has kept no rental.
         let host = state.hosts.get(&instance.host);
-        let as_seen = || state.rental_as_seen(vm, host?, seen?).map(Arc::new);
-        instance.rental = instance.lost_rental.take().filter(is_its).or_else(as_seen);
+        let from_record = || state.rental_from_record(vm, host?, seen?).map(Arc::new);
+        instance.rental = instance.lost_rental.take().filter(matches).or_else(from_record);
         if instance.rental.is_some() && instance.phase == Phase::Failed {
             instance.phase = Phase::Ready.next(report.observed);
         }
@@ -108,33 +114,33 @@ pub(super) fn record_machine(state: &State, instance: &mut Instance, vm: &Vm, re
 
 /// Records why the machine of a VM that is being deleted was not released. The release is retried until it succeeds, so
 /// only permanent failures count against the VM's operation.
-pub(super) fn not_released(draft: &mut Draft, old: &Instance, why: &Failure) {
-    let failure = Some(limit::clip(&why.message));
+pub(super) fn record_release_failure(draft: &mut Draft, old: &Instance, error: &Failure) {
+    let failure = Some(limit::clip(&error.message));
     if old.failure != failure {
         draft.put(Instance { failure, ..Instance::clone(old) });
     }
-    if why.permanent {
-        draft.then(Consequence::Failed(old.vm, why.message.clone()));
+    if error.permanent {
+        draft.add_effect(Effect::StepFailed(old.vm, error.message.clone()));
     }
 }
 
 /// Refuses to start an adopted VM whose machine is missing, because no image can recreate its disks.
-pub(crate) fn expect_machine(state: &State, vm: &Vm) -> Result<(), Rejected> {
-    let instance = state.instance_of(vm.id).filter(|_| vm.is_taken_over());
+pub(crate) fn ensure_machine_exists(state: &State, vm: &Vm) -> Result<(), Rejected> {
+    let instance = state.instance_of(vm.id).filter(|_| vm.is_adopted_original());
     let host = instance.and_then(|instance| state.hosts.get(&instance.host));
-    let is_gone = |instance: &&Arc<Instance>| {
+    let is_missing = |instance: &&Arc<Instance>| {
         instance.phase == Phase::Failed
             && instance.rental.is_none()
             && host.is_some_and(|host| host.zone().is_some())
     };
-    let Some(instance) = instance.filter(is_gone) else { return Ok(()) };
+    let Some(instance) = instance.filter(is_missing) else { return Ok(()) };
     let why = instance.failure.as_deref().unwrap_or("it was not there");
     let message =
         format!("VM {} has no machine, and no image has its disks; delete it ({why})", vm.name);
     Err(Rejected::new(Reason::VmState, message))
 }
 
-fn taken_back(draft: &Draft, rental: &Rental) -> String {
+fn preemption_message(draft: &Draft, rental: &Rental) -> String {
     let provider = draft.state().providers.get(&rental.provider);
     let provider = provider.map(|provider| format!("provider {}", provider.name));
     let provider = provider.unwrap_or_else(|| "the provider".to_owned());
@@ -142,7 +148,7 @@ fn taken_back(draft: &Draft, rental: &Rental) -> String {
 }
 
 /// Refuses to stop a VM on a spot machine, because the machine and its disks would be lost.
-pub(crate) fn may_stop(state: &State, vm: &Vm) -> Result<(), Rejected> {
+pub(crate) fn ensure_stoppable(state: &State, vm: &Vm) -> Result<(), Rejected> {
     let has_spot = match state.instance_of(vm.id) {
         Some(instance) => instance.rental.as_ref().is_some_and(|rental| rental.spot.is_some()),
         // It may be about to get a spot machine.
@@ -183,7 +189,7 @@ pub(crate) fn next_rental(
         _ if is_same && is_first => Ok(Some(old.clone())),
         Ok(new) => {
             let new = Rental { since: old.since, image: old.image.clone(), ..new };
-            Ok(Some(Arc::new(new.instead_of(old))))
+            Ok(Some(Arc::new(new.replacing(old))))
         }
         Err(_) if is_same => Ok(Some(old.clone())),
         Err(why) => Err(why),

@@ -4,15 +4,15 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Instance, Landing, Phase, Proof, Seen, pair, rented};
+use super::{Instance, MigrationEndpoint, Phase, Proof, ReportSummary, pair, rented};
 use crate::{
     Draft, Feature, Fence, State,
     disk::{self, Layer},
-    follow::Consequence,
     host::Shortage,
     id::{InstanceId, NodeId, OperationId},
     limit,
     operation::Progress,
+    reconcile::Effect,
     rental::{MachineRecord, Rental},
 };
 
@@ -54,11 +54,13 @@ pub enum Observed {
 /// The result of checking that a guest works.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Life {
+pub enum Liveness {
     /// It works.
-    Seen,
+    #[serde(rename = "seen")]
+    Alive,
     /// It showed no sign of life before the timeout.
-    Missed,
+    #[serde(rename = "missed")]
+    TimedOut,
 }
 
 /// A failure of a driver call.
@@ -101,30 +103,30 @@ pub struct Report {
     #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub frozen: Layer,
     /// The address and definition for the source, if the instance was prepared to receive a guest.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub landing: Option<Landing>,
+    #[serde(rename = "landing", default, skip_serializing_if = "Option::is_none")]
+    pub endpoint: Option<MigrationEndpoint>,
     /// The progress of its migration's copy.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub progress: Option<Progress>,
     /// Whether the observation was made after an abort under this fence. If so, nothing is being sent, and no call that
     /// would send is still in flight.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub still: bool,
+    #[serde(rename = "still", default, skip_serializing_if = "std::ops::Not::not")]
+    pub send_aborted: bool,
     /// Whether the guest's agent responded before the guest left.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub agent: bool,
     /// The result of checking that the guest works, if that was checked.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub life: Option<Life>,
+    #[serde(rename = "life", default, skip_serializing_if = "Option::is_none")]
+    pub liveness: Option<Liveness>,
     /// Whether the instance was released. Before protocol 6, a deleted VM's disks in a pool were removed with it.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub cleared: bool,
+    #[serde(rename = "cleared", default, skip_serializing_if = "std::ops::Not::not")]
+    pub released: bool,
     /// The failure of the last action, if it failed.
     #[serde(default)]
     pub failure: Option<Failure>,
     /// Set if the machine was preempted. If the VM may be recreated elsewhere, this is the id for that operation.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub taken_back: Option<OperationId>,
+    #[serde(rename = "taken_back", default, skip_serializing_if = "Option::is_none")]
+    pub preempted: Option<OperationId>,
     /// The rented machine that the driver observed. Since protocol 6.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub machine: Option<Arc<MachineRecord>>,
@@ -136,7 +138,7 @@ pub struct Report {
 impl Report {
     /// Creates a report with only the observed state.
     #[must_use]
-    pub fn seen(instance: InstanceId, fence: Fence, observed: Observed) -> Report {
+    pub fn new(instance: InstanceId, fence: Fence, observed: Observed) -> Report {
         Report {
             instance,
             fence,
@@ -146,14 +148,14 @@ impl Report {
             starts: 0,
             changes: 0,
             frozen: Layer::FIRST,
-            landing: None,
+            endpoint: None,
             progress: None,
-            still: false,
+            send_aborted: false,
             agent: false,
-            life: None,
-            cleared: false,
+            liveness: None,
+            released: false,
             failure: None,
-            taken_back: None,
+            preempted: None,
             machine: None,
             shortage: None,
         }
@@ -162,7 +164,7 @@ impl Report {
 
 /// Whether a node's reports about an instance are accepted: it must be the host's node. Once the host's guests are
 /// known to have ended, earlier observations are stale and are ignored.
-pub(super) fn drives(draft: &Draft, node: NodeId, instance: &Instance) -> bool {
+pub(super) fn accepts_reports(draft: &Draft, node: NodeId, instance: &Instance) -> bool {
     let host = draft.state().hosts.get(&instance.host);
     host.is_some_and(|host| host.node == node && host.ended().is_none())
 }
@@ -177,16 +179,16 @@ fn is_detach_of_failed(state: &State, instance: &Instance, report: &Report) -> b
 }
 
 /// Records one report, unless its fence is outdated or it comes from the wrong node.
-pub(super) fn note(draft: &mut Draft, node: NodeId, report: Report) {
+pub(super) fn record(draft: &mut Draft, node: NodeId, report: Report) {
     let Some(old) = draft.state().instances.get(&report.instance).cloned() else { return };
-    if old.fence != report.fence || !drives(draft, node, &old) {
+    if old.fence != report.fence || !accepts_reports(draft, node, &old) {
         return;
     }
     let Some(vm) = draft.state().vms.get(&old.vm).cloned() else { return };
-    if report.observed != Observed::Absent && vm.pool.is_some() && !vm.disks_made {
-        draft.then(Consequence::DisksMade(vm.id));
+    if report.observed != Observed::Absent && vm.pool.is_some() && !vm.disks_created {
+        draft.add_effect(Effect::DisksCreated(vm.id));
     }
-    if !vm.deleting && pair::note(draft, &old, &report) {
+    if !vm.deleting && pair::record(draft, &old, &report) {
         return;
     }
 
@@ -195,23 +197,23 @@ pub(super) fn note(draft: &mut Draft, node: NodeId, report: Report) {
         let host = draft.state().hosts.get(&old.host);
         // A missing machine does not prove that the resources rented with it are released, or that none is still being
         // created.
-        if host.is_some_and(|host| host.zone().is_some()) && !report.cleared {
+        if host.is_some_and(|host| host.zone().is_some()) && !report.released {
             if let Some(failure) = failed {
-                rented::not_released(draft, &old, failure);
+                rented::record_release_failure(draft, &old, failure);
             }
             return;
         }
         match (vm.pool, failed) {
             // Only a release guarantees that no delayed call recreates files in the pool.
-            (Some(_), None) if !report.cleared => return,
+            (Some(_), None) if !report.released => return,
             (Some(_), _) if draft.state().has(Feature::UnifiedRemoval) => {}
-            (Some(_), _) if report.cleared => draft.then(Consequence::DisksRemoved(vm.id)),
+            (Some(_), _) if report.released => draft.add_effect(Effect::DisksRemoved(vm.id)),
             // Its host has released the instance but cannot remove the disks. Let another host try.
             (Some(_), Some(failure)) => {
-                draft.then(Consequence::Failed(vm.id, failure.message.clone()));
+                draft.add_effect(Effect::StepFailed(vm.id, failure.message.clone()));
                 super::remove(draft, old.id, Proof::Absent);
-                if draft.state().spare_of(vm.id).is_none() {
-                    disk::protocol5::clear(draft, vm.id, Some(old.host));
+                if draft.state().secondary_of(vm.id).is_none() {
+                    disk::protocol5::place_cleanup_instance(draft, vm.id, Some(old.host));
                 }
                 return;
             }
@@ -220,15 +222,15 @@ pub(super) fn note(draft: &mut Draft, node: NodeId, report: Report) {
         return super::remove(draft, old.id, Proof::Absent);
     }
 
-    if old.is_as_adopted() && old.phase == Phase::Reserved {
-        draft.then(Consequence::Adopted(vm.id, report.observed));
+    if old.is_freshly_adopted() && old.phase == Phase::Reserved {
+        draft.add_effect(Effect::Adopted(vm.id, report.observed));
     }
-    if old.rental.is_some() && rented::note(draft, &old, &vm, &report) {
+    if old.rental.is_some() && rented::handle_missing_machine(draft, &old, &vm, &report) {
         return;
     }
     if is_detach_of_failed(draft.state(), &old, &report) {
         // The instance keeps its original failure message.
-        return draft.then(Consequence::GuestAbsent(vm.id));
+        return draft.add_effect(Effect::GuestAbsent(vm.id));
     }
     let mut new = Instance::clone(&old);
     new.phase = old.phase.next(report.observed);
@@ -237,24 +239,24 @@ pub(super) fn note(draft: &mut Draft, node: NodeId, report: Report) {
     new.starts = new.starts.max(report.starts);
     new.changes = new.changes.max(report.changes);
     new.frozen = new.frozen.max(report.frozen);
-    let ran_unseen = report.starts > old.starts;
+    let started_since = report.starts > old.starts;
     new.failure = report.failure.as_ref().map(|failure| limit::clip(&failure.message));
     if report.failure.as_ref().is_some_and(|failure| failure.permanent) {
         new.phase = Phase::Failed;
         if report.observed == Observed::Absent {
             // No machine was created, so none is paid for.
-            rented::lose_machine(draft.state(), &mut new);
+            rented::mark_machine_missing(draft.state(), &mut new);
         }
     }
     match report.observed {
-        Observed::Stopped(ended) if old.phase != Phase::Stopped || ran_unseen => {
+        Observed::Stopped(ended) if old.phase != Phase::Stopped || started_since => {
             new.ended = Some(ended);
         }
         Observed::Running if report.generation == Some(vm.generation) => {
             new.spec = vm.spec.clone();
             new.generation = vm.generation;
-            new.booked = vm.needs();
-            new.guarded = vm.spec.failover.goes_elsewhere();
+            new.allocated = vm.needs();
+            new.guarded = vm.spec.failover.is_enabled();
             new.rental = new.rental.map(Rental::started);
         }
         Observed::Absent
@@ -266,11 +268,11 @@ pub(super) fn note(draft: &mut Draft, node: NodeId, report: Report) {
         | Observed::Arrived => {}
     }
     // A restarted guest may get different addresses.
-    if ran_unseen || !new.phase.executes() {
+    if started_since || !new.phase.is_in_memory() {
         new.addresses.clear();
     }
     let ended = match (old.phase, new.phase) {
-        (Phase::Stopped, Phase::Stopped) if !ran_unseen => None,
+        (Phase::Stopped, Phase::Stopped) if !started_since => None,
         // The guest never executed here.
         (Phase::Arrived, _) => None,
         (_, Phase::Stopped) => new.ended,
@@ -284,8 +286,15 @@ pub(super) fn note(draft: &mut Draft, node: NodeId, report: Report) {
     if new != *old {
         draft.put(new);
     }
-    let silent = report.life == Some(Life::Missed);
+    let unresponsive = report.liveness == Some(Liveness::TimedOut);
     let failure = report.failure.filter(|failure| !failure.permanent);
     let failure = failure.map(|failure| failure.message);
-    draft.then(Consequence::Seen(Seen { vm: vm.id, started, ended, halted, silent, failure }));
+    draft.add_effect(Effect::InstanceReported(ReportSummary {
+        vm: vm.id,
+        started,
+        ended,
+        halted,
+        unresponsive,
+        failure,
+    }));
 }

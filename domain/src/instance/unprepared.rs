@@ -32,7 +32,7 @@ fn never_ran(state: &State, instance: &Instance) -> bool {
         && instance.revision == instance.fence
         // After a recovery or restore, the reports may be in the lost part of the log.
         && !instance.inherited
-        && !instance.is_as_adopted()
+        && !instance.is_freshly_adopted()
 }
 
 /// Whether the VM's disks come from its image alone, and another host may take it.
@@ -44,6 +44,6 @@ fn is_movable(state: &State, instance: &Instance) -> bool {
             && vm.origin.is_none()
             && vm.changes == 0
             && !vm.deleting
-            && state.spare_of(vm.id).is_none()
+            && state.secondary_of(vm.id).is_none()
     })
 }

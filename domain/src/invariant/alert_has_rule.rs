@@ -10,12 +10,12 @@ pub(super) fn check(state: &State) -> Result<(), String> {
                 alert.name, alert.rule
             ));
         }
-        let Some(notice) = alert.notice else { continue };
-        let tells = state.operations.get(&notice).is_some_and(|operation| {
+        let Some(notification) = alert.notification else { continue };
+        let is_notifying = state.operations.get(&notification).is_some_and(|operation| {
             operation.kind == Kind::Notify && !operation.status.is_final()
         });
-        if !tells {
-            return Err(format!("alert of {} waits for operation {notice}", alert.name));
+        if !is_notifying {
+            return Err(format!("alert of {} waits for operation {notification}", alert.name));
         }
     }
     Ok(())

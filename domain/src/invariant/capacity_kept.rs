@@ -9,21 +9,21 @@ pub(super) fn check(state: &State) -> Result<(), String> {
     let mut sums: BTreeMap<_, Capacity> = BTreeMap::new();
     for instance in state.instances.values() {
         let sum = sums.entry(instance.host).or_default();
-        *sum = sum.plus(instance.booked);
-        if !Capacity::of(&instance.spec).fits(instance.booked, Capacity::default()) {
+        *sum = sum.plus(instance.allocated);
+        if !Capacity::of(&instance.spec).fits(instance.allocated, Capacity::default()) {
             return Err(format!("instance {} needs more than its allocation", instance.id));
         }
     }
-    for (host, takes) in state.volumes.values().filter_map(|volume| volume.takes()) {
+    for (host, allocation) in state.volumes.values().filter_map(|volume| volume.host_allocation()) {
         let sum = sums.entry(host).or_default();
-        *sum = sum.plus(takes);
+        *sum = sum.plus(allocation);
     }
     for host in state.hosts.values() {
         let (sum, used) = (sums.get(&host.id).copied().unwrap_or_default(), state.used_on(host.id));
         if sum != used {
             return Err(format!("host {} needs {sum:?}, but {used:?} is allocated", host.name));
         }
-        if !host.shrank() && !used.fits(host.allocatable(), Capacity::default()) {
+        if !host.overcommitted() && !used.fits(host.allocatable(), Capacity::default()) {
             return Err(format!("host {} is overcommitted: {used:?}", host.name));
         }
     }

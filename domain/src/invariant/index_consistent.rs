@@ -7,15 +7,15 @@ pub(super) fn check(state: &State) -> Result<(), String> {
     for record in state.records() {
         loader.push(record).map_err(|error| error.to_string())?;
     }
-    let again = loader.finish().map_err(|error| error.to_string())?;
-    if again == *state { Ok(()) } else { Err(difference(state, &again)) }
+    let reloaded = loader.finish().map_err(|error| error.to_string())?;
+    if reloaded == *state { Ok(()) } else { Err(difference(state, &reloaded)) }
 }
 
 /// Names the first part that differs, for the reader of a failed test.
-fn difference(state: &State, again: &State) -> String {
+fn difference(state: &State, reloaded: &State) -> String {
     let text = |state: &State| format!("{:#?}\n{state:#?}", state.indexes);
-    let (state, again) = (text(state), text(again));
-    let same = state.lines().zip(again.lines()).take_while(|(a, b)| a == b).count();
+    let (state, reloaded) = (text(state), text(reloaded));
+    let same = state.lines().zip(reloaded.lines()).take_while(|(a, b)| a == b).count();
     // Fields of the state are indented by one level, and their contents by more.
     let name =
         |line: &str| line.strip_prefix("    ")?.split_once(':').map(|(name, _)| name.to_owned());

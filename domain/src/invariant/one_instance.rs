@@ -19,7 +19,7 @@ pub(super) fn check(state: &State) -> Result<(), String> {
             return Err(format!("VM {} has instances {other} and {}", instance.vm, instance.id));
         }
         let other = match instance.role {
-            Role::Active => state.spare_of(instance.vm),
+            Role::Active => state.secondary_of(instance.vm),
             Role::Incoming | Role::Retiring => state.instance_of(instance.vm),
         };
         if other.is_some_and(|other| other.host == instance.host) {
@@ -28,7 +28,10 @@ pub(super) fn check(state: &State) -> Result<(), String> {
         let operation = vm.operation.and_then(|id| state.operations.get(&id));
         let migrates = operation.is_some_and(|operation| operation.kind == Kind::Migrate);
         if instance.role == Role::Incoming && !migrates {
-            return Err(format!("instance {} is incoming, but its VM is not migrating", instance.id));
+            return Err(format!(
+                "instance {} is incoming, but its VM is not migrating",
+                instance.id
+            ));
         }
     }
     Ok(())

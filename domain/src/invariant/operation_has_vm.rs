@@ -8,7 +8,10 @@ pub(super) fn check(state: &State) -> Result<(), String> {
         let Some(vm) = operation.vm() else { continue };
         let vm = state.vms.get(&vm);
         if vm.and_then(|vm| vm.operation) != Some(operation.id) {
-            return Err(format!("operation {} is unfinished, but its VM does not refer to it", operation.id));
+            return Err(format!(
+                "operation {} is unfinished, but its VM does not refer to it",
+                operation.id
+            ));
         }
     }
     for vm in state.vms.values() {

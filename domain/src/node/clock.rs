@@ -7,8 +7,8 @@ impl State {
     /// The wall time for an entry at lease time `at_ms`, given the leader's own clock `own_ms`.
     #[must_use]
     pub fn wall_ms(&self, at_ms: u64, own_ms: u64) -> u64 {
-        let told = self.nodes.keys().filter_map(|node| self.condition_of(*node));
-        let mut clocks: Vec<u64> = told
+        let conditions = self.nodes.keys().filter_map(|node| self.condition_of(*node));
+        let mut clocks: Vec<u64> = conditions
             .filter(|condition| condition.wall_ms > 0)
             .map(|condition| condition.wall_ms_at(at_ms))
             .collect();

@@ -65,16 +65,16 @@ pub struct Health {
     pub peer_address: String,
     /// Where clients reach it.
     pub api_address: String,
-    /// See [`Node::hosts_not_taken_up`](super::Node::hosts_not_taken_up). Since protocol 5.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub hosts_not_taken_up: BTreeMap<Name, String>,
+    /// See [`Node::refused_hosts`](super::Node::refused_hosts). Since protocol 5.
+    #[serde(rename = "hosts_not_taken_up", default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub refused_hosts: BTreeMap<Name, String>,
 }
 
 impl ResourceCommand for NodeCommand {
     fn facts(&self) -> Facts {
         match self {
             NodeCommand::Report(health) => {
-                Facts::NODE.needs_if(!health.hosts_not_taken_up.is_empty(), Feature::RefusedHosts)
+                Facts::NODE.needs_if(!health.refused_hosts.is_empty(), Feature::RefusedHosts)
             }
             NodeCommand::Join(_) => Facts::TOKEN.grows(),
             NodeCommand::Remove { .. } => Facts::ADMIN,

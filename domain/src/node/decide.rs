@@ -5,17 +5,17 @@ use std::collections::BTreeMap;
 use super::{Condition, Health, Join, Node, NodeCommand};
 use crate::{
     Draft, Feature, Revision,
-    follow::Consequence,
     id::NodeId,
     limit,
     principal::Principal,
+    reconcile::Effect,
     rejected::{Reason, Rejected, Violation},
     table::Resource,
     token,
 };
 
 /// Maximum number of undriven hosts recorded for one node.
-const HOSTS_NOT_TAKEN_UP_MAX: usize = 16;
+const REFUSED_HOSTS_MAX: usize = 16;
 /// Maximum length of the reason recorded for each of them.
 const REASON_BYTES_MAX: usize = 512;
 
@@ -29,7 +29,7 @@ pub(super) fn decide(draft: &mut Draft, command: NodeCommand) -> Result<(), Reje
 
 fn admit(draft: &mut Draft, join: Join) -> Result<(), Rejected> {
     let state = draft.state();
-    let token = token::present(state, join.secret_sha256, &join.name, draft.wall_ms())?;
+    let token = token::verify(state, join.secret_sha256, &join.name, draft.wall_ms())?;
     if let Some(id) = token.used_by {
         // A retry after a lost response: the same machine with the same key gets the same response.
         let same = state
@@ -57,9 +57,9 @@ fn admit(draft: &mut Draft, join: Join) -> Result<(), Rejected> {
         );
         return Rejected::unless_empty(vec![Violation::new("protocol_max", message)]);
     }
-    draft.room_for("nodes", state.nodes.len(), limit::NODES_MAX)?;
+    draft.ensure_below_limit("nodes", state.nodes.len(), limit::NODES_MAX)?;
     let id = draft.index();
-    draft.then(Consequence::TokenUsed(token.id, id));
+    draft.add_effect(Effect::TokenUsed(token.id, id));
     draft.put(Node {
         id,
         name: join.name,
@@ -70,7 +70,7 @@ fn admit(draft: &mut Draft, join: Join) -> Result<(), Rejected> {
         protocol_max: join.protocol_max,
         disk_used_percent: 0,
         version: String::new(),
-        hosts_not_taken_up: BTreeMap::new(),
+        refused_hosts: BTreeMap::new(),
         joined_wall_ms: draft.wall_ms(),
         revision: Revision::ZERO,
     });
@@ -94,12 +94,12 @@ fn report(draft: &mut Draft, health: Health) -> Result<(), Rejected> {
             at_ms: draft.state().now_ms,
             wall_ms: if draft.state().has(Feature::NodeWallTime) { own.wall_ms } else { 0 },
         };
-        draft.note_condition(id, Some(condition));
+        draft.set_condition(id, Some(condition));
     }
-    let not_taken_up = health.hosts_not_taken_up.into_iter().take(HOSTS_NOT_TAKEN_UP_MAX);
+    let refused = health.refused_hosts.into_iter().take(REFUSED_HOSTS_MAX);
     let new = Node {
-        hosts_not_taken_up: not_taken_up
-            .map(|(host, why)| (host, limit::clip_to(&why, REASON_BYTES_MAX)))
+        refused_hosts: refused
+            .map(|(host, reason)| (host, limit::clip_to(&reason, REASON_BYTES_MAX)))
             .collect(),
         disk_used_percent: health.disk_used_percent,
         version: limit::clip(&health.version),
@@ -150,8 +150,8 @@ fn remove(draft: &mut Draft, id: NodeId) -> Result<(), Rejected> {
         return Err(Rejected::new(Reason::HostInUse, message));
     }
     draft.delete::<Node>(id);
-    draft.then(Consequence::NodeGone(id));
-    draft.note_condition(id, None);
+    draft.add_effect(Effect::NodeRemoved(id));
+    draft.set_condition(id, None);
     draft.reply_object(Node::KIND, id);
     Ok(())
 }

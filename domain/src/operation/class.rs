@@ -68,7 +68,7 @@ impl Class {
 
     /// The queue length above which its workers grow.
     #[must_use]
-    pub const fn crowd(self) -> usize {
+    pub const fn scale_up_threshold(self) -> usize {
         match self {
             Class::VmOperations => 20,
             Class::Migrations | Class::MonitoringAlerts | Class::CostAnalysis => 50,

@@ -8,7 +8,7 @@ use crate::{
     id::{HostId, OperationId},
     rejected::Rejected,
     resource::{Facts, ResourceCommand},
-    scope::About,
+    scope::CommandScope,
     table::Resource,
 };
 
@@ -50,7 +50,8 @@ pub enum OperationCommand {
         /// The child operation for the host.
         operation: OperationId,
         /// The response time in milliseconds, or the error.
-        answer: Result<u64, String>,
+        #[serde(rename = "answer")]
+        result: Result<u64, String>,
     },
 }
 
@@ -66,16 +67,18 @@ impl ResourceCommand for OperationCommand {
         }
     }
 
-    fn about(&self, state: &State) -> About {
+    fn scope(&self, state: &State) -> CommandScope {
         match self {
             OperationCommand::Cancel { operation }
             | OperationCommand::Retry { operation }
             | OperationCommand::Resume { operation }
             | OperationCommand::Abandon { operation } => {
                 let row = state.operations.get(operation);
-                About::object(Operation::KIND, operation, row.and_then(|row| row.project()))
+                CommandScope::object(Operation::KIND, operation, row.and_then(|row| row.project()))
             }
-            OperationCommand::Probe { .. } | OperationCommand::Probed { .. } => About::Cluster,
+            OperationCommand::Probe { .. } | OperationCommand::Probed { .. } => {
+                CommandScope::Cluster
+            }
         }
     }
 

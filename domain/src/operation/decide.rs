@@ -12,6 +12,8 @@ pub(super) fn decide(draft: &mut Draft, command: OperationCommand) -> Result<(),
         OperationCommand::Probe { operation, class, hosts } => {
             probe::begin(draft, operation, class, hosts)
         }
-        OperationCommand::Probed { operation, answer } => probe::note(draft, operation, answer),
+        OperationCommand::Probed { operation, result } => {
+            probe::record_result(draft, operation, result)
+        }
     }
 }

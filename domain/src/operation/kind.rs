@@ -102,7 +102,7 @@ pub struct Definition {
 }
 
 /// Defaults for the definitions.
-const ORDINARY: Definition = Definition {
+const DEFAULTS: Definition = Definition {
     name: "",
     class: Class::VmOperations,
     priority: 50,
@@ -154,10 +154,10 @@ pub(super) const fn is_as_desired(desired: Desired, phase: Phase) -> bool {
     match desired {
         Desired::Running => matches!(phase, Phase::Running),
         Desired::Paused => matches!(phase, Phase::Paused),
-        Desired::Stopped | Desired::Killed => is_at_rest(phase),
+        Desired::Stopped | Desired::Killed => is_powered_off(phase),
     }
 }
 
-const fn is_at_rest(phase: Phase) -> bool {
+const fn is_powered_off(phase: Phase) -> bool {
     matches!(phase, Phase::Ready | Phase::Stopped)
 }

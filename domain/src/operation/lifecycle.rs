@@ -8,31 +8,31 @@ use newtype_uuid::GenericUuid;
 use super::{Kind, Operation, Status, kind, parent, step};
 use crate::{
     Draft, Feature, State, alert, disk,
-    follow::Consequence,
     id::{OperationId, VmId},
     instance::{Ended, Phase as InstancePhase},
     limit, migration,
+    reconcile::Effect,
     rejected::{Reason, Rejected},
     setting::Key,
     vm::{self, Vm},
 };
 
 /// Ends the VM's operation if it has reached its goal or finished rolling back. Otherwise updates its step and message.
-pub(crate) fn settle(draft: &mut Draft, id: VmId) {
+pub(crate) fn reconcile(draft: &mut Draft, id: VmId) {
     let state = draft.state();
     let Some(vm) = state.vms.get(&id).cloned() else { return };
     let Some(operation) = of(state, &vm).cloned() else { return };
     if operation.kind == Kind::Migrate {
-        return migration::settle(draft, id);
+        return migration::reconcile(draft, id);
     }
     if operation.kind == Kind::Move {
-        return settle_move(draft, &operation, id);
+        return reconcile_move(draft, &operation, id);
     }
     let Some(instance) = state.instance_of(id).cloned() else {
         // A VM without an instance is not running.
         match (operation.status, operation.kind) {
-            (Status::Unwinding, Kind::Create) | (_, Kind::Delete) => {}
-            (Status::Unwinding, _) => {
+            (Status::RollingBack, Kind::Create) | (_, Kind::Delete) => {}
+            (Status::RollingBack, _) => {
                 end(draft, operation.id, Status::RolledBack, "cancelled".to_owned());
             }
             (_, Kind::Stop | Kind::Kill) => {
@@ -44,7 +44,7 @@ pub(crate) fn settle(draft: &mut Draft, id: VmId) {
     };
     // A failed instance can still release volumes.
     let detaches = operation.kind == Kind::Detach && state.has(Feature::DetachFromFailed);
-    if operation.status == Status::Unwinding {
+    if operation.status == Status::RollingBack {
         if kind::is_as_desired(vm.desired, instance.phase) {
             end(draft, operation.id, Status::RolledBack, "cancelled".to_owned());
         }
@@ -67,14 +67,14 @@ pub(crate) fn settle(draft: &mut Draft, id: VmId) {
         if step.is_some() || *message != operation.message {
             let next = Operation { message: message.clone(), ..Operation::clone(&operation) };
             let wall_ms = draft.wall_ms();
-            draft.put(step.into_iter().fold(next, |next, step| next.at(step, wall_ms)));
+            draft.put(step.into_iter().fold(next, |next, step| next.at_step(step, wall_ms)));
         }
     }
 }
 
 /// Ends a move once the host has applied the disks' new location. Rolls it back if the instance has failed, unless it
 /// is irreversible.
-fn settle_move(draft: &mut Draft, operation: &Operation, vm: VmId) {
+fn reconcile_move(draft: &mut Draft, operation: &Operation, vm: VmId) {
     let state = draft.state();
     let Some(instance) = state.instance_of(vm) else { return };
     if operation.changes > 0 && instance.changes >= operation.changes {
@@ -86,36 +86,41 @@ fn settle_move(draft: &mut Draft, operation: &Operation, vm: VmId) {
 }
 
 /// Counts a transient failure against the retries of the VM's operation.
-pub(crate) fn failed(draft: &mut Draft, vm: VmId, why: &str) {
+pub(crate) fn failed(draft: &mut Draft, vm: VmId, reason: &str) {
     let Some(operation) = current(draft, vm) else { return };
     // Before its switch, a migration handles failures itself.
-    let own = operation.migration.is_some() && !is_past_switch(&operation);
+    let is_before_switch = operation.migration.is_some() && !is_past_switch(&operation);
     // A disk copy reports its own failures.
-    let copies = operation.kind == Kind::Move && operation.changes == 0;
-    if operation.status == Status::Queued || own || copies {
+    let is_copying = operation.kind == Kind::Move && operation.changes == 0;
+    if operation.status == Status::Queued || is_before_switch || is_copying {
         return;
     }
     let failures = operation.failures + 1;
     let id = operation.id;
     draft.put(Operation { failures, ..Operation::clone(&operation) });
-    let most = draft.state().setting(Key::OperationRetries);
-    if u64::from(failures) > most {
-        let message = format!("gave up after {failures} failures: {}", limit::clip(why));
+    let max = draft.state().setting(Key::OperationRetries);
+    if u64::from(failures) > max {
+        let message = format!("gave up after {failures} failures: {}", limit::clip(reason));
         end(draft, id, Status::Stuck, message);
     }
 }
 
 /// Ends the VM's operation because its guest ended and will not be restarted.
-pub(crate) fn withdraw(draft: &mut Draft, vm: VmId, ended: Ended) {
+pub(crate) fn guest_ended(draft: &mut Draft, vm: VmId, ended: Ended) {
     let Some(operation) = current(draft, vm) else { return };
-    let how = match ended {
+    let cause = match ended {
         Ended::Shutdown => "the guest shut itself down",
         Ended::Killed => "the guest's power was cut",
         Ended::Crashed | Ended::Migrated => "the guest crashed",
     };
     match operation.kind {
         Kind::Create | Kind::Start | Kind::Reboot | Kind::Pause | Kind::Resume | Kind::Failover => {
-            end(draft, operation.id, Status::Stuck, format!("{how}; its run policy lets it rest"));
+            end(
+                draft,
+                operation.id,
+                Status::Stuck,
+                format!("{cause}; its run policy lets it rest"),
+            );
         }
         // A migration checks its instances itself, and disks can change without a guest.
         Kind::Stop
@@ -137,15 +142,19 @@ pub(crate) fn withdraw(draft: &mut Draft, vm: VmId, ended: Ended) {
 
 /// Ends the operations of a deleted VM. A delete is done, and a cancelled create is rolled back. Stuck operations end
 /// too, since they can no longer be retried.
-pub(crate) fn vm_gone(draft: &mut Draft, vm: VmId, operation: Option<OperationId>) {
+pub(crate) fn vm_deleted(draft: &mut Draft, vm: VmId, operation: Option<OperationId>) {
     let from = (Some(vm), OperationId::from_untyped_uuid(uuid::Uuid::nil()));
-    let stuck =
-        draft.state().indexes.operations_stuck.range(from..).take_while(|(of, _)| *of == Some(vm));
+    let stuck = draft
+        .state()
+        .indexes
+        .operations_stuck
+        .range(from..)
+        .take_while(|(owner, _)| *owner == Some(vm));
     let stuck: Vec<OperationId> = stuck.map(|(_, id)| *id).collect();
     for id in stuck {
         let Some(operation) = draft.state().operations.get(&id).cloned() else { continue };
-        let is_so = operation.kind == Kind::Delete;
-        let status = if is_so { Status::Done } else { Status::RolledBack };
+        let is_delete = operation.kind == Kind::Delete;
+        let status = if is_delete { Status::Done } else { Status::RolledBack };
         let message = limit::clip(&format!("the VM is gone; {}", operation.message));
         draft.put(Operation { status, message, ..Operation::clone(&operation) });
     }
@@ -154,7 +163,7 @@ pub(crate) fn vm_gone(draft: &mut Draft, vm: VmId, operation: Option<OperationId
     };
     let id = operation.id;
     let (status, message) = match operation.status {
-        Status::Unwinding => (Status::RolledBack, "cancelled"),
+        Status::RollingBack => (Status::RolledBack, "cancelled"),
         Status::Queued | Status::Running | Status::Done | Status::RolledBack | Status::Stuck => {
             (Status::Done, "")
         }
@@ -179,14 +188,15 @@ pub(crate) fn expire(draft: &mut Draft) {
         }
         // Extend the deadline of an operation that waits for a worker or for its children, which have their own
         // deadlines.
-        let parts = state.unfinished_parts(id).next().is_some() && operation.kind != Kind::Drain;
+        let has_children =
+            state.unfinished_children(id).next().is_some() && operation.kind != Kind::Drain;
         // A disk copy has no time limit; only failures end it.
-        if operation.waits() || parts || operation.kind == Kind::Move {
+        if operation.is_waiting() || has_children || operation.kind == Kind::Move {
             let deadline_ms = state.now_ms + state.setting(operation.kind.definition().deadline);
             draft.put(Operation { deadline_ms, ..Operation::clone(&operation) });
             continue;
         }
-        let why = match operation.message.as_str() {
+        let reason = match operation.message.as_str() {
             // A failover's message says why it began, not why it is late.
             message if message.is_empty() || operation.kind == Kind::Failover => {
                 let vm = operation.vm().and_then(|vm| state.vms.get(&vm));
@@ -194,7 +204,7 @@ pub(crate) fn expire(draft: &mut Draft) {
             }
             message => Some(message.to_owned()),
         };
-        let why = why.unwrap_or_else(|| match operation.host() {
+        let reason = reason.unwrap_or_else(|| match operation.host() {
             Some(host) if operation.kind == Kind::Drain => {
                 let what = if state.has(Feature::DrainMessage) { "instances" } else { "bodies" };
                 format!("{what} left on the host: {}", state.instances_on(host).count())
@@ -202,17 +212,17 @@ pub(crate) fn expire(draft: &mut Draft) {
             Some(_) | None => "its host did not get it done".to_owned(),
         });
         // A new operation will send the notifications that this one did not.
-        let notice = operation.kind == Kind::Notify;
-        let status = if notice { Status::RolledBack } else { Status::Stuck };
-        end(draft, id, status, format!("the deadline passed: {why}"));
+        let is_notification = operation.kind == Kind::Notify;
+        let status = if is_notification { Status::RolledBack } else { Status::Stuck };
+        end(draft, id, status, format!("the deadline passed: {reason}"));
     }
 }
 
 /// Whether a migration's guest has moved away from its original host.
 pub(super) fn has_moved(state: &State, operation: &Operation) -> bool {
-    let way_back = operation.migration.as_ref().and_then(|migration| migration.way_back);
+    let back_to = operation.migration.as_ref().and_then(|migration| migration.back_to);
     let instance = operation.vm().and_then(|vm| state.instance_of(vm));
-    way_back.map_or(is_past_switch(operation), |home| {
+    back_to.map_or(is_past_switch(operation), |home| {
         instance.is_some_and(|instance| instance.host != home)
     })
 }
@@ -222,9 +232,9 @@ fn is_past_switch(operation: &Operation) -> bool {
 }
 
 fn cancel_migration(draft: &mut Draft, operation: &Operation, vm: VmId) -> Result<(), Rejected> {
-    let yielded = draft.state().instance_of(vm).map(|instance| instance.phase)
+    let has_left = draft.state().instance_of(vm).map(|instance| instance.phase)
         == Some(InstancePhase::Yielded);
-    if yielded || is_past_switch(operation) {
+    if has_left || is_past_switch(operation) {
         let message = format!(
             "operation {} can no longer be cancelled: the guest has left its old host",
             operation.id
@@ -235,7 +245,7 @@ fn cancel_migration(draft: &mut Draft, operation: &Operation, vm: VmId) -> Resul
     if operation.status == Status::Queued {
         end(draft, operation.id, Status::RolledBack, "cancelled".to_owned());
     } else {
-        draft.then(Consequence::Unwind(vm, "cancelled".to_owned()));
+        draft.add_effect(Effect::RollBackMigration(vm, "cancelled".to_owned()));
     }
     Ok(())
 }
@@ -244,12 +254,12 @@ pub(super) fn cancel(draft: &mut Draft, id: OperationId) -> Result<(), Rejected>
     let state = draft.state();
     let operation =
         state.operations.get(&id).ok_or_else(|| Rejected::not_found("operation", id))?.clone();
-    let refuse = |why: &str| {
-        let message = format!("operation {id} {why}");
+    let refuse = |reason: &str| {
+        let message = format!("operation {id} {reason}");
         Err(Rejected::new(Reason::NotCancellable, message))
     };
     match operation.status {
-        Status::Unwinding => {
+        Status::RollingBack => {
             draft.reply_operation(id);
             return Ok(());
         }
@@ -279,10 +289,10 @@ pub(super) fn cancel(draft: &mut Draft, id: OperationId) -> Result<(), Rejected>
     if !operation.kind.definition().is_undoable {
         return refuse("cannot be undone");
     }
-    vm::may_take_back(state, &operation)?;
+    vm::ensure_undoable(state, &operation)?;
     draft.reply_operation(id);
-    draft.put(Operation { status: Status::Unwinding, ..Operation::clone(&operation) });
-    draft.then(Consequence::TakeBack(operation));
+    draft.put(Operation { status: Status::RollingBack, ..Operation::clone(&operation) });
+    draft.add_effect(Effect::RestoreDesired(operation));
     Ok(())
 }
 
@@ -298,19 +308,19 @@ fn of<'a>(state: &'a State, vm: &Vm) -> Option<&'a Arc<Operation>> {
 /// Ends an operation and frees its VM for the next.
 pub(crate) fn end(draft: &mut Draft, id: OperationId, status: Status, message: String) {
     let Some(operation) = draft.state().operations.get(&id).cloned() else { return };
-    let (status, message) = migration::outcome(draft.state(), &operation, status, message);
+    let (status, message) = migration::final_outcome(draft.state(), &operation, status, message);
     debug_assert!(operation.status.may_become(status), "{:?} -> {status:?}", operation.status);
     let ended_wall_ms = draft.wall_ms();
     let ended = Operation { status, message, ended_wall_ms, ..Operation::clone(&operation) };
     draft.put(ended.clone());
-    draft.then(Consequence::Free(Arc::new(ended)));
+    draft.add_effect(Effect::OperationEnded(Arc::new(ended)));
     if let Some(parent) = operation.parent {
-        parent::part_ended(draft, parent, status);
+        parent::child_ended(draft, parent, status);
     }
 }
 
 /// Releases the VM, alerts or disks that an ended operation held.
-pub(crate) fn free(draft: &mut Draft, ended: &Operation) {
+pub(crate) fn release_subject(draft: &mut Draft, ended: &Operation) {
     if let Some(vm) = ended.vm().and_then(|vm| draft.state().vms.get(&vm))
         && vm.operation == Some(ended.id)
     {
@@ -322,7 +332,7 @@ pub(crate) fn free(draft: &mut Draft, ended: &Operation) {
         draft.put(vm);
     }
     if ended.kind == Kind::Notify {
-        alert::ended(draft, ended.id, ended.status);
+        alert::notification_ended(draft, ended.id, ended.status);
     }
     if ended.kind == Kind::Move {
         disk::move_ended(draft, ended);
@@ -330,12 +340,12 @@ pub(crate) fn free(draft: &mut Draft, ended: &Operation) {
 }
 
 /// Records the result of sending a notification to the receivers.
-pub(crate) fn notified(draft: &mut Draft, id: OperationId, answer: Result<String, String>) {
+pub(crate) fn notified(draft: &mut Draft, id: OperationId, result: Result<String, String>) {
     let Some(operation) = draft.state().operations.get(&id).cloned() else { return };
-    match answer {
-        Ok(whom) => end(draft, id, Status::Done, limit::clip(&whom)),
-        Err(why) => {
-            let (failures, message) = (operation.failures + 1, limit::clip(&why));
+    match result {
+        Ok(receivers) => end(draft, id, Status::Done, limit::clip(&receivers)),
+        Err(reason) => {
+            let (failures, message) = (operation.failures + 1, limit::clip(&reason));
             let failed = Operation { failures, message, ..Operation::clone(&operation) };
             let message = failed.message.clone();
             draft.put(failed);

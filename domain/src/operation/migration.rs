@@ -84,7 +84,7 @@ impl Default for CopyPolicy {
 /// Overrides of the copy policy for one migration.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-pub struct CopyWish {
+pub struct CopyOverrides {
     /// See [`CopyPolicy::bandwidth_mib_s`].
     pub bandwidth_mib_s: Option<u32>,
     /// See [`CopyPolicy::downtime_ms`].
@@ -93,10 +93,10 @@ pub struct CopyWish {
     pub auto_converge: Option<bool>,
 }
 
-impl CopyWish {
+impl CopyOverrides {
     /// Applies the overrides to `policy`.
     #[must_use]
-    pub fn over(self, policy: CopyPolicy) -> CopyPolicy {
+    pub fn apply_to(self, policy: CopyPolicy) -> CopyPolicy {
         CopyPolicy {
             bandwidth_mib_s: self.bandwidth_mib_s.unwrap_or(policy.bandwidth_mib_s),
             downtime_ms: self.downtime_ms.unwrap_or(policy.downtime_ms),
@@ -111,7 +111,7 @@ impl CopyWish {
 #[serde(rename_all = "snake_case")]
 #[derive(strum::IntoStaticStr, strum::VariantArray)]
 #[strum(serialize_all = "snake_case")]
-pub enum WhenSilent {
+pub enum OnNoResponse {
     /// It stays and is checked again. If it never responds, the migration becomes stuck.
     #[default]
     Stay,
@@ -119,12 +119,12 @@ pub enum WhenSilent {
     Return,
 }
 
-variants!(WhenSilent: as_str, ALL);
+variants!(OnNoResponse: as_str, ALL);
 
 /// The options of a migration.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Terms {
+pub struct MigrationOptions {
     /// How the guest is copied.
     pub copy: CopyPolicy,
     /// Time limit from when it gets a worker, milliseconds. `None`: the setting `migration-deadline-ms`.
@@ -132,7 +132,8 @@ pub struct Terms {
     /// Extra time for each GiB of memory and disks, milliseconds. `None`: the setting `migration-deadline-ms-per-gib`.
     pub deadline_ms_per_gib: Option<u64>,
     /// What happens if the guest does not respond on the target.
-    pub when_silent: WhenSilent,
+    #[serde(rename = "when_silent")]
+    pub on_no_response: OnNoResponse,
 }
 
 /// The progress of a copy, as the source's driver last reported it.
@@ -160,7 +161,7 @@ pub struct Migration {
     /// The target host, if the caller named one.
     pub to: Option<HostId>,
     /// Its copy policy and deadlines.
-    pub terms: Terms,
+    pub terms: MigrationOptions,
     /// The policy that these options come from, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub policy: Option<Name>,
@@ -176,14 +177,14 @@ pub struct Migration {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub home: Option<HostId>,
     /// The host to which the guest is migrating back, because it did not respond on the target.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub way_back: Option<HostId>,
+    #[serde(rename = "way_back", default, skip_serializing_if = "Option::is_none")]
+    pub back_to: Option<HostId>,
 }
 
 impl Migration {
     /// Creates a migration that has not started.
     #[must_use]
-    pub fn new(to: Option<HostId>, terms: Terms, policy: Option<Name>) -> Migration {
+    pub fn new(to: Option<HostId>, terms: MigrationOptions, policy: Option<Name>) -> Migration {
         Migration {
             to,
             terms,
@@ -192,7 +193,7 @@ impl Migration {
             progress: None,
             agent: false,
             home: None,
-            way_back: None,
+            back_to: None,
         }
     }
 }

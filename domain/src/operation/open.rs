@@ -15,7 +15,7 @@ use crate::{
     vm::Vm,
 };
 
-/// Builds the operation `id` on a VM; see [`open_of`]. `vm` is the row before the change.
+/// Builds the operation `id` on a VM; see [`open_for_subject`]. `vm` is the row before the change.
 pub(crate) fn open(
     draft: &Draft,
     id: OperationId,
@@ -23,23 +23,23 @@ pub(crate) fn open(
     vm: &Vm,
 ) -> Result<Operation, Rejected> {
     let subject = Subject::Vm { id: vm.id, project: vm.project.clone(), name: vm.name.clone() };
-    open_of(draft, id, kind, kind.definition().class, subject, Some(vm))
+    open_for_subject(draft, id, kind, kind.definition().class, subject, Some(vm))
 }
 
 /// Builds the operation `id` that sends notifications about alerts.
-pub(crate) fn open_notice(
+pub(crate) fn open_notification(
     draft: &Draft,
     id: OperationId,
     alerts: Subject,
 ) -> Result<Operation, Rejected> {
     let kind = Kind::Notify;
-    let opened = open_of(draft, id, kind, kind.definition().class, alerts, None)?;
+    let opened = open_for_subject(draft, id, kind, kind.definition().class, alerts, None)?;
     Ok(Operation { ready: true, ..opened })
 }
 
 /// Builds the operation `id`, but does not store it. Checks limits, queue and quota, not counting the VM's current
 /// operation, which this one will supersede.
-pub(super) fn open_of(
+pub(super) fn open_for_subject(
     draft: &Draft,
     id: OperationId,
     kind: Kind,
@@ -48,21 +48,21 @@ pub(super) fn open_of(
     vm: Option<&Vm>,
 ) -> Result<Operation, Rejected> {
     let state = draft.state();
-    let instead_of = vm.and_then(|vm| vm.operation).and_then(|id| state.operations.get(&id));
-    draft.room_for(
+    let superseded = vm.and_then(|vm| vm.operation).and_then(|id| state.operations.get(&id));
+    draft.ensure_below_limit(
         "unfinished operations",
-        state.indexes.operations_open.len() - usize::from(instead_of.is_some()),
+        state.indexes.operations_open.len() - usize::from(superseded.is_some()),
         limit::OPERATIONS_OPEN_MAX,
     )?;
     let definition = kind.definition();
     let is_parent = definition.is_parent || subject == Subject::Cluster;
     if !definition.is_urgent && !is_parent {
-        queue::room(draft, class, subject.project(), instead_of.map(Arc::as_ref))?;
+        queue::ensure_capacity(draft, class, subject.project(), superseded.map(Arc::as_ref))?;
     }
     if let Subject::Vm { project, .. } = &subject
-        && instead_of.is_none()
+        && superseded.is_none()
     {
-        project::room_for_operation(state, kind, project)?;
+        project::check_operation_quota(state, kind, project)?;
     }
     let existing = vm.filter(|_| kind != Kind::Create);
     let operation = Operation {
@@ -93,7 +93,7 @@ pub(super) fn open_of(
         progress: None,
         revision: Revision::ZERO,
     };
-    Ok(step::noted(state, operation, draft.wall_ms()))
+    Ok(step::with_current_step(state, operation, draft.wall_ms()))
 }
 
 const fn changes_disks(kind: Kind) -> bool {
@@ -105,11 +105,11 @@ pub(crate) fn accept(draft: &mut Draft, operation: Operation) {
     let id = operation.id;
     let vm = operation.vm();
     if let Some(vm) = vm {
-        overtake(draft, vm, id);
+        supersede(draft, vm, id);
     }
     add(draft, operation);
     if let Some(vm) = vm {
-        busy(draft, vm, id);
+        mark_busy(draft, vm, id);
     }
 }
 
@@ -117,11 +117,11 @@ pub(crate) fn accept(draft: &mut Draft, operation: Operation) {
 pub(crate) fn occupy(draft: &mut Draft, id: OperationId) {
     let vm = draft.state().operations.get(&id).and_then(|operation| operation.vm());
     if let Some(vm) = vm {
-        busy(draft, vm, id);
+        mark_busy(draft, vm, id);
     }
 }
 
-fn busy(draft: &mut Draft, vm: VmId, id: OperationId) {
+fn mark_busy(draft: &mut Draft, vm: VmId, id: OperationId) {
     // A new VM already refers to its operation.
     let vm = draft.state().vms.get(&vm).filter(|vm| vm.operation != Some(id));
     if let Some(vm) = vm {
@@ -132,13 +132,13 @@ fn busy(draft: &mut Draft, vm: VmId, id: OperationId) {
 
 /// Stores an operation, and prunes old ones.
 pub(crate) fn add(draft: &mut Draft, operation: Operation) {
-    trim(draft);
+    prune(draft);
     draft.put(operation);
 }
 
 /// Deletes the oldest ended operations beyond the limit, a few at a time, since each entry adds few. A stuck operation
 /// that can still be retried is rewritten instead, which makes it the newest.
-fn trim(draft: &mut Draft) {
+fn prune(draft: &mut Draft) {
     for _ in 0..4 {
         let ended = &draft.state().indexes.operations_ended;
         if ended.len() <= limit::OPERATIONS_KEPT_MAX {
@@ -155,7 +155,7 @@ fn trim(draft: &mut Draft) {
 }
 
 /// Ends the VM's operation because `by` supersedes it.
-fn overtake(draft: &mut Draft, vm: VmId, by: OperationId) {
+fn supersede(draft: &mut Draft, vm: VmId, by: OperationId) {
     let state = draft.state();
     let before = state.vms.get(&vm).and_then(|vm| vm.operation);
     if let Some(operation) = before.filter(|operation| *operation != by) {

@@ -12,34 +12,34 @@ use crate::{
 };
 
 /// Records that a child has ended, and ends the parent if it was the last.
-pub(super) fn part_ended(draft: &mut Draft, id: OperationId, how: Status) {
-    let Some(whole) = draft.state().operations.get(&id) else { return };
-    if whole.status.is_final() {
+pub(super) fn child_ended(draft: &mut Draft, id: OperationId, status: Status) {
+    let Some(parent) = draft.state().operations.get(&id) else { return };
+    if parent.status.is_final() {
         return;
     }
-    let mut whole = Operation::clone(whole);
-    if how != Status::Done {
-        whole.failures += 1;
+    let mut parent = Operation::clone(parent);
+    if status != Status::Done {
+        parent.failures += 1;
     }
-    let kind = whole.kind;
-    draft.put(whole);
+    let kind = parent.kind;
+    draft.put(parent);
     // A drain ends when its host is empty.
     if kind != Kind::Drain {
-        settle_whole(draft, id);
+        finish_parent(draft, id);
     }
 }
 
 /// Ends a parent if all its children have ended.
-pub(crate) fn settle_whole(draft: &mut Draft, id: OperationId) {
+pub(crate) fn finish_parent(draft: &mut Draft, id: OperationId) {
     let state = draft.state();
-    let Some(whole) = state.operations.get(&id).filter(|whole| !whole.status.is_final()) else {
+    let Some(parent) = state.operations.get(&id).filter(|parent| !parent.status.is_final()) else {
         return;
     };
-    if state.unfinished_parts(id).next().is_some() {
+    if state.unfinished_children(id).next().is_some() {
         return;
     }
-    match (whole.status, whole.failures) {
-        (Status::Unwinding, _) => {
+    match (parent.status, parent.failures) {
+        (Status::RollingBack, _) => {
             lifecycle::end(draft, id, Status::RolledBack, "cancelled".to_owned());
         }
         (_, 0) => lifecycle::end(draft, id, Status::Done, String::new()),
@@ -52,17 +52,17 @@ pub(crate) fn settle_whole(draft: &mut Draft, id: OperationId) {
 
 /// Cancels a parent and its children. The parent itself has nothing to undo.
 pub(super) fn cancel(draft: &mut Draft, id: OperationId) {
-    let parts: Vec<_> = draft.state().unfinished_parts(id).map(|part| part.id).collect();
-    if parts.is_empty() {
+    let children: Vec<_> = draft.state().unfinished_children(id).map(|child| child.id).collect();
+    if children.is_empty() {
         return lifecycle::end(draft, id, Status::RolledBack, "cancelled".to_owned());
     }
-    if let Some(whole) = draft.state().operations.get(&id) {
-        let whole = Operation { status: Status::Unwinding, ..Operation::clone(whole) };
-        draft.put(whole);
+    if let Some(parent) = draft.state().operations.get(&id) {
+        let parent = Operation { status: Status::RollingBack, ..Operation::clone(parent) };
+        draft.put(parent);
     }
-    for part in parts {
+    for child in children {
         // A child that can no longer be cancelled runs to its end.
-        let _ = lifecycle::cancel(draft, part);
+        let _ = lifecycle::cancel(draft, child);
     }
 }
 
@@ -92,8 +92,8 @@ fn open_for(
     step: StepName,
 ) -> Result<Operation, Rejected> {
     let subject = Subject::Host { id: host.id, name: host.name.clone() };
-    let opened = open::open_of(draft, id, kind, kind.definition().class, subject, None)?;
-    Ok(Operation { status: Status::Running, ..opened.at(step, draft.wall_ms()) })
+    let opened = open::open_for_subject(draft, id, kind, kind.definition().class, subject, None)?;
+    Ok(Operation { status: Status::Running, ..opened.at_step(step, draft.wall_ms()) })
 }
 
 /// Builds the operation that applies one action to many VMs.
@@ -103,51 +103,51 @@ pub(crate) fn open_batch(
     project: Option<Name>,
 ) -> Result<Operation, Rejected> {
     let (kind, subject) = (Kind::Batch, Subject::Vms { project });
-    let opened = open::open_of(draft, id, kind, kind.definition().class, subject, None)?;
-    Ok(Operation { status: Status::Running, ..opened.at(StepName::Each, draft.wall_ms()) })
+    let opened = open::open_for_subject(draft, id, kind, kind.definition().class, subject, None)?;
+    Ok(Operation { status: Status::Running, ..opened.at_step(StepName::Each, draft.wall_ms()) })
 }
 
 /// Records that a VM refused the action, as an ended child with the reason.
-pub(crate) fn refuse_part(
+pub(crate) fn record_refused_child(
     draft: &mut Draft,
-    whole: &Operation,
+    parent: &Operation,
     (id, kind): (OperationId, Kind),
     vm: &Vm,
-    why: &Rejected,
+    error: &Rejected,
 ) {
     let subject = Subject::Vm { id: vm.id, project: vm.project.clone(), name: vm.name.clone() };
-    let (status, message) = (Status::RolledBack, limit::clip(&why.message));
+    let (status, message) = (Status::RolledBack, limit::clip(&error.message));
     let (steps, ended_wall_ms) = (Vec::new(), draft.wall_ms());
-    let part =
-        Operation { id, kind, subject, status, message, steps, ended_wall_ms, ..whole.clone() };
-    open::add(draft, part.part_of(whole));
-    if let Some(whole) = draft.state().operations.get(&whole.id) {
-        let whole = Operation { failures: whole.failures + 1, ..Operation::clone(whole) };
-        draft.put(whole);
+    let child =
+        Operation { id, kind, subject, status, message, steps, ended_wall_ms, ..parent.clone() };
+    open::add(draft, child.child_of(parent));
+    if let Some(parent) = draft.state().operations.get(&parent.id) {
+        let parent = Operation { failures: parent.failures + 1, ..Operation::clone(parent) };
+        draft.put(parent);
     }
 }
 
 /// Starts a restore: migrates each VM in `moves` whose home is `host` back to it, with the given child operation id.
-pub(crate) fn come_back(
+pub(crate) fn return_drained_vms(
     draft: &mut Draft,
     host: HostId,
-    whole: Operation,
+    parent: Operation,
     moves: Vec<(VmId, OperationId)>,
 ) {
-    let operation = whole.id;
-    open::add(draft, whole);
-    for (vm, part) in moves {
-        vm::send_home(draft, vm, host, part, operation);
+    let operation = parent.id;
+    open::add(draft, parent);
+    for (vm, child) in moves {
+        vm::migrate_home(draft, vm, host, child, operation);
     }
     draft.reply_operation(operation);
-    if draft.state().unfinished_parts(operation).next().is_none() {
+    if draft.state().unfinished_children(operation).next().is_none() {
         let why = "no VM is to come back to it".to_owned();
         lifecycle::end(draft, operation, Status::Done, why);
     }
 }
 
 /// Ends a host's drain if no instance is left on it.
-pub(crate) fn settle_drain(draft: &mut Draft, id: HostId) {
+pub(crate) fn finish_drain_if_empty(draft: &mut Draft, id: HostId) {
     let state = draft.state();
     let Some(drain) = state.hosts.get(&id).and_then(|host| host.drain) else { return };
     if state.instances_on(id).next().is_none() {
@@ -156,9 +156,9 @@ pub(crate) fn settle_drain(draft: &mut Draft, id: HostId) {
 }
 
 /// Ends a host's drain because the host was uncordoned, or is now only cordoned.
-pub(crate) fn end_drain(draft: &mut Draft, id: HostId) {
+pub(crate) fn cancel_drain(draft: &mut Draft, id: HostId) {
     // The last instance may have left since the last recheck.
-    settle_drain(draft, id);
+    finish_drain_if_empty(draft, id);
     let Some(drain) = draft.state().hosts.get(&id).and_then(|host| host.drain) else { return };
     finish_drain(draft, id, drain, Status::RolledBack, "the host is not drained any more");
 }

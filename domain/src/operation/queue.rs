@@ -8,7 +8,7 @@
 //! - **Order.** Within a project, by priority and then by age. One priority point equals [`limit::PRIORITY_POINT_MS`]
 //!   of waiting, so no operation starves.
 //! - **Growth.** A long queue doubles the workers, up to the class's maximum. They are rechecked after
-//!   [`limit::WORKERS_LOOK_MS`], and halved if the queue is empty and half of them are idle. The delay keeps them
+//!   [`limit::SCALE_DOWN_INTERVAL_MS`], and halved if the queue is empty and half of them are idle. The delay keeps them
 //!   available for the next burst.
 //! - **Parents** hold no worker, since their children need some.
 //! - **Rented machines** need none either. A provider limits its own concurrency, and an unreachable one would hold
@@ -35,44 +35,46 @@ use crate::{
 /// The workers of a class that has grown beyond its minimum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Grown {
+pub struct ScaledWorkers {
     /// How many there are.
     pub workers: u64,
     /// Next check for shrinking: lease time, milliseconds.
-    pub look_ms: u64,
+    #[serde(rename = "look_ms")]
+    pub recheck_ms: u64,
 }
 
 /// A position in a queue, lowest first: the lease time of acceptance plus a delay for low priority, then age.
-type Turn = (u64, Revision, OperationId);
+type Position = (u64, Revision, OperationId);
 
 /// The operations of one class that wait for a worker, or have one.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Queue {
     waiting: usize,
-    working: u64,
+    running: u64,
     /// The queue by project. The key `None` holds operations without a project.
-    lines: OrdMap<Option<Name>, Line>,
+    projects: OrdMap<Option<Name>, ProjectQueue>,
 }
 
 /// A project's part of a queue.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-struct Line {
-    turns: OrdSet<Turn>,
-    working: u64,
+struct ProjectQueue {
+    positions: OrdSet<Position>,
+    running: u64,
 }
 
 impl Queue {
     /// The waiting operations, in the order in which they get a worker if no running one ends first.
-    fn turns(&self, is_fair: bool) -> impl Iterator<Item = &Turn> {
+    fn positions(&self, is_fair: bool) -> impl Iterator<Item = &Position> {
         let mut next = BTreeMap::new();
-        for line in self.lines.values() {
-            let (working, mut rest) = (if is_fair { line.working } else { 0 }, line.turns.iter());
-            next.extend(rest.next().map(|turn| ((working, turn), rest)));
+        for project_queue in self.projects.values() {
+            let (running, mut rest) =
+                (if is_fair { project_queue.running } else { 0 }, project_queue.positions.iter());
+            next.extend(rest.next().map(|position| ((running, position), rest)));
         }
         std::iter::from_fn(move || {
-            let ((working, turn), mut rest) = next.pop_first()?;
-            next.extend(rest.next().map(|after| ((working + u64::from(is_fair), after), rest)));
-            Some(turn)
+            let ((running, position), mut rest) = next.pop_first()?;
+            next.extend(rest.next().map(|after| ((running + u64::from(is_fair), after), rest)));
+            Some(position)
         })
     }
 }
@@ -80,19 +82,19 @@ impl Queue {
 impl Operation {
     /// Whether it is waiting for a worker.
     #[must_use]
-    pub fn waits(&self) -> bool {
+    pub fn is_waiting(&self) -> bool {
         self.status == Status::Queued && self.ready
     }
 
     /// Whether it holds a worker. A rollback holds none, so it never waits for one.
-    pub(super) fn works(&self) -> bool {
-        let needs_one = !self.rented && !self.is_parent() && !self.kind.definition().is_urgent;
-        self.status == Status::Running && needs_one
+    pub(super) fn holds_worker(&self) -> bool {
+        let needs_worker = !self.rented && !self.is_parent() && !self.kind.definition().is_urgent;
+        self.status == Status::Running && needs_worker
     }
 
-    fn turn(&self) -> Turn {
-        let handicap = u64::from(limit::PRIORITY_MAX.saturating_sub(self.priority));
-        (self.accepted_ms + handicap * limit::PRIORITY_POINT_MS, self.accepted, self.id)
+    fn position(&self) -> Position {
+        let penalty = u64::from(limit::PRIORITY_MAX.saturating_sub(self.priority));
+        (self.accepted_ms + penalty * limit::PRIORITY_POINT_MS, self.accepted, self.id)
     }
 }
 
@@ -111,10 +113,13 @@ impl State {
 
     /// The operations of a class that wait for a worker, in queue order.
     pub fn waiting(&self, class: Class) -> impl Iterator<Item = &Arc<Operation>> {
-        let turns =
-            self.indexes.queues.get(&class).map(|queue| queue.turns(self.has(Feature::FairQueues)));
-        let turns = turns.into_iter().flatten();
-        turns.filter_map(|(_, _, id)| self.operations.get(id))
+        let positions = self
+            .indexes
+            .queues
+            .get(&class)
+            .map(|queue| queue.positions(self.has(Feature::FairQueues)));
+        let positions = positions.into_iter().flatten();
+        positions.filter_map(|(_, _, id)| self.operations.get(id))
     }
 
     /// How many wait for a worker of a class.
@@ -125,36 +130,36 @@ impl State {
 
     /// How many workers of a class are busy.
     #[must_use]
-    pub fn busy(&self, class: Class) -> u64 {
-        self.indexes.queues.get(&class).map_or(0, |queue| queue.working)
+    pub fn busy_workers(&self, class: Class) -> u64 {
+        self.indexes.queues.get(&class).map_or(0, |queue| queue.running)
     }
 
     /// How many workers a class has. A minimum of 0 stops the class.
     #[must_use]
     pub fn workers(&self, class: Class) -> u64 {
-        let least = self.setting(class.workers());
-        let grown = self.grown.get(&class).map_or(0, |grown| grown.workers);
-        if least == 0 { 0 } else { grown.min(self.setting(class.workers_max())).max(least) }
+        let min = self.setting(class.workers());
+        let scaled = self.scaled_workers.get(&class).map_or(0, |scaled| scaled.workers);
+        if min == 0 { 0 } else { scaled.min(self.setting(class.workers_max())).max(min) }
     }
 }
 
 /// Updates the queues for a changed row. An operation never changes its class or project.
 pub(super) fn reindex(state: &mut State, old: Option<&Operation>, new: Option<&Operation>) {
-    let place = |row: &Operation| (row.waits().then(|| row.turn()), row.works());
+    let place = |row: &Operation| (row.is_waiting().then(|| row.position()), row.holds_worker());
     let (was, is) = (old.map(place).unwrap_or_default(), new.map(place).unwrap_or_default());
     let Some(row) = new.or(old).filter(|_| was != is) else { return };
     let project = row.project().cloned();
     let queue = state.indexes.queues.entry(row.class).or_default();
-    let line = queue.lines.entry(project.clone()).or_default();
+    let project_queue = queue.projects.entry(project.clone()).or_default();
     queue.waiting = queue.waiting + usize::from(is.0.is_some()) - usize::from(was.0.is_some());
-    queue.working = queue.working + u64::from(is.1) - u64::from(was.1);
-    line.working = line.working + u64::from(is.1) - u64::from(was.1);
-    shift(&mut line.turns, was.0, is.0);
+    queue.running = queue.running + u64::from(is.1) - u64::from(was.1);
+    project_queue.running = project_queue.running + u64::from(is.1) - u64::from(was.1);
+    shift(&mut project_queue.positions, was.0, is.0);
     // Remove empty entries, so that equal states have equal indexes.
-    if line.working == 0 && line.turns.is_empty() {
-        queue.lines.remove(&project);
+    if project_queue.running == 0 && project_queue.positions.is_empty() {
+        queue.projects.remove(&project);
     }
-    if queue.lines.is_empty() {
+    if queue.projects.is_empty() {
         state.indexes.queues.remove(&row.class);
     }
 }
@@ -163,22 +168,25 @@ pub(super) fn reindex(state: &mut State, old: Option<&Operation>, new: Option<&O
 ///
 /// From protocol 6 on, a full queue still accepts each project's share, and the migrations of drains, which the leader
 /// limits itself.
-pub(super) fn room(
+pub(super) fn ensure_capacity(
     draft: &Draft,
     class: Class,
     project: Option<&Name>,
-    instead_of: Option<&Operation>,
+    superseded: Option<&Operation>,
 ) -> Result<(), Rejected> {
     let state = draft.state();
-    let leaves = u64::from(instead_of.is_some_and(|other| other.waits() && other.class == class));
+    let freed =
+        u64::from(superseded.is_some_and(|other| other.is_waiting() && other.class == class));
     let (waiting, max) =
-        (state.waiting_count(class) as u64 - leaves, state.setting(class.queued_max()));
+        (state.waiting_count(class) as u64 - freed, state.setting(class.queued_max()));
     if waiting < max {
         return Ok(());
     }
-    let line =
-        state.indexes.queues.get(&class).and_then(|queue| queue.lines.get(&project.cloned()));
-    let own = line.map_or(0, |line| line.turns.len() as u64).saturating_sub(leaves);
+    let project_queue =
+        state.indexes.queues.get(&class).and_then(|queue| queue.projects.get(&project.cloned()));
+    let own = project_queue
+        .map_or(0, |project_queue| project_queue.positions.len() as u64)
+        .saturating_sub(freed);
     let share = (max * limit::PROJECT_SHARE_PERCENT as u64).div_ceil(100);
     let is_drain = class == Class::Migrations && matches!(draft.principal(), Principal::Node(_));
     if state.has(Feature::ProjectShares) && (own < share || is_drain) {
@@ -192,43 +200,49 @@ pub(super) fn room(
 }
 
 /// Assigns free workers to waiting operations. Runs as the last step of every entry.
-pub(crate) fn advance(draft: &mut Draft) {
+pub(crate) fn assign_workers(draft: &mut Draft) {
     for class in Class::ALL {
         // Fast path: the queue is usually empty, and counting workers costs more than this check.
         if draft.state().waiting_count(class) == 0 {
             continue;
         }
-        grow(draft, class);
+        scale_up(draft, class);
         // A migration gets its worker together with its target, which the planner chooses.
         if class != Class::Migrations {
-            admit(draft, class);
+            start_waiting(draft, class);
         }
     }
 }
 
-fn grow(draft: &mut Draft, class: Class) {
+fn scale_up(draft: &mut Draft, class: Class) {
     let state = draft.state();
     let (now_ms, workers) = (state.now_ms, state.workers(class));
     let most = state.setting(class.workers_max());
-    let crowded = state.waiting_count(class) > class.crowd();
+    let is_long = state.waiting_count(class) > class.scale_up_threshold();
     // Also grow, slowly, if the first operation has waited long behind long-running ones.
     let late = || {
-        let looked_ms = state.grown.get(&class).map(|grown| grown.look_ms - limit::WORKERS_LOOK_MS);
+        let checked_ms = state
+            .scaled_workers
+            .get(&class)
+            .map(|scaled| scaled.recheck_ms - limit::SCALE_DOWN_INTERVAL_MS);
         let next_ms = state.waiting(class).next().map(|next| next.accepted_ms);
-        let slow = now_ms.saturating_sub(looked_ms.max(next_ms).unwrap_or(now_ms))
-            >= limit::TURN_PATIENCE_MS;
-        slow && state.busy(class) >= workers
+        let slow = now_ms.saturating_sub(checked_ms.max(next_ms).unwrap_or(now_ms))
+            >= limit::SCALE_UP_WAIT_MS;
+        slow && state.busy_workers(class) >= workers
     };
-    if workers > 0 && workers < most && (crowded || late()) {
+    if workers > 0 && workers < most && (is_long || late()) {
         let workers = (workers * 2).min(most);
-        draft.set_grown(class, Some(Grown { workers, look_ms: now_ms + limit::WORKERS_LOOK_MS }));
+        draft.set_scaled_workers(
+            class,
+            Some(ScaledWorkers { workers, recheck_ms: now_ms + limit::SCALE_DOWN_INTERVAL_MS }),
+        );
     }
 }
 
-fn admit(draft: &mut Draft, class: Class) {
+fn start_waiting(draft: &mut Draft, class: Class) {
     for _ in 0..limit::BATCH_MAX {
         let state = draft.state();
-        if state.busy(class) >= state.workers(class) {
+        if state.busy_workers(class) >= state.workers(class) {
             return;
         }
         let Some(next) = state.waiting(class).next().map(|next| Operation::clone(next)) else {
@@ -244,7 +258,7 @@ fn run(draft: &mut Draft, next: Operation) {
     let now_ms = state.now_ms;
     let deadline_ms = now_ms + state.setting(next.kind.definition().deadline);
     let next = Operation { status: Status::Running, deadline_ms, ..next };
-    let next = step::noted(state, next, draft.wall_ms());
+    let next = step::with_current_step(state, next, draft.wall_ms());
     let stops = next.vm().filter(|_| next.kind == Kind::Stop);
     let stops = stops.and_then(|vm| state.vms.get(&vm)).cloned();
     draft.put(next);
@@ -254,34 +268,35 @@ fn run(draft: &mut Draft, next: Operation) {
 }
 
 /// Removes idle workers. Called as lease time advances.
-pub(crate) fn shrink_workers(draft: &mut Draft) {
+pub(crate) fn scale_down(draft: &mut Draft) {
     let now_ms = draft.state().now_ms;
-    let due = draft.state().grown.iter().filter(|(_, grown)| grown.look_ms <= now_ms);
-    for (class, grown) in due.map(|(class, grown)| (*class, *grown)).collect::<Vec<_>>() {
+    let due = draft.state().scaled_workers.iter().filter(|(_, scaled)| scaled.recheck_ms <= now_ms);
+    for (class, scaled) in due.map(|(class, scaled)| (*class, *scaled)).collect::<Vec<_>>() {
         let state = draft.state();
-        let idle = state.waiting_count(class) == 0 && state.busy(class) * 2 <= grown.workers;
-        let workers = if idle { grown.workers / 2 } else { grown.workers };
-        let grown = Grown { workers, look_ms: now_ms + limit::WORKERS_LOOK_MS };
-        let least = state.setting(class.workers());
-        draft.set_grown(class, (workers > least).then_some(grown));
+        let idle =
+            state.waiting_count(class) == 0 && state.busy_workers(class) * 2 <= scaled.workers;
+        let workers = if idle { scaled.workers / 2 } else { scaled.workers };
+        let scaled = ScaledWorkers { workers, recheck_ms: now_ms + limit::SCALE_DOWN_INTERVAL_MS };
+        let min = state.setting(class.workers());
+        draft.set_scaled_workers(class, (workers > min).then_some(scaled));
     }
 }
 
 /// Marks the VM's operation as ready if its instance is on a reachable host. Otherwise the operation returns to the
 /// queue and frees its worker.
-pub(crate) fn begin(draft: &mut Draft, vm: VmId) {
+pub(crate) fn update_readiness(draft: &mut Draft, vm: VmId) {
     let state = draft.state();
     let Some(operation) = lifecycle::current(draft, vm) else { return };
     if operation.kind == Kind::Migrate {
         return;
     }
-    let known = |instance: Option<&Arc<Instance>>| {
+    let is_reachable = |instance: Option<&Arc<Instance>>| {
         instance.is_some_and(|instance| state.is_reachable(instance))
     };
     // A delete can also proceed with only the migration's other instance.
-    let spare = operation.kind == Kind::Delete && known(state.spare_of(vm));
+    let secondary = operation.kind == Kind::Delete && is_reachable(state.secondary_of(vm));
     let instance = state.instance_of(vm);
-    let ready = spare || known(instance);
+    let ready = secondary || is_reachable(instance);
     // Even if the machine has ended: the call still goes to the provider.
     let host = instance.and_then(|instance| state.hosts.get(&instance.host));
     let rented = host.is_some_and(|host| host.zone().is_some());
@@ -290,14 +305,14 @@ pub(crate) fn begin(draft: &mut Draft, vm: VmId) {
     if next.status == Status::Running && (!ready || operation.rented && !rented) {
         next.status = Status::Queued;
     }
-    if next.waits() && next.kind.definition().is_urgent {
+    if next.is_waiting() && next.kind.definition().is_urgent {
         next.status = Status::Running;
     }
-    if next.waits() && next.rented {
+    if next.is_waiting() && next.rented {
         return run(draft, next);
     }
     let next = match step::next(&next, || instance.map(|instance| instance.phase)) {
-        Some(step) => next.at(step, draft.wall_ms()),
+        Some(step) => next.at_step(step, draft.wall_ms()),
         None => next,
     };
     if next != *operation {

@@ -66,7 +66,7 @@ impl From<migration::Step> for StepName {
 }
 
 /// The current step of an operation, derived from the phase of its VM's instance.
-fn of(operation: &Operation, phase: impl FnOnce() -> Option<Phase>) -> StepName {
+fn current(operation: &Operation, phase: impl FnOnce() -> Option<Phase>) -> StepName {
     if let Some(migration) = &operation.migration {
         return migration.step.into();
     }
@@ -103,23 +103,23 @@ pub(super) fn next(
     operation: &Operation,
     phase: impl FnOnce() -> Option<Phase>,
 ) -> Option<StepName> {
-    let step = of(operation, phase);
+    let step = current(operation, phase);
     let begun = operation.status == Status::Running || step == StepName::Place;
     (begun && operation.steps.last().is_none_or(|(last, _)| *last != step)).then_some(step)
 }
 
 /// Returns the operation with its current step recorded.
-pub(super) fn noted(state: &State, operation: Operation, wall_ms: u64) -> Operation {
+pub(super) fn with_current_step(state: &State, operation: Operation, wall_ms: u64) -> Operation {
     let instance = || state.instance_of(operation.vm()?);
     match next(&operation, || instance().map(|instance| instance.phase)) {
-        Some(step) => operation.at(step, wall_ms),
+        Some(step) => operation.at_step(step, wall_ms),
         None => operation,
     }
 }
 
 impl Operation {
     /// Records `step`, unless it is already the last one.
-    pub(crate) fn at(mut self, step: StepName, wall_ms: u64) -> Operation {
+    pub(crate) fn at_step(mut self, step: StepName, wall_ms: u64) -> Operation {
         if self.steps.last().is_none_or(|(last, _)| *last != step) {
             self.steps.push((step, wall_ms));
         }

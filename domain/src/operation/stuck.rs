@@ -8,9 +8,9 @@ use uuid::Uuid;
 use super::{Kind, Migration, Operation, Status, migration, queue, step};
 use crate::{
     Draft, Feature,
-    follow::Consequence,
     id::{HostId, OperationId},
     project,
+    reconcile::Effect,
     rejected::{Reason, Rejected},
     table::Resource,
     vm,
@@ -20,7 +20,7 @@ use crate::{
 pub(super) fn retry(draft: &mut Draft, id: OperationId) -> Result<(), Rejected> {
     let operation = stuck(draft, id)?;
     if let Some(vm) = operation.vm() {
-        draft.then(Consequence::TryInstanceAgain(vm));
+        draft.add_effect(Effect::RetryInstance(vm));
     }
     resume(draft, id)
 }
@@ -37,11 +37,11 @@ pub(super) fn resume(draft: &mut Draft, id: OperationId) -> Result<(), Rejected>
         );
         return Err(Rejected::new(Reason::NotStuck, message));
     }
-    queue::room(draft, operation.class, operation.project(), None)?;
+    queue::ensure_capacity(draft, operation.class, operation.project(), None)?;
     if let Some(project) = operation.project() {
-        project::room_for_operation(state, operation.kind, project)?;
+        project::check_operation_quota(state, operation.kind, project)?;
     }
-    let ready = operation.host().is_some_and(|host| is_heard(draft, host));
+    let ready = operation.host().is_some_and(|host| is_reachable(draft, host));
     let (status, ready, migration) = match operation.migration.as_deref().cloned() {
         None => (Status::Queued, ready, None),
         // Past the switch, it continues without queuing.
@@ -55,7 +55,7 @@ pub(super) fn resume(draft: &mut Draft, id: OperationId) -> Result<(), Rejected>
             (Status::Queued, true, Some(Box::new(migration)))
         }
     };
-    let again = Operation {
+    let resumed = Operation {
         status,
         migration,
         ready,
@@ -67,10 +67,10 @@ pub(super) fn resume(draft: &mut Draft, id: OperationId) -> Result<(), Rejected>
         parent: None,
         ..operation.clone()
     };
-    let again = step::noted(draft.state(), again, draft.wall_ms());
-    draft.put(again);
+    let resumed = step::with_current_step(draft.state(), resumed, draft.wall_ms());
+    draft.put(resumed);
     draft.reply_operation(id);
-    draft.then(Consequence::GoOn(id));
+    draft.add_effect(Effect::ResumeOperation(id));
     Ok(())
 }
 
@@ -84,7 +84,7 @@ pub(super) fn abandon(draft: &mut Draft, id: OperationId) -> Result<(), Rejected
         return Err(Rejected::new(Reason::NotCancellable, message));
     }
     draft.reply_operation(id);
-    if has_come_about(draft, &operation) {
+    if is_goal_reached(draft, &operation) {
         let message = format!("it came about later; {}", operation.message);
         draft.put(Operation { status: Status::Done, message, ..operation });
         return Ok(());
@@ -102,15 +102,15 @@ pub(super) fn abandon(draft: &mut Draft, id: OperationId) -> Result<(), Rejected
         );
         return Err(Rejected::new(Reason::NotCancellable, message));
     }
-    vm::may_take_back(draft.state(), &operation)?;
+    vm::ensure_undoable(draft.state(), &operation)?;
     let message = format!("abandoned; {}", operation.message);
     draft.put(Operation { status: Status::RolledBack, message, ..operation.clone() });
-    draft.then(Consequence::TakeBack(Arc::new(operation)));
+    draft.add_effect(Effect::RestoreDesired(Arc::new(operation)));
     Ok(())
 }
 
 /// Whether the goal has been reached since: the host keeps trying while the operation is stuck.
-fn has_come_about(draft: &Draft, operation: &Operation) -> bool {
+fn is_goal_reached(draft: &Draft, operation: &Operation) -> bool {
     let state = draft.state();
     let Some(vm) = operation.vm() else { return false };
     let (Some(row), Some(instance)) = (state.vms.get(&vm), state.instance_of(vm)) else {
@@ -119,7 +119,7 @@ fn has_come_about(draft: &Draft, operation: &Operation) -> bool {
     (operation.kind.definition().is_reached)(operation, row, instance)
 }
 
-fn is_heard(draft: &Draft, host: HostId) -> bool {
+fn is_reachable(draft: &Draft, host: HostId) -> bool {
     draft.state().hosts.get(&host).is_some_and(|host| host.is_reachable())
 }
 
@@ -144,11 +144,11 @@ fn stuck(draft: &Draft, id: OperationId) -> Result<Operation, Rejected> {
     let state = draft.state();
     let operation =
         state.operations.get(&id).ok_or_else(|| Rejected::not_found("operation", id))?;
-    let refuse = |why: String| Err(Rejected::new(Reason::NotStuck, why));
+    let refuse = |reason: String| Err(Rejected::new(Reason::NotStuck, reason));
     if operation.status != Status::Stuck {
-        let is = operation.status.as_str();
+        let status = operation.status.as_str();
         return refuse(format!(
-            "operation {id} is {is}; only stuck operations can be retried, resumed or abandoned"
+            "operation {id} is {status}; only stuck operations can be retried, resumed or abandoned"
         ));
     }
     if let Some(vm) = operation.vm() {

@@ -3,7 +3,7 @@
 use super::{Kind, Operation, Status, StepName, Subject, lifecycle, open};
 use crate::{
     Draft,
-    disk::{self, Copied},
+    disk::{self, CopyReport},
     id::OperationId,
     limit,
     rejected::Rejected,
@@ -21,7 +21,7 @@ pub(crate) fn open_move(
     let (project, name) = (volume.project.clone(), volume.name.clone());
     let subject = Subject::Volume { id: volume.id, project, name };
     let (kind, class) = (Kind::Move, Kind::Move.definition().class);
-    Ok(begun(draft, open::open_of(draft, id, kind, class, subject, None)?))
+    Ok(as_running(draft, open::open_for_subject(draft, id, kind, class, subject, None)?))
 }
 
 /// Builds the operation `id` that moves disks of a VM and keeps that VM busy.
@@ -30,27 +30,27 @@ pub(crate) fn open_move_for(
     id: OperationId,
     vm: &Vm,
 ) -> Result<Operation, Rejected> {
-    Ok(begun(draft, open::open(draft, id, Kind::Move, vm)?))
+    Ok(as_running(draft, open::open(draft, id, Kind::Move, vm)?))
 }
 
-fn begun(draft: &Draft, opened: Operation) -> Operation {
-    let opened = opened.at(StepName::Copy, draft.wall_ms());
+fn as_running(draft: &Draft, opened: Operation) -> Operation {
+    let opened = opened.at_step(StepName::Copy, draft.wall_ms());
     Operation { status: Status::Running, ready: true, ..opened }
 }
 
 /// Records the progress of a copy, and ends the operation when the copy ends.
-pub(crate) fn copied(draft: &mut Draft, id: OperationId, copied: Copied) {
+pub(crate) fn copy_progress(draft: &mut Draft, id: OperationId, copy_progress: CopyReport) {
     let Some(old) = draft.state().operations.get(&id).cloned() else { return };
     // Another operation may have superseded it during the copy.
     if old.status.is_final() {
         return;
     }
-    match copied {
-        Copied::Partly(progress) => {
+    match copy_progress {
+        CopyReport::InProgress(progress) => {
             let progress = Some(progress);
             draft.put(Operation { progress, message: String::new(), ..Operation::clone(&old) });
         }
-        Copied::Whole => match old.vm().and_then(|vm| draft.state().vms.get(&vm)) {
+        CopyReport::Complete => match old.vm().and_then(|vm| draft.state().vms.get(&vm)) {
             None => lifecycle::end(draft, id, Status::Done, String::new()),
             // The VM's host must still apply the disks' new location.
             Some(vm) => {
@@ -58,8 +58,8 @@ pub(crate) fn copied(draft: &mut Draft, id: OperationId, copied: Copied) {
                 draft.put(Operation { changes, message: String::new(), ..Operation::clone(&old) });
             }
         },
-        Copied::Failed(why) => {
-            let (failures, message) = (old.failures + 1, limit::clip(&why));
+        CopyReport::Failed(reason) => {
+            let (failures, message) = (old.failures + 1, limit::clip(&reason));
             let failed = Operation { failures, message: message.clone(), ..Operation::clone(&old) };
             draft.put(failed);
             let retries = draft.state().setting(Key::OperationRetries);

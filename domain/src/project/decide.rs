@@ -1,12 +1,11 @@
 //! Handlers of project commands.
 
-use super::{Project, ProjectCommand, existing, make};
+use super::{Project, ProjectCommand, create, existing};
 use crate::{
-    Draft, credential,
-    follow::Consequence,
-    member,
+    Draft, credential, member,
     name::Name,
     provider::Provider,
+    reconcile::Effect,
     rejected::{Reason, Rejected},
     table::Resource,
 };
@@ -15,10 +14,10 @@ pub(super) fn decide(draft: &mut Draft, command: ProjectCommand) -> Result<(), R
     match command {
         ProjectCommand::Create { name } => {
             if draft.state().projects.contains_key(&name) {
-                return Err(Rejected::taken(Project::KIND, &name));
+                return Err(Rejected::name_taken(Project::KIND, &name));
             }
             draft.reply_object(Project::KIND, &name);
-            make(draft, name)
+            create(draft, name)
         }
         ProjectCommand::Update { name, quota, offers, isolated, etag } => {
             let old = existing(draft.state(), &name)?;
@@ -35,8 +34,8 @@ pub(super) fn decide(draft: &mut Draft, command: ProjectCommand) -> Result<(), R
                 ..Project::clone(old)
             };
             if !new.may_have_credentials() {
-                credential::none_for(draft, &name)?;
-                member::none_for(draft, &name)?;
+                credential::ensure_none_in_project(draft, &name)?;
+                member::ensure_none_in_project(draft, &name)?;
             }
             draft.reply_object(Project::KIND, &name);
             draft.put(new);
@@ -50,12 +49,12 @@ fn delete(draft: &mut Draft, name: Name) -> Result<(), Rejected> {
     existing(draft.state(), &name)?;
     let is_default = name == Name::default_project();
     let kept = is_default.then(|| "the default project cannot be deleted".to_owned());
-    if let Some(message) = draft.state().left_in(&name).or(kept) {
+    if let Some(message) = draft.state().first_deletion_blocker(&name).or(kept) {
         return Err(Rejected::new(Reason::ProjectInUse, message));
     }
     draft.reply_object(Project::KIND, &name);
     draft.delete::<Project>(name.clone());
     // Roles in this project must not carry over to a later one with the same name.
-    draft.then(Consequence::ProjectGone(name));
+    draft.add_effect(Effect::ProjectDeleted(name));
     Ok(())
 }

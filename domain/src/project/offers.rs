@@ -44,13 +44,13 @@ pub(crate) fn offers<'a>(draft: &'a Draft, project: &Name) -> Result<Option<&'a 
     let state = draft.state();
     let row = state.projects.get(project);
     let row = row.ok_or_else(|| Rejected::not_found(Project::KIND, project))?;
-    Ok(is_member(draft).then_some(&row.offers))
+    Ok(is_project_scoped(draft).then_some(&row.offers))
 }
 
 /// Removes a deleted provider from all offers, so that a later one with the same name is not offered by accident.
 pub(crate) fn forget_provider(draft: &mut Draft, provider: &Name) {
-    let has_it = |project: &&Arc<Project>| project.offers.providers.contains_key(provider);
-    let projects: Vec<_> = draft.state().projects.values().filter(has_it).cloned().collect();
+    let has_provider = |project: &&Arc<Project>| project.offers.providers.contains_key(provider);
+    let projects: Vec<_> = draft.state().projects.values().filter(has_provider).cloned().collect();
     for project in projects {
         let mut project = Project::clone(&project);
         project.offers.providers.remove(provider);
@@ -59,7 +59,7 @@ pub(crate) fn forget_provider(draft: &mut Draft, provider: &Name) {
 }
 
 /// Whether the command's author has a role in one project only.
-pub(super) fn is_member(draft: &Draft) -> bool {
+pub(super) fn is_project_scoped(draft: &Draft) -> bool {
     match draft.principal() {
         Principal::Credential(id) => {
             let author = draft.state().credentials.get(id);

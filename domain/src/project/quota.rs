@@ -42,18 +42,18 @@ impl Quota {
         *self == Quota::default()
     }
 
-    /// Refuses a change in usage from `now` to `then` if any amount grows and ends up above its limit.
-    fn check(self, project: &Name, now: Usage, then: Usage) -> Result<(), Rejected> {
+    /// Refuses a change in usage from `before` to `after` if any amount grows and ends up above its limit.
+    fn check(self, project: &Name, before: Usage, after: Usage) -> Result<(), Rejected> {
         let amounts = [
-            ("VMs", self.vms, now.vms, then.vms),
-            ("virtual CPUs", self.vcpus, now.vcpus, then.vcpus),
-            ("MiB of memory", self.memory_mib, now.memory_mib, then.memory_mib),
-            ("MiB of disks", self.disk_mib, now.disk_mib, then.disk_mib),
-            ("unfinished operations", self.operations, now.operations, then.operations),
+            ("VMs", self.vms, before.vms, after.vms),
+            ("virtual CPUs", self.vcpus, before.vcpus, after.vcpus),
+            ("MiB of memory", self.memory_mib, before.memory_mib, after.memory_mib),
+            ("MiB of disks", self.disk_mib, before.disk_mib, after.disk_mib),
+            ("unfinished operations", self.operations, before.operations, after.operations),
         ];
-        let exceeded = amounts.into_iter().filter_map(|(what, most, now, then)| {
-            let most = most.filter(|most| then > now && then > *most)?;
-            Some(format!("{then} {what} ({now} now, {most} allowed)"))
+        let exceeded = amounts.into_iter().filter_map(|(what, max, before, after)| {
+            let max = max.filter(|max| after > before && after > *max)?;
+            Some(format!("{after} {what} ({before} now, {max} allowed)"))
         });
         let exceeded: Vec<String> = exceeded.collect();
         if exceeded.is_empty() {
@@ -68,23 +68,23 @@ impl Quota {
 }
 
 /// Refuses a new or changed VM that would exceed its project's quota.
-pub(crate) fn room_for_vm(state: &State, vm: &Vm) -> Result<(), Rejected> {
-    let Some(quota) = limited(state, &vm.project) else { return Ok(()) };
-    let (now, booked) = (state.usage_of(&vm.project), state.booked(vm.id));
-    let old = state.vms.get(&vm.id).map(|old| Usage::of(old, booked)).unwrap_or_default();
-    quota.check(&vm.project, now, now.minus(old).plus(Usage::of(vm, booked)))
+pub(crate) fn check_vm_quota(state: &State, vm: &Vm) -> Result<(), Rejected> {
+    let Some(quota) = quota_of(state, &vm.project) else { return Ok(()) };
+    let (before, allocated) = (state.usage_of(&vm.project), state.allocated(vm.id));
+    let old = state.vms.get(&vm.id).map(|old| Usage::of(old, allocated)).unwrap_or_default();
+    quota.check(&vm.project, before, before.minus(old).plus(Usage::of(vm, allocated)))
 }
 
 /// Refuses a new or changed volume that would exceed its project's quota.
-pub(crate) fn room_for_volume(state: &State, volume: &Volume) -> Result<(), Rejected> {
-    let Some(quota) = limited(state, &volume.project) else { return Ok(()) };
-    let now = state.usage_of(&volume.project);
+pub(crate) fn check_volume_quota(state: &State, volume: &Volume) -> Result<(), Rejected> {
+    let Some(quota) = quota_of(state, &volume.project) else { return Ok(()) };
+    let before = state.usage_of(&volume.project);
     let old = state.volumes.get(&volume.id).map(|old| Usage::of_volume(old)).unwrap_or_default();
-    quota.check(&volume.project, now, now.minus(old).plus(Usage::of_volume(volume)))
+    quota.check(&volume.project, before, before.minus(old).plus(Usage::of_volume(volume)))
 }
 
 /// Refuses one more operation if its project has too many that are unfinished.
-pub(crate) fn room_for_operation(
+pub(crate) fn check_operation_quota(
     state: &State,
     kind: Kind,
     project: &Name,
@@ -107,12 +107,12 @@ pub(crate) fn room_for_operation(
         // Its children are counted instead.
         Kind::Batch => false,
     };
-    let Some(quota) = limited(state, project).filter(|_| grows) else { return Ok(()) };
-    let now = state.usage_of(project);
-    quota.check(project, now, Usage { operations: now.operations + 1, ..now })
+    let Some(quota) = quota_of(state, project).filter(|_| grows) else { return Ok(()) };
+    let before = state.usage_of(project);
+    quota.check(project, before, Usage { operations: before.operations + 1, ..before })
 }
 
-fn limited(state: &State, project: &Name) -> Option<Quota> {
+fn quota_of(state: &State, project: &Name) -> Option<Quota> {
     let quota = state.projects.get(project)?.quota;
     (!quota.is_unlimited()).then_some(quota)
 }

@@ -1,6 +1,6 @@
 //! Limits on the number of rows. One project can fill only a share of each table, so that the others can still create rows.
 
-use super::offers::is_member;
+use super::offers::is_project_scoped;
 use crate::{
     Draft, limit,
     name::Name,
@@ -10,7 +10,7 @@ use crate::{
 
 /// Refuses one more row if the table has `max` rows, or if `project` has its share of them. Callers with a role in the
 /// cluster may exceed the share. `what` is the plural for messages.
-pub(crate) fn room_for<R: Registered>(
+pub(crate) fn check_row_limit<R: Registered>(
     draft: &Draft,
     project: Option<&Name>,
     what: &str,
@@ -18,9 +18,11 @@ pub(crate) fn room_for<R: Registered>(
 ) -> Result<(), Rejected> {
     let state = draft.state();
     let (rows, share) = (R::table(state).len(), max * limit::PROJECT_SHARE_PERCENT / 100);
-    draft.room_for(what, rows, max)?;
+    draft.ensure_below_limit(what, rows, max)?;
     let is_full = |project: &&Name| rows >= share && R::count_in(state, project) >= share;
-    let Some(project) = project.filter(|_| is_member(draft)).filter(is_full) else { return Ok(()) };
+    let Some(project) = project.filter(|_| is_project_scoped(draft)).filter(is_full) else {
+        return Ok(());
+    };
     let message = format!(
         "project {project} has {share} {what}, which is the most its own credentials can create; delete some, or ask an \
          admin of the cluster"

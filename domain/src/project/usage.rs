@@ -33,13 +33,13 @@ const ONE_OPERATION: Usage = Usage { vms: 0, vcpus: 0, memory_mib: 0, disk_mib: 
 impl Usage {
     /// The usage of a VM, given the capacity allocated to its instance. A VM that was made smaller keeps its old size
     /// until it restarts. Its disks are either all on its host or all in a pool, and count once during a move.
-    pub(super) fn of(vm: &Vm, booked: Capacity) -> Usage {
-        let takes = vm.needs().at_least(booked);
+    pub(super) fn of(vm: &Vm, allocated: Capacity) -> Usage {
+        let needed = vm.needs().max_each(allocated);
         Usage {
             vms: 1,
-            vcpus: takes.cpu_millicores / 1000,
-            memory_mib: takes.memory_mib,
-            disk_mib: takes.disk_mib.max(vm.pooled_mib()),
+            vcpus: needed.cpu_millicores / 1000,
+            memory_mib: needed.memory_mib,
+            disk_mib: needed.disk_mib.max(vm.pooled_mib()),
             operations: 0,
         }
     }
@@ -49,23 +49,23 @@ impl Usage {
         Usage { disk_mib: volume.size_mib.into(), ..Usage::default() }
     }
 
-    fn with(self, other: Usage, how: fn(u64, u64) -> u64) -> Usage {
+    fn combine(self, other: Usage, op: fn(u64, u64) -> u64) -> Usage {
         Usage {
-            vms: how(self.vms, other.vms),
-            vcpus: how(self.vcpus, other.vcpus),
-            memory_mib: how(self.memory_mib, other.memory_mib),
-            disk_mib: how(self.disk_mib, other.disk_mib),
-            operations: how(self.operations, other.operations),
+            vms: op(self.vms, other.vms),
+            vcpus: op(self.vcpus, other.vcpus),
+            memory_mib: op(self.memory_mib, other.memory_mib),
+            disk_mib: op(self.disk_mib, other.disk_mib),
+            operations: op(self.operations, other.operations),
         }
     }
 }
 
 impl Amount for Usage {
     fn plus(self, other: Usage) -> Usage {
-        self.with(other, u64::saturating_add)
+        self.combine(other, u64::saturating_add)
     }
     fn minus(self, other: Usage) -> Usage {
-        self.with(other, u64::saturating_sub)
+        self.combine(other, u64::saturating_sub)
     }
 }
 
@@ -77,38 +77,38 @@ impl State {
     }
 
     /// The capacity allocated to the VM's instance.
-    pub(super) fn booked(&self, vm: VmId) -> Capacity {
-        self.instance_of(vm).map(|instance| instance.booked).unwrap_or_default()
+    pub(super) fn allocated(&self, vm: VmId) -> Capacity {
+        self.instance_of(vm).map(|instance| instance.allocated).unwrap_or_default()
     }
 }
 
 /// Counts a VM whose row has changed.
 pub(crate) fn vm_changed(state: &mut State, old: Option<&Vm>, new: Option<&Vm>) {
-    let takes = |vm: &Vm| (vm.needs(), vm.pooled_mib());
-    if old.map(takes) == new.map(takes) {
+    let needed = |vm: &Vm| (vm.needs(), vm.pooled_mib());
+    if old.map(needed) == new.map(needed) {
         return;
     }
-    let booked = new.or(old).map(|vm| state.booked(vm.id)).unwrap_or_default();
-    let uses = |vm: &Vm| (vm.project.clone(), Usage::of(vm, booked));
+    let allocated = new.or(old).map(|vm| state.allocated(vm.id)).unwrap_or_default();
+    let uses = |vm: &Vm| (vm.project.clone(), Usage::of(vm, allocated));
     state.indexes.usage.shift(old.map(uses), new.map(uses));
 }
 
 /// Updates the usage of a VM whose instance had the allocation `old`.
-pub(crate) fn booking_changed(state: &mut State, vm: VmId, old: Capacity) {
-    let new = state.booked(vm);
+pub(crate) fn allocation_changed(state: &mut State, vm: VmId, old: Capacity) {
+    let new = state.allocated(vm);
     if old == new {
         return;
     }
     let Some(vm) = state.vms.get(&vm).cloned() else { return };
-    let uses = |booked| Some((vm.project.clone(), Usage::of(&vm, booked)));
+    let uses = |allocated| Some((vm.project.clone(), Usage::of(&vm, allocated)));
     state.indexes.usage.shift(uses(old), uses(new));
 }
 
 /// A VM's allocation before the row `old` changed. Call it before the instance index is updated.
-pub(crate) fn booked_before(state: &State, vm: VmId, old: Option<&Instance>) -> Capacity {
+pub(crate) fn allocation_before(state: &State, vm: VmId, old: Option<&Instance>) -> Capacity {
     let Some(active) = state.indexes.instances_by_vm.get(&vm) else { return Capacity::default() };
     let changed = old.filter(|old| *active == old.id);
-    changed.map_or_else(|| state.booked(vm), |old| old.booked)
+    changed.map_or_else(|| state.allocated(vm), |old| old.allocated)
 }
 
 /// Counts a volume whose row has changed.

@@ -65,7 +65,7 @@ impl Currency {
     /// Converts a price from US dollars to this currency, both in millionths. Rounds up, because 0 means an unknown
     /// price.
     #[must_use]
-    pub fn of_dollars(&self, micros: u64) -> u64 {
+    pub fn convert_dollars(&self, micros: u64) -> u64 {
         let price = (u128::from(micros) * u128::from(self.dollar_micros)).div_ceil(ONE.into());
         u64::try_from(price).unwrap_or(u64::MAX)
     }
@@ -79,16 +79,16 @@ pub(super) fn set(draft: &mut Draft, code: String, dollar_micros: u64) -> Result
         let message = "must be a code of three capital letters, such as EUR";
         violations.push(Violation::new("code", message));
     }
-    let most = limit::DOLLAR_MICROS_MAX;
-    if !(1..=most).contains(&dollar_micros) || (code == DOLLAR && dollar_micros != ONE) {
-        let message = format!("must be 1 to {most}, and {ONE} for {DOLLAR}");
+    let max = limit::DOLLAR_MICROS_MAX;
+    if !(1..=max).contains(&dollar_micros) || (code == DOLLAR && dollar_micros != ONE) {
+        let message = format!("must be 1 to {max}, and {ONE} for {DOLLAR}");
         violations.push(Violation::new("dollar_micros", message));
     }
     Rejected::unless_empty(violations)?;
     let state = draft.state();
     let old = state.currency();
     if old.code != code {
-        if let Some(user) = user(state) {
+        if let Some(user) = find_user(state) {
             let message = format!("{user} has prices or limits in {}; remove them first", old.code);
             return Err(Rejected::new(Reason::CurrencyInUse, message));
         }
@@ -103,7 +103,7 @@ pub(super) fn set(draft: &mut Draft, code: String, dollar_micros: u64) -> Result
 }
 
 /// Names an object that has prices or limits in the cluster's currency, if any.
-fn user(state: &State) -> Option<String> {
+fn find_user(state: &State) -> Option<String> {
     let provider = state.providers_by_name().next().map(|row| format!("provider {}", row.name));
     let project = || state.projects.values().find(|row| !row.offers.providers.is_empty());
     let vm = || state.vms.values().find(|row| row.spec.rent.is_some());

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use super::{NewZone, Prices, Provider, ProviderCommand, currency};
 use crate::{
     Draft, Feature, Revision, State,
-    follow::Consequence,
     id::{ImageId, ProviderId},
     image::Image,
     limit,
+    reconcile::Effect,
     region::{Offer, Region},
     rejected::{Reason, Rejected, Violation},
     table::Resource,
@@ -47,7 +47,7 @@ pub(super) fn decide(draft: &mut Draft, command: ProviderCommand) -> Result<(), 
             }
             new.limit = limit.unwrap_or(new.limit);
             new.updated = draft.revision();
-            draft.then(Consequence::ProviderUpdated(provider));
+            draft.add_effect(Effect::ProviderUpdated(provider));
             put(draft, new);
             Ok(())
         }
@@ -71,14 +71,14 @@ pub(super) fn decide(draft: &mut Draft, command: ProviderCommand) -> Result<(), 
         }
         ProviderCommand::Delete { provider, abandon } => delete(draft, provider, abandon),
         ProviderCommand::Offers { provider, region, offers, priced_wall_ms } => {
-            note_offers(draft, provider, region, offers, priced_wall_ms)
+            record_offers(draft, provider, region, offers, priced_wall_ms)
         }
-        ProviderCommand::OffersFailed { provider, region, why } => {
-            note_offers_failed(draft, provider, region, &why)
+        ProviderCommand::OffersFailed { provider, region, why: reason } => {
+            record_offers_failure(draft, provider, region, &reason)
         }
-        ProviderCommand::Refused { provider, why } => {
+        ProviderCommand::Refused { provider, why: reason } => {
             let old = existing(draft.state(), provider)?;
-            let refusal = why.as_deref().map(limit::clip);
+            let refusal = reason.as_deref().map(limit::clip);
             // Concurrent requests are refused with different messages. Keep the first.
             if old.refusal.is_some() != refusal.is_some() {
                 let new = Provider { refusal, ..Provider::clone(old) };
@@ -101,18 +101,18 @@ fn put(draft: &mut Draft, provider: Provider) {
 fn create(draft: &mut Draft, row: Provider, zones: Vec<NewZone>) -> Result<(), Rejected> {
     let state = draft.state();
     if state.provider_named(&row.name).is_some() {
-        return Err(Rejected::taken(Provider::KIND, &row.name));
+        return Err(Rejected::name_taken(Provider::KIND, &row.name));
     }
     row.credentials.check(state)?;
-    draft.room_for("providers", state.providers.len(), limit::PROVIDERS_MAX)?;
-    draft.room_for("hosts", state.hosts.len() + zones.len(), limit::HOSTS_MAX)?;
+    draft.ensure_below_limit("providers", state.providers.len(), limit::PROVIDERS_MAX)?;
+    draft.ensure_below_limit("hosts", state.hosts.len() + zones.len(), limit::HOSTS_MAX)?;
     let mut violations = Vec::new();
     if zones.is_empty() {
         violations.push(Violation::new("regions", "have no zone; name at least one region"));
     }
     let texts = zones.iter().flat_map(|zone| [&zone.region, &zone.zone]);
-    if texts.chain([&row.account]).any(|text| text.len() > limit::PLACE_BYTES_MAX) {
-        let message = format!("a name is longer than {} bytes", limit::PLACE_BYTES_MAX);
+    if texts.chain([&row.account]).any(|text| text.len() > limit::EXTERNAL_NAME_BYTES_MAX) {
+        let message = format!("a name is longer than {} bytes", limit::EXTERNAL_NAME_BYTES_MAX);
         violations.push(Violation::new("regions", message));
     }
     Rejected::unless_empty(violations)?;
@@ -134,10 +134,10 @@ fn create(draft: &mut Draft, row: Provider, zones: Vec<NewZone>) -> Result<(), R
             return Err(Rejected::new(Reason::NameTaken, message));
         }
         if state.host_named(&zone.name).is_some() {
-            return Err(Rejected::taken("a host named", &zone.name));
+            return Err(Rejected::name_taken("a host named", &zone.name));
         }
     }
-    draft.then(Consequence::ZonesAdded(row.id, row.name.clone(), row.kind.clone(), zones));
+    draft.add_effect(Effect::ZonesAdded(row.id, row.name.clone(), row.kind.clone(), zones));
     put(draft, row);
     Ok(())
 }
@@ -160,14 +160,18 @@ fn map_image(
     }
     let images = new.images.entry(region).or_default();
     match called {
-        Some(called) if called.is_empty() || called.len() > limit::PLACE_BYTES_MAX => {
-            let message = format!("must have 1 to {} bytes", limit::PLACE_BYTES_MAX);
+        Some(called) if called.is_empty() || called.len() > limit::EXTERNAL_NAME_BYTES_MAX => {
+            let message = format!("must have 1 to {} bytes", limit::EXTERNAL_NAME_BYTES_MAX);
             return Rejected::unless_empty(vec![Violation::new("called", message)]);
         }
         Some(called) => drop(images.insert(image, called)),
         None => drop(images.remove(&image)),
     }
-    draft.room_for("images of one region", images.len().saturating_sub(1), limit::MAPPED_MAX)?;
+    draft.ensure_below_limit(
+        "images of one region",
+        images.len().saturating_sub(1),
+        limit::MAPPED_IMAGES_MAX,
+    )?;
     new.images.retain(|_, images| !images.is_empty());
     put(draft, new);
     Ok(())
@@ -175,9 +179,9 @@ fn map_image(
 
 fn adjust_prices(draft: &mut Draft, id: ProviderId, percent: i32) -> Result<(), Rejected> {
     let old = existing(draft.state(), id)?;
-    let (least, most) = (limit::PRICE_PERCENT_MIN, limit::PRICE_PERCENT_MAX);
-    if !(least..=most).contains(&percent) {
-        let message = format!("must be {least} to {most}");
+    let (min, max) = (limit::PRICE_PERCENT_MIN, limit::PRICE_PERCENT_MAX);
+    if !(min..=max).contains(&percent) {
+        let message = format!("must be {min} to {max}");
         return Rejected::unless_empty(vec![Violation::new("percent", message)]);
     }
     let prices = Prices { percent, ..old.prices.clone() };
@@ -221,7 +225,11 @@ fn set_price(
     }
     let machines = new.prices.set.entry(region).or_default();
     machines.insert(machine, price);
-    draft.room_for("prices in one region", machines.len().saturating_sub(1), limit::OFFERS_MAX)?;
+    draft.ensure_below_limit(
+        "prices in one region",
+        machines.len().saturating_sub(1),
+        limit::OFFERS_MAX,
+    )?;
     put(draft, new);
     Ok(())
 }
@@ -236,7 +244,7 @@ fn delete(draft: &mut Draft, id: ProviderId, abandon: bool) -> Result<(), Reject
         return Err(Rejected::new(Reason::ProviderInUse, message));
     }
     if state.has(Feature::CheckedProviderDeletion) && !abandon {
-        state.expect_released(provider)?;
+        state.ensure_released(provider)?;
     }
     let name = provider.name.clone();
     let regions = state.regions.keys().filter(|(provider, _)| *provider == id).cloned();
@@ -244,12 +252,12 @@ fn delete(draft: &mut Draft, id: ProviderId, abandon: bool) -> Result<(), Reject
         draft.delete::<Region>(region);
     }
     draft.delete::<Provider>(id);
-    draft.then(Consequence::ProviderGone(name, zones));
+    draft.add_effect(Effect::ProviderDeleted(name, zones));
     draft.reply_object(Provider::KIND, id);
     Ok(())
 }
 
-fn note_offers(
+fn record_offers(
     draft: &mut Draft,
     provider: ProviderId,
     name: String,
@@ -257,19 +265,19 @@ fn note_offers(
     priced_wall_ms: u64,
 ) -> Result<(), Rejected> {
     existing(draft.state(), provider)?;
-    let is_long = |offer: &Offer| offer.machine.len() > limit::PLACE_BYTES_MAX;
+    let is_long = |offer: &Offer| offer.machine.len() > limit::EXTERNAL_NAME_BYTES_MAX;
     if offers.len() > limit::OFFERS_MAX || offers.iter().any(is_long) {
         let message = format!(
             "must be at most {} machine types with names of at most {} bytes",
             limit::OFFERS_MAX,
-            limit::PLACE_BYTES_MAX
+            limit::EXTERNAL_NAME_BYTES_MAX
         );
         return Rejected::unless_empty(vec![Violation::new("offers", message)]);
     }
     offers.sort_unstable();
     let old = draft.state().regions.get(&(provider, name.clone()));
     if old.is_none() {
-        draft.room_for("regions", draft.state().regions.len(), limit::REGIONS_MAX)?;
+        draft.ensure_below_limit("regions", draft.state().regions.len(), limit::REGIONS_MAX)?;
     }
     let differs = |old: &Arc<Region>| {
         old.offers != offers || old.priced_wall_ms != priced_wall_ms || old.failure.is_some()
@@ -282,20 +290,20 @@ fn note_offers(
 }
 
 /// Records why a region's machine types cannot be read. Those that were read before stay in use.
-fn note_offers_failed(
+fn record_offers_failure(
     draft: &mut Draft,
     provider: ProviderId,
     name: String,
-    why: &str,
+    reason: &str,
 ) -> Result<(), Rejected> {
     existing(draft.state(), provider)?;
     let old = draft.state().regions.get(&(provider, name.clone())).cloned();
     if old.is_none() {
-        draft.room_for("regions", draft.state().regions.len(), limit::REGIONS_MAX)?;
+        draft.ensure_below_limit("regions", draft.state().regions.len(), limit::REGIONS_MAX)?;
     }
     let (offers, priced_wall_ms) =
         old.map(|old| (old.offers.clone(), old.priced_wall_ms)).unwrap_or_default();
-    let (failure, revision) = (Some(limit::clip(why)), Revision::ZERO);
+    let (failure, revision) = (Some(limit::clip(reason)), Revision::ZERO);
     draft.put(Region { provider, name, offers, priced_wall_ms, failure, revision });
     Ok(())
 }

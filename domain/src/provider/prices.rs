@@ -24,22 +24,22 @@ impl Prices {
     #[must_use]
     pub fn of(&self, region: &str, offer: &Offer, currency: &Currency) -> u64 {
         let set = self.set.get(region).and_then(|machines| machines.get(&offer.machine));
-        set.copied().unwrap_or_else(|| self.of_listed(offer.price_micros_per_hour, currency))
+        set.copied().unwrap_or_else(|| self.adjust(offer.price_micros_per_hour, currency))
     }
 
     /// The price of a spot machine of this type. Prices set by hand apply only to ordinary machines.
     #[must_use]
     pub fn of_spot(&self, offer: &Offer, currency: &Currency) -> u64 {
-        self.of_listed(offer.spot_price_micros_per_hour, currency)
+        self.adjust(offer.spot_price_micros_per_hour, currency)
     }
 
-    fn of_listed(&self, listed: u64, currency: &Currency) -> u64 {
+    fn adjust(&self, list_price: u64, currency: &Currency) -> u64 {
         // Round up, because 0 means an unknown price.
-        currency.of_dollars(listed).saturating_mul(self.factor_percent()).div_ceil(100)
+        currency.convert_dollars(list_price).saturating_mul(self.factor_percent()).div_ceil(100)
     }
 
     /// The list price that corresponds to the adjusted `price`.
-    pub(crate) fn listed(&self, price: u64, currency: &Currency) -> u64 {
+    pub(crate) fn list_price(&self, price: u64, currency: &Currency) -> u64 {
         let dollars = u128::from(price) * 100_000_000;
         let rate = u128::from(currency.dollar_micros) * u128::from(self.factor_percent());
         dollars.checked_div(rate).and_then(|it| it.try_into().ok()).unwrap_or(u64::MAX)
@@ -50,7 +50,7 @@ impl Prices {
     }
 
     /// Whether there are no overrides.
-    pub(super) fn are_none(&self) -> bool {
+    pub(super) fn is_empty(&self) -> bool {
         *self == Prices::default()
     }
 }

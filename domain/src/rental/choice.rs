@@ -1,6 +1,6 @@
 //! The machine that a VM gets in a zone.
 
-use super::{Allowance, Rent, Rental, Spend, Spot, offered_as, per_hour};
+use super::{Allowance, Rent, Rental, Spend, Spot, backoff_key, per_hour};
 use crate::{
     State,
     host::{Host, Zone},
@@ -11,7 +11,7 @@ use crate::{
 };
 
 /// The inputs for choosing a machine.
-struct Terms<'a> {
+struct Constraints<'a> {
     vm: &'a Vm,
     rent: &'a Rent,
     zone: &'a Zone,
@@ -54,7 +54,7 @@ impl State {
             format!("at provider {}, which project {} may not use", provider.name, vm.project)
         })?;
         let image = self.images.get(&vm.image).ok_or("without the image")?;
-        let image = match vm.is_taken_over() {
+        let image = match vm.is_adopted_original() {
             true if self.instance_of(vm.id).is_some_and(|instance| instance.host != host.id) => {
                 return Err("not where the adopted machine is".to_owned());
             }
@@ -81,9 +81,19 @@ impl State {
         let has_disks = |_: &_| region.offers.iter().any(|offer| offer.disk_mib > 0);
         let machine = here.and_then(|instance| instance.machine.as_ref()).filter(has_disks);
         let disk_mib = machine.map_or(0, |machine| machine.disk_mib);
-        let terms =
-            Terms { vm, rent, zone, provider, currency, allowance, project, all, disk_mib, now_ms };
-        let (price_micros_per_hour, offer) = terms.cheapest(&region.offers)?;
+        let constraints = Constraints {
+            vm,
+            rent,
+            zone,
+            provider,
+            currency,
+            allowance,
+            project,
+            all,
+            disk_mib,
+            now_ms,
+        };
+        let (price_micros_per_hour, offer) = constraints.cheapest(&region.offers)?;
         Ok(Rental {
             provider: provider.id,
             project: vm.project.clone(),
@@ -92,13 +102,13 @@ impl State {
             image,
             vcpus: offer.vcpus,
             price_micros_per_hour,
-            spot: rent.spot.then(|| terms.spot(offer)),
+            spot: rent.spot.then(|| constraints.spot(offer)),
             until_start: None,
         })
     }
 }
 
-impl Terms<'_> {
+impl Constraints<'_> {
     /// The cheapest acceptable offer, with its price.
     fn cheapest<'a>(&self, offers: &'a [Offer]) -> Result<(u64, &'a Offer), String> {
         let (prices, region) = (&self.provider.prices, &self.zone.region);
@@ -106,30 +116,30 @@ impl Terms<'_> {
             true => prices.of_spot(offer, self.currency),
             false => prices.of(region, offer, self.currency),
         };
-        let fit = offers.iter().filter(|offer| self.is_fit(offer));
-        let fit = fit.map(|offer| (price(offer), offer)).filter(|(price, _)| *price > 0);
-        let mut fit: Vec<_> = fit.collect();
+        let suitable = offers.iter().filter(|offer| self.is_suitable(offer));
+        let suitable = suitable.map(|offer| (price(offer), offer)).filter(|(price, _)| *price > 0);
+        let mut suitable: Vec<_> = suitable.collect();
         // Sort by actual price; the offers are in order of list price.
-        fit.sort_unstable();
-        let mut why = None;
-        for (price, offer) in fit {
+        suitable.sort_unstable();
+        let mut first_refusal = None;
+        for (price, offer) in suitable {
             match self.refusal(price, offer) {
                 None => return Ok((price, offer)),
                 // Keep the cheapest offer's reason, which is the most useful.
-                Some(refusal) => drop(why.get_or_insert(refusal)),
+                Some(refusal) => drop(first_refusal.get_or_insert(refusal)),
             }
         }
         let disk = match self.disk_mib {
             0 => String::new(),
             mib => format!(" with a disk of at least {mib} MiB (a machine's disk cannot shrink)"),
         };
-        Err(why.unwrap_or_else(|| match &self.rent.machine {
+        Err(first_refusal.unwrap_or_else(|| match &self.rent.machine {
             Some(machine) => format!("without machine type {machine} in this size{disk}"),
             None => format!("without a machine type of this size{disk}"),
         }))
     }
 
-    fn is_fit(&self, offer: &Offer) -> bool {
+    fn is_suitable(&self, offer: &Offer) -> bool {
         let (spec, rent) = (&self.vm.spec, self.rent);
         let named = rent.machine.as_ref() == Some(&offer.machine);
         offer.vcpus >= spec.vcpus
@@ -141,7 +151,7 @@ impl Terms<'_> {
     }
 
     /// The most that the VM's machine may cost.
-    fn most(&self) -> u64 {
+    fn price_cap(&self) -> u64 {
         self.allowance.vm_price_micros_per_hour.min(self.rent.price_max_micros_per_hour)
     }
 
@@ -149,15 +159,15 @@ impl Terms<'_> {
         let prices = &self.provider.prices;
         Spot {
             ordinary_micros_per_hour: prices.of(&self.zone.region, offer, self.currency),
-            dollar_max_micros_per_hour: prices.listed(self.most(), self.currency),
+            dollar_max_micros_per_hour: prices.list_price(self.price_cap(), self.currency),
         }
     }
 
     fn refusal(&self, price: u64, offer: &Offer) -> Option<String> {
-        if price > self.most() {
+        if price > self.price_cap() {
             return Some(format!("too expensive ({} costs {})", offer.machine, per_hour(price)));
         }
-        let offered = offered_as(&offer.machine, self.rent.spot);
+        let offered = backoff_key(&offer.machine, self.rent.spot);
         if self.zone.is_closed(&offered, self.now_ms) {
             return Some(format!("out of machines of type {offered}"));
         }

@@ -36,7 +36,7 @@ impl Instance {
         let rental = Rental::clone(self.rental.as_ref()?);
         let resizing = self.machine.as_ref().filter(|seen| seen.machine != rental.machine);
         let Some(seen) = resizing else { return Some(rental) };
-        let now = rental.now();
+        let now = rental.current_spend();
         Some(Rental {
             machine: seen.machine.clone(),
             vcpus: now.vcpus,
@@ -48,13 +48,13 @@ impl Instance {
 
 impl State {
     /// Builds the rental of a machine whose row has none, at today's price. No limit applies: the machine exists.
-    pub(crate) fn rental_as_seen(
+    pub(crate) fn rental_from_record(
         &self,
         vm: &Vm,
         host: &Host,
         seen: &MachineRecord,
     ) -> Option<Rental> {
-        let offer = self.offer_like(host, &seen.machine);
+        let offer = self.matching_offer(host, &seen.machine);
         Some(Rental {
             provider: host.zone()?.provider,
             project: vm.project.clone(),

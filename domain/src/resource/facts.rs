@@ -23,7 +23,7 @@ impl Facts {
     pub(crate) const ADMIN: Facts = Facts::new(Access::Role(Role::Admin));
     pub(crate) const NODE: Facts = Facts::new(Access::Node);
     pub(crate) const TOKEN: Facts = Facts::new(Access::Token);
-    pub(crate) const FOUNDING: Facts = Facts::new(Access::Founding);
+    pub(crate) const INIT: Facts = Facts::new(Access::Init);
 
     const fn new(access: Access) -> Facts {
         Facts { access, grows: false, protocol: PROTOCOL_OLDEST }

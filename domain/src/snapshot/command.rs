@@ -9,7 +9,7 @@ use crate::{
     name::Name,
     rejected::Rejected,
     resource::{Facts, ResourceCommand},
-    scope::About,
+    scope::CommandScope,
     table::Resource,
 };
 
@@ -54,11 +54,11 @@ impl ResourceCommand for SnapshotCommand {
         }
     }
 
-    fn about(&self, state: &State) -> About {
+    fn scope(&self, state: &State) -> CommandScope {
         let (SnapshotCommand::Create { vm, .. }
         | SnapshotCommand::Delete { vm, .. }
         | SnapshotCommand::RollBack { vm, .. }) = self;
-        About::object("VM", vm, state.vms.get(vm).and_then(|row| row.project()))
+        CommandScope::object("VM", vm, state.vms.get(vm).and_then(|row| row.project()))
     }
 
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {

@@ -6,13 +6,13 @@ use super::{Snapshot, SnapshotCommand};
 use crate::{
     Draft, Feature, Revision, State,
     disk::{Layer, OwnsDisks, Rollback},
-    follow::Consequence,
     host::Capability,
     id::{OperationId, VmId, VolumeId},
     limit,
     name::Name,
     operation::{self, Kind},
     project,
+    reconcile::Effect,
     rejected::{Reason, Rejected},
     table::Resource,
     vm::{self, Failover, Vm},
@@ -39,7 +39,7 @@ fn create(
     must_freeze: bool,
     operation: OperationId,
 ) -> Result<(), Rejected> {
-    let vm = reworkable(draft, id)?;
+    let vm = modifiable_vm(draft, id)?;
     let state = draft.state();
     if state.snapshots.contains_key(&(id, name.clone())) {
         let message = format!("VM {} has a snapshot {name} already; choose another name", vm.name);
@@ -53,12 +53,12 @@ fn create(
         );
         return Err(Rejected::new(Reason::VmState, message));
     }
-    room(draft, &vm)?;
+    check_limits(draft, &vm)?;
     let opened = operation::open(draft, operation, Kind::Snapshot, &vm)?;
     let layer = Layer::begun(draft.revision());
-    draft.put(Snapshot { must_freeze, ..Snapshot::of(draft, &vm, name.clone(), layer) });
-    draft.then(Consequence::Reconfigure(id, None));
-    draft.then(Consequence::Begin(Box::new(opened)));
+    draft.put(Snapshot { must_freeze, ..Snapshot::new(draft, &vm, name.clone(), layer) });
+    draft.add_effect(Effect::Reconfigure(id, None));
+    draft.add_effect(Effect::BeginOperation(Box::new(opened)));
     draft.reply_operation(operation);
     draft.reply_object("snapshot", name);
     Ok(())
@@ -66,15 +66,15 @@ fn create(
 
 fn delete(draft: &mut Draft, id: VmId, name: &Name) -> Result<(), Rejected> {
     let vm = vm::existing(draft, id, None)?;
-    vm::idle(&vm)?;
-    vm::settled(draft.state(), &vm)?;
+    vm::ensure_idle(&vm)?;
+    vm::ensure_no_disk_move(draft.state(), &vm)?;
     let snapshot = existing(draft.state(), &vm, name)?;
-    if let Some(clone) = draft.state().clone_of(id, Some(snapshot.layer)) {
+    if let Some(clone) = draft.state().pending_clone_of(id, Some(snapshot.layer)) {
         let message = format!("VM {} is still being cloned from it; try again later", clone.name);
         return Err(Rejected::new(Reason::VmBusy, message));
     }
     remove(draft, &snapshot);
-    draft.then(Consequence::Reconfigure(id, None));
+    draft.add_effect(Effect::Reconfigure(id, None));
     Ok(())
 }
 
@@ -84,22 +84,22 @@ fn roll_back(
     name: Name,
     operation: OperationId,
 ) -> Result<(), Rejected> {
-    let vm = reworkable(draft, id)?;
+    let vm = modifiable_vm(draft, id)?;
     let snapshot = existing(draft.state(), &vm, &name)?;
     if !snapshot.taken {
         let message = format!("snapshot {name} of VM {} has not been taken yet", vm.name);
         return Err(Rejected::new(Reason::VmState, message));
     }
-    room(draft, &vm)?;
+    check_limits(draft, &vm)?;
     let opened = operation::open(draft, operation, Kind::Rollback, &vm)?;
     // Keep the current data for a while, in case the user chose the wrong snapshot.
     let replaced = Layer::begun(draft.revision());
     let until_ms = draft.state().now_ms + limit::REPLACED_KEPT_MS;
-    let kept = Snapshot::of(draft, &vm, free_name(draft.state(), id), replaced);
+    let kept = Snapshot::new(draft, &vm, free_name(draft.state(), id), replaced);
     draft.put(Snapshot { until_ms, ..kept });
     let rollback = Rollback { layer: replaced.next(), to: snapshot.layer };
-    draft.then(Consequence::Reconfigure(id, Some(rollback)));
-    draft.then(Consequence::Begin(Box::new(opened)));
+    draft.add_effect(Effect::Reconfigure(id, Some(rollback)));
+    draft.add_effect(Effect::BeginOperation(Box::new(opened)));
     draft.reply_operation(operation);
     draft.reply_object("snapshot", name);
     Ok(())
@@ -107,9 +107,10 @@ fn roll_back(
 
 impl Snapshot {
     /// Builds a snapshot that the VM's next disk change will take.
-    fn of(draft: &Draft, vm: &Vm, name: Name, layer: Layer) -> Snapshot {
+    fn new(draft: &Draft, vm: &Vm, name: Name, layer: Layer) -> Snapshot {
         let state = draft.state();
-        let volumes = state.has(Feature::SnapshotVolumes).then(|| state.volumes_staying(vm.id));
+        let volumes =
+            state.has(Feature::SnapshotVolumes).then(|| state.volumes_not_detaching(vm.id));
         Snapshot {
             volumes: volumes.unwrap_or_default(),
             vm: vm.id,
@@ -129,23 +130,23 @@ impl Snapshot {
 }
 
 /// The VM, if the layers of its disks can change now.
-fn reworkable(draft: &Draft, id: VmId) -> Result<Vm, Rejected> {
+fn modifiable_vm(draft: &Draft, id: VmId) -> Result<Vm, Rejected> {
     let vm = vm::existing(draft, id, None)?;
-    vm::idle(&vm)?;
-    vm::settled(draft.state(), &vm)?;
+    vm::ensure_idle(&vm)?;
+    vm::ensure_no_disk_move(draft.state(), &vm)?;
     let Some(host) = draft.state().host_of(&vm) else {
         let message = format!("VM {} has no disks yet; wait until it has a host", vm.name);
         return Err(Rejected::new(Reason::VmState, message));
     };
-    host.expect(Capability::Disks)?;
-    vm::expect_no_rollback(&vm)?;
+    host.require(Capability::Disks)?;
+    vm::ensure_no_rollback(&vm)?;
     Ok(vm)
 }
 
-fn room(draft: &Draft, vm: &Vm) -> Result<(), Rejected> {
+fn check_limits(draft: &Draft, vm: &Vm) -> Result<(), Rejected> {
     let state = draft.state();
     let project = state.has(Feature::ProjectShares).then_some(&vm.project);
-    project::room_for::<Snapshot>(draft, project, "snapshots", limit::SNAPSHOTS_MAX)?;
+    project::check_row_limit::<Snapshot>(draft, project, "snapshots", limit::SNAPSHOTS_MAX)?;
     let max = limit::SNAPSHOTS_OF_VM_MAX;
     let message = if state.snapshots_of(vm.id).count() >= max {
         format!("VM {} has {max} snapshots, which is the limit; delete some first", vm.name)
@@ -187,8 +188,8 @@ pub(crate) fn remove(draft: &mut Draft, snapshot: &Snapshot) {
     let state = draft.state();
     let user = |(id, _): &(VolumeId, Name)| state.volumes.get(id)?.used_by();
     let mut users: BTreeSet<VmId> = snapshot.volumes.iter().filter_map(user).collect();
-    users.retain(|vm| *vm != snapshot.vm && reworkable(draft, *vm).is_ok());
-    users.into_iter().for_each(|vm| draft.then(Consequence::Reconfigure(vm, None)));
+    users.retain(|vm| *vm != snapshot.vm && modifiable_vm(draft, *vm).is_ok());
+    users.into_iter().for_each(|vm| draft.add_effect(Effect::Reconfigure(vm, None)));
 }
 
 /// Deletes expired snapshots, a bounded number per call. If the VM is busy, the deletion is retried later.

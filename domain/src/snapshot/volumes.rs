@@ -29,14 +29,18 @@ impl State {
         self.indexes.kept_layers.range(all).map(|(_, layer)| *layer)
     }
 
-    fn volumes_where(&self, vm: VmId, is: impl Fn(Attachment) -> bool) -> Vec<(VolumeId, Name)> {
-        let found = self.volumes_of(vm).filter(|row| row.attached.is_some_and(&is));
+    fn volumes_where(
+        &self,
+        vm: VmId,
+        predicate: impl Fn(Attachment) -> bool,
+    ) -> Vec<(VolumeId, Name)> {
+        let found = self.volumes_of(vm).filter(|row| row.attached.is_some_and(&predicate));
         found.map(|row| (row.id, row.name.clone())).collect()
     }
 
     /// The volumes of a VM, without those that are being detached.
-    pub(super) fn volumes_staying(&self, vm: VmId) -> Vec<(VolumeId, Name)> {
-        self.volumes_where(vm, |it| it.leaves.is_none())
+    pub(super) fn volumes_not_detaching(&self, vm: VmId) -> Vec<(VolumeId, Name)> {
+        self.volumes_where(vm, |it| it.detach_change.is_none())
     }
 
     /// The volumes that a VM has had since before this layer. In protocol 5, these are the volumes of its snapshot.
@@ -51,7 +55,7 @@ impl State {
             true => snapshot.volumes.clone(),
             false => self.volumes_attached_before(snapshot.vm, snapshot.layer),
         };
-        let current = self.volumes_staying(snapshot.vm);
+        let current = self.volumes_not_detaching(snapshot.vm);
         let coverage = |volume: &(VolumeId, Name)| match self.volumes.get(&volume.0) {
             _ if current.contains(volume) => Coverage::Restored,
             Some(row) if !row.deleting => Coverage::Detached,

@@ -33,7 +33,7 @@ pub(crate) struct Indexes {
     pub(crate) volume_names: ByName<(Name, Name), VolumeId>,
     pub(crate) volumes_by_vm: OrdSet<(VmId, VolumeId)>,
     /// The disk space that is allocated in each pool.
-    pub(crate) pooled: pool::Booked,
+    pub(crate) pooled: pool::Allocations,
     pub(crate) file_work: FileWork,
     /// The number of snapshots in each project.
     pub(crate) snapshot_counts: Sums<Name, u64>,
@@ -41,7 +41,7 @@ pub(crate) struct Indexes {
     pub(crate) kept_layers: OrdSet<(VolumeId, Layer)>,
     pub(crate) snapshots_by_end: OrdSet<(u64, SnapshotKey)>,
     pub(crate) instances_by_vm: OrdMap<VmId, InstanceId>,
-    pub(crate) spares_by_vm: OrdMap<VmId, InstanceId>,
+    pub(crate) secondaries_by_vm: OrdMap<VmId, InstanceId>,
     pub(crate) instances_by_host: OrdSet<(HostId, InstanceId)>,
     pub(crate) used: Sums<HostId, Capacity>,
     pub(crate) movable: Sums<HostId, Capacity>,

@@ -8,17 +8,17 @@ use serde::{Deserialize, Serialize};
 use super::State;
 use crate::{
     Revision,
-    alert::{AlertKey, Trend, Voters},
+    alert::{AlertKey, Trend, VoterHealth},
     canary::Canary,
-    cluster::{Cluster, Mark},
+    cluster::{Cluster, HistoryHash},
     event::{Change, Event, RowKey},
     host::Lease,
     id::{Digest, HostId, NodeId, VmId},
     instance::Instance,
     node::Condition,
-    operation::{Class, Grown},
+    operation::{Class, ScaledWorkers},
     protocol::PROTOCOL_VERSION,
-    request::Remembered,
+    request::CompletedRequest,
     table::Row,
 };
 
@@ -34,8 +34,9 @@ pub struct Meta {
     pub now_ms: u64,
     /// See [`State::chain`].
     pub chain: Digest,
-    /// See [`State::mark`].
-    pub mark: Mark,
+    /// See [`State::last_tick_hash`].
+    #[serde(rename = "mark")]
+    pub last_tick_hash: HistoryHash,
     /// See [`State::protocol_version`].
     pub protocol_version: u32,
     /// See [`State::protocol_since`].
@@ -46,8 +47,8 @@ pub struct Meta {
     /// The leases of all hosts.
     pub leases: Vec<(HostId, Lease)>,
     /// The workers that have grown.
-    #[serde(default)]
-    pub grown: Vec<(Class, Grown)>,
+    #[serde(rename = "grown", default)]
+    pub scaled_workers: Vec<(Class, ScaledWorkers)>,
     /// See [`State::conditions`].
     #[serde(default)]
     pub conditions: Vec<(NodeId, Condition)>,
@@ -56,16 +57,16 @@ pub struct Meta {
     pub canaries: Vec<(HostId, Canary)>,
     /// See [`State::voters`].
     #[serde(default)]
-    pub voters: Option<Voters>,
-    /// See [`State::alerts_look_ms`].
-    #[serde(default)]
-    pub alerts_look_ms: u64,
+    pub voters: Option<VoterHealth>,
+    /// See [`State::next_alert_evaluation_ms`].
+    #[serde(rename = "alerts_look_ms", default)]
+    pub next_alert_evaluation_ms: u64,
     /// See [`State::trends`].
     #[serde(default)]
     pub trends: Vec<(AlertKey, Trend)>,
-    /// See [`State::untold`].
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub untold: Vec<VmId>,
+    /// See [`State::pending_vm_events`].
+    #[serde(rename = "untold", default, skip_serializing_if = "Vec::is_empty")]
+    pub pending_vm_events: Vec<VmId>,
     /// The log index of the newest evicted request.
     pub requests_floor: u64,
     /// The revision of the newest evicted event.
@@ -84,7 +85,7 @@ pub enum Record {
     /// A row.
     Row(Change),
     /// A remembered request.
-    Request(Box<Remembered>),
+    Request(Box<CompletedRequest>),
     /// An event of the ring, oldest first.
     Event(Arc<Event>),
 }
@@ -127,7 +128,7 @@ pub enum RecordError {
     Deleted(RowKey),
     /// A row appears twice.
     #[error("the records contain a row twice: {0:?}")]
-    Twice(RowKey),
+    Duplicate(RowKey),
     /// Events are not in order.
     #[error("events out of order at revision {0}")]
     Order(Revision),
@@ -180,18 +181,18 @@ fn from_meta(meta: Meta) -> State {
         index: meta.index,
         now_ms: meta.now_ms,
         chain: meta.chain,
-        mark: meta.mark,
+        last_tick_hash: meta.last_tick_hash,
         protocol_version: meta.protocol_version,
         protocol_since: meta.protocol_since,
         cluster: meta.cluster,
         leases: meta.leases.into_iter().collect(),
-        grown: meta.grown.into_iter().collect(),
+        scaled_workers: meta.scaled_workers.into_iter().collect(),
         conditions: meta.conditions.into_iter().collect(),
         canaries: meta.canaries.into_iter().collect(),
         voters: meta.voters,
-        alerts_look_ms: meta.alerts_look_ms,
+        next_alert_evaluation_ms: meta.next_alert_evaluation_ms,
         trends: meta.trends.into_iter().collect(),
-        untold: meta.untold.into_iter().collect(),
+        pending_vm_events: meta.pending_vm_events.into_iter().collect(),
         ..State::default()
     };
     state.requests.set_floor(meta.requests_floor);

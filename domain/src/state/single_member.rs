@@ -6,22 +6,22 @@ use crate::{
     Draft, Feature,
     credential::Credential,
     disk,
-    follow::follow,
     host::{self, Capability, Fencing},
     image,
     instance::{Instance, Role},
     node::Node,
     principal::Principal,
+    reconcile::reconcile,
     token::JoinToken,
     vm::Vm,
 };
 
 /// More disk changes than a host can have applied to one VM since the state was saved.
-const CHANGES_SINCE: u32 = 1 << 20;
+const CHANGE_COUNT_GAP: u32 = 1 << 20;
 
 /// The node, epoch and credentials with which the cluster continues.
 #[derive(Clone, Debug)]
-pub struct Anew {
+pub struct NewEpoch {
     /// Its only member.
     pub node: Node,
     /// The epoch; later than any before.
@@ -40,8 +40,8 @@ impl State {
     /// members may still renew them among themselves. Existing join tokens are deleted, because they may have been used
     /// there.
     #[must_use]
-    pub fn alone(&self, anew: Anew, wall_ms: u64) -> State {
-        let Anew { node, epoch, credentials, tokens } = anew;
+    pub fn with_single_member(&self, new_epoch: NewEpoch, wall_ms: u64) -> State {
+        let NewEpoch { node, epoch, credentials, tokens } = new_epoch;
         let mut state = self.clone();
         debug_assert!(epoch > state.epoch, "{epoch} after {}", state.epoch);
         state.epoch = epoch;
@@ -59,11 +59,11 @@ impl State {
         tokens.into_iter().for_each(|row| draft.put(row));
         disk::assume_pivoted(&mut draft);
         for id in self.hosts.keys().copied() {
-            host::lose(&mut draft, id);
+            host::mark_unreachable(&mut draft, id);
             if let Some(host) = draft.state().hosts.get(&id) {
                 // Discard the evidence and the fencing mode: they are from another history, and the host may have
                 // booted since.
-                let host = host.with(|machine| {
+                let host = host.with_machine(|machine| {
                     (machine.ended, machine.fencing) = (None, Fencing::None);
                 });
                 draft.put(host);
@@ -72,10 +72,10 @@ impl State {
         let instances: Vec<Instance> =
             draft.state().instances.values().map(|instance| Instance::clone(instance)).collect();
         for instance in instances {
-            let (fence, changes) = (draft.revision(), count_higher(&mut draft, &instance));
+            let (fence, changes) = (draft.revision(), raise_change_count(&mut draft, &instance));
             draft.put(Instance { fence, inherited: true, changes, ..instance });
         }
-        follow(&mut draft);
+        reconcile(&mut draft);
         draft.finish().0
     }
 }
@@ -83,16 +83,16 @@ impl State {
 /// Raises the VM's disk change count. The host may have applied more changes than this state knows of, so the next
 /// change needs a number above all of them, or it would count as done. Returns the instance's count in the new
 /// numbering.
-fn count_higher(draft: &mut Draft, instance: &Instance) -> u32 {
+fn raise_change_count(draft: &mut Draft, instance: &Instance) -> u32 {
     let state = draft.state();
     let host = state.hosts.get(&instance.host);
     let can_change = instance.role == Role::Active
         && state.has(Feature::DiskChanges)
-        && host.is_some_and(|host| host.can(Capability::Disks));
+        && host.is_some_and(|host| host.supports(Capability::Disks));
     let Some(vm) = state.vms.get(&instance.vm).filter(|_| can_change) else {
         return instance.changes;
     };
-    let (changes, is_done) = (vm.changes + CHANGES_SINCE, instance.changes >= vm.changes);
+    let (changes, is_done) = (vm.changes + CHANGE_COUNT_GAP, instance.changes >= vm.changes);
     let vm = Vm { changes, ..Vm::clone(vm) };
     draft.put(vm);
     // A change that was pending is applied again, which is idempotent.

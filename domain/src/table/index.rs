@@ -68,8 +68,8 @@ impl<K: Ord + Clone, V: Amount> Sums<K, V> {
         }
     }
 
-    fn change(&mut self, (key, by): (K, V), how: fn(V, V) -> V) {
-        match how(self.of(&key), by) {
+    fn change(&mut self, (key, by): (K, V), op: fn(V, V) -> V) {
+        match op(self.of(&key), by) {
             sum if sum == V::default() => self.0.remove(&key),
             sum => self.0.insert(key, sum),
         };

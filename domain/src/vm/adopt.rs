@@ -15,12 +15,12 @@ use super::{
 };
 use crate::{
     Draft,
-    follow::Consequence,
     host::{Capability, Host},
     id::{HostId, InstanceId, OperationId, VmId},
     instance::{Observed, Place, refusal},
     name::Name,
     operation::Kind,
+    reconcile::Effect,
     rejected::{Reason, Rejected, Violation},
     rental::Rent,
     table::Resource,
@@ -51,9 +51,10 @@ pub struct Adoption {
     pub operation: OperationId,
 }
 
-pub(super) fn adopt(draft: &mut Draft, wanted: Adoption) -> Result<(), Rejected> {
-    check(draft, &wanted)?;
-    let Adoption { vm: id, project, name, spec, macs, desired, host, instance, operation } = wanted;
+pub(super) fn adopt(draft: &mut Draft, adoption: Adoption) -> Result<(), Rejected> {
+    check(draft, &adoption)?;
+    let Adoption { vm: id, project, name, spec, macs, desired, host, instance, operation } =
+        adoption;
     let (spec, machine) = split(&spec);
     create(draft, id, project, name, spec, desired != Desired::Stopped, operation)?;
     let vm = existing(draft, id, None)?;
@@ -61,18 +62,19 @@ pub(super) fn adopt(draft: &mut Draft, wanted: Adoption) -> Result<(), Rejected>
     // No seed: cloud-init would set the guest up again.
     let vm = Vm { macs, desired, adopted: true, seeded: false, ..vm };
     let state = draft.state();
-    let there = state.hosts.get(&host).ok_or_else(|| Rejected::not_found(Host::KIND, host))?;
-    let unfit = |why: String| {
-        let message = format!("host {} cannot adopt VM {}: it is {why}", there.name, vm.name);
+    let target = state.hosts.get(&host).ok_or_else(|| Rejected::not_found(Host::KIND, host))?;
+    let unfit = |reason: String| {
+        let message = format!("host {} cannot adopt VM {}: it is {reason}", target.name, vm.name);
         Rejected::new(Reason::HostUnfit, message)
     };
-    if let Some(why) = refusal(state, &vm, there) {
-        return Err(unfit(why));
+    if let Some(reason) = refusal(state, &vm, target) {
+        return Err(unfit(reason));
     }
-    let rental = machine.map(|machine| state.rental_of(&vm, there, &machine).map_err(unfit));
+    let rental =
+        machine.map(|machine| state.rental_for_adoption(&vm, target, &machine).map_err(unfit));
     let rental = rental.transpose()?.map(Arc::new);
     draft.put(vm);
-    draft.then(Consequence::Adopt(Place { vm: id, instance, host }, rental));
+    draft.add_effect(Effect::Adopt(Place { vm: id, instance, host }, rental));
     Ok(())
 }
 
@@ -85,50 +87,50 @@ fn split(spec: &Arc<VmSpec>) -> (Arc<VmSpec>, Option<String>) {
 }
 
 /// Refuses an adoption that does not fit an existing guest.
-fn check(draft: &Draft, wanted: &Adoption) -> Result<(), Rejected> {
-    let (state, spec) = (draft.state(), &wanted.spec);
-    if let Some(vm) = state.vms.get(&wanted.vm) {
+fn check(draft: &Draft, adoption: &Adoption) -> Result<(), Rejected> {
+    let (state, spec) = (draft.state(), &adoption.spec);
+    if let Some(vm) = state.vms.get(&adoption.vm) {
         let message = format!("it is VM {} of project {} already", vm.name, vm.project);
         return Err(Rejected::new(Reason::NameTaken, message));
     }
-    let host = state.hosts.get(&wanted.host);
-    let host = host.ok_or_else(|| Rejected::not_found(Host::KIND, wanted.host))?;
+    let host = state.hosts.get(&adoption.host);
+    let host = host.ok_or_else(|| Rejected::not_found(Host::KIND, adoption.host))?;
     let is_rented = host.zone().is_some();
-    host.expect(if is_rented { Capability::Adopt } else { Capability::Disks })?;
+    host.require(if is_rented { Capability::Adopt } else { Capability::Disks })?;
     let mut violations = Vec::new();
-    let mut must = |is_so: bool, field: &str, message: String| {
-        if !is_so {
+    let mut require = |holds: bool, field: &str, message: String| {
+        if !holds {
             violations.push(Violation::new(field, message));
         }
     };
-    let image = state.image_in(&wanted.project, &spec.image);
+    let image = state.image_in(&adoption.project, &spec.image);
     let message = format!("{} has files, and the guest has disks of its own", spec.image);
-    must(image.is_none_or(|image| image.files.is_empty()), "spec.image", message);
+    require(image.is_none_or(|image| image.files.is_empty()), "spec.image", message);
     // Some providers do not report the disk size.
     let message = "must be the size of its disk".to_owned();
-    must(spec.root_disk_mib > 0 || is_rented, "spec.root_disk_mib", message);
+    require(spec.root_disk_mib > 0 || is_rented, "spec.root_disk_mib", message);
     // The host's guard does not know the guest until its next start.
     let message = "must be stay: the guest and its disks are on this host".to_owned();
-    must(spec.failover == Failover::Stay, "spec.failover", message);
+    require(spec.failover == Failover::Stay, "spec.failover", message);
     let message = "must be absent: its disks are on this host".to_owned();
-    must(spec.pool.is_none(), "spec.pool", message);
+    require(spec.pool.is_none(), "spec.pool", message);
     let machine = spec.rent.as_ref().and_then(|rent| rent.machine.as_ref());
     let message = match is_rented {
         true => "must name the type of its machine",
         false => "must be absent: its disks are on this host",
     };
-    must(
+    require(
         if is_rented { machine.is_some() } else { spec.rent.is_none() },
         "spec.rent",
         message.to_owned(),
     );
-    must(
-        is_rented || wanted.macs.len() == spec.nics.len(),
+    require(
+        is_rented || adoption.macs.len() == spec.nics.len(),
         "macs",
         "must be one for each network card".to_owned(),
     );
-    if let Some(taken) = wanted.macs.iter().find(|mac| state.has_mac(**mac)) {
-        must(false, "macs", format!("{taken} is the address of another VM's NIC; change one"));
+    if let Some(taken) = adoption.macs.iter().find(|mac| state.has_mac(**mac)) {
+        require(false, "macs", format!("{taken} is the address of another VM's NIC; change one"));
     }
     Rejected::unless_empty(violations)
 }

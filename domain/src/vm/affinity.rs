@@ -58,7 +58,7 @@ impl PlacementRules {
 
     /// Whether it has an affinity or anti-affinity rule.
     #[must_use]
-    pub fn has_neighbours(&self) -> bool {
+    pub fn has_affinity(&self) -> bool {
         !self.near.is_empty() || !self.apart_from.is_empty()
     }
 }
@@ -88,7 +88,7 @@ impl Domain {
         }
     }
 
-    fn words(&self) -> String {
+    fn describe(&self) -> String {
         match self {
             Domain::Host(_) => "there".to_owned(),
             Domain::Labelled(label, value) => format!("in {label} {value}"),
@@ -100,7 +100,7 @@ impl Domain {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Affinity {
     /// Forbidden domains, each with the VM that causes it.
-    away: Vec<(Domain, Name)>,
+    forbidden: Vec<(Domain, Name)>,
     /// The VM must be in one of these domains. `None`: any domain.
     near: Option<Vec<(Domain, Name)>>,
     /// See [`Affinity::cost`].
@@ -131,10 +131,10 @@ impl Affinity {
             avoiding.into_iter().map(|(other, host)| named(other, host, &other.spec.placement));
         let avoided = avoided.into_iter().map(|(other, host)| named(other, host, rules));
         // A VM on a host that takes no more VMs does not attract others.
-        let near = near.into_iter().filter(|(_, host)| host.takes_instances());
+        let near = near.into_iter().filter(|(_, host)| host.is_schedulable());
         let near: Vec<_> = near.filter_map(|(other, host)| named(other, host, rules)).collect();
         let near = Some(near).filter(|near| !near.is_empty());
-        Affinity { away: avoiding.chain(avoided).flatten().collect(), near, cost }
+        Affinity { forbidden: avoiding.chain(avoided).flatten().collect(), near, cost }
     }
 
     /// The number of VMs that were read to evaluate the rules.
@@ -146,16 +146,16 @@ impl Affinity {
     /// Whether any host will do.
     #[must_use]
     pub fn is_empty(&self) -> bool {
-        self.away.is_empty() && self.near.is_none()
+        self.forbidden.is_empty() && self.near.is_none()
     }
 
     /// Why the VM may not be on a host, worded to follow a count of hosts.
     #[must_use]
     pub fn refusal(&self, host: &Host) -> Option<String> {
-        if let Some((domain, other)) = self.away.iter().find(|(domain, _)| domain.has(host)) {
+        if let Some((domain, other)) = self.forbidden.iter().find(|(domain, _)| domain.has(host)) {
             return Some(format!(
                 "excluded by anti-affinity to VM {other}, which is {}",
-                domain.words()
+                domain.describe()
             ));
         }
         let near = self.near.as_ref()?;
@@ -165,7 +165,7 @@ impl Affinity {
         let (domain, other) = near.first()?;
         let elsewhere = match domain {
             Domain::Host(_) => "elsewhere".to_owned(),
-            Domain::Labelled(..) => domain.words(),
+            Domain::Labelled(..) => domain.describe(),
         };
         Some(format!("excluded by affinity to VM {other}, which is {elsewhere}"))
     }
@@ -185,7 +185,7 @@ fn locations<'a>(
     if vms.is_empty() {
         return Vec::new();
     }
-    let instances = vms.keys().flat_map(|vm| [state.instance_of(*vm), state.spare_of(*vm)]);
+    let instances = vms.keys().flat_map(|vm| [state.instance_of(*vm), state.secondary_of(*vm)]);
     let instances = instances.flatten().filter(|instance| instance.role != Role::Retiring);
     let placed = instances.map(|instance| (instance.vm, instance.host));
     let rows = |(vm, host)| Some((*vms.get(&vm)?, &**state.hosts.get(&host)?));

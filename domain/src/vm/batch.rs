@@ -2,14 +2,14 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Vm, VmCommand, decide, evacuate::belongs};
+use super::{Vm, VmCommand, decide, evacuate::set_parent};
 use crate::{
     Draft,
-    follow::Consequence,
     id::{OperationId, VmId},
     limit::BATCH_MAX,
     name::Name,
-    operation::{self, CopyWish, Kind, Operation},
+    operation::{self, CopyOverrides, Kind, Operation},
+    reconcile::Effect,
     rejected::{Rejected, Violation},
     table::Resource,
 };
@@ -40,7 +40,7 @@ pub enum Action {
 
 impl Action {
     /// The operation kind and command for one VM.
-    fn of(self, vm: VmId, operation: OperationId) -> (Kind, VmCommand) {
+    fn command_for(self, vm: VmId, operation: OperationId) -> (Kind, VmCommand) {
         match self {
             Action::Start => (Kind::Start, VmCommand::Start { vm, operation }),
             Action::Stop => (Kind::Stop, VmCommand::Stop { vm, force: false, operation }),
@@ -50,8 +50,8 @@ impl Action {
             Action::Pause => (Kind::Pause, VmCommand::Pause { vm, operation }),
             Action::Resume => (Kind::Resume, VmCommand::Resume { vm, operation }),
             Action::Migrate => {
-                let (to, wish, priority) = (None, CopyWish::default(), 0);
-                (Kind::Migrate, VmCommand::Migrate { vm, to, wish, priority, operation })
+                let (to, overrides, priority) = (None, CopyOverrides::default(), 0);
+                (Kind::Migrate, VmCommand::Migrate { vm, to, overrides, priority, operation })
             }
             Action::Delete => (Kind::Delete, VmCommand::Delete { vm, etag: None, operation }),
         }
@@ -70,32 +70,34 @@ pub(super) fn begin(
         let message = format!("must be 1 to {BATCH_MAX} VMs, but has {}", vms.len());
         return Rejected::unless_empty(vec![Violation::new("vms", message)]);
     }
-    let whole = operation::open_batch(draft, id, project)?;
-    draft.then(Consequence::Each(Box::new(whole), action, vms));
+    let parent = operation::open_batch(draft, id, project)?;
+    draft.add_effect(Effect::RunBatch(Box::new(parent), action, vms));
     Ok(())
 }
 
 /// Applies the action to each VM. A VM that refuses does not block the others.
-pub(crate) fn each(
+pub(crate) fn run_batch(
     draft: &mut Draft,
-    whole: Operation,
+    parent: Operation,
     action: Action,
     vms: Vec<(VmId, OperationId)>,
 ) {
-    let id = whole.id;
-    operation::add(draft, whole.clone());
-    for (vm, part) in vms {
+    let id = parent.id;
+    operation::add(draft, parent.clone());
+    for (vm, child) in vms {
         let row = draft.state().vms.get(&vm).cloned();
         // Treat another project's VM as missing.
-        let is_its = |vm: &Vm| whole.project().is_none_or(|project| vm.project == *project);
-        let Some(row) = row.filter(|row| is_its(row)) else { continue };
-        let (kind, command) = action.of(vm, part);
+        let in_project = |vm: &Vm| parent.project().is_none_or(|project| vm.project == *project);
+        let Some(row) = row.filter(|row| in_project(row)) else { continue };
+        let (kind, command) = action.command_for(vm, child);
         match decide::decide(draft, command) {
-            Ok(()) => belongs(draft, part, id),
-            Err(why) => operation::refuse_part(draft, &whole, (part, kind), &row, &why),
+            Ok(()) => set_parent(draft, child, id),
+            Err(error) => {
+                operation::record_refused_child(draft, &parent, (child, kind), &row, &error)
+            }
         }
     }
-    operation::settle_whole(draft, id);
+    operation::finish_parent(draft, id);
     draft.reply_object(Operation::KIND, id);
     draft.reply_operation(id);
 }

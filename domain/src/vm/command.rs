@@ -10,10 +10,10 @@ use crate::{
     id::{HostId, OperationId, VmId},
     label::{self, Labels},
     name::Name,
-    operation::CopyWish,
+    operation::CopyOverrides,
     rejected::Rejected,
     resource::{Facts, ResourceCommand},
-    scope::About,
+    scope::CommandScope,
     snapshot::SnapshotKey,
     table::Resource,
 };
@@ -43,7 +43,8 @@ pub enum VmCommand {
         /// The new VM's id, minted by the proposer.
         vm: VmId,
         /// The snapshot.
-        of: SnapshotKey,
+        #[serde(rename = "of")]
+        snapshot: SnapshotKey,
         /// Its project, which is the snapshot's.
         project: Name,
         /// Its name, unique in the project.
@@ -122,7 +123,8 @@ pub enum VmCommand {
         /// The target host. `None`: any suitable host.
         to: Option<HostId>,
         /// Overrides of its migration policy.
-        wish: CopyWish,
+        #[serde(rename = "wish")]
+        overrides: CopyOverrides,
         /// Among waiting migrations, higher priorities go first.
         priority: u8,
         /// The operation's id.
@@ -155,13 +157,13 @@ pub enum VmCommand {
 impl ResourceCommand for VmCommand {
     fn facts(&self) -> Facts {
         match self {
-            VmCommand::Create { spec, .. } => spec.add_needs(Facts::OPERATOR.grows()),
+            VmCommand::Create { spec, .. } => spec.add_required_features(Facts::OPERATOR.grows()),
             VmCommand::Clone { .. } => Facts::OPERATOR.grows().needs(Feature::DiskChanges),
             VmCommand::Adopt(_) => Facts::OPERATOR.grows().needs(Feature::Adoption),
             VmCommand::Update { patch, .. } => {
                 let labels = patch.labels.iter().flat_map(Labels::keys);
                 let facts = Facts::OPERATOR.needs(label::feature(labels));
-                patch.whole.as_ref().map_or(facts, |whole| whole.add_needs(facts))
+                patch.whole.as_ref().map_or(facts, |whole| whole.add_required_features(facts))
             }
             VmCommand::Start { .. }
             | VmCommand::Stop { .. }
@@ -176,11 +178,11 @@ impl ResourceCommand for VmCommand {
         }
     }
 
-    fn about(&self, state: &State) -> About {
+    fn scope(&self, state: &State) -> CommandScope {
         match self {
             VmCommand::Create { project, .. }
             | VmCommand::Clone { project, .. }
-            | VmCommand::Batch { project: Some(project), .. } => About::project(project),
+            | VmCommand::Batch { project: Some(project), .. } => CommandScope::project(project),
             VmCommand::Update { vm, .. }
             | VmCommand::Start { vm, .. }
             | VmCommand::Stop { vm, .. }
@@ -190,13 +192,13 @@ impl ResourceCommand for VmCommand {
             | VmCommand::Migrate { vm, to: None, .. }
             | VmCommand::MoveDisks { vm, .. }
             | VmCommand::Delete { vm, .. } => {
-                About::object("VM", vm, state.vms.get(vm).and_then(|row| row.project()))
+                CommandScope::object("VM", vm, state.vms.get(vm).and_then(|row| row.project()))
             }
             // Naming a host needs a cluster role: hosts are hidden from projects.
             VmCommand::Adopt(_)
             | VmCommand::Migrate { to: Some(_), .. }
             | VmCommand::Batch { project: None, .. }
-            | VmCommand::Unplaceable(_) => About::Cluster,
+            | VmCommand::Unplaceable(_) => CommandScope::Cluster,
         }
     }
 

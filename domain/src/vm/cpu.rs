@@ -37,8 +37,8 @@ impl Cpus {
 /// host if the guest is migrated with its memory.
 #[must_use]
 pub fn missing_cpu(spec: &VmSpec, from: Option<&Host>, host: &Host) -> Option<String> {
-    if let Some(why) = missing_hardware(spec, host) {
-        return Some(why);
+    if let Some(reason) = missing_hardware(spec, host) {
+        return Some(reason);
     }
     let cpus = host.cpus();
     let without =

@@ -11,15 +11,15 @@ use super::{
 use crate::{
     Draft, Feature, Revision, State, admission,
     disk::Copies,
-    follow::Consequence,
     host::Capability,
     id::{OperationId, VmId},
-    instance::{Phase as InstancePhase, expect_machine, may_stop},
+    instance::{Phase as InstancePhase, ensure_machine_exists, ensure_stoppable},
     limit,
     name::Name,
     operation::{self, Kind},
-    pool::expect_room_for_vm,
+    pool::ensure_pool_capacity_for_vm,
     project,
+    reconcile::Effect,
     rejected::{Reason, Rejected, Violation},
 };
 
@@ -29,30 +29,30 @@ pub(crate) fn decide(draft: &mut Draft, command: VmCommand) -> Result<(), Reject
         VmCommand::Create { vm, project, name, spec, start, operation } => {
             create(draft, vm, project, name, spec, start, operation)
         }
-        VmCommand::Clone { vm, of, project, name, spec, start, operation } => {
-            clone::begin(draft, vm, of, project, name, spec, start, operation)
+        VmCommand::Clone { vm, snapshot, project, name, spec, start, operation } => {
+            clone::begin(draft, vm, snapshot, project, name, spec, start, operation)
         }
         VmCommand::Adopt(adoption) => adopt::adopt(draft, *adoption),
         VmCommand::Update { vm, patch, etag } => update(draft, vm, *patch, etag),
         VmCommand::Start { vm, operation } => {
-            power(draft, vm, operation, Kind::Start, Desired::Running)
+            set_power_state(draft, vm, operation, Kind::Start, Desired::Running)
         }
         VmCommand::Stop { vm, force: false, operation } => {
-            power(draft, vm, operation, Kind::Stop, Desired::Stopped)
+            set_power_state(draft, vm, operation, Kind::Stop, Desired::Stopped)
         }
         VmCommand::Stop { vm, force: true, operation } => {
-            power(draft, vm, operation, Kind::Kill, Desired::Killed)
+            set_power_state(draft, vm, operation, Kind::Kill, Desired::Killed)
         }
         VmCommand::Pause { vm, operation } => {
-            power(draft, vm, operation, Kind::Pause, Desired::Paused)
+            set_power_state(draft, vm, operation, Kind::Pause, Desired::Paused)
         }
         VmCommand::Resume { vm, operation } => {
-            power(draft, vm, operation, Kind::Resume, Desired::Running)
+            set_power_state(draft, vm, operation, Kind::Resume, Desired::Running)
         }
         VmCommand::Reboot { vm, force, operation } => reboot(draft, vm, force, operation),
         VmCommand::Delete { vm, etag, operation } => delete(draft, vm, etag, operation),
-        VmCommand::Migrate { vm, to, wish, priority, operation } => {
-            evacuate::migrate(draft, vm, to, wish, priority, operation)
+        VmCommand::Migrate { vm, to, overrides, priority, operation } => {
+            evacuate::migrate(draft, vm, to, overrides, priority, operation)
         }
         VmCommand::MoveDisks { vm, pool, operation } => relocate::begin(draft, vm, pool, operation),
         VmCommand::Batch { operation, project, action, vms } => {
@@ -79,11 +79,11 @@ pub(crate) fn create(
     start: bool,
     operation: OperationId,
 ) -> Result<(), Rejected> {
-    make(draft, id, (project, name), spec, start, operation, None)
+    create_from(draft, id, (project, name), spec, start, operation, None)
 }
 
 /// Creates a VM. A clone of `source` uses its image, even if another image has that name by now.
-fn make(
+fn create_from(
     draft: &mut Draft,
     id: VmId,
     (project, name): (Name, Name),
@@ -95,16 +95,17 @@ fn make(
     let state = draft.state();
     let offers = project::offers(draft, &project)?;
     if state.vm_named(&project, &name).is_some() {
-        return Err(Rejected::taken_in(&project, "VM", &name));
+        return Err(Rejected::name_taken_in(&project, "VM", &name));
     }
-    project::room_for::<Vm>(
+    project::check_row_limit::<Vm>(
         draft,
         state.has(Feature::ProjectShares).then_some(&project),
         "VMs",
         limit::VMS_MAX,
     )?;
     if !start && spec.rent.as_ref().is_some_and(|rent| rent.spot) {
-        let message = "is set, and a spot machine cannot be stopped; start the VM when you create it";
+        let message =
+            "is set, and a spot machine cannot be stopped; start the VM when you create it";
         return Rejected::unless_empty(vec![Violation::new("spec.rent.spot", message)]);
     }
     // Only the source's image counts as already admitted. Everything else in the spec is checked.
@@ -112,9 +113,9 @@ fn make(
     let source = source.map(|source| Vm { spec: known(), ..source.clone() });
     let image = admission::admit(state, &project, offers, &spec, source.as_ref())?;
     let seeded = state.has(Feature::StoredMacs);
-    let macs = if seeded { mac::give_out(state, id, None, &spec.nics) } else { Vec::new() };
-    let brings = state.images.get(&image).filter(|_| spec.has_disk_of_image());
-    let image_disk_mib = brings.map_or(0, |image| image.disk_mib);
+    let macs = if seeded { mac::allocate(state, id, None, &spec.nics) } else { Vec::new() };
+    let image_with_disk = state.images.get(&image).filter(|_| spec.uses_image_disk_size());
+    let image_disk_mib = image_with_disk.map_or(0, |image| image.disk_mib);
     let (now, wall) = (state.now_ms, draft.wall_ms());
     let desired = if start { Desired::Running } else { Desired::Stopped };
     let vm = Vm {
@@ -135,9 +136,9 @@ fn make(
         migration_failed_ms: 0,
         stopping_since_ms: 0,
         home: None,
-        stop_recalled_until_ms: 0,
+        restart_if_shut_down_until_ms: 0,
         pool: None,
-        disks_made: false,
+        disks_created: false,
         copies: Copies::default(),
         macs,
         seeded,
@@ -150,11 +151,11 @@ fn make(
         created_wall_ms: wall,
         revision: Revision::ZERO,
     };
-    project::room_for_vm(state, &vm)?;
-    expect_room_for_vm(state, &vm)?;
+    project::check_vm_quota(state, &vm)?;
+    ensure_pool_capacity_for_vm(state, &vm)?;
     let opened = operation::open(draft, operation, Kind::Create, &vm)?;
     draft.put(Vm { operation: Some(operation), ..vm });
-    draft.then(Consequence::Begin(Box::new(opened)));
+    draft.add_effect(Effect::BeginOperation(Box::new(opened)));
     draft.reply_operation(operation);
     draft.reply_object("vm", id);
     Ok(())
@@ -171,7 +172,7 @@ pub(crate) fn existing(draft: &Draft, id: VmId, etag: Option<Revision>) -> Resul
 }
 
 /// Refuses while an operation is under way.
-pub(crate) fn idle(vm: &Vm) -> Result<(), Rejected> {
+pub(crate) fn ensure_idle(vm: &Vm) -> Result<(), Rejected> {
     let Some(operation) = vm.operation else { return Ok(()) };
     let message =
         format!("VM {} is busy with operation {operation}; wait for it or cancel it", vm.name);
@@ -179,7 +180,7 @@ pub(crate) fn idle(vm: &Vm) -> Result<(), Rejected> {
 }
 
 /// Refuses while a rollback is not finished. It can outlast its operation.
-pub(crate) fn expect_no_rollback(vm: &Vm) -> Result<(), Rejected> {
+pub(crate) fn ensure_no_rollback(vm: &Vm) -> Result<(), Rejected> {
     if vm.rollback.is_none() {
         return Ok(());
     }
@@ -192,7 +193,7 @@ pub(crate) fn expect_no_rollback(vm: &Vm) -> Result<(), Rejected> {
 
 /// Refuses while the VM's disks are being moved. A move can outlast its operation: after `vm stop --force` has ended
 /// the operation, the host finishes the move if it may have pivoted to the copy already.
-pub(crate) fn settled(state: &State, vm: &Vm) -> Result<(), Rejected> {
+pub(crate) fn ensure_no_disk_move(state: &State, vm: &Vm) -> Result<(), Rejected> {
     let volume_moves = || state.volumes_of(vm.id).any(|volume| volume.copies.moving.is_some());
     if vm.copies.moving.is_none() && !volume_moves() {
         return Ok(());
@@ -201,7 +202,7 @@ pub(crate) fn settled(state: &State, vm: &Vm) -> Result<(), Rejected> {
     Err(Rejected::new(Reason::VmBusy, message))
 }
 
-fn power(
+fn set_power_state(
     draft: &mut Draft,
     id: VmId,
     operation: OperationId,
@@ -216,21 +217,21 @@ fn power(
         return Err(Rejected::new(Reason::VmState, message));
     }
     if kind != Kind::Kill {
-        idle(&vm)?;
+        ensure_idle(&vm)?;
     }
     if kind == Kind::Pause
         && let Some(host) = draft.state().host_of(&vm)
     {
-        host.expect(Capability::Pause)?;
+        host.require(Capability::Pause)?;
     }
     if matches!(kind, Kind::Stop | Kind::Kill) {
-        may_stop(draft.state(), &vm)?;
+        ensure_stoppable(draft.state(), &vm)?;
     }
     if kind == Kind::Start {
-        expect_machine(draft.state(), &vm)?;
-        draft.then(Consequence::TryInstanceAgain(id));
+        ensure_machine_exists(draft.state(), &vm)?;
+        draft.add_effect(Effect::RetryInstance(id));
     }
-    wish(draft, vm, operation, kind, |vm| vm.desired = desired)
+    set_desired_state(draft, vm, operation, kind, |vm| vm.desired = desired)
 }
 
 fn reboot(
@@ -241,30 +242,30 @@ fn reboot(
 ) -> Result<(), Rejected> {
     let mut vm = existing(draft, id, None)?;
     if !force {
-        idle(&vm)?;
+        ensure_idle(&vm)?;
     }
     let instance =
         draft.state().instance_of(id).filter(|instance| instance.phase == InstancePhase::Running);
-    let Some(had) = instance.map(|instance| instance.reboots) else {
+    let Some(done) = instance.map(|instance| instance.reboots) else {
         let message = format!("VM {} is not running; start it instead", vm.name);
         return Err(Rejected::new(Reason::VmState, message));
     };
     if force {
         // The reset replaces a reboot that the guest has not acted on.
-        vm.reboots = vm.reboots.min(had);
+        vm.reboots = vm.reboots.min(done);
     }
     if draft.state().has(Feature::Reboots) {
         // After a recovery, the instance may have done more reboots than this state requested.
-        vm.reboots = vm.reboots.max(had);
+        vm.reboots = vm.reboots.max(done);
     }
-    wish(draft, vm, operation, Kind::Reboot, |vm| {
+    set_desired_state(draft, vm, operation, Kind::Reboot, |vm| {
         vm.reboots += 1;
         vm.reset = force;
     })
 }
 
 /// Changes a VM's desired state in a new operation.
-pub(super) fn wish(
+pub(super) fn set_desired_state(
     draft: &mut Draft,
     mut vm: Vm,
     operation: OperationId,
@@ -275,9 +276,9 @@ pub(super) fn wish(
     let id = vm.id;
     change(&mut vm);
     vm.desired_since_ms = draft.state().now_ms;
-    vm.restarts = vm.restarts.forgiven();
+    vm.restarts = vm.restarts.reset_backoff();
     draft.put(vm);
-    draft.then(Consequence::Begin(Box::new(opened)));
+    draft.add_effect(Effect::BeginOperation(Box::new(opened)));
     draft.reply_operation(operation);
     draft.reply_object("vm", id);
     Ok(())
@@ -286,7 +287,7 @@ pub(super) fn wish(
 /// Records why a VM is unplaceable, or why its migration has no target.
 fn set_placement_failure(draft: &mut Draft, id: VmId, reason: String) {
     if draft.state().migration_of(id).is_some() {
-        return draft.then(Consequence::NoTarget(id, reason));
+        return draft.add_effect(Effect::NoTarget(id, reason));
     }
     let state = draft.state();
     let waits = |vm: &Vm| state.indexes.unplaced.contains(&id) || awaits_failover(state, vm);

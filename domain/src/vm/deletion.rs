@@ -8,11 +8,11 @@ use std::sync::Arc;
 
 use super::{
     Vm,
-    decide::{existing, wish},
+    decide::{existing, set_desired_state},
 };
 use crate::{
     Draft, Feature, Revision, State,
-    disk::{self, Home, OwnsDisks, Place},
+    disk::{self, CopyLocation, OwnsDisks, Place},
     host::Evidence,
     id::{OperationId, VmId},
     instance::{self, Instance, Proof},
@@ -29,12 +29,12 @@ pub(crate) fn delete(
     operation: OperationId,
 ) -> Result<(), Rejected> {
     let vm = existing(draft, id, etag)?;
-    may_delete(draft.state(), &vm)?;
-    wish(draft, vm, operation, Kind::Delete, begin)
+    ensure_deletable(draft.state(), &vm)?;
+    set_desired_state(draft, vm, operation, Kind::Delete, begin)
 }
 
 /// Refuses if the VM is protected or is being cloned.
-pub(super) fn may_delete(state: &State, vm: &Vm) -> Result<(), Rejected> {
+pub(super) fn ensure_deletable(state: &State, vm: &Vm) -> Result<(), Rejected> {
     if vm.spec.deletion_protection {
         let message = format!(
             "VM {} is protected; update it with `--deletion-protection false` first",
@@ -42,7 +42,7 @@ pub(super) fn may_delete(state: &State, vm: &Vm) -> Result<(), Rejected> {
         );
         return Err(Rejected::new(Reason::DeletionProtected, message));
     }
-    if let Some(clone) = state.clone_of(vm.id, None) {
+    if let Some(clone) = state.pending_clone_of(vm.id, None) {
         let message =
             format!("VM {} is still being cloned from VM {}; try again later", clone.name, vm.name);
         return Err(Rejected::new(Reason::VmBusy, message));
@@ -50,7 +50,7 @@ pub(super) fn may_delete(state: &State, vm: &Vm) -> Result<(), Rejected> {
     Ok(())
 }
 
-/// Marks a VM for deletion, which cannot be undone. The handler of the command has called [`may_delete`].
+/// Marks a VM for deletion, which cannot be undone. The handler of the command has called [`ensure_deletable`].
 pub(super) fn begin(vm: &mut Vm) {
     vm.deleting = true;
 }
@@ -59,18 +59,18 @@ pub(super) fn begin(vm: &mut Vm) {
 pub(crate) fn continue_deletion(draft: &mut Draft, id: VmId) {
     forget_powered_off(draft, id);
     let state = draft.state();
-    let is_released = state.instance_of(id).is_none() && state.spare_of(id).is_none();
+    let is_released = state.instance_of(id).is_none() && state.secondary_of(id).is_none();
     let Some(vm) = state.vms.get(&id).filter(|_| is_released).cloned() else { return };
     if vm.pool.is_some() && !state.has(Feature::UnifiedRemoval) {
-        return disk::protocol5::clear(draft, id, None);
+        return disk::protocol5::place_cleanup_instance(draft, id, None);
     }
-    if vm.pool.is_some() || vm.copies.has_errands() {
+    if vm.pool.is_some() || vm.copies.has_tasks() {
         return remove_files(draft, &vm);
     }
     draft.delete::<Vm>(id);
     snapshot::remove_all(draft, id);
-    volume::vm_gone(draft, id);
-    operation::vm_gone(draft, id, vm.operation);
+    volume::vm_deleted(draft, id);
+    operation::vm_deleted(draft, id, vm.operation);
 }
 
 /// Forgets the instances on machines that are powered off. No node can release them.
@@ -79,7 +79,7 @@ fn forget_powered_off(draft: &mut Draft, id: VmId) {
     let is_off = |instance: &&Arc<Instance>| {
         state.hosts.get(&instance.host).is_some_and(|host| host.ended() > Some(Evidence::Guard))
     };
-    let instances = [state.instance_of(id), state.spare_of(id)].into_iter().flatten();
+    let instances = [state.instance_of(id), state.secondary_of(id)].into_iter().flatten();
     for instance in instances.filter(is_off).map(|it| it.id).collect::<Vec<_>>() {
         instance::remove(draft, instance, Proof::HostLost);
     }
@@ -90,9 +90,13 @@ fn remove_files(draft: &mut Draft, vm: &Vm) {
     let state = draft.state();
     let mut copies = vm.copies.without_move();
     // Disks that no host has reported hold no data, so the deletion does not wait for a pool that no host has.
-    let has_pool = |home: &Home| state.hosts.values().any(|host| home.is_seen_by(host));
-    copies.left.extend(vm.home(state).filter(|home| vm.disks_made || has_pool(home)));
-    let copies = copies.after_removal(|home| matches!(home.place, Place::Host(_)));
+    let has_pool = |location: &CopyLocation| {
+        state.hosts.values().any(|host| location.is_accessible_from(host))
+    };
+    copies.unused.extend(
+        vm.current_location(state).filter(|location| vm.disks_created || has_pool(location)),
+    );
+    let copies = copies.after_removal(|location| matches!(location.place, Place::Host(_)));
     if vm.pool.is_some() || copies != vm.copies {
         draft.put(Vm { pool: None, copies, ..vm.clone() });
     }

@@ -2,16 +2,16 @@
 
 use super::{
     Desired, Vm,
-    decide::{existing, idle, settled},
+    decide::{ensure_idle, ensure_no_disk_move, existing},
 };
 use crate::{
     Draft, Feature, State,
-    disk::stays_with_disks,
-    follow::Consequence,
+    disk::migration_blocker,
     host::{Capability, Schedule, missing_migration},
     id::{HostId, OperationId, VmId},
     instance::Phase as InstancePhase,
-    operation::{self, CopyWish, Kind, Migration, Operation, StepName},
+    operation::{self, CopyOverrides, Kind, Migration, Operation, StepName},
+    reconcile::Effect,
     rejected::{Reason, Rejected},
 };
 
@@ -22,12 +22,12 @@ pub(super) fn migrate(
     draft: &mut Draft,
     id: VmId,
     to: Option<HostId>,
-    wish: CopyWish,
+    overrides: CopyOverrides,
     priority: u8,
     operation: OperationId,
 ) -> Result<(), Rejected> {
     let vm = existing(draft, id, None)?;
-    may_migrate(draft.state(), &vm)?;
+    ensure_migratable(draft.state(), &vm)?;
     let state = draft.state();
     if to.is_some() && to == state.instance_of(id).map(|instance| instance.host) {
         let message = format!("VM {} is already on that host", vm.name);
@@ -35,19 +35,19 @@ pub(super) fn migrate(
     }
     if let (Some(from), Some(to)) = (state.host_of(&vm), to.and_then(|to| state.hosts.get(&to)))
         && state.has(Feature::Capabilities)
-        && let Some(why) = missing_migration(from, to)
+        && let Some(reason) = missing_migration(from, to)
     {
-        let message = format!("host {} cannot run VM {}: {why}", to.name, vm.name);
+        let message = format!("host {} cannot run VM {}: {reason}", to.name, vm.name);
         return Err(Rejected::new(Reason::HostUnfit, message));
     }
     let policy = state.migration_policy_of(&vm);
     let mut terms = policy.map(|policy| policy.terms).unwrap_or_default();
-    terms.copy = wish.over(terms.copy);
+    terms.copy = overrides.apply_to(terms.copy);
     let migration =
         Some(Box::new(Migration::new(to, terms, policy.map(|policy| policy.name.clone()))));
     let opened = operation::open(draft, operation, Kind::Migrate, &vm)?;
-    let opened = opened.at(StepName::Reserve, draft.wall_ms());
-    draft.then(Consequence::Begin(Box::new(Operation { priority, migration, ..opened })));
+    let opened = opened.at_step(StepName::Reserve, draft.wall_ms());
+    draft.add_effect(Effect::BeginOperation(Box::new(Operation { priority, migration, ..opened })));
     draft.reply_operation(operation);
     draft.reply_object("vm", id);
     Ok(())
@@ -58,9 +58,9 @@ pub(super) fn migrate(
 /// # Errors
 /// If it is busy, pinned, bound to its host by its disks or not in its desired state, or if its host is unreachable or
 /// cannot migrate.
-pub fn may_migrate(state: &State, vm: &Vm) -> Result<(), Rejected> {
-    idle(vm)?;
-    settled(state, vm)?;
+pub fn ensure_migratable(state: &State, vm: &Vm) -> Result<(), Rejected> {
+    ensure_idle(vm)?;
+    ensure_no_disk_move(state, vm)?;
     if !state.instance_of(vm.id).is_some_and(|instance| can_migrate(instance.phase, vm.desired)) {
         let message = format!(
             "VM {} is {}; only a running, paused or stopped VM can be migrated",
@@ -74,17 +74,17 @@ pub fn may_migrate(state: &State, vm: &Vm) -> Result<(), Rejected> {
         return Err(Rejected::new(Reason::VmState, message));
     }
     if let Some(host) = state.host_of(vm) {
-        host.expect(Capability::Migrate)?;
+        host.require(Capability::Migrate)?;
     }
     if let Some(pinned) = &vm.spec.host {
         let message = format!("VM {} is pinned to host {pinned} and cannot be migrated", vm.name);
         return Err(Rejected::new(Reason::VmState, message));
     }
-    if let Some(why) = stays_with_disks(state, vm) {
-        let message = format!("VM {} cannot be migrated: {why}", vm.name);
+    if let Some(reason) = migration_blocker(state, vm) {
+        let message = format!("VM {} cannot be migrated: {reason}", vm.name);
         return Err(Rejected::new(Reason::VmState, message));
     }
-    if state.spare_of(vm.id).is_some() {
+    if state.secondary_of(vm.id).is_some() {
         let message = format!(
             "an old instance of VM {} is still being removed from another host; try again later",
             vm.name
@@ -99,7 +99,7 @@ pub(crate) const fn can_migrate(instance: InstancePhase, desired: Desired) -> bo
     match desired {
         Desired::Running => matches!(instance, InstancePhase::Running),
         Desired::Paused => matches!(instance, InstancePhase::Paused),
-        Desired::Stopped | Desired::Killed => instance.is_at_rest(),
+        Desired::Stopped | Desired::Killed => instance.is_powered_off(),
     }
 }
 
@@ -110,36 +110,36 @@ pub(crate) fn evacuate(draft: &mut Draft, id: VmId, operation: OperationId) {
     if host.is_some_and(|host| host.schedule == Schedule::Draining) {
         let drain = host.and_then(|host| host.drain);
         // A refused migration is retried in the next round.
-        let _ = migrate(draft, id, None, CopyWish::default(), EVACUATION_PRIORITY, operation);
+        let _ = migrate(draft, id, None, CopyOverrides::default(), EVACUATION_PRIORITY, operation);
         if let Some(drain) = drain {
-            belongs(draft, operation, drain);
+            set_parent(draft, operation, drain);
         }
     }
 }
 
-/// Makes an opened operation a child of `whole`.
-pub(super) fn belongs(draft: &mut Draft, operation: OperationId, whole: OperationId) {
+/// Makes an opened operation a child of `parent`.
+pub(super) fn set_parent(draft: &mut Draft, operation: OperationId, parent: OperationId) {
     let operations = &draft.state().operations;
-    if let (Some(opened), Some(whole)) = (operations.get(&operation), operations.get(&whole)) {
-        let part = Operation::clone(opened).part_of(whole);
-        draft.put(part);
+    if let (Some(opened), Some(parent)) = (operations.get(&operation), operations.get(&parent)) {
+        let child = Operation::clone(opened).child_of(parent);
+        draft.put(child);
     }
 }
 
-/// Migrates a VM back to the host from which it was drained, in a child operation of `whole`.
-pub(crate) fn send_home(
+/// Migrates a VM back to the host from which it was drained, in a child operation of `parent`.
+pub(crate) fn migrate_home(
     draft: &mut Draft,
     id: VmId,
     host: HostId,
     operation: OperationId,
-    whole: OperationId,
+    parent: OperationId,
 ) {
     let home = draft.state().vms.get(&id).and_then(|vm| vm.home);
     if home != Some(host) {
         return;
     }
     // A VM that is busy or not in its desired state stays where it is.
-    let wish = CopyWish::default();
-    let _ = migrate(draft, id, Some(host), wish, EVACUATION_PRIORITY, operation);
-    belongs(draft, operation, whole);
+    let overrides = CopyOverrides::default();
+    let _ = migrate(draft, id, Some(host), overrides, EVACUATION_PRIORITY, operation);
+    set_parent(draft, operation, parent);
 }

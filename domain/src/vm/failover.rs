@@ -9,13 +9,13 @@ use super::{Desired, Failover, Vm};
 use crate::{
     Draft, Feature, State,
     disk::Copies,
-    follow::Recheck,
     host::{Evidence, Fencing, Host},
     id::{OperationId, VmId},
     instance::{self, Instance, Phase, Proof, Role},
     limit,
     name::Name,
     operation::{self, Kind, Operation, Status},
+    reconcile::Recheck,
 };
 
 /// Whether the VM should fail over, and safely can now.
@@ -27,16 +27,16 @@ pub fn awaits_failover(state: &State, vm: &Vm) -> bool {
     };
     let Some(instance) = state.instance_of(vm.id) else { return false };
     wanted
-        && vm.spec.failover.goes_elsewhere()
+        && vm.spec.failover.is_enabled()
         && has_ended(state, instance)
-        && !state.may_have_a_twin(instance)
-        && match state.spare_of(vm.id) {
+        && !state.may_run_elsewhere(instance)
+        && match state.secondary_of(vm.id) {
             None => true,
             // A migration's old source does not block the failover if it ended with its host, or if its guest has left
             // it.
-            Some(spare) => {
-                spare.role == Role::Retiring
-                    && (has_ended(state, spare) || spare.phase == Phase::Yielded)
+            Some(secondary) => {
+                secondary.role == Role::Retiring
+                    && (has_ended(state, secondary) || secondary.phase == Phase::Yielded)
             }
         }
 }
@@ -57,8 +57,8 @@ pub fn is_failing_over(state: &State, vm: &Vm) -> bool {
 /// The unfinished failovers, then the most recently ended ones.
 pub fn failovers(state: &State) -> impl Iterator<Item = &Arc<Operation>> {
     /// Bounds the search through ended operations, which only serves to order failovers fairly.
-    const LOOKED_AT: usize = 1_000;
-    let ended = state.indexes.operations_ended.iter().rev().take(LOOKED_AT);
+    const SCAN_MAX: usize = 1_000;
+    let ended = state.indexes.operations_ended.iter().rev().take(SCAN_MAX);
     let ended = ended.filter_map(|(_, id)| state.operations.get(id));
     let operations = state.unfinished_operations().chain(ended);
     operations.filter(|operation| operation.kind == Kind::Failover)
@@ -66,19 +66,19 @@ pub fn failovers(state: &State) -> impl Iterator<Item = &Arc<Operation>> {
 
 /// Takes a VM off its lost host, so that it is placed again. When the host returns, the old instance is removed, and
 /// its disks are kept as orphaned disks unless they are in a pool.
-pub(crate) fn relocate(draft: &mut Draft, id: VmId, operation: OperationId) {
+pub(crate) fn fail_over(draft: &mut Draft, id: VmId, operation: OperationId) {
     let state = draft.state();
     let Some(mut vm) = state.vms.get(&id).filter(|vm| awaits_failover(state, vm)).cloned() else {
         return;
     };
     let Some(instance) = state.instance_of(id).cloned() else { return };
     let Some(host) = state.hosts.get(&instance.host).cloned() else { return };
-    if let Some(spare) = state.spare_of(id).map(|spare| spare.id) {
-        instance::remove(draft, spare, Proof::HostLost);
+    if let Some(secondary) = state.secondary_of(id).map(|secondary| secondary.id) {
+        instance::remove(draft, secondary, Proof::HostLost);
     }
     // Keep the old disks: they may be the only copy of the guest's data.
-    let keeps = vm.spec.pool.is_none() && draft.state().has(Feature::OrphanedDisks);
-    if keeps
+    let keep_disks = vm.spec.pool.is_none() && draft.state().has(Feature::OrphanedDisks);
+    if keep_disks
         && let Some(moving) =
             vm.copies.moving.as_ref().filter(|it| vm.operation == Some(it.operation))
     {
@@ -91,11 +91,11 @@ pub(crate) fn relocate(draft: &mut Draft, id: VmId, operation: OperationId) {
         let Some(freed) = draft.state().vms.get(&id).cloned() else { return };
         vm = freed;
     }
-    instance::retire(draft, Instance { keeps, ..Instance::clone(&instance) });
+    instance::retire(draft, Instance { keep_disks, ..Instance::clone(&instance) });
     // Ending with its host is not a crash, however often it happens.
-    let restarts = vm.restarts.forgiven();
+    let restarts = vm.restarts.reset_backoff();
     // Recreated disks count as the first copy again.
-    let copies = match keeps {
+    let copies = match keep_disks {
         true if draft.state().has(Feature::PoolCopiesSurviveFailover) => vm.copies.recreated(),
         true => Copies::default(),
         false => vm.copies.clone(),
@@ -113,7 +113,7 @@ pub(crate) fn relocate(draft: &mut Draft, id: VmId, operation: OperationId) {
             Some(pool) => format!("it finds its disks in pool {pool}"),
             None => "its disks are made anew from the image".to_owned(),
         };
-        let message = format!("{}; {disks}", lost(&host));
+        let message = format!("{}; {disks}", stored_loss_message(&host));
         draft.put(Vm { restarts, copies, ..Vm::clone(&vm) });
         let priority = vm.spec.failover_priority;
         operation::accept(draft, Operation { message, priority, ..opened });
@@ -121,7 +121,7 @@ pub(crate) fn relocate(draft: &mut Draft, id: VmId, operation: OperationId) {
 }
 
 /// Places a VM again after the provider preempted its machine, which also destroyed its disks.
-pub(crate) fn make_anew(draft: &mut Draft, id: VmId, operation: OperationId, why: &str) {
+pub(crate) fn recreate(draft: &mut Draft, id: VmId, operation: OperationId, reason: &str) {
     let Some(vm) = draft.state().vms.get(&id).cloned() else { return };
     let wanted = match vm.desired {
         Desired::Running | Desired::Paused => true,
@@ -132,7 +132,7 @@ pub(crate) fn make_anew(draft: &mut Draft, id: VmId, operation: OperationId, why
         return draft.recheck(Recheck::Place(id));
     }
     if let Ok(opened) = operation::open(draft, operation, Kind::Failover, &vm) {
-        let message = format!("{why}; its disks are made anew from the image");
+        let message = format!("{reason}; its disks are made anew from the image");
         let priority = vm.spec.failover_priority;
         operation::accept(draft, Operation { message, priority, ..opened });
     }
@@ -140,7 +140,7 @@ pub(crate) fn make_anew(draft: &mut Draft, id: VmId, operation: OperationId, why
 
 /// The message for a VM with failover `stay` whose guest has ended with its host, with the remedy if the host never
 /// returns.
-fn stays(vm: &Vm) -> String {
+fn stay_message(vm: &Vm) -> String {
     let (failover, disks) = match &vm.spec.pool {
         Some(pool) => ("restart", format!("with its disks in pool {pool}")),
         None => ("rebuild", "with disks recreated from its image".to_owned()),
@@ -157,8 +157,8 @@ fn stays(vm: &Vm) -> String {
 }
 
 /// The failover operation's message about the lost host. It is stored in the row, so changing it needs a new protocol.
-fn lost(host: &Host) -> String {
-    let how = match host.ended() {
+fn stored_loss_message(host: &Host) -> String {
+    let cause = match host.ended() {
         Some(Evidence::Guard) if host.fencing() == Fencing::Watchdog => {
             "its guard has ended the guest, or its watchdog has reset it"
         }
@@ -167,29 +167,29 @@ fn lost(host: &Host) -> String {
         Some(Evidence::Person) => "somebody has seen that it is off",
         None => "it is not known whether it runs",
     };
-    format!("host {} was lost: {how}", host.name)
+    format!("host {} was lost: {cause}", host.name)
 }
 
-/// Like [`lost`], for messages that are shown but not stored.
+/// Like [`stored_loss_message`], for messages that are shown but not stored.
 fn ended(host: &Host) -> String {
-    let how = match host.ended() {
+    let cause = match host.ended() {
         Some(Evidence::Agent) => "its fencing agent has powered it off",
         Some(Evidence::Person) => "an operator has confirmed that it is off",
-        Some(Evidence::Guard) | None => return lost(host),
+        Some(Evidence::Guard) | None => return stored_loss_message(host),
     };
-    format!("host {} was lost: {how}", host.name)
+    format!("host {} was lost: {cause}", host.name)
 }
 
 /// The host of an instance, if the state of that host's guests is unknown.
 fn lost_host<'a>(state: &'a State, instance: &Instance) -> Option<&'a Arc<Host>> {
-    state.hosts.get(&instance.host).filter(|host| !host.knows_its_guests())
+    state.hosts.get(&instance.host).filter(|host| !host.is_guest_state_known())
 }
 
 /// Explains a deletion that is waiting for a host.
 fn why_deleting(state: &State, vm: &Vm) -> Option<String> {
     let active = state.instance_of(vm.id);
-    let mut left = [active, state.spare_of(vm.id)].into_iter().flatten();
-    if let Some(host) = left.find_map(|instance| lost_host(state, instance)) {
+    let mut remaining = [active, state.secondary_of(vm.id)].into_iter().flatten();
+    if let Some(host) = remaining.find_map(|instance| lost_host(state, instance)) {
         return Some(format!(
             "host {0} is unreachable; the VM is deleted when the host is back, or once you have checked that the \
              host is off: novacron host confirm-dead {0}",
@@ -201,8 +201,8 @@ fn why_deleting(state: &State, vm: &Vm) -> Option<String> {
 }
 
 /// Explains a VM whose guest has left for a migration target that is now unreachable.
-fn why_on_its_way(state: &State, source: &Instance) -> Option<String> {
-    let target = state.spare_of(source.vm).filter(|_| source.phase == Phase::Yielded)?;
+fn why_migrating(state: &State, source: &Instance) -> Option<String> {
+    let target = state.secondary_of(source.vm).filter(|_| source.phase == Phase::Yielded)?;
     let host = lost_host(state, target).filter(|_| !has_ended(state, target))?;
     Some(format!(
         "the guest has left for host {0}, which is unreachable; the VM continues when the host is back, or once you \
@@ -218,33 +218,33 @@ pub fn why_unknown(state: &State, vm: &Vm) -> Option<String> {
         return why_deleting(state, vm);
     }
     let instance = state.instance_of(vm.id)?;
-    let mut twins = state.hosts_of_a_twin(instance).filter_map(|host| host.zone());
-    let held = twins.find_map(|zone| {
+    let mut zones = state.possible_hosts(instance).filter_map(|host| host.zone());
+    let on_hold = zones.find_map(|zone| {
         state.providers.get(&zone.provider).filter(|provider| provider.is_on_hold(state))
     });
-    if let Some(provider) = held {
+    if let Some(provider) = on_hold {
         return Some(format!(
             "the cluster was recovered, and the VM may still be running in a machine of provider {0}; once you have \
              checked that it is not, and that no other cluster uses the account: novacron provider confirm {0}",
             provider.name
         ));
     }
-    if state.may_have_a_twin(instance) {
+    if state.may_run_elsewhere(instance) {
         return Some(format!(
             "the cluster was recovered, and the guest may still be running on a host that is not back; the VM \
              continues once every host known at that time has been back for {} s or is confirmed dead",
-            limit::LOOK_OVER_MS / 1_000
+            limit::HOST_INSPECTION_MS / 1_000
         ));
     }
-    let Some(host) = lost_host(state, instance) else { return why_on_its_way(state, instance) };
+    let Some(host) = lost_host(state, instance) else { return why_migrating(state, instance) };
     if has_ended(state, instance) {
-        let stays = match vm.spec.failover {
-            Failover::Stay => stays(vm),
+        let stay_message = match vm.spec.failover {
+            Failover::Stay => stay_message(vm),
             Failover::Rebuild | Failover::Restart => {
                 "if the VM should be running, it starts on another host in its turn".to_owned()
             }
         };
-        return Some(format!("{}; {stays}", ended(host)));
+        return Some(format!("{}; {stay_message}", ended(host)));
     }
     let missing = match (host.fencing(), vm.spec.failover) {
         (_, Failover::Stay) => "the VM's failover is stay, so its guest may still be running there",

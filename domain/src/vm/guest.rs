@@ -1,6 +1,6 @@
 //! The restart policy: whether and when a guest that ended or was halted is started again.
 
-use super::{Desired, Restarts, RunPolicy, Vm, outage};
+use super::{Desired, Restarts, RunPolicy, Vm, host_shutdown};
 use crate::{Draft, Feature, id::VmId, instance::Ended, limit, operation};
 
 /// Updates a VM whose guest has started or ended.
@@ -14,8 +14,8 @@ pub(crate) fn instance_ended(draft: &mut Draft, id: VmId, started: bool, ended: 
     if started {
         vm.restarts.started_ms = now;
         vm.restarts.not_before_ms = 0;
-        if vm.stop_recalled_until_ms == outage::UNTIL_STARTED {
-            vm.stop_recalled_until_ms = 0;
+        if vm.restart_if_shut_down_until_ms == host_shutdown::UNTIL_STARTED {
+            vm.restart_if_shut_down_until_ms = 0;
         }
     }
     let wanted = match vm.desired {
@@ -29,7 +29,7 @@ pub(crate) fn instance_ended(draft: &mut Draft, id: VmId, started: bool, ended: 
         instance.is_some_and(|instance| instance.reboots < vm.reboots)
     };
     if ended.is_some() && wanted && (vm.rollback.is_some() || reboots()) {
-        vm.restarts = vm.restarts.forgiven();
+        vm.restarts = vm.restarts.reset_backoff();
         if vm != *old {
             draft.put(vm);
         }
@@ -39,14 +39,14 @@ pub(crate) fn instance_ended(draft: &mut Draft, id: VmId, started: bool, ended: 
         && wanted
     {
         // The guest shut down for a stop that was cancelled since, or with its host.
-        let recalled = ended == Ended::Shutdown && now < vm.stop_recalled_until_ms;
-        let again = match (vm.spec.run_policy, ended) {
-            _ if recalled => true,
+        let unintended = ended == Ended::Shutdown && now < vm.restart_if_shut_down_until_ms;
+        let restart = match (vm.spec.run_policy, ended) {
+            _ if unintended => true,
             (RunPolicy::Always, _)
             | (RunPolicy::OnFailure, Ended::Crashed | Ended::Killed | Ended::Migrated) => true,
             (RunPolicy::OnFailure, Ended::Shutdown) | (RunPolicy::Manual, _) => false,
         };
-        if again {
+        if restart {
             restart_later(&mut vm.restarts, now);
         } else {
             vm.desired = Desired::Stopped;
@@ -55,8 +55,8 @@ pub(crate) fn instance_ended(draft: &mut Draft, id: VmId, started: bool, ended: 
         if vm != *old {
             draft.put(vm);
         }
-        if !again {
-            operation::withdraw(draft, id, ended);
+        if !restart {
+            operation::guest_ended(draft, id, ended);
         }
         return;
     }
@@ -67,7 +67,7 @@ pub(crate) fn instance_ended(draft: &mut Draft, id: VmId, started: bool, ended: 
 
 /// Handles a guest that its hypervisor has paused, as when the host's disk is full. It is resumed with the same backoff
 /// as after a crash.
-pub(crate) fn halted(draft: &mut Draft, id: VmId) {
+pub(crate) fn guest_halted(draft: &mut Draft, id: VmId) {
     let state = draft.state();
     let Some(vm) = state.vms.get(&id).filter(|vm| state.has(Feature::ResumeHalted) && !vm.deleting)
     else {
@@ -84,7 +84,7 @@ pub(crate) fn halted(draft: &mut Draft, id: VmId) {
 
 /// Doubles the restart delay with each crash, and resets it if the guest ran long enough.
 fn restart_later(restarts: &mut Restarts, now_ms: u64) {
-    if now_ms.saturating_sub(restarts.started_ms) >= limit::RESTART_FORGIVEN_MS {
+    if now_ms.saturating_sub(restarts.started_ms) >= limit::RESTART_BACKOFF_RESET_MS {
         restarts.count = 0;
     }
     let delay_ms = (1000_u64 << restarts.count.min(16)).min(limit::RESTART_DELAY_MS_MAX);

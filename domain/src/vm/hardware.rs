@@ -52,6 +52,7 @@ pub(super) fn missing_hardware(spec: &VmSpec, host: &Host) -> Option<String> {
         (spec.firmware != Firmware::Bios, Capability::Uefi, "without UEFI firmware (package ovmf)"),
         (spec.tpm, Capability::Tpm, "without a TPM emulator (package swtpm-tools)"),
     ];
-    let missing = needs.into_iter().find(|(is_so, needed, _)| *is_so && !host.can(*needed));
-    missing.map(|(_, _, why)| why.to_owned())
+    let missing =
+        needs.into_iter().find(|(is_used, needed, _)| *is_used && !host.supports(*needed));
+    missing.map(|(_, _, reason)| reason.to_owned())
 }

@@ -58,7 +58,9 @@ impl LabelIndex {
     pub(super) fn candidates(&self, project: &Name, selector: &Labels) -> Vec<VmId> {
         let with = |label: Label| {
             let found = self.labels.range((project.clone(), label.clone(), first_id())..);
-            found.take_while(move |(of, it, _)| of == project && *it == label).map(|entry| entry.2)
+            found
+                .take_while(move |(owner, it, _)| owner == project && *it == label)
+                .map(|entry| entry.2)
         };
         // All labels advance together, so a common label is read only as far as the rarest one.
         let mut lists: Vec<_> = pairs(selector).map(|label| (with(label), Vec::new())).collect();
@@ -84,7 +86,9 @@ impl LabelIndex {
                 let subset = [subset.as_slice(), std::slice::from_ref(label)].concat();
                 let entries = self.selectors.range((project.clone(), subset.clone(), first_id())..);
                 let mut entries = entries
-                    .take_while(|(of, selector, _)| of == project && selector.starts_with(&subset))
+                    .take_while(|(owner, selector, _)| {
+                        owner == project && selector.starts_with(&subset)
+                    })
                     .peekable();
                 while let Some((_, _, vm)) = entries.next_if(|(_, it, _)| *it == subset) {
                     found.push(*vm);

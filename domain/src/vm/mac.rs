@@ -19,7 +19,7 @@ pub struct Mac(#[serde(with = "serde_bytes")] [u8; 6]);
 impl Mac {
     /// Derives the address of a NIC for a VM from before protocol 5, which has no stored addresses.
     #[must_use]
-    pub fn of_old(vm: VmId, number: u8) -> Mac {
+    pub fn legacy(vm: VmId, number: u8) -> Mac {
         let [.., a, b, c] = vm.into_untyped_uuid().into_bytes();
         Mac([0x52, 0x54, 0x00, a, b, c.wrapping_add(number)])
     }
@@ -71,37 +71,37 @@ pub struct InvalidMac;
 impl Vm {
     /// The MAC addresses of its NICs, in order.
     #[must_use]
-    pub fn card_macs(&self) -> Vec<Mac> {
+    pub fn nic_macs(&self) -> Vec<Mac> {
         if self.macs.is_empty() {
-            return self.spec.nics.iter().zip(0..).map(|(_, n)| Mac::of_old(self.id, n)).collect();
+            return self.spec.nics.iter().zip(0..).map(|(_, n)| Mac::legacy(self.id, n)).collect();
         }
         self.macs.clone()
     }
 }
 
 /// Allocates addresses for a VM's new list of NICs. Existing NICs keep theirs.
-pub(super) fn give_out(state: &State, id: VmId, vm: Option<&Vm>, cards: &[Nic]) -> Vec<Mac> {
-    let had = vm.map(|vm| {
-        let networks = vm.spec.nics.iter().map(|card| card.network.clone());
-        networks.zip(vm.card_macs()).collect()
+pub(super) fn allocate(state: &State, id: VmId, vm: Option<&Vm>, nics: &[Nic]) -> Vec<Mac> {
+    let previous = vm.map(|vm| {
+        let networks = vm.spec.nics.iter().map(|nic| nic.network.clone());
+        networks.zip(vm.nic_macs()).collect()
     });
     let is_taken = |mac: Mac| state.has_mac(mac);
-    give(id, had.unwrap_or_default(), cards, is_taken)
+    assign(id, previous.unwrap_or_default(), nics, is_taken)
 }
 
-fn give(
+fn assign(
     id: VmId,
-    mut had: Vec<(Network, Mac)>,
-    cards: &[Nic],
+    mut previous: Vec<(Network, Mac)>,
+    nics: &[Nic],
     is_taken: impl Fn(Mac) -> bool,
 ) -> Vec<Mac> {
-    let same = cards.iter().map(|card| {
-        let at = had.iter().position(|(network, _)| *network == card.network)?;
-        Some(had.remove(at).1)
+    let same = nics.iter().map(|nic| {
+        let at = previous.iter().position(|(network, _)| *network == nic.network)?;
+        Some(previous.remove(at).1)
     });
     let same: Vec<Option<Mac>> = same.collect();
     // A NIC that moved to another network keeps its address.
-    let mut kept = had.into_iter().map(|(_, mac)| mac);
+    let mut kept = previous.into_iter().map(|(_, mac)| mac);
     let kept: Vec<Option<Mac>> = same.into_iter().map(|mac| mac.or_else(|| kept.next())).collect();
     let mut free = Mac::candidates(id).filter(|mac| !is_taken(*mac) && !kept.contains(&Some(*mac)));
     kept.iter().filter_map(|mac| mac.or_else(|| free.next())).collect()
@@ -120,7 +120,7 @@ mod tests {
     use super::*;
     use crate::name::Name;
 
-    fn cards(networks: &[&str]) -> Vec<Nic> {
+    fn nics(networks: &[&str]) -> Vec<Nic> {
         let network = |name: &&str| match *name {
             "nat" => Network::Nat,
             bridge => Network::Bridge(Name::new(bridge).unwrap()),
@@ -128,8 +128,8 @@ mod tests {
         networks.iter().map(|name| Nic { network: network(name) }).collect()
     }
 
-    fn had(networks: &[&str], macs: &[Mac]) -> Vec<(Network, Mac)> {
-        cards(networks).into_iter().map(|card| card.network).zip(macs.iter().copied()).collect()
+    fn previous(networks: &[&str], macs: &[Mac]) -> Vec<(Network, Mac)> {
+        nics(networks).into_iter().map(|nic| nic.network).zip(macs.iter().copied()).collect()
     }
 
     #[test]
@@ -137,15 +137,15 @@ mod tests {
         let vm = VmId::from_untyped_uuid(uuid::Uuid::from_u128(7));
         let first: Vec<Mac> = Mac::candidates(vm).take(4).collect();
         let taken = [first[0], first[2]];
-        let given = give(vm, Vec::new(), &cards(&["nat", "nat"]), |mac| taken.contains(&mac));
-        assert_eq!(given, [first[1], first[3]]);
-        assert!(given.iter().all(|mac| mac.0[0] & 3 == 2), "unicast and locally administered");
+        let assigned = assign(vm, Vec::new(), &nics(&["nat", "nat"]), |mac| taken.contains(&mac));
+        assert_eq!(assigned, [first[1], first[3]]);
+        assert!(assigned.iter().all(|mac| mac.0[0] & 3 == 2), "unicast and locally administered");
     }
 
     #[test]
     fn nic_keeps_its_address_when_the_nics_change() {
         let vm = VmId::from_untyped_uuid(uuid::Uuid::from_u128(7));
-        let [a, b] = [0, 1].map(|number| Mac::of_old(vm, number));
+        let [a, b] = [0, 1].map(|number| Mac::legacy(vm, number));
         let new = Mac::candidates(vm).next().unwrap();
         let cases: [(&[&str], &[&str], &[Mac]); 6] = [
             (&["nat"], &["nat", "nat"], &[a, new]),
@@ -156,8 +156,8 @@ mod tests {
             (&["nat"], &[], &[]),
         ];
         for (before, after, expected) in cases {
-            let given = give(vm, had(before, &[a, b]), &cards(after), |_| false);
-            assert_eq!(given, expected, "{before:?} to {after:?}");
+            let assigned = assign(vm, previous(before, &[a, b]), &nics(after), |_| false);
+            assert_eq!(assigned, expected, "{before:?} to {after:?}");
         }
     }
 

@@ -5,7 +5,7 @@ use crate::rejected::{Reason, Rejected, Violation};
 
 /// When a changed field takes effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Takes {
+pub enum TakesEffect {
     /// At once, whatever the guest does.
     Live,
     /// At once, applied by the instance's host; see [`Reconfigure`](crate::instance::Action::Reconfigure). If the host
@@ -21,32 +21,34 @@ pub enum Takes {
 type Differs = fn(&VmSpec, &VmSpec) -> bool;
 
 /// Every field of [`VmSpec`], and when a change to it takes effect. A test checks that none is missing.
-pub const FIELDS: &[(&str, Takes, Differs)] = &[
-    ("vcpus", Takes::NextStart, |a, b| a.vcpus != b.vcpus),
-    ("memory_mib", Takes::NextStart, |a, b| a.memory_mib != b.memory_mib),
-    ("image", Takes::Never, |a, b| a.image != b.image),
-    ("root_disk_mib", Takes::Reconfigure, |a, b| a.root_disk_mib != b.root_disk_mib),
-    ("disks", Takes::Reconfigure, |a, b| a.disks != b.disks),
-    ("pool", Takes::Never, |a, b| a.pool != b.pool),
-    ("nics", Takes::Reconfigure, |a, b| a.nics != b.nics),
-    ("cmdline", Takes::NextStart, |a, b| a.cmdline != b.cmdline),
-    ("cpu", Takes::NextStart, |a, b| a.cpu != b.cpu),
-    ("firmware", Takes::NextStart, |a, b| a.firmware != b.firmware),
-    ("tpm", Takes::NextStart, |a, b| a.tpm != b.tpm),
-    ("disk_bus", Takes::NextStart, |a, b| a.disk_bus != b.disk_bus),
-    ("user_data", Takes::Never, |a, b| a.user_data != b.user_data),
-    ("network_config", Takes::Never, |a, b| a.network_config != b.network_config),
-    ("run_policy", Takes::Live, |a, b| a.run_policy != b.run_policy),
+pub const FIELDS: &[(&str, TakesEffect, Differs)] = &[
+    ("vcpus", TakesEffect::NextStart, |a, b| a.vcpus != b.vcpus),
+    ("memory_mib", TakesEffect::NextStart, |a, b| a.memory_mib != b.memory_mib),
+    ("image", TakesEffect::Never, |a, b| a.image != b.image),
+    ("root_disk_mib", TakesEffect::Reconfigure, |a, b| a.root_disk_mib != b.root_disk_mib),
+    ("disks", TakesEffect::Reconfigure, |a, b| a.disks != b.disks),
+    ("pool", TakesEffect::Never, |a, b| a.pool != b.pool),
+    ("nics", TakesEffect::Reconfigure, |a, b| a.nics != b.nics),
+    ("cmdline", TakesEffect::NextStart, |a, b| a.cmdline != b.cmdline),
+    ("cpu", TakesEffect::NextStart, |a, b| a.cpu != b.cpu),
+    ("firmware", TakesEffect::NextStart, |a, b| a.firmware != b.firmware),
+    ("tpm", TakesEffect::NextStart, |a, b| a.tpm != b.tpm),
+    ("disk_bus", TakesEffect::NextStart, |a, b| a.disk_bus != b.disk_bus),
+    ("user_data", TakesEffect::Never, |a, b| a.user_data != b.user_data),
+    ("network_config", TakesEffect::Never, |a, b| a.network_config != b.network_config),
+    ("run_policy", TakesEffect::Live, |a, b| a.run_policy != b.run_policy),
     // The guard keeps the failover mode with which the guest was started.
-    ("failover", Takes::NextStart, |a, b| a.failover != b.failover),
-    ("failover_priority", Takes::Live, |a, b| a.failover_priority != b.failover_priority),
-    ("failover_after", Takes::Live, |a, b| a.failover_after != b.failover_after),
-    ("deletion_protection", Takes::Live, |a, b| a.deletion_protection != b.deletion_protection),
-    ("host", Takes::Never, |a, b| a.host != b.host),
-    ("labels", Takes::Live, |a, b| a.labels != b.labels),
+    ("failover", TakesEffect::NextStart, |a, b| a.failover != b.failover),
+    ("failover_priority", TakesEffect::Live, |a, b| a.failover_priority != b.failover_priority),
+    ("failover_after", TakesEffect::Live, |a, b| a.failover_after != b.failover_after),
+    ("deletion_protection", TakesEffect::Live, |a, b| {
+        a.deletion_protection != b.deletion_protection
+    }),
+    ("host", TakesEffect::Never, |a, b| a.host != b.host),
+    ("labels", TakesEffect::Live, |a, b| a.labels != b.labels),
     // Applies to the next placement or migration; a running VM is not moved.
-    ("placement", Takes::Live, |a, b| a.placement != b.placement),
-    ("rent", Takes::NextStart, |a, b| a.rent != b.rent),
+    ("placement", TakesEffect::Live, |a, b| a.placement != b.placement),
+    ("rent", TakesEffect::NextStart, |a, b| a.rent != b.rent),
 ];
 
 /// When the parts of a change take effect.
@@ -65,18 +67,18 @@ pub(crate) struct Change {
 /// [`Reason::FieldImmutable`], naming the field, if a changed field is immutable.
 pub(crate) fn check(old: &VmSpec, new: &VmSpec, by_host: bool) -> Result<Change, Rejected> {
     let mut change = Change::default();
-    for (field, takes, differs) in FIELDS {
-        let takes = match takes {
-            Takes::Reconfigure if by_host => Takes::Reconfigure,
-            Takes::Reconfigure if *field == "nics" => Takes::NextStart,
-            Takes::Reconfigure | Takes::Never => Takes::Never,
-            Takes::Live | Takes::NextStart => *takes,
+    for (field, takes_effect, differs) in FIELDS {
+        let takes_effect = match takes_effect {
+            TakesEffect::Reconfigure if by_host => TakesEffect::Reconfigure,
+            TakesEffect::Reconfigure if *field == "nics" => TakesEffect::NextStart,
+            TakesEffect::Reconfigure | TakesEffect::Never => TakesEffect::Never,
+            TakesEffect::Live | TakesEffect::NextStart => *takes_effect,
         };
-        match (differs(old, new), takes) {
-            (false, _) | (true, Takes::Live) => {}
-            (true, Takes::Reconfigure) => change.reconfigure = true,
-            (true, Takes::NextStart) => change.next_start = true,
-            (true, Takes::Never) => {
+        match (differs(old, new), takes_effect) {
+            (false, _) | (true, TakesEffect::Live) => {}
+            (true, TakesEffect::Reconfigure) => change.reconfigure = true,
+            (true, TakesEffect::NextStart) => change.next_start = true,
+            (true, TakesEffect::Never) => {
                 let remedy = match *field {
                     "pool" => "move the VM's disks with `novacron vm move-disks`",
                     _ => "create a new VM",

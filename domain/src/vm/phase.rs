@@ -2,7 +2,7 @@
 
 use strum::{IntoStaticStr, VariantArray};
 
-use super::{Desired, Vm, outage};
+use super::{Desired, Vm, host_shutdown};
 use crate::{State, instance::Phase as InstancePhase, operation::Step, variants::variants};
 
 /// A VM's phase. It is derived from the VM and its instance, and never stored.
@@ -59,7 +59,7 @@ impl State {
             .is_some_and(|(_, migration)| !matches!(migration.step, Step::Reserve | Step::Retire));
         match instance.phase {
             InstancePhase::Running | InstancePhase::Paused
-                if outage::went_down(self, vm, instance) =>
+                if host_shutdown::was_shut_down(self, vm, instance) =>
             {
                 Phase::Restarting
             }

@@ -1,9 +1,9 @@
 //! Moves all of a VM's own disks to another pool, or to its host. The guest can keep running.
 
-use super::{Desired, Firmware, Vm, VmSpec, decide::existing, update::fits};
+use super::{Desired, Firmware, Vm, VmSpec, decide::existing, update::ensure_fits};
 use crate::{
     Draft, State, admission,
-    disk::{self, Moving, OwnsDisks},
+    disk::{self, DiskMove, OwnsDisks},
     id::{OperationId, VmId},
     name::Name,
     operation, project,
@@ -24,18 +24,18 @@ pub(super) fn begin(
         return refuse_pool(format!("the disks of VM {} are {place} already", vm.name));
     }
     let (host, to) = disk::destination(state, &vm, pool.clone(), draft.revision().as_u64())?;
-    if vm.home(state).is_some_and(|home| home.place == to.place) {
+    if vm.current_location(state).is_some_and(|location| location.place == to.place) {
         return refuse_pool(format!(
             "the disks of VM {} are there already: that pool has two names",
             vm.name
         ));
     }
-    may_leave(state, &vm)?;
+    ensure_movable(state, &vm)?;
     let spec = VmSpec { pool, ..VmSpec::clone(&vm.spec) };
     let offers = project::offers(draft, &vm.project)?;
     admission::admit(state, &vm.project, offers, &spec, Some(&vm))?;
-    let moving = Moving { operation, host, to, pivots: false };
-    let fits = |state: &State, copies| fits(state, &Vm { copies, ..vm.clone() });
+    let moving = DiskMove { operation, host, to, may_pivot: false };
+    let fits = |state: &State, copies| ensure_fits(state, &Vm { copies, ..vm.clone() });
     let open = |draft: &Draft| operation::open_move_for(draft, operation, &vm);
     disk::begin_move(draft, &vm, moving, fits, open)?;
     draft.reply_object("vm", id);
@@ -47,20 +47,20 @@ fn refuse_pool(message: String) -> Result<(), Rejected> {
 }
 
 /// Refuses the move if a clone or the UEFI firmware still uses the disks' current location.
-fn may_leave(state: &State, vm: &Vm) -> Result<(), Rejected> {
-    let executes = state.instance_of(vm.id).is_some_and(|instance| instance.phase.executes());
+fn ensure_movable(state: &State, vm: &Vm) -> Result<(), Rejected> {
+    let in_memory = state.instance_of(vm.id).is_some_and(|instance| instance.phase.is_in_memory());
     // A guest that is stopped but should be running may start during the copy.
     let runs = match vm.desired {
         Desired::Running | Desired::Paused => true,
-        Desired::Stopped | Desired::Killed => executes,
+        Desired::Stopped | Desired::Killed => in_memory,
     };
-    let why = if let Some(clone) = state.clone_of(vm.id, None) {
+    let reason = if let Some(clone) = state.pending_clone_of(vm.id, None) {
         format!("VM {} is still being cloned from them; try again later", clone.name)
     } else if vm.spec.firmware != Firmware::Bios && runs {
         "its UEFI firmware writes settings beside them while it runs; stop the VM first".to_owned()
     } else {
         return Ok(());
     };
-    let message = format!("the disks of VM {} cannot be moved: {why}", vm.name);
+    let message = format!("the disks of VM {} cannot be moved: {reason}", vm.name);
     Err(Rejected::new(Reason::VmState, message))
 }

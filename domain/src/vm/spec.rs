@@ -50,7 +50,7 @@ variants!(Failover: as_str);
 impl Failover {
     /// Whether the VM fails over. If so, its guest is ended when its host cannot renew its lease.
     #[must_use]
-    pub const fn goes_elsewhere(self) -> bool {
+    pub const fn is_enabled(self) -> bool {
         match self {
             Failover::Stay => false,
             Failover::Rebuild | Failover::Restart => true,
@@ -213,7 +213,7 @@ impl VmSpec {
     }
 
     /// Adds the features that the spec uses to the facts of a command.
-    pub(crate) fn add_needs(&self, facts: Facts) -> Facts {
+    pub(crate) fn add_required_features(&self, facts: Facts) -> Facts {
         let has_hardware = !self.cpu.is_empty()
             || self.firmware != Firmware::default()
             || self.tpm
@@ -228,7 +228,7 @@ impl VmSpec {
 
     /// Whether the root disk keeps the image's size.
     #[must_use]
-    pub const fn has_disk_of_image(&self) -> bool {
+    pub const fn uses_image_disk_size(&self) -> bool {
         self.root_disk_mib == 0
     }
 

@@ -4,17 +4,17 @@ use std::sync::Arc;
 
 use super::{
     Failover, SpecPatch, Vm, VmSpec,
-    decide::{existing, idle, settled},
+    decide::{ensure_idle, ensure_no_disk_move, existing},
     mac, missing_cpu, mutability,
 };
 use crate::{
     Draft, Feature, Revision, State, admission,
-    follow::{Consequence, Recheck},
     host::Capability,
     id::VmId,
     instance::next_rental,
-    pool::expect_room_for_vm,
+    pool::ensure_pool_capacity_for_vm,
     project,
+    reconcile::{Effect, Recheck},
     rejected::{Reason, Rejected},
 };
 
@@ -26,14 +26,14 @@ pub(super) fn update(
 ) -> Result<(), Rejected> {
     let mut vm = existing(draft, id, etag)?;
     let spec = patch.apply(&vm.spec);
-    let takes = mutability::check(&vm.spec, &spec, can_reconfigure(draft.state(), &vm, &spec))?;
-    if takes.reconfigure {
+    let change = mutability::check(&vm.spec, &spec, can_reconfigure(draft.state(), &vm, &spec))?;
+    if change.reconfigure {
         mutability::check_disks(&vm, &spec)?;
-        idle(&vm)?;
-        settled(draft.state(), &vm)?;
+        ensure_idle(&vm)?;
+        ensure_no_disk_move(draft.state(), &vm)?;
     }
     if spec.failover != vm.spec.failover {
-        may_go(draft.state(), &vm, &spec)?;
+        check_failover_mode(draft.state(), &vm, &spec)?;
     }
     let offers = project::offers(draft, &vm.project)?;
     admission::admit(draft.state(), &vm.project, offers, &spec, Some(&vm))?;
@@ -43,29 +43,29 @@ pub(super) fn update(
     }
     let hardware = |spec: &VmSpec| (spec.cpu.clone(), spec.firmware, spec.tpm);
     if hardware(&spec) != hardware(&vm.spec) {
-        runs(draft.state(), id, &spec)?;
+        check_hardware(draft.state(), id, &spec)?;
     }
-    if takes.next_start {
+    if change.next_start {
         if draft.state().migration_of(id).is_some() {
-            idle(&vm)?;
+            ensure_idle(&vm)?;
         }
         vm.generation += 1;
     }
     if draft.state().has(Feature::StoredMacs) && spec.nics != vm.spec.nics {
-        vm.macs = mac::give_out(draft.state(), id, Some(&vm), &spec.nics);
+        vm.macs = mac::allocate(draft.state(), id, Some(&vm), &spec.nics);
     }
     if spec.root_disk_mib > 0 {
         vm.image_disk_mib = 0;
     }
     vm.spec = Arc::new(spec);
-    project::room_for_vm(draft.state(), &vm)?;
-    expect_room_for_vm(draft.state(), &vm)?;
-    if takes.next_start || takes.reconfigure {
-        fits(draft.state(), &vm)?;
-        draft.then(Consequence::SpecChanged(id));
+    project::check_vm_quota(draft.state(), &vm)?;
+    ensure_pool_capacity_for_vm(draft.state(), &vm)?;
+    if change.next_start || change.reconfigure {
+        ensure_fits(draft.state(), &vm)?;
+        draft.add_effect(Effect::SpecChanged(id));
     }
-    if takes.reconfigure {
-        draft.then(Consequence::Reconfigure(id, None));
+    if change.reconfigure {
+        draft.add_effect(Effect::Reconfigure(id, None));
     }
     draft.put(vm);
     if !draft.state().has(Feature::EagerRechecks) {
@@ -80,19 +80,19 @@ pub(super) fn update(
 fn can_reconfigure(state: &State, vm: &Vm, spec: &VmSpec) -> bool {
     let disks = |spec: &VmSpec| (spec.root_disk_mib, spec.disks.clone());
     let is_free = vm.operation.is_none() || disks(spec) != disks(&vm.spec);
-    let can = || state.host_of(vm).is_some_and(|host| host.can(Capability::Disks));
+    let can = || state.host_of(vm).is_some_and(|host| host.supports(Capability::Disks));
     is_free && state.has(Feature::DiskChanges) && can()
 }
 
 /// Refuses a failover mode under which a failover would lose the VM's data.
-fn may_go(state: &State, vm: &Vm, spec: &VmSpec) -> Result<(), Rejected> {
-    let volume = state.volumes_of(vm.id).find(|volume| volume.takes().is_some());
+fn check_failover_mode(state: &State, vm: &Vm, spec: &VmSpec) -> Result<(), Rejected> {
+    let volume = state.volumes_of(vm.id).find(|volume| volume.host_allocation().is_some());
     let message = match (spec.failover, volume) {
         (Failover::Stay, _) => return Ok(()),
         (Failover::Rebuild | Failover::Restart, Some(volume)) => {
             format!("its volume {} is on its host and not in a pool; detach it first", volume.name)
         }
-        (Failover::Rebuild | Failover::Restart, None) if vm.copies.come_to_host() => {
+        (Failover::Rebuild | Failover::Restart, None) if vm.copies.is_moving_to_host() => {
             "its disks are being moved to its host; cancel the move first".to_owned()
         }
         // Allowed once the host is lost, since nothing else can bring the VM back.
@@ -120,7 +120,7 @@ fn may_go(state: &State, vm: &Vm, spec: &VmSpec) -> Result<(), Rejected> {
 }
 
 /// Refuses a CPU, firmware or TPM that the host of the VM's instance cannot give it.
-fn runs(state: &State, id: VmId, spec: &VmSpec) -> Result<(), Rejected> {
+fn check_hardware(state: &State, id: VmId, spec: &VmSpec) -> Result<(), Rejected> {
     let host = state.instance_of(id).and_then(|instance| state.hosts.get(&instance.host));
     match host.and_then(|host| Some((host, missing_cpu(spec, None, host)?))) {
         Some((host, missing)) => {
@@ -132,29 +132,33 @@ fn runs(state: &State, id: VmId, spec: &VmSpec) -> Result<(), Rejected> {
 }
 
 /// Refuses a change that does not fit on the instance's host, so that the next start cannot overcommit it.
-pub(super) fn fits(state: &State, vm: &Vm) -> Result<(), Rejected> {
+pub(super) fn ensure_fits(state: &State, vm: &Vm) -> Result<(), Rejected> {
     let Some(instance) = state.instance_of(vm.id) else { return Ok(()) };
     let Some(host) = state.hosts.get(&instance.host) else { return Ok(()) };
     if host.zone().is_some() {
         let rented = next_rental(state, vm, instance);
-        return rented.map(drop).map_err(|why| {
-            let message = format!("host {} cannot run the VM in this size: it is {why}", host.name);
+        return rented.map(drop).map_err(|reason| {
+            let message =
+                format!("host {} cannot run the VM in this size: it is {reason}", host.name);
             Rejected::new(Reason::HostUnfit, message)
         });
     }
-    let booked = vm.needs().at_least(instance.booked);
+    let allocated = vm.needs().max_each(instance.allocated);
     let used = state.used_on(host.id);
-    let mut whole = host.allocatable();
+    let mut total = host.allocatable();
     if state.has(Feature::ResizeOnFullHost) {
         // On a host that is already overcommitted, the VM may keep or reduce its allocation.
-        whole = whole.at_least(used);
+        total = total.max_each(used);
     }
     let lacks_space = state.has(Feature::FreeSpaceChecks)
-        && host.lacks_free_space(booked.minus(instance.booked).disk_mib);
-    match booked.shortage(whole, used.minus(instance.booked)).or(lacks_space.then_some("disk")) {
-        Some(short) => {
+        && host.lacks_free_space(allocated.minus(instance.allocated).disk_mib);
+    match allocated
+        .shortage(total, used.minus(instance.allocated))
+        .or(lacks_space.then_some("disk"))
+    {
+        Some(shortage) => {
             let message =
-                format!("host {} does not have enough free {short} for this change", host.name);
+                format!("host {} does not have enough free {shortage} for this change", host.name);
             Err(Rejected::new(Reason::HostUnfit, message))
         }
         None => Ok(()),

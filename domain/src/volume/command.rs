@@ -5,12 +5,12 @@ use serde::{Deserialize, Serialize};
 use super::decide;
 use crate::{
     Draft, Feature, Fence, Revision, State,
-    disk::{Copied, Files, Whose},
+    disk::{CopyReport, DiskOwner, Files},
     id::{HostId, OperationId, VmId, VolumeId},
     name::Name,
     rejected::Rejected,
     resource::{Facts, ResourceCommand},
-    scope::About,
+    scope::CommandScope,
     table::Resource,
 };
 
@@ -31,7 +31,8 @@ pub enum VolumeCommand {
         /// The pool that will hold it.
         pool: Option<Name>,
         /// Whether it is deleted with the VM that has it.
-        goes_with_vm: bool,
+        #[serde(rename = "goes_with_vm")]
+        delete_with_vm: bool,
     },
     /// Change a volume. Fields that are `None` stay unchanged.
     Update {
@@ -39,8 +40,9 @@ pub enum VolumeCommand {
         volume: VolumeId,
         /// A larger size, MiB.
         size_mib: Option<u32>,
-        /// See [`Volume::goes_with_vm`](super::Volume::goes_with_vm).
-        goes_with_vm: Option<bool>,
+        /// See [`Volume::delete_with_vm`](super::Volume::delete_with_vm).
+        #[serde(rename = "goes_with_vm")]
+        delete_with_vm: Option<bool>,
         /// The revision that the change is based on.
         etag: Option<Revision>,
     },
@@ -79,14 +81,15 @@ pub enum VolumeCommand {
     /// A host's progress report for a copy.
     Copied {
         /// The owner of the files.
-        of: Whose,
+        #[serde(rename = "of")]
+        owner: DiskOwner,
         /// The number of the copy.
         copy: u64,
         /// The copy's progress or result.
-        copied: Copied,
+        copied: CopyReport,
     },
     /// Hosts have removed these copies. [`VolumeCommand::FilesRemoved`] replaces it from protocol 6 on.
-    Removed(Vec<(Whose, u64)>),
+    Removed(Vec<(DiskOwner, u64)>),
     /// A host has removed these files. Since protocol 6.
     FilesRemoved {
         /// The host.
@@ -120,21 +123,21 @@ impl ResourceCommand for VolumeCommand {
         }
     }
 
-    fn about(&self, state: &State) -> About {
+    fn scope(&self, state: &State) -> CommandScope {
         match self {
-            VolumeCommand::Create { project, .. } => About::project(project),
+            VolumeCommand::Create { project, .. } => CommandScope::project(project),
             VolumeCommand::Update { volume, .. }
             | VolumeCommand::Delete { volume, .. }
             | VolumeCommand::Attach { volume, .. }
             | VolumeCommand::Detach { volume, .. }
             | VolumeCommand::Move { volume, .. } => {
                 let row = state.volumes.get(volume);
-                About::object("volume", volume, row.and_then(|row| row.project()))
+                CommandScope::object("volume", volume, row.and_then(|row| row.project()))
             }
             VolumeCommand::Copied { .. }
             | VolumeCommand::Removed(_)
             | VolumeCommand::RemovalFailed { .. }
-            | VolumeCommand::FilesRemoved { .. } => About::Cluster,
+            | VolumeCommand::FilesRemoved { .. } => CommandScope::Cluster,
         }
     }
 

@@ -6,7 +6,6 @@ use super::{Attachment, Volume, VolumeCommand, deletion::delete, relocate};
 use crate::{
     Draft, Feature, Revision, State,
     disk::{self, Copies, Layer, Place},
-    follow::Consequence,
     host::{Capability, Host},
     id::{OperationId, VmId, VolumeId},
     limit,
@@ -14,13 +13,14 @@ use crate::{
     operation::{self, Kind},
     pool,
     project::{self, Offers},
+    reconcile::Effect,
     rejected::{Reason, Rejected, Violation},
     vm::{self, Vm},
 };
 
 pub(super) fn decide(draft: &mut Draft, command: VolumeCommand) -> Result<(), Rejected> {
     match command {
-        VolumeCommand::Create { volume, project, name, size_mib, pool, goes_with_vm } => {
+        VolumeCommand::Create { volume, project, name, size_mib, pool, delete_with_vm } => {
             let volume = Volume {
                 id: volume,
                 project,
@@ -29,9 +29,9 @@ pub(super) fn decide(draft: &mut Draft, command: VolumeCommand) -> Result<(), Re
                 pool,
                 place: None,
                 copies: Copies::default(),
-                made: false,
+                created: false,
                 attached: None,
-                goes_with_vm,
+                delete_with_vm,
                 deleting: false,
                 project_deleted: false,
                 created_wall_ms: draft.wall_ms(),
@@ -39,8 +39,8 @@ pub(super) fn decide(draft: &mut Draft, command: VolumeCommand) -> Result<(), Re
             };
             create(draft, volume)
         }
-        VolumeCommand::Update { volume, size_mib, goes_with_vm, etag } => {
-            update(draft, volume, size_mib, goes_with_vm, etag)
+        VolumeCommand::Update { volume, size_mib, delete_with_vm, etag } => {
+            update(draft, volume, size_mib, delete_with_vm, etag)
         }
         VolumeCommand::Delete { volume, etag } => delete(draft, volume, etag),
         VolumeCommand::Attach { volume, vm, operation } => attach(draft, volume, vm, operation),
@@ -48,19 +48,19 @@ pub(super) fn decide(draft: &mut Draft, command: VolumeCommand) -> Result<(), Re
         VolumeCommand::Move { volume, pool, operation } => {
             relocate::begin(draft, volume, pool, operation)
         }
-        VolumeCommand::Copied { of, copy, copied } => {
-            draft.then(Consequence::DisksCopied(of, copy, copied));
+        VolumeCommand::Copied { owner, copy, copied } => {
+            draft.add_effect(Effect::DisksCopied(owner, copy, copied));
             Ok(())
         }
         VolumeCommand::Removed(copies) => {
-            for (of, copy) in copies {
-                draft.then(Consequence::CopyRemoved(of, copy, None));
+            for (owner, copy) in copies {
+                draft.add_effect(Effect::CopyRemoved(owner, copy, None));
             }
             Ok(())
         }
         VolumeCommand::RemovalFailed { vm, message } => {
             if draft.state().vms.get(&vm).is_some_and(|vm| vm.deleting) {
-                draft.then(Consequence::Failed(vm, message));
+                draft.add_effect(Effect::StepFailed(vm, message));
             }
             Ok(())
         }
@@ -79,17 +79,22 @@ fn create(draft: &mut Draft, volume: Volume) -> Result<(), Rejected> {
         violations.push(Violation::new("size_mib", message));
     }
     if let Some(pool) = &volume.pool {
-        let wrong = wrong_pool(state, offers, &volume.project, pool);
-        violations.extend(wrong.map(|message| Violation::new("pool", message)));
+        let problem = pool_problem(state, offers, &volume.project, pool);
+        violations.extend(problem.map(|message| Violation::new("pool", message)));
     }
     Rejected::unless_empty(violations)?;
     if state.volume_named(&volume.project, &volume.name).is_some() {
-        return Err(Rejected::taken_in(&volume.project, "volume", &volume.name));
+        return Err(Rejected::name_taken_in(&volume.project, "volume", &volume.name));
     }
-    project::room_for::<Volume>(draft, Some(&volume.project), "volumes", limit::VOLUMES_MAX)?;
-    project::room_for_volume(state, &volume)?;
+    project::check_row_limit::<Volume>(
+        draft,
+        Some(&volume.project),
+        "volumes",
+        limit::VOLUMES_MAX,
+    )?;
+    project::check_volume_quota(state, &volume)?;
     if let Some(pool) = &volume.pool {
-        pool::expect_room(state, pool, None, volume.size_mib.into())?;
+        pool::ensure_pool_capacity(state, pool, None, volume.size_mib.into())?;
     }
     draft.reply_object("volume", volume.id);
     draft.put(volume);
@@ -97,7 +102,7 @@ fn create(draft: &mut Draft, volume: Volume) -> Result<(), Rejected> {
 }
 
 /// Why a volume of `project` cannot use a pool.
-pub(super) fn wrong_pool(
+pub(super) fn pool_problem(
     state: &State,
     offers: Option<&Offers>,
     project: &Name,
@@ -117,7 +122,7 @@ fn update(
     draft: &mut Draft,
     id: VolumeId,
     size_mib: Option<u32>,
-    goes_with_vm: Option<bool>,
+    delete_with_vm: Option<bool>,
     etag: Option<Revision>,
 ) -> Result<(), Rejected> {
     let old = existing(draft.state(), id, etag)?;
@@ -130,29 +135,29 @@ fn update(
         );
         return Rejected::unless_empty(vec![Violation::new("size_mib", message)]);
     }
-    let goes_with_vm = goes_with_vm.unwrap_or(old.goes_with_vm);
-    let new = Volume { size_mib, goes_with_vm, ..Volume::clone(&old) };
+    let delete_with_vm = delete_with_vm.unwrap_or(old.delete_with_vm);
+    let new = Volume { size_mib, delete_with_vm, ..Volume::clone(&old) };
     draft.reply_object("volume", id);
     if new == *old {
         return Ok(());
     }
     let state = draft.state();
-    project::room_for_volume(state, &new)?;
+    project::check_volume_quota(state, &new)?;
     if let Some(pool) = &new.pool
         && size_mib > old.size_mib
     {
         let id = new.pool_with_identity().map(|(_, id)| id);
-        pool::expect_room(state, pool, id, (size_mib - old.size_mib).into())?;
+        pool::ensure_pool_capacity(state, pool, id, (size_mib - old.size_mib).into())?;
     }
     if let Some(Place::Host(host)) = new.place
         && let Some(host) = state.hosts.get(&host)
     {
-        fits(state, host, &old, &new)?;
+        ensure_fits(state, host, &old, &new)?;
     }
     let grows = old.attached.filter(|_| size_mib > old.size_mib);
     if let Some(attached) = grows {
-        vm::idle(&vm::existing(draft, attached.vm, None)?)?;
-        draft.then(Consequence::Reconfigure(attached.vm, None));
+        vm::ensure_idle(&vm::existing(draft, attached.vm, None)?)?;
+        draft.add_effect(Effect::Reconfigure(attached.vm, None));
     }
     draft.put(new);
     Ok(())
@@ -172,15 +177,15 @@ fn attach(
         return Err(in_use(state, &old, attached.vm));
     }
     let vm = vm::existing(draft, vm, None)?;
-    vm::idle(&vm)?;
+    vm::ensure_idle(&vm)?;
     let host = state.host_of(&vm).cloned().ok_or_else(|| {
         let message = format!("VM {} has no host yet; attach the volume once it has one", vm.name);
         Rejected::new(Reason::VmState, message)
     })?;
-    host.expect(Capability::Disks)?;
+    host.require(Capability::Disks)?;
     if state.has(Feature::SnapshotVolumes) {
         // The rollback would restore the volume too, without a snapshot of its present data.
-        vm::expect_no_rollback(&vm)?;
+        vm::ensure_no_rollback(&vm)?;
     }
     let current = old.attached.filter(|_| state.has(Feature::SnapshotVolumes));
     if current.is_none() && state.volumes_of(vm.id).count() >= limit::VOLUMES_OF_VM_MAX {
@@ -193,16 +198,16 @@ fn attach(
     }
     let place = Some(place(&old, &vm, &host)?);
     // A volume that is being detached is missing from the snapshots taken meanwhile.
-    let since = current.filter(|it| it.leaves.is_none()).map(|it| it.since);
+    let since = current.filter(|it| it.detach_change.is_none()).map(|it| it.since);
     let since = since.unwrap_or(Layer::begun(draft.revision()));
     let change = current.map_or(vm.changes + 1, |it| it.change);
-    let attached = Some(Attachment { vm: vm.id, since, change, leaves: None });
+    let attached = Some(Attachment { vm: vm.id, since, change, detach_change: None });
     let new = Volume { place, attached, ..Volume::clone(&old) };
-    fits(state, &host, &old, &new)?;
+    ensure_fits(state, &host, &old, &new)?;
     let opened = operation::open(draft, operation, Kind::Attach, &vm)?;
     draft.put(new);
-    draft.then(Consequence::Reconfigure(vm.id, None));
-    draft.then(Consequence::Begin(Box::new(opened)));
+    draft.add_effect(Effect::Reconfigure(vm.id, None));
+    draft.add_effect(Effect::BeginOperation(Box::new(opened)));
     draft.reply_operation(operation);
     draft.reply_object("volume", id);
     Ok(())
@@ -210,11 +215,11 @@ fn attach(
 
 /// Where the volume is stored if it is attached to this VM on this host.
 fn place(volume: &Volume, vm: &Vm, host: &Host) -> Result<Place, Rejected> {
-    let refuse = |why: String| {
-        let message = format!("VM {} cannot use volume {}: {why}", vm.name, volume.name);
+    let refuse = |reason: String| {
+        let message = format!("VM {} cannot use volume {}: {reason}", vm.name, volume.name);
         Err(Rejected::new(Reason::HostUnfit, message))
     };
-    if let Some(missing) = volume.missing(host) {
+    if let Some(missing) = volume.missing_on(host) {
         let remedy = match volume.place {
             Some(Place::Host(_)) => "it is on another host; migrate the VM there first",
             Some(Place::Pool(_)) | None => "migrate the VM to a host that has its pool first",
@@ -227,7 +232,7 @@ fn place(volume: &Volume, vm: &Vm, host: &Host) -> Result<Place, Rejected> {
             (None, Some(id)) => Ok(Place::Pool(*id)),
             (None, None) => refuse(format!("host {} does not have pool {pool}", host.name)),
         },
-        None if vm.spec.failover.goes_elsewhere() => refuse(format!(
+        None if vm.spec.failover.is_enabled() => refuse(format!(
             "the volume stays on host {}, but the VM fails over if that host is lost; create the volume in a pool",
             host.name
         )),
@@ -236,8 +241,14 @@ fn place(volume: &Volume, vm: &Vm, host: &Host) -> Result<Place, Rejected> {
 }
 
 /// Refuses a change that does not fit on the volume's host.
-pub(super) fn fits(state: &State, host: &Host, old: &Volume, new: &Volume) -> Result<(), Rejected> {
-    let amount = |row: &Volume| row.takes().map(|(_, takes)| takes).unwrap_or_default();
+pub(super) fn ensure_fits(
+    state: &State,
+    host: &Host,
+    old: &Volume,
+    new: &Volume,
+) -> Result<(), Rejected> {
+    let amount =
+        |row: &Volume| row.host_allocation().map(|(_, allocation)| allocation).unwrap_or_default();
     let more = amount(new).minus(amount(old));
     if more.disk_mib == 0 {
         return Ok(());
@@ -245,9 +256,9 @@ pub(super) fn fits(state: &State, host: &Host, old: &Volume, new: &Volume) -> Re
     let lacks_space = (state.has(Feature::FreeSpaceChecks) && host.lacks_free_space(more.disk_mib))
         .then_some("disk");
     match more.shortage(host.allocatable(), state.used_on(host.id)).or(lacks_space) {
-        Some(short) => {
+        Some(shortage) => {
             let message =
-                format!("host {} does not have enough free {short} for this volume", host.name);
+                format!("host {} does not have enough free {shortage} for this volume", host.name);
             Err(Rejected::new(Reason::HostUnfit, message))
         }
         None => Ok(()),
@@ -261,12 +272,12 @@ fn detach(draft: &mut Draft, id: VolumeId, operation: OperationId) -> Result<(),
         return Err(Rejected::new(Reason::VmState, message));
     };
     let vm = vm::existing(draft, attached.vm, None)?;
-    vm::idle(&vm)?;
+    vm::ensure_idle(&vm)?;
     let opened = operation::open(draft, operation, Kind::Detach, &vm)?;
-    let attached = Some(Attachment { leaves: Some(vm.changes + 1), ..attached });
+    let attached = Some(Attachment { detach_change: Some(vm.changes + 1), ..attached });
     draft.put(Volume { attached, ..Volume::clone(&volume) });
-    draft.then(Consequence::Reconfigure(vm.id, None));
-    draft.then(Consequence::Begin(Box::new(opened)));
+    draft.add_effect(Effect::Reconfigure(vm.id, None));
+    draft.add_effect(Effect::BeginOperation(Box::new(opened)));
     draft.reply_operation(operation);
     draft.reply_object("volume", id);
     Ok(())
@@ -278,14 +289,14 @@ pub(super) fn existing(
     id: VolumeId,
     etag: Option<Revision>,
 ) -> Result<Arc<Volume>, Rejected> {
-    let volume = known(state, id, etag)?;
+    let volume = existing_or_moving(state, id, etag)?;
     match &volume.copies.moving {
-        Some(moving) => Err(relocate::is_moving(state, &volume, moving)),
+        Some(moving) => Err(relocate::moving_error(state, &volume, moving)),
         None => Ok(volume),
     }
 }
 
-pub(super) fn known(
+pub(super) fn existing_or_moving(
     state: &State,
     id: VolumeId,
     etag: Option<Revision>,

@@ -2,12 +2,12 @@
 
 use super::{
     Volume,
-    decide::{in_use, known},
+    decide::{existing_or_moving, in_use},
     relocate,
 };
 use crate::{
     Draft, Feature, Revision,
-    disk::{Copies, Whose},
+    disk::{Copies, DiskOwner},
     id::{VmId, VolumeId},
     name::Name,
     rejected::Rejected,
@@ -20,23 +20,24 @@ pub(super) fn delete(
     id: VolumeId,
     etag: Option<Revision>,
 ) -> Result<(), Rejected> {
-    let volume = known(draft.state(), id, etag)?;
+    let volume = existing_or_moving(draft.state(), id, etag)?;
     if let Some(attached) = volume.attached {
         return Err(in_use(draft.state(), &volume, attached.vm));
     }
-    relocate::give_way(draft, &volume)?;
+    relocate::end_move_for_deletion(draft, &volume)?;
     begin(draft, &volume);
     draft.reply_object("volume", id);
     Ok(())
 }
 
 /// Frees the volumes of a deleted VM, or deletes them if they were to be deleted with it.
-pub(crate) fn vm_gone(draft: &mut Draft, vm: VmId) {
+pub(crate) fn vm_deleted(draft: &mut Draft, vm: VmId) {
     let volumes: Vec<_> = draft.state().volumes_of(vm).cloned().collect();
     for row in volumes {
         // A user who detaches a volume wants to keep it.
-        let is_leaving = row.attached.is_some_and(|attached| attached.leaves.is_some());
-        if row.goes_with_vm && !(is_leaving && draft.state().has(Feature::KeptDetachingVolumes)) {
+        let is_detaching = row.attached.is_some_and(|attached| attached.detach_change.is_some());
+        if row.delete_with_vm && !(is_detaching && draft.state().has(Feature::KeptDetachingVolumes))
+        {
             begin(draft, &row);
         } else {
             draft.put(Volume { attached: None, ..Volume::clone(&row) });
@@ -64,7 +65,7 @@ pub(crate) fn continue_deletion(
 ) {
     let Some(old) = draft.state().volumes.get(&id).cloned() else { return };
     let new = Volume { place: old.place.filter(|_| has_current), copies, ..Volume::clone(&old) };
-    if !has_current && new.copies.left.is_empty() {
+    if !has_current && new.copies.unused.is_empty() {
         draft.delete::<Volume>(id);
     } else if new != *old {
         draft.put(new);
@@ -76,8 +77,8 @@ pub(crate) fn forget_project(draft: &mut Draft, project: &Name) {
     if !draft.state().has(Feature::OrphanedVolumes) {
         return;
     }
-    for of in draft.state().indexes.file_work.removals().collect::<Vec<_>>() {
-        if let Whose::Volume(id) = of
+    for owner in draft.state().indexes.file_work.removals().collect::<Vec<_>>() {
+        if let DiskOwner::Volume(id) = owner
             && let Some(row) = draft.state().volumes.get(&id).cloned()
             && row.project() == Some(project)
         {

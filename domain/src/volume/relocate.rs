@@ -4,16 +4,16 @@ use std::sync::Arc;
 
 use super::{
     Volume,
-    decide::{existing, fits, wrong_pool},
+    decide::{ensure_fits, existing, pool_problem},
 };
 use crate::{
     Draft, State,
-    disk::{self, Copied, Home, Moving, Place},
-    follow::Consequence,
+    disk::{self, CopyLocation, CopyReport, DiskMove, Place},
     host::{Capability, Host},
     id::{HostId, OperationId, VolumeId},
     name::Name,
     operation, pool, project,
+    reconcile::Effect,
     rejected::{Reason, Rejected, Violation},
     vm,
 };
@@ -28,39 +28,39 @@ pub(super) fn begin(
     let old = existing(draft.state(), id, None)?;
     let state = draft.state();
     let offers = project::offers(draft, &old.project)?;
-    let wrong = match &pool {
-        _ if pool == old.pool => Some(is_there(&old)),
-        Some(pool) => wrong_pool(state, offers, &old.project, pool),
+    let problem = match &pool {
+        _ if pool == old.pool => Some(already_there(&old)),
+        Some(pool) => pool_problem(state, offers, &old.project, pool),
         None => None,
     };
-    refuse_pool(wrong)?;
-    let Some(home) = old.location() else { return promise(draft, &old, pool) };
+    refuse_pool(problem)?;
+    let Some(location) = old.location() else { return set_pool(draft, &old, pool) };
     let vm = old.attached.map(|attached| vm::existing(draft, attached.vm, None)).transpose()?;
     let copy = draft.revision().as_u64();
     let (host, to) = match &vm {
         Some(vm) => disk::destination(state, vm, pool, copy)?,
-        None => way(state, &old, &home, pool, copy)?,
+        None => choose_destination(state, &old, &location, pool, copy)?,
     };
-    if home.place == to.place {
-        refuse_pool(Some(format!("{}: that pool has two names", is_there(&old))))?;
+    if location.place == to.place {
+        refuse_pool(Some(format!("{}: that pool has two names", already_there(&old))))?;
     }
     let fits = |state: &State, copies| {
         let new = Volume { copies, ..Volume::clone(&old) };
-        state.hosts.get(&host).map_or(Ok(()), |host| fits(state, host, &old, &new))
+        state.hosts.get(&host).map_or(Ok(()), |host| ensure_fits(state, host, &old, &new))
     };
     let open = |draft: &Draft| match &vm {
         Some(vm) => operation::open_move_for(draft, operation, vm),
         None => operation::open_move(draft, operation, &old),
     };
-    disk::begin_move(draft, &*old, Moving { operation, host, to, pivots: false }, fits, open)?;
+    disk::begin_move(draft, &*old, DiskMove { operation, host, to, may_pivot: false }, fits, open)?;
     draft.reply_object("volume", id);
     Ok(())
 }
 
 /// The refusal of a command for a volume that is being moved.
-pub(super) fn is_moving(state: &State, volume: &Volume, moving: &Moving) -> Rejected {
+pub(super) fn moving_error(state: &State, volume: &Volume, moving: &DiskMove) -> Rejected {
     let host = state.hosts.get(&moving.host);
-    let message = match host.filter(|host| moving.pivots && !host.is_reachable()) {
+    let message = match host.filter(|host| moving.may_pivot && !host.is_reachable()) {
         Some(host) => format!(
             "volume {} was being moved when host {host} was lost; it can be used again once the host is back, or removed \
              with `novacron host remove {host}`",
@@ -77,30 +77,32 @@ pub(super) fn is_moving(state: &State, volume: &Volume, moving: &Moving) -> Reje
 
 /// Ends an irreversible move, so that the volume can be deleted with all its copies. Refuses if the move can still be
 /// cancelled: the user must do that first.
-pub(super) fn give_way(draft: &mut Draft, volume: &Volume) -> Result<(), Rejected> {
+pub(super) fn end_move_for_deletion(draft: &mut Draft, volume: &Volume) -> Result<(), Rejected> {
     let Some(moving) = &volume.copies.moving else { return Ok(()) };
-    if !moving.pivots {
-        return Err(is_moving(draft.state(), volume, moving));
+    if !moving.may_pivot {
+        return Err(moving_error(draft.state(), volume, moving));
     }
-    draft.then(Consequence::VolumeCopied(moving.operation, Copied::Whole));
+    draft.add_effect(Effect::VolumeCopied(moving.operation, CopyReport::Complete));
     Ok(())
 }
 
-fn is_there(volume: &Volume) -> String {
+fn already_there(volume: &Volume) -> String {
     match &volume.pool {
         Some(pool) => format!("volume {} is in pool {pool} already", volume.name),
         None => format!("volume {} is not in a pool", volume.name),
     }
 }
 
-fn refuse_pool(wrong: Option<String>) -> Result<(), Rejected> {
-    Rejected::unless_empty(wrong.map(|wrong| Violation::new("pool", wrong)).into_iter().collect())
+fn refuse_pool(problem: Option<String>) -> Result<(), Rejected> {
+    Rejected::unless_empty(
+        problem.map(|problem| Violation::new("pool", problem)).into_iter().collect(),
+    )
 }
 
 /// Changes the pool of a volume that has no files yet. Nothing is copied.
-fn promise(draft: &mut Draft, old: &Volume, pool: Option<Name>) -> Result<(), Rejected> {
+fn set_pool(draft: &mut Draft, old: &Volume, pool: Option<Name>) -> Result<(), Rejected> {
     if let Some(pool) = &pool {
-        pool::expect_room(draft.state(), pool, None, old.size_mib.into())?;
+        pool::ensure_pool_capacity(draft.state(), pool, None, old.size_mib.into())?;
     }
     draft.put(Volume { pool, ..old.clone() });
     draft.reply_object("volume", old.id);
@@ -108,13 +110,13 @@ fn promise(draft: &mut Draft, old: &Volume, pool: Option<Name>) -> Result<(), Re
 }
 
 /// Chooses the copying host and the destination for a volume that is not attached.
-fn way(
+fn choose_destination(
     state: &State,
     old: &Volume,
-    home: &Home,
+    location: &CopyLocation,
     pool: Option<Name>,
     copy: u64,
-) -> Result<(HostId, Home), Rejected> {
+) -> Result<(HostId, CopyLocation), Rejected> {
     let Some(pool) = pool else {
         let message = format!(
             "volume {} is not attached, so it has no host to move to; attach it first",
@@ -122,10 +124,10 @@ fn way(
         );
         return Err(Rejected::new(Reason::VmState, message));
     };
-    let able = |host: &&Arc<Host>| {
-        host.is_reachable() && host.can(Capability::Disks) && home.is_seen_by(host)
+    let capable = |host: &&Arc<Host>| {
+        host.is_reachable() && host.supports(Capability::Disks) && location.is_accessible_from(host)
     };
-    let mut hosts = state.hosts.values().filter(able);
+    let mut hosts = state.hosts.values().filter(capable);
     let found = hosts.find_map(|host| Some((host.id, *host.pools().get(&pool)?)));
     let (host, id) = found.ok_or_else(|| {
         let message = format!(
@@ -134,5 +136,5 @@ fn way(
         );
         Rejected::new(Reason::HostUnfit, message)
     })?;
-    Ok((host, Home { place: Place::Pool(id), pool: Some(pool), copy }))
+    Ok((host, CopyLocation { place: Place::Pool(id), pool: Some(pool), copy }))
 }

@@ -1,11 +1,11 @@
 //! Amazon EC2.
 
-mod adopting;
-mod answer;
+mod adoption;
 mod credentials;
+mod error;
 mod prices;
 mod query;
-mod refusal;
+mod response;
 mod sign;
 #[cfg(test)]
 mod tests;
@@ -27,16 +27,16 @@ use tokio::{sync::Mutex, time::Instant};
 
 pub(crate) use self::credentials::read;
 use self::{
-    answer::{
+    query::Query,
+    response::{
         Console, Credits, Identity, Image, Images, Reservation, Reservations, SpotPrices, Types,
         Zones,
     },
-    query::Query,
     sign::Signer,
 };
 use crate::{
-    Account, Adopting, Cloud, Credentials, Key, Kind, Machine, State, Wanted,
-    http::{Answer, Http, Request},
+    Account, Adoption, Cloud, Credentials, Key, Kind, Machine, MachineRequest, State,
+    http::{Http, Request, Response},
     price_list::millionths,
 };
 
@@ -63,7 +63,7 @@ pub(crate) fn open(
     endpoint: &str,
     region: &str,
 ) -> Result<Arc<dyn Cloud>, DriverError> {
-    let refused = |why: &str| Err(DriverError::new(ErrorKind::Permanent, why));
+    let refused = |reason: &str| Err(DriverError::new(ErrorKind::Permanent, reason));
     let is_name = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
     if region.is_empty() || !region.chars().all(is_name) {
         return refused("region: AWS has no such region; use a name such as eu-central-1");
@@ -86,16 +86,16 @@ pub(crate) fn open(
 }
 
 impl Aws {
-    async fn send(&self, query: &Query) -> Result<Answer, DriverError> {
+    async fn send(&self, query: &Query) -> Result<Response, DriverError> {
         let url = match &self.endpoint {
             Some(url) => Ok(url.clone()),
             None => format!("https://{}.{}.amazonaws.com/", query.service, self.region).parse(),
         };
-        let wrong = |why: &dyn std::fmt::Display| {
-            DriverError::new(ErrorKind::Permanent, format!("cannot build the request: {why}"))
+        let invalid = |reason: &dyn std::fmt::Display| {
+            DriverError::new(ErrorKind::Permanent, format!("cannot build the request: {reason}"))
         };
-        let url: Url = url.map_err(|error| wrong(&error))?;
-        let at = Timestamp::try_from(self.http.now()).map_err(|error| wrong(&error))?;
+        let url: Url = url.map_err(|error| invalid(&error))?;
+        let at = Timestamp::try_from(self.http.now()).map_err(|error| invalid(&error))?;
         let (credentials, region) = (&self.credentials, self.region.as_str());
         let body = query.body();
         let headers =
@@ -106,47 +106,48 @@ impl Aws {
             url: url.into(),
             headers,
             body: body.into_bytes(),
-            changes: query.changes,
+            mutates: query.mutates,
         };
-        let answer = self.http.send(request).await?;
-        if answer.status == 200 { Ok(answer) } else { Err(refusal::refused(query, &answer)) }
+        let response = self.http.send(request).await?;
+        if response.status == 200 { Ok(response) } else { Err(error::classify(query, &response)) }
     }
 
-    async fn ask<T: DeserializeOwned>(&self, query: &Query) -> Result<T, DriverError> {
-        let answer = self.send(query).await?;
-        let text = String::from_utf8_lossy(&answer.body);
+    async fn call<T: DeserializeOwned>(&self, query: &Query) -> Result<T, DriverError> {
+        let response = self.send(query).await?;
+        let text = String::from_utf8_lossy(&response.body);
         quick_xml::de::from_str(&text).map_err(|error| {
-            let why = format!("cannot parse the response to {}: {error}", query.action);
-            answer.refusal(query.changes, &[], "", &why)
+            let reason = format!("cannot parse the response to {}: {error}", query.action);
+            response.to_error(query.mutates, &[], "", &reason)
         })
     }
 
-    /// Passes each page of a listing to `take`, which returns the next page's token.
-    async fn pages<T: DeserializeOwned>(
+    /// Passes each page of a listing to `on_page`, which returns the next page's token.
+    async fn for_each_page<T: DeserializeOwned>(
         &self,
         query: &Query,
-        mut take: impl FnMut(T) -> Option<String> + Send,
+        mut on_page: impl FnMut(T) -> Option<String> + Send,
     ) -> Result<(), DriverError> {
         let mut token = None;
         for _ in 0..PAGES_MAX {
-            let page = self.ask(&query.clone().page(token.as_deref())).await?;
-            token = take(page).filter(|token| !token.is_empty());
+            let page = self.call(&query.clone().page(token.as_deref())).await?;
+            token = on_page(page).filter(|token| !token.is_empty());
             if token.is_none() {
                 return Ok(());
             }
         }
-        let why = format!("{} has more than {PAGES_MAX} pages", query.action);
-        Err(DriverError::new(ErrorKind::Protocol, why))
+        let reason = format!("{} has more than {PAGES_MAX} pages", query.action);
+        Err(DriverError::new(ErrorKind::Protocol, reason))
     }
 
     async fn list(&self, query: &Query) -> Result<Vec<Machine>, DriverError> {
         let mut machines = Vec::new();
-        let take = |page: Reservations| {
+        let on_page = |page: Reservations| {
             let reservations = page.reservation_set.item.into_iter();
-            machines.extend(reservations.flat_map(|of| of.instances_set.item).map(Machine::from));
+            machines
+                .extend(reservations.flat_map(|item| item.instances_set.item).map(Machine::from));
             page.next_token
         };
-        self.pages(query, take).await?;
+        self.for_each_page(query, on_page).await?;
         Ok(machines)
     }
 
@@ -156,23 +157,23 @@ impl Aws {
             DriverError::new(ErrorKind::Permanent, format!("the system time is invalid: {error}"))
         })?;
         let mut prices = BTreeMap::new();
-        let take = |page: SpotPrices| {
-            for of in page.spot_price_history_set.item {
-                let price = millionths(&of.spot_price).unwrap_or_default();
-                let highest = prices.entry(of.instance_type).or_default();
+        let on_page = |page: SpotPrices| {
+            for item in page.spot_price_history_set.item {
+                let price = millionths(&item.spot_price).unwrap_or_default();
+                let highest = prices.entry(item.instance_type).or_default();
                 *highest = price.max(*highest);
             }
             page.next_token
         };
-        self.pages(&query::spot_prices(names, now), take).await?;
+        self.for_each_page(&query::spot_prices(names, now), on_page).await?;
         Ok(prices)
     }
 
     async fn image(&self, id: &str) -> Result<Image, DriverError> {
-        let images: Images = self.ask(&query::image(id)).await?;
+        let images: Images = self.call(&query::image(id)).await?;
         images.images_set.item.into_iter().next().ok_or_else(|| {
-            let why = format!("the region has no image {id}; map the image to one that it has");
-            DriverError::new(ErrorKind::Permanent, why)
+            let reason = format!("the region has no image {id}; map the image to one that it has");
+            DriverError::new(ErrorKind::Permanent, reason)
         })
     }
 }
@@ -180,8 +181,8 @@ impl Aws {
 #[async_trait]
 impl Cloud for Aws {
     async fn account(&self) -> Result<Account, DriverError> {
-        let identity: Identity = self.ask(&query::identity()).await?;
-        let zones: Zones = self.ask(&query::zones()).await?;
+        let identity: Identity = self.call(&query::identity()).await?;
+        let zones: Zones = self.call(&query::zones()).await?;
         let zones = zones.availability_zone_info.item.into_iter();
         let mut zones: Vec<String> = zones.map(|zone| zone.zone_name).collect();
         zones.sort_unstable();
@@ -189,7 +190,7 @@ impl Cloud for Aws {
     }
 
     async fn offers(&self) -> Result<Vec<Offer>, DriverError> {
-        let Some(prices) = prices::of(&self.region) else { return Ok(Vec::new()) };
+        let Some(prices) = prices::for_region(&self.region) else { return Ok(Vec::new()) };
         let prices = prices.micros_per_hour;
         let names: Vec<&str> = prices.keys().copied().collect();
         // On-demand machines do not need spot prices.
@@ -198,21 +199,21 @@ impl Cloud for Aws {
             BTreeMap::new()
         });
         let mut offers = Vec::new();
-        let take = |page: Types| {
-            offers.extend(page.instance_type_set.item.into_iter().filter_map(|of| {
-                let price = *prices.get(of.instance_type.as_str())?;
-                let spot = spot.get(&of.instance_type).copied().unwrap_or_default();
-                Some(of.offer(price, spot))
+        let on_page = |page: Types| {
+            offers.extend(page.instance_type_set.item.into_iter().filter_map(|item| {
+                let price = *prices.get(item.instance_type.as_str())?;
+                let spot = spot.get(&item.instance_type).copied().unwrap_or_default();
+                Some(item.offer(price, spot))
             }));
             page.next_token
         };
-        self.pages(&query::types(&names), take).await?;
+        self.for_each_page(&query::types(&names), on_page).await?;
         offers.sort_unstable();
         Ok(offers)
     }
 
     fn priced_wall_ms(&self) -> Option<u64> {
-        prices::of(&self.region).map(|prices| prices.read_wall_ms)
+        prices::for_region(&self.region).map(|prices| prices.read_wall_ms)
     }
 
     async fn machines(&self) -> Result<Vec<Machine>, DriverError> {
@@ -226,23 +227,26 @@ impl Cloud for Aws {
         })
     }
 
-    async fn create(&self, wanted: &Wanted) -> Result<Machine, DriverError> {
+    async fn create(&self, wanted: &MachineRequest) -> Result<Machine, DriverError> {
         let unverified = self.unverified.lock().await.clone();
         if let Some((_, refusal)) = unverified.filter(|(until, _)| Instant::now() < *until) {
             return Err(refusal);
         }
         let image = self.image(&wanted.image).await?;
-        let made: Result<Reservation, _> = self.ask(&query::run(wanted, &image)).await;
-        if let Some(refusal) = made.as_ref().err().filter(|error| refusal::is_unverified(error)) {
+        let launched: Result<Reservation, _> = self.call(&query::run(wanted, &image)).await;
+        if let Some(refusal) = launched.as_ref().err().filter(|error| error::is_unverified(error)) {
             let until = Instant::now() + VERIFICATION_DELAY.mul_f64(1.0 + fastrand::f64() / 4.0);
             *self.unverified.lock().await = Some((until, refusal.clone()));
         }
-        made?.instances_set.item.into_iter().next().map(Machine::from).ok_or_else(|| {
-            DriverError::new(ErrorKind::Ambiguous, "the response to RunInstances contains no machine")
+        launched?.instances_set.item.into_iter().next().map(Machine::from).ok_or_else(|| {
+            DriverError::new(
+                ErrorKind::Ambiguous,
+                "the response to RunInstances contains no machine",
+            )
         })
     }
 
-    fn keeps_keys(&self) -> bool {
+    fn is_idempotent(&self) -> bool {
         true
     }
 
@@ -264,7 +268,7 @@ impl Cloud for Aws {
     }
 
     fn is_zone_full(&self, error: &DriverError) -> bool {
-        refusal::is_subnet_full(error)
+        error::is_subnet_full(error)
     }
 
     async fn resize(&self, id: &str, machine: &str) -> Result<(), DriverError> {
@@ -272,7 +276,7 @@ impl Cloud for Aws {
         if !query::is_burstable(machine) {
             return Ok(());
         }
-        let credits: Credits = self.ask(&query::set_credits(id)).await?;
+        let credits: Credits = self.call(&query::set_credits(id)).await?;
         let refused = credits.unsuccessful_instance_credit_specification_set;
         match refused.and_then(|refused| refused.item.into_iter().next()) {
             None => Ok(()),
@@ -284,10 +288,10 @@ impl Cloud for Aws {
         let ids = match id {
             Some(id) => vec![id.to_owned()],
             None => {
-                let machines = self.list(&query::of(key)).await?.into_iter();
-                let is_its =
-                    |of: &Machine| of.key.as_ref() == Some(key) && of.state != State::Ended;
-                machines.filter(is_its).map(|of| of.id).collect()
+                let machines = self.list(&query::instances_with_key(key)).await?.into_iter();
+                let has_key =
+                    |item: &Machine| item.key.as_ref() == Some(key) && item.state != State::Ended;
+                machines.filter(has_key).map(|item| item.id).collect()
             }
         };
         for id in ids {
@@ -301,14 +305,17 @@ impl Cloud for Aws {
 
     async fn console_log(&self, id: &str) -> Result<Vec<u8>, DriverError> {
         let query = query::console(id);
-        let console: Console = self.ask(&query).await?;
+        let console: Console = self.call(&query).await?;
         let text: String = console.output.unwrap_or_default().split_whitespace().collect();
         BASE64_STANDARD.decode(text).map_err(|error| {
-            DriverError::new(ErrorKind::Protocol, format!("{} returned invalid base64: {error}", query.action))
+            DriverError::new(
+                ErrorKind::Protocol,
+                format!("{} returned invalid base64: {error}", query.action),
+            )
         })
     }
 
-    fn adopting(&self) -> Option<&dyn Adopting> {
+    fn adoption(&self) -> Option<&dyn Adoption> {
         Some(self)
     }
 

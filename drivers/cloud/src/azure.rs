@@ -4,11 +4,10 @@
 //! left behind still has the key in its tags, so it is listed as a broken machine and deleted like one. Names derive
 //! from the key and Azure refuses a duplicate name, so creation is idempotent.
 
-mod adopting;
-mod answer;
-mod belongings;
+mod adoption;
+mod attached;
 mod credentials;
-mod ending;
+mod delete;
 mod image;
 mod login;
 mod machine;
@@ -16,6 +15,7 @@ mod network;
 mod operation;
 mod prices;
 mod request;
+mod response;
 mod session;
 mod size;
 mod spot;
@@ -47,14 +47,14 @@ use tokio::{
 
 pub(crate) use self::credentials::read;
 use self::{
-    belongings::Belongings,
-    ending::{is_machine, version},
-    machine::{Resource, View, Vm},
-    request::{Place, request},
+    attached::AttachedResources,
+    delete::{api_version, is_machine},
+    machine::{InstanceView, Resource, Vm},
+    request::{Placement, request},
     session::{Call, Session},
     size::Sku,
 };
-use crate::{Account, Adopting, Cloud, Credentials, Images, Key, Machine, State, Wanted};
+use crate::{Account, Adoption, Cloud, Credentials, Images, Key, Machine, MachineRequest, State};
 
 // API versions. `model.txt` has their descriptions.
 const COMPUTE: &str = "2025-04-01";
@@ -66,7 +66,7 @@ const SUBSCRIPTIONS: &str = "2022-12-01";
 
 /// A conflict on creation becomes permanent if it lasts this long while no machine has the name. Azure reserves a NIC
 /// for three minutes.
-const REFUSED_FOR: Duration = Duration::from_secs(240);
+const CONFLICT_TIMEOUT: Duration = Duration::from_secs(240);
 
 /// The default resource group for machines.
 const GROUP: &str = "novacron";
@@ -81,7 +81,7 @@ struct Azure {
     /// Fetched on first use.
     known_zones: OnceCell<Vec<String>>,
     /// The time of the first conflict on creation, by key.
-    refused_since: std::sync::Mutex<BTreeMap<Key, Instant>>,
+    conflict_since: std::sync::Mutex<BTreeMap<Key, Instant>>,
 }
 
 /// Opens a region.
@@ -91,8 +91,8 @@ pub(crate) fn open(
     region: &str,
 ) -> Result<Arc<dyn Cloud>, DriverError> {
     if region.is_empty() || !region.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit()) {
-        let why = "region: Azure has no such region; use a name such as westeurope";
-        return Err(DriverError::new(ErrorKind::Permanent, why));
+        let reason = "region: Azure has no such region; use a name such as westeurope";
+        return Err(DriverError::new(ErrorKind::Permanent, reason));
     }
     Ok(Arc::new(Azure {
         session: Session::new(credentials, endpoint, region)?,
@@ -100,7 +100,7 @@ pub(crate) fn open(
         region: region.to_owned(),
         subnet: Mutex::default(),
         known_zones: OnceCell::new(),
-        refused_since: Default::default(),
+        conflict_since: Default::default(),
     }))
 }
 
@@ -119,19 +119,19 @@ impl Azure {
 
     /// The path of the resource group.
     async fn group(&self) -> Result<String, DriverError> {
-        let named = self.credentials.field(credentials::GROUP);
-        let group = if named.is_empty() { GROUP } else { named };
+        let configured = self.credentials.field(credentials::GROUP);
+        let group = if configured.is_empty() { GROUP } else { configured };
         Ok(format!("{}/resourceGroups/{group}", self.subscription().await?))
     }
 
-    async fn belongings(&self) -> Result<Belongings, DriverError> {
+    async fn attached(&self) -> Result<AttachedResources, DriverError> {
         let network = "Microsoft.Network";
-        let (cards, public, disks) = tokio::try_join!(
+        let (nics, public, disks) = tokio::try_join!(
             self.all("list-network-interfaces", network, "networkInterfaces", NETWORK),
             self.all("list-public-addresses", network, "publicIPAddresses", NETWORK),
             self.all("list-disks", "Microsoft.Compute", "disks", DISKS),
         )?;
-        Ok(Belongings { cards, public, disks })
+        Ok(AttachedResources { nics, public, disks })
     }
 
     /// Lists the resource group's resources of one kind in the region.
@@ -147,15 +147,15 @@ impl Azure {
         match self.session.list::<Resource<P>>(name, path).await {
             // There is no such group yet.
             Err(error) if error.kind == ErrorKind::NotFound => Ok(Vec::new()),
-            answer => Ok(answer?.into_iter().filter(|it| it.location == self.region).collect()),
+            response => Ok(response?.into_iter().filter(|it| it.location == self.region).collect()),
         }
     }
 
     /// Converts a listed machine. Fetches it individually if the lists do not show whether it runs.
     async fn listed(&self, of: Resource<Vm>, addresses: Vec<IpAddr>) -> Machine {
-        let is_unseen = of.is_unseen();
+        let needs_fetch = of.lacks_power_state();
         let listed = of.machine(addresses);
-        if !is_unseen {
+        if !needs_fetch {
             return listed;
         }
         match self.machine(&listed.id).await {
@@ -166,33 +166,38 @@ impl Azure {
     }
 
     async fn subnet(&self) -> Result<String, DriverError> {
-        let named = self.credentials.field(credentials::SUBNET);
-        if !named.is_empty() {
-            return Ok(named.to_owned());
+        let configured = self.credentials.field(credentials::SUBNET);
+        if !configured.is_empty() {
+            return Ok(configured.to_owned());
         }
-        let mut kept = self.subnet.lock().await;
-        if let Some(subnet) = &*kept {
+        let mut cached = self.subnet.lock().await;
+        if let Some(subnet) = &*cached {
             return Ok(subnet.clone());
         }
         let subnet = network::ensure(&self.session, &self.group().await?, &self.region).await?;
-        Ok(kept.insert(subnet).clone())
+        Ok(cached.insert(subnet).clone())
     }
 
     /// Classifies a conflict when no machine has the name: either another operation is in progress, or Azure refuses
     /// permanently with a code that the driver does not know.
     fn conflict(&self, key: Key, error: DriverError) -> DriverError {
-        let mut since = self.refused_since.lock().unwrap_or_else(PoisonError::into_inner);
-        since.retain(|_, first| first.elapsed() < 2 * REFUSED_FOR);
-        let lasts = since.entry(key).or_insert_with(Instant::now).elapsed() >= REFUSED_FOR;
+        let mut since = self.conflict_since.lock().unwrap_or_else(PoisonError::into_inner);
+        since.retain(|_, first| first.elapsed() < 2 * CONFLICT_TIMEOUT);
+        let lasts = since.entry(key).or_insert_with(Instant::now).elapsed() >= CONFLICT_TIMEOUT;
         let kind = if lasts { ErrorKind::Permanent } else { ErrorKind::Transient };
         DriverError::new(kind, error.message)
     }
 
     /// Runs an action on a machine and waits for the result, since Azure reports lack of capacity only at the end.
-    async fn act(&self, name: &'static str, id: &str, action: &str) -> Result<(), DriverError> {
+    async fn run_action(
+        &self,
+        name: &'static str,
+        id: &str,
+        action: &str,
+    ) -> Result<(), DriverError> {
         let path = format!("{id}/{action}?api-version={COMPUTE}");
-        let answer = self.session.ask(&Call::change(name, Method::POST, path)).await?;
-        self.session.follow(answer).await.map(drop)
+        let response = self.session.send(&Call::change(name, Method::POST, path)).await?;
+        self.session.wait(response).await.map(drop)
     }
 }
 
@@ -205,7 +210,7 @@ impl Cloud for Azure {
     }
 
     async fn offers(&self) -> Result<Vec<Offer>, DriverError> {
-        let Some(prices) = prices::of(&self.region) else { return Ok(Vec::new()) };
+        let Some(prices) = prices::for_region(&self.region) else { return Ok(Vec::new()) };
         let filter = format!("$filter=location%20eq%20%27{}%27", self.region);
         let skus = format!("{}/providers/Microsoft.Compute/skus", self.subscription().await?);
         let path = format!("{skus}?api-version={SKUS}&{filter}");
@@ -225,33 +230,34 @@ impl Cloud for Azure {
     }
 
     fn priced_wall_ms(&self) -> Option<u64> {
-        prices::of(&self.region).map(|prices| prices.read_wall_ms)
+        prices::for_region(&self.region).map(|prices| prices.read_wall_ms)
     }
 
     /// Lists machines after their resources. Otherwise the NIC of a machine created in between would count as a
     /// leftover.
     async fn machines(&self) -> Result<Vec<Machine>, DriverError> {
-        let belongings = self.belongings().await?;
+        let attached = self.attached().await?;
         let compute = format!("{}/providers/Microsoft.Compute", self.subscription().await?);
         let here =
             format!("{compute}/locations/{}/virtualMachines?api-version={COMPUTE}", self.region);
         let states = format!("{compute}/virtualMachines?api-version={COMPUTE}&statusOnly=true");
         let machines: Vec<Resource<Vm>> = self.session.list("list-machines", here).await?;
         let states: Vec<Resource<Vm>> = self.session.list("list-machine-states", states).await?;
-        let states: BTreeMap<String, View> = states.into_iter().map(Resource::into_view).collect();
+        let states: BTreeMap<String, InstanceView> =
+            states.into_iter().map(Resource::into_view).collect();
 
         let mut keys: BTreeSet<Key> = machines.iter().filter_map(Resource::key).collect();
-        let (mut addresses, first) = (belongings.addresses(), self.first_zone().await?);
+        let (mut addresses, first) = (attached.addresses(), self.first_zone().await?);
         let mut all = Vec::with_capacity(machines.len());
         for it in machines {
             let id = it.id();
-            let its = addresses.remove(&id).unwrap_or_default();
-            let its = self.listed(it.with(states.get(&id)), its).await;
-            let zone = if its.zone == self.region { first.to_owned() } else { its.zone };
-            all.push(Machine { zone, ..its });
+            let current = addresses.remove(&id).unwrap_or_default();
+            let current = self.listed(it.with(states.get(&id)), current).await;
+            let zone = if current.zone == self.region { first.to_owned() } else { current.zone };
+            all.push(Machine { zone, ..current });
         }
         // One leftover per key, since several would look like duplicate machines. The others are deleted with it.
-        let left = belongings.leftovers();
+        let left = attached.leftovers();
         all.extend(left.filter(|it| it.key.is_some_and(|key| keys.insert(key))));
         Ok(all)
     }
@@ -263,16 +269,16 @@ impl Cloud for Azure {
             let found: Resource<Vm> = self.session.get("get-machine", path).await?;
             return Ok(found.machine(Vec::new()));
         }
-        let path = format!("{id}?api-version={}", version(id));
+        let path = format!("{id}?api-version={}", api_version(id));
         let found: Resource<IgnoredAny> = self.session.get("get-resource", path).await?;
         Ok(found.leftover())
     }
 
-    async fn create(&self, wanted: &Wanted) -> Result<Machine, DriverError> {
+    async fn create(&self, wanted: &MachineRequest) -> Result<Machine, DriverError> {
         let begun = Instant::now();
         let subnet = self.subnet().await?;
         let is_public = self.credentials.field(credentials::SUBNET).is_empty();
-        let place = Place { region: &self.region, subnet: &subnet, is_public };
+        let place = Placement { region: &self.region, subnet: &subnet, is_public };
         let body = request(wanted, &place, self.credentials.field("clientSecret"))?;
         let name = wanted.machine_name();
         let id =
@@ -282,19 +288,19 @@ impl Cloud for Azure {
             method: Method::PUT,
             path: format!("{id}?api-version={COMPUTE}"),
             body: Some(body),
-            changes: Some(begun),
+            change_started: Some(begun),
             condition: Some(("if-none-match", "*".to_owned())),
         };
         let id = id.to_lowercase();
-        match self.session.ask(&call).await {
+        match self.session.send(&call).await {
             Ok(_) => Ok(Machine::requested(wanted, id)),
             Err(error) if error.kind == ErrorKind::Conflict => match self.machine(&id).await {
-                Ok(there) if there.key == Some(wanted.key) => Ok(there),
+                Ok(existing) if existing.key == Some(wanted.key) => Ok(existing),
                 Ok(_) => Err(error),
-                Err(look) if look.kind == ErrorKind::NotFound => {
+                Err(lookup) if lookup.kind == ErrorKind::NotFound => {
                     Err(self.conflict(wanted.key, error))
                 }
-                Err(look) => Err(look),
+                Err(lookup) => Err(lookup),
             },
             Err(error) => {
                 if matches!(error.kind, ErrorKind::Permanent | ErrorKind::NotFound) {
@@ -306,23 +312,23 @@ impl Cloud for Azure {
         }
     }
 
-    fn keeps_keys(&self) -> bool {
+    fn is_idempotent(&self) -> bool {
         true
     }
 
     async fn start(&self, id: &str) -> Result<(), DriverError> {
-        self.act("start-machine", id, "start").await
+        self.run_action("start-machine", id, "start").await
     }
 
     /// Deallocates the machine: one that is only powered off costs as much as a running one.
     async fn stop(&self, id: &str, _force: bool) -> Result<(), DriverError> {
         let path = format!("{id}/deallocate?api-version={COMPUTE}");
-        self.session.ask(&Call::change("stop-machine", Method::POST, path)).await.map(drop)
+        self.session.send(&Call::change("stop-machine", Method::POST, path)).await.map(drop)
     }
 
     async fn reboot(&self, id: &str) -> Result<(), DriverError> {
         let path = format!("{id}/restart?api-version={COMPUTE}");
-        self.session.ask(&Call::change("restart-machine", Method::POST, path)).await.map(drop)
+        self.session.send(&Call::change("restart-machine", Method::POST, path)).await.map(drop)
     }
 
     fn has_graceful_reboot(&self) -> bool {
@@ -333,26 +339,26 @@ impl Cloud for Azure {
         let path = format!("{id}?api-version={COMPUTE}");
         let body = json!({ "properties": { "hardwareProfile": { "vmSize": machine } } });
         let call = Call::change("resize-machine", Method::PATCH, path);
-        let answer = self.session.ask(&Call { body: Some(body), ..call }).await?;
-        self.session.follow(answer).await.map(drop)
+        let response = self.session.send(&Call { body: Some(body), ..call }).await?;
+        self.session.wait(response).await.map(drop)
     }
 
     async fn delete(&self, key: &Key, id: Option<&str>) -> Result<(), DriverError> {
-        self.end_all(key, id).await
+        self.delete_all(key, id).await
     }
 
     /// Azure stores the log as a blob, and returns a signed URL for it.
     async fn console_log(&self, id: &str) -> Result<Vec<u8>, DriverError> {
         let path = format!("{id}/retrieveBootDiagnosticsData?api-version={COMPUTE}");
         let call = Call { method: Method::POST, ..Call::get("get-console-log", path) };
-        let console: Console = answer::parse(&self.session.ask(&call).await?)?;
+        let console: Console = response::parse(&self.session.send(&call).await?)?;
         let Some(url) = console.serial_console_log_blob_uri else { return Ok(Vec::new()) };
-        let answer = self.session.read_signed(url).await?;
-        match answer.status {
+        let response = self.session.read_signed(url).await?;
+        match response.status {
             // The guest has written nothing yet.
             404 => Ok(Vec::new()),
-            200 => Ok(answer.body),
-            _ => Err(answer.refusal(false, &[], "", "the console log cannot be read")),
+            200 => Ok(response.body),
+            _ => Err(response.to_error(false, &[], "", "the console log cannot be read")),
         }
     }
 
@@ -360,7 +366,7 @@ impl Cloud for Azure {
         Capability::ALL.into()
     }
 
-    fn adopting(&self) -> Option<&dyn Adopting> {
+    fn adoption(&self) -> Option<&dyn Adoption> {
         Some(self)
     }
 

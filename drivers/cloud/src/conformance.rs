@@ -1,7 +1,7 @@
-//! The conformance suite for clouds. Each cloud's test describes its machine types and images in [`Terms`] and calls
+//! The conformance suite for clouds. Each cloud's test describes its machine types and images in [`Params`] and calls
 //! [`run`].
 
-mod adopting;
+mod adoption;
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
@@ -15,7 +15,7 @@ use domain::{
     vm::VmSpec,
 };
 use drivers::{
-    Driver, DriverError, Order,
+    Driver, DriverError, LaunchSpec,
     conformance::{Failure, Fixture, Renting, run_renting, run_renting_spot},
 };
 use newtype_uuid::{GenericUuid, TypedUuid, TypedUuidKind};
@@ -24,7 +24,7 @@ use crate::{Cloud, RentedRegion, State, ZoneDriver};
 
 /// The suite's parameters. Names are the cloud's own.
 #[derive(Clone, Copy, Debug)]
-pub struct Terms<'a> {
+pub struct Params<'a> {
     /// The zone in which all cases run.
     pub zone: &'a str,
     /// A machine type and an image that boot.
@@ -32,38 +32,38 @@ pub struct Terms<'a> {
     /// A machine type and an image that the cloud refuses or fails to launch.
     pub bad: (&'a str, &'a str),
     /// The name of a foreign machine, which the suite adopts and deletes.
-    pub legacy: Option<&'a str>,
+    pub foreign: Option<&'a str>,
     /// Timeout for a machine's change of state.
-    pub patience: Duration,
+    pub timeout: Duration,
 }
 
 /// Runs every case in a zone, in sequence. No other client may rent machines in the region meanwhile.
 ///
 /// # Errors
 /// The first case that fails.
-pub async fn run(cloud: Arc<dyn Cloud>, terms: Terms<'_>) -> Result<(), Failure> {
+pub async fn run(cloud: Arc<dyn Cloud>, params: Params<'_>) -> Result<(), Failure> {
     let cluster = id();
-    let driver = drive(&cloud, terms.zone, cluster);
-    let zone = Zone { cloud, terms, cluster, driver, spot: None };
+    let driver = new_driver(&cloud, params.zone, cluster);
+    let zone = Zone { cloud, params, cluster, driver, spot: None };
     run_renting(&zone).await?;
     let case = "an existing machine is adopted or refused";
-    adopting::adopted(&zone).await.map_err(|problem| Failure { case, problem })
+    adoption::check_adoption(&zone).await.map_err(|problem| Failure { case, problem })
 }
 
 /// Like [`run`], for spot machines.
 ///
 /// # Errors
 /// The first case that fails.
-pub async fn run_spot(cloud: Arc<dyn Cloud>, terms: Terms<'_>) -> Result<(), Failure> {
+pub async fn run_spot(cloud: Arc<dyn Cloud>, params: Params<'_>) -> Result<(), Failure> {
     let cluster = id();
-    let driver = drive(&cloud, terms.zone, cluster);
+    let driver = new_driver(&cloud, params.zone, cluster);
     let price = Spot { ordinary_micros_per_hour: 1, dollar_max_micros_per_hour: 1_000_000 };
-    run_renting_spot(&Zone { cloud, terms, cluster, driver, spot: Some(price) }).await
+    run_renting_spot(&Zone { cloud, params, cluster, driver, spot: Some(price) }).await
 }
 
 struct Zone<'a> {
     cloud: Arc<dyn Cloud>,
-    terms: Terms<'a>,
+    params: Params<'a>,
     cluster: ClusterId,
     driver: ZoneDriver,
     spot: Option<Spot>,
@@ -74,13 +74,13 @@ fn id<K: TypedUuidKind>() -> TypedUuid<K> {
 }
 
 /// Creates a driver with an empty cache and a lease that never expires.
-fn drive(cloud: &Arc<dyn Cloud>, zone: &str, cluster: ClusterId) -> ZoneDriver {
+fn new_driver(cloud: &Arc<dyn Cloud>, zone: &str, cluster: ClusterId) -> ZoneDriver {
     let region = Arc::new(RentedRegion::new(cloud.clone()));
     ZoneDriver::new(region, zone.to_owned(), cluster, Arc::new(|| Duration::MAX))
 }
 
 /// Builds an order for a new VM that was placed by log entry `fence`.
-fn order(fence: Fence, (machine, image): (&str, &str), spot: Option<Spot>) -> Order {
+fn order(fence: Fence, (machine, image): (&str, &str), spot: Option<Spot>) -> LaunchSpec {
     let name = |text: &str| Name::new(text).expect("the literal is a name");
     let rental = Rental {
         provider: id(),
@@ -93,7 +93,7 @@ fn order(fence: Fence, (machine, image): (&str, &str), spot: Option<Spot>) -> Or
         spot,
         until_start: None,
     };
-    Order {
+    LaunchSpec {
         vm: id(),
         fence,
         lease: Fence::ZERO,
@@ -105,7 +105,7 @@ fn order(fence: Fence, (machine, image): (&str, &str), spot: Option<Spot>) -> Or
         reboots: 0,
         pool: None,
         rental: Some(Arc::new(rental)),
-        disks_made: false,
+        disks_created: false,
         disks: Default::default(),
         macs: Vec::new(),
         seeded: true,
@@ -129,38 +129,38 @@ impl Fixture for Zone<'_> {
         &self.driver
     }
 
-    fn order(&self, fence: Fence) -> Order {
-        order(fence, self.terms.good, self.spot)
+    fn launch_spec(&self, fence: Fence) -> LaunchSpec {
+        order(fence, self.params.good, self.spot)
     }
 
     /// Ignores errors: the suite notices if the guest keeps running.
     async fn crash(&self, vm: VmId) {
         let machines = self.cloud.machines().await.unwrap_or_default();
-        if let Some(its) = machines.iter().find(|it| it.key.is_some_and(|key| key.vm == vm)) {
-            let _ = self.cloud.stop(&its.id, true).await;
+        if let Some(machine) = machines.iter().find(|it| it.key.is_some_and(|key| key.vm == vm)) {
+            let _ = self.cloud.stop(&machine.id, true).await;
         }
     }
 
     /// Does nothing: a machine's disks cannot go missing separately.
-    async fn mislay(&self, _: VmId, _: bool) {}
+    async fn hide_disks(&self, _: VmId, _: bool) {}
 
-    fn patience(&self) -> Duration {
-        self.terms.patience
+    fn timeout(&self) -> Duration {
+        self.params.timeout
     }
 }
 
 #[async_trait]
 impl Renting for Zone<'_> {
     fn another_node(&self) -> Box<dyn Driver> {
-        Box::new(drive(&self.cloud, self.terms.zone, self.cluster))
+        Box::new(new_driver(&self.cloud, self.params.zone, self.cluster))
     }
 
     fn another_cluster(&self) -> Box<dyn Driver> {
-        Box::new(drive(&self.cloud, self.terms.zone, id()))
+        Box::new(new_driver(&self.cloud, self.params.zone, id()))
     }
 
-    fn impossible(&self) -> Order {
-        order(Fence::new(1, 1), self.terms.bad, self.spot)
+    fn impossible_launch(&self) -> LaunchSpec {
+        order(Fence::new(1, 1), self.params.bad, self.spot)
     }
 
     async fn billed(&self) -> Result<BTreeSet<String>, DriverError> {

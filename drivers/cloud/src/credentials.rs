@@ -52,9 +52,9 @@ impl Credentials {
     ///
     /// # Errors
     /// If the bytes are not a JSON object of strings.
-    pub fn from_bytes(bytes: &[u8]) -> Result<Credentials, Problem> {
+    pub fn from_bytes(bytes: &[u8]) -> Result<Credentials, InputError> {
         let damaged =
-            |_| Problem("the stored credentials are damaged; enter them again".to_owned());
+            |_| InputError("the stored credentials are damaged; enter them again".to_owned());
         let fields: BTreeMap<String, String> = serde_json::from_slice(bytes).map_err(damaged)?;
         let fields = fields.into_iter().map(|(name, text)| (name, Secret::new(text))).collect();
         Ok(Credentials { fields, ..Credentials::default() })
@@ -69,9 +69,9 @@ impl Credentials {
 
 /// An error in a credentials file. The message names the field and the remedy, never a value.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Problem(pub String);
+pub struct InputError(pub String);
 
-impl fmt::Display for Problem {
+impl fmt::Display for InputError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.0)
     }

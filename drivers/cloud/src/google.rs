@@ -6,12 +6,12 @@
 //! Images are not uploaded: Compute Engine imports them only from Cloud Storage, a separate service with its own
 //! permissions and costs.
 
-mod adopting;
-mod answer;
+mod adoption;
 mod credentials;
+mod error;
 mod prices;
-mod refusal;
 mod request;
+mod response;
 mod session;
 mod spot;
 #[cfg(test)]
@@ -30,11 +30,13 @@ use tokio::{sync::Mutex, time::Instant};
 
 pub(crate) use self::credentials::read;
 use self::{
-    answer::{Console, Everywhere, Image, Instance, MachineType, Operation, Page, Scope, Zone},
     request::Call,
+    response::{
+        AggregatedPage, Console, Image, Instance, MachineType, Operation, Page, Scope, Zone,
+    },
     session::Session,
 };
-use crate::{Account, Adopting, Cloud, Credentials, Key, Machine, Wanted};
+use crate::{Account, Adoption, Cloud, Credentials, Key, Machine, MachineRequest};
 
 /// One region of a project.
 struct Google {
@@ -57,12 +59,12 @@ pub(crate) fn open(
 impl Google {
     async fn zones(&self) -> Result<Vec<String>, DriverError> {
         let mut zones = Vec::new();
-        let take = |page: Page<Zone>| {
-            let here = page.items.into_iter().filter(|zone| zone.is_for_all(&self.region));
+        let on_page = |page: Page<Zone>| {
+            let here = page.items.into_iter().filter(|zone| zone.is_general(&self.region));
             zones.extend(here.map(|zone| zone.name));
             Ok(page.next_page_token)
         };
-        self.session.pages(&request::zones(), take).await?;
+        self.session.for_each_page(&request::zones(), on_page).await?;
         zones.sort_unstable();
         if zones.is_empty() {
             let message = "region: Google has no such region; use a name such as europe-west3";
@@ -72,47 +74,47 @@ impl Google {
     }
 
     /// Fetches an aggregated list for the region's zones. Fails if one is unreachable.
-    async fn everywhere(&self, call: &Call) -> Result<Vec<Scope>, DriverError> {
+    async fn list_aggregated(&self, call: &Call) -> Result<Vec<Scope>, DriverError> {
         let mut scopes = Vec::new();
-        let take = |mut page: Everywhere| -> Result<Option<String>, DriverError> {
+        let on_page = |mut page: AggregatedPage| -> Result<Option<String>, DriverError> {
             let next = page.next_page_token.take();
-            let here = page.of(&self.region).map_err(|zone| {
+            let here = page.in_region(&self.region).map_err(|zone| {
                 let message = format!("Google cannot list the resources in {zone} right now");
                 DriverError::new(ErrorKind::Transient, message)
             })?;
             scopes.extend(here);
             Ok(next)
         };
-        self.session.pages(call, take).await?;
+        self.session.for_each_page(call, on_page).await?;
         Ok(scopes)
     }
 
     async fn image_gib(&self, id: &str, image: &Call) -> Result<u32, DriverError> {
-        let mut kept = self.images.lock().await;
-        if let Some(gib) = kept.get(id) {
+        let mut cache = self.images.lock().await;
+        if let Some(gib) = cache.get(id) {
             return Ok(*gib);
         }
-        let found: Image = self.session.ask(image).await?;
+        let found: Image = self.session.send(image).await?;
         let gib = found.disk_size_gb.parse().unwrap_or_default();
-        kept.insert(id.to_owned(), gib);
+        cache.insert(id.to_owned(), gib);
         Ok(gib)
     }
 
     /// Requests a machine. A missing prerequisite, such as a network, is a permanent error that the user must fix.
     async fn insert(&self, image: &str, call: &Call) -> Result<Operation, DriverError> {
-        match self.session.ask(call).await {
+        match self.session.send(call).await {
             Err(error) if matches!(error.kind, ErrorKind::NotFound | ErrorKind::Permanent) => {
                 // A family may have a larger image now.
                 self.images.lock().await.remove(image);
                 Err(DriverError::new(ErrorKind::Permanent, error.message))
             }
-            answer => answer,
+            response => response,
         }
     }
 
     /// Deletes a resource. Succeeds if it is already missing.
-    async fn end(&self, call: &Call) -> Result<(), DriverError> {
-        match self.session.ask::<Operation>(call).await {
+    async fn delete_resource(&self, call: &Call) -> Result<(), DriverError> {
+        match self.session.send::<Operation>(call).await {
             Err(error) if error.kind != ErrorKind::NotFound => Err(error),
             Ok(_) | Err(_) => Ok(()),
         }
@@ -126,17 +128,17 @@ impl Cloud for Google {
     }
 
     async fn offers(&self) -> Result<Vec<Offer>, DriverError> {
-        let Some(prices) = prices::of(&self.region) else { return Ok(Vec::new()) };
+        let Some(prices) = prices::for_region(&self.region) else { return Ok(Vec::new()) };
         let mut offers = BTreeSet::new();
         for zone in self.zones().await? {
-            let take = |page: Page<MachineType>| {
-                offers.extend(page.items.into_iter().filter_map(|of| {
-                    let price = *prices.micros_per_hour.get(of.name.as_str())?;
-                    Some(of.offer(price))
+            let on_page = |page: Page<MachineType>| {
+                offers.extend(page.items.into_iter().filter_map(|item| {
+                    let price = *prices.micros_per_hour.get(item.name.as_str())?;
+                    Some(item.offer(price))
                 }));
                 Ok(page.next_page_token)
             };
-            self.session.pages(&request::machine_types(&zone), take).await?;
+            self.session.for_each_page(&request::machine_types(&zone), on_page).await?;
         }
         let names = offers.iter().map(|offer: &Offer| offer.machine.clone()).collect();
         let spot = spot::prices(&self.session, &self.region, names).await;
@@ -148,38 +150,38 @@ impl Cloud for Google {
     }
 
     fn priced_wall_ms(&self) -> Option<u64> {
-        prices::of(&self.region).map(|prices| prices.read_wall_ms)
+        prices::for_region(&self.region).map(|prices| prices.read_wall_ms)
     }
 
     async fn machines(&self) -> Result<Vec<Machine>, DriverError> {
-        let scopes = self.everywhere(&request::instances()).await?;
+        let scopes = self.list_aggregated(&request::instances()).await?;
         let instances = scopes.into_iter().flat_map(|scope| scope.instances);
         let mut machines: Vec<Machine> = instances.map(Machine::from).collect();
-        self.confirm_taken_back(&mut machines).await?;
+        self.confirm_preemptions(&mut machines).await?;
         Ok(machines)
     }
 
     async fn machine(&self, id: &str) -> Result<Machine, DriverError> {
-        let instance: Instance = self.session.ask(&request::instance(id)).await?;
+        let instance: Instance = self.session.send(&request::instance(id)).await?;
         let mut machine = Machine::from(instance);
-        self.confirm_taken_back(std::slice::from_mut(&mut machine)).await?;
+        self.confirm_preemptions(std::slice::from_mut(&mut machine)).await?;
         Ok(machine)
     }
 
-    async fn create(&self, wanted: &Wanted) -> Result<Machine, DriverError> {
+    async fn create(&self, wanted: &MachineRequest) -> Result<Machine, DriverError> {
         let begun = Instant::now();
         let image = request::image(&wanted.image)?;
         // A disk is at least as large as its image.
         let disk_gib =
             self.image_gib(&wanted.image, &image).await?.max(wanted.disk_mib.div_ceil(1024));
         let mut call = request::insert(wanted, &image, disk_gib, begun);
-        let mut made = self.insert(&wanted.image, &call).await?;
-        if made.has_failed() {
+        let mut operation = self.insert(&wanted.image, &call).await?;
+        if operation.has_failed() {
             // Google is replaying the failure of an earlier request with this id, so retry without the id.
             call.query.clear();
-            made = self.insert(&wanted.image, &call).await?;
+            operation = self.insert(&wanted.image, &call).await?;
         }
-        let is_done = match self.session.finish(made).await {
+        let is_done = match self.session.finish(operation).await {
             Ok(is_done) => is_done,
             Err(refused) => {
                 // Google leaves the disk behind, and this key is not used again.
@@ -187,7 +189,7 @@ impl Cloud for Google {
                 return Err(refused);
             }
         };
-        let id = answer::instance_path(&wanted.zone, &request::name(wanted));
+        let id = response::instance_path(&wanted.zone, &request::name(wanted));
         self.machine(&id).await.map_err(|error| {
             if is_done && error.kind == ErrorKind::NotFound {
                 // The request id's machine was deleted, so the VM needs a new key.
@@ -198,7 +200,7 @@ impl Cloud for Google {
         })
     }
 
-    fn keeps_keys(&self) -> bool {
+    fn is_idempotent(&self) -> bool {
         true
     }
 
@@ -208,7 +210,7 @@ impl Cloud for Google {
 
     /// Does not wait for the operation: the guest may be slow, and the caller polls it.
     async fn stop(&self, id: &str, force: bool) -> Result<(), DriverError> {
-        self.session.ask::<Operation>(&request::stop(id, force)).await.map(drop)
+        self.session.send::<Operation>(&request::stop(id, force)).await.map(drop)
     }
 
     async fn reboot(&self, id: &str) -> Result<(), DriverError> {
@@ -222,27 +224,27 @@ impl Cloud for Google {
     /// A machine's disk and address are deleted with it. A failed creation may have left a disk.
     async fn delete(&self, key: &Key, id: Option<&str>) -> Result<(), DriverError> {
         if let Some(id) = id {
-            return self.end(&request::delete(id)).await;
+            return self.delete_resource(&request::delete(id)).await;
         }
         let machines = self.machines().await?.into_iter();
         for machine in machines.filter(|machine| machine.key.as_ref() == Some(key)) {
-            self.end(&request::delete(&machine.id)).await?;
+            self.delete_resource(&request::delete(&machine.id)).await?;
         }
-        let scopes = self.everywhere(&request::disks(key)).await?;
-        let left =
-            scopes.iter().flat_map(|scope| &scope.disks).filter_map(|disk| disk.left_of(key));
-        for path in left {
-            self.end(&request::delete_disk(&path)).await?;
+        let scopes = self.list_aggregated(&request::disks(key)).await?;
+        let leftovers =
+            scopes.iter().flat_map(|scope| &scope.disks).filter_map(|disk| disk.leftover_path(key));
+        for path in leftovers {
+            self.delete_resource(&request::delete_disk(&path)).await?;
         }
         Ok(())
     }
 
     async fn console_log(&self, id: &str) -> Result<Vec<u8>, DriverError> {
-        let console: Console = self.session.ask(&request::console(id)).await?;
+        let console: Console = self.session.send(&request::console(id)).await?;
         Ok(console.contents.into_bytes())
     }
 
-    fn adopting(&self) -> Option<&dyn Adopting> {
+    fn adoption(&self) -> Option<&dyn Adoption> {
         Some(self)
     }
 

@@ -3,12 +3,12 @@
 //! Server names are unique in a project and derive from the key. So a repeated creation is refused, and the existing
 //! server is found by its name.
 
-mod adopting;
-mod answer;
+mod adoption;
 mod api;
 mod credentials;
 mod offer;
 mod project;
+mod response;
 mod server;
 #[cfg(test)]
 mod tests;
@@ -30,7 +30,9 @@ use self::{
     offer::ServerType,
     server::{Location, Server},
 };
-use crate::{Account, Adopting, Cloud, Credentials, Key, Machine, Wanted, adopting::is_adopted};
+use crate::{
+    Account, Adoption, Cloud, Credentials, Key, Machine, MachineRequest, adoption::is_adopted,
+};
 
 pub(crate) use credentials::read;
 
@@ -54,12 +56,12 @@ struct Hetzner {
 }
 
 #[derive(Deserialize)]
-struct One {
+struct ServerResponse {
     server: Server,
 }
 
 #[derive(Deserialize)]
-struct Priced {
+struct PricingResponse {
     pricing: Pricing,
 }
 
@@ -91,12 +93,12 @@ impl Hetzner {
     }
 
     async fn server(&self, id: &str) -> Result<Server, DriverError> {
-        let one: One = self.api.get("get-server", &format!("/servers/{id}")).await?;
-        Ok(one.server)
+        let body: ServerResponse = self.api.get("get-server", &format!("/servers/{id}")).await?;
+        Ok(body.server)
     }
 
     /// Refuses a disk larger than the machine type's, which is the only possible boot disk.
-    async fn expect_room(&self, wanted: &Wanted) -> Result<(), DriverError> {
+    async fn check_disk_size(&self, wanted: &MachineRequest) -> Result<(), DriverError> {
         if wanted.disk_mib == 0 {
             return Ok(());
         }
@@ -117,7 +119,11 @@ impl Hetzner {
     }
 
     /// Returns the server that already has the name. Fails if its labels no longer hold the key.
-    async fn taken(&self, wanted: &Wanted, refusal: DriverError) -> Result<Machine, DriverError> {
+    async fn existing_server(
+        &self,
+        wanted: &MachineRequest,
+        refusal: DriverError,
+    ) -> Result<Machine, DriverError> {
         let name = wanted.machine_name();
         let filter = format!("&name={name}");
         let found: Vec<Server> = self.api.list("list-servers", "/servers", &filter).await?;
@@ -132,20 +138,20 @@ impl Hetzner {
 
     /// Deletes a server and its addresses. These cost money, and Hetzner does not document whether they are deleted by
     /// default. Protected addresses stay, and those of an adopted server keep their owner's setting.
-    async fn end(&self, key: &Key, id: &str) -> Result<(), DriverError> {
+    async fn delete_server(&self, key: &Key, id: &str) -> Result<(), DriverError> {
         let server = match self.server(id).await {
             Err(error) if error.kind == ErrorKind::NotFound => return Ok(()),
             server => server?,
         };
         // The id may have been reused for another machine.
-        let is_other = server.key().is_some_and(|its| its != *key);
+        let is_other = server.key().is_some_and(|existing| existing != *key);
         if is_other || server.is_being_deleted() {
             return Ok(());
         }
         for address in server.address_ids().filter(|_| !is_adopted(key.vm)) {
             let (path, with_server) =
                 (format!("/primary_ips/{address}"), json!({ "auto_delete": true }));
-            match self.api.ask("update-primary-ip", Method::PUT, &path, Some(&with_server)).await {
+            match self.api.send("update-primary-ip", Method::PUT, &path, Some(&with_server)).await {
                 Err(error) if !matches!(error.kind, ErrorKind::NotFound | ErrorKind::Permanent) => {
                     return Err(error);
                 }
@@ -153,15 +159,15 @@ impl Hetzner {
             }
         }
         let path = format!("/servers/{id}");
-        match self.api.ask("delete-server", Method::DELETE, &path, None).await {
+        match self.api.send("delete-server", Method::DELETE, &path, None).await {
             Err(error) if error.kind == ErrorKind::NotFound => Ok(()),
-            answer => answer.map(drop),
+            response => response.map(drop),
         }
     }
 }
 
 /// The request for a server.
-fn request(wanted: &Wanted) -> Value {
+fn request(wanted: &MachineRequest) -> Value {
     let labels = wanted.labels.iter().filter(|(key, value)| server::is_label(key, value));
     let labels = labels.map(|(key, value)| (key.clone(), value.clone()));
     let own = wanted.key.tags().map(|(name, value)| (name.to_owned(), value));
@@ -189,7 +195,7 @@ impl Cloud for Hetzner {
 
     async fn offers(&self) -> Result<Vec<Offer>, DriverError> {
         let locations = self.locations().await?;
-        let priced: Priced = self.api.get("get-pricing", "/pricing").await?;
+        let priced: PricingResponse = self.api.get("get-pricing", "/pricing").await?;
         let types: Vec<ServerType> =
             self.api.list("list-server-types", "/server_types", "").await?;
         let offer = |it: &ServerType| it.offer(&locations, &priced.pricing.currency);
@@ -207,49 +213,53 @@ impl Cloud for Hetzner {
         self.server(id).await.map(Server::machine)
     }
 
-    async fn create(&self, wanted: &Wanted) -> Result<Machine, DriverError> {
-        self.expect_room(wanted).await?;
+    async fn create(&self, wanted: &MachineRequest) -> Result<Machine, DriverError> {
+        self.check_disk_size(wanted).await?;
         let body = request(wanted);
-        match self.api.ask("create-server", Method::POST, "/servers", Some(&body)).await {
-            Ok(answer) => Ok(answer::parse::<One>(&answer, true)?.server.machine()),
-            Err(error) if error.kind == ErrorKind::Conflict => self.taken(wanted, error).await,
+        match self.api.send("create-server", Method::POST, "/servers", Some(&body)).await {
+            Ok(response) => {
+                Ok(response::parse::<ServerResponse>(&response, true)?.server.machine())
+            }
+            Err(error) if error.kind == ErrorKind::Conflict => {
+                self.existing_server(wanted, error).await
+            }
             // Something that the request refers to is missing, such as the image.
             Err(error) if error.kind == ErrorKind::NotFound => Err(permanent(error.message)),
             Err(error) => Err(error),
         }
     }
 
-    fn keeps_keys(&self) -> bool {
+    fn is_idempotent(&self) -> bool {
         true
     }
 
     async fn start(&self, id: &str) -> Result<(), DriverError> {
-        self.api.act("start-server", id, "poweron", None).await
+        self.api.run_action("start-server", id, "poweron", None).await
     }
 
     async fn stop(&self, id: &str, force: bool) -> Result<(), DriverError> {
         let action = if force { "poweroff" } else { "shutdown" };
-        self.api.act("stop-server", id, action, None).await
+        self.api.run_action("stop-server", id, action, None).await
     }
 
     /// Hetzner's `reboot` only signals the guest, and succeeds even if the guest ignores it.
     async fn reboot(&self, id: &str) -> Result<(), DriverError> {
-        self.api.act("reboot-server", id, "reset", None).await
+        self.api.run_action("reboot-server", id, "reset", None).await
     }
 
     /// The disk keeps its size, since a larger one would prevent resizing back to a smaller type.
     async fn resize(&self, id: &str, machine: &str) -> Result<(), DriverError> {
         let body = json!({ "server_type": machine, "upgrade_disk": false });
-        self.api.act("resize-server", id, "change_type", Some(&body)).await
+        self.api.run_action("resize-server", id, "change_type", Some(&body)).await
     }
 
     async fn delete(&self, key: &Key, id: Option<&str>) -> Result<(), DriverError> {
         if let Some(id) = id {
-            return self.end(key, id).await;
+            return self.delete_server(key, id).await;
         }
         let machines = self.machines().await?.into_iter();
         for machine in machines.filter(|machine| machine.key.as_ref() == Some(key)) {
-            self.end(key, &machine.id).await?;
+            self.delete_server(key, &machine.id).await?;
         }
         Ok(())
     }
@@ -259,7 +269,7 @@ impl Cloud for Hetzner {
         Ok(Vec::new())
     }
 
-    fn adopting(&self) -> Option<&dyn Adopting> {
+    fn adoption(&self) -> Option<&dyn Adoption> {
         Some(self)
     }
 

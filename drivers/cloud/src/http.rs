@@ -6,13 +6,13 @@
 //!
 //! `Http` never retries: only the caller knows whether that is safe. [`Login`] adds a token to requests.
 
-mod answer;
 mod breaker;
 mod clock;
 mod endpoint;
 mod limit;
 mod login;
 mod record;
+mod response;
 #[cfg(test)]
 mod tests;
 mod upload;
@@ -22,14 +22,14 @@ use std::time::{Duration, SystemTime};
 use drivers::{DriverError, ErrorKind};
 use http::{Method, header::CONTENT_LENGTH};
 
-use self::{breaker::Breaker, clock::Clock, limit::Limit, record::Call};
+use self::{breaker::Breaker, clock::Clock, limit::RateLimiter, record::CallRecorder};
 use crate::Kind;
 
-pub(crate) use answer::Answer;
-pub use answer::causes;
 pub use endpoint::{Resolver, check_endpoint};
 pub(crate) use login::{CHANGE_DELAY_MAX, Login};
 pub use record::INVENTORY;
+pub(crate) use response::Response;
+pub use response::error_chain;
 pub use upload::Content;
 pub(crate) use upload::Upload;
 
@@ -70,7 +70,7 @@ pub(crate) struct Request {
     /// May be empty.
     pub(crate) body: Vec<u8>,
     /// Whether it changes something at the cloud, so that a lost response leaves the outcome unknown.
-    pub(crate) changes: bool,
+    pub(crate) mutates: bool,
 }
 
 impl Request {
@@ -85,7 +85,7 @@ pub(crate) struct Http {
     client: reqwest::Client,
     kind: Kind,
     region: String,
-    limit: Limit,
+    limiter: RateLimiter,
     breaker: Breaker,
     clock: Clock,
 }
@@ -93,11 +93,11 @@ pub(crate) struct Http {
 impl Http {
     /// Creates a client without connecting.
     pub(crate) fn new(kind: Kind, region: &str) -> Result<Http, DriverError> {
-        Http::trusting(kind, region, None)
+        Http::with_tls(kind, region, None)
     }
 
     /// Creates a client without connecting. `tls` replaces the system's trusted certificates.
-    pub(crate) fn trusting(
+    pub(crate) fn with_tls(
         kind: Kind,
         region: &str,
         tls: Option<rustls::ClientConfig>,
@@ -107,16 +107,16 @@ impl Http {
             client = client.tls_backend_preconfigured(tls);
         }
         let client = client.build().map_err(|error| {
-            let why = answer::causes(&error);
+            let reason = response::error_chain(&error);
             let remedy = "install the CA certificates package on this machine";
-            let message = format!("cannot prepare connections to the cloud: {why}; {remedy}");
+            let message = format!("cannot prepare connections to the cloud: {reason}; {remedy}");
             DriverError::new(ErrorKind::Permanent, message)
         })?;
         Ok(Http {
             client,
             kind,
             region: region.to_owned(),
-            limit: Limit::new(),
+            limiter: RateLimiter::new(),
             breaker: Breaker::new(kind, region),
             clock: Clock::default(),
         })
@@ -128,9 +128,9 @@ impl Http {
     }
 
     /// Sends a request once. Returns a response for statuses below 500 unless throttled, and for AWS's capacity errors;
-    /// classify it with [`Answer::refusal`]. Everything else becomes an error.
-    pub(crate) async fn send(&self, request: Request) -> Result<Answer, DriverError> {
-        self.tell(request, None).await
+    /// classify it with [`Response::refusal`]. Everything else becomes an error.
+    pub(crate) async fn send(&self, request: Request) -> Result<Response, DriverError> {
+        self.send_recorded(request, None).await
     }
 
     /// Sends a request once, with a file as its body. The timeout grows with the file's size.
@@ -138,42 +138,47 @@ impl Http {
         &self,
         request: Request,
         file: Upload,
-    ) -> Result<Answer, DriverError> {
-        self.tell(request, Some(file)).await
+    ) -> Result<Response, DriverError> {
+        self.send_recorded(request, Some(file)).await
     }
 
-    async fn tell(&self, request: Request, file: Option<Upload>) -> Result<Answer, DriverError> {
-        let mut call = Call::begin(self.kind, &self.region, request.call);
-        let answer = self.ask(request, file, &mut call).await;
-        call.end(&answer);
-        answer
-    }
-
-    async fn ask(
+    async fn send_recorded(
         &self,
         request: Request,
         file: Option<Upload>,
-        call: &mut Call,
-    ) -> Result<Answer, DriverError> {
-        let (deletes, changes, signed_s) =
-            (request.deletes(), request.changes, self.clock.ahead_s());
+    ) -> Result<Response, DriverError> {
+        let mut call = CallRecorder::begin(self.kind, &self.region, request.call);
+        let response = self.send_limited(request, file, &mut call).await;
+        call.end(&response);
+        response
+    }
+
+    async fn send_limited(
+        &self,
+        request: Request,
+        file: Option<Upload>,
+        call: &mut CallRecorder,
+    ) -> Result<Response, DriverError> {
+        let (deletes, mutates, signed_s) =
+            (request.deletes(), request.mutates, self.clock.ahead_s());
         let request = self.build(request, file)?;
-        let _turn = self.limit.turn(deletes, changes).await?;
-        self.breaker.pass(deletes)?;
-        call.leaves();
-        let answer = self.exchange(request, changes, call).await;
-        if let Ok(answer) = &answer {
-            self.clock.learn(&answer.headers);
+        let _permit = self.limiter.acquire(deletes, mutates).await?;
+        self.breaker.check(deletes)?;
+        call.mark_sent();
+        let response = self.exchange(request, mutates, call).await;
+        if let Ok(response) = &response {
+            self.clock.update(&response.headers);
         }
-        let pause = answer.as_ref().ok().and_then(Answer::retry_after);
-        let answer = answer.and_then(|answer| answer.judge(changes));
-        let failure = answer.as_ref().err().map(|error| error.kind);
-        self.limit.heard(failure == Some(ErrorKind::Throttled), pause);
-        self.breaker.heard(!matches!(failure, Some(ErrorKind::Transient | ErrorKind::Ambiguous)));
-        let answer = answer?;
-        match clock::refused_for(answer.status, self.clock.ahead_s() - signed_s) {
-            Some(why) => Err(DriverError::new(ErrorKind::Transient, why)),
-            None => Ok(answer),
+        let retry_after = response.as_ref().ok().and_then(Response::retry_after);
+        let response = response.and_then(|response| response.check_common(mutates));
+        let failure = response.as_ref().err().map(|error| error.kind);
+        self.limiter.record(failure == Some(ErrorKind::Throttled), retry_after);
+        self.breaker
+            .record_result(!matches!(failure, Some(ErrorKind::Transient | ErrorKind::Ambiguous)));
+        let response = response?;
+        match clock::skew_refusal(response.status, self.clock.ahead_s() - signed_s) {
+            Some(reason) => Err(DriverError::new(ErrorKind::Transient, reason)),
+            None => Ok(response),
         }
     }
 
@@ -182,7 +187,7 @@ impl Http {
         request: Request,
         file: Option<Upload>,
     ) -> Result<reqwest::Request, DriverError> {
-        let refused = |why| DriverError::new(ErrorKind::Permanent, why);
+        let refused = |reason| DriverError::new(ErrorKind::Permanent, reason);
         check_endpoint(&request.url).map_err(|problem| refused(problem.0))?;
         let is_post = request.method == Method::POST;
         let mut built = self.client.request(request.method, &request.url);
@@ -190,7 +195,7 @@ impl Http {
             built = built.header(name, value);
         }
         if let Some(file) = file {
-            built = built.timeout(file.patience()).body(reqwest::Body::wrap(file));
+            built = built.timeout(file.timeout()).body(reqwest::Body::wrap(file));
         } else if !request.body.is_empty() {
             built = built.body(request.body);
         } else if is_post {
@@ -198,28 +203,32 @@ impl Http {
             built = built.header(CONTENT_LENGTH, "0");
         }
         built.build().map_err(|error| {
-            refused(format!("cannot build the request: {}", answer::causes(&error.without_url())))
+            refused(format!(
+                "cannot build the request: {}",
+                response::error_chain(&error.without_url())
+            ))
         })
     }
 
     async fn exchange(
         &self,
         request: reqwest::Request,
-        changes: bool,
-        call: &mut Call,
-    ) -> Result<Answer, DriverError> {
-        let lost = |error| answer::lost(error, changes);
-        let mut heard = self.client.execute(request).await.map_err(lost)?;
-        let (status, headers) = (heard.status().as_u16(), std::mem::take(heard.headers_mut()));
-        call.hears(status, &headers);
+        mutates: bool,
+        call: &mut CallRecorder,
+    ) -> Result<Response, DriverError> {
+        let lost = |error| response::transport_error(error, mutates);
+        let mut incoming = self.client.execute(request).await.map_err(lost)?;
+        let (status, headers) =
+            (incoming.status().as_u16(), std::mem::take(incoming.headers_mut()));
+        call.record_response(status, &headers);
         let mut body = Vec::new();
-        while let Some(piece) = heard.chunk().await.map_err(lost)? {
-            body.extend_from_slice(&piece);
+        while let Some(chunk) = incoming.chunk().await.map_err(lost)? {
+            body.extend_from_slice(&chunk);
             if body.len() > BODY_BYTES_MAX {
-                let why = format!("the cloud's response has more than {BODY_BYTES_MAX} bytes");
-                return Err(answer::unclear(changes, why));
+                let reason = format!("the cloud's response has more than {BODY_BYTES_MAX} bytes");
+                return Err(response::unknown_outcome(mutates, reason));
             }
         }
-        Ok(Answer { status, headers, body })
+        Ok(Response { status, headers, body })
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use drivers::DriverError;
 
 use crate::{
-    Cloud, Credentials, Problem, aws, azure, google, hetzner, novacron, openstack, proxmox,
+    Cloud, Credentials, InputError, aws, azure, google, hetzner, novacron, openstack, proxmox,
     simulated,
 };
 
@@ -60,7 +60,7 @@ impl Kind {
 
     /// Parses the result of [`Kind::as_str`].
     #[must_use]
-    pub fn named(name: &str) -> Option<Kind> {
+    pub fn parse(name: &str) -> Option<Kind> {
         Kind::ALL.into_iter().find(|kind| kind.as_str() == name)
     }
 }
@@ -69,9 +69,9 @@ impl Kind {
 ///
 /// # Errors
 /// If the file is invalid. The message contains none of its values.
-pub fn read(kind: Kind, file: &[u8], profile: &str) -> Result<Credentials, Problem> {
+pub fn read(kind: Kind, file: &[u8], profile: &str) -> Result<Credentials, InputError> {
     let text =
-        decode(file).ok_or_else(|| Problem("the file is not text; save it as UTF-8".into()))?;
+        decode(file).ok_or_else(|| InputError("the file is not text; save it as UTF-8".into()))?;
     let text = text.replace("\r\n", "\n");
     match kind {
         Kind::Aws => aws::read(&text, profile),

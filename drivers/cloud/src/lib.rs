@@ -8,12 +8,12 @@
 //! clouds: it looks a machine up by its [`Key`] before renting it, never infers absence from a single listing, and
 //! never touches foreign machines.
 
-mod adopting;
+mod adoption;
+#[cfg(test)]
+mod api_model;
 mod aws;
 mod azure;
 mod credentials;
-#[cfg(test)]
-mod described;
 mod google;
 mod hetzner;
 mod http;
@@ -31,12 +31,12 @@ mod zone;
 
 pub mod conformance;
 
-pub use self::http::{Content, INVENTORY, causes, check_endpoint, client_builder};
-pub use adopting::{Adopting, Examined};
-pub use credentials::{Credentials, Problem, Secret};
+pub use self::http::{Content, INVENTORY, check_endpoint, client_builder, error_chain};
+pub use adoption::{Adoption, AdoptionInfo};
+pub use credentials::{Credentials, InputError, Secret};
 pub use kind::{Kind, open, read};
-pub use machine::{Cause, Key, Machine, Reason, State, Wanted};
-pub use novacron::expect_other_cluster;
+pub use machine::{Cause, Key, Machine, MachineRequest, Reason, State};
+pub use novacron::check_other_cluster;
 pub use region::RentedRegion;
 pub use simulated::{Fault, Simulated};
 pub use zone::ZoneDriver;
@@ -77,17 +77,17 @@ pub trait Cloud: Send + Sync + 'static {
     }
 
     /// Lists all machines of the account in the region, including foreign ones. Fails if any page fails. Unless
-    /// [`Cloud::keeps_keys`], the oldest come first: of two machines with one key, the older is the one in use.
+    /// [`Cloud::is_idempotent`], the oldest come first: of two machines with one key, the older is the one in use.
     async fn machines(&self) -> Result<Vec<Machine>, DriverError>;
 
     /// Gets a machine by the cloud's id.
     async fn machine(&self, id: &str) -> Result<Machine, DriverError>;
 
     /// Rents a machine. The request depends only on `wanted`, so a retry is identical.
-    async fn create(&self, wanted: &Wanted) -> Result<Machine, DriverError>;
+    async fn create(&self, wanted: &MachineRequest) -> Result<Machine, DriverError>;
 
     /// Whether `create` is idempotent by key. If not, a retry rents a second machine.
-    fn keeps_keys(&self) -> bool;
+    fn is_idempotent(&self) -> bool;
 
     /// Starts a machine that is stopped.
     async fn start(&self, id: &str) -> Result<(), DriverError>;
@@ -126,7 +126,7 @@ pub trait Cloud: Send + Sync + 'static {
     fn lacks(&self) -> BTreeSet<Capability>;
 
     /// The adoption interface, if supported.
-    fn adopting(&self) -> Option<&dyn Adopting> {
+    fn adoption(&self) -> Option<&dyn Adoption> {
         None
     }
 

@@ -9,7 +9,7 @@ use domain::{
 use newtype_uuid::GenericUuid;
 use serde::{Deserialize, Serialize};
 
-use crate::adopting::{is_adopted, is_of};
+use crate::adoption::{is_adopted, is_adopted_from};
 
 /// The idempotency key of a rental: one machine per key, however often it is requested. It is stored in the machine's
 /// tags and, where the cloud allows, in its name and client token.
@@ -107,7 +107,7 @@ pub struct Machine {
     /// Its guest's IP addresses, public ones first.
     pub addresses: Vec<IpAddr>,
     /// Whether it is a preempted spot machine. It may cost money until it is deleted.
-    pub taken_back: bool,
+    pub preempted: bool,
     /// The client token of the request that created it, where the cloud keeps one. It outlasts the tags.
     pub token: Option<String>,
     /// The size of the disk that came with its type, MiB. 0: the disk is independent of the type.
@@ -146,7 +146,7 @@ impl Reason {
 
 impl Machine {
     /// Describes a machine that the cloud has just begun to create under this id.
-    pub(crate) fn requested(wanted: &Wanted, id: String) -> Machine {
+    pub(crate) fn requested(wanted: &MachineRequest, id: String) -> Machine {
         Machine {
             id,
             name: wanted.machine_name(),
@@ -156,7 +156,7 @@ impl Machine {
             state: State::Changing,
             fault: None,
             addresses: Vec::new(),
-            taken_back: false,
+            preempted: false,
             token: None,
             disk_mib: 0,
         }
@@ -171,11 +171,11 @@ impl Machine {
     /// Whether it is a user's copy of an adopted machine, including the tags.
     #[must_use]
     pub fn is_copy(&self) -> bool {
-        self.key.is_some_and(|key| is_adopted(key.vm) && !is_of(key.vm, &self.id))
+        self.key.is_some_and(|key| is_adopted(key.vm) && !is_adopted_from(key.vm, &self.id))
     }
 
     /// Whether it was rented under this key. A rented machine that has lost its tags still has its token or its name.
-    pub(crate) fn is_under(&self, key: &Key) -> bool {
+    pub(crate) fn was_rented_under(&self, key: &Key) -> bool {
         let has_token = || self.token.as_ref().is_some_and(|token| *token == key.to_string());
         match self.key {
             Some(own) => own == *key,
@@ -186,13 +186,13 @@ impl Machine {
     /// Whether it is deleted or preempted, and so will never run again.
     #[must_use]
     pub fn is_lost(&self) -> bool {
-        self.state == State::Ended || self.taken_back
+        self.state == State::Ended || self.preempted
     }
 }
 
 /// A request to rent a machine. All of it derives from the log entry that placed its VM.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Wanted {
+pub struct MachineRequest {
     /// Makes the request idempotent.
     pub key: Key,
     /// The VM's name.
@@ -213,7 +213,7 @@ pub struct Wanted {
     pub spot_max: Option<u64>,
 }
 
-impl Wanted {
+impl MachineRequest {
     /// Returns the machine's name: the VM's name and a unique suffix from the key, at most 63 characters.
     #[must_use]
     pub fn machine_name(&self) -> String {

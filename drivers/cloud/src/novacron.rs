@@ -4,11 +4,11 @@
 //! places, migrates and repairs by itself.
 
 mod access;
-mod adopting;
+mod adoption;
 mod failure;
 mod image;
+mod pending;
 mod vm;
-mod waiting;
 
 pub(crate) use access::read;
 
@@ -27,13 +27,13 @@ use drivers::{DriverError, ErrorKind};
 use telemetry::trace;
 
 use crate::{
-    Account, Adopting, Cloud, Images,
-    credentials::{Credentials, Problem},
-    machine::{Key, Machine, Wanted},
+    Account, Adoption, Cloud, Images,
+    credentials::{Credentials, InputError},
+    machine::{Key, Machine, MachineRequest},
     size,
 };
-use failure::{Call, failure};
-use waiting::Waiting;
+use failure::{CallKind, failure};
+use pending::PendingVms;
 
 /// Timeout for reaching a node of the other cluster.
 const CONTACT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -49,12 +49,12 @@ const CONSOLE_PAGE_BYTES: u32 = 1 << 20;
 ///
 /// # Errors
 /// If the account's id is this cluster's.
-pub fn expect_other_cluster(account: &Account, own: ClusterId) -> Result<(), Problem> {
+pub fn check_other_cluster(account: &Account, own: ClusterId) -> Result<(), InputError> {
     if account.id != own.to_string() {
         return Ok(());
     }
     let message = "this is the cluster itself; use the access file of another one";
-    Err(Problem(message.to_owned()))
+    Err(InputError(message.to_owned()))
 }
 
 /// Opens a project of the cluster.
@@ -71,7 +71,7 @@ pub(crate) fn open(
     Ok(Arc::new(Peer {
         client: access::connect(credentials, endpoint)?,
         project: project.to_string(),
-        waiting: Waiting::default(),
+        pending: PendingVms::default(),
     }))
 }
 
@@ -79,7 +79,7 @@ pub(crate) fn open(
 struct Peer {
     client: Client,
     project: String,
-    waiting: Waiting,
+    pending: PendingVms,
 }
 
 /// Calls a method of the `Vms` service.
@@ -95,14 +95,14 @@ macro_rules! vms {
 }
 
 fn read_failure(error: Error) -> DriverError {
-    failure(&error, Call::Reads)
+    failure(&error, CallKind::Read)
 }
 
 impl Peer {
     /// Returns a client that propagates the current trace to the other cluster.
     fn client(&self) -> Client {
-        let place = trace::current();
-        place.map_or_else(|| self.client.clone(), |it| self.client.as_part_of(&it.to_string()))
+        let span = trace::current();
+        span.map_or_else(|| self.client.clone(), |it| self.client.with_traceparent(&it.to_string()))
     }
 
     /// Returns the `Mutation` for a change. It may fetch the latest revision, so its errors count as those of a read.
@@ -111,7 +111,7 @@ impl Peer {
     }
 
     /// Checks that the credential has access to the project. Without access every VM looks missing.
-    async fn expect_project(&self) -> Result<(), DriverError> {
+    async fn check_project(&self) -> Result<(), DriverError> {
         let page = v1::Page { filter: format!("name={}", self.project), ..Default::default() };
         let request = v1::ListProjectsRequest { page: Some(page), freshness: None };
         let found = self.client.call(request, async |channel, request| {
@@ -129,26 +129,26 @@ impl Peer {
     }
 
     /// Classifies a failure. `NOT_FOUND` is trusted only if the credential still has access to the project.
-    async fn failed(&self, error: Error, call: Call) -> DriverError {
+    async fn classify(&self, error: Error, call: CallKind) -> DriverError {
         if error.reason() == "NOT_FOUND"
-            && let Err(closed) = self.expect_project().await
+            && let Err(denied) = self.check_project().await
         {
-            return closed;
+            return denied;
         }
         failure(&error, call)
     }
 
     /// Records a change's revision, or classifies its failure.
-    async fn changed(
+    async fn finish_change(
         &self,
-        answer: Result<v1::Outcome, Error>,
+        response: Result<v1::Outcome, Error>,
     ) -> Result<v1::Outcome, DriverError> {
-        match answer {
+        match response {
             Ok(outcome) => {
-                self.client.note(outcome.revision);
+                self.client.record_revision(outcome.revision);
                 Ok(outcome)
             }
-            Err(error) => Err(self.failed(error, Call::Changes).await),
+            Err(error) => Err(self.classify(error, CallKind::Write).await),
         }
     }
 
@@ -157,7 +157,7 @@ impl Peer {
         let (project, vm) = (self.project.clone(), vm.to_owned());
         match vms!(self, get_vm, v1::GetVmRequest { project, vm, freshness: None }).await {
             Ok(vm) => Ok(vm),
-            Err(error) => Err(self.failed(error, Call::Reads).await),
+            Err(error) => Err(self.classify(error, CallKind::Read).await),
         }
     }
 
@@ -168,25 +168,25 @@ impl Peer {
         let mut request = v1::ListVmsRequest { project, page: Some(page), ..Default::default() };
         let mut vms = Vec::new();
         loop {
-            let answer = match vms!(self, list_vms, request.clone()).await {
-                Ok(answer) => answer,
-                Err(error) => return Err(self.failed(error, Call::Reads).await),
+            let response = match vms!(self, list_vms, request.clone()).await {
+                Ok(response) => response,
+                Err(error) => return Err(self.classify(error, CallKind::Read).await),
             };
-            vms.extend(answer.vms);
-            if answer.next_page_token.is_empty() {
+            vms.extend(response.vms);
+            if response.next_page_token.is_empty() {
                 return Ok(vms);
             }
-            request.page.get_or_insert_default().page_token = answer.next_page_token;
+            request.page.get_or_insert_default().page_token = response.next_page_token;
         }
     }
 
     fn machine_of(&self, vm: v1::Vm) -> Machine {
-        let is_given_up = self.waiting.is_over(&vm);
-        vm::machine(vm, is_given_up)
+        let timed_out = self.pending.has_timed_out(&vm);
+        vm::machine(vm, timed_out)
     }
 
     /// Returns the machine that already has the name. Fails if its labels no longer hold the key.
-    async fn taken(&self, wanted: &Wanted) -> Result<Machine, DriverError> {
+    async fn existing_machine(&self, wanted: &MachineRequest) -> Result<Machine, DriverError> {
         let name = wanted.machine_name();
         let machine = self.machine_of(self.vm(&name).await?);
         if machine.key == Some(wanted.key) {
@@ -208,26 +208,26 @@ impl Peer {
         change(spec.get_or_insert_default());
         let (mutation, project) = (self.mutation().await?, self.project.clone());
         let request = v1::UpdateVmRequest { mutation, project, vm: id, spec, etag };
-        self.changed(vms!(self, update_vm, request).await).await.map(drop)
+        self.finish_change(vms!(self, update_vm, request).await).await.map(drop)
     }
 
     /// Deletes a VM and waits for that. Returns `NotFound` if it is already deleted.
-    async fn end(&self, id: &str) -> Result<(), DriverError> {
+    async fn delete_and_wait(&self, id: &str) -> Result<(), DriverError> {
         let vm = self.vm(id).await?;
         let operation = if vm.phase == "deleting" {
             vm.operation
         } else {
             let (mutation, project) = (self.mutation().await?, self.project.clone());
             let request = v1::DeleteVmRequest { mutation, project, vm: vm.id, etag: 0 };
-            self.changed(vms!(self, delete_vm, request).await).await?.operation
+            self.finish_change(vms!(self, delete_vm, request).await).await?.operation
         };
-        let ended = self.client.wait(&operation, DELETE_TIMEOUT, |_| ()).await;
-        let ended = ended.map_err(|error| failure(&error, Call::Changes))?;
-        if ended.status == "done" {
+        let finished = self.client.wait(&operation, DELETE_TIMEOUT, |_| ()).await;
+        let finished = finished.map_err(|error| failure(&error, CallKind::Write))?;
+        if finished.status == "done" {
             return Ok(());
         }
         let message =
-            format!("the other cluster has not deleted VM {}: {}", vm.name, ended.message);
+            format!("the other cluster has not deleted VM {}: {}", vm.name, finished.message);
         Err(DriverError::new(ErrorKind::Conflict, message))
     }
 }
@@ -236,13 +236,13 @@ impl Peer {
 impl Cloud for Peer {
     async fn account(&self) -> Result<Account, DriverError> {
         // Discovers all of its nodes, including those newer than the access file.
-        self.client.find(CONTACT_TIMEOUT).await.map_err(read_failure)?;
+        self.client.discover(CONTACT_TIMEOUT).await.map_err(read_failure)?;
         let cluster =
             self.client.call(v1::GetClusterRequest::default(), async |channel, request| {
                 ClustersClient::new(channel).get_cluster(request).await
             });
         let cluster = cluster.await.map_err(read_failure)?;
-        self.expect_project().await?;
+        self.check_project().await?;
         // An empty plan changes nothing, but needs the same role as creating VMs.
         vms!(self, plan_vms, v1::PlanVmsRequest::default()).await.map_err(read_failure)?;
         Ok(Account { id: cluster.id, zones: vec![self.project.clone()] })
@@ -254,7 +254,7 @@ impl Cloud for Peer {
 
     async fn machines(&self) -> Result<Vec<Machine>, DriverError> {
         let vms = self.list(String::new()).await?;
-        self.waiting.keep(&vms);
+        self.pending.retain_listed(&vms);
         Ok(vms.into_iter().map(|vm| self.machine_of(vm)).collect())
     }
 
@@ -262,7 +262,7 @@ impl Cloud for Peer {
         Ok(self.machine_of(self.vm(id).await?))
     }
 
-    async fn create(&self, wanted: &Wanted) -> Result<Machine, DriverError> {
+    async fn create(&self, wanted: &MachineRequest) -> Result<Machine, DriverError> {
         let mut mutation = self.mutation().await?;
         // A retry gets the first response while the other cluster remembers the request id. Later it finds the name
         // taken.
@@ -275,36 +275,36 @@ impl Cloud for Peer {
             stopped: false,
             from: None,
         };
-        let answer = vms!(self, create_vm, request).await;
-        if let Err(error) = &answer
+        let response = vms!(self, create_vm, request).await;
+        if let Err(error) = &response
             && matches!(&*error.reason(), "NAME_TAKEN" | "REQUEST_ID_REUSED")
         {
-            return self.taken(wanted).await;
+            return self.existing_machine(wanted).await;
         }
-        let id = self.changed(answer).await?.object;
+        let id = self.finish_change(response).await?.object;
         Ok(Machine { zone: self.project.clone(), ..Machine::requested(wanted, id) })
     }
 
-    fn keeps_keys(&self) -> bool {
+    fn is_idempotent(&self) -> bool {
         true
     }
 
     async fn start(&self, id: &str) -> Result<(), DriverError> {
         let (mutation, project) = (self.mutation().await?, self.project.clone());
         let request = v1::VmActionRequest { mutation, project, vm: id.to_owned() };
-        self.changed(vms!(self, start_vm, request).await).await.map(drop)
+        self.finish_change(vms!(self, start_vm, request).await).await.map(drop)
     }
 
     async fn stop(&self, id: &str, force: bool) -> Result<(), DriverError> {
         let (mutation, project) = (self.mutation().await?, self.project.clone());
         let request = v1::StopVmRequest { mutation, project, vm: id.to_owned(), force };
-        self.changed(vms!(self, stop_vm, request).await).await.map(drop)
+        self.finish_change(vms!(self, stop_vm, request).await).await.map(drop)
     }
 
     async fn reboot(&self, id: &str) -> Result<(), DriverError> {
         let (mutation, project) = (self.mutation().await?, self.project.clone());
         let request = v1::RebootVmRequest { mutation, project, vm: id.to_owned(), force: true };
-        self.changed(vms!(self, reboot_vm, request).await).await.map(drop)
+        self.finish_change(vms!(self, reboot_vm, request).await).await.map(drop)
     }
 
     async fn resize(&self, id: &str, machine: &str) -> Result<(), DriverError> {
@@ -326,7 +326,7 @@ impl Cloud for Peer {
             }
         };
         for id in ids {
-            match self.end(&id).await {
+            match self.delete_and_wait(&id).await {
                 Err(error) if error.kind != ErrorKind::NotFound => return Err(error),
                 Ok(()) | Err(_) => {}
             }
@@ -346,7 +346,7 @@ impl Cloud for Peer {
             };
             let page = match vms!(self, get_console_log, request).await {
                 Ok(page) => page,
-                Err(error) => return Err(self.failed(error, Call::Reads).await),
+                Err(error) => return Err(self.classify(error, CallKind::Read).await),
             };
             if page.text.is_empty() {
                 break;
@@ -361,7 +361,7 @@ impl Cloud for Peer {
         Capability::ALL.into_iter().collect()
     }
 
-    fn adopting(&self) -> Option<&dyn Adopting> {
+    fn adoption(&self) -> Option<&dyn Adoption> {
         Some(self)
     }
 

@@ -1,10 +1,9 @@
-//! OpenStack: nova's servers as machines, its flavors as machine types, its availability zones as zones.
+//! OpenStack: nova's servers as machines, its flavors as machine types, its availability zones.
 //!
 //! Creation is not idempotent: a retry creates a second server. The key is in the metadata, which nova writes
 //! atomically with the server, so every listing shows the owner. Tags would be written a moment later.
 
-mod adopting;
-mod answer;
+mod adoption;
 mod call;
 mod credentials;
 mod flavor;
@@ -12,6 +11,7 @@ mod image;
 mod login;
 mod network;
 mod openrc;
+mod response;
 mod server;
 mod session;
 #[cfg(test)]
@@ -37,7 +37,7 @@ use self::{
     server::Server,
     session::Session,
 };
-use crate::{Account, Adopting, Cloud, Credentials, Images, Key, Machine, Wanted};
+use crate::{Account, Adoption, Cloud, Credentials, Images, Key, Machine, MachineRequest};
 
 pub(crate) use credentials::read;
 
@@ -49,8 +49,8 @@ pub(crate) fn open(
 ) -> Result<Arc<dyn Cloud>, DriverError> {
     let network = credentials.field(credentials::NETWORK).to_owned();
     let session = Session::new(credentials, endpoint, region)?;
-    let (terms, volumes) = (Mutex::default(), Mutex::default());
-    Ok(Arc::new(OpenStack { session, network, terms, volumes }))
+    let (params, volumes) = (Mutex::default(), Mutex::default());
+    Ok(Arc::new(OpenStack { session, network, params, volumes }))
 }
 
 struct OpenStack {
@@ -58,14 +58,14 @@ struct OpenStack {
     /// Name or id of the network for new machines; empty for the project's only one.
     network: String,
     /// By machine type. Cached so that creation is not delayed until the lease expires.
-    terms: Mutex<BTreeMap<String, Terms>>,
+    params: Mutex<BTreeMap<String, LaunchParams>>,
     /// The volume size that each image needs, GiB. Cached for the same reason.
     volumes: Mutex<BTreeMap<String, u32>>,
 }
 
 /// The lookups needed before creating a server.
 #[derive(Clone)]
-struct Terms {
+struct LaunchParams {
     flavor: Flavor,
     networks: Value,
 }
@@ -90,12 +90,12 @@ struct ZoneState {
 }
 
 #[derive(Deserialize)]
-struct One<T> {
+struct ServerResponse<T> {
     server: T,
 }
 
 #[derive(Deserialize)]
-struct Made {
+struct Created {
     id: String,
 }
 
@@ -113,10 +113,10 @@ impl OpenStack {
         Ok(all)
     }
 
-    async fn terms(&self, machine: &str) -> Result<Terms, DriverError> {
-        let mut kept = self.terms.lock().await;
-        if let Some(terms) = kept.get(machine) {
-            return Ok(terms.clone());
+    async fn params(&self, machine: &str) -> Result<LaunchParams, DriverError> {
+        let mut cache = self.params.lock().await;
+        if let Some(params) = cache.get(machine) {
+            return Ok(params.clone());
         }
         let flavor = self.flavors().await?.into_iter().find(|flavor| flavor.name == machine);
         let flavor = flavor.ok_or_else(|| {
@@ -124,39 +124,44 @@ impl OpenStack {
             DriverError::new(ErrorKind::Capacity, message)
         })?;
         let networks = network::choose(&self.session, &self.network).await?;
-        let terms = Terms { flavor, networks };
-        kept.insert(machine.to_owned(), terms.clone());
-        Ok(terms)
+        let params = LaunchParams { flavor, networks };
+        cache.insert(machine.to_owned(), params.clone());
+        Ok(params)
     }
 
     async fn server(&self, id: &str) -> Result<Server, DriverError> {
         let path = format!("/servers/{id}");
-        let one: One<Server> = self.session.get("get-server", Service::Compute, path).await?;
-        Ok(one.server)
+        let body: ServerResponse<Server> =
+            self.session.get("get-server", Service::Compute, path).await?;
+        Ok(body.server)
     }
 
     async fn change(&self, name: &'static str, id: &str, action: Value) -> Result<(), DriverError> {
-        self.session.act(name, id, action, Some(Instant::now())).await.map(drop)
+        self.session.run_action(name, id, action, Some(Instant::now())).await.map(drop)
     }
 
-    async fn end(&self, id: &str) -> Result<(), DriverError> {
+    async fn delete_server(&self, id: &str) -> Result<(), DriverError> {
         let call = Call {
             name: "delete-server",
             service: Service::Compute,
             method: Method::DELETE,
             path: format!("/servers/{id}"),
             body: None,
-            changes: Some(Instant::now()),
+            change_started: Some(Instant::now()),
         };
-        match self.session.ask(&call).await {
+        match self.session.send(&call).await {
             Err(error) if error.kind == ErrorKind::NotFound => Ok(()),
-            answer => answer.map(drop),
+            response => response.map(drop),
         }
     }
 }
 
 /// Builds the request for a server. It boots from a volume of `volume_gib`, or else from the flavor's disk.
-fn request(wanted: &Wanted, Terms { flavor, networks }: Terms, volume_gib: Option<u32>) -> Value {
+fn request(
+    wanted: &MachineRequest,
+    LaunchParams { flavor, networks }: LaunchParams,
+    volume_gib: Option<u32>,
+) -> Value {
     // Keys in nova's metadata have no slash, and at most 255 characters.
     let labels = wanted.labels.iter().filter(|(key, _)| key.len() <= 255);
     let labels = labels.map(|(key, value)| (key.replace('/', ":"), value.clone()));
@@ -218,33 +223,33 @@ impl Cloud for OpenStack {
         self.server(id).await?.machine()
     }
 
-    async fn create(&self, wanted: &Wanted) -> Result<Machine, DriverError> {
+    async fn create(&self, wanted: &MachineRequest) -> Result<Machine, DriverError> {
         let begun = Instant::now();
-        let terms = self.terms(&wanted.machine).await?;
+        let params = self.params(&wanted.machine).await?;
         let volume_gib = match wanted.disk_mib.div_ceil(1024) {
             // Only the cloud's operators may boot a diskless flavor directly from an image.
-            0 if terms.flavor.disk == 0 => Some(self.volume_gib(&wanted.image).await?),
-            disk => (disk > terms.flavor.disk).then_some(disk),
+            0 if params.flavor.disk == 0 => Some(self.volume_gib(&wanted.image).await?),
+            disk => (disk > params.flavor.disk).then_some(disk),
         };
         let call = Call {
             name: "create-server",
             service: Service::Compute,
             method: Method::POST,
             path: "/servers".to_owned(),
-            body: Some(request(wanted, terms, volume_gib)),
-            changes: Some(begun),
+            body: Some(request(wanted, params, volume_gib)),
+            change_started: Some(begun),
         };
-        let answer = self.session.ask(&call).await;
-        if answer.as_ref().is_err_and(|error| error.kind == ErrorKind::Permanent) {
+        let response = self.session.send(&call).await;
+        if response.as_ref().is_err_and(|error| error.kind == ErrorKind::Permanent) {
             // An operator may have recreated the flavor or the network.
-            self.terms.lock().await.remove(&wanted.machine);
+            self.params.lock().await.remove(&wanted.machine);
         }
-        let answer = answer.map_err(network::explain)?;
-        let made: One<Made> = answer::parse(&answer, true)?;
-        Ok(Machine::requested(wanted, made.server.id))
+        let response = response.map_err(network::explain)?;
+        let created: ServerResponse<Created> = response::parse(&response, true)?;
+        Ok(Machine::requested(wanted, created.server.id))
     }
 
-    fn keeps_keys(&self) -> bool {
+    fn is_idempotent(&self) -> bool {
         false
     }
 
@@ -274,36 +279,36 @@ impl Cloud for OpenStack {
     /// type, so the caller repeats this call, which confirms it.
     async fn resize(&self, id: &str, machine: &str) -> Result<(), DriverError> {
         let begun = Instant::now();
-        let action = json!({ "resize": { "flavorRef": self.terms(machine).await?.flavor.id } });
-        match self.session.act("resize-server", id, action, Some(begun)).await {
+        let action = json!({ "resize": { "flavorRef": self.params(machine).await?.flavor.id } });
+        match self.session.run_action("resize-server", id, action, Some(begun)).await {
             Err(error) if error.kind == ErrorKind::Conflict => {
                 self.change("confirm-resize", id, json!({ "confirmResize": null })).await
             }
             // An earlier resize to this flavor was already confirmed.
             Err(error) if error.message.contains("must change flavor") => Ok(()),
-            answer => answer.map(drop),
+            response => response.map(drop),
         }
     }
 
     /// nova deletes the ports and volumes that it created for a server, and keeps those that were attached later.
     async fn delete(&self, key: &Key, id: Option<&str>) -> Result<(), DriverError> {
         if let Some(id) = id {
-            return self.end(id).await;
+            return self.delete_server(id).await;
         }
         let machines = self.machines().await?.into_iter();
         for machine in machines.filter(|machine| machine.key.as_ref() == Some(key)) {
-            self.end(&machine.id).await?;
+            self.delete_server(&machine.id).await?;
         }
         Ok(())
     }
 
     async fn console_log(&self, id: &str) -> Result<Vec<u8>, DriverError> {
         let action = json!({ "os-getConsoleOutput": {} });
-        let answer = self.session.act("get-console-log", id, action, None).await?;
-        answer::parse::<Output>(&answer, false).map(|it| it.output.into_bytes())
+        let response = self.session.run_action("get-console-log", id, action, None).await?;
+        response::parse::<Output>(&response, false).map(|it| it.output.into_bytes())
     }
 
-    fn adopting(&self) -> Option<&dyn Adopting> {
+    fn adoption(&self) -> Option<&dyn Adoption> {
         Some(self)
     }
 

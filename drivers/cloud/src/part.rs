@@ -6,18 +6,18 @@ use drivers::{DriverError, ErrorKind};
 use tokio::io::{AsyncRead, AsyncReadExt};
 
 /// Reads the next `bytes` bytes of a disk. Fails if it ends earlier.
-pub(crate) async fn next(
+pub(crate) async fn read_part(
     disk: &mut (impl AsyncRead + Unpin),
     bytes: u64,
 ) -> Result<Vec<u8>, DriverError> {
-    let cut = |why: &dyn Display| {
-        let message = format!("cannot read the rest of the disk: {why}; try again");
+    let truncated = |reason: &dyn Display| {
+        let message = format!("cannot read the rest of the disk: {reason}; try again");
         DriverError::new(ErrorKind::Transient, message)
     };
     let mut part = Vec::new();
     let read = disk.take(bytes).read_to_end(&mut part).await;
-    match read.map_err(|error| cut(&error))? as u64 == bytes {
+    match read.map_err(|error| truncated(&error))? as u64 == bytes {
         true => Ok(part),
-        false => Err(cut(&"it ends early")),
+        false => Err(truncated(&"it ends early")),
     }
 }

@@ -3,13 +3,13 @@
 //! A VM's number derives from its key and is unique in the cluster, so creation is idempotent.
 
 mod access;
-mod adopting;
-mod answer;
+mod adoption;
+mod create;
 mod delete;
 mod disk;
 mod guest;
 mod index;
-mod make;
+mod response;
 mod seed;
 mod session;
 #[cfg(test)]
@@ -33,29 +33,30 @@ use serde::Deserialize;
 use tokio::time::Instant;
 
 use self::{
-    answer::number,
+    create::{path, size, size_options},
     disk::{Config, option},
-    guest::{Guest, given_up, is_ours, number_of, read_key},
+    guest::{Guest, into_abandoned, is_ours, read_key, vmid_of},
     index::Index,
-    make::{path, size, size_options},
+    response::number,
     session::{Change, Session, encode},
     untagged::Untagged,
 };
 use crate::{
-    Account, Adopting, Cloud, Credentials, Images, Key, Machine, State, Wanted, size::offers,
+    Account, Adoption, Cloud, Credentials, Images, Key, Machine, MachineRequest, State,
+    size::offers,
 };
 
 pub(crate) use access::read;
 
 /// How long one step may take.
-const STEP: Duration = Duration::from_secs(40);
+const STEP_TIMEOUT: Duration = Duration::from_secs(40);
 /// How long Proxmox VE waits for a guest to shut down. The VM is locked meanwhile, and the guest continues shutting
 /// down afterwards.
 const SHUTDOWN_SECONDS: u64 = 5;
 /// How long a node may take to list its VMs.
 const LIST_TIMEOUT: Duration = Duration::from_secs(10);
 /// The privileges that the API token needs on all VMs.
-const RIGHTS: [&str; 9] = [
+const PRIVILEGES: [&str; 9] = [
     "VM.Allocate",
     "VM.Audit",
     "VM.Clone",
@@ -104,11 +105,12 @@ struct Certificate {
 
 impl Proxmox {
     /// Refuses a token that lacks privileges. Lists would silently omit VMs, which would then count as deleted.
-    async fn expect_rights(&self, on: &str, rights: &[&str]) -> Result<(), DriverError> {
+    async fn check_privileges(&self, on: &str, rights: &[&str]) -> Result<(), DriverError> {
         let path = format!("/access/permissions?path={}", encode(on));
         let all: BTreeMap<String, Config> = self.session.get("get-permissions", &path).await?;
         // 1 means that the privilege propagates below the path.
-        let holds = |right: &str, of: &Config| of.get(right).and_then(answer::whole) == Some(1);
+        let holds =
+            |right: &str, of: &Config| of.get(right).and_then(response::to_integer) == Some(1);
         let has = |right: &&str| all.values().any(|of| holds(right, of));
         let missing: Vec<&str> = rights.iter().copied().filter(|right| !has(right)).collect();
         if missing.is_empty() {
@@ -128,7 +130,7 @@ impl Proxmox {
         if let Some(found) = id.parse().ok().and_then(|vmid| index.find(vmid)) {
             return Ok(found.clone());
         }
-        self.expect_rights("/vms", &["VM.Audit"]).await?;
+        self.check_privileges("/vms", &["VM.Audit"]).await?;
         Err(DriverError::new(ErrorKind::NotFound, format!("Proxmox VE has no VM {id}")))
     }
 
@@ -139,9 +141,9 @@ impl Proxmox {
     /// The VMs of a node; none if it does not respond. A node is online as long as corosync sees it, whatever its API does.
     async fn guests_on(&self, node: &str) -> Result<Vec<Guest>, DriverError> {
         let path = format!("/nodes/{}/qemu", encode(node));
-        let late = |_| Err(DriverError::new(ErrorKind::Transient, "no response"));
+        let timed_out = |_| Err(DriverError::new(ErrorKind::Transient, "no response"));
         let listed = tokio::time::timeout(LIST_TIMEOUT, self.session.get("list-vms", &path)).await;
-        match listed.unwrap_or_else(late) {
+        match listed.unwrap_or_else(timed_out) {
             Err(error) if error.kind == ErrorKind::Transient => {
                 tracing::warn!(region = self.region, node, %error, "a node of Proxmox VE does not list its VMs");
                 Ok(Vec::new())
@@ -152,22 +154,22 @@ impl Proxmox {
 
     /// Finds untagged VMs whose creation was abandoned, so that they can be listed and deleted. Returns the key and the
     /// notes of each.
-    async fn left_behind(&self, index: &Index) -> BTreeMap<u64, (Key, String)> {
+    async fn find_abandoned(&self, index: &Index) -> BTreeMap<u64, (Key, String)> {
         let untagged = index.guests().filter(|it| is_ours(it.vmid) && it.key().is_none());
         let mut found = BTreeMap::new();
-        for vmid in self.untagged.given_up(&untagged.map(|guest| guest.vmid).collect()) {
+        for vmid in self.untagged.abandoned(&untagged.map(|guest| guest.vmid).collect()) {
             let Some(guest) = index.find(vmid) else { continue };
             // While its node is off, it cannot be deleted either.
             let Ok(config) = self.config(&guest.node, vmid).await else { continue };
             let notes = option(&config, "description");
-            let key = read_key(notes).filter(|key| number_of(key) == vmid);
+            let key = read_key(notes).filter(|key| vmid_of(key) == vmid);
             found.extend(key.map(|key| (vmid, (key, notes.to_owned()))));
         }
         found
     }
 
     /// Sends a power action to a VM.
-    async fn switch(
+    async fn power_action(
         &self,
         name: &'static str,
         id: &str,
@@ -180,7 +182,7 @@ impl Proxmox {
         match to {
             // Do not wait for the task, which waits for the guest.
             "shutdown" => self.session.change(change).await.map(drop),
-            _ => self.session.finish(change, Instant::now() + STEP).await,
+            _ => self.session.finish(change, Instant::now() + STEP_TIMEOUT).await,
         }
     }
 }
@@ -189,7 +191,7 @@ impl Proxmox {
 impl Cloud for Proxmox {
     /// The id includes the fingerprint of the cluster's CA, since clusters may share a name.
     async fn account(&self) -> Result<Account, DriverError> {
-        self.expect_rights("/vms", &RIGHTS).await?;
+        self.check_privileges("/vms", &PRIVILEGES).await?;
         let members: Vec<Member> = self.session.get("get-cluster", "/cluster/status").await?;
         let nodes = || members.iter().filter(|member| member.kind == "node");
         let here = nodes().max_by_key(|node| node.local).map_or("", |node| node.name.as_str());
@@ -225,14 +227,14 @@ impl Cloud for Proxmox {
     /// Reads the state of our VMs from their nodes, since the cluster-wide list lags.
     async fn machines(&self) -> Result<Vec<Machine>, DriverError> {
         let index = self.index().await?;
-        self.expect_rights("/vms", &["VM.Audit"]).await?;
+        self.check_privileges("/vms", &["VM.Audit"]).await?;
         let ours = || index.guests().filter(|guest| guest.key().is_some());
         let nodes: BTreeSet<&str> = ours().map(|guest| guest.node.as_str()).collect();
-        let asked = index.nodes().filter(|it| it.status == "online" && nodes.contains(&*it.node));
-        let lists = future::try_join_all(asked.map(|node| self.guests_on(&node.node))).await?;
+        let queried = index.nodes().filter(|it| it.status == "online" && nodes.contains(&*it.node));
+        let lists = future::try_join_all(queried.map(|node| self.guests_on(&node.node))).await?;
         let mut newest: BTreeMap<u64, Guest> =
             lists.into_iter().flatten().map(|guest| (guest.vmid, guest)).collect();
-        let left = self.left_behind(&index).await;
+        let abandoned = self.find_abandoned(&index).await;
         let machines = index.guests().map(|guest| {
             let known =
                 newest.remove(&guest.vmid).map(|it| Guest { node: guest.node.clone(), ..it });
@@ -241,8 +243,8 @@ impl Cloud for Proxmox {
             let is_seen = known.is_some() || machine.key.is_none();
             let state = if is_seen { machine.state } else { State::Changing };
             let machine = Machine { state, ..machine };
-            match left.get(&guest.vmid) {
-                Some((key, notes)) if machine.key.is_none() => given_up(machine, *key, notes),
+            match abandoned.get(&guest.vmid) {
+                Some((key, notes)) if machine.key.is_none() => into_abandoned(machine, *key, notes),
                 Some(_) | None => machine,
             }
         });
@@ -256,8 +258,8 @@ impl Cloud for Proxmox {
         Ok(Guest { node, ..guest }.machine())
     }
 
-    async fn create(&self, wanted: &Wanted) -> Result<Machine, DriverError> {
-        let made = self.make(wanted).await;
+    async fn create(&self, wanted: &MachineRequest) -> Result<Machine, DriverError> {
+        let made = self.create_vm(wanted).await;
         if let Err(error) = &made
             && matches!(error.kind, ErrorKind::Capacity | ErrorKind::Quota)
         {
@@ -265,28 +267,28 @@ impl Cloud for Proxmox {
             self.delete(&wanted.key, None).await?;
         }
         made?;
-        Ok(Machine::requested(wanted, number_of(&wanted.key).to_string()))
+        Ok(Machine::requested(wanted, vmid_of(&wanted.key).to_string()))
     }
 
-    fn keeps_keys(&self) -> bool {
+    fn is_idempotent(&self) -> bool {
         true
     }
 
     async fn start(&self, id: &str) -> Result<(), DriverError> {
         let guest = self.find(id).await?;
-        self.power_on(&path(&guest.node, guest.vmid), Instant::now() + STEP).await
+        self.power_on(&path(&guest.node, guest.vmid), Instant::now() + STEP_TIMEOUT).await
     }
 
     async fn stop(&self, id: &str, force: bool) -> Result<(), DriverError> {
         if force {
-            return self.switch("stop-vm", id, "stop", &[]).await;
+            return self.power_action("stop-vm", id, "stop", &[]).await;
         }
         let timeout = [("timeout", SHUTDOWN_SECONDS.to_string())];
-        self.switch("shutdown-vm", id, "shutdown", &timeout).await
+        self.power_action("shutdown-vm", id, "shutdown", &timeout).await
     }
 
     async fn reboot(&self, id: &str) -> Result<(), DriverError> {
-        self.switch("reset-vm", id, "reset", &[]).await
+        self.power_action("reset-vm", id, "reset", &[]).await
     }
 
     async fn resize(&self, id: &str, machine: &str) -> Result<(), DriverError> {
@@ -305,7 +307,7 @@ impl Cloud for Proxmox {
         Err(DriverError::new(ErrorKind::Permanent, message))
     }
 
-    fn adopting(&self) -> Option<&dyn Adopting> {
+    fn adoption(&self) -> Option<&dyn Adoption> {
         Some(self)
     }
 

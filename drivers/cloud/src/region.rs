@@ -15,9 +15,9 @@ use tokio::time::Instant;
 use crate::{Cloud, Machine, State};
 
 /// Lifetime of a cached listing while machines in the region are changing.
-const BUSY: Duration = Duration::from_secs(10);
+const BUSY_TTL: Duration = Duration::from_secs(10);
 /// Lifetime of a cached listing otherwise. Also how long the region counts as busy after a change by this node.
-const CALM: Duration = Duration::from_secs(60);
+const IDLE_TTL: Duration = Duration::from_secs(60);
 
 /// A region in which machines are rented.
 pub struct RentedRegion {
@@ -25,7 +25,7 @@ pub struct RentedRegion {
     changes: Mutex<Changes>,
     /// The last result. Locked during a request, so concurrent callers share one.
     last: tokio::sync::Mutex<Option<Result<Arc<Listing>, DriverError>>>,
-    answers: AtomicU64,
+    responses: AtomicU64,
 }
 
 /// The changes made by this node.
@@ -38,7 +38,7 @@ struct Changes {
 /// All machines of a region, ours or not.
 pub(crate) struct Listing {
     /// When the request began. Newer machines may be missing.
-    pub(crate) asked: Instant,
+    pub(crate) requested_at: Instant,
     /// Sorted by key, then oldest first.
     pub(crate) machines: Vec<Machine>,
     /// `Changes::count` when the request began.
@@ -49,18 +49,18 @@ pub(crate) struct Listing {
 
 impl Listing {
     /// Returns the machines that a cluster has rented for a VM, in any zone of the region.
-    pub(crate) fn of(&self, cluster: ClusterId, vm: VmId) -> &[Machine] {
-        let whose = |machine: &Machine| machine.key.map(|key| (key.cluster, key.vm));
-        let from = self.machines.partition_point(|it| whose(it) < Some((cluster, vm)));
-        let upto = self.machines.partition_point(|it| whose(it) <= Some((cluster, vm)));
+    pub(crate) fn for_vm(&self, cluster: ClusterId, vm: VmId) -> &[Machine] {
+        let owner = |machine: &Machine| machine.key.map(|key| (key.cluster, key.vm));
+        let from = self.machines.partition_point(|it| owner(it) < Some((cluster, vm)));
+        let upto = self.machines.partition_point(|it| owner(it) <= Some((cluster, vm)));
         &self.machines[from..upto]
     }
 }
 
 /// Guard for a change in progress. Dropping it invalidates the cached listing.
-pub(crate) struct Change<'a>(&'a RentedRegion);
+pub(crate) struct ChangeGuard<'a>(&'a RentedRegion);
 
-impl Drop for Change<'_> {
+impl Drop for ChangeGuard<'_> {
     fn drop(&mut self) {
         let mut changes = self.0.changes();
         changes.count += 1;
@@ -73,7 +73,7 @@ impl RentedRegion {
     #[must_use]
     pub fn new(cloud: Arc<dyn Cloud>) -> RentedRegion {
         let (changes, last) = (Mutex::default(), tokio::sync::Mutex::default());
-        RentedRegion { cloud, changes, last, answers: AtomicU64::new(0) }
+        RentedRegion { cloud, changes, last, responses: AtomicU64::new(0) }
     }
 
     /// The client for the region's API.
@@ -83,45 +83,45 @@ impl RentedRegion {
     }
 
     /// Returns a guard to hold during a change.
-    pub(crate) fn change(&self) -> Change<'_> {
-        Change(self)
+    pub(crate) fn change(&self) -> ChangeGuard<'_> {
+        ChangeGuard(self)
     }
 
     /// Returns a complete listing that began after this node's last change. An error goes to all callers that waited
     /// for the request, and is not cached.
     pub(crate) async fn machines(&self) -> Result<Arc<Listing>, DriverError> {
-        let answers = self.answers.load(Ordering::Relaxed);
+        let responses = self.responses.load(Ordering::Relaxed);
         let mut last = self.last.lock().await;
-        let waited = self.answers.load(Ordering::Relaxed) != answers;
+        let waited = self.responses.load(Ordering::Relaxed) != responses;
         match &*last {
-            Some(Ok(listing)) if self.serves(listing) => return Ok(listing.clone()),
+            Some(Ok(listing)) if self.is_fresh(listing) => return Ok(listing.clone()),
             Some(Err(error)) if waited => return Err(error.clone()),
             Some(Ok(_) | Err(_)) | None => {}
         }
-        let (asked, changes) = (Instant::now(), self.changes().count);
-        let answer = self.cloud.machines().await.map(|mut machines| {
+        let (requested_at, changes) = (Instant::now(), self.changes().count);
+        let response = self.cloud.machines().await.map(|mut machines| {
             // A user's copy of an adopted machine has its tags, but is foreign.
             machines.iter_mut().filter(|it| it.is_copy()).for_each(|it| it.key = None);
             machines.sort_by_key(|machine| machine.key);
             let changing = |it: &Machine| it.key.is_some() && it.state == State::Changing;
             let busy = machines.iter().any(changing);
-            Arc::new(Listing { asked, machines, changes, busy })
+            Arc::new(Listing { requested_at, machines, changes, busy })
         });
-        self.answers.fetch_add(1, Ordering::Relaxed);
-        *last = Some(answer.clone());
-        answer
+        self.responses.fetch_add(1, Ordering::Relaxed);
+        *last = Some(response.clone());
+        response
     }
 
     /// Marks the region as busy, because an unlisted machine may appear.
-    pub(crate) fn expect(&self) {
+    pub(crate) fn mark_busy(&self) {
         self.changes().last = Some(Instant::now());
     }
 
-    fn serves(&self, listing: &Listing) -> bool {
+    fn is_fresh(&self, listing: &Listing) -> bool {
         let changes = *self.changes();
-        let busy = listing.busy || changes.last.is_some_and(|last| last.elapsed() < CALM);
-        let age_max = if busy { BUSY } else { CALM };
-        listing.changes == changes.count && listing.asked.elapsed() < age_max
+        let busy = listing.busy || changes.last.is_some_and(|last| last.elapsed() < IDLE_TTL);
+        let age_max = if busy { BUSY_TTL } else { IDLE_TTL };
+        listing.changes == changes.count && listing.requested_at.elapsed() < age_max
     }
 
     fn changes(&self) -> MutexGuard<'_, Changes> {
@@ -153,7 +153,7 @@ mod tests {
             state: State::Running,
             fault: None,
             addresses: Vec::new(),
-            taken_back: false,
+            preempted: false,
             token: None,
             disk_mib: 0,
         }
@@ -170,7 +170,7 @@ mod tests {
             ("its twin", Some((1, 7, 2))),
             ("another cluster's", Some((2, 7, 2))),
         ] {
-            cloud.rent_elsewhere(machine(id, key));
+            cloud.add_machine(machine(id, key));
         }
         let listing = RentedRegion::new(cloud).machines().await.unwrap();
         for (cluster, vm, expected) in [
@@ -182,7 +182,8 @@ mod tests {
         ] {
             let cluster = ClusterId::from_untyped_uuid(Uuid::from_u128(cluster));
             let vm = VmId::from_untyped_uuid(Uuid::from_u128(vm));
-            let found: Vec<_> = listing.of(cluster, vm).iter().map(|it| it.id.as_str()).collect();
+            let found: Vec<_> =
+                listing.for_vm(cluster, vm).iter().map(|it| it.id.as_str()).collect();
             assert_eq!(found, expected, "VM {vm} of {cluster}");
         }
     }

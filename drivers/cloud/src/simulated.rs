@@ -3,7 +3,7 @@
 //! If the endpoint is a URL, the cloud runs in another process. If that URL ends with `/keeps-keys`, the driver relies
 //! on creation being idempotent by key.
 
-mod adopting;
+mod adoption;
 mod cloud;
 mod fault;
 mod remote;
@@ -20,9 +20,9 @@ use std::{
 
 use drivers::{DriverError, ErrorKind};
 
-use crate::{Cloud, Credentials, Machine, Problem, Secret, State};
-use fault::Chance;
+use crate::{Cloud, Credentials, InputError, Machine, Secret, State};
 pub use fault::Fault;
+use fault::RandomFaults;
 use remote::Remote;
 use world::{Entry, World};
 
@@ -59,31 +59,31 @@ impl Simulated {
     }
 
     /// Queues a fault, to be injected after those queued earlier.
-    pub fn plant(&self, fault: Fault) {
+    pub fn inject(&self, fault: Fault) {
         lock(&self.world).faults.push_back(fault);
     }
 
     /// Injects random faults, in addition to queued ones. A fault is drawn for `percent` of the requests, and occurs if
     /// it applies to the request.
-    pub fn misbehave(&self, percent: u8, seed: u64) {
-        lock(&self.world).chance = Some(Chance::new(percent, seed));
+    pub fn inject_randomly(&self, percent: u8, seed: u64) {
+        lock(&self.world).random_faults = Some(RandomFaults::new(percent, seed));
     }
 
     /// Clears queued faults and stops random ones.
-    pub fn calm(&self) {
+    pub fn clear_faults(&self) {
         let mut world = lock(&self.world);
         world.faults.clear();
-        world.chance = None;
+        world.random_faults = None;
     }
 
     /// Sets whether creation is idempotent by key. The default is true.
-    pub fn keep_keys(&self, keeps: bool) {
-        lock(&self.world).forgets_keys = !keeps;
+    pub fn set_idempotent(&self, idempotent: bool) {
+        lock(&self.world).not_idempotent = !idempotent;
     }
 
     /// Delays the appearance of new machines in listings.
-    pub fn list_late(&self, by: Duration) {
-        lock(&self.world).late = by;
+    pub fn delay_listing(&self, by: Duration) {
+        lock(&self.world).listing_delay = by;
     }
 
     /// Makes listings empty, or complete again. Each machine can still be asked for by its id.
@@ -97,13 +97,13 @@ impl Simulated {
     }
 
     /// Sets whether deleting a machine leaves a resource behind that is billed until it is deleted too.
-    pub fn leave_parts(&self, leaves: bool) {
-        lock(&self.world).leaves_parts = leaves;
+    pub fn leave_leftovers(&self, leaves: bool) {
+        lock(&self.world).leaves_leftovers = leaves;
     }
 
     /// The queued faults that have not occurred yet.
     #[must_use]
-    pub fn planted(&self) -> Vec<Fault> {
+    pub fn pending_faults(&self) -> Vec<Fault> {
         lock(&self.world).faults.iter().copied().collect()
     }
 
@@ -113,16 +113,16 @@ impl Simulated {
     }
 
     /// Sets a machine's state directly, as if its guest shut down or a user deleted it.
-    pub fn befall(&self, id: &str, state: State) {
-        lock(&self.world).befall(id, state);
+    pub fn set_state(&self, id: &str, state: State) {
+        lock(&self.world).set_state(id, state);
     }
 
     /// Preempts a machine.
-    pub fn take_back(&self, id: &str) {
+    pub fn preempt(&self, id: &str) {
         let mut world = lock(&self.world);
-        world.befall(id, State::Ended);
+        world.set_state(id, State::Ended);
         if let Ok(entry) = world.entry(id) {
-            entry.machine.taken_back = true;
+            entry.machine.preempted = true;
         }
     }
 
@@ -142,7 +142,7 @@ impl Simulated {
     }
 
     /// Adds a machine, as if another client had rented it.
-    pub fn rent_elsewhere(&self, machine: Machine) {
+    pub fn add_machine(&self, machine: Machine) {
         lock(&self.world).add(machine);
     }
 
@@ -155,8 +155,8 @@ impl Simulated {
 
     /// How many machines were rented while a live machine had the same key.
     #[must_use]
-    pub fn doubled(&self) -> u64 {
-        lock(&self.world).doubled
+    pub fn duplicates(&self) -> u64 {
+        lock(&self.world).duplicates
     }
 
     /// How many requests to list machines there were.
@@ -172,11 +172,11 @@ fn address(number: u64) -> IpAddr {
 }
 
 /// Accepts any non-empty text as credentials.
-pub(crate) fn read(text: &str, _profile: &str) -> Result<Credentials, Problem> {
+pub(crate) fn read(text: &str, _profile: &str) -> Result<Credentials, InputError> {
     let token = text.trim();
     if token.is_empty() {
         let message = "the file with the credentials is empty; any text will do for the simulator";
-        return Err(Problem(message.to_owned()));
+        return Err(InputError(message.to_owned()));
     }
     let fields = [("token".to_owned(), Secret::new(token))].into();
     Ok(Credentials { fields, ..Credentials::default() })
@@ -187,7 +187,7 @@ pub(crate) fn open(
     endpoint: &str,
     region: &str,
 ) -> Result<Arc<dyn Cloud>, DriverError> {
-    if Remote::is_at(endpoint) {
+    if Remote::is_url(endpoint) {
         return Ok(Arc::new(Remote::open(endpoint, region)?));
     }
     Ok(Simulated::at(endpoint, region))

@@ -21,7 +21,7 @@ impl fmt::Display for Size {
 
 impl Size {
     /// Parses a size, whether it is offered or not.
-    pub(crate) fn named(name: &str) -> Option<Size> {
+    pub(crate) fn parse(name: &str) -> Option<Size> {
         let (vcpus, memory_mib) = name.split_once('x')?;
         Some(Size { vcpus: vcpus.parse().ok()?, memory_mib: memory_mib.parse().ok()? })
     }
@@ -72,11 +72,11 @@ mod tests {
         check(32, 256 << 10, Some("32x262144"));
         check(33, 1024, None);
         for offer in &offers {
-            let size = Size::named(&offer.machine).unwrap();
+            let size = Size::parse(&offer.machine).unwrap();
             assert_eq!((size.vcpus, size.memory_mib), (offer.vcpus, offer.memory_mib));
         }
         for bad in ["", "x", "2", "2x", "m7i.large", "2x4096x1", "-1x1024"] {
-            assert_eq!(Size::named(bad), None, "{bad:?}");
+            assert_eq!(Size::parse(bad), None, "{bad:?}");
         }
     }
 }

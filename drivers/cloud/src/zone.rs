@@ -1,9 +1,9 @@
 //! Presents a provider's zone as a host. Each instance is a machine that is rented exactly once.
 
 mod adopt;
+mod cache;
 mod expected;
-mod look;
-mod memory;
+mod lookup;
 mod rent;
 mod run;
 mod start;
@@ -26,17 +26,18 @@ use domain::{
     rental::MachineRecord,
 };
 use drivers::{
-    Adoptable, Aside, Driver, DriverError, ErrorKind, ExpectedMachine, FOREIGN_MAX, Foreign,
-    Inventory, Market, Observation, Order, Orphan, Overview, Owner, Ownership, Usage,
+    Adoptable, Driver, DriverError, ErrorKind, ExpectedMachine, FOREIGN_MAX, Foreign,
+    HostObservation, Inventory, LaunchSpec, Market, Observation, Orphan, Owner, Ownership,
+    ReleaseRequest, Usage,
 };
 use newtype_uuid::GenericUuid;
 use tokio::sync::broadcast;
 
 use crate::{Cloud, Machine, RentedRegion, State};
-use look::Look;
-use memory::{Memory, Place};
+use cache::{Cache, MachineStatus};
+use lookup::Lookup;
 
-/// The driver of a zone. The module `memory` explains what it caches.
+/// The driver of a zone. The module `cache` explains what it caches.
 ///
 /// Each driver needs a new lease. A second driver under the same lease would not know of the first one's unanswered
 /// requests, and would assume that they were never sent.
@@ -44,26 +45,26 @@ pub struct ZoneDriver {
     region: Arc<RentedRegion>,
     zone: String,
     cluster: ClusterId,
-    left: Arc<dyn Fn() -> Duration + Send + Sync>,
-    memory: Memory,
+    lease_left: Arc<dyn Fn() -> Duration + Send + Sync>,
+    cache: Cache,
     /// Never fires: clouds send no events, so changes show up in the next listing.
     changes: broadcast::Sender<VmId>,
 }
 
 impl ZoneDriver {
-    /// Creates a driver for the machines that `cluster` rents in `zone`. `left` returns the remaining time of the
+    /// Creates a driver for the machines that `cluster` rents in `zone`. `lease_left` returns the remaining time of the
     /// zone's lease.
     #[must_use]
     pub fn new(
         region: Arc<RentedRegion>,
         zone: String,
         cluster: ClusterId,
-        left: Arc<dyn Fn() -> Duration + Send + Sync>,
+        lease_left: Arc<dyn Fn() -> Duration + Send + Sync>,
     ) -> ZoneDriver {
         // Another node may have rented something since the region was listed.
         drop(region.change());
-        let (memory, changes) = (Memory::default(), broadcast::Sender::new(1));
-        ZoneDriver { region, zone, cluster, left, memory, changes }
+        let (cache, changes) = (Cache::default(), broadcast::Sender::new(1));
+        ZoneDriver { region, zone, cluster, lease_left, cache, changes }
     }
 
     fn cloud(&self) -> &dyn Cloud {
@@ -71,7 +72,7 @@ impl ZoneDriver {
     }
 
     /// Lists the foreign machines in the zone. They are never touched.
-    async fn others(&self) -> Result<Vec<Machine>, DriverError> {
+    async fn foreign_machines(&self) -> Result<Vec<Machine>, DriverError> {
         let listing = self.region.machines().await?;
         let is_ours = |it: &Machine| it.key.is_some_and(|key| key.cluster == self.cluster);
         let here = |it: &&Machine| it.zone == self.zone && it.state != State::Ended;
@@ -84,14 +85,14 @@ impl Driver for ZoneDriver {
     /// A zone has no capacity, since the provider's row limits what is rented. Its boot id is constant, since no reboot
     /// ends its guests.
     async fn inventory(&self) -> Result<Inventory, DriverError> {
-        let foreign = u32::try_from(self.others().await?.len()).unwrap_or(u32::MAX);
+        let foreign = u32::try_from(self.foreign_machines().await?.len()).unwrap_or(u32::MAX);
         Ok(Inventory {
             kind: Name::new("cloud").expect("the literal is a name"),
             capacity: Capacity::default(),
             boot: BootId::from_untyped_uuid(uuid::Uuid::nil()),
             foreign,
             guard: None,
-            ownership: Ownership::Nothing,
+            ownership: Ownership::Stateless,
         })
     }
 
@@ -99,70 +100,74 @@ impl Driver for ZoneDriver {
         self.seen(vm).await
     }
 
-    async fn observe_all(&self) -> Result<Overview, DriverError> {
+    async fn observe_all(&self) -> Result<HostObservation, DriverError> {
         self.overview().await
     }
 
     /// Also starts the machine, since clouds cannot create a stopped one. An adopted machine keeps its state.
-    async fn prepare(&self, order: &Order) -> Result<(), DriverError> {
+    async fn prepare(&self, order: &LaunchSpec) -> Result<(), DriverError> {
         self.rent(order).await
     }
 
-    async fn start(&self, order: &Order) -> Result<(), DriverError> {
+    async fn start(&self, order: &LaunchSpec) -> Result<(), DriverError> {
         self.start_machine(order).await
     }
 
     async fn shutdown(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
-        self.memory.claim(vm, fence)?;
+        self.cache.raise_fence(vm, fence)?;
         self.stop(vm, Ended::Shutdown).await
     }
 
     async fn kill(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
-        self.memory.claim(vm, fence)?;
+        self.cache.raise_fence(vm, fence)?;
         self.stop(vm, Ended::Killed).await
     }
 
     async fn reboot(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
-        self.memory.claim(vm, fence)?;
+        self.cache.raise_fence(vm, fence)?;
         self.restart(vm, true).await
     }
 
     /// Guests are never paused here.
     async fn resume(&self, vm: VmId, fence: Fence, _: Fence) -> Result<(), DriverError> {
-        self.memory.claim(vm, fence)?;
+        self.cache.raise_fence(vm, fence)?;
         self.running(vm).await.map(drop)
     }
 
     async fn release(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
-        self.memory.leave(vm, fence)?;
+        self.cache.mark_given_up(vm, fence)?;
         self.release_machine(vm, fence).await
     }
 
     /// Stops the VM's machine and keeps it as an orphan.
-    async fn set_aside(&self, aside: &Aside, fence: Fence) -> Result<(), DriverError> {
-        self.memory.leave(aside.vm, fence)?;
-        match self.look(aside.vm).await? {
-            Look::Gone(_) => return Ok(()),
-            Look::Missing => return Err(look::doubt(aside.vm)),
-            Look::There(_) => self.stop(aside.vm, Ended::Killed).await?,
+    async fn release_keep_disks(
+        &self,
+        aside: &ReleaseRequest,
+        fence: Fence,
+    ) -> Result<(), DriverError> {
+        self.cache.mark_given_up(aside.vm, fence)?;
+        match self.lookup(aside.vm).await? {
+            Lookup::Absent(_) => return Ok(()),
+            Lookup::Unconfirmed => return Err(lookup::unconfirmed_error(aside.vm)),
+            Lookup::Found(_) => self.stop(aside.vm, Ended::Killed).await?,
         }
-        self.memory.of(aside.vm, |trace| {
-            trace.aside = trace.since;
-            trace.place = Place::Gone(None);
+        self.cache.with_entry(aside.vm, |entry| {
+            entry.orphaned = entry.since;
+            entry.status = MachineStatus::Absent(None);
         });
         Ok(())
     }
 
     async fn orphans(&self, placed: &BTreeSet<VmId>) -> Result<Vec<Orphan>, DriverError> {
-        self.unplaced(placed).await
+        self.list_orphans(placed).await
     }
 
     async fn delete_orphan(&self, id: &str) -> Result<(), DriverError> {
-        self.end_orphan(id).await
+        self.delete_orphan_machines(id).await
     }
 
     /// Does nothing: each machine's tags name its owner.
-    async fn own(&self, _: &Owner) -> Result<(), DriverError> {
+    async fn set_owner(&self, _: &Owner) -> Result<(), DriverError> {
         Ok(())
     }
 
@@ -188,26 +193,27 @@ impl Driver for ZoneDriver {
     }
 
     async fn usage(&self, _: VmId) -> Result<Usage, DriverError> {
-        let message = "the cloud does not report a guest's resource usage; check it inside the guest";
+        let message =
+            "the cloud does not report a guest's resource usage; check it inside the guest";
         Err(DriverError::new(ErrorKind::Permanent, message))
     }
 
     async fn addresses(&self, vm: VmId) -> Result<Vec<IpAddr>, DriverError> {
-        self.reached(vm).await
+        self.guest_addresses(vm).await
     }
 
     async fn foreign(&self) -> Result<Vec<Foreign>, DriverError> {
-        let others = self.others().await?.into_iter().take(FOREIGN_MAX);
+        let foreign_machines = self.foreign_machines().await?.into_iter().take(FOREIGN_MAX);
         let foreign = |it: Machine| {
             let running = matches!(it.state, State::Running | State::Changing);
             let cluster = it.key.map(|key| key.cluster);
             Foreign { name: it.name, uuid: it.id, running, machine: it.machine, cluster }
         };
-        Ok(others.map(foreign).collect())
+        Ok(foreign_machines.map(foreign).collect())
     }
 
     async fn adoptable(&self, machine: &str) -> Result<Adoptable, DriverError> {
-        self.would_be(machine).await
+        self.preview_adoption(machine).await
     }
 
     fn market(&self) -> Option<&dyn Market> {
@@ -216,7 +222,7 @@ impl Driver for ZoneDriver {
 
     async fn lacks(&self) -> Result<BTreeSet<Capability>, DriverError> {
         let mut lacks = self.cloud().lacks();
-        if self.cloud().adopting().is_some() {
+        if self.cloud().adoption().is_some() {
             lacks.remove(&Capability::Adopt);
         }
         Ok(lacks)
@@ -232,23 +238,25 @@ impl Market for ZoneDriver {
         Ok((offers, self.cloud().priced_wall_ms().unwrap_or(now_wall_ms)))
     }
 
-    fn has_taken_back(&self, vm: VmId) -> bool {
-        self.memory.of(vm, |trace| trace.taken_back && matches!(trace.place, Place::Gone(_)))
+    fn was_preempted(&self, vm: VmId) -> bool {
+        self.cache.with_entry(vm, |entry| {
+            entry.preempted && matches!(entry.status, MachineStatus::Absent(_))
+        })
     }
 
     fn expect_machines(&self, machines: BTreeMap<VmId, ExpectedMachine>) {
-        self.memory.expect_machines(machines);
+        self.cache.expect_machines(machines);
     }
 
     fn machine(&self, vm: VmId) -> Option<MachineRecord> {
-        let id = self.memory.id(vm)?;
-        self.memory.of(vm, |trace| trace.record.clone()).filter(|record| record.id == id)
+        let id = self.cache.id(vm)?;
+        self.cache.with_entry(vm, |entry| entry.record.clone()).filter(|record| record.id == id)
     }
 
-    fn notice(&self, vm: VmId) -> Option<String> {
-        self.memory.of(vm, |trace| match trace.guest.up {
-            true => trace.guest.resize_refusal.clone(),
-            false => trace.guest.stop_reason.clone(),
+    fn status_message(&self, vm: VmId) -> Option<String> {
+        self.cache.with_entry(vm, |entry| match entry.guest.up {
+            true => entry.guest.resize_refusal.clone(),
+            false => entry.guest.stop_reason.clone(),
         })
     }
 
@@ -261,7 +269,7 @@ impl Market for ZoneDriver {
     }
 
     async fn reboot_gracefully(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
-        self.memory.claim(vm, fence)?;
+        self.cache.raise_fence(vm, fence)?;
         self.restart(vm, false).await
     }
 }

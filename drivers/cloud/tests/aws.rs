@@ -12,8 +12,8 @@ mod ec2;
 use std::{collections::BTreeMap, process::Command, sync::Arc, time::Duration};
 
 use cloud::{
-    Cloud, Key, Kind, Machine, State, Wanted,
-    conformance::{self, Terms},
+    Cloud, Key, Kind, Machine, MachineRequest, State,
+    conformance::{self, Params},
 };
 use domain::{
     Revision,
@@ -45,7 +45,7 @@ for tags in machine["Tags"], volume["Tags"]:
 "#;
 
 /// A boto3 script that creates a machine named `legacy`.
-const MAKE: &str = r#"
+const CREATE_SCRIPT: &str = r#"
 import sys, boto3
 url, region, image = sys.argv[1:]
 ec2 = boto3.client("ec2", endpoint_url=url, region_name=region, aws_access_key_id="a", aws_secret_access_key="a")
@@ -54,14 +54,14 @@ ec2.run_instances(ImageId=image, InstanceType="m5a.large", MinCount=1, MaxCount=
                   Placement={"AvailabilityZone": region + "a"})
 "#;
 
-fn wanted(since: u64) -> Wanted {
+fn wanted(since: u64) -> MachineRequest {
     let cluster = ClusterId::from_untyped_uuid(Uuid::new_v4());
     let key = Key {
         cluster,
         vm: VmId::from_untyped_uuid(Uuid::new_v4()),
         since: Revision::from_u64(since),
     };
-    Wanted {
+    MachineRequest {
         key,
         name: "web".to_owned(),
         zone: format!("{REGION}b"),
@@ -87,10 +87,11 @@ fn read_back(id: &str) -> String {
 fn boto3(program: &str, arguments: &[&str]) -> String {
     let moto = std::env::var("CLOUDS_AWS").unwrap();
     let python = std::env::var("CLOUDS_PYTHON").unwrap_or_else(|_| "python3".to_owned());
-    let told = Command::new(python).args(["-c", program, &moto]).args(arguments).output().unwrap();
-    let error = String::from_utf8_lossy(&told.stderr);
-    assert!(told.status.success(), "CLOUDS_PYTHON must be a Python with boto3: {error}");
-    String::from_utf8(told.stdout).unwrap()
+    let actual =
+        Command::new(python).args(["-c", program, &moto]).args(arguments).output().unwrap();
+    let error = String::from_utf8_lossy(&actual.stderr);
+    assert!(actual.status.success(), "CLOUDS_PYTHON must be a Python with boto3: {error}");
+    String::from_utf8(actual.stdout).unwrap()
 }
 
 /// Opens a region, if moto is running.
@@ -99,7 +100,7 @@ async fn open(region: &str) -> Option<Arc<dyn Cloud>> {
         println!("SKIPPED: the driver for AWS: run `make clouds`");
         return None;
     };
-    let url = ec2::before(moto).await;
+    let url = ec2::start_proxy(moto).await;
     let credentials = cloud::read(Kind::Aws, FILE, "").unwrap();
     Some(cloud::open(Kind::Aws, &credentials, &url, region).unwrap())
 }
@@ -108,13 +109,13 @@ async fn open(region: &str) -> Option<Arc<dyn Cloud>> {
 async fn a_zone_conforms() {
     // The other test rents machines in its own region meanwhile.
     let Some(cloud) = open("eu-west-1").await else { return };
-    boto3(MAKE, &["eu-west-1", IMAGE]);
-    let terms = Terms {
+    boto3(CREATE_SCRIPT, &["eu-west-1", IMAGE]);
+    let terms = Params {
         zone: "eu-west-1a",
         good: ("m6a.large", IMAGE),
         bad: ("m6a.large", "ami-0123456789abcdef0"),
-        legacy: Some("legacy"),
-        patience: Duration::from_secs(30),
+        foreign: Some("legacy"),
+        timeout: Duration::from_secs(30),
     };
     conformance::run(cloud.clone(), terms).await.unwrap();
     conformance::run_spot(cloud, terms).await.unwrap();
@@ -134,8 +135,8 @@ async fn machine_is_rented_once_and_deleted() {
     assert!(offers.len() > 20 && offers.is_sorted(), "{offers:?}");
 
     // More than a page. They have disks as large as the image's.
-    let plain = |since| Wanted { disk_mib: 0, ..wanted(since) };
-    let others: Vec<Wanted> = (1..8).map(plain).collect();
+    let plain = |since| MachineRequest { disk_mib: 0, ..wanted(since) };
+    let others: Vec<MachineRequest> = (1..8).map(plain).collect();
     for other in &others {
         let made = cloud.create(other).await.unwrap();
         assert!(read_back(&made.id).contains("\n15 True "), "{}", read_back(&made.id));
@@ -144,7 +145,7 @@ async fn machine_is_rented_once_and_deleted() {
     let made = cloud.create(&wanted).await.unwrap();
     assert_eq!(made.key, Some(wanted.key));
     assert_eq!(cloud.create(&wanted).await.unwrap().id, made.id);
-    let changed = Wanted { labels: BTreeMap::new(), ..wanted.clone() };
+    let changed = MachineRequest { labels: BTreeMap::new(), ..wanted.clone() };
     assert_eq!(cloud.create(&changed).await.unwrap_err().kind, ErrorKind::Ambiguous);
     let found = ours(&*cloud, &wanted.key).await;
     assert_eq!(found.iter().map(|of| &of.id).collect::<Vec<_>>(), [&made.id]);
@@ -158,10 +159,10 @@ async fn machine_is_rented_once_and_deleted() {
         key.cluster,
         key.vm
     );
-    let told = format!(
+    let actual = format!(
         "m6a.large eu-central-1b required\n20 True I2Nsb3VkLWNvbmZpZw==\nstop\n{tags}\n{tags}\n"
     );
-    assert_eq!(read_back(&made.id), told);
+    assert_eq!(read_back(&made.id), actual);
 
     let id = made.id.as_str();
     cloud.reboot(id).await.unwrap();

@@ -15,13 +15,13 @@ use std::{
 };
 
 use cloud::{
-    Cloud, Key, Kind, Machine, State, Wanted,
-    conformance::{self, Terms},
+    Cloud, Key, Kind, Machine, MachineRequest, State,
+    conformance::{self, Params},
 };
 use domain::{
     Revision,
     id::{ClusterId, Digest, VmId},
-    image::{File, Part},
+    image::{File, FileKind},
 };
 use drivers::ErrorKind;
 use newtype_uuid::GenericUuid;
@@ -31,13 +31,13 @@ const IMAGE: &str = "Debian:debian-12:12-gen2:latest";
 const SIZE: &str = "Standard_D2as_v5";
 
 /// Runs Microsoft's clients: to validate the mock, or to print the machine or resource group `id`.
-fn ask_clients(url: &str, id: Option<&str>) -> String {
+fn run_clients(url: &str, id: Option<&str>) -> String {
     let python = std::env::var("CLOUDS_PYTHON").unwrap_or_else(|_| "python3".to_owned());
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/azure/client.py");
-    let told = Command::new(python).args([script, url]).args(id).output().unwrap();
-    let error = String::from_utf8_lossy(&told.stderr);
-    assert!(told.status.success(), "Microsoft's clients say: {error}");
-    String::from_utf8(told.stdout).unwrap()
+    let actual = Command::new(python).args([script, url]).args(id).output().unwrap();
+    let error = String::from_utf8_lossy(&actual.stderr);
+    assert!(actual.status.success(), "Microsoft's clients say: {error}");
+    String::from_utf8(actual.stdout).unwrap()
 }
 
 fn open(url: &str, region: &str, password: &str) -> Arc<dyn Cloud> {
@@ -49,7 +49,7 @@ fn open(url: &str, region: &str, password: &str) -> Arc<dyn Cloud> {
 }
 
 /// Waits until a machine is in a state, or with `None` until it is deleted.
-async fn until(cloud: &dyn Cloud, id: &str, state: Option<State>) -> Option<Machine> {
+async fn wait_for(cloud: &dyn Cloud, id: &str, state: Option<State>) -> Option<Machine> {
     let end = Instant::now() + Duration::from_secs(30);
     loop {
         let found = match cloud.machine(id).await {
@@ -69,10 +69,10 @@ async fn ours(cloud: &dyn Cloud, key: &Key) -> Vec<Machine> {
     machines.filter(|of| of.key.as_ref() == Some(key)).collect()
 }
 
-fn wanted(machine: &str) -> Wanted {
+fn wanted(machine: &str) -> MachineRequest {
     let cluster = ClusterId::from_untyped_uuid(Uuid::new_v4());
     let vm = VmId::from_untyped_uuid(Uuid::new_v4());
-    Wanted {
+    MachineRequest {
         key: Key { cluster, vm, since: Revision::from_u64(8) },
         name: "web".to_owned(),
         zone: "northeurope-2".to_owned(),
@@ -92,30 +92,30 @@ async fn the_driver_and_microsofts_clients_agree() {
         println!("SKIPPED: the driver for Azure: run `make clouds`");
         return;
     };
-    ask_clients(&url, None);
+    run_clients(&url, None);
     let refused = open(&url, "northeurope", "wrong").account().await.unwrap_err();
     assert!(refused.kind == ErrorKind::Auth && refused.message.contains("AADSTS"), "{refused}");
     rents_a_machine_once_and_ends_it(&url).await;
     a_machine_has_a_disk_that_was_uploaded(&url).await;
 
-    let terms = Terms {
+    let terms = Params {
         zone: "westeurope-1",
         good: (SIZE, IMAGE),
         // The mock has no capacity for this type, and leaves resources behind.
         bad: ("Standard_D96as_v5", IMAGE),
-        legacy: Some("legacy"),
-        patience: Duration::from_secs(30),
+        foreign: Some("legacy"),
+        timeout: Duration::from_secs(30),
     };
     conformance::run(open(&url, "westeurope", "secret"), terms).await.unwrap();
     // The driver keeps those resources of the adopted machine that Azure does not delete with it.
-    assert_eq!(ask_clients(&url, Some("shop")), "legacy-card legacy-data legacy-ip\n");
+    assert_eq!(run_clients(&url, Some("shop")), "legacy-card legacy-data legacy-ip\n");
     conformance::run_spot(open(&url, "westeurope", "secret"), terms).await.unwrap();
 }
 
 async fn a_machine_has_a_disk_that_was_uploaded(url: &str) {
     let cloud = open(url, "northeurope", "secret");
     let bytes = vec![7; 5 << 20];
-    let disk = File { part: Part::Raw, sha256: Digest::sha256(&bytes), size_bytes: 5 << 20 };
+    let disk = File { part: FileKind::Raw, sha256: Digest::sha256(&bytes), size_bytes: 5 << 20 };
     let upload = async |bytes: &[u8]| {
         let content = Box::pin(Cursor::new(bytes.to_vec()));
         cloud.images().unwrap().upload("tiny", &disk, content).await.unwrap()
@@ -123,12 +123,12 @@ async fn a_machine_has_a_disk_that_was_uploaded(url: &str) {
     let image = upload(&bytes).await;
     // The image exists, so the content is not read.
     assert_eq!(upload(b"").await, image);
-    assert_eq!(ask_clients(url, Some("novacron")), "\n", "the disk of the upload is left");
-    let wanted = Wanted { image, ..wanted(SIZE) };
+    assert_eq!(run_clients(url, Some("novacron")), "\n", "the disk of the upload is left");
+    let wanted = MachineRequest { image, ..wanted(SIZE) };
     let id = cloud.create(&wanted).await.unwrap().id;
-    until(&*cloud, &id, Some(State::Running)).await;
+    wait_for(&*cloud, &id, Some(State::Running)).await;
     cloud.delete(&wanted.key, Some(&id)).await.unwrap();
-    until(&*cloud, &id, None).await;
+    wait_for(&*cloud, &id, None).await;
 }
 
 async fn rents_a_machine_once_and_ends_it(url: &str) {
@@ -148,7 +148,7 @@ async fn rents_a_machine_once_and_ends_it(url: &str) {
     };
     let id = made.unwrap().id;
     assert_eq!(cloud.create(&wanted).await.unwrap().id, id);
-    until(&*cloud, &id, Some(State::Running)).await;
+    wait_for(&*cloud, &id, Some(State::Running)).await;
     let found = ours(&*cloud, &wanted.key).await;
     assert_eq!(found.iter().map(|it| &it.id).collect::<Vec<_>>(), [&id]);
     assert_eq!((found[0].state, found[0].zone.as_str()), (State::Running, "northeurope-2"));
@@ -160,22 +160,22 @@ async fn rents_a_machine_once_and_ends_it(url: &str) {
         key.cluster, key.vm
     );
     let machine = format!("{SIZE} northeurope 2 40 Standard\nI2Nsb3VkLWNvbmZpZw== True\n");
-    assert_eq!(ask_clients(url, Some(&id)), machine + &tags.repeat(4));
+    assert_eq!(run_clients(url, Some(&id)), machine + &tags.repeat(4));
 
     cloud.reboot(&id).await.unwrap();
     assert_eq!(cloud.console_log(&id).await.unwrap(), b"Linux version 6.1\n");
     cloud.stop(&id, false).await.unwrap();
-    until(&*cloud, &id, Some(State::Stopped)).await;
+    wait_for(&*cloud, &id, Some(State::Stopped)).await;
     // There is no capacity for this type. The machine can still be started with another one.
     cloud.resize(&id, "Standard_D96as_v5").await.unwrap();
     assert_eq!(cloud.start(&id).await.unwrap_err().kind, ErrorKind::Capacity);
     assert_eq!(cloud.machine(&id).await.unwrap().state, State::Stopped);
     cloud.resize(&id, "Standard_E2as_v5").await.unwrap();
     cloud.start(&id).await.unwrap();
-    let machine = until(&*cloud, &id, Some(State::Running)).await.unwrap();
+    let machine = wait_for(&*cloud, &id, Some(State::Running)).await.unwrap();
     assert_eq!(machine.machine, "Standard_E2as_v5");
     // By key alone, as after a lost response.
     cloud.delete(&key, None).await.unwrap();
-    until(&*cloud, &id, None).await;
+    wait_for(&*cloud, &id, None).await;
     assert_eq!(ours(&*cloud, &key).await, []);
 }

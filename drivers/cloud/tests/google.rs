@@ -9,8 +9,8 @@
 use std::{collections::BTreeMap, process::Command, sync::Arc, time::Duration};
 
 use cloud::{
-    Cloud, Key, Kind, Machine, State, Wanted,
-    conformance::{self, Terms},
+    Cloud, Key, Kind, Machine, MachineRequest, State,
+    conformance::{self, Params},
 };
 use domain::{
     Revision,
@@ -23,12 +23,12 @@ use uuid::Uuid;
 const REGION: &str = "europe-west3";
 const DEBIAN: &str = "projects/debian-cloud/global/images/debian-12-bookworm-v20261201";
 /// Maximum polls of a machine, 100 ms apart.
-const LOOKS_MAX: u32 = 300;
+const POLLS_MAX: u32 = 300;
 
-fn wanted(since: u64, machine: &str) -> Wanted {
+fn wanted(since: u64, machine: &str) -> MachineRequest {
     let (cluster, vm) = (Uuid::new_v4(), Uuid::new_v4());
     let (cluster, vm) = (ClusterId::from_untyped_uuid(cluster), VmId::from_untyped_uuid(vm));
-    Wanted {
+    MachineRequest {
         key: Key { cluster, vm, since: Revision::from_u64(since) },
         name: "web".to_owned(),
         zone: format!("{REGION}-b"),
@@ -45,13 +45,13 @@ fn wanted(since: u64, machine: &str) -> Wanted {
 fn client(arguments: &[&str]) -> String {
     let variable = |name| std::env::var(name).unwrap();
     let program = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/google/client.py");
-    let told = Command::new(variable("CLOUDS_PYTHON"))
+    let actual = Command::new(variable("CLOUDS_PYTHON"))
         .args([program, &variable("CLOUDS_GOOGLE"), &variable("CLOUDS_GOOGLE_KEY")])
         .args(arguments)
         .output()
         .unwrap();
-    assert!(told.status.success(), "{}", String::from_utf8_lossy(&told.stderr));
-    String::from_utf8(told.stdout).unwrap()
+    assert!(actual.status.success(), "{}", String::from_utf8_lossy(&actual.stderr));
+    String::from_utf8(actual.stdout).unwrap()
 }
 
 /// Opens a region, if the mock is running.
@@ -65,8 +65,8 @@ fn open(region: &str) -> Option<Arc<dyn Cloud>> {
     Some(cloud::open(Kind::Google, &credentials, &url, region).unwrap())
 }
 
-async fn until(cloud: &dyn Cloud, id: &str, state: State) -> Machine {
-    for _ in 0..LOOKS_MAX {
+async fn wait_for(cloud: &dyn Cloud, id: &str, state: State) -> Machine {
+    for _ in 0..POLLS_MAX {
         let machine = cloud.machine(id).await.unwrap();
         if machine.state == state {
             return machine;
@@ -77,8 +77,8 @@ async fn until(cloud: &dyn Cloud, id: &str, state: State) -> Machine {
 }
 
 /// Deletes everything under a key, repeating until no machine of it is listed.
-async fn end(cloud: &dyn Cloud, key: &Key) {
-    for _ in 0..LOOKS_MAX {
+async fn delete_all(cloud: &dyn Cloud, key: &Key) {
+    for _ in 0..POLLS_MAX {
         cloud.delete(key, None).await.unwrap();
         let machines = cloud.machines().await.unwrap();
         if !machines.iter().any(|machine| machine.key.as_ref() == Some(key)) {
@@ -90,8 +90,12 @@ async fn end(cloud: &dyn Cloud, key: &Key) {
 }
 
 #[track_caller]
-fn refused<T: std::fmt::Debug>(answer: Result<T, DriverError>, kind: ErrorKind, message: &str) {
-    let error = answer.unwrap_err();
+fn assert_refused<T: std::fmt::Debug>(
+    response: Result<T, DriverError>,
+    kind: ErrorKind,
+    message: &str,
+) {
+    let error = response.unwrap_err();
     let is_expected = error.kind == kind && error.message.contains(message);
     assert!(is_expected, "{error}, not {kind:?}: {message}");
 }
@@ -109,13 +113,13 @@ async fn a_zone_conforms() {
     // The other tests rent machines in regions of their own meanwhile.
     let Some(cloud) = open("europe-west4") else { return };
     client(&["copy", "europe-west4-a", "legacy"]);
-    let terms = Terms {
+    let terms = Params {
         zone: "europe-west4-a",
         good: ("e2-small", DEBIAN),
         // The zone has no capacity for this type, which Google reports in the operation.
         bad: ("n2d-standard-48", DEBIAN),
-        legacy: Some("legacy"),
-        patience: Duration::from_secs(60),
+        foreign: Some("legacy"),
+        timeout: Duration::from_secs(60),
     };
     conformance::run(cloud.clone(), terms).await.unwrap();
     conformance::run_spot(cloud, terms).await.unwrap();
@@ -135,8 +139,8 @@ async fn machine_is_rented_once_and_deleted() {
     assert!(offers.len() > 3, "not all pages of {offers:?}");
 
     // More than a page. They have disks as large as the image's.
-    let plain = |since| Wanted { disk_mib: 0, ..wanted(since, "e2-small") };
-    let others: Vec<Wanted> = (1..5).map(plain).collect();
+    let plain = |since| MachineRequest { disk_mib: 0, ..wanted(since, "e2-small") };
+    let others: Vec<MachineRequest> = (1..5).map(plain).collect();
     for other in &others {
         cloud.create(other).await.unwrap();
     }
@@ -155,28 +159,32 @@ async fn machine_is_rented_once_and_deleted() {
     let labels = format!(
         "example_org_tier=front novacron-cluster={cluster} novacron-fence=8 novacron-vm={vm}"
     );
-    let told = format!(
+    let actual = format!(
         "RUNNING e2-small user-data=#cloud-config\n20 pd-balanced True\n{labels}\n{labels}\n"
     );
-    assert_eq!(client(&["read", &made.zone, &made.name]), told);
+    assert_eq!(client(&["read", &made.zone, &made.name]), actual);
 
     let id = made.id.as_str();
     cloud.reboot(id).await.unwrap();
     assert!(!cloud.console_log(id).await.unwrap().is_empty());
-    refused(cloud.resize(id, "e2-standard-2").await, ErrorKind::Permanent, "must be stopped");
+    assert_refused(
+        cloud.resize(id, "e2-standard-2").await,
+        ErrorKind::Permanent,
+        "must be stopped",
+    );
     cloud.stop(id, false).await.unwrap();
     cloud.stop(id, true).await.unwrap();
-    until(cloud, id, State::Stopped).await;
+    wait_for(cloud, id, State::Stopped).await;
     cloud.resize(id, "e2-standard-2").await.unwrap();
     cloud.start(id).await.unwrap();
-    assert_eq!(until(cloud, id, State::Running).await.machine, "e2-standard-2");
+    assert_eq!(wait_for(cloud, id, State::Running).await.machine, "e2-standard-2");
 
-    end(cloud, &wanted.key).await;
+    delete_all(cloud, &wanted.key).await;
     cloud.delete(&wanted.key, Some(id)).await.unwrap();
-    refused(cloud.machine(id).await, ErrorKind::NotFound, "was not found");
-    refused(cloud.create(&wanted).await, ErrorKind::Capacity, "has ended");
+    assert_refused(cloud.machine(id).await, ErrorKind::NotFound, "was not found");
+    assert_refused(cloud.create(&wanted).await, ErrorKind::Capacity, "has ended");
     for other in &others {
-        end(cloud, &other.key).await;
+        delete_all(cloud, &other.key).await;
     }
 }
 
@@ -185,39 +193,40 @@ async fn preempted_spot_machine_is_distinguished_from_a_stopped_one() {
     let Some(cloud) = open("us-central1") else { return };
     for taken_back in [true, false] {
         let zone = "us-central1-c".to_owned();
-        let spot = Wanted { zone, spot_max: Some(50_000), ..wanted(1, "e2-small") };
+        let spot = MachineRequest { zone, spot_max: Some(50_000), ..wanted(1, "e2-small") };
         let made = cloud.create(&spot).await.unwrap();
-        assert!(!made.taken_back, "{made:?}");
+        assert!(!made.preempted, "{made:?}");
         match taken_back {
             true => drop(client(&["preempt", &made.zone, &made.name])),
             false => cloud.stop(&made.id, false).await.unwrap(),
         }
-        let machine = until(&*cloud, &made.id, State::Stopped).await;
-        assert_eq!(machine.taken_back, taken_back);
+        let machine = wait_for(&*cloud, &made.id, State::Stopped).await;
+        assert_eq!(machine.preempted, taken_back);
         assert!(cloud.machines().await.unwrap().contains(&machine));
-        end(&*cloud, &spot.key).await;
+        delete_all(&*cloud, &spot.key).await;
     }
 }
 
 #[tokio::test]
 async fn refusals_have_a_reason_and_leave_no_resources() {
     let Some(cloud) = open("us-central1") else { return };
-    let of = |machine: &str, zone: &str| Wanted { zone: zone.to_owned(), ..wanted(1, machine) };
-    let lost = Wanted { image: "none".to_owned(), ..of("e2-small", "us-central1-a") };
-    refused(cloud.create(&lost).await, ErrorKind::Permanent, "map the image");
+    let of =
+        |machine: &str, zone: &str| MachineRequest { zone: zone.to_owned(), ..wanted(1, machine) };
+    let lost = MachineRequest { image: "none".to_owned(), ..of("e2-small", "us-central1-a") };
+    assert_refused(cloud.create(&lost).await, ErrorKind::Permanent, "map the image");
     let elsewhere = of("t2a-standard-1", "us-central1-b");
-    refused(cloud.create(&elsewhere).await, ErrorKind::Capacity, "does not exist in zone");
+    assert_refused(cloud.create(&elsewhere).await, ErrorKind::Capacity, "does not exist in zone");
     let large = of("n2d-standard-224", "us-central1-b");
-    refused(cloud.create(&large).await, ErrorKind::Quota, "Quota 'CPUS' exceeded");
+    assert_refused(cloud.create(&large).await, ErrorKind::Quota, "Quota 'CPUS' exceeded");
 
     // Google leaves the disk, which the driver deletes. The retry must fail afresh, although Google would replay the
     // first response.
     let full = of("n2d-standard-48", "us-central1-b");
     for _ in 0..2 {
-        refused(cloud.create(&full).await, ErrorKind::Capacity, "enough resources");
+        assert_refused(cloud.create(&full).await, ErrorKind::Capacity, "enough resources");
     }
-    let Wanted { zone, .. } = &full;
+    let MachineRequest { zone, .. } = &full;
     client(&["gone", zone, &full.machine_name()]);
 
-    refused(open("mars-1").unwrap().account().await, ErrorKind::Permanent, "region: ");
+    assert_refused(open("mars-1").unwrap().account().await, ErrorKind::Permanent, "region: ");
 }

@@ -12,8 +12,8 @@ mod project;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use cloud::{
-    Cloud, Key, Kind, Machine, State, Wanted,
-    conformance::{self, Terms},
+    Cloud, Key, Kind, Machine, MachineRequest, State,
+    conformance::{self, Params},
 };
 use domain::{
     Revision,
@@ -33,7 +33,7 @@ const REGION: &str = "eu-central";
 const ZONE: &str = "abilian";
 const IMAGE: &str = "debian-13";
 /// Maximum polls of a machine. The driver's rate limiter spaces them.
-const LOOKS_MAX: usize = 200;
+const POLLS_MAX: usize = 200;
 
 /// An hcloud script that prints a machine.
 const READ_BACK: &str = r#"
@@ -45,7 +45,7 @@ print(*sorted(key + "=" + value for key, value in server.labels.items()))
 "#;
 
 /// Serializes the tests, which share one project.
-static TURN: Mutex<()> = Mutex::const_new(());
+static SERIAL: Mutex<()> = Mutex::const_new(());
 
 struct Test {
     _turn: MutexGuard<'static, ()>,
@@ -59,20 +59,20 @@ async fn start() -> Option<Test> {
         println!("SKIPPED: the driver for Hetzner Cloud: run `make clouds`");
         return None;
     };
-    let turn = TURN.lock().await;
-    let project = Project::before(&cloudalone).await;
+    let turn = SERIAL.lock().await;
+    let project = Project::start_proxy(&cloudalone).await;
     let credentials = cloud::read(Kind::Hetzner, b"any", "").unwrap();
     let cloud = cloud::open(Kind::Hetzner, &credentials, &project.url, REGION).unwrap();
     Some(Test { _turn: turn, project, cloud })
 }
 
-fn wanted(since: u64) -> Wanted {
+fn wanted(since: u64) -> MachineRequest {
     let key = Key {
         cluster: ClusterId::from_untyped_uuid(Uuid::new_v4()),
         vm: VmId::from_untyped_uuid(Uuid::new_v4()),
         since: Revision::from_u64(since),
     };
-    Wanted {
+    MachineRequest {
         key,
         name: "web".to_owned(),
         zone: ZONE.to_owned(),
@@ -86,8 +86,8 @@ fn wanted(since: u64) -> Wanted {
 }
 
 impl Test {
-    async fn until(&self, id: &str, state: State) -> Machine {
-        for _ in 0..LOOKS_MAX {
+    async fn wait_for(&self, id: &str, state: State) -> Machine {
+        for _ in 0..POLLS_MAX {
             let machine = self.cloud.machine(id).await.unwrap();
             if machine.state == state {
                 return machine;
@@ -96,8 +96,8 @@ impl Test {
         panic!("machine {id} does not get {state:?}");
     }
 
-    async fn until_nothing_is_left(&self) {
-        for _ in 0..LOOKS_MAX {
+    async fn wait_until_empty(&self) {
+        for _ in 0..POLLS_MAX {
             if self.cloud.machines().await.unwrap().is_empty() {
                 return;
             }
@@ -107,23 +107,23 @@ impl Test {
 
     async fn read_back(&self, name: &str) -> String {
         let python = std::env::var("CLOUDS_PYTHON").unwrap_or_else(|_| "python3".to_owned());
-        let told = Command::new(python).args(["-c", READ_BACK, &self.project.url, name]).output();
-        let told = told.await.unwrap();
-        let error = String::from_utf8_lossy(&told.stderr);
-        assert!(told.status.success(), "CLOUDS_PYTHON must be a Python with hcloud: {error}");
-        String::from_utf8(told.stdout).unwrap()
+        let actual = Command::new(python).args(["-c", READ_BACK, &self.project.url, name]).output();
+        let actual = actual.await.unwrap();
+        let error = String::from_utf8_lossy(&actual.stderr);
+        assert!(actual.status.success(), "CLOUDS_PYTHON must be a Python with hcloud: {error}");
+        String::from_utf8(actual.stdout).unwrap()
     }
 }
 
 #[tokio::test]
 async fn a_zone_conforms() {
     let Some(test) = start().await else { return };
-    let terms = Terms {
+    let terms = Params {
         zone: ZONE,
         good: ("small", IMAGE),
         bad: ("small", "none"),
-        legacy: None,
-        patience: Duration::from_secs(30),
+        foreign: None,
+        timeout: Duration::from_secs(30),
     };
     conformance::run(test.cloud.clone(), terms).await.unwrap();
     assert_eq!(test.project.addresses(), 0, "addresses are left that cost money");
@@ -143,7 +143,7 @@ async fn machine_is_rented_once_and_deleted() {
     assert_eq!(offer.price_micros_per_hour, 11_133);
 
     // More than a page.
-    let others: Vec<Wanted> = (1..8).map(wanted).collect();
+    let others: Vec<MachineRequest> = (1..8).map(wanted).collect();
     for other in &others {
         cloud.create(other).await.unwrap();
     }
@@ -156,27 +156,27 @@ async fn machine_is_rented_once_and_deleted() {
     assert_eq!((machines.len(), ours.count()), (8, 1), "{machines:?}");
 
     let id = made.id.as_str();
-    let running = test.until(id, State::Running).await;
+    let running = test.wait_for(id, State::Running).await;
     assert_eq!((running.addresses.len(), running.zone.as_str()), (2, ZONE));
     let key = wanted.key;
-    let told = format!(
+    let actual = format!(
         "{id} running small {IMAGE}\nnovacron-cluster={} novacron-fence=8 novacron-vm={} team=a\n",
         key.cluster, key.vm
     );
-    assert_eq!(test.read_back(&wanted.machine_name()).await, told);
+    assert_eq!(test.read_back(&wanted.machine_name()).await, actual);
 
     cloud.reboot(id).await.unwrap();
     cloud.stop(id, false).await.unwrap();
-    test.until(id, State::Stopped).await;
+    test.wait_for(id, State::Stopped).await;
     cloud.resize(id, "medium").await.unwrap();
     cloud.start(id).await.unwrap();
-    assert_eq!(test.until(id, State::Running).await.machine, "medium");
+    assert_eq!(test.wait_for(id, State::Running).await.machine, "medium");
 
     cloud.delete(&key, Some(id)).await.unwrap();
     for other in &others {
         cloud.delete(&other.key, None).await.unwrap();
     }
-    test.until_nothing_is_left().await;
+    test.wait_until_empty().await;
     assert_eq!(cloud.machine(id).await.unwrap_err().kind, ErrorKind::NotFound);
     assert_eq!(test.project.addresses(), 0, "addresses are left that cost money");
 }

@@ -15,13 +15,13 @@ use std::{
 };
 
 use cloud::{
-    Cloud, Key, Kind, Machine, State, Wanted,
-    conformance::{self, Terms},
+    Cloud, Key, Kind, Machine, MachineRequest, State,
+    conformance::{self, Params},
 };
 use domain::{
     Revision,
     id::{ClusterId, Digest, VmId},
-    image::{File, Part},
+    image::{File, FileKind},
 };
 use drivers::{DriverError, ErrorKind};
 use newtype_uuid::GenericUuid;
@@ -30,7 +30,7 @@ use tokio::sync::{Mutex, MutexGuard};
 use uuid::Uuid;
 
 /// Maximum polls of a machine, 100 ms apart.
-const LOOKS_MAX: u32 = 600;
+const POLLS_MAX: u32 = 600;
 
 struct Account {
     _turn: MutexGuard<'static, ()>,
@@ -45,18 +45,18 @@ impl Account {
         let program = "import json, sys, openstack; cloud = openstack.connect(cloud='local'); \
                        print(json.dumps(eval(sys.argv[1])))";
         let python = self.directory.join("venv/bin/python");
-        let said = Command::new(python)
+        let message = Command::new(python)
             .args(["-W", "ignore", "-c", program, expression])
             .output()
             .unwrap();
-        assert!(said.status.success(), "{}", String::from_utf8_lossy(&said.stderr));
-        serde_json::from_slice(&said.stdout).unwrap()
+        assert!(message.status.success(), "{}", String::from_utf8_lossy(&message.stderr));
+        serde_json::from_slice(&message.stdout).unwrap()
     }
 
-    fn wanted(&self, fence: u64, machine: &str) -> Wanted {
+    fn wanted(&self, fence: u64, machine: &str) -> MachineRequest {
         let cluster = ClusterId::from_untyped_uuid(Uuid::now_v7());
         let vm = VmId::from_untyped_uuid(Uuid::now_v7());
-        Wanted {
+        MachineRequest {
             key: Key { cluster, vm, since: Revision::from_u64(fence) },
             name: "web".to_owned(),
             zone: "nova".to_owned(),
@@ -70,8 +70,8 @@ impl Account {
     }
 
     /// Polls until a machine is in a state.
-    async fn until(&self, id: &str, state: State) -> Machine {
-        for _ in 0..LOOKS_MAX {
+    async fn wait_for(&self, id: &str, state: State) -> Machine {
+        for _ in 0..POLLS_MAX {
             let machine = self.cloud.machine(id).await.unwrap();
             if machine.state == state {
                 return machine;
@@ -82,8 +82,8 @@ impl Account {
     }
 
     /// Polls until no machine has the key.
-    async fn until_gone(&self, key: Key) {
-        for _ in 0..LOOKS_MAX {
+    async fn wait_until_deleted(&self, key: Key) {
+        for _ in 0..POLLS_MAX {
             if !self.cloud.machines().await.unwrap().iter().any(|machine| machine.key == Some(key))
             {
                 return;
@@ -95,7 +95,7 @@ impl Account {
 }
 
 /// Serializes the tests, which count the account's resources and change its quota.
-static TURN: Mutex<()> = Mutex::const_new(());
+static SERIAL: Mutex<()> = Mutex::const_new(());
 
 /// Opens the account, if the services are running.
 async fn account() -> Option<Account> {
@@ -104,17 +104,18 @@ async fn account() -> Option<Account> {
         return None;
     };
     let cloud = open(&directory, |text| text, "RegionOne");
-    let mut account = Account { _turn: TURN.lock().await, directory, cloud, image: String::new() };
+    let mut account =
+        Account { _turn: SERIAL.lock().await, directory, cloud, image: String::new() };
     let image = account.client("cloud.image.find_image('empty').id");
     account.image = image.as_str().unwrap().to_owned();
     Some(account)
 }
 
 /// Rents a machine, with one retry: the lookups before the first one may exceed the change's deadline.
-async fn rent(cloud: &dyn Cloud, wanted: &Wanted) -> Result<Machine, DriverError> {
+async fn rent(cloud: &dyn Cloud, wanted: &MachineRequest) -> Result<Machine, DriverError> {
     match cloud.create(wanted).await {
         Err(error) if error.kind == ErrorKind::Transient => cloud.create(wanted).await,
-        answer => answer,
+        response => response,
     }
 }
 
@@ -125,8 +126,12 @@ fn open(directory: &Path, edit: impl Fn(String) -> String, region: &str) -> Arc<
     cloud::open(Kind::OpenStack, &credentials, "", region).unwrap()
 }
 
-fn refused<T: std::fmt::Debug>(answer: Result<T, DriverError>, kind: ErrorKind, message: &str) {
-    let error = answer.unwrap_err();
+fn assert_refused<T: std::fmt::Debug>(
+    response: Result<T, DriverError>,
+    kind: ErrorKind,
+    message: &str,
+) {
+    let error = response.unwrap_err();
     assert!(
         error.kind == kind && error.message.contains(message),
         "{error}, not {kind:?}: {message}"
@@ -153,7 +158,7 @@ async fn machine_is_rented_changed_and_deleted() {
     let listed = cloud.machines().await.unwrap();
     assert_eq!(listed.iter().filter(|machine| machine.key == Some(wanted.key)).count(), 2);
 
-    let mut machine = account.until(&made.id, State::Running).await;
+    let mut machine = account.wait_for(&made.id, State::Running).await;
     assert_eq!((&machine.name, &machine.zone), (&wanted.machine_name(), &wanted.zone));
     assert_eq!(machine.addresses.len(), 1, "{machine:?}");
     let seen = account.client(&format!(
@@ -172,10 +177,10 @@ async fn machine_is_rented_changed_and_deleted() {
 
     assert!(!cloud.console_log(&made.id).await.unwrap().is_empty());
     cloud.reboot(&made.id).await.unwrap();
-    account.until(&made.id, State::Running).await;
+    account.wait_for(&made.id, State::Running).await;
     cloud.stop(&made.id, false).await.unwrap();
-    account.until(&made.id, State::Stopped).await;
-    refused(
+    account.wait_for(&made.id, State::Stopped).await;
+    assert_refused(
         cloud.stop(&made.id, true).await,
         ErrorKind::Conflict,
         "while it is in vm_state stopped",
@@ -191,22 +196,22 @@ async fn machine_is_rented_changed_and_deleted() {
                 assert!(is_busy, "{error}");
             }
         }
-        machine = account.until(&made.id, State::Stopped).await;
+        machine = account.wait_for(&made.id, State::Stopped).await;
     }
     let deadline = Instant::now() + Duration::from_secs(30);
     while machine.machine != "large" {
         assert!(Instant::now() < deadline, "two requests were not enough");
-        machine = account.until(&made.id, State::Stopped).await;
+        machine = account.wait_for(&made.id, State::Stopped).await;
     }
     cloud.resize(&made.id, "large").await.expect("it has this type already");
     cloud.start(&made.id).await.unwrap();
-    account.until(&made.id, State::Running).await;
+    account.wait_for(&made.id, State::Running).await;
 
     cloud.delete(&wanted.key, None).await.unwrap();
-    account.until_gone(wanted.key).await;
+    account.wait_until_deleted(wanted.key).await;
     cloud.delete(&wanted.key, None).await.unwrap();
     cloud.delete(&wanted.key, Some(&made.id)).await.unwrap();
-    refused(cloud.machine(&made.id).await, ErrorKind::NotFound, "could not be found");
+    assert_refused(cloud.machine(&made.id).await, ErrorKind::NotFound, "could not be found");
     assert_eq!(account.client("len(list(cloud.network.ports()))"), 0);
 }
 
@@ -215,14 +220,14 @@ async fn machine_is_rented_changed_and_deleted() {
 async fn a_machine_is_never_listed_without_its_key() {
     let Some(account) = account().await else { return };
     let cloud = &*account.cloud;
-    let wanted: Vec<Wanted> = (1..9).map(|fence| account.wanted(fence, "small")).collect();
+    let wanted: Vec<MachineRequest> = (1..9).map(|fence| account.wanted(fence, "small")).collect();
     let rent_all = async {
         for wanted in &wanted {
             rent(cloud, wanted).await.unwrap();
         }
     };
     let look = async {
-        for _ in 0..LOOKS_MAX {
+        for _ in 0..POLLS_MAX {
             let machines = cloud.machines().await.unwrap();
             assert!(machines.iter().all(|machine| machine.key.is_some()), "{machines:?}");
             let running = machines.iter().filter(|machine| machine.state == State::Running);
@@ -235,7 +240,7 @@ async fn a_machine_is_never_listed_without_its_key() {
     tokio::join!(rent_all, look);
     for wanted in wanted {
         cloud.delete(&wanted.key, None).await.unwrap();
-        account.until_gone(wanted.key).await;
+        account.wait_until_deleted(wanted.key).await;
     }
 }
 
@@ -243,15 +248,15 @@ async fn a_machine_is_never_listed_without_its_key() {
 async fn a_zone_conforms() {
     let Some(account) = account().await else { return };
     let image = account.image.as_str();
-    let patience = Duration::from_secs(120);
+    let timeout = Duration::from_secs(120);
     // Lift the quota, so that nova accepts the enormous machine and then fails to build it.
     account.client("cloud.set_compute_quotas('admin', cores=-1, ram=-1)");
-    let terms = Terms {
+    let terms = Params {
         zone: "nova",
         good: ("small", image),
         bad: ("enormous", image),
-        legacy: None,
-        patience,
+        foreign: None,
+        timeout,
     };
     conformance::run(account.cloud.clone(), terms).await.unwrap();
 }
@@ -260,26 +265,26 @@ async fn a_zone_conforms() {
 async fn refusals_have_a_reason() {
     let Some(account) = account().await else { return };
     let cloud = &account.cloud;
-    refused(
+    assert_refused(
         rent(&**cloud, &account.wanted(1, "tiny")).await,
         ErrorKind::Capacity,
         "no longer has flavor tiny",
     );
-    let lost = Wanted { image: Uuid::nil().to_string(), ..account.wanted(1, "small") };
-    refused(rent(&**cloud, &lost).await, ErrorKind::Permanent, "image");
+    let lost = MachineRequest { image: Uuid::nil().to_string(), ..account.wanted(1, "small") };
+    assert_refused(rent(&**cloud, &lost).await, ErrorKind::Permanent, "image");
 
     // nova accepts the request, and later finds no host.
     account.client("cloud.set_compute_quotas('admin', cores=-1, ram=-1)");
     let wanted = account.wanted(1, "enormous");
     let made = rent(&**cloud, &wanted).await.unwrap();
-    let broken = account.until(&made.id, State::Broken).await;
+    let broken = account.wait_for(&made.id, State::Broken).await;
     assert_eq!(broken.fault.unwrap().cause, cloud::Cause::Capacity);
     assert_eq!((broken.key, broken.zone), (Some(wanted.key), wanted.zone));
     cloud.delete(&wanted.key, Some(&made.id)).await.unwrap();
-    account.until_gone(wanted.key).await;
+    account.wait_until_deleted(wanted.key).await;
 
     account.client("cloud.set_compute_quotas('admin', cores=0)");
-    refused(
+    assert_refused(
         rent(&**cloud, &account.wanted(1, "small")).await,
         ErrorKind::Quota,
         "Quota exceeded for cores",
@@ -291,8 +296,11 @@ async fn refusals_have_a_reason() {
 async fn a_disk_is_uploaded_once_and_boots() {
     let Some(mut account) = account().await else { return };
     let bytes = vec![7_u8; 3 << 20];
-    let disk =
-        File { part: Part::Raw, sha256: Digest::sha256(&bytes), size_bytes: bytes.len() as u64 };
+    let disk = File {
+        part: FileKind::Raw,
+        sha256: Digest::sha256(&bytes),
+        size_bytes: bytes.len() as u64,
+    };
     let cloud = account.cloud.clone();
     let upload = async |bytes: &[u8]| {
         let content = Box::pin(Cursor::new(bytes.to_vec()));
@@ -311,9 +319,9 @@ async fn a_disk_is_uploaded_once_and_boots() {
 
     let wanted = account.wanted(1, "small");
     let made = rent(&*cloud, &wanted).await.unwrap();
-    account.until(&made.id, State::Running).await;
+    account.wait_for(&made.id, State::Running).await;
     cloud.delete(&wanted.key, Some(&made.id)).await.unwrap();
-    account.until_gone(wanted.key).await;
+    account.wait_until_deleted(wanted.key).await;
 }
 
 #[tokio::test]
@@ -325,16 +333,20 @@ async fn several_networks_need_a_default() {
     );
     account.client(&subnet);
     let wanted = account.wanted(1, "small");
-    refused(rent(&*account.cloud, &wanted).await, ErrorKind::Permanent, "default_interface: true");
+    assert_refused(
+        rent(&*account.cloud, &wanted).await,
+        ErrorKind::Permanent,
+        "default_interface: true",
+    );
 
     let mark = r#""networks": [{"name": "one"}, {"name": "two", "default_interface": true}], "region_name""#;
     let marked =
         open(&account.directory, |text| text.replace(r#""region_name""#, mark), "RegionOne");
     let made = rent(&*marked, &wanted).await.unwrap();
-    let machine = account.until(&made.id, State::Running).await;
+    let machine = account.wait_for(&made.id, State::Running).await;
     assert!(machine.addresses[0].to_string().starts_with("10.8.0."), "{machine:?}");
     marked.delete(&wanted.key, Some(&made.id)).await.unwrap();
-    account.until_gone(wanted.key).await;
+    account.wait_until_deleted(wanted.key).await;
     account.client("cloud.delete_network('two')");
 }
 
@@ -358,7 +370,7 @@ async fn wrong_credentials_are_named() {
             "version 3 of Keystone",
         ),
     ] {
-        refused(open(edit, region).account().await, kind, message);
+        assert_refused(open(edit, region).account().await, kind, message);
     }
 }
 

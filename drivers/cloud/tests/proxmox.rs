@@ -17,13 +17,13 @@ use std::{
 };
 
 use cloud::{
-    Cloud, Key, Kind, Machine, State, Wanted,
-    conformance::{self, Terms},
+    Cloud, Key, Kind, Machine, MachineRequest, State,
+    conformance::{self, Params},
 };
 use domain::{
     Revision,
     id::{ClusterId, Digest, VmId},
-    image::{File, Part},
+    image::{File, FileKind},
 };
 use drivers::ErrorKind;
 use newtype_uuid::GenericUuid;
@@ -76,16 +76,16 @@ fn upstream() -> Option<String> {
 /// Runs a proxmoxer script on a VM, and parses its output.
 fn client(program: &str, id: &str) -> Value {
     let python = std::env::var("CLOUDS_PYTHON").unwrap_or_else(|_| "python3".to_owned());
-    let told = Command::new(python).args(["-c", program, id]).output().unwrap();
-    let error = String::from_utf8_lossy(&told.stderr);
-    assert!(told.status.success(), "CLOUDS_PYTHON must be a Python with proxmoxer: {error}");
-    serde_json::from_slice(&told.stdout).unwrap()
+    let actual = Command::new(python).args(["-c", program, id]).output().unwrap();
+    let error = String::from_utf8_lossy(&actual.stderr);
+    assert!(actual.status.success(), "CLOUDS_PYTHON must be a Python with proxmoxer: {error}");
+    serde_json::from_slice(&actual.stdout).unwrap()
 }
 
-fn wanted(since: u64) -> Wanted {
+fn wanted(since: u64) -> MachineRequest {
     let cluster = ClusterId::from_untyped_uuid(Uuid::new_v4());
     let vm = VmId::from_untyped_uuid(Uuid::new_v4());
-    Wanted {
+    MachineRequest {
         key: Key { cluster, vm, since: Revision::from_u64(since) },
         name: "web".to_owned(),
         zone: "pve1".to_owned(),
@@ -104,7 +104,7 @@ async fn ours(cloud: &dyn Cloud, key: &Key) -> Vec<Machine> {
 }
 
 /// Creates a machine, retrying while the template is being cloned.
-async fn insist(cloud: &dyn Cloud, wanted: &Wanted) -> Machine {
+async fn create_with_retry(cloud: &dyn Cloud, wanted: &MachineRequest) -> Machine {
     for _ in 0..100 {
         match cloud.create(wanted).await {
             Err(error) if error.kind == ErrorKind::Conflict => {}
@@ -118,14 +118,14 @@ async fn insist(cloud: &dyn Cloud, wanted: &Wanted) -> Machine {
 #[tokio::test]
 async fn machines_are_rented_once_and_deleted() {
     let Some(upstream) = upstream() else { return };
-    let pve = Pve::before(upstream, &certificate()).await;
+    let pve = Pve::start_proxy(upstream, &certificate()).await;
     client(COPY, "101");
-    let terms = Terms {
+    let terms = Params {
         zone: "pve2",
         good: ("1x1024", "small"),
         bad: ("1x1024", "nothing"),
-        legacy: Some("legacy"),
-        patience: Duration::from_secs(30),
+        foreign: Some("legacy"),
+        timeout: Duration::from_secs(30),
     };
     conformance::run(open(&pve.url, TOKEN), terms).await.unwrap();
     // After the suite, which counts all machines.
@@ -137,7 +137,7 @@ async fn rents_one_of_an_uploaded_disk(pve: &Pve) {
     let cloud = open(&pve.url, TOKEN);
     let bytes = b"a disk";
     let disk =
-        File { part: Part::Raw, sha256: Digest::sha256(bytes), size_bytes: bytes.len() as u64 };
+        File { part: FileKind::Raw, sha256: Digest::sha256(bytes), size_bytes: bytes.len() as u64 };
     let upload = async || {
         let uploaded = cloud.images().unwrap().upload("tiny", &disk, Box::pin(&bytes[..])).await;
         uploaded.unwrap()
@@ -145,8 +145,8 @@ async fn rents_one_of_an_uploaded_disk(pve: &Pve) {
     let image = upload().await;
     assert_eq!(upload().await, image);
     // No user data: fakepve does not name its cloud-init drives as Proxmox VE does.
-    let wanted = Wanted { image, user_data: Vec::new(), ..wanted(9) };
-    let made = insist(&*cloud, &wanted).await;
+    let wanted = MachineRequest { image, user_data: Vec::new(), ..wanted(9) };
+    let made = create_with_retry(&*cloud, &wanted).await;
     let found = ours(&*cloud, &wanted.key).await;
     assert_eq!(
         found.iter().map(|of| (&of.id, of.state)).collect::<Vec<_>>(),
@@ -166,7 +166,7 @@ async fn rents_one(pve: &Pve) {
     assert_eq!(cloud.create(&wanted).await.unwrap_err().kind, ErrorKind::Ambiguous);
     // The VM was only cloned, so it is not listed as ours.
     assert_eq!(ours(&*cloud, &wanted.key).await, []);
-    let made = insist(&*cloud, &wanted).await;
+    let made = create_with_retry(&*cloud, &wanted).await;
     assert_eq!(cloud.create(&wanted).await.unwrap().id, made.id);
     let found = ours(&*cloud, &wanted.key).await;
     assert_eq!(found.iter().map(|of| &of.id).collect::<Vec<_>>(), [&made.id]);

@@ -18,24 +18,24 @@ use std::{
 };
 
 use domain::{Fence, id::VmId, vm::Desired};
-use drivers::{Adoptable, DriverError, ErrorKind, Order};
+use drivers::{Adoptable, DriverError, ErrorKind, LaunchSpec};
 use newtype_uuid::GenericUuid;
 use virt::{domain::Domain, sys};
 
 use crate::{
-    disk::{self, arrange::sync, qcow2, storage::Named},
+    disk::{self, qcow2, reconcile::sync, storage::VmMetadata},
     guest::{process::Process, xml},
-    host::Inner,
+    host::CallContext,
     libvirt::{
         error::{io, is_missing},
         live, observe,
     },
     record::{Record, Records},
 };
-use foreign::Around;
+use foreign::HostLookup;
 
 /// Extension of the symlink next to an adopted disk that points to the disk's original path.
-pub(crate) const WAS: &str = "was";
+pub(crate) const OLD_PATH_EXTENSION: &str = "was";
 
 impl Record {
     /// Whether the guest has run without a restart since its adoption, and so still has its old definition and disk
@@ -60,9 +60,9 @@ impl Records {
     }
 }
 
-impl Inner {
+impl CallContext {
     /// Looks up a domain by id, foreign or not.
-    fn any(&self, id: VmId) -> Result<Option<Domain>, DriverError> {
+    fn find_any(&self, id: VmId) -> Result<Option<Domain>, DriverError> {
         match self.connect()?.lookup_domain_by_uuid_string(&id.to_string()) {
             Ok(domain) => Ok(Some(domain)),
             Err(error) if is_missing(&error) => Ok(None),
@@ -72,7 +72,7 @@ impl Inner {
 
     /// The domain of an instance, if libvirt knows it.
     pub(crate) fn find(&self, id: VmId) -> Result<Option<Domain>, DriverError> {
-        Ok(self.any(id)?.filter(|domain| self.is_ours(id, domain)))
+        Ok(self.find_any(id)?.filter(|domain| self.is_ours(id, domain)))
     }
 
     /// Whether a domain is an instance. Without a record, or with a released one, the domain's metadata decides.
@@ -80,7 +80,7 @@ impl Inner {
         match self.records.read(id) {
             Ok(Some(record)) if record.foreign => false,
             Ok(Some(record)) if !record.released => true,
-            Ok(_) => Named::of(domain).is_some(),
+            Ok(_) => VmMetadata::of(domain).is_some(),
             // A record exists, but cannot be read.
             Err(_) => true,
         }
@@ -105,7 +105,7 @@ impl Inner {
         let missing =
             || DriverError::new(ErrorKind::NotFound, format!("there is no domain {text}"));
         let domain = match text.parse::<VmId>() {
-            Ok(id) => self.any(id)?,
+            Ok(id) => self.find_any(id)?,
             Err(_) => match self.connect()?.lookup_domain_by_name(text) {
                 Ok(domain) => Some(domain),
                 Err(error) if is_missing(&error) => None,
@@ -124,24 +124,25 @@ impl Inner {
         let failed = |error| self.failed(&error);
         let desired = match domain.is_active().map_err(failed)? {
             false => Desired::Stopped,
-            true if observe::is_still(domain).map_err(failed)? => Desired::Paused,
+            true if observe::is_paused(domain).map_err(failed)? => Desired::Paused,
             true => Desired::Running,
         };
         let definition = domain.xml_desc(0).map_err(failed)?;
-        let mut found = foreign::read(&definition, id, desired, self)?;
+        let mut adoptable = foreign::read(&definition, id, desired, self)?;
         if domain.has_managed_save(0).map_err(failed)? {
-            found.obstacles.push(
-                "it has a managed save image; start it, or run `virsh managedsave-remove`".to_owned(),
+            adoptable.obstacles.push(
+                "it has a managed save image; start it, or run `virsh managedsave-remove`"
+                    .to_owned(),
             );
         }
         let snapshots = domain.list_all_snapshots(0).map_err(failed)?.len();
         if snapshots > 0 {
-            found.obstacles.push(format!(
+            adoptable.obstacles.push(format!(
                 "libvirt has {snapshots} snapshots of it; delete them with `virsh snapshot-delete`"
             ));
         }
-        found.obstacles.extend(self.shared_disks(id, &found.disks)?);
-        Ok(found)
+        adoptable.obstacles.extend(self.shared_disks(id, &adoptable.disks)?);
+        Ok(adoptable)
     }
 
     /// Returns an obstacle for each disk that another domain also uses. VMs cannot share disks.
@@ -153,57 +154,58 @@ impl Inner {
             }
             // A domain that has disappeared meanwhile has no disks.
             let disks = live::disks(&domain).unwrap_or_default();
-            let is_its = |file: &&String| disks.iter().any(|disk| disk.file == Path::new(file));
+            let is_shared = |file: &&String| disks.iter().any(|disk| disk.file == Path::new(file));
             let name = domain.name().unwrap_or_default();
-            let told = |file| format!("its disk {file} is also used by domain {name}; detach it there");
-            shared.extend(files.iter().filter(is_its).map(told));
+            let obstacle =
+                |file| format!("its disk {file} is also used by domain {name}; detach it there");
+            shared.extend(files.iter().filter(is_shared).map(obstacle));
         }
         Ok(shared)
     }
 
     /// Adopts the domain with the VM's id, unless it is already adopted.
-    pub(crate) fn adopt(&self, order: &Order) -> Result<(), DriverError> {
-        let id = order.vm;
+    pub(crate) fn adopt(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
+        let id = launch.vm;
         let known = self.records.read(id)?;
         if known.is_some_and(|record| !record.foreign && !record.released) {
             return Ok(());
         }
-        let refuse = |why: &str| {
+        let refuse = |reason: &str| {
             let message =
-                format!("the guest was not adopted: {why}; delete the VM and adopt it again");
+                format!("the guest was not adopted: {reason}; delete the VM and adopt it again");
             Err(DriverError::new(ErrorKind::Permanent, message))
         };
-        let record = self.claim_foreign(id, order.fence)?;
-        let Some(domain) = self.any(id)? else { return refuse("its domain no longer exists") };
-        let found = self.describe(id, &domain)?;
-        if let Some(why) = found.obstacles.first() {
-            return refuse(why);
+        let record = self.claim_foreign(id, launch.fence)?;
+        let Some(domain) = self.find_any(id)? else { return refuse("its domain no longer exists") };
+        let adoptable = self.describe(id, &domain)?;
+        if let Some(reason) = adoptable.obstacles.first() {
+            return refuse(reason);
         }
         let directory = self.directory(id);
-        let own = disk::own(order, &directory);
-        if own.len() != found.disks.len() {
+        let own = disk::own_disks(launch, &directory);
+        if own.len() != adoptable.disks.len() {
             return refuse("its disks have changed");
         }
         std::fs::create_dir_all(&directory).map_err(io("the VM's directory"))?;
-        for (disk, old) in own.iter().zip(&found.disks) {
+        for (disk, old) in own.iter().zip(&adoptable.disks) {
             link(Path::new(old), &disk.first)?;
         }
         sync(&directory)?;
         sync(&self.instances)?;
-        let executes = found.desired != Desired::Stopped;
-        let process = if executes { Process::of(id) } else { None };
-        let starts = u32::from(executes);
+        let is_active = adoptable.desired != Desired::Stopped;
+        let process = if is_active { Process::of(id) } else { None };
+        let starts = u32::from(is_active);
         let record = Record { foreign: false, blank: false, starts, process, ..record };
         self.records.write(id, &record)?;
         // Best effort: the next start sets the metadata and turns off autostart anyway.
-        if let Err(error) = self.mark(order, &domain) {
+        if let Err(error) = self.tag_domain(launch, &domain) {
             tracing::warn!(vm = %id, %error, "cannot add metadata to the adopted domain");
         }
         Ok(())
     }
 
     /// Adds NovaCron's metadata to a domain and turns off its autostart.
-    fn mark(&self, order: &Order, domain: &Domain) -> Result<(), DriverError> {
+    fn tag_domain(&self, launch: &LaunchSpec, domain: &Domain) -> Result<(), DriverError> {
         let failed = |error| self.failed(&error);
         let mut flags = 0;
         if domain.is_active().map_err(failed)? {
@@ -214,16 +216,16 @@ impl Inner {
             domain.set_autostart(false).map_err(failed)?;
         }
         let kind = i32::try_from(sys::VIR_DOMAIN_METADATA_ELEMENT).unwrap_or_default();
-        let (text, key) = (xml::element(order)?, Some(xml::PREFIX));
+        let (text, key) = (xml::metadata_element(launch)?, Some(xml::PREFIX));
         let marked = domain.set_metadata(kind, Some(&text), key, Some(xml::NAMESPACE), flags);
         marked.map_err(failed)
     }
 
     /// Renames an inactive domain to the driver's name for it. libvirt refuses to define one id under two names.
-    pub(crate) fn rename(&self, order: &Order) -> Result<(), DriverError> {
+    pub(crate) fn rename(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
         let failed = |error| self.failed(&error);
-        let Some(domain) = self.find(order.vm)? else { return Ok(()) };
-        let name = xml::name(order);
+        let Some(domain) = self.find(launch.vm)? else { return Ok(()) };
+        let name = xml::name(launch);
         if domain.name().map_err(failed)? == name {
             return Ok(());
         }
@@ -232,12 +234,12 @@ impl Inner {
     }
 
     /// Unlinks the original paths of adopted disks when the disks are deleted.
-    pub(crate) fn remove_old_names(&self, id: VmId) -> Result<(), DriverError> {
+    pub(crate) fn remove_original_paths(&self, id: VmId) -> Result<(), DriverError> {
         let Ok(files) = std::fs::read_dir(self.directory(id)) else { return Ok(()) };
         for file in files.flatten() {
             let disk = file.path().with_extension("qcow2");
-            if file.path().extension().is_some_and(|it| it == WAS)
-                && let Some(old) = old_name(&disk)
+            if file.path().extension().is_some_and(|it| it == OLD_PATH_EXTENSION)
+                && let Some(old) = original_path(&disk)
             {
                 std::fs::remove_file(old).map_err(io("the original path of the VM's disk"))?;
             }
@@ -246,34 +248,34 @@ impl Inner {
     }
 }
 
-impl Around for Inner {
+impl HostLookup for CallContext {
     fn bridge(&self, network: &str) -> Option<String> {
         self.connect().ok()?.lookup_network_by_name(network).ok()?.bridge_name().ok()
     }
 
     fn disk(&self, file: &Path) -> Result<u32, String> {
-        let place = self.instances.metadata().map_err(|error| error.to_string())?;
-        examine(file, &self.instances, place.dev())
+        let metadata = self.instances.metadata().map_err(|error| error.to_string())?;
+        check_disk(file, &self.instances, metadata.dev())
     }
 }
 
 /// Checks that a disk has no backing file and can be hard-linked into `directory`. Returns its size, MiB.
-fn examine(file: &Path, directory: &Path, device: u64) -> Result<u32, String> {
+fn check_disk(file: &Path, directory: &Path, device: u64) -> Result<u32, String> {
     let (file_name, directory) = (file.display(), directory.display());
     let unreadable = |error: std::io::Error| format!("({file_name}) cannot be read: {error}");
     let opened = std::fs::File::open(file).map_err(unreadable)?;
-    let about = opened.metadata().map_err(unreadable)?;
-    if about.dev() != device {
+    let metadata = opened.metadata().map_err(unreadable)?;
+    if metadata.dev() != device {
         return Err(format!(
             "({file_name}) is not on the file system of {directory}; move it there with `virsh blockcopy --pivot`, or \
              shut the guest down and move it by hand"
         ));
     }
-    if let Some(below) = qcow2::backing(&opened).map_err(unreadable)? {
+    if let Some(backing) = qcow2::backing(&opened).map_err(unreadable)? {
         return Err(format!(
             "({file_name}) has the backing file {}; merge that into it while the guest runs, with \
              `virsh blockpull --wait`",
-            below.display()
+            backing.display()
         ));
     }
     // Round up, or the end of the disk would be cut off.
@@ -281,23 +283,24 @@ fn examine(file: &Path, directory: &Path, device: u64) -> Result<u32, String> {
     u32::try_from(mib).map_err(|_| format!("({file_name}) is too large"))
 }
 
-fn is_same(one: &Metadata, other: &Metadata) -> bool {
+fn is_same_file(one: &Metadata, other: &Metadata) -> bool {
     (one.dev(), one.ino()) == (other.dev(), other.ino())
 }
 
 /// Hard-links a disk and records its original path. Idempotent.
 fn link(old: &Path, new: &Path) -> Result<(), DriverError> {
-    let about = old.metadata().map_err(io("the guest's disk"))?;
+    let metadata = old.metadata().map_err(io("the guest's disk"))?;
     match new.metadata() {
-        Ok(there) if is_same(&there, &about) => {}
+        Ok(existing) if is_same_file(&existing, &metadata) => {}
         // A different file: from an earlier attempt with another disk, or not the driver's at all.
         Ok(_) => {
-            let message = format!("{} already exists; remove it if it is not needed", new.display());
+            let message =
+                format!("{} already exists; remove it if it is not needed", new.display());
             return Err(DriverError::new(ErrorKind::Permanent, message));
         }
         Err(_) => std::fs::hard_link(old, new).map_err(io("a hard link to the guest's disk"))?,
     }
-    match symlink(old, new.with_extension(WAS)) {
+    match symlink(old, new.with_extension(OLD_PATH_EXTENSION)) {
         Err(error) if error.kind() != std::io::ErrorKind::AlreadyExists => {
             Err(io("the symlink to the disk's original path")(error))
         }
@@ -306,10 +309,10 @@ fn link(old: &Path, new: &Path) -> Result<(), DriverError> {
 }
 
 /// The original path of an adopted disk, if it still names the same file.
-pub(crate) fn old_name(disk: &Path) -> Option<PathBuf> {
-    let old = std::fs::read_link(disk.with_extension(WAS)).ok()?;
-    let (there, about) = (old.symlink_metadata().ok()?, disk.metadata().ok()?);
-    (old != disk && is_same(&there, &about)).then_some(old)
+pub(crate) fn original_path(disk: &Path) -> Option<PathBuf> {
+    let old = std::fs::read_link(disk.with_extension(OLD_PATH_EXTENSION)).ok()?;
+    let (existing, metadata) = (old.symlink_metadata().ok()?, disk.metadata().ok()?);
+    (old != disk && is_same_file(&existing, &metadata)).then_some(old)
 }
 
 #[cfg(test)]
@@ -318,12 +321,12 @@ mod tests {
 
     use super::*;
 
-    /// Writes the header of a 5.5 MiB qcow2 disk, with a backing file if `rests`.
-    fn disk(path: &Path, rests: bool) {
+    /// Writes the header of a 5.5 MiB qcow2 disk, with a backing file if `has_backing`.
+    fn disk(path: &Path, has_backing: bool) {
         let file = std::fs::File::create(path).unwrap();
         file.write_all_at(&[0; 300], 0).unwrap();
         file.write_all_at(&(11_u64 << 19).to_be_bytes(), 24).unwrap();
-        if rests {
+        if has_backing {
             file.write_all_at(&200_u64.to_be_bytes(), 8).unwrap();
             file.write_all_at(&5_u32.to_be_bytes(), 16).unwrap();
             file.write_all_at(b"/base", 200).unwrap();
@@ -333,18 +336,19 @@ mod tests {
     #[test]
     fn disks_are_checked_before_adoption() {
         let directory = tempfile::tempdir().unwrap();
-        let (whole, upper) = (directory.path().join("a.qcow2"), directory.path().join("b.qcow2"));
-        disk(&whole, false);
+        let (standalone, upper) =
+            (directory.path().join("a.qcow2"), directory.path().join("b.qcow2"));
+        disk(&standalone, false);
         disk(&upper, true);
         let device = directory.path().metadata().unwrap().dev();
-        assert_eq!(examine(&whole, directory.path(), device), Ok(6));
-        for (file, device, why) in [
+        assert_eq!(check_disk(&standalone, directory.path(), device), Ok(6));
+        for (file, device, reason) in [
             (&upper, device, "has the backing file /base; merge that into it"),
-            (&whole, device + 1, "is not on the file system of"),
+            (&standalone, device + 1, "is not on the file system of"),
             (&directory.path().join("none"), device, "cannot be read"),
         ] {
-            let refused = examine(file, directory.path(), device).unwrap_err();
-            assert!(refused.contains(why), "{refused}");
+            let refused = check_disk(file, directory.path(), device).unwrap_err();
+            assert!(refused.contains(reason), "{refused}");
         }
     }
 
@@ -370,15 +374,15 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let [old, new] = ["web.qcow2", "root.qcow2"].map(|name| directory.path().join(name));
         disk(&old, false);
-        assert_eq!(old_name(&new), None);
+        assert_eq!(original_path(&new), None);
         for _ in 0..2 {
             link(&old, &new).unwrap();
         }
-        assert_eq!(old_name(&new), Some(old.clone()));
+        assert_eq!(original_path(&new), Some(old.clone()));
         // A different file at the original path is not the VM's disk.
         std::fs::remove_file(&old).unwrap();
         disk(&old, false);
-        assert_eq!(old_name(&new), None);
+        assert_eq!(original_path(&new), None);
         assert_eq!(link(&old, &new).unwrap_err().kind, ErrorKind::Permanent);
     }
 }

@@ -9,13 +9,13 @@ use std::{
 use domain::id::VmId;
 
 use crate::{
-    calls::Kind,
-    host::{Host, Inner, LibvirtHost, lock},
+    calls::CallKind,
+    host::{CallContext, Host, LibvirtHost, lock},
 };
 
 /// When to recheck a VM.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Next {
+pub(crate) enum Recheck {
     /// Work is in progress or can start now.
     Soon,
     /// Work remains but is not possible yet.
@@ -25,100 +25,102 @@ pub(crate) enum Next {
 }
 
 /// Polling interval.
-const LOOK: Duration = Duration::from_secs(1);
-const LATER: Duration = Duration::from_secs(15);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+const RECHECK_DELAY: Duration = Duration::from_secs(15);
 /// Most VMs that are processed at once. Merging takes disk bandwidth from guests.
-const PLACES: usize = 4;
+const CONCURRENCY_MAX: usize = 4;
 
 /// VMs that may have background work, and when it is due.
 #[derive(Debug, Default)]
-pub(crate) struct Chores {
+pub(crate) struct BackgroundTasks {
     due: Mutex<BTreeMap<VmId, Instant>>,
     /// VMs whose guests the driver has paused or frozen. Each is polled by its own task.
     held: Mutex<BTreeSet<VmId>>,
 }
 
-impl Chores {
+impl BackgroundTasks {
     pub(crate) fn add(&self, vm: VmId) {
         lock(&self.due).insert(vm, Instant::now());
     }
 
-    /// Returns up to `PLACES` VMs that are due, the longest overdue first.
+    /// Returns up to `CONCURRENCY_MAX` VMs that are due, the longest overdue first.
     fn due(&self, now: Instant) -> Vec<VmId> {
-        let chores = lock(&self.due);
+        let tasks = lock(&self.due);
         let mut due: Vec<(Instant, VmId)> =
-            chores.iter().filter(|(_, at)| **at <= now).map(|(vm, at)| (*at, *vm)).collect();
+            tasks.iter().filter(|(_, at)| **at <= now).map(|(vm, at)| (*at, *vm)).collect();
         due.sort_unstable();
-        due.into_iter().map(|(_, vm)| vm).take(PLACES).collect()
+        due.into_iter().map(|(_, vm)| vm).take(CONCURRENCY_MAX).collect()
     }
 
-    /// Schedules the next check of a VM, unless the VM was added again after `looked`.
-    fn put(&self, vm: VmId, looked: Instant, next: Next) {
-        let mut chores = lock(&self.due);
-        if chores.get(&vm).is_some_and(|at| *at > looked) {
+    /// Schedules the next check of a VM, unless the VM was added again after `checked_at`.
+    fn reschedule(&self, vm: VmId, checked_at: Instant, next: Recheck) {
+        let mut tasks = lock(&self.due);
+        if tasks.get(&vm).is_some_and(|at| *at > checked_at) {
             return;
         }
         match next {
             // The VM keeps its position, so that work in progress finishes before more starts.
-            Next::Soon => {}
-            Next::Later => drop(chores.insert(vm, looked + LATER)),
-            Next::Never => drop(chores.remove(&vm)),
+            Recheck::Soon => {}
+            Recheck::Later => drop(tasks.insert(vm, checked_at + RECHECK_DELAY)),
+            Recheck::Never => drop(tasks.remove(&vm)),
         }
     }
 }
 
 impl LibvirtHost {
     /// Runs background tasks until the process exits.
-    pub(crate) async fn do_chores(self) {
+    pub(crate) async fn run_background_tasks(self) {
         for vm in self.host.records.ids() {
-            self.host.chores.add(vm);
-            self.free(vm);
+            self.host.background.add(vm);
+            self.spawn_resume_task(vm);
         }
         loop {
-            let due = self.host.chores.due(Instant::now());
-            futures_util::future::join_all(due.iter().map(|vm| self.tidy(*vm))).await;
-            due.into_iter().for_each(|vm| self.free(vm));
-            tokio::time::sleep(LOOK).await;
+            let due = self.host.background.due(Instant::now());
+            futures_util::future::join_all(due.iter().map(|vm| self.run_cleanup(*vm))).await;
+            due.into_iter().for_each(|vm| self.spawn_resume_task(vm));
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
     /// Resumes a guest that the driver has paused or frozen. Uses its own task, so that merges of other VMs cannot
     /// delay it.
-    fn free(&self, vm: VmId) {
+    fn spawn_resume_task(&self, vm: VmId) {
         let is_held = move |host: &Host| {
             host.records.read(vm).is_ok_and(|record| record.is_some_and(|it| it.held.is_some()))
         };
-        if !is_held(&self.host) || !lock(&self.host.chores.held).insert(vm) {
+        if !is_held(&self.host) || !lock(&self.host.background.held).insert(vm) {
             return;
         }
         let this = self.clone();
         tokio::spawn(async move {
             while is_held(&this.host) {
-                this.tidy(vm).await;
-                tokio::time::sleep(LOOK).await;
+                this.run_cleanup(vm).await;
+                tokio::time::sleep(POLL_INTERVAL).await;
             }
-            lock(&this.host.chores.held).remove(&vm);
+            lock(&this.host.background.held).remove(&vm);
         });
     }
 
-    async fn tidy(&self, vm: VmId) {
+    async fn run_cleanup(&self, vm: VmId) {
         /// Keeps a hung QEMU from blocking the other VMs. Its own call continues.
-        const PATIENCE: Duration = Duration::from_secs(30);
-        let looked = Instant::now();
+        const TIMEOUT: Duration = Duration::from_secs(30);
+        let checked_at = Instant::now();
         // A call that holds the instance's lock has priority.
-        let Some(turn) = self.host.turns.try_take(vm) else {
-            return self.host.chores.put(vm, looked, Next::Later);
+        let Some(instance_lock) = self.host.locks.try_take(vm) else {
+            return self.host.background.reschedule(vm, checked_at, Recheck::Later);
         };
-        let call = self.call(Kind::Act, Some(turn), move |inner: &Inner| inner.tidy(vm));
-        let next = match tokio::time::timeout(PATIENCE, call).await {
+        let call = self.call(CallKind::Change, Some(instance_lock), move |inner: &CallContext| {
+            inner.clean_up_layers(vm)
+        });
+        let next = match tokio::time::timeout(TIMEOUT, call).await {
             Ok(Ok(next)) => next,
             Ok(Err(error)) => {
                 tracing::info!(%vm, %error, "cannot merge the VM's disk layers yet");
-                Next::Later
+                Recheck::Later
             }
-            Err(_) => Next::Later,
+            Err(_) => Recheck::Later,
         };
-        self.host.chores.put(vm, looked, next);
+        self.host.background.reschedule(vm, checked_at, next);
     }
 }
 
@@ -128,20 +130,20 @@ mod tests {
 
     #[test]
     fn work_in_progress_keeps_its_position() {
-        let (chores, now) = (Chores::default(), Instant::now());
+        let (tasks, now) = (BackgroundTasks::default(), Instant::now());
         let vms: Vec<VmId> = (0..6).map(VmId::from_u128).collect();
-        vms.iter().for_each(|vm| chores.add(*vm));
-        let later = now + LOOK;
-        assert_eq!(chores.due(later), vms[..PLACES]);
-        chores.put(vms[0], later, Next::Soon);
-        chores.put(vms[1], later, Next::Later);
-        chores.put(vms[2], later, Next::Never);
-        assert_eq!(chores.due(later), [vms[0], vms[3], vms[4], vms[5]]);
-        assert!(chores.due(later + LATER).contains(&vms[3]));
-        assert_eq!(lock(&chores.due).len(), 5);
+        vms.iter().for_each(|vm| tasks.add(*vm));
+        let later = now + POLL_INTERVAL;
+        assert_eq!(tasks.due(later), vms[..CONCURRENCY_MAX]);
+        tasks.reschedule(vms[0], later, Recheck::Soon);
+        tasks.reschedule(vms[1], later, Recheck::Later);
+        tasks.reschedule(vms[2], later, Recheck::Never);
+        assert_eq!(tasks.due(later), [vms[0], vms[3], vms[4], vms[5]]);
+        assert!(tasks.due(later + RECHECK_DELAY).contains(&vms[3]));
+        assert_eq!(lock(&tasks.due).len(), 5);
         // A VM that changed during its check is checked again.
-        chores.add(vms[3]);
-        chores.put(vms[3], now, Next::Never);
-        assert_eq!(lock(&chores.due).len(), 5);
+        tasks.add(vms[3]);
+        tasks.reschedule(vms[3], now, Recheck::Never);
+        assert_eq!(lock(&tasks.due).len(), 5);
     }
 }

@@ -13,69 +13,71 @@ use virt::connect::Connect;
 use crate::{
     guest::process::Process,
     host::{Host, LibvirtHost},
-    instance_locks::Turn,
+    instance_locks::InstanceLock,
     libvirt::{
-        connections::{is_whole, unreachable},
+        connections::{is_alive, unreachable},
         error::libvirt,
     },
 };
 
 /// Classes of calls. Each has its own concurrency limit.
 #[derive(Clone, Copy)]
-pub(crate) enum Kind {
+pub(crate) enum CallKind {
     /// Uses only libvirt's state and files, without contacting QEMU.
-    Look,
+    Read,
     /// Changes an instance.
-    Act,
+    Change,
     /// Queries QEMU or the guest.
-    Ask,
+    Query,
     /// Migrates a guest or copies disks, with no time limit.
-    Send,
+    Transfer,
 }
 
-impl Kind {
+impl CallKind {
     /// Most concurrent calls of this kind. libvirtd has 20 workers for calls that may block.
-    const fn places(self) -> usize {
+    const fn limit(self) -> usize {
         match self {
-            Kind::Look => 8,
-            Kind::Act => 16,
-            Kind::Ask => 3,
-            Kind::Send => 32,
+            CallKind::Read => 8,
+            CallKind::Change => 16,
+            CallKind::Query => 3,
+            CallKind::Transfer => 32,
         }
     }
 }
 
 /// Enough threads for all concurrent calls.
-pub(crate) const THREADS: usize =
-    Kind::Look.places() + Kind::Act.places() + Kind::Ask.places() + Kind::Send.places();
+pub(crate) const THREADS: usize = CallKind::Read.limit()
+    + CallKind::Change.limit()
+    + CallKind::Query.limit()
+    + CallKind::Transfer.limit();
 
 /// A semaphore for each kind of call.
-pub(crate) struct Places {
-    look: Arc<Semaphore>,
-    act: Arc<Semaphore>,
-    ask: Arc<Semaphore>,
-    send: Arc<Semaphore>,
+pub(crate) struct CallLimits {
+    read: Arc<Semaphore>,
+    change: Arc<Semaphore>,
+    query: Arc<Semaphore>,
+    transfer: Arc<Semaphore>,
 }
 
-impl Places {
-    pub(crate) fn new() -> Places {
-        let places = |kind: Kind| Arc::new(Semaphore::new(kind.places()));
-        Places {
-            look: places(Kind::Look),
-            act: places(Kind::Act),
-            ask: places(Kind::Ask),
-            send: places(Kind::Send),
+impl CallLimits {
+    pub(crate) fn new() -> CallLimits {
+        let limit = |kind: CallKind| Arc::new(Semaphore::new(kind.limit()));
+        CallLimits {
+            read: limit(CallKind::Read),
+            change: limit(CallKind::Change),
+            query: limit(CallKind::Query),
+            transfer: limit(CallKind::Transfer),
         }
     }
 
-    fn of(&self, kind: Kind) -> Arc<Semaphore> {
-        let places = match kind {
-            Kind::Look => &self.look,
-            Kind::Act => &self.act,
-            Kind::Ask => &self.ask,
-            Kind::Send => &self.send,
+    fn semaphore(&self, kind: CallKind) -> Arc<Semaphore> {
+        let limit = match kind {
+            CallKind::Read => &self.read,
+            CallKind::Change => &self.change,
+            CallKind::Query => &self.query,
+            CallKind::Transfer => &self.transfer,
         };
-        places.clone()
+        limit.clone()
     }
 }
 
@@ -83,16 +85,16 @@ impl LibvirtHost {
     /// Runs a call on a blocking thread. The call continues if the future is dropped.
     pub(crate) async fn call<T: Send + 'static>(
         &self,
-        kind: Kind,
-        turn: Option<Turn>,
-        call: impl FnOnce(&Inner) -> Result<T, DriverError> + Send + 'static,
+        kind: CallKind,
+        lock: Option<InstanceLock>,
+        call: impl FnOnce(&CallContext) -> Result<T, DriverError> + Send + 'static,
     ) -> Result<T, DriverError> {
-        let place = self.host.places.of(kind).acquire_owned().await;
-        let place = place.map_err(|error| unreachable(&error))?;
+        let permit = self.host.limits.semaphore(kind).acquire_owned().await;
+        let permit = permit.map_err(|error| unreachable(&error))?;
         let host = self.host.clone();
         let done = tokio::task::spawn_blocking(move || {
-            let _kept = (turn, place);
-            call(&Inner { host, connection: RefCell::default() })
+            let _guards = (lock, permit);
+            call(&CallContext { host, connection: RefCell::default() })
         });
         done.await.unwrap_or_else(|error| {
             Err(DriverError::new(
@@ -105,55 +107,55 @@ impl LibvirtHost {
     /// Runs a call that needs neither an instance's lock nor a response from QEMU.
     pub(crate) async fn blocking<T: Send + 'static>(
         &self,
-        call: impl FnOnce(&Inner) -> Result<T, DriverError> + Send + 'static,
+        call: impl FnOnce(&CallContext) -> Result<T, DriverError> + Send + 'static,
     ) -> Result<T, DriverError> {
-        self.call(Kind::Look, None, call).await
+        self.call(CallKind::Read, None, call).await
     }
 
     /// Runs a call under the instance's lock. If the caller gives up while waiting for the lock, the call is dropped,
     /// because it may be obsolete.
-    pub(crate) async fn on_instance<T: Send + 'static>(
+    pub(crate) async fn with_lock<T: Send + 'static>(
         &self,
         id: VmId,
-        call: impl FnOnce(&Inner) -> Result<T, DriverError> + Send + 'static,
+        call: impl FnOnce(&CallContext) -> Result<T, DriverError> + Send + 'static,
     ) -> Result<T, DriverError> {
-        let turn = self.host.turns.take(id).await;
-        self.call(Kind::Act, Some(turn), call).await
+        let lock = self.host.locks.take(id).await;
+        self.call(CallKind::Change, Some(lock), call).await
     }
 
-    /// Like `on_instance`, for a call that ends the guest. A call to a hung QEMU may hold the lock forever, so QEMU is
+    /// Like `with_lock`, for a call that ends the guest. A call to a hung QEMU may hold the lock forever, so QEMU is
     /// killed if the lock is not free within 10 s.
-    pub(crate) async fn on_doomed_instance<T: Send + 'static>(
+    pub(crate) async fn with_lock_or_kill<T: Send + 'static>(
         &self,
         id: VmId,
         fence: Fence,
-        call: impl FnOnce(&Inner) -> Result<T, DriverError> + Send + 'static,
+        call: impl FnOnce(&CallContext) -> Result<T, DriverError> + Send + 'static,
     ) -> Result<T, DriverError> {
-        const PATIENCE: Duration = Duration::from_secs(10);
-        if tokio::time::timeout(PATIENCE, self.host.turns.take(id)).await.is_err() {
-            self.blocking(move |inner| inner.kill_hung(id, fence)).await?;
+        const TIMEOUT: Duration = Duration::from_secs(10);
+        if tokio::time::timeout(TIMEOUT, self.host.locks.take(id)).await.is_err() {
+            self.blocking(move |ctx| ctx.kill_hung(id, fence)).await?;
         }
-        self.on_instance(id, call).await
+        self.with_lock(id, call).await
     }
 
     /// Runs a query to QEMU, one at a time for each instance.
-    pub(crate) async fn asking<T: Send + 'static>(
+    pub(crate) async fn query_qemu<T: Send + 'static>(
         &self,
         id: VmId,
-        call: impl FnOnce(&Inner) -> Result<T, DriverError> + Send + 'static,
+        call: impl FnOnce(&CallContext) -> Result<T, DriverError> + Send + 'static,
     ) -> Result<T, DriverError> {
-        let turn = self.host.questions.take(id).await;
-        self.call(Kind::Ask, Some(turn), call).await
+        let lock = self.host.query_locks.take(id).await;
+        self.call(CallKind::Query, Some(lock), call).await
     }
 }
 
 /// Context of a blocking call: the host and the call's own connection.
-pub(crate) struct Inner {
+pub(crate) struct CallContext {
     host: Arc<Host>,
     connection: RefCell<Option<Connect>>,
 }
 
-impl Deref for Inner {
+impl Deref for CallContext {
     type Target = Host;
 
     fn deref(&self) -> &Host {
@@ -161,15 +163,15 @@ impl Deref for Inner {
     }
 }
 
-impl Drop for Inner {
+impl Drop for CallContext {
     fn drop(&mut self) {
         if let Some(connect) = self.connection.take() {
-            self.connections.give_back(connect);
+            self.connections.put_back(connect);
         }
     }
 }
 
-impl Inner {
+impl CallContext {
     /// Returns the call's connection, or a new one if it broke.
     pub(crate) fn connect(&self) -> Result<Connect, DriverError> {
         if let Some(connect) = &*self.connection.borrow() {
@@ -182,12 +184,12 @@ impl Inner {
 
     /// Converts a libvirt error. Drops the connection if it is broken, so that the next use reconnects.
     pub(crate) fn failed(&self, error: &virt::error::Error) -> DriverError {
-        self.forget_broken_connection();
+        self.drop_broken_connection();
         libvirt(error)
     }
 
-    pub(crate) fn forget_broken_connection(&self) {
-        self.connection.borrow_mut().take_if(|connect| !is_whole(connect));
+    pub(crate) fn drop_broken_connection(&self) {
+        self.connection.borrow_mut().take_if(|connect| !is_alive(connect));
     }
 
     /// Kills a QEMU that blocks a call, unless `fence` is stale.

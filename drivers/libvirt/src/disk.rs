@@ -1,6 +1,6 @@
 //! The disks of an instance, on its host or in a pool.
 
-pub(crate) mod arrange;
+mod clone;
 pub(crate) mod commit;
 pub(crate) mod copy;
 pub(crate) mod definition;
@@ -8,12 +8,12 @@ pub(crate) mod disk_space;
 mod freeze;
 pub(crate) mod in_use;
 pub(crate) mod layer;
-mod mark;
+mod marker;
 mod merge;
 pub(crate) mod mirror;
-mod origin;
 pub(crate) mod pool;
 pub(crate) mod qcow2;
+pub(crate) mod reconcile;
 mod relocate;
 pub(crate) mod repair;
 pub(crate) mod snapshot;
@@ -29,8 +29,8 @@ use std::{
     process::Command,
 };
 
-use domain::image::{Part, content};
-use drivers::{DriverError, ErrorKind, Order};
+use domain::image::{FileKind, content};
+use drivers::{DriverError, ErrorKind, LaunchSpec};
 
 use crate::{adopt, libvirt::error::io};
 use layer::Disk;
@@ -41,112 +41,120 @@ const BASE: &str = "base";
 /// Creates missing disks: an overlay on the image, then the empty disks. For an incoming guest whose disks were once in
 /// a pool, the first disk is created empty too, because it no longer has a backing file.
 pub(crate) fn ensure(
-    order: &Order,
+    launch: &LaunchSpec,
     directory: &Path,
-    base: Option<(&Path, Part)>,
-    at_rest: bool,
+    base: Option<(&Path, FileKind)>,
+    offline: bool,
 ) -> Result<(), DriverError> {
     std::fs::create_dir_all(directory).map_err(io("the VM's directory"))?;
-    if let Some((base, part)) = base.filter(|_| !at_rest && order.disks.copy > 0)
-        && !root(directory).exists()
+    if let Some((base, part)) = base.filter(|_| !offline && launch.disks.copy > 0)
+        && !root_disk(directory).exists()
     {
-        let size_mib = size_mib(base, part)?.max(order.spec.root_disk_mib);
-        make_empty(order, &root(directory), size_mib)?;
+        let size_mib = size_mib(base, part)?.max(launch.spec.root_disk_mib);
+        create_empty(launch, &root_disk(directory), size_mib)?;
     }
     if let Some((base, part)) = base {
-        let path = root(directory);
+        let path = root_disk(directory);
         if !path.exists() {
             let image_mib = size_mib(base, part)?;
-            let partial = partial(order, &path);
-            let mut create = qemu_img();
+            let partial = partial(launch, &path);
+            let mut create = qemu_img_create();
             create.args(["-F", format(part), "-b"]).arg(base).arg(&partial);
-            if order.spec.root_disk_mib > image_mib {
-                create.arg(format!("{}M", order.spec.root_disk_mib));
+            if launch.spec.root_disk_mib > image_mib {
+                create.arg(format!("{}M", launch.spec.root_disk_mib));
             }
             run(create)?;
-            finish(&partial, &path)?;
-            if let Err(error) = keep_base(directory) {
-                tracing::debug!(vm = %order.vm, %error, "cannot hard-link the backing image");
+            finalize(&partial, &path)?;
+            if let Err(error) = link_base(directory) {
+                tracing::debug!(vm = %launch.vm, %error, "cannot hard-link the backing image");
             }
         }
     }
-    if base.is_none() && order.disks.adopted && !root(directory).exists() {
+    if base.is_none() && launch.disks.adopted && !root_disk(directory).exists() {
         // Only for a guest that migrates here. A guest that was adopted here already has its first disk.
-        make_empty(order, &root(directory), order.spec.root_disk_mib)?;
+        create_empty(launch, &root_disk(directory), launch.spec.root_disk_mib)?;
     }
-    ensure_empty(order, directory)
+    ensure_data_disks(launch, directory)
 }
 
 /// Creates the disks in a pool, once in the VM's life: a full copy of the image, because other hosts cannot read this
 /// host's image file, then the empty disks. Disks that were created and are now missing are an error, and are never
 /// recreated.
 pub(crate) fn ensure_in_pool(
-    order: &Order,
+    launch: &LaunchSpec,
     directory: &Path,
-    base: Option<(&Path, Part)>,
+    base: Option<(&Path, FileKind)>,
 ) -> Result<(), DriverError> {
-    if order.disks_made {
-        return must_be_there(&own(order, directory));
+    if launch.disks_created {
+        return check_exist(&own_disks(launch, directory));
     }
     std::fs::create_dir_all(directory).map_err(io("the VM's directory in its pool"))?;
     if let Some((base, part)) = base {
-        let path = self::root(directory);
+        let path = self::root_disk(directory);
         if !path.exists() {
             let image_mib = size_mib(base, part)?;
-            let partial = partial(order, &path);
+            let partial = partial(launch, &path);
             let mut convert = Command::new("qemu-img");
             convert.args(["convert", "-q", "-O", "qcow2", "-f", format(part)]);
             convert.arg(base).arg(&partial);
             run(convert)?;
-            if order.spec.root_disk_mib > image_mib {
+            if launch.spec.root_disk_mib > image_mib {
                 let mut resize = Command::new("qemu-img");
                 resize.args(["resize", "-q", "-f", "qcow2"]).arg(&partial);
-                resize.arg(format!("{}M", order.spec.root_disk_mib));
+                resize.arg(format!("{}M", launch.spec.root_disk_mib));
                 run(resize)?;
             }
-            finish(&partial, &path)?;
+            finalize(&partial, &path)?;
         }
     }
-    ensure_empty(order, directory)
+    ensure_data_disks(launch, directory)
 }
 
 /// The instance's own disks in a directory: the root disk, if any, then the empty disks.
-pub(crate) fn own(order: &Order, directory: &Path) -> Vec<Disk> {
-    let root = has_root(order).then(|| root(directory));
-    root.into_iter().chain(empty(order, directory)).map(Disk::own).collect()
+pub(crate) fn own_disks(launch: &LaunchSpec, directory: &Path) -> Vec<Disk> {
+    let root_disk = has_root(launch).then(|| root_disk(directory));
+    root_disk.into_iter().chain(data_disks(launch, directory)).map(Disk::own).collect()
 }
 
 /// Whether a file belongs to one of the instance's own disks.
-pub(crate) fn is_own(file: &Path) -> bool {
-    let first = layer::of(file).0;
+pub(crate) fn is_own_disk(file: &Path) -> bool {
+    let first = layer::split_path(file).0;
     let (stem, extension) = (first.file_stem(), first.extension());
     let [stem, extension] = [stem, extension].map(|it| it.unwrap_or_default().to_string_lossy());
     match &*extension {
-        "qcow2" | adopt::WAS => stem == "root" || stem.starts_with("disk-"),
+        "qcow2" | adopt::OLD_PATH_EXTENSION => stem == "root" || stem.starts_with("disk-"),
         _ => stem == BASE,
     }
 }
 
 /// Whether the VM has a root disk, from its image or from adoption.
-pub(crate) fn has_root(order: &Order) -> bool {
-    order.disks.adopted
-        || order.image.files.iter().any(|file| matches!(file.part, Part::Qcow2 | Part::Raw))
+pub(crate) fn has_root(launch: &LaunchSpec) -> bool {
+    launch.disks.adopted
+        || launch
+            .image
+            .files
+            .iter()
+            .any(|file| matches!(file.part, FileKind::Qcow2 | FileKind::Raw))
 }
 
 /// Fails if a disk or one of its layers is missing.
-pub(crate) fn must_be_there(disks: &[Disk]) -> Result<(), DriverError> {
-    disks.iter().try_for_each(|disk| disk.written().map(drop))
+pub(crate) fn check_exist(disks: &[Disk]) -> Result<(), DriverError> {
+    disks.iter().try_for_each(|disk| disk.top_file().map(drop))
 }
 
-/// Creates a layer at `path`, backed by the file name of `on`. It is built next to `on`, so `path` may be in another
+/// Creates a layer at `path`, backed by the file name of `backing`. It is built next to `backing`, so `path` may be in another
 /// directory. An existing file is kept.
-pub(crate) fn begin(order: &Order, on: &Path, path: &Path) -> Result<(), DriverError> {
-    let partial = partial(order, &on.with_file_name(path.file_name().unwrap_or_default()));
-    let mut create = qemu_img();
+pub(crate) fn create_layer(
+    launch: &LaunchSpec,
+    backing: &Path,
+    path: &Path,
+) -> Result<(), DriverError> {
+    let partial = partial(launch, &backing.with_file_name(path.file_name().unwrap_or_default()));
+    let mut create = qemu_img_create();
     // A relative backing path refers to a file in the same directory.
-    create.args(["-F", "qcow2", "-b"]).arg(on.file_name().unwrap_or_default()).arg(&partial);
+    create.args(["-F", "qcow2", "-b"]).arg(backing.file_name().unwrap_or_default()).arg(&partial);
     run(create)?;
-    finish(&partial, path)
+    finalize(&partial, path)
 }
 
 /// Grows a disk that no guest has open. Never shrinks it.
@@ -161,8 +169,8 @@ pub(crate) fn grow(path: &Path, size_mib: u32) -> Result<(), DriverError> {
 }
 
 /// Hard-links the root disk's backing image next to the disk, so that the link count shows that the image is in use.
-pub(crate) fn keep_base(directory: &Path) -> std::io::Result<()> {
-    let disk = match File::open(root(directory)) {
+pub(crate) fn link_base(directory: &Path) -> std::io::Result<()> {
+    let disk = match File::open(root_disk(directory)) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(()),
         disk => disk?,
     };
@@ -173,53 +181,60 @@ pub(crate) fn keep_base(directory: &Path) -> std::io::Result<()> {
     }
 }
 
-fn root(directory: &Path) -> PathBuf {
+fn root_disk(directory: &Path) -> PathBuf {
     directory.join("root.qcow2")
 }
 
 /// Paths of the disks other than the root disk.
-fn empty(order: &Order, directory: &Path) -> Vec<PathBuf> {
-    let count = order.spec.disks.len();
+fn data_disks(launch: &LaunchSpec, directory: &Path) -> Vec<PathBuf> {
+    let count = launch.spec.disks.len();
     (0..count).map(|number| directory.join(format!("disk-{number}.qcow2"))).collect()
 }
 
-fn ensure_empty(order: &Order, directory: &Path) -> Result<(), DriverError> {
-    for (disk, path) in order.spec.disks.iter().zip(empty(order, directory)) {
+fn ensure_data_disks(launch: &LaunchSpec, directory: &Path) -> Result<(), DriverError> {
+    for (disk, path) in launch.spec.disks.iter().zip(data_disks(launch, directory)) {
         if !path.exists() {
-            make_empty(order, &path, disk.size_mib)?;
+            create_empty(launch, &path, disk.size_mib)?;
         }
     }
     Ok(())
 }
 
-pub(crate) fn make_empty(order: &Order, path: &Path, size_mib: u32) -> Result<(), DriverError> {
-    let partial = partial(order, path);
-    let mut create = qemu_img();
+pub(crate) fn create_empty(
+    launch: &LaunchSpec,
+    path: &Path,
+    size_mib: u32,
+) -> Result<(), DriverError> {
+    let partial = partial(launch, path);
+    let mut create = qemu_img_create();
     create.arg(&partial).arg(format!("{size_mib}M"));
     run(create)?;
-    finish(&partial, path)
+    finalize(&partial, path)
 }
 
-const fn format(part: Part) -> &'static str {
+const fn format(part: FileKind) -> &'static str {
     match part {
-        Part::Raw => "raw",
-        Part::Qcow2 | Part::Kernel | Part::Initrd => "qcow2",
+        FileKind::Raw => "raw",
+        FileKind::Qcow2 | FileKind::Kernel | FileKind::Initrd => "qcow2",
     }
 }
 
 /// Virtual size of the image's disk, MiB. A VM's disk is never smaller, or its end would be cut off. An image that
 /// refers to another file is refused, because the guest could read that file.
-fn size_mib(base: &Path, part: Part) -> Result<u32, DriverError> {
+fn size_mib(base: &Path, part: FileKind) -> Result<u32, DriverError> {
     let mut head = Vec::new();
     let file = File::open(base).map_err(io("the image"))?;
     let size_bytes = file.metadata().map_err(io("the image"))?.len();
     file.take(content::HEAD_BYTES as u64).read_to_end(&mut head).map_err(io("the image"))?;
-    content::check(part, &head, size_bytes).map_err(|why| {
-        DriverError::new(ErrorKind::Permanent, format!("the image's disk {why}; use another image"))
+    content::check(part, &head, size_bytes).map_err(|reason| {
+        DriverError::new(
+            ErrorKind::Permanent,
+            format!("the image's disk {reason}; use another image"),
+        )
     })
 }
 
-fn qemu_img() -> Command {
+fn qemu_img_create() -> Command {
     let mut command = Command::new("qemu-img");
     command.args(["create", "-q", "-f", "qcow2"]);
     command
@@ -227,22 +242,22 @@ fn qemu_img() -> Command {
 
 /// Temporary name of a file being created, so that an incomplete disk is never mistaken for a complete one. It contains
 /// the fence, because in a pool another host may be creating the same file.
-pub(crate) fn partial(order: &Order, path: &Path) -> PathBuf {
-    path.with_extension(format!("{}.partial", order.fence.as_u64()))
+pub(crate) fn partial(launch: &LaunchSpec, path: &Path) -> PathBuf {
+    path.with_extension(format!("{}.partial", launch.fence.as_u64()))
 }
 
 pub(crate) fn run(mut command: Command) -> Result<(), DriverError> {
     let program = command.get_program().to_string_lossy().into_owned();
     let output = command.output().map_err(io(&program))?;
     if !output.status.success() {
-        let said = String::from_utf8_lossy(&output.stderr).trim().to_owned();
-        return Err(DriverError::new(ErrorKind::Transient, format!("{program}: {said}")));
+        let stderr = String::from_utf8_lossy(&output.stderr).trim().to_owned();
+        return Err(DriverError::new(ErrorKind::Transient, format!("{program}: {stderr}")));
     }
     Ok(())
 }
 
 /// Gives a complete file its final name. An existing file is kept, because it may be a disk in use.
-pub(crate) fn finish(partial: &Path, path: &Path) -> Result<(), DriverError> {
+pub(crate) fn finalize(partial: &Path, path: &Path) -> Result<(), DriverError> {
     // Sync first. Otherwise a power loss could leave an incomplete disk under the final name.
     File::open(partial).and_then(|file| file.sync_all()).map_err(io("a new disk"))?;
     match std::fs::hard_link(partial, path) {

@@ -12,35 +12,36 @@ use anyhow::{Context, Result};
 use async_trait::async_trait;
 use domain::{
     Fence,
-    host::{Capability, Space},
+    host::{Capability, DiskUsage},
     id::{PoolId, VmId},
     name::Name,
     vm::Cpus,
 };
 use drivers::{
-    Adoptable, Aside, Console, Driver, DriverError, ErrorKind, Foreign, Halt, Inventory, Migration,
-    Observation, Order, Orphan, Overview, Owner, Pause, Reconfigure, Screen, Usage,
+    Adoptable, Console, Driver, DriverError, ErrorKind, Foreign, Halt, HostObservation, Inventory,
+    LaunchSpec, Migration, Observation, Orphan, Owner, Pause, Reconfigure, ReleaseRequest, Screen,
+    Usage,
 };
 use tokio::sync::broadcast;
 
-pub(crate) use crate::calls::Inner;
+pub(crate) use crate::calls::CallContext;
 use crate::{
-    background::Chores,
-    calls::{Kind, Places},
+    background::BackgroundTasks,
+    calls::{CallKind, CallLimits},
     disk::{
         commit::Commit,
-        copy::{self, Copying},
+        copy::{self, CopyJob},
         pool::Pools,
         user::User,
     },
     guest::firmware,
-    instance_locks::Turns,
+    instance_locks::InstanceLocks,
     libvirt::{
         connections::{Connections, unreachable},
-        event::{self, Listener, News},
+        event::{self, EventHandler, Listener},
     },
-    migration::Sending,
-    record::{Idle, Records},
+    migration::MigrationJob,
+    record::{IdleRecords, Records},
 };
 
 /// A host's libvirt and the driver's records.
@@ -58,28 +59,28 @@ pub(crate) struct Host {
     pub(crate) guard: Option<PathBuf>,
     pub(crate) pools: Pools,
     pub(crate) connections: Connections,
-    pub(crate) news: Arc<News>,
+    pub(crate) events: Arc<EventHandler>,
     listener: Mutex<Option<Listener>>,
     pub(crate) records: Records,
-    pub(crate) idle: Mutex<Idle>,
+    pub(crate) idle: Mutex<IdleRecords>,
     pub(crate) instances: PathBuf,
-    pub(crate) places: Places,
+    pub(crate) limits: CallLimits,
     /// Serialises the changes to each instance.
-    pub(crate) turns: Turns,
+    pub(crate) locks: InstanceLocks,
     /// Serialises the queries to each QEMU.
-    pub(crate) questions: Turns,
+    pub(crate) query_locks: InstanceLocks,
     /// The user that QEMU runs as, cached on first use.
     pub(crate) user: OnceLock<Option<User>>,
     /// Held while a network is created or removed.
     pub(crate) networks: Mutex<()>,
     /// Outgoing migrations that this process started.
-    sendings: Mutex<HashMap<VmId, Arc<Sending>>>,
+    migrations: Mutex<HashMap<VmId, Arc<MigrationJob>>>,
     /// Background tasks.
-    pub(crate) chores: Chores,
+    pub(crate) background: BackgroundTasks,
     /// Layer merges of stopped guests.
     pub(crate) commits: Mutex<HashMap<VmId, Arc<Commit>>>,
     /// Disk copies in progress.
-    pub(crate) copies: Mutex<HashMap<copy::Key, Arc<Copying>>>,
+    pub(crate) copies: Mutex<HashMap<copy::CopyKey, Arc<CopyJob>>>,
 }
 
 pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -103,19 +104,19 @@ impl LibvirtHost {
             migration_address,
             guard,
             pools,
-            connections: Connections::to(uri),
-            news: Arc::new(News::new()),
+            connections: Connections::new(uri),
+            events: Arc::new(EventHandler::new()),
             listener: Mutex::default(),
             records: Records::open(state)?,
             idle: Mutex::default(),
             instances: instances.canonicalize()?,
-            places: Places::new(),
-            turns: Turns::default(),
-            questions: Turns::default(),
+            limits: CallLimits::new(),
+            locks: InstanceLocks::default(),
+            query_locks: InstanceLocks::default(),
             user: OnceLock::new(),
             networks: Mutex::default(),
-            sendings: Mutex::default(),
-            chores: Chores::default(),
+            migrations: Mutex::default(),
+            background: BackgroundTasks::default(),
             commits: Mutex::default(),
             copies: Mutex::default(),
         };
@@ -128,16 +129,16 @@ impl LibvirtHost {
     }
 
     /// Refines a disk error to `Halt::NoSpace` if QEMU reports a full disk within 2 s.
-    async fn explained(&self, seen: Observation) -> Observation {
-        const PATIENCE: Duration = Duration::from_secs(2);
-        if seen.halted != Some(Halt::DiskError) {
-            return seen;
+    async fn with_halt_reason(&self, observation: Observation) -> Observation {
+        const TIMEOUT: Duration = Duration::from_secs(2);
+        if observation.halted != Some(Halt::DiskError) {
+            return observation;
         }
-        let vm = seen.vm;
-        let asked = self.asking(vm, move |inner| inner.lacks_space(vm));
-        match tokio::time::timeout(PATIENCE, asked).await {
-            Ok(Ok(true)) => Observation { halted: Some(Halt::NoSpace), ..seen },
-            Ok(Ok(false) | Err(_)) | Err(_) => seen,
+        let vm = observation.vm;
+        let result = self.query_qemu(vm, move |ctx| ctx.lacks_space(vm));
+        match tokio::time::timeout(TIMEOUT, result).await {
+            Ok(Ok(true)) => Observation { halted: Some(Halt::NoSpace), ..observation },
+            Ok(Ok(false) | Err(_)) | Err(_) => observation,
         }
     }
 }
@@ -146,9 +147,9 @@ impl Host {
     /// Subscribes to libvirt's events, unless the subscription is still connected.
     pub(crate) fn listen(&self) -> Result<(), DriverError> {
         let mut listener = lock(&self.listener);
-        if !listener.as_ref().is_some_and(Listener::hears) {
+        if !listener.as_ref().is_some_and(Listener::is_connected) {
             *listener = None;
-            let listening = event::listen(self.connections.open()?, &self.news);
+            let listening = event::listen(self.connections.open()?, &self.events);
             *listener = Some(listening.map_err(|error| unreachable(&error))?);
         }
         Ok(())
@@ -161,97 +162,104 @@ impl Host {
         if guard::InjectedBug::IgnoresFence.is_active() {
             return Ok(());
         }
-        let asked = guard::ask(guard, &guard::Request::May(lease.as_u64(), id.to_string()));
-        asked.map(drop).map_err(|error| DriverError::new(ErrorKind::Transient, error.to_string()))
+        let result =
+            guard::send(guard, &guard::Request::MayExecute(lease.as_u64(), id.to_string()));
+        result.map(drop).map_err(|error| DriverError::new(ErrorKind::Transient, error.to_string()))
     }
 
-    pub(crate) fn sendings(&self) -> MutexGuard<'_, HashMap<VmId, Arc<Sending>>> {
-        lock(&self.sendings)
+    pub(crate) fn migrations(&self) -> MutexGuard<'_, HashMap<VmId, Arc<MigrationJob>>> {
+        lock(&self.migrations)
     }
 }
 
 #[async_trait]
 impl Driver for LibvirtHost {
     async fn inventory(&self) -> Result<Inventory, DriverError> {
-        self.blocking(Inner::inventory).await
+        self.blocking(CallContext::inventory).await
     }
 
     async fn observe(&self, vm: VmId) -> Result<Observation, DriverError> {
-        let seen = self.on_instance(vm, move |inner| inner.observation(vm)).await?;
-        Ok(self.explained(seen).await)
+        let observation = self.with_lock(vm, move |ctx| ctx.observation(vm)).await?;
+        Ok(self.with_halt_reason(observation).await)
     }
 
-    async fn observe_all(&self) -> Result<Overview, DriverError> {
-        let (mut all, standing) = self.blocking(Inner::observe_all).await?;
-        for vm in standing {
+    async fn observe_all(&self) -> Result<HostObservation, DriverError> {
+        let (mut all, leftover) = self.blocking(CallContext::observe_all).await?;
+        for vm in leftover {
             // End the leftover QEMU in the background.
             let host = self.clone();
-            tokio::spawn(
-                async move { host.on_instance(vm, move |inner| inner.observation(vm)).await },
-            );
+            tokio::spawn(async move { host.with_lock(vm, move |ctx| ctx.observation(vm)).await });
         }
-        let instances =
-            std::mem::take(&mut all.instances).into_iter().map(|seen| self.explained(seen));
+        let instances = std::mem::take(&mut all.instances)
+            .into_iter()
+            .map(|observation| self.with_halt_reason(observation));
         all.instances = futures_util::future::join_all(instances).await;
         Ok(all)
     }
 
-    async fn prepare(&self, order: &Order) -> Result<(), DriverError> {
-        let order = order.clone();
-        self.on_instance(order.vm, move |inner| inner.prepare(&order)).await
+    async fn prepare(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
+        let launch = launch.clone();
+        self.with_lock(launch.vm, move |ctx| ctx.prepare(&launch)).await
     }
 
-    async fn start(&self, order: &Order) -> Result<(), DriverError> {
-        let order = order.clone();
-        self.on_instance(order.vm, move |inner| inner.start(&order)).await
+    async fn start(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
+        let launch = launch.clone();
+        self.with_lock(launch.vm, move |ctx| ctx.start(&launch)).await
     }
 
     async fn shutdown(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
-        self.on_instance(vm, move |inner| inner.shutdown(vm, fence)).await
+        self.with_lock(vm, move |ctx| ctx.shutdown(vm, fence)).await
     }
 
     async fn kill(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
-        self.on_doomed_instance(vm, fence, move |inner| inner.kill(vm, fence)).await
+        self.with_lock_or_kill(vm, fence, move |ctx| ctx.kill(vm, fence)).await
     }
 
     async fn reboot(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
-        self.on_instance(vm, move |inner| inner.reboot(vm, fence)).await
+        self.with_lock(vm, move |ctx| ctx.reboot(vm, fence)).await
     }
 
     async fn resume(&self, vm: VmId, fence: Fence, lease: Fence) -> Result<(), DriverError> {
-        self.on_instance(vm, move |inner| inner.resume(vm, fence, lease)).await
+        self.with_lock(vm, move |ctx| ctx.resume(vm, fence, lease)).await
     }
 
     async fn release(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
-        self.on_doomed_instance(vm, fence, move |inner| inner.release(vm, fence)).await
+        self.with_lock_or_kill(vm, fence, move |ctx| ctx.release(vm, fence)).await
     }
 
-    async fn set_aside(&self, aside: &Aside, fence: Fence) -> Result<(), DriverError> {
-        let aside = aside.clone();
-        self.on_doomed_instance(aside.vm, fence, move |inner| inner.set_aside(&aside, fence)).await
+    async fn release_keep_disks(
+        &self,
+        request: &ReleaseRequest,
+        fence: Fence,
+    ) -> Result<(), DriverError> {
+        let request = request.clone();
+        self.with_lock_or_kill(request.vm, fence, move |ctx| {
+            ctx.release_keep_disks(&request, fence)
+        })
+        .await
     }
 
     async fn orphans(&self, placed: &BTreeSet<VmId>) -> Result<Vec<Orphan>, DriverError> {
         let placed = placed.clone();
-        self.blocking(move |inner| inner.orphans(&placed)).await
+        self.blocking(move |ctx| ctx.orphans(&placed)).await
     }
 
     async fn delete_orphan(&self, id: &str) -> Result<(), DriverError> {
         let id = id.to_owned();
-        self.blocking(move |inner| inner.delete_orphan(&id)).await
+        self.blocking(move |ctx| ctx.delete_orphan(&id)).await
     }
 
-    async fn own(&self, owner: &Owner) -> Result<(), DriverError> {
+    async fn set_owner(&self, owner: &Owner) -> Result<(), DriverError> {
         let owner = *owner;
-        self.blocking(move |inner| inner.own(&owner)).await
+        self.blocking(move |ctx| ctx.set_owner(&owner)).await
     }
 
     async fn pools(&self) -> Result<BTreeMap<Name, PoolId>, DriverError> {
-        self.blocking(|inner| inner.pools.identities()).await
+        self.blocking(|ctx| ctx.pools.identities()).await
     }
 
-    async fn space(&self) -> Result<Space, DriverError> {
-        self.blocking(Inner::space).await
+    async fn space(&self) -> Result<DiskUsage, DriverError> {
+        self.blocking(CallContext::space).await
     }
 
     async fn discard(
@@ -262,15 +270,15 @@ impl Driver for LibvirtHost {
         identity: PoolId,
     ) -> Result<(), DriverError> {
         let pool = pool.clone();
-        self.on_instance(vm, move |inner| {
-            inner.records.claim(vm, fence)?;
-            inner.pools.discard(&pool, identity, vm)
+        self.with_lock(vm, move |ctx| {
+            ctx.records.claim(vm, fence)?;
+            ctx.pools.discard(&pool, identity, vm)
         })
         .await
     }
 
     fn changes(&self) -> broadcast::Receiver<VmId> {
-        self.host.news.changes.subscribe()
+        self.host.events.changes.subscribe()
     }
 
     async fn console_log(
@@ -279,23 +287,23 @@ impl Driver for LibvirtHost {
         offset: u64,
         bytes_max: usize,
     ) -> Result<(Vec<u8>, u64), DriverError> {
-        self.blocking(move |inner| inner.console(vm, offset, bytes_max)).await
+        self.blocking(move |ctx| ctx.console(vm, offset, bytes_max)).await
     }
 
     async fn usage(&self, vm: VmId) -> Result<Usage, DriverError> {
         // Do not queue behind a pending query: that would use up the permits of other guests.
-        let unanswered = || {
+        let pending = || {
             DriverError::new(
                 ErrorKind::Transient,
                 "libvirt has not answered the previous query yet",
             )
         };
-        let turn = self.host.questions.try_take(vm).ok_or_else(unanswered)?;
-        self.call(Kind::Ask, Some(turn), move |inner| inner.usage(vm)).await
+        let query_lock = self.host.query_locks.try_take(vm).ok_or_else(pending)?;
+        self.call(CallKind::Query, Some(query_lock), move |ctx| ctx.usage(vm)).await
     }
 
     async fn cpus(&self) -> Result<Cpus, DriverError> {
-        self.blocking(Inner::cpus).await
+        self.blocking(CallContext::cpus).await
     }
 
     async fn lacks(&self) -> Result<BTreeSet<Capability>, DriverError> {
@@ -303,16 +311,16 @@ impl Driver for LibvirtHost {
     }
 
     async fn addresses(&self, vm: VmId) -> Result<Vec<IpAddr>, DriverError> {
-        self.asking(vm, move |inner| inner.addresses(vm)).await
+        self.query_qemu(vm, move |ctx| ctx.addresses(vm)).await
     }
 
     async fn foreign(&self) -> Result<Vec<Foreign>, DriverError> {
-        self.blocking(Inner::foreign).await
+        self.blocking(CallContext::foreign).await
     }
 
     async fn adoptable(&self, domain: &str) -> Result<Adoptable, DriverError> {
         let domain = domain.to_owned();
-        self.blocking(move |inner| inner.adoptable(&domain)).await
+        self.blocking(move |ctx| ctx.adoptable(&domain)).await
     }
 
     fn migration(&self) -> Result<&dyn Migration, DriverError> {
@@ -339,24 +347,24 @@ impl Driver for LibvirtHost {
 #[async_trait]
 impl Pause for LibvirtHost {
     async fn pause(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
-        self.on_instance(vm, move |inner| inner.pause(vm, fence)).await
+        self.with_lock(vm, move |ctx| ctx.pause(vm, fence)).await
     }
 }
 
 #[async_trait]
 impl Console for LibvirtHost {
     async fn console_socket(&self, vm: VmId) -> Result<PathBuf, DriverError> {
-        self.blocking(move |inner| inner.console_socket(vm)).await
+        self.blocking(move |ctx| ctx.console_socket(vm)).await
     }
 }
 
 #[async_trait]
 impl Screen for LibvirtHost {
     async fn screen_socket(&self, vm: VmId) -> Result<PathBuf, DriverError> {
-        self.blocking(move |inner| inner.screen_socket(vm)).await
+        self.blocking(move |ctx| ctx.screen_socket(vm)).await
     }
 
-    async fn picture(&self, vm: VmId) -> Result<Vec<u8>, DriverError> {
-        self.asking(vm, move |inner| inner.picture(vm)).await
+    async fn screenshot(&self, vm: VmId) -> Result<Vec<u8>, DriverError> {
+        self.query_qemu(vm, move |ctx| ctx.screenshot(vm)).await
     }
 }

@@ -7,22 +7,22 @@ use std::{
 };
 
 /// Whether systemd is shutting the host down. Asks systemd each time, which is cheap because guests rarely power off.
-pub(crate) fn is_under_way() -> bool {
+pub(crate) fn is_in_progress() -> bool {
     // A shutdown is never cancelled, so a positive result is cached.
-    static IT_DOES: AtomicBool = AtomicBool::new(false);
-    if IT_DOES.load(Ordering::Relaxed) {
+    static IS_STOPPING: AtomicBool = AtomicBool::new(false);
+    if IS_STOPPING.load(Ordering::Relaxed) {
         return true;
     }
-    let runs = Path::new("/run/systemd/system").exists();
-    let does =
-        runs && is_stopping(Command::new("timeout").args(["20", "systemctl", "is-system-running"]));
-    IT_DOES.store(does, Ordering::Relaxed);
-    does
+    let has_systemd = Path::new("/run/systemd/system").exists();
+    let stopping = has_systemd
+        && is_stopping(Command::new("timeout").args(["20", "systemctl", "is-system-running"]));
+    IS_STOPPING.store(stopping, Ordering::Relaxed);
+    stopping
 }
 
-fn is_stopping(question: &mut Command) -> bool {
-    let answer = question.stdin(Stdio::null()).stderr(Stdio::null()).output();
-    answer.is_ok_and(|answer| answer.stdout.trim_ascii() == b"stopping")
+fn is_stopping(command: &mut Command) -> bool {
+    let output = command.stdin(Stdio::null()).stderr(Stdio::null()).output();
+    output.is_ok_and(|output| output.stdout.trim_ascii() == b"stopping")
 }
 
 #[cfg(test)]
@@ -31,10 +31,10 @@ mod tests {
 
     #[test]
     fn only_the_state_stopping_means_shutdown() {
-        for (answer, stops) in
+        for (output, stops) in
             [("stopping", true), ("running", false), ("degraded", false), ("", false)]
         {
-            assert_eq!(is_stopping(Command::new("echo").arg(answer)), stops, "{answer}");
+            assert_eq!(is_stopping(Command::new("echo").arg(output)), stops, "{output}");
         }
         assert!(!is_stopping(&mut Command::new("/there/is/none")));
     }

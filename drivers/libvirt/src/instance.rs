@@ -5,10 +5,10 @@ use std::{path::PathBuf, time::Duration};
 use domain::{
     Fence,
     id::VmId,
-    image::Part,
+    image::FileKind,
     instance::{Ended, Observed},
 };
-use drivers::{DriverError, ErrorKind, Order};
+use drivers::{DriverError, ErrorKind, LaunchSpec};
 use virt::{domain::Domain, sys};
 
 use crate::{
@@ -16,14 +16,14 @@ use crate::{
         firmware,
         process::Process,
         seed,
-        xml::{self, Parts},
+        xml::{self, InstanceFiles},
     },
-    host::Inner,
+    host::CallContext,
     libvirt::error::{io, is_missing},
     record::{Held, Record},
 };
 
-impl Inner {
+impl CallContext {
     pub(crate) fn directory(&self, id: VmId) -> PathBuf {
         self.instances.join(id.to_string())
     }
@@ -33,72 +33,80 @@ impl Inner {
         self.find(id)?.ok_or_else(missing)
     }
 
-    pub(crate) fn prepare(&self, order: &Order) -> Result<(), DriverError> {
-        let is_adopted = order.disks.are_taken_over();
+    pub(crate) fn prepare(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
+        let is_adopted = launch.disks.are_adopted_originals();
         if is_adopted {
-            self.adopt(order)?;
+            self.adopt(launch)?;
         }
-        let mut record = self.records.claim_to_make(order.vm, order.fence)?;
-        self.must_have_disks(order, &record)?;
+        let mut record = self.records.claim_to_create(launch.vm, launch.fence)?;
+        self.check_disks_exist(launch, &record)?;
         // A migration from or to this host left disks behind. Reset the rest of its record.
         if record.sending || record.receiving {
             let Record { fence, process, .. } = record;
             record = Record { fence, process, ..Record::default() };
-            self.records.write(order.vm, &record)?;
+            self.records.write(launch.vm, &record)?;
         }
-        self.note_network(order, &mut record)?;
-        let domain = self.find(order.vm)?;
+        self.record_network(launch, &mut record)?;
+        let domain = self.find(launch.vm)?;
         let is_active = domain.as_ref().map_or(Ok(false), Domain::is_active);
-        let at_rest = !is_active.map_err(|error| self.failed(&error))?;
-        let parts = self.parts(order, at_rest)?;
-        if domain.is_none() || is_adopted && at_rest {
-            self.define(order, &parts)?;
+        let offline = !is_active.map_err(|error| self.failed(&error))?;
+        let instance_files = self.instance_files(launch, offline)?;
+        if domain.is_none() || is_adopted && offline {
+            self.define(launch, &instance_files)?;
         }
-        if at_rest {
-            self.note_changes(order, &mut record)?;
-            self.records.write(order.vm, &record)?;
+        if offline {
+            self.record_changes(launch, &mut record)?;
+            self.records.write(launch.vm, &record)?;
         }
         Ok(())
     }
 
-    /// Creates and lists the instance's files on this host. If `at_rest`, also reconciles the disks with `order`; the
+    /// Creates and lists the instance's files on this host. If `offline`, also reconciles the disks with `launch`; the
     /// disks of a running or incoming guest are left as they are.
-    pub(crate) fn parts(&self, order: &Order, at_rest: bool) -> Result<Parts, DriverError> {
-        let directory = self.directory(order.vm);
-        firmware::expect(&order.spec)?;
-        self.make_qemus_own(&directory)?;
-        let kernel = order.file(&[Part::Kernel])?;
-        let initrd = order.file(&[Part::Initrd])?;
-        let base = order.file(&[Part::Qcow2, Part::Raw])?;
-        if kernel.is_none() && base.is_none() && !order.disks.adopted {
-            let name = &order.image.name;
+    pub(crate) fn instance_files(
+        &self,
+        launch: &LaunchSpec,
+        offline: bool,
+    ) -> Result<InstanceFiles, DriverError> {
+        let directory = self.directory(launch.vm);
+        firmware::check_installed(&launch.spec)?;
+        self.create_qemu_directory(&directory)?;
+        let kernel = launch.file(&[FileKind::Kernel])?;
+        let initrd = launch.file(&[FileKind::Initrd])?;
+        let base = launch.file(&[FileKind::Qcow2, FileKind::Raw])?;
+        if kernel.is_none() && base.is_none() && !launch.disks.adopted {
+            let name = &launch.image.name;
             let message = format!("image {name} has no files; it works only on simulated hosts");
             return Err(DriverError::new(ErrorKind::Permanent, message));
         }
         let boots_disk = kernel.is_none();
-        let (disks, volumes) = self.disks(order, base, at_rest)?;
-        Ok(Parts {
+        let (disks, volumes) = self.ensure_disks(launch, base, offline)?;
+        Ok(InstanceFiles {
             kernel: kernel.map(|(path, _)| path.to_owned()),
             initrd: initrd.map(|(path, _)| path.to_owned()),
             disks,
             volumes,
-            disks_are_qemus: order.spec.pool.is_some() && self.qemu_user()?.is_some(),
-            nvram: self.nvram(order, &directory)?,
-            seed: seed::ensure(order, &directory, boots_disk)?,
+            qemu_owns_disks: launch.spec.pool.is_some() && self.qemu_user()?.is_some(),
+            nvram: self.nvram(launch, &directory)?,
+            seed: seed::ensure(launch, &directory, boots_disk)?,
             directory,
         })
     }
 
-    pub(crate) fn define(&self, order: &Order, parts: &Parts) -> Result<Domain, DriverError> {
-        let text = xml::domain(order, parts, &self.virt_type)?;
-        self.rename(order)?;
+    pub(crate) fn define(
+        &self,
+        launch: &LaunchSpec,
+        instance_files: &InstanceFiles,
+    ) -> Result<Domain, DriverError> {
+        let text = xml::domain(launch, instance_files, &self.virt_type)?;
+        self.rename(launch)?;
         let connect = self.connect()?;
         connect.define_domain_xml(&text).map_err(|error| self.failed(&error))
     }
 
-    pub(crate) fn start(&self, order: &Order) -> Result<(), DriverError> {
-        let id = order.vm;
-        let mut record = self.records.claim_to_make(id, order.fence)?;
+    pub(crate) fn start(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
+        let id = launch.vm;
+        let mut record = self.records.claim_to_create(id, launch.fence)?;
         self.existing(id)?;
         match self.inspect(id, &mut record)? {
             Observed::Running => return Ok(()),
@@ -107,30 +115,30 @@ impl Inner {
             }
             Observed::Absent | Observed::Ready | Observed::Stopped(_) => {}
         }
-        if record.at_rest && self.existing(id)?.is_active().map_err(|error| self.failed(&error))? {
+        if record.offline && self.existing(id)?.is_active().map_err(|error| self.failed(&error))? {
             return Err(DriverError::new(
                 ErrorKind::Conflict,
                 "its disks are being copied to another host",
             ));
         }
-        self.make_network(order, &mut record)?;
-        self.must_have_disks(order, &record)?;
+        self.create_network(launch, &mut record)?;
+        self.check_disks_exist(launch, &record)?;
         // Redefine with the newest spec. Never create the domain directly from XML: a late start must fail if the
         // definition has been removed.
-        let parts = self.parts(order, true)?;
-        let domain = self.define(order, &parts)?;
-        self.note_changes(order, &mut record)?;
+        let instance_files = self.instance_files(launch, true)?;
+        let domain = self.define(launch, &instance_files)?;
+        self.record_changes(launch, &mut record)?;
         let before = record.clone();
         record.starts += 1;
-        record.reboots = record.reboots.max(order.reboots);
-        record.generation = Some(order.generation);
+        record.reboots = record.reboots.max(launch.reboots);
+        record.generation = Some(launch.generation);
         record.ended = None;
         // This is a new guest, so clear the state of any earlier migration.
         record = Record {
             blank: false,
             receiving: false,
             sending: false,
-            at_rest: false,
+            offline: false,
             process: None,
             ..record
         };
@@ -147,13 +155,13 @@ impl Inner {
         }
         record.process = Process::of(id);
         self.records.write(id, &record)?;
-        if let Err(fenced) = self.records.claim(id, order.fence) {
-            let _ = self.end(id, Some(&domain), &mut record);
+        if let Err(fenced) = self.records.claim(id, launch.fence) {
+            let _ = self.end_guest(id, Some(&domain), &mut record);
             return Err(fenced);
         }
-        if let Err(refused) = self.admit(id, order.lease) {
+        if let Err(refused) = self.admit(id, launch.lease) {
             // The guest has not executed, so record neither a start nor an end.
-            self.end(id, Some(&domain), &mut record)?;
+            self.end_guest(id, Some(&domain), &mut record)?;
             self.records.write(id, &before)?;
             return Err(refused);
         }
@@ -165,7 +173,7 @@ impl Inner {
         match self.inspect(id, &mut record)? {
             Observed::Running => {
                 let domain = self.existing(id)?;
-                self.news.note_asked(id);
+                self.events.record_shutdown_request(id);
                 let pressed = domain.shutdown_flags(sys::VIR_DOMAIN_SHUTDOWN_ACPI_POWER_BTN);
                 pressed.map_err(|error| self.failed(&error))
             }
@@ -179,15 +187,15 @@ impl Inner {
 
     pub(crate) fn kill(&self, id: VmId, fence: Fence) -> Result<(), DriverError> {
         let mut record = self.records.claim(id, fence)?;
-        let seen = self.inspect(id, &mut record)?;
+        let state = self.inspect(id, &mut record)?;
         if matches!(
-            seen,
+            state,
             Observed::Running | Observed::Paused | Observed::Incoming | Observed::Arrived
         ) {
             let domain = self.existing(id)?;
             record.ended = Some(Ended::Killed);
             self.records.write(id, &record)?;
-            self.end(id, Some(&domain), &mut record)?;
+            self.end_guest(id, Some(&domain), &mut record)?;
             if record.receiving {
                 record.receiving = false;
                 self.records.write(id, &record)?;
@@ -201,14 +209,14 @@ impl Inner {
     pub(crate) fn reboot(&self, id: VmId, fence: Fence) -> Result<(), DriverError> {
         /// A guest that is reset within 10 ms of its first instruction may hang in its firmware forever, as SeaBIOS
         /// does on QEMU 7.2.
-        const FIRMWARE: Duration = Duration::from_millis(250);
+        const FIRMWARE_DELAY: Duration = Duration::from_millis(250);
         let mut record = self.records.claim(id, fence)?;
         if self.inspect(id, &mut record)? != Observed::Running {
             return Err(DriverError::new(ErrorKind::Conflict, "the guest is not running"));
         }
         let domain = self.existing(id)?;
         // A hard reset, because the commonest reason to reboot is a guest that does not respond.
-        std::thread::sleep(FIRMWARE);
+        std::thread::sleep(FIRMWARE_DELAY);
         domain.reset().map_err(|error| self.failed(&error))?;
         record.reboots += 1;
         self.records.write(id, &record)
@@ -235,13 +243,13 @@ impl Inner {
         let domain = self.existing(id)?;
         // Until a repair is complete, the guest may lack its newest layers.
         if matches!(record.held, Some(Held::Repair(_))) {
-            self.let_go(id, &mut record)?;
+            self.resume_held(id, &mut record)?;
         }
-        let seen = self.examine(id, &mut record)?;
-        match seen.observed {
+        let state = self.inspect_details(id, &mut record)?;
+        match state.observed {
             Observed::Running => Ok(()),
             // The guest stays paused. The next observation shows why.
-            Observed::Paused if self.waits_for_room(id, &domain, &seen)? => Ok(()),
+            Observed::Paused if self.waits_for_space(id, &domain, &state)? => Ok(()),
             Observed::Paused | Observed::Arrived => {
                 // The guard does not know an adopted guest before its next start, and never ends it.
                 if !record.runs_as_adopted() {
@@ -264,9 +272,9 @@ impl Inner {
     pub(crate) fn release(&self, id: VmId, fence: Fence) -> Result<(), DriverError> {
         let mut record = self.claim_to_end(id, fence)?;
         let domain = self.find(id)?;
-        self.end(id, domain.as_ref(), &mut record)?;
+        self.end_guest(id, domain.as_ref(), &mut record)?;
         if !record.foreign && !record.sending {
-            self.remove_old_names(id)?;
+            self.remove_original_paths(id)?;
         }
         if let Some(domain) = domain {
             self.remove_files(id)?;

@@ -7,33 +7,33 @@ use domain::id::VmId;
 use crate::host::lock;
 
 /// A held instance lock. A call keeps it until it ends, even if its caller has stopped waiting.
-pub(crate) type Turn = tokio::sync::OwnedMutexGuard<()>;
+pub(crate) type InstanceLock = tokio::sync::OwnedMutexGuard<()>;
 
 /// The locks that are held or waited for.
 #[derive(Default)]
-pub(crate) struct Turns(Mutex<HashMap<VmId, Arc<tokio::sync::Mutex<()>>>>);
+pub(crate) struct InstanceLocks(Mutex<HashMap<VmId, Arc<tokio::sync::Mutex<()>>>>);
 
-impl Turns {
+impl InstanceLocks {
     /// Waits for an instance's lock. Dropping the future gives up the wait.
-    pub(crate) async fn take(&self, id: VmId) -> Turn {
-        self.of(id).lock_owned().await
+    pub(crate) async fn take(&self, id: VmId) -> InstanceLock {
+        self.mutex(id).lock_owned().await
     }
 
     /// Like `take`, for a blocking thread.
-    pub(crate) fn take_blocking(&self, id: VmId) -> Turn {
-        self.of(id).blocking_lock_owned()
+    pub(crate) fn take_blocking(&self, id: VmId) -> InstanceLock {
+        self.mutex(id).blocking_lock_owned()
     }
 
     /// Takes an instance's lock if it is free.
-    pub(crate) fn try_take(&self, id: VmId) -> Option<Turn> {
-        self.of(id).try_lock_owned().ok()
+    pub(crate) fn try_take(&self, id: VmId) -> Option<InstanceLock> {
+        self.mutex(id).try_lock_owned().ok()
     }
 
-    fn of(&self, id: VmId) -> Arc<tokio::sync::Mutex<()>> {
-        let mut turns = lock(&self.0);
+    fn mutex(&self, id: VmId) -> Arc<tokio::sync::Mutex<()>> {
+        let mut locks = lock(&self.0);
         // Drop locks that are neither held nor waited for.
-        turns.retain(|_, turn| Arc::strong_count(turn) > 1);
-        turns.entry(id).or_default().clone()
+        locks.retain(|_, held| Arc::strong_count(held) > 1);
+        locks.entry(id).or_default().clone()
     }
 }
 
@@ -43,16 +43,17 @@ mod tests {
 
     #[test]
     fn held_lock_is_kept_and_unused_locks_are_dropped() {
-        let (turns, one, other) = (Turns::default(), VmId::from_u128(1), VmId::from_u128(2));
-        let turn = turns.try_take(one).unwrap();
-        assert!(turns.try_take(one).is_none());
+        let (locks, one, other) =
+            (InstanceLocks::default(), VmId::from_u128(1), VmId::from_u128(2));
+        let held = locks.try_take(one).unwrap();
+        assert!(locks.try_take(one).is_none());
         for n in 10..100 {
-            turns.try_take(VmId::from_u128(n)).unwrap();
+            locks.try_take(VmId::from_u128(n)).unwrap();
         }
-        drop(turns.try_take(other).unwrap());
-        assert!(turns.try_take(one).is_none(), "the lock is still held");
-        drop(turn);
-        turns.try_take(one).unwrap();
-        assert_eq!(lock(&turns.0).len(), 1, "unused locks are dropped");
+        drop(locks.try_take(other).unwrap());
+        assert!(locks.try_take(one).is_none(), "the lock is still held");
+        drop(held);
+        locks.try_take(one).unwrap();
+        assert_eq!(lock(&locks.0).len(), 1, "unused locks are dropped");
     }
 }

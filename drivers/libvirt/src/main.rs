@@ -55,7 +55,7 @@ struct Options {
     migration_uri: Option<String>,
     /// A pool and its mount point; repeat for more. `novacron node make-pool` turns a directory into a
     /// pool.
-    #[arg(long = "pool", value_name = "NAME=DIRECTORY", value_parser = pool::read)]
+    #[arg(long = "pool", value_name = "NAME=DIRECTORY", value_parser = pool::parse)]
     pools: Vec<(domain::name::Name, PathBuf)>,
     /// The socket of the host's guard. Guests then run only with the guard's permission.
     #[arg(long, value_name = "PATH")]
@@ -107,16 +107,17 @@ fn run(options: Options) -> Result<()> {
         .max_blocking_threads(calls::THREADS)
         .enable_all()
         .build()?;
-    let tidy = LibvirtHost::clone(&host);
+    let cleanup_host = LibvirtHost::clone(&host);
     // An earlier driver process may have died before it removed them.
     runtime.spawn(async move {
-        tidy.blocking(|inner| {
-            inner.remove_idle_networks();
-            Ok(())
-        })
-        .await
+        cleanup_host
+            .blocking(|ctx| {
+                ctx.remove_idle_networks();
+                Ok(())
+            })
+            .await
     });
-    runtime.spawn(LibvirtHost::clone(&host).do_chores());
+    runtime.spawn(LibvirtHost::clone(&host).run_background_tasks());
     tracing::info!(uri = options.uri, "the driver is ready");
     runtime.block_on(drivers::protocol::serve(host, &options.socket))?;
     Ok(())

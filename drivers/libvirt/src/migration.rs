@@ -4,10 +4,10 @@
 //! guest arrives paused (`VIR_MIGRATE_PAUSED`). It runs only when the driver resumes it, even if a response between the
 //! daemons is lost.
 
-mod departure;
-mod landing;
+mod outgoing;
 mod parameters;
-mod watch;
+mod stall;
+mod target_paths;
 
 use std::{
     sync::{
@@ -22,40 +22,40 @@ use async_trait::async_trait;
 use domain::{
     Fence,
     id::VmId,
-    instance::{Ended, Landing, Observed},
+    instance::{Ended, MigrationEndpoint, Observed},
     operation::Progress,
 };
-use drivers::{Departure, DriverError, ErrorKind, Migration, Order};
+use drivers::{DriverError, ErrorKind, LaunchSpec, Migration, OutgoingMigration};
 use virt::domain::Domain;
 
 use crate::{
-    calls::Kind,
+    calls::CallKind,
     guest::process::Process,
-    host::{Inner, LibvirtHost, lock},
+    host::{CallContext, LibvirtHost, lock},
     libvirt::job,
     record::Record,
 };
-use landing::Places;
-use watch::Watch;
+use stall::StallDetector;
+use target_paths::TargetPaths;
 
 /// Interval at which a job is polled.
-const LOOK: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// How long an abort waits for the migration to stop. With a blocked connection that is slow.
-const ABORT_PATIENCE: Duration = Duration::from_secs(30);
+const ABORT_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long the source's QEMU may take to exit after a migration.
-const END_PATIENCE: Duration = Duration::from_secs(10);
+const EXIT_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a call from a dead driver process may take to appear as a job.
-const LATE_CALL: Duration = Duration::from_secs(2);
+const LATE_CALL_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// An outgoing migration that this process started.
 #[derive(Debug, Default)]
-pub(crate) struct Sending {
+pub(crate) struct MigrationJob {
     aborted: AtomicBool,
     progress: Mutex<Option<Progress>>,
 }
 
-impl Sending {
-    fn note(&self, progress: Progress) {
+impl MigrationJob {
+    fn set_progress(&self, progress: Progress) {
         *lock(&self.progress) = Some(progress);
     }
 
@@ -65,104 +65,104 @@ impl Sending {
 }
 
 /// Which call performs an outgoing migration.
-enum Begun<'a> {
+enum StartedBy<'a> {
     /// This call.
-    Ours(Registered<'a>),
+    ThisCall(Registered<'a>),
     /// An earlier call to this process.
-    Under,
+    EarlierCall,
     /// A call of an earlier driver process, which libvirt still executes.
-    Elsewhere,
+    EarlierProcess,
 }
 
 /// Makes an outgoing migration visible to other calls until it is dropped.
 struct Registered<'a> {
-    inner: &'a Inner,
+    ctx: &'a CallContext,
     vm: VmId,
-    sending: Arc<Sending>,
+    sending: Arc<MigrationJob>,
 }
 
 impl Drop for Registered<'_> {
     fn drop(&mut self) {
-        self.inner.sendings().remove(&self.vm);
+        self.ctx.migrations().remove(&self.vm);
     }
 }
 
-impl Inner {
-    fn receive(&self, order: &Order) -> Result<Landing, DriverError> {
+impl CallContext {
+    fn receive(&self, launch: &LaunchSpec) -> Result<MigrationEndpoint, DriverError> {
         let Some(address) = self.migration_address.clone() else {
             let message = "the host has no migration_uri; set it in its node's configuration";
             return Err(DriverError::new(ErrorKind::Permanent, message));
         };
-        let mut record = self.records.claim_to_make(order.vm, order.fence)?;
-        if self.find(order.vm)?.is_some() {
+        let mut record = self.records.claim_to_create(launch.vm, launch.fence)?;
+        if self.find(launch.vm)?.is_some() {
             let message = "the host already has an instance of the VM";
             return Err(DriverError::new(ErrorKind::Conflict, message));
         }
         // Reset any record from an earlier stay of the VM on this host.
-        if !record.receiving || record.sending || record.at_rest {
+        if !record.receiving || record.sending || record.offline {
             record = Record {
                 fence: record.fence,
-                generation: Some(order.generation),
+                generation: Some(launch.generation),
                 // The guest was started on another host.
                 starts: 1,
-                reboots: order.reboots,
+                reboots: launch.reboots,
                 receiving: true,
                 process: record.process,
                 ..Record::default()
             };
-            self.records.write(order.vm, &record)?;
+            self.records.write(launch.vm, &record)?;
         }
-        self.make_networks(order, &mut record)?;
-        let parts = self.parts(order, false)?;
-        self.note_stacks(order, &mut record)?;
-        self.records.write(order.vm, &record)?;
-        Ok(Landing { address, definition: Places::of(order, &parts).write()? })
+        self.create_networks(launch, &mut record)?;
+        let parts = self.instance_files(launch, false)?;
+        self.record_stacks(launch, &mut record)?;
+        self.records.write(launch.vm, &record)?;
+        Ok(MigrationEndpoint { address, definition: TargetPaths::of(launch, &parts).write()? })
     }
 
     /// Migrates a guest, or waits for the migration that is already running.
-    fn send(&self, departure: &Departure) -> Result<(), DriverError> {
-        let vm = departure.vm;
-        let begun = {
-            let _turn = self.turns.take_blocking(vm);
-            self.begin_to_send(departure)?
+    fn send(&self, outgoing: &OutgoingMigration) -> Result<(), DriverError> {
+        let vm = outgoing.vm;
+        let started = {
+            let _lock = self.locks.take_blocking(vm);
+            self.begin_migration(outgoing)?
         };
-        let sent = match begun {
-            Begun::Ours(sending) => {
-                let sent = self.carry(departure, &sending.sending);
+        let sent = match started {
+            StartedBy::ThisCall(sending) => {
+                let sent = self.run_migration(outgoing, &sending.sending);
                 drop(sending);
-                if let Err(error) = self.end_sending(vm) {
+                if let Err(error) = self.end_migration(vm) {
                     tracing::warn!(%vm, %error, "cannot record the end of the migration");
                 }
                 sent
             }
-            Begun::Under => {
-                while self.sendings().contains_key(&vm) {
-                    std::thread::sleep(LOOK);
+            StartedBy::EarlierCall => {
+                while self.migrations().contains_key(&vm) {
+                    std::thread::sleep(POLL_INTERVAL);
                 }
                 self.await_job(vm)
             }
-            Begun::Elsewhere => self.await_job(vm),
+            StartedBy::EarlierProcess => self.await_job(vm),
         };
         sent?;
-        self.await_end(vm)
+        self.await_exit(vm)
     }
 
     /// Waits for the source's QEMU to exit. libvirt may remove the domain slightly earlier, and the guest must not be
     /// reported as ended until then.
-    fn await_end(&self, vm: VmId) -> Result<(), DriverError> {
+    fn await_exit(&self, vm: VmId) -> Result<(), DriverError> {
         let process = self.records.read(vm)?.and_then(|record| record.process);
         if let Some(process) = process {
-            process.ends_within(END_PATIENCE);
+            process.wait_for_exit(EXIT_TIMEOUT);
         }
         Ok(())
     }
 
     /// Checks that a guest may be migrated, and records the migration. Runs under the instance's lock.
-    fn begin_to_send(&self, departure: &Departure) -> Result<Begun<'_>, DriverError> {
-        let vm = departure.vm;
-        let mut record = self.records.claim(vm, departure.fence)?;
-        if self.sendings().contains_key(&vm) {
-            return Ok(Begun::Under);
+    fn begin_migration(&self, outgoing: &OutgoingMigration) -> Result<StartedBy<'_>, DriverError> {
+        let vm = outgoing.vm;
+        let mut record = self.records.claim(vm, outgoing.fence)?;
+        if self.migrations().contains_key(&vm) {
+            return Ok(StartedBy::EarlierCall);
         }
         let domain = self.existing(vm)?;
         let observed = self.inspect(vm, &mut record)?;
@@ -171,62 +171,66 @@ impl Inner {
             let message = "the guest arrived paused; resume it first, then migrate it";
             return Err(DriverError::new(ErrorKind::Conflict, message));
         }
-        let is_so = match observed {
-            Observed::Running | Observed::Paused => !departure.at_rest,
+        let can_send = match observed {
+            Observed::Running | Observed::Paused => !outgoing.offline,
             Observed::Stopped(Ended::Migrated)
             | Observed::Absent
             | Observed::Incoming
             | Observed::Arrived => false,
-            Observed::Ready | Observed::Stopped(_) => departure.at_rest,
+            Observed::Ready | Observed::Stopped(_) => outgoing.offline,
         };
-        if !is_so {
+        if !can_send {
             let message = format!("the instance is {observed:?} and cannot be migrated");
             return Err(DriverError::new(ErrorKind::Conflict, message));
         }
         if record.sending && has_job(&domain).map_err(|error| self.failed(&error))? {
-            return Ok(Begun::Elsewhere);
+            return Ok(StartedBy::EarlierProcess);
         }
-        if !departure.at_rest {
+        if !outgoing.offline {
             self.repair_layers(vm, &mut record, &domain)?;
         }
-        self.may_leave(&domain)?;
+        self.check_migratable(&domain)?;
         record.sending = true;
         if let Observed::Stopped(ended) = observed {
             record.ended = Some(ended);
         }
-        if departure.at_rest {
-            record.at_rest = true;
+        if outgoing.offline {
+            record.offline = true;
             self.records.write(vm, &record)?;
-            self.start_to_send(&domain, &record)?;
+            self.start_for_offline_migration(&domain, &record)?;
         }
         record.process = Process::of(vm);
         self.records.write(vm, &record)?;
-        let sending = Arc::new(Sending::default());
-        self.sendings().insert(vm, sending.clone());
-        Ok(Begun::Ours(Registered { inner: self, vm, sending }))
+        let sending = Arc::new(MigrationJob::default());
+        self.migrations().insert(vm, sending.clone());
+        Ok(StartedBy::ThisCall(Registered { ctx: self, vm, sending }))
     }
 
     /// Runs and monitors the migration. The libvirt call has its own thread, which only the exit of the process
     /// interrupts.
-    fn carry(&self, departure: &Departure, sending: &Sending) -> Result<(), DriverError> {
-        let domain = self.existing(departure.vm)?;
-        let traveller = self.connections.open()?;
-        let id = departure.vm.to_string();
-        let traveller =
-            traveller.lookup_domain_by_uuid_string(&id).map_err(|error| self.failed(&error))?;
-        let (flags, parameters) = self.migration_parameters(departure, &domain)?;
-        let address = departure.landing.address.clone();
-        let (tell, ended) = mpsc::channel();
+    fn run_migration(
+        &self,
+        outgoing: &OutgoingMigration,
+        sending: &MigrationJob,
+    ) -> Result<(), DriverError> {
+        let domain = self.existing(outgoing.vm)?;
+        let migrating = self.connections.open()?;
+        let id = outgoing.vm.to_string();
+        let migrating =
+            migrating.lookup_domain_by_uuid_string(&id).map_err(|error| self.failed(&error))?;
+        let (flags, parameters) = self.migration_parameters(outgoing, &domain)?;
+        let address = outgoing.landing.address.clone();
+        let (sender, ended) = mpsc::channel();
         std::thread::spawn(move || {
-            let _ = tell.send(traveller.migrate_to_uri3(Some(&address), parameters, flags));
+            let _ = sender.send(migrating.migrate_to_uri3(Some(&address), parameters, flags));
         });
-        let policy = departure.policy;
-        let mut watch = Watch::new(policy.rounds_max);
-        let mut why = None;
+        let policy = outgoing.policy;
+        let mut detector = StallDetector::new(policy.rounds_max);
+        let mut failure = None;
         let mut allowed_ms = policy.downtime_ms;
-        let mut told_ms = 0;
+        let mut applied_ms = 0;
         let result = loop {
-            match ended.recv_timeout(LOOK) {
+            match ended.recv_timeout(POLL_INTERVAL) {
                 Ok(result) => break result,
                 Err(RecvTimeoutError::Timeout) => {}
                 Err(RecvTimeoutError::Disconnected) => {
@@ -234,44 +238,47 @@ impl Inner {
                     return Err(DriverError::new(ErrorKind::Ambiguous, message));
                 }
             }
-            if sending.aborted.load(Ordering::SeqCst) || why.is_some() {
+            if sending.aborted.load(Ordering::SeqCst) || failure.is_some() {
                 job::abort(&domain);
                 continue;
             }
             let Ok(Some(progress)) = job::progress(&domain) else { continue };
-            if told_ms != allowed_ms && progress.rounds > 0 {
-                let told = domain.migrate_set_max_downtime(u64::from(allowed_ms), 0).is_ok();
-                told_ms = if told { allowed_ms } else { told_ms };
+            if applied_ms != allowed_ms && progress.rounds > 0 {
+                let is_set = domain.migrate_set_max_downtime(u64::from(allowed_ms), 0).is_ok();
+                applied_ms = if is_set { allowed_ms } else { applied_ms };
             }
             let progress = Progress { downtime_max_ms: allowed_ms, ..progress };
-            sending.note(progress);
-            if !watch.is_hopeless(progress) {
+            sending.set_progress(progress);
+            if !detector.is_stalled(progress) {
                 continue;
             }
             if policy.stalled_downtime_ms > allowed_ms {
                 allowed_ms = policy.stalled_downtime_ms;
-                watch = Watch { round: progress.rounds, ..Watch::new(policy.rounds_max) };
+                detector = StallDetector {
+                    round: progress.rounds,
+                    ..StallDetector::new(policy.rounds_max)
+                };
             } else {
-                why = Some(format!(
+                failure = Some(format!(
                     "the guest writes memory faster than it can be copied: after {} rounds, {} MiB remain",
                     progress.rounds,
                     progress.remaining_bytes >> 20
                 ));
             }
         };
-        match (result, why) {
+        match (result, failure) {
             (Ok(()), _) => Ok(()),
-            (Err(_), Some(why)) => Err(DriverError::new(ErrorKind::Transient, why)),
+            (Err(_), Some(failure)) => Err(DriverError::new(ErrorKind::Transient, failure)),
             (Err(error), None) => {
-                self.forget_broken_connection();
+                self.drop_broken_connection();
                 Err(DriverError::new(ErrorKind::Transient, error.message().to_owned()))
             }
         }
     }
 
     /// Records the end of a migration. A guest that is still here has not been migrated.
-    fn end_sending(&self, vm: VmId) -> Result<(), DriverError> {
-        let _turn = self.turns.take_blocking(vm);
+    fn end_migration(&self, vm: VmId) -> Result<(), DriverError> {
+        let _lock = self.locks.take_blocking(vm);
         let Some(domain) = self.find(vm)? else { return Ok(()) };
         if has_job(&domain).map_err(|error| self.failed(&error))? {
             return Ok(());
@@ -279,7 +286,7 @@ impl Inner {
         let Some(mut record) = self.records.read(vm)?.filter(|record| record.sending) else {
             return Ok(());
         };
-        if record.at_rest {
+        if record.offline {
             self.stop_sending_disks(vm, &domain, &mut record)
         } else if domain.is_active().map_err(|error| self.failed(&error))? {
             self.records.write(vm, &Record { sending: false, ..record })
@@ -290,7 +297,7 @@ impl Inner {
 
     /// Whether an outgoing migration is running or about to start.
     pub(crate) fn is_sending(&self, vm: VmId, domain: &Domain) -> Result<bool, DriverError> {
-        Ok(self.sendings().contains_key(&vm)
+        Ok(self.migrations().contains_key(&vm)
             || has_job(domain).map_err(|error| self.failed(&error))?)
     }
 
@@ -301,8 +308,8 @@ impl Inner {
         domain: &Domain,
         record: &mut Record,
     ) -> Result<(), DriverError> {
-        self.end(vm, Some(domain), record)?;
-        record.at_rest = false;
+        self.end_guest(vm, Some(domain), record)?;
+        record.offline = false;
         record.sending = false;
         self.records.write(vm, record)
     }
@@ -314,18 +321,18 @@ impl Inner {
                 let message = "the migration has ended, but the guest is still on this host";
                 return Err(DriverError::new(ErrorKind::Transient, message));
             }
-            std::thread::sleep(LOOK);
+            std::thread::sleep(POLL_INTERVAL);
         }
         Ok(())
     }
 
     fn abort(&self, vm: VmId) -> Result<(), DriverError> {
-        let begun = Instant::now();
+        let started = Instant::now();
         // A call from a dead driver process may still be on its way to libvirt.
         let mut late = self.records.read(vm)?.is_some_and(|record| record.sending);
-        while begun.elapsed() < ABORT_PATIENCE {
-            let ours = self.sendings().get(&vm).cloned();
-            if let Some(sending) = &ours {
+        while started.elapsed() < ABORT_TIMEOUT {
+            let local = self.migrations().get(&vm).cloned();
+            if let Some(sending) = &local {
                 sending.aborted.store(true, Ordering::SeqCst);
                 late = false;
             }
@@ -333,15 +340,15 @@ impl Inner {
             let job = has_job(&domain).map_err(|error| self.failed(&error))?;
             if job {
                 job::abort(&domain);
-            } else if ours.is_none() && (!late || begun.elapsed() > LATE_CALL) {
-                return self.end_sending(vm);
+            } else if local.is_none() && (!late || started.elapsed() > LATE_CALL_TIMEOUT) {
+                return self.end_migration(vm);
             }
-            std::thread::sleep(LOOK);
+            std::thread::sleep(POLL_INTERVAL);
         }
         Err(DriverError::new(ErrorKind::Transient, "timed out aborting the migration"))
     }
 
-    fn sending_progress(&self, vm: VmId) -> Result<Option<Progress>, DriverError> {
+    fn migration_progress(&self, vm: VmId) -> Result<Option<Progress>, DriverError> {
         let Some(domain) = self.find(vm)? else { return Ok(None) };
         job::progress(&domain).map_err(|error| self.failed(&error))
     }
@@ -353,31 +360,31 @@ fn has_job(domain: &Domain) -> Result<bool, virt::error::Error> {
 
 #[async_trait]
 impl Migration for LibvirtHost {
-    async fn receive(&self, order: &Order) -> Result<Landing, DriverError> {
-        let order = order.clone();
-        self.on_instance(order.vm, move |inner| inner.receive(&order)).await
+    async fn receive(&self, launch: &LaunchSpec) -> Result<MigrationEndpoint, DriverError> {
+        let launch = launch.clone();
+        self.with_lock(launch.vm, move |ctx| ctx.receive(&launch)).await
     }
 
-    async fn send(&self, departure: &Departure) -> Result<(), DriverError> {
-        let departure = departure.clone();
+    async fn send(&self, outgoing: &OutgoingMigration) -> Result<(), DriverError> {
+        let outgoing = outgoing.clone();
         // The migration continues if the caller stops waiting.
-        self.call(Kind::Send, None, move |inner| inner.send(&departure)).await
+        self.call(CallKind::Transfer, None, move |ctx| ctx.send(&outgoing)).await
     }
 
     async fn abort(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
         // From here on, no migration can start under a lower fence.
-        self.on_instance(vm, move |inner| inner.records.claim(vm, fence)).await?;
-        self.call(Kind::Act, None, move |inner| inner.abort(vm)).await
+        self.with_lock(vm, move |ctx| ctx.records.claim(vm, fence)).await?;
+        self.call(CallKind::Change, None, move |ctx| ctx.abort(vm)).await
     }
 
     async fn progress(&self, vm: VmId) -> Result<Option<Progress>, DriverError> {
-        if let Some(sending) = self.host.sendings().get(&vm) {
+        if let Some(sending) = self.host.migrations().get(&vm) {
             return Ok(sending.progress());
         }
-        self.asking(vm, move |inner| inner.sending_progress(vm)).await
+        self.query_qemu(vm, move |ctx| ctx.migration_progress(vm)).await
     }
 
-    async fn answers(&self, vm: VmId) -> Result<Option<bool>, DriverError> {
-        self.asking(vm, move |inner| inner.answers(vm)).await
+    async fn ping_agent(&self, vm: VmId) -> Result<Option<bool>, DriverError> {
+        self.query_qemu(vm, move |ctx| ctx.ping_agent(vm)).await
     }
 }

@@ -6,55 +6,55 @@ mod nat;
 pub(crate) mod nics;
 mod subnet;
 
-use drivers::{DriverError, Order};
+use drivers::{DriverError, LaunchSpec};
 use virt::network::Network;
 
 use crate::{
-    host::{Inner, lock},
+    host::{CallContext, lock},
     libvirt::error::io,
     record::Record,
 };
-use nat::Known;
+use nat::NetworkInfo;
 use subnet::Subnet;
 
-impl Inner {
+impl CallContext {
     /// Records the VM's isolated project network, if any, so that it is not removed while the VM is here.
-    pub(crate) fn note_network(
+    pub(crate) fn record_network(
         &self,
-        order: &Order,
+        launch: &LaunchSpec,
         record: &mut Record,
     ) -> Result<(), DriverError> {
-        let own = nat::name(order).filter(|_| order.isolated);
+        let own = nat::name(launch).filter(|_| launch.isolated);
         if record.network != own {
             record.network = own;
-            self.records.write(order.vm, record)?;
+            self.records.write(launch.vm, record)?;
         }
         Ok(())
     }
 
     /// Creates the network of a guest that is about to start.
-    pub(crate) fn make_network(
+    pub(crate) fn create_network(
         &self,
-        order: &Order,
+        launch: &LaunchSpec,
         record: &mut Record,
     ) -> Result<(), DriverError> {
-        self.note_network(order, record)?;
-        nat::name(order).map_or(Ok(()), |name| self.ensure_network(&name))
+        self.record_network(launch, record)?;
+        nat::name(launch).map_or(Ok(()), |name| self.ensure_network(&name))
     }
 
     /// Creates the networks of an incoming guest. This includes the shared one, which the guest still uses if it was
     /// started before its project was isolated.
-    pub(crate) fn make_networks(
+    pub(crate) fn create_networks(
         &self,
-        order: &Order,
+        launch: &LaunchSpec,
         record: &mut Record,
     ) -> Result<(), DriverError> {
-        self.make_network(order, record)?;
+        self.create_network(launch, record)?;
         record.network.as_ref().map_or(Ok(()), |_| self.ensure_network(nat::SHARED))
     }
 
     /// Creates the networks that a definition names, however old the definition is.
-    pub(crate) fn make_named_networks(
+    pub(crate) fn create_named_networks(
         &self,
         definition: &str,
         record: &Record,
@@ -80,7 +80,7 @@ impl Inner {
 
     /// Looks up a network, or defines it. A defined network keeps its subnet across restarts.
     fn defined_network(&self, name: &str) -> Result<Network, DriverError> {
-        let _others_wait = lock(&self.networks);
+        let _guard = lock(&self.networks);
         let connect = self.connect()?;
         if let Ok(network) = connect.lookup_network_by_name(name) {
             return Ok(network);
@@ -95,7 +95,7 @@ impl Inner {
         let mut taken = subnet::routes(&routes.map_err(io("the host's routes"))?);
         for network in self.all_networks()? {
             // Skip a network that was removed meanwhile.
-            taken.extend(self.known_network(&network).iter().flat_map(Known::subnets));
+            taken.extend(self.network_info(&network).iter().flat_map(NetworkInfo::subnets));
         }
         Ok(taken)
     }
@@ -104,27 +104,27 @@ impl Inner {
         self.connect()?.list_all_networks(0).map_err(|error| self.failed(&error))
     }
 
-    fn known_network(&self, network: &Network) -> Result<Known, DriverError> {
-        Known::read(&network.xml_desc(0).map_err(|error| self.failed(&error))?)
+    fn network_info(&self, network: &Network) -> Result<NetworkInfo, DriverError> {
+        NetworkInfo::read(&network.xml_desc(0).map_err(|error| self.failed(&error))?)
     }
 
     /// Removes the networks of projects without VMs on this host. Failures are left for the next call.
     pub(crate) fn remove_idle_networks(&self) {
-        if let Err(error) = self.remove_idle() {
+        if let Err(error) = self.try_remove_idle_networks() {
             tracing::warn!(%error, "cannot remove unused project networks");
         }
     }
 
-    fn remove_idle(&self) -> Result<(), DriverError> {
+    fn try_remove_idle_networks(&self) -> Result<(), DriverError> {
         // No race: a call that needs a network records that before it checks whether the network exists.
-        let _others_wait = lock(&self.networks);
+        let _guard = lock(&self.networks);
         let failed = |error| self.failed(&error);
         let needed = self.records.networks()?;
         for network in self.all_networks()? {
             let name = network.name().map_err(failed)?;
-            if !name.starts_with(nat::OWN)
+            if !name.starts_with(nat::PROJECT_PREFIX)
                 || needed.contains(&name)
-                || self.known_network(&network)?.connections > 0
+                || self.network_info(&network)?.connections > 0
             {
                 continue;
             }

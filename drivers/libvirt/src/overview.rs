@@ -3,73 +3,75 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use domain::{host::Capacity, id::VmId, instance::Observed, name::Name};
-use drivers::{DriverError, ErrorKind, FOREIGN_MAX, Foreign, Inventory, Observation, Overview};
+use drivers::{
+    DriverError, ErrorKind, FOREIGN_MAX, Foreign, HostObservation, Inventory, Observation,
+};
 use newtype_uuid::GenericUuid;
 use virt::domain::Domain;
 
 use crate::{
     disk::disk_space,
-    host::{Inner, lock},
+    host::{CallContext, lock},
     libvirt::{
         error::{io, libvirt},
         event,
-        observe::Seen,
+        observe::DomainState,
     },
     record::Record,
 };
 
-impl Inner {
+impl CallContext {
     pub(crate) fn observation(&self, id: VmId) -> Result<Observation, DriverError> {
         let mut record = self.records.read(id)?.unwrap_or_default();
-        let seen = self.examine(id, &mut record)?;
-        Ok(told(id, &record, &seen))
+        let state = self.inspect_details(id, &mut record)?;
+        Ok(to_observation(id, &record, &state))
     }
 
     /// Observes every instance that has a domain or files, and lists those whose leftover QEMU must be ended. An error
     /// affects only its own instance. Never waits for an instance's lock or for QEMU.
-    pub(crate) fn observe_all(&self) -> Result<(Overview, Vec<VmId>), DriverError> {
+    pub(crate) fn observe_all(&self) -> Result<(HostObservation, Vec<VmId>), DriverError> {
         self.listen()?;
         // List files before domains: a new instance gets its files first, and a released one loses them last.
-        let mut ids = self.with_files()?;
+        let mut ids = self.ids_with_files()?;
         let mut domains = self.domains()?;
-        domains.retain(|id, domain| self.has_taken(*id, domain));
+        domains.retain(|id, domain| self.is_managed(*id, domain));
         ids.extend(domains.keys().copied());
-        let (mut all, mut standing) = (Overview::default(), Vec::new());
+        let (mut all, mut leftover) = (HostObservation::default(), Vec::new());
         for id in &ids {
-            match self.glimpse(*id, domains.get(id), &mut standing) {
-                Ok(seen) if seen.observed != Observed::Absent || self.directory(*id).exists() => {
-                    all.instances.push(seen);
+            match self.observe_nonblocking(*id, domains.get(id), &mut leftover) {
+                Ok(state) if state.observed != Observed::Absent || self.directory(*id).exists() => {
+                    all.instances.push(state);
                 }
                 Ok(_) => {}
-                Err(error) => drop(all.unseen.insert(*id, error)),
+                Err(error) => drop(all.errors.insert(*id, error)),
             }
         }
-        self.forget_idle_records(&ids);
-        Ok((all, standing))
+        self.delete_idle_records(&ids);
+        Ok((all, leftover))
     }
 
-    fn glimpse(
+    fn observe_nonblocking(
         &self,
         id: VmId,
         domain: Option<&Domain>,
-        standing: &mut Vec<VmId>,
+        leftover: &mut Vec<VmId>,
     ) -> Result<Observation, DriverError> {
-        let turn = self.turns.try_take(id);
+        let instance_lock = self.locks.try_take(id);
         let mut record = self.records.read(id)?.unwrap_or_default();
         let found = if domain.is_none() { self.find(id)? } else { None };
-        let seen = self.see(id, domain.or(found.as_ref()), &record)?;
-        if turn.is_some() {
-            self.note(id, &mut record, &seen)?;
-            if seen.left_standing {
-                standing.push(id);
+        let state = self.domain_state(id, domain.or(found.as_ref()), &record)?;
+        if instance_lock.is_some() {
+            self.record_state(id, &mut record, &state)?;
+            if state.has_leftover_qemu {
+                leftover.push(id);
             }
         }
-        self.believe(&seen, &record)?;
-        Ok(told(id, &record, &seen))
+        self.check_process_ended(&state, &record)?;
+        Ok(to_observation(id, &record, &state))
     }
 
     /// The instances that have files here.
-    fn with_files(&self) -> Result<BTreeSet<VmId>, DriverError> {
+    fn ids_with_files(&self) -> Result<BTreeSet<VmId>, DriverError> {
         let files = std::fs::read_dir(&self.instances).map_err(io("the directory of VMs"))?;
         let mut ids = BTreeSet::new();
         for file in files {
@@ -89,36 +91,36 @@ impl Inner {
     }
 
     /// Deletes the records of instances that were removed long ago.
-    fn forget_idle_records(&self, there: &BTreeSet<VmId>) {
-        let forgotten = lock(&self.idle).round(&self.records, there);
-        for id in forgotten {
-            if let Some(_turn) = self.turns.try_take(id)
+    fn delete_idle_records(&self, existing: &BTreeSet<VmId>) {
+        let expired = lock(&self.idle).sweep(&self.records, existing);
+        for id in expired {
+            if let Some(_lock) = self.locks.try_take(id)
                 && !self.directory(id).exists()
             {
-                self.records.forget(id);
+                self.records.delete(id);
             }
         }
     }
 
     /// Whether a domain is an instance and has a record.
-    fn has_taken(&self, id: VmId, domain: &Domain) -> bool {
+    fn is_managed(&self, id: VmId, domain: &Domain) -> bool {
         self.records.has(id) && self.is_ours(id, domain)
     }
 
     fn foreign_domains(&self) -> Result<Vec<Domain>, DriverError> {
         let mut domains = self.domains()?;
-        domains.retain(|id, domain| !self.has_taken(*id, domain));
+        domains.retain(|id, domain| !self.is_managed(*id, domain));
         Ok(domains.into_values().collect())
     }
 
     pub(crate) fn foreign(&self) -> Result<Vec<Foreign>, DriverError> {
-        let told = |domain: Domain| -> Result<Foreign, virt::error::Error> {
+        let to_observation = |domain: Domain| -> Result<Foreign, virt::error::Error> {
             let (name, uuid) = (domain.name()?, domain.uuid_string()?);
             Ok(Foreign { name, uuid, running: domain.is_active()?, ..Foreign::default() })
         };
         // Skip a domain that has disappeared meanwhile.
         let domains = self.foreign_domains()?.into_iter().take(FOREIGN_MAX);
-        Ok(domains.filter_map(|domain| told(domain).ok()).collect())
+        Ok(domains.filter_map(|domain| to_observation(domain).ok()).collect())
     }
 
     pub(crate) fn inventory(&self) -> Result<Inventory, DriverError> {
@@ -131,7 +133,7 @@ impl Inner {
             capacity: Capacity {
                 cpu_millicores: u64::from(node.cpus) * 1_000,
                 memory_mib: node.memory / 1_024,
-                disk_mib: disk_space::of(&self.instances)?.size_mib,
+                disk_mib: disk_space::file_system_space(&self.instances)?.size_mib,
             },
             boot: boot.parse().map_err(|_| {
                 DriverError::new(ErrorKind::Protocol, "the machine's boot id is not a UUID")
@@ -143,16 +145,16 @@ impl Inner {
     }
 }
 
-fn told(id: VmId, record: &Record, seen: &Seen) -> Observation {
+fn to_observation(id: VmId, record: &Record, state: &DomainState) -> Observation {
     Observation {
         vm: id,
         fence: record.fence,
-        observed: seen.observed,
+        observed: state.observed,
         generation: record.generation,
         reboots: record.reboots,
         starts: record.starts,
         changes: record.changes,
         frozen: record.frozen,
-        halted: seen.halted,
+        halted: state.halted,
     }
 }

@@ -4,170 +4,179 @@
 
 use async_trait::async_trait;
 use domain::{
-    disk::{Errand, Files},
+    disk::{CopyTask, Files},
     instance::{Ended, Observed},
     operation::Progress,
 };
-use drivers::{DriverError, ErrorKind, Order, Reconfigure};
+use drivers::{DriverError, ErrorKind, LaunchSpec, Reconfigure};
 use virt::{domain::Domain, sys};
 
 use crate::{
-    calls::Kind,
+    calls::CallKind,
     disk::{
-        self,
-        arrange::Wanted,
-        layer,
-        snapshot::written,
+        self, layer,
+        reconcile::DesiredDisk,
+        snapshot::attached_top,
         volume::{self, Device, serial},
     },
-    host::{Inner, LibvirtHost},
+    host::{CallContext, LibvirtHost},
     libvirt::{block_job, live},
     record::Record,
 };
 
-impl Inner {
-    fn reconfigure(&self, order: &Order) -> Result<(), DriverError> {
+impl CallContext {
+    fn reconfigure(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
         let conflict = |message: &str| Err(DriverError::new(ErrorKind::Conflict, message));
-        let mut record = self.records.claim(order.vm, order.fence)?;
+        let mut record = self.records.claim(launch.vm, launch.fence)?;
         // A detached volume may go to another VM although this call fails. Its layers must not be merged for this VM then.
         if record.stacks.take().is_some() {
-            self.records.write(order.vm, &record)?;
+            self.records.write(launch.vm, &record)?;
         }
-        if self.find(order.vm)?.is_none() {
-            self.stop_merging(order.vm)?;
+        if self.find(launch.vm)?.is_none() {
+            self.stop_merging(launch.vm)?;
         }
-        let domain = self.existing(order.vm)?;
-        match self.inspect(order.vm, &mut record)? {
+        let domain = self.existing(launch.vm)?;
+        match self.inspect(launch.vm, &mut record)? {
             seen @ (Observed::Running | Observed::Paused) => {
-                if order.disks.rollback.is_some() {
+                if launch.disks.rollback.is_some() {
                     return conflict("the guest must be stopped before its disks are rolled back");
                 }
                 if record.sending {
                     return conflict("the guest is being migrated");
                 }
-                self.change(order, &mut record, &domain, seen == Observed::Running)?;
+                self.reconfigure_live(launch, &mut record, &domain, seen == Observed::Running)?;
             }
             Observed::Incoming | Observed::Arrived => {
                 return conflict("the guest has only just arrived; resume it first");
             }
             Observed::Stopped(Ended::Migrated) => return conflict("the guest has been migrated"),
             Observed::Absent | Observed::Ready | Observed::Stopped(_) => {
-                if record.at_rest {
+                if record.offline {
                     return conflict("its disks are being copied to another host");
                 }
-                self.stop_merging(order.vm)?;
-                for plugged in &order.disks.volumes {
-                    self.ensure_volume(order, plugged)?;
+                self.stop_merging(launch.vm)?;
+                for attachment in &launch.disks.volumes {
+                    self.ensure_volume(launch, attachment)?;
                 }
-                self.arrange(order)?;
-                self.redefine(order, &domain);
+                self.reconcile_offline(launch)?;
+                self.redefine(launch, &domain);
             }
         }
-        self.note_changes(order, &mut record)?;
-        self.records.write(order.vm, &record)
+        self.record_changes(launch, &mut record)?;
+        self.records.write(launch.vm, &record)
     }
 
     /// Redefines a stopped guest whose disks have changed. The next start would do that too, but a migration may come
     /// first.
-    fn redefine(&self, order: &Order, domain: &Domain) {
+    fn redefine(&self, launch: &LaunchSpec, domain: &Domain) {
         let define = || {
-            if has(&live::disks(domain)?, &self.wanted(order)?) {
+            if has(&live::disks(domain)?, &self.desired_disks(launch)?) {
                 return Ok(());
             }
-            self.define(order, &self.parts(order, true)?).map(drop)
+            self.define(launch, &self.instance_files(launch, true)?).map(drop)
         };
         if let Err(error) = define() {
-            tracing::info!(vm = %order.vm, %error, "cannot update the definition's disks; the next start will");
+            tracing::info!(vm = %launch.vm, %error, "cannot update the definition's disks; the next start will");
         }
     }
 
-    /// Records that the changes in `order` are complete.
-    pub(crate) fn note_changes(
+    /// Records that the changes in `launch` are complete.
+    pub(crate) fn record_changes(
         &self,
-        order: &Order,
+        launch: &LaunchSpec,
         record: &mut Record,
     ) -> Result<(), DriverError> {
-        record.changes = order.disks.changes;
+        record.changes = launch.disks.changes;
         // Disks of a clone, and those that came from a pool, hold data before the first start.
-        record.blank &= order.disks.origin.is_none() && order.disks.copy == 0;
-        self.note_stacks(order, record)
+        record.blank &= launch.disks.origin.is_none() && launch.disks.copy == 0;
+        self.record_stacks(launch, record)
     }
 
     /// Reconfigures a running or paused guest.
-    fn change(
+    fn reconfigure_live(
         &self,
-        order: &Order,
+        launch: &LaunchSpec,
         record: &mut Record,
         domain: &Domain,
-        runs: bool,
+        is_running: bool,
     ) -> Result<(), DriverError> {
         // Record this first: even after a crash, a snapshot layer that exists on one disk must not be merged before it
         // exists on the others.
-        self.note_stacks(order, record)?;
-        self.records.write(order.vm, record)?;
-        self.repair_layers(order.vm, record, domain)?;
-        if !order.disks.may_move() {
+        self.record_stacks(launch, record)?;
+        self.records.write(launch.vm, record)?;
+        self.repair_layers(launch.vm, record, domain)?;
+        if !launch.disks.may_have_pivoted() {
             // A move was cancelled.
             self.stop_mirrors(domain)?;
         }
         // A volume that the guest does not release must not block the other changes.
-        let released = self.detach(order, record, domain);
-        self.attach(order, domain)?;
-        self.begin_layers(order, record, domain, runs)?;
-        self.grow(order, domain)?;
-        let changed = self.change_cards(order, record, domain);
+        let released = self.detach(launch, record, domain);
+        self.attach(launch, domain)?;
+        self.take_snapshots(launch, record, domain, is_running)?;
+        self.grow(launch, domain)?;
+        let changed = self.reconcile_nics(launch, record, domain);
         released.and(changed)
     }
 
-    fn detach(&self, order: &Order, record: &Record, domain: &Domain) -> Result<(), DriverError> {
-        let stay: Vec<String> =
-            order.disks.volumes.iter().map(|plugged| serial(plugged.volume)).collect();
+    fn detach(
+        &self,
+        launch: &LaunchSpec,
+        record: &Record,
+        domain: &Domain,
+    ) -> Result<(), DriverError> {
+        let kept: Vec<String> =
+            launch.disks.volumes.iter().map(|attachment| serial(attachment.volume)).collect();
         let mut released = Ok(());
         for disk in live::disks(domain)? {
-            let serial = disk.serial.filter(|it| volume::is_one(&disk.file) && !stay.contains(it));
+            let serial =
+                disk.serial.filter(|it| volume::is_volume(&disk.file) && !kept.contains(it));
             let Some(serial) = serial else { continue };
-            block_job::stop(domain, &disk.target)?;
+            block_job::cancel_merge(domain, &disk.target)?;
             let source = self.source(disk.file.clone())?;
-            let device = Device::new(serial.clone(), disk.target, source, false).text()?;
-            let is_there = || {
-                let has = |disk: &live::Attached| disk.serial.as_ref() == Some(&serial);
+            let device = Device::new(serial.clone(), disk.target, source, false).to_xml()?;
+            let is_attached = || {
+                let has = |disk: &live::AttachedDisk| disk.serial.as_ref() == Some(&serial);
                 Ok(live::disks(domain)?.iter().any(has)
                     || record.process.is_some_and(|process| process.has_open(&disk.file)))
             };
-            released =
-                released.and(self.unplug(domain, &device, &format!("volume {serial}"), is_there));
+            released = released.and(self.unplug(
+                domain,
+                &device,
+                &format!("volume {serial}"),
+                is_attached,
+            ));
         }
         released
     }
 
-    fn attach(&self, order: &Order, domain: &Domain) -> Result<(), DriverError> {
-        for plugged in &order.disks.volumes {
+    fn attach(&self, launch: &LaunchSpec, domain: &Domain) -> Result<(), DriverError> {
+        for attachment in &launch.disks.volumes {
             let attached = live::disks(domain)?;
-            let number = serial(plugged.volume);
+            let number = serial(attachment.volume);
             if attached.iter().any(|disk| disk.serial.as_ref() == Some(&number)) {
                 continue;
             }
-            let file = self.ensure_volume(order, plugged)?.written()?;
-            disk::grow(&file, plugged.size_mib)?;
+            let file = self.ensure_volume(launch, attachment)?.top_file()?;
+            disk::grow(&file, attachment.size_mib)?;
             let is_free = |name: &String| !attached.iter().any(|disk| disk.target == *name);
             let target = volume::targets().find(is_free).ok_or_else(|| {
                 DriverError::new(ErrorKind::Permanent, "the guest has too many volumes")
             })?;
-            let device = Device::new(number, target, self.source(file)?, plugged.pool.is_some());
-            self.plug(domain, &device.text()?)?;
+            let device = Device::new(number, target, self.source(file)?, attachment.pool.is_some());
+            self.plug(domain, &device.to_xml()?)?;
         }
         Ok(())
     }
 
     /// Grows disks. Checks the size first, because libvirt would also shrink a disk and cut off its data.
-    fn grow(&self, order: &Order, domain: &Domain) -> Result<(), DriverError> {
+    fn grow(&self, launch: &LaunchSpec, domain: &Domain) -> Result<(), DriverError> {
         let failed = |error| self.failed(&error);
         let attached = live::disks(domain)?;
-        for wanted in self.wanted(order)? {
-            let Some((_, target)) = written(&attached, &wanted.disk) else { continue };
-            let bytes = u64::from(wanted.size_mib) << 20;
+        for desired in self.desired_disks(launch)? {
+            let Some((_, target)) = attached_top(&attached, &desired.disk) else { continue };
+            let bytes = u64::from(desired.size_mib) << 20;
             if domain.block_info(&target, 0).map_err(failed)?.capacity < bytes {
-                block_job::stop(domain, &target)?;
+                block_job::cancel_merge(domain, &target)?;
                 let grown = domain.block_resize(&target, bytes, sys::VIR_DOMAIN_BLOCK_RESIZE_BYTES);
                 grown.map_err(failed)?;
             }
@@ -177,33 +186,33 @@ impl Inner {
 }
 
 /// Whether a definition has all wanted disks and no other volume, which another VM may be using by now.
-fn has(attached: &[live::Attached], wanted: &[Wanted]) -> bool {
-    let is_wanted = |disk: &live::Attached| {
-        let first = layer::of(&disk.file).0;
-        wanted.iter().any(|wanted| wanted.disk.first == first)
+fn has(attached: &[live::AttachedDisk], desired: &[DesiredDisk]) -> bool {
+    let is_wanted = |disk: &live::AttachedDisk| {
+        let first = layer::split_path(&disk.file).0;
+        desired.iter().any(|desired| desired.disk.first == first)
     };
-    wanted.iter().all(|wanted| written(attached, &wanted.disk).is_some())
-        && attached.iter().all(|disk| !volume::is_one(&disk.file) || is_wanted(disk))
+    desired.iter().all(|desired| attached_top(attached, &desired.disk).is_some())
+        && attached.iter().all(|disk| !volume::is_volume(&disk.file) || is_wanted(disk))
 }
 
 #[async_trait]
 impl Reconfigure for LibvirtHost {
-    async fn reconfigure(&self, order: &Order) -> Result<(), DriverError> {
-        let order = order.clone();
-        self.on_instance(order.vm, move |inner| inner.reconfigure(&order)).await
+    async fn reconfigure(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
+        let launch = launch.clone();
+        self.with_lock(launch.vm, move |ctx| ctx.reconfigure(&launch)).await
     }
 
     async fn remove_volume(&self, files: &Files) -> Result<(), DriverError> {
         let files = files.clone();
-        self.call(Kind::Act, None, move |inner| inner.remove_copy(&files)).await
+        self.call(CallKind::Change, None, move |ctx| ctx.remove_copy(&files)).await
     }
 
     async fn copy_volume(
         &self,
-        errand: &Errand,
-        order: Option<&Order>,
+        task: &CopyTask,
+        launch: Option<&LaunchSpec>,
     ) -> Result<Option<Progress>, DriverError> {
-        self.relocate(errand, order).await
+        self.relocate(task, launch).await
     }
 }
 
@@ -215,15 +224,16 @@ mod tests {
     #[test]
     fn a_definition_has_all_disks_that_are_wanted_and_no_other_volume() {
         let (root, data) = ("/vm/root.qcow2", "/state/volumes/1/disk.qcow2");
-        let check = |attached: &[&str], wanted: &[&str], is_so: bool| {
+        let check = |attached: &[&str], desired: &[&str], expected: bool| {
             let attached = attached.iter().zip(volume::targets()).map(|(file, target)| {
                 let (file, serial, mirror, below) = (file.into(), None, None, Vec::new());
-                live::Attached { target, file, serial, is_written: true, mirror, below }
+                live::AttachedDisk { target, file, serial, is_writable: true, mirror, below }
             });
-            let wanted =
-                wanted.iter().map(|file| Wanted { disk: Disk::own(file.into()), size_mib: 1 });
-            let (attached, wanted): (Vec<_>, Vec<_>) = (attached.collect(), wanted.collect());
-            assert_eq!(has(&attached, &wanted), is_so, "{attached:?}");
+            let desired = desired
+                .iter()
+                .map(|file| DesiredDisk { disk: Disk::own(file.into()), size_mib: 1 });
+            let (attached, desired): (Vec<_>, Vec<_>) = (attached.collect(), desired.collect());
+            assert_eq!(has(&attached, &desired), expected, "{attached:?}");
         };
         check(&[root, data], &[root, data], true);
         check(&["/vm/root.4.qcow2", "/state/volumes/1/disk.9.qcow2"], &[root, data], true);

@@ -14,7 +14,7 @@ use drivers::{DriverError, ErrorKind};
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    disk::{layer::Disk, mirror::Crossing, repair::Repair},
+    disk::{layer::Disk, mirror::DiskPivot, repair::Repair},
     guest::process::Process,
     libvirt::error::io,
 };
@@ -55,7 +55,8 @@ pub(crate) struct Record {
     /// The guest is being migrated away, or has been.
     pub(crate) sending: bool,
     /// A stopped instance is being migrated. Its QEMU was started only to send the disks, and never executes.
-    pub(crate) at_rest: bool,
+    #[serde(rename = "at_rest")]
+    pub(crate) offline: bool,
     /// The guest's current or last QEMU process.
     pub(crate) process: Option<Process>,
     /// The VM's isolated project network.
@@ -92,19 +93,21 @@ pub(crate) enum Held {
     /// Its file systems are frozen.
     Frozen,
     /// Paused for a merge's pivot, until this layer is removed or the guest is known to still write it.
-    Still(PathBuf),
+    #[serde(rename = "Still")]
+    MergePivot(PathBuf),
     /// Paused until it is certain whether the guest writes to a disk's copy.
-    Crossing(Crossing),
+    #[serde(rename = "Crossing")]
+    CopyPivot(DiskPivot),
     /// It is paused until QEMU writes its newest layers again.
     Repair(Repair),
 }
 
 impl Held {
     /// Whether the guest is paused only for the driver's own purposes.
-    pub(crate) const fn is_still(&self) -> bool {
+    pub(crate) const fn is_transient_pause(&self) -> bool {
         match self {
-            Held::Still(_) => true,
-            Held::Crossing(crossing) => crossing.goes_on(),
+            Held::MergePivot(_) => true,
+            Held::CopyPivot(pivot) => pivot.resumes(),
             Held::Repair(repair) => repair.resumes,
             Held::Frozen => false,
         }
@@ -153,9 +156,9 @@ impl Records {
 
     pub(crate) fn read(&self, id: VmId) -> Result<Option<Record>, DriverError> {
         match std::fs::read(self.path(id)) {
-            Ok(bytes) => Record::parse(&bytes).map(Some).map_err(|why| {
+            Ok(bytes) => Record::parse(&bytes).map(Some).map_err(|reason| {
                 // Without the fence, a stale call cannot be recognised, so refuse all calls.
-                DriverError::new(ErrorKind::Permanent, format!("the record of {id} {why}"))
+                DriverError::new(ErrorKind::Permanent, format!("the record of {id} {reason}"))
             }),
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(None),
             Err(error) => Err(io("the record")(error)),
@@ -180,7 +183,7 @@ impl Records {
 
     /// Like `claim`, for calls that create an instance. A released instance needs a strictly higher fence, so that a
     /// late call cannot recreate it.
-    pub(crate) fn claim_to_make(&self, id: VmId, fence: Fence) -> Result<Record, DriverError> {
+    pub(crate) fn claim_to_create(&self, id: VmId, fence: Fence) -> Result<Record, DriverError> {
         match self.read(id)? {
             Some(known) if !known.released => return self.claim(id, fence),
             Some(known)
@@ -247,7 +250,7 @@ impl Records {
         Ok(networks)
     }
 
-    pub(crate) fn forget(&self, id: VmId) {
+    pub(crate) fn delete(&self, id: VmId) {
         if let Err(error) = std::fs::remove_file(self.path(id)) {
             tracing::debug!(vm = %id, %error, "cannot delete an old record");
         }
@@ -269,24 +272,24 @@ impl Records {
 /// minutes earlier. It has 5 attempts, each a call and an observation of up to 2 minutes: 22 minutes in all. A node
 /// that was paused for longer finds its lease expired. It may still create an instance, which belongs to no VM and is
 /// removed, but it cannot start one.
-const KEPT: Duration = Duration::from_secs(3_600);
+const RETENTION: Duration = Duration::from_secs(3_600);
 
 /// Records without an instance, as of the last round. Age is measured by this process's clock; modification times are
 /// only compared for equality.
 #[derive(Default)]
-pub(crate) struct Idle {
+pub(crate) struct IdleRecords {
     since: Option<Instant>,
     written: HashMap<VmId, SystemTime>,
 }
 
-impl Idle {
-    /// Returns the records to delete: without an instance, and unchanged since the last round, at least `KEPT` ago.
-    pub(crate) fn round(&mut self, records: &Records, there: &BTreeSet<VmId>) -> Vec<VmId> {
-        if self.since.is_some_and(|since| since.elapsed() < KEPT) {
+impl IdleRecords {
+    /// Returns the records to delete: without an instance, and unchanged since the last round, at least `RETENTION` ago.
+    pub(crate) fn sweep(&mut self, records: &Records, existing: &BTreeSet<VmId>) -> Vec<VmId> {
+        if self.since.is_some_and(|since| since.elapsed() < RETENTION) {
             return Vec::new();
         }
         self.since = Some(Instant::now());
-        let written = records.written().filter(|(id, _)| !there.contains(id)).collect();
+        let written = records.written().filter(|(id, _)| !existing.contains(id)).collect();
         let before = std::mem::replace(&mut self.written, written);
         let same = |(id, at): (&VmId, &SystemTime)| (before.get(id) == Some(at)).then_some(*id);
         self.written.iter().filter_map(same).collect()

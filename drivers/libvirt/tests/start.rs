@@ -13,10 +13,10 @@ fn invalid_options_fail_at_startup() {
     ] {
         let mut driver = Command::new(env!("CARGO_BIN_EXE_novacron-driver-libvirt"));
         driver.arg("--state").arg(state.path()).arg("--socket").arg(state.path().join("socket"));
-        let ended = driver.args([option, value]).output().unwrap();
-        let said =
-            [ended.stdout, ended.stderr].map(|said| String::from_utf8(said).unwrap()).concat();
-        assert!(!ended.status.success(), "{option} {value}");
-        assert!(said.contains(expected), "{option} {value}: {said}");
+        let output = driver.args([option, value]).output().unwrap();
+        let text =
+            [output.stdout, output.stderr].map(|text| String::from_utf8(text).unwrap()).concat();
+        assert!(!output.status.success(), "{option} {value}");
+        assert!(text.contains(expected), "{option} {value}: {text}");
     }
 }

@@ -11,18 +11,18 @@ use domain::{
     operation::CopyPolicy,
 };
 
-use super::{Failure, Fixture, Outcome, await_instance, fence, ok, pause, refused};
-use crate::{Departure, DriverError, ErrorKind, Migration, Order};
+use super::{CaseFuture, Failure, Fixture, await_instance, expect_error, fence, ok, pause};
+use crate::{DriverError, ErrorKind, LaunchSpec, Migration, OutgoingMigration};
 
 /// Runs every case, one after the other, from one host to another of the same kind.
 ///
 /// # Errors
 /// The first case that fails.
 pub async fn run_migration(from: &dyn Fixture, to: &dyn Fixture) -> Result<(), Failure> {
-    let cases: [(&'static str, Outcome<'_>); 5] = [
+    let cases: [(&'static str, CaseFuture<'_>); 5] = [
         ("a guest migrates, and stays paused until it is resumed", Box::pin(moves(from, to))),
-        ("a paused guest migrates, and stays paused", Box::pin(still(from, to))),
-        ("only a stopped instance migrates offline", Box::pin(at_rest(from, to))),
+        ("a paused guest migrates, and stays paused", Box::pin(moves_paused(from, to))),
+        ("only a stopped instance migrates offline", Box::pin(moves_offline(from, to))),
         ("nothing is sent under a lower fence", Box::pin(fenced(from, to))),
         ("an aborted migration leaves one guest", Box::pin(aborted(from, to))),
     ];
@@ -36,26 +36,29 @@ fn migration(fixture: &dyn Fixture) -> Result<&dyn Migration, String> {
     ok(fixture.driver().migration())
 }
 
-/// Starts a guest on the source and prepares the target. Returns the target's `Order` and the migration's parameters.
-async fn prepared(from: &dyn Fixture, to: &dyn Fixture) -> Result<(Order, Departure), String> {
-    let order = from.order(fence(1));
-    ok(from.driver().prepare(&order).await)?;
-    ok(from.driver().start(&order).await)?;
-    await_instance(from, order.vm, |seen| seen == Observed::Running).await?;
+/// Starts a guest on the source and prepares the target. Returns the target's `LaunchSpec` and the migration's parameters.
+async fn prepared(
+    from: &dyn Fixture,
+    to: &dyn Fixture,
+) -> Result<(LaunchSpec, OutgoingMigration), String> {
+    let launch = from.launch_spec(fence(1));
+    ok(from.driver().prepare(&launch).await)?;
+    ok(from.driver().start(&launch).await)?;
+    await_instance(from, launch.vm, |seen| seen == Observed::Running).await?;
     // The project may have been isolated since the start. The guest keeps its old network.
-    let there = Order { fence: fence(2), isolated: true, ..order };
-    let landing = ok(migration(to)?.receive(&there).await)?;
-    if ok(migration(to)?.receive(&there).await)? != landing {
+    let target = LaunchSpec { fence: fence(2), isolated: true, ..launch };
+    let landing = ok(migration(to)?.receive(&target).await)?;
+    if ok(migration(to)?.receive(&target).await)? != landing {
         return Err("a repeated `receive` returned a different target".into());
     }
-    await_instance(to, there.vm, |seen| seen == Observed::Ready).await?;
-    let (vm, policy) = (there.vm, CopyPolicy::default());
-    let departure =
-        Departure { vm, fence: fence(3), landing, policy, at_rest: false, pooled: false };
-    Ok((there, departure))
+    await_instance(to, target.vm, |seen| seen == Observed::Ready).await?;
+    let (vm, policy) = (target.vm, CopyPolicy::default());
+    let outgoing =
+        OutgoingMigration { vm, fence: fence(3), landing, policy, offline: false, pooled: false };
+    Ok((target, outgoing))
 }
 
-async fn cleared(from: &dyn Fixture, to: &dyn Fixture, vm: VmId) -> Result<(), String> {
+async fn clean_up(from: &dyn Fixture, to: &dyn Fixture, vm: VmId) -> Result<(), String> {
     for fixture in [from, to] {
         ok(fixture.driver().release(vm, fence(9)).await)?;
         await_instance(fixture, vm, |seen| seen == Observed::Absent).await?;
@@ -64,8 +67,8 @@ async fn cleared(from: &dyn Fixture, to: &dyn Fixture, vm: VmId) -> Result<(), S
 }
 
 async fn moves(from: &dyn Fixture, to: &dyn Fixture) -> Result<(), String> {
-    let (Order { vm, .. }, departure) = prepared(from, to).await?;
-    ok(migration(from)?.send(&departure).await)?;
+    let (LaunchSpec { vm, .. }, outgoing) = prepared(from, to).await?;
+    ok(migration(from)?.send(&outgoing).await)?;
     await_instance(from, vm, |seen| seen == Observed::Stopped(Ended::Migrated)).await?;
     await_instance(to, vm, |seen| seen == Observed::Arrived).await?;
     tokio::time::sleep(Duration::from_millis(300)).await;
@@ -77,64 +80,64 @@ async fn moves(from: &dyn Fixture, to: &dyn Fixture) -> Result<(), String> {
     if seen != Observed::Stopped(Ended::Migrated) {
         return Err(format!("the source is {seen:?} afterwards"));
     }
-    cleared(from, to, vm).await
+    clean_up(from, to, vm).await
 }
 
-async fn still(from: &dyn Fixture, to: &dyn Fixture) -> Result<(), String> {
-    let (Order { vm, .. }, departure) = prepared(from, to).await?;
+async fn moves_paused(from: &dyn Fixture, to: &dyn Fixture) -> Result<(), String> {
+    let (LaunchSpec { vm, .. }, outgoing) = prepared(from, to).await?;
     ok(pause(from.driver(), vm, fence(3)).await)?;
-    ok(migration(from)?.send(&departure).await)?;
+    ok(migration(from)?.send(&outgoing).await)?;
     await_instance(from, vm, |seen| seen == Observed::Stopped(Ended::Migrated)).await?;
     await_instance(to, vm, |seen| seen == Observed::Arrived).await?;
     // It cannot migrate again before it has been resumed.
-    let further = Departure { fence: fence(4), ..departure };
-    refused(migration(to)?.send(&further).await, ErrorKind::Conflict)?;
+    let onward = OutgoingMigration { fence: fence(4), ..outgoing };
+    expect_error(migration(to)?.send(&onward).await, ErrorKind::Conflict)?;
     ok(to.driver().resume(vm, fence(4), domain::Fence::ZERO).await)?;
     await_instance(to, vm, |seen| seen == Observed::Running).await?;
-    cleared(from, to, vm).await
+    clean_up(from, to, vm).await
 }
 
-async fn at_rest(from: &dyn Fixture, to: &dyn Fixture) -> Result<(), String> {
-    let (order, running) = prepared(from, to).await?;
-    let vm = order.vm;
-    let departure = Departure { at_rest: true, ..running.clone() };
-    refused(migration(from)?.send(&departure).await, ErrorKind::Conflict)?;
+async fn moves_offline(from: &dyn Fixture, to: &dyn Fixture) -> Result<(), String> {
+    let (launch, running) = prepared(from, to).await?;
+    let vm = launch.vm;
+    let outgoing = OutgoingMigration { offline: true, ..running.clone() };
+    expect_error(migration(from)?.send(&outgoing).await, ErrorKind::Conflict)?;
     ok(from.driver().kill(vm, fence(3)).await)?;
     await_instance(from, vm, |seen| seen == Observed::Stopped(Ended::Killed)).await?;
-    refused(migration(from)?.send(&running).await, ErrorKind::Conflict)?;
-    ok(migration(from)?.send(&departure).await)?;
+    expect_error(migration(from)?.send(&running).await, ErrorKind::Conflict)?;
+    ok(migration(from)?.send(&outgoing).await)?;
     await_instance(from, vm, |seen| seen == Observed::Stopped(Ended::Migrated)).await?;
     await_instance(to, vm, |seen| seen == Observed::Arrived).await?;
     ok(to.driver().kill(vm, fence(4)).await)?;
     await_instance(to, vm, |seen| matches!(seen, Observed::Stopped(_))).await?;
-    ok(to.driver().start(&Order { fence: fence(5), ..order }).await)?;
+    ok(to.driver().start(&LaunchSpec { fence: fence(5), ..launch }).await)?;
     await_instance(to, vm, |seen| seen == Observed::Running).await?;
-    cleared(from, to, vm).await
+    clean_up(from, to, vm).await
 }
 
 async fn fenced(from: &dyn Fixture, to: &dyn Fixture) -> Result<(), String> {
-    let (Order { vm, .. }, departure) = prepared(from, to).await?;
+    let (LaunchSpec { vm, .. }, outgoing) = prepared(from, to).await?;
     ok(migration(from)?.abort(vm, fence(4)).await)?;
-    refused(migration(from)?.send(&departure).await, ErrorKind::Fenced)?;
+    expect_error(migration(from)?.send(&outgoing).await, ErrorKind::Fenced)?;
     await_instance(from, vm, |seen| seen == Observed::Running).await?;
     await_instance(to, vm, |seen| seen == Observed::Ready).await?;
-    cleared(from, to, vm).await
+    clean_up(from, to, vm).await
 }
 
 async fn aborted(from: &dyn Fixture, to: &dyn Fixture) -> Result<(), String> {
-    let (Order { vm, .. }, departure) = prepared(from, to).await?;
+    let (LaunchSpec { vm, .. }, outgoing) = prepared(from, to).await?;
     let source = migration(from)?;
     // The lowest bandwidth, so that the migration is still running at the abort.
-    let policy = CopyPolicy { bandwidth_mib_s: 1, ..departure.policy };
-    let departure = Departure { policy, ..departure };
-    let over = AtomicBool::new(false);
+    let policy = CopyPolicy { bandwidth_mib_s: 1, ..outgoing.policy };
+    let outgoing = OutgoingMigration { policy, ..outgoing };
+    let finished = AtomicBool::new(false);
     let send = async {
-        let sent = source.send(&departure).await;
-        over.store(true, Ordering::Relaxed);
+        let sent = source.send(&outgoing).await;
+        finished.store(true, Ordering::Relaxed);
         sent
     };
     let abort = async {
-        while source.progress(vm).await?.is_none() && !over.load(Ordering::Relaxed) {
+        while source.progress(vm).await?.is_none() && !finished.load(Ordering::Relaxed) {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
         source.abort(vm, fence(4)).await
@@ -155,5 +158,5 @@ async fn aborted(from: &dyn Fixture, to: &dyn Fixture) -> Result<(), String> {
             await_instance(to, vm, |seen| seen == Observed::Arrived).await?;
         }
     }
-    cleared(from, to, vm).await
+    clean_up(from, to, vm).await
 }

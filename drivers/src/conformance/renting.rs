@@ -6,8 +6,8 @@ use async_trait::async_trait;
 use domain::instance::Observed;
 use tokio::time::Instant;
 
-use super::{Failure, Fixture, Outcome, await_instance, fence, ok, run};
-use crate::{Driver, DriverError, ErrorKind, Foreign, Order};
+use super::{CaseFuture, Failure, Fixture, await_instance, fence, ok, run};
+use crate::{Driver, DriverError, ErrorKind, Foreign, LaunchSpec};
 
 /// A zone under test, and other drivers that use the same account.
 #[async_trait]
@@ -16,8 +16,8 @@ pub trait Renting: Fixture {
     fn another_node(&self) -> Box<dyn Driver>;
     /// Another cluster's driver of the same zone.
     fn another_cluster(&self) -> Box<dyn Driver>;
-    /// An `Order` for a machine that the cloud refuses or fails to create.
-    fn impossible(&self) -> Order;
+    /// An `LaunchSpec` for a machine that the cloud refuses or fails to create.
+    fn impossible_launch(&self) -> LaunchSpec;
     /// The cloud's names of all billed machines, whichever cluster rented them.
     async fn billed(&self) -> Result<BTreeSet<String>, DriverError>;
 }
@@ -27,27 +27,28 @@ pub trait Renting: Fixture {
 /// # Errors
 /// The first case that fails.
 pub async fn run_renting(fixture: &dyn Renting) -> Result<(), Failure> {
-    let cases: [(&'static str, Outcome<'_>); 3] = [
+    let cases: [(&'static str, CaseFuture<'_>); 3] = [
         ("a node dies during a request", Box::pin(rented_once(fixture, 1))),
         ("two nodes die during requests", Box::pin(rented_once(fixture, 2))),
-        ("a refused request leaves nothing", Box::pin(refused_for_good(fixture))),
+        ("a refused request leaves nothing", Box::pin(refused_permanently(fixture))),
     ];
-    let beside = |problem| Failure { case: "only its own machines are touched", problem };
-    let (neighbour, its) = (fixture.another_cluster(), fixture.order(fence(1)));
-    ok(insist(&*neighbour, &its, fixture.patience()).await).map_err(beside)?;
-    let before = others(fixture).await.map_err(beside)?;
+    let failure = |problem| Failure { case: "only its own machines are touched", problem };
+    let (other_cluster, other_launch) = (fixture.another_cluster(), fixture.launch_spec(fence(1)));
+    ok(prepare_with_retry(&*other_cluster, &other_launch, fixture.timeout()).await)
+        .map_err(failure)?;
+    let before = foreign_machines(fixture).await.map_err(failure)?;
     if before.0.is_empty() {
-        return Err(beside("the driver does not see another cluster's machine".to_owned()));
+        return Err(failure("the driver does not see another cluster's machine".to_owned()));
     }
     run(fixture).await?;
     for (case, outcome) in cases {
         outcome.await.map_err(|problem| Failure { case, problem })?;
     }
-    let after = others(fixture).await.map_err(beside)?;
+    let after = foreign_machines(fixture).await.map_err(failure)?;
     if after != before {
-        return Err(beside(format!("the machines changed from {before:?} to {after:?}")));
+        return Err(failure(format!("the machines changed from {before:?} to {after:?}")));
     }
-    ok(neighbour.release(its.vm, its.fence).await).map_err(beside)
+    ok(other_cluster.release(other_launch.vm, other_launch.fence).await).map_err(failure)
 }
 
 /// Runs the one renting case that applies to spot machines. The others stop guests, which may destroy a spot machine.
@@ -60,19 +61,25 @@ pub async fn run_renting_spot(fixture: &dyn Renting) -> Result<(), Failure> {
 }
 
 /// The foreign machines according to the driver, and the billed machines according to the cloud.
-async fn others(fixture: &dyn Renting) -> Result<(Vec<Foreign>, BTreeSet<String>), String> {
+async fn foreign_machines(
+    fixture: &dyn Renting,
+) -> Result<(Vec<Foreign>, BTreeSet<String>), String> {
     Ok((ok(fixture.driver().foreign().await)?, ok(fixture.billed().await)?))
 }
 
 /// Rents a machine, and retries transient errors.
-async fn insist(driver: &dyn Driver, order: &Order, patience: Duration) -> Result<(), DriverError> {
+async fn prepare_with_retry(
+    driver: &dyn Driver,
+    launch: &LaunchSpec,
+    timeout: Duration,
+) -> Result<(), DriverError> {
     use ErrorKind::{Ambiguous, Conflict, Throttled, Transient};
-    let deadline = Instant::now() + patience;
+    let deadline = Instant::now() + timeout;
     loop {
-        match driver.prepare(order).await {
+        match driver.prepare(launch).await {
             Err(DriverError { kind: Ambiguous | Conflict | Throttled | Transient, .. })
                 if Instant::now() < deadline => {}
-            answer => return answer,
+            result => return result,
         }
         tokio::time::sleep(Duration::from_secs(1)).await;
     }
@@ -80,7 +87,7 @@ async fn insist(driver: &dyn Driver, order: &Order, patience: Duration) -> Resul
 
 /// Waits until exactly `count` machines are billed.
 async fn await_billed(fixture: &dyn Renting, count: usize) -> Result<(), String> {
-    let deadline = Instant::now() + fixture.patience();
+    let deadline = Instant::now() + fixture.timeout();
     loop {
         // `observe_all` is the call that deletes duplicate machines.
         ok(fixture.driver().observe_all().await)?;
@@ -99,27 +106,27 @@ async fn await_billed(fixture: &dyn Renting, count: usize) -> Result<(), String>
 async fn rented_once(fixture: &dyn Renting, requests: u64) -> Result<(), String> {
     let driver = fixture.driver();
     let before = ok(fixture.billed().await)?.len();
-    let order = fixture.order(fence(1));
+    let launch = fixture.launch_spec(fence(1));
     for _ in 0..requests {
-        ok(insist(&*fixture.another_node(), &order, fixture.patience()).await)?;
+        ok(prepare_with_retry(&*fixture.another_node(), &launch, fixture.timeout()).await)?;
     }
     // The zone was taken over since the VM was placed there.
-    let order = Order { lease: fence(1 + requests), ..order };
-    ok(insist(driver, &order, fixture.patience()).await)?;
+    let launch = LaunchSpec { lease: fence(1 + requests), ..launch };
+    ok(prepare_with_retry(driver, &launch, fixture.timeout()).await)?;
     await_billed(fixture, before + 1).await?;
-    await_instance(fixture, order.vm, |seen| seen == Observed::Running).await?;
-    ok(driver.release(order.vm, order.fence).await)?;
+    await_instance(fixture, launch.vm, |seen| seen == Observed::Running).await?;
+    ok(driver.release(launch.vm, launch.fence).await)?;
     await_billed(fixture, before).await
 }
 
-async fn refused_for_good(fixture: &dyn Renting) -> Result<(), String> {
+async fn refused_permanently(fixture: &dyn Renting) -> Result<(), String> {
     let driver = fixture.driver();
     let before = ok(fixture.billed().await)?.len();
-    let order = fixture.impossible();
-    if insist(driver, &order, fixture.patience()).await.is_ok() {
+    let launch = fixture.impossible_launch();
+    if prepare_with_retry(driver, &launch, fixture.timeout()).await.is_ok() {
         return Err("the impossible request was not refused".to_owned());
     }
-    await_instance(fixture, order.vm, |seen| seen == Observed::Absent).await?;
+    await_instance(fixture, launch.vm, |seen| seen == Observed::Absent).await?;
     await_billed(fixture, before).await?;
-    ok(driver.release(order.vm, order.fence).await)
+    ok(driver.release(launch.vm, launch.fence).await)
 }

@@ -10,10 +10,10 @@ use std::{
 use async_trait::async_trait;
 use domain::{
     Fence,
-    disk::{Errand, Files},
-    host::{Capability, Capacity, Space},
+    disk::{CopyTask, Files},
+    host::{Capability, Capacity, DiskUsage},
     id::{PoolId, VmId},
-    instance::Landing,
+    instance::MigrationEndpoint,
     limit::ADDRESSES_MAX,
     name::Name,
     operation::Progress,
@@ -24,17 +24,19 @@ use tokio::{net::UnixStream, sync::broadcast};
 use tonic::transport::{Channel, Endpoint};
 
 use super::{
-    PROTOCOL, failure,
+    PROTOCOL,
     foreign::read_adoptable,
-    holdings::{
-        read_orphan, read_owner, read_progress, read_space, write_errand, write_files, write_owner,
+    from_status, parse_kind, protocol_error, read_observation,
+    storage::{
+        read_orphan, read_owner, read_progress, read_space, write_copy_task, write_files,
+        write_owner,
     },
-    kind_named, protocol, read_observation, vm, write_departure, write_order,
+    vm, write_departure, write_order,
 };
 use crate::{
-    Adoptable, Aside, Console, Departure, Driver, DriverError, ErrorKind, FOREIGN_MAX, Foreign,
-    Inventory, Migration, ORPHANS_MAX, Observation, Order, Orphan, Overview, Owner, Ownership,
-    PICTURE_BYTES_MAX, Pause, Reconfigure, Screen, Usage,
+    Adoptable, Console, Driver, DriverError, ErrorKind, FOREIGN_MAX, Foreign, HostObservation,
+    Inventory, LaunchSpec, Migration, ORPHANS_MAX, Observation, Orphan, OutgoingMigration, Owner,
+    Ownership, Pause, Reconfigure, ReleaseRequest, SCREENSHOT_BYTES_MAX, Screen, Usage,
 };
 
 /// A driver in another process. Connects on first use, and reconnects after the driver restarts.
@@ -45,7 +47,7 @@ pub struct RemoteDriver {
 }
 
 /// Changes buffered for a slow subscriber. After an overflow it must observe all instances.
-const CHANGES: usize = 1_024;
+const CHANGES_MAX: usize = 1_024;
 
 impl RemoteDriver {
     /// Creates a client for `socket`, which need not exist yet.
@@ -61,8 +63,8 @@ impl RemoteDriver {
         });
         let channel = Endpoint::from_static("http://driver").connect_with_connector_lazy(connector);
         // Screenshots are the largest responses.
-        let client = DriverClient::new(channel).max_decoding_message_size(2 * PICTURE_BYTES_MAX);
-        let (changes, _) = broadcast::channel(CHANGES);
+        let client = DriverClient::new(channel).max_decoding_message_size(2 * SCREENSHOT_BYTES_MAX);
+        let (changes, _) = broadcast::channel(CHANGES_MAX);
         let listening = tokio::spawn(listen(client.clone(), changes.clone()));
         RemoteDriver { client, changes, listening }
     }
@@ -80,7 +82,7 @@ impl Drop for RemoteDriver {
 
 /// Forwards the driver's change events, and reconnects after it restarts.
 async fn listen(mut client: DriverClient<Channel>, changes: broadcast::Sender<VmId>) {
-    const PAUSE: Duration = Duration::from_millis(500);
+    const RETRY_DELAY: Duration = Duration::from_millis(500);
     loop {
         if let Ok(stream) = client.changes(pb::ChangesRequest {}).await {
             let mut stream = stream.into_inner();
@@ -90,7 +92,7 @@ async fn listen(mut client: DriverClient<Channel>, changes: broadcast::Sender<Vm
                 }
             }
         }
-        tokio::time::sleep(PAUSE).await;
+        tokio::time::sleep(RETRY_DELAY).await;
     }
 }
 
@@ -103,32 +105,33 @@ macro_rules! call {
             .$method($message)
             .await
             .map(tonic::Response::into_inner)
-            .map_err(|status| failure(&status))
+            .map_err(|status| from_status(&status))
     };
 }
 
 #[async_trait]
 impl Driver for RemoteDriver {
     async fn inventory(&self) -> Result<Inventory, DriverError> {
-        let hello = call!(self.handshake(pb::HandshakeRequest { protocol: PROTOCOL }))?;
-        if hello.protocol != PROTOCOL {
-            let message = format!("the driver speaks protocol {}, not {PROTOCOL}", hello.protocol);
+        let handshake = call!(self.handshake(pb::HandshakeRequest { protocol: PROTOCOL }))?;
+        if handshake.protocol != PROTOCOL {
+            let message =
+                format!("the driver speaks protocol {}, not {PROTOCOL}", handshake.protocol);
             return Err(DriverError::new(ErrorKind::Protocol, message));
         }
         let inventory = call!(self.get_inventory(pb::InventoryRequest {}))?;
         Ok(Inventory {
-            kind: Name::new(&inventory.kind).map_err(protocol)?,
+            kind: Name::new(&inventory.kind).map_err(protocol_error)?,
             capacity: Capacity {
                 cpu_millicores: inventory.cpu_millicores,
                 memory_mib: inventory.memory_mib,
                 disk_mib: inventory.disk_mib,
             },
-            boot: inventory.boot.parse().map_err(protocol)?,
+            boot: inventory.boot.parse().map_err(protocol_error)?,
             foreign: inventory.foreign,
             guard: Some(inventory.guard).filter(|guard| !guard.is_empty()).map(Into::into),
             ownership: match (inventory.owner, inventory.keeps_nothing) {
                 (Some(owner), _) => Ownership::Marked(read_owner(&owner)?),
-                (None, true) => Ownership::Nothing,
+                (None, true) => Ownership::Stateless,
                 (None, false) => Ownership::Unmarked,
             },
         })
@@ -139,22 +142,22 @@ impl Driver for RemoteDriver {
         read_observation(&call!(self.observe(request))?)
     }
 
-    async fn observe_all(&self) -> Result<Overview, DriverError> {
+    async fn observe_all(&self) -> Result<HostObservation, DriverError> {
         let seen = call!(self.observe_all(pb::ObserveAllRequest { knows_unseen: true }))?;
         let unseen = |unseen: pb::Unseen| {
-            Ok((vm(&unseen.vm)?, DriverError::new(kind_named(&unseen.kind), unseen.message)))
+            Ok((vm(&unseen.vm)?, DriverError::new(parse_kind(&unseen.kind), unseen.message)))
         };
-        Ok(Overview {
+        Ok(HostObservation {
             instances: seen.bodies.iter().map(read_observation).collect::<Result<_, _>>()?,
-            unseen: seen.unseen.into_iter().map(unseen).collect::<Result<_, DriverError>>()?,
+            errors: seen.unseen.into_iter().map(unseen).collect::<Result<_, DriverError>>()?,
         })
     }
 
-    async fn prepare(&self, order: &Order) -> Result<(), DriverError> {
+    async fn prepare(&self, order: &LaunchSpec) -> Result<(), DriverError> {
         call!(self.prepare(write_order(order))).map(drop)
     }
 
-    async fn start(&self, order: &Order) -> Result<(), DriverError> {
+    async fn start(&self, order: &LaunchSpec) -> Result<(), DriverError> {
         call!(self.start(write_order(order))).map(drop)
     }
 
@@ -180,10 +183,14 @@ impl Driver for RemoteDriver {
         call!(self.release(RemoteDriver::call(vm, fence))).map(drop)
     }
 
-    async fn set_aside(&self, aside: &Aside, fence: Fence) -> Result<(), DriverError> {
-        let Aside { vm, project, name, why } = aside.clone();
+    async fn release_keep_disks(
+        &self,
+        request: &ReleaseRequest,
+        fence: Fence,
+    ) -> Result<(), DriverError> {
+        let ReleaseRequest { vm, project, name, reason } = request.clone();
         let (vm, fence) = (vm.to_string(), fence.as_u64());
-        call!(self.set_aside(pb::Aside { vm, fence, project, name, why })).map(drop)
+        call!(self.set_aside(pb::Aside { vm, fence, project, name, why: reason })).map(drop)
     }
 
     async fn orphans(&self, placed: &BTreeSet<VmId>) -> Result<Vec<Orphan>, DriverError> {
@@ -196,19 +203,19 @@ impl Driver for RemoteDriver {
         call!(self.delete_orphan(pb::DeleteOrphanRequest { id: id.to_owned() })).map(drop)
     }
 
-    async fn own(&self, owner: &Owner) -> Result<(), DriverError> {
+    async fn set_owner(&self, owner: &Owner) -> Result<(), DriverError> {
         call!(self.own(write_owner(owner))).map(drop)
     }
 
     async fn pools(&self) -> Result<BTreeMap<Name, PoolId>, DriverError> {
         let pools = call!(self.get_pools(pb::PoolsRequest {}))?.pools;
         let read = |(name, id): (String, String)| {
-            Ok((Name::new(&name).map_err(protocol)?, id.parse().map_err(protocol)?))
+            Ok((Name::new(&name).map_err(protocol_error)?, id.parse().map_err(protocol_error)?))
         };
         pools.into_iter().map(read).collect()
     }
 
-    async fn space(&self) -> Result<Space, DriverError> {
+    async fn space(&self) -> Result<DiskUsage, DriverError> {
         read_space(call!(self.get_space(pb::SpaceRequest {}))?)
     }
 
@@ -260,7 +267,7 @@ impl Driver for RemoteDriver {
     async fn addresses(&self, vm: VmId) -> Result<Vec<IpAddr>, DriverError> {
         let found = call!(self.get_addresses(pb::AddressesRequest { vm: vm.to_string() }))?;
         let found = found.addresses.iter().take(ADDRESSES_MAX);
-        found.map(|address| address.parse().map_err(protocol)).collect()
+        found.map(|address| address.parse().map_err(protocol_error)).collect()
     }
 
     async fn foreign(&self) -> Result<Vec<Foreign>, DriverError> {
@@ -325,7 +332,7 @@ impl Console for RemoteDriver {
 
 #[async_trait]
 impl Reconfigure for RemoteDriver {
-    async fn reconfigure(&self, order: &Order) -> Result<(), DriverError> {
+    async fn reconfigure(&self, order: &LaunchSpec) -> Result<(), DriverError> {
         call!(self.reconfigure(write_order(order))).map(drop)
     }
 
@@ -335,11 +342,11 @@ impl Reconfigure for RemoteDriver {
 
     async fn copy_volume(
         &self,
-        errand: &Errand,
-        order: Option<&Order>,
+        task: &CopyTask,
+        order: Option<&LaunchSpec>,
     ) -> Result<Option<Progress>, DriverError> {
         let order = order.map(write_order);
-        let request = pb::CopyVolumeRequest { order, ..write_errand(errand) };
+        let request = pb::CopyVolumeRequest { order, ..write_copy_task(task) };
         call!(self.copy_volume(request)).map(|seen| read_progress(&seen))
     }
 }
@@ -351,7 +358,7 @@ impl Screen for RemoteDriver {
         call!(self.get_screen_socket(request)).map(|socket| socket.path.into())
     }
 
-    async fn picture(&self, vm: VmId) -> Result<Vec<u8>, DriverError> {
+    async fn screenshot(&self, vm: VmId) -> Result<Vec<u8>, DriverError> {
         let request = pb::PictureRequest { vm: vm.to_string() };
         call!(self.get_picture(request)).map(|picture| picture.png.into())
     }
@@ -359,13 +366,13 @@ impl Screen for RemoteDriver {
 
 #[async_trait]
 impl Migration for RemoteDriver {
-    async fn receive(&self, order: &Order) -> Result<Landing, DriverError> {
+    async fn receive(&self, order: &LaunchSpec) -> Result<MigrationEndpoint, DriverError> {
         let landing = call!(self.receive(write_order(order)))?;
-        Ok(Landing { address: landing.address, definition: landing.definition })
+        Ok(MigrationEndpoint { address: landing.address, definition: landing.definition })
     }
 
-    async fn send(&self, departure: &Departure) -> Result<(), DriverError> {
-        call!(self.send(write_departure(departure))).map(drop)
+    async fn send(&self, outgoing: &OutgoingMigration) -> Result<(), DriverError> {
+        call!(self.send(write_departure(outgoing))).map(drop)
     }
 
     async fn abort(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
@@ -377,8 +384,8 @@ impl Migration for RemoteDriver {
         Ok(read_progress(&seen))
     }
 
-    async fn answers(&self, vm: VmId) -> Result<Option<bool>, DriverError> {
-        let answer = call!(self.get_answer(pb::AnswerRequest { vm: vm.to_string() }))?;
-        Ok(answer.has_agent.then_some(answer.answers))
+    async fn ping_agent(&self, vm: VmId) -> Result<Option<bool>, DriverError> {
+        let response = call!(self.get_answer(pb::AnswerRequest { vm: vm.to_string() }))?;
+        Ok(response.has_agent.then_some(response.answers))
     }
 }

@@ -3,40 +3,40 @@
 use domain::{codec, vm::Desired};
 use proto::driver as pb;
 
-use super::{protocol, vm};
+use super::{protocol_error, vm};
 use crate::{Adoptable, DriverError};
 
 const STATES: [(&str, Desired); 3] =
     [("running", Desired::Running), ("paused", Desired::Paused), ("stopped", Desired::Stopped)];
 
-pub(super) fn write_adoptable(found: Adoptable) -> pb::Adoptable {
-    let state = STATES.iter().find(|(_, desired)| *desired == found.desired);
+pub(super) fn write_adoptable(adoptable: Adoptable) -> pb::Adoptable {
+    let state = STATES.iter().find(|(_, desired)| *desired == adoptable.desired);
     pb::Adoptable {
-        vm: found.vm.to_string(),
-        name: found.name,
+        vm: adoptable.vm.to_string(),
+        name: adoptable.name,
         state: state.map_or("stopped", |(name, _)| *name).to_owned(),
-        spec: codec::encode(&found.spec).into(),
-        macs: found.macs.iter().map(ToString::to_string).collect(),
-        disks: found.disks,
-        lost: found.lost,
-        obstacles: found.obstacles,
+        spec: codec::encode(&adoptable.spec).into(),
+        macs: adoptable.macs.iter().map(ToString::to_string).collect(),
+        disks: adoptable.disks,
+        lost: adoptable.lost,
+        obstacles: adoptable.obstacles,
     }
 }
 
-pub(super) fn read_adoptable(found: pb::Adoptable) -> Result<Adoptable, DriverError> {
-    let state = STATES.iter().find(|(name, _)| *name == found.state);
+pub(super) fn read_adoptable(adoptable: pb::Adoptable) -> Result<Adoptable, DriverError> {
+    let state = STATES.iter().find(|(name, _)| *name == adoptable.state);
     Ok(Adoptable {
-        vm: vm(&found.vm)?,
-        name: found.name,
-        desired: state.ok_or_else(|| protocol("an unknown state"))?.1,
-        spec: codec::decode(&found.spec).map_err(protocol)?,
-        macs: found
+        vm: vm(&adoptable.vm)?,
+        name: adoptable.name,
+        desired: state.ok_or_else(|| protocol_error("an unknown state"))?.1,
+        spec: codec::decode(&adoptable.spec).map_err(protocol_error)?,
+        macs: adoptable
             .macs
             .iter()
-            .map(|mac| mac.parse().map_err(protocol))
+            .map(|mac| mac.parse().map_err(protocol_error))
             .collect::<Result<_, _>>()?,
-        disks: found.disks,
-        lost: found.lost,
-        obstacles: found.obstacles,
+        disks: adoptable.disks,
+        lost: adoptable.lost,
+        obstacles: adoptable.obstacles,
     })
 }

@@ -1,16 +1,16 @@
 //! Describes a VM in plain protobuf fields, which a driver in any language can read.
 
 use domain::{
-    image::Part,
+    image::FileKind,
     vm::{CPU_DEFAULT, Network, VmSpec},
 };
 use proto::driver as pb;
 
 use super::path_text;
-use crate::Order;
+use crate::LaunchSpec;
 
 /// Destructures the whole spec, so that each new field forces a decision on whether drivers get it.
-pub(super) fn write_machine(order: &Order) -> pb::Machine {
+pub(super) fn write_machine(launch: &LaunchSpec) -> pb::Machine {
     let VmSpec {
         vcpus,
         memory_mib,
@@ -35,28 +35,28 @@ pub(super) fn write_machine(order: &Order) -> pb::Machine {
         labels,
         placement: _,
         rent: _,
-    } = &*order.spec;
-    let first = file(order, &[Part::Raw, Part::Qcow2]).map(|(image, part)| {
+    } = &*launch.spec;
+    let first = file(launch, &[FileKind::Raw, FileKind::Qcow2]).map(|(image, part)| {
         let format = part.as_str().to_owned();
         pb::Disk { size_mib: *root_disk_mib, image, format }
     });
-    let further =
+    let data_disks =
         disks.iter().map(|disk| pb::Disk { size_mib: disk.size_mib, ..pb::Disk::default() });
-    let cards = (0..).zip(nics).map(|(card, nic)| pb::Card {
+    let cards = (0..).zip(nics).map(|(index, nic)| pb::Card {
         network: match &nic.network {
             Network::Nat => "nat".to_owned(),
             Network::Bridge(name) => format!("bridge:{name}"),
         },
-        mac: order.mac(card).to_string(),
+        mac: launch.mac(index).to_string(),
     });
-    let path = |part| file(order, &[part]).map(|(path, _)| path).unwrap_or_default();
+    let path = |part| file(launch, &[part]).map(|(path, _)| path).unwrap_or_default();
     pb::Machine {
         vcpus: *vcpus,
         memory_mib: *memory_mib,
-        disks: first.into_iter().chain(further).collect(),
+        disks: first.into_iter().chain(data_disks).collect(),
         cards: cards.collect(),
-        kernel: path(Part::Kernel),
-        initrd: path(Part::Initrd),
+        kernel: path(FileKind::Kernel),
+        initrd: path(FileKind::Initrd),
         cmdline: cmdline.clone(),
         user_data: user_data.as_bytes().to_vec().into(),
         network_config: network_config.clone(),
@@ -70,9 +70,9 @@ pub(super) fn write_machine(order: &Order) -> pb::Machine {
 }
 
 /// Finds the image's file for one of these parts. The path is empty if no call has needed the file yet.
-fn file(order: &Order, wanted: &[Part]) -> Option<(String, Part)> {
-    let file = order.image.files.iter().find(|file| wanted.contains(&file.part))?;
-    let path = order.files.get(&file.sha256);
+fn file(launch: &LaunchSpec, wanted: &[FileKind]) -> Option<(String, FileKind)> {
+    let file = launch.image.files.iter().find(|file| wanted.contains(&file.part))?;
+    let path = launch.files.get(&file.sha256);
     Some((path.map(|path| path_text(path)).unwrap_or_default(), file.part))
 }
 
@@ -92,15 +92,15 @@ mod tests {
 
     use super::*;
 
-    fn order(spec: VmSpec, parts: &[Part]) -> Order {
+    fn launch(spec: VmSpec, parts: &[FileKind]) -> LaunchSpec {
         let name = |text: &str| Name::new(text).unwrap();
-        let file = |part: &Part| {
+        let file = |part: &FileKind| {
             let sha256 = Digest::sha256(part.as_str().as_bytes());
             File { part: *part, sha256, size_bytes: 1 }
         };
         let files: Vec<File> = parts.iter().map(file).collect();
         let path = |file: &File| (file.sha256, format!("/images/{}", file.part.as_str()).into());
-        Order {
+        LaunchSpec {
             vm: VmId::from_untyped_uuid(uuid::Uuid::nil()),
             fence: Fence::ZERO,
             lease: Fence::ZERO,
@@ -112,7 +112,7 @@ mod tests {
             reboots: 0,
             pool: None,
             rental: None,
-            disks_made: false,
+            disks_created: false,
             disks: Default::default(),
             macs: vec!["52:54:00:00:00:01".parse().unwrap()],
             seeded: true,
@@ -164,13 +164,13 @@ mod tests {
             image: "debian".to_owned(),
             ..pb::Machine::default()
         };
-        assert_eq!(write_machine(&order(spec.clone(), &[Part::Qcow2])), machine);
+        assert_eq!(write_machine(&launch(spec.clone(), &[FileKind::Qcow2])), machine);
         let machine = pb::Machine {
             disks: vec![disk(64, "", "")],
             kernel: "/images/kernel".to_owned(),
             initrd: "/images/initrd".to_owned(),
             ..machine
         };
-        assert_eq!(write_machine(&order(spec, &[Part::Kernel, Part::Initrd])), machine);
+        assert_eq!(write_machine(&launch(spec, &[FileKind::Kernel, FileKind::Initrd])), machine);
     }
 }

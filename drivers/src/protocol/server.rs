@@ -15,12 +15,14 @@ use tonic::{Request, Response, Status};
 use super::{
     PROTOCOL,
     foreign::write_adoptable,
-    holdings::{
-        read_errand, read_files, read_owner, write_orphan, write_owner, write_progress, write_space,
+    path_text, protocol_error, read_departure, read_order, status,
+    storage::{
+        read_copy_task, read_files, read_owner, write_orphan, write_owner, write_progress,
+        write_space,
     },
-    path_text, protocol, read_departure, read_order, status, vm, write_observation,
+    vm, write_observation,
 };
-use crate::{Aside, Driver, DriverError, Foreign, Migration, Ownership};
+use crate::{Driver, DriverError, Foreign, Migration, Ownership, ReleaseRequest};
 
 /// Serves `driver` on a Unix socket that only this user may use, until the process ends.
 ///
@@ -61,9 +63,9 @@ impl Service for Adapter {
         &self,
         request: Request<pb::HandshakeRequest>,
     ) -> Result<Response<pb::HandshakeResponse>, Status> {
-        let theirs = request.into_inner().protocol;
-        if theirs != PROTOCOL {
-            let message = format!("the node speaks driver protocol {theirs}, not {PROTOCOL}");
+        let version = request.into_inner().protocol;
+        if version != PROTOCOL {
+            let message = format!("the node speaks driver protocol {version}, not {PROTOCOL}");
             return Err(Status::failed_precondition(message));
         }
         Ok(Response::new(pb::HandshakeResponse { protocol: PROTOCOL }))
@@ -78,7 +80,7 @@ impl Service for Adapter {
         let (owner, keeps_nothing) = match &inventory.ownership {
             Ownership::Marked(owner) => (Some(write_owner(owner)), false),
             Ownership::Unmarked => (None, false),
-            Ownership::Nothing => (None, true),
+            Ownership::Stateless => (None, true),
         };
         Ok(Response::new(pb::Inventory {
             kind: inventory.kind.to_string(),
@@ -109,12 +111,12 @@ impl Service for Adapter {
     ) -> Result<Response<pb::Observations>, Status> {
         let seen = self.0.observe_all().await.map_err(|error| status(&error))?;
         // An older node would treat an unlisted instance as absent.
-        if let Some(error) = seen.unseen.values().next()
+        if let Some(error) = seen.errors.values().next()
             && !request.get_ref().knows_unseen
         {
             return Err(status(error));
         }
-        let unseen = seen.unseen.into_iter().map(|(vm, error)| {
+        let unseen = seen.errors.into_iter().map(|(vm, error)| {
             let kind = error.kind.as_str().to_owned();
             pb::Unseen { vm: vm.to_string(), kind, message: error.message }
         });
@@ -140,8 +142,8 @@ impl Service for Adapter {
     }
 
     async fn send(&self, request: Request<pb::Departure>) -> Result<Response<pb::Done>, Status> {
-        let departure = read_departure(request.into_inner()).map_err(|error| status(&error))?;
-        done(self.migration()?.send(&departure).await)
+        let outgoing = read_departure(request.into_inner()).map_err(|error| status(&error))?;
+        done(self.migration()?.send(&outgoing).await)
     }
 
     async fn abort(&self, request: Request<pb::Call>) -> Result<Response<pb::Done>, Status> {
@@ -163,8 +165,8 @@ impl Service for Adapter {
         request: Request<pb::AnswerRequest>,
     ) -> Result<Response<pb::Answer>, Status> {
         let id = vm(&request.get_ref().vm).map_err(|error| status(&error))?;
-        let answer = self.migration()?.answers(id).await.map_err(|error| status(&error))?;
-        let (has_agent, answers) = (answer.is_some(), answer.unwrap_or_default());
+        let ping = self.migration()?.ping_agent(id).await.map_err(|error| status(&error))?;
+        let (has_agent, answers) = (ping.is_some(), ping.unwrap_or_default());
         Ok(Response::new(pb::Answer { has_agent, answers }))
     }
 
@@ -201,10 +203,10 @@ impl Service for Adapter {
     }
 
     async fn set_aside(&self, request: Request<pb::Aside>) -> Result<Response<pb::Done>, Status> {
-        let pb::Aside { vm: id, fence, project, name, why } = request.into_inner();
+        let pb::Aside { vm: id, fence, project, name, why: reason } = request.into_inner();
         let vm = vm(&id).map_err(|error| status(&error))?;
-        let aside = Aside { vm, project, name, why };
-        done(self.0.set_aside(&aside, Fence::from_u64(fence)).await)
+        let aside = ReleaseRequest { vm, project, name, reason };
+        done(self.0.release_keep_disks(&aside, Fence::from_u64(fence)).await)
     }
 
     async fn list_orphans(
@@ -227,7 +229,7 @@ impl Service for Adapter {
 
     async fn own(&self, request: Request<pb::Owner>) -> Result<Response<pb::Done>, Status> {
         let owner = read_owner(request.get_ref()).map_err(|error| status(&error))?;
-        done(self.0.own(&owner).await)
+        done(self.0.set_owner(&owner).await)
     }
 
     async fn get_pools(&self, _: Request<pb::PoolsRequest>) -> Result<Response<pb::Pools>, Status> {
@@ -247,9 +249,9 @@ impl Service for Adapter {
     ) -> Result<Response<pb::Done>, Status> {
         let request = request.into_inner();
         let id = vm(&request.vm).map_err(|error| status(&error))?;
-        let pool =
-            domain::name::Name::new(&request.pool).map_err(|error| status(&protocol(error)))?;
-        let identity = request.identity.parse().map_err(|error| status(&protocol(error)))?;
+        let pool = domain::name::Name::new(&request.pool)
+            .map_err(|error| status(&protocol_error(error)))?;
+        let identity = request.identity.parse().map_err(|error| status(&protocol_error(error)))?;
         done(self.0.discard(id, Fence::from_u64(request.fence), &pool, identity).await)
     }
 
@@ -272,12 +274,12 @@ impl Service for Adapter {
         &self,
         request: Request<pb::CopyVolumeRequest>,
     ) -> Result<Response<pb::Progress>, Status> {
-        let errand = read_errand(request.get_ref()).map_err(|error| status(&error))?;
+        let task = read_copy_task(request.get_ref()).map_err(|error| status(&error))?;
         let order = request.get_ref().order.as_ref().map(read_order).transpose();
         let order = order.map_err(|error| status(&error))?;
         let driver = self.0.reconfiguring().map_err(|error| status(&error))?;
         let seen =
-            driver.copy_volume(&errand, order.as_ref()).await.map_err(|error| status(&error))?;
+            driver.copy_volume(&task, order.as_ref()).await.map_err(|error| status(&error))?;
         Ok(Response::new(write_progress(seen)))
     }
 
@@ -332,7 +334,7 @@ impl Service for Adapter {
     ) -> Result<Response<pb::Picture>, Status> {
         let id = vm(&request.get_ref().vm).map_err(|error| status(&error))?;
         let screen = self.0.screen().map_err(|error| status(&error))?;
-        let png = screen.picture(id).await.map_err(|error| status(&error))?;
+        let png = screen.screenshot(id).await.map_err(|error| status(&error))?;
         Ok(Response::new(pb::Picture { png: png.into() }))
     }
 

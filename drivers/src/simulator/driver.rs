@@ -9,8 +9,8 @@ use std::{
 use async_trait::async_trait;
 use domain::{
     Fence,
-    disk::{Errand, Files, Layer},
-    host::Space,
+    disk::{CopyTask, Files, Layer},
+    host::DiskUsage,
     id::{PoolId, VmId},
     instance::{Ended, Observed},
     name::Name,
@@ -25,8 +25,8 @@ use super::{
     world::{Domain, volumes},
 };
 use crate::{
-    Adoptable, Aside, Driver, DriverError, ErrorKind, Foreign, Halt, Inventory, Migration,
-    Observation, Order, Orphan, Overview, Owner, Pause, Reconfigure, Usage,
+    Adoptable, Driver, DriverError, ErrorKind, Foreign, Halt, HostObservation, Inventory,
+    LaunchSpec, Migration, Observation, Orphan, Owner, Pause, Reconfigure, ReleaseRequest, Usage,
 };
 
 #[async_trait]
@@ -68,41 +68,41 @@ impl Driver for Simulator {
         })
     }
 
-    async fn observe_all(&self) -> Result<Overview, DriverError> {
+    async fn observe_all(&self) -> Result<HostObservation, DriverError> {
         let ids: Vec<VmId> = lock(&self.shared.world).domains.keys().copied().collect();
-        let mut all = Overview::default();
+        let mut all = HostObservation::default();
         for id in ids {
             match self.observe(id).await {
                 Ok(seen) => all.instances.push(seen),
-                Err(error) => drop(all.unseen.insert(id, error)),
+                Err(error) => drop(all.errors.insert(id, error)),
             }
         }
         Ok(all)
     }
 
-    async fn prepare(&self, order: &Order) -> Result<(), DriverError> {
-        let order = order.clone();
-        self.call(Call::Prepare, order.vm, order.fence, move |world| {
-            world.may_make(order.vm, order.fence)?;
-            world.has_disks(&order)?;
-            world.take_over(&order)?;
-            let place = world.domains.entry(order.vm).or_insert_with(|| Domain::fresh(&order));
+    async fn prepare(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
+        let launch = launch.clone();
+        self.call(Call::Prepare, launch.vm, launch.fence, move |world| {
+            world.check_not_released(launch.vm, launch.fence)?;
+            world.check_disks_exist(&launch)?;
+            world.adopt(&launch)?;
+            let domain = world.domains.entry(launch.vm).or_insert_with(|| Domain::new(&launch));
             // The disks of a guest that migrated away are reused as new ones.
-            if place.state == Observed::Stopped(Ended::Migrated) {
-                place.state = Observed::Ready;
+            if domain.state == Observed::Stopped(Ended::Migrated) {
+                domain.state = Observed::Ready;
             }
             Ok(())
         })
         .await
     }
 
-    async fn start(&self, order: &Order) -> Result<(), DriverError> {
-        let order = order.clone();
-        self.call(Call::Start, order.vm, order.fence, move |world| {
-            world.admit(order.lease)?;
-            world.has_disks(&order)?;
-            let domain = world.domain(order.vm)?;
-            domain.is_here("start")?;
+    async fn start(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
+        let launch = launch.clone();
+        self.call(Call::Start, launch.vm, launch.fence, move |world| {
+            world.admit(launch.lease)?;
+            world.check_disks_exist(&launch)?;
+            let domain = world.domain(launch.vm)?;
+            domain.check_not_leaving("start")?;
             match domain.state {
                 Observed::Running => {}
                 Observed::Paused | Observed::Incoming | Observed::Arrived => {
@@ -110,13 +110,13 @@ impl Driver for Simulator {
                 }
                 Observed::Absent | Observed::Ready | Observed::Stopped(_) => {
                     domain.state = Observed::Running;
-                    domain.generation = Some(order.generation);
+                    domain.generation = Some(launch.generation);
                     domain.starts += 1;
-                    domain.reboots = domain.reboots.max(order.reboots);
-                    domain.failover = order.spec.failover;
-                    domain.has_network = !order.spec.nics.is_empty();
-                    domain.changes = order.disks.changes;
-                    domain.volumes = volumes(&order);
+                    domain.reboots = domain.reboots.max(launch.reboots);
+                    domain.failover = launch.spec.failover;
+                    domain.has_network = !launch.spec.nics.is_empty();
+                    domain.changes = launch.disks.changes;
+                    domain.volumes = volumes(&launch);
                     let line = format!("GUEST-UP id={}\n", domain.name);
                     domain.console.extend_from_slice(line.as_bytes());
                 }
@@ -171,7 +171,7 @@ impl Driver for Simulator {
             world.admit(lease)?;
             let full = world.full;
             let domain = world.domain(vm)?;
-            domain.is_here("resume")?;
+            domain.check_not_leaving("resume")?;
             match domain.state {
                 Observed::Paused if full && domain.halted => {}
                 Observed::Running | Observed::Paused | Observed::Arrived => {
@@ -194,17 +194,21 @@ impl Driver for Simulator {
         .await
     }
 
-    async fn set_aside(&self, aside: &Aside, fence: Fence) -> Result<(), DriverError> {
-        let aside = aside.clone();
-        self.call(Call::SetAside, aside.vm, fence, move |world| {
-            world.set_aside(aside, fence);
+    async fn release_keep_disks(
+        &self,
+        request: &ReleaseRequest,
+        fence: Fence,
+    ) -> Result<(), DriverError> {
+        let request = request.clone();
+        self.call(Call::SetAside, request.vm, fence, move |world| {
+            world.release_keep_disks(request, fence);
             Ok(())
         })
         .await
     }
 
     async fn orphans(&self, placed: &BTreeSet<VmId>) -> Result<Vec<Orphan>, DriverError> {
-        Ok(self.unplaced(placed))
+        Ok(self.list_orphans(placed))
     }
 
     async fn delete_orphan(&self, id: &str) -> Result<(), DriverError> {
@@ -212,16 +216,16 @@ impl Driver for Simulator {
         Ok(())
     }
 
-    async fn own(&self, owner: &Owner) -> Result<(), DriverError> {
-        self.mark(owner)
+    async fn set_owner(&self, owner: &Owner) -> Result<(), DriverError> {
+        self.write_owner(owner)
     }
 
     async fn pools(&self) -> Result<BTreeMap<Name, PoolId>, DriverError> {
         Ok(self.options.pools.clone())
     }
 
-    async fn space(&self) -> Result<Space, DriverError> {
-        Ok(self.rooms())
+    async fn space(&self) -> Result<DiskUsage, DriverError> {
+        Ok(self.disk_space())
     }
 
     async fn discard(
@@ -275,8 +279,8 @@ impl Driver for Simulator {
         let mut world = lock(&self.shared.world);
         let domain = world.domain(vm)?;
         let [.., a, b, c] = vm.into_untyped_uuid().into_bytes();
-        let reached = domain.state == Observed::Running && domain.has_network;
-        Ok(reached.then(|| IpAddr::from([10, a, b, c])).into_iter().collect())
+        let is_reachable = domain.state == Observed::Running && domain.has_network;
+        Ok(is_reachable.then(|| IpAddr::from([10, a, b, c])).into_iter().collect())
     }
 
     async fn foreign(&self) -> Result<Vec<Foreign>, DriverError> {
@@ -303,22 +307,22 @@ impl Driver for Simulator {
 /// Simulated disks have no content, so changes are only recorded.
 #[async_trait]
 impl Reconfigure for Simulator {
-    async fn reconfigure(&self, order: &Order) -> Result<(), DriverError> {
-        let order = order.clone();
-        self.call(Call::Reconfigure, order.vm, order.fence, move |world| {
-            let domain = world.domain(order.vm)?;
-            domain.is_here("change the disks of")?;
+    async fn reconfigure(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
+        let launch = launch.clone();
+        self.call(Call::Reconfigure, launch.vm, launch.fence, move |world| {
+            let domain = world.domain(launch.vm)?;
+            domain.check_not_leaving("change the disks of")?;
             let executes = domain.executes();
-            if order.disks.rollback.is_some() && executes {
+            if launch.disks.rollback.is_some() && executes {
                 return Err(conflict(domain.state, "roll back"));
             }
-            let newest = order.disks.kept.last().copied().unwrap_or_default();
+            let newest = launch.disks.kept.last().copied().unwrap_or_default();
             if executes && newest > domain.frozen {
                 domain.frozen = newest;
             }
-            domain.changes = order.disks.changes;
-            domain.volumes = volumes(&order);
-            domain.has_network = !order.spec.nics.is_empty();
+            domain.changes = launch.disks.changes;
+            domain.volumes = volumes(&launch);
+            domain.has_network = !launch.spec.nics.is_empty();
             Ok(())
         })
         .await
@@ -342,13 +346,13 @@ impl Reconfigure for Simulator {
 
     async fn copy_volume(
         &self,
-        errand: &Errand,
-        order: Option<&Order>,
+        task: &CopyTask,
+        launch: Option<&LaunchSpec>,
     ) -> Result<Option<Progress>, DriverError> {
-        let Some(order) = order else { return Ok(None) };
-        let (vm, waits) = (order.vm, !errand.pivots);
-        self.call(Call::Reconfigure, vm, order.fence, move |world| {
-            world.domain(vm)?.is_here("move the disks of")?;
+        let Some(launch) = launch else { return Ok(None) };
+        let (vm, waits) = (launch.vm, !task.may_pivot);
+        self.call(Call::Reconfigure, vm, launch.fence, move |world| {
+            world.domain(vm)?.check_not_leaving("move the disks of")?;
             // Nothing remains to be copied.
             Ok(waits.then(Progress::default))
         })

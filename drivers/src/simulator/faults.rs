@@ -56,7 +56,7 @@ impl Faults {
 
     /// The number of planned failures that have not happened yet.
     #[must_use]
-    pub fn left(&self) -> usize {
+    pub fn remaining(&self) -> usize {
         self.planned.len()
     }
 

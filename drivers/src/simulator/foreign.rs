@@ -9,9 +9,9 @@ use domain::{
 
 use super::{
     Simulator, lock,
-    world::{Domain, World},
+    world::{Domain, HostState},
 };
-use crate::{ADOPTED, Adoptable, DriverError, ErrorKind, Foreign, Order};
+use crate::{ADOPTED, Adoptable, DriverError, ErrorKind, Foreign, LaunchSpec};
 
 const NAME: &str = "legacy";
 
@@ -22,8 +22,8 @@ impl Simulator {
     }
 
     pub(super) fn adoptable_domain(&self, domain: &str) -> Result<Adoptable, DriverError> {
-        let is_meant = |vm: &VmId| domain == NAME || domain == vm.to_string();
-        let vm = lock(&self.shared.world).foreign.filter(is_meant);
+        let is_match = |vm: &VmId| domain == NAME || domain == vm.to_string();
+        let vm = lock(&self.shared.world).foreign.filter(is_match);
         let missing =
             || DriverError::new(ErrorKind::NotFound, format!("there is no domain {domain}"));
         let vm = vm.ok_or_else(missing)?;
@@ -37,7 +37,7 @@ impl Simulator {
                 nics: vec![Nic { network: Network::Nat }],
                 ..VmSpec::new(image, 1, 256)
             },
-            macs: vec![Mac::of_old(vm, 0)],
+            macs: vec![Mac::legacy(vm, 0)],
             disks: vec![format!("/var/lib/libvirt/images/{NAME}.qcow2")],
             lost: vec!["its sound card: the VM has none".to_owned()],
             obstacles: Vec::new(),
@@ -45,18 +45,18 @@ impl Simulator {
     }
 }
 
-impl World {
-    /// Adopts the foreign guest if `order` says so and it is not adopted yet. The guest keeps running.
-    pub(super) fn take_over(&mut self, order: &Order) -> Result<(), DriverError> {
-        if !order.disks.are_taken_over() || self.domains.contains_key(&order.vm) {
+impl HostState {
+    /// Adopts the foreign guest if `launch` says so and it is not adopted yet. The guest keeps running.
+    pub(super) fn adopt(&mut self, launch: &LaunchSpec) -> Result<(), DriverError> {
+        if !launch.disks.are_adopted_originals() || self.domains.contains_key(&launch.vm) {
             return Ok(());
         }
-        if self.foreign != Some(order.vm) {
-            let message = format!("the host has no domain {} to adopt; delete the VM", order.vm);
+        if self.foreign != Some(launch.vm) {
+            let message = format!("the host has no domain {} to adopt; delete the VM", launch.vm);
             return Err(DriverError::new(ErrorKind::Permanent, message));
         }
-        let domain = Domain { state: Observed::Running, starts: 1, ..Domain::fresh(order) };
-        self.domains.insert(order.vm, domain);
+        let domain = Domain { state: Observed::Running, starts: 1, ..Domain::new(launch) };
+        self.domains.insert(launch.vm, domain);
         self.foreign = None;
         Ok(())
     }

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use ::guard::{InjectedBug, Level, Warrant, deadline, since_boot};
+use ::guard::{InjectedBug, Level, Renewal, deadline, since_boot};
 use async_trait::async_trait;
 use domain::{
     Fence,
@@ -14,31 +14,31 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     Simulator, lock,
-    world::{World, written},
+    world::{HostState, abort_on_error},
 };
 use crate::{DriverError, ErrorKind, Guard};
 
 /// The lease under which guests may execute, and the deadline. Zero if the guard has received no lease since the boot.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
-pub(super) struct Held {
+pub(super) struct GuardLease {
     lease: u64,
     pub(super) until: Duration,
 }
 
-impl World {
+impl HostState {
     /// Ends the guests if the deadline has passed.
     pub(super) fn expire(&mut self) {
-        let over = self.held.filter(|held| since_boot() >= held.until);
-        if let Some(held) = over {
+        let expired = self.held.filter(|held| since_boot() >= held.until);
+        if let Some(held) = expired {
             self.end(false, held.until);
         }
     }
 
     /// Ends guests as of the time `at`: all of them, or only those that fail over.
     fn end(&mut self, all: bool, at: Duration) {
-        let World { domains, records, changes, .. } = self;
+        let HostState { domains, records, changes, .. } = self;
         for (vm, domain) in domains {
-            if !all && !domain.failover.goes_elsewhere() {
+            if !all && !domain.failover.is_enabled() {
                 continue;
             }
             match domain.state {
@@ -50,7 +50,7 @@ impl World {
                 Observed::Absent | Observed::Ready | Observed::Stopped(_) => continue,
             }
             if let Some(records) = records {
-                written(records.write_at(*vm, Some(domain), None, at));
+                abort_on_error(records.write_at(*vm, Some(domain), None, at));
             }
             if let Some(changes) = changes {
                 let _ = changes.send(*vm);
@@ -58,10 +58,10 @@ impl World {
         }
     }
 
-    fn hold(&mut self, held: Held) {
+    fn hold(&mut self, held: GuardLease) {
         self.held = Some(held);
         if let Some(records) = &self.records {
-            written(records.write_held(self.held));
+            abort_on_error(records.write_held(self.held));
         }
     }
 
@@ -82,17 +82,20 @@ impl World {
 
 #[async_trait]
 impl Guard for Simulator {
-    async fn hold(&self, Warrant { lease, asked, ttl }: Warrant) -> Result<Level, DriverError> {
+    async fn hold(
+        &self,
+        Renewal { lease, requested_at, ttl }: Renewal,
+    ) -> Result<Level, DriverError> {
         let mut world = lock(&self.shared.world);
         world.expire();
-        let until = deadline(asked, ttl);
+        let until = deadline(requested_at, ttl);
         let held = match world.held {
             Some(held) if held.lease > lease => {
                 let message = "the host was given a new lease since";
                 return Err(DriverError::new(ErrorKind::Fenced, message));
             }
-            Some(held) if held.lease == lease => Held { until: until.max(held.until), lease },
-            Some(_) | None => Held { lease, until },
+            Some(held) if held.lease == lease => GuardLease { until: until.max(held.until), lease },
+            Some(_) | None => GuardLease { lease, until },
         };
         world.hold(held);
         Ok(Level::Guard)
@@ -103,7 +106,7 @@ impl Guard for Simulator {
         world.expire();
         world.end(true, since_boot());
         if let Some(held) = world.held {
-            world.hold(Held { until: Duration::ZERO, ..held });
+            world.hold(GuardLease { until: Duration::ZERO, ..held });
         }
         Ok(())
     }

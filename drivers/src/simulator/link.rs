@@ -23,22 +23,22 @@ use tokio::{
 
 use super::{
     lock,
-    migration::{HOSTS, Shared, boot_of, broken},
+    migration::{HOSTS, Shared, boot_of, transient},
     world::Domain,
 };
 use crate::DriverError;
 
 /// Timeout for connecting and for each response.
-const PATIENCE: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 /// Timeout for copying a guest.
-const COPY: Duration = Duration::from_secs(60);
+const COPY_TIMEOUT: Duration = Duration::from_secs(60);
 /// Longest line. A guest includes its console log.
 const LINE_BYTES_MAX: u64 = 16 << 20;
 /// The success response.
 const DONE: &str = "done";
 
 #[derive(Serialize, Deserialize)]
-struct Parcel {
+struct Transfer {
     vm: VmId,
     guest: Domain,
 }
@@ -57,13 +57,13 @@ pub trait Links: fmt::Debug + Send + Sync {
     ///
     /// # Errors
     /// If the host is unknown, or its process is unreachable.
-    async fn to(&self, boot: BootId) -> io::Result<Option<Box<dyn Wire>>>;
+    async fn connect(&self, boot: BootId) -> io::Result<Option<Box<dyn Wire>>>;
 }
 
 /// A connection to the target host.
 pub(super) enum Link {
-    Within(Arc<Shared>),
-    Across(Stream),
+    InProcess(Arc<Shared>),
+    Remote(Stream),
 }
 
 impl Link {
@@ -74,68 +74,68 @@ impl Link {
         vm: VmId,
     ) -> Result<Link, DriverError> {
         let unreachable =
-            |error: io::Error| broken(&format!("cannot reach the target host: {error}"));
+            |error: io::Error| transient(&format!("cannot reach the target host: {error}"));
         if let (Some(links), Some(boot)) = (links, boot_of(address))
-            && let Some(wire) = links.to(boot).await.map_err(unreachable)?
+            && let Some(wire) = links.connect(boot).await.map_err(unreachable)?
         {
             let mut stream = BufStream::new(wire);
-            ask(&mut stream, &address).await?;
-            ask(&mut stream, &vm).await?;
-            return Ok(Link::Across(stream));
+            request(&mut stream, &address).await?;
+            request(&mut stream, &vm).await?;
+            return Ok(Link::Remote(stream));
         }
-        if let Some(there) = lock(&HOSTS).get(address).and_then(Weak::upgrade) {
-            there.expect(vm);
-            return Ok(Link::Within(there));
+        if let Some(target) = lock(&HOSTS).get(address).and_then(Weak::upgrade) {
+            target.set_incoming(vm);
+            return Ok(Link::InProcess(target));
         }
         let address: SocketAddr =
-            address.parse().map_err(|_| broken("the target host no longer exists"))?;
-        let connected = tokio::time::timeout(PATIENCE, TcpStream::connect(address)).await;
+            address.parse().map_err(|_| transient("the target host no longer exists"))?;
+        let connected = tokio::time::timeout(TIMEOUT, TcpStream::connect(address)).await;
         let stream = connected.map_err(io::Error::from).flatten().map_err(unreachable)?;
         let mut stream: Stream = BufStream::new(Box::new(stream));
-        ask(&mut stream, &vm).await?;
-        Ok(Link::Across(stream))
+        request(&mut stream, &vm).await?;
+        Ok(Link::Remote(stream))
     }
 
     /// Sends a paused guest. After an error it may still have arrived, and then stays paused on the target.
     pub(super) async fn hand_over(&mut self, vm: VmId, guest: Domain) -> Result<(), DriverError> {
         match self {
-            Link::Within(there) => there.arrive(vm, guest),
-            Link::Across(stream) => ask(stream, &Parcel { vm, guest }).await,
+            Link::InProcess(target) => target.arrive(vm, guest),
+            Link::Remote(stream) => request(stream, &Transfer { vm, guest }).await,
         }
     }
 
     /// Cancels the announced migration.
     pub(super) fn close(self, vm: VmId) {
         match self {
-            Link::Within(there) => there.expect_no_more(vm),
+            Link::InProcess(target) => target.clear_incoming(vm),
             // The target sees the connection close.
-            Link::Across(_) => {}
+            Link::Remote(_) => {}
         }
     }
 }
 
 /// Sends a request and waits for the response.
-async fn ask(stream: &mut Stream, what: &impl Serialize) -> Result<(), DriverError> {
-    let line = serde_json::to_string(what).map_err(|error| broken(&error.to_string()))?;
-    let asked = async {
-        say(stream, &line).await?;
-        hear(stream).await
+async fn request(stream: &mut Stream, what: &impl Serialize) -> Result<(), DriverError> {
+    let line = serde_json::to_string(what).map_err(|error| transient(&error.to_string()))?;
+    let exchange = async {
+        write_line(stream, &line).await?;
+        read_line(stream).await
     };
-    match tokio::time::timeout(PATIENCE, asked).await {
-        Ok(Ok(said)) if said == DONE => Ok(()),
-        Ok(Ok(said)) => Err(broken(&said)),
-        Ok(Err(error)) => Err(broken(&error.to_string())),
-        Err(_) => Err(broken("the target host does not respond")),
+    match tokio::time::timeout(TIMEOUT, exchange).await {
+        Ok(Ok(response)) if response == DONE => Ok(()),
+        Ok(Ok(response)) => Err(transient(&response)),
+        Ok(Err(error)) => Err(transient(&error.to_string())),
+        Err(_) => Err(transient("the target host does not respond")),
     }
 }
 
-async fn say(stream: &mut Stream, line: &str) -> io::Result<()> {
+async fn write_line(stream: &mut Stream, line: &str) -> io::Result<()> {
     stream.write_all(line.as_bytes()).await?;
     stream.write_all(b"\n").await?;
     stream.flush().await
 }
 
-async fn hear(stream: &mut Stream) -> io::Result<String> {
+async fn read_line(stream: &mut Stream) -> io::Result<String> {
     let mut line = String::new();
     stream.take(LINE_BYTES_MAX).read_line(&mut line).await?;
     match line.strip_suffix('\n') {
@@ -145,13 +145,13 @@ async fn hear(stream: &mut Stream) -> io::Result<String> {
 }
 
 /// Receives guests on connections.
-pub(super) async fn serve(here: Arc<Shared>, listener: TcpListener) -> io::Result<()> {
+pub(super) async fn serve(host: Arc<Shared>, listener: TcpListener) -> io::Result<()> {
     loop {
         let (stream, _) = listener.accept().await?;
-        let here = here.clone();
+        let host = host.clone();
         tokio::spawn(async move {
             // The sender sees the failure.
-            let _ = receive(&here, BufStream::new(Box::new(stream))).await;
+            let _ = receive(&host, BufStream::new(Box::new(stream))).await;
         });
     }
 }
@@ -162,58 +162,58 @@ pub(super) async fn serve(here: Arc<Shared>, listener: TcpListener) -> io::Resul
 /// If the connection breaks or a message is invalid. The sender sees the failure too.
 pub async fn receive_guest(wire: Box<dyn Wire>) -> io::Result<()> {
     let mut stream = BufStream::new(wire);
-    let address: String = serde_json::from_str(&hear_soon(&mut stream).await?)?;
-    let here = lock(&HOSTS).get(&address).and_then(Weak::upgrade);
-    let Some(here) = here else {
-        return say(&mut stream, "the target host no longer exists").await;
+    let address: String = serde_json::from_str(&read_line_timed(&mut stream).await?)?;
+    let host = lock(&HOSTS).get(&address).and_then(Weak::upgrade);
+    let Some(host) = host else {
+        return write_line(&mut stream, "the target host no longer exists").await;
     };
-    say(&mut stream, DONE).await?;
-    receive(&here, stream).await
+    write_line(&mut stream, DONE).await?;
+    receive(&host, stream).await
 }
 
-async fn hear_soon(stream: &mut Stream) -> io::Result<String> {
-    let heard = tokio::time::timeout(PATIENCE, hear(stream)).await;
-    heard.map_err(io::Error::from).flatten()
+async fn read_line_timed(stream: &mut Stream) -> io::Result<String> {
+    let received = tokio::time::timeout(TIMEOUT, read_line(stream)).await;
+    received.map_err(io::Error::from).flatten()
 }
 
-async fn receive(here: &Shared, mut stream: Stream) -> io::Result<()> {
-    let vm: VmId = serde_json::from_str(&hear_soon(&mut stream).await?)?;
-    here.expect(vm);
-    say(&mut stream, DONE).await?;
-    let heard = tokio::time::timeout(COPY, hear(&mut stream)).await;
-    let parcel = heard.map_err(io::Error::from).flatten();
-    let arrived = parcel.and_then(|line| {
-        let Parcel { vm: same, guest } = serde_json::from_str(&line)?;
+async fn receive(host: &Shared, mut stream: Stream) -> io::Result<()> {
+    let vm: VmId = serde_json::from_str(&read_line_timed(&mut stream).await?)?;
+    host.set_incoming(vm);
+    write_line(&mut stream, DONE).await?;
+    let received = tokio::time::timeout(COPY_TIMEOUT, read_line(&mut stream)).await;
+    let transfer = received.map_err(io::Error::from).flatten();
+    let arrived = transfer.and_then(|line| {
+        let Transfer { vm: same, guest } = serde_json::from_str(&line)?;
         if same != vm {
             return Err(io::Error::other("another guest has arrived"));
         }
-        here.arrive(vm, guest).map_err(io::Error::other)
+        host.arrive(vm, guest).map_err(io::Error::other)
     });
     match arrived {
-        Ok(()) => say(&mut stream, DONE).await,
+        Ok(()) => write_line(&mut stream, DONE).await,
         Err(error) => {
-            here.expect_no_more(vm);
-            say(&mut stream, &error.to_string().replace('\n', " ")).await
+            host.clear_incoming(vm);
+            write_line(&mut stream, &error.to_string().replace('\n', " ")).await
         }
     }
 }
 
 impl Shared {
     /// Marks the instance as incoming.
-    fn expect(&self, vm: VmId) {
-        self.turn(vm, Observed::Ready, Observed::Incoming);
+    fn set_incoming(&self, vm: VmId) {
+        self.transition(vm, Observed::Ready, Observed::Incoming);
     }
 
-    /// Undoes `expect`.
-    fn expect_no_more(&self, vm: VmId) {
-        self.turn(vm, Observed::Incoming, Observed::Ready);
+    /// Undoes `set_incoming`.
+    fn clear_incoming(&self, vm: VmId) {
+        self.transition(vm, Observed::Incoming, Observed::Ready);
     }
 
-    fn turn(&self, vm: VmId, from: Observed, to: Observed) {
+    fn transition(&self, vm: VmId, from: Observed, to: Observed) {
         let mut world = lock(&self.world);
-        if let Some(place) = world.domains.get_mut(&vm).filter(|place| place.state == from) {
-            place.state = to;
-            world.keep(vm, None);
+        if let Some(domain) = world.domains.get_mut(&vm).filter(|domain| domain.state == from) {
+            domain.state = to;
+            world.persist(vm, None);
         }
     }
 
@@ -221,16 +221,16 @@ impl Shared {
     fn arrive(&self, vm: VmId, guest: Domain) -> Result<(), DriverError> {
         let mut world = lock(&self.world);
         world.expire();
-        let place = world.domains.get_mut(&vm).filter(|place| place.state == Observed::Incoming);
-        let Some(place) = place else {
-            return Err(broken("the target host no longer expects the guest"));
+        let domain = world.domains.get_mut(&vm).filter(|domain| domain.state == Observed::Incoming);
+        let Some(domain) = domain else {
+            return Err(transient("the target host no longer expects the guest"));
         };
-        let goes_on = guest.state == Observed::Running && InjectedBug::NoPause.is_active();
-        let state = if goes_on { Observed::Running } else { Observed::Arrived };
-        *place = Domain { state, leaving: false, ..guest };
-        world.keep(vm, None);
+        let resumes = guest.state == Observed::Running && InjectedBug::NoPause.is_active();
+        let state = if resumes { Observed::Running } else { Observed::Arrived };
+        *domain = Domain { state, leaving: false, ..guest };
+        world.persist(vm, None);
         drop(world);
-        self.tell(vm);
+        self.notify(vm);
         Ok(())
     }
 }

@@ -18,12 +18,12 @@ use domain::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::{guard::Held, world::Domain};
+use super::{guard::GuardLease, world::Domain};
 use crate::Orphan;
 
 /// The directories of a simulated host.
 #[derive(Clone, Debug)]
-pub struct Places {
+pub struct StateDirectories {
     /// State that a power loss destroys.
     pub volatile: PathBuf,
     /// State that survives a power loss.
@@ -52,13 +52,13 @@ pub struct Record {
 }
 
 impl Record {
-    fn note_fence(&mut self, fence: Fence) {
+    fn record_fence(&mut self, fence: Fence) {
         if self.fences.last() != Some(&fence.as_u64()) {
             self.fences.push(fence.as_u64());
         }
     }
 
-    fn note_execution(&mut self, executes: bool, at: Duration, fence: Option<Fence>) {
+    fn record_execution(&mut self, executes: bool, at: Duration, fence: Option<Fence>) {
         let at_ns = nanoseconds(at);
         let open = self.executions.last_mut().filter(|last| last.ended_ns.is_none());
         match (open, executes) {
@@ -86,9 +86,9 @@ pub fn records(volatile: &Path) -> io::Result<BTreeMap<VmId, Record>> {
     // Read the deadline after the instances: a later deadline can only lengthen executions.
     if let Some(held) = read_held(volatile)?.filter(|held| since_boot() >= held.until) {
         for record in all.values_mut() {
-            let ends = record.domain.as_ref().is_some_and(|it| it.failover.goes_elsewhere());
+            let ends = record.domain.as_ref().is_some_and(|it| it.failover.is_enabled());
             if ends {
-                record.note_execution(false, held.until, None);
+                record.record_execution(false, held.until, None);
             }
         }
     }
@@ -110,7 +110,7 @@ fn read_instances(volatile: &Path) -> io::Result<BTreeMap<VmId, Record>> {
     Ok(all)
 }
 
-fn read_held(volatile: &Path) -> io::Result<Option<Held>> {
+fn read_held(volatile: &Path) -> io::Result<Option<GuardLease>> {
     match std::fs::read(volatile.join(HELD)) {
         Ok(bytes) => Ok(serde_json::from_slice(&bytes)?),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
@@ -121,25 +121,25 @@ fn read_held(volatile: &Path) -> io::Result<Option<Held>> {
 /// The records of the host of this process.
 #[derive(Debug)]
 pub(super) struct Records {
-    pub(super) places: Places,
+    pub(super) directories: StateDirectories,
     all: BTreeMap<VmId, Record>,
 }
 
 /// The state that a driver loads at startup.
-pub(super) struct Found {
+pub(super) struct LoadedState {
     pub(super) records: Records,
     pub(super) domains: BTreeMap<VmId, Domain>,
     pub(super) fences: BTreeMap<VmId, Fence>,
-    pub(super) held: Option<Held>,
+    pub(super) held: Option<GuardLease>,
     pub(super) orphans: BTreeMap<String, Orphan>,
 }
 
 impl Records {
-    pub(super) fn open(places: Places) -> io::Result<Found> {
-        std::fs::create_dir_all(places.volatile.join(INSTANCES))?;
-        std::fs::create_dir_all(&places.durable)?;
+    pub(super) fn open(directories: StateDirectories) -> io::Result<LoadedState> {
+        std::fs::create_dir_all(directories.volatile.join(INSTANCES))?;
+        std::fs::create_dir_all(&directories.durable)?;
         let mut fences = BTreeMap::new();
-        for file in std::fs::read_dir(&places.durable)? {
+        for file in std::fs::read_dir(&directories.durable)? {
             let file = file?;
             if let Some(id) = file.file_name().to_str().and_then(|name| name.parse::<VmId>().ok()) {
                 let text = std::fs::read_to_string(file.path())?;
@@ -151,35 +151,35 @@ impl Records {
                 fences.insert(id, Fence::from_u64(fence));
             }
         }
-        let all = read_instances(&places.volatile)?;
-        let held = read_held(&places.volatile)?;
-        let mut records = Records { places, all };
+        let all = read_instances(&directories.volatile)?;
+        let held = read_held(&directories.volatile)?;
+        let mut records = Records { directories, all };
         let mut domains = BTreeMap::new();
         let known: Vec<VmId> = records.all.keys().copied().collect();
         for vm in known {
             let record = records.all.entry(vm).or_default();
             if !record.fences.is_empty() {
-                record.note_fence(fences.get(&vm).copied().unwrap_or_default());
+                record.record_fence(fences.get(&vm).copied().unwrap_or_default());
             }
             let mut domain = record.domain.clone();
             if let Some(domain) = &mut domain {
-                domain.stay();
+                domain.cancel_migration();
                 domains.insert(vm, domain.clone());
             }
             // A guest that was being handed over resumes.
             records.write(vm, domain.as_ref(), fences.get(&vm).copied())?;
         }
-        let orphans = match std::fs::read(records.places.volatile.join(ORPHANS)) {
+        let orphans = match std::fs::read(records.directories.volatile.join(ORPHANS)) {
             Ok(bytes) => serde_json::from_slice(&bytes)?,
             Err(error) if error.kind() == io::ErrorKind::NotFound => BTreeMap::new(),
             Err(error) => return Err(error),
         };
-        Ok(Found { records, domains, fences, held, orphans })
+        Ok(LoadedState { records, domains, fences, held, orphans })
     }
 
     /// Raises a fence durably. Must precede any action under that fence.
-    pub(super) fn raise(&mut self, vm: VmId, fence: Fence) -> io::Result<()> {
-        let path = self.places.durable.join(vm.to_string());
+    pub(super) fn raise_fence(&mut self, vm: VmId, fence: Fence) -> io::Result<()> {
+        let path = self.directories.durable.join(vm.to_string());
         let temporary = path.with_extension("new");
         let mut file = File::create(&temporary)?;
         writeln!(file, "{}", fence.as_u64())?;
@@ -188,12 +188,12 @@ impl Records {
         }
         file.sync_data()?;
         std::fs::rename(&temporary, &path)?;
-        File::open(&self.places.durable)?.sync_all()
+        File::open(&self.directories.durable)?.sync_all()
     }
 
     /// Records that a call is about to run under this fence.
-    pub(super) fn note_fence(&mut self, vm: VmId, fence: Fence) {
-        self.all.entry(vm).or_default().note_fence(fence);
+    pub(super) fn record_fence(&mut self, vm: VmId, fence: Fence) {
+        self.all.entry(vm).or_default().record_fence(fence);
     }
 
     /// Records an instance's current state. `fence` is that of the call that caused it, if any.
@@ -215,18 +215,18 @@ impl Records {
         at: Duration,
     ) -> io::Result<()> {
         let record = self.all.entry(vm).or_default();
-        record.note_execution(domain.is_some_and(Domain::executes), at, fence);
+        record.record_execution(domain.is_some_and(Domain::executes), at, fence);
         record.domain = domain.cloned();
         let bytes = serde_json::to_vec(record)?;
-        replace(&self.places.volatile.join(INSTANCES).join(vm.to_string()), &bytes)
+        replace(&self.directories.volatile.join(INSTANCES).join(vm.to_string()), &bytes)
     }
 
     pub(super) fn write_orphans(&self, orphans: &BTreeMap<String, Orphan>) -> io::Result<()> {
-        replace(&self.places.volatile.join(ORPHANS), &serde_json::to_vec(orphans)?)
+        replace(&self.directories.volatile.join(ORPHANS), &serde_json::to_vec(orphans)?)
     }
 
-    pub(super) fn write_held(&self, held: Option<Held>) -> io::Result<()> {
-        replace(&self.places.volatile.join(HELD), &serde_json::to_vec(&held)?)
+    pub(super) fn write_held(&self, held: Option<GuardLease>) -> io::Result<()> {
+        replace(&self.directories.volatile.join(HELD), &serde_json::to_vec(&held)?)
     }
 }
 
@@ -242,14 +242,14 @@ fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
 /// # Errors
 /// If the records cannot be read or written.
 pub fn lose_power(volatile: &Path) -> io::Result<()> {
-    let places = Places { volatile: volatile.to_owned(), durable: PathBuf::new() };
+    let directories = StateDirectories { volatile: volatile.to_owned(), durable: PathBuf::new() };
     let all = read_instances(volatile)?;
     let now = since_boot();
     // The guard's deadline may have ended guests earlier, without a record of it.
     let until = read_held(volatile)?.map_or(now, |held| held.until.min(now));
-    let mut records = Records { places, all };
-    let there = records.all.iter().filter_map(|(vm, record)| Some((*vm, record.domain.clone()?)));
-    for (vm, mut domain) in there.collect::<Vec<_>>() {
+    let mut records = Records { directories, all };
+    let domains = records.all.iter().filter_map(|(vm, record)| Some((*vm, record.domain.clone()?)));
+    for (vm, mut domain) in domains.collect::<Vec<_>>() {
         domain.state = match domain.state {
             Observed::Running | Observed::Paused | Observed::Arrived => {
                 Observed::Stopped(Ended::Crashed)
@@ -257,7 +257,7 @@ pub fn lose_power(volatile: &Path) -> io::Result<()> {
             Observed::Incoming => Observed::Ready,
             state @ (Observed::Absent | Observed::Ready | Observed::Stopped(_)) => state,
         };
-        let at = if domain.failover.goes_elsewhere() { until } else { now };
+        let at = if domain.failover.is_enabled() { until } else { now };
         records.write_at(vm, Some(&domain), None, at)?;
     }
     records.write_held(None)

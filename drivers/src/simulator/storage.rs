@@ -9,29 +9,29 @@ use std::{
 use ::guard::InjectedBug;
 use domain::{
     Fence,
-    host::{Room, Space},
+    host::{DiskUsage, FileSystemUsage},
     id::VmId,
     instance::Observed,
 };
 
 use super::{
     Simulator, lock,
-    world::{Domain, World, written},
+    world::{Domain, HostState, abort_on_error},
 };
 use crate::{
-    Aside, DriverError, ErrorKind, Order, Orphan, Owner, Ownership,
+    DriverError, ErrorKind, LaunchSpec, Orphan, Owner, Ownership, ReleaseRequest,
     owner::{self, ORPHANS_MAX, orphan_id},
 };
 
 impl Simulator {
     /// Hides a VM's disks, like an unmounted file system, or restores them.
-    pub fn mislay(&self, vm: VmId, away: bool) {
-        let mislaid = &mut lock(&self.shared.world).mislaid;
-        let _ = if away { mislaid.insert(vm) } else { mislaid.remove(&vm) };
+    pub fn hide_disks(&self, vm: VmId, hidden: bool) {
+        let vms = &mut lock(&self.shared.world).hidden_disks;
+        let _ = if hidden { vms.insert(vm) } else { vms.remove(&vm) };
     }
 
     /// Fills the host's disk, which pauses all running guests, or frees it again.
-    pub fn fill(&self, full: bool) {
+    pub fn set_disk_full(&self, full: bool) {
         let mut world = lock(&self.shared.world);
         world.full = full;
         let runs = world.domains.iter().filter(|(_, domain)| full && domain.executes());
@@ -40,45 +40,47 @@ impl Simulator {
             if let Some(domain) = world.domains.get_mut(vm) {
                 (domain.state, domain.halted) = (Observed::Paused, true);
             }
-            world.keep(*vm, None);
+            world.persist(*vm, None);
         }
         drop(world);
         halted.iter().for_each(|vm| drop(self.shared.changes.send(*vm)));
     }
 
     /// The disk and each pool are as large as the host's disk.
-    pub(super) fn rooms(&self) -> Space {
+    pub(super) fn disk_space(&self) -> DiskUsage {
         let size_mib = self.options.capacity.disk_mib;
         let free_mib = if lock(&self.shared.world).full { 0 } else { size_mib };
-        let room = Room { size_mib, free_mib };
-        let pools = self.options.pools.values().map(|pool| (*pool, room));
-        Space { disk: Some(room), pools: pools.collect() }
+        let space = FileSystemUsage { size_mib, free_mib };
+        let pools = self.options.pools.values().map(|pool| (*pool, space));
+        DiskUsage { disk: Some(space), pools: pools.collect() }
     }
 
     pub(super) fn ownership(&self) -> Result<Ownership, DriverError> {
         match &lock(&self.shared.world).records {
-            None => Ok(Ownership::Nothing),
-            Some(records) => owner::read(&records.places.durable).map_err(|error| failed(&error)),
-        }
-    }
-
-    pub(super) fn mark(&self, owner: &Owner) -> Result<(), DriverError> {
-        match &lock(&self.shared.world).records {
-            None => Ok(()),
+            None => Ok(Ownership::Stateless),
             Some(records) => {
-                owner::write(&records.places.durable, owner).map_err(|error| failed(&error))
+                owner::read(&records.directories.durable).map_err(|error| failed(&error))
             }
         }
     }
 
-    pub(super) fn unplaced(&self, placed: &BTreeSet<VmId>) -> Vec<Orphan> {
+    pub(super) fn write_owner(&self, owner: &Owner) -> Result<(), DriverError> {
+        match &lock(&self.shared.world).records {
+            None => Ok(()),
+            Some(records) => {
+                owner::write(&records.directories.durable, owner).map_err(|error| failed(&error))
+            }
+        }
+    }
+
+    pub(super) fn list_orphans(&self, placed: &BTreeSet<VmId>) -> Vec<Orphan> {
         let world = lock(&self.shared.world);
         let strays = world.domains.iter().filter(|(vm, _)| !placed.contains(vm));
         let strays = strays.map(|(vm, domain)| Orphan {
             id: vm.to_string(),
-            why: owner::NOT_PLACED.to_owned(),
+            reason: owner::NOT_PLACED.to_owned(),
             running: domain.has_guest(),
-            ..left_by(*vm, domain)
+            ..orphan_of(*vm, domain)
         });
         world.orphans.values().cloned().chain(strays).take(ORPHANS_MAX).collect()
     }
@@ -86,7 +88,7 @@ impl Simulator {
     pub(super) fn remove_orphan(&self, id: &str) {
         let mut world = lock(&self.shared.world);
         world.orphans.remove(id);
-        world.keep_orphans();
+        world.persist_orphans();
     }
 }
 
@@ -94,7 +96,7 @@ fn failed(error: &io::Error) -> DriverError {
     DriverError::new(ErrorKind::Transient, format!("the owner file: {error}"))
 }
 
-fn left_by(vm: VmId, domain: &Domain) -> Orphan {
+fn orphan_of(vm: VmId, domain: &Domain) -> Orphan {
     Orphan { vm: vm.to_string(), name: domain.name.to_string(), ..Orphan::default() }
 }
 
@@ -108,10 +110,10 @@ impl Domain {
     }
 }
 
-impl World {
+impl HostState {
     /// Refuses to create an instance that was removed under this fence or a higher one, so that a late call cannot
     /// recreate it.
-    pub(super) fn may_make(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
+    pub(super) fn check_not_released(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
         match self.released.get(&vm) {
             Some(released) if fence <= *released && !InjectedBug::IgnoresFence.is_active() => {
                 let message = format!("the instance was removed under fence {released}");
@@ -122,11 +124,11 @@ impl World {
     }
 
     /// Fails if the instance's disks were written to and are missing.
-    pub(super) fn has_disks(&self, order: &Order) -> Result<(), DriverError> {
-        let started = self.domains.get(&order.vm).is_some_and(|domain| domain.starts > 0);
-        if self.mislaid.contains(&order.vm) && (started || order.disks_made) {
+    pub(super) fn check_disks_exist(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
+        let started = self.domains.get(&launch.vm).is_some_and(|domain| domain.starts > 0);
+        if self.hidden_disks.contains(&launch.vm) && (started || launch.disks_created) {
             let message =
-                format!("the disks of VM {} are missing: mount their file system", order.name);
+                format!("the disks of VM {} are missing: mount their file system", launch.name);
             return Err(DriverError::new(ErrorKind::Permanent, message));
         }
         Ok(())
@@ -137,27 +139,27 @@ impl World {
         self.domains.remove(&vm)
     }
 
-    pub(super) fn set_aside(&mut self, aside: Aside, fence: Fence) {
-        let Some(domain) = self.release(aside.vm, fence) else { return };
+    pub(super) fn release_keep_disks(&mut self, request: ReleaseRequest, fence: Fence) {
+        let Some(domain) = self.release(request.vm, fence) else { return };
         // The disks of a guest that never started are unwritten.
         if domain.starts == 0 {
             return;
         }
         let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         let orphan = Orphan {
-            id: orphan_id(aside.vm, fence),
-            project: aside.project,
+            id: orphan_id(request.vm, fence),
+            project: request.project,
             since_wall_ms: u64::try_from(since.as_millis()).unwrap_or(u64::MAX),
-            why: aside.why,
-            ..left_by(aside.vm, &domain)
+            reason: request.reason,
+            ..orphan_of(request.vm, &domain)
         };
         self.orphans.insert(orphan.id.clone(), orphan);
-        self.keep_orphans();
+        self.persist_orphans();
     }
 
-    fn keep_orphans(&self) {
+    fn persist_orphans(&self) {
         if let Some(records) = &self.records {
-            written(records.write_orphans(&self.orphans));
+            abort_on_error(records.write_orphans(&self.orphans));
         }
     }
 }

@@ -9,7 +9,7 @@ use std::{
 use ::guard::InjectedBug;
 use domain::{
     Fence,
-    disk::{Files, Layer, Plugged},
+    disk::{AttachedVolume, Files, Layer},
     id::VmId,
     instance::Observed,
     name::Name,
@@ -18,8 +18,8 @@ use domain::{
 use serde::{Deserialize, Serialize};
 use tokio::sync::broadcast;
 
-use super::{guard::Held, migration::Sending, record::Records};
-use crate::{DriverError, ErrorKind, Order, Orphan};
+use super::{guard::GuardLease, migration::MigrationJob, record::Records};
+use crate::{DriverError, ErrorKind, LaunchSpec, Orphan};
 
 /// An instance.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -51,13 +51,13 @@ pub(super) struct Domain {
     pub(super) halted: bool,
 }
 
-/// The files of the volumes in `order`.
-pub(super) fn volumes(order: &Order) -> Vec<Files> {
-    order.disks.volumes.iter().map(Plugged::files).collect()
+/// The files of the volumes in `launch`.
+pub(super) fn volumes(launch: &LaunchSpec) -> Vec<Files> {
+    launch.disks.volumes.iter().map(AttachedVolume::files).collect()
 }
 
 impl Domain {
-    pub(super) fn fresh(order: &Order) -> Domain {
+    pub(super) fn new(launch: &LaunchSpec) -> Domain {
         Domain {
             state: Observed::Ready,
             leaving: false,
@@ -65,13 +65,13 @@ impl Domain {
             reboots: 0,
             starts: 0,
             console: Vec::new(),
-            name: order.name.clone(),
-            memory_mib: u64::from(order.spec.memory_mib),
-            failover: order.spec.failover,
-            has_network: !order.spec.nics.is_empty(),
-            changes: order.disks.changes,
+            name: launch.name.clone(),
+            memory_mib: u64::from(launch.spec.memory_mib),
+            failover: launch.spec.failover,
+            has_network: !launch.spec.nics.is_empty(),
+            changes: launch.disks.changes,
             frozen: Layer::FIRST,
-            volumes: volumes(order),
+            volumes: volumes(launch),
             halted: false,
         }
     }
@@ -81,14 +81,14 @@ impl Domain {
         self.state == Observed::Running && !self.leaving
     }
 
-    /// Fails while the guest is being handed over. `wish` is the verb for the message.
-    pub(super) fn is_here(&self, wish: &str) -> Result<(), DriverError> {
-        let message = format!("cannot {wish} a guest that is being migrated");
+    /// Fails while the guest is being handed over. `verb` is the verb for the message.
+    pub(super) fn check_not_leaving(&self, verb: &str) -> Result<(), DriverError> {
+        let message = format!("cannot {verb} a guest that is being migrated");
         if self.leaving { Err(DriverError::new(ErrorKind::Conflict, message)) } else { Ok(()) }
     }
 
     /// Cancels any migration from or to this instance. A guest that ran here resumes.
-    pub(super) fn stay(&mut self) {
+    pub(super) fn cancel_migration(&mut self) {
         self.leaving = false;
         if self.state == Observed::Incoming {
             self.state = Observed::Ready;
@@ -98,7 +98,7 @@ impl Domain {
 
 /// All instances, and the host's other state.
 #[derive(Debug, Default)]
-pub(super) struct World {
+pub(super) struct HostState {
     pub(super) domains: BTreeMap<VmId, Domain>,
     pub(super) fences: BTreeMap<VmId, Fence>,
     /// The fence of each instance's last removal.
@@ -108,19 +108,19 @@ pub(super) struct World {
     /// Whether no space is left for disks.
     pub(super) full: bool,
     /// VMs whose disks are missing.
-    pub(super) mislaid: BTreeSet<VmId>,
+    pub(super) hidden_disks: BTreeSet<VmId>,
     /// The foreign guest, if any.
     pub(super) foreign: Option<VmId>,
-    pub(super) sendings: BTreeMap<VmId, Arc<Sending>>,
+    pub(super) migrations: BTreeMap<VmId, Arc<MigrationJob>>,
     /// `None` without a guard.
-    pub(super) held: Option<Held>,
+    pub(super) held: Option<GuardLease>,
     /// Announces guests that the guard ends.
     pub(super) changes: Option<broadcast::Sender<VmId>>,
     /// `None` if the state is only in memory.
     pub(super) records: Option<Records>,
 }
 
-impl World {
+impl HostState {
     /// Checks a fence, and raises it, before anything is done under it.
     pub(super) fn claim(&mut self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
         let seen = self.fences.get(&vm).copied().unwrap_or_default();
@@ -133,18 +133,18 @@ impl World {
                 let failed = |error: io::Error| {
                     DriverError::new(ErrorKind::Transient, format!("the fence: {error}"))
                 };
-                records.raise(vm, fence).map_err(failed)?;
+                records.raise_fence(vm, fence).map_err(failed)?;
             }
-            records.note_fence(vm, fence);
+            records.record_fence(vm, fence);
         }
         self.fences.insert(vm, fence);
         Ok(())
     }
 
     /// Persists an instance's state. `fence` is that of the call that changed it, if any.
-    pub(super) fn keep(&mut self, vm: VmId, fence: Option<Fence>) {
+    pub(super) fn persist(&mut self, vm: VmId, fence: Option<Fence>) {
         if let Some(records) = &mut self.records {
-            written(records.write(vm, self.domains.get(&vm), fence));
+            abort_on_error(records.write(vm, self.domains.get(&vm), fence));
         }
     }
 
@@ -155,7 +155,7 @@ impl World {
 }
 
 /// Aborts the process if a record could not be written, so that the files remain the true state.
-pub(super) fn written(result: io::Result<()>) {
+pub(super) fn abort_on_error(result: io::Result<()>) {
     if result.is_err() {
         std::process::abort();
     }

@@ -16,7 +16,7 @@ use client::{
 use novacron_lab::{Cluster, ClusterOptions, Fencing, Guest, Hosts, is_possible, sweep};
 
 /// How long a guest may take to boot without acceleration, on a busy machine.
-const PATIENCE: Duration = Duration::from_secs(180);
+const BOOT_TIMEOUT: Duration = Duration::from_secs(180);
 const VMS: [&str; 3] = ["web-1", "web-2", "db-1"];
 
 /// Runs three nodes on this machine, each with its own hypervisor. Real VMs boot, stop, start and are deleted,
@@ -81,13 +81,13 @@ async fn demo_until_interrupted(arguments: &Arguments) -> Result<()> {
 async fn demo(&Arguments { simulated, once, .. }: &Arguments) -> Result<()> {
     let real = match is_possible() {
         Ok(()) => !simulated,
-        Err(why) if simulated => {
-            println!("simulated hosts, as asked ({why})");
+        Err(reason) if simulated => {
+            println!("simulated hosts, as asked ({reason})");
             false
         }
-        Err(why) if once => bail!("no real VMs: {why}"),
-        Err(why) => {
-            println!("NO REAL VMS: {why}\nContinuing with simulated hosts.");
+        Err(reason) if once => bail!("no real VMs: {reason}"),
+        Err(reason) => {
+            println!("NO REAL VMS: {reason}\nContinuing with simulated hosts.");
             false
         }
     };
@@ -95,19 +95,19 @@ async fn demo(&Arguments { simulated, once, .. }: &Arguments) -> Result<()> {
     let begun = Instant::now();
     let mut steps = Steps(begun);
     println!("A NovaCron cluster of three nodes on this machine:\n");
-    let guest = real.then(|| Guest::make(&programs)).transpose()?;
+    let guest = real.then(|| Guest::build(&programs)).transpose()?;
     if real {
         steps.done("the guest's kernel and initrd are built");
     }
-    let mut told = Instant::now();
+    let mut step_begun = Instant::now();
     let hosts = if real { Hosts::Real } else { Hosts::Simulated };
     let options = ClusterOptions {
         fencing: Fencing::Guards,
         ..ClusterOptions::new(3, hosts, programs.clone())
     };
     let started = Cluster::start(options, |step| {
-        println!("  {:>6.1} s  … {step}", told.elapsed().as_secs_f64());
-        told = Instant::now();
+        println!("  {:>6.1} s  … {step}", step_begun.elapsed().as_secs_f64());
+        step_begun = Instant::now();
     });
     let mut cluster = started.await?;
     let hosts = if real { "a hypervisor" } else { "a simulated host" };
@@ -124,7 +124,7 @@ async fn demo(&Arguments { simulated, once, .. }: &Arguments) -> Result<()> {
         operations.push(create(&client, name).await?);
     }
     for operation in operations {
-        settle(&client, &operation).await?;
+        await_operation(&client, &operation).await?;
     }
     steps.done("three VMs run");
     if real {
@@ -155,7 +155,7 @@ async fn demo(&Arguments { simulated, once, .. }: &Arguments) -> Result<()> {
     let client = cluster.client()?;
     let vm = v1::VmSpec { host: format!("h{}", survivor + 1), ..spec() };
     let operation = create_with(&client, "after", vm).await?;
-    settle(&client, &operation).await?;
+    await_operation(&client, &operation).await?;
     steps.done("another node leads, and a new VM runs");
     if real {
         let after = all_guests(&cluster);
@@ -171,11 +171,11 @@ async fn demo(&Arguments { simulated, once, .. }: &Arguments) -> Result<()> {
     if once {
         return Ok(());
     }
-    farewell(&cluster, &programs);
+    print_next_steps(&cluster, &programs);
     std::future::pending().await
 }
 
-fn farewell(cluster: &Cluster, programs: &Path) {
+fn print_next_steps(cluster: &Cluster, programs: &Path) {
     println!("\nThe cluster stays up. The API, gRPC and REST over TLS:");
     for endpoint in &cluster.access.endpoints {
         println!("  https://{endpoint}");
@@ -213,8 +213,8 @@ async fn create_with(client: &Client, name: &str, spec: v1::VmSpec) -> Result<St
     Ok(call.await?.operation)
 }
 
-async fn settle(client: &Client, operation: &str) -> Result<()> {
-    let ended = client.wait(operation, PATIENCE, |_| ()).await?;
+async fn await_operation(client: &Client, operation: &str) -> Result<()> {
+    let ended = client.wait(operation, BOOT_TIMEOUT, |_| ()).await?;
     if ended.status != "done" {
         bail!("{} of {} is {}: {}", ended.kind, ended.vm, ended.status, ended.message);
     }
@@ -230,7 +230,7 @@ async fn get(client: &Client, name: &str) -> Result<v1::Vm> {
 
 async fn await_console(client: &Client, name: &str, text: &str) -> Result<()> {
     let begun = Instant::now();
-    while begun.elapsed() < PATIENCE {
+    while begun.elapsed() < BOOT_TIMEOUT {
         let request = v1::GetConsoleLogRequest {
             vm: name.to_owned(),
             bytes_max: 1 << 20,
@@ -244,7 +244,7 @@ async fn await_console(client: &Client, name: &str, text: &str) -> Result<()> {
         }
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
-    bail!("{name} did not print {text:?} within {PATIENCE:?}")
+    bail!("{name} did not print {text:?} within {BOOT_TIMEOUT:?}")
 }
 
 fn all_guests(cluster: &Cluster) -> Vec<i32> {

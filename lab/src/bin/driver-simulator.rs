@@ -8,7 +8,7 @@ use clap::Parser;
 use domain::{Fence, host::Capacity, id::BootId};
 use drivers::{
     Guard, protocol,
-    simulator::{Options, Places, Simulator},
+    simulator::{Options, Simulator, StateDirectories},
 };
 use guard::Request;
 use rustix::fs::{FlockOperation, flock};
@@ -71,13 +71,14 @@ async fn run(arguments: Arguments) -> Result<()> {
     std::fs::create_dir_all(&arguments.state)?;
     let lock = std::fs::File::create(arguments.state.join("lock"))?;
     flock(&lock, FlockOperation::NonBlockingLockExclusive).context("a driver runs already")?;
-    let plain = |uri: &str| uri.strip_prefix("simulator:").map(str::to_owned);
-    let durable = plain(&arguments.uri).context("--uri is for another driver")?.into();
-    let address: SocketAddr =
-        plain(&arguments.migration_uri).context("--migration-uri is for another driver")?.parse()?;
+    let strip_scheme = |uri: &str| uri.strip_prefix("simulator:").map(str::to_owned);
+    let durable = strip_scheme(&arguments.uri).context("--uri is for another driver")?.into();
+    let address: SocketAddr = strip_scheme(&arguments.migration_uri)
+        .context("--migration-uri is for another driver")?
+        .parse()?;
     let boot = std::fs::read_to_string("/proc/sys/kernel/random/boot_id")?;
     let boot: BootId = boot.trim().parse()?;
-    let whole = Options::default();
+    let defaults = Options::default();
     let options = Options {
         seed: u64::from(std::process::id()),
         latency_ms_max: LATENCY_MS_MAX,
@@ -89,29 +90,29 @@ async fn run(arguments: Arguments) -> Result<()> {
         address: Some(address.to_string()),
         guard: Some(arguments.guard.clone()),
         // Enough for all the VMs that hours of a fault test leave behind.
-        capacity: Capacity { cpu_millicores: 4_000_000, ..whole.capacity },
-        ..whole
+        capacity: Capacity { cpu_millicores: 4_000_000, ..defaults.capacity },
+        ..defaults
     };
-    let places = Places { volatile: arguments.state, durable };
+    let places = StateDirectories { volatile: arguments.state, durable };
     let host = Arc::new(Simulator::open(options, boot, places)?);
     let guests = TcpListener::bind(address).await?;
     let _ = std::fs::remove_file(&arguments.guard);
-    let guarded = UnixListener::bind(&arguments.guard)?;
+    let guard_listener = UnixListener::bind(&arguments.guard)?;
     tokio::select! {
         ended = protocol::serve(host.clone(), &arguments.socket) => ended?,
         ended = host.receive_guests(guests) => ended?,
-        ended = guard_it(&host, guarded) => ended?,
+        ended = serve_guard(&host, guard_listener) => ended?,
         ended = crash_guests(&host) => ended?,
-        () = look_at_the_time(&host) => {}
+        () = enforce_leases(&host) => {}
     }
     Ok(())
 }
 
 /// Ends guests whose lease has expired, as a guard does.
-async fn look_at_the_time(host: &Simulator) {
+async fn enforce_leases(host: &Simulator) {
     loop {
         tokio::time::sleep(Duration::from_millis(100)).await;
-        host.look_at_the_time();
+        host.check_deadline();
     }
 }
 
@@ -125,18 +126,18 @@ async fn crash_guests(host: &Simulator) -> std::io::Result<()> {
 }
 
 /// Serves the guard's protocol.
-async fn guard_it(host: &Arc<Simulator>, listener: UnixListener) -> std::io::Result<()> {
+async fn serve_guard(host: &Arc<Simulator>, listener: UnixListener) -> std::io::Result<()> {
     loop {
         let (stream, _) = listener.accept().await?;
         let host = host.clone();
         tokio::spawn(async move {
             // After an error or timeout, the client sees that it got no response.
-            let _ = tokio::time::timeout(Duration::from_secs(1), answer(&host, stream)).await;
+            let _ = tokio::time::timeout(Duration::from_secs(1), respond(&host, stream)).await;
         });
     }
 }
 
-async fn answer(host: &Simulator, stream: UnixStream) -> std::io::Result<()> {
+async fn respond(host: &Simulator, stream: UnixStream) -> std::io::Result<()> {
     let mut stream = BufReader::new(stream);
     let mut line = String::new();
     stream.read_line(&mut line).await?;
@@ -146,11 +147,11 @@ async fn answer(host: &Simulator, stream: UnixStream) -> std::io::Result<()> {
             let held = host.hold(warrant).await;
             held.map(|level| level.as_str().to_owned()).map_err(|error| error.to_string())
         }
-        Ok(Request::May(lease, _)) => {
+        Ok(Request::MayExecute(lease, _)) => {
             let admitted = host.admits(Fence::from_u64(lease));
             admitted.map(|()| String::new()).map_err(|error| error.to_string())
         }
-        Ok(Request::End) => {
+        Ok(Request::KillAll) => {
             host.end().await.map(|()| String::new()).map_err(|error| error.to_string())
         }
         Ok(Request::Dismiss(lease)) => {
@@ -159,9 +160,9 @@ async fn answer(host: &Simulator, stream: UnixStream) -> std::io::Result<()> {
         }
         Err(error) => Err(error),
     };
-    let said = match done {
-        Ok(said) => format!("ok {said}"),
-        Err(why) => format!("no {}", why.replace('\n', " ")),
+    let reply = match done {
+        Ok(reply) => format!("ok {reply}"),
+        Err(reason) => format!("no {}", reason.replace('\n', " ")),
     };
-    stream.write_all(format!("{}\n", said.trim_end()).as_bytes()).await
+    stream.write_all(format!("{}\n", reply.trim_end()).as_bytes()).await
 }

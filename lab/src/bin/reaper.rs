@@ -17,16 +17,16 @@ use std::{
 use rustix::process::{Pid, Signal, WaitOptions};
 
 /// The delay before a restart.
-const PAUSE: Duration = Duration::from_millis(300);
+const RESTART_DELAY: Duration = Duration::from_millis(300);
 
 fn main() -> ExitCode {
     let mut arguments = std::env::args_os().skip(1);
     let mut path = || arguments.next().map(PathBuf::from);
-    let (Some(until), Some(ends), Some(program)) = (path(), path(), path()) else {
+    let (Some(stop_file), Some(exits), Some(program)) = (path(), path(), path()) else {
         return ExitCode::FAILURE;
     };
-    let ends = File::options().create(true).append(true).open(ends);
-    let Ok(mut ends) = ends else { return ExitCode::FAILURE };
+    let exits = File::options().create(true).append(true).open(exits);
+    let Ok(mut exits) = exits else { return ExitCode::FAILURE };
     let arguments: Vec<OsString> = arguments.collect();
     let me = rustix::process::getpid();
     let ready = rustix::process::set_child_subreaper(Some(me));
@@ -43,10 +43,10 @@ fn main() -> ExitCode {
     while let Ok(ended) = rustix::process::wait(WaitOptions::empty()) {
         let Some((pid, status)) = ended else { continue };
         // If the exit cannot be recorded, the guest counts as running, which is the safe side.
-        let _ = note(&mut ends, pid);
-        if until.exists() {
+        let _ = record_exit(&mut exits, pid);
+        if stop_file.exists() {
             // The lab is shutting down.
-            end_children();
+            kill_children();
         }
         if pid != main {
             continue;
@@ -56,10 +56,10 @@ fn main() -> ExitCode {
         }
         code = ExitCode::FAILURE;
         // Restart only after a signal. A command that cannot start exits with a code.
-        if status.signaled() && !until.exists() {
-            std::thread::sleep(PAUSE);
+        if status.signaled() && !stop_file.exists() {
+            std::thread::sleep(RESTART_DELAY);
             match start() {
-                Some(child) if !until.exists() => main = Pid::from_child(&child),
+                Some(child) if !stop_file.exists() => main = Pid::from_child(&child),
                 Some(mut child) => drop(child.kill()),
                 None => {}
             }
@@ -69,15 +69,15 @@ fn main() -> ExitCode {
 }
 
 /// Kills the remaining children: guests, and the QEMUs with which libvirt probes capabilities.
-fn end_children() {
+fn kill_children() {
     let children = std::fs::read_to_string("/proc/thread-self/children").unwrap_or_default();
     for child in children.split_whitespace().filter_map(|pid| Pid::from_raw(pid.parse().ok()?)) {
         let _ = rustix::process::kill_process(child, Signal::KILL);
     }
 }
 
-fn note(ends: &mut File, pid: Pid) -> std::io::Result<()> {
+fn record_exit(exits: &mut File, pid: Pid) -> std::io::Result<()> {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).map_err(std::io::Error::other)?;
     // A single write, so that readers see only whole lines.
-    ends.write_all(format!("{pid} {}\n", now.as_micros()).as_bytes())
+    exits.write_all(format!("{pid} {}\n", now.as_micros()).as_bytes())
 }

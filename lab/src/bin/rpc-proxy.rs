@@ -13,7 +13,7 @@ use std::{
 };
 
 use anyhow::{Context, Result, ensure};
-use novacron_lab::rpc::{Blow, HEADER_BYTES, MESSAGE_BYTES_MAX, Message, Strike};
+use novacron_lab::rpc::{FaultInjection, HEADER_BYTES, MESSAGE_BYTES_MAX, Message, MessageFault};
 use rustls::{
     ClientConfig, RootCertStore, ServerConfig,
     crypto::{CryptoProvider, ring},
@@ -31,41 +31,41 @@ struct Proxy {
     daemon: SocketAddr,
     accept: TlsAcceptor,
     connect: TlsConnector,
-    strike: Strike,
-    struck: AtomicBool,
-    proof: PathBuf,
+    injection: FaultInjection,
+    injected: AtomicBool,
+    evidence: PathBuf,
 }
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<()> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
-    let [listen, daemon, pki, strike, proof] = &arguments[..] else {
+    let [listen, daemon, pki, injection, evidence] = &arguments[..] else {
         anyhow::bail!("usage: novacron-lab-rpc-proxy LISTEN CONNECT PKI FAULT EVIDENCE");
     };
     // Die with the lab.
     rustix::process::set_parent_process_death_signal(Some(rustix::process::Signal::KILL))?;
-    let (accept, connect) = ends(Path::new(pki))?;
-    let strike = std::fs::read_to_string(strike)?.parse()?;
+    let (accept, connect) = tls_configs(Path::new(pki))?;
+    let injection = std::fs::read_to_string(injection)?.parse()?;
     let proxy = Arc::new(Proxy {
         daemon: daemon.parse()?,
         accept,
         connect,
-        strike,
-        struck: AtomicBool::new(false),
-        proof: proof.into(),
+        injection,
+        injected: AtomicBool::new(false),
+        evidence: evidence.into(),
     });
     let listener = TcpListener::bind(listen).await?;
-    std::fs::write(&proxy.proof, "")?;
+    std::fs::write(&proxy.evidence, "")?;
     loop {
         let (caller, _) = listener.accept().await?;
         let proxy = proxy.clone();
         // An error just closes the connection, which both sides notice.
-        tokio::spawn(async move { proxy.carry(caller).await });
+        tokio::spawn(async move { proxy.serve(caller).await });
     }
 }
 
 /// Returns the TLS server for callers, and the TLS client for the daemon.
-fn ends(pki: &Path) -> Result<(TlsAcceptor, TlsConnector)> {
+fn tls_configs(pki: &Path) -> Result<(TlsAcceptor, TlsConnector)> {
     let certificate = |name: &str| CertificateDer::from_pem_file(pki.join(name));
     let key = |name: &str| PrivateKeyDer::from_pem_file(pki.join(name));
     let provider: Arc<CryptoProvider> = Arc::new(ring::default_provider());
@@ -85,7 +85,7 @@ fn ends(pki: &Path) -> Result<(TlsAcceptor, TlsConnector)> {
 }
 
 impl Proxy {
-    async fn carry(&self, caller: TcpStream) -> Result<()> {
+    async fn serve(&self, caller: TcpStream) -> Result<()> {
         let daemon = TcpStream::connect(self.daemon).await?;
         caller.set_nodelay(true)?;
         daemon.set_nodelay(true)?;
@@ -95,23 +95,23 @@ impl Proxy {
         let (mut calls, mut to_caller) = tokio::io::split(caller);
         let (mut replies, mut to_daemon) = tokio::io::split(daemon);
         // Before any message, the daemon sends one byte to accept the caller's certificate.
-        let taken = replies.read_u8().await?;
-        to_caller.write_u8(taken).await?;
+        let accepted = replies.read_u8().await?;
+        to_caller.write_u8(accepted).await?;
         to_caller.flush().await?;
-        let hole = AtomicBool::new(false);
+        let blackhole = AtomicBool::new(false);
         // When one direction ends, close both connections.
         tokio::select! {
-            ended = self.pump(&mut calls, &mut to_daemon, &hole) => ended,
-            ended = self.pump(&mut replies, &mut to_caller, &hole) => ended,
+            ended = self.forward(&mut calls, &mut to_daemon, &blackhole) => ended,
+            ended = self.forward(&mut replies, &mut to_caller, &blackhole) => ended,
         }
     }
 
     /// Forwards messages in one direction until the connection fails or the fault drops it.
-    async fn pump(
+    async fn forward(
         &self,
         from: &mut (impl AsyncRead + Unpin),
         to: &mut (impl AsyncWrite + Unpin),
-        hole: &AtomicBool,
+        blackhole: &AtomicBool,
     ) -> Result<()> {
         loop {
             let mut message = vec![0; HEADER_BYTES];
@@ -122,25 +122,25 @@ impl Proxy {
             ensure!(fits, "a message of {length} bytes");
             message.resize(length, 0);
             from.read_exact(&mut message[HEADER_BYTES..]).await?;
-            if Message::of(&header) == Some(self.strike.message)
-                && !self.struck.swap(true, Ordering::SeqCst)
+            if Message::identify(&header) == Some(self.injection.message)
+                && !self.injected.swap(true, Ordering::SeqCst)
             {
-                self.note().context("cannot record the injected fault")?;
-                match self.strike.blow {
-                    Blow::Drop => return Ok(()),
-                    Blow::Hold(time) => tokio::time::sleep(time).await,
-                    Blow::Hole => hole.store(true, Ordering::SeqCst),
+                self.record_injection().context("cannot record the injected fault")?;
+                match self.injection.fault {
+                    MessageFault::Drop => return Ok(()),
+                    MessageFault::Delay(time) => tokio::time::sleep(time).await,
+                    MessageFault::Blackhole => blackhole.store(true, Ordering::SeqCst),
                 }
             }
-            if !hole.load(Ordering::SeqCst) {
+            if !blackhole.load(Ordering::SeqCst) {
                 to.write_all(&message).await?;
                 to.flush().await?;
             }
         }
     }
 
-    fn note(&self) -> Result<()> {
+    fn record_injection(&self) -> Result<()> {
         let now = SystemTime::now().duration_since(UNIX_EPOCH)?.as_micros();
-        Ok(std::fs::write(&self.proof, format!("{now} {}\n", self.strike))?)
+        Ok(std::fs::write(&self.evidence, format!("{now} {}\n", self.injection))?)
     }
 }

@@ -10,7 +10,7 @@ fn main() -> ExitCode {
     let Some(directory) = std::env::args_os().nth(1).map(PathBuf::from) else {
         return ExitCode::FAILURE;
     };
-    let Ok(watchdog) = Watchdog::make(&directory) else {
+    let Ok(watchdog) = Watchdog::create(&directory) else {
         return ExitCode::FAILURE;
     };
     let mut seen = 0;

@@ -8,7 +8,7 @@ use client::{
     v1::{self, clusters_client::ClustersClient},
 };
 
-use super::{Cluster, PATIENCE};
+use super::{Cluster, READY_TIMEOUT};
 
 impl Cluster {
     /// Returns a client for a single node that may be down. Its deadline is 2 s.
@@ -24,7 +24,7 @@ impl Cluster {
     /// # Errors
     /// As [`Cluster::client_of`].
     pub fn patient_client_of(&self, node: usize) -> Result<Client> {
-        self.client_with(vec![self.access.endpoints[node].clone()], PATIENCE)
+        self.client_with(vec![self.access.endpoints[node].clone()], READY_TIMEOUT)
     }
 
     /// A client of all nodes.
@@ -72,11 +72,11 @@ impl Cluster {
             if status(&client).await.is_ok() {
                 return Ok(());
             }
-            if let Some(status) = self.nodes[node].ended() {
+            if let Some(status) = self.nodes[node].exit_status() {
                 bail!("node {} exited with {status}:\n{}", node + 1, self.log(node));
             }
-            if begun.elapsed() > PATIENCE {
-                bail!("node {} was not ready after {PATIENCE:?}", node + 1);
+            if begun.elapsed() > READY_TIMEOUT {
+                bail!("node {} was not ready after {READY_TIMEOUT:?}", node + 1);
             }
         }
     }
@@ -102,7 +102,10 @@ impl Cluster {
             if nodes.iter().filter(votes).count() == count {
                 return Ok(());
             }
-            ensure!(begun.elapsed() < PATIENCE, "not {count} voters after {PATIENCE:?}: {nodes:?}");
+            ensure!(
+                begun.elapsed() < READY_TIMEOUT,
+                "not {count} voters after {READY_TIMEOUT:?}: {nodes:?}"
+            );
             tokio::time::sleep(Duration::from_millis(200)).await;
         }
     }

@@ -5,8 +5,8 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use super::options::{Pace, Traces};
-use crate::{apart::Apart, hypervisor::Hypervisor};
+use super::options::{Profile, Traces};
+use crate::{host_process::HostProcess, hypervisor::Hypervisor};
 
 /// The settings of one node.
 pub(crate) struct Config<'a> {
@@ -21,14 +21,14 @@ pub(crate) struct Config<'a> {
     /// Whether it drives a host.
     pub(crate) has_host: bool,
     /// Its simulated host, if that is a separate process.
-    pub(crate) apart: Option<&'a Apart>,
+    pub(crate) host_process: Option<&'a HostProcess>,
     /// Its hypervisor: its only host, or a second one beside the simulated host.
-    pub(crate) real: Option<Real<'a>>,
+    pub(crate) real: Option<RealHost<'a>>,
     /// The pool that all hosts see.
     pub(crate) pool: &'a Path,
     /// Where its host's guard listens, if it has one.
     pub(crate) guard: Option<PathBuf>,
-    pub(crate) pace: Pace,
+    pub(crate) profile: Profile,
     /// Simulated hosts besides the first.
     pub(crate) more_hosts: usize,
     /// The log level for JSON logs; `None` for the default log.
@@ -41,7 +41,7 @@ pub(crate) struct Config<'a> {
 
 /// The settings of a real hypervisor.
 #[derive(Clone, Copy)]
-pub(crate) struct Real<'a> {
+pub(crate) struct RealHost<'a> {
     pub(crate) hypervisor: &'a Hypervisor,
     /// Where its driver keeps its state.
     pub(crate) state: &'a Path,
@@ -53,9 +53,9 @@ impl Config<'_> {
     pub(crate) fn text(&self) -> String {
         let Config { number, data, peer, api, snapshot_entries, .. } = self;
         let me = number + 1;
-        let (timing, limits, room) = match self.pace {
-            Pace::Relaxed => ("relaxed", "", ""),
-            Pace::Normal => {
+        let (timing, limits, capacity) = match self.profile {
+            Profile::Relaxed => ("relaxed", "", ""),
+            Profile::Normal => {
                 ("normal", "[api]\nrequests_per_second = 1000000\n\n", "\ncpus = 100000")
             }
         };
@@ -80,18 +80,21 @@ impl Config<'_> {
             return text;
         }
         text.push_str(&format!("[[host]]\nname = \"h{me}\"\n"));
-        match (self.apart, self.real) {
-            (Some(apart), None) => text.push_str(&apart.text()),
-            (Some(apart), Some(real)) => {
+        match (self.host_process, self.real) {
+            (Some(host_process), None) => text.push_str(&host_process.config_text()),
+            (Some(host_process), Some(real)) => {
                 let real = self.real_text(real);
-                text.push_str(&format!("{}\n[[host]]\nname = \"r{me}\"\n{real}", apart.text()));
+                text.push_str(&format!(
+                    "{}\n[[host]]\nname = \"r{me}\"\n{real}",
+                    host_process.config_text()
+                ));
             }
             (None, Some(real)) => text.push_str(&self.real_text(real)),
-            (None, None) => text.push_str(&format!("driver = \"simulator\"{room}\n")),
+            (None, None) => text.push_str(&format!("driver = \"simulator\"{capacity}\n")),
         }
         for more in 2..self.more_hosts + 2 {
             let host =
-                format!("\n[[host]]\nname = \"h{me}-{more}\"\ndriver = \"simulator\"{room}\n");
+                format!("\n[[host]]\nname = \"h{me}-{more}\"\ndriver = \"simulator\"{capacity}\n");
             text.push_str(&host);
         }
         if let Some(guard) = &self.guard {
@@ -109,7 +112,7 @@ impl Config<'_> {
         text
     }
 
-    fn real_text(&self, Real { hypervisor, state, program }: Real<'_>) -> String {
+    fn real_text(&self, RealHost { hypervisor, state, program }: RealHost<'_>) -> String {
         let program = program.map(|program| format!("program = \"{}\"\n", program.display()));
         format!(
             "driver = \"libvirt\"\nvirt_type = \"qemu\"\nuri = \"{}\"\n\

@@ -24,7 +24,7 @@ impl Cluster {
     }
 
     /// Switches a stopped node to the current binary.
-    pub fn replace_program(&mut self, node: usize) {
+    pub fn upgrade_binary(&mut self, node: usize) {
         self.nodes[node].previous = None;
     }
 
@@ -39,7 +39,7 @@ impl Cluster {
     ///
     /// # Errors
     /// If the cluster was started without `extra_node`, or the process cannot be started.
-    pub fn extra_node_joins(&mut self, token: &str) -> Result<()> {
+    pub fn start_extra_node(&mut self, token: &str) -> Result<()> {
         let (number, _) = self.extra_node();
         let environment = self.options.bug.environment();
         let node = self.nodes.get_mut(number).context("there is no extra node")?;
@@ -50,7 +50,7 @@ impl Cluster {
     ///
     /// # Errors
     /// If either step fails.
-    pub fn extra_node_leaves(&mut self) -> Result<()> {
+    pub fn stop_extra_node(&mut self) -> Result<()> {
         let (number, _) = self.extra_node();
         self.kill(number)?;
         if self.nodes[number].data().exists() { self.wipe(number) } else { Ok(()) }

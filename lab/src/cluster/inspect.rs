@@ -7,7 +7,7 @@ use anyhow::Result;
 use super::Cluster;
 use crate::{
     hypervisor::Hypervisor,
-    records::{HostRecords, ledger::Ledger, witness::ExecutionHistory},
+    records::{HostRecords, execution_history::ExecutionHistory, ledger::Ledger},
 };
 
 impl Cluster {
@@ -53,7 +53,7 @@ impl Cluster {
     ///
     /// # Errors
     /// If a record is corrupt.
-    pub fn witness(&self, vm: &str) -> Result<ExecutionHistory> {
+    pub fn execution_history(&self, vm: &str) -> Result<ExecutionHistory> {
         let hypervisors = self.nodes.iter().filter_map(|node| node.hypervisor.as_ref());
         let hosts: Vec<&Path> = hypervisors.map(Hypervisor::directory).collect();
         ExecutionHistory::read(&hosts, vm)

@@ -28,11 +28,11 @@ pub struct ClusterOptions {
     /// Cluster settings that differ from their defaults.
     pub settings: Vec<(&'static str, u64)>,
     /// The nodes' timing.
-    pub pace: Pace,
+    pub profile: Profile,
     /// Simulated hosts of each node besides its first.
     pub more_hosts: usize,
     /// Whether each node also has a real hypervisor (`r1`, `r2` …) beside its simulated host. These have no guards.
-    pub real_too: bool,
+    pub with_hypervisors: bool,
     /// The log level for JSON logs; `None` for text logs at `info`.
     pub json_log: Option<&'static str>,
     /// Where nodes export traces, if they do.
@@ -58,9 +58,9 @@ impl ClusterOptions {
             slow_clock: None,
             movable_clocks: false,
             settings: Vec::new(),
-            pace: Pace::default(),
+            profile: Profile::default(),
             more_hosts: 0,
-            real_too: false,
+            with_hypervisors: false,
             json_log: None,
             traces: None,
             previous: None,
@@ -80,7 +80,7 @@ pub struct Traces {
 
 /// The timing and limits of nodes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Pace {
+pub enum Profile {
     /// For several nodes on one busy machine.
     #[default]
     Relaxed,
@@ -111,7 +111,7 @@ pub enum Hosts {
     /// Simulated, each with an address of its own on a bridge, whose links can be cut.
     Bridged,
     /// Like `Bridged`, each with its own process for driver and guard. Guests survive node and driver.
-    Apart,
+    Processes,
     /// Real hypervisors, on the same bridge.
     Real,
 }

@@ -41,13 +41,13 @@ impl Limit {
 pub fn is_possible() -> Result<(), String> {
     for limit in [Limit::Cpu(0), Limit::Memory(0), Limit::Frozen] {
         let controller = limit.controller();
-        let first = Path::new(ROOT).join(controller).join("cgroup.procs").exists();
-        let second = fs::read_to_string(Path::new(ROOT).join("cgroup.controllers"));
+        let v1 = Path::new(ROOT).join(controller).join("cgroup.procs").exists();
+        let v2 = fs::read_to_string(Path::new(ROOT).join("cgroup.controllers"));
         // In cgroups v2, every group has a freezer.
-        let second = second.is_ok_and(|all| {
+        let v2 = v2.is_ok_and(|all| {
             limit == Limit::Frozen || all.split_whitespace().any(|one| one == controller)
         });
-        if !first && !second {
+        if !v1 && !v2 {
             return Err(format!("there is no control group for {controller}"));
         }
     }
@@ -59,36 +59,36 @@ pub struct Limited {
     limit: Limit,
     group: PathBuf,
     /// The process's original cgroup.
-    home: PathBuf,
-    is_first: bool,
+    original: PathBuf,
+    is_v1: bool,
     pid: u32,
 }
 
 /// The timeout for freezing, and for removing the cgroup.
-const PATIENCE: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 /// The period of the CPU quota, microseconds.
 const PERIOD_US: u64 = 100_000;
 
 impl Limited {
     pub(crate) fn begin(pid: u32, limit: Limit) -> Result<Limited> {
-        let first = Path::new(ROOT).join(limit.controller());
-        let is_first = first.join("cgroup.procs").exists();
-        let root = if is_first { first } else { PathBuf::from(ROOT) };
-        if !is_first && limit != Limit::Frozen {
+        let v1 = Path::new(ROOT).join(limit.controller());
+        let is_v1 = v1.join("cgroup.procs").exists();
+        let root = if is_v1 { v1 } else { PathBuf::from(ROOT) };
+        if !is_v1 && limit != Limit::Frozen {
             let enable = format!("+{}", limit.controller());
             fs::write(root.join("cgroup.subtree_control"), enable)?;
         }
-        let home = root.join(home_of(pid, is_first.then(|| limit.controller()))?);
+        let original = root.join(cgroup_of(pid, is_v1.then(|| limit.controller()))?);
         let group = root.join(format!("{PREFIX}{pid}-{}", limit.controller()));
         fs::create_dir(&group).with_context(|| format!("cannot create {}", group.display()))?;
-        let limited = Limited { limit, group, home, is_first, pid };
-        limited.admit(&limited.group)?;
+        let limited = Limited { limit, group, original, is_v1, pid };
+        limited.move_into(&limited.group)?;
         limited.apply()?;
         Ok(limited)
     }
 
     fn apply(&self) -> Result<()> {
-        match (self.limit, self.is_first) {
+        match (self.limit, self.is_v1) {
             (Limit::Cpu(percent), true) => {
                 self.write("cpu.cfs_period_us", PERIOD_US)?;
                 self.write("cpu.cfs_quota_us", PERIOD_US * u64::from(percent) / 100)
@@ -121,7 +121,7 @@ impl Limited {
             let line = text.lines().find_map(|line| line.strip_prefix(key));
             Ok(line.with_context(|| format!("no {key} in {file}"))?.trim().parse()?)
         };
-        match (self.limit, self.is_first) {
+        match (self.limit, self.is_v1) {
             (Limit::Cpu(_), _) => count("cpu.stat", "nr_throttled "),
             (Limit::Memory(_), true) => count("memory.failcnt", ""),
             (Limit::Memory(_), false) => count("memory.events", "max "),
@@ -138,14 +138,14 @@ impl Limited {
 
     fn await_line(&self, file: &str, line: &str) -> Result<()> {
         let begun = Instant::now();
-        while !fs::read_to_string(self.group.join(file))?.lines().any(|said| said == line) {
-            ensure!(begun.elapsed() < PATIENCE, "{file} does not become {line}");
+        while !fs::read_to_string(self.group.join(file))?.lines().any(|actual| actual == line) {
+            ensure!(begun.elapsed() < TIMEOUT, "{file} does not become {line}");
             std::thread::sleep(Duration::from_millis(5));
         }
         Ok(())
     }
 
-    fn admit(&self, group: &Path) -> Result<()> {
+    fn move_into(&self, group: &Path) -> Result<()> {
         let file = group.join("cgroup.procs");
         fs::write(&file, self.pid.to_string())
             .with_context(|| format!("cannot write to {}", file.display()))
@@ -165,10 +165,10 @@ impl Limited {
             // Also move the children that it has started meanwhile.
             let members = fs::read_to_string(self.group.join("cgroup.procs")).unwrap_or_default();
             for member in members.lines() {
-                let _ = fs::write(self.home.join("cgroup.procs"), member);
+                let _ = fs::write(self.original.join("cgroup.procs"), member);
             }
             // An exiting process takes a moment to leave the cgroup.
-            if fs::remove_dir(&self.group).is_ok() || begun.elapsed() > PATIENCE {
+            if fs::remove_dir(&self.group).is_ok() || begun.elapsed() > TIMEOUT {
                 return;
             }
             std::thread::sleep(Duration::from_millis(10));
@@ -184,7 +184,7 @@ impl Drop for Limited {
 
 /// Removes all limits of a cgroup.
 fn lift(group: &Path) {
-    let free = [
+    let lift_leftovers = [
         ("freezer.state", "THAWED"),
         ("cgroup.freeze", "0"),
         ("cpu.cfs_quota_us", "-1"),
@@ -192,7 +192,7 @@ fn lift(group: &Path) {
         ("cpu.max", "max"),
         ("memory.max", "max"),
     ];
-    for (file, value) in free {
+    for (file, value) in lift_leftovers {
         // A cgroup has only its own controller's files. Do not create the others.
         if let Ok(mut file) = fs::OpenOptions::new().write(true).open(group.join(file)) {
             let _ = file.write_all(value.as_bytes());
@@ -201,7 +201,7 @@ fn lift(group: &Path) {
 }
 
 /// Lifts the limits that a killed lab left on a process. A frozen process cannot even be killed.
-pub(crate) fn free(pid: i32) {
+pub(crate) fn lift_leftovers(pid: i32) {
     let root = Path::new(ROOT);
     for parent in ["cpu", "memory", "freezer"]
         .map(|name| root.join(name))
@@ -221,15 +221,15 @@ pub(crate) fn free(pid: i32) {
 }
 
 /// Returns a process's cgroup, relative to the root of a v1 controller or, for `None`, of v2.
-fn home_of(pid: u32, controller: Option<&str>) -> Result<PathBuf> {
+fn cgroup_of(pid: u32, controller: Option<&str>) -> Result<PathBuf> {
     let groups = fs::read_to_string(format!("/proc/{pid}/cgroup"))?;
-    let is_it = |controllers: &str| match controller {
+    let has_controller = |controllers: &str| match controller {
         Some(controller) => controllers.split(',').any(|one| one == controller),
         None => controllers.is_empty(),
     };
     let path = groups.lines().find_map(|line| {
         let mut fields = line.splitn(3, ':').skip(1);
-        fields.next().filter(|controllers| is_it(controllers))?;
+        fields.next().filter(|controllers| has_controller(controllers))?;
         fields.next()
     });
     let path = path.with_context(|| format!("process {pid} is in no such group"))?;

@@ -20,14 +20,14 @@ const HEADER_BYTES: usize = 24;
 const ALIGNMENT: usize = 8;
 
 /// A bit that was flipped.
-pub struct Flipped {
+pub struct BitFlip {
     segment: PathBuf,
     offset: u64,
-    was: u8,
+    original: u8,
 }
 
-impl Flipped {
-    pub(crate) fn flip(log: &Path) -> Result<Option<Flipped>> {
+impl BitFlip {
+    pub(crate) fn flip(log: &Path) -> Result<Option<BitFlip>> {
         let Segment { path, frames, .. } = Segment::newest(log)?;
         if frames.len() < FRAMES_MIN {
             return Ok(None);
@@ -38,16 +38,16 @@ impl Flipped {
         file.read_exact_at(&mut byte, offset)?;
         file.write_all_at(&[byte[0] ^ 0x10], offset)?;
         file.sync_all()?;
-        Ok(Some(Flipped { segment: path, offset, was: byte[0] }))
+        Ok(Some(BitFlip { segment: path, offset, original: byte[0] }))
     }
 
     /// Restores the bit.
     ///
     /// # Errors
     /// If the file cannot be written.
-    pub fn mend(self) -> Result<()> {
+    pub fn repair(self) -> Result<()> {
         let file = OpenOptions::new().write(true).open(&self.segment)?;
-        file.write_all_at(&[self.was], self.offset)?;
+        file.write_all_at(&[self.original], self.offset)?;
         Ok(file.sync_all()?)
     }
 }

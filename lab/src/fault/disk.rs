@@ -3,26 +3,26 @@
 use anyhow::Result;
 
 use super::{
-    damage::{self, Flipped},
-    syncs::{SyncFault, TamperedSyncs},
+    damage::{self, BitFlip},
+    syncs::{SyncFault, SyncFaultInjector},
 };
-use crate::{cluster::Cluster, disk::Waiting};
+use crate::{cluster::Cluster, disk::BlockedWrite};
 
 impl Cluster {
     /// Makes every sync of a node fail or take longer.
     ///
     /// # Errors
     /// If the node is not running, or strace cannot attach to it.
-    pub fn tamper_with_syncs(&self, node: usize, how: SyncFault) -> Result<TamperedSyncs> {
-        TamperedSyncs::begin(self.nodes[node].pid()?, how, &self.nodes[node].directory)
+    pub fn inject_sync_fault(&self, node: usize, fault: SyncFault) -> Result<SyncFaultInjector> {
+        SyncFaultInjector::begin(self.nodes[node].pid()?, fault, &self.nodes[node].directory)
     }
 
     /// Flips one synced bit in a stopped node's log. The result can undo that; `None` if the log is too short.
     ///
     /// # Errors
     /// If there is no log.
-    pub fn flip_bit(&self, node: usize) -> Result<Option<Flipped>> {
-        Flipped::flip(&self.nodes[node].data().join("log"))
+    pub fn flip_bit(&self, node: usize) -> Result<Option<BitFlip>> {
+        BitFlip::flip(&self.nodes[node].data().join("log"))
     }
 
     /// Leaves a torn write at the end of a stopped node's log, as a crash does. Returns its size in bytes.
@@ -62,7 +62,7 @@ impl Cluster {
     ///
     /// # Errors
     /// If the node has no disk of its own.
-    pub fn freeze_disk(&self, node: usize) -> Result<Waiting> {
+    pub fn freeze_disk(&self, node: usize) -> Result<BlockedWrite> {
         self.nodes[node].disk()?.freeze()
     }
 

@@ -10,7 +10,7 @@ impl Cluster {
     ///
     /// # Errors
     /// If a process does not exit.
-    pub fn cut_host(&mut self, node: usize) -> Result<usize> {
+    pub fn power_off_host(&mut self, node: usize) -> Result<usize> {
         let row = &mut self.nodes[node];
         let ended = power::cut(&row.directory)?;
         row.kill()?;
@@ -32,9 +32,9 @@ impl Cluster {
     /// # Errors
     /// If its guard or its node cannot be started.
     pub fn boot_host(&mut self, node: usize) -> Result<()> {
-        self.cut_host(node)?;
+        self.power_off_host(node)?;
         let row = &mut self.nodes[node];
-        row.boot.as_ref().context("the host has no boot id of its own")?.anew()?;
+        row.boot.as_ref().context("the host has no boot id of its own")?.renew()?;
         row.run_guard()?;
         self.run(node)
     }

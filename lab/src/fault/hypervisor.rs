@@ -10,9 +10,9 @@ use rustix::{
 
 use super::proxy::Proxy;
 use crate::{
-    cluster::{Cluster, PATIENCE},
+    cluster::{Cluster, READY_TIMEOUT},
     hypervisor::Hypervisor,
-    rpc::Strike,
+    rpc::FaultInjection,
 };
 
 impl Cluster {
@@ -29,40 +29,40 @@ impl Cluster {
     ///
     /// # Errors
     /// If the host has no libvirtd.
-    pub fn hold_networks(&self, node: usize) -> Result<()> {
-        self.hypervisor(node)?.hold_networks()
+    pub fn block_networks(&self, node: usize) -> Result<()> {
+        self.hypervisor(node)?.block_networks()
     }
 
     /// Waits until the start of a network is blocked.
     ///
     /// # Errors
     /// If the timeout expires.
-    pub async fn await_held_network(&self, node: usize) -> Result<()> {
+    pub async fn await_blocked_network(&self, node: usize) -> Result<()> {
         let (hypervisor, begun) = (self.hypervisor(node)?, Instant::now());
-        while !hypervisor.network_was_held() {
-            ensure!(begun.elapsed() < PATIENCE, "no network is being started");
+        while !hypervisor.network_was_blocked() {
+            ensure!(begun.elapsed() < READY_TIMEOUT, "no network is being started");
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
         Ok(())
     }
 
-    /// Undoes [`Cluster::hold_networks`].
+    /// Undoes [`Cluster::block_networks`].
     ///
     /// # Errors
     /// If networks were not blocked.
-    pub fn release_networks(&self, node: usize) -> Result<()> {
-        self.hypervisor(node)?.release_networks()
+    pub fn unblock_networks(&self, node: usize) -> Result<()> {
+        self.hypervisor(node)?.unblock_networks()
     }
 
     /// Injects a fault into one RPC message between this node's libvirtd and another host's.
     ///
     /// # Errors
     /// If the host has no libvirtd.
-    pub fn intercept(&self, node: usize, strike: Strike) -> Result<Proxy> {
+    pub fn intercept(&self, node: usize, injection: FaultInjection) -> Result<Proxy> {
         let hypervisor = self.hypervisor(node)?;
         let program = self.nodes[node].programs.join("novacron-lab-rpc-proxy");
-        let space = self.network()?.space(node);
-        Proxy::start(&program, space, node, hypervisor.directory(), strike)
+        let netns = self.network()?.netns(node);
+        Proxy::start(&program, netns, node, hypervisor.directory(), injection)
     }
 
     /// Kills a VM's QEMU processes on a host. Returns their number.

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 
-use super::late::PacketDelay;
+use super::packet_delay::PacketDelay;
 use crate::{cluster::Cluster, network::Network};
 
 impl Cluster {
@@ -47,56 +47,56 @@ impl Cluster {
     ///
     /// # Errors
     /// As [`Cluster::cut`].
-    pub fn lose_packets(&self, percent: u32) -> Result<()> {
-        self.network()?.lose(percent)
+    pub fn start_packet_loss(&self, percent: u32) -> Result<()> {
+        self.network()?.start_loss(percent)
     }
 
     /// Ends the packet loss. Returns how many packets were lost so far.
     ///
     /// # Errors
     /// As [`Cluster::cut`].
-    pub fn keep_packets(&self) -> Result<u64> {
-        self.network()?.keep()
+    pub fn stop_packet_loss(&self) -> Result<u64> {
+        self.network()?.stop_loss()
     }
 
     /// Duplicates this percentage of the packets between hosts.
     ///
     /// # Errors
     /// As [`Cluster::cut`].
-    pub fn send_packets_twice(&self, percent: u32) -> Result<()> {
-        self.network()?.send_twice(percent)
+    pub fn start_duplication(&self, percent: u32) -> Result<()> {
+        self.network()?.start_duplication(percent)
     }
 
     /// Ends the duplication. Returns how many packets were duplicated so far.
     ///
     /// # Errors
     /// As [`Cluster::cut`].
-    pub fn send_packets_once(&self) -> Result<u64> {
-        self.network()?.send_once()
+    pub fn stop_duplication(&self) -> Result<u64> {
+        self.network()?.stop_duplication()
     }
 
-    /// Delays each packet from other hosts to a node's host by up to `most`, which also reorders them.
+    /// Delays each packet from other hosts to a node's host by up to `max`, which also reorders them.
     ///
     /// # Errors
     /// As [`Cluster::cut`], or if the kernel does not support NFQUEUE.
-    pub fn make_late(&self, node: usize, most: Duration) -> Result<PacketDelay> {
-        self.network()?.make_late(node, most)
+    pub fn delay_packets(&self, node: usize, max: Duration) -> Result<PacketDelay> {
+        self.network()?.delay_packets(node, max)
     }
 
     /// Limits the outgoing bandwidth of a node's host, kbit/s.
     ///
     /// # Errors
     /// As [`Cluster::cut`].
-    pub fn narrow(&self, node: usize, rate_kbit: u32) -> Result<()> {
-        self.network()?.narrow(node, rate_kbit)
+    pub fn limit_bandwidth(&self, node: usize, rate_kbit: u32) -> Result<()> {
+        self.network()?.limit_bandwidth(node, rate_kbit)
     }
 
     /// Removes the bandwidth limit. Returns how often a packet had to wait.
     ///
     /// # Errors
     /// If there was no limit.
-    pub fn widen(&self, node: usize) -> Result<u64> {
-        self.network()?.widen(node)
+    pub fn lift_bandwidth_limit(&self, node: usize) -> Result<u64> {
+        self.network()?.lift_bandwidth_limit(node)
     }
 
     pub(super) fn network(&self) -> Result<&Network> {

@@ -10,8 +10,8 @@ use std::{
 use anyhow::{Context, Result, ensure};
 
 use crate::{
-    network::{Network, Space},
-    rpc::Strike,
+    network::{Netns, Network},
+    rpc::FaultInjection,
 };
 
 /// libvirtd's TLS port.
@@ -23,44 +23,44 @@ const PROXY_PORT: u16 = 16_515;
 #[derive(Debug)]
 pub struct Proxy {
     process: Child,
-    space: Arc<Space>,
+    netns: Arc<Netns>,
     /// The file in which it records the injected fault.
-    proof: PathBuf,
+    evidence: PathBuf,
 }
 
 impl Proxy {
     /// Starts a proxy in the host's namespace. `directory` is that of its hypervisor.
     pub(crate) fn start(
         program: &Path,
-        space: Arc<Space>,
+        netns: Arc<Netns>,
         host: usize,
         directory: &Path,
-        strike: Strike,
+        injection: FaultInjection,
     ) -> Result<Proxy> {
-        const PATIENCE: Duration = Duration::from_secs(60);
-        let (orders, proof) = (directory.join("strike"), directory.join("struck"));
-        let _ = std::fs::remove_file(&proof);
-        std::fs::write(&orders, strike.to_string())?;
+        const TIMEOUT: Duration = Duration::from_secs(60);
+        let (fault_file, evidence) = (directory.join("strike"), directory.join("struck"));
+        let _ = std::fs::remove_file(&evidence);
+        std::fs::write(&fault_file, injection.to_string())?;
         let address = Network::address(host);
         let log = std::fs::File::create(directory.join("log/proxy.log"))?;
-        let process = space
+        let process = netns
             .command(program)
             .arg(format!("{address}:{PROXY_PORT}"))
             .arg(format!("{address}:{LIBVIRT_PORT}"))
             .arg(directory.join("etc/pki"))
-            .args([&orders, &proof])
+            .args([&fault_file, &evidence])
             .stdin(Stdio::null())
             .stdout(Stdio::null())
             .stderr(log)
             .spawn()
             .context("cannot start a proxy")?;
-        let mut proxy = Proxy { process, space, proof };
+        let mut proxy = Proxy { process, netns, evidence };
         let begun = Instant::now();
         // The proxy creates that file once it listens.
-        while !proxy.proof.exists() {
+        while !proxy.evidence.exists() {
             let ended = proxy.process.try_wait()?;
             ensure!(ended.is_none(), "the proxy has ended; see {}/log", directory.display());
-            ensure!(begun.elapsed() < PATIENCE, "the proxy was not ready after {PATIENCE:?}");
+            ensure!(begun.elapsed() < TIMEOUT, "the proxy was not ready after {TIMEOUT:?}");
             std::thread::sleep(Duration::from_millis(5));
         }
         // The host's own packets skip prerouting, so the proxy can still reach the daemon.
@@ -68,7 +68,7 @@ impl Proxy {
             "table ip proxy {{\nchain before {{\ntype nat hook prerouting priority -100; policy accept;\n\
              tcp dport {LIBVIRT_PORT} redirect to :{PROXY_PORT}\n}}\n}}\n"
         );
-        proxy.space.feed(&["nft", "-f", "-"], &rules)?;
+        proxy.netns.run(&["nft", "-f", "-"], &rules)?;
         Ok(proxy)
     }
 
@@ -76,16 +76,16 @@ impl Proxy {
     ///
     /// # Errors
     /// If the record is corrupt.
-    pub fn struck(&self) -> Result<Option<(u64, Strike)>> {
-        let text = std::fs::read_to_string(&self.proof)?;
-        let Some((at, strike)) = text.trim().split_once(' ') else { return Ok(None) };
-        Ok(Some((at.parse()?, strike.parse()?)))
+    pub fn injected(&self) -> Result<Option<(u64, FaultInjection)>> {
+        let text = std::fs::read_to_string(&self.evidence)?;
+        let Some((at, injection)) = text.trim().split_once(' ') else { return Ok(None) };
+        Ok(Some((at.parse()?, injection.parse()?)))
     }
 }
 
 impl Drop for Proxy {
     fn drop(&mut self) {
-        let _ = self.space.feed(&["nft", "delete", "table", "ip", "proxy"], "");
+        let _ = self.netns.run(&["nft", "delete", "table", "ip", "proxy"], "");
         let _ = self.process.kill();
         let _ = self.process.wait();
     }

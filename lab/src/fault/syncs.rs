@@ -38,34 +38,34 @@ pub fn is_possible() -> Result<(), String> {
 }
 
 /// Injects faults into syncs until it is ended or dropped.
-pub struct TamperedSyncs {
+pub struct SyncFaultInjector {
     tracer: Child,
     record: PathBuf,
 }
 
 /// The timeout for strace to attach.
-const PATIENCE: Duration = Duration::from_secs(60);
+const ATTACH_TIMEOUT: Duration = Duration::from_secs(60);
 /// The timeout for strace to detach cleanly.
-const DETACH: Duration = Duration::from_secs(2);
+const DETACH_TIMEOUT: Duration = Duration::from_secs(2);
 
-impl TamperedSyncs {
-    pub(crate) fn begin(pid: u32, how: SyncFault, directory: &Path) -> Result<TamperedSyncs> {
+impl SyncFaultInjector {
+    pub(crate) fn begin(pid: u32, fault: SyncFault, directory: &Path) -> Result<SyncFaultInjector> {
         let record = directory.join("tampered-syncs");
         let _ = std::fs::remove_file(&record);
         let tracer = Command::new("strace")
             .env("PATH", programs::path())
             .args(["-f", "-qq", "-p", &pid.to_string(), "-e", "trace=fsync,fdatasync"])
-            .args(["-e", &format!("inject=fsync,fdatasync:{}", how.injection()), "-o"])
+            .args(["-e", &format!("inject=fsync,fdatasync:{}", fault.injection()), "-o"])
             .arg(&record)
             .stdin(Stdio::null())
             .stdout(Stdio::null())
             .stderr(Stdio::null())
             .spawn()
             .context("cannot run strace")?;
-        let syncs = TamperedSyncs { tracer, record };
+        let syncs = SyncFaultInjector { tracer, record };
         let begun = Instant::now();
         while !is_traced(pid) {
-            ensure!(begun.elapsed() < PATIENCE, "strace did not attach to process {pid}");
+            ensure!(begun.elapsed() < ATTACH_TIMEOUT, "strace did not attach to process {pid}");
             std::thread::sleep(Duration::from_millis(10));
         }
         Ok(syncs)
@@ -86,15 +86,15 @@ impl TamperedSyncs {
 
     fn detach(&mut self) {
         let begun = Instant::now();
-        let mut asked = false;
+        let mut interrupted = false;
         while let Ok(None) = self.tracer.try_wait() {
             // strace detaches cleanly on SIGINT.
-            if !asked {
+            if !interrupted {
                 let _ = kill_process(Pid::from_child(&self.tracer), Signal::INT);
-                asked = true;
+                interrupted = true;
             }
             // It can hang forever on a process that is exiting.
-            if begun.elapsed() > DETACH {
+            if begun.elapsed() > DETACH_TIMEOUT {
                 let _ = self.tracer.kill();
             }
             std::thread::sleep(Duration::from_millis(5));
@@ -102,7 +102,7 @@ impl TamperedSyncs {
     }
 }
 
-impl Drop for TamperedSyncs {
+impl Drop for SyncFaultInjector {
     fn drop(&mut self) {
         self.detach();
     }

@@ -12,8 +12,8 @@ const LIBRARY: &str = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1";
 /// # Errors
 /// If it is not, with the reason.
 pub fn is_possible() -> Result<(), String> {
-    let there = Path::new(LIBRARY).exists();
-    if there { Ok(()) } else { Err(format!("moving clocks needs {LIBRARY}")) }
+    let installed = Path::new(LIBRARY).exists();
+    if installed { Ok(()) } else { Err(format!("moving clocks needs {LIBRARY}")) }
 }
 
 /// Returns the environment variables that stop all clocks of a process.
@@ -41,7 +41,7 @@ pub struct WallClock {
 
 impl WallClock {
     /// Creates a clock without an offset.
-    pub(crate) fn make(directory: &Path) -> Result<WallClock> {
+    pub(crate) fn create(directory: &Path) -> Result<WallClock> {
         let clock = WallClock { file: directory.join("wall-clock") };
         clock.set(0)?;
         Ok(clock)
@@ -51,10 +51,10 @@ impl WallClock {
     ///
     /// # Errors
     /// If its file cannot be written.
-    pub fn set(&self, off_s: i64) -> Result<()> {
+    pub fn set(&self, offset_s: i64) -> Result<()> {
         // Replace the file atomically: libfaketime may be reading it.
         let new = self.file.with_extension("new");
-        std::fs::write(&new, format!("{off_s:+}"))?;
+        std::fs::write(&new, format!("{offset_s:+}"))?;
         Ok(std::fs::rename(new, &self.file)?)
     }
 

@@ -29,17 +29,17 @@ impl Ledger {
         while file.read_exact(&mut bytes).is_ok() && bytes[0] != 0 {
             records.push(String::from_utf8(bytes.to_vec())?);
         }
-        Ledger::of(&records)
+        Ledger::parse(&records)
     }
 
-    fn of(records: &[impl AsRef<str>]) -> Result<Ledger> {
+    fn parse(records: &[impl AsRef<str>]) -> Result<Ledger> {
         let mut boots: Vec<Boot> = Vec::new();
-        for (place, record) in records.iter().enumerate() {
+        for (index, record) in records.iter().enumerate() {
             let mut words = record.as_ref().split_whitespace();
             let (Some(id), Some(tick), None) = (words.next(), words.next(), words.next()) else {
-                anyhow::bail!("record {place} is damaged: {:?}", record.as_ref().trim());
+                anyhow::bail!("record {index} is damaged: {:?}", record.as_ref().trim());
             };
-            let tick: u64 = tick.parse().with_context(|| format!("record {place}"))?;
+            let tick: u64 = tick.parse().with_context(|| format!("record {index}"))?;
             match boots.last_mut().filter(|boot| boot.id == id) {
                 Some(boot) => boot.ticks.push(tick),
                 None => boots.push(Boot { id: id.to_owned(), ticks: vec![tick] }),
@@ -61,8 +61,8 @@ impl Ledger {
     /// If not, with the first anomaly.
     pub fn assert_one_instance(&self) -> Result<()> {
         for (at, boot) in self.0.iter().enumerate() {
-            let again = self.0[..at].iter().any(|before| before.id == boot.id);
-            ensure!(!again, "boot {} continues after another one began", boot.id);
+            let repeated = self.0[..at].iter().any(|before| before.id == boot.id);
+            ensure!(!repeated, "boot {} continues after another one began", boot.id);
             let wrong = boot.ticks.iter().zip(1..).find(|(tick, wanted)| *tick != wanted);
             if let Some((tick, wanted)) = wrong {
                 anyhow::bail!("boot {} has tick {tick} instead of {wanted}", boot.id);
@@ -89,12 +89,12 @@ mod tests {
             ("older ticks again", &["a 1", "a 2", "a 1"], false),
         ];
         for (name, records, good) in rows {
-            let ledger = Ledger::of(records).unwrap();
+            let ledger = Ledger::parse(records).unwrap();
             assert_eq!(ledger.assert_one_instance().is_ok(), *good, "{name}");
             assert_eq!(ledger.ticks(), records.len(), "{name}");
         }
         for damaged in ["a", "a x", "a 1 2", ""] {
-            assert!(Ledger::of(&[damaged]).is_err(), "{damaged:?}");
+            assert!(Ledger::parse(&[damaged]).is_err(), "{damaged:?}");
         }
     }
 }

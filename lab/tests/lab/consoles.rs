@@ -51,21 +51,21 @@ impl Consoles {
 
     /// Returns the number of migrations. Fails unless each run counts without gaps or repeats, and each run after a
     /// migration continues exactly where another one ended.
-    pub fn moves(&mut self) -> Result<usize, String> {
+    pub fn migrations(&mut self) -> Result<usize, String> {
         let runs = self.runs();
         for run in &runs {
             if let Some(pair) = run.ticks.windows(2).find(|pair| pair[1] != pair[0] + 1) {
                 return Err(format!("ticks are missing or repeated: {pair:?} in {run:?}"));
             }
-            if run.came && !runs.iter().any(|other| run.follows(other)) {
+            if run.migrated && !runs.iter().any(|other| run.follows(other)) {
                 return Err(format!("{run:?} follows none of {runs:#?}"));
             }
         }
-        Ok(runs.iter().filter(|run| run.came).count())
+        Ok(runs.iter().filter(|run| run.migrated).count())
     }
 
     pub fn boots(&mut self) -> usize {
-        self.runs().iter().filter(|run| !run.came).count()
+        self.runs().iter().filter(|run| !run.migrated).count()
     }
 
     /// Returns the kernel message about corrupt memory or a crash, if any host's console has one.
@@ -73,8 +73,9 @@ impl Consoles {
         const WORDS: [&str; 5] =
             ["general protection fault", "BUG: ", "Oops: ", "Kernel panic", "segfault at"];
         self.texts().rev().find_map(|(_, text)| {
-            let said = text.lines().find(|line| WORDS.iter().any(|word| line.contains(word)));
-            said.map(str::to_owned)
+            let lines_after =
+                text.lines().find(|line| WORDS.iter().any(|word| line.contains(word)));
+            lines_after.map(str::to_owned)
         })
     }
 
@@ -84,15 +85,16 @@ impl Consoles {
     }
 
     /// Returns the rest of each complete line that begins with `word` and ends with a full stop.
-    pub fn said(&mut self, word: &str) -> Vec<String> {
+    pub fn lines_after(&mut self, word: &str) -> Vec<String> {
         let texts: Vec<String> = self.texts().map(|(_, text)| without_kernel(&text)).collect();
         let lines = texts.iter().flat_map(|text| text.lines());
-        let said = lines.filter_map(|line| line.trim().strip_prefix(word)?.strip_suffix('.'));
-        said.map(|rest| rest.trim().to_owned()).collect()
+        let lines_after =
+            lines.filter_map(|line| line.trim().strip_prefix(word)?.strip_suffix('.'));
+        lines_after.map(|rest| rest.trim().to_owned()).collect()
     }
 
     /// The last lines of each console.
-    pub fn last_words(&mut self) -> String {
+    pub fn last_lines(&mut self) -> String {
         let mut words = String::new();
         for (path, text) in self.texts() {
             let last: Vec<_> = text.lines().rev().take(8).collect();
@@ -110,7 +112,7 @@ impl Consoles {
 
 struct Run {
     path: PathBuf,
-    came: bool,
+    migrated: bool,
     /// After a migration, the rest of a line that began on the previous host.
     head: String,
     ticks: Vec<u32>,
@@ -122,17 +124,18 @@ struct Run {
 fn without_kernel(text: &str) -> String {
     let mut lines = String::new();
     let mut rest = text;
-    while let Some((before, said)) = rest.split_once('[') {
+    while let Some((before, lines_after)) = rest.split_once('[') {
         lines += before;
-        let time = said.split_once(']').map(|(time, _)| time.trim_start()).unwrap_or_default();
+        let time =
+            lines_after.split_once(']').map(|(time, _)| time.trim_start()).unwrap_or_default();
         let is_time = time.split_once('.').is_some_and(|(seconds, micros)| {
             micros.len() == 6 && seconds.parse::<u64>().is_ok() && micros.parse::<u64>().is_ok()
         });
         if is_time {
-            rest = said.split_once('\n').map_or("", |(_, after)| after);
+            rest = lines_after.split_once('\n').map_or("", |(_, after)| after);
         } else {
             lines.push('[');
-            rest = said;
+            rest = lines_after;
         }
     }
     lines + rest
@@ -143,12 +146,12 @@ fn tick(line: &str) -> Option<u32> {
 }
 
 impl Run {
-    fn of(path: PathBuf, came: bool, text: &str) -> Run {
+    fn of(path: PathBuf, migrated: bool, text: &str) -> Run {
         let (whole, tail) = text.rsplit_once('\n').unwrap_or(("", text));
         let (head, lines) =
-            if came { whole.split_once('\n').unwrap_or((whole, "")) } else { ("", whole) };
+            if migrated { whole.split_once('\n').unwrap_or((whole, "")) } else { ("", whole) };
         let ticks = lines.lines().filter_map(tick).collect();
-        Run { path, came, head: head.to_owned(), ticks, tail: tail.to_owned() }
+        Run { path, migrated, head: head.to_owned(), ticks, tail: tail.to_owned() }
     }
 
     /// Whether this run continues where another one ended. A migration can split a line.
@@ -165,9 +168,9 @@ impl Run {
 
 impl fmt::Debug for Run {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Run { path, came, head, ticks, tail } = self;
+        let Run { path, migrated, head, ticks, tail } = self;
         let (first, last) = (ticks.first(), ticks.last());
-        write!(f, "{} came={came} {head:?} {first:?}..{last:?} {tail:?}", path.display())
+        write!(f, "{} came={migrated} {head:?} {first:?}..{last:?} {tail:?}", path.display())
     }
 }
 

@@ -6,11 +6,11 @@ use novacron_lab::Hosts;
 
 use crate::{
     harness::{cluster_of, guest, programs},
-    traveller::possible,
+    ticking_guest::can_run,
 };
 
 /// How long the browser may take, in seconds.
-const PATIENCE: &str = "600";
+const TIMEOUT_S: &str = "600";
 
 /// Returns the first program that the browser tests need and that is missing.
 fn missing() -> Option<OsString> {
@@ -22,7 +22,7 @@ fn missing() -> Option<OsString> {
 /// The browser's steps are in `web/test/real/`.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_real_guest_is_used_in_the_dashboard() {
-    if !possible("the dashboard with a real guest") {
+    if !can_run("the dashboard with a real guest") {
         return;
     }
     if let Some(program) = missing() {
@@ -30,8 +30,8 @@ async fn a_real_guest_is_used_in_the_dashboard() {
         return;
     }
     let cluster = cluster_of(2, Hosts::Real).await;
-    let said = Command::new("timeout")
-        .args(["--kill-after=10", PATIENCE])
+    let output = Command::new("timeout")
+        .args(["--kill-after=10", TIMEOUT_S])
         .arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("../scripts/web"))
         .arg("guests")
         .env("NOVACRON", programs().join("novacron"))
@@ -39,7 +39,12 @@ async fn a_real_guest_is_used_in_the_dashboard() {
         .env("GUEST_DISK", &guest().disk)
         .output()
         .unwrap();
-    let text = String::from_utf8_lossy(&said.stdout);
+    let text = String::from_utf8_lossy(&output.stdout);
     println!("{text}");
-    assert!(said.status.success(), "{}: {}", said.status, String::from_utf8_lossy(&said.stderr));
+    assert!(
+        output.status.success(),
+        "{}: {}",
+        output.status,
+        String::from_utf8_lossy(&output.stderr)
+    );
 }

@@ -10,21 +10,21 @@ use novacron_lab::Hosts;
 
 use crate::{
     harness::{cluster_of, console, get},
-    traveller::possible,
+    ticking_guest::can_run,
 };
 
 /// Without KVM cloud-init alone takes minutes.
-const PATIENCE: Duration = Duration::from_secs(1_200);
+const TIMEOUT: Duration = Duration::from_secs(1_200);
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "it boots for minutes, from an image that `make debian` builds"]
 async fn an_ordinary_debian_is_reached_over_ssh() {
-    if !possible("an ordinary Debian") {
+    if !can_run("an ordinary Debian") {
         return;
     }
     let image = PathBuf::from(std::env::var_os("DEBIAN_IMAGE").unwrap());
-    let here = tempfile::tempdir().unwrap();
-    let (key, user_data) = (here.path().join("key"), here.path().join("user-data.yaml"));
+    let directory = tempfile::tempdir().unwrap();
+    let (key, user_data) = (directory.path().join("key"), directory.path().join("user-data.yaml"));
     let mut keygen = Command::new("ssh-keygen");
     keygen.args(["-q", "-t", "ed25519", "-N", "", "-f"]).arg(&key);
     assert!(keygen.status().unwrap().success());
@@ -45,7 +45,7 @@ async fn an_ordinary_debian_is_reached_over_ssh() {
     loop {
         let vm = get(&client, "web").await.unwrap();
         if let [address, ..] = vm.addresses.as_slice() {
-            let said = cluster
+            let output = cluster
                 .on_host(0, "ssh")
                 .args(["-i", key.to_str().unwrap(), "-o", "BatchMode=yes"])
                 .args(["-o", "ConnectTimeout=30", "-o", "StrictHostKeyChecking=no"])
@@ -54,13 +54,13 @@ async fn an_ordinary_debian_is_reached_over_ssh() {
                 .arg("hostname")
                 .output()
                 .unwrap();
-            if said.status.success() {
-                assert_eq!(String::from_utf8_lossy(&said.stdout).trim(), "web");
+            if output.status.success() {
+                assert_eq!(String::from_utf8_lossy(&output.stdout).trim(), "web");
                 println!("reached at {address} after {:.0?}", begun.elapsed());
                 return;
             }
         }
-        if begun.elapsed() > PATIENCE {
+        if begun.elapsed() > TIMEOUT {
             panic!("{} {}\n{}", vm.phase, vm.message, console(&client, "web").await);
         }
         tokio::time::sleep(Duration::from_secs(5)).await;

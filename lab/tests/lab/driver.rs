@@ -18,15 +18,15 @@ use std::{
 use async_trait::async_trait;
 use domain::{
     Fence, Revision,
-    disk::{Layer, Origin, Rollback},
+    disk::{CloneSource, Layer, Rollback},
     id::{Digest, VmId},
-    image::{File, Image, Part},
+    image::{File, FileKind, Image},
     instance::{Ended, Observed},
     name::Name,
     vm::{Disk, Network, Nic, RunPolicy, VmSpec},
 };
 use drivers::{
-    Driver, Order,
+    Driver, LaunchSpec,
     conformance::{self, Fixture},
     protocol::RemoteDriver,
 };
@@ -36,7 +36,7 @@ use rustix::process::{Pid, Signal, kill_process};
 
 use crate::{
     harness::{guest, programs},
-    traveller::possible,
+    ticking_guest::can_run,
 };
 
 /// A host with a driver, and the image for its guests.
@@ -56,16 +56,16 @@ pub fn name(text: &str) -> Name {
     Name::new(text).unwrap()
 }
 
-fn file(part: Part, path: &Path) -> File {
+fn file(part: FileKind, path: &Path) -> File {
     let content = std::fs::read(path).unwrap();
     File { part, sha256: Digest::sha256(&content), size_bytes: content.len() as u64 }
 }
 
 impl Libvirt {
     /// Connects to a host's driver, and waits until it responds.
-    pub async fn of(host: DriverHost) -> Libvirt {
+    pub async fn connect(host: DriverHost) -> Libvirt {
         let Guest { kernel, initrd, .. } = guest().clone();
-        let files = vec![file(Part::Kernel, &kernel), file(Part::Initrd, &initrd)];
+        let files = vec![file(FileKind::Kernel, &kernel), file(FileKind::Initrd, &initrd)];
         let paths = [files[0].sha256, files[1].sha256].into_iter().zip([kernel, initrd]).collect();
         let image = Image {
             id: id(1),
@@ -92,9 +92,9 @@ impl Fixture for Libvirt {
         &self.driver
     }
 
-    fn order(&self, fence: Fence) -> Order {
+    fn launch_spec(&self, fence: Fence) -> LaunchSpec {
         let n = self.next.fetch_add(1, Ordering::Relaxed);
-        Order {
+        LaunchSpec {
             vm: id(n),
             project: name("red"),
             // Isolate every other VM, so that both kinds of networks are used throughout, and on both ends of a
@@ -109,7 +109,7 @@ impl Fixture for Libvirt {
             generation: 1,
             image: self.image.clone(),
             files: self.files.clone(),
-            ..conformance::order(n, fence)
+            ..conformance::launch_spec(n, fence)
         }
     }
 
@@ -117,7 +117,7 @@ impl Fixture for Libvirt {
         self.signal(vm, Signal::KILL);
     }
 
-    async fn mislay(&self, vm: VmId, away: bool) {
+    async fn hide_disks(&self, vm: VmId, away: bool) {
         let disk = self.host.state().join("bodies").join(vm.to_string()).join("disk-0.qcow2");
         let hidden = disk.with_extension("away");
         let (from, to) = if away { (disk, hidden) } else { (hidden, disk) };
@@ -125,7 +125,7 @@ impl Fixture for Libvirt {
         let _ = std::fs::rename(from, to);
     }
 
-    fn patience(&self) -> Duration {
+    fn timeout(&self) -> Duration {
         Duration::from_secs(120)
     }
 
@@ -136,10 +136,10 @@ impl Fixture for Libvirt {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn libvirt_conforms() {
-    if !possible("the libvirt driver's conformance") {
+    if !can_run("the libvirt driver's conformance") {
         return;
     }
-    let libvirt = Libvirt::of(DriverHost::start(&programs()).unwrap()).await;
+    let libvirt = Libvirt::connect(DriverHost::start(&programs()).unwrap()).await;
     // The stream of changes is opened in the background.
     tokio::time::sleep(Duration::from_secs(1)).await;
     conformance::run(&libvirt).await.unwrap();
@@ -158,28 +158,28 @@ impl Libvirt {
             if seen.as_ref().is_ok_and(|seen| expected(seen.observed)) {
                 return;
             }
-            assert!(begun.elapsed() < self.patience(), "{seen:?}");
+            assert!(begun.elapsed() < self.timeout(), "{seen:?}");
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
     }
 
     /// Waits until the guest has booted `boots` times.
     async fn await_boots(&self, vm: VmId, boots: usize) {
-        self.await_said(vm, "GUEST-UP", boots).await;
+        self.await_console(vm, "GUEST-UP", boots).await;
     }
 
     /// Waits until the guest's console has a text `times` times.
-    async fn await_said(&self, vm: VmId, what: &str, times: usize) {
+    async fn await_console(&self, vm: VmId, what: &str, times: usize) {
         let begun = Instant::now();
         loop {
-            let (said, _) = self.driver.console_log(vm, 0, 1 << 20).await.unwrap();
-            let said = String::from_utf8_lossy(&said).into_owned();
-            if said.matches(what).count() >= times {
+            let (output, _) = self.driver.console_log(vm, 0, 1 << 20).await.unwrap();
+            let output = String::from_utf8_lossy(&output).into_owned();
+            if output.matches(what).count() >= times {
                 return;
             }
             assert!(
-                begun.elapsed() < self.patience(),
-                "{what:?} was not printed {times} times: {said}"
+                begun.elapsed() < self.timeout(),
+                "{what:?} was not printed {times} times: {output}"
             );
             tokio::time::sleep(Duration::from_millis(200)).await;
         }
@@ -196,7 +196,7 @@ impl Libvirt {
             if found.len() == layers {
                 return;
             }
-            assert!(begun.elapsed() < self.patience(), "{found:?} are left, and not {layers}");
+            assert!(begun.elapsed() < self.timeout(), "{found:?} are left, and not {layers}");
             tokio::time::sleep(Duration::from_millis(200)).await;
         }
     }
@@ -204,12 +204,12 @@ impl Libvirt {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn libvirt_driver_tolerates_outside_interference() {
-    if !possible("outside interference with the libvirt driver") {
+    if !can_run("outside interference with the libvirt driver") {
         return;
     }
-    let libvirt = Libvirt::of(DriverHost::start(&programs()).unwrap()).await;
+    let libvirt = Libvirt::connect(DriverHost::start(&programs()).unwrap()).await;
     let driver = &libvirt.driver;
-    let mut order = libvirt.order(Fence::new(1, 1));
+    let mut order = libvirt.launch_spec(Fence::new(1, 1));
     order.spec =
         Arc::new(VmSpec { disks: vec![Disk { size_mib: 16 }], ..VmSpec::clone(&order.spec) });
     let (vm, fence) = (order.vm, order.fence);
@@ -242,12 +242,12 @@ async fn libvirt_driver_tolerates_outside_interference() {
         assert!(begun.elapsed() < Duration::from_secs(2), "observing took {:?}", begun.elapsed());
     }
     // An instance with a corrupt record neither hides the others nor counts as absent.
-    let damaged = libvirt.order(Fence::new(1, 1));
+    let damaged = libvirt.launch_spec(Fence::new(1, 1));
     driver.prepare(&damaged).await.unwrap();
     std::fs::write(libvirt.host.record(&damaged.vm.to_string()), "{").unwrap();
     let all = driver.observe_all().await.unwrap();
     assert!(all.instances.iter().any(|seen| seen.vm == vm), "{all:?}");
-    assert!(all.unseen.keys().eq([&damaged.vm]), "{all:?}");
+    assert!(all.errors.keys().eq([&damaged.vm]), "{all:?}");
 
     driver.kill(vm, fence).await.unwrap();
     libvirt.await_instance(vm, |seen| matches!(seen, Observed::Stopped(_))).await;
@@ -261,41 +261,41 @@ async fn libvirt_driver_tolerates_outside_interference() {
 /// A guest counts its boots on its disk.
 #[tokio::test(flavor = "multi_thread")]
 async fn libvirt_rollbacks_and_clones_have_the_snapshots_data() {
-    if !possible("snapshots of the libvirt driver's guests") {
+    if !can_run("snapshots of the libvirt driver's guests") {
         return;
     }
-    let libvirt = Libvirt::of(DriverHost::start(&programs()).unwrap()).await;
+    let libvirt = Libvirt::connect(DriverHost::start(&programs()).unwrap()).await;
     let driver = &libvirt.driver;
-    let reconfigure = async |order: &Order| {
+    let reconfigure = async |order: &LaunchSpec| {
         driver.reconfiguring().unwrap().reconfigure(order).await.unwrap();
     };
     let layer = |entry| Layer::begun(Revision::from_u64(entry));
-    let mut order = counting(libvirt.order(Fence::new(1, 1)), 16);
+    let mut order = counting(libvirt.launch_spec(Fence::new(1, 1)), 16);
     let (vm, fence) = (order.vm, order.fence);
     driver.prepare(&order).await.unwrap();
     driver.start(&order).await.unwrap();
-    libvirt.await_said(vm, "disk-count 1", 1).await;
+    libvirt.await_console(vm, "disk-count 1", 1).await;
 
     // Take a snapshot while the guest runs.
     order.disks.kept = vec![layer(5)];
     reconfigure(&order).await;
     driver.kill(vm, fence).await.unwrap();
     driver.start(&order).await.unwrap();
-    libvirt.await_said(vm, "disk-count 2", 1).await;
+    libvirt.await_console(vm, "disk-count 2", 1).await;
 
     driver.kill(vm, fence).await.unwrap();
     order.disks.kept.push(layer(6));
     order.disks.rollback = Some(Rollback { layer: layer(6).next(), to: layer(5) });
     driver.start(&order).await.unwrap();
-    libvirt.await_said(vm, "disk-count 2", 2).await;
+    libvirt.await_console(vm, "disk-count 2", 2).await;
     order.disks.rollback = None;
 
-    let origin = Some(Origin { vm, to: layer(6), layer: layer(7), copy: 0 });
-    let mut clone = counting(libvirt.order(Fence::new(1, 1)), 16);
+    let origin = Some(CloneSource { vm, to: layer(6), layer: layer(7), copy: 0 });
+    let mut clone = counting(libvirt.launch_spec(Fence::new(1, 1)), 16);
     clone.disks.origin = origin;
     driver.prepare(&clone).await.unwrap();
     driver.start(&clone).await.unwrap();
-    libvirt.await_said(clone.vm, "disk-count 3", 1).await;
+    libvirt.await_console(clone.vm, "disk-count 3", 1).await;
     driver.release(clone.vm, clone.fence).await.unwrap();
 
     // Without snapshots, one layer with the latest data is left.
@@ -304,32 +304,32 @@ async fn libvirt_rollbacks_and_clones_have_the_snapshots_data() {
     libvirt.await_layers(vm, 1).await;
     driver.kill(vm, fence).await.unwrap();
     driver.start(&order).await.unwrap();
-    libvirt.await_said(vm, "disk-count 3", 1).await;
+    libvirt.await_console(vm, "disk-count 3", 1).await;
     driver.release(vm, fence).await.unwrap();
 }
 
 /// Returns an order whose guest counts its boots on its disk.
-fn counting(order: Order, size_mib: u32) -> Order {
+fn counting(order: LaunchSpec, size_mib: u32) -> LaunchSpec {
     let cmdline = "g.noshell=1 g.count=1".to_owned();
     let disks = vec![Disk { size_mib }];
-    Order { spec: Arc::new(VmSpec { cmdline, disks, ..VmSpec::clone(&order.spec) }), ..order }
+    LaunchSpec { spec: Arc::new(VmSpec { cmdline, disks, ..VmSpec::clone(&order.spec) }), ..order }
 }
 
 /// A snapshot is taken while a layer is being merged, and is then cloned.
 #[tokio::test(flavor = "multi_thread")]
 async fn libvirt_clones_a_snapshot_taken_during_a_merge() {
-    if !possible("clones of the libvirt driver's guests") {
+    if !can_run("clones of the libvirt driver's guests") {
         return;
     }
-    let libvirt = Libvirt::of(DriverHost::start(&programs()).unwrap()).await;
+    let libvirt = Libvirt::connect(DriverHost::start(&programs()).unwrap()).await;
     let driver = &libvirt.driver;
     let layer = |entry| Layer::begun(Revision::from_u64(entry));
-    let mut order = counting(libvirt.order(Fence::new(1, 1)), 256);
+    let mut order = counting(libvirt.launch_spec(Fence::new(1, 1)), 256);
     let (vm, fence) = (order.vm, order.fence);
     driver.prepare(&order).await.unwrap();
     order.disks.kept = vec![layer(5)];
     driver.start(&order).await.unwrap();
-    libvirt.await_said(vm, "disk-count 1", 1).await;
+    libvirt.await_console(vm, "disk-count 1", 1).await;
     driver.kill(vm, fence).await.unwrap();
     // This much data takes seconds to merge.
     let directory = libvirt.host.state().join("bodies").join(vm.to_string());
@@ -341,9 +341,9 @@ async fn libvirt_clones_a_snapshot_taken_during_a_merge() {
     let written = Command::new("qemu-io").args(["-c", "write 20M 200M"]).arg(&newest).output();
     assert!(written.unwrap().status.success(), "{}", newest.display());
     driver.start(&order).await.unwrap();
-    libvirt.await_said(vm, "disk-count 2", 1).await;
+    libvirt.await_console(vm, "disk-count 2", 1).await;
 
-    let reconfigure = async |order: &Order| {
+    let reconfigure = async |order: &LaunchSpec| {
         driver.reconfiguring().unwrap().reconfigure(order).await.unwrap();
     };
     order.disks.kept.clear();
@@ -351,26 +351,26 @@ async fn libvirt_clones_a_snapshot_taken_during_a_merge() {
     let domain = libvirt.host.virsh(&["list", "--name"]).unwrap().trim().to_owned();
     let begun = Instant::now();
     while !libvirt.host.virsh(&["blockjob", &domain, "vda", "--raw"]).unwrap().contains("Commit") {
-        assert!(begun.elapsed() < libvirt.patience(), "nothing is merged");
+        assert!(begun.elapsed() < libvirt.timeout(), "nothing is merged");
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
     order.disks.kept.push(layer(6));
     reconfigure(&order).await;
-    let mut clone = counting(libvirt.order(Fence::new(1, 1)), 256);
-    clone.disks.origin = Some(Origin { vm, to: layer(6), layer: layer(7), copy: 0 });
+    let mut clone = counting(libvirt.launch_spec(Fence::new(1, 1)), 256);
+    clone.disks.origin = Some(CloneSource { vm, to: layer(6), layer: layer(7), copy: 0 });
     driver.prepare(&clone).await.unwrap();
     driver.start(&clone).await.unwrap();
-    libvirt.await_said(clone.vm, "disk-count 3", 1).await;
+    libvirt.await_console(clone.vm, "disk-count 3", 1).await;
     driver.release(clone.vm, clone.fence).await.unwrap();
     driver.release(vm, fence).await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn libvirt_moves_guests() {
-    if !possible("the libvirt driver's conformance in migrations") {
+    if !can_run("the libvirt driver's conformance in migrations") {
         return;
     }
     let [from, to] = DriverHost::start_pair(&programs()).unwrap();
-    let (from, to) = (Libvirt::of(from).await, Libvirt::of(to).await);
+    let (from, to) = (Libvirt::connect(from).await, Libvirt::connect(to).await);
     conformance::run_migration(&from, &to).await.unwrap();
 }

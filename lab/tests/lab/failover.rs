@@ -18,15 +18,15 @@ use v1::{hosts_client::HostsClient, vms_client::VmsClient};
 
 use crate::{
     harness::{await_phase, create, get, options, spec},
-    traveller::{possible, real_cluster, real_cluster_of},
+    ticking_guest::{can_run, real_cluster, real_cluster_of},
     watchdog::has_watchdog,
 };
 
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// How a host is lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Way {
+enum HostFailure {
     /// A power cut kills all its processes.
     Power,
     /// Its node is killed, and the guests keep running.
@@ -44,7 +44,13 @@ enum Way {
 }
 
 /// The failures that guards handle alone.
-const WAYS: &[Way] = &[Way::Power, Way::NodeKilled, Way::NodePaused, Way::DriverPaused, Way::Cut];
+const FAILURES: &[HostFailure] = &[
+    HostFailure::Power,
+    HostFailure::NodeKilled,
+    HostFailure::NodePaused,
+    HostFailure::DriverPaused,
+    HostFailure::Cut,
+];
 
 /// Records the first and last time that a guest's console log grew on each host.
 struct Consoles {
@@ -86,31 +92,31 @@ impl Consoles {
 /// Collects QEMU's RESUME events from a host's libvirt.
 struct Resumes {
     events: Child,
-    said: PathBuf,
+    output: PathBuf,
 }
 
 impl Resumes {
     fn watch(cluster: &Cluster, node: usize) -> Resumes {
-        let said = std::env::temp_dir().join(format!("resumes-{}", fastrand::u64(..)));
+        let output = std::env::temp_dir().join(format!("resumes-{}", fastrand::u64(..)));
         let events = cluster
             .on_host(node, "virsh")
             .args(["-c", &cluster.libvirt_uri(node).unwrap()])
             .args(["qemu-monitor-event", "--event", "RESUME", "--loop"])
             .stdin(Stdio::piped())
-            .stdout(std::fs::File::create(&said).unwrap())
+            .stdout(std::fs::File::create(&output).unwrap())
             .stderr(Stdio::null())
             .spawn()
             .unwrap();
-        Resumes { events, said }
+        Resumes { events, output }
     }
 
     /// Stops, and returns how often a VM's guest was started or resumed.
     fn end(mut self, vm: &str) -> usize {
         self.events.kill().unwrap();
         self.events.wait().unwrap();
-        let said = std::fs::read_to_string(&self.said).unwrap();
-        std::fs::remove_file(&self.said).unwrap();
-        said.lines().filter(|line| line.contains(&format!("'{vm}-"))).count()
+        let output = std::fs::read_to_string(&self.output).unwrap();
+        std::fs::remove_file(&self.output).unwrap();
+        output.lines().filter(|line| line.contains(&format!("'{vm}-"))).count()
     }
 }
 
@@ -132,7 +138,7 @@ pub async fn await_hosts(client: &Client, what: &str, good: impl Fn(&v1::Host) -
         if hosts.iter().all(&good) {
             return;
         }
-        assert!(begun.elapsed() < PATIENCE, "not {what}: {hosts:?}");
+        assert!(begun.elapsed() < TIMEOUT, "not {what}: {hosts:?}");
         tokio::time::sleep(Duration::from_millis(200)).await;
     }
 }
@@ -146,7 +152,7 @@ async fn delete(client: &Client, name: &str) {
     let call = client
         .call(request, async |channel, request| VmsClient::new(channel).delete_vm(request).await);
     let outcome = call.await.unwrap();
-    client.wait(&outcome.operation, PATIENCE, |_| ()).await.unwrap();
+    client.wait(&outcome.operation, TIMEOUT, |_| ()).await.unwrap();
 }
 
 pub async fn act(client: &Client, name: &str, verb: &str) {
@@ -174,14 +180,21 @@ fn ticking(failover: &str) -> v1::VmSpec {
 }
 
 /// The failures that watchdogs handle, and one in which they must not fire.
-const WAYS_WITH_WATCHDOGS: &[Way] = &[Way::GuardPaused, Way::GuardPausedLate, Way::Cut];
+const FAILURES_WITH_WATCHDOGS: &[HostFailure] =
+    &[HostFailure::GuardPaused, HostFailure::GuardPausedLate, HostFailure::Cut];
 
 /// The failures that fencing agents handle.
-const WAYS_WITH_AGENTS: &[Way] = &[Way::Cut, Way::GuardPaused, Way::Power];
+const FAILURES_WITH_AGENTS: &[HostFailure] =
+    &[HostFailure::Cut, HostFailure::GuardPaused, HostFailure::Power];
 
 /// Loses one host and brings it back. Returns the downtime of `web`. An agent always powers the host off; a watchdog
 /// does only if the guard was paused.
-async fn lose(cluster: &mut Cluster, way: Way, fencing: Fencing, round: usize) -> Duration {
+async fn lose_host(
+    cluster: &mut Cluster,
+    failure: HostFailure,
+    fencing: Fencing,
+    round: usize,
+) -> Duration {
     let client = cluster.client().unwrap();
     let agents = fencing == Fencing::GuardsAndAgents;
     let level = if fencing == Fencing::Watchdogs { "watchdog" } else { "guard" };
@@ -192,7 +205,7 @@ async fn lose(cluster: &mut Cluster, way: Way, fencing: Fencing, round: usize) -
     create(&client, &stays, v1::VmSpec { host: web.host.clone(), ..ticking("stay") })
         .await
         .unwrap();
-    await_phase(&client, &stays, "running", PATIENCE).await;
+    await_phase(&client, &stays, "running", TIMEOUT).await;
     let stays_id = get(&client, &stays).await.unwrap().id;
     let stays_pids = cluster.guests_of(victim, &stays_id);
     assert_eq!(stays_pids.len(), 1);
@@ -204,94 +217,96 @@ async fn lose(cluster: &mut Cluster, way: Way, fencing: Fencing, round: usize) -
     let others = cluster.client_without(victim).unwrap();
     let resets = cluster.watchdog_resets(victim);
     let lost = Instant::now();
-    match way {
-        Way::Power => assert!(cluster.cut_host(victim).unwrap() >= 4),
-        Way::NodeKilled => {
+    match failure {
+        HostFailure::Power => assert!(cluster.power_off_host(victim).unwrap() >= 4),
+        HostFailure::NodeKilled => {
             cluster.kill(victim).unwrap();
         }
-        Way::NodePaused => cluster.pause(victim).unwrap(),
-        Way::DriverPaused => {
+        HostFailure::NodePaused => cluster.pause(victim).unwrap(),
+        HostFailure::DriverPaused => {
             act(&client, "web", "stop").await;
-            await_phase(&client, "web", "stopped", PATIENCE).await;
+            await_phase(&client, "web", "stopped", TIMEOUT).await;
             cluster.pause_driver(victim).unwrap();
             act(&client, "web", "start").await;
             // By then the node has sent the call.
             tokio::time::sleep(Duration::from_secs(2)).await;
             cluster.pause(victim).unwrap();
         }
-        Way::Cut => cluster.isolate(&[victim]).unwrap(),
-        Way::GuardPaused => {
+        HostFailure::Cut => cluster.isolate(&[victim]).unwrap(),
+        HostFailure::GuardPaused => {
             cluster.pause(victim).unwrap();
             cluster.pause_guard(victim).unwrap();
         }
-        Way::GuardPausedLate => {
+        HostFailure::GuardPausedLate => {
             cluster.pause(victim).unwrap();
             // The guard's deadline is 16 s after a renewal that may be a second old.
             tokio::time::sleep(Duration::from_secs(14)).await;
             cluster.pause_guard(victim).unwrap();
         }
     }
-    let away = await_elsewhere(&others, "web", &web.host, lost).await;
-    if way == Way::Cut {
+    let downtime = await_elsewhere(&others, "web", &web.host, lost).await;
+    if failure == HostFailure::Cut {
         assert!(cluster.dropped().unwrap() > 0, "nothing was dropped");
     }
     let elsewhere = get(&others, "web").await.unwrap();
     await_tick(cluster, &elsewhere.host, &web.id).await;
     let left = cluster.guests_of(victim, &web.id);
     assert!(left.is_empty(), "{left:?} runs on the lost host:\n{}", cluster.guard_log(victim));
-    let guard_paused = matches!(way, Way::GuardPaused | Way::GuardPausedLate);
-    let survives = way != Way::Power && !guard_paused && !agents;
+    let guard_paused = matches!(failure, HostFailure::GuardPaused | HostFailure::GuardPausedLate);
+    let survives = failure != HostFailure::Power && !guard_paused && !agents;
     let known = hosts(&others).await.into_iter().find(|host| host.name == web.host).unwrap();
     let by = if agents { "agent" } else { "guard" };
     assert_eq!((&*known.status, &*known.ended), ("lost", by));
     let was_reset = fencing == Fencing::Watchdogs && guard_paused;
-    assert_eq!(cluster.watchdog_resets(victim) - resets, usize::from(was_reset), "{way:?}");
+    assert_eq!(cluster.watchdog_resets(victim) - resets, usize::from(was_reset), "{failure:?}");
     if survives {
         assert_eq!(cluster.guests_of(victim, &stays_id), stays_pids, "the `stay` VM was ended");
         assert_eq!(get(&others, &stays).await.unwrap().phase, "unknown");
     }
 
-    match way {
+    match failure {
         _ if agents => {
             cluster.heal().unwrap();
             cluster.boot_host(victim).unwrap();
         }
-        Way::Power | Way::GuardPaused | Way::GuardPausedLate => cluster.boot_host(victim).unwrap(),
-        Way::NodeKilled => cluster.run(victim).unwrap(),
-        Way::NodePaused => cluster.resume(victim).unwrap(),
-        Way::DriverPaused => {
+        HostFailure::Power | HostFailure::GuardPaused | HostFailure::GuardPausedLate => {
+            cluster.boot_host(victim).unwrap()
+        }
+        HostFailure::NodeKilled => cluster.run(victim).unwrap(),
+        HostFailure::NodePaused => cluster.resume(victim).unwrap(),
+        HostFailure::DriverPaused => {
             cluster.resume(victim).unwrap();
             // Let the node take over the host again before the late call runs.
             tokio::time::sleep(Duration::from_secs(3)).await;
             cluster.resume_driver(victim).unwrap();
         }
-        Way::Cut => cluster.heal().unwrap(),
+        HostFailure::Cut => cluster.heal().unwrap(),
     }
     let back = await_hosts(&client, "ready", |host| host.status == "ready");
-    if tokio::time::timeout(PATIENCE / 2, back).await.is_err() {
+    if tokio::time::timeout(TIMEOUT / 2, back).await.is_err() {
         let (node, driver) = (cluster.log(victim), cluster.driver_log(victim));
-        panic!("{way:?}: the host is not taken over again:\n{node}\n{driver}");
+        panic!("{failure:?}: the host is not taken over again:\n{node}\n{driver}");
     }
-    await_phase(&client, &stays, "running", PATIENCE).await;
+    await_phase(&client, &stays, "running", TIMEOUT).await;
     if survives {
         assert_eq!(cluster.guests_of(victim, &stays_id), stays_pids, "the `stay` VM was restarted");
     }
     await_gone(cluster, victim, &web.id).await;
     let (grew, resumed) = (consoles.end(), resumes.end("web"));
-    assert_eq!(resumed, 0, "{way:?}: its guest was started on the lost host too");
+    assert_eq!(resumed, 0, "{failure:?}: its guest was started on the lost host too");
     let (_, last) = grew[victim].expect("it ticked");
     let (first, _) = grew[number(&elsewhere.host)].expect("it ticks");
-    assert!(last < first, "{way:?}: two instances ran at one time, for {:?}", last - first);
-    let witness = cluster.witness(&web.id).unwrap();
-    assert_eq!(witness.overlaps(), [], "{way:?}");
+    assert!(last < first, "{failure:?}: two instances ran at one time, for {:?}", last - first);
+    let history = cluster.execution_history(&web.id).unwrap();
+    assert_eq!(history.overlaps(), [], "{failure:?}");
     println!(
-        "{way:?}: last tick after {:.1} s, runs elsewhere after {:.1} s, gap {:.1} s",
+        "{failure:?}: last tick after {:.1} s, runs elsewhere after {:.1} s, gap {:.1} s",
         (last - lost).as_secs_f64(),
-        away.as_secs_f64(),
+        downtime.as_secs_f64(),
         (first - last).as_secs_f64(),
     );
     delete(&client, &stays).await;
-    away
+    downtime
 }
 
 pub async fn await_elsewhere(client: &Client, vm: &str, host: &str, lost: Instant) -> Duration {
@@ -300,7 +315,7 @@ pub async fn await_elsewhere(client: &Client, vm: &str, host: &str, lost: Instan
         if vm.phase == "running" && vm.host != host {
             return lost.elapsed();
         }
-        assert!(lost.elapsed() < PATIENCE, "not started elsewhere: {vm:?}");
+        assert!(lost.elapsed() < TIMEOUT, "not started elsewhere: {vm:?}");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
 }
@@ -308,7 +323,7 @@ pub async fn await_elsewhere(client: &Client, vm: &str, host: &str, lost: Instan
 async fn await_tick(cluster: &Cluster, host: &str, vm: &str) {
     let (begun, file) = (Instant::now(), cluster.console_file(host, vm));
     while !std::fs::read_to_string(&file).unwrap_or_default().contains("tick ") {
-        assert!(begun.elapsed() < PATIENCE, "the guest does not tick: {file:?}");
+        assert!(begun.elapsed() < TIMEOUT, "the guest does not tick: {file:?}");
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
 }
@@ -317,45 +332,46 @@ async fn await_tick(cluster: &Cluster, host: &str, vm: &str) {
 async fn await_gone(cluster: &Cluster, node: usize, vm: &str) {
     let begun = Instant::now();
     while cluster.instance_directory(node, vm).exists() {
-        assert!(begun.elapsed() < PATIENCE, "the old instance was not removed");
+        assert!(begun.elapsed() < TIMEOUT, "the old instance was not removed");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
     assert!(cluster.guests_of(node, vm).is_empty());
 }
 
 /// `FAILOVER_ROUNDS=20` sets the rounds for each kind of failure, and `FAILOVER_WAYS=Cut,Power` selects kinds.
-async fn lose_hosts(fencing: Fencing, ways: &[Way]) {
-    if !possible("lost hosts with real guests") {
+async fn lose_hosts(fencing: Fencing, failures: &[HostFailure]) {
+    if !can_run("lost hosts with real guests") {
         return;
     }
     let rounds = std::env::var("FAILOVER_ROUNDS").map_or(1, |rounds| rounds.parse().unwrap());
     let mut cluster = real_cluster(fencing, InjectedBug::Nothing).await;
     let client = cluster.client().unwrap();
     create(&client, "web", ticking("rebuild")).await.unwrap();
-    await_phase(&client, "web", "running", PATIENCE).await;
+    await_phase(&client, "web", "running", TIMEOUT).await;
     let only = std::env::var("FAILOVER_WAYS").unwrap_or_default();
-    let wanted =
-        |way: &&Way| only.is_empty() || only.split(',').any(|name| name == format!("{way:?}"));
-    for way in ways.iter().filter(wanted) {
+    let wanted = |failure: &&HostFailure| {
+        only.is_empty() || only.split(',').any(|name| name == format!("{failure:?}"))
+    };
+    for failure in failures.iter().filter(wanted) {
         let mut took = Vec::new();
         for round in 0..rounds {
-            took.push(lose(&mut cluster, *way, fencing, round).await);
+            took.push(lose_host(&mut cluster, *failure, fencing, round).await);
         }
         took.sort();
         let at = |percent: usize| took[(took.len() * percent).div_ceil(100).max(1) - 1];
-        println!("{way:?} × {rounds}, {fencing:?}: p50 {:.1?}, p95 {:.1?}", at(50), at(95));
+        println!("{failure:?} × {rounds}, {fencing:?}: p50 {:.1?}, p95 {:.1?}", at(50), at(95));
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn lost_host_fails_over_without_duplicate_guests() {
-    lose_hosts(Fencing::Guards, WAYS).await;
+    lose_hosts(Fencing::Guards, FAILURES).await;
 }
 
 /// A guard with a slow clock reaches its deadline late, but still ends the guests in time.
 #[tokio::test(flavor = "multi_thread")]
 async fn host_with_a_slow_clock_fails_over_without_duplicate_guests() {
-    if !possible("a lost host whose clock is slow") {
+    if !can_run("a lost host whose clock is slow") {
         return;
     }
     let slow =
@@ -367,17 +383,17 @@ async fn host_with_a_slow_clock_fails_over_without_duplicate_guests() {
         cluster.novacron(0, &["host", "cordon", host]).unwrap();
     }
     create(&client, "web", ticking("rebuild")).await.unwrap();
-    await_phase(&client, "web", "running", PATIENCE).await;
+    await_phase(&client, "web", "running", TIMEOUT).await;
     for host in others {
         cluster.novacron(0, &["host", "uncordon", host]).unwrap();
     }
     assert_eq!(get(&client, "web").await.unwrap().host, "h3");
-    lose(&mut cluster, Way::Cut, Fencing::Guards, 0).await;
+    lose_host(&mut cluster, HostFailure::Cut, Fencing::Guards, 0).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_agent_is_faster_than_a_lease() {
-    lose_hosts(Fencing::GuardsAndAgents, WAYS_WITH_AGENTS).await;
+    lose_hosts(Fencing::GuardsAndAgents, FAILURES_WITH_AGENTS).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -385,14 +401,14 @@ async fn watchdog_fences_a_host_whose_guard_is_paused() {
     if !has_watchdog() {
         return;
     }
-    lose_hosts(Fencing::Watchdogs, WAYS_WITH_WATCHDOGS).await;
+    lose_hosts(Fencing::Watchdogs, FAILURES_WITH_WATCHDOGS).await;
 }
 
 /// A node is down for an upgrade, for longer than the lease and the agents' delay.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_planned_upgrade_costs_no_guest() {
-    const AWAY: Duration = Duration::from_secs(30);
-    if !possible("a planned stop beside agents") {
+    const DOWNTIME: Duration = Duration::from_secs(30);
+    if !can_run("a planned stop beside agents") {
         return;
     }
     let agents = ClusterOptions { fencing: Fencing::GuardsAndAgents, ..options(Hosts::Real) };
@@ -400,14 +416,14 @@ async fn a_planned_upgrade_costs_no_guest() {
     let client = cluster.client().unwrap();
     await_hosts(&client, "guard", |host| host.status == "ready" && host.fencing == "guard").await;
     create(&client, "web", ticking("rebuild")).await.unwrap();
-    await_phase(&client, "web", "running", PATIENCE).await;
+    await_phase(&client, "web", "running", TIMEOUT).await;
     let web = get(&client, "web").await.unwrap();
     let victim = number(&web.host);
     let guests = cluster.guests_of(victim, &web.id);
     assert_eq!(guests.len(), 1);
 
     cluster.terminate(victim).unwrap();
-    tokio::time::sleep(AWAY).await;
+    tokio::time::sleep(DOWNTIME).await;
     let others = cluster.client_without(victim).unwrap();
     let row = hosts(&others).await.into_iter().find(|host| host.name == web.host).unwrap();
     assert!(row.status == "ready" && row.away_ms > 0, "{row:?}");
@@ -418,5 +434,5 @@ async fn a_planned_upgrade_costs_no_guest() {
     cluster.run(victim).unwrap();
     await_hosts(&others, "back", |host| host.status == "ready" && host.away_ms == 0).await;
     assert_eq!(cluster.guests_of(victim, &web.id), guests, "its guest has ended");
-    await_phase(&others, "web", "running", PATIENCE).await;
+    await_phase(&others, "web", "running", TIMEOUT).await;
 }

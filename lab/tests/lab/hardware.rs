@@ -11,15 +11,15 @@ use novacron_lab::{Cluster, Fencing, Guest, Hosts, InjectedBug};
 
 use crate::{
     harness::{await_phase, cluster_of, console, create, get, guest, spec},
-    traveller::{migrate, possible, real_cluster},
+    ticking_guest::{can_run, migrate, real_cluster},
 };
 
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Distributions do not boot without these CPU features, so they must exist even without KVM.
 #[tokio::test(flavor = "multi_thread")]
 async fn guest_sees_its_cpu_model_and_mac_address() {
-    if !possible("a guest's hardware") {
+    if !can_run("a guest's hardware") {
         return;
     }
     let cluster = cluster_of(1, Hosts::Real).await;
@@ -47,35 +47,35 @@ async fn guest_sees_its_cpu_model_and_mac_address() {
             if !vm.addresses.is_empty() {
                 break vm;
             }
-            let said = console(&client, name).await;
-            assert!(begun.elapsed() < PATIENCE, "{name}: {} {}\n{said}", vm.phase, vm.message);
+            let output = console(&client, name).await;
+            assert!(begun.elapsed() < TIMEOUT, "{name}: {} {}\n{output}", vm.phase, vm.message);
             tokio::time::sleep(Duration::from_millis(200)).await;
         };
         assert_eq!(vm.addresses, [format!("10.9.8.{number}")]);
-        let said = console(&client, name).await;
-        let flags = said.lines().find_map(|line| line.split_once("guest-cpu ")).unwrap().1;
+        let output = console(&client, name).await;
+        let flags = output.lines().find_map(|line| line.split_once("guest-cpu ")).unwrap().1;
         let flags: Vec<&str> = flags.split_whitespace().collect();
         assert!(has.iter().all(|flag| flags.contains(flag)), "{name}: {flags:?}");
         assert!(!lacks.iter().any(|flag| flags.contains(flag)), "{name}: {flags:?}");
-        assert!(said.contains(&format!("guest-card {}", vm.macs[0])), "{:?}: {said}", vm.macs);
+        assert!(output.contains(&format!("guest-card {}", vm.macs[0])), "{:?}: {output}", vm.macs);
     }
     let shown = cluster.novacron(0, &["host", "get", "h1", "-o", "json"]).unwrap();
     assert!(shown.contains("x86-64-v3") && shown.contains("\"cpu\""), "{shown}");
 }
 
 /// Waits until a guest has booted. Returns false if its host lacks ovmf or swtpm.
-async fn comes_up(client: &Client, name: &str) -> bool {
+async fn await_boot(client: &Client, name: &str) -> bool {
     let begun = Instant::now();
     loop {
-        let (vm, said) = (get(client, name).await.unwrap(), console(client, name).await);
-        if said.contains("GUEST-UP") {
+        let (vm, output) = (get(client, name).await.unwrap(), console(client, name).await);
+        if output.contains("GUEST-UP") {
             return true;
         }
         if vm.message.contains("ovmf") || vm.message.contains("swtpm") {
             println!("SKIPPED UEFI and TPMs: {}", vm.message);
             return false;
         }
-        assert!(begun.elapsed() < PATIENCE, "{name}: {} {}\n{said}", vm.phase, vm.message);
+        assert!(begun.elapsed() < TIMEOUT, "{name}: {} {}\n{output}", vm.phase, vm.message);
         tokio::time::sleep(Duration::from_millis(200)).await;
     }
 }
@@ -90,7 +90,7 @@ fn greeting(cluster: &Cluster, vm: &v1::Vm) -> String {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn firmware_tpm_and_screen_survive_a_migration() {
-    if !possible("a guest's firmware, TPM and screen") {
+    if !can_run("a guest's firmware, TPM and screen") {
         return;
     }
     let cluster = real_cluster(Fencing::None, InjectedBug::Nothing).await;
@@ -106,16 +106,16 @@ async fn firmware_tpm_and_screen_survive_a_migration() {
         ..spec("compressed")
     };
     create(&client, "efi", wanted).await.unwrap();
-    if !comes_up(&client, "efi").await {
+    if !await_boot(&client, "efi").await {
         return;
     }
-    let said = console(&client, "efi").await;
-    assert!(said.contains("efi: EFI v") && said.contains("ACPI: TPM2"), "{said}");
+    let output = console(&client, "efi").await;
+    assert!(output.contains("efi: EFI v") && output.contains("ACPI: TPM2"), "{output}");
     let before = get(&client, "efi").await.unwrap();
     assert_eq!(greeting(&cluster, &before), "RFB ");
 
     let operation = migrate(&client, "efi", "", 0).await;
-    let ended = client.wait(&operation, PATIENCE, |_| ()).await.unwrap();
+    let ended = client.wait(&operation, TIMEOUT, |_| ()).await.unwrap();
     assert_eq!(ended.status, "done", "{}", ended.message);
     let after = get(&client, "efi").await.unwrap();
     assert_ne!(after.host, before.host);
@@ -124,8 +124,8 @@ async fn firmware_tpm_and_screen_survive_a_migration() {
     // It must also restart on the new host, with the migrated state.
     cluster.novacron(0, &["vm", "stop", "efi", "--force"]).unwrap();
     cluster.novacron(0, &["vm", "start", "efi"]).unwrap();
-    await_phase(&client, "efi", "running", PATIENCE).await;
-    assert!(comes_up(&client, "efi").await);
+    await_phase(&client, "efi", "running", TIMEOUT).await;
+    assert!(await_boot(&client, "efi").await);
     cluster.novacron(0, &["vm", "delete", "efi"]).unwrap();
     for node in 0..3 {
         assert_eq!(cluster.instances(node), 0, "node {node} still has an instance's files");

@@ -40,7 +40,7 @@ pub async fn start(options: ClusterOptions) -> Cluster {
 /// Returns the tiny guest, which is built on first use.
 pub fn guest() -> &'static Guest {
     static MADE: OnceLock<Guest> = OnceLock::new();
-    MADE.get_or_init(|| Guest::make(&programs()).unwrap())
+    MADE.get_or_init(|| Guest::build(&programs()).unwrap())
 }
 
 pub fn spec(image: &str) -> v1::VmSpec {
@@ -73,7 +73,7 @@ pub async fn create(
     let call = client
         .call(request, async |channel, request| VmsClient::new(channel).create_vm(request).await);
     let outcome = call.await?;
-    client.note(outcome.revision);
+    client.record_revision(outcome.revision);
     Ok(outcome)
 }
 
@@ -94,17 +94,14 @@ pub async fn console(client: &Client, name: &str) -> String {
 }
 
 /// Waits until a VM is in a phase.
-pub async fn await_phase(client: &Client, name: &str, phase: &str, patience: Duration) -> Duration {
+pub async fn await_phase(client: &Client, name: &str, phase: &str, timeout: Duration) -> Duration {
     let begun = Instant::now();
     loop {
         let seen = get(client, name).await.map(|vm| vm.phase);
         if seen.as_ref().is_ok_and(|seen| seen == phase) {
             return begun.elapsed();
         }
-        assert!(
-            begun.elapsed() < patience,
-            "{name} is {seen:?} and not {phase} after {patience:?}"
-        );
+        assert!(begun.elapsed() < timeout, "{name} is {seen:?} and not {phase} after {timeout:?}");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
 }

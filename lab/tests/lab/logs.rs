@@ -14,10 +14,10 @@ use serde_json::Value;
 
 use crate::harness::{await_phase, create, options, simulated_image, spec, start};
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 const USER_DATA: &str = "#cloud-config\npassword: hunter2\n";
 
-/// The expected lines about operations, as [`of_operation`] summarizes them.
+/// The expected lines about operations, as [`summarize`] summarizes them.
 const EXPECTED: [&str; 3] = [
     "vm-operations create prepare running simulator",
     "vm-operations create start done simulator",
@@ -34,7 +34,7 @@ async fn log_lines_are_json_without_secrets() {
     // Create secrets of every kind, and use credentials.
     let vm = v1::VmSpec { user_data: USER_DATA.to_owned(), ..spec("none") };
     create(&client, "web", vm).await.unwrap();
-    await_phase(&client, "web", "running", PATIENCE).await;
+    await_phase(&client, "web", "running", TIMEOUT).await;
     cluster.novacron(0, &["vm", "stop", "web"]).unwrap();
     let mutation = client.mutation().await.unwrap();
     let request = v1::CreateTokenRequest { mutation, ..Default::default() };
@@ -58,7 +58,7 @@ async fn log_lines_are_json_without_secrets() {
         authority: access.authority,
         server_name: access.server_name,
         bearer: bearer.clone(),
-        deadline: PATIENCE,
+        deadline: TIMEOUT,
         traceparent: None,
     });
     status(&reader.unwrap()).await.unwrap();
@@ -69,16 +69,16 @@ async fn log_lines_are_json_without_secrets() {
     let begun = Instant::now();
     loop {
         tokio::time::sleep(Duration::from_millis(500)).await;
-        let told = told(&cluster, &secrets);
-        let missing = EXPECTED.iter().find(|expected| !told.contains(**expected));
+        let logged_operations = logged_operations(&cluster, &secrets);
+        let missing = EXPECTED.iter().find(|expected| !logged_operations.contains(**expected));
         let Some(missing) = missing else { break };
-        assert!(begun.elapsed() < PATIENCE, "{missing:?} is not among {told:?}");
+        assert!(begun.elapsed() < TIMEOUT, "{missing:?} is not among {logged_operations:?}");
     }
 }
 
 /// Returns the summaries of the operations logged so far, and checks that no line has a secret.
-fn told(cluster: &Cluster, secrets: &[String]) -> BTreeSet<String> {
-    let mut told = BTreeSet::new();
+fn logged_operations(cluster: &Cluster, secrets: &[String]) -> BTreeSet<String> {
+    let mut logged_operations = BTreeSet::new();
     for node in 0..3 {
         // The last line may be half written.
         for line in cluster.log(node).split_inclusive('\n').filter(|line| line.ends_with('\n')) {
@@ -95,15 +95,15 @@ fn told(cluster: &Cluster, secrets: &[String]) -> BTreeSet<String> {
                 );
             }
             if line["message"] == "operation" {
-                told.insert(of_operation(&line));
+                logged_operations.insert(summarize(&line));
             }
         }
     }
-    told
+    logged_operations
 }
 
 /// Summarizes a log line about an operation.
-fn of_operation(line: &Value) -> String {
+fn summarize(line: &Value) -> String {
     let text = |field: &str| line[field].as_str().unwrap_or_else(|| panic!("no {field}: {line}"));
     assert!(line["duration_ms"].is_u64(), "{line}");
     assert!(text("operation_id").len() == 36 && text("vm_id").len() == 36, "{line}");

@@ -7,17 +7,17 @@ use novacron_lab::{Cluster, ClusterOptions, Fencing, Hosts, InjectedBug};
 
 use crate::{
     harness::{await_phase, create, get, guest, options, spec, start},
-    traveller::{PATIENCE, possible, real_cluster},
+    ticking_guest::{TIMEOUT, can_run, real_cluster},
 };
 
-/// Repeats a command until its output contains `words`.
-async fn await_answer(cluster: &Cluster, arguments: &[&str], words: &str) -> String {
+/// Repeats a command until its output contains `expected`.
+async fn await_output(cluster: &Cluster, arguments: &[&str], expected: &str) -> String {
     let begun = Instant::now();
     loop {
-        let said = cluster.novacron(0, arguments);
-        match said {
-            Ok(said) if said.contains(words) => return said,
-            said => assert!(begun.elapsed() < PATIENCE, "{arguments:?}: {said:?}"),
+        let output = cluster.novacron(0, arguments);
+        match output {
+            Ok(output) if output.contains(expected) => return output,
+            output => assert!(begun.elapsed() < TIMEOUT, "{arguments:?}: {output:?}"),
         }
         tokio::time::sleep(Duration::from_millis(200)).await;
     }
@@ -25,7 +25,7 @@ async fn await_answer(cluster: &Cluster, arguments: &[&str], words: &str) -> Str
 
 #[tokio::test(flavor = "multi_thread")]
 async fn guests_outlive_their_cluster() {
-    if !possible("guests that outlive their cluster") {
+    if !can_run("guests that outlive their cluster") {
         return;
     }
     let mut cluster = start(ClusterOptions { nodes: 1, ..options(Hosts::Real) }).await;
@@ -34,7 +34,7 @@ async fn guests_outlive_their_cluster() {
     let wanted = v1::VmSpec { disks: vec![v1::Disk { size_mib: 8 }], ..spec("tiny") };
     for name in ["web", "db"] {
         create(&client, name, wanted.clone()).await.unwrap();
-        await_phase(&client, name, "running", PATIENCE).await;
+        await_phase(&client, name, "running", TIMEOUT).await;
     }
     let (web, db) = (get(&client, "web").await.unwrap().id, get(&client, "db").await.unwrap().id);
 
@@ -45,8 +45,8 @@ async fn guests_outlive_their_cluster() {
     let disk = cluster.instance_directory(0, &db).join("disk-0.qcow2");
     let away = disk.with_extension("away");
     std::fs::rename(&disk, &away).unwrap();
-    let said = cluster.novacron(0, &["vm", "start", "db"]).unwrap_err().to_string();
-    assert!(said.contains("disk-0.qcow2 is missing: mount"), "{said}");
+    let output = cluster.novacron(0, &["vm", "start", "db"]).unwrap_err().to_string();
+    assert!(output.contains("disk-0.qcow2 is missing: mount"), "{output}");
     assert!(!disk.exists());
     // The failed VM releases its volume.
     cluster.novacron(0, &["vm", "detach", "db", "data"]).unwrap();
@@ -63,26 +63,26 @@ async fn guests_outlive_their_cluster() {
     cluster.run(0).unwrap();
     let begun = Instant::now();
     while !cluster.log(0).contains("novacron node adopt-host h1") {
-        assert!(begun.elapsed() < PATIENCE, "{}", cluster.log(0));
+        assert!(begun.elapsed() < TIMEOUT, "{}", cluster.log(0));
         tokio::time::sleep(Duration::from_millis(200)).await;
     }
-    let said = cluster.novacron(0, &["node", "adopt-host", "h1"]).unwrap_err().to_string();
-    assert!(said.contains("stop the node first"), "{said}");
+    let output = cluster.novacron(0, &["node", "adopt-host", "h1"]).unwrap_err().to_string();
+    assert!(output.contains("stop the node first"), "{output}");
     cluster.kill(0).unwrap();
-    let said = cluster.novacron(0, &["node", "adopt-host", "h1"]).unwrap();
-    assert!(said.contains("2 VMs (2 running)"), "{said}");
+    let output = cluster.novacron(0, &["node", "adopt-host", "h1"]).unwrap();
+    assert!(output.contains("2 VMs (2 running)"), "{output}");
     cluster.run(0).unwrap();
     let access = cluster.access_of(0, "new.json").unwrap();
     cluster.write_access(&access).unwrap();
-    let said = await_answer(&cluster, &["host", "orphans", "h1"], "web").await;
-    assert!(said.contains("db") && said.contains(&web), "{said}");
+    let output = await_output(&cluster, &["host", "orphans", "h1"], "web").await;
+    assert!(output.contains("db") && output.contains(&web), "{output}");
     // Longer than the interval at which the node checks all instances.
     tokio::time::sleep(Duration::from_secs(12)).await;
     assert_eq!(cluster.guests(0), guests);
 
     let delete = ["host", "delete-orphan", "h1", web.as_str()];
-    let said = cluster.novacron(0, &delete).unwrap_err().to_string();
-    assert!(said.contains("is running"), "{said}");
+    let output = cluster.novacron(0, &delete).unwrap_err().to_string();
+    assert!(output.contains("is running"), "{output}");
     cluster.novacron(0, &[&delete[..], &["--end-guest"]].concat()).unwrap();
     assert_eq!(cluster.guests(0).len(), 1);
     assert!(!cluster.instance_directory(0, &web).exists());
@@ -90,13 +90,14 @@ async fn guests_outlive_their_cluster() {
 
     // `empty-host` refuses a host that belongs to the node.
     cluster.kill(0).unwrap();
-    let said = cluster.novacron(0, &["node", "empty-host", "h1", "--yes"]).unwrap_err().to_string();
-    assert!(said.contains("owns its disks"), "{said}");
+    let output =
+        cluster.novacron(0, &["node", "empty-host", "h1", "--yes"]).unwrap_err().to_string();
+    assert!(output.contains("owns its disks"), "{output}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn vms_that_were_migrated_after_the_backup_survive_a_restore() {
-    if !possible("a restore after a drain") {
+    if !can_run("a restore after a drain") {
         return;
     }
     let mut cluster = real_cluster(Fencing::None, InjectedBug::Nothing).await;
@@ -132,7 +133,7 @@ async fn vms_that_were_migrated_after_the_backup_survive_a_restore() {
     }
     // The backup wants both running. `db` starts when all hosts have been back for 30 s.
     let list = ["vm", "list", "-o", "csv", "--columns", "name,phase,host"];
-    await_answer(&cluster, &list, "db,running,h2\nweb,running,h2").await;
+    await_output(&cluster, &list, "db,running,h2\nweb,running,h2").await;
     assert!(cluster.guests(1).contains(&guests[0]), "the guest of web was ended");
     assert_eq!([0, 1, 2].map(|node| cluster.guests(node).len()), [0, 2, 0]);
     assert_eq!(run(&cluster, 0, "host orphans h2 -o json").trim(), "[]");

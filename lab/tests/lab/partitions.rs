@@ -7,7 +7,7 @@ use novacron_lab::{Cluster, Hosts, bridges_are_possible, status};
 
 use crate::harness::{cluster, create, get, simulated_image, spec};
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A fault of the leader.
 #[derive(Clone, Copy, Debug)]
@@ -23,7 +23,7 @@ enum Fault {
 }
 
 impl Fault {
-    fn strike(self, cluster: &Cluster, leader: usize) {
+    fn inject(self, cluster: &Cluster, leader: usize) {
         let others = (0..3).filter(|node| *node != leader);
         let links: Vec<(usize, usize)> = match self {
             Fault::Alone => return cluster.isolate(&[leader]).unwrap(),
@@ -34,7 +34,7 @@ impl Fault {
         cluster.cut(&links).unwrap();
     }
 
-    fn mend(self, cluster: &Cluster, leader: usize) {
+    fn heal(self, cluster: &Cluster, leader: usize) {
         match self {
             Fault::Paused => cluster.resume(leader).unwrap(),
             Fault::Alone | Fault::Deaf | Fault::Mute => cluster.heal().unwrap(),
@@ -50,7 +50,7 @@ async fn write(client: &Client, name: &str) -> Duration {
             // An indeterminate attempt had succeeded.
             break;
         }
-        assert!(begun.elapsed() < PATIENCE, "{name}: {error}");
+        assert!(begun.elapsed() < TIMEOUT, "{name}: {error}");
     }
     begun.elapsed()
 }
@@ -58,10 +58,10 @@ async fn write(client: &Client, name: &str) -> Duration {
 /// Reads a VM that the majority has acknowledged. The read may fail, but never with NOT_FOUND. Returns whether it
 /// succeeded.
 async fn assert_not_stale(cut_off: &Client, name: &str) -> bool {
-    let answer = get(cut_off, name).await;
-    let code = answer.as_ref().err().and_then(client::Error::code);
+    let response = get(cut_off, name).await;
+    let code = response.as_ref().err().and_then(client::Error::code);
     assert_ne!(code, Some(Code::NotFound), "{name}: a stale answer");
-    answer.is_ok()
+    response.is_ok()
 }
 
 /// Waits until all nodes have the same revision and history hash.
@@ -70,21 +70,21 @@ async fn await_same_history(cluster: &Cluster) {
     loop {
         let mut seen = Vec::new();
         for node in 0..3 {
-            let answer = status(&cluster.client_of(node).unwrap()).await;
-            seen.push(answer.map(|cluster| (cluster.revision, cluster.chain)).ok());
+            let response = status(&cluster.client_of(node).unwrap()).await;
+            seen.push(response.map(|cluster| (cluster.revision, cluster.chain)).ok());
         }
         if seen[0].is_some() && seen.iter().all(|one| *one == seen[0]) {
             return;
         }
-        assert!(begun.elapsed() < PATIENCE, "the nodes do not agree: {seen:?}");
+        assert!(begun.elapsed() < TIMEOUT, "the nodes do not agree: {seen:?}");
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_that_is_cut_off_is_replaced_and_serves_nothing_stale() {
-    if let Err(why) = bridges_are_possible() {
-        assert!(std::env::var_os("REQUIRE_REAL_VMS").is_none(), "{why}");
-        println!("SKIPPED partitions: {why}");
+    if let Err(reason) = bridges_are_possible() {
+        assert!(std::env::var_os("REQUIRE_REAL_VMS").is_none(), "{reason}");
+        println!("SKIPPED partitions: {reason}");
         return;
     }
     let cluster = cluster(Hosts::Bridged).await;
@@ -95,7 +95,7 @@ async fn a_leader_that_is_cut_off_is_replaced_and_serves_nothing_stale() {
         let others = cluster.client_without(leader).unwrap();
         let cut_off = cluster.client_of(leader).unwrap();
         let dropped = cluster.dropped().unwrap();
-        fault.strike(&cluster, leader);
+        fault.inject(&cluster, leader);
         let name = format!("{fault:?}").to_lowercase();
         let after = write(&others, &name).await;
         println!("{fault:?}: n{} was replaced, and a write took {after:.1?}", leader + 1);
@@ -103,11 +103,11 @@ async fn a_leader_that_is_cut_off_is_replaced_and_serves_nothing_stale() {
             assert!(cluster.dropped().unwrap() > dropped, "{fault:?} did not happen");
             assert_not_stale(&cut_off, &name).await;
         }
-        fault.mend(&cluster, leader);
+        fault.heal(&cluster, leader);
         // Its first response after healing must include the write that it missed.
         let begun = Instant::now();
         while !assert_not_stale(&cut_off, &name).await {
-            assert!(begun.elapsed() < PATIENCE, "{fault:?}: it does not answer any more");
+            assert!(begun.elapsed() < TIMEOUT, "{fault:?}: it does not answer any more");
         }
         await_same_history(&cluster).await;
     }

@@ -7,7 +7,9 @@ use novacron_lab::{Cluster, Fencing, InjectedBug};
 
 use crate::{
     harness::get,
-    traveller::{ATTEMPTS, PATIENCE, Traveller, migrate, operation_of, possible, real_cluster},
+    ticking_guest::{
+        ATTEMPTS, TIMEOUT, TickingGuest, can_run, migrate, operation_of, real_cluster,
+    },
 };
 
 /// A guest that rewrites 12 MiB as fast as it can. Copying them takes two seconds, and by then they are dirty again.
@@ -18,17 +20,17 @@ fn set(cluster: &Cluster, words: &[&str]) {
 }
 
 /// Sends a command to a guest's agent, retrying until it responds.
-async fn tell_agent(cluster: &Cluster, node: usize, vm: &str, command: &str) {
+async fn send_to_agent(cluster: &Cluster, node: usize, vm: &str, command: &str) {
     let (begun, command) = (Instant::now(), format!(r#"{{"execute":"{command}"}}"#));
-    while let Err(why) = cluster.virsh(node, &["qemu-agent-command", vm, &command]) {
-        assert!(begun.elapsed() < PATIENCE, "its agent does not answer {command}: {why}");
+    while let Err(reason) = cluster.virsh(node, &["qemu-agent-command", vm, &command]) {
+        assert!(begun.elapsed() < TIMEOUT, "its agent does not answer {command}: {reason}");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn policy_decides_the_outcome_of_a_stalled_migration() {
-    if !possible("policies for real guests") {
+    if !can_run("policies for real guests") {
         return;
     }
     let cluster = real_cluster(Fencing::None, InjectedBug::Nothing).await;
@@ -43,7 +45,7 @@ async fn policy_decides_the_outcome_of_a_stalled_migration() {
 
 /// Migrates a guest under one policy after another. Returns false if QEMU corrupted it.
 async fn follows_its_policy(cluster: &Cluster, client: &Client, vm: &str) -> bool {
-    let mut guest = Traveller::create(client, vm, BUSY, vec![]).await;
+    let mut guest = TickingGuest::create(client, vm, BUSY, vec![]).await;
     let slow = ["-l", "pace=slow", "--bandwidth", "6", "--rounds", "3", "--never-slow-down"];
     set(cluster, &[&["patient"], &slow[2..], &["-p", "default"]].concat());
     cluster.novacron(0, &["vm", "update", vm, "--label", "pace=slow"]).unwrap();
@@ -52,27 +54,27 @@ async fn follows_its_policy(cluster: &Cluster, client: &Client, vm: &str) -> boo
         ("gives-up", "0", "rolled_back", "the guest writes memory faster than it can be copied"),
         ("insists", "20000", "done", ""),
     ];
-    for (name, stalled_ms, status, why) in cases {
+    for (name, stalled_ms, status, reason) in cases {
         let words = ["--stalled-downtime", stalled_ms, "--connections", "2"];
         set(cluster, &[&[name], &slow[..], &words].concat());
-        assert!(guest.goes_on(cluster, 5).await);
-        let (asked, before) = (Instant::now(), get(client, vm).await.unwrap());
+        assert!(guest.keeps_ticking(cluster, 5).await);
+        let (begun, before) = (Instant::now(), get(client, vm).await.unwrap());
         let operation = migrate(client, vm, "", 0).await;
         let mut allowed_ms = 0;
-        let ended = client.wait(&operation, PATIENCE, |seen| {
+        let ended = client.wait(&operation, TIMEOUT, |seen| {
             allowed_ms = seen.progress.map_or(allowed_ms, |copy| copy.allowed_downtime_ms);
         });
         let ended = ended.await.unwrap();
         assert_eq!((&*ended.status, &*ended.migration_policy), (status, name), "{ended:?}");
-        assert!(ended.message.contains(why), "{}", ended.message);
+        assert!(ended.message.contains(reason), "{}", ended.message);
         let after = get(client, vm).await.unwrap();
         assert_eq!(after.host == before.host, status == "rolled_back");
-        if !guest.arrived_whole(cluster).await {
+        if !guest.arrived_intact(cluster).await {
             cluster.novacron(0, &["migration-policy", "delete", name]).unwrap();
             return false;
         }
-        assert_eq!(guest.complaints(cluster), [""; 0]);
-        println!("{name}: {status} after {:.1?}, {allowed_ms} ms allowed", asked.elapsed());
+        assert_eq!(guest.duplicate_evidence(cluster), [""; 0]);
+        println!("{name}: {status} after {:.1?}, {allowed_ms} ms allowed", begun.elapsed());
         cluster.novacron(0, &["migration-policy", "delete", name]).unwrap();
     }
     true
@@ -80,14 +82,14 @@ async fn follows_its_policy(cluster: &Cluster, client: &Client, vm: &str) -> boo
 
 #[tokio::test(flavor = "multi_thread")]
 async fn guest_whose_agent_does_not_respond_migrates_back() {
-    if !possible("an unresponsive guest") {
+    if !can_run("an unresponsive guest") {
         return;
     }
     let cluster = real_cluster(Fencing::None, InjectedBug::Nothing).await;
     let client = cluster.client().unwrap();
     set(&cluster, &["careful", "--when-silent", "return"]);
     for attempt in 1..=ATTEMPTS {
-        if is_taken_back(&cluster, &client, &format!("quiet-{attempt}")).await {
+        if migrates_back(&cluster, &client, &format!("quiet-{attempt}")).await {
             return;
         }
     }
@@ -95,32 +97,32 @@ async fn guest_whose_agent_does_not_respond_migrates_back() {
 }
 
 /// Makes a guest migrate back. Returns false if QEMU corrupted it, or it arrived before its agent was muted.
-async fn is_taken_back(cluster: &Cluster, client: &Client, name: &str) -> bool {
+async fn migrates_back(cluster: &Cluster, client: &Client, name: &str) -> bool {
     let disks = vec![v1::Disk { size_mib: 16 }];
-    let mut guest = Traveller::create(client, name, "g.agent=1", disks).await;
-    assert!(guest.goes_on(cluster, 5).await);
-    tell_agent(cluster, guest.host(client).await, &guest.id, "guest-ping").await;
+    let mut guest = TickingGuest::create(client, name, "g.agent=1", disks).await;
+    assert!(guest.keeps_ticking(cluster, 5).await);
+    send_to_agent(cluster, guest.host(client).await, &guest.id, "guest-ping").await;
     let moved = migrate(client, name, "", 0).await;
-    let moved = client.wait(&moved, PATIENCE, |_| ()).await.unwrap();
+    let moved = client.wait(&moved, TIMEOUT, |_| ()).await.unwrap();
     assert_eq!(moved.status, "done", "{}", moved.message);
 
-    if !guest.arrived_whole(cluster).await {
+    if !guest.arrived_intact(cluster).await {
         return false;
     }
     // Mute its agent during the copy.
-    let home = guest.host(client).await;
-    let asked = Instant::now();
+    let source = guest.host(client).await;
+    let begun = Instant::now();
     let operation = migrate(client, name, "", 12).await;
     while operation_of(client, &operation).await.is_none_or(|seen| seen.progress.is_none()) {
-        assert!(asked.elapsed() < PATIENCE, "it is not copied");
+        assert!(begun.elapsed() < TIMEOUT, "it is not copied");
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
-    tell_agent(cluster, home, &guest.id, "guest-hush").await;
-    let told = operation_of(client, &operation).await;
+    send_to_agent(cluster, source, &guest.id, "guest-hush").await;
+    let current = operation_of(client, &operation).await;
     let in_time =
-        told.is_some_and(|seen| seen.steps.last().is_some_and(|step| step.name == "copy"));
+        current.is_some_and(|seen| seen.steps.last().is_some_and(|step| step.name == "copy"));
     let ended = client
-        .wait(&operation, PATIENCE * 2, |_| guest.consoles.open_new(cluster, &guest.id))
+        .wait(&operation, TIMEOUT * 2, |_| guest.consoles.open_new(cluster, &guest.id))
         .await
         .unwrap();
     // The guest may have arrived and responded before its agent was muted.
@@ -130,16 +132,16 @@ async fn is_taken_back(cluster: &Cluster, client: &Client, name: &str) -> bool {
         return false;
     }
     if ended.status != "rolled_back" {
-        let (message, words) = (&ended.message, guest.consoles.last_words());
+        let (message, words) = (&ended.message, guest.consoles.last_lines());
         assert!(guest.consoles.crash().is_some(), "{}: {message}\n{words}", ended.status);
         return false;
     }
-    assert_eq!(guest.host(client).await, home);
-    if !guest.arrived_whole(cluster).await {
+    assert_eq!(guest.host(client).await, source);
+    if !guest.arrived_intact(cluster).await {
         return false;
     }
-    assert_eq!(guest.complaints(cluster), [""; 0]);
+    assert_eq!(guest.duplicate_evidence(cluster), [""; 0]);
     let steps: Vec<_> = ended.steps.iter().map(|step| &*step.name).collect();
-    println!("{} after {:.1?}: {}", ended.message, asked.elapsed(), steps.join(" "));
+    println!("{} after {:.1?}: {}", ended.message, begun.elapsed(), steps.join(" "));
     true
 }

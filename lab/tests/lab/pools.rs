@@ -8,13 +8,14 @@ use novacron_lab::{Cluster, Fencing, InjectedBug};
 use crate::{
     failover::{await_elsewhere, await_hosts},
     harness::{self, await_phase, create, get, spec},
-    traveller::{ATTEMPTS, PATIENCE, Traveller, migrate, possible, real_cluster},
+    ticking_guest::{ATTEMPTS, TIMEOUT, TickingGuest, can_run, migrate, real_cluster},
 };
 
 /// Returns the boot count on the guest's disk, from its console on its current host.
 fn boots(cluster: &Cluster, vm: &v1::Vm) -> Option<u32> {
-    let said = std::fs::read_to_string(cluster.console_file(&vm.host, &vm.id)).ok()?;
-    said.lines()
+    let output = std::fs::read_to_string(cluster.console_file(&vm.host, &vm.id)).ok()?;
+    output
+        .lines()
         .filter_map(|line| line.trim().strip_prefix("disk-count "))
         .next_back()?
         .parse()
@@ -29,7 +30,7 @@ async fn await_boots(cluster: &Cluster, client: &Client, name: &str, count: u32)
             return;
         }
         assert!(
-            begun.elapsed() < PATIENCE,
+            begun.elapsed() < TIMEOUT,
             "it was booted {seen:?} times with its disk, not {count}"
         );
         tokio::time::sleep(std::time::Duration::from_millis(100)).await;
@@ -44,7 +45,7 @@ fn disks(cluster: &Cluster, vm: &str) -> Vec<String> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn disks_in_a_pool_outlive_their_host() {
-    if !possible("disks in a pool") {
+    if !can_run("disks in a pool") {
         return;
     }
     let mut cluster = real_cluster(Fencing::GuardsAndAgents, InjectedBug::Nothing).await;
@@ -64,27 +65,27 @@ async fn disks_in_a_pool_outlive_their_host() {
     let mut attempts = 1..=ATTEMPTS;
     let mut guest = loop {
         attempts.next().expect("QEMU damaged them all");
-        let mut guest = Traveller::create_from(&client, "db", wanted.clone()).await;
+        let mut guest = TickingGuest::create_from(&client, "db", wanted.clone()).await;
         await_boots(&cluster, &client, "db", 1).await;
         assert_eq!(disks(&cluster, &guest.id), ["disk-0.qcow2"]);
 
         // A live migration leaves the disk in place.
-        assert!(guest.goes_on(&cluster, 5).await);
+        assert!(guest.keeps_ticking(&cluster, 5).await);
         let operation = migrate(&client, "db", "", 0).await;
-        let ended = client.wait(&operation, PATIENCE, |_| ()).await.unwrap();
+        let ended = client.wait(&operation, TIMEOUT, |_| ()).await.unwrap();
         assert_eq!(ended.status, "done", "{}", ended.message);
-        if guest.arrived_whole(&cluster).await {
+        if guest.arrived_intact(&cluster).await {
             break guest;
         }
         cluster.novacron(0, &["vm", "delete", "db"]).unwrap();
     };
-    assert_eq!(guest.complaints(&cluster), [""; 0]);
-    assert_eq!(guest.consoles.moves(), Ok(1));
+    assert_eq!(guest.duplicate_evidence(&cluster), [""; 0]);
+    assert_eq!(guest.consoles.migrations(), Ok(1));
 
     // A stopped VM migrates too.
     cluster.novacron(0, &["vm", "stop", "db", "--force"]).unwrap();
     let operation = migrate(&client, "db", "", 0).await;
-    let ended = client.wait(&operation, PATIENCE, |_| ()).await.unwrap();
+    let ended = client.wait(&operation, TIMEOUT, |_| ()).await.unwrap();
     assert_eq!(ended.status, "done", "{}", ended.message);
     cluster.novacron(0, &["vm", "start", "db"]).unwrap();
     await_boots(&cluster, &client, "db", 2).await;
@@ -94,24 +95,24 @@ async fn disks_in_a_pool_outlive_their_host() {
     let victim = guest.host(&client).await;
     let others = cluster.client_without(victim).unwrap();
     let lost = Instant::now();
-    cluster.cut_host(victim).unwrap();
-    let away = await_elsewhere(&others, "db", &before.host, lost).await;
+    cluster.power_off_host(victim).unwrap();
+    let downtime = await_elsewhere(&others, "db", &before.host, lost).await;
     await_boots(&cluster, &others, "db", 3).await;
     println!(
         "started elsewhere with its disk {:.1} s after its host lost power",
-        away.as_secs_f64()
+        downtime.as_secs_f64()
     );
-    assert_eq!(cluster.witness(&guest.id).unwrap().overlaps(), []);
+    assert_eq!(cluster.execution_history(&guest.id).unwrap().overlaps(), []);
 
     // The host returns and removes the old instance, but not the disk.
     cluster.boot_host(victim).unwrap();
     await_hosts(&client, "ready", |host| host.status == "ready").await;
     let begun = Instant::now();
     while cluster.instance_directory(victim, &guest.id).exists() {
-        assert!(begun.elapsed() < PATIENCE, "the old instance was not removed");
+        assert!(begun.elapsed() < TIMEOUT, "the old instance was not removed");
         tokio::time::sleep(std::time::Duration::from_millis(100)).await;
     }
-    assert!(guest.goes_on(&cluster, 5).await);
+    assert!(guest.keeps_ticking(&cluster, 5).await);
     assert_eq!(disks(&cluster, &guest.id), ["disk-0.qcow2"]);
 
     cluster.novacron(0, &["vm", "delete", "db"]).unwrap();
@@ -122,10 +123,10 @@ async fn disks_in_a_pool_outlive_their_host() {
     cluster.novacron(0, &["image", "create", "disk", "--raw", disk]).unwrap();
     let wanted = v1::VmSpec { pool: "shared".to_owned(), root_disk_mib: 100, ..spec("disk") };
     create(&client, "root", wanted).await.unwrap();
-    await_phase(&client, "root", "running", PATIENCE).await;
+    await_phase(&client, "root", "running", TIMEOUT).await;
     let root = get(&client, "root").await.unwrap();
     assert_eq!(disks(&cluster, &root.id), ["root.qcow2"]);
     let operation = migrate(&client, "root", "", 0).await;
-    let ended = client.wait(&operation, PATIENCE, |_| ()).await.unwrap();
+    let ended = client.wait(&operation, TIMEOUT, |_| ()).await.unwrap();
     assert_eq!(ended.status, "done", "{}", ended.message);
 }

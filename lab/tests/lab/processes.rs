@@ -16,10 +16,10 @@ use novacron_lab::{Hosts, status};
 
 use crate::{
     harness::{await_phase, cluster, create, get, programs, simulated_image, spec},
-    traveller::possible,
+    ticking_guest::can_run,
 };
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 #[tokio::test(flavor = "multi_thread")]
 async fn any_process_may_be_killed_and_wiped() {
@@ -34,7 +34,7 @@ async fn any_process_may_be_killed_and_wiped() {
         let name = format!("while-{node}-is-away");
         let spec = v1::VmSpec { host: format!("h{}", (node + 1) % 3 + 1), ..spec("none") };
         create(&client, &name, spec).await.unwrap();
-        await_phase(&client, &name, "running", PATIENCE).await;
+        await_phase(&client, &name, "running", TIMEOUT).await;
         cluster.run(node).unwrap();
         cluster.await_ready(node).await.unwrap();
         get(&cluster.patient_client_of(node).unwrap(), &name).await.unwrap();
@@ -86,7 +86,7 @@ async fn await_host_lost(client: &Client, cluster: &mut novacron_lab::Cluster) {
         if hosts.unwrap().contains("h3") {
             return;
         }
-        assert!(begun.elapsed() < PATIENCE, "the host is not marked as lost");
+        assert!(begun.elapsed() < TIMEOUT, "the host is not marked as lost");
         let _ = status(client).await;
         tokio::time::sleep(Duration::from_secs(1)).await;
     }
@@ -110,7 +110,7 @@ fn processes_with(path: &Path) -> usize {
 /// A killed run leaves no process, mount or file.
 #[test]
 fn a_killed_run_leaves_nothing_behind() {
-    if !possible("the end of a killed run") {
+    if !can_run("the end of a killed run") {
         return;
     }
     let mut run = Command::new(programs().join("novacron-demo"))
@@ -119,8 +119,8 @@ fn a_killed_run_leaves_nothing_behind() {
         .stdout(Stdio::piped())
         .spawn()
         .unwrap();
-    let mut said = BufReader::new(run.stdout.take().unwrap()).lines();
-    assert!(said.any(|line| line.unwrap().contains("node 2 joins")));
+    let mut output = BufReader::new(run.stdout.take().unwrap()).lines();
+    assert!(output.any(|line| line.unwrap().contains("node 2 joins")));
     let lab = lab_of(run.id());
     assert!(processes_with(&lab) > 0);
     run.kill().unwrap();
@@ -128,7 +128,7 @@ fn a_killed_run_leaves_nothing_behind() {
     let begun = Instant::now();
     let mounted = || std::fs::read_to_string("/proc/mounts").unwrap();
     while lab.exists() || processes_with(&lab) > 0 || mounted().contains(lab.to_str().unwrap()) {
-        assert!(begun.elapsed() < PATIENCE, "{} is still there", lab.display());
+        assert!(begun.elapsed() < TIMEOUT, "{} is still there", lab.display());
         std::thread::sleep(Duration::from_millis(100));
     }
 }

@@ -14,7 +14,7 @@ use crate::harness::{
     await_phase, cluster, cluster_of, console, create, get, guest, programs, spec,
 };
 
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Waits until a guest's console has a text `count` times. Returns how long that took.
 async fn await_console(client: &Client, name: &str, text: &str, count: usize) -> Duration {
@@ -24,7 +24,7 @@ async fn await_console(client: &Client, name: &str, text: &str, count: usize) ->
         if seen.matches(text).count() >= count {
             return begun.elapsed();
         }
-        assert!(begun.elapsed() < PATIENCE, "{name} never printed {text:?} {count} times:\n{seen}");
+        assert!(begun.elapsed() < TIMEOUT, "{name} never printed {text:?} {count} times:\n{seen}");
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
 }
@@ -37,7 +37,7 @@ async fn await_message(client: &Client, name: &str, word: &str) {
         if vm.message.contains(word) {
             return;
         }
-        assert!(begun.elapsed() < PATIENCE, "{name} is {} and says {:?}", vm.phase, vm.message);
+        assert!(begun.elapsed() < TIMEOUT, "{name} is {} and says {:?}", vm.phase, vm.message);
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
 }
@@ -49,8 +49,8 @@ macro_rules! act {
             .call($message, async |channel, request| VmsClient::new(channel).$method(request).await)
             .await
             .unwrap();
-        client.note(outcome.revision);
-        client.wait(&outcome.operation, PATIENCE, |_| ()).await.unwrap()
+        client.record_revision(outcome.revision);
+        client.wait(&outcome.operation, TIMEOUT, |_| ()).await.unwrap()
     }};
 }
 
@@ -62,9 +62,9 @@ async fn action(client: &Client, vm: &str) -> v1::VmActionRequest {
 /// The whole lifecycle of a real guest, with kills of the guest, its QEMU, its driver and its node.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_real_guest_lives_and_dies() {
-    if let Err(why) = is_possible() {
-        assert!(std::env::var_os("REQUIRE_REAL_VMS").is_none(), "{why}");
-        println!("SKIPPED real VMs: {why}");
+    if let Err(reason) = is_possible() {
+        assert!(std::env::var_os("REQUIRE_REAL_VMS").is_none(), "{reason}");
+        println!("SKIPPED real VMs: {reason}");
         return;
     }
     let guest = guest();
@@ -79,31 +79,31 @@ async fn a_real_guest_lives_and_dies() {
     const NOTE: &str = "g.note=</cmdline>&amp;'";
     let cmdline = format!("g.tick=1 g.noshell=1 {NOTE}");
     let outcome = create(&client, "web", spec_of(&cmdline)).await.unwrap();
-    let ended = client.wait(&outcome.operation, PATIENCE, |_| ()).await.unwrap();
+    let ended = client.wait(&outcome.operation, TIMEOUT, |_| ()).await.unwrap();
     assert_eq!(ended.status, "done", "{}", ended.message);
     let running = begun.elapsed();
     let vm = get(&client, "web").await.unwrap();
     await_console(&client, "web", &format!("GUEST-UP id={}", vm.id), 1).await;
     println!("create -> running {running:.1?}, -> guest up {:.1?}", begun.elapsed());
-    let said = console(&client, "web").await;
-    let told = said.lines().find(|line| line.contains("Kernel command line"));
-    assert!(told.is_some_and(|line| line.trim_end().ends_with(NOTE)), "{said}");
-    let home: usize = vm.host.trim_start_matches('h').parse::<usize>().unwrap() - 1;
-    let pid = cluster.guests(home);
+    let output = console(&client, "web").await;
+    let cmdline_line = output.lines().find(|line| line.contains("Kernel command line"));
+    assert!(cmdline_line.is_some_and(|line| line.trim_end().ends_with(NOTE)), "{output}");
+    let vm_node: usize = vm.host.trim_start_matches('h').parse::<usize>().unwrap() - 1;
+    let pid = cluster.guests(vm_node);
     assert_eq!(pid.len(), 1);
 
     // Kill node and driver: the guest keeps running, and the restarted node takes it over.
-    cluster.kill(home).unwrap();
-    cluster.kill_driver(home).unwrap();
-    assert_eq!(cluster.guests(home), pid);
-    cluster.run(home).unwrap();
-    cluster.await_ready(home).await.unwrap();
-    await_phase(&client, "web", "running", PATIENCE).await;
-    assert_eq!(cluster.guests(home), pid, "the guest was started again");
+    cluster.kill(vm_node).unwrap();
+    cluster.kill_driver(vm_node).unwrap();
+    assert_eq!(cluster.guests(vm_node), pid);
+    cluster.run(vm_node).unwrap();
+    cluster.await_ready(vm_node).await.unwrap();
+    await_phase(&client, "web", "running", TIMEOUT).await;
+    assert_eq!(cluster.guests(vm_node), pid, "the guest was started again");
     let ticks = console(&client, "web").await.matches("tick ").count();
     await_console(&client, "web", "tick ", ticks + 2).await;
-    let said = console(&client, "web").await;
-    assert_eq!(said.matches("GUEST-UP").count(), 1, "{said}");
+    let output = console(&client, "web").await;
+    assert_eq!(output.matches("GUEST-UP").count(), 1, "{output}");
 
     // A paused guest prints nothing.
     act!(&client, pause_vm, action(&client, "web").await);
@@ -122,10 +122,10 @@ async fn a_real_guest_lives_and_dies() {
     };
     act!(&client, reboot_vm, reboot(true).await);
     await_console(&client, "web", "GUEST-UP", 2).await;
-    assert_eq!(cluster.guests(home), pid);
+    assert_eq!(cluster.guests(vm_node), pid);
     act!(&client, reboot_vm, reboot(false).await);
-    await_phase(&client, "web", "running", PATIENCE).await;
-    assert_ne!(cluster.guests(home), pid, "it was not shut down");
+    await_phase(&client, "web", "running", TIMEOUT).await;
+    assert_ne!(cluster.guests(vm_node), pid, "it was not shut down");
     await_console(&client, "web", "GUEST-UP", 3).await;
     let stop = async |force| v1::StopVmRequest {
         mutation: client.mutation().await.unwrap(),
@@ -135,12 +135,12 @@ async fn a_real_guest_lives_and_dies() {
     };
     let stopped = act!(&client, stop_vm, stop(false).await);
     assert_eq!(stopped.message, "the guest shut itself down");
-    assert!(cluster.guests(home).is_empty());
+    assert!(cluster.guests(vm_node).is_empty());
     act!(&client, start_vm, action(&client, "web").await);
     await_console(&client, "web", "GUEST-UP", 4).await;
 
     // Killing QEMU counts as a crash, after which the run policy restarts the guest.
-    let pid = cluster.guests(home)[0];
+    let pid = cluster.guests(vm_node)[0];
     let pid = rustix::process::Pid::from_raw(pid).unwrap();
     rustix::process::kill_process(pid, rustix::process::Signal::KILL).unwrap();
     let crashed = Instant::now();
@@ -157,8 +157,8 @@ async fn a_real_guest_lives_and_dies() {
     create(&client, "panics-once", panic("manual")).await.unwrap();
     create(&client, "leaves", spec_of("g.exit=1 g.noshell=1")).await.unwrap();
     await_console(&client, "panics", "GUEST-UP", 2).await;
-    await_phase(&client, "panics-once", "stopped", PATIENCE).await;
-    await_phase(&client, "leaves", "stopped", PATIENCE).await;
+    await_phase(&client, "panics-once", "stopped", TIMEOUT).await;
+    await_phase(&client, "leaves", "stopped", TIMEOUT).await;
     assert_eq!(console(&client, "panics-once").await.matches("GUEST-UP").count(), 1);
 
     // A failed start reports libvirt's error, and does not count as a guest that has ended.
@@ -186,9 +186,9 @@ async fn a_real_guest_lives_and_dies() {
 /// the console.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_guest_has_disks_networks_and_a_seed() {
-    if let Err(why) = is_possible() {
-        assert!(std::env::var_os("REQUIRE_REAL_VMS").is_none(), "{why}");
-        println!("SKIPPED a guest with disks and networks: {why}");
+    if let Err(reason) = is_possible() {
+        assert!(std::env::var_os("REQUIRE_REAL_VMS").is_none(), "{reason}");
+        println!("SKIPPED a guest with disks and networks: {reason}");
         return;
     }
     let disk = &guest().disk;
@@ -223,22 +223,22 @@ async fn a_guest_has_disks_networks_and_a_seed() {
     await_console(&client, "web", "GUEST-UP", 1).await;
     println!("create -> guest up from its disk {:.1?}", begun.elapsed());
     await_console(&client, "web", "guest-ip 192.168.222.", 1).await;
-    let said = console(&client, "web").await;
+    let output = console(&client, "web").await;
     // The host's DHCP server knows the guest's address.
     let begun = Instant::now();
     loop {
         let addresses = get(&client, "web").await.unwrap().addresses;
-        if addresses.first().is_some_and(|it| said.contains(&format!("guest-ip {it}"))) {
+        if addresses.first().is_some_and(|it| output.contains(&format!("guest-ip {it}"))) {
             break;
         }
-        assert!(begun.elapsed() < PATIENCE, "{addresses:?}: {said}");
+        assert!(begun.elapsed() < TIMEOUT, "{addresses:?}: {output}");
         tokio::time::sleep(Duration::from_millis(200)).await;
     }
     let id = virsh(&["list", "--uuid"]);
-    let id = id.lines().find(|id| said.contains(&format!("instance-id: {id}")));
-    assert!(id.is_some(), "no seed of this instance: {said}");
-    assert!(said.contains("meta-data network-config user-data"), "{said}");
-    assert!(said.contains("blk=vda,vdb,vdc, net=eth0,eth1,lo,"), "{said}");
+    let id = id.lines().find(|id| output.contains(&format!("instance-id: {id}")));
+    assert!(id.is_some(), "no seed of this instance: {output}");
+    assert!(output.contains("meta-data network-config user-data"), "{output}");
+    assert!(output.contains("blk=vda,vdb,vdc, net=eth0,eth1,lo,"), "{output}");
     let members = cluster.on_host(0, "ip").args(["-o", "link", "show", "master", "lan0"]).output();
     assert_eq!(members.unwrap().stdout.iter().filter(|byte| **byte == b'\n').count(), 1);
     // The overlay has the requested size, not that of the image.
@@ -260,7 +260,7 @@ async fn a_guest_has_disks_networks_and_a_seed() {
         if typed.contains("typed-42") {
             break;
         }
-        assert!(begun.elapsed() < PATIENCE, "{typed}");
+        assert!(begun.elapsed() < TIMEOUT, "{typed}");
     }
 
     run(&["vm", "delete", "web"]);
@@ -272,7 +272,7 @@ async fn a_guest_has_disks_networks_and_a_seed() {
     drop(cluster);
     let begun = Instant::now();
     while processes_of(&root) > 0 {
-        assert!(begun.elapsed() < PATIENCE, "processes of {} are left", root.display());
+        assert!(begun.elapsed() < TIMEOUT, "processes of {} are left", root.display());
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
     assert!(!root.exists());

@@ -22,10 +22,10 @@ use tokio_tungstenite::{WebSocketStream, client_async, tungstenite::Message};
 use crate::{
     harness::{await_phase, cluster_of, create, get, guest, spec},
     picture::Picture,
-    traveller::{migrate, possible},
+    ticking_guest::{can_run, migrate},
 };
 
-const PATIENCE: Duration = Duration::from_secs(180);
+const TIMEOUT: Duration = Duration::from_secs(180);
 /// The node that gets the requests.
 const NODE: usize = 0;
 
@@ -49,7 +49,7 @@ async fn connect(cluster: &Cluster) -> TlsStream<TcpStream> {
 struct Viewer {
     socket: WebSocketStream<TlsStream<TcpStream>>,
     /// Received bytes that were not read yet.
-    heard: Vec<u8>,
+    buffer: Vec<u8>,
 }
 
 impl Viewer {
@@ -62,18 +62,18 @@ impl Viewer {
         let v1::Ticket { ticket, address } = issued.await.unwrap();
         let uri = format!("wss://{address}/v1/relay?ticket={ticket}");
         let (socket, _) = client_async(uri, connect(cluster).await).await.unwrap();
-        Viewer { socket, heard: Vec::new() }
+        Viewer { socket, buffer: Vec::new() }
     }
 
-    async fn say(&mut self, bytes: &[u8]) {
+    async fn send(&mut self, bytes: &[u8]) {
         self.socket.send(Message::binary(bytes.to_vec())).await.unwrap();
     }
 
-    async fn hear(&mut self, count: usize) -> Vec<u8> {
-        while self.heard.len() < count {
-            let next = tokio::time::timeout(PATIENCE, self.socket.next()).await;
+    async fn receive(&mut self, count: usize) -> Vec<u8> {
+        while self.buffer.len() < count {
+            let next = tokio::time::timeout(TIMEOUT, self.socket.next()).await;
             match next.unwrap().unwrap().unwrap() {
-                Message::Binary(data) => self.heard.extend_from_slice(&data),
+                Message::Binary(data) => self.buffer.extend_from_slice(&data),
                 Message::Ping(_) => {}
                 other @ (Message::Text(_)
                 | Message::Pong(_)
@@ -81,44 +81,44 @@ impl Viewer {
                 | Message::Frame(_)) => panic!("the screen was closed: {other:?}"),
             }
         }
-        self.heard.drain(..count).collect()
+        self.buffer.drain(..count).collect()
     }
 
-    async fn hear_number(&mut self) -> usize {
-        let bytes = self.hear(2).await;
+    async fn receive_u16(&mut self) -> usize {
+        let bytes = self.receive(2).await;
         usize::from(u16::from_be_bytes([bytes[0], bytes[1]]))
     }
 
     /// Fetches the whole screen (RFC 6143).
     async fn picture(mut self) -> Picture {
-        assert_eq!(self.hear(12).await, b"RFB 003.008\n");
-        self.say(b"RFB 003.008\n").await;
-        let kinds = usize::from(self.hear(1).await[0]);
-        assert!(self.hear(kinds).await.contains(&1), "it wants a password");
-        self.say(&[1]).await;
-        assert_eq!(self.hear(4).await, [0; 4]);
+        assert_eq!(self.receive(12).await, b"RFB 003.008\n");
+        self.send(b"RFB 003.008\n").await;
+        let kinds = usize::from(self.receive(1).await[0]);
+        assert!(self.receive(kinds).await.contains(&1), "it wants a password");
+        self.send(&[1]).await;
+        assert_eq!(self.receive(4).await, [0; 4]);
         // ClientInit: share the screen with other viewers.
-        self.say(&[1]).await;
-        let (width, height) = (self.hear_number().await, self.hear_number().await);
-        let format = self.hear(16).await;
+        self.send(&[1]).await;
+        let (width, height) = (self.receive_u16().await, self.receive_u16().await);
+        let format = self.receive(16).await;
         assert_eq!(format[0], 32, "bits of a pixel");
-        let name = self.hear(4).await;
-        self.hear(usize::from(name[3])).await;
+        let name = self.receive(4).await;
+        self.receive(usize::from(name[3])).await;
         // Request the raw encoding and a full update.
-        self.say(&[2, 0, 0, 1, 0, 0, 0, 0]).await;
+        self.send(&[2, 0, 0, 1, 0, 0, 0, 0]).await;
         let [w, h] = [width, height].map(|size| u16::try_from(size).unwrap().to_be_bytes());
-        self.say(&[3, 0, 0, 0, 0, 0, w[0], w[1], h[0], h[1]]).await;
-        assert_eq!(self.hear(2).await[0], 0, "another message than pixels");
+        self.send(&[3, 0, 0, 0, 0, 0, w[0], w[1], h[0], h[1]]).await;
+        assert_eq!(self.receive(2).await[0], 0, "another message than pixels");
         let mut lit = vec![false; width * height];
-        for _ in 0..self.hear_number().await {
+        for _ in 0..self.receive_u16().await {
             let [x, y, w, h] = [
-                self.hear_number().await,
-                self.hear_number().await,
-                self.hear_number().await,
-                self.hear_number().await,
+                self.receive_u16().await,
+                self.receive_u16().await,
+                self.receive_u16().await,
+                self.receive_u16().await,
             ];
-            assert_eq!(self.hear(4).await, [0; 4], "another encoding");
-            let pixels = self.hear(w * h * 4).await;
+            assert_eq!(self.receive(4).await, [0; 4], "another encoding");
+            let pixels = self.receive(w * h * 4).await;
             for (at, pixel) in pixels.chunks(4).enumerate() {
                 lit[(y + at / w) * width + x + at % w] = pixel[..3] != [0; 3];
             }
@@ -137,7 +137,7 @@ pub async fn picture(client: &Client, vm: &str) -> Picture {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn screen_shows_the_login_before_and_after_a_migration() {
-    if !possible("a guest's screen") {
+    if !can_run("a guest's screen") {
         return;
     }
     let cluster = cluster_of(2, Hosts::Real).await;
@@ -148,7 +148,7 @@ async fn screen_shows_the_login_before_and_after_a_migration() {
     let cmdline = "g.noshell=1 g.tick=0".to_owned();
     let wanted = v1::VmSpec { memory_mib: 256, cmdline, ..spec("tiny") };
     create(&client, "web", wanted).await.unwrap();
-    await_phase(&client, "web", "running", PATIENCE).await;
+    await_phase(&client, "web", "running", TIMEOUT).await;
     let before = get(&client, "web").await.unwrap();
     let (login, begun) = (format!("{} login: ", before.id), Instant::now());
     loop {
@@ -156,12 +156,12 @@ async fn screen_shows_the_login_before_and_after_a_migration() {
         if text.contains(&login) {
             break;
         }
-        assert!(begun.elapsed() < PATIENCE, "no login:\n{text}");
+        assert!(begun.elapsed() < TIMEOUT, "no login:\n{text}");
         tokio::time::sleep(Duration::from_millis(500)).await;
     }
 
     let operation = migrate(&client, "web", "", 0).await;
-    let ended = client.wait(&operation, PATIENCE, |_| ()).await.unwrap();
+    let ended = client.wait(&operation, TIMEOUT, |_| ()).await.unwrap();
     assert_eq!(ended.status, "done", "{}", ended.message);
     assert_ne!(get(&client, "web").await.unwrap().host, before.host);
     let taken = picture(&client, "web").await.text();

@@ -8,15 +8,15 @@ use crate::{
     harness::{await_phase, cluster_of, console, guest},
     real::type_at,
     screens::picture,
-    traveller::possible,
+    ticking_guest::can_run,
 };
 
-const PATIENCE: Duration = Duration::from_secs(120);
-const PAUSE: Duration = Duration::from_millis(500);
+const TIMEOUT: Duration = Duration::from_secs(120);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const PAGE: &str = include_str!("../../../docs/storage.md");
 
 /// The commands of the first block of a section, without `novacron` and comments.
-fn typed(section: &str) -> Vec<Vec<&'static str>> {
+fn documented_commands(section: &str) -> Vec<Vec<&'static str>> {
     let (_, rest) = PAGE.split_once(&format!("\n## {section}\n")).unwrap();
     let (_, rest) = rest.split_once("```sh\n").unwrap();
     let (block, _) = rest.split_once("```").unwrap();
@@ -26,11 +26,13 @@ fn typed(section: &str) -> Vec<Vec<&'static str>> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn rollback_restores_a_vm_that_was_broken_from_inside() {
-    if !possible("a VM that is broken from inside") {
+    if !can_run("a VM that is broken from inside") {
         return;
     }
-    let typed = typed("Snapshots");
-    let [keep, go_back] = typed.as_slice() else { panic!("the page begins with {typed:?}") };
+    let documented_commands = documented_commands("Snapshots");
+    let [snapshot, rollback] = documented_commands.as_slice() else {
+        panic!("the page begins with {documented_commands:?}")
+    };
     let cluster = cluster_of(1, Hosts::Real).await;
     let client = cluster.client().unwrap();
     let run = |words: &[&str]| cluster.novacron(0, words).unwrap();
@@ -39,17 +41,17 @@ async fn rollback_restores_a_vm_that_was_broken_from_inside() {
     let boots = async |count: usize| {
         let begun = Instant::now();
         while console(&client, "db").await.matches("GUEST-UP").count() < count {
-            assert!(begun.elapsed() < PATIENCE, "it does not boot");
-            tokio::time::sleep(PAUSE).await;
+            assert!(begun.elapsed() < TIMEOUT, "it does not boot");
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     };
     boots(1).await;
-    run(keep);
+    run(snapshot);
 
     let begun = Instant::now();
     let destroy = "dd if=/dev/zero of=/dev/vda bs=1M count=8 && sync && echo broken-$((40 + 2))\n";
     while !type_at(&cluster, "db", destroy).contains("broken-42") {
-        assert!(begun.elapsed() < PATIENCE, "the console does not respond");
+        assert!(begun.elapsed() < TIMEOUT, "the console does not respond");
     }
     run(&["vm", "reboot", "db", "--force"]);
     loop {
@@ -57,18 +59,18 @@ async fn rollback_restores_a_vm_that_was_broken_from_inside() {
         if shown.contains("No bootable device") {
             break;
         }
-        assert!(begun.elapsed() < PATIENCE, "it is not broken:\n{shown}");
-        tokio::time::sleep(PAUSE).await;
+        assert!(begun.elapsed() < TIMEOUT, "it is not broken:\n{shown}");
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 
-    run(go_back);
-    await_phase(&client, "db", "running", PATIENCE).await;
+    run(rollback);
+    await_phase(&client, "db", "running", TIMEOUT).await;
     boots(2).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_rollback_restores_a_volume_that_was_attached_again() {
-    if !possible("a rollback of a volume") {
+    if !can_run("a rollback of a volume") {
         return;
     }
     let cluster = cluster_of(1, Hosts::Real).await;
@@ -81,7 +83,7 @@ async fn a_rollback_restores_a_volume_that_was_attached_again() {
             if printed.contains(expected) {
                 return;
             }
-            assert!(begun.elapsed() < PATIENCE, "{command}: {printed}");
+            assert!(begun.elapsed() < TIMEOUT, "{command}: {printed}");
         }
     };
     let write = |text: &str| {

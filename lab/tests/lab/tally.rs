@@ -2,25 +2,25 @@
 
 use std::{collections::BTreeMap, fmt};
 
-use crate::strike::Fault;
+use crate::migration_cases::Fault;
 
 /// The steps that a fault can hit, in the order of a migration.
-const PLACES: [&str; 8] =
+const STEPS: [&str; 8] =
     ["reserve", "prepare", "copy", "switch", "validate", "retire", "after", "missed"];
 
 /// The failures that must never happen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Loss {
+pub enum Failure {
     /// The guest is lost.
     Lost,
     /// The guest ran twice at one time.
-    Doubled,
+    Duplicated,
     /// The migration does not end.
     Stuck,
     /// The guest's kernel found its memory corrupt, or runs while its processes hang. Without KVM, QEMU sometimes
     /// misses a guest's writes during the copy, even under plain `virsh migrate`. So this is reported, but fails the
-    /// test only if it is frequent. See [`crate::traveller::Traveller::damage`].
-    Damaged,
+    /// test only if it is frequent. See [`crate::ticking_guest::TickingGuest::damage`].
+    Corrupted,
 }
 
 #[derive(Default)]
@@ -28,39 +28,43 @@ pub struct Tally {
     hits: BTreeMap<(String, &'static str), usize>,
     /// The number of migrations by final status.
     ended: BTreeMap<String, usize>,
-    losses: Vec<(Loss, String)>,
+    recorded: Vec<(Failure, String)>,
 }
 
 impl Tally {
     /// Records a fault at a step; `None` if the migration had ended. A fault without a target counts as missed.
-    pub fn note_hit(&mut self, fault: Fault, step: Option<&str>, hit: bool) {
-        let step = step.and_then(|step| PLACES.into_iter().find(|place| *place == step));
+    pub fn record_hit(&mut self, fault: Fault, step: Option<&str>, hit: bool) {
+        let step = step.and_then(|step| STEPS.into_iter().find(|place| *place == step));
         let place = if hit { step.unwrap_or("after") } else { "missed" };
         *self.hits.entry((fault.to_string(), place)).or_default() += 1;
     }
 
-    pub fn note_end(&mut self, status: &str) {
+    pub fn record_end(&mut self, status: &str) {
         *self.ended.entry(status.to_owned()).or_default() += 1;
     }
 
-    pub fn note_loss(&mut self, loss: Loss, what: String) {
-        self.losses.push((loss, what));
+    pub fn record_failure(&mut self, failure: Failure, what: String) {
+        self.recorded.push((failure, what));
     }
 
     /// Returns the failures that are NovaCron's fault. Corrupt guests count too if there are more than QEMU explains,
     /// since a switch to an incomplete copy looks the same.
-    pub fn failures(&self) -> Vec<&(Loss, String)> {
+    pub fn failures(&self) -> Vec<&(Failure, String)> {
         let trials: usize = self.hits.values().sum();
-        let blamed = self.losses.iter().filter(|(loss, _)| *loss == Loss::Damaged).count();
+        let blamed =
+            self.recorded.iter().filter(|(failure, _)| *failure == Failure::Corrupted).count();
         let too_often = blamed > 1 + trials / 5;
-        self.losses.iter().filter(|(loss, _)| too_often || *loss != Loss::Damaged).collect()
+        self.recorded
+            .iter()
+            .filter(|(failure, _)| too_often || *failure != Failure::Corrupted)
+            .collect()
     }
 }
 
 impl fmt::Display for Tally {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:<26}", "fault")?;
-        for place in PLACES {
+        for place in STEPS {
             write!(f, "{place:>10}")?;
         }
         writeln!(f)?;
@@ -68,7 +72,7 @@ impl fmt::Display for Tally {
         faults.dedup();
         for fault in faults {
             write!(f, "{fault:<26}")?;
-            for place in PLACES {
+            for place in STEPS {
                 match self.hits.get(&(fault.clone(), place)) {
                     Some(count) => write!(f, "{count:>10}")?,
                     None => write!(f, "{:>10}", "-")?,
@@ -76,11 +80,11 @@ impl fmt::Display for Tally {
             }
             writeln!(f)?;
         }
-        let count = |loss| self.losses.iter().filter(|(of, _)| *of == loss).count();
+        let count = |failure| self.recorded.iter().filter(|(of, _)| *of == failure).count();
         let trials: usize = self.hits.values().sum();
         write!(f, "migrations {trials}, ended {:?}", self.ended)?;
-        let (lost, doubled) = (count(Loss::Lost), count(Loss::Doubled));
-        write!(f, ", lost {lost}, doubled {doubled}, stuck {}", count(Loss::Stuck))?;
-        write!(f, "; damaged by QEMU {}", count(Loss::Damaged))
+        let (lost, doubled) = (count(Failure::Lost), count(Failure::Duplicated));
+        write!(f, ", lost {lost}, doubled {doubled}, stuck {}", count(Failure::Stuck))?;
+        write!(f, "; damaged by QEMU {}", count(Failure::Corrupted))
     }
 }

@@ -22,18 +22,18 @@ use tonic::{Request, Response, Status};
 
 use crate::harness::{await_phase, get, options, simulated_image, start};
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A span and the node that exported it.
 #[derive(Clone)]
-struct Told {
+struct NodeSpan {
     node: String,
     span: Span,
 }
 
 /// An OTLP collector that stores spans.
 #[derive(Clone, Default)]
-struct Collector(Arc<Mutex<Vec<Told>>>);
+struct Collector(Arc<Mutex<Vec<NodeSpan>>>);
 
 fn text(attributes: &[KeyValue], key: &str) -> Option<String> {
     let found = attributes.iter().find(|attribute| attribute.key == key)?;
@@ -47,13 +47,13 @@ impl TraceService for Collector {
         &self,
         request: Request<ExportTraceServiceRequest>,
     ) -> Result<Response<ExportTraceServiceResponse>, Status> {
-        let mut told = self.0.lock().unwrap();
+        let mut exported = self.0.lock().unwrap();
         for of_node in request.into_inner().resource_spans {
             let resource = of_node.resource.unwrap_or_default();
             assert_eq!(text(&resource.attributes, "service.name").as_deref(), Some("novacron"));
             let node = text(&resource.attributes, "service.instance.id").unwrap();
             let spans = of_node.scope_spans.into_iter().flat_map(|scope| scope.spans);
-            told.extend(spans.map(|span| Told { node: node.clone(), span }));
+            exported.extend(spans.map(|span| NodeSpan { node: node.clone(), span }));
         }
         Ok(Response::new(ExportTraceServiceResponse::default()))
     }
@@ -62,16 +62,17 @@ impl TraceService for Collector {
 impl Collector {
     /// Waits until a trace has the expected spans with their parents, from more than one node, and for at least 3 s.
     /// Returns its spans, even after a timeout.
-    async fn trace(&self, id: &str, expected: &[(&str, &str)]) -> Vec<Told> {
+    async fn trace(&self, id: &str, expected: &[(&str, &str)]) -> Vec<NodeSpan> {
         let begun = Instant::now();
         loop {
-            let of_trace = |told: &&Told| hex(&told.span.trace_id) == id;
-            let found: Vec<Told> =
+            let of_trace = |exported: &&NodeSpan| hex(&exported.span.trace_id) == id;
+            let found: Vec<NodeSpan> =
                 self.0.lock().unwrap().iter().filter(of_trace).cloned().collect();
-            let is_there = |(name, parent): &(&str, &str)| above(&found, name) == Some(*parent);
-            let is_whole = expected.iter().all(is_there) && nodes(&found).len() > 1;
-            let patience = if is_whole { Duration::from_secs(3) } else { PATIENCE };
-            if begun.elapsed() > patience {
+            let has_parent =
+                |(name, parent): &(&str, &str)| parent_of(&found, name) == Some(*parent);
+            let is_complete = expected.iter().all(has_parent) && nodes(&found).len() > 1;
+            let timeout = if is_complete { Duration::from_secs(3) } else { TIMEOUT };
+            if begun.elapsed() > timeout {
                 return found;
             }
             tokio::time::sleep(Duration::from_millis(200)).await;
@@ -84,13 +85,13 @@ fn hex(bytes: &[u8]) -> String {
 }
 
 /// Formats a trace as a tree, with each span's node, start and duration.
-fn tree(spans: &[Told]) -> String {
-    let begun = spans.iter().map(|told| told.span.start_time_unix_nano).min().unwrap_or(0);
-    let ids: BTreeSet<&[u8]> = spans.iter().map(|told| &told.span.span_id[..]).collect();
-    let mut below: BTreeMap<&[u8], Vec<&Told>> = BTreeMap::new();
-    for told in spans {
-        let parent = &told.span.parent_span_id[..];
-        below.entry(if ids.contains(parent) { parent } else { &[] }).or_default().push(told);
+fn tree(spans: &[NodeSpan]) -> String {
+    let begun = spans.iter().map(|exported| exported.span.start_time_unix_nano).min().unwrap_or(0);
+    let ids: BTreeSet<&[u8]> = spans.iter().map(|exported| &exported.span.span_id[..]).collect();
+    let mut below: BTreeMap<&[u8], Vec<&NodeSpan>> = BTreeMap::new();
+    for exported in spans {
+        let parent = &exported.span.parent_span_id[..];
+        below.entry(if ids.contains(parent) { parent } else { &[] }).or_default().push(exported);
     }
     let mut out = String::new();
     write(&mut out, &below, &[], 0, begun);
@@ -99,14 +100,14 @@ fn tree(spans: &[Told]) -> String {
 
 fn write(
     out: &mut String,
-    below: &BTreeMap<&[u8], Vec<&Told>>,
+    below: &BTreeMap<&[u8], Vec<&NodeSpan>>,
     of: &[u8],
     depth: usize,
     begun: u64,
 ) {
     let mut children = below.get(of).cloned().unwrap_or_default();
-    children.sort_by_key(|told| told.span.start_time_unix_nano);
-    for Told { node, span } in children {
+    children.sort_by_key(|exported| exported.span.start_time_unix_nano);
+    for NodeSpan { node, span } in children {
         let ms = |ns: u64| ns / 1_000_000;
         let (at, took) = (
             span.start_time_unix_nano - begun,
@@ -119,35 +120,41 @@ fn write(
 }
 
 /// Returns the name of a span's parent.
-fn above<'a>(spans: &'a [Told], name: &str) -> Option<&'a str> {
-    let span = &spans.iter().find(|told| told.span.name == name)?.span;
-    let parent = spans.iter().find(|told| told.span.span_id == span.parent_span_id)?;
+fn parent_of<'a>(spans: &'a [NodeSpan], name: &str) -> Option<&'a str> {
+    let span = &spans.iter().find(|exported| exported.span.name == name)?.span;
+    let parent = spans.iter().find(|exported| exported.span.span_id == span.parent_span_id)?;
     Some(&parent.span.name)
 }
 
-fn nodes(spans: &[Told]) -> BTreeSet<&str> {
-    spans.iter().map(|told| told.node.as_str()).collect()
+fn nodes(spans: &[NodeSpan]) -> BTreeSet<&str> {
+    spans.iter().map(|exported| exported.node.as_str()).collect()
 }
 
 /// Checks the spans' parents, that several nodes exported spans, and that no span failed.
-fn check(spans: &[Told], expected: &[(&str, &str)]) {
+fn check(spans: &[NodeSpan], expected: &[(&str, &str)]) {
     println!("{}", tree(spans));
     for (name, parent) in expected {
-        assert_eq!(above(spans, name), Some(*parent), "the parent of {name} in:\n{}", tree(spans));
+        assert_eq!(
+            parent_of(spans, name),
+            Some(*parent),
+            "the parent of {name} in:\n{}",
+            tree(spans)
+        );
     }
     let nodes = nodes(spans);
     assert!(nodes.len() > 1, "only {nodes:?} exported spans:\n{}", tree(spans));
-    let failed = |told: &&Told| told.span.status.as_ref().is_some_and(|status| status.code == 2);
-    assert!(!spans.iter().any(|told| failed(&told)), "{}", tree(spans));
+    let failed =
+        |exported: &&NodeSpan| exported.span.status.as_ref().is_some_and(|status| status.code == 2);
+    assert!(!spans.iter().any(|exported| failed(&exported)), "{}", tree(spans));
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn creation_and_migration_each_give_one_trace() {
-    if let Err(why) = novacron_lab::bridges_are_possible() {
-        panic!("{why}");
+    if let Err(reason) = novacron_lab::bridges_are_possible() {
+        panic!("{reason}");
     }
     let traces = Some(Traces { collector: COLLECTOR, percent: Some(100) });
-    let cluster = start(ClusterOptions { traces, ..options(Hosts::Apart) }).await;
+    let cluster = start(ClusterOptions { traces, ..options(Hosts::Processes) }).await;
     let collector = Collector::default();
     let listener = cluster.collector().unwrap();
     listener.set_nonblocking(true).unwrap();
@@ -167,14 +174,14 @@ async fn creation_and_migration_each_give_one_trace() {
         cluster.novacron(0, &["host", "cordon", host]).unwrap();
     }
     cluster.novacron(0, &["vm", "create", "web", "--image", "none"]).unwrap();
-    await_phase(&client, "web", "running", PATIENCE).await;
+    await_phase(&client, "web", "running", TIMEOUT).await;
     for host in &elsewhere {
         cluster.novacron(0, &["host", "uncordon", host]).unwrap();
     }
     let target = host(2);
-    let whole = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
+    let traceparent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
     let migrate = ["vm", "migrate", "web", "--to", &target];
-    cluster.novacron_for(Some(whole), 0, &migrate).unwrap();
+    cluster.novacron_traced(Some(traceparent), 0, &migrate).unwrap();
     assert_eq!(get(&client, "web").await.unwrap().host, target);
 
     let listed = cluster.novacron(0, &["operation", "list", "-o", "json"]).unwrap();

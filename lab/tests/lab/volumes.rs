@@ -12,23 +12,23 @@ use novacron_lab::{Cluster, ClusterOptions, Fencing, Hosts, InjectedBug};
 
 use crate::{
     harness::{await_phase, guest, options, spec, start},
-    traveller::{PATIENCE, Traveller, possible, real_cluster},
+    ticking_guest::{TIMEOUT, TickingGuest, can_run, real_cluster},
 };
 
 /// The commands that run in this order for each fault, with the number of disks that `db` has afterwards.
-const ACTS: [(&str, usize); 9] = [
+const COMMANDS: [(&str, usize); 9] = [
     ("vm attach db data", 2),
     ("volume resize data SIZE", 2),
     ("snapshot create db first", 2),
     ("snapshot delete db first", 2),
-    (KEEP, 2),
-    (RETURN, 2),
+    (SNAPSHOT, 2),
+    (ROLLBACK, 2),
     ("snapshot delete db second", 2),
     ("snapshot delete db replaced-1", 2),
     ("vm detach db data", 1),
 ];
-const KEEP: &str = "snapshot create db second";
-const RETURN: &str = "vm rollback db second";
+const SNAPSHOT: &str = "snapshot create db second";
+const ROLLBACK: &str = "vm rollback db second";
 
 /// The process to kill shortly after a request.
 #[derive(Clone, Copy, Debug)]
@@ -45,7 +45,7 @@ const FAULTS: [Fault; 5] =
     [Fault::Driver, Fault::Libvirtd, Fault::Guest, Fault::Node, Fault::Leader];
 
 /// The longest delay between a response and the fault, milliseconds.
-const LATER_MS: u64 = 600;
+const DELAY_MAX_MS: u64 = 600;
 
 /// The printed numbers, by disk.
 type Numbers = BTreeMap<String, Vec<u32>>;
@@ -53,7 +53,7 @@ type Numbers = BTreeMap<String, Vec<u32>>;
 struct Trial {
     cluster: Cluster,
     client: Client,
-    guest: Traveller,
+    guest: TickingGuest,
 }
 
 impl Trial {
@@ -61,7 +61,7 @@ impl Trial {
     fn numbers(&mut self) -> Numbers {
         self.guest.consoles.open_new(&self.cluster, &self.guest.id);
         let mut numbers = Numbers::new();
-        for line in self.guest.consoles.said("flushed ") {
+        for line in self.guest.consoles.lines_after("flushed ") {
             let (disk, number) = line.split_once(' ').unwrap();
             numbers.entry(disk.to_owned()).or_default().push(number.parse().unwrap());
         }
@@ -69,7 +69,7 @@ impl Trial {
     }
 
     /// Waits until the guest has written more numbers to `disks` disks. Returns all numbers so far.
-    async fn counts_on(&mut self, disks: usize) -> Numbers {
+    async fn await_writes(&mut self, disks: usize) -> Numbers {
         let (begun, before) = (Instant::now(), self.numbers());
         loop {
             let now = self.numbers();
@@ -79,17 +79,20 @@ impl Trial {
             if now.iter().filter(more).count() >= disks {
                 return now;
             }
-            let said = self.guest.consoles.last_words();
-            assert!(begun.elapsed() < PATIENCE, "fewer than {disks} disks are written to:\n{said}");
+            let output = self.guest.consoles.last_lines();
+            assert!(
+                begun.elapsed() < TIMEOUT,
+                "fewer than {disks} disks are written to:\n{output}"
+            );
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
     }
 
     /// Runs a command, injects a fault, and checks that the command completes in the end.
-    async fn strike(&mut self, act: &str, fault: Fault) {
-        let words: Vec<&str> = act.split(' ').collect();
-        let answer = self.cluster.novacron(0, &[&*words, &["--async"]].concat()).unwrap();
-        tokio::time::sleep(Duration::from_millis(fastrand::u64(0..LATER_MS))).await;
+    async fn run_with_fault(&mut self, command: &str, fault: Fault) {
+        let words: Vec<&str> = command.split(' ').collect();
+        let response = self.cluster.novacron(0, &[&*words, &["--async"]].concat()).unwrap();
+        tokio::time::sleep(Duration::from_millis(fastrand::u64(0..DELAY_MAX_MS))).await;
         let host = self.guest.host(&self.client).await;
         // A process that restarts by itself may still be down from the last fault.
         let node = match fault {
@@ -105,25 +108,22 @@ impl Trial {
             self.cluster.await_ready(node).await.unwrap();
         }
         // A change that completes in its own log entry has no operation.
-        let operation = answer.trim();
+        let operation = response.trim();
         if !operation.is_empty() {
-            let ended = self.client.wait(operation, PATIENCE, |_| ()).await.unwrap();
+            let ended = self.client.wait(operation, TIMEOUT, |_| ()).await.unwrap();
             if ended.status != "done" {
-                println!(
-                    "  retrying, since it was {}: {}",
-                    ended.status, ended.message
-                );
+                println!("  retrying, since it was {}: {}", ended.status, ended.message);
                 self.cluster.novacron(0, &words).unwrap();
             }
         }
         // Skip the restart backoff of a guest that was killed several times.
         self.cluster.novacron(0, &["vm", "start", "db"]).unwrap();
-        await_phase(&self.client, "db", "running", PATIENCE).await;
+        await_phase(&self.client, "db", "running", TIMEOUT).await;
     }
 }
 
 /// Returns the numbers at which each disk's count jumped back.
-fn returns(numbers: &Numbers) -> Numbers {
+fn jumps_back(numbers: &Numbers) -> Numbers {
     let back = |all: &[u32]| -> Vec<u32> {
         let pairs = all.windows(2).filter(|pair| pair[1] <= pair[0]);
         pairs.map(|pair| pair[1]).collect()
@@ -134,7 +134,7 @@ fn returns(numbers: &Numbers) -> Numbers {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn flushed_writes_survive_every_kill() {
-    if !possible("disks under faults") {
+    if !can_run("disks under faults") {
         return;
     }
     let cluster = real_cluster(Fencing::None, InjectedBug::Nothing).await;
@@ -143,30 +143,32 @@ async fn flushed_writes_survive_every_kill() {
     let cmdline = "g.tick=0 g.noshell=1 g.write=1".to_owned();
     let disks = vec![v1::Disk { size_mib: 64 }];
     let wanted = v1::VmSpec { cmdline, disks, ..spec("tiny") };
-    let guest = Traveller::create_from(&client, "db", wanted).await;
+    let guest = TickingGuest::create_from(&client, "db", wanted).await;
     let mut trial = Trial { cluster, client, guest };
-    let (mut before, mut kept) = (trial.counts_on(1).await, Vec::new());
+    let (mut before, mut kept) = (trial.await_writes(1).await, Vec::new());
     for (turn, fault) in FAULTS.into_iter().enumerate() {
-        for (act, disks) in ACTS {
-            println!("{act}; {fault:?}");
-            trial.strike(&act.replace("SIZE", &format!("{}M", 80 + turn * 16)), fault).await;
-            let now = trial.counts_on(disks).await;
-            let mut expected = returns(&before);
-            if act == KEEP {
+        for (command, disks) in COMMANDS {
+            println!("{command}; {fault:?}");
+            trial
+                .run_with_fault(&command.replace("SIZE", &format!("{}M", 80 + turn * 16)), fault)
+                .await;
+            let now = trial.await_writes(disks).await;
+            let mut expected = jumps_back(&before);
+            if command == SNAPSHOT {
                 let moment = |(disk, all): (&String, &Vec<u32>)| {
                     let earliest = before[disk].last().unwrap() + 1;
                     (disk.clone(), earliest..=all.last().unwrap() + 1)
                 };
                 kept = now.iter().map(moment).collect();
             }
-            if act == RETURN {
+            if command == ROLLBACK {
                 for (disk, moment) in kept.drain(..) {
-                    let to = *returns(&now)[&disk].last().unwrap();
+                    let to = *jumps_back(&now)[&disk].last().unwrap();
                     assert!(moment.contains(&to), "{disk} went back to {to} and not to {moment:?}");
                     expected.entry(disk).or_default().push(to);
                 }
             }
-            assert_eq!(returns(&now), expected, "after {act} with {fault:?}");
+            assert_eq!(jumps_back(&now), expected, "after {command} with {fault:?}");
             before = now;
         }
     }
@@ -174,7 +176,7 @@ async fn flushed_writes_survive_every_kill() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_snapshot_restores_a_volume_that_another_vm_has_written_to() {
-    if !possible("a volume with snapshots of two VMs") {
+    if !can_run("a volume with snapshots of two VMs") {
         return;
     }
     let cluster = start(ClusterOptions { nodes: 1, ..options(Hosts::Real) }).await;
@@ -186,59 +188,60 @@ async fn a_snapshot_restores_a_volume_that_another_vm_has_written_to() {
         }
     };
     let writer = v1::VmSpec { cmdline: "g.tick=0 g.noshell=1 g.write=1".into(), ..spec("tiny") };
-    let guest = Traveller::create_from(&client, "db", writer.clone()).await;
-    let mut other = Traveller::create_from(&client, "other", writer).await;
+    let guest = TickingGuest::create_from(&client, "db", writer.clone()).await;
+    let mut other = TickingGuest::create_from(&client, "other", writer).await;
     let mut trial = Trial { cluster, client, guest };
     run(&trial.cluster, &["volume create data --size 64M", "vm attach db data"]);
-    let (disk, before) = trial.counts_on(1).await.pop_first().unwrap();
+    let (disk, before) = trial.await_writes(1).await.pop_first().unwrap();
     run(&trial.cluster, &["snapshot create db kept"]);
-    let moment = before[before.len() - 1]..=*trial.counts_on(1).await[&disk].last().unwrap();
+    let moment = before[before.len() - 1]..=*trial.await_writes(1).await[&disk].last().unwrap();
     run(&trial.cluster, &["vm detach db data", "vm attach other data"]);
 
     // The other VM's host merges all layers that no snapshot keeps.
     std::mem::swap(&mut trial.guest, &mut other);
     run(&trial.cluster, &["snapshot create other gone", "snapshot delete other gone"]);
     for _ in 0..10 {
-        trial.counts_on(1).await;
+        trial.await_writes(1).await;
     }
     std::mem::swap(&mut trial.guest, &mut other);
     run(&trial.cluster, &["vm detach other data", "vm attach db data"]);
-    trial.counts_on(1).await;
+    trial.await_writes(1).await;
     run(&trial.cluster, &["vm rollback db kept"]);
-    let back = returns(&trial.counts_on(1).await).remove(&disk).unwrap_or_default();
+    let back = jumps_back(&trial.await_writes(1).await).remove(&disk).unwrap_or_default();
     assert!(matches!(back[..], [to] if moment.contains(&to)), "{back:?} is not in {moment:?}");
 }
 
 /// A volume was attached after the backup. The restored cluster considers it free, and the guest keeps it.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_volume_attached_after_the_backup_is_attached_again() {
-    if !possible("volumes after a restore") {
+    if !can_run("volumes after a restore") {
         return;
     }
     let cluster = start(ClusterOptions { nodes: 1, ..options(Hosts::Real) }).await;
     guest().import(&cluster, "tiny").unwrap();
     let client = cluster.client().unwrap();
-    let asked = |cluster: &Cluster, words: &str| {
+    let run = |cluster: &Cluster, words: &str| {
         cluster.novacron(0, &words.split(' ').collect::<Vec<_>>()).unwrap()
     };
-    asked(&cluster, "volume create data --size 64M");
+    run(&cluster, "volume create data --size 64M");
     let cmdline = "g.tick=0 g.noshell=1 g.write=1".to_owned();
-    let guest = Traveller::create_from(&client, "db", v1::VmSpec { cmdline, ..spec("tiny") }).await;
-    asked(&cluster, "cluster backup --out saved.backup");
-    asked(&cluster, "vm attach db data");
+    let guest =
+        TickingGuest::create_from(&client, "db", v1::VmSpec { cmdline, ..spec("tiny") }).await;
+    run(&cluster, "cluster backup --out saved.backup");
+    run(&cluster, "vm attach db data");
     let mut trial = Trial { cluster, client, guest };
-    trial.counts_on(1).await;
+    trial.await_writes(1).await;
     let guests = trial.cluster.guests(0);
 
     trial.cluster.kill(0).unwrap();
-    asked(&trial.cluster, "node reset --yes");
-    asked(&trial.cluster, "init --restore saved.backup --access-out new.json");
+    run(&trial.cluster, "node reset --yes");
+    run(&trial.cluster, "init --restore saved.backup --access-out new.json");
     trial.cluster.write_access(&trial.cluster.access_of(0, "new.json").unwrap()).unwrap();
     trial.cluster.run(0).unwrap();
-    assert!(!asked(&trial.cluster, "volume list --columns name,vm").contains("db"));
-    asked(&trial.cluster, "vm attach db data");
-    assert!(asked(&trial.cluster, "volume list --columns name,vm").contains("db"));
-    trial.counts_on(1).await;
+    assert!(!run(&trial.cluster, "volume list --columns name,vm").contains("db"));
+    run(&trial.cluster, "vm attach db data");
+    assert!(run(&trial.cluster, "volume list --columns name,vm").contains("db"));
+    trial.await_writes(1).await;
     assert_eq!(trial.cluster.guests(0), guests, "the guest was restarted");
-    asked(&trial.cluster, "vm detach db data");
+    run(&trial.cluster, "vm detach db data");
 }

@@ -6,13 +6,13 @@ use std::{
     time::{Duration, Instant},
 };
 
-use guard::{Request, Warrant, ask, since_boot};
+use guard::{Renewal, Request, send, since_boot};
 use novacron_lab::Watchdog;
 use rustix::process::{Pid, Signal, kill_process};
 
-use crate::{harness::programs, traveller::possible};
+use crate::{harness::programs, ticking_guest::can_run};
 
-const PATIENCE: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Whether this machine can simulate a watchdog.
 pub fn has_watchdog() -> bool {
@@ -53,48 +53,48 @@ fn guest(host: &Path) -> Child {
 fn eventually(what: &str, good: impl Fn() -> bool) {
     let begun = Instant::now();
     while !good() {
-        assert!(begun.elapsed() < PATIENCE, "not: {what}");
+        assert!(begun.elapsed() < TIMEOUT, "not: {what}");
         std::thread::sleep(Duration::from_millis(10));
     }
 }
 
 /// Gives the guard a lease, and returns the fencing level that it guarantees.
 fn hold(host: &Path, lease: u64, ttl_s: u64) -> String {
-    let warrant = Warrant { lease, asked: since_boot(), ttl: Duration::from_secs(ttl_s) };
-    ask(&host.join("guard.sock"), &Request::Hold(warrant)).unwrap()
+    let warrant = Renewal { lease, requested_at: since_boot(), ttl: Duration::from_secs(ttl_s) };
+    send(&host.join("guard.sock"), &Request::Hold(warrant)).unwrap()
 }
 
-fn end(guard: &mut Child) {
+fn stop(guard: &mut Child) {
     kill_process(Pid::from_child(guard), Signal::TERM).unwrap();
     assert!(guard.wait().unwrap().success());
 }
 
 #[test]
 fn stopped_guard_keeps_its_watchdog_armed_only_if_guests_run() {
-    if !possible("a watchdog") || !has_watchdog() {
+    if !can_run("a watchdog") || !has_watchdog() {
         return;
     }
     let host = tempfile::tempdir().unwrap();
-    let watchdog = Watchdog::make(host.path()).unwrap();
+    let watchdog = Watchdog::create(host.path()).unwrap();
     let (host, socket) = (host.path(), host.path().join("guard.sock"));
-    assert!(!watchdog.counts());
+    assert!(!watchdog.is_armed());
     let mut guard = run(host, watchdog.path());
     eventually("it listens", || socket.exists());
-    assert!(watchdog.counts());
+    assert!(watchdog.is_armed());
     // A short lease leaves the watchdog no time to wait for a renewal.
     assert_eq!(hold(host, 1, 10), "guard");
     assert_eq!(hold(host, 2, 20), "watchdog");
-    end(&mut guard);
+    stop(&mut guard);
     // The kernel reports a closed file asynchronously, possibly after the process has exited.
-    eventually("it is disarmed, since no guest runs", || !watchdog.counts());
+    eventually("it is disarmed, since no guest runs", || !watchdog.is_armed());
 
     std::fs::remove_file(&socket).unwrap();
     let mut guard = run(host, watchdog.path());
     eventually("it listens", || socket.exists());
     assert_eq!(hold(host, 2, 20), "watchdog");
     let mut guest = guest(host);
-    end(&mut guard);
-    assert!(watchdog.counts(), "the guest runs unguarded");
+    stop(&mut guard);
+    assert!(watchdog.is_armed(), "the guest runs unguarded");
     guest.kill().unwrap();
     guest.wait().unwrap();
 }
@@ -102,17 +102,17 @@ fn stopped_guard_keeps_its_watchdog_armed_only_if_guests_run() {
 /// If such a guard were killed, nothing would end its guests. So it must not report the level `watchdog`.
 #[test]
 fn watchdog_without_magic_close_is_not_relied_on() {
-    if !possible("a watchdog") || !has_watchdog() {
+    if !can_run("a watchdog") || !has_watchdog() {
         return;
     }
     let host = tempfile::tempdir().unwrap();
-    let watchdog = Watchdog::forgetful(host.path()).unwrap();
+    let watchdog = Watchdog::without_magic_close(host.path()).unwrap();
     let mut guard = run(host.path(), watchdog.path());
     eventually("it listens", || host.path().join("guard.sock").exists());
     assert_eq!(hold(host.path(), 1, 20), "guard");
     guard.kill().unwrap();
     guard.wait().unwrap();
-    eventually("it is disarmed", || !watchdog.counts());
+    eventually("it is disarmed", || !watchdog.is_armed());
 }
 
 #[test]

@@ -5,8 +5,8 @@ mod cookie;
 mod identity;
 mod limits;
 
-pub(super) use cookie::{AWAY_S, away, keep, send_away};
-pub(super) use identity::{Unidentified, recognise};
+pub(super) use cookie::{SIGN_IN_TIMEOUT_S, session_cookie, sign_in_cookie, sign_in_state};
+pub(super) use identity::{AuthError, identify_secret};
 pub(crate) use limits::RateLimits;
 
 use std::{
@@ -28,7 +28,7 @@ use tonic::{Code, Status, transport::server::TcpConnectInfo};
 
 use identity::identify;
 
-use super::{Gate, discovery, errors, pages, rest, websocket};
+use super::{CallerStore, discovery, errors, pages, rest, websocket};
 
 /// An authenticated caller.
 #[derive(Clone, Debug)]
@@ -47,36 +47,38 @@ tokio::task_local! {
 
 /// Returns the caller of the current request.
 pub(crate) fn caller() -> Result<Caller, Status> {
-    CALLER.try_with(Clone::clone).map_err(|_| missing())
+    CALLER.try_with(Clone::clone).map_err(|_| missing_credential())
 }
 
-fn missing() -> Status {
+fn missing_credential() -> Status {
     errors::unauthenticated("send a credential as `Authorization: Bearer …`")
 }
 
 impl Caller {
     /// Checks the caller's role and scope.
-    pub(crate) fn may(&self, needs: Needs) -> Result<(), Status> {
-        let Needs::Role(least, reach) = needs else { return Ok(()) };
+    pub(crate) fn authorize(&self, access_rule: Needs) -> Result<(), Status> {
+        let Needs::Role(min_role, reach) = access_rule else { return Ok(()) };
         let Rights { role, scope } = &self.rights;
-        if *role < least {
-            let message = format!("this needs the role {least}; the credential has {role}");
+        if *role < min_role {
+            let message = format!("this needs the role {min_role}; the credential has {role}");
             return Err(errors::denied(&message));
         }
         match (reach, scope) {
-            (Reach::Cluster, Scope::Project(project)) => Err(errors::denied(&too_narrow(project))),
+            (Reach::Cluster, Scope::Project(project)) => {
+                Err(errors::denied(&needs_cluster_role(project)))
+            }
             (Reach::Cluster, Scope::Cluster) | (Reach::Project, _) => Ok(()),
         }
     }
 }
 
 /// The error message for a project credential where a cluster role is needed.
-pub(super) fn too_narrow(project: &Name) -> String {
+pub(super) fn needs_cluster_role(project: &Name) -> String {
     format!("this needs a role in the cluster; the credential has one in project {project} only")
 }
 
 /// Returns the authorization that a request needs. `/metrics` needs none from loopback.
-fn needs(verb: &Verb, path: &str, is_here: bool) -> Needs {
+fn access_rule(verb: &Verb, path: &str, is_loopback: bool) -> Needs {
     if let Some(method) = Method::of(verb.as_str(), path) {
         return method.needs;
     }
@@ -88,16 +90,16 @@ fn needs(verb: &Verb, path: &str, is_here: bool) -> Needs {
         | "/grpc.health.v1.Health/Watch" => Needs::Nothing,
         // Its ticket authenticates it.
         websocket::PATH => Needs::Nothing,
-        "/metrics" if is_here => Needs::Nothing,
+        "/metrics" if is_loopback => Needs::Nothing,
         "/metrics" | discovery::PATH => Needs::Role(Role::Viewer, Reach::Cluster),
-        _ if pages::has(verb, path) => Needs::Nothing,
+        _ if pages::is_dashboard_request(verb, path) => Needs::Nothing,
         // The API's descriptions, and unknown paths.
         _ => Needs::Role(Role::Viewer, Reach::Project),
     }
 }
 
 /// Passes a request to `next` if its caller is authorized and within the rate limits.
-pub(crate) async fn admit<F: Future<Output = Response>>(
+pub(crate) async fn authenticate<F: Future<Output = Response>>(
     store: &Store,
     limits: &RateLimits,
     mut request: Request,
@@ -110,26 +112,26 @@ pub(crate) async fn admit<F: Future<Output = Response>>(
     let refuse = |status: Status| {
         if grpc { status.into_http::<Body>() } else { rest::response(&status) }
     };
-    cookie::take_in(&mut request);
+    cookie::copy_to_header(&mut request);
     let mut identified = identify(&store.view(), request.headers());
     if let Err(status) = limits.count(identified.as_ref().ok(), address) {
         return refuse(status);
     }
-    let needs = needs(request.method(), request.uri().path(), address.is_loopback());
-    let brings_secret = matches!(needs, Needs::JoinToken | Needs::SignIn);
-    let open = brings_secret || needs == Needs::Nothing;
+    let access_rule = access_rule(request.method(), request.uri().path(), address.is_loopback());
+    let has_secret = matches!(access_rule, Needs::JoinToken | Needs::SignIn);
+    let is_public = has_secret || access_rule == Needs::Nothing;
     // Join tokens and sign-in secrets can be guessed too, so the stricter limit applies.
-    if brings_secret && let Err(status) = limits.count_failed(address) {
+    if has_secret && let Err(status) = limits.count_failed(address) {
         return refuse(status);
     }
     // Prevents login CSRF: another site must not sign a browser in.
-    if needs == Needs::SignIn && !grpc && !cookie::is_own_page(&request) {
+    if access_rule == Needs::SignIn && !grpc && !cookie::is_from_dashboard(&request) {
         return refuse(errors::denied(
             "send the header `x-novacron-ui: 1`, and from a browser only the page's own origin",
         ));
     }
     // This node may not have the credential yet, if it has just started or is behind.
-    if matches!(identified, Err(Unidentified::Unknown(_))) && !open {
+    if matches!(identified, Err(AuthError::Unknown(_))) && !is_public {
         if let Err(status) = limits.count_failed(address) {
             return refuse(status);
         }
@@ -137,7 +139,7 @@ pub(crate) async fn admit<F: Future<Output = Response>>(
         identified = match tokio::time::timeout(CATCH_UP_TIMEOUT, newest).await {
             Ok(Ok(view)) => identify(&view, request.headers()),
             // Without a fresh state, a wrong credential looks like a new one.
-            Ok(Err(_)) | Err(_) => Err(Unidentified::Refused(Box::new(errors::status(
+            Ok(Err(_)) | Err(_) => Err(AuthError::Refused(Box::new(errors::status(
                 Code::Unavailable,
                 "this node does not know the credential and cannot reach the others; try another node",
                 "NOT_FRESH",
@@ -145,30 +147,30 @@ pub(crate) async fn admit<F: Future<Output = Response>>(
         };
     }
     match identified {
-        Ok(caller) => match caller.may(needs) {
+        Ok(caller) => match caller.authorize(access_rule) {
             Ok(()) => {
-                Gate::new(store.clone()).note_use(&caller);
+                CallerStore::new(store.clone()).renew_session_if_due(&caller);
                 CALLER.scope(caller, next(request)).await
             }
             Err(status) => refuse(status),
         },
         // Anonymous requests have a timeout. For a stream it covers only the start of the response.
-        Err(_) if open => match tokio::time::timeout(STRANGERS_PATIENCE, next(request)).await {
+        Err(_) if is_public => match tokio::time::timeout(ANONYMOUS_TIMEOUT, next(request)).await {
             Ok(response) => response,
             Err(_) => refuse(Status::deadline_exceeded("the request timed out")),
         },
-        Err(Unidentified::Refused(status) | Unidentified::Unknown(status)) => refuse(*status),
+        Err(AuthError::Refused(status) | AuthError::Unknown(status)) => refuse(*status),
     }
 }
 
 /// How long a request without a credential may take, its body included.
-const STRANGERS_PATIENCE: Duration = Duration::from_secs(30);
+const ANONYMOUS_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long a request with an unknown credential waits for this node to catch up.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Runs a future as this caller.
-pub(crate) async fn scope<T>(caller: Caller, what: impl Future<Output = T>) -> T {
-    CALLER.scope(caller, what).await
+pub(crate) async fn scope<T>(caller: Caller, future: impl Future<Output = T>) -> T {
+    CALLER.scope(caller, future).await
 }
 
 pub(crate) fn is_grpc(headers: &HeaderMap) -> bool {
@@ -177,7 +179,7 @@ pub(crate) fn is_grpc(headers: &HeaderMap) -> bool {
 }
 
 /// Enforces the caller's `grpc-timeout`, up to the response's headers.
-pub(crate) async fn in_time<F: Future<Output = Response>>(
+pub(crate) async fn enforce_deadline<F: Future<Output = Response>>(
     request: Request,
     next: impl FnOnce(Request) -> F,
 ) -> Response {
@@ -240,8 +242,8 @@ pub(super) mod tests {
             ("POST", "/whatever", viewer(Reach::Project)),
             ("GET", "/whatever", Needs::Nothing),
         ] {
-            assert_eq!(needs(&verb.parse().unwrap(), path, false), expected, "{verb} {path}");
+            assert_eq!(access_rule(&verb.parse().unwrap(), path, false), expected, "{verb} {path}");
         }
-        assert_eq!(needs(&Verb::GET, "/metrics", true), Needs::Nothing);
+        assert_eq!(access_rule(&Verb::GET, "/metrics", true), Needs::Nothing);
     }
 }

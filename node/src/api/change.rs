@@ -14,7 +14,7 @@ use tonic::{Response, Status};
 use super::{Api, Reply, errors, visible::Visible};
 
 /// Generates a UUIDv7.
-pub(crate) fn mint<K: TypedUuidKind>() -> TypedUuid<K> {
+pub(crate) fn new_id<K: TypedUuidKind>() -> TypedUuid<K> {
     TypedUuid::from_untyped_uuid(uuid::Uuid::now_v7())
 }
 
@@ -27,12 +27,12 @@ impl Api {
     ) -> Reply {
         let mut message = request.into_inner();
         let mutation = message.take_mutation();
-        self.change_as(M::DIGEST_NAME, mutation, &message, build).await
+        self.change_named(M::DIGEST_NAME, mutation, &message, build).await
     }
 
     /// Like [`Api::change`], for calls that share a request message. The digest of `name` and `message` distinguishes a
     /// retry from another request with the same id. Digests are stored, so neither may change between releases.
-    pub(super) async fn change_as<M: prost::Message>(
+    pub(super) async fn change_named<M: prost::Message>(
         &self,
         name: &str,
         mutation: Option<v1::Mutation>,
@@ -45,32 +45,32 @@ impl Api {
         let command = match self.build(since, &|seen, id| build(message, seen, id)).await {
             Ok(command) => command,
             // A retry may name an object that its first attempt deleted.
-            Err(refused) => return self.answered(request.as_ref()).await?.ok_or(refused),
+            Err(error) => return self.stored_response(request.as_ref()).await?.ok_or(error),
         };
         if mutation.validate_only {
             let mut view = self.view(None).await?;
-            return view.try_out(request, command).map(answer).map_err(errors::rejected);
+            return view.dry_run(request, command).map(to_response).map_err(errors::rejected);
         }
-        self.gate.propose(request, command).await.map(answer)
+        self.store.propose(request, command).await.map(to_response)
     }
 
     /// Returns the first response if the request is a retry. For handlers that work before they call [`Api::change`].
-    pub(super) async fn answered_before<M: ChangeRequest>(
+    pub(super) async fn previous_response<M: ChangeRequest>(
         &self,
         message: &M,
     ) -> Result<Option<Response<v1::Outcome>>, Status> {
         let mut message = message.clone();
         let mutation = message.take_mutation().unwrap_or_default();
         let request = request(&mutation, M::DIGEST_NAME, &message).map_err(errors::rejected)?;
-        self.answered(request.as_ref()).await
+        self.stored_response(request.as_ref()).await
     }
 
-    async fn answered(
+    async fn stored_response(
         &self,
         request: Option<&Request>,
     ) -> Result<Option<Response<v1::Outcome>>, Status> {
         let Some(request) = request else { return Ok(None) };
-        Ok(self.view(None).await?.answered(request)?.map(answer))
+        Ok(self.view(None).await?.stored_outcome(request)?.map(to_response))
     }
 
     /// Builds the command, resolving names in a view at least as new as the client has seen. If that fails, tries again
@@ -80,8 +80,8 @@ impl Api {
         since: Revision,
         build: &(impl Fn(&Visible, OperationId) -> Result<Command, Rejected> + Send + Sync),
     ) -> Result<Command, Status> {
-        let operation = mint();
-        if let Ok(view) = self.gate.read(Consistency::AtLeast(since)).await
+        let operation = new_id();
+        if let Ok(view) = self.store.read(Consistency::AtLeast(since)).await
             && let Ok(command) = build(&view, operation)
         {
             return Ok(command);
@@ -109,7 +109,7 @@ fn request(
 }
 
 /// Converts an outcome to the response for gRPC and REST.
-pub(crate) fn answer(outcome: Outcome) -> Response<v1::Outcome> {
+pub(crate) fn to_response(outcome: Outcome) -> Response<v1::Outcome> {
     Response::new(outcome.into())
 }
 

@@ -10,7 +10,7 @@ use serde::Deserialize;
 use serde_json::{Map, Value, json};
 use tonic::Status;
 
-use super::{errors, gate::Gate, rest};
+use super::{caller_store::CallerStore, errors, rest};
 
 pub(super) const PATH: &str = "/v1/prometheus/sd";
 /// The VM label with the address of the VM's own exporter.
@@ -18,30 +18,30 @@ const ADDRESS: &str = "metrics-address";
 
 /// The query string.
 #[derive(Deserialize)]
-pub(super) struct Wanted {
+pub(super) struct Params {
     #[serde(default)]
     of: String,
 }
 
 /// `?of=nodes` (or nothing), `?of=vms`.
-pub(super) async fn targets(gate: Gate, Query(wanted): Query<Wanted>) -> Response {
-    match found(&gate, &wanted.of) {
+pub(super) async fn targets(store: CallerStore, Query(params): Query<Params>) -> Response {
+    match list_targets(&store, &params.of) {
         Ok(targets) => Json(targets).into_response(),
         Err(status) => rest::response(&status),
     }
 }
 
-fn found(gate: &Gate, of: &str) -> Result<Vec<Value>, Status> {
-    let seen = gate.latest()?;
-    let state = seen.whole()?;
+fn list_targets(store: &CallerStore, of: &str) -> Result<Vec<Value>, Status> {
+    let view = store.latest()?;
+    let state = view.full_state()?;
     match of {
         "" | "nodes" => Ok(nodes(state)),
         "vms" => Ok(vms(state)),
-        other => Err(unknown(other)),
+        other => Err(unknown_kind(other)),
     }
 }
 
-fn unknown(of: &str) -> Status {
+fn unknown_kind(of: &str) -> Status {
     let message = format!("of={of:?} is not known; ask for of=nodes or of=vms");
     errors::status(tonic::Code::InvalidArgument, &message, "INVALID")
 }

@@ -13,10 +13,10 @@ use tonic_types::{ErrorDetails, StatusExt};
 pub(super) const DOMAIN: &str = "novacron";
 
 pub(super) fn status(code: Code, message: &str, reason: &str) -> Status {
-    with(code, message, reason, ErrorDetails::new())
+    with_details(code, message, reason, ErrorDetails::new())
 }
 
-fn with(code: Code, message: &str, reason: &str, mut details: ErrorDetails) -> Status {
+fn with_details(code: Code, message: &str, reason: &str, mut details: ErrorDetails) -> Status {
     details.set_error_info(reason, DOMAIN, HashMap::new());
     Status::with_error_details(code, message.to_owned(), details)
 }
@@ -39,7 +39,7 @@ pub fn rejected(rejected: Rejected) -> Status {
     for violation in &rejected.violations {
         details.add_bad_request_violation(&violation.field, &violation.message);
     }
-    with(code, &rejected.message, rejected.reason.code(), details)
+    with_details(code, &rejected.message, rejected.reason.code(), details)
 }
 
 /// A rejection that `?` converts to either `Rejected` or `Status`, for helpers that command builders and handlers
@@ -66,9 +66,9 @@ impl From<Refused> for Status {
 }
 
 /// A proposal that was not accepted.
-pub(crate) fn proposed(error: ProposeError) -> Status {
+pub(crate) fn propose_failed(error: ProposeError) -> Status {
     match error {
-        ProposeError::Rejected(refusal) => rejected(refusal),
+        ProposeError::Rejected(rejection) => rejected(rejection),
         ProposeError::Unavailable(_) => {
             status(Code::Unavailable, &error.to_string(), "NO_DECISION")
         }
@@ -79,7 +79,7 @@ pub(crate) fn proposed(error: ProposeError) -> Status {
 }
 
 /// The error for a read that could not be served.
-pub(crate) fn read(error: ReadError) -> Status {
+pub(crate) fn read_failed(error: ReadError) -> Status {
     match error {
         ReadError::Unavailable(_) => status(Code::Unavailable, &error.to_string(), "NOT_FRESH"),
         ReadError::OtherEpoch(_) => status(Code::OutOfRange, &error.to_string(), "OTHER_HISTORY"),
@@ -102,9 +102,9 @@ pub(crate) fn denied(message: &str) -> Status {
 }
 
 /// The error for an exceeded rate limit. The first argument names the limit, such as "from this address".
-pub(crate) fn too_many(whose: &str, wait: std::time::Duration) -> Status {
+pub(crate) fn rate_limited(limit: &str, wait: std::time::Duration) -> Status {
     let mut details = ErrorDetails::new();
     details.set_retry_info(Some(wait));
-    let message = format!("too many requests {whose}; try again in {wait:?}");
-    with(Code::ResourceExhausted, &message, "RATE_LIMITED", details)
+    let message = format!("too many requests {limit}; try again in {wait:?}");
+    with_details(Code::ResourceExhausted, &message, "RATE_LIMITED", details)
 }

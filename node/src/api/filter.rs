@@ -23,7 +23,7 @@ pub(super) struct Filter(Vec<Term>);
 struct Term {
     path: Vec<String>,
     comparison: Comparison,
-    wanted: String,
+    value: String,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -36,33 +36,34 @@ enum Comparison {
 impl Filter {
     /// Reads a filter for rows of `message`.
     pub(super) fn parse(text: &str, message: &str) -> Result<Filter, Rejected> {
-        let wrong = |what: String| Err(invalid("page.filter", what));
+        let error = |problem: String| Err(invalid("page.filter", problem));
         if text.len() > BYTES_MAX {
-            return wrong(format!("is longer than {BYTES_MAX} bytes"));
+            return error(format!("is longer than {BYTES_MAX} bytes"));
         }
         let mut terms = Vec::new();
         for term in text.split(" AND ").map(str::trim).filter(|term| !term.is_empty()) {
             let Some(at) = term.find(['=', '!', ':']) else {
-                return wrong(format!("{term:?} has no =, != or :"));
+                return error(format!("{term:?} has no =, != or :"));
             };
             let (field, rest) = term.split_at(at);
-            let (comparison, wanted) = match rest.as_bytes() {
+            let (comparison, value) = match rest.as_bytes() {
                 [b'=', ..] => (Comparison::Equals, &rest[1..]),
                 [b'!', b'=', ..] => (Comparison::Differs, &rest[2..]),
                 [b':', ..] => (Comparison::Contains, &rest[1..]),
-                _ => return wrong(format!("{term:?} has no =, != or :")),
+                _ => return error(format!("{term:?} has no =, != or :")),
             };
-            let path = path(field.trim(), message).map_err(|what| invalid("page.filter", what))?;
-            if goes_on(wanted.trim()) {
-                return wrong(format!(
+            let path =
+                path(field.trim(), message).map_err(|problem| invalid("page.filter", problem))?;
+            if has_second_comparison(value.trim()) {
+                return error(format!(
                     "{term:?} has a second comparison; join them with AND, or quote the value"
                 ));
             }
-            let wanted = wanted.trim().trim_matches('"').to_owned();
-            terms.push(Term { path, comparison, wanted });
+            let value = value.trim().trim_matches('"').to_owned();
+            terms.push(Term { path, comparison, value });
         }
         if terms.len() > TERMS_MAX {
-            return wrong(format!("has more than {TERMS_MAX} terms"));
+            return error(format!("has more than {TERMS_MAX} terms"));
         }
         Ok(Filter(terms))
     }
@@ -73,13 +74,13 @@ impl Filter {
     }
 
     /// Whether the row passes every term.
-    pub(super) fn passes<T: Serialize>(&self, row: &T) -> bool {
+    pub(super) fn matches<T: Serialize>(&self, row: &T) -> bool {
         self.0.iter().all(|term| {
             let found = text_at(row, &term.path);
             match term.comparison {
-                Comparison::Equals => found == term.wanted,
-                Comparison::Differs => found != term.wanted,
-                Comparison::Contains => found.contains(&term.wanted),
+                Comparison::Equals => found == term.value,
+                Comparison::Differs => found != term.value,
+                Comparison::Contains => found.contains(&term.value),
             }
         })
     }
@@ -103,7 +104,7 @@ impl Order {
             Some(field) => (field.trim(), true),
             None => (text, false),
         };
-        let path = path(field, message).map_err(|what| invalid("page.order_by", what))?;
+        let path = path(field, message).map_err(|problem| invalid("page.order_by", problem))?;
         Ok(Some(Order { path, descending }))
     }
 
@@ -119,11 +120,11 @@ impl Order {
 
 /// For `fuzz/`: reads a filter and an order of VMs, and applies them to one.
 #[doc(hidden)]
-pub fn try_out(text: &str) {
+pub fn fuzz(text: &str) {
     const ROWS: &str = "novacron.v1.Vm";
     let row = proto::v1::Vm::default();
     if let Ok(filter) = Filter::parse(text, ROWS) {
-        filter.passes(&row);
+        filter.matches(&row);
     }
     if let Ok(Some(order)) = Order::parse(text, ROWS) {
         order.key(&row);
@@ -131,14 +132,14 @@ pub fn try_out(text: &str) {
 }
 
 /// The parsed OpenAPI document.
-pub(super) static DOCUMENT: std::sync::LazyLock<Value> =
+pub(super) static OPENAPI: std::sync::LazyLock<Value> =
     std::sync::LazyLock::new(|| serde_json::from_str(proto::OPENAPI).unwrap_or_default());
 
 /// Whether a value seems to contain another comparison, joined by an unsupported operator.
-fn goes_on(wanted: &str) -> bool {
+fn has_second_comparison(value: &str) -> bool {
     let joins = [" and ", " or ", " OR ", " && ", " || "];
-    let rest = joins.iter().filter_map(|join| wanted.split_once(join));
-    !wanted.starts_with('"') && rest.into_iter().any(|(_, rest)| rest.contains(['=', '!', ':']))
+    let rest = joins.iter().filter_map(|join| value.split_once(join));
+    !value.starts_with('"') && rest.into_iter().any(|(_, rest)| rest.contains(['=', '!', ':']))
 }
 
 /// Suggests a field of the spec, or a label, for a field that `message` lacks.
@@ -155,7 +156,7 @@ fn hint(field: &str, message: &str) -> String {
 
 /// Resolves a field to its path in the JSON of `message`, checked against the OpenAPI document.
 fn path(field: &str, message: &str) -> Result<Vec<String>, String> {
-    let mut schema = &DOCUMENT["components"]["schemas"][message];
+    let mut schema = &OPENAPI["components"]["schemas"][message];
     // Hosts have labels of their own, VMs have them in their spec.
     let is_short = field.starts_with("labels.") && schema["properties"]["labels"].is_null();
     let mut path = if is_short { vec!["spec".to_owned()] } else { Vec::new() };
@@ -166,7 +167,7 @@ fn path(field: &str, message: &str) -> Result<Vec<String>, String> {
     while let Some(steps) = rest {
         if let Some(reference) = schema["$ref"].as_str() {
             let name = reference.rsplit('/').next().unwrap_or_default();
-            schema = &DOCUMENT["components"]["schemas"][name];
+            schema = &OPENAPI["components"]["schemas"][name];
         }
         if schema["additionalProperties"].is_object() {
             // A map: any key, as it is written, and it may have dots.
@@ -175,7 +176,7 @@ fn path(field: &str, message: &str) -> Result<Vec<String>, String> {
         }
         let (step, after) = steps.split_once('.').map_or((steps, None), |(a, b)| (a, Some(b)));
         rest = after;
-        let step = camel(step);
+        let step = camel_case(step);
         let Some(next) = schema["properties"].get(&step) else {
             let hint = if path.is_empty() { hint(field, message) } else { String::new() };
             return Err(format!("there is no field {field:?} to filter or order by{hint}"));
@@ -190,20 +191,20 @@ fn path(field: &str, message: &str) -> Result<Vec<String>, String> {
 }
 
 /// A field's name in JSON.
-pub(super) fn camel(snake: &str) -> String {
+pub(super) fn camel_case(snake: &str) -> String {
     let mut upper = false;
-    let mut camel = String::with_capacity(snake.len());
+    let mut camel_case = String::with_capacity(snake.len());
     for letter in snake.chars() {
         match letter {
             '_' => upper = true,
             letter if upper => {
-                camel.push(letter.to_ascii_uppercase());
+                camel_case.push(letter.to_ascii_uppercase());
                 upper = false;
             }
-            letter => camel.push(letter),
+            letter => camel_case.push(letter),
         }
     }
-    camel
+    camel_case
 }
 
 #[cfg(test)]
@@ -211,9 +212,9 @@ mod tests {
     use super::*;
     use serde_json::json;
 
-    fn passes(filter: &str, row: &Value) -> Result<bool, String> {
+    fn matches(filter: &str, row: &Value) -> Result<bool, String> {
         let filter = Filter::parse(filter, "novacron.v1.Vm").map_err(|r| r.message)?;
-        Ok(filter.passes(row))
+        Ok(filter.matches(row))
     }
 
     #[test]
@@ -239,15 +240,15 @@ mod tests {
             ("name!=salt and pepper", true),
         ];
         for (filter, expected) in table {
-            assert_eq!(passes(filter, &row), Ok(expected), "{filter}");
+            assert_eq!(matches(filter, &row), Ok(expected), "{filter}");
         }
         let host = json!({"name": "h1", "labels": {"topology.kubernetes.io/zone": "a"}});
         let zone = Filter::parse("labels.topology.kubernetes.io/zone=a", "novacron.v1.Host");
-        assert!(zone.unwrap().passes(&host));
+        assert!(zone.unwrap().matches(&host));
         let joined = ["phase!=running and name:web", "name:web OR name:db", "name=a || phase=b"];
-        let wrong = ["nonsense", "colour=red", "phase>running", "spec.colour=red", "a=1 AND b"];
-        for bad in joined.into_iter().chain(wrong).chain(["addresses!=10.0.0.5"]) {
-            assert!(passes(bad, &row).is_err(), "{bad}");
+        let error = ["nonsense", "colour=red", "phase>running", "spec.colour=red", "a=1 AND b"];
+        for bad in joined.into_iter().chain(error).chain(["addresses!=10.0.0.5"]) {
+            assert!(matches(bad, &row).is_err(), "{bad}");
         }
     }
 

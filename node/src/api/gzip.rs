@@ -7,25 +7,25 @@ use flate2::{Compression, write::GzEncoder};
 use http::{HeaderMap, HeaderValue, header};
 
 /// Whether the request's headers accept gzip.
-pub(super) fn is_taken(asked: &HeaderMap) -> bool {
-    let values = asked.get_all(header::ACCEPT_ENCODING).into_iter();
+pub(super) fn is_accepted(headers: &HeaderMap) -> bool {
+    let values = headers.get_all(header::ACCEPT_ENCODING).into_iter();
     let values = values.filter_map(|value| value.to_str().ok());
     values.flat_map(|value| value.split(',')).any(|value| value.trim() == "gzip")
 }
 
 /// Compresses a response whose body is complete.
-pub(super) async fn pack(response: Response) -> Response {
+pub(super) async fn compress(response: Response) -> Response {
     let (mut parts, body) = response.into_parts();
     // The body is already in memory, so it needs no limit.
-    let Ok(whole) = axum::body::to_bytes(body, usize::MAX).await else {
+    let Ok(bytes) = axum::body::to_bytes(body, usize::MAX).await else {
         return Response::from_parts(parts, Body::empty());
     };
-    let mut packed = GzEncoder::new(Vec::new(), Compression::fast());
-    let Ok(packed) = packed.write_all(&whole).and_then(|()| packed.finish()) else {
-        return Response::from_parts(parts, Body::from(whole));
+    let mut compressed = GzEncoder::new(Vec::new(), Compression::fast());
+    let Ok(compressed) = compressed.write_all(&bytes).and_then(|()| compressed.finish()) else {
+        return Response::from_parts(parts, Body::from(bytes));
     };
     parts.headers.remove(header::CONTENT_LENGTH);
     parts.headers.insert(header::CONTENT_ENCODING, HeaderValue::from_static("gzip"));
     parts.headers.append(header::VARY, HeaderValue::from_static("accept-encoding"));
-    Response::from_parts(parts, Body::from(packed))
+    Response::from_parts(parts, Body::from(compressed))
 }

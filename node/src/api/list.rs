@@ -15,14 +15,14 @@ const PAGE_DEFAULT: u32 = 100;
 const PAGE_MAX: u32 = 1_000;
 
 /// A row that is built on demand. Its key orders the list and goes into page tokens.
-pub(super) struct Lazy<'a, T> {
+pub(super) struct LazyRow<'a, T> {
     pub(super) key: String,
     pub(super) row: Box<dyn FnOnce() -> T + 'a>,
 }
 
-impl<'a, T> Lazy<'a, T> {
-    pub(super) fn new(key: impl ToString, row: impl FnOnce() -> T + 'a) -> Lazy<'a, T> {
-        Lazy { key: key.to_string(), row: Box::new(row) }
+impl<'a, T> LazyRow<'a, T> {
+    pub(super) fn new(key: impl ToString, row: impl FnOnce() -> T + 'a) -> LazyRow<'a, T> {
+        LazyRow { key: key.to_string(), row: Box::new(row) }
     }
 }
 
@@ -31,7 +31,7 @@ impl<'a, T> Lazy<'a, T> {
 ///
 /// `scope` holds the list's other parameters: a token is valid only for the same list. `message` is the rows' type name
 /// in the API.
-pub(super) fn page_after<'a, T: Serialize, R: Iterator<Item = Lazy<'a, T>>>(
+pub(super) fn page_after<'a, T: Serialize, R: Iterator<Item = LazyRow<'a, T>>>(
     page: Option<v1::Page>,
     message: &str,
     scope: &str,
@@ -52,20 +52,20 @@ pub(super) fn page_after<'a, T: Serialize, R: Iterator<Item = Lazy<'a, T>>>(
         size => size.min(PAGE_MAX),
     };
     let size = usize::try_from(size).unwrap_or(1);
-    let passes = |row: &T| filter.passes(row);
+    let matches = |row: &T| filter.matches(row);
     let (found, more_after) = match order {
         None => {
             let rest = rows(after.as_deref())
                 .skip_while(|lazy| after.as_ref().is_some_and(|at| lazy.key <= *at));
-            first(rest, size, passes)
+            first_page(rest, size, matches)
         }
         Some(order) => {
-            let is_beyond = |key: &String| match &after {
+            let is_after_cursor = |key: &String| match &after {
                 Some(after) if order.descending => key < after,
                 Some(after) => key > after,
                 None => true,
             };
-            sorted(rows(None), size, &order, passes, is_beyond)
+            sorted_page(rows(None), size, &order, matches, is_after_cursor)
         }
     };
     Ok((found, more_after.map_or_else(String::new, |key| write_token(&key, list))))
@@ -73,15 +73,15 @@ pub(super) fn page_after<'a, T: Serialize, R: Iterator<Item = Lazy<'a, T>>>(
 
 /// Returns the first matching rows in key order, and the last key if there are more. A page may have a megabyte, so
 /// only the needed rows are built and the vector is preallocated.
-fn first<'a, T>(
-    rows: impl Iterator<Item = Lazy<'a, T>>,
+fn first_page<'a, T>(
+    rows: impl Iterator<Item = LazyRow<'a, T>>,
     size: usize,
-    passes: impl Fn(&T) -> bool,
+    matches: impl Fn(&T) -> bool,
 ) -> (Vec<T>, Option<String>) {
     let (mut found, mut last) = (Vec::with_capacity(size), String::new());
     for lazy in rows {
         let row = (lazy.row)();
-        if !passes(&row) {
+        if !matches(&row) {
             continue;
         }
         if found.len() == size {
@@ -93,13 +93,13 @@ fn first<'a, T>(
     (found, None)
 }
 
-/// Like [`first`], for a custom order. Skips the rows of earlier pages.
-fn sorted<'a, T: Serialize>(
-    rows: impl Iterator<Item = Lazy<'a, T>>,
+/// Like [`first_page`], for a custom order. Skips the rows of earlier pages.
+fn sorted_page<'a, T: Serialize>(
+    rows: impl Iterator<Item = LazyRow<'a, T>>,
     size: usize,
     order: &Order,
-    passes: impl Fn(&T) -> bool,
-    is_beyond: impl Fn(&String) -> bool,
+    matches: impl Fn(&T) -> bool,
+    is_after_cursor: impl Fn(&String) -> bool,
 ) -> (Vec<T>, Option<String>) {
     let mut found = Vec::new();
     let sort = |found: &mut Vec<(String, T)>| {
@@ -110,11 +110,11 @@ fn sorted<'a, T: Serialize>(
     };
     for lazy in rows {
         let row = (lazy.row)();
-        if !passes(&row) {
+        if !matches(&row) {
             continue;
         }
         let key = format!("{}\0{}", order.key(&row), lazy.key);
-        if is_beyond(&key) {
+        if is_after_cursor(&key) {
             found.push((key, row));
         }
         // Drop rows that cannot be on this page, to bound memory.
@@ -135,7 +135,7 @@ pub(super) fn page<'a, T: Serialize>(
     page: Option<v1::Page>,
     message: &str,
     scope: &str,
-    rows: impl Iterator<Item = Lazy<'a, T>>,
+    rows: impl Iterator<Item = LazyRow<'a, T>>,
 ) -> Result<(Vec<T>, String), Status> {
     page_after(page, message, scope, |_| rows)
 }
@@ -149,15 +149,15 @@ fn read_token(token: &str, list: Digest) -> Result<Option<String>, domain::rejec
     if token.is_empty() {
         return Ok(None);
     }
-    let wrong = || {
+    let invalid_token = || {
         let message = "belongs to another list; send it with the filter, order and project it \
                        came with, or start again without a token";
         invalid("page.page_token", message)
     };
-    let bytes = URL_SAFE_NO_PAD.decode(token).map_err(|_| wrong())?;
-    let (check, after) = bytes.split_first_chunk::<8>().ok_or_else(wrong)?;
+    let bytes = URL_SAFE_NO_PAD.decode(token).map_err(|_| invalid_token())?;
+    let (check, after) = bytes.split_first_chunk::<8>().ok_or_else(invalid_token)?;
     if Digest::of(&[list.as_bytes(), after]).as_bytes()[..8] != check[..] {
-        return Err(wrong());
+        return Err(invalid_token());
     }
-    String::from_utf8(after.to_vec()).map(Some).map_err(|_| wrong())
+    String::from_utf8(after.to_vec()).map(Some).map_err(|_| invalid_token())
 }

@@ -6,17 +6,17 @@ use http::{Method as Verb, Uri};
 use proto::Method;
 use serde_json::Value;
 
-use super::filter::{DOCUMENT, camel};
+use super::filter::{OPENAPI, camel_case};
 
 /// A copy of the request, kept in case it fails to parse.
 #[derive(Default)]
-pub(super) struct Asked {
+pub(super) struct RequestCopy {
     pub(super) verb: Verb,
     pub(super) uri: Uri,
     pub(super) body: Bytes,
 }
 
-impl Asked {
+impl RequestCopy {
     /// Returns every invalid field. A body that is not JSON yields none.
     pub(super) fn problems(&self) -> Vec<Violation> {
         let mut problems = Vec::new();
@@ -28,16 +28,16 @@ impl Asked {
         let pairs = Query::<Vec<(String, String)>>::try_from_uri(&self.uri);
         for (name, text) in pairs.map(|Query(pairs)| pairs).unwrap_or_default() {
             let mut known = call["parameters"].as_array().into_iter().flatten();
-            let known = known.find(|it| it["in"] == "query" && it["name"] == camel(&name));
-            let name = snake(&name);
+            let known = known.find(|it| it["in"] == "query" && it["name"] == camel_case(&name));
+            let name = snake_case(&name);
             match known.map(|it| &it["schema"]) {
-                Some(schema) if schema["type"] == "boolean" && is_truth(&text) => {}
+                Some(schema) if schema["type"] == "boolean" && is_boolean(&text) => {}
                 // A repeated parameter has one item in each occurrence.
                 Some(schema) if schema["type"] == "array" => {
                     check(&schema["items"], &text.into(), &name, &mut problems);
                 }
                 Some(schema) => check(schema, &text.into(), &name, &mut problems),
-                None => problems.push(unknown(&name)),
+                None => problems.push(unknown_field(&name)),
             }
         }
         problems
@@ -47,16 +47,16 @@ impl Asked {
     fn call(&self) -> Option<&'static Value> {
         let method = Method::of(self.verb.as_str(), self.uri.path())?;
         let (_, name) = method.name.split_once('/')?;
-        let mut calls = DOCUMENT["paths"].as_object()?.values().filter_map(Value::as_object);
+        let mut calls = OPENAPI["paths"].as_object()?.values().filter_map(Value::as_object);
         calls.find_map(|verbs| verbs.values().find(|call| call["operationId"] == name))
     }
 }
 
-fn is_truth(text: &str) -> bool {
+fn is_boolean(text: &str) -> bool {
     matches!(text, "true" | "false")
 }
 
-fn unknown(field: &str) -> Violation {
+fn unknown_field(field: &str) -> Violation {
     Violation::new(field, "there is no such field")
 }
 
@@ -64,13 +64,13 @@ fn unknown(field: &str) -> Violation {
 fn check(schema: &Value, value: &Value, field: &str, problems: &mut Vec<Violation>) {
     if let Some(reference) = schema["$ref"].as_str() {
         let name = reference.rsplit('/').next().unwrap_or_default();
-        return check(&DOCUMENT["components"]["schemas"][name], value, field, problems);
+        return check(&OPENAPI["components"]["schemas"][name], value, field, problems);
     }
-    let within = |name: &str| match field {
+    let child_path = |name: &str| match field {
         "" => name.to_owned(),
         field => format!("{field}.{name}"),
     };
-    let is_long = matches!(schema["format"].as_str(), Some("int64" | "uint64"));
+    let is_64_bit = matches!(schema["format"].as_str(), Some("int64" | "uint64"));
     let fits = |number: i128| match schema["format"].as_str() {
         Some("int32") => i32::try_from(number).is_ok(),
         Some(_) | None => u32::try_from(number).is_ok(),
@@ -80,14 +80,14 @@ fn check(schema: &Value, value: &Value, field: &str, problems: &mut Vec<Violatio
         (Some("object"), Value::Object(fields)) => {
             for (name, value) in fields {
                 let (of, property) =
-                    (&schema["additionalProperties"], &schema["properties"][camel(name)]);
+                    (&schema["additionalProperties"], &schema["properties"][camel_case(name)]);
                 if of.is_object() {
                     // A map: its keys are as they were written.
-                    check(of, value, &within(name), problems);
+                    check(of, value, &child_path(name), problems);
                 } else if property.is_null() {
-                    problems.push(unknown(&within(&snake(name))));
+                    problems.push(unknown_field(&child_path(&snake_case(name))));
                 } else {
-                    check(property, value, &within(&snake(name)), problems);
+                    check(property, value, &child_path(&snake_case(name)), problems);
                 }
             }
             return;
@@ -98,10 +98,12 @@ fn check(schema: &Value, value: &Value, field: &str, problems: &mut Vec<Violatio
             }
             return;
         }
-        (Some("string"), value) if is_long && whole(value).is_some() => return,
-        (Some("integer"), value) if whole(value).is_some_and(fits) => return,
-        (Some("string"), _) if is_long => "a whole number",
-        (Some("integer"), value) if whole(value).is_some() => "a smaller number, and not negative",
+        (Some("string"), value) if is_64_bit && parse_integer(value).is_some() => return,
+        (Some("integer"), value) if parse_integer(value).is_some_and(fits) => return,
+        (Some("string"), _) if is_64_bit => "a whole number",
+        (Some("integer"), value) if parse_integer(value).is_some() => {
+            "a smaller number, and not negative"
+        }
         (Some("integer"), _) => "a whole number",
         (Some("string"), Value::String(_)) | (Some("boolean"), Value::Bool(_)) => return,
         (Some("number"), Value::Number(_)) => return,
@@ -117,20 +119,20 @@ fn check(schema: &Value, value: &Value, field: &str, problems: &mut Vec<Violatio
 }
 
 /// Parses an integer, which may be a JSON string; 64-bit ones have to be.
-fn whole(value: &Value) -> Option<i128> {
+fn parse_integer(value: &Value) -> Option<i128> {
     value.as_str().map_or_else(|| value.to_string(), str::to_owned).parse().ok()
 }
 
 /// Converts a field's path to snake case, as in errors and .proto files.
-fn snake(camel: &str) -> String {
-    let mut snake = String::with_capacity(camel.len() + 4);
+fn snake_case(camel: &str) -> String {
+    let mut snake_case = String::with_capacity(camel.len() + 4);
     for letter in camel.chars() {
         if letter.is_ascii_uppercase() {
-            snake.push('_');
+            snake_case.push('_');
         }
-        snake.push(letter.to_ascii_lowercase());
+        snake_case.push(letter.to_ascii_lowercase());
     }
-    snake
+    snake_case
 }
 
 #[cfg(test)]
@@ -143,8 +145,8 @@ mod tests {
     fn each_invalid_field_is_named() {
         let check = |verb: Verb, uri: &str, body: Value, expected: &[(&str, &str)]| {
             let body = if body.is_null() { Bytes::new() } else { body.to_string().into() };
-            let asked = Asked { verb, uri: uri.parse().unwrap(), body };
-            let found = asked.problems();
+            let request = RequestCopy { verb, uri: uri.parse().unwrap(), body };
+            let found = request.problems();
             let mut found: Vec<_> =
                 found.iter().map(|it| (it.field.as_str(), it.message.as_str())).collect();
             found.sort_unstable();

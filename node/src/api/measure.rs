@@ -6,7 +6,7 @@ use axum::{extract::Request, response::Response};
 use domain::trace::Trace;
 use proto::{METHODS, Method};
 use telemetry::{
-    Attendance, Present,
+    CountGuard, UpDownSeries,
     trace::{self, Span},
 };
 use tonic::Code;
@@ -17,7 +17,7 @@ use crate::metrics;
 /// The method label for unknown paths. Names chosen by callers must not become labels.
 const OTHER: &str = "other";
 /// Paths that are not API methods.
-pub(super) const PLAIN: &[&str] = &[
+pub(super) const PLAIN_PATHS: &[&str] = &[
     "/healthz",
     "/readyz",
     "/metrics",
@@ -27,12 +27,12 @@ pub(super) const PLAIN: &[&str] = &[
 ];
 
 /// The metric series of all methods and paths.
-pub(super) struct Methods {
+pub(super) struct MethodMetrics {
     /// By method name: REST, then gRPC.
     calls: HashMap<&'static str, [Arc<Series>; 2]>,
     plain: Vec<Arc<Series>>,
     other: [Arc<Series>; 2],
-    under_way: [Attendance; 2],
+    in_flight: [UpDownSeries; 2],
 }
 
 const GRPC: &str = "grpc";
@@ -42,114 +42,115 @@ pub(super) const STREAM: &str = "stream";
 
 /// One method's metric handles, cached to avoid a lookup for each request.
 pub(super) struct Series {
-    face: &'static str,
+    protocol: &'static str,
     method: &'static str,
     ok: telemetry::series::Counter,
-    took: telemetry::series::Histogram,
+    latency: telemetry::series::Histogram,
 }
 
 impl Series {
-    pub(super) fn new(face: &'static str, method: &'static str) -> Arc<Series> {
+    pub(super) fn new(protocol: &'static str, method: &'static str) -> Arc<Series> {
         Arc::new(Series {
-            face,
+            protocol,
             method,
-            ok: metrics::REQUESTS.of([face, method, "OK"]),
-            took: metrics::REQUEST_SECONDS.of([face, method]),
+            ok: metrics::REQUESTS.of([protocol, method, "OK"]),
+            latency: metrics::REQUEST_SECONDS.of([protocol, method]),
         })
     }
 }
 
-impl Methods {
+impl MethodMetrics {
     /// Creates the series of the public API.
-    pub(super) fn of_the_api() -> Methods {
+    pub(super) fn new() -> MethodMetrics {
         let calls = METHODS.iter().map(|method| {
             (method.name, [Series::new(REST, method.name), Series::new(GRPC, method.name)])
         });
         let calls = calls.collect();
-        let plain = PLAIN.iter().map(|path| Series::new(REST, path)).collect();
+        let plain = PLAIN_PATHS.iter().map(|path| Series::new(REST, path)).collect();
         let other = [Series::new(REST, OTHER), Series::new(GRPC, OTHER)];
-        let under_way = [REST, GRPC].map(|face| metrics::REQUESTS_UNDER_WAY.of([face]));
-        Methods { calls, plain, other, under_way }
+        let in_flight = [REST, GRPC].map(|protocol| metrics::REQUESTS_IN_FLIGHT.of([protocol]));
+        MethodMetrics { calls, plain, other, in_flight }
     }
 
-    fn of(&self, request: &Request, grpc: bool) -> &Arc<Series> {
-        let (face, path) = (usize::from(grpc), request.uri().path());
+    fn series_for(&self, request: &Request, grpc: bool) -> &Arc<Series> {
+        let (protocol, path) = (usize::from(grpc), request.uri().path());
         let called = Method::of(request.method().as_str(), path);
         if let Some(series) = called.and_then(|method| self.calls.get(method.name)) {
-            return &series[face];
+            return &series[protocol];
         }
         let plain = self.plain.iter().find(|plain| !grpc && plain.method == path);
-        plain.unwrap_or(&self.other[face])
+        plain.unwrap_or(&self.other[protocol])
     }
 }
 
 /// Records a request when the response's headers are ready. Later errors of a stream are not counted.
 pub(super) async fn measure<F: Future<Output = Response>>(
-    methods: &Methods,
+    methods: &MethodMetrics,
     request: Request,
     next: impl FnOnce(Request) -> F,
 ) -> Response {
     let grpc = auth::is_grpc(request.headers());
-    let series = methods.of(&request, grpc).clone();
-    let brought = request.headers().get("traceparent").and_then(|value| value.to_str().ok());
-    let under_way = methods.under_way[usize::from(grpc)].enter();
-    let (place, mut asked) = Asked::begin(series, brought.and_then(Trace::parse), Some(under_way));
-    let response = trace::within(place, next(request)).await;
-    asked.code = if grpc { grpc_code(&response) } else { rest_code(&response) };
+    let series = methods.series_for(&request, grpc).clone();
+    let parent_trace = request.headers().get("traceparent").and_then(|value| value.to_str().ok());
+    let in_flight = methods.in_flight[usize::from(grpc)].enter();
+    let (context, mut timer) =
+        RequestTimer::start(series, parent_trace.and_then(Trace::parse), Some(in_flight));
+    let response = trace::within(context, next(request)).await;
+    timer.code = if grpc { grpc_code(&response) } else { rest_code(&response) };
     response
 }
 
 /// A request in progress. It is recorded on drop, so cancelled requests count too.
-pub(super) struct Asked {
+pub(super) struct RequestTimer {
     series: Arc<Series>,
     code: &'static str,
-    begun: Instant,
+    started: Instant,
     span: Option<Span>,
-    _under_way: Option<Present>,
+    _in_flight: Option<CountGuard>,
 }
 
-impl Asked {
+impl RequestTimer {
     /// Starts measuring a request, and returns its trace context.
-    pub(super) fn begin(
+    pub(super) fn start(
         series: Arc<Series>,
-        brought: Option<Trace>,
-        under_way: Option<Present>,
-    ) -> (Trace, Asked) {
-        let (place, above) = trace::enter(brought);
+        parent_trace: Option<Trace>,
+        in_flight: Option<CountGuard>,
+    ) -> (Trace, RequestTimer) {
+        let (context, parent) = trace::enter(parent_trace);
         let is_method = !series.method.starts_with('/') && series.method != OTHER;
-        let span = is_method.then(|| Span::at(place, above, series.method)).flatten();
-        let asked = Asked {
+        let span = is_method.then(|| Span::at(context, parent, series.method)).flatten();
+        let timer = RequestTimer {
             series,
             code: "CANCELLED",
-            begun: Instant::now(),
-            span: span.map(Span::answers),
-            _under_way: under_way,
+            started: Instant::now(),
+            span: span.map(Span::server),
+            _in_flight: in_flight,
         };
-        (place, asked)
+        (context, timer)
     }
 
     /// Sets the result; `None` means success.
-    pub(super) fn ends(&mut self, failed: Option<Code>) {
+    pub(super) fn set_result(&mut self, failed: Option<Code>) {
         self.code = name(failed.unwrap_or(Code::Ok));
     }
 }
 
-impl Drop for Asked {
+impl Drop for RequestTimer {
     fn drop(&mut self) {
         if let Some(span) = &mut self.span {
-            span.say("rpc.system", self.series.face);
+            span.set_attribute("rpc.system", self.series.protocol);
             match self.code {
                 "OK" => {}
                 // Unauthenticated and rate-limited callers must not flood the trace collector.
-                "UNAUTHENTICATED" | "RESOURCE_EXHAUSTED" => span.forget(),
+                "UNAUTHENTICATED" | "RESOURCE_EXHAUSTED" => span.discard(),
                 code => span.fail(code),
             }
         }
-        let Series { face, method, ok, took } = &*self.series;
-        took.record(self.begun.elapsed().as_secs_f64());
+        let Series { protocol, method, ok, latency } = &*self.series;
+        latency.record(self.started.elapsed().as_secs_f64());
         match self.code {
             "OK" => ok.increment(1),
-            code => metrics::REQUESTS.of([*face, *method, code]).increment(1),
+            code => metrics::REQUESTS.of([*protocol, *method, code]).increment(1),
         }
     }
 }
@@ -210,12 +211,12 @@ mod tests {
 
     #[test]
     fn requests_are_labelled_by_method_or_as_other() {
-        let methods = Methods::of_the_api();
+        let methods = MethodMetrics::new();
         let name = |verb: &str, path: &str, grpc: bool| {
             let request = http::Request::builder().method(verb).uri(path);
             let kind = if grpc { "application/grpc" } else { "application/json" };
             let request = request.header("content-type", kind).body(Body::empty()).unwrap();
-            methods.of(&request, grpc).method
+            methods.series_for(&request, grpc).method
         };
         for (verb, path, grpc, expected) in [
             ("POST", "/novacron.v1.Vms/CreateVm", true, "Vms/CreateVm"),

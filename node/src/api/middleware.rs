@@ -13,20 +13,20 @@ use raft_store::Store;
 
 use super::{
     auth::{self, RateLimits},
-    measure::{self, Methods},
+    measure::{self, MethodMetrics},
     pages, rest,
 };
 
 /// The state of the steps.
 pub(super) struct Middleware {
-    methods: Methods,
+    methods: MethodMetrics,
     store: Store,
     limits: Arc<RateLimits>,
 }
 
 impl Middleware {
     pub(super) fn new(store: Store, limits: Arc<RateLimits>) -> Middleware {
-        Middleware { methods: Methods::of_the_api(), store, limits }
+        Middleware { methods: MethodMetrics::new(), store, limits }
     }
 }
 
@@ -37,14 +37,15 @@ pub(super) async fn handle(
     next: Next,
 ) -> Response {
     let Middleware { methods, store, limits } = &*shared;
-    let admit = |request| auth::admit(store, limits, request, |request| serve(request, next));
+    let admit =
+        |request| auth::authenticate(store, limits, request, |request| serve(request, next));
     measure::measure(methods, request, admit).await
 }
 
 async fn serve(request: Request, next: Next) -> Response {
     let route = |request| pages::serve(request, next);
     if auth::is_grpc(request.headers()) {
-        auth::in_time(request, route).await
+        auth::enforce_deadline(request, route).await
     } else {
         // Boxed, so that gRPC requests do not carry this large future.
         Box::pin(rest::serve(request, route)).await

@@ -11,7 +11,7 @@ use axum::{
 use flate2::read::GzDecoder;
 use http::{HeaderMap, HeaderName, Method as Verb, StatusCode, header};
 
-use super::{gzip, measure::PLAIN};
+use super::{gzip, measure::PLAIN_PATHS};
 
 /// A file of `web/dist`.
 struct File {
@@ -25,17 +25,17 @@ struct File {
 static FILES: &[File] = include!(concat!(env!("OUT_DIR"), "/pages.rs"));
 
 /// Whether a request is for the dashboard: a GET or HEAD outside the API's paths.
-pub(super) fn has(verb: &Verb, path: &str) -> bool {
+pub(super) fn is_dashboard_request(verb: &Verb, path: &str) -> bool {
     const APIS: [&str; 3] = ["/v1", "/novacron.", "/grpc."];
-    let is_the_apis = PLAIN.contains(&path) || APIS.iter().any(|begin| path.starts_with(begin));
-    (verb == Verb::GET || verb == Verb::HEAD) && !is_the_apis
+    let is_api = PLAIN_PATHS.contains(&path) || APIS.iter().any(|prefix| path.starts_with(prefix));
+    (verb == Verb::GET || verb == Verb::HEAD) && !is_api
 }
 
 /// Serves requests for dashboard files, and passes on all others.
 pub(super) async fn serve(request: Request, next: Next) -> Response {
     let path = request.uri().path();
-    match file(path).filter(|_| has(request.method(), path)) {
-        Some(file) => answer(file, request.headers()),
+    match file(path).filter(|_| is_dashboard_request(request.method(), path)) {
+        Some(file) => file_response(file, request.headers()),
         None => next.run(request).await,
     }
 }
@@ -44,27 +44,28 @@ pub(super) async fn serve(request: Request, next: Next) -> Response {
 fn file(path: &str) -> Option<&'static File> {
     let path = path.trim_start_matches('/');
     let named = |wanted: &str| FILES.iter().find(|file| file.path == wanted);
-    let is_address = !path.rsplit('/').next().is_some_and(|name| name.contains('.'));
+    let is_route = !path.rsplit('/').next().is_some_and(|name| name.contains('.'));
     named(path)
         .or_else(|| named(&format!("{path}.html")))
-        .or_else(|| named("index.html").filter(|_| is_address))
+        .or_else(|| named("index.html").filter(|_| is_route))
 }
 
-fn answer(file: &'static File, asked: &HeaderMap) -> Response {
+fn file_response(file: &'static File, request_headers: &HeaderMap) -> Response {
     let mut headers = vec![
         (header::ETAG, file.etag),
-        (header::CACHE_CONTROL, caching(file.path)),
+        (header::CACHE_CONTROL, cache_control(file.path)),
         (header::VARY, "accept-encoding"),
         (header::CONTENT_SECURITY_POLICY, policy(file.path)),
         (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
         (header::REFERRER_POLICY, "same-origin"),
     ];
-    let known = asked.get(header::IF_NONE_MATCH).and_then(|value| value.to_str().ok());
-    if known.is_some_and(|known| known.contains(file.etag)) {
+    let client_etag =
+        request_headers.get(header::IF_NONE_MATCH).and_then(|value| value.to_str().ok());
+    if client_etag.is_some_and(|client_etag| client_etag.contains(file.etag)) {
         return (StatusCode::NOT_MODIFIED, HeaderMap::from_iter(fields(headers))).into_response();
     }
-    headers.push((header::CONTENT_TYPE, kind(file.path)));
-    let body = if gzip::is_taken(asked) {
+    headers.push((header::CONTENT_TYPE, content_type(file.path)));
+    let body = if gzip::is_accepted(request_headers) {
         headers.push((header::CONTENT_ENCODING, "gzip"));
         Body::from(file.packed)
     } else {
@@ -102,7 +103,7 @@ fn policy(path: &str) -> &'static str {
 }
 
 /// A file with esbuild's content hash in its name is immutable. All others must be revalidated.
-fn caching(path: &str) -> &'static str {
+fn cache_control(path: &str) -> &'static str {
     let stem = path.rsplit_once('.').map_or(path, |(stem, _)| stem);
     let hash = stem.rsplit_once('-').map_or("", |(_, hash)| hash);
     let is_hash = hash.len() == 8
@@ -110,7 +111,7 @@ fn caching(path: &str) -> &'static str {
     if is_hash { "public, max-age=31536000, immutable" } else { "no-cache" }
 }
 
-fn kind(path: &str) -> &'static str {
+fn content_type(path: &str) -> &'static str {
     match path.rsplit('.').next().unwrap_or_default() {
         "html" => "text/html; charset=utf-8",
         "js" => "text/javascript; charset=utf-8",
@@ -148,20 +149,20 @@ mod tests {
             (Verb::GET, "/v1/nowhere", false),
             (Verb::GET, "/metrics", false),
         ] {
-            assert_eq!(has(&verb, path), expected, "{verb} {path}");
+            assert_eq!(is_dashboard_request(&verb, path), expected, "{verb} {path}");
         }
     }
 
     #[test]
     fn only_hashed_files_are_immutable() {
-        for (path, kept) in [
+        for (path, immutable) in [
             ("console-3FQ7ZKXW.js", true),
             ("assets/font-ABCDEFGH.woff2", true),
             ("index.html", false),
             ("app.js", false),
             ("read-this.txt", false),
         ] {
-            assert_eq!(caching(path).contains("immutable"), kept, "{path}");
+            assert_eq!(cache_control(path).contains("immutable"), immutable, "{path}");
         }
     }
 }

@@ -25,81 +25,81 @@ const HOST_TIMEOUT: Duration = Duration::from_secs(10);
 /// Longest wait for another node.
 pub(super) const NODE_TIMEOUT: Duration = Duration::from_secs(12);
 /// Header that marks a forwarded request, which is not forwarded again.
-const HOP: &str = "novacron-hop";
+const FORWARDED_HEADER: &str = "novacron-hop";
 
 /// Where a host is driven.
-pub(super) enum Driven {
-    Here(Arc<LocalHost>),
-    There(Neighbour),
+pub(super) enum HostLocation {
+    Local(Arc<LocalHost>),
+    Remote(PeerClient),
 }
 
 /// Connections to other nodes, by their addresses.
 pub(crate) type Connections = Arc<Mutex<HashMap<String, Client>>>;
 
 /// A client for another node, with the caller's credential.
-pub(super) struct Neighbour(Client);
+pub(super) struct PeerClient(Client);
 
 impl Api {
     /// Finds the node that drives a host.
-    pub(super) fn driven(
+    pub(super) fn locate_host(
         &self,
-        seen: &Visible,
+        view: &Visible,
         host: HostId,
         caller: &MetadataMap,
-    ) -> Result<Driven, Status> {
-        let node = seen.driver(host);
-        if node == Some(self.gate.node()) {
+    ) -> Result<HostLocation, Status> {
+        let node = view.node_of_host(host);
+        if node == Some(self.store.node()) {
             let machine = self.hosts.iter().find(|local| local.id == host).cloned();
             let local = machine.or_else(|| self.zones.get(host));
             let missing = || unreachable("this node drives no such host");
-            return local.map(Driven::Here).ok_or_else(missing);
+            return local.map(HostLocation::Local).ok_or_else(missing);
         }
-        if is_passed_on(caller) {
+        if is_forwarded(caller) {
             let moved = "the host has moved to another node; try again";
             return Err(unreachable(moved));
         }
-        let node = node.and_then(|node| seen.node(node));
+        let node = node.and_then(|node| view.node(node));
         let node = node.ok_or_else(|| unreachable("the host has no node"))?;
-        self.neighbour(node, caller, NODE_TIMEOUT).map(Driven::There)
+        self.peer_client(node, caller, NODE_TIMEOUT).map(HostLocation::Remote)
     }
 
     /// Returns clients for the other nodes that drive hosts, with their names. Empty if the request was forwarded.
-    pub(super) fn neighbours(
+    pub(super) fn peer_clients(
         &self,
-        seen: &Visible,
+        view: &Visible,
         caller: &MetadataMap,
-        patience: Duration,
-    ) -> Vec<(String, Neighbour)> {
-        if is_passed_on(caller) {
+        timeout: Duration,
+    ) -> Vec<(String, PeerClient)> {
+        if is_forwarded(caller) {
             return Vec::new();
         }
-        let others = seen.drivers().filter(|node| node.id != self.gate.node());
+        let others = view.host_nodes().filter(|node| node.id != self.store.node());
         let others = others.filter_map(|node| {
-            Some((node.name.to_string(), self.neighbour(node, caller, patience).ok()?))
+            Some((node.name.to_string(), self.peer_client(node, caller, timeout).ok()?))
         });
         others.collect()
     }
 
     /// Returns a client for a node, with the caller's credential.
-    pub(super) fn neighbour(
+    pub(super) fn peer_client(
         &self,
         node: &Node,
         caller: &MetadataMap,
-        patience: Duration,
-    ) -> Result<Neighbour, Status> {
+        timeout: Duration,
+    ) -> Result<PeerClient, Status> {
         let bearer = caller.get("authorization").and_then(|value| value.to_str().ok());
         let bearer = bearer.and_then(|value| value.strip_prefix("Bearer ")).unwrap_or_default();
-        let traceparent = telemetry::trace::current().map(|place| place.to_string());
-        let client = self.connected(&node.api_address);
-        let client = client.and_then(|client| client.in_name_of(bearer, traceparent));
+        let traceparent = telemetry::trace::current().map(|context| context.to_string());
+        let client = self.cached_client(&node.api_address);
+        let client = client.and_then(|client| client.on_behalf_of(bearer, traceparent));
         let client = client.map_err(|error| Status::internal(error.to_string()))?;
-        Ok(Neighbour(client.within(patience)))
+        Ok(PeerClient(client.with_timeout(timeout)))
     }
 
     /// Returns the cached client for an address. It reconnects by itself.
-    fn connected(&self, address: &str) -> Result<Client, client::Error> {
-        let mut kept = self.connections.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(client) = kept.get(address) {
+    fn cached_client(&self, address: &str) -> Result<Client, client::Error> {
+        let mut cache = self.connections.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(client) = cache.get(address) {
             return Ok(client.clone());
         }
         let client = Client::new(client::Options {
@@ -111,29 +111,30 @@ impl Api {
             traceparent: None,
         })?;
         // Addresses rarely change, so clearing is enough to drop those of removed nodes.
-        if kept.len() >= limit::NODES_MAX {
-            kept.clear();
+        if cache.len() >= limit::NODES_MAX {
+            cache.clear();
         }
-        kept.insert(address.to_owned(), client.clone());
+        cache.insert(address.to_owned(), client.clone());
         Ok(client)
     }
 }
 
-impl Neighbour {
+impl PeerClient {
     pub(super) fn client(&self) -> &Client {
         &self.0
     }
 
     /// Prepares a stream to the node on its own connection, so that a slow reader blocks no other call.
     pub(super) fn stream<Q>(&self, messages: Q) -> Result<(Channel, Request<Q>), Status> {
-        let (channel, mut request) = self.0.apart().map_err(refused)?.stream(messages);
+        let (channel, mut request) =
+            self.0.with_own_connections().map_err(refused)?.stream(messages);
         mark(&mut request);
         Ok((channel, request))
     }
 }
 
 /// Forwards `$request` to `$client::$method` on the node.
-macro_rules! pass_on {
+macro_rules! forward {
     ($node:expr, $client:path, $method:ident, $request:expr) => {
         $node
             .client()
@@ -149,7 +150,7 @@ macro_rules! pass_on {
             .map_err($crate::api::relay::refused)
     };
 }
-pub(super) use pass_on;
+pub(super) use forward;
 
 pub(super) fn refused(error: client::Error) -> Status {
     match error {
@@ -164,24 +165,24 @@ pub(super) fn refused(error: client::Error) -> Status {
 }
 
 /// Whether another node forwarded the request.
-pub(super) fn is_passed_on(caller: &MetadataMap) -> bool {
-    caller.contains_key(HOP)
+pub(super) fn is_forwarded(caller: &MetadataMap) -> bool {
+    caller.contains_key(FORWARDED_HEADER)
 }
 
 pub(super) fn mark<Q>(request: &mut Request<Q>) {
-    request.metadata_mut().insert(HOP, MetadataValue::from_static("1"));
+    request.metadata_mut().insert(FORWARDED_HEADER, MetadataValue::from_static("1"));
 }
 
 /// Awaits a driver call with a timeout, and converts its error.
-pub(super) async fn within<T>(
+pub(super) async fn call_driver<T>(
     call: impl Future<Output = Result<T, DriverError>>,
 ) -> Result<T, Status> {
-    let late = || {
+    let timed_out = || {
         let message = format!("the host did not respond within {HOST_TIMEOUT:?}");
         errors::status(Code::DeadlineExceeded, &message, "HOST_SILENT")
     };
-    let answered = tokio::time::timeout(HOST_TIMEOUT, call).await.map_err(|_| late())?;
-    answered.map_err(|error| match error.kind {
+    let result = tokio::time::timeout(HOST_TIMEOUT, call).await.map_err(|_| timed_out())?;
+    result.map_err(|error| match error.kind {
         // The instance is in the state, but was not created yet or has just been removed.
         ErrorKind::NotFound | ErrorKind::Conflict => {
             errors::status(Code::FailedPrecondition, &error.message, "NOT_RUNNING")

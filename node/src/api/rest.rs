@@ -19,7 +19,7 @@ use tonic::{Code, Status};
 use tonic_types::{ErrorDetail, StatusExt};
 
 use super::{
-    Api, BODY_BYTES_MAX, Node, auth, discovery, errors, gzip, malformed::Asked, websocket,
+    Api, BODY_BYTES_MAX, Node, auth, discovery, errors, gzip, malformed::RequestCopy, websocket,
 };
 
 /// Adds all calls with an HTTP annotation, as the router's fallback.
@@ -31,7 +31,7 @@ pub(super) fn with_rest(router: Router, api: &Api) -> Router {
 
 /// Health, metrics, the API's description, websockets.
 pub(super) fn plain_routes(api: &Api, store: &Store) -> Router {
-    let (ready, discovered, relay) = (store.clone(), api.gate.clone(), api.clone());
+    let (ready, discovered, relay) = (store.clone(), api.store.clone(), api.clone());
     let node = Arc::new(Node {
         store: store.clone(),
         hosts: api.hosts.clone(),
@@ -42,11 +42,11 @@ pub(super) fn plain_routes(api: &Api, store: &Store) -> Router {
         .route("/healthz", get(|| async { "ok\n" }))
         .route("/readyz", get(move || readiness(ready.clone())))
         .route("/metrics", get(move || metrics(node.clone())))
-        .route(discovery::PATH, get(move |wanted| discovery::targets(discovered.clone(), wanted)))
+        .route(discovery::PATH, get(move |query| discovery::targets(discovered.clone(), query)))
         .route(
             websocket::PATH,
-            get(move |wanted, upgrade, headers| {
-                websocket::open(relay.clone(), wanted, upgrade, headers)
+            get(move |query, upgrade, headers| {
+                websocket::open(relay.clone(), query, upgrade, headers)
             }),
         )
         .route(
@@ -58,8 +58,8 @@ pub(super) fn plain_routes(api: &Api, store: &Store) -> Router {
 /// Serves `/metrics`.
 async fn metrics(node: Arc<Node>) -> Response {
     // Collecting metrics reads files.
-    match tokio::task::spawn_blocking(move || node.tell()).await {
-        Ok(told) => ([(header::CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8")], told)
+    match tokio::task::spawn_blocking(move || node.render()).await {
+        Ok(text) => ([(header::CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8")], text)
             .into_response(),
         Err(_) => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
     }
@@ -67,9 +67,9 @@ async fn metrics(node: Arc<Node>) -> Response {
 
 /// A node is ready if it can serve a linearizable read.
 async fn readiness(store: Store) -> Response {
-    let patience = std::time::Duration::from_secs(2);
+    let timeout = std::time::Duration::from_secs(2);
     let read = store.read(Consistency::Linearizable);
-    match tokio::time::timeout(patience, read).await {
+    match tokio::time::timeout(timeout, read).await {
         Ok(Ok(_)) => "ready\n".into_response(),
         Ok(Err(error)) => (StatusCode::SERVICE_UNAVAILABLE, format!("{error}\n")).into_response(),
         Err(_) => (StatusCode::SERVICE_UNAVAILABLE, "there is no leader\n").into_response(),
@@ -103,21 +103,21 @@ pub(super) async fn serve<F: Future<Output = Response>>(
 ) -> Response {
     // Compress only GETs. Other responses may hold a new secret beside names chosen by others, and the compressed size
     // could leak it (BREACH).
-    let packs = request.method() == Verb::GET && gzip::is_taken(request.headers());
+    let compress = request.method() == Verb::GET && gzip::is_accepted(request.headers());
     let (verb, uri) = (request.method().clone(), request.uri().clone());
-    let (response, body) = match taken_in(request).await {
+    let (response, body) = match buffer_body(request).await {
         Ok((request, body)) => (next(request).await, body),
         Err(refusal) => (refusal, Bytes::new()),
     };
-    in_form(readable(response, &Asked { verb, uri, body }).await, packs).await
+    finish_response(expand_error(response, &RequestCopy { verb, uri, body }).await, compress).await
 }
 
 /// Compresses large responses, and tells proxies not to buffer or cache streams.
-async fn in_form(mut response: Response, packs: bool) -> Response {
+async fn finish_response(mut response: Response, compress: bool) -> Response {
     const LARGE: u64 = 2 << 10;
-    let is_packed = response.headers().contains_key(header::CONTENT_ENCODING);
+    let is_compressed = response.headers().contains_key(header::CONTENT_ENCODING);
     match response.body().size_hint().exact() {
-        Some(LARGE..) if packs && !is_packed => gzip::pack(response).await,
+        Some(LARGE..) if compress && !is_compressed => gzip::compress(response).await,
         Some(_) => response,
         None => {
             let headers = response.headers_mut();
@@ -129,35 +129,35 @@ async fn in_form(mut response: Response, packs: bool) -> Response {
 }
 
 /// Reads the whole body before the handler runs, with limits on size and time. Anonymous callers get a smaller size.
-async fn taken_in(request: Request) -> Result<(Request, Bytes), Response> {
-    const STRANGERS_BYTES_MAX: usize = 16 << 10;
-    const PATIENCE: Duration = Duration::from_secs(10);
-    let known = auth::caller().is_ok();
-    let most = if known { BODY_BYTES_MAX } else { STRANGERS_BYTES_MAX };
-    whole(request, most, PATIENCE).await
+async fn buffer_body(request: Request) -> Result<(Request, Bytes), Response> {
+    const ANONYMOUS_BYTES_MAX: usize = 16 << 10;
+    const BODY_TIMEOUT: Duration = Duration::from_secs(10);
+    let is_authenticated = auth::caller().is_ok();
+    let max_bytes = if is_authenticated { BODY_BYTES_MAX } else { ANONYMOUS_BYTES_MAX };
+    read_body(request, max_bytes, BODY_TIMEOUT).await
 }
 
 /// Returns the request with its body buffered and a copy of the body, or an error response.
-async fn whole(
+async fn read_body(
     request: Request,
-    most: usize,
-    patience: Duration,
+    max_bytes: usize,
+    timeout: Duration,
 ) -> Result<(Request, Bytes), Response> {
     let (parts, body) = request.into_parts();
     let (status, code, message) =
-        match tokio::time::timeout(patience, axum::body::to_bytes(body, most)).await {
+        match tokio::time::timeout(timeout, axum::body::to_bytes(body, max_bytes)).await {
             Ok(Ok(bytes)) => {
                 return Ok((Request::from_parts(parts, Body::from(bytes.clone())), bytes));
             }
             Ok(Err(_)) => (
                 StatusCode::PAYLOAD_TOO_LARGE,
                 Code::InvalidArgument,
-                format!("the request's body is truncated, or has more than {most} bytes"),
+                format!("the request's body is truncated, or has more than {max_bytes} bytes"),
             ),
             Err(_) => (
                 StatusCode::REQUEST_TIMEOUT,
                 Code::DeadlineExceeded,
-                format!("the request's body did not arrive within {patience:?}"),
+                format!("the request's body did not arrive within {timeout:?}"),
             ),
         };
     let body = json!({"code": code as i32, "message": message, "details": []});
@@ -166,7 +166,7 @@ async fn whole(
 
 /// Expands an error's details, which the transcoder returns as one blob, into JSON. `OUT_OF_RANGE` (a compacted watch)
 /// becomes 410, so that clients can tell it from a bad request.
-async fn readable(response: Response, asked: &Asked) -> Response {
+async fn expand_error(response: Response, request: &RequestCopy) -> Response {
     // An error may quote the whole request.
     const ERROR_BYTES_MAX: usize = 2 * BODY_BYTES_MAX;
     let status = response.status();
@@ -187,7 +187,7 @@ async fn readable(response: Response, asked: &Asked) -> Response {
     if let (false, Some(reason)) = (details.iter().any(is_info), reason_of(status)) {
         details.insert(0, info(reason));
         if reason == MALFORMED
-            && let Err(rejected) = Rejected::unless_empty(asked.problems())
+            && let Err(rejected) = Rejected::unless_empty(request.problems())
         {
             body["message"] = rejected.message.into();
             let fields = rejected.violations.iter();
@@ -247,7 +247,7 @@ fn expand(value: Value) -> Vec<Value> {
 
 /// Builds a `BadRequest` detail from fields and their problems.
 fn bad_request<'a>(fields: impl Iterator<Item = (&'a String, &'a String)>) -> Value {
-    let fields = fields.map(|(field, why)| json!({"field": field, "description": why}));
+    let fields = fields.map(|(field, problem)| json!({"field": field, "description": problem}));
     json!({
         "@type": "type.googleapis.com/google.rpc.BadRequest",
         "fieldViolations": fields.collect::<Vec<_>>(),
@@ -284,26 +284,26 @@ mod tests {
     /// A slow or oversized body is refused with a reason, before the handler runs.
     #[tokio::test]
     async fn slow_or_oversized_body_is_refused() {
-        let piece = || stream::iter([Ok::<_, std::io::Error>("four")]);
+        let chunk = || stream::iter([Ok::<_, std::io::Error>("four")]);
         let router = Router::new().route("/", post(|body: String| async { body })).layer(
             middleware::from_fn(|request, next: Next| async {
-                match whole(request, 8, Duration::from_millis(100)).await {
+                match read_body(request, 8, Duration::from_millis(100)).await {
                     Ok((request, _)) => next.run(request).await,
-                    Err(refusal) => readable(refusal, &Asked::default()).await,
+                    Err(refusal) => expand_error(refusal, &RequestCopy::default()).await,
                 }
             }),
         );
-        for (body, expected, says) in [
-            (Body::from_stream(piece().chain(piece())), 200, "fourfour"),
-            (Body::from_stream(piece().chain(piece()).chain(piece())), 413, "TOO_LARGE"),
-            (Body::from_stream(piece().chain(stream::pending())), 408, "TOO_SLOW"),
+        for (body, expected, expected_text) in [
+            (Body::from_stream(chunk().chain(chunk())), 200, "fourfour"),
+            (Body::from_stream(chunk().chain(chunk()).chain(chunk())), 413, "TOO_LARGE"),
+            (Body::from_stream(chunk().chain(stream::pending())), 408, "TOO_SLOW"),
         ] {
             let asked = http::Request::post("/").body(body).unwrap();
-            let answer = router.clone().oneshot(asked).await.unwrap();
-            assert_eq!(answer.status().as_u16(), expected);
-            let said = axum::body::to_bytes(answer.into_body(), 1_000).await.unwrap();
-            let said = String::from_utf8(said.to_vec()).unwrap();
-            assert!(said.contains(says), "{said}");
+            let response = router.clone().oneshot(asked).await.unwrap();
+            assert_eq!(response.status().as_u16(), expected);
+            let text = axum::body::to_bytes(response.into_body(), 1_000).await.unwrap();
+            let text = String::from_utf8(text.to_vec()).unwrap();
+            assert!(text.contains(expected_text), "{text}");
         }
     }
 }

@@ -9,7 +9,7 @@ use newtype_uuid::GenericUuid;
 
 /// 244 random bits.
 #[must_use]
-pub fn fresh_secret() -> String {
+pub fn random_secret() -> String {
     let (a, b) = (uuid::Uuid::new_v4(), uuid::Uuid::new_v4());
     URL_SAFE_NO_PAD.encode([a.as_bytes().as_slice(), b.as_bytes()].concat())
 }
@@ -28,22 +28,22 @@ pub(super) fn session_secret(credential: CredentialId, secret: &str) -> String {
 
 /// A presented credential or session, with the hash of its secret.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Shown {
+pub(super) enum PresentedSecret {
     Credential(CredentialId, Digest),
     Session(SessionKey),
 }
 
-impl Shown {
+impl PresentedSecret {
     /// Reads what [`bearer`] or [`session_secret`] wrote.
-    pub(super) fn read(text: &str) -> Option<Shown> {
+    pub(super) fn parse(text: &str) -> Option<PresentedSecret> {
         let (kind, rest) = text.split_once('.')?;
         let (id, secret) = rest.split_once('.')?;
         let id: [u8; 16] = URL_SAFE_NO_PAD.decode(id).ok()?.try_into().ok()?;
         let id = CredentialId::from_untyped_uuid(uuid::Uuid::from_bytes(id));
         let hash = Digest::sha256(secret.as_bytes());
         match kind {
-            "nct" => Some(Shown::Credential(id, hash)),
-            "ncs" => Some(Shown::Session((id, hash))),
+            "nct" => Some(PresentedSecret::Credential(id, hash)),
+            "ncs" => Some(PresentedSecret::Session((id, hash))),
             _ => None,
         }
     }
@@ -100,10 +100,16 @@ mod tests {
     #[test]
     fn secrets_are_read_as_they_were_written() {
         let id = CredentialId::from_untyped_uuid(uuid::Uuid::from_u128(7));
-        let secret = fresh_secret();
+        let secret = random_secret();
         let hash = Digest::sha256(secret.as_bytes());
-        assert_eq!(Shown::read(&bearer(id, &secret)), Some(Shown::Credential(id, hash)));
-        assert_eq!(Shown::read(&session_secret(id, &secret)), Some(Shown::Session((id, hash))));
+        assert_eq!(
+            PresentedSecret::parse(&bearer(id, &secret)),
+            Some(PresentedSecret::Credential(id, hash))
+        );
+        assert_eq!(
+            PresentedSecret::parse(&session_secret(id, &secret)),
+            Some(PresentedSecret::Session((id, hash)))
+        );
         let token = JoinSecret {
             pin: Digest::sha256(b"x"),
             addresses: vec!["10.0.0.1:7400".into(), "[::1]:7400".into()],
@@ -112,7 +118,7 @@ mod tests {
         assert_eq!(JoinSecret::parse(&token.to_string()), Ok(token));
         for bad in ["", "ncj", "ncj.a.b.c", "nct.a.b", "ncj.a.b"] {
             assert!(JoinSecret::parse(bad).is_err(), "{bad}");
-            assert!(Shown::read(bad).is_none(), "{bad}");
+            assert!(PresentedSecret::parse(bad).is_none(), "{bad}");
         }
     }
 }

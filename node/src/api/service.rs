@@ -25,4 +25,4 @@ mod tokens;
 mod vms;
 mod volumes;
 
-pub(super) use images::Pieces;
+pub(super) use images::ChunkedUploads;

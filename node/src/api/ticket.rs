@@ -15,7 +15,7 @@ use super::{
     Api, Reply,
     auth::{self, Caller},
     errors,
-    line::{Port, guest},
+    guest_connection::{Port, find_instance},
     secret,
 };
 
@@ -24,7 +24,7 @@ const LIFETIME: Duration = Duration::from_secs(30);
 /// Most unused tickets on one node.
 const TICKETS_MAX: usize = 1_024;
 /// Most unused tickets of one credential, so that it cannot use up the node's limit.
-const TICKETS_OF_ONE_MAX: usize = 64;
+const TICKETS_PER_CALLER_MAX: usize = 64;
 
 /// The guest and port that a ticket connects to, and its caller.
 pub(super) struct Ticket {
@@ -43,14 +43,14 @@ pub(crate) struct Tickets(Arc<Mutex<BTreeMap<Digest, (Instant, Ticket)>>>);
 impl Tickets {
     fn issue(&self, ticket: Ticket, now: Instant) -> Result<String, Status> {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        all.retain(|_, (until, _)| *until > now);
+        all.retain(|_, (expiry, _)| *expiry > now);
         let principal = &ticket.caller.principal;
         let same = all.values().filter(|(_, other)| other.caller.principal == *principal).count();
-        if all.len() >= TICKETS_MAX || same >= TICKETS_OF_ONE_MAX {
+        if all.len() >= TICKETS_MAX || same >= TICKETS_PER_CALLER_MAX {
             let message = format!("too many tickets are unused; try again in {LIFETIME:?}");
             return Err(Status::resource_exhausted(message));
         }
-        let secret = secret::fresh_secret();
+        let secret = secret::random_secret();
         all.insert(Digest::sha256(secret.as_bytes()), (now + LIFETIME, ticket));
         Ok(secret)
     }
@@ -58,8 +58,8 @@ impl Tickets {
     /// Consumes a ticket. `None` if it is unknown or expired.
     pub(super) fn redeem(&self, secret: &str, now: Instant) -> Option<Ticket> {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let (until, ticket) = all.remove(&Digest::sha256(secret.as_bytes()))?;
-        (until > now).then_some(ticket)
+        let (expiry, ticket) = all.remove(&Digest::sha256(secret.as_bytes()))?;
+        (expiry > now).then_some(ticket)
     }
 }
 
@@ -73,8 +73,8 @@ impl Api {
         let unknown = || errors::rejected(invalid("to", "must be console or screen"));
         let port = port.ok_or_else(unknown)?;
         let view = self.view(None).await?;
-        let vm = guest(&view, &message.project, &message.vm, port.capability())?.vm;
-        let node = view.node(self.gate.node());
+        let vm = find_instance(&view, &message.project, &message.vm, port.capability())?.vm;
+        let node = view.node(self.store.node());
         let node = node.ok_or_else(|| Status::unavailable("the node is not yet a member"))?;
         let caller = auth::caller()?;
         let ticket = Ticket { caller, metadata, vm, project: message.project, port };
@@ -109,11 +109,12 @@ mod tests {
         let (tickets, now) = (Tickets::default(), Instant::now());
         let moment = Duration::from_millis(1);
         // Time until use, and whether the ticket is accepted.
-        for (after, taken) in [(Duration::ZERO, true), (LIFETIME - moment, true), (LIFETIME, false)]
+        for (after, accepted) in
+            [(Duration::ZERO, true), (LIFETIME - moment, true), (LIFETIME, false)]
         {
             let secret = tickets.issue(ticket(1), now).unwrap();
             assert!(tickets.redeem("another", now).is_none());
-            assert_eq!(tickets.redeem(&secret, now + after).is_some(), taken, "{after:?}");
+            assert_eq!(tickets.redeem(&secret, now + after).is_some(), accepted, "{after:?}");
             assert!(tickets.redeem(&secret, now).is_none());
         }
     }
@@ -124,9 +125,9 @@ mod tests {
         let fill = |node: u64, now: Instant| {
             (0..TICKETS_MAX).take_while(|_| tickets.issue(ticket(node), now).is_ok()).count()
         };
-        assert_eq!(fill(1, now), TICKETS_OF_ONE_MAX);
+        assert_eq!(fill(1, now), TICKETS_PER_CALLER_MAX);
         let others = (2..100).map(|node| fill(node, now)).sum::<usize>();
-        assert_eq!(others, TICKETS_MAX - TICKETS_OF_ONE_MAX);
-        assert_eq!(fill(1, now + LIFETIME), TICKETS_OF_ONE_MAX);
+        assert_eq!(others, TICKETS_MAX - TICKETS_PER_CALLER_MAX);
+        assert_eq!(fill(1, now + LIFETIME), TICKETS_PER_CALLER_MAX);
     }
 }

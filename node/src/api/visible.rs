@@ -11,7 +11,7 @@ mod operations;
 mod search;
 mod vms;
 
-pub(super) use events::Shown;
+pub(super) use events::EventCache;
 
 use std::sync::Arc;
 
@@ -26,13 +26,13 @@ use domain::{
     scope::Scope,
     setting::Key,
     table::Resource,
-    vm::without_hosts,
+    vm::redact_hosts,
 };
 use proto::{convert, v1};
 use raft_store::View;
 
 use super::{
-    auth::{Caller, too_narrow},
+    auth::{Caller, needs_cluster_role},
     errors::Refused,
 };
 
@@ -54,14 +54,14 @@ impl Visible {
     }
 
     /// Returns the whole state. Needs a cluster role.
-    pub(super) fn whole(&self) -> Result<&State, Refused> {
-        let Some(project) = self.own() else { return Ok(&self.view.state) };
-        Err(Rejected::new(Reason::PermissionDenied, too_narrow(project)).into())
+    pub(super) fn full_state(&self) -> Result<&State, Refused> {
+        let Some(project) = self.own_project() else { return Ok(&self.view.state) };
+        Err(Rejected::new(Reason::PermissionDenied, needs_cluster_role(project)).into())
     }
 
     /// Returns the whole view, with the Raft membership, for a backup. Needs a cluster role.
-    pub(super) fn into_whole(self) -> Result<Arc<View>, Refused> {
-        self.whole()?;
+    pub(super) fn into_full_view(self) -> Result<Arc<View>, Refused> {
+        self.full_state()?;
         Ok(self.view)
     }
 
@@ -74,7 +74,7 @@ impl Visible {
     }
 
     /// The caller's project; `None` for a cluster role.
-    fn own(&self) -> Option<&Name> {
+    fn own_project(&self) -> Option<&Name> {
         match &self.caller.rights.scope {
             Scope::Cluster => None,
             Scope::Project(project) => Some(project),
@@ -83,31 +83,31 @@ impl Visible {
 
     /// Whether the caller may see this project's objects.
     fn sees(&self, project: &Name) -> bool {
-        self.own().is_none_or(|own| own == project)
+        self.own_project().is_none_or(|own| own == project)
     }
 
     /// Whether the caller may see a row. Rows without a project need a cluster role.
     fn sees_row<R: Resource>(&self, row: &R) -> bool {
-        self.own().is_none_or(|own| row.project() == Some(own))
+        self.own_project().is_none_or(|own| row.project() == Some(own))
     }
 
     /// The revision at which the caller's project was created. Older data belongs to a deleted project of the same
     /// name.
-    fn since(&self) -> Revision {
-        let row = self.own().and_then(|own| self.state().projects.get(own));
-        row.map_or(Revision::ZERO, |row| row.made)
+    fn project_created_at(&self) -> Revision {
+        let row = self.own_project().and_then(|own| self.state().projects.get(own));
+        row.map_or(Revision::ZERO, |row| row.created_revision)
     }
 
     /// Removes details about hosts from a VM's or operation's message. A project must not learn how full hosts are.
-    fn redact_words(&self, text: &mut String) {
-        if self.own().is_some() {
-            *text = without_hosts(text);
+    fn redact_message(&self, text: &mut String) {
+        if self.own_project().is_some() {
+            *text = redact_hosts(text);
         }
     }
 
     /// Resolves a request's project. Empty means the caller's own, or the default project.
     pub(super) fn project(&self, text: &str) -> Result<Name, Refused> {
-        let project = match (text, self.own()) {
+        let project = match (text, self.own_project()) {
             ("", Some(own)) => own.clone(),
             ("", None) => Name::default_project(),
             (text, _) => convert::name("project", text)?,
@@ -121,7 +121,7 @@ impl Visible {
     /// Resolves the owner of an object that may belong to a project or to the cluster. `None`, the cluster, if a caller
     /// with a cluster role names no project.
     fn owner(&self, text: &str) -> Result<Option<Name>, Refused> {
-        if text.is_empty() { Ok(self.own().cloned()) } else { self.project(text).map(Some) }
+        if text.is_empty() { Ok(self.own_project().cloned()) } else { self.project(text).map(Some) }
     }
 
     /// The visible projects, ordered by name.
@@ -154,12 +154,12 @@ impl Visible {
     }
 
     /// Returns the stored outcome if the caller has made this request before.
-    pub(super) fn answered(&self, request: &Request) -> Result<Option<Outcome>, Refused> {
-        Ok(self.state().answered(&self.caller.principal, request)?)
+    pub(super) fn stored_outcome(&self, request: &Request) -> Result<Option<Outcome>, Refused> {
+        Ok(self.state().earlier_response(&self.caller.principal, request)?)
     }
 
     /// Applies a command as the caller to this copy of the state only. Nothing is proposed.
-    pub(super) fn try_out(
+    pub(super) fn dry_run(
         &mut self,
         request: Option<Request>,
         command: Command,

@@ -28,7 +28,7 @@ use tokio::{sync::mpsc, time::MissedTickBehavior};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Code, Status};
 
-use super::{Api, auth, errors, line::Shown, rest, ticket::Ticket};
+use super::{Api, auth, errors, guest_connection::GuestOutput, rest, ticket::Ticket};
 
 pub(super) const PATH: &str = "/v1/relay";
 /// The subprotocol that noVNC requests.
@@ -38,37 +38,37 @@ const MESSAGE_BYTES_MAX: usize = 512 << 10;
 /// Proxies close connections that are idle for a minute.
 const PING_INTERVAL: Duration = Duration::from_secs(20);
 /// Timeout after which a browser that sends nothing, not even pongs, is disconnected.
-const SILENCE_MAX: Duration = Duration::from_secs(60);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 /// Timeout for the close handshake.
-const FAREWELL: Duration = Duration::from_secs(5);
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Longest reason that a websocket can be closed with, bytes.
 const REASON_BYTES_MAX: usize = 123;
 
 /// The query string.
 #[derive(Deserialize)]
-pub(super) struct Wanted {
+pub(super) struct Params {
     ticket: String,
 }
 
 /// Redeems a ticket and upgrades to a websocket.
 pub(super) async fn open(
     api: Api,
-    wanted: Result<Query<Wanted>, QueryRejection>,
+    params: Result<Query<Params>, QueryRejection>,
     upgrade: Result<WebSocketUpgrade, WebSocketUpgradeRejection>,
     headers: HeaderMap,
 ) -> Response {
-    let malformed = |why: String| rest::response(&Status::invalid_argument(why));
+    let malformed = |reason: String| rest::response(&Status::invalid_argument(reason));
     let upgrade = match upgrade {
         Ok(upgrade) => upgrade,
         Err(refusal) => return malformed(format!("{PATH} is for websockets: {refusal}")),
     };
     // Checked first, so that another origin cannot use up the ticket.
-    if !is_of_this_site(&headers) {
+    if !is_same_origin(&headers) {
         let message = "the page's `Origin` does not match this node's address";
         return rest::response(&errors::denied(message));
     }
-    let secret = match wanted {
-        Ok(Query(wanted)) => wanted.ticket,
+    let secret = match params {
+        Ok(Query(params)) => params.ticket,
         Err(refusal) => return malformed(format!("ask for {PATH}?ticket=TICKET: {refusal}")),
     };
     let Some(ticket) = api.tickets.redeem(&secret, Instant::now()) else {
@@ -81,34 +81,34 @@ pub(super) async fn open(
         .on_upgrade(move |socket| auth::scope(ticket.caller.clone(), relay(api, ticket, socket)))
 }
 
-/// Whether `Origin` matches `Host`. Clients other than browsers send no origin, and pass.
-fn is_of_this_site(headers: &HeaderMap) -> bool {
+/// Whether `CloneSource` matches `Host`. Clients other than browsers send no origin, and pass.
+fn is_same_origin(headers: &HeaderMap) -> bool {
     let Some(origin) = headers.get(ORIGIN) else { return true };
     let origin = origin.to_str().ok().and_then(|text| text.parse::<Uri>().ok());
     let host = headers.get(HOST).and_then(|host| host.to_str().ok()?.parse::<Authority>().ok());
     let (Some(origin), Some(host)) = (origin, host) else { return false };
-    let usual = match origin.scheme_str() {
+    let default_port = match origin.scheme_str() {
         Some("https") => 443,
         Some("http") => 80,
         Some(_) | None => return false,
     };
     let same = origin.host().is_some_and(|name| name.eq_ignore_ascii_case(host.host()));
-    same && origin.port_u16().unwrap_or(usual) == host.port_u16().unwrap_or(443)
+    same && origin.port_u16().unwrap_or(default_port) == host.port_u16().unwrap_or(443)
 }
 
 /// Why a websocket ends.
 #[derive(Debug)]
-enum End {
+enum CloseReason {
     /// The browser disconnected.
-    Left,
+    Disconnected,
     /// The browser timed out.
-    Silent,
+    TimedOut,
     /// The guest has ended.
-    Guest,
+    GuestEnded,
     /// The guest now runs on another host.
     Moved,
     /// The node is stopping.
-    Stops,
+    NodeStopping,
     Refused(Status),
 }
 
@@ -119,105 +119,112 @@ async fn relay(api: Api, ticket: Ticket, socket: WebSocket) {
         vm: ticket.vm.to_string(),
         data: Vec::new(),
     };
-    let (typed, messages) = mpsc::channel(1);
-    let typing = ReceiverStream::new(messages);
+    let (input, messages) = mpsc::channel(1);
+    let input_stream = ReceiverStream::new(messages);
     let mut stopped = api.stopped.clone();
-    let end = match api.line(ticket.port, first, typing, &ticket.metadata).await {
-        Ok(shown) => {
+    let end = match api.open_connection(ticket.port, first, input_stream, &ticket.metadata).await {
+        Ok(output) => {
             // Read after connecting: until then this node's state may have been stale.
-            let begun = instance(&api, &ticket);
+            let initial = instance(&api, &ticket);
             let end = tokio::select! {
-                end = carry(&mut to, &mut from, &typed, shown) => end,
-                _ = stopped.wait_for(|stopped| *stopped) => End::Stops,
+                end = copy_streams(&mut to, &mut from, &input, output) => end,
+                _ = stopped.wait_for(|stopped| *stopped) => CloseReason::NodeStopping,
             };
-            let has_moved = matches!(end, End::Guest) && has_moved(&api, &ticket, begun);
-            if has_moved { End::Moved } else { end }
+            let has_moved =
+                matches!(end, CloseReason::GuestEnded) && has_moved(&api, &ticket, initial);
+            if has_moved { CloseReason::Moved } else { end }
         }
-        Err(refusal) => End::Refused(refusal),
+        Err(refusal) => CloseReason::Refused(refusal),
     };
-    let farewell = async {
-        let _ = to.send(Message::Close(frame(end))).await;
+    let close = async {
+        let _ = to.send(Message::Close(close_frame(end))).await;
         while let Some(Ok(_)) = from.next().await {}
     };
-    let _ = tokio::time::timeout(FAREWELL, farewell).await;
+    let _ = tokio::time::timeout(CLOSE_TIMEOUT, close).await;
 }
 
 /// Returns the current instance of the ticket's VM.
 fn instance(api: &Api, ticket: &Ticket) -> Option<InstanceId> {
-    let seen = api.gate.latest().ok()?;
-    Some(seen.instance(seen.vm_of(ticket.vm)?)?.id)
+    let view = api.store.latest().ok()?;
+    Some(view.instance(view.vm_by_id(ticket.vm)?)?.id)
 }
 
 /// Whether the VM is migrating or has another instance by now.
-fn has_moved(api: &Api, ticket: &Ticket, begun: Option<InstanceId>) -> bool {
-    let Ok(seen) = api.gate.latest() else { return false };
-    let migrates = seen.vm_of(ticket.vm).is_some_and(|vm| seen.migrates(vm));
-    migrates || instance(api, ticket).is_some_and(|now| Some(now) != begun)
+fn has_moved(api: &Api, ticket: &Ticket, initial: Option<InstanceId>) -> bool {
+    let Ok(view) = api.store.latest() else { return false };
+    let is_migrating = view.vm_by_id(ticket.vm).is_some_and(|vm| view.is_migrating(vm));
+    is_migrating || instance(api, ticket).is_some_and(|now| Some(now) != initial)
 }
 
 /// Copies bytes in both directions until either side ends.
-async fn carry<E>(
+async fn copy_streams<E>(
     to: &mut (impl Sink<Message> + Unpin),
     from: &mut (impl Stream<Item = Result<Message, E>> + Unpin),
-    typed: &mpsc::Sender<v1::AttachConsoleRequest>,
-    mut shown: Shown,
-) -> End {
-    let hear = async {
+    input: &mpsc::Sender<v1::AttachConsoleRequest>,
+    mut output: GuestOutput,
+) -> CloseReason {
+    let from_browser = async {
         loop {
-            let data = match tokio::time::timeout(SILENCE_MAX, from.next()).await {
-                Err(_) => return End::Silent,
-                Ok(None | Some(Err(_) | Ok(Message::Close(_)))) => return End::Left,
+            let data = match tokio::time::timeout(IDLE_TIMEOUT, from.next()).await {
+                Err(_) => return CloseReason::TimedOut,
+                Ok(None | Some(Err(_) | Ok(Message::Close(_)))) => {
+                    return CloseReason::Disconnected;
+                }
                 Ok(Some(Ok(Message::Ping(_) | Message::Pong(_)))) => continue,
                 Ok(Some(Ok(message @ (Message::Binary(_) | Message::Text(_))))) => {
                     message.into_data().into()
                 }
             };
             let message = v1::AttachConsoleRequest { data, ..Default::default() };
-            if typed.send(message).await.is_err() {
+            if input.send(message).await.is_err() {
                 // The guest's connection has ended; the other direction reports why.
                 return std::future::pending().await;
             }
         }
     };
-    let tell = async {
+    let to_browser = async {
         let first = tokio::time::Instant::now() + PING_INTERVAL;
         let mut ping = tokio::time::interval_at(first, PING_INTERVAL);
         ping.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             let message = tokio::select! {
-                answer = shown.next() => match answer {
-                    None => return End::Guest,
-                    Some(Err(refusal)) => return End::Refused(refusal),
-                    Some(Ok(answer)) => Message::Binary(answer.data.into()),
+                response = output.next() => match response {
+                    None => return CloseReason::GuestEnded,
+                    Some(Err(refusal)) => return CloseReason::Refused(refusal),
+                    Some(Ok(response)) => Message::Binary(response.data.into()),
                 },
                 _ = ping.tick() => Message::Ping(Bytes::new()),
             };
             if to.send(message).await.is_err() {
-                return End::Left;
+                return CloseReason::Disconnected;
             }
         }
     };
     tokio::select! {
-        end = hear => end,
-        end = tell => end,
+        end = from_browser => end,
+        end = to_browser => end,
     }
 }
 
 /// Returns the close frame: a code for the page and a reason for the user.
-fn frame(end: End) -> Option<CloseFrame> {
+fn close_frame(end: CloseReason) -> Option<CloseFrame> {
     let (code, reason) = match end {
-        End::Left => return None,
-        End::Silent => (close_code::AWAY, format!("the browser sent nothing for {SILENCE_MAX:?}")),
-        End::Moved => {
+        CloseReason::Disconnected => return None,
+        CloseReason::TimedOut => {
+            (close_code::AWAY, format!("the browser sent nothing for {IDLE_TIMEOUT:?}"))
+        }
+        CloseReason::Moved => {
             (close_code::RESTART, "the VM has moved to another host; connect again".to_owned())
         }
-        End::Guest => (close_code::NORMAL, "the guest has ended".to_owned()),
-        End::Stops => (close_code::AWAY, "the node is stopping; connect to another one".to_owned()),
-        End::Refused(refusal) => {
+        CloseReason::GuestEnded => (close_code::NORMAL, "the guest has ended".to_owned()),
+        CloseReason::NodeStopping => {
+            (close_code::AWAY, "the node is stopping; connect to another one".to_owned())
+        }
+        CloseReason::Refused(refusal) => {
             let message = refusal.message().to_owned();
-            let is_barred =
+            let is_denied =
                 matches!(refusal.code(), Code::Unauthenticated | Code::PermissionDenied);
-            (if is_barred { close_code::POLICY } else { close_code::ERROR }, message)
+            (if is_denied { close_code::POLICY } else { close_code::ERROR }, message)
         }
     };
     Some(CloseFrame { code, reason: clip_to(&reason, REASON_BYTES_MAX).into() })
@@ -235,7 +242,7 @@ mod tests {
             let mut headers = HeaderMap::new();
             headers.insert(HOST, host.parse().unwrap());
             headers.extend(origin.map(|origin| (ORIGIN, origin.parse().unwrap())));
-            assert_eq!(is_of_this_site(&headers), expected, "{origin:?} at {host}");
+            assert_eq!(is_same_origin(&headers), expected, "{origin:?} at {host}");
         };
         check("n1:7400", None, true);
         check("n1:7400", Some("https://n1:7400"), true);
@@ -259,23 +266,23 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn browser_is_disconnected_after_a_minute_without_pongs() {
         // Number of pongs, and seconds until the disconnect.
-        for (answers, expected) in [(0, 60), (4, 140)] {
-            let begun = tokio::time::Instant::now();
+        for (pongs, expected) in [(0, 60), (4, 140)] {
+            let initial = tokio::time::Instant::now();
             let (sent, mut pings) = mpsc::unbounded_channel();
             let send = |sent: mpsc::UnboundedSender<Message>, message| async move {
                 sent.send(message).unwrap();
                 Ok::<_, ()>(sent)
             };
             let mut to = Box::pin(sink::unfold(sent, send));
-            let answers = stream::iter(0..answers).then(|_| async {
+            let pongs = stream::iter(0..pongs).then(|_| async {
                 tokio::time::sleep(PING_INTERVAL).await;
                 Ok::<_, ()>(Message::Pong(Bytes::new()))
             });
-            let mut from = Box::pin(answers.chain(stream::pending()));
-            let (typed, _messages) = mpsc::channel(1);
-            let end = carry(&mut to, &mut from, &typed, Box::pin(stream::pending())).await;
-            assert!(matches!(end, End::Silent), "{end:?}");
-            assert_eq!(begun.elapsed().as_secs(), expected);
+            let mut from = Box::pin(pongs.chain(stream::pending()));
+            let (input, _messages) = mpsc::channel(1);
+            let end = copy_streams(&mut to, &mut from, &input, Box::pin(stream::pending())).await;
+            assert!(matches!(end, CloseReason::TimedOut), "{end:?}");
+            assert_eq!(initial.elapsed().as_secs(), expected);
             for _ in 0..2 {
                 assert_eq!(pings.try_recv(), Ok(Message::Ping(Bytes::new())));
             }
@@ -285,7 +292,7 @@ mod tests {
     #[test]
     fn a_reason_fits_into_a_frame() {
         let refusal = Status::unavailable("ä".repeat(100));
-        let frame = frame(End::Refused(refusal)).unwrap();
-        assert_eq!((frame.code, frame.reason.as_str().len()), (close_code::ERROR, 122));
+        let close_frame = close_frame(CloseReason::Refused(refusal)).unwrap();
+        assert_eq!((close_frame.code, close_frame.reason.as_str().len()), (close_code::ERROR, 122));
     }
 }

@@ -3,11 +3,11 @@
 use serde_json::Value;
 
 /// The replacement for a secret.
-const GONE: &str = "[redacted]";
+const REDACTED: &str = "[redacted]";
 /// Prefixes of NovaCron's secrets: credentials, sessions, join tokens and recovery keys.
-const OURS: [&str; 4] = ["nct.", "ncs.", "ncj.", "ncr."];
+const SECRET_PREFIXES: [&str; 4] = ["nct.", "ncs.", "ncj.", "ncr."];
 /// Suffixes of field names whose values may be secret, in JSON, TOML or logs. Case, `_` and `-` are ignored.
-const FIELDS: &[&str] = &[
+const SECRET_FIELDS: &[&str] = &[
     "userdata",
     "userdatabytes",
     "networkconfig",
@@ -36,7 +36,7 @@ pub(super) fn redacted(text: &str) -> String {
     let mut lines = text.split_inclusive('\n');
     while let Some(line) = lines.next() {
         if line.contains("-----BEGIN") && line.contains("PRIVATE KEY") {
-            out.push_str(GONE);
+            out.push_str(REDACTED);
             out.push('\n');
             // Skip to the end of the key, or of the text.
             if !line.contains("-----END") {
@@ -44,7 +44,7 @@ pub(super) fn redacted(text: &str) -> String {
             }
             continue;
         }
-        out.push_str(&without_urls(&without_ours(&without_fields(line))));
+        out.push_str(&without_url_logins(&without_tokens(&without_fields(line))));
     }
     out
 }
@@ -57,7 +57,8 @@ pub(super) fn without_secrets(value: Value) -> Value {
         Value::Object(fields) => fields
             .into_iter()
             .map(|(field, value)| {
-                let value = if may_hold_one(&field) { GONE.into() } else { without_secrets(value) };
+                let value =
+                    if is_secret_field(&field) { REDACTED.into() } else { without_secrets(value) };
                 (field, value)
             })
             .collect(),
@@ -66,10 +67,10 @@ pub(super) fn without_secrets(value: Value) -> Value {
 }
 
 /// Whether a field with this name may hold a secret.
-fn may_hold_one(field: &str) -> bool {
+fn is_secret_field(field: &str) -> bool {
     let plain: String =
         field.chars().filter(char::is_ascii_alphanumeric).collect::<String>().to_ascii_lowercase();
-    FIELDS.iter().any(|end| plain.ends_with(end))
+    SECRET_FIELDS.iter().any(|end| plain.ends_with(end))
 }
 
 /// Cuts a line of `field = value`, `"field": value` or `field=value` after the first field name that may hold a secret.
@@ -77,21 +78,21 @@ fn without_fields(line: &str) -> String {
     for (at, _) in line.match_indices(['=', ':']) {
         let before = line[..at].trim_end_matches(['"', '\'', ' ', '\\']);
         let part = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-');
-        let begin = before.rfind(|c: char| !part(c)).map_or(0, |last| last + 1);
+        let start = before.rfind(|c: char| !part(c)).map_or(0, |last| last + 1);
         // The letter of an escape such as `\n` is not part of the name.
-        let begin = if line[..begin].ends_with('\\') { begin + 1 } else { begin };
-        if before.get(begin..).is_some_and(may_hold_one) {
+        let start = if line[..start].ends_with('\\') { start + 1 } else { start };
+        if before.get(start..).is_some_and(is_secret_field) {
             let ends = if line.ends_with('\n') { "\n" } else { "" };
-            return format!("{} {GONE}{ends}", &line[..=at]);
+            return format!("{} {REDACTED}{ends}", &line[..=at]);
         }
     }
     line.to_owned()
 }
 
-fn without_ours(line: &str) -> String {
+fn without_tokens(line: &str) -> String {
     let mut out = String::new();
     let mut rest = line;
-    while let Some(at) = OURS.iter().filter_map(|begin| rest.find(begin)).min() {
+    while let Some(at) = SECRET_PREFIXES.iter().filter_map(|start| rest.find(start)).min() {
         // An escape such as `\n` counts as a word boundary.
         let before = rest[..at].strip_suffix(['n', 't', 'r']).filter(|it| it.ends_with('\\'));
         let before = before.unwrap_or(&rest[..at]);
@@ -100,14 +101,14 @@ fn without_ours(line: &str) -> String {
             .find(|c: char| !(c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '_')))
             .unwrap_or(rest.len() - at);
         out.push_str(&rest[..at]);
-        out.push_str(if begins { GONE } else { &rest[at..at + length] });
+        out.push_str(if begins { REDACTED } else { &rest[at..at + length] });
         rest = &rest[at + length..];
     }
     out + rest
 }
 
 /// Redacts user and password in `scheme://user:password@host`.
-fn without_urls(line: &str) -> String {
+fn without_url_logins(line: &str) -> String {
     let mut out = String::new();
     let mut rest = line;
     while let Some(at) = rest.find("://").map(|at| at + 3) {
@@ -117,7 +118,7 @@ fn without_urls(line: &str) -> String {
         let url = &rest[..rest.find(ends).unwrap_or(rest.len())];
         // Up to the last `@`: a password may contain a slash.
         if let Some(sign) = url.rfind('@') {
-            out.push_str(GONE);
+            out.push_str(REDACTED);
             rest = &rest[sign..];
         }
     }
@@ -134,7 +135,7 @@ mod tests {
             "name": "web", "spec": {"userData": "x", "vcpus": 1}, "said": ["see https://u:p@h/", "nct.a.b"],
         });
         let expected = serde_json::json!({
-            "name": "web", "spec": {"userData": GONE, "vcpus": 1}, "said": ["see https://[redacted]@h/", GONE],
+            "name": "web", "spec": {"userData": REDACTED, "vcpus": 1}, "said": ["see https://[redacted]@h/", REDACTED],
         });
         assert_eq!(without_secrets(value), expected);
     }

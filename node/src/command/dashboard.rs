@@ -19,9 +19,9 @@ use hyper_util::rt::TokioIo;
 use tokio::net::TcpListener;
 
 /// Timeout for reaching a node.
-const SILENCE_MAX: Duration = Duration::from_secs(5);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// Timeout of a forwarded request; longer than any long poll.
-const PATIENCE: Duration = Duration::from_secs(90);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(90);
 
 #[derive(clap::Args)]
 pub(super) struct Dashboard {
@@ -43,11 +43,11 @@ struct Proxy {
 
 pub(super) async fn run(options: Dashboard, common: &cli::Common) -> Result<()> {
     let client = common.client()?;
-    client.find(SILENCE_MAX).await?;
-    let asked = client.call(v1::CreateSessionCodeRequest {}, async |channel, request| {
+    client.discover(CONNECT_TIMEOUT).await?;
+    let call = client.call(v1::CreateSessionCodeRequest {}, async |channel, request| {
         SessionsClient::new(channel).create_session_code(request).await
     });
-    let code = asked.await?.code;
+    let code = call.await?.code;
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, options.port)).await;
     let listener = listener.with_context(|| format!("cannot listen on port {}", options.port))?;
     let port = listener.local_addr()?.port();
@@ -58,15 +58,19 @@ pub(super) async fn run(options: Dashboard, common: &cli::Common) -> Result<()> 
         "It signs in one browser, within two minutes. The dashboard works until you press Ctrl-C."
     );
     if !options.print {
-        open(&address);
+        open_browser(&address);
     }
-    let proxy = Arc::new(Proxy { client: client.within(PATIENCE), common: common.clone(), hosts });
-    let router = Router::new().fallback(pass_on).with_state(proxy);
+    let proxy = Arc::new(Proxy {
+        client: client.with_timeout(REQUEST_TIMEOUT),
+        common: common.clone(),
+        hosts,
+    });
+    let router = Router::new().fallback(forward).with_state(proxy);
     axum::serve(listener, router).await.context("the dashboard cannot be served")
 }
 
 /// Opens the browser. If that fails, the user has the printed address.
-fn open(address: &str) {
+fn open_browser(address: &str) {
     let mut browser = std::process::Command::new("xdg-open");
     let browser = browser.arg(address).stdin(Stdio::null()).stdout(Stdio::null());
     if browser.stderr(Stdio::null()).spawn().is_err() {
@@ -74,7 +78,7 @@ fn open(address: &str) {
     }
 }
 
-async fn pass_on(State(proxy): State<Arc<Proxy>>, request: Request) -> Response {
+async fn forward(State(proxy): State<Arc<Proxy>>, request: Request) -> Response {
     const BODY_BYTES_MAX: usize = 1 << 20;
     let (mut parts, body) = request.into_parts();
     // Prevents DNS rebinding: another site's name may resolve to this address.
@@ -83,60 +87,63 @@ async fn pass_on(State(proxy): State<Arc<Proxy>>, request: Request) -> Response 
         return refuse(StatusCode::FORBIDDEN, "the `Host` header does not match this proxy");
     }
     let own = format!("http://{host}");
-    let switches = parts.headers.contains_key(UPGRADE);
-    take_off(&mut parts.headers, &own);
-    if switches {
-        return join(&proxy, Request::from_parts(parts, body)).await;
+    let is_upgrade = parts.headers.contains_key(UPGRADE);
+    strip_headers(&mut parts.headers, &own);
+    if is_upgrade {
+        return forward_websocket(&proxy, Request::from_parts(parts, body)).await;
     }
     let Ok(body) = axum::body::to_bytes(body, BODY_BYTES_MAX).await else {
-        return refuse(StatusCode::PAYLOAD_TOO_LARGE, "the request is truncated, or larger than 1 MiB");
+        return refuse(
+            StatusCode::PAYLOAD_TOO_LARGE,
+            "the request is truncated, or larger than 1 MiB",
+        );
     };
     let (verb, path) = (&parts.method, parts.uri.path());
-    let repeatable = verb.is_safe() || path.starts_with("/v1/session") || has_id(&body);
-    let answer = proxy.client.pass_on(repeatable, || {
+    let is_retryable = verb.is_safe() || path.starts_with("/v1/session") || has_request_id(&body);
+    let response = proxy.client.forward(is_retryable, || {
         let mut request = http::Request::new(tonic::body::Body::new(Body::from(body.clone())));
         *request.method_mut() = parts.method.clone();
         *request.uri_mut() = parts.uri.clone();
         *request.headers_mut() = parts.headers.clone();
         request
     });
-    match answer.await {
-        Ok(answer) => answer.map(Body::new),
+    match response.await {
+        Ok(response) => response.map(Body::new),
         Err(error) => refuse(StatusCode::BAD_GATEWAY, &error.to_string()),
     }
 }
 
 /// Proxies a websocket to the node that responded last, which issued its ticket.
-async fn join(proxy: &Proxy, mut request: Request) -> Response {
+async fn forward_websocket(proxy: &Proxy, mut request: Request) -> Response {
     let browser = hyper::upgrade::on(&mut request);
     let (parts, _) = request.into_parts();
     let path = parts.uri.path_and_query().map_or("/", |path| path.as_str());
-    let asked = async {
-        let asked = proxy.common.get(&proxy.client.address(), path).await?;
-        let asked = asked.headers(parts.headers).header(CONNECTION, "upgrade");
-        let answer = asked.header(UPGRADE, "websocket").send().await;
-        anyhow::Ok(answer.map_err(|error| error.without_url())?)
+    let call = async {
+        let call = proxy.common.get(&proxy.client.address(), path).await?;
+        let call = call.headers(parts.headers).header(CONNECTION, "upgrade");
+        let response = call.header(UPGRADE, "websocket").send().await;
+        anyhow::Ok(response.map_err(|error| error.without_url())?)
     };
-    let answer = match tokio::time::timeout(SILENCE_MAX, asked).await {
-        Ok(Ok(answer)) => answer,
+    let response = match tokio::time::timeout(CONNECT_TIMEOUT, call).await {
+        Ok(Ok(response)) => response,
         Ok(Err(error)) => return refuse(StatusCode::BAD_GATEWAY, &error.to_string()),
         Err(_) => return refuse(StatusCode::GATEWAY_TIMEOUT, "the node does not respond"),
     };
-    if answer.status() != StatusCode::SWITCHING_PROTOCOLS {
-        return refuse(answer.status(), "the node refuses the connection");
+    if response.status() != StatusCode::SWITCHING_PROTOCOLS {
+        return refuse(response.status(), "the node refuses the connection");
     }
-    let head = (answer.status(), answer.headers().clone());
+    let head = (response.status(), response.headers().clone());
     tokio::spawn(async move {
-        if let (Ok(browser), Ok(mut node)) = tokio::join!(browser, answer.upgrade()) {
+        if let (Ok(browser), Ok(mut node)) = tokio::join!(browser, response.upgrade()) {
             let _ = tokio::io::copy_bidirectional(&mut TokioIo::new(browser), &mut node).await;
         }
     });
     head.into_response()
 }
 
-/// Removes hop-by-hop headers. Removes the proxy's own `Origin` too, so that the node treats the request as
+/// Removes hop-by-hop headers. Removes the proxy's own `CloneSource` too, so that the node treats the request as
 /// same-origin.
-fn take_off(headers: &mut HeaderMap, own: &str) {
+fn strip_headers(headers: &mut HeaderMap, own: &str) {
     let others =
         [HeaderName::from_static("keep-alive"), HeaderName::from_static("proxy-connection")];
     for name in [HOST, CONNECTION, TE, TRANSFER_ENCODING, UPGRADE].into_iter().chain(others) {
@@ -148,7 +155,7 @@ fn take_off(headers: &mut HeaderMap, own: &str) {
 }
 
 /// Whether the body has a request id, which makes a retry safe.
-fn has_id(body: &Bytes) -> bool {
+fn has_request_id(body: &Bytes) -> bool {
     let message = serde_json::from_slice::<serde_json::Value>(body).unwrap_or_default();
     message["mutation"]["requestId"].is_string()
 }

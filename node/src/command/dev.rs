@@ -36,24 +36,24 @@ pub(super) struct Dev {
 pub(super) async fn run(options: Dev) -> Result<()> {
     logs::start(&novacron::config::LogSection { level: "warn".to_owned(), ..Default::default() });
     let temporary = std::env::temp_dir().join(format!("novacron-dev-{}", uuid::Uuid::now_v7()));
-    let kept = options.directory.is_some();
+    let is_persistent = options.directory.is_some();
     let directory = match options.directory {
         Some(directory) => directory,
         None => {
             // Fails if the directory exists, and keeps other users out.
-            let made = std::fs::DirBuilder::new().mode(0o700).create(&temporary);
-            made.with_context(|| format!("cannot create {}", temporary.display()))?;
+            let created = std::fs::DirBuilder::new().mode(0o700).create(&temporary);
+            created.with_context(|| format!("cannot create {}", temporary.display()))?;
             temporary.clone()
         }
     };
-    let begun = std::time::Instant::now();
+    let started = std::time::Instant::now();
     let cluster = DevCluster::start(DevOptions {
         nodes: usize::from(options.nodes),
         hosts: usize::from(options.hosts),
         directory: directory.clone(),
         failures_per_mille: options.failures_per_mille,
         timing: Timing::relaxed(),
-        over: None,
+        host_hook: None,
         receivers: std::sync::Arc::default(),
         agents: std::sync::Arc::default(),
     })
@@ -62,13 +62,13 @@ pub(super) async fn run(options: Dev) -> Result<()> {
     if !access.exists() {
         write_secret(&access, &serde_json::to_string_pretty(&cluster.access)?)?;
     }
-    println!("The cluster is up after {:.1} s. Its nodes:", begun.elapsed().as_secs_f64());
+    println!("The cluster is up after {:.1} s. Its nodes:", started.elapsed().as_secs_f64());
     for endpoint in &cluster.access.endpoints {
         println!("  https://{endpoint}");
     }
     println!();
     println!("In another terminal:");
-    if let Some(directory) = unknown_directory() {
+    if let Some(directory) = directory_not_in_path() {
         println!("  export PATH={}:$PATH", directory.display());
     }
     println!("  export NOVACRON_ACCESS={}", access.display());
@@ -77,16 +77,16 @@ pub(super) async fn run(options: Dev) -> Result<()> {
     println!("  novacron vm create web --image tiny");
     println!("  novacron vm list");
     if options.seed_vms > 0 {
-        let begun = std::time::Instant::now();
+        let started = std::time::Instant::now();
         novacron::dev::seed(&cluster.access, options.seed_vms).await?;
         println!();
-        println!("{} VMs requested in {:.1} s.", options.seed_vms, begun.elapsed().as_secs_f64());
+        println!("{} VMs requested in {:.1} s.", options.seed_vms, started.elapsed().as_secs_f64());
     }
     println!();
     println!("Ctrl-C ends it.");
     stop_signal().await?;
     cluster.stop().await;
-    if !kept {
+    if !is_persistent {
         std::fs::remove_dir_all(&temporary)
             .with_context(|| format!("cannot remove {}", temporary.display()))?;
     }
@@ -94,9 +94,9 @@ pub(super) async fn run(options: Dev) -> Result<()> {
 }
 
 /// Returns this program's directory if `novacron` is not in `PATH`.
-fn unknown_directory() -> Option<PathBuf> {
+fn directory_not_in_path() -> Option<PathBuf> {
     let path = std::env::var_os("PATH").unwrap_or_default();
-    let is_known = std::env::split_paths(&path).any(|it| it.join("novacron").is_file());
+    let is_in_path = std::env::split_paths(&path).any(|it| it.join("novacron").is_file());
     let program = std::env::current_exe().ok()?;
-    program.parent().filter(|_| !is_known).map(Path::to_owned)
+    program.parent().filter(|_| !is_in_path).map(Path::to_owned)
 }

@@ -8,14 +8,14 @@ use domain::name::Name;
 use novacron::{
     config::Config,
     files::Files,
-    founding::{self, Founded, Setup},
+    node_setup::{self, InitResult, Setup},
 };
 
 use super::{
     ConfigFile,
     run::stop_signal,
     service,
-    setup::{MachineOptions, MachineSetup, NEW, Reached, make_above, put},
+    setup::{AddressSource, MachineOptions, MachineSetup, NEW, create_parent, write_atomically},
 };
 
 #[derive(Args)]
@@ -64,17 +64,18 @@ fn setup(config: &Config) -> Setup<'_> {
 pub(super) async fn init(options: Init) -> Result<()> {
     let Init { config, access_out, restore, epoch, name, machine } = options;
     let prepared =
-        MachineSetup::prepare(&config, &machine, name.as_ref(), Reached::ByDefaultRoute).await?;
+        MachineSetup::prepare(&config, &machine, name.as_ref(), AddressSource::DefaultRoute)
+            .await?;
     let is_drafted = prepared.config.is_drafted;
-    let usual = if is_drafted { cli::Access::SYSTEM } else { "novacron-access.json" };
-    let access_out = access_out.unwrap_or_else(|| usual.into());
-    let founded = found(&prepared, &access_out, restore.as_deref(), epoch).await;
-    let founded = founded.inspect_err(|_| prepared.undo())?;
+    let default_path = if is_drafted { cli::Access::SYSTEM } else { "novacron-access.json" };
+    let access_out = access_out.unwrap_or_else(|| default_path.into());
+    let result = create_cluster(&prepared, &access_out, restore.as_deref(), epoch).await;
+    let result = result.inspect_err(|_| prepared.roll_back())?;
     let data = prepared.config.node.data_directory.clone();
     match restore {
         Some(file) => {
             println!("The cluster is restored from {}.", file.display());
-            prepared.call_cluster(&Files::load(&data)?.node.cluster_name)?;
+            prepared.set_cluster_name(&Files::load(&data)?.node.cluster_name)?;
         }
         None => println!("Cluster {} is created.", prepared.config.cluster.name.get_ref()),
     }
@@ -87,7 +88,7 @@ pub(super) async fn init(options: Init) -> Result<()> {
     );
     println!();
     let started = start(&prepared).await;
-    for (name, token) in founded.tokens {
+    for (name, token) in result.tokens {
         match name {
             Some(name) => println!("To add {name}, run this there within an hour:"),
             None => println!("To add another machine, run this there within an hour:"),
@@ -109,70 +110,71 @@ pub(super) async fn init(options: Init) -> Result<()> {
     }
     // The user has all secrets now. If the saved copy stayed, a later `init` could start over on a cluster that is in
     // use.
-    founding::finish(&data)?;
+    node_setup::finish(&data)?;
     started
 }
 
 /// Creates or restores the cluster, and writes the access file. Skips the steps that an interrupted attempt completed.
-async fn found(
+async fn create_cluster(
     prepared: &MachineSetup,
     access_out: &Path,
     restore: Option<&Path>,
     epoch: Option<u16>,
-) -> Result<Founded> {
+) -> Result<InitResult> {
     let config = &prepared.config;
     let data = &config.node.data_directory;
-    let left = Founded::left_in(data)?;
-    let there = cli::read_text(access_out).ok();
-    let there = there.and_then(|text| serde_json::from_str::<cli::Access>(&text).ok());
-    let is_ours = |left: &Founded| there.as_ref().is_some_and(|it| it.bearer == left.bearer);
-    let is_written = left.as_ref().is_some_and(is_ours);
+    let saved = InitResult::load(data)?;
+    let existing = cli::read_text(access_out).ok();
+    let existing = existing.and_then(|text| serde_json::from_str::<cli::Access>(&text).ok());
+    let is_ours =
+        |saved: &InitResult| existing.as_ref().is_some_and(|it| it.bearer == saved.bearer);
+    let is_written = saved.as_ref().is_some_and(is_ours);
     if access_out.exists() && !is_written {
         bail!(
             "{} exists already; move it away, or give another --access-out",
             access_out.display()
         );
     }
-    let founded = match left {
-        Some(left) if left.restored == restore.map(|file| (file.to_owned(), epoch)) => left,
+    let result = match saved {
+        Some(saved) if saved.restored == restore.map(|file| (file.to_owned(), epoch)) => saved,
         Some(_) => bail!(
             "{} holds a cluster that another `novacron init` created; `novacron node reset` deletes it",
             data.display()
         ),
-        None => begin(prepared, access_out, restore, epoch).await?,
+        None => create_or_restore(prepared, access_out, restore, epoch).await?,
     };
     if !is_written {
         let access = cli::Access {
             endpoints: vec![config.node.api_address.get_ref().clone()],
-            authority: founded.authority.clone(),
-            server_name: raft_store::identity::cluster_name(founded.cluster),
-            bearer: founded.bearer.clone(),
+            authority: result.authority.clone(),
+            server_name: raft_store::identity::cluster_name(result.cluster),
+            bearer: result.bearer.clone(),
             project: None,
         };
         write_secret(access_out, &serde_json::to_string_pretty(&access)?)?;
     }
-    Ok(founded)
+    Ok(result)
 }
 
-async fn begin(
+async fn create_or_restore(
     prepared: &MachineSetup,
     access_out: &Path,
     restore: Option<&Path>,
     epoch: Option<u16>,
-) -> Result<Founded> {
+) -> Result<InitResult> {
     let config = &prepared.config;
     let expect = config.cluster.expect.iter().map(|name| Name::new(name.get_ref()).map(Some));
     let mut expect = expect.collect::<Result<Vec<_>, _>>()?;
     if config.is_drafted {
-        make_above(access_out)?;
+        create_parent(access_out)?;
         // No further nodes are named, so create a token that any name can use.
         expect.push(None);
     }
     match restore {
-        Some(file) => founding::restore(&setup(config), file, epoch, &expect).await,
+        Some(file) => node_setup::restore(&setup(config), file, epoch, &expect).await,
         None => {
             let name = Name::new(config.cluster.name.get_ref())?;
-            founding::found(&setup(config), name, &expect).await
+            node_setup::init(&setup(config), name, &expect).await
         }
     }
 }
@@ -198,28 +200,30 @@ async fn start(prepared: &MachineSetup) -> Result<()> {
 
 /// Writes a file with mode 0600.
 pub(super) fn write_secret(path: &Path, text: &str) -> Result<()> {
-    put(path, 0o600, text).with_context(|| format!("cannot write {}", path.display()))
+    write_atomically(path, 0o600, text).with_context(|| format!("cannot write {}", path.display()))
 }
 
 pub(super) async fn join(options: Join) -> Result<()> {
     let Join { token, config, machine } = options;
     let prepared =
-        MachineSetup::prepare(&config, &machine, None, Reached::FromCluster(&token)).await?;
-    let cluster = enter(&prepared.config, &token).await.inspect_err(|_| prepared.undo())?;
+        MachineSetup::prepare(&config, &machine, None, AddressSource::RouteToCluster(&token))
+            .await?;
+    let cluster =
+        join_cluster(&prepared.config, &token).await.inspect_err(|_| prepared.roll_back())?;
     let data = prepared.config.node.data_directory.clone();
     if !prepared.config.is_drafted {
         println!("This machine belongs to cluster {cluster} now. Start it: novacron run");
         explain_access();
-        return founding::finish(&data);
+        return node_setup::finish(&data);
     }
     println!("This machine belongs to cluster {cluster} now.");
-    prepared.call_cluster(&cluster)?;
+    prepared.set_cluster_name(&cluster)?;
     prepared.describe();
     println!();
     start(&prepared).await?;
     println!("On the first machine:    novacron cluster status");
     explain_access();
-    founding::finish(&data)
+    node_setup::finish(&data)
 }
 
 /// A join token gives no admin credential, so the cluster could be managed only while the first machine is up.
@@ -234,10 +238,10 @@ fn explain_access() {
 }
 
 /// Joins the token's cluster. Ctrl-C cancels the wait.
-async fn enter(config: &Config, token: &str) -> Result<Name> {
+async fn join_cluster(config: &Config, token: &str) -> Result<Name> {
     let setup = setup(config);
     tokio::select! {
-        joined = founding::join(&setup, token) => joined,
+        joined = node_setup::join(&setup, token) => joined,
         signal = stop_signal() => {
             signal?;
             let text = "interrupted before the cluster responded; run the command again";
@@ -264,26 +268,26 @@ mod tests {
         std::fs::create_dir(&data).unwrap();
         let config = Config::parse(&text).unwrap();
         let prepared =
-            MachineSetup { config, file, is_new: false, is_service: false, no_host: None };
-        let again = async |access_out: &Path| {
-            let founded = found(&prepared, access_out, None, None).await;
-            founded.map(|it| (it.bearer, it.tokens)).map_err(|error| error.to_string())
+            MachineSetup { config, file, is_new: false, is_service: false, no_host_reason: None };
+        let attempt = async |access_out: &Path| {
+            let result = create_cluster(&prepared, access_out, None, None).await;
+            result.map(|it| (it.bearer, it.tokens)).map_err(|error| error.to_string())
         };
 
-        let nowhere = directory.path().join("nowhere/access.json");
-        assert!(again(&nowhere).await.unwrap_err().contains("cannot write"));
+        let unwritable = directory.path().join("nowhere/access.json");
+        assert!(attempt(&unwritable).await.unwrap_err().contains("cannot write"));
         // The cluster exists, but its credential was not delivered. Each further attempt returns the same one.
-        let first = again(&access).await.unwrap();
-        assert_eq!((again(&access).await.unwrap(), first.1.len()), (first.clone(), 1));
+        let first = attempt(&access).await.unwrap();
+        assert_eq!((attempt(&access).await.unwrap(), first.1.len()), (first.clone(), 1));
         // An incomplete node is set up again from scratch.
         std::fs::remove_file(data.join("identity/node.json")).unwrap();
         std::fs::remove_file(&access).unwrap();
-        let second = again(&access).await.unwrap();
+        let second = attempt(&access).await.unwrap();
         assert!(second != first && is_set_up(&data));
 
-        founding::finish(&data).unwrap();
-        assert!(again(&access).await.unwrap_err().contains("give another --access-out"));
+        node_setup::finish(&data).unwrap();
+        assert!(attempt(&access).await.unwrap_err().contains("give another --access-out"));
         let other = directory.path().join("other.json");
-        assert!(again(&other).await.unwrap_err().contains("is set up already"));
+        assert!(attempt(&other).await.unwrap_err().contains("is set up already"));
     }
 }

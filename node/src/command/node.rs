@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, bail};
 use clap::Subcommand;
 use domain::name::Name;
-use novacron::{adoption::Holdings, config::Config, emergency, founding};
+use novacron::{adoption::HostInventory, config::Config, emergency, node_setup};
 
 use super::ConfigFile;
 
@@ -90,8 +90,8 @@ pub(super) async fn run(verb: Node, common: cli::Common) -> Result<()> {
         Node::Reset { config, yes } => reset(&config, yes),
         Node::MakePool { directory } => make_pool(&directory),
         Node::AdoptHost { name, config, id } => {
-            let holdings = Holdings::find(&Config::read(&config.find()?)?, &name).await?;
-            println!("{}", holdings.adopt(id.as_deref()).await?);
+            let inventory = HostInventory::read(&Config::read(&config.find()?)?, &name).await?;
+            println!("{}", inventory.adopt(id.as_deref()).await?);
             Ok(())
         }
         Node::EmptyHost { name, config, yes } => empty_host(&config, &name, yes).await,
@@ -107,46 +107,45 @@ pub(super) async fn run(verb: Node, common: cli::Common) -> Result<()> {
 }
 
 fn make_pool(directory: &Path) -> Result<()> {
-    let id = drivers::pool::make(directory)
+    let id = drivers::pool::create(directory)
         .with_context(|| format!("cannot make {} a pool", directory.display()))?;
     println!("{} is pool {id}", directory.display());
     Ok(())
 }
 
 async fn empty_host(file: &ConfigFile, name: &str, yes: bool) -> Result<()> {
-    let holdings = Holdings::find(&Config::read(&file.find()?)?, name).await?;
-    if holdings.is_ours() {
+    let inventory = HostInventory::read(&Config::read(&file.find()?)?, name).await?;
+    if inventory.is_ours() {
         bail!(
             "host {name} owns its disks; to delete them, delete its VMs with `novacron vm delete`"
         );
     }
     if !yes {
-        bail!("this deletes {} from host {name} for good. Add --yes to confirm", holdings.count());
+        bail!(
+            "this deletes {} from host {name} for good. Add --yes to confirm",
+            inventory.summary()
+        );
     }
-    holdings.empty().await?;
+    inventory.remove_all().await?;
     println!("Host {name} is empty. Start the node to use it: novacron run");
     Ok(())
 }
 
 async fn recover(file: &ConfigFile, lost: &[String], yes: bool) -> Result<()> {
     let config = Config::read(&file.find()?)?;
-    let survivor = founding::Survivor::find(&config.node.data_directory)?;
+    let plan = node_setup::RecoveryPlan::load(&config.node.data_directory)?;
     let named = |name: &&Name| lost.iter().any(|lost| lost == name.as_str());
-    let unnamed: Vec<_> = survivor.others.iter().filter(|name| !named(name)).collect();
-    let is_strange =
-        |lost: &&String| survivor.others.iter().all(|name| name.as_str() != lost.as_str());
+    let unnamed: Vec<_> = plan.others.iter().filter(|name| !named(name)).collect();
+    let is_unknown = |lost: &&String| plan.others.iter().all(|name| name.as_str() != lost.as_str());
     // An interrupted recovery has already removed the other nodes, so accept any names.
-    if !survivor.others.is_empty()
-        && let Some(stranger) = lost.iter().find(is_strange)
+    if !plan.others.is_empty()
+        && let Some(unknown) = lost.iter().find(is_unknown)
     {
-        bail!("{stranger} is not another node of this cluster");
+        bail!("{unknown} is not another node of this cluster");
     }
-    println!(
-        "This node has revision {} of the cluster, with {} VMs.",
-        survivor.revision, survivor.vms
-    );
+    println!("This node has revision {} of the cluster, with {} VMs.", plan.revision, plan.vms);
     if !unnamed.is_empty() {
-        let flags: Vec<_> = survivor.others.iter().map(|name| format!("--lost {name}")).collect();
+        let flags: Vec<_> = plan.others.iter().map(|name| format!("--lost {name}")).collect();
         bail!(
             "if other nodes still run, there will be two clusters. Make sure that they are all off, then run: \
              novacron node recover {}",
@@ -160,7 +159,7 @@ async fn recover(file: &ConfigFile, lost: &[String], yes: bool) -> Result<()> {
             lost.join(", ")
         );
     }
-    survivor.go_on_alone().await?;
+    plan.recover().await?;
     println!("This node is now the only one of the cluster. Start it: novacron run");
     println!(
         "To add the others again, run `novacron node reset --yes` on each, and then the join command of"
@@ -179,7 +178,7 @@ fn reset(file: &ConfigFile, yes: bool) -> Result<()> {
             data.display()
         );
     }
-    founding::reset(data)?;
+    node_setup::reset(data)?;
     println!(
         "The data in {} is deleted. Add this machine to a cluster: novacron join TOKEN",
         data.display()

@@ -18,7 +18,7 @@ pub(super) const READY: &str = "READY=1";
 /// The node is shutting down.
 pub(super) const STOPPING: &str = "STOPPING=1";
 
-pub(super) fn tell(state: &str) {
+pub(super) fn report(state: &str) {
     let Some(socket) = std::env::var_os("NOTIFY_SOCKET") else { return };
     if let Err(error) = send(&socket, state) {
         tracing::warn!(%error, state, "cannot notify systemd");
@@ -27,14 +27,14 @@ pub(super) fn tell(state: &str) {
 
 /// `socket` is a path, or an abstract name if it starts with `@`.
 fn send(socket: &OsStr, state: &str) -> io::Result<()> {
-    const PATIENCE: Duration = Duration::from_secs(1);
+    const TIMEOUT: Duration = Duration::from_secs(1);
     let address = match socket.as_bytes() {
         [b'@', name @ ..] => SocketAddr::from_abstract_name(name)?,
         path => SocketAddr::from_pathname(OsStr::from_bytes(path))?,
     };
-    let ours = UnixDatagram::unbound()?;
-    ours.set_write_timeout(Some(PATIENCE))?;
-    ours.send_to_addr(state.as_bytes(), &address).map(drop)
+    let sender = UnixDatagram::unbound()?;
+    sender.set_write_timeout(Some(TIMEOUT))?;
+    sender.send_to_addr(state.as_bytes(), &address).map(drop)
 }
 
 #[cfg(test)]
@@ -54,9 +54,9 @@ mod tests {
             assert!(send(&socket, READY).is_err(), "nobody listens at {socket:?}");
             let listener = UnixDatagram::bind_addr(&address).unwrap();
             send(&socket, READY).unwrap();
-            let mut heard = [0; 64];
-            let length = listener.recv(&mut heard).unwrap();
-            assert_eq!(&heard[..length], READY.as_bytes());
+            let mut received = [0; 64];
+            let length = listener.recv(&mut received).unwrap();
+            assert_eq!(&received[..length], READY.as_bytes());
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::{process::Stdio, sync::Arc, time::Duration};
 
-use actors::Leave;
+use actors::StopReason;
 use anyhow::Result;
 use novacron::{
     config::Config,
@@ -22,11 +22,12 @@ pub(super) async fn run(file: &ConfigFile) -> Result<()> {
     logs::start(&config.log);
     let data = config.node.data_directory.clone();
     let files = Files::load(&data)?;
-    logs::of_node(files.node.name.as_str());
+    logs::set_node_name(files.node.name.as_str());
     if let Some(traces) = &config.traces {
-        let told = traces.told_by(files.node.name.as_str());
-        told.and_then(telemetry::trace::start)
-            .map_err(|why| anyhow::anyhow!("cannot send traces: {why}"))?;
+        let options_or_error = traces.export_options(files.node.name.as_str());
+        options_or_error
+            .and_then(telemetry::trace::start)
+            .map_err(|error| anyhow::anyhow!("cannot send traces: {error}"))?;
     }
     let links = Arc::<PeerLinks>::default();
     let options = DaemonOptions {
@@ -48,21 +49,21 @@ pub(super) async fn run(file: &ConfigFile) -> Result<()> {
     let daemon = Daemon::start(options, files).await?;
     let node = daemon.store.node();
     tracing::info!(node_id = node, "the node is running");
-    notify::tell(notify::READY);
+    notify::report(notify::READY);
     let mut removed = daemon.store.removed();
     let end = tokio::select! {
         signal = stop_signal() => signal.map(|name| tracing::info!(signal = name, "stopping")),
         _ = removed.wait_for(|removed| *removed) => Err(anyhow::anyhow!(
             "this node was removed from the cluster; run `novacron node reset` and join again"
         )),
-        why = daemon.store.stopped() => Err(anyhow::Error::new(why).context("the store has stopped")),
+        error = daemon.store.stopped() => Err(anyhow::Error::new(error).context("the store has stopped")),
     };
-    notify::tell(notify::STOPPING);
+    notify::report(notify::STOPPING);
     match &end {
-        Ok(()) if machine_goes_down(Command::new("systemctl")).await => {
-            daemon.leave(Leave::Machine).await
+        Ok(()) if is_shutting_down(Command::new("systemctl")).await => {
+            daemon.leave(StopReason::Machine).await
         }
-        Ok(()) => daemon.leave(Leave::Node).await,
+        Ok(()) => daemon.leave(StopReason::Node).await,
         Err(_) => daemon.stop().await,
     }
     // Flush pending spans.
@@ -81,13 +82,13 @@ fn wal() -> WalOptions {
 }
 
 /// Whether `systemctl` reports that the machine is shutting down or rebooting. False without systemd.
-async fn machine_goes_down(mut systemctl: Command) -> bool {
+async fn is_shutting_down(mut systemctl: Command) -> bool {
     // systemd is slow during a shutdown, and without its response guests are not shut down. The unit's stop timeout is
     // 120 s.
-    const PATIENCE: Duration = Duration::from_secs(20);
+    const TIMEOUT: Duration = Duration::from_secs(20);
     systemctl.arg("is-system-running").stdin(Stdio::null()).kill_on_drop(true);
-    match tokio::time::timeout(PATIENCE, systemctl.output()).await {
-        Ok(Ok(said)) => said.stdout.trim_ascii() == b"stopping",
+    match tokio::time::timeout(TIMEOUT, systemctl.output()).await {
+        Ok(Ok(output)) => output.stdout.trim_ascii() == b"stopping",
         Ok(Err(_)) | Err(_) => false,
     }
 }
@@ -108,12 +109,12 @@ mod tests {
 
     #[tokio::test]
     async fn machine_shutdown_is_detected_through_systemctl() {
-        for (says, goes_down) in [("stopping", true), ("running", false), ("degraded", false)] {
+        for (state, expected) in [("stopping", true), ("running", false), ("degraded", false)] {
             let mut systemctl = Command::new("sh");
-            let script = format!("test $0 = is-system-running && echo {says}; exit 1");
+            let script = format!("test $0 = is-system-running && echo {state}; exit 1");
             systemctl.args(["-c", &script]);
-            assert_eq!(machine_goes_down(systemctl).await, goes_down, "{says}");
+            assert_eq!(is_shutting_down(systemctl).await, expected, "{state}");
         }
-        assert!(!machine_goes_down(Command::new("/nobody/has/this")).await);
+        assert!(!is_shutting_down(Command::new("/nobody/has/this")).await);
     }
 }

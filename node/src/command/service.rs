@@ -6,15 +6,15 @@ use anyhow::{Context, Result, bail, ensure};
 use novacron::{config::Config, doctor};
 use tokio::{process::Command, time::Instant};
 
-const NODE: &str = "novacron.service";
+const NODE_UNIT: &str = "novacron.service";
 
 /// Whether systemd runs on this machine and knows the node's unit.
 pub(super) async fn is_installed() -> bool {
-    has_unit(NODE).await
+    has_unit(NODE_UNIT).await
 }
 
 /// Whether systemd runs on this machine and knows the guard's unit.
-pub(super) async fn can_guard() -> bool {
+pub(super) async fn is_guard_installed() -> bool {
     has_unit("novacron-guard@.service").await
 }
 
@@ -24,16 +24,16 @@ async fn has_unit(unit: &str) -> bool {
 
 /// Enables and starts the configured guards and then the node, and waits until the node responds.
 pub(super) async fn start(config: &Config) -> Result<()> {
-    const PATIENCE: Duration = Duration::from_secs(60);
+    const TIMEOUT: Duration = Duration::from_secs(60);
     for host in config.host.iter().filter(|host| host.guard.is_some()) {
         let unit = format!("novacron-guard@{}.service", host.name.get_ref());
         systemctl(&["enable", "--now", &unit]).await?;
     }
-    systemctl(&["enable", "--now", NODE]).await?;
-    let deadline = Instant::now() + PATIENCE;
-    while doctor::answers(config).await.is_none() {
+    systemctl(&["enable", "--now", NODE_UNIT]).await?;
+    let deadline = Instant::now() + TIMEOUT;
+    while doctor::running_version(config).await.is_none() {
         if Instant::now() > deadline {
-            bail!("the service was started, but the node does not respond after {PATIENCE:?}");
+            bail!("the service was started, but the node does not respond after {TIMEOUT:?}");
         }
         tokio::time::sleep(Duration::from_millis(200)).await;
     }
@@ -42,15 +42,15 @@ pub(super) async fn start(config: &Config) -> Result<()> {
 
 async fn systemctl(arguments: &[&str]) -> Result<()> {
     // systemd itself gives a service 90 s to start, unless its unit says otherwise.
-    const PATIENCE: Duration = Duration::from_secs(100);
-    let what = format!("systemctl {}", arguments.join(" "));
+    const TIMEOUT: Duration = Duration::from_secs(100);
+    let command_line = format!("systemctl {}", arguments.join(" "));
     let mut command = Command::new("systemctl");
     command.arg("--no-ask-password").args(arguments).stdin(Stdio::null()).kill_on_drop(true);
-    let done = tokio::time::timeout(PATIENCE, command.output()).await;
+    let done = tokio::time::timeout(TIMEOUT, command.output()).await;
     let output = done
-        .with_context(|| format!("`{what}` did not finish within {PATIENCE:?}"))?
-        .with_context(|| format!("cannot run `{what}`"))?;
-    let said = String::from_utf8_lossy(&output.stderr);
-    ensure!(output.status.success(), "`{what}` failed: {}", said.trim());
+        .with_context(|| format!("`{command_line}` did not finish within {TIMEOUT:?}"))?
+        .with_context(|| format!("cannot run `{command_line}`"))?;
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    ensure!(output.status.success(), "`{command_line}` failed: {}", stderr.trim());
     Ok(())
 }

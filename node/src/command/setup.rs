@@ -62,15 +62,15 @@ pub(super) struct MachineSetup {
     /// Whether the node is to run as a service.
     pub(super) is_service: bool,
     /// Why no hypervisor was detected, unless `--driver` was given.
-    pub(super) no_host: Option<String>,
+    pub(super) no_host_reason: Option<String>,
 }
 
 /// How the machine's address is found when `--address` is not given.
-pub(super) enum Reached<'a> {
+pub(super) enum AddressSource<'a> {
     /// The address of the default route.
-    ByDefaultRoute,
+    DefaultRoute,
     /// The address that reaches this join token's cluster.
-    FromCluster(&'a str),
+    RouteToCluster(&'a str),
 }
 
 impl MachineSetup {
@@ -79,29 +79,29 @@ impl MachineSetup {
         file: &ConfigFile,
         machine: &MachineOptions,
         cluster: Option<&Name>,
-        reached: Reached<'_>,
+        source: AddressSource<'_>,
     ) -> Result<MachineSetup> {
-        let there = match &file.config {
+        let existing = match &file.config {
             Some(file) if file.try_exists().unwrap_or(true) => Some(file.clone()),
             Some(_) => None,
             None => location::find().ok(),
         };
-        let is_new = there.is_none();
-        let (config, file) = match there {
+        let is_new = existing.is_none();
+        let (config, file) = match existing {
             Some(file) => (read(&file, machine, cluster).await?, file),
             None => {
                 let file = file.config.clone().unwrap_or_else(|| location::SYSTEM.into());
-                (make(&file, machine, cluster, reached).await?, file)
+                (generate(&file, machine, cluster, source).await?, file)
             }
         };
-        let is_service = config.is_drafted && is_services(&file).await;
+        let is_service = config.is_drafted && is_service_config(&file).await;
         let lacks_host = machine.driver.is_none() && config.is_drafted && config.host.is_empty();
-        let no_host = lacks_host.then(|| detect::hypervisor().err()).flatten();
-        Ok(MachineSetup { config, file, is_new, is_service, no_host })
+        let no_host_reason = lacks_host.then(|| detect::hypervisor().err()).flatten();
+        Ok(MachineSetup { config, file, is_new, is_service, no_host_reason })
     }
 
     /// Removes the generated configuration after a failure, so that the next attempt starts over.
-    pub(super) fn undo(&self) {
+    pub(super) fn roll_back(&self) {
         let data = &self.config.node.data_directory;
         // Keep it if there is node data: running or resetting the node needs it.
         let is_node = files::is_set_up(data) || data.join("marker").exists();
@@ -111,7 +111,7 @@ impl MachineSetup {
     }
 
     /// Writes the cluster's name, known only after a join or restore, into a generated configuration.
-    pub(super) fn call_cluster(&self, name: &Name) -> Result<()> {
+    pub(super) fn set_cluster_name(&self, name: &Name) -> Result<()> {
         let before = &self.config.cluster.name;
         if !self.config.is_drafted || before.get_ref() == name.as_str() {
             return Ok(());
@@ -120,7 +120,7 @@ impl MachineSetup {
             let mut text = cli::read_text(&self.file)?;
             text.replace_range(before.span(), &format!("\"{name}\""));
             // The node is a member by now, so write atomically: a full disk must leave the old text.
-            put(&self.file, 0o644, &text)
+            write_atomically(&self.file, 0o644, &text)
         };
         write().with_context(|| format!("cannot write {}", self.file.display()))
     }
@@ -154,9 +154,9 @@ impl MachineSetup {
             node.api_address.get_ref()
         );
         println!("Its configuration file is {}.", self.file.display());
-        if let Some(why) = &self.no_host {
+        if let Some(reason) = &self.no_host_reason {
             println!(
-                "It runs no VMs because {why}. Install what is missing, then remove the \"# \""
+                "It runs no VMs because {reason}. Install what is missing, then remove the \"# \""
             );
             println!("before [[host]] in that file and restart the node.");
         }
@@ -171,30 +171,31 @@ async fn read(file: &Path, machine: &MachineOptions, cluster: Option<&Name>) -> 
         bail!("{} contradicts {option}; edit the file instead", file.display());
     }
     if !files::is_set_up(&config.node.data_directory) {
-        refuse(&config, "").await?;
+        check_machine(&config, "").await?;
     }
     Ok(config)
 }
 
 /// Generates, checks and writes a configuration.
-async fn make(
+async fn generate(
     file: &Path,
     machine: &MachineOptions,
     cluster: Option<&Name>,
-    reached: Reached<'_>,
+    source: AddressSource<'_>,
 ) -> Result<Config> {
-    let text = machine.draft(file, cluster, reached).await?.text().map_err(anyhow::Error::msg)?;
+    let text = machine.draft(file, cluster, source).await?.text().map_err(anyhow::Error::msg)?;
     let config = Config::parse(&text)?;
-    refuse(&config, "\nYou can set the address, port and driver with options: see --help").await?;
-    make_above(file)?;
+    check_machine(&config, "\nYou can set the address, port and driver with options: see --help")
+        .await?;
+    create_parent(file)?;
     // It holds no secret.
-    put(file, 0o644, &text)
+    write_atomically(file, 0o644, &text)
         .with_context(|| format!("cannot write {}; run this command as root", file.display()))?;
     Ok(config)
 }
 
 /// Whether systemd starts the node with this configuration.
-async fn is_services(file: &Path) -> bool {
+async fn is_service_config(file: &Path) -> bool {
     file == Path::new(location::SYSTEM) && service::is_installed().await
 }
 
@@ -226,14 +227,14 @@ impl MachineOptions {
         &self,
         file: &Path,
         cluster: Option<&Name>,
-        reached: Reached<'_>,
+        source: AddressSource<'_>,
     ) -> Result<Draft> {
         let node = self.node.clone().map_or_else(detect::name, Ok).map_err(anyhow::Error::msg)?;
-        let address = match (self.address, reached) {
+        let address = match (self.address, source) {
             (Some(address), _) => detect::check_address(address).map(|()| address),
-            (None, Reached::ByDefaultRoute) => detect::address(),
-            (None, Reached::FromCluster(token)) => {
-                Ok(novacron::founding::way_to_cluster(token).await?)
+            (None, AddressSource::DefaultRoute) => detect::address(),
+            (None, AddressSource::RouteToCluster(token)) => {
+                Ok(novacron::node_setup::local_address(token).await?)
             }
         };
         let address = address.map_err(anyhow::Error::msg)?;
@@ -244,7 +245,7 @@ impl MachineOptions {
             None => detect::hypervisor().unwrap_or(Hypervisor::None),
         };
         if let Hypervisor::Libvirt { guard, .. } = &mut hypervisor {
-            *guard = is_services(file).await && service::can_guard().await;
+            *guard = is_service_config(file).await && service::is_guard_installed().await;
         }
         let cluster = cluster.cloned().map_or_else(|| Name::new("novacron"), Ok)?;
         let port = self.port.unwrap_or(7400);
@@ -253,35 +254,35 @@ impl MachineOptions {
 }
 
 /// Creates the data directory, and fails if a check prevents this machine from becoming a node.
-async fn refuse(config: &Config, hint: &str) -> Result<()> {
+async fn check_machine(config: &Config, hint: &str) -> Result<()> {
     data_directory::prepare(config).with_context(|| {
         format!("cannot create {}; run this command as root", config.node.data_directory.display())
     })?;
-    let obstacles = doctor::obstacles(config).await;
-    let told: Vec<String> =
+    let obstacles = doctor::setup_problems(config).await;
+    let lines: Vec<String> =
         obstacles.iter().map(|it| format!("  {}\n    {}", it.found, it.remedy)).collect();
-    ensure!(told.is_empty(), "this machine cannot be a node yet:\n{}{hint}", told.join("\n"));
+    ensure!(lines.is_empty(), "this machine cannot be a node yet:\n{}{hint}", lines.join("\n"));
     Ok(())
 }
 
 /// Writes a file atomically. A partial file would block the next attempt.
-pub(super) fn put(path: &Path, mode: u32, text: &str) -> io::Result<()> {
-    let mut part = path.as_os_str().to_owned();
-    part.push(format!(".{}", std::process::id()));
-    let part = Path::new(&part);
+pub(super) fn write_atomically(path: &Path, mode: u32, text: &str) -> io::Result<()> {
+    let mut temporary = path.as_os_str().to_owned();
+    temporary.push(format!(".{}", std::process::id()));
+    let temporary = Path::new(&temporary);
     let mut file =
-        std::fs::OpenOptions::new().create_new(true).write(true).mode(mode).open(part)?;
+        std::fs::OpenOptions::new().create_new(true).write(true).mode(mode).open(temporary)?;
     let written = file.write_all(text.as_bytes()).and_then(|()| file.sync_all());
     written
-        .and_then(|()| std::fs::rename(part, path))
-        .inspect_err(|_| drop(std::fs::remove_file(part)))
+        .and_then(|()| std::fs::rename(temporary, path))
+        .inspect_err(|_| drop(std::fs::remove_file(temporary)))
 }
 
 /// Creates a file's parent directories.
-pub(super) fn make_above(path: &Path) -> Result<()> {
-    let above = path.parent().unwrap_or(Path::new("/"));
-    std::fs::create_dir_all(above)
-        .with_context(|| format!("cannot create {}; run this command as root", above.display()))
+pub(super) fn create_parent(path: &Path) -> Result<()> {
+    let parent = path.parent().unwrap_or(Path::new("/"));
+    std::fs::create_dir_all(parent)
+        .with_context(|| format!("cannot create {}; run this command as root", parent.display()))
 }
 
 #[cfg(test)]
@@ -323,11 +324,11 @@ mod tests {
     fn cluster_name_is_written_into_a_generated_configuration() {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("cluster.toml");
-        put(&file, 0o644, &draft()).unwrap();
+        write_atomically(&file, 0o644, &draft()).unwrap();
         let config = Config::read(&file).unwrap();
         let prepared =
-            MachineSetup { config, file, is_new: true, is_service: false, no_host: None };
-        prepared.call_cluster(&Name::new("prod").unwrap()).unwrap();
+            MachineSetup { config, file, is_new: true, is_service: false, no_host_reason: None };
+        prepared.set_cluster_name(&Name::new("prod").unwrap()).unwrap();
         let text = std::fs::read_to_string(&prepared.file).unwrap();
         assert_eq!(text, draft().replace("name = \"novacron\"", "name = \"prod\""));
         assert_eq!(std::fs::read_dir(&directory).unwrap().count(), 1);

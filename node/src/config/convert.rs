@@ -101,13 +101,13 @@ impl Config {
 }
 
 impl HostSection {
-    /// Returns the host's allocatable capacity. Values that are not configured come from `whole`.
+    /// Returns the host's allocatable capacity. Values that are not configured come from `total`.
     #[must_use]
-    pub fn capacity(&self, whole: Capacity) -> Capacity {
+    pub fn capacity(&self, total: Capacity) -> Capacity {
         Capacity {
-            cpu_millicores: self.cpus.map_or(whole.cpu_millicores, |cpus| u64::from(cpus) * 1_000),
-            memory_mib: self.memory_mib.unwrap_or(whole.memory_mib),
-            disk_mib: self.disk_mib.unwrap_or(whole.disk_mib),
+            cpu_millicores: self.cpus.map_or(total.cpu_millicores, |cpus| u64::from(cpus) * 1_000),
+            memory_mib: self.memory_mib.unwrap_or(total.memory_mib),
+            disk_mib: self.disk_mib.unwrap_or(total.disk_mib),
         }
     }
 }
@@ -117,7 +117,7 @@ impl TracesSection {
     ///
     /// # Errors
     /// If the CA file cannot be read.
-    pub fn told_by(&self, node: &str) -> Result<telemetry::trace::Options, String> {
+    pub fn export_options(&self, node: &str) -> Result<telemetry::trace::Options, String> {
         let read = |path: &PathBuf| {
             cli::read_text(path).map_err(|error| format!("{}: {error}", path.display()))
         };

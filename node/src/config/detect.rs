@@ -18,16 +18,16 @@ const DRIVER: &str = "novacron-driver-libvirt";
 pub fn name() -> Result<Name, String> {
     let system = rustix::system::uname();
     let hostname = system.nodename().to_string_lossy();
-    name_of(&hostname).ok_or_else(|| {
+    node_name_from(&hostname).ok_or_else(|| {
         format!("this machine's host name, {hostname:?}, cannot be used as a node name; choose one with --node NAME")
     })
 }
 
 /// Returns the first label of a host name in lower case, with invalid characters replaced by `-`.
-fn name_of(hostname: &str) -> Option<Name> {
+fn node_name_from(hostname: &str) -> Option<Name> {
     let first = hostname.trim().split('.').next().unwrap_or_default();
-    let plain = |c: char| if c.is_ascii_alphanumeric() { c.to_ascii_lowercase() } else { '-' };
-    let text: String = first.chars().map(plain).take(63).collect();
+    let sanitize = |c: char| if c.is_ascii_alphanumeric() { c.to_ascii_lowercase() } else { '-' };
+    let text: String = first.chars().map(sanitize).take(63).collect();
     Name::new(text.trim_matches('-')).ok()
 }
 
@@ -38,21 +38,21 @@ fn name_of(hostname: &str) -> Option<Name> {
 pub fn address() -> Result<IpAddr, String> {
     // Addresses reserved for documentation use the default route. Nothing is sent: connecting a UDP socket only makes
     // the kernel choose a source address.
-    let four = source(Ipv4Addr::UNSPECIFIED.into(), Ipv4Addr::new(192, 0, 2, 1).into());
-    let six = || {
-        let far = Ipv6Addr::new(0x2001, 0xdb8, 0, 0, 0, 0, 0, 1);
-        source(Ipv6Addr::UNSPECIFIED.into(), far.into())
+    let ipv4 = source(Ipv4Addr::UNSPECIFIED.into(), Ipv4Addr::new(192, 0, 2, 1).into());
+    let ipv6 = || {
+        let remote = Ipv6Addr::new(0x2001, 0xdb8, 0, 0, 0, 0, 0, 1);
+        source(Ipv6Addr::UNSPECIFIED.into(), remote.into())
     };
-    four.or_else(|_| six()).map_err(|_| {
+    ipv4.or_else(|_| ipv6()).map_err(|_| {
         "cannot determine this machine's address, since it has no default route; give the address at which the other \
          nodes reach it with --address IP"
             .to_owned()
     })
 }
 
-fn source(any: IpAddr, far: IpAddr) -> std::io::Result<IpAddr> {
+fn source(any: IpAddr, remote: IpAddr) -> std::io::Result<IpAddr> {
     let socket = UdpSocket::bind((any, 0))?;
-    socket.connect((far, 9))?;
+    socket.connect((remote, 9))?;
     Ok(socket.local_addr()?.ip())
 }
 
@@ -88,7 +88,7 @@ pub fn memory_mib() -> u64 {
 /// If the driver is not installed or libvirt is not running.
 pub fn hypervisor() -> Result<Hypervisor, String> {
     let program = driver().ok_or_else(|| format!("{DRIVER} is not installed"))?;
-    if !crate::doctor::LIBVIRT.iter().any(|socket| Path::new(socket).exists()) {
+    if !crate::doctor::LIBVIRT_SOCKETS.iter().any(|socket| Path::new(socket).exists()) {
         return Err("libvirt is not running on this machine".to_owned());
     }
     Ok(libvirt(program))
@@ -111,7 +111,7 @@ fn driver() -> Option<Option<PathBuf>> {
         return Some(None);
     }
     let path = std::env::var_os("PATH")?;
-    let mut found = std::env::split_paths(&path).map(|place| place.join(DRIVER));
+    let mut found = std::env::split_paths(&path).map(|directory| directory.join(DRIVER));
     found.find(|program| program.is_absolute() && program.is_file()).map(Some)
 }
 
@@ -132,17 +132,20 @@ mod tests {
             ("...", None),
             ("機械", None),
         ] {
-            let made = name_of(hostname);
-            assert_eq!(made.as_ref().map(Name::as_str), name, "{hostname:?}");
+            let converted = node_name_from(hostname);
+            assert_eq!(converted.as_ref().map(Name::as_str), name, "{hostname:?}");
         }
-        assert_eq!(name_of(&"a".repeat(70)).unwrap().as_str().len(), 63);
+        assert_eq!(node_name_from(&"a".repeat(70)).unwrap().as_str().len(), 63);
     }
 
     #[test]
     fn only_local_addresses_are_accepted() {
         let check = |address: &str, expected: &str| {
-            let said = check_address(address.parse().unwrap()).err().unwrap_or_default();
-            assert!(said.contains(expected) && said.is_empty() == expected.is_empty(), "{said:?}");
+            let error = check_address(address.parse().unwrap()).err().unwrap_or_default();
+            assert!(
+                error.contains(expected) && error.is_empty() == expected.is_empty(),
+                "{error:?}"
+            );
         };
         check("127.0.0.1", "");
         check("0.0.0.0", "other machines cannot connect to it");

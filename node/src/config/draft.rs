@@ -9,12 +9,12 @@ use std::{
 use domain::name::Name;
 
 /// The data directory in a generated configuration. The guard's unit uses the same path.
-const DATA: &str = "/var/lib/novacron";
+const DATA_DIRECTORY: &str = "/var/lib/novacron";
 /// With longer names, the paths of QEMU's sockets exceed the kernel's limit.
 const LIBVIRT_NAME_MAX: usize = 24;
 
 /// The start of a generated file, by which it is recognised.
-pub(super) const HEAD: &str = "# Configuration of this NovaCron node.";
+pub(super) const HEADER: &str = "# Configuration of this NovaCron node.";
 
 /// The values of a generated configuration.
 #[derive(Clone, Debug)]
@@ -67,10 +67,10 @@ impl Draft {
         let [api, peer] =
             [*port, port.saturating_add(1)].map(|port| SocketAddr::new(*address, port));
         let mut text = format!(
-            "{HEAD} Check it with `novacron config check`; changes take effect after\n\
+            "{HEADER} Check it with `novacron config check`; changes take effect after\n\
              # `systemctl restart novacron`.\n\n\
              [cluster]\nname = \"{cluster}\"\n\n\
-             [node]\nname = \"{node}\"\ndata_directory = \"{DATA}\"\n\
+             [node]\nname = \"{node}\"\ndata_directory = \"{DATA_DIRECTORY}\"\n\
              # Address at which other nodes reach this one.\npeer_address = \"{peer}\"\n\
              # Address at which clients reach this node.\napi_address = \"{api}\"\n\n"
         );

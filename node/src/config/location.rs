@@ -7,14 +7,14 @@ use super::ConfigError;
 /// The system-wide file: `novacron init` and `join` write it, and the service reads it.
 pub const SYSTEM: &str = "/etc/novacron/cluster.toml";
 /// The default paths, in search order.
-const PLACES: [&str; 2] = ["cluster.toml", SYSTEM];
+const DEFAULT_PATHS: [&str; 2] = ["cluster.toml", SYSTEM];
 
 /// Returns the default configuration file: `cluster.toml` in the working directory, else the system-wide one.
 ///
 /// # Errors
 /// If neither exists. The message says what to do.
 pub fn find() -> Result<PathBuf, ConfigError> {
-    first(&PLACES.map(Path::new)).ok_or_else(|| {
+    first_existing(&DEFAULT_PATHS.map(Path::new)).ok_or_else(|| {
         ConfigError(format!(
             "no configuration found: there is neither cluster.toml in this directory nor {SYSTEM}. `novacron init` \
              writes one for a new cluster, `novacron join TOKEN` for an existing one; --config FILE or \
@@ -23,9 +23,9 @@ pub fn find() -> Result<PathBuf, ConfigError> {
     })
 }
 
-fn first(places: &[&Path]) -> Option<PathBuf> {
+fn first_existing(paths: &[&Path]) -> Option<PathBuf> {
     // An inaccessible path counts as existing, so that reading it reports the real error.
-    places.iter().find(|place| place.try_exists().unwrap_or(true)).map(|place| place.to_path_buf())
+    paths.iter().find(|path| path.try_exists().unwrap_or(true)).map(|path| path.to_path_buf())
 }
 
 #[cfg(test)]
@@ -36,11 +36,11 @@ mod tests {
     fn first_existing_path_is_chosen() {
         let directory = tempfile::tempdir().unwrap();
         let [here, system] = ["here", "system"].map(|name| directory.path().join(name));
-        let places = [here.as_path(), system.as_path()];
-        assert_eq!(first(&places), None);
+        let paths = [here.as_path(), system.as_path()];
+        assert_eq!(first_existing(&paths), None);
         std::fs::write(&system, "").unwrap();
-        assert_eq!(first(&places), Some(system.clone()));
+        assert_eq!(first_existing(&paths), Some(system.clone()));
         std::fs::write(&here, "").unwrap();
-        assert_eq!(first(&places), Some(here.clone()));
+        assert_eq!(first_existing(&paths), Some(here.clone()));
     }
 }

@@ -14,7 +14,7 @@ use super::{Config, ConfigError, HostSection};
 
 /// Formats a TOML error with its line number. The line is not quoted: it may contain secrets, and the message goes into
 /// logs and debug bundles.
-pub(crate) fn of_toml(error: &toml::de::Error, text: &str) -> String {
+pub(crate) fn toml_error(error: &toml::de::Error, text: &str) -> String {
     let upto = error.span().map_or(0, |at| at.start).min(text.len());
     let line = text.as_bytes()[..upto].iter().filter(|byte| **byte == b'\n').count() + 1;
     format!("  line {line}: {}", error.message())
@@ -25,7 +25,7 @@ pub(crate) fn of_toml(error: &toml::de::Error, text: &str) -> String {
 /// # Errors
 /// [`ConfigError`] with all problems at once.
 pub(super) fn check(config: &Config, text: &str) -> Result<(), ConfigError> {
-    let mut problems = Problems { text, found: String::new() };
+    let mut problems = Problems { text, report: String::new() };
     problems.name("cluster.name", &config.cluster.name);
     for name in &config.cluster.expect {
         problems.name("cluster.expect", name);
@@ -60,30 +60,30 @@ pub(super) fn check(config: &Config, text: &str) -> Result<(), ConfigError> {
         }
         let url = receiver.url.get_ref();
         if !url.starts_with("https://") && !url.starts_with("http://") {
-            let what = "is not a URL; use http://HOST:PORT or https://HOST";
-            problems.add("receiver.url", &receiver.url, what);
+            let problem = "is not a URL; use http://HOST:PORT or https://HOST";
+            problems.add("receiver.url", &receiver.url, problem);
         }
     }
     if let Some(traces) = &config.traces {
         let endpoint = traces.endpoint.get_ref();
         let is_https = endpoint.starts_with("https://");
         if !is_https && !endpoint.starts_with("http://") {
-            let what = "is not a URL; use http://HOST:PORT or https://HOST:PORT";
-            problems.add("traces.endpoint", &traces.endpoint, what);
+            let problem = "is not a URL; use http://HOST:PORT or https://HOST:PORT";
+            problems.add("traces.endpoint", &traces.endpoint, problem);
         }
         if is_https && traces.authority.is_none() {
-            let what =
+            let problem =
                 "uses TLS; set traces.authority to a PEM file with the collector's CA certificate";
-            problems.add("traces.endpoint", &traces.endpoint, what);
+            problems.add("traces.endpoint", &traces.endpoint, problem);
         }
         if !(0.0..=100.0).contains(&traces.sample_percent) {
-            let _ = writeln!(problems.found, "  traces.sample_percent must be between 0 and 100");
+            let _ = writeln!(problems.report, "  traces.sample_percent must be between 0 and 100");
         }
     }
     if !(1..=100_000).contains(&config.api.connections) {
-        let _ = writeln!(problems.found, "  api.connections must be between 1 and 100000");
+        let _ = writeln!(problems.report, "  api.connections must be between 1 and 100000");
     }
-    if problems.found.is_empty() { Ok(()) } else { Err(ConfigError(problems.found)) }
+    if problems.report.is_empty() { Ok(()) } else { Err(ConfigError(problems.report)) }
 }
 
 fn check_hosts(problems: &mut Problems, hosts: &[HostSection]) {
@@ -97,22 +97,22 @@ fn check_hosts(problems: &mut Problems, hosts: &[HostSection]) {
             "libvirt" | "simulator" => {}
             "program" if host.program.is_some() => {}
             "program" => {
-                let what = "needs the path of the driver; set host.program to it";
-                problems.add("host.driver", &host.driver, what);
+                let problem = "needs the path of the driver; set host.program to it";
+                problems.add("host.driver", &host.driver, problem);
             }
             _ => {
-                let what = "is not a driver; use libvirt, simulator or program";
-                problems.add("host.driver", &host.driver, what);
+                let problem = "is not a driver; use libvirt, simulator or program";
+                problems.add("host.driver", &host.driver, problem);
             }
         }
         if host.pools.len() > HOST_POOLS_MAX {
-            let what = format!("has more than {HOST_POOLS_MAX} pools; remove some");
-            problems.add("host.name", &host.name, &what);
+            let problem = format!("has more than {HOST_POOLS_MAX} pools; remove some");
+            problems.add("host.name", &host.name, &problem);
         }
         for (pool, directory) in &host.pools {
             if !directory.is_absolute() {
-                let what = format!("has pool {pool} at a relative path; use an absolute one");
-                problems.add("host.name", &host.name, &what);
+                let problem = format!("has pool {pool} at a relative path; use an absolute one");
+                problems.add("host.name", &host.name, &problem);
             }
         }
     }
@@ -123,26 +123,26 @@ fn check_hosts(problems: &mut Problems, hosts: &[HostSection]) {
 /// # Errors
 /// [`ConfigError`] with all problems at once.
 pub(super) fn check_addresses(config: &Config, text: &str) -> Result<(), ConfigError> {
-    let mut problems = Problems { text, found: String::new() };
+    let mut problems = Problems { text, report: String::new() };
     let node = &config.node;
-    for (field, value, listen, field_of_listen) in [
+    for (field, value, listen, listen_field) in [
         ("node.peer_address", &node.peer_address, &node.peer_listen, "node.peer_listen"),
         ("node.api_address", &node.api_address, &node.api_listen, "node.api_listen"),
     ] {
         let (host, port) = value.get_ref().rsplit_once(':').unwrap_or((value.get_ref(), ""));
         let inner = host.trim_start_matches('[').trim_end_matches(']');
         if inner.parse().is_ok_and(|ip: IpAddr| ip.is_unspecified()) {
-            let what = format!(
-                "cannot be reached from other machines; use an address of this machine, and {field_of_listen} = \"{}\"",
+            let problem = format!(
+                "cannot be reached from other machines; use an address of this machine, and {listen_field} = \"{}\"",
                 value.get_ref()
             );
-            problems.add(field, value, &what);
+            problems.add(field, value, &problem);
         } else if host.contains(':') && !host.starts_with('[') {
-            let what = format!("is an IPv6 address without brackets; use \"[{host}]:{port}\"");
-            problems.add(field, value, &what);
+            let problem = format!("is an IPv6 address without brackets; use \"[{host}]:{port}\"");
+            problems.add(field, value, &problem);
         }
         let (field, value) = match listen {
-            Some(listen) => (field_of_listen, listen),
+            Some(listen) => (listen_field, listen),
             None => (field, value),
         };
         let socket = value.get_ref().parse::<SocketAddr>();
@@ -151,26 +151,26 @@ pub(super) fn check_addresses(config: &Config, text: &str) -> Result<(), ConfigE
         if let Ok(Err(error)) = bound
             && error.kind() == ErrorKind::AddrNotAvailable
         {
-            let what = format!(
+            let problem = format!(
                 "is not an address of this machine; use one that `ip address` lists or, if other machines reach this one \
-                 through it, set {field_of_listen} = \"0.0.0.0:{port}\""
+                 through it, set {listen_field} = \"0.0.0.0:{port}\""
             );
-            problems.add(field, value, &what);
+            problems.add(field, value, &problem);
         }
     }
-    if problems.found.is_empty() { Ok(()) } else { Err(ConfigError(problems.found)) }
+    if problems.report.is_empty() { Ok(()) } else { Err(ConfigError(problems.report)) }
 }
 
 /// Collects a file's problems, to report them all at once.
 struct Problems<'a> {
     text: &'a str,
-    found: String,
+    report: String,
 }
 
 impl Problems<'_> {
-    fn add(&mut self, field: &str, value: &Spanned<String>, what: &str) {
+    fn add(&mut self, field: &str, value: &Spanned<String>, problem: &str) {
         let line = self.text[..value.span().start].matches('\n').count() + 1;
-        let _ = writeln!(self.found, "  line {line}: {field} = {:?} {what}", value.get_ref());
+        let _ = writeln!(self.report, "  line {line}: {field} = {:?} {problem}", value.get_ref());
     }
 
     fn name(&mut self, field: &str, value: &Spanned<String>) {
@@ -190,8 +190,8 @@ impl Problems<'_> {
 
     fn socket(&mut self, field: &str, value: &Spanned<String>) {
         if value.get_ref().parse::<SocketAddr>().is_err() {
-            let what = "is not ip:port; set it to the IP address to listen on if the node's address is a host name";
-            self.add(field, value, what);
+            let problem = "is not ip:port; set it to the IP address to listen on if the node's address is a host name";
+            self.add(field, value, problem);
         }
     }
 }

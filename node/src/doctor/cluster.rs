@@ -2,23 +2,23 @@
 
 use std::time::Duration;
 
-use cli::{Finding, Verdict};
+use cli::{CheckStatus, Finding};
 use client::{Client, v1};
 use v1::{
     clusters_client::ClustersClient, operations_client::OperationsClient,
     providers_client::ProvidersClient, secrets_client::SecretsClient,
 };
 
-pub(super) async fn examine(client: &Client) -> Vec<Finding> {
-    const PATIENCE: Duration = Duration::from_secs(5);
-    if let Err(error) = client.find(PATIENCE).await {
+pub(super) async fn check(client: &Client) -> Vec<Finding> {
+    const TIMEOUT: Duration = Duration::from_secs(5);
+    if let Err(error) = client.discover(TIMEOUT).await {
         let remedy = "start its nodes, or use an access file (--access FILE) with the address of a running one";
         return vec![Finding::bad("cluster", error.to_string(), remedy)];
     }
-    let asked = client.call(v1::GetClusterRequest::default(), async |channel, request| {
+    let call = client.call(v1::GetClusterRequest::default(), async |channel, request| {
         ClustersClient::new(channel).get_cluster(request).await
     });
-    let cluster = match asked.await {
+    let cluster = match call.await {
         Ok(cluster) => cluster,
         Err(error) => {
             return vec![Finding::bad(
@@ -28,10 +28,10 @@ pub(super) async fn examine(client: &Client) -> Vec<Finding> {
             )];
         }
     };
-    let mut findings = vec![votes(&cluster), hosts(&cluster)];
+    let mut findings = vec![quorum(&cluster), hosts(&cluster)];
     for node in &cluster.nodes {
-        findings.extend(lag(node));
-        findings.extend(not_taken_up(node));
+        findings.extend(node_health(node));
+        findings.extend(undriven_hosts(node));
     }
     findings.extend(versions(&cluster));
     findings.extend(stuck(client).await);
@@ -41,7 +41,7 @@ pub(super) async fn examine(client: &Client) -> Vec<Finding> {
     findings
 }
 
-fn votes(cluster: &v1::Cluster) -> Finding {
+fn quorum(cluster: &v1::Cluster) -> Finding {
     const CHECK: &str = "cluster.votes";
     if cluster.leader.is_empty() {
         let remedy = "start a majority of the voters and check the network between them; if they are lost for good, see `novacron node recover`";
@@ -53,9 +53,9 @@ fn votes(cluster: &v1::Cluster) -> Finding {
         let remedy = "only the leader knows which nodes lag behind: retry in a moment";
         return Finding::skipped(CHECK, found, remedy);
     }
-    let (leader, losable) = (&cluster.leader, cluster.losable);
+    let (leader, tolerance) = (&cluster.leader, cluster.losable);
     let found =
-        format!("{leader} is the leader; voters that can fail without loss of quorum: {losable}");
+        format!("{leader} is the leader; voters that can fail without loss of quorum: {tolerance}");
     if cluster.losable == 0 && cluster.nodes.len() > 1 {
         return Finding::warning(CHECK, found, "restart the nodes that are down, or join new ones");
     }
@@ -82,7 +82,7 @@ fn hosts(cluster: &v1::Cluster) -> Finding {
 }
 
 /// Reports a node that is unreachable, behind or short of disk space. Only the leader knows the first two.
-fn lag(node: &v1::Node) -> Vec<Finding> {
+fn node_health(node: &v1::Node) -> Vec<Finding> {
     let check = format!("node.{}", node.name);
     let mut findings = Vec::new();
     if let Some(silent_ms @ 5_000..) = node.silent_ms {
@@ -109,9 +109,9 @@ fn lag(node: &v1::Node) -> Vec<Finding> {
 }
 
 /// Reports hosts that a node has in its configuration but does not drive.
-fn not_taken_up(node: &v1::Node) -> Vec<Finding> {
-    let hosts = node.hosts_not_taken_up.iter().map(|(host, why)| {
-        let found = format!("{} does not drive it: {why}", node.name);
+fn undriven_hosts(node: &v1::Node) -> Vec<Finding> {
+    let hosts = node.hosts_not_taken_up.iter().map(|(host, reason)| {
+        let found = format!("{} does not drive it: {reason}", node.name);
         let remedy = "if the name is taken, change it in [[host]]; if the driver does not respond, run `novacron doctor` on that node and read its driver.log";
         Finding::bad(&format!("host.{host}"), found, remedy)
     });
@@ -142,10 +142,10 @@ async fn stuck(client: &Client) -> Option<Finding> {
         }),
         ..Default::default()
     };
-    let asked = client.call(request, async |channel, request| {
+    let call = client.call(request, async |channel, request| {
         OperationsClient::new(channel).list_operations(request).await
     });
-    let stuck = asked.await.ok()?.operations.len();
+    let stuck = call.await.ok()?.operations.len();
     (stuck > 0).then(|| {
         let found = format!("stuck operations: {stuck}");
         let remedy =
@@ -158,11 +158,11 @@ async fn stuck(client: &Client) -> Option<Finding> {
 /// call, and a project's credential may not use it.
 async fn providers(client: &Client) -> Vec<Finding> {
     let request = v1::ListProvidersRequest::default();
-    let asked = client.call(request, async |channel, request| {
+    let call = client.call(request, async |channel, request| {
         ProvidersClient::new(channel).list_providers(request).await
     });
-    let Ok(answer) = asked.await else { return Vec::new() };
-    let unusable = answer.providers.iter().filter(|provider| provider.status != "ready");
+    let Ok(response) = call.await else { return Vec::new() };
+    let unusable = response.providers.iter().filter(|provider| provider.status != "ready");
     let findings = unusable.map(|provider| {
         // The message ends with the remedy.
         let parts = provider.message.rsplit_once("; ");
@@ -175,10 +175,10 @@ async fn providers(client: &Client) -> Vec<Finding> {
 
 /// Reports secrets that are locked until the recovery key is entered. Needs an admin credential.
 async fn secrets(client: &Client) -> Option<Finding> {
-    let asked = client.call(v1::GetDataKeyRequest::default(), async |channel, request| {
+    let call = client.call(v1::GetDataKeyRequest::default(), async |channel, request| {
         SecretsClient::new(channel).get_data_key(request).await
     });
-    let key = asked.await.ok()?;
+    let key = call.await.ok()?;
     (key.status == "locked").then(|| {
         let found = "secrets are locked, since the cluster was restored from a backup";
         let remedy = "run `novacron secret unlock --recovery-key FILE`";
@@ -189,19 +189,19 @@ async fn secrets(client: &Client) -> Option<Finding> {
 /// Compares this machine's clock with a node's `Date` header, which has a resolution of 1 s.
 async fn clock(client: &Client) -> Option<Finding> {
     const CHECK: &str = "clock";
-    let asked = client.call(v1::GetVersionRequest {}, async |channel, request| {
-        let answered = ClustersClient::new(channel).get_version(request).await?;
-        let date = answered.metadata().get("date").and_then(|date| date.to_str().ok());
+    let call = client.call(v1::GetVersionRequest {}, async |channel, request| {
+        let response = ClustersClient::new(channel).get_version(request).await?;
+        let date = response.metadata().get("date").and_then(|date| date.to_str().ok());
         Ok(tonic::Response::new(date.map(str::to_owned)))
     });
-    let date = asked.await.ok()??;
-    let theirs = jiff::fmt::rfc2822::DateTimeParser::new().parse_timestamp(&date).ok()?;
-    let apart = jiff::Timestamp::now().duration_since(theirs).as_secs_f64().abs();
+    let date = call.await.ok()??;
+    let node_time = jiff::fmt::rfc2822::DateTimeParser::new().parse_timestamp(&date).ok()?;
+    let skew = jiff::Timestamp::now().duration_since(node_time).as_secs_f64().abs();
     let remedy = "synchronise the clocks of all machines with chrony or systemd-timesyncd: certificates and credentials expire by them";
-    let found = format!("differs by {apart:.0} s from the clock of the node that answered");
-    Some(match super::grade(apart, 3.0, 30.0) {
-        Verdict::Good | Verdict::Skipped => Finding::good(CHECK, found),
-        Verdict::Warning => Finding::warning(CHECK, found, remedy),
-        Verdict::Bad => Finding::bad(CHECK, found, remedy),
+    let found = format!("differs by {skew:.0} s from the clock of the node that answered");
+    Some(match super::grade(skew, 3.0, 30.0) {
+        CheckStatus::Good | CheckStatus::Skipped => Finding::good(CHECK, found),
+        CheckStatus::Warning => Finding::warning(CHECK, found, remedy),
+        CheckStatus::Bad => Finding::bad(CHECK, found, remedy),
     })
 }

@@ -8,7 +8,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use cli::{Finding, Verdict};
+use cli::{CheckStatus, Finding};
 
 use super::grade;
 
@@ -18,15 +18,15 @@ const RAMFS: i64 = 0x8584_58F6;
 const NFS: i64 = 0x6969;
 const OVERLAY: i64 = 0x794C_7630;
 
-pub(super) fn examine(data: &Path) -> Vec<Finding> {
+pub(super) fn check(data: &Path) -> Vec<Finding> {
     let mut findings = vec![directory(data)];
     let place = place(data);
     if !place.is_dir() {
         return findings;
     }
     findings.extend(kind(place));
-    findings.push(room(place));
-    findings.push(syncs(place));
+    findings.push(free_space(place));
+    findings.push(sync_latency(place));
     findings
 }
 
@@ -86,7 +86,7 @@ fn kind(place: &Path) -> Option<Finding> {
     })
 }
 
-fn room(place: &Path) -> Finding {
+fn free_space(place: &Path) -> Finding {
     let disk = match rustix::fs::statvfs(place) {
         Ok(disk) => disk,
         Err(error) => {
@@ -106,10 +106,10 @@ fn room(place: &Path) -> Finding {
 }
 
 /// Measures syncs of a preallocated file, which is how the log writes.
-fn syncs(place: &Path) -> Finding {
+fn sync_latency(place: &Path) -> Finding {
     const CHECK: &str = "disk.sync";
-    let mut took = match measure(place) {
-        Ok(took) => took,
+    let mut durations = match measure(place) {
+        Ok(durations) => durations,
         Err(error) => {
             let found = format!("cannot write and sync in {}: {error}", place.display());
             return Finding::bad(
@@ -119,39 +119,41 @@ fn syncs(place: &Path) -> Finding {
             );
         }
     };
-    took.sort();
-    let at = |part: usize| took.get(took.len() * part / 100).copied().unwrap_or_default();
-    let (median, late) = (at(50), at(99));
+    durations.sort();
+    let percentile = |percent: usize| {
+        durations.get(durations.len() * percent / 100).copied().unwrap_or_default()
+    };
+    let (median, p99) = (percentile(50), percentile(99));
     let found = format!(
-        "of {} syncs, the median took {median:.1?}, the 99th percentile {late:.1?}",
-        took.len()
+        "of {} syncs, the median took {median:.1?}, the 99th percentile {p99:.1?}",
+        durations.len()
     );
     let remedy = "every change waits for a sync: use a separate disk with power-loss protection for the data directory, or find out what else loads this one";
-    match grade(late.as_secs_f64(), 0.05, 0.25) {
-        Verdict::Good | Verdict::Skipped => Finding::good(CHECK, found),
-        Verdict::Warning => Finding::warning(CHECK, found, remedy),
-        Verdict::Bad => Finding::bad(CHECK, found, remedy),
+    match grade(p99.as_secs_f64(), 0.05, 0.25) {
+        CheckStatus::Good | CheckStatus::Skipped => Finding::good(CHECK, found),
+        CheckStatus::Warning => Finding::warning(CHECK, found, remedy),
+        CheckStatus::Bad => Finding::bad(CHECK, found, remedy),
     }
 }
 
 fn measure(place: &Path) -> io::Result<Vec<Duration>> {
-    const TIMES: usize = 200;
+    const SYNC_COUNT: usize = 200;
     const BYTES: usize = 4_096;
-    const PATIENCE: Duration = Duration::from_secs(5);
+    const TIME_LIMIT: Duration = Duration::from_secs(5);
     let path = place.join(format!(".novacron-doctor-{}", std::process::id()));
     let mut file = File::create_new(&path)?;
     // A closure, so that the file is removed after errors too.
     let measured = (|| {
-        file.write_all(&vec![0; TIMES * BYTES])?;
+        file.write_all(&vec![0; SYNC_COUNT * BYTES])?;
         file.sync_all()?;
-        let (begun, mut took) = (Instant::now(), Vec::with_capacity(TIMES));
-        while took.len() < TIMES && begun.elapsed() < PATIENCE {
+        let (begun_at, mut durations) = (Instant::now(), Vec::with_capacity(SYNC_COUNT));
+        while durations.len() < SYNC_COUNT && begun_at.elapsed() < TIME_LIMIT {
             let started = Instant::now();
-            file.write_all_at(&[0x5a; BYTES], (took.len() * BYTES) as u64)?;
+            file.write_all_at(&[0x5a; BYTES], (durations.len() * BYTES) as u64)?;
             file.sync_data()?;
-            took.push(started.elapsed());
+            durations.push(started.elapsed());
         }
-        Ok(took)
+        Ok(durations)
     })();
     std::fs::remove_file(&path)?;
     measured

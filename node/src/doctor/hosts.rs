@@ -12,18 +12,19 @@ use drivers::Ownership;
 use crate::config::{Config, HostSection, VirtType};
 
 /// The sockets of libvirtd and virtqemud.
-pub(crate) const LIBVIRT: [&str; 2] = ["/run/libvirt/libvirt-sock", "/run/libvirt/virtqemud-sock"];
+pub(crate) const LIBVIRT_SOCKETS: [&str; 2] =
+    ["/run/libvirt/libvirt-sock", "/run/libvirt/virtqemud-sock"];
 
 /// The connection to the system's own libvirt.
 pub(crate) const SYSTEM_LIBVIRT: &str = "qemu:///system";
 
-pub(super) fn examine(config: &Config, host: &HostSection) -> Vec<Finding> {
+pub(super) fn check_host(config: &Config, host: &HostSection) -> Vec<Finding> {
     let name = host.name.get_ref();
     let check = |what: &str| format!("host.{name}.{what}");
     if host.driver.get_ref() == "simulator" {
         return vec![Finding::good(check("driver"), "simulated: nothing to check")];
     }
-    let mut findings = needs(config, host);
+    let mut findings = prerequisites(config, host);
     let is_libvirt = host.driver.get_ref() == "libvirt";
     if is_libvirt && host.virt_type == VirtType::Kvm {
         findings.push(kvm(&check("kvm")));
@@ -52,7 +53,7 @@ pub(super) fn examine(config: &Config, host: &HostSection) -> Vec<Finding> {
 }
 
 /// Checks the prerequisites for running any guest.
-pub(super) fn needs(config: &Config, host: &HostSection) -> Vec<Finding> {
+pub(super) fn prerequisites(config: &Config, host: &HostSection) -> Vec<Finding> {
     let check = |what: &str| format!("host.{}.{what}", host.name.get_ref());
     if host.driver.get_ref() == "simulator" {
         return Vec::new();
@@ -67,7 +68,7 @@ pub(super) fn needs(config: &Config, host: &HostSection) -> Vec<Finding> {
         return vec![driver];
     }
     let mut findings = vec![driver, hypervisor(&check("libvirt"), host)];
-    findings.extend(passage(&check("disks"), &config.node.data_directory, host));
+    findings.extend(qemu_access(&check("disks"), &config.node.data_directory, host));
     findings
 }
 
@@ -76,12 +77,12 @@ fn owner(check: &str, data: &Path, host: &HostSection) -> Option<Finding> {
     let name = host.name.get_ref();
     let node = crate::files::Files::load(data).ok()?.node;
     let directory = crate::hosts::state_directory(data, host);
-    let kept = std::fs::read_to_string(data.join("hosts").join(name)).ok()?;
+    let stored_id = std::fs::read_to_string(data.join("hosts").join(name)).ok()?;
     let found = match drivers::owner::read(&directory) {
         Ok(Ownership::Marked(owner)) if owner.cluster != node.cluster => {
             format!("{} belongs to another cluster", directory.display())
         }
-        Ok(Ownership::Marked(owner)) if owner.host.to_string() != kept.trim() => {
+        Ok(Ownership::Marked(owner)) if owner.host.to_string() != stored_id.trim() => {
             format!("{} belongs to another host of this cluster", directory.display())
         }
         Ok(Ownership::Marked(_)) => {
@@ -90,7 +91,7 @@ fn owner(check: &str, data: &Path, host: &HostSection) -> Option<Finding> {
                 format!("{} belongs to this host", directory.display()),
             ));
         }
-        Ok(Ownership::Unmarked | Ownership::Nothing) => return None,
+        Ok(Ownership::Unmarked | Ownership::Stateless) => return None,
         Err(error) => error.to_string(),
     };
     let remedy = format!(
@@ -100,8 +101,9 @@ fn owner(check: &str, data: &Path, host: &HostSection) -> Option<Finding> {
 }
 
 fn program(check: &str, path: &Path, field: &str) -> Finding {
-    let runs = path.metadata().is_ok_and(|it| it.is_file() && it.permissions().mode() & 0o111 != 0);
-    if runs {
+    let is_executable =
+        path.metadata().is_ok_and(|it| it.is_file() && it.permissions().mode() & 0o111 != 0);
+    if is_executable {
         return Finding::good(check, format!("{} is installed", path.display()));
     }
     let remedy = format!("install it, or set {field} to its path");
@@ -131,7 +133,7 @@ fn hypervisor(check: &str, host: &HostSection) -> Finding {
             "not the local system libvirt: check it with `novacron host probe`",
         );
     }
-    let reached = LIBVIRT.iter().map(|socket| UnixStream::connect(socket).map(|_| *socket));
+    let reached = LIBVIRT_SOCKETS.iter().map(|socket| UnixStream::connect(socket).map(|_| *socket));
     let mut errors = Vec::new();
     for reached in reached {
         match reached {
@@ -148,11 +150,11 @@ fn hypervisor(check: &str, host: &HostSection) -> Finding {
 }
 
 /// Checks that QEMU, which the system's libvirt runs as its own user, can reach the disks.
-fn passage(check: &str, data: &Path, host: &HostSection) -> Option<Finding> {
-    let is_systems = host.uri == SYSTEM_LIBVIRT;
+fn qemu_access(check: &str, data: &Path, host: &HostSection) -> Option<Finding> {
+    let is_system_libvirt = host.uri == SYSTEM_LIBVIRT;
     let Ok(metadata) = data.metadata() else {
         // The node would create it with mode 0700.
-        return is_systems.then(|| {
+        return is_system_libvirt.then(|| {
             let found =
                 format!("{} does not exist; QEMU needs access to the disks in it", data.display());
             let remedy = format!("install -d -m 710 -g libvirt-qemu {}", data.display());
@@ -172,7 +174,7 @@ fn passage(check: &str, data: &Path, host: &HostSection) -> Option<Finding> {
             "chgrp libvirt-qemu {0} && chmod 710 {0}: QEMU needs access to the disks in it",
             data.display()
         );
-        if is_systems {
+        if is_system_libvirt {
             Finding::bad(check, found, remedy)
         } else {
             Finding::warning(check, found, remedy)
@@ -190,7 +192,7 @@ fn guard(check: &str, host: &str, socket: Option<&Path>) -> Finding {
             "run novacron-guard and set host.guard to its socket; see docs/high-availability.md",
         );
     };
-    match ::guard::ask(socket, &::guard::Request::Ready) {
+    match ::guard::send(socket, &::guard::Request::Ready) {
         Ok(_) => Finding::good(check, format!("{} responds, and can end guests", socket.display())),
         Err(error) => Finding::bad(
             check,
@@ -204,7 +206,7 @@ fn guard(check: &str, host: &str, socket: Option<&Path>) -> Finding {
 
 #[cfg(test)]
 mod tests {
-    use cli::Verdict;
+    use cli::CheckStatus;
 
     use super::*;
 
@@ -216,17 +218,17 @@ mod tests {
                     peer_address = \"127.0.0.1:1\"\napi_address = \"127.0.0.1:2\"\n\
                     [[host]]\nname = \"h1\"\ndriver = \"libvirt\"\n";
         let config = Config::parse(text).unwrap();
-        let check = |verdict: Verdict, remedy: &str| {
-            let finding = passage("disks", &data, &config.host[0]).unwrap();
+        let check = |verdict: CheckStatus, remedy: &str| {
+            let finding = qemu_access("disks", &data, &config.host[0]).unwrap();
             assert_eq!(finding.verdict, verdict, "{finding:?}");
             assert!(finding.remedy.contains(remedy), "{finding:?}");
         };
-        check(Verdict::Bad, "install -d -m 710");
+        check(CheckStatus::Bad, "install -d -m 710");
         std::fs::create_dir(&data).unwrap();
         for (mode, verdict, remedy) in [
-            (0o700, Verdict::Bad, "chmod 710"),
-            (0o755, Verdict::Warning, "chmod 710"),
-            (0o710, Verdict::Good, ""),
+            (0o700, CheckStatus::Bad, "chmod 710"),
+            (0o755, CheckStatus::Warning, "chmod 710"),
+            (0o710, CheckStatus::Good, ""),
         ] {
             std::fs::set_permissions(&data, PermissionsExt::from_mode(mode)).unwrap();
             check(verdict, remedy);

@@ -15,7 +15,7 @@ fn is_denied(error: &anyhow::Error) -> bool {
 }
 
 /// Formats seconds as minutes, hours or days.
-fn span(seconds: i64) -> String {
+fn format_duration(seconds: i64) -> String {
     match seconds {
         ..7_200 => format!("{} min", seconds / 60 + 1),
         7_200..172_800 => format!("{} h", seconds / 3_600),
@@ -24,33 +24,33 @@ fn span(seconds: i64) -> String {
 }
 
 /// Grades a certificate by the seconds until its validity begins and ends.
-fn certificate(begins_in_s: i64, left_s: i64) -> Finding {
+fn certificate(begins_in_s: i64, remaining_s: i64) -> Finding {
     let days = |seconds: i64| seconds / 86_400;
-    match left_s {
+    match remaining_s {
         _ if begins_in_s > 0 => Finding::bad(
             CHECK,
             format!(
                 "it becomes valid in {}: other nodes refuse this one until then",
-                span(begins_in_s)
+                format_duration(begins_in_s)
             ),
             "correct the clock: it is slow, or was fast when the certificate was issued; a running node then issues itself a \
              new one within a minute",
         ),
         ..=0 => Finding::bad(
             CHECK,
-            format!("it expired {} days ago: other nodes refuse this one", days(-left_s)),
+            format!("it expired {} days ago: other nodes refuse this one", days(-remaining_s)),
             "start the node: it issues itself a new one; check the clock too",
         ),
         1..1_209_600 => Finding::warning(
             CHECK,
-            format!("it expires in {} days, and should have been renewed", days(left_s)),
+            format!("it expires in {} days, and should have been renewed", days(remaining_s)),
             "a running node renews it when a third of its validity is left; the node's log says why it did not",
         ),
-        _ => Finding::good(CHECK, format!("valid for {} days", days(left_s))),
+        _ => Finding::good(CHECK, format!("valid for {} days", days(remaining_s))),
     }
 }
 
-pub(super) fn examine(config: &Config) -> Vec<Finding> {
+pub(super) fn check(config: &Config) -> Vec<Finding> {
     let data = &config.node.data_directory;
     if let Err(error) = std::fs::read_dir(data)
         && error.kind() == std::io::ErrorKind::PermissionDenied
@@ -113,17 +113,17 @@ mod tests {
     #[test]
     fn certificate_is_graded_by_start_and_end_of_validity() {
         const DAY_S: i64 = 86_400;
-        for (begins_in_s, left_s, expected) in [
+        for (begins_in_s, remaining_s, expected) in [
             (-300, 90 * DAY_S, "valid for 90 days"),
             (28_800, 90 * DAY_S, "it becomes valid in 8 h"),
             (70 * DAY_S, 160 * DAY_S, "it becomes valid in 70 days"),
             (-80 * DAY_S, 10 * DAY_S, "it expires in 10 days"),
             (-100 * DAY_S, -10 * DAY_S, "it expired 10 days ago"),
         ] {
-            let finding = certificate(begins_in_s, left_s);
+            let finding = certificate(begins_in_s, remaining_s);
             assert!(finding.found.contains(expected), "{finding:?}");
             let good = expected.starts_with("valid");
-            assert_eq!(finding.verdict == cli::Verdict::Good, good, "{finding:?}");
+            assert_eq!(finding.verdict == cli::CheckStatus::Good, good, "{finding:?}");
         }
     }
 }

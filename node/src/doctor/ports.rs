@@ -10,30 +10,30 @@ use crate::{
     files::{self, Files},
 };
 
-pub(super) async fn examine(config: &Config) -> Vec<Finding> {
-    let ours = answers(config).await;
-    listeners(config, ours.as_ref())
+pub(super) async fn check_ports(config: &Config) -> Vec<Finding> {
+    let running = running_version(config).await;
+    listeners(config, running.as_ref())
 }
 
-/// Checks both ports. `ours` is this node's version, if it is running.
-pub(super) fn listeners(config: &Config, ours: Option<&String>) -> Vec<Finding> {
+/// Checks both ports. `running` is this node's version, if it is running.
+pub(super) fn listeners(config: &Config, running: Option<&String>) -> Vec<Finding> {
     [
         ("port.peer", "node.peer_listen", config.peer_listen()),
         ("port.api", "node.api_listen", config.api_listen()),
     ]
-    .map(|(check, field, address)| port(check, field, address, ours))
+    .map(|(check, field, address)| port(check, field, address, running))
     .into()
 }
 
-fn port(check: &str, field: &str, address: SocketAddr, ours: Option<&String>) -> Finding {
+fn port(check: &str, field: &str, address: SocketAddr, running: Option<&String>) -> Finding {
     match std::net::TcpListener::bind(address) {
-        Ok(_) if ours.is_some() => Finding::bad(
+        Ok(_) if running.is_some() => Finding::bad(
             check,
             format!("this node is running, but does not listen on {address}"),
             format!("restart the node: {field} has changed since it started"),
         ),
         Ok(_) => Finding::good(check, format!("{address} is free")),
-        Err(error) if error.kind() == ErrorKind::AddrInUse => match ours {
+        Err(error) if error.kind() == ErrorKind::AddrInUse => match running {
             Some(version) => {
                 Finding::good(check, format!("this node listens on {address} ({version})"))
             }
@@ -55,7 +55,7 @@ fn port(check: &str, field: &str, address: SocketAddr, ours: Option<&String>) ->
 }
 
 /// Returns this node's version, if it is running and responds.
-pub async fn answers(config: &Config) -> Option<String> {
+pub async fn running_version(config: &Config) -> Option<String> {
     let data = &config.node.data_directory;
     let files = files::is_set_up(data).then(|| Files::load(data).ok()).flatten()?;
     let client = Client::new(Options {
@@ -67,8 +67,8 @@ pub async fn answers(config: &Config) -> Option<String> {
         traceparent: None,
     });
     let client = client.ok()?;
-    let asked = client.call(v1::GetVersionRequest {}, async |channel, request| {
+    let call = client.call(v1::GetVersionRequest {}, async |channel, request| {
         v1::clusters_client::ClustersClient::new(channel).get_version(request).await
     });
-    asked.await.ok().map(|version| version.version)
+    call.await.ok().map(|version| version.version)
 }

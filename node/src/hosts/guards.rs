@@ -18,7 +18,7 @@ pub(super) fn former(
     socket: Option<&Path>,
 ) -> Result<Option<FormerGuard>> {
     let file = data.join("guards").join(host.as_str());
-    let remember = {
+    let record = {
         let (file, socket) = (file.clone(), socket.map(Path::to_owned));
         move || match &socket {
             Some(socket) => {
@@ -28,22 +28,22 @@ pub(super) fn former(
             None => std::fs::remove_file(&file),
         }
     };
-    let known = match std::fs::read(&file) {
+    let recorded = match std::fs::read(&file) {
         Ok(bytes) => Some(PathBuf::from(std::ffi::OsString::from_vec(bytes))),
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => None,
         Err(error) => return Err(error).with_context(|| format!("cannot read {}", file.display())),
     };
-    match known {
-        Some(known) if Some(&*known) != socket => {
+    match recorded {
+        Some(recorded) if Some(&*recorded) != socket => {
             let forget = Box::new(move || {
-                if let Err(error) = remember() {
+                if let Err(error) = record() {
                     tracing::warn!(file = %file.display(), %error, "cannot update the record of a replaced guard; the guard is dismissed again after a restart");
                 }
             });
-            Ok(Some(FormerGuard::new(Arc::new(GuardProcess::new(known)), forget)))
+            Ok(Some(FormerGuard::new(Arc::new(GuardProcess::new(recorded)), forget)))
         }
         None if socket.is_some() => {
-            remember().with_context(|| format!("cannot write {}", file.display()))?;
+            record().with_context(|| format!("cannot write {}", file.display()))?;
             Ok(None)
         }
         Some(_) | None => Ok(None),

@@ -2,7 +2,7 @@
 
 use domain::State;
 use proto::convert::provider::{condition, machines};
-use telemetry::{Described, Gauge, Label, Number};
+use telemetry::{Gauge, Label, MetricDesc, Number};
 
 const PROVIDER: Label = Label { name: "provider", values: "the provider's name" };
 
@@ -32,13 +32,8 @@ static UNATTENDED: Gauge<1> = Gauge::new(
     [PROVIDER],
 );
 
-pub(super) static INVENTORY: &[Described] = &[
-    MACHINES.described(),
-    VCPUS.described(),
-    COST.described(),
-    STATUS.described(),
-    UNATTENDED.described(),
-];
+pub(super) static INVENTORY: &[MetricDesc] =
+    &[MACHINES.desc(), VCPUS.desc(), COST.desc(), STATUS.desc(), UNATTENDED.desc()];
 
 pub(super) fn sample(state: &State) {
     for provider in state.providers.values() {

@@ -9,7 +9,7 @@ use domain::{
 };
 use proto::convert::{invalid, time};
 
-use super::{DATA_KEY, SECRET, Sealer, key_for, locked, random, seal, unwrapped, wrapped};
+use super::{DATA_KEY, SECRET, Sealer, key_for, locked, random, seal, unwrap_key, wrap_key};
 
 /// Prefix of recovery keys, which lets secret scanners recognise them.
 const PREFIX: &str = "ncr.";
@@ -31,10 +31,10 @@ impl Sealer {
         let resealed = match self.data_key(state) {
             Ok(_) => Some(self.reseal(state, version, &data_key)?),
             Err(_) if discard || state.data_key().is_none() => None,
-            Err(why) => return Err(locked(why)),
+            Err(reason) => return Err(locked(reason)),
         };
-        let by_authority = wrapped(&self.wrapping, version, &data_key);
-        let by_recovery = wrapped(&key_for(&recovery, DATA_KEY), version, &data_key);
+        let by_authority = wrap_key(&self.wrapping_key, version, &data_key);
+        let by_recovery = wrap_key(&key_for(&recovery, DATA_KEY), version, &data_key);
         let create = DataKeyCommand::Create { version, by_authority, by_recovery, resealed };
         Ok((create, format!("{PREFIX}{}", URL_SAFE_NO_PAD.encode(recovery))))
     }
@@ -49,16 +49,18 @@ impl Sealer {
         for provider in state.providers.values().filter(|row| Some(row.credentials.key) == old) {
             let id = provider.id.to_string();
             let text = self.open(state, &provider.credentials, &id);
-            let text = text.map_err(|why| locked(format!("provider {}: {why}", provider.name)))?;
+            let text =
+                text.map_err(|reason| locked(format!("provider {}: {reason}", provider.name)))?;
             resealed.providers.insert(provider.id, seal(&new, version, &text, &id));
         }
         for issuer in state.issuers.values() {
             let secret = issuer.client_secret.as_ref();
             let Some(secret) = secret.filter(|secret| Some(secret.key) == old) else { continue };
-            let bound = Issuer::secret_of(&issuer.name);
-            let text = self.open(state, secret, &bound);
-            let text = text.map_err(|why| locked(format!("issuer {}: {why}", issuer.name)))?;
-            resealed.issuers.insert(issuer.name.clone(), seal(&new, version, &text, &bound));
+            let binding = Issuer::secret_of(&issuer.name);
+            let text = self.open(state, secret, &binding);
+            let text =
+                text.map_err(|reason| locked(format!("issuer {}: {reason}", issuer.name)))?;
+            resealed.issuers.insert(issuer.name.clone(), seal(&new, version, &text, &binding));
         }
         Ok(resealed)
     }
@@ -69,21 +71,23 @@ impl Sealer {
     /// # Errors
     /// If the recovery key is wrong, or there is no data key.
     pub fn unlock(&self, state: &State, recovery_key: &str) -> Result<DataKeyCommand, Rejected> {
-        let wrong = |message: &str| invalid("recovery_key", message);
+        let invalid_key = |message: &str| invalid("recovery_key", message);
         let Some(row) = state.data_key() else {
             return Err(locked("the cluster has no secrets, and so no recovery key".to_owned()));
         };
         let recovery = recovery_key.trim().strip_prefix(PREFIX);
         let recovery = recovery.and_then(|text| URL_SAFE_NO_PAD.decode(text).ok());
-        let recovery = recovery.filter(|bytes| bytes.len() == 32).ok_or_else(|| {
-            wrong("is not a recovery key: expected `ncr.…`, 47 characters")
-        })?;
-        let data_key = unwrapped(&key_for(&recovery, DATA_KEY), row.version, &row.by_recovery);
+        let recovery = recovery
+            .filter(|bytes| bytes.len() == 32)
+            .ok_or_else(|| invalid_key("is not a recovery key: expected `ncr.…`, 47 characters"))?;
+        let data_key = unwrap_key(&key_for(&recovery, DATA_KEY), row.version, &row.by_recovery);
         let data_key = data_key.ok_or_else(|| {
-            let (version, made) = (row.version, time(row.made_wall_ms));
-            wrong(&format!("does not match; use the one for data key {version}, created at {made}"))
+            let (version, created) = (row.version, time(row.created_wall_ms));
+            invalid_key(&format!(
+                "does not match; use the one for data key {version}, created at {created}"
+            ))
         })?;
-        let by_authority = wrapped(&self.wrapping, row.version, &data_key);
+        let by_authority = wrap_key(&self.wrapping_key, row.version, &data_key);
         Ok(DataKeyCommand::Wrap { version: row.version, by_authority })
     }
 

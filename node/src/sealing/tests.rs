@@ -19,8 +19,8 @@ fn after(state: &State, command: DataKeyCommand) -> State {
     let (mut state, revision) = (state.clone(), Revision::ZERO);
     match command {
         DataKeyCommand::Create { version, by_authority, by_recovery, resealed } => {
-            let made_wall_ms = 1;
-            let row = DataKey { version, by_authority, by_recovery, made_wall_ms, revision };
+            let created_wall_ms = 1;
+            let row = DataKey { version, by_authority, by_recovery, created_wall_ms, revision };
             state.data_keys = Default::default();
             state.data_keys.insert(version, row.into());
             let (providers, issuers) =
@@ -71,7 +71,7 @@ fn secret_opens_only_for_its_object_and_key() {
     let sealed = sealer.seal(&state, TEXT, "a").unwrap();
     let again = sealer.seal(&state, TEXT, "a").unwrap();
     assert_ne!(sealed, again, "equal secrets look equal");
-    let bent = |at: usize| {
+    let corrupted = |at: usize| {
         let mut sealed = sealed.clone();
         sealed.bytes[at] ^= 1;
         sealed
@@ -82,13 +82,13 @@ fn secret_opens_only_for_its_object_and_key() {
         expected,
     ) {
         (Ok(text), Ok(expected)) => assert_eq!(text, expected, "{what}"),
-        (Err(why), Err(expected)) => assert!(why.contains(expected), "{what}: {why}"),
+        (Err(error), Err(expected)) => assert!(error.contains(expected), "{what}: {error}"),
         (opened, _) => panic!("{what}: {opened:?}"),
     };
     check("itself", &sealed, "a", Ok(TEXT));
     check("another binding", &sealed, "b", Err("belongs to something else"));
     check("another version", &Sealed { key: 2, ..sealed.clone() }, "a", Err("discarded"));
-    (0..sealed.bytes.len()).for_each(|at| check("bent", &bent(at), "a", Err("is damaged")));
+    (0..sealed.bytes.len()).for_each(|at| check("bent", &corrupted(at), "a", Err("is damaged")));
     (0..sealed.bytes.len()).for_each(|length| check("cut", &short(length), "a", Err("is damaged")));
 
     let long = vec![0; limit::SECRET_BYTES_MAX + 1];
@@ -149,9 +149,9 @@ fn new_key_reseals_all_secrets() {
 #[test]
 fn hash_of_a_secret_differs_between_clusters() {
     let (one, other) = (sealer(), sealer());
-    assert_eq!(one.mark(TEXT), one.mark(TEXT));
-    assert_ne!(one.mark(TEXT), one.mark(b"hunter3"));
-    assert_ne!(one.mark(TEXT), other.mark(TEXT));
+    assert_eq!(one.keyed_hash(TEXT), one.keyed_hash(TEXT));
+    assert_ne!(one.keyed_hash(TEXT), one.keyed_hash(b"hunter3"));
+    assert_ne!(one.keyed_hash(TEXT), other.keyed_hash(TEXT));
 }
 
 /// Golden bytes, made by an independent implementation. Every later release must open them.
@@ -162,7 +162,7 @@ fn golden_sealed_secret_still_opens() {
     );
     let bytes = hex("0202020202020202020202029a552e81373aadb873da6a09492fb3d6479bc61c08f07e");
     let (version, by_authority, revision) = (3, Vec::new(), Revision::ZERO);
-    let row = DataKey { version, by_authority, by_recovery, made_wall_ms: 1, revision };
+    let row = DataKey { version, by_authority, by_recovery, created_wall_ms: 1, revision };
     let mut state = State::default();
     state.data_keys.insert(version, row.into());
     let sealer = sealer();
@@ -182,12 +182,12 @@ fn new_key_reseals_secrets_of_issuers() {
     let (first, _) = sealer.create_key(&State::default(), 0, false).unwrap();
     let mut state = after(&State::default(), first);
     let name = Name::new("corp").unwrap();
-    let bound = Issuer::secret_of(&name);
+    let binding = Issuer::secret_of(&name);
     let issuer = Issuer {
         name: name.clone(),
         url: "https://id.example".to_owned(),
         client_id: "novacron".to_owned(),
-        client_secret: Some(sealer.seal(&state, TEXT, &bound).unwrap()),
+        client_secret: Some(sealer.seal(&state, TEXT, &binding).unwrap()),
         groups_claim: "groups".to_owned(),
         scopes: String::new(),
         revision: Revision::ZERO,
@@ -197,23 +197,23 @@ fn new_key_reseals_secrets_of_issuers() {
     let state = after(&state, second);
     let secret = state.issuers[&name].client_secret.as_ref().unwrap();
     assert_eq!(secret.key, 2);
-    assert_eq!(sealer.open(&state, secret, &bound).unwrap(), TEXT);
+    assert_eq!(sealer.open(&state, secret, &binding).unwrap(), TEXT);
 }
 
 #[test]
 fn client_token_opens_only_unaltered_and_for_its_purpose() {
     let (ours, others) = (sealer(), sealer());
-    let lent = ours.lend(TEXT, "a");
-    let first = if lent.starts_with('A') { 'B' } else { 'A' };
-    let bent = format!("{first}{}", &lent[1..]);
+    let token = ours.seal_token(TEXT, "a");
+    let first = if token.starts_with('A') { 'B' } else { 'A' };
+    let corrupted = format!("{first}{}", &token[1..]);
     for (sealer, text, purpose, expected) in [
-        (&ours, lent.as_str(), "a", Some(TEXT)),
-        (&ours, lent.as_str(), "b", None),
-        (&others, lent.as_str(), "a", None),
-        (&ours, bent.as_str(), "a", None),
+        (&ours, token.as_str(), "a", Some(TEXT)),
+        (&ours, token.as_str(), "b", None),
+        (&others, token.as_str(), "a", None),
+        (&ours, corrupted.as_str(), "a", None),
         (&ours, "", "a", None),
         (&ours, "?", "a", None),
     ] {
-        assert_eq!(sealer.take_back(text, purpose).as_deref(), expected, "{text} {purpose}");
+        assert_eq!(sealer.open_token(text, purpose).as_deref(), expected, "{text} {purpose}");
     }
 }

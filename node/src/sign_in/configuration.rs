@@ -17,7 +17,7 @@ pub(super) const AGE_MAX: Duration = Duration::from_secs(3600);
 /// Least age for a refetch because of an unknown key, so that such tokens cannot cause constant requests.
 pub(super) const AGE_MIN: Duration = Duration::from_secs(60);
 /// How long a failure is cached.
-const PAUSE: Duration = Duration::from_secs(5);
+const FAILURE_TTL: Duration = Duration::from_secs(5);
 
 /// The configuration of a provider.
 #[derive(Debug, Deserialize)]
@@ -42,13 +42,13 @@ struct Keys {
 
 impl Configuration {
     /// Fetches a provider's configuration and keys. Trailing slashes of the URL are ignored.
-    pub(super) async fn read(url: &str) -> Result<Configuration, String> {
+    pub(super) async fn fetch(url: &str) -> Result<Configuration, String> {
         http::check(url)?;
         let bare = url.trim_end_matches('/');
-        let place = format!("{bare}/.well-known/openid-configuration");
-        let mut found: Configuration = http::get(&place, None).await?;
+        let discovery_url = format!("{bare}/.well-known/openid-configuration");
+        let mut found: Configuration = http::get(&discovery_url, None).await?;
         if found.issuer.trim_end_matches('/') != bare {
-            return Err(format!("{place} names the issuer {}; use that URL", found.issuer));
+            return Err(format!("{discovery_url} names the issuer {}; use that URL", found.issuer));
         }
         found.check()?;
         let keys: Keys = http::get(&found.jwks_uri, None).await?;
@@ -63,7 +63,7 @@ impl Configuration {
         let needed = [&self.authorization_endpoint, &self.token_endpoint, &self.jwks_uri];
         let others = [&self.device_authorization_endpoint, &self.userinfo_endpoint];
         for url in needed.into_iter().chain(others.into_iter().flatten()) {
-            http::check(url).map_err(|why| format!("{} names {url}: {why}", self.issuer))?;
+            http::check(url).map_err(|reason| format!("{} names {url}: {reason}", self.issuer))?;
             if self.issuer.starts_with("https:") && !url.starts_with("https:") {
                 return Err(format!("{} names {url}, which has no TLS", self.issuer));
             }
@@ -82,17 +82,17 @@ impl Configuration {
 }
 
 /// The time and result of the last fetch.
-type Heard = Option<(Instant, Result<Arc<Configuration>, String>)>;
+type LastFetch = Option<(Instant, Result<Arc<Configuration>, String>)>;
 
 /// Locked during a fetch.
-type Place = Arc<tokio::sync::Mutex<Heard>>;
+type CacheSlot = Arc<tokio::sync::Mutex<LastFetch>>;
 
 /// Cached configurations, by URL.
 #[derive(Default)]
-pub(super) struct Configurations(Mutex<BTreeMap<String, Place>>);
+pub(super) struct Configurations(Mutex<BTreeMap<String, CacheSlot>>);
 
 impl Configurations {
-    fn place(&self, url: &str) -> Place {
+    fn slot(&self, url: &str) -> CacheSlot {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         all.entry(url.to_owned()).or_default().clone()
     }
@@ -103,16 +103,16 @@ impl Configurations {
         url: &str,
         age_max: Duration,
     ) -> Result<Arc<Configuration>, String> {
-        let place = self.place(url);
-        let mut heard = place.lock().await;
-        if let Some((at, known)) = &*heard {
-            let age_max = if known.is_ok() { age_max } else { PAUSE };
+        let slot = self.slot(url);
+        let mut last_fetch = slot.lock().await;
+        if let Some((at, result)) = &*last_fetch {
+            let age_max = if result.is_ok() { age_max } else { FAILURE_TTL };
             if at.elapsed() < age_max {
-                return known.clone();
+                return result.clone();
             }
         }
-        let known = Configuration::read(url).await.map(Arc::new);
-        *heard = Some((Instant::now(), known.clone()));
-        known
+        let result = Configuration::fetch(url).await.map(Arc::new);
+        *last_fetch = Some((Instant::now(), result.clone()));
+        result
     }
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use cloud::{causes, check_endpoint, client_builder};
+use cloud::{check_endpoint, client_builder, error_chain};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use reqwest::{
     Client, RequestBuilder, Response,
@@ -23,21 +23,20 @@ pub(super) fn check(url: &str) -> Result<(), String> {
 }
 
 /// A response. Both success and error responses have a JSON body.
-pub(super) struct Answer {
+pub(super) struct JsonResponse {
     status: u16,
     body: Vec<u8>,
 }
 
-impl Answer {
+impl JsonResponse {
     pub(super) const fn is_success(&self) -> bool {
         self.status == 200
     }
 
     /// Parses the body as JSON.
     pub(super) fn read<T: DeserializeOwned>(&self) -> Result<T, String> {
-        serde_json::from_slice(&self.body).map_err(|error| {
-            format!("returned {} with an invalid body: {error}", self.status)
-        })
+        serde_json::from_slice(&self.body)
+            .map_err(|error| format!("returned {} with an invalid body: {error}", self.status))
     }
 }
 
@@ -48,11 +47,11 @@ pub(super) async fn get<T: DeserializeOwned>(url: &str, token: Option<&str>) -> 
         Some(token) => request.bearer_auth(token),
         None => request,
     };
-    let answer = send(request).await.map_err(|why| format!("{url} {why}"))?;
-    if !answer.is_success() {
-        return Err(format!("{url} returned {}", answer.status));
+    let response = send(request).await.map_err(|reason| format!("{url} {reason}"))?;
+    if !response.is_success() {
+        return Err(format!("{url} returned {}", response.status));
     }
-    answer.read().map_err(|why| format!("{url} {why}"))
+    response.read().map_err(|reason| format!("{url} {reason}"))
 }
 
 /// Posts a form, with optional basic authentication.
@@ -60,14 +59,14 @@ pub(super) async fn post(
     url: &str,
     form: &[(&str, &str)],
     login: Option<(&str, &str)>,
-) -> Result<Answer, String> {
+) -> Result<JsonResponse, String> {
     let request = client(url)?.post(url).body(encoded(form));
     let request = request.header(CONTENT_TYPE, "application/x-www-form-urlencoded");
     let request = match login {
         Some((name, secret)) => request.basic_auth(escaped(name), Some(escaped(secret))),
         None => request,
     };
-    send(request).await.map_err(|why| format!("{url} {why}"))
+    send(request).await.map_err(|reason| format!("{url} {reason}"))
 }
 
 /// Encodes pairs as `application/x-www-form-urlencoded`.
@@ -84,24 +83,25 @@ fn escaped(text: &str) -> String {
 
 /// Builds a client for one request; sign-ins are too rare for connection pooling.
 fn client(url: &str) -> Result<Client, String> {
-    check(url).map_err(|why| format!("{url}: {why}"))?;
+    check(url).map_err(|reason| format!("{url}: {reason}"))?;
     client_builder(TIMEOUT).build().map_err(|error| {
         format!("cannot prepare a connection: {error}; install this machine's package of certificate authorities")
     })
 }
 
-async fn send(request: RequestBuilder) -> Result<Answer, String> {
-    let lost = |error: reqwest::Error| format!("does not respond: {}", causes(&error.without_url()));
-    let answer = request.header(ACCEPT, "application/json").send().await.map_err(lost)?;
-    let status = answer.status().as_u16();
-    Ok(Answer { status, body: whole(answer).await? })
+async fn send(request: RequestBuilder) -> Result<JsonResponse, String> {
+    let describe =
+        |error: reqwest::Error| format!("does not respond: {}", error_chain(&error.without_url()));
+    let response = request.header(ACCEPT, "application/json").send().await.map_err(describe)?;
+    let status = response.status().as_u16();
+    Ok(JsonResponse { status, body: read_body(response).await? })
 }
 
-async fn whole(mut answer: Response) -> Result<Vec<u8>, String> {
-    let lost = |error: reqwest::Error| format!("stopped responding: {}", error.without_url());
+async fn read_body(mut response: Response) -> Result<Vec<u8>, String> {
+    let describe = |error: reqwest::Error| format!("stopped responding: {}", error.without_url());
     let mut body = Vec::new();
-    while let Some(piece) = answer.chunk().await.map_err(lost)? {
-        body.extend_from_slice(&piece);
+    while let Some(chunk) = response.chunk().await.map_err(describe)? {
+        body.extend_from_slice(&chunk);
         if body.len() > BODY_BYTES_MAX {
             return Err(format!("returned more than {BODY_BYTES_MAX} bytes"));
         }

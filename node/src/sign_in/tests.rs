@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 use self::identity::{Provider, SECRET};
 use super::{
-    Client, Device, Proof, SignIns,
+    Client, DeviceAuthorization, SignInSecrets, SignIns,
     configuration::{AGE_MIN, Configuration},
     signature,
     token::{Claims, Expected, Refusal, check},
@@ -97,7 +97,7 @@ fn refusal(token: &str, keys: &[Jwk]) -> String {
             String::new()
         }
         Err(Refusal::UnknownKey) => "unknown key".to_owned(),
-        Err(Refusal::Wrong(why)) => why,
+        Err(Refusal::Invalid(reason)) => reason,
     }
 }
 
@@ -205,12 +205,12 @@ fn verification_uri_and_url_are_both_accepted() {
         (json!({"verification_uri": "a", "verification_url": "b"}), Ok("a")),
         (json!({}), Err("missing field `verification_uri`")),
     ] {
-        let mut told = json!({"device_code": "d", "user_code": "u", "expires_in": 60});
-        let told = told.as_object_mut().unwrap();
-        told.extend(addresses.as_object().unwrap().clone());
-        match (Device::read(told.clone()), expected) {
+        let mut fields = json!({"device_code": "d", "user_code": "u", "expires_in": 60});
+        let fields = fields.as_object_mut().unwrap();
+        fields.extend(addresses.as_object().unwrap().clone());
+        match (DeviceAuthorization::read(fields.clone()), expected) {
             (Ok(device), expected) => assert_eq!(Ok(&*device.verification_uri), expected),
-            (Err(why), expected) => assert!(why.contains(expected.unwrap_err()), "{why}"),
+            (Err(reason), expected) => assert!(reason.contains(expected.unwrap_err()), "{reason}"),
         }
     }
 }
@@ -272,11 +272,11 @@ async fn a_new_key_is_fetched_but_not_for_each_token() {
     let client = Client { issuer: &issuer, secret: Some(SECRET.to_owned()) };
     let (sign_ins, redirect) = (SignIns::default(), "https://n1:7400/signed-in");
     let [state, nonce, verifier] = ["s", "n", "v"].map(str::to_owned);
-    let proof = Proof { state, nonce, verifier };
+    let secrets = SignInSecrets { state, nonce, verifier };
     let works = async || {
-        let url = sign_ins.begin(&client, redirect, &proof).await.unwrap();
-        let back = provider.let_in(&url, json!({"sub": "7", "groups": []}));
-        sign_ins.finish(&client, redirect, &proof, back["code"].as_str().unwrap()).await.is_ok()
+        let url = sign_ins.begin(&client, redirect, &secrets).await.unwrap();
+        let back = provider.authorize(&url, json!({"sub": "7", "groups": []}));
+        sign_ins.finish(&client, redirect, &secrets, back["code"].as_str().unwrap()).await.is_ok()
     };
     assert!(works().await);
     provider.replace_key();
@@ -285,5 +285,5 @@ async fn a_new_key_is_fetched_but_not_for_each_token() {
     tokio::time::advance(AGE_MIN).await;
     tokio::time::resume();
     assert!(works().await && works().await);
-    assert_eq!(provider.keys_asked(), 2);
+    assert_eq!(provider.key_requests(), 2);
 }

@@ -42,33 +42,34 @@ pub(super) enum Refusal {
     /// No known key matches. The provider may have rotated its keys.
     UnknownKey,
     /// The problem, as words that follow "the ID token".
-    Wrong(String),
+    Invalid(String),
 }
 
-fn wrong(why: impl Into<String>) -> Refusal {
-    Refusal::Wrong(why.into())
+fn invalid(reason: impl Into<String>) -> Refusal {
+    Refusal::Invalid(reason.into())
 }
 
 /// Verifies a token's signature against these keys, checks its claims, and returns them.
 pub(super) fn check(token: &str, keys: &[Jwk], expected: &Expected) -> Result<Claims, Refusal> {
     signature::install();
     // Refuse `none` and HMAC algorithms.
-    let algorithm = |why: String| wrong(format!("is not signed with an accepted algorithm: {why}"));
+    let algorithm =
+        |reason: String| invalid(format!("is not signed with an accepted algorithm: {reason}"));
     let header = decode_header(token).map_err(|error| algorithm(error.to_string()))?;
     if !ALGORITHMS.contains(&header.alg) {
         return Err(algorithm(format!("{:?}", header.alg)));
     }
-    let is_meant = |key: &&Jwk| {
+    let is_candidate = |key: &&Jwk| {
         let is_named = header.kid.is_none() || key.common.key_id == header.kid;
         is_named && key.common.public_key_use != Some(PublicKeyUse::Encryption)
     };
-    let keys = keys.iter().filter(is_meant).filter_map(|key| DecodingKey::from_jwk(key).ok());
+    let keys = keys.iter().filter(is_candidate).filter_map(|key| DecodingKey::from_jwk(key).ok());
     for key in keys.filter(|key| key.family() == header.alg.family()) {
         match decode::<Claims>(token, &key, &validation(header.alg, expected)) {
-            Ok(token) => return token.claims.expect(expected),
+            Ok(token) => return token.claims.check_remaining(expected),
             // Without a `kid`, try the next key.
             Err(error) if *error.kind() == ErrorKind::InvalidSignature && header.kid.is_none() => {}
-            Err(error) => return Err(wrong(words(&error))),
+            Err(error) => return Err(invalid(describe(&error))),
         }
     }
     Err(Refusal::UnknownKey)
@@ -85,7 +86,7 @@ fn validation(algorithm: Algorithm, expected: &Expected) -> Validation {
 }
 
 #[expect(clippy::wildcard_enum_match_arm, reason = "the enum is another crate's")]
-fn words(error: &Error) -> String {
+fn describe(error: &Error) -> String {
     match error.kind() {
         ErrorKind::InvalidSignature => "has a wrong signature".to_owned(),
         ErrorKind::InvalidIssuer => "is from another issuer".to_owned(),
@@ -102,17 +103,18 @@ fn words(error: &Error) -> String {
 
 impl Claims {
     /// Checks what the library does not.
-    fn expect(self, expected: &Expected) -> Result<Claims, Refusal> {
+    fn check_remaining(self, expected: &Expected) -> Result<Claims, Refusal> {
         if expected.nonce.is_some() && self.nonce.as_deref() != expected.nonce {
-            return Err(wrong("is for another sign-in"));
+            return Err(invalid("is for another sign-in"));
         }
         if self.azp.as_deref().is_some_and(|client| client != expected.client_id) {
-            return Err(wrong("was issued to another client"));
+            return Err(invalid("was issued to another client"));
         }
         let now_s = wall_ms() / 1000;
         if self.iat > now_s + LEEWAY_S || self.iat + AGE_S_MAX + LEEWAY_S < now_s {
-            let why = "was not issued just now; compare the clocks of the issuer and of this node";
-            return Err(wrong(why));
+            let reason =
+                "was not issued just now; compare the clocks of the issuer and of this node";
+            return Err(invalid(reason));
         }
         Ok(self)
     }

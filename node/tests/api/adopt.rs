@@ -3,7 +3,7 @@
 use client::{Client, Error, v1};
 use v1::{hosts_client::HostsClient, vms_client::VmsClient};
 
-use crate::harness::{Lab, done, get};
+use crate::harness::{Lab, get, wait_done};
 
 macro_rules! call {
     ($client:expr, $service:path, $method:ident, $request:expr) => {
@@ -46,18 +46,14 @@ async fn foreign_vm_is_adopted_on_its_host() {
     );
     let mutation = client.mutation().await.unwrap();
     let request = v1::AdoptVmRequest { mutation, accept_losses: true, ..request };
-    let trial = request.mutation.clone().map(|it| v1::Mutation { validate_only: true, ..it });
-    adopt(client, &v1::AdoptVmRequest { mutation: trial, ..request.clone() }).await.unwrap();
+    let dry_run = request.mutation.clone().map(|it| v1::Mutation { validate_only: true, ..it });
+    adopt(client, &v1::AdoptVmRequest { mutation: dry_run, ..request.clone() }).await.unwrap();
     assert_eq!(foreign(client).await, ["legacy"]);
 
     let outcome = adopt(client, &request).await.unwrap();
-    let ended = done(client, &outcome).await;
+    let ended = wait_done(client, &outcome).await;
     assert_eq!(ended.status, "done", "{}", ended.message);
-    assert_eq!(
-        adopt(client, &request).await.unwrap(),
-        outcome,
-        "a retry gets the same response"
-    );
+    assert_eq!(adopt(client, &request).await.unwrap(), outcome, "a retry gets the same response");
     let vm = get(client, "legacy").await.unwrap();
     assert_eq!((&vm.id, &vm.macs, &*vm.phase), (&found.uuid, &found.macs, "running"));
     assert!(vm.adopted && vm.restart_needed && vm.host == "host-0001", "{vm:?}");
@@ -70,7 +66,7 @@ async fn foreign_vm_is_adopted_on_its_host() {
         ..Default::default()
     };
     let rebooted = call!(client, VmsClient<_>, reboot_vm, reboot).unwrap();
-    assert_eq!(done(client, &rebooted).await.status, "done");
+    assert_eq!(wait_done(client, &rebooted).await.status, "done");
     let vm = get(client, "legacy").await.unwrap();
     assert!(vm.phase == "running" && !vm.restart_needed, "{vm:?}");
     lab.cluster.stop().await;

@@ -20,39 +20,39 @@ use tokio::{
 use v1::{alerts_client::AlertsClient, operations_client::OperationsClient};
 
 use crate::{
-    doctor::free,
+    doctor::free_address,
+    fault_env::{NODES, TIMEOUT},
     harness::{Lab, create, spec},
     kinds::act,
     scripted::Fault,
-    stage::{NODES, PATIENCE},
     tally::Tally,
 };
 
 /// A received alert: its rule, subject and state.
-type Heard = (String, String, String);
+type Received = (String, String, String);
 
 /// A webhook receiver that records notifications and can inject faults.
 #[derive(Clone, Default)]
-struct Hook(Arc<Mutex<Heart>>);
+struct Hook(Arc<Mutex<HookState>>);
 
 #[derive(Default)]
-struct Heart {
-    heard: Vec<Heard>,
+struct HookState {
+    received: Vec<Received>,
     /// By rule, the fault for the next notification about it.
     faults: BTreeMap<String, Fault>,
-    struck: u32,
+    injected: u32,
     held: bool,
 }
 
 impl Hook {
     async fn start() -> (Hook, String) {
         let hook = Hook::default();
-        let taken = hook.clone();
+        let handler = hook.clone();
         let router = Router::new().route(
             "/told",
             post(move |body: Bytes| {
-                let hook = taken.clone();
-                async move { hook.take(&body).await }
+                let hook = handler.clone();
+                async move { hook.receive(&body).await }
             }),
         );
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -61,31 +61,31 @@ impl Hook {
         (hook, url)
     }
 
-    async fn take(&self, body: &[u8]) -> StatusCode {
-        let letter: Value = serde_json::from_slice(body).unwrap();
+    async fn receive(&self, body: &[u8]) -> StatusCode {
+        let notification: Value = serde_json::from_slice(body).unwrap();
         assert_eq!(
-            (&letter["version"], &letter["cluster"]),
+            (&notification["version"], &notification["cluster"]),
             (&1.into(), &"dev".into()),
-            "{letter}"
+            "{notification}"
         );
         let text = |alert: &Value, field: &str| alert[field].as_str().unwrap().to_owned();
-        let told = letter["alerts"].as_array().unwrap().iter();
-        let told = told.map(|it| (text(it, "rule"), text(it, "name"), text(it, "state")));
-        let told: Vec<Heard> = told.collect();
+        let reported = notification["alerts"].as_array().unwrap().iter();
+        let reported = reported.map(|it| (text(it, "rule"), text(it, "name"), text(it, "state")));
+        let reported: Vec<Received> = reported.collect();
         let fault = {
-            let mut heart = self.0.lock().unwrap();
-            let fault = told.iter().find_map(|(rule, ..)| heart.faults.remove(rule));
-            heart.struck += u32::from(fault.is_some());
-            heart.held |= fault == Some(Fault::Holds);
+            let mut shared = self.0.lock().unwrap();
+            let fault = reported.iter().find_map(|(rule, ..)| shared.faults.remove(rule));
+            shared.injected += u32::from(fault.is_some());
+            shared.held |= fault == Some(Fault::Holds);
             if !matches!(fault, Some(Fault::Fails)) {
-                heart.heard.extend(told);
+                shared.received.extend(reported);
             }
             fault
         };
         match fault {
             Some(Fault::Fails) => StatusCode::SERVICE_UNAVAILABLE,
             // The panic drops the connection.
-            Some(Fault::AnswerLost) => panic!("injected fault: the response is lost"),
+            Some(Fault::ResponseLost) => panic!("injected fault: the response is lost"),
             Some(Fault::Holds) => {
                 tokio::time::sleep(Duration::from_secs(60)).await;
                 StatusCode::OK
@@ -95,9 +95,9 @@ impl Hook {
     }
 
     /// The states received for a rule, in order.
-    fn heard(&self, rule: &str) -> Vec<String> {
-        let heart = self.0.lock().unwrap();
-        let of = heart.heard.iter().filter(|(of, ..)| of == rule);
+    fn received(&self, rule: &str) -> Vec<String> {
+        let shared = self.0.lock().unwrap();
+        let of = shared.received.iter().filter(|(of, ..)| of == rule);
         of.map(|(.., state)| state.clone()).collect()
     }
 }
@@ -107,10 +107,10 @@ fn receiver(name: &str, kind: ReceiverKind, url: String) -> Receiver {
     Receiver { name, kind, url, bearer: None, authority: None, min_severity: Severity::Info }
 }
 
-async fn until(what: &str, mut is_so: impl AsyncFnMut() -> bool) {
-    let begun = Instant::now();
-    while !is_so().await {
-        assert!(begun.elapsed() < PATIENCE, "timed out waiting for {what}");
+async fn until(what: &str, mut condition: impl AsyncFnMut() -> bool) {
+    let started = Instant::now();
+    while !condition().await {
+        assert!(started.elapsed() < TIMEOUT, "timed out waiting for {what}");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
 }
@@ -143,7 +143,7 @@ async fn alerts(client: &Client, rule: &str) -> Vec<v1::Alert> {
     call.await.unwrap().alerts
 }
 
-async fn notices(client: &Client) -> Vec<v1::Operation> {
+async fn notifications(client: &Client) -> Vec<v1::Operation> {
     let page = Some(v1::Page { filter: "kind=notify".to_owned(), ..Default::default() });
     let request = v1::ListOperationsRequest { page, ..Default::default() };
     let call = client.call(request, async |channel, request| {
@@ -172,7 +172,7 @@ impl Alertmanager {
             "route: {receiver: nobody}\nreceivers: [{name: nobody}]\n",
         )
         .unwrap();
-        let address = free();
+        let address = free_address();
         let process = Command::new("prometheus-alertmanager")
             .current_dir(directory)
             .args(["--config.file=alertmanager.yml", "--storage.path=told", "--log.level=warn"])
@@ -189,9 +189,9 @@ impl Alertmanager {
         let Ok(mut connection) = TcpStream::connect(&self.address).await else { return Vec::new() };
         let request = "GET /api/v2/alerts?active=true HTTP/1.0\r\n\r\n";
         connection.write_all(request.as_bytes()).await.unwrap();
-        let mut answer = String::new();
-        connection.read_to_string(&mut answer).await.unwrap();
-        let (_, body) = answer.split_once("\r\n\r\n").unwrap();
+        let mut response = String::new();
+        connection.read_to_string(&mut response).await.unwrap();
+        let (_, body) = response.split_once("\r\n\r\n").unwrap();
         serde_json::from_str(body).unwrap()
     }
 }
@@ -205,13 +205,13 @@ async fn a_stopped_guest_is_an_alert_in_alertmanager_until_it_runs_again() {
         receiver("people", ReceiverKind::Alertmanager, format!("http://{}", alertmanager.address)),
         receiver("chat", ReceiverKind::Webhook, url),
     ];
-    let lab = Lab::start_telling(1, 1, receivers).await;
+    let lab = Lab::start_with_receivers(1, 1, receivers).await;
     let client = lab.client();
     lab.image("tiny").await;
     let labels = [("role".to_owned(), "db".to_owned())];
     let db = v1::VmSpec { labels: labels.clone().into(), ..spec() };
-    let made = create(&client, "db", db).await.unwrap();
-    client.wait(&made.operation, PATIENCE, |_| ()).await.unwrap();
+    let created = create(&client, "db", db).await.unwrap();
+    client.wait(&created.operation, TIMEOUT, |_| ()).await.unwrap();
     let rule = v1::AlertRule {
         signal: "vm-running".to_owned(),
         test: "below".to_owned(),
@@ -243,8 +243,13 @@ async fn a_stopped_guest_is_an_alert_in_alertmanager_until_it_runs_again() {
         alerts(&client, "db-down").await.first().is_some_and(|alert| alert.told == "nothing")
     })
     .await;
-    assert_eq!(hook.heard("db-down"), ["firing", "resolved"]);
-    assert!(notices(&client).await.iter().all(|notice| notice.message == "notified people, chat"));
+    assert_eq!(hook.received("db-down"), ["firing", "resolved"]);
+    assert!(
+        notifications(&client)
+            .await
+            .iter()
+            .all(|notification| notification.message == "notified people, chat")
+    );
     lab.cluster.stop().await;
 }
 
@@ -272,15 +277,15 @@ async fn default_rules_are_documented() {
 }
 
 /// Injects faults into notifications: the receiver refuses, loses its response or hangs, or the leader is lost.
-pub async fn strike(tally: &Arc<Tally>) {
+pub async fn inject_faults(tally: &Arc<Tally>) {
     let (hook, url) = Hook::start().await;
     // A healthy receiver, which is notified after the faulty one.
-    let (well, url_of_well) = Hook::start().await;
+    let (healthy, healthy_url) = Hook::start().await;
     let receivers = vec![
         receiver("chat", ReceiverKind::Webhook, url),
-        receiver("log", ReceiverKind::Webhook, url_of_well),
+        receiver("log", ReceiverKind::Webhook, healthy_url),
     ];
-    let mut lab = Lab::start_telling(NODES, 1, receivers).await;
+    let mut lab = Lab::start_with_receivers(NODES, 1, receivers).await;
     lab.await_voters(NODES).await;
     let client = lab.client();
     let always = || v1::AlertRule {
@@ -289,28 +294,28 @@ pub async fn strike(tally: &Arc<Tally>) {
         value: 100,
         ..Default::default()
     };
-    let told = async |rule: &str, told: &str| {
-        until(&format!("{rule}: {told}"), async || {
-            alerts(&client, rule).await.first().is_some_and(|alert| alert.told == told)
+    let notified = async |rule: &str, notified: &str| {
+        until(&format!("{rule}: {notified}"), async || {
+            alerts(&client, rule).await.first().is_some_and(|alert| alert.told == notified)
         })
         .await;
     };
-    for (fault, heard) in [
+    for (fault, received) in [
         (Fault::Fails, ["firing", "resolved"].as_slice()),
-        (Fault::AnswerLost, &["firing", "firing", "resolved"]),
+        (Fault::ResponseLost, &["firing", "firing", "resolved"]),
         (Fault::Holds, &["firing", "firing", "resolved"]),
     ] {
-        let rule = format!("rule-{}", heard.len() + usize::from(fault == Fault::Holds));
+        let rule = format!("rule-{}", received.len() + usize::from(fault == Fault::Holds));
         hook.0.lock().unwrap().faults.insert(rule.clone(), fault);
         set_rule(&client, &rule, always()).await;
-        told(&rule, "firing").await;
+        notified(&rule, "firing").await;
         delete_rule(&client, &rule).await;
-        told(&rule, "nothing").await;
-        assert_eq!(hook.heard(&rule), heard, "{fault:?}");
-        assert_eq!(well.heard(&rule), ["firing", "resolved"], "{fault:?}: notified once");
-        tally.note("notify", "tell".to_owned(), &format!("{fault:?}"));
+        notified(&rule, "nothing").await;
+        assert_eq!(hook.received(&rule), received, "{fault:?}");
+        assert_eq!(healthy.received(&rule), ["firing", "resolved"], "{fault:?}: notified once");
+        tally.record("notify", "tell".to_owned(), &format!("{fault:?}"));
     }
-    assert_eq!(hook.0.lock().unwrap().struck, 3);
+    assert_eq!(hook.0.lock().unwrap().injected, 3);
 
     // The new leader does not know that the notification was sent, and repeats it.
     hook.0.lock().unwrap().held = false;
@@ -319,11 +324,15 @@ pub async fn strike(tally: &Arc<Tally>) {
     until("the notification", async || hook.0.lock().unwrap().held).await;
     let leader = lab.leader().await;
     lab.cluster.stop_node(leader).await;
-    told("lost", "firing").await;
+    notified("lost", "firing").await;
     delete_rule(&client, "lost").await;
-    told("lost", "nothing").await;
-    assert_eq!(hook.heard("lost"), ["firing", "firing", "resolved"]);
-    tally.note("notify", "tell".to_owned(), "leader lost");
-    assert_eq!(well.heard("lost"), ["firing", "resolved"], "the first leader never notified it");
+    notified("lost", "nothing").await;
+    assert_eq!(hook.received("lost"), ["firing", "firing", "resolved"]);
+    tally.record("notify", "tell".to_owned(), "leader lost");
+    assert_eq!(
+        healthy.received("lost"),
+        ["firing", "resolved"],
+        "the first leader never notified it"
+    );
     lab.cluster.stop().await;
 }

@@ -3,9 +3,9 @@
 use std::path::Path;
 
 use clap::Parser;
-use novacron::bundle::{gather, write};
+use novacron::bundle::{collect, write};
 
-use crate::harness::{Lab, create, done, spec};
+use crate::harness::{Lab, create, spec, wait_done};
 
 #[derive(Parser)]
 struct Cli {
@@ -25,7 +25,7 @@ async fn a_bundle_has_everything_but_secrets() {
         ..spec()
     };
     let outcome = create(&client, "web", spec).await.unwrap();
-    done(&client, &outcome).await;
+    wait_done(&client, &outcome).await;
     let directory = tempfile::tempdir().unwrap();
     let file = |name: &str| directory.path().join(name);
     let access = &lab.cluster.access;
@@ -44,7 +44,7 @@ async fn a_bundle_has_everything_but_secrets() {
     std::fs::write(file("cluster.toml"), config).unwrap();
 
     let cli = Cli::parse_from([Path::new("x"), Path::new("--access"), &file("access.json")]);
-    let parts = gather(&file("cluster.toml"), &cli.common).await;
+    let parts = collect(&file("cluster.toml"), &cli.common).await;
     for part in &parts {
         for secret in SECRETS.into_iter().chain([access.bearer.as_str()]) {
             assert!(!part.text.contains(secret), "{secret} is in {}", part.name);
@@ -54,25 +54,25 @@ async fn a_bundle_has_everything_but_secrets() {
             assert!(read.is_ok(), "{}: {}", part.name, part.text);
         }
     }
-    let of = |name: &str| parts.iter().find(|part| part.name == name).unwrap().text.as_str();
-    assert!(of("vms.json").contains("\"web\""));
-    assert!(of("cluster.toml").contains("/nowhere/data"));
-    assert!(of("doctor.json").contains("cluster.votes"));
+    let text_of = |name: &str| parts.iter().find(|part| part.name == name).unwrap().text.as_str();
+    assert!(text_of("vms.json").contains("\"web\""));
+    assert!(text_of("cluster.toml").contains("/nowhere/data"));
+    assert!(text_of("doctor.json").contains("cluster.votes"));
     let metrics = parts.iter().filter(|part| part.name.starts_with("metrics/"));
     assert_eq!(metrics.filter(|part| part.text.contains("novacron_raft_term")).count(), 2);
 
     // For a configuration that cannot be parsed, only the error is included.
     let broken = format!("[[fencing]]\narguments = [\n\"--password\", \"{}\",\n", SECRETS[1]);
     std::fs::write(file("cluster.toml"), broken).unwrap();
-    let parts = gather(&file("cluster.toml"), &cli.common).await;
+    let parts = collect(&file("cluster.toml"), &cli.common).await;
     assert!(parts.iter().all(|part| !part.text.contains(SECRETS[1])));
-    let told = parts.iter().find(|part| part.name == "cluster.toml").unwrap();
-    assert!(told.text.contains("line "), "{}", told.text);
+    let config_part = parts.iter().find(|part| part.name == "cluster.toml").unwrap();
+    assert!(config_part.text.contains("line "), "{}", config_part.text);
 
     write(&parts, &file("bundle")).unwrap();
     assert!(write(&parts, &file("bundle")).is_err(), "an existing file was overwritten");
-    let packed = std::fs::File::open(file("bundle")).unwrap();
-    let mut archive = tar::Archive::new(zstd::Decoder::new(packed).unwrap());
+    let compressed = std::fs::File::open(file("bundle")).unwrap();
+    let mut archive = tar::Archive::new(zstd::Decoder::new(compressed).unwrap());
     assert_eq!(archive.entries().unwrap().count(), parts.len());
     lab.cluster.stop().await;
 }

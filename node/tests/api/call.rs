@@ -12,7 +12,7 @@ use tonic::{
     codec::{Codec, DecodeBuf, Decoder, EncodeBuf, Encoder},
 };
 
-use crate::{faces::rest_as, harness::Lab};
+use crate::{harness::Lab, transports::rest_as};
 
 /// An API method: its gRPC path, message types and REST route.
 pub struct Call {
@@ -46,25 +46,26 @@ impl Call {
         })
     }
 
-    pub async fn by_grpc(&self, client: &Client, message: &Value) -> Answer {
+    pub async fn over_grpc(&self, client: &Client, message: &Value) -> Reply {
         let message = DynamicMessage::deserialize(self.input.clone(), message).unwrap();
-        let called = client.call(message, async |channel, request| {
+        let result = client.call(message, async |channel, request| {
             let mut grpc = tonic::client::Grpc::new(channel);
             grpc.ready().await.map_err(|error| Status::unavailable(error.to_string()))?;
             let path = self.grpc.parse().unwrap();
             grpc.unary(request, path, Dynamic(self.output.clone())).await
         });
-        match called.await {
-            Ok(answer) => {
+        match result.await {
+            Ok(response) => {
                 let options = SerializeOptions::new();
-                let json =
-                    answer.serialize_with_options(serde_json::value::Serializer, &options).unwrap();
-                Answer::Done(json)
+                let json = response
+                    .serialize_with_options(serde_json::value::Serializer, &options)
+                    .unwrap();
+                Reply::Done(json)
             }
             Err(Error::Refused(status)) => {
                 let code = status.code() as i64;
                 let error = Error::Refused(status);
-                Answer::Refused {
+                Reply::Refused {
                     code,
                     reason: error.reason(),
                     message: error.to_string(),
@@ -75,33 +76,33 @@ impl Call {
         }
     }
 
-    pub async fn by_rest(&self, lab: &Lab, bearer: &str, message: &Value) -> (StatusCode, Answer) {
-        let mut rest_of = message.as_object().unwrap().clone();
+    pub async fn over_rest(&self, lab: &Lab, bearer: &str, message: &Value) -> (StatusCode, Reply) {
+        let mut remaining = message.as_object().unwrap().clone();
         let mut path = self.path.clone();
         for field in self.input.fields() {
-            let hole = format!("{{{}}}", field.name());
-            if path.contains(&hole) {
-                let value = rest_of.remove(field.json_name()).unwrap();
-                path = path.replace(&hole, value.as_str().unwrap());
+            let placeholder = format!("{{{}}}", field.name());
+            if path.contains(&placeholder) {
+                let value = remaining.remove(field.json_name()).unwrap();
+                path = path.replace(&placeholder, value.as_str().unwrap());
             }
         }
-        let body = self.body.then(|| Value::Object(rest_of.clone()));
+        let body = self.body.then(|| Value::Object(remaining.clone()));
         if body.is_none() {
             let mut query = Vec::new();
-            flatten("", &rest_of, &mut query);
+            flatten("", &remaining, &mut query);
             path = format!("{path}?{}", query.join("&"));
         }
-        let (status, answer) = rest_as(lab, bearer, self.method.clone(), &path, body).await;
+        let (status, response) = rest_as(lab, bearer, self.method.clone(), &path, body).await;
         if status == StatusCode::OK {
-            return (status, Answer::Done(answer));
+            return (status, Reply::Done(response));
         }
         let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
-        let details = answer["details"].as_array().cloned().unwrap_or_default();
+        let details = response["details"].as_array().cloned().unwrap_or_default();
         let fields = details.iter().filter_map(|detail| detail["fieldViolations"].as_array());
-        let refused = Answer::Refused {
-            code: answer["code"].as_i64().unwrap(),
-            reason: text(&answer["details"][0]["reason"]),
-            message: text(&answer["message"]),
+        let refused = Reply::Refused {
+            code: response["code"].as_i64().unwrap(),
+            reason: text(&response["details"][0]["reason"]),
+            message: text(&response["message"]),
             fields: fields.flatten().map(|field| text(&field["field"])).collect(),
         };
         (status, refused)
@@ -123,15 +124,15 @@ fn flatten(prefix: &str, fields: &Map<String, Value>, query: &mut Vec<String>) {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub enum Answer {
+pub enum Reply {
     Done(Value),
     Refused { code: i64, reason: String, message: String, fields: Vec<String> },
 }
 
-impl Answer {
+impl Reply {
     /// Removes secrets that are returned only once, and fields that change between reads.
-    pub fn comparable(mut self) -> Answer {
-        if let Answer::Done(Value::Object(fields)) = &mut self {
+    pub fn comparable(mut self) -> Reply {
+        if let Reply::Done(Value::Object(fields)) = &mut self {
             fields.remove("bearer");
             fields.remove("token");
             fields.remove("recoveryKey");

@@ -7,18 +7,18 @@ use v1::alerts_client::AlertsClient;
 
 use crate::{harness::Lab, metrics::scrape, migration::set};
 
-const PATIENCE: Duration = Duration::from_secs(90);
+const TIMEOUT: Duration = Duration::from_secs(90);
 
-async fn until(what: &str, mut is_so: impl AsyncFnMut() -> bool) {
-    let begun = Instant::now();
-    while !is_so().await {
-        assert!(begun.elapsed() < PATIENCE, "timed out waiting for {what}");
+async fn until(what: &str, mut condition: impl AsyncFnMut() -> bool) {
+    let started = Instant::now();
+    while !condition().await {
+        assert!(started.elapsed() < TIMEOUT, "timed out waiting for {what}");
         tokio::time::sleep(Duration::from_millis(200)).await;
     }
 }
 
 /// The value of a metric series on the first node; 0 if it is missing.
-async fn counted(lab: &Lab, series: &str) -> f64 {
+async fn metric_value(lab: &Lab, series: &str) -> f64 {
     let text = scrape(lab, 0).await;
     let line = text.lines().find_map(|line| line.strip_prefix(series));
     line.map_or(0.0, |value| value.trim().parse().unwrap())
@@ -44,11 +44,11 @@ async fn canaries_succeed_on_healthy_hosts() {
         let series = format!(
             "novacron_canary_duration_seconds_count{{provider=\"simulator\",what=\"{what}\"}}"
         );
-        until(what, async || counted(&lab, &series).await >= 3.0).await;
+        until(what, async || metric_value(&lab, &series).await >= 3.0).await;
     }
     for host in ["host-0001", "host-0002"] {
         let series = format!("novacron_canary_failures{{host=\"{host}\"}}");
-        assert!(counted(&lab, &series).await < 1.0, "{host}");
+        assert!(metric_value(&lab, &series).await < 1.0, "{host}");
     }
     assert_eq!(failing(&client).await, [""; 0]);
     lab.cluster.stop().await;

@@ -3,11 +3,11 @@
 
 use std::collections::BTreeSet;
 
-use client::{Changes, Client, Error, v1};
+use client::{ChangeStream, Client, Error, v1};
 use futures_util::future::join_all;
 use v1::{make_changes_request::Change, make_changes_response::Answer};
 
-use crate::harness::{Lab, done, get, spec};
+use crate::harness::{Lab, get, spec, wait_done};
 
 async fn create(client: &Client, name: &str, vcpus: u32) -> Change {
     Change::CreateVm(v1::CreateVmRequest {
@@ -38,25 +38,25 @@ async fn release(client: &Client, lock: &str, fence: u64) -> Change {
     })
 }
 
-async fn outcome(changes: &Changes, change: Change) -> v1::Outcome {
-    let answer = changes.make(change).await.unwrap();
-    let Answer::Outcome(outcome) = answer else { panic!("{answer:?} is not an outcome") };
+async fn outcome(changes: &ChangeStream, change: Change) -> v1::Outcome {
+    let response = changes.make(change).await.unwrap();
+    let Answer::Outcome(outcome) = response else { panic!("{response:?} is not an outcome") };
     outcome
 }
 
-async fn lock(changes: &Changes, change: Change) -> v1::AcquireLockResponse {
-    let answer = changes.make(change).await.unwrap();
-    let Answer::Lock(granted) = answer else { panic!("{answer:?} is not a lock") };
+async fn lock(changes: &ChangeStream, change: Change) -> v1::AcquireLockResponse {
+    let response = changes.make(change).await.unwrap();
+    let Answer::Lock(granted) = response else { panic!("{response:?} is not a lock") };
     granted
 }
 
-async fn fence(changes: &Changes, change: Change) -> u64 {
+async fn fence(changes: &ChangeStream, change: Change) -> u64 {
     lock(changes, change).await.fence
 }
 
 /// The error's reason and its invalid fields.
-fn refused(answer: Result<Answer, Error>) -> (String, Vec<String>) {
-    let error = answer.unwrap_err();
+fn refused(response: Result<Answer, Error>) -> (String, Vec<String>) {
+    let error = response.unwrap_err();
     (error.reason(), error.violations().into_iter().map(|(field, _)| field).collect())
 }
 
@@ -67,20 +67,20 @@ async fn streamed_change_behaves_like_its_unary_call() {
     let client = lab.client();
     let changes = client.changes();
 
-    let asked = create(&client, "web", 1).await;
-    let made = outcome(&changes, asked.clone()).await;
-    assert_eq!(outcome(&changes, asked.clone()).await, made, "a retry gets the same response");
-    done(&client, &made).await;
-    assert_eq!(get(&client, "web").await.unwrap().id, made.object);
-    let mut other = asked;
+    let request = create(&client, "web", 1).await;
+    let created = outcome(&changes, request.clone()).await;
+    assert_eq!(outcome(&changes, request.clone()).await, created, "a retry gets the same response");
+    wait_done(&client, &created).await;
+    assert_eq!(get(&client, "web").await.unwrap().id, created.object);
+    let mut other = request;
     if let Change::CreateVm(other) = &mut other {
         other.name = "other".to_owned();
     }
     assert_eq!(refused(changes.make(other).await).0, "REQUEST_ID_REUSED");
     let taken = create(&client, "web", 1).await;
     assert_eq!(refused(changes.make(taken).await).0, "NAME_TAKEN");
-    let bent = create(&client, "bent", 0).await;
-    let (reason, fields) = refused(changes.make(bent).await);
+    let invalid = create(&client, "bent", 0).await;
+    let (reason, fields) = refused(changes.make(invalid).await);
     assert_eq!((reason.as_str(), &fields[..]), ("INVALID", &["spec.vcpus".to_owned()][..]));
 
     let held = fence(&changes, acquire(&client, "one").await).await;
@@ -88,8 +88,8 @@ async fn streamed_change_behaves_like_its_unary_call() {
     assert_eq!(refused(changes.make(late).await).0, "FENCED");
     // A waiter gets an immediate response without the lock, and has to ask again.
     let mut waits = acquire(&client, "one").await;
-    if let Change::AcquireLock(asked) = &mut waits {
-        asked.wait_ms = 60_000;
+    if let Change::AcquireLock(request) = &mut waits {
+        request.wait_ms = 60_000;
     }
     assert!(!lock(&changes, waits.clone()).await.held);
     outcome(&changes, release(&client, "one", held).await).await;
@@ -98,8 +98,8 @@ async fn streamed_change_behaves_like_its_unary_call() {
 
     // A caller without permission gets that error, not a connection error.
     let (viewer, _) = lab.client_as("viewer", "looker").await;
-    let asked = create(&client, "next", 1).await;
-    assert_eq!(refused(viewer.changes().make(asked).await).0, "PERMISSION_DENIED");
+    let request = create(&client, "next", 1).await;
+    assert_eq!(refused(viewer.changes().make(request).await).0, "PERMISSION_DENIED");
     lab.cluster.stop().await;
 }
 

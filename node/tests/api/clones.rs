@@ -1,8 +1,8 @@
 //! A clone does not inherit settings that must be unique, or the user gets a warning.
 
 use crate::{
-    desk::Desk,
     harness::{Lab, get},
+    shell::Shell,
 };
 
 const DHCP: &str =
@@ -13,7 +13,7 @@ const FIXED: &str = "version: 2\nethernets:\n  eth0: {addresses: [192.0.2.10/24]
 async fn clone_does_not_take_the_addresses_of_its_origin() {
     let lab = Lab::start(1, 1, 0).await;
     lab.image("tiny").await;
-    let (desk, client) = (Desk::new(&lab), lab.client());
+    let (shell, client) = (Shell::new(&lab), lab.client());
     let version_1 = "network:\n  version: 1\n  config:\n  - {type: nameserver, address: [192.0.2.53]}\n  \
                      - {type: physical, name: eth0, subnets: [{type: static, address: 192.0.2.11}]}\n";
     let with_options = "version: 2\nbonds:\n  b: {addresses: [{\"2001:db8::1/64\": {label: x}}]}\n";
@@ -27,26 +27,27 @@ async fn clone_does_not_take_the_addresses_of_its_origin() {
         (DHCP, ""),
     ];
     for (n, (config, address)) in cases.into_iter().enumerate() {
-        desk.write("net.yaml", config);
-        desk.ok(&format!("vm create a{n} --image tiny --nic bridge:br0 --network-config net.yaml"));
-        desk.ok(&format!("snapshot create a{n} golden"));
-        let said = desk.ok(&format!("vm create b{n} --from a{n}/golden")).err;
+        shell.write("net.yaml", config);
+        shell
+            .ok(&format!("vm create a{n} --image tiny --nic bridge:br0 --network-config net.yaml"));
+        shell.ok(&format!("snapshot create a{n} golden"));
+        let output = shell.ok(&format!("vm create b{n} --from a{n}/golden")).err;
         let cloned = get(&client, &format!("b{n}")).await.unwrap().spec.unwrap().network_config;
         assert_eq!(cloned, if address.is_empty() { config } else { "" });
         let warning = format!("has {address}; give it addresses of its own with --network-config");
-        assert_eq!(said.contains(&warning), !address.is_empty(), "{said}");
+        assert_eq!(output.contains(&warning), !address.is_empty(), "{output}");
     }
 
-    desk.write("fixed.yaml", FIXED);
-    desk.write("user.yaml", "#cloud-config\nhostname: shop\n");
-    desk.write("plain.yaml", "#cloud-config\npackages: [curl]\n");
-    desk.ok(
+    shell.write("fixed.yaml", FIXED);
+    shell.write("user.yaml", "#cloud-config\nhostname: shop\n");
+    shell.write("plain.yaml", "#cloud-config\npackages: [curl]\n");
+    shell.ok(
         "vm create shop --image tiny --user-data user.yaml --label metrics-address=192.0.2.9:9100",
     );
-    desk.ok("snapshot create shop golden");
-    let manifest = desk.ok("vm get a0 -o manifest").out;
-    desk.write("copy.yaml", &manifest.replace("name: a0", "name: copy"));
-    desk.write("same.yaml", &manifest);
+    shell.ok("snapshot create shop golden");
+    let manifest = shell.ok("vm get a0 -o manifest").out;
+    shell.write("copy.yaml", &manifest.replace("name: a0", "name: copy"));
+    shell.write("same.yaml", &manifest);
     let duplicate = "has 192.0.2.10, which VM a0 has on bridge:br0 too";
     // A command, and its warnings.
     let cases: [(&str, &[&str]); 6] = [
@@ -61,9 +62,9 @@ async fn clone_does_not_take_the_addresses_of_its_origin() {
         ("vm create c4 --from a0/golden --network-config fixed.yaml", &[duplicate]),
     ];
     for (line, warnings) in cases {
-        let said = desk.ok(line).err;
-        assert_eq!(said.matches("warning:").count(), warnings.len(), "{line}: {said}");
-        assert!(warnings.iter().all(|warning| said.contains(warning)), "{line}: {said}");
+        let output = shell.ok(line).err;
+        assert_eq!(output.matches("warning:").count(), warnings.len(), "{line}: {output}");
+        assert!(warnings.iter().all(|warning| output.contains(warning)), "{line}: {output}");
     }
     assert!(get(&client, "c1").await.unwrap().spec.unwrap().labels.is_empty());
     assert_eq!(get(&client, "c3").await.unwrap().spec.unwrap().network_config, FIXED);
@@ -74,7 +75,7 @@ async fn clone_does_not_take_the_addresses_of_its_origin() {
 async fn commands_for_all_disks_name_the_volumes_that_they_leave_out() {
     let lab = Lab::start(1, 1, 0).await;
     lab.image("tiny").await;
-    let desk = Desk::new(&lab);
+    let shell = Shell::new(&lab);
     for line in [
         "vm create db --image tiny",
         "volume create data --size 8M",
@@ -82,7 +83,7 @@ async fn commands_for_all_disks_name_the_volumes_that_they_leave_out() {
         "vm attach db data",
         "snapshot create db golden",
     ] {
-        desk.ok(line);
+        shell.ok(line);
     }
     let cases: [(&str, &[&str]); 7] = [
         ("vm rollback db golden", &[]),
@@ -97,9 +98,9 @@ async fn commands_for_all_disks_name_the_volumes_that_they_leave_out() {
         ("vm move-disks db --to shared", &["volume logs is not moved"]),
     ];
     for (line, warnings) in cases {
-        let said = desk.ok(line).err;
-        assert_eq!(said.matches("warning:").count(), warnings.len(), "{line}: {said}");
-        assert!(warnings.iter().all(|warning| said.contains(warning)), "{line}: {said}");
+        let output = shell.ok(line).err;
+        assert_eq!(output.matches("warning:").count(), warnings.len(), "{line}: {output}");
+        assert!(warnings.iter().all(|warning| output.contains(warning)), "{line}: {output}");
     }
     lab.cluster.stop().await;
 }

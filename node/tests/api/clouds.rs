@@ -50,11 +50,11 @@ impl Shell {
         (output.status.code().unwrap(), String::from_utf8(text).unwrap())
     }
 
-    async fn check(&self, line: &str, code: i32, said: &str) {
-        let (found, text) = self.run(line).await;
+    async fn check(&self, line: &str, code: i32, expected: &str) {
+        let (exit_code, text) = self.run(line).await;
         assert!(
-            found == code && text.contains(said),
-            "{line}: {found}, not {code} {said:?}\n{text}"
+            exit_code == code && text.contains(expected),
+            "{line}: {exit_code}, not {code} {expected:?}\n{text}"
         );
     }
 }
@@ -81,8 +81,8 @@ async fn vm_gets_a_rented_machine_when_no_local_host_fits() {
         (create("cloud", "--credentials empty --price-max 1/h"), "is empty"),
         (create("cloud", "--price-max 1/h --profile x"), "--credentials"),
     ];
-    for (line, said) in refused {
-        shell.check(&line, 2, said).await;
+    for (line, expected) in refused {
+        shell.check(&line, 2, expected).await;
     }
     cloud.expire(true);
     shell
@@ -138,15 +138,15 @@ async fn vm_gets_a_rented_machine_when_no_local_host_fits() {
         ),
         ("vm create web --image tiny --dry-run", 3, "which the VM does not allow"),
     ];
-    for (line, code, said) in table {
-        shell.check(line, code, said).await;
+    for (line, code, expected) in table {
+        shell.check(line, code, expected).await;
     }
     assert_eq!(cloud.billed().len(), 0, "a machine was rented too early");
 
     shell.check("vm create web --image tiny --rent 0.05/h", 0, "").await;
     let rented = cloud.billed();
     assert_eq!(rented.len(), 1, "{rented:?}");
-    for (line, said) in [
+    for (line, expected) in [
         ("vm get web", "small-1"),
         ("vm why web", "here"),
         ("vm stop web", ""),
@@ -154,7 +154,7 @@ async fn vm_gets_a_rented_machine_when_no_local_host_fits() {
         ("provider get cloud", "machines   1, with 1 of 2 vCPUs"),
         ("provider get cloud", "0.012/h (8.76/month) of 1.00/h"),
     ] {
-        shell.check(line, 0, said).await;
+        shell.check(line, 0, expected).await;
     }
     shell.check("provider delete cloud", 1, "delete them first").await;
 
@@ -179,14 +179,14 @@ async fn vm_gets_a_rented_machine_when_no_local_host_fits() {
 
     // The provider refuses a resize, so the guest restarts on its old machine type.
     cloud.refuse_resize("medium-2", ErrorKind::Permanent);
-    for (line, said) in [
+    for (line, expected) in [
         ("vm update web --vcpus 2", ""),
         ("vm reboot web", ""),
         ("vm get web", "running"),
         ("vm get web", "still runs on machine type small-1"),
         ("vm get web", "0.012/h"),
     ] {
-        shell.check(line, 0, said).await;
+        shell.check(line, 0, expected).await;
     }
 
     shell.check("vm delete web --yes", 0, "").await;
@@ -194,9 +194,9 @@ async fn vm_gets_a_rented_machine_when_no_local_host_fits() {
     // A leftover machine blocks the deletion of the provider, because nothing would delete it afterwards.
     let key = Key { since: domain::Fence::new(1, 1), ..rented[0].key.unwrap() };
     let (id, state) = ("m-99".to_owned(), State::Running);
-    cloud.rent_elsewhere(Machine { id, state, key: Some(key), ..rented[0].clone() });
+    cloud.add_machine(Machine { id, state, key: Some(key), ..rented[0].clone() });
     shell.check("provider delete cloud", 1, "are left at provider cloud: 1").await;
-    cloud.befall("m-99", State::Ended);
+    cloud.set_state("m-99", State::Ended);
     shell.check("provider delete cloud", 0, "").await;
     lab.cluster.stop().await;
 }
@@ -207,7 +207,7 @@ async fn existing_cloud_machine_is_adopted() {
     let lab = Lab::start(1, 1, 0).await;
     let (endpoint, zone) = ("cloud-of-adopted-machines", "cloud-sim-1a");
     let (shell, cloud) = (Shell::of(&lab), Simulated::at(endpoint, REGION));
-    let theirs = |id: &str, name: &str, machine: &str| Machine {
+    let foreign = |id: &str, name: &str, machine: &str| Machine {
         id: id.to_owned(),
         name: name.to_owned(),
         key: None,
@@ -216,18 +216,18 @@ async fn existing_cloud_machine_is_adopted() {
         state: State::Running,
         fault: None,
         addresses: Vec::new(),
-        taken_back: false,
+        preempted: false,
         token: None,
         disk_mib: 0,
     };
-    cloud.rent_elsewhere(theirs("m-1", "Old_Web", "medium-2"));
-    cloud.rent_elsewhere(theirs("m-2", "odd", "unknown-9"));
+    cloud.add_machine(foreign("m-1", "Old_Web", "medium-2"));
+    cloud.add_machine(foreign("m-2", "odd", "unknown-9"));
     let other = Key {
         cluster: "0197f6a0-0000-7000-8000-000000000001".parse().unwrap(),
         vm: "0197f6a0-0000-7000-8000-000000000002".parse().unwrap(),
         since: domain::Fence::new(1, 1),
     };
-    cloud.rent_elsewhere(Machine { key: Some(other), ..theirs("m-3", "taken", "small-1") });
+    cloud.add_machine(Machine { key: Some(other), ..foreign("m-3", "taken", "small-1") });
 
     shell.check("secret init", 0, "").await;
     let create = format!(
@@ -269,8 +269,8 @@ async fn existing_cloud_machine_is_adopted() {
         ("vm update web --vcpus 1 --memory 1G", 0, ""),
         ("vm start web", 0, ""),
     ];
-    for (line, code, said) in table {
-        shell.check(&line.replace("ZONE", zone), code, said).await;
+    for (line, code, expected) in table {
+        shell.check(&line.replace("ZONE", zone), code, expected).await;
     }
     let machine = cloud.machine("m-1").await.unwrap();
     assert_eq!((machine.name.as_str(), machine.machine.as_str()), ("Old_Web", "small-1"));

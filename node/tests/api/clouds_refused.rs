@@ -9,21 +9,21 @@ use domain::{envelope::Command, provider::ProviderCommand};
 use drivers::ErrorKind;
 
 use crate::{
-    clouds_sick::{REGION, at, open_accounts},
-    harness::{Lab, create, done},
+    clouds_failing::{REGION, add_providers, spec_at},
+    harness::{Lab, create, wait_done},
     scripted::until,
 };
 
 const PROVIDER: &str = "cloud";
 
 /// A cluster with one VM, `web`, at the simulated cloud with this endpoint.
-async fn renting(endpoint: &str) -> Lab {
+async fn with_rented_vm(endpoint: &str) -> Lab {
     let lab = Lab::start(1, 1, 0).await;
     lab.image("tiny").await;
     let client = lab.client();
-    open_accounts(&client, &[(PROVIDER, endpoint.to_owned())]).await;
-    let made = create(&client, "web", at(PROVIDER)).await.unwrap();
-    assert_eq!(done(&client, &made).await.status, "done");
+    add_providers(&client, &[(PROVIDER, endpoint.to_owned())]).await;
+    let created = create(&client, "web", spec_at(PROVIDER)).await.unwrap();
+    assert_eq!(wait_done(&client, &created).await.status, "done");
     lab
 }
 
@@ -45,16 +45,17 @@ async fn delete_provider(client: &Client, abandon: Option<bool>) -> Result<v1::O
 #[tokio::test(flavor = "multi_thread")]
 async fn one_refusal_does_not_close_a_provider() {
     let endpoint = "cloud-that-refuses-once";
-    let (lab, cloud) = (renting(endpoint).await, Simulated::at(endpoint, REGION));
+    let (lab, cloud) = (with_rented_vm(endpoint).await, Simulated::at(endpoint, REGION));
     let (client, store) = (lab.client(), &lab.cluster.daemons[0].as_ref().unwrap().store);
     let row = || store.view().state.providers.values().next().unwrap().clone();
     let before = row();
-    (0..2).for_each(|_| cloud.plant(Fault::Refuse(ErrorKind::Auth)));
-    let changes = [create(&client, "db", at(PROVIDER)).await.unwrap(), delete_vm(&client).await];
+    (0..2).for_each(|_| cloud.inject(Fault::Refuse(ErrorKind::Auth)));
+    let changes =
+        [create(&client, "db", spec_at(PROVIDER)).await.unwrap(), delete_vm(&client).await];
     for change in &changes {
-        assert_eq!(done(&client, change).await.status, "done");
+        assert_eq!(wait_done(&client, change).await.status, "done");
     }
-    assert_eq!((cloud.planted().len(), cloud.billed().len()), (0, 1));
+    assert_eq!((cloud.pending_faults().len(), cloud.billed().len()), (0, 1));
     assert_eq!(row(), before, "the provider was closed");
     lab.cluster.stop().await;
 }
@@ -62,14 +63,14 @@ async fn one_refusal_does_not_close_a_provider() {
 #[tokio::test(flavor = "multi_thread")]
 async fn closed_provider_reopens_when_the_cloud_accepts_the_credentials() {
     let endpoint = "cloud-that-recovers";
-    let (lab, cloud) = (renting(endpoint).await, Simulated::at(endpoint, REGION));
+    let (lab, cloud) = (with_rented_vm(endpoint).await, Simulated::at(endpoint, REGION));
     let (client, store) = (lab.client(), &lab.cluster.daemons[0].as_ref().unwrap().store);
     let provider = *store.view().state.providers.keys().next().unwrap();
     let refused = ProviderCommand::Refused { provider, why: Some("expired".to_owned()) };
     store.propose_as_node(Command::Provider(refused)).await.unwrap();
     let deleted = delete_vm(&client).await;
     until("it reopens", async || store.view().state.providers[&provider].refusal.is_none()).await;
-    assert_eq!(done(&client, &deleted).await.status, "done");
+    assert_eq!(wait_done(&client, &deleted).await.status, "done");
     assert_eq!(cloud.billed(), []);
     lab.cluster.stop().await;
 }
@@ -85,9 +86,9 @@ async fn unreleased_machines_are_abandoned_only_on_request() {
         (false, None, true),
     ] {
         let endpoint = format!("cloud-that-keeps-machines-{responds}-{is_deleted}");
-        let (lab, cloud) = (renting(&endpoint).await, Simulated::at(&endpoint, REGION));
+        let (lab, cloud) = (with_rented_vm(&endpoint).await, Simulated::at(&endpoint, REGION));
         let client = lab.client();
-        (0..1_000).for_each(|_| cloud.plant(Fault::Refuse(ErrorKind::Transient)));
+        (0..1_000).for_each(|_| cloud.inject(Fault::Refuse(ErrorKind::Transient)));
         cloud.expire(!responds);
         delete_vm(&client).await;
         let deleted = delete_provider(&client, abandon).await;

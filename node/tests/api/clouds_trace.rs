@@ -22,8 +22,8 @@ use tokio_stream::wrappers::TcpListenerStream;
 use tonic::{Request, Response, Status};
 
 use crate::{
-    clouds_sick::{REGION, at, open_accounts},
-    harness::{Lab, create, done, get, spec},
+    clouds_failing::{REGION, add_providers, spec_at},
+    harness::{Lab, create, get, spec, wait_done},
     scripted::until,
 };
 
@@ -76,12 +76,12 @@ impl Collector {
     /// The span names from the cloud request with this id up to the root.
     fn path(&self, request_id: &str) -> Vec<String> {
         let spans = self.0.lock().unwrap();
-        let is_it = |span: &&Span| {
+        let has_id = |span: &&Span| {
             let id = span.attributes.iter().find(|it| it.key == "novacron.provider_request_id");
             let id = id.and_then(|it| it.value.as_ref()?.value.as_ref());
             id == Some(&Value::StringValue(request_id.to_owned()))
         };
-        let (mut path, mut next) = (Vec::new(), spans.iter().find(is_it));
+        let (mut path, mut next) = (Vec::new(), spans.iter().find(has_id));
         while let Some(span) = next {
             path.push(span.name.clone());
             next = spans.iter().find(|above| above.span_id == span.parent_span_id);
@@ -94,18 +94,18 @@ impl Collector {
 /// request.
 async fn serve() -> (String, Arc<Mutex<String>>) {
     let (cloud, rented) = (Arc::new(Simulated::new(PROVIDER, REGION)), Arc::default());
-    let noted: Arc<Mutex<String>> = Arc::clone(&rented);
-    let answer = move |request: Bytes| async move {
+    let recorded: Arc<Mutex<String>> = Arc::clone(&rented);
+    let handler = move |request: Bytes| async move {
         let id = uuid::Uuid::new_v4().to_string();
         if request.starts_with(br#"{"Create":"#) {
-            noted.lock().unwrap().clone_from(&id);
+            recorded.lock().unwrap().clone_from(&id);
         }
-        let (status, body) = cloud.answer(&request).await;
+        let (status, body) = cloud.reply(&request).await;
         (StatusCode::from_u16(status).unwrap(), [("x-correlation-id", id)], body)
     };
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
     let endpoint = format!("http://{}", listener.local_addr().unwrap());
-    let router = Router::new().route(&format!("/{REGION}"), post(answer));
+    let router = Router::new().route(&format!("/{REGION}"), post(handler));
     tokio::spawn(async move { axum::serve(listener, router).await });
     (endpoint, rented)
 }
@@ -115,14 +115,14 @@ async fn trace_links_the_api_call_to_the_cloud_request() {
     let collector = Collector::start().await;
     let (endpoint, rented) = serve().await;
     let lab = Lab::start(1, 1, 0).await;
-    let client = lab.client().as_part_of(&traceparent(1));
+    let client = lab.client().with_traceparent(&traceparent(1));
     lab.image("tiny").await;
-    open_accounts(&lab.client(), &[(PROVIDER, endpoint)]).await;
+    add_providers(&lab.client(), &[(PROVIDER, endpoint)]).await;
 
-    let made = create(&client, "web", at(PROVIDER)).await.unwrap();
+    let created = create(&client, "web", spec_at(PROVIDER)).await.unwrap();
     // Placement waits until the provider's prices are read.
     until("a zone", async || !get(&client, "web").await.unwrap().host.is_empty()).await;
-    assert_eq!(done(&client, &made).await.status, "done");
+    assert_eq!(wait_done(&client, &created).await.status, "done");
     let request_id = rented.lock().unwrap().clone();
     let expected =
         ["cloud.Create", "driver.prepare", "step prepare", "operation create", "Vms/CreateVm"];
@@ -137,19 +137,19 @@ async fn trace_continues_in_a_peer_cluster() {
     let lab = Lab::start(1, 1, 0).await;
     let client = lab.client();
     lab.image("tiny").await;
-    let made = create(&client, "web", spec()).await.unwrap();
-    assert_eq!(done(&client, &made).await.status, "done");
+    let created = create(&client, "web", spec()).await.unwrap();
+    assert_eq!(wait_done(&client, &created).await.status, "done");
 
     let access = serde_json::to_vec(&lab.cluster.access).unwrap();
     let credentials = cloud::read(Kind::NovaCron, &access, "").unwrap();
     let cloud = cloud::open(Kind::NovaCron, &credentials, "", "default").unwrap();
-    let place = Trace::parse(&traceparent(0)).unwrap();
-    telemetry::trace::within(place, cloud.stop(&made.object, true)).await.unwrap();
+    let parent = Trace::parse(&traceparent(0)).unwrap();
+    telemetry::trace::within(parent, cloud.stop(&created.object, true)).await.unwrap();
     let operations = client.call(v1::ListOperationsRequest::default(), async |channel, request| {
         OperationsClient::new(channel).list_operations(request).await
     });
     let operations = operations.await.unwrap().operations;
-    let ours = operations.iter().filter(|it| it.trace_id == place.id.to_string());
+    let ours = operations.iter().filter(|it| it.trace_id == parent.id.to_string());
     let ours: Vec<&str> = ours.map(|it| it.kind.as_str()).collect();
     assert_eq!(ours, ["kill"], "{operations:?}");
     lab.cluster.stop().await;

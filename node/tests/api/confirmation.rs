@@ -1,12 +1,12 @@
 //! Commands that delete data ask first on a terminal, and never without one.
 
-use crate::{desk::Desk, harness::Lab};
+use crate::{harness::Lab, shell::Shell};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn deleting_data_asks_on_a_terminal() {
     let lab = Lab::start(1, 1, 0).await;
     lab.image("tiny").await;
-    let desk = Desk::new(&lab);
+    let shell = Shell::new(&lab);
     for line in [
         "image create spare",
         "vm create web --image tiny",
@@ -19,7 +19,7 @@ async fn deleting_data_asks_on_a_terminal() {
         "snapshot create web golden",
         "snapshot create db monday",
     ] {
-        desk.ok(line);
+        shell.ok(line);
     }
     let web = "VMs: web (running)\nSnapshots deleted too: web/golden\nVolumes deleted too: scratch\n\
                Volumes kept: data\nDelete VM web of project default and its disks? [y/N]";
@@ -32,22 +32,22 @@ async fn deleting_data_asks_on_a_terminal() {
         ("image delete spare", "Delete image spare? [y/N]", "image get spare"),
     ];
     for (line, question, find) in cases {
-        let declined = desk.on_terminal(line, "n\n");
+        let declined = shell.on_terminal(line, "n\n");
         let screen = declined.out.replace('\r', "");
         assert!(screen.contains(question), "{line}: {screen}");
-        assert_eq!((declined.code, desk.run(find).code), (Some(1), Some(0)), "{line}: {screen}");
-        let agreed = desk.on_terminal(line, "y\n");
-        assert_eq!((agreed.code, desk.run(find).code), (Some(0), Some(4)), "{}", agreed.out);
+        assert_eq!((declined.code, shell.run(find).code), (Some(1), Some(0)), "{line}: {screen}");
+        let agreed = shell.on_terminal(line, "y\n");
+        assert_eq!((agreed.code, shell.run(find).code), (Some(0), Some(4)), "{}", agreed.out);
     }
-    let orphan = desk.on_terminal("host delete-orphan host-0001 x", "n\n").out;
+    let orphan = shell.on_terminal("host delete-orphan host-0001 x", "n\n").out;
     assert!(orphan.contains("[y/N]") && orphan.contains("nothing was deleted"), "{orphan}");
 
     // One mistyped name fails the whole command.
-    assert_eq!(desk.on_terminal("vm delete old nosuch", "y\n").code, Some(4));
-    let unasked = desk.on_terminal("vm delete old --yes", "");
+    assert_eq!(shell.on_terminal("vm delete old nosuch", "y\n").code, Some(4));
+    let unasked = shell.on_terminal("vm delete old --yes", "");
     assert!(unasked.code == Some(0) && !unasked.out.contains("[y/N]"), "{}", unasked.out);
-    desk.ok("vm create web --image tiny");
-    assert!(!desk.ok("vm delete web").err.contains("[y/N]"));
-    assert_eq!(desk.ok("vm list -o name").out, "");
+    shell.ok("vm create web --image tiny");
+    assert!(!shell.ok("vm delete web").err.contains("[y/N]"));
+    assert_eq!(shell.ok("vm list -o name").out, "");
     lab.cluster.stop().await;
 }

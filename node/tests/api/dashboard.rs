@@ -10,18 +10,18 @@ use tokio::{
 };
 
 use crate::{
-    faces::{ask_with, rest},
-    harness::{Lab, create, done, get, spec},
+    harness::{Lab, create, get, spec, wait_done},
+    transports::{rest, send_with},
 };
 
 /// An HTTP response.
-pub(crate) struct Answer {
+pub(crate) struct HttpResponse {
     pub(crate) status: u16,
     headers: HeaderMap,
     pub(crate) body: Vec<u8>,
 }
 
-impl Answer {
+impl HttpResponse {
     pub(crate) fn header(&self, name: &str) -> &str {
         self.headers.get(name).map_or("", |value| value.to_str().unwrap())
     }
@@ -32,15 +32,15 @@ impl Answer {
 }
 
 /// Sends a request with these headers. Reads until the response ends or `enough` accepts the bytes read so far.
-async fn ask(
+async fn send_until(
     lab: &Lab,
     node: usize,
     (method, path): (Method, &str),
     headers: &str,
     body: Option<Value>,
     enough: impl Fn(&[u8]) -> bool,
-) -> Answer {
-    let mut tls = ask_with(lab, node, headers, method, path, body).await;
+) -> HttpResponse {
+    let mut tls = send_with(lab, node, headers, method, path, body).await;
     let mut read = Vec::new();
     while !enough(&read) && matches!(tls.read_buf(&mut read).await, Ok(1..)) {}
     let end = read.windows(4).position(|end| end == b"\r\n\r\n").unwrap();
@@ -49,63 +49,66 @@ async fn ask(
     let fields = fields.map(|(name, value)| {
         (name.parse::<HeaderName>().unwrap(), value.parse::<HeaderValue>().unwrap())
     });
-    Answer {
+    HttpResponse {
         status: head.split(' ').nth(1).unwrap().parse().unwrap(),
         headers: fields.collect(),
         body: read[end + 4..].to_vec(),
     }
 }
 
-pub(crate) async fn whole(
+pub(crate) async fn fetch(
     lab: &Lab,
     node: usize,
     call: (Method, &str),
     headers: &str,
     body: Option<Value>,
-) -> Answer {
-    ask(lab, node, call, headers, body, |_| false).await
+) -> HttpResponse {
+    send_until(lab, node, call, headers, body, |_| false).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_browser_gets_pages_and_a_session() {
     let lab = Lab::start(2, 2, 0).await;
     lab.await_voters(2).await;
-    strangers_get_pages(&lab).await;
-    answers_come_packed_or_at_once(&lab).await;
-    a_session_is_known_to_every_node(&lab).await;
+    pages_need_no_credential(&lab).await;
+    responses_are_compressed_or_streamed(&lab).await;
+    session_works_on_every_node(&lab).await;
     lists_are_searched_and_counted(&lab).await;
-    every_field_at_fault_is_named(&lab).await;
+    all_invalid_fields_are_listed(&lab).await;
     lab.cluster.stop().await;
 }
 
-async fn strangers_get_pages(lab: &Lab) {
+async fn pages_need_no_credential(lab: &Lab) {
     for (path, status, kind) in [
         ("/", 200, "text/html; charset=utf-8"),
         ("/vms/default/web?filter=x", 200, "text/html; charset=utf-8"),
         ("/missing.js", 404, "application/json"),
         ("/v1/nowhere", 401, "application/json"),
     ] {
-        let answer = whole(lab, 0, (Method::GET, path), "", None).await;
-        assert_eq!((answer.status, answer.header("content-type")), (status, kind), "{path}");
+        let response = fetch(lab, 0, (Method::GET, path), "", None).await;
+        assert_eq!((response.status, response.header("content-type")), (status, kind), "{path}");
         if status == 200 {
-            assert!(answer.body.starts_with(b"<!doctype html>"), "{path}");
-            assert!(answer.header("content-security-policy").starts_with("default-src 'none'"));
-            assert_eq!(answer.header("x-content-type-options"), "nosniff");
-            let again = format!("if-none-match: {}\r\n", answer.header("etag"));
-            let again = whole(lab, 0, (Method::GET, path), &again, None).await;
+            assert!(response.body.starts_with(b"<!doctype html>"), "{path}");
+            assert!(response.header("content-security-policy").starts_with("default-src 'none'"));
+            assert_eq!(response.header("x-content-type-options"), "nosniff");
+            let again = format!("if-none-match: {}\r\n", response.header("etag"));
+            let again = fetch(lab, 0, (Method::GET, path), &again, None).await;
             assert_eq!((again.status, again.body.len()), (304, 0), "{path}");
         }
     }
-    let packed = whole(lab, 0, (Method::GET, "/"), "accept-encoding: gzip, br\r\n", None).await;
-    assert_eq!((packed.header("content-encoding"), &packed.body[..2]), ("gzip", &[0x1f, 0x8b][..]));
+    let compressed = fetch(lab, 0, (Method::GET, "/"), "accept-encoding: gzip, br\r\n", None).await;
+    assert_eq!(
+        (compressed.header("content-encoding"), &compressed.body[..2]),
+        ("gzip", &[0x1f, 0x8b][..])
+    );
 }
 
-async fn answers_come_packed_or_at_once(lab: &Lab) {
+async fn responses_are_compressed_or_streamed(lab: &Lab) {
     let headers = format!(
         "authorization: Bearer {}\r\naccept-encoding: gzip\r\naccept: text/event-stream\r\n",
         lab.cluster.access.bearer
     );
-    for (call, packed) in [
+    for (call, compressed) in [
         ((Method::GET, "/v1/settings"), "gzip"),
         ((Method::GET, "/openapi.json"), "gzip"),
         ((Method::GET, "/v1/session"), ""),
@@ -113,58 +116,62 @@ async fn answers_come_packed_or_at_once(lab: &Lab) {
         ((Method::POST, "/v1/tokens"), ""),
     ] {
         let path = call.1;
-        let answer = whole(lab, 0, call, &headers, Some(json!({}))).await;
-        assert_eq!((answer.status, answer.header("content-encoding")), (200, packed), "{path}");
+        let response = fetch(lab, 0, call, &headers, Some(json!({}))).await;
+        assert_eq!(
+            (response.status, response.header("content-encoding")),
+            (200, compressed),
+            "{path}"
+        );
     }
     // Watches from an old revision, so that an event arrives at once.
     let call = (Method::GET, "/v1/events:watch?sinceRevision=281474976710657");
     let has_event = |read: &[u8]| read.windows(5).any(|text| text == b"data:");
-    let answer = ask(lab, 0, call, &headers, None, has_event).await;
-    assert_eq!(answer.header("content-encoding"), "");
-    assert_eq!(answer.header("x-accel-buffering"), "no");
-    assert_eq!(answer.header("cache-control"), "no-cache");
+    let response = send_until(lab, 0, call, &headers, None, has_event).await;
+    assert_eq!(response.header("content-encoding"), "");
+    assert_eq!(response.header("x-accel-buffering"), "no");
+    assert_eq!(response.header("cache-control"), "no-cache");
 }
 
-async fn a_session_is_known_to_every_node(lab: &Lab) {
+async fn session_works_on_every_node(lab: &Lab) {
     let bearer = &lab.cluster.access.bearer;
     let session = (Method::GET, "/v1/session");
     let credential = format!("authorization: Bearer {bearer}\r\n");
-    let code = whole(lab, 0, (Method::POST, "/v1/session:code"), &credential, Some(json!({})));
+    let code = fetch(lab, 0, (Method::POST, "/v1/session:code"), &credential, Some(json!({})));
     let code = code.await.json()["code"].clone();
     let mut cookies = Vec::new();
     for (secret, status) in
         [(json!(format!("{bearer}\n")), 200), (code.clone(), 200), (code, 401), (json!("x"), 401)]
     {
         let body = Some(json!({"secret": secret}));
-        let answer = whole(lab, 0, (Method::POST, "/v1/session"), "", body).await;
-        assert_eq!(answer.status, status, "{secret}");
-        let cookie = answer.header("set-cookie");
+        let response = fetch(lab, 0, (Method::POST, "/v1/session"), "", body).await;
+        assert_eq!(response.status, status, "{secret}");
+        let cookie = response.header("set-cookie");
         assert_eq!(cookie.ends_with("; Path=/; Secure; HttpOnly; SameSite=Strict"), status == 200);
         cookies.push(cookie.split(';').next().unwrap_or_default().to_owned());
     }
     for node in [0, 1] {
         let own = format!("cookie: {}\r\n", cookies[0]);
-        let answer = whole(lab, node, session.clone(), &own, None).await;
-        let shown = answer.json();
+        let response = fetch(lab, node, session.clone(), &own, None).await;
+        let shown = response.json();
         assert_eq!((&shown["credential"], &shown["role"]), (&json!("admin"), &json!("admin")));
         // The browser also sends the cookie for pages of other origins.
         let other = format!("{own}origin: https://elsewhere\r\n");
-        assert_eq!(whole(lab, node, session.clone(), &other, None).await.status, 401);
+        assert_eq!(fetch(lab, node, session.clone(), &other, None).await.status, 401);
     }
     // A request that is forwarded to the leader keeps the session's identity.
     let own = format!("cookie: {}\r\n", cookies[1]);
     for node in [0, 1] {
-        let cluster = whole(lab, node, (Method::GET, "/v1/cluster"), &own, None).await.json();
+        let cluster = fetch(lab, node, (Method::GET, "/v1/cluster"), &own, None).await.json();
         assert_eq!(cluster["fromLeader"], true, "{cluster}");
     }
-    let ended = whole(lab, 0, (Method::DELETE, "/v1/session"), &own, None).await;
+    let ended = fetch(lab, 0, (Method::DELETE, "/v1/session"), &own, None).await;
     assert!(ended.header("set-cookie").contains("Max-Age=0"), "{}", ended.status);
-    assert_eq!(whole(lab, 1, session, &own, None).await.status, 401);
+    assert_eq!(fetch(lab, 1, session, &own, None).await.status, 401);
     // The event log shows that sessions were opened.
     let (_, events) = rest(lab, Method::GET, "/v1/events?kinds=session", None).await;
     let changes = events["events"].as_array().unwrap().iter().map(|event| &event["changes"][0]);
-    let words: Vec<&str> = changes.map(|change| change["verb"].as_str().unwrap()).collect();
-    assert!(words.contains(&"opened"), "{events}");
+    let verbs: Vec<&str> = changes.map(|change| change["verb"].as_str().unwrap()).collect();
+    assert!(verbs.contains(&"opened"), "{events}");
 }
 
 /// Checks counts and queries in the VM list, and the search across all resources.
@@ -173,8 +180,8 @@ async fn lists_are_searched_and_counted(lab: &Lab) {
     lab.image("tiny").await;
     for (name, tier) in [("web-1", "Gold"), ("web-2", "iron"), ("db", "gold")] {
         let labels = [("tier".to_owned(), tier.to_owned())].into();
-        let made = create(&client, name, v1::VmSpec { labels, ..spec() }).await.unwrap();
-        done(&client, &made).await;
+        let created = create(&client, name, v1::VmSpec { labels, ..spec() }).await.unwrap();
+        wait_done(&client, &created).await;
     }
     for (query, total) in
         [("", 3), ("WEB", 2), ("tier=gold", 2), ("web gold", 1), ("host-", 3), ("x", 0)]
@@ -213,7 +220,7 @@ async fn lists_are_searched_and_counted(lab: &Lab) {
 }
 
 /// One response lists every invalid field, so that a form can mark them all.
-async fn every_field_at_fault_is_named(lab: &Lab) {
+async fn all_invalid_fields_are_listed(lab: &Lab) {
     let vms = "/v1/projects/default/vms";
     let bad = json!({"vcpus": 9999, "memoryMib": 64, "image": "tiny"});
     let text = json!({"vcpus": "two", "memoryMib": "64", "image": "tiny"});
@@ -250,8 +257,8 @@ async fn dashboard_command_proxies_the_cluster_on_localhost() {
     let command = command.args(["dashboard", "--print"]).env("NOVACRON_ACCESS", &access);
     let command = command.env("XDG_CONFIG_HOME", directory.path()).kill_on_drop(true);
     let mut dashboard = command.stdout(std::process::Stdio::piped()).spawn().unwrap();
-    let mut told = BufReader::new(dashboard.stdout.take().unwrap()).lines();
-    let address = told.next_line().await.unwrap().unwrap();
+    let mut stdout = BufReader::new(dashboard.stdout.take().unwrap()).lines();
+    let address = stdout.next_line().await.unwrap().unwrap();
     let (host, code) = address.strip_prefix("http://").unwrap().split_once("/#code=").unwrap();
 
     let body = json!({"secret": code}).to_string();
@@ -268,10 +275,10 @@ async fn dashboard_command_proxies_the_cluster_on_localhost() {
             format!("{request}host: {as_host}\r\nx-novacron-ui: 1\r\nconnection: close\r\n\r\n");
         let body = if request.starts_with("POST") { body.as_str() } else { "" };
         tcp.write_all(format!("{head}{body}").as_bytes()).await.unwrap();
-        let mut answer = String::new();
-        tcp.read_to_string(&mut answer).await.unwrap();
-        assert_eq!(answer.split(' ').nth(1), Some(status), "{head}{answer}");
-        assert_eq!(answer.contains("__Host-novacron="), status == "200" && !body.is_empty());
+        let mut response = String::new();
+        tcp.read_to_string(&mut response).await.unwrap();
+        assert_eq!(response.split(' ').nth(1), Some(status), "{head}{response}");
+        assert_eq!(response.contains("__Host-novacron="), status == "200" && !body.is_empty());
     }
     lab.cluster.stop().await;
 }

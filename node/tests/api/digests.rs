@@ -10,7 +10,7 @@ use domain::{
 use http::Method;
 use serde_json::{Value, json};
 
-use crate::{faces::rest_at, harness::Lab};
+use crate::{harness::Lab, transports::rest_at};
 
 /// Path, body and the digest that released versions compute: a generated message, then each hand-written one.
 const RELEASED: &[(&str, &str, &str)] = &[

@@ -11,7 +11,7 @@ use v1::{
 };
 
 use crate::{
-    harness::{Lab, create, done, get, spec},
+    harness::{Lab, create, get, spec, wait_done},
     scripted::until,
 };
 
@@ -26,13 +26,13 @@ macro_rules! call {
 }
 
 /// The name of the snapshot that the tests take and roll back to.
-const MOMENT: &str = "moment";
+const SNAPSHOT: &str = "moment";
 
 pub async fn snapshot(client: &Client, vm: &str) -> Result<v1::Outcome, Error> {
     let request = v1::CreateSnapshotRequest {
         mutation: client.mutation().await?,
         vm: vm.to_owned(),
-        name: MOMENT.to_owned(),
+        name: SNAPSHOT.to_owned(),
         ..Default::default()
     };
     call!(client, SnapshotsClient<_>, create_snapshot, request)
@@ -42,7 +42,7 @@ pub async fn roll_back(client: &Client, vm: &str) -> Result<v1::Outcome, Error> 
     let request = v1::SnapshotRequest {
         mutation: client.mutation().await?,
         vm: vm.to_owned(),
-        snapshot: MOMENT.to_owned(),
+        snapshot: SNAPSHOT.to_owned(),
         ..Default::default()
     };
     call!(client, SnapshotsClient<_>, roll_back_vm, request)
@@ -57,7 +57,7 @@ pub async fn attach(client: &Client, vm: &str) -> Result<v1::Outcome, Error> {
         ..Default::default()
     };
     let outcome = call!(client, VolumesClient<_>, create_volume, request)?;
-    client.note(outcome.revision);
+    client.record_revision(outcome.revision);
     let request = v1::AttachVolumeRequest {
         mutation: client.mutation().await?,
         volume: vm.to_owned(),
@@ -88,8 +88,8 @@ async fn volume(client: &Client, name: &str) -> Result<v1::Volume, Error> {
     call!(client, VolumesClient<_>, get_volume, request)
 }
 
-async fn is_done(client: &Client, outcome: Result<v1::Outcome, Error>) {
-    let ended = done(client, &outcome.unwrap()).await;
+async fn assert_done(client: &Client, outcome: Result<v1::Outcome, Error>) {
+    let ended = wait_done(client, &outcome.unwrap()).await;
     assert_eq!(ended.status, "done", "{}", ended.message);
 }
 
@@ -98,24 +98,24 @@ async fn a_volume_outlives_its_vm_and_a_clone_its_origin() {
     let lab = Lab::start(1, 2, 0).await;
     let client = &lab.client();
     lab.image("tiny").await;
-    is_done(client, create(client, "web", spec()).await).await;
-    is_done(client, attach(client, "web").await).await;
+    assert_done(client, create(client, "web", spec()).await).await;
+    assert_done(client, attach(client, "web").await).await;
     let found = volume(client, "web").await.unwrap();
     let host = get(client, "web").await.unwrap().host;
     assert_eq!((&*found.state, &*found.vm, &found.host), ("attached", "web", &host));
-    is_done(client, snapshot(client, "web").await).await;
+    assert_done(client, snapshot(client, "web").await).await;
 
     // The volume and the VM's own disks move to a pool and back while the guest runs.
     for pool in ["shared", ""] {
         let moved = move_volume(client, "web", pool).await;
-        is_done(client, moved).await;
+        assert_done(client, moved).await;
         let request = v1::MoveVmDisksRequest {
             mutation: client.mutation().await.unwrap(),
             vm: "web".to_owned(),
             pool: pool.to_owned(),
             ..Default::default()
         };
-        is_done(client, call!(client, VmsClient<_>, move_vm_disks, request)).await;
+        assert_done(client, call!(client, VmsClient<_>, move_vm_disks, request)).await;
         let (disk, vm) = (volume(client, "web").await.unwrap(), get(client, "web").await.unwrap());
         assert_eq!((&*disk.state, &*disk.pool, &*vm.phase), ("attached", pool, "running"));
         assert_eq!(vm.spec.unwrap().pool, pool);
@@ -130,26 +130,26 @@ async fn a_volume_outlives_its_vm_and_a_clone_its_origin() {
     let clone = v1::CreateVmRequest {
         mutation: client.mutation().await.unwrap(),
         name: "copy".to_owned(),
-        from: Some(v1::SnapshotOfVm { vm: "web".to_owned(), snapshot: MOMENT.to_owned() }),
+        from: Some(v1::SnapshotOfVm { vm: "web".to_owned(), snapshot: SNAPSHOT.to_owned() }),
         ..Default::default()
     };
-    is_done(client, call!(client, VmsClient<_>, create_vm, clone)).await;
+    assert_done(client, call!(client, VmsClient<_>, create_vm, clone)).await;
     let copy = get(client, "copy").await.unwrap();
     assert_eq!((copy.host, copy.spec.unwrap().memory_mib), (host, spec().memory_mib));
 
-    is_done(client, roll_back(client, "web").await).await;
+    assert_done(client, roll_back(client, "web").await).await;
     assert_eq!(get(client, "web").await.unwrap().phase, "running");
     let list = v1::ListSnapshotsRequest { vm: "-".to_owned(), ..Default::default() };
     let list = call!(client, SnapshotsClient<_>, list_snapshots, list).unwrap().snapshots;
     let names: Vec<_> = list.iter().map(|row| (&*row.name, row.expires_in_seconds > 0)).collect();
-    assert_eq!(names, [(MOMENT, false), ("replaced-1", true)]);
+    assert_eq!(names, [(SNAPSHOT, false), ("replaced-1", true)]);
 
     let mutation = client.mutation().await.unwrap();
     let delete = v1::DeleteVmRequest { mutation, vm: "web".to_owned(), ..Default::default() };
-    is_done(client, call!(client, VmsClient<_>, delete_vm, delete)).await;
+    assert_done(client, call!(client, VmsClient<_>, delete_vm, delete)).await;
     assert_eq!(volume(client, "web").await.unwrap().state, "available");
 
-    is_done(client, move_volume(client, "web", "shared").await).await;
+    assert_done(client, move_volume(client, "web", "shared").await).await;
     let found = volume(client, "web").await.unwrap();
     assert_eq!((&*found.state, &*found.host, &*found.pool), ("available", "", "shared"));
     until("hosts report the pool's free space", async || {
@@ -175,7 +175,7 @@ async fn a_volume_outlives_its_vm_and_a_clone_its_origin() {
 async fn guest_pauses_on_a_full_disk_and_resumes_when_space_is_free() {
     let kept = Arc::new(OnceLock::new());
     let simulator = kept.clone();
-    let lab = Lab::start_over(
+    let lab = Lab::start_with_hook(
         1,
         1,
         Arc::new(move |host: &mut LocalHost| {
@@ -188,14 +188,14 @@ async fn guest_pauses_on_a_full_disk_and_resumes_when_space_is_free() {
     .await;
     let (client, simulator) = (&lab.client(), kept.get().unwrap());
     lab.image("tiny").await;
-    is_done(client, create(client, "web", spec()).await).await;
-    simulator.fill(true);
+    assert_done(client, create(client, "web", spec()).await).await;
+    simulator.set_disk_full(true);
     until("the guest is paused, and the VM says why", async || {
         let vm = get(client, "web").await.unwrap();
         vm.phase == "paused" && vm.message.contains("no space is left for its disks")
     })
     .await;
-    simulator.fill(false);
+    simulator.set_disk_full(false);
     until("the guest resumes", async || get(client, "web").await.unwrap().phase == "running").await;
     lab.cluster.stop().await;
 }

@@ -35,7 +35,7 @@ fn blocks(page: &str, language: &str) -> Vec<String> {
 }
 
 /// The commands in a `console` block with this prompt: `$ ` for a user, `# ` for root.
-fn typed<'a>(block: &'a str, prompt: &str) -> Vec<&'a str> {
+fn commands_in<'a>(block: &'a str, prompt: &str) -> Vec<&'a str> {
     block.lines().filter_map(|line| line.strip_prefix(prompt)).collect()
 }
 
@@ -80,16 +80,16 @@ async fn shell_examples_in_the_docs_work() {
             continue;
         }
         let lab = Lab::start(1, 3, 0).await;
-        let here = tempfile::tempdir().unwrap();
-        let access = here.path().join("access.json");
+        let directory = tempfile::tempdir().unwrap();
+        let access = directory.path().join("access.json");
         std::fs::write(&access, serde_json::to_vec(&lab.cluster.access).unwrap()).unwrap();
-        std::fs::copy(root().join("cluster.toml"), here.path().join("cluster.toml")).unwrap();
+        std::fs::copy(root().join("cluster.toml"), directory.path().join("cluster.toml")).unwrap();
         let mut script = Command::new("bash");
         script
             .args(["-euo", "pipefail", "-c", &blocks.concat()])
-            .current_dir(here.path())
+            .current_dir(directory.path())
             .env("PATH", path())
-            .env("XDG_CONFIG_HOME", here.path())
+            .env("XDG_CONFIG_HOME", directory.path())
             .env("NOVACRON_ACCESS", &access);
         let output = tokio::task::spawn_blocking(move || script.output()).await.unwrap().unwrap();
         assert_success(&page.display().to_string(), &output);
@@ -107,54 +107,57 @@ fn console_examples_use_existing_commands() {
     const ENDS: [&str; 7] = [" #", " >", " | ", "; ", " && ", " || ", " -- "];
     let mut pages = pages();
     pages.push(root().join("README.md"));
-    let mut known = 0;
+    let mut checked = 0;
     for page in pages {
         let text = std::fs::read_to_string(&page).unwrap();
         for block in blocks(&text, "console") {
-            let all = typed(&block, "$ ").into_iter().chain(typed(&block, "# "));
+            let all = commands_in(&block, "$ ").into_iter().chain(commands_in(&block, "# "));
             for line in all.filter(|line| line.starts_with("novacron ")) {
                 let ends = ENDS.iter().filter_map(|end| line.find(*end));
                 let end = ends.min().unwrap_or(line.len());
-                let ask = format!("{} --help", &line[..end]);
+                let help = format!("{} --help", &line[..end]);
                 let output =
-                    Command::new("bash").args(["-c", &ask]).env("PATH", path()).output().unwrap();
+                    Command::new("bash").args(["-c", &help]).env("PATH", path()).output().unwrap();
                 assert_success(&format!("{}: {line}", page.display()), &output);
-                known += 1;
+                checked += 1;
             }
         }
     }
-    assert!(known >= 30, "only {known} commands were found");
+    assert!(checked >= 30, "only {checked} commands were found");
 }
 
 /// Runs in a directory that has only the built binaries, with an empty environment.
 #[tokio::test(flavor = "multi_thread")]
 async fn the_readme_works_in_a_fresh_shell() {
-    const PATIENCE: Duration = Duration::from_secs(120);
+    const TIMEOUT: Duration = Duration::from_secs(120);
     let page = std::fs::read_to_string(root().join("README.md")).unwrap();
     let blocks = blocks(&page, "console");
     let [first, second, ..] = blocks.as_slice() else { panic!("README has no first steps") };
-    let first = typed(first, "$ ");
+    let first = commands_in(first, "$ ");
     let ["cargo build", start] = first.as_slice() else { panic!("README starts with {first:?}") };
 
-    let here = tempfile::tempdir().unwrap();
-    std::fs::create_dir(here.path().join("target")).unwrap();
-    std::os::unix::fs::symlink(programs(), here.path().join("target/debug")).unwrap();
+    let directory = tempfile::tempdir().unwrap();
+    std::fs::create_dir(directory.path().join("target")).unwrap();
+    std::os::unix::fs::symlink(programs(), directory.path().join("target/debug")).unwrap();
     let shell = |text: &str| {
         let mut shell = tokio::process::Command::new("bash");
-        shell.args(["-euo", "pipefail", "-c", text]).current_dir(here.path()).kill_on_drop(true);
-        shell.env_clear().env("HOME", here.path()).env("PATH", "/usr/bin:/bin");
+        shell
+            .args(["-euo", "pipefail", "-c", text])
+            .current_dir(directory.path())
+            .kill_on_drop(true);
+        shell.env_clear().env("HOME", directory.path()).env("PATH", "/usr/bin:/bin");
         shell
     };
     let mut cluster = shell(&format!("exec {start}")).stdout(Stdio::null()).spawn().unwrap();
     // This file is written last, just before the cluster is announced as ready.
-    let access = here.path().join("target/dev/access.json");
-    let begun = Instant::now();
+    let access = directory.path().join("target/dev/access.json");
+    let started = Instant::now();
     while !std::fs::metadata(&access).is_ok_and(|file| file.len() > 0) {
         assert!(cluster.try_wait().unwrap().is_none(), "`{start}` has ended");
-        assert!(begun.elapsed() < PATIENCE, "`{start}` is not ready after {PATIENCE:?}");
+        assert!(started.elapsed() < TIMEOUT, "`{start}` is not ready after {TIMEOUT:?}");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
-    let output = shell(&typed(second, "$ ").join("\n")).output().await.unwrap();
+    let output = shell(&commands_in(second, "$ ").join("\n")).output().await.unwrap();
     assert_success("README.md", &output);
     cluster.kill().await.unwrap();
 }

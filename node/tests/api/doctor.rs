@@ -11,7 +11,7 @@ use std::{
     },
 };
 
-use cli::{Finding, Verdict};
+use cli::{CheckStatus, Finding};
 use domain::{
     data_key::DataKeyCommand, envelope::Command, name::Name, principal::Principal,
     provider::ProviderCommand,
@@ -19,8 +19,8 @@ use domain::{
 use novacron::{
     config::Config,
     dev::Access,
-    doctor::examine,
-    founding::{Setup, Survivor, found},
+    doctor::check_all,
+    node_setup::{RecoveryPlan, Setup, init},
 };
 
 use crate::{
@@ -39,7 +39,7 @@ struct Machine {
 
 /// Returns an unused address that it has not returned before. The port is below the ephemeral range, where the kernel
 /// could give it to another socket.
-pub fn free() -> String {
+pub fn free_address() -> String {
     const PORTS: Range<u16> = 10_240..32_768;
     static NEXT: LazyLock<AtomicU16> = LazyLock::new(|| AtomicU16::new(fastrand::u16(..)));
     loop {
@@ -57,8 +57,8 @@ impl Machine {
             "[cluster]\nname = \"c\"\n[node]\nname = \"n1\"\ndata_directory = \"{}\"\n\
              peer_address = \"{}\"\napi_address = \"{}\"\n",
             directory.path().join("data").display(),
-            free(),
-            free(),
+            free_address(),
+            free_address(),
         );
         Machine { directory, config, taken: None }
     }
@@ -75,12 +75,12 @@ impl Machine {
         self.config.push_str(text);
     }
 
-    fn libvirt(&mut self, more: &str) {
-        self.append(&format!("[[host]]\nname = \"h1\"\ndriver = \"libvirt\"\n{more}\n"));
+    fn libvirt(&mut self, options: &str) {
+        self.append(&format!("[[host]]\nname = \"h1\"\ndriver = \"libvirt\"\n{options}\n"));
     }
 
     /// Creates a cluster with this machine as its first node.
-    async fn begin(&self) {
+    async fn create_cluster(&self) {
         std::fs::write(self.file(), &self.config).unwrap();
         let config = Config::read(&self.file()).unwrap();
         let data = self.data();
@@ -91,50 +91,50 @@ impl Machine {
             api_address: config.node.api_address.get_ref(),
             hosts: Vec::new(),
         };
-        found(&setup, Name::new("c").unwrap(), &[]).await.unwrap();
+        init(&setup, Name::new("c").unwrap(), &[]).await.unwrap();
     }
 
     async fn examine(&self) -> Vec<Finding> {
         std::fs::write(self.file(), &self.config).unwrap();
-        examine(&self.file(), Err("no cluster is chosen".to_owned())).await
+        check_all(&self.file(), Err("no cluster is chosen".to_owned())).await
     }
 }
 
-fn of<'a>(findings: &'a [Finding], check: &str) -> &'a Finding {
+fn finding_of<'a>(findings: &'a [Finding], check: &str) -> &'a Finding {
     findings.iter().find(|it| it.check == check).unwrap_or_else(|| panic!("{check}: {findings:?}"))
 }
 
 /// Checks whose results depend on the machine that runs the tests.
-const OF_THE_MACHINE: &[&str] = &["disk.kind", "disk.room", "disk.sync"];
+const MACHINE_DEPENDENT: &[&str] = &["disk.kind", "disk.room", "disk.sync"];
 
 #[tokio::test(flavor = "multi_thread")]
 async fn healthy_machine_passes_all_checks() {
     let machine = Machine::new();
-    let check = |findings: Vec<Finding>, node: Verdict| {
+    let check = |findings: Vec<Finding>, node: CheckStatus| {
         for finding in &findings {
             let expected = match finding.check.as_str() {
-                "cluster" => Verdict::Skipped,
+                "cluster" => CheckStatus::Skipped,
                 "node" => node,
-                check if OF_THE_MACHINE.contains(&check) => continue,
-                _ => Verdict::Good,
+                check if MACHINE_DEPENDENT.contains(&check) => continue,
+                _ => CheckStatus::Good,
             };
             assert_eq!(finding.verdict, expected, "{finding:?}");
         }
     };
-    check(machine.examine().await, Verdict::Skipped);
+    check(machine.examine().await, CheckStatus::Skipped);
     assert!(!machine.data().exists(), "the doctor created the data directory");
-    machine.begin().await;
-    let left = |at: &Path| std::fs::read_dir(at).unwrap().count();
-    let before = left(&machine.data());
-    check(machine.examine().await, Verdict::Good);
-    assert_eq!(left(&machine.data()), before, "the doctor left a file behind");
+    machine.create_cluster().await;
+    let file_count = |at: &Path| std::fs::read_dir(at).unwrap().count();
+    let before = file_count(&machine.data());
+    check(machine.examine().await, CheckStatus::Good);
+    assert_eq!(file_count(&machine.data()), before, "the doctor left a file behind");
 }
 
 /// A fault to inject, the check that finds it, its result, and parts of its finding and remedy.
-type Plant = (fn(&mut Machine), &'static str, Verdict, &'static str, &'static str);
+type FaultCase = (fn(&mut Machine), &'static str, CheckStatus, &'static str, &'static str);
 
-const PLANTS: &[Plant] = &[
-    (|it| it.append("[nodes]\n"), "config", Verdict::Bad, "nodes", "config check"),
+const FAULTS: &[FaultCase] = &[
+    (|it| it.append("[nodes]\n"), "config", CheckStatus::Bad, "nodes", "config check"),
     (
         |it| {
             let address = it.config.split("api_address = \"").nth(1).unwrap();
@@ -142,7 +142,7 @@ const PLANTS: &[Plant] = &[
             it.taken = Some(TcpListener::bind(address).unwrap());
         },
         "port.api",
-        Verdict::Bad,
+        CheckStatus::Bad,
         "is in use by another program",
         "ss -ltnp",
     ),
@@ -153,14 +153,14 @@ const PLANTS: &[Plant] = &[
                 .replace("\napi_address", "\npeer_listen = \"192.0.2.1:7401\"\napi_address")
         },
         "port.peer",
-        Verdict::Bad,
+        CheckStatus::Bad,
         "is not an address of this machine",
         "ip address",
     ),
     (
         |it| std::fs::write(it.data(), "").unwrap(),
         "data",
-        Verdict::Bad,
+        CheckStatus::Bad,
         "is not a directory",
         "node.data_directory",
     ),
@@ -171,7 +171,7 @@ const PLANTS: &[Plant] = &[
             std::fs::set_permissions(&keys, PermissionsExt::from_mode(0o755)).unwrap();
         },
         "data",
-        Verdict::Bad,
+        CheckStatus::Bad,
         "other users can access",
         "chmod 700",
     ),
@@ -181,35 +181,35 @@ const PLANTS: &[Plant] = &[
             it.config = it.config.replace(&data, "/dev/shm/novacron-doctor/data");
         },
         "disk.kind",
-        Verdict::Bad,
+        CheckStatus::Bad,
         "is in memory",
         "node.data_directory",
     ),
     (
         |it| it.libvirt("program = \"/nowhere/driver\""),
         "host.h1.driver",
-        Verdict::Bad,
+        CheckStatus::Bad,
         "/nowhere/driver is not an executable file",
         "host.program",
     ),
     (
         |it| it.libvirt("guard = \"/nowhere/guard.sock\""),
         "host.h1.guard",
-        Verdict::Bad,
+        CheckStatus::Bad,
         "/nowhere/guard.sock",
         "systemctl start novacron-guard@h1",
     ),
     (
         |it| it.libvirt(""),
         "host.h1.guard",
-        Verdict::Warning,
+        CheckStatus::Warning,
         "no guard is configured",
         "novacron-guard",
     ),
     (
         |it| it.libvirt("pools = { fast = \"/nowhere\" }"),
         "host.h1.pool.fast",
-        Verdict::Bad,
+        CheckStatus::Bad,
         "/nowhere",
         "novacron node make-pool",
     ),
@@ -217,15 +217,15 @@ const PLANTS: &[Plant] = &[
 
 #[tokio::test(flavor = "multi_thread")]
 async fn each_fault_is_found_and_has_a_remedy() {
-    for (plant, check, verdict, found, remedy) in PLANTS {
+    for (inject, check, result, found, remedy) in FAULTS {
         let mut machine = Machine::new();
-        plant(&mut machine);
+        inject(&mut machine);
         let findings = machine.examine().await;
-        let finding = of(&findings, check);
-        assert_eq!(finding.verdict, *verdict, "{finding:?}");
+        let finding = finding_of(&findings, check);
+        assert_eq!(finding.verdict, *result, "{finding:?}");
         assert!(finding.found.contains(found), "{found:?}: {finding:?}");
         assert!(finding.remedy.contains(remedy), "{remedy:?}: {finding:?}");
-        for finding in findings.iter().filter(|it| it.verdict >= Verdict::Warning) {
+        for finding in findings.iter().filter(|it| it.verdict >= CheckStatus::Warning) {
             assert!(!finding.remedy.is_empty(), "{finding:?}");
         }
     }
@@ -234,10 +234,10 @@ async fn each_fault_is_found_and_has_a_remedy() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_without_its_identity_is_found() {
     let machine = Machine::new();
-    machine.begin().await;
+    machine.create_cluster().await;
     std::fs::write(machine.data().join("identity/ca.crt"), "no certificate").unwrap();
     let findings = machine.examine().await;
-    assert_eq!(of(&findings, "node").verdict, Verdict::Bad, "{findings:?}");
+    assert_eq!(finding_of(&findings, "node").verdict, CheckStatus::Bad, "{findings:?}");
 }
 
 /// Given a client, the doctor also checks the cluster.
@@ -250,14 +250,14 @@ async fn cluster_is_checked_through_every_node() {
     for node in 0..3 {
         let endpoints = vec![lab.cluster.access.endpoints[node].clone()];
         let client = client(&Access { endpoints, ..lab.cluster.access.clone() });
-        let findings = examine(&machine.file(), Ok(client)).await;
-        for (check, (verdict, found)) in [
-            ("cluster.votes", (Verdict::Good, "without loss of quorum: 1")),
-            ("cluster.hosts", (Verdict::Good, "2 of 2 hosts are ready")),
-            ("clock", (Verdict::Good, " s from the clock of the node that answered")),
+        let findings = check_all(&machine.file(), Ok(client)).await;
+        for (check, (result, found)) in [
+            ("cluster.votes", (CheckStatus::Good, "without loss of quorum: 1")),
+            ("cluster.hosts", (CheckStatus::Good, "2 of 2 hosts are ready")),
+            ("clock", (CheckStatus::Good, " s from the clock of the node that answered")),
         ] {
-            let finding = of(&findings, check);
-            assert_eq!(finding.verdict, verdict, "{finding:?}");
+            let finding = finding_of(&findings, check);
+            assert_eq!(finding.verdict, result, "{finding:?}");
             assert!(finding.found.contains(found), "{finding:?}");
         }
     }
@@ -272,9 +272,9 @@ async fn problems_that_block_renting_are_found() {
     let machine = Machine::new();
     std::fs::write(machine.file(), &machine.config).unwrap();
     let check = async |lab: &Lab, name: &str, found: &str, remedy: &str| {
-        let findings = examine(&machine.file(), Ok(lab.client())).await;
-        let finding = of(&findings, name);
-        assert_eq!(finding.verdict, Verdict::Bad, "{finding:?}");
+        let findings = check_all(&machine.file(), Ok(lab.client())).await;
+        let finding = finding_of(&findings, name);
+        assert_eq!(finding.verdict, CheckStatus::Bad, "{finding:?}");
         assert!(finding.found.contains(found), "{found:?}: {finding:?}");
         assert!(finding.remedy.contains(remedy), "{remedy:?}: {finding:?}");
     };
@@ -295,11 +295,11 @@ async fn problems_that_block_renting_are_found() {
     let mut survivor = None;
     // The node's last task holds the directory a moment longer.
     until("the node's directory", async || {
-        survivor = Survivor::find(&data).ok();
+        survivor = RecoveryPlan::load(&data).ok();
         survivor.is_some()
     })
     .await;
-    survivor.unwrap().go_on_alone().await.unwrap();
+    survivor.unwrap().recover().await.unwrap();
     lab.cluster.start_node(0).await.unwrap();
     lab.await_voters(1).await;
     check(&lab, "provider.cloud", "recovered", "novacron provider confirm cloud").await;

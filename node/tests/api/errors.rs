@@ -13,7 +13,7 @@ use v1::{
     events_client::EventsClient, operations_client::OperationsClient, vms_client::VmsClient,
 };
 
-use crate::harness::{Lab, client, create, done, get, spec};
+use crate::harness::{Lab, client, create, get, spec, wait_done};
 
 /// The reason and message of an error.
 fn reason<T: std::fmt::Debug>(result: Result<T, client::Error>) -> (String, String) {
@@ -33,17 +33,17 @@ async fn invalid_requests_get_specific_errors() {
     assert_eq!(reason(get(&client(&wrong), "web").await).0, "UNAUTHENTICATED");
     let forged = format!("{}x", lab.cluster.access.bearer);
     let forged = Access { bearer: forged, ..lab.cluster.access.clone() };
-    let (code, said) = reason(get(&client(&forged), "web").await);
+    let (code, message) = reason(get(&client(&forged), "web").await);
     assert_eq!(
-        (code.as_str(), said.as_str()),
+        (code.as_str(), message.as_str()),
         ("UNAUTHENTICATED", "the credential is unknown here")
     );
     let none = Access { bearer: String::new(), ..lab.cluster.access.clone() };
     assert_eq!(reason(get(&client(&none), "web").await).0, "UNAUTHENTICATED");
-    let (code, said) = reason(create(&viewer, "web", spec()).await);
+    let (code, message) = reason(create(&viewer, "web", spec()).await);
     assert_eq!(code, "PERMISSION_DENIED");
-    assert!(said.contains("needs the role operator; the credential has viewer"), "{said}");
-    let (gone, _) = lab.client_as("operator", "short-lived").await;
+    assert!(message.contains("needs the role operator; the credential has viewer"), "{message}");
+    let (revoked, _) = lab.client_as("operator", "short-lived").await;
     let revoke = v1::RevokeCredentialRequest {
         mutation: admin.mutation().await.unwrap(),
         credential: "short-lived".to_owned(),
@@ -58,7 +58,7 @@ async fn invalid_requests_get_specific_errors() {
     let mut last = String::new();
     // Other nodes learn of the revocation a moment later, but a change is checked when it is applied, so none succeeds.
     for _ in 0..50 {
-        match create(&gone, "web", spec()).await {
+        match create(&revoked, "web", spec()).await {
             Ok(_) => panic!("a revoked credential was accepted"),
             Err(error) => last = error.to_string(),
         }
@@ -80,9 +80,9 @@ async fn invalid_requests_get_specific_errors() {
     let error = create(&admin, "web", bad).await.unwrap_err();
     let fields: Vec<String> = error.violations().into_iter().map(|(field, _)| field).collect();
     assert_eq!(fields, ["spec.vcpus", "spec.memory_mib"]);
-    let (code, said) = reason(create(&admin, "../web", spec()).await);
+    let (code, message) = reason(create(&admin, "../web", spec()).await);
     assert_eq!(code, "INVALID");
-    assert!(said.contains("use 1 to 63 of a-z, 0-9 and '-'"), "{said}");
+    assert!(message.contains("use 1 to 63 of a-z, 0-9 and '-'"), "{message}");
     let long = v1::VmSpec { user_data: "x".repeat(20_000), ..spec() };
     assert_eq!(reason(create(&admin, "web", long).await).0, "INVALID");
 
@@ -105,7 +105,7 @@ async fn invalid_requests_get_specific_errors() {
     let other = v1::CreateVmRequest { name: "other".to_owned(), ..request };
     assert_eq!(reason(send(other).await).0, "REQUEST_ID_REUSED");
     assert_eq!(reason(create(&admin, "web", spec()).await).0, "NAME_TAKEN");
-    done(&admin, &first).await;
+    wait_done(&admin, &first).await;
 
     // The same id and fields for another method are a different request.
     let huge = v1::VmSpec { memory_mib: 4 << 20, ..spec() };
@@ -174,9 +174,9 @@ async fn invalid_requests_get_specific_errors() {
     assert_eq!(first.vms.len(), 2);
     let second = list("name:page", first.next_page_token.clone()).await.unwrap();
     assert_eq!(second.vms[0].name, "page-2");
-    let (code, said) = reason(list("name:web", first.next_page_token).await);
+    let (code, message) = reason(list("name:web", first.next_page_token).await);
     assert_eq!(code, "INVALID");
-    assert!(said.contains("belongs to another list"), "{said}");
+    assert!(message.contains("belongs to another list"), "{message}");
     assert_eq!(reason(list("colour=red", String::new()).await).0, "INVALID");
 
     // A watch from a revision of another epoch.
@@ -190,9 +190,9 @@ async fn invalid_requests_get_specific_errors() {
     let endpoint = &lab.cluster.access.endpoints[0];
     let mut plain = tokio::net::TcpStream::connect(endpoint).await.unwrap();
     plain.write_all(b"GET /healthz HTTP/1.1\r\nhost: x\r\n\r\n").await.unwrap();
-    let mut answer = String::new();
-    plain.read_to_string(&mut answer).await.unwrap();
-    assert!(answer.contains("400") && answer.contains("https://"), "{answer:?}");
+    let mut response = String::new();
+    plain.read_to_string(&mut response).await.unwrap();
+    assert!(response.contains("400") && response.contains("https://"), "{response:?}");
     lab.cluster.stop().await;
 }
 
@@ -203,22 +203,22 @@ async fn queued_operation_explains_why_it_waits() {
     let client = lab.client();
     let big = v1::VmSpec { vcpus: 512, ..spec() };
     let outcome = create(&client, "big", big).await.unwrap();
-    let mut said = v1::Operation::default();
-    let (begun, patience) = (Instant::now(), Duration::from_secs(30));
+    let mut message = v1::Operation::default();
+    let (started, timeout) = (Instant::now(), Duration::from_secs(30));
     // At first the message may be that there is no host yet.
-    while said.message != "no host of 2 can run it: 2 without enough cpu" {
+    while message.message != "no host of 2 can run it: 2 without enough cpu" {
         let waited = client.wait(&outcome.operation, Duration::from_millis(500), |seen| {
-            said = seen.clone();
+            message = seen.clone();
         });
         assert!(matches!(waited.await, Err(client::Error::Timeout(_))));
-        assert!(begun.elapsed() < patience, "{said:?}");
+        assert!(started.elapsed() < timeout, "{message:?}");
     }
-    assert_eq!((said.status.as_str(), said.done), ("queued", false));
+    assert_eq!((message.status.as_str(), message.done), ("queued", false));
     lab.cluster.stop().await;
 }
 
 /// Collects VM events after a revision until a VM is deleted.
-async fn until_gone(client: client::Client, since: u64) -> Vec<(u64, Vec<String>)> {
+async fn until_deleted(client: client::Client, since: u64) -> Vec<(u64, Vec<String>)> {
     let mut watch = client.watch(v1::WatchRequest {
         since_revision: since,
         kinds: vec!["vm".to_owned()],
@@ -227,10 +227,10 @@ async fn until_gone(client: client::Client, since: u64) -> Vec<(u64, Vec<String>
     let mut sent = Vec::new();
     loop {
         let event = watch.next().await.unwrap();
-        let gone = event.changes.iter().any(|change| change.deleted);
+        let is_deleted = event.changes.iter().any(|change| change.deleted);
         let objects = event.changes.into_iter().map(|change| change.object).collect();
         sent.push((event.revision, objects));
-        if gone {
+        if is_deleted {
             return sent;
         }
     }
@@ -239,13 +239,13 @@ async fn until_gone(client: client::Client, since: u64) -> Vec<(u64, Vec<String>
 /// Two watches from the same revision get the same events, even if the VM is deleted before the second starts.
 #[tokio::test(flavor = "multi_thread")]
 async fn late_watch_gets_the_same_events() {
-    const PATIENCE: Duration = Duration::from_secs(60);
+    const TIMEOUT: Duration = Duration::from_secs(60);
     let lab = Lab::start(1, 1, 0).await;
     lab.image("tiny").await;
     let client = lab.client();
-    let made = create(&client, "brief", spec()).await.unwrap();
-    let live = tokio::spawn(until_gone(lab.client(), made.revision));
-    done(&client, &made).await;
+    let created = create(&client, "brief", spec()).await.unwrap();
+    let live = tokio::spawn(until_deleted(lab.client(), created.revision));
+    wait_done(&client, &created).await;
     let delete = v1::DeleteVmRequest {
         mutation: client.mutation().await.unwrap(),
         vm: "brief".to_owned(),
@@ -253,9 +253,9 @@ async fn late_watch_gets_the_same_events() {
     };
     let delete = client
         .call(delete, async |channel, request| VmsClient::new(channel).delete_vm(request).await);
-    done(&client, &delete.await.unwrap()).await;
-    let live = tokio::time::timeout(PATIENCE, live).await.unwrap().unwrap();
-    let late = tokio::time::timeout(PATIENCE, until_gone(lab.client(), made.revision));
+    wait_done(&client, &delete.await.unwrap()).await;
+    let live = tokio::time::timeout(TIMEOUT, live).await.unwrap().unwrap();
+    let late = tokio::time::timeout(TIMEOUT, until_deleted(lab.client(), created.revision));
     assert_eq!(late.await.unwrap(), live);
     assert!(live.len() > 2, "too few events: {live:?}");
     lab.cluster.stop().await;
@@ -268,14 +268,14 @@ async fn watches_end_with_their_credential_and_miss_nothing() {
     lab.image("tiny").await;
     let admin = lab.client();
     let (watcher, _) = lab.client_as("viewer", "watcher").await;
-    let begun = create(&admin, "vm-0", spec()).await.unwrap();
-    done(&admin, &begun).await;
+    let started = create(&admin, "vm-0", spec()).await.unwrap();
+    wait_done(&admin, &started).await;
     let mut watch = watcher.watch(v1::WatchRequest {
-        since_revision: begun.revision,
+        since_revision: started.revision,
         kinds: vec!["vm".to_owned()],
         ..Default::default()
     });
-    let (tell, mut told) = tokio::sync::mpsc::unbounded_channel();
+    let (sender, mut receiver) = tokio::sync::mpsc::unbounded_channel();
     let watching = tokio::spawn(async move {
         let mut last = 0;
         loop {
@@ -284,7 +284,7 @@ async fn watches_end_with_their_credential_and_miss_nothing() {
                     assert!(event.revision > last, "out of order: {} after {last}", event.revision);
                     last = event.revision;
                     for vm in event.changes.into_iter().filter_map(|change| change.vm) {
-                        tell.send((vm.name, vm.phase)).unwrap();
+                        sender.send((vm.name, vm.phase)).unwrap();
                     }
                 }
                 Err(error) => return error,
@@ -293,7 +293,7 @@ async fn watches_end_with_their_credential_and_miss_nothing() {
     });
     for n in 1..10 {
         let outcome = create(&admin, &format!("vm-{n}"), spec()).await.unwrap();
-        done(&admin, &outcome).await;
+        wait_done(&admin, &outcome).await;
         if n == 5 {
             lab.cluster.stop_node(0).await;
             lab.cluster.start_node(0).await.unwrap();
@@ -302,7 +302,7 @@ async fn watches_end_with_their_credential_and_miss_nothing() {
     // Every VM is seen running, including those created while the watch reconnected.
     let mut missing: BTreeSet<String> = (1..10).map(|n| format!("vm-{n}")).collect();
     while !missing.is_empty() {
-        let seen = tokio::time::timeout(Duration::from_secs(60), told.recv()).await;
+        let seen = tokio::time::timeout(Duration::from_secs(60), receiver.recv()).await;
         let (name, phase) =
             seen.unwrap_or_else(|_| panic!("never seen running: {missing:?}")).unwrap();
         if phase == "running" {

@@ -3,11 +3,11 @@
 use http::Method;
 use serde_json::{Value, json};
 
-use crate::{desk::Desk, faces::rest_at, harness::Lab, identity::Provider};
+use crate::{harness::Lab, identity::Provider, shell::Shell, transports::rest_at};
 
 /// Returns the VMs and hosts of all events, oldest first.
-fn objects(desk: &Desk) -> Vec<Value> {
-    let events = desk.ok("event list --kind vm,host --limit 1000 -o json").out;
+fn objects(shell: &Shell) -> Vec<Value> {
+    let events = shell.ok("event list --kind vm,host --limit 1000 -o json").out;
     let events: Vec<Value> = serde_json::from_str(&events).unwrap();
     let changes = events.iter().flat_map(|event| event["changes"].as_array().unwrap());
     changes.filter_map(|change| change.get("vm").or(change.get("host"))).cloned().collect()
@@ -17,7 +17,7 @@ fn objects(desk: &Desk) -> Vec<Value> {
 async fn later_changes_do_not_alter_listed_events() {
     let lab = Lab::start(1, 2, 0).await;
     lab.image("tiny").await;
-    let desk = Desk::new(&lab);
+    let shell = Shell::new(&lab);
     let mut before = Vec::new();
     for line in [
         "host cordon host-0002",
@@ -29,16 +29,16 @@ async fn later_changes_do_not_alter_listed_events() {
         "vm stop web",
         "vm delete web",
     ] {
-        desk.ok(line);
-        let after = objects(&desk);
+        shell.ok(line);
+        let after = objects(&shell);
         assert_eq!(after[..before.len()], before[..], "after {line}");
         before = after;
     }
     let text = |vm: &Value, field: &str| vm[field].as_str().unwrap_or("-").to_owned();
     let vms = before.iter().filter(|object| object["name"] == "web");
-    let story: Vec<_> =
+    let phases: Vec<_> =
         vms.map(|vm| format!("{} {}", text(vm, "phase"), text(vm, "host"))).collect();
-    let mut rest = story.iter();
+    let mut rest = phases.iter();
     for step in [
         "pending -",
         "creating host-0001",
@@ -47,7 +47,7 @@ async fn later_changes_do_not_alter_listed_events() {
         "running host-0002",
         "stopped host-0002",
     ] {
-        assert!(rest.any(|seen| seen == step), "{step} is missing in {story:?}");
+        assert!(rest.any(|seen| seen == step), "{step} is missing in {phases:?}");
     }
     lab.cluster.stop().await;
 }
@@ -70,7 +70,7 @@ async fn an_outcome_and_its_change_have_the_same_key() {
     let lab = Lab::start(1, 1, 0).await;
     let provider = Provider::start().await;
     assert!(key_of(&lab, "/v1/images", json!({"name": "tiny"})).await.is_string());
-    Desk::new(&lab).ok("vm create web --image tiny");
+    Shell::new(&lab).ok("vm create web --image tiny");
     let snapshots = "/v1/projects/default/vms/web/snapshots";
     assert_eq!(key_of(&lab, snapshots, json!({"name": "nightly"})).await, "nightly");
 

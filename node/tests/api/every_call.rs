@@ -13,21 +13,21 @@ use serde_json::{Value, json};
 use tonic::Code;
 
 use crate::{
-    call::{Answer, Call},
-    described,
-    faces::watch,
+    call::{Call, Reply},
     harness::{Lab, client},
+    openapi,
+    transports::watch,
 };
 
 /// The first revision of the first epoch, which every cluster has.
-const FIRST: &str = "281474976710657";
+const FIRST_REVISION: &str = "281474976710657";
 
 /// Each call's name, message and expected REST status, ordered so that each finds its objects. `$operation`,
 /// `$credential`, `$bearer`, `$token` and `$fence` stand for the latest values that earlier calls returned.
 fn calls() -> Vec<(&'static str, Value, u16)> {
     let vm = || json!({"project": "both", "vm": "web"});
     let volume = || json!({"project": "both", "volume": "data"});
-    let moment = || json!({"project": "both", "vm": "web", "snapshot": "one"});
+    let snapshot = || json!({"project": "both", "vm": "web", "snapshot": "one"});
     let policy = |policy: Value| json!({"migrationPolicy": "careful", "policy": policy});
     let rule = |rule: Value| json!({"alertRule": "mine", "rule": rule});
     let silence = |what: Value| json!({"silence": "quiet", "what": what});
@@ -114,11 +114,11 @@ fn calls() -> Vec<(&'static str, Value, u16)> {
         ("UpdateVolume", json!({"project": "both", "volume": "data", "sizeMib": 12}), 200),
         ("CreateSnapshot", json!({"project": "both", "vm": "web", "name": "one"}), 200),
         ("CreateSnapshot", json!({"project": "both", "vm": "web", "name": "one"}), 409),
-        ("GetSnapshot", moment(), 200),
+        ("GetSnapshot", snapshot(), 200),
         ("ListSnapshots", json!({"project": "both", "vm": "-"}), 200),
-        ("RollBackVm", moment(), 200),
-        ("DeleteSnapshot", moment(), 200),
-        ("GetSnapshot", moment(), 404),
+        ("RollBackVm", snapshot(), 200),
+        ("DeleteSnapshot", snapshot(), 200),
+        ("GetSnapshot", snapshot(), 404),
         ("DetachVolume", volume(), 200),
         ("DetachVolume", volume(), 400),
         ("MoveVolume", json!({"project": "both", "volume": "data", "pool": "shared"}), 200),
@@ -266,7 +266,7 @@ fn calls() -> Vec<(&'static str, Value, u16)> {
         ("ConfirmHostDead", json!({"host": "host-0001"}), 400),
         ("RemoveHost", json!({"host": "host-0001"}), 400),
         ("Join", json!({"secret": "no", "name": "n9", "storeId": "x"}), 400),
-        ("ListEvents", json!({"sinceRevision": FIRST, "limit": 5}), 200),
+        ("ListEvents", json!({"sinceRevision": FIRST_REVISION, "limit": 5}), 200),
         ("ListEvents", json!({"sinceRevision": "1"}), 410),
         ("GetCluster", json!({}), 200),
         ("TransferLeader", json!({"node": "n3"}), 200),
@@ -276,7 +276,7 @@ fn calls() -> Vec<(&'static str, Value, u16)> {
 }
 
 /// Calls that need no credential, because they reveal nothing or carry their own token.
-const OPEN: &[&str] = &[
+const ANONYMOUS_CALLS: &[&str] = &[
     "GetVersion",
     "Join",
     "CreateSession",
@@ -288,7 +288,7 @@ const OPEN: &[&str] = &[
     "FinishDeviceSignIn",
 ];
 /// Calls that need the operator role.
-const OPERATORS: &[&str] = &[
+const OPERATOR_CALLS: &[&str] = &[
     "CreateImage",
     "UploadImagePiece",
     "DeleteImage",
@@ -330,7 +330,7 @@ const OPERATORS: &[&str] = &[
     "DeleteSilence",
 ];
 /// Calls that need the admin role.
-const ADMINS: &[&str] = &[
+const ADMIN_CALLS: &[&str] = &[
     "CreateProject",
     "UpdateProject",
     "DeleteProject",
@@ -376,17 +376,17 @@ const ADMINS: &[&str] = &[
 ];
 
 /// Clients with less than the admin role.
-struct Lesser {
-    nobody: Client,
+struct Unprivileged {
+    anonymous: Client,
     viewer: Client,
     operator: Client,
 }
 
-impl Lesser {
-    async fn of(lab: &Lab) -> Lesser {
-        let nobody = Access { bearer: String::new(), ..lab.cluster.access.clone() };
-        Lesser {
-            nobody: client(&nobody),
+impl Unprivileged {
+    async fn of(lab: &Lab) -> Unprivileged {
+        let anonymous = Access { bearer: String::new(), ..lab.cluster.access.clone() };
+        Unprivileged {
+            anonymous: client(&anonymous),
             viewer: lab.client_as("viewer", "looker").await.0,
             operator: lab.client_as("operator", "doer").await.0,
         }
@@ -394,18 +394,18 @@ impl Lesser {
 
     /// Whether the role just below the required one gets the expected error. Panics if the call succeeds.
     async fn are_refused(&self, name: &str, call: &Call, message: &Value) -> bool {
-        let (who, expected) = if OPEN.contains(&name) {
+        let (caller, expected) = if ANONYMOUS_CALLS.contains(&name) {
             return true;
-        } else if ADMINS.contains(&name) {
+        } else if ADMIN_CALLS.contains(&name) {
             (&self.operator, Code::PermissionDenied)
-        } else if OPERATORS.contains(&name) {
+        } else if OPERATOR_CALLS.contains(&name) {
             (&self.viewer, Code::PermissionDenied)
         } else {
-            (&self.nobody, Code::Unauthenticated)
+            (&self.anonymous, Code::Unauthenticated)
         };
-        match call.by_grpc(who, message).await {
-            Answer::Refused { code, .. } => code == i64::from(i32::from(expected)),
-            Answer::Done(answer) => panic!("{name} accepted an unauthorized caller: {answer}"),
+        match call.over_grpc(caller, message).await {
+            Reply::Refused { code, .. } => code == i64::from(i32::from(expected)),
+            Reply::Done(response) => panic!("{name} accepted an unauthorized caller: {response}"),
         }
     }
 }
@@ -420,51 +420,51 @@ async fn every_call_has_the_same_response_over_grpc_and_rest() {
     // gRPC uses the same node as REST, because some responses name the node.
     let mut access = lab.cluster.access.clone();
     access.endpoints = vec![access.endpoints[1].clone()];
-    let lesser = Lesser::of(&lab).await;
+    let unprivileged = Unprivileged::of(&lab).await;
     let client = client(&access);
     let mut refused = BTreeSet::new();
-    let mut made = json!({});
+    let mut variables = json!({});
     let mut called = BTreeSet::new();
     for (name, message, expected) in calls() {
         let method = methods.iter().find(|method| method.name() == name).unwrap();
         let call = Call::read(method).unwrap();
         called.insert(name);
-        let mut message: Value = fill(message, &made);
+        let mut message: Value = substitute(message, &variables);
         let mutates = call.input.get_field_by_name("mutation").is_some();
         if mutates {
             // The same request id goes over both transports, so it takes effect once and both get its outcome.
             let mutation = client.mutation().await.unwrap().unwrap();
             message["mutation"] = serde_json::to_value(mutation).unwrap();
         }
-        if lesser.are_refused(name, &call, &message).await {
+        if unprivileged.are_refused(name, &call, &message).await {
             refused.insert(name);
         }
-        let begun = Instant::now();
-        let answer = loop {
-            let (status, by_rest) = call.by_rest(&lab, &access.bearer, &message).await;
+        let started = Instant::now();
+        let response = loop {
+            let (status, by_rest) = call.over_rest(&lab, &access.bearer, &message).await;
             // A new leader counts a voter as reachable only after it has responded.
             let is_new =
-                matches!(&by_rest, Answer::Refused { reason, .. } if reason == "LAST_VOTER");
-            if is_new && begun.elapsed() < Duration::from_secs(20) {
+                matches!(&by_rest, Reply::Refused { reason, .. } if reason == "LAST_VOTER");
+            if is_new && started.elapsed() < Duration::from_secs(20) {
                 tokio::time::sleep(Duration::from_millis(200)).await;
                 continue;
             }
             assert_eq!(status.as_u16(), expected, "{name} {message}: {by_rest:?}");
-            if let Answer::Done(answer) = &by_rest {
-                described::check(call.output.name(), answer);
+            if let Reply::Done(response) = &by_rest {
+                openapi::check(call.output.name(), response);
             }
-            let by_grpc = call.by_grpc(&client, &message).await;
-            let whole = by_rest.clone();
+            let by_grpc = call.over_grpc(&client, &message).await;
+            let original = by_rest.clone();
             let (by_rest, by_grpc) = (by_rest.comparable(), by_grpc.comparable());
             if by_rest == by_grpc {
-                break whole;
+                break original;
             }
             // A read is repeated if the data changed between the two requests.
-            let patient = !mutates && begun.elapsed() < Duration::from_secs(20);
-            assert!(patient, "{name} {message}\nREST: {by_rest:?}\ngRPC: {by_grpc:?}");
+            let may_retry = !mutates && started.elapsed() < Duration::from_secs(20);
+            assert!(may_retry, "{name} {message}\nREST: {by_rest:?}\ngRPC: {by_grpc:?}");
         };
-        if let Answer::Done(answer) = answer {
-            note(&client, name, &answer, &mut made).await;
+        if let Reply::Done(response) = response {
+            remember(&client, name, &response, &mut variables).await;
         }
     }
     let missing: Vec<&str> = methods
@@ -482,14 +482,14 @@ async fn every_call_has_the_same_response_over_grpc_and_rest() {
 
 /// Compares the first messages of `Watch`, the only stream with a REST route, over both transports.
 async fn watch_both(lab: &Lab, client: &Client) {
-    let path = format!("/v1/events:watch?sinceRevision={FIRST}&kinds=project");
+    let path = format!("/v1/events:watch?sinceRevision={FIRST_REVISION}&kinds=project");
     let (status, body) = watch(lab, &path, 2).await;
     assert_eq!(status, StatusCode::OK);
     // The body is an unterminated JSON array.
     let by_rest: Vec<Value> =
         serde_json::from_str(&format!("{}]", body.as_str().unwrap())).unwrap();
     assert!(by_rest.len() >= 2, "a project was created and deleted: {body}");
-    let since_revision = FIRST.parse().unwrap();
+    let since_revision = FIRST_REVISION.parse().unwrap();
     let kinds = vec!["project".to_owned()];
     let request = v1::WatchRequest { since_revision, kinds, ..Default::default() };
     let mut watch = client.watch(request);
@@ -499,36 +499,36 @@ async fn watch_both(lab: &Lab, client: &Client) {
     }
 }
 
-fn fill(message: Value, made: &Value) -> Value {
+fn substitute(message: Value, variables: &Value) -> Value {
     let mut text = message.to_string();
-    for (key, value) in made.as_object().unwrap() {
+    for (key, value) in variables.as_object().unwrap() {
         text = text.replace(&format!("${key}"), value.as_str().unwrap());
     }
     serde_json::from_str(&text).unwrap()
 }
 
 /// Stores the values that later calls refer to, and waits for the call's operation.
-async fn note(client: &Client, name: &str, answer: &Value, made: &mut Value) {
-    let outcome = if answer["outcome"].is_object() { &answer["outcome"] } else { answer };
-    let noun = match name {
+async fn remember(client: &Client, name: &str, response: &Value, variables: &mut Value) {
+    let outcome = if response["outcome"].is_object() { &response["outcome"] } else { response };
+    let resource = match name {
         "CreateCredential" => "credential",
         "CreateToken" => "token",
         _ => "",
     };
-    if !noun.is_empty() {
-        made[noun] = outcome["object"].clone();
+    if !resource.is_empty() {
+        variables[resource] = outcome["object"].clone();
     }
     if name == "CreateCredential" {
-        made["bearer"] = answer["bearer"].clone();
+        variables["bearer"] = response["bearer"].clone();
     }
     if name == "AcquireLock" {
-        made["fence"] = answer["fence"].clone();
+        variables["fence"] = response["fence"].clone();
     }
     let Some(operation) = outcome["operation"].as_str().filter(|id| !id.is_empty()) else { return };
     if outcome["revision"].is_string() {
         let ended = client.wait(operation, Duration::from_secs(60), |_| ()).await;
         let ended: v1::Operation = ended.unwrap_or_else(|error| panic!("{name}: {error}"));
         assert_eq!(ended.status, "done", "{name}: {}", ended.message);
-        made["operation"] = ended.id.into();
+        variables["operation"] = ended.id.into();
     }
 }

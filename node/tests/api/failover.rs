@@ -18,32 +18,36 @@ use v1::{
 };
 
 use crate::{
-    harness::{Lab, create, done, get, spec},
+    harness::{Lab, create, get, spec, wait_done},
     migration::{host, schedule},
 };
 
-const PATIENCE: Duration = Duration::from_secs(90);
+const TIMEOUT: Duration = Duration::from_secs(90);
 
-pub async fn await_host(client: &Client, name: &str, good: impl Fn(&v1::Host) -> bool) -> v1::Host {
-    let begun = Instant::now();
+pub async fn await_host(
+    client: &Client,
+    name: &str,
+    condition: impl Fn(&v1::Host) -> bool,
+) -> v1::Host {
+    let started = Instant::now();
     loop {
         let host = host(client, name).await;
-        if good(&host) {
+        if condition(&host) {
             return host;
         }
-        assert!(begun.elapsed() < PATIENCE, "{host:?}");
+        assert!(started.elapsed() < TIMEOUT, "{host:?}");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
 }
 
-pub async fn await_vm(client: &Client, name: &str, good: impl Fn(&v1::Vm) -> bool) -> v1::Vm {
-    let begun = Instant::now();
+pub async fn await_vm(client: &Client, name: &str, condition: impl Fn(&v1::Vm) -> bool) -> v1::Vm {
+    let started = Instant::now();
     loop {
         let vm = get(client, name).await.unwrap();
-        if good(&vm) {
+        if condition(&vm) {
             return vm;
         }
-        assert!(begun.elapsed() < PATIENCE, "{vm:?}");
+        assert!(started.elapsed() < TIMEOUT, "{vm:?}");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
 }
@@ -81,7 +85,7 @@ async fn vms_of_a_lost_host_follow_their_failover_policy() {
     let rebuilt = v1::VmSpec { failover: "rebuild".to_owned(), ..spec() };
     for (name, spec) in [("web", &rebuilt), ("db", &spec()), ("off", &rebuilt)] {
         let outcome = create(&client, name, spec.clone()).await.unwrap();
-        assert_eq!(done(&client, &outcome).await.status, "done");
+        assert_eq!(wait_done(&client, &outcome).await.status, "done");
         assert_eq!(get(&client, name).await.unwrap().host, lost);
     }
     let request = v1::StopVmRequest {
@@ -92,7 +96,7 @@ async fn vms_of_a_lost_host_follow_their_failover_policy() {
     };
     let stopped = client
         .call(request, async |channel, request| VmsClient::new(channel).stop_vm(request).await);
-    done(&client, &stopped.await.unwrap()).await;
+    wait_done(&client, &stopped.await.unwrap()).await;
     let refused = confirm_dead(&client, lost).await.unwrap_err();
     assert_eq!(refused.reason(), "HOST_UNFIT", "{refused}");
 
@@ -138,14 +142,14 @@ async fn vms_of_a_lost_host_follow_their_failover_policy() {
 /// A node backs off after its host is refused, because each refusal is a log entry and wakes all readers of the state.
 #[tokio::test(flavor = "multi_thread")]
 async fn refused_host_is_retried_with_a_backoff() {
-    const LOOK: Duration = Duration::from_secs(5);
-    let another = Arc::new(AtomicBool::new(false));
-    let is_another = another.clone();
-    let mut lab = Lab::start_over(
+    const WINDOW: Duration = Duration::from_secs(5);
+    let changes_id = Arc::new(AtomicBool::new(false));
+    let has_new_id = changes_id.clone();
+    let mut lab = Lab::start_with_hook(
         1,
         1,
         Arc::new(move |host| {
-            if is_another.load(Ordering::Relaxed) {
+            if has_new_id.load(Ordering::Relaxed) {
                 // The same name with an id that the cluster does not know.
                 host.id = HostId::from_untyped_uuid(Uuid::now_v7());
             }
@@ -161,27 +165,30 @@ async fn refused_host_is_retried_with_a_backoff() {
     };
     let known = host(&lab.client(), "host-0001").await.id;
     lab.cluster.stop_node(0).await;
-    another.store(true, Ordering::Relaxed);
+    changes_id.store(true, Ordering::Relaxed);
     lab.cluster.start_node(0).await.unwrap();
     let before = entries(&lab).await;
-    tokio::time::sleep(LOOK).await;
+    tokio::time::sleep(WINDOW).await;
     let count = entries(&lab).await - before;
     // The leader writes one entry per second. Without the backoff there were a hundred per second.
-    assert!(count < 25, "{count} entries in {LOOK:?}");
+    assert!(count < 25, "{count} entries in {WINDOW:?}");
     assert_eq!(host(&lab.client(), "host-0001").await.id, known, "the host's id was replaced");
     // The cluster's status gives the reason.
-    let begun = Instant::now();
+    let started = Instant::now();
     let client = lab.client();
     loop {
         let call = client.call(v1::GetClusterRequest::default(), async |channel, request| {
             ClustersClient::new(channel).get_cluster(request).await
         });
-        let why = call.await.unwrap().nodes.remove(0).hosts_not_taken_up.remove("host-0001");
-        if let Some(why) = why {
-            assert!(why.contains("exists already") && why.contains("node n1 drives"), "{why}");
+        let reason = call.await.unwrap().nodes.remove(0).hosts_not_taken_up.remove("host-0001");
+        if let Some(reason) = reason {
+            assert!(
+                reason.contains("exists already") && reason.contains("node n1 drives"),
+                "{reason}"
+            );
             break;
         }
-        assert!(begun.elapsed() < PATIENCE, "the status does not list the refused host");
+        assert!(started.elapsed() < TIMEOUT, "the status does not list the refused host");
         tokio::time::sleep(Duration::from_millis(200)).await;
     }
     lab.cluster.stop().await;

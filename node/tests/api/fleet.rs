@@ -8,7 +8,7 @@ use std::{
 use client::{Client, v1};
 use v1::vms_client::VmsClient;
 
-use crate::harness::{Lab, create, done, get, spec};
+use crate::harness::{Lab, create, get, spec, wait_done};
 
 /// Lists the VMs that match the filter. Also returns a revision from which a watch misses no later change.
 async fn list(client: &Client, filter: &str) -> (Vec<v1::Vm>, u64) {
@@ -22,13 +22,13 @@ async fn list(client: &Client, filter: &str) -> (Vec<v1::Vm>, u64) {
             ..Default::default()
         };
         let request = v1::ListVmsRequest { page: Some(page), ..Default::default() };
-        let answer = client
+        let response = client
             .call(request, async |channel, request| VmsClient::new(channel).list_vms(request).await)
             .await
             .unwrap();
-        vms.extend(answer.vms);
-        revision = revision.min(answer.revision);
-        page_token = answer.next_page_token;
+        vms.extend(response.vms);
+        revision = revision.min(response.revision);
+        page_token = response.next_page_token;
         if page_token.is_empty() {
             return (vms, revision);
         }
@@ -81,8 +81,8 @@ fn memory_mib() -> u64 {
 }
 
 /// Waits until all VMs run, and returns how long that took.
-async fn await_running(lab: &Lab, count: usize, patience: Duration) -> Duration {
-    let begun = Instant::now();
+async fn await_running(lab: &Lab, count: usize, timeout: Duration) -> Duration {
+    let started = Instant::now();
     loop {
         // Reads the state directly: listing thousands of VMs repeatedly would dominate the measurement.
         let view = lab.cluster.daemons.iter().flatten().next().unwrap().store.view();
@@ -93,9 +93,9 @@ async fn await_running(lab: &Lab, count: usize, patience: Duration) -> Duration 
             .filter(|vm| state.phase(vm).as_str() == "running" && vm.operation.is_none())
             .count();
         if running == count {
-            return begun.elapsed();
+            return started.elapsed();
         }
-        assert!(begun.elapsed() < patience, "{running} of {count} run after {patience:?}");
+        assert!(started.elapsed() < timeout, "{running} of {count} run after {timeout:?}");
         tokio::time::sleep(Duration::from_millis(200)).await;
     }
 }
@@ -127,25 +127,25 @@ async fn a_fleet_runs_although_drivers_fail() {
     let mut lab = Lab::start(3, hosts, 10).await;
     let size = usize::try_from(count).unwrap();
     let watcher = tokio::spawn(watch_until_running(lab.client(), size));
-    let begun = Instant::now();
+    let started = Instant::now();
     novacron::dev::seed(&lab.cluster.access, count).await.unwrap();
-    let accepted = begun.elapsed();
+    let accepted = started.elapsed();
     let after = await_running(&lab, size, Duration::from_secs(600)).await;
     println!("{count} VMs: accepted in {accepted:.1?}, all running {after:.1?} later");
-    let patience = Duration::from_secs(60);
-    let seen = tokio::time::timeout(patience, watcher).await.unwrap().unwrap();
+    let timeout = Duration::from_secs(60);
+    let seen = tokio::time::timeout(timeout, watcher).await.unwrap().unwrap();
     println!("a watch saw each running: {seen:?}");
     assert_same_state(&lab).await;
     let client = lab.client();
-    let begun = Instant::now();
+    let started = Instant::now();
     for (filter, expected) in [("", size), ("phase=running", size), ("name=seed-00007", 1)] {
         assert_eq!(list(&client, filter).await.0.len(), expected, "{filter}");
     }
-    println!("listed by page three times in {:.1?}", begun.elapsed());
+    println!("listed by page three times in {:.1?}", started.elapsed());
     println!("memory of three nodes, {hosts} hosts and the clients: {} MiB", memory_mib());
 
     // The whole cluster restarts. Its hosts lose their instances, as after a power cut, and recreate them.
-    let begun = Instant::now();
+    let started = Instant::now();
     for number in 0..3 {
         lab.cluster.stop_node(number).await;
     }
@@ -154,9 +154,9 @@ async fn a_fleet_runs_although_drivers_fail() {
     }
     let client = lab.client();
     assert_eq!(list(&client, "").await.0.len(), size);
-    println!("restarted and serving after {:.1?}", begun.elapsed());
+    println!("restarted and serving after {:.1?}", started.elapsed());
     await_running(&lab, size, Duration::from_secs(600)).await;
-    println!("all running again after {:.1?}", begun.elapsed());
+    println!("all running again after {:.1?}", started.elapsed());
     assert_same_state(&lab).await;
     lab.cluster.stop().await;
 }
@@ -172,7 +172,7 @@ async fn operations_complete_when_any_actor_is_killed() {
                 let vm = format!("vm-{round}-{}-{name}", daemon.store.node()).replace('_', "-");
                 let outcome = create(&client, &vm, spec()).await.unwrap();
                 daemon.actors().kill(&name).await;
-                let ended = done(&client, &outcome).await;
+                let ended = wait_done(&client, &outcome).await;
                 assert_eq!(ended.status, "done", "after {name} was killed: {}", ended.message);
                 assert_eq!(get(&client, &vm).await.unwrap().phase, "running");
             }
@@ -195,7 +195,7 @@ async fn operations_complete_while_nodes_restart() {
         let host = lab.cluster.daemons.iter().flatten().count();
         assert_eq!(host, 2);
         lab.cluster.start_node(number).await.unwrap();
-        let ended = done(&client, &outcome).await;
+        let ended = wait_done(&client, &outcome).await;
         assert_eq!(ended.status, "done", "{}", ended.message);
     }
     assert_same_state(&lab).await;

@@ -7,7 +7,7 @@ use std::{
 
 use actors::{FencingAgent, Receiver};
 use client::{Client, Error, Options, v1};
-use novacron::dev::{Access, DevCluster, DevOptions, Over};
+use novacron::dev::{Access, DevCluster, DevOptions, HostHook};
 use raft_store::Timing;
 use tempfile::TempDir;
 use v1::{
@@ -22,29 +22,29 @@ pub struct Lab {
 
 impl Lab {
     pub async fn start(nodes: usize, hosts: usize, failures_per_mille: u64) -> Lab {
-        Lab::begin(nodes, hosts, failures_per_mille, None, Vec::new(), Vec::new()).await
+        Lab::launch(nodes, hosts, failures_per_mille, None, Vec::new(), Vec::new()).await
     }
 
     /// Like `start`, with fencing agents.
-    pub async fn start_fencing(nodes: usize, hosts: usize, agents: Vec<FencingAgent>) -> Lab {
-        Lab::begin(nodes, hosts, 0, None, Vec::new(), agents).await
+    pub async fn start_with_fencing(nodes: usize, hosts: usize, agents: Vec<FencingAgent>) -> Lab {
+        Lab::launch(nodes, hosts, 0, None, Vec::new(), agents).await
     }
 
     /// Like `start`, with alert receivers.
-    pub async fn start_telling(nodes: usize, hosts: usize, receivers: Vec<Receiver>) -> Lab {
-        Lab::begin(nodes, hosts, 0, None, receivers, Vec::new()).await
+    pub async fn start_with_receivers(nodes: usize, hosts: usize, receivers: Vec<Receiver>) -> Lab {
+        Lab::launch(nodes, hosts, 0, None, receivers, Vec::new()).await
     }
 
     /// Like `start`, with a hook that can change each host, for example to wrap its driver.
-    pub async fn start_over(nodes: usize, hosts: usize, over: Over) -> Lab {
-        Lab::begin(nodes, hosts, 0, Some(over), Vec::new(), Vec::new()).await
+    pub async fn start_with_hook(nodes: usize, hosts: usize, hook: HostHook) -> Lab {
+        Lab::launch(nodes, hosts, 0, Some(hook), Vec::new(), Vec::new()).await
     }
 
-    async fn begin(
+    async fn launch(
         nodes: usize,
         hosts: usize,
         failures_per_mille: u64,
-        over: Option<Over>,
+        hook: Option<HostHook>,
         receivers: Vec<Receiver>,
         agents: Vec<FencingAgent>,
     ) -> Lab {
@@ -55,7 +55,7 @@ impl Lab {
             directory: directory.path().to_owned(),
             failures_per_mille,
             timing: Timing::relaxed(),
-            over,
+            host_hook: hook,
             receivers: receivers.into(),
             agents: agents.into(),
         };
@@ -130,10 +130,10 @@ impl Lab {
             project: project.to_owned(),
             ..Default::default()
         };
-        let made = admin.call(request, async |channel, request| {
+        let created = admin.call(request, async |channel, request| {
             CredentialsClient::new(channel).create_credential(request).await
         });
-        made.await.unwrap()
+        created.await.unwrap()
     }
 
     pub async fn image(&self, name: &str) {
@@ -149,10 +149,10 @@ impl Lab {
             project: project.to_owned(),
             ..Default::default()
         };
-        let made = client.call(request, async |channel, request| {
+        let created = client.call(request, async |channel, request| {
             ImagesClient::new(channel).create_image(request).await
         });
-        made.await.unwrap().object
+        created.await.unwrap().object
     }
 }
 
@@ -184,7 +184,7 @@ pub async fn create(client: &Client, name: &str, spec: v1::VmSpec) -> Result<v1:
     let outcome = client
         .call(request, async |channel, request| VmsClient::new(channel).create_vm(request).await)
         .await?;
-    client.note(outcome.revision);
+    client.record_revision(outcome.revision);
     Ok(outcome)
 }
 
@@ -195,6 +195,6 @@ pub async fn get(client: &Client, name: &str) -> Result<v1::Vm, Error> {
         .await
 }
 
-pub async fn done(client: &Client, outcome: &v1::Outcome) -> v1::Operation {
+pub async fn wait_done(client: &Client, outcome: &v1::Outcome) -> v1::Operation {
     client.wait(&outcome.operation, Duration::from_secs(60), |_| ()).await.unwrap()
 }

@@ -40,12 +40,12 @@ struct Inner {
     codes: BTreeMap<String, (Value, String)>,
     /// The claims of the user who confirmed the device.
     confirmed: Option<Value>,
-    keys_asked: usize,
+    key_requests: usize,
     /// Whether the next token request fails with 502.
-    is_away: bool,
+    fails_next: bool,
 }
 
-fn fresh() -> Ed25519KeyPair {
+fn new_key() -> Ed25519KeyPair {
     let pair = Ed25519KeyPair::generate_pkcs8(&SystemRandom::new()).unwrap();
     Ed25519KeyPair::from_pkcs8(pair.as_ref()).unwrap()
 }
@@ -58,12 +58,12 @@ impl Provider {
         let url = format!("http://{}", listener.local_addr().unwrap());
         let inner = Arc::new(Mutex::new(Inner {
             url: url.clone(),
-            key: fresh(),
+            key: new_key(),
             number: 1,
             codes: BTreeMap::new(),
             confirmed: None,
-            keys_asked: 0,
-            is_away: false,
+            key_requests: 0,
+            fails_next: false,
         }));
         let router = Router::new()
             .route("/.well-known/openid-configuration", get(configuration))
@@ -80,7 +80,7 @@ impl Provider {
     }
 
     /// Signs in a user whose browser was redirected to this URL. Returns the `code` and `state` of the callback.
-    pub fn let_in(&self, address: &str, mut claims: Value) -> Value {
+    pub fn authorize(&self, address: &str, mut claims: Value) -> Value {
         let query: BTreeMap<String, String> =
             Url::parse(address).unwrap().query_pairs().into_owned().collect();
         assert!(address.starts_with(&format!("{}/authorize?", self.url)), "{address}");
@@ -101,20 +101,20 @@ impl Provider {
     }
 
     /// Makes the next token request fail with 502, as if at a proxy.
-    pub fn miss_one(&self) {
-        self.inner().is_away = true;
+    pub fn fail_next_request(&self) {
+        self.inner().fails_next = true;
     }
 
     pub fn replace_key(&self) {
         let mut inner = self.inner();
-        (inner.key, inner.number) = (fresh(), inner.number + 1);
+        (inner.key, inner.number) = (new_key(), inner.number + 1);
     }
 
-    pub fn keys_asked(&self) -> usize {
-        self.inner().keys_asked
+    pub fn key_requests(&self) -> usize {
+        self.inner().key_requests
     }
 
-    pub fn end(&self) {
+    pub fn stop(&self) {
         self.server.abort();
     }
 }
@@ -132,7 +132,7 @@ async fn configuration(State(inner): Shared) -> Json<Value> {
 
 async fn keys(State(inner): Shared) -> Json<Value> {
     let mut inner = inner.lock().unwrap();
-    inner.keys_asked += 1;
+    inner.key_requests += 1;
     let x = URL_SAFE_NO_PAD.encode(inner.key.public_key().as_ref());
     let key = json!({"kid": inner.number.to_string(), "kty": "OKP", "crv": "Ed25519", "x": x});
     // A key of an unknown type must be ignored.
@@ -143,11 +143,11 @@ async fn device(headers: HeaderMap) -> (StatusCode, Json<Value>) {
     if !is_client(&headers) {
         return refusal("invalid_client");
     }
-    let answer = json!({
+    let response = json!({
         "device_code": DEVICE, "user_code": "ABCD-EFGH", "verification_uri": "https://id.example/device",
         "expires_in": 60, "interval": 1,
     });
-    (StatusCode::OK, Json(answer))
+    (StatusCode::OK, Json(response))
 }
 
 async fn token(
@@ -158,7 +158,7 @@ async fn token(
     let form = Url::parse(&format!("http://form/?{body}")).unwrap();
     let form: BTreeMap<String, String> = form.query_pairs().into_owned().collect();
     let mut inner = inner.lock().unwrap();
-    if std::mem::take(&mut inner.is_away) {
+    if std::mem::take(&mut inner.fails_next) {
         return (StatusCode::BAD_GATEWAY, Json(Value::Null));
     }
     if !is_client(&headers) {
@@ -167,9 +167,9 @@ async fn token(
     let claims = match form["grant_type"].as_str() {
         "authorization_code" => {
             let found = inner.codes.remove(&form["code"]);
-            let shown = Digest::sha256(form["code_verifier"].as_bytes());
-            let shown = URL_SAFE_NO_PAD.encode(shown.as_bytes());
-            found.filter(|(_, hash)| *hash == shown).map(|(claims, _)| claims)
+            let challenge = Digest::sha256(form["code_verifier"].as_bytes());
+            let challenge = URL_SAFE_NO_PAD.encode(challenge.as_bytes());
+            found.filter(|(_, hash)| *hash == challenge).map(|(claims, _)| claims)
         }
         "urn:ietf:params:oauth:grant-type:device_code" if form["device_code"] == DEVICE => {
             let Some(claims) = inner.confirmed.take() else {

@@ -13,11 +13,11 @@ use domain::id::Digest;
 use v1::images_client::ImagesClient;
 
 use crate::{
-    escape::project,
-    harness::{Lab, client, create, done, get, spec},
+    harness::{Lab, client, create, get, spec, wait_done},
+    isolation::project,
 };
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Writes a file of random bytes and returns its upload description.
 fn file(directory: &Path, bytes: usize) -> Upload {
@@ -29,16 +29,16 @@ fn file(directory: &Path, bytes: usize) -> Upload {
     Upload { path, sha256, size_bytes: bytes as u64 }
 }
 
-async fn make(
+async fn create_image(
     client: &Client,
     name: &str,
     file: &Upload,
     holder: &str,
 ) -> Result<v1::Outcome, Error> {
-    make_of(client, name, "raw", file, holder).await
+    create_image_with(client, name, "raw", file, holder).await
 }
 
-async fn make_of(
+async fn create_image_with(
     client: &Client,
     name: &str,
     part: &str,
@@ -57,10 +57,10 @@ async fn make_of(
         holder: holder.to_owned(),
         ..Default::default()
     };
-    let made = client.call(request, async |channel, request| {
+    let created = client.call(request, async |channel, request| {
         ImagesClient::new(channel).create_image(request).await
     });
-    made.await
+    created.await
 }
 
 async fn image(client: &Client, name: &str) -> v1::Image {
@@ -72,32 +72,32 @@ async fn image(client: &Client, name: &str) -> v1::Image {
 }
 
 async fn await_holders(client: &Client, name: &str, count: usize) -> Vec<String> {
-    let begun = Instant::now();
+    let started = Instant::now();
     loop {
         let holders = image(client, name).await.holders;
         if holders.len() >= count {
             return holders;
         }
-        assert!(begun.elapsed() < PATIENCE, "only {holders:?} hold {name}");
+        assert!(started.elapsed() < TIMEOUT, "only {holders:?} hold {name}");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
 }
 
 /// For each node, whether it has an intact copy of the file.
 fn copies(directory: &Path, file: &Upload) -> Vec<bool> {
-    let is_whole = |node: &PathBuf| {
+    let is_intact = |node: &PathBuf| {
         std::fs::read(node.join("images").join(&file.sha256))
             .is_ok_and(|content| Digest::sha256(&content).to_string() == file.sha256)
     };
-    (1..=3).map(|node| directory.join(format!("n{node}"))).map(|node| is_whole(&node)).collect()
+    (1..=3).map(|node| directory.join(format!("n{node}"))).map(|node| is_intact(&node)).collect()
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_image_survives_its_first_holder_and_reaches_every_host() {
     let mut lab = Lab::start(3, 3, 0).await;
     lab.await_voters(3).await;
-    let here = tempfile::tempdir().unwrap();
-    let file = file(here.path(), (3 << 20) + 17);
+    let directory = tempfile::tempdir().unwrap();
+    let file = file(directory.path(), (3 << 20) + 17);
     let admin = lab.client();
     let one = novacron::dev::Access {
         endpoints: lab.cluster.access.endpoints[..1].to_vec(),
@@ -110,7 +110,7 @@ async fn an_image_survives_its_first_holder_and_reaches_every_host() {
     assert!(sent <= file.size_bytes);
     // A second upload finds the file already there.
     assert_eq!(client(&one).upload(std::slice::from_ref(&file), |_| ()).await.unwrap(), holder);
-    make(&admin, "disk", &file, &holder).await.unwrap();
+    create_image(&admin, "disk", &file, &holder).await.unwrap();
     // The disk size was read from the file, whichever node handled the request.
     assert_eq!(image(&admin, "disk").await.disk_mib, 4);
     let two = await_holders(&admin, "disk", 2).await;
@@ -129,7 +129,7 @@ async fn an_image_survives_its_first_holder_and_reaches_every_host() {
     for host in hosts {
         let on = v1::VmSpec { image: "disk".to_owned(), host: host.clone(), ..spec() };
         let outcome = create(&admin, &format!("on-{host}"), on).await.unwrap();
-        assert_eq!(done(&admin, &outcome).await.status, "done", "on {host}");
+        assert_eq!(wait_done(&admin, &outcome).await.status, "done", "on {host}");
         assert_eq!(get(&admin, &format!("on-{host}")).await.unwrap().phase, "running");
     }
     assert_eq!(await_holders(&admin, "disk", 3).await.len(), 3);
@@ -140,8 +140,8 @@ async fn an_image_survives_its_first_holder_and_reaches_every_host() {
 #[tokio::test(flavor = "multi_thread")]
 async fn upload_that_differs_from_its_description_is_refused() {
     let lab = Lab::start(1, 1, 0).await;
-    let here = tempfile::tempdir().unwrap();
-    let file = file(here.path(), 100_000);
+    let directory = tempfile::tempdir().unwrap();
+    let file = file(directory.path(), 100_000);
     let admin = lab.client();
     let (viewer, _) = lab.client_as("viewer", "looks").await;
     let other = Upload { sha256: "0".repeat(64), ..file.clone() };
@@ -159,21 +159,21 @@ async fn upload_that_differs_from_its_description_is_refused() {
         (&admin, &nameless, Code::InvalidArgument, "sha256"),
         (&viewer, &file, Code::PermissionDenied, ""),
     ];
-    for (who, upload, code, word) in table {
-        let error = who.upload(std::slice::from_ref(upload), |_| ()).await.unwrap_err();
+    for (caller, upload, code, expected_text) in table {
+        let error = caller.upload(std::slice::from_ref(upload), |_| ()).await.unwrap_err();
         assert_eq!(error.code(), Some(code), "{error}");
-        assert!(error.to_string().contains(word), "{error}");
+        assert!(error.to_string().contains(expected_text), "{error}");
     }
     let left = std::fs::read_dir(lab.directory().join("n1/images")).unwrap().count();
     assert_eq!(left, 0, "a refused upload left a file behind");
     for holder in ["", "nobody", "n1"] {
-        let error = make(&admin, "unheld", &file, holder).await.unwrap_err();
+        let error = create_image(&admin, "unheld", &file, holder).await.unwrap_err();
         assert_eq!(error.code(), Some(Code::InvalidArgument), "{error}");
         assert!(error.to_string().contains("holder"), "{error}");
     }
     // The file is intact, but not of the declared format.
     let holder = admin.upload(std::slice::from_ref(&file), |_| ()).await.unwrap();
-    let error = make_of(&admin, "other", "qcow2", &file, &holder).await.unwrap_err();
+    let error = create_image_with(&admin, "other", "qcow2", &file, &holder).await.unwrap_err();
     assert_eq!(error.code(), Some(Code::InvalidArgument), "{error}");
     assert!(error.to_string().contains("the qcow2 is not a qcow2 disk"), "{error}");
     lab.cluster.stop().await;
@@ -182,9 +182,12 @@ async fn upload_that_differs_from_its_description_is_refused() {
 #[tokio::test(flavor = "multi_thread")]
 async fn checksum_alone_gives_no_access_to_a_file_of_another_project() {
     let lab = Lab::start(3, 3, 0).await;
-    let here = tempfile::tempdir().unwrap();
-    let (file, other, shared) =
-        (file(here.path(), 9_000), file(here.path(), 9_000), file(here.path(), 9_000));
+    let directory = tempfile::tempdir().unwrap();
+    let (file, other, shared) = (
+        file(directory.path(), 9_000),
+        file(directory.path(), 9_000),
+        file(directory.path(), 9_000),
+    );
     let admin = lab.client();
     project(&admin, "red").await;
     project(&admin, "blue").await;
@@ -200,14 +203,14 @@ async fn checksum_alone_gives_no_access_to_a_file_of_another_project() {
     let (_, colleague) = lab.client_in("red", "operator", "colleague").await;
     let blue = at(0, &blue);
     let holder = blue.upload(std::slice::from_ref(&file), |_| ()).await.unwrap();
-    make(&blue, "disk", &file, &holder).await.unwrap();
+    create_image(&blue, "disk", &file, &holder).await.unwrap();
     let copy = lab.directory().join("n1/images").join(&file.sha256);
     let inode = std::fs::metadata(&copy).unwrap().ino();
 
     // The response is the same from the holder and from a node that has to ask the holder.
     let refused = async |bearer: &str| {
         for node in [0, 1] {
-            let error = make(&at(node, bearer), "disk", &file, &holder).await.unwrap_err();
+            let error = create_image(&at(node, bearer), "disk", &file, &holder).await.unwrap_err();
             assert_eq!(error.code(), Some(Code::InvalidArgument), "{error}");
             assert!(error.to_string().contains("does not hold"), "{error}");
         }
@@ -221,12 +224,12 @@ async fn checksum_alone_gives_no_access_to_a_file_of_another_project() {
     assert_eq!(at(0, &red).upload(std::slice::from_ref(&file), |_| ()).await.unwrap(), holder);
     assert_eq!(std::fs::metadata(&copy).unwrap().ino(), inode, "the backing file was replaced");
     refused(&colleague).await;
-    make(&at(1, &red), "disk", &file, &holder).await.unwrap();
-    make(&at(1, &colleague), "again", &file, &holder).await.unwrap();
+    create_image(&at(1, &red), "disk", &file, &holder).await.unwrap();
+    create_image(&at(1, &colleague), "again", &file, &holder).await.unwrap();
     // Every project may use the files of cluster-wide images.
     let holder = admin.upload(std::slice::from_ref(&shared), |_| ()).await.unwrap();
-    make(&admin, "shared", &shared, &holder).await.unwrap();
-    make(&at(1, &red), "own", &shared, &holder).await.unwrap();
+    create_image(&admin, "shared", &shared, &holder).await.unwrap();
+    create_image(&at(1, &red), "own", &shared, &holder).await.unwrap();
     lab.cluster.stop().await;
 }
 
@@ -248,24 +251,24 @@ fn serve(content: Vec<u8>) -> String {
 #[tokio::test(flavor = "multi_thread")]
 async fn image_create_accepts_files_and_urls() {
     let lab = Lab::start(1, 1, 0).await;
-    let here = tempfile::tempdir().unwrap();
-    let file = file(here.path(), 300_000);
+    let directory = tempfile::tempdir().unwrap();
+    let file = file(directory.path(), 300_000);
     let url = serve(std::fs::read(&file.path).unwrap());
-    let access = here.path().join("access.json");
+    let access = directory.path().join("access.json");
     std::fs::write(&access, serde_json::to_vec(&lab.cluster.access).unwrap()).unwrap();
-    let folder = here.path().to_str().unwrap();
+    let folder = directory.path().to_str().unwrap();
     let path = file.path.to_str().unwrap();
     let name = file.path.file_name().unwrap().to_str().unwrap();
     let (right, wrong) = (file.sha256.as_str(), "0".repeat(64));
     let write = |name: &str, content: &[u8]| {
-        std::fs::write(here.path().join(name), content).unwrap();
+        std::fs::write(directory.path().join(name), content).unwrap();
         format!("{folder}/{name}")
     };
     let mut disk = vec![0; 5 << 20];
     disk[510..512].copy_from_slice(b"\x55\xaa");
-    let packed = zstd::encode_all(disk.as_slice(), 1).unwrap();
-    let packed_sum = Digest::sha256(&packed).to_string();
-    let packed = write("disk.raw.zst", &packed);
+    let compressed = zstd::encode_all(disk.as_slice(), 1).unwrap();
+    let compressed_sum = Digest::sha256(&compressed).to_string();
+    let compressed = write("disk.raw.zst", &compressed);
     let mut header = vec![0; 512];
     header[..8].copy_from_slice(b"QFI\xfb\0\0\0\x03");
     header[24..32].copy_from_slice(&(48_u64 << 20).to_be_bytes());
@@ -284,7 +287,7 @@ async fn image_create_accepts_files_and_urls() {
         (&["three", "--raw", "https://127.0.0.1:1/x"], "cannot download"),
         (&["one", "--raw", path], "exists already"),
         (&["summed", "--raw", path, "--checksum", &sums], ""),
-        (&["packed", "--disk", &packed, "--checksum", &packed_sum], ""),
+        (&["packed", "--disk", &compressed, "--checksum", &compressed_sum], ""),
         (&["header", "--disk", &qcow2], ""),
         (&["--from", "debian:13", "--mirror", mirror, "--sha256", &header_sum], ""),
         (&["--from", "debian:13", "--mirror", mirror], "exists already"),
@@ -300,7 +303,7 @@ async fn image_create_accepts_files_and_urls() {
         (&["three", "--raw", "/nowhere", "--checksum", &sums], "no checksum of nowhere"),
         (&["three", "--raw", path, "--checksum", "http://127.0.0.1:1/SUMS"], "without TLS"),
     ];
-    for (arguments, complaint) in table {
+    for (arguments, expected_error) in table {
         let output = Command::new(env!("CARGO_BIN_EXE_novacron"))
             .args(["image", "create"])
             .args(*arguments)
@@ -308,9 +311,9 @@ async fn image_create_accepts_files_and_urls() {
             .env("XDG_CONFIG_HOME", lab.directory())
             .output()
             .unwrap();
-        let said = String::from_utf8_lossy(&output.stderr);
-        assert_eq!(output.status.success(), complaint.is_empty(), "{arguments:?}: {said}");
-        assert!(said.contains(complaint), "{arguments:?}: {said}");
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(output.status.success(), expected_error.is_empty(), "{arguments:?}: {stderr}");
+        assert!(stderr.contains(expected_error), "{arguments:?}: {stderr}");
     }
     assert!(copies(lab.directory(), &file)[0]);
     for (name, part, disk_mib) in [("one", "raw", 1), ("packed", "raw", 5), ("header", "qcow2", 48)]

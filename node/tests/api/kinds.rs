@@ -13,44 +13,45 @@ use v1::vms_client::VmsClient;
 use crate::{
     alerts, disks, drains,
     failover::failover_of,
-    harness::{Lab, create, done, spec},
+    fault_env::{
+        DELETED, Expected, FAULTS, FaultEnv, NODES, PAUSED, RUNNING, STOPPED, TIMEOUT, all,
+        host_name,
+    },
+    harness::{Lab, create, spec, wait_done},
     migration::{cancel, migrate},
     probes,
     scripted::{Fault, Script, until},
-    stage::{
-        FAULTS, GONE, NODES, PATIENCE, PAUSED, Picture, RUNNING, STOPPED, Stage, all, host_name,
-    },
     tally::Tally,
 };
 
 /// A kind of operation, and its VM's state before and after it succeeds.
 struct Case {
     kind: Kind,
-    before: Picture,
-    after: Picture,
+    before: Expected,
+    after: Expected,
     /// Whether the VM's disks are in a pool.
     pool: bool,
 }
 
-const fn case(kind: Kind, before: Picture, after: Picture) -> Case {
+const fn case(kind: Kind, before: Expected, after: Expected) -> Case {
     Case { kind, before, after, pool: false }
 }
 
 /// The operations that a user requests for one VM. Failovers start when a host is lost. Drains, restores and probes
 /// have their own modules.
 const CASES: &[Case] = &[
-    case(Kind::Create, GONE, RUNNING),
+    case(Kind::Create, DELETED, RUNNING),
     case(Kind::Start, STOPPED, RUNNING),
     case(Kind::Stop, RUNNING, STOPPED),
     case(Kind::Kill, RUNNING, STOPPED),
     case(Kind::Reboot, RUNNING, RUNNING),
     case(Kind::Pause, RUNNING, PAUSED),
     case(Kind::Resume, PAUSED, RUNNING),
-    case(Kind::Delete, RUNNING, GONE),
+    case(Kind::Delete, RUNNING, DELETED),
     case(Kind::Migrate, RUNNING, RUNNING),
     case(Kind::Migrate, STOPPED, STOPPED),
     case(Kind::Migrate, PAUSED, PAUSED),
-    Case { pool: true, ..case(Kind::Delete, RUNNING, GONE) },
+    Case { pool: true, ..case(Kind::Delete, RUNNING, DELETED) },
     case(Kind::Snapshot, RUNNING, RUNNING),
     case(Kind::Rollback, RUNNING, RUNNING),
     case(Kind::Attach, STOPPED, STOPPED),
@@ -75,9 +76,9 @@ impl Case {
 }
 
 /// The test cluster, and the cases that were rolled back at least once.
-struct Kinds {
-    stage: Stage,
-    undone: Mutex<BTreeSet<&'static str>>,
+struct Suite {
+    env: FaultEnv,
+    rolled_back: Mutex<BTreeSet<&'static str>>,
 }
 
 /// One operation on a dedicated VM.
@@ -139,18 +140,18 @@ pub async fn act(client: &Client, kind: Kind, vm: &str, to: &str) -> Result<v1::
             panic!("{kind:?} is not an operation that users request for one VM")
         }
     };
-    client.note(outcome.as_ref().map(|outcome| outcome.revision).unwrap_or_default());
+    client.record_revision(outcome.as_ref().map(|outcome| outcome.revision).unwrap_or_default());
     outcome
 }
 
-impl Kinds {
+impl Suite {
     /// Creates a VM in the case's initial state.
-    async fn make(&self, case: &Case, vm: &str, spec: v1::VmSpec) {
-        if case.before == GONE {
+    async fn prepare_vm(&self, case: &Case, vm: &str, spec: v1::VmSpec) {
+        if case.before == DELETED {
             return;
         }
-        let outcome = create(&self.stage.client, vm, spec).await.unwrap();
-        assert_eq!(done(&self.stage.client, &outcome).await.status, "done");
+        let outcome = create(&self.env.client, vm, spec).await.unwrap();
+        assert_eq!(wait_done(&self.env.client, &outcome).await.status, "done");
         let first = match (case.before.0, case.kind) {
             ("stopped", _) => Kind::Kill,
             ("paused", _) => Kind::Pause,
@@ -158,16 +159,22 @@ impl Kinds {
             (_, Kind::Detach) => Kind::Attach,
             _ => return,
         };
-        let outcome = act(&self.stage.client, first, vm, "").await.unwrap();
-        assert_eq!(done(&self.stage.client, &outcome).await.status, "done");
+        let outcome = act(&self.env.client, first, vm, "").await.unwrap();
+        assert_eq!(wait_done(&self.env.client, &outcome).await.status, "done");
     }
 
     /// Arms the script and requests the operation.
-    async fn ask<'a>(&self, case: &'a Case, vm: String, at: usize, fault: Fault) -> Trial<'a> {
-        self.ask_to(case, vm, at, fault, "").await
+    async fn request_operation<'a>(
+        &self,
+        case: &'a Case,
+        vm: String,
+        at: usize,
+        fault: Fault,
+    ) -> Trial<'a> {
+        self.request_to(case, vm, at, fault, "").await
     }
 
-    async fn ask_to<'a>(
+    async fn request_to<'a>(
         &self,
         case: &'a Case,
         vm: String,
@@ -175,37 +182,37 @@ impl Kinds {
         fault: Fault,
         to: &str,
     ) -> Trial<'a> {
-        self.stage.script.arm(&vm, at, fault);
-        let operation = act(&self.stage.client, case.kind, &vm, to).await.unwrap().operation;
+        self.env.script.arm(&vm, at, fault);
+        let operation = act(&self.env.client, case.kind, &vm, to).await.unwrap().operation;
         if fault == Fault::Holds {
-            until("the held call", async || self.stage.script.struck(&vm).is_some()).await;
+            until("the held call", async || self.env.script.injected_call(&vm).is_some()).await;
         }
         Trial { case, vm, at, fault, operation }
     }
 
     async fn begin<'a>(&self, case: &'a Case, vm: String, at: usize, fault: Fault) -> Trial<'a> {
-        self.make(case, &vm, case.spec()).await;
-        self.ask(case, vm, at, fault).await
+        self.prepare_vm(case, &vm, case.spec()).await;
+        self.request_operation(case, vm, at, fault).await
     }
 
     /// Checks that the operation is done or rolled back, and that the cluster's state and the hosts agree with that.
-    async fn check(&self, trial: &Trial<'_>, how: &str) {
+    async fn check(&self, trial: &Trial<'_>, label: &str) {
         let Trial { case, vm, operation, .. } = trial;
-        let what = format!("{} at call {} {how}", case.name(), trial.at);
-        let ended = self.stage.client.wait(operation, PATIENCE, |_| ()).await.unwrap();
+        let what = format!("{} at call {} {label}", case.name(), trial.at);
+        let ended = self.env.client.wait(operation, TIMEOUT, |_| ()).await.unwrap();
         let expected = match ended.status.as_str() {
             "done" => case.after,
             "rolled_back" => {
-                self.undone.lock().unwrap().insert(case.name());
+                self.rolled_back.lock().unwrap().insert(case.name());
                 case.before
             }
             other => panic!("{what}: {other}: {}", ended.message),
         };
-        self.stage.await_vm(vm, expected, |_| true, &format!("{what}, {}", ended.status)).await;
+        self.env.await_vm(vm, expected, |_| true, &format!("{what}, {}", ended.status)).await;
         if trial.fault != Fault::None
-            && let Some(call) = self.stage.script.struck(vm)
+            && let Some(call) = self.env.script.injected_call(vm)
         {
-            self.stage.tally.note(case.name(), call, how);
+            self.env.tally.record(case.name(), call, label);
         }
     }
 
@@ -214,22 +221,22 @@ impl Kinds {
         let vm = format!("plain-{}", case.name());
         let trial = self.begin(case, vm, 0, Fault::None).await;
         self.check(&trial, "plain").await;
-        self.stage.script.calls(&trial.vm)
+        self.env.script.calls(&trial.vm)
     }
 
     /// Checks that every fault hit every call, and that every kind that supports it was rolled back at least once.
-    fn assert_hit(&self, steps: &[(&Case, usize)]) {
+    fn assert_coverage(&self, steps: &[(&Case, usize)]) {
         for fault in FAULTS {
             let way = format!("{fault:?}");
             for (case, _) in steps {
                 let name = case.name();
                 let calls = steps.iter().filter(|(other, _)| other.name() == name).count();
-                assert_eq!(self.stage.tally.struck(name, &way).len(), calls, "{name} {way}");
+                assert_eq!(self.env.tally.injected_calls(name, &way).len(), calls, "{name} {way}");
             }
         }
-        let undone = self.undone.lock().unwrap();
+        let rolled_back = self.rolled_back.lock().unwrap();
         for (case, _) in steps.iter().filter(|(case, _)| undoable(case.kind)) {
-            assert!(undone.contains(case.name()), "{} was never rolled back", case.name());
+            assert!(rolled_back.contains(case.name()), "{} was never rolled back", case.name());
         }
     }
 }
@@ -243,9 +250,9 @@ async fn every_operation_completes_or_rolls_back_under_faults() {
     let tally = Arc::new(Tally::default());
     tokio::join!(
         of_vms(&tally),
-        drains::strike(&tally),
-        probes::strike(&tally),
-        alerts::strike(&tally)
+        drains::inject_faults(&tally),
+        probes::inject_faults(&tally),
+        alerts::inject_faults(&tally)
     );
     println!("{}", tally.table());
     let kinds = tally.kinds();
@@ -261,21 +268,21 @@ async fn a_driver_without_volumes_is_asked_to_discard_a_deleted_vms_disks() {
     for (lacks_disks, expected) in [(false, "removevolume"), (true, "discard")] {
         let script = Script::new();
         script.lacks_disks.store(lacks_disks, std::sync::atomic::Ordering::Relaxed);
-        let over = script.clone();
-        let lab = Lab::start_over(1, 1, Arc::new(move |host| over.wrap(host))).await;
+        let hook = script.clone();
+        let lab = Lab::start_with_hook(1, 1, Arc::new(move |host| hook.wrap(host))).await;
         lab.image("tiny").await;
-        let stage = Stage { client: lab.client(), lab, script, tally: Arc::default() };
-        let kinds = Kinds { stage, undone: Mutex::default() };
-        let calls = kinds.calls(&Case { pool: true, ..case(Kind::Delete, RUNNING, GONE) }).await;
+        let env = FaultEnv { client: lab.client(), lab, script, tally: Arc::default() };
+        let kinds = Suite { env, rolled_back: Mutex::default() };
+        let calls = kinds.calls(&Case { pool: true, ..case(Kind::Delete, RUNNING, DELETED) }).await;
         let removals = calls.iter().filter(|call| ["removevolume", "discard"].contains(&&***call));
         assert_eq!(removals.collect::<BTreeSet<_>>(), [&expected.to_owned()].into(), "{calls:?}");
-        kinds.stage.lab.cluster.stop().await;
+        kinds.env.lab.cluster.stop().await;
     }
 }
 
 async fn of_vms(tally: &Arc<Tally>) {
-    let stage = Stage::start(NODES, tally).await;
-    let mut kinds = Kinds { stage, undone: Mutex::default() };
+    let env = FaultEnv::start(NODES, tally).await;
+    let mut kinds = Suite { env, rolled_back: Mutex::default() };
     let mut steps = Vec::new();
     for case in CASES {
         let calls = kinds.calls(case).await;
@@ -287,66 +294,71 @@ async fn of_vms(tally: &Arc<Tally>) {
     // Injects each fault into each call.
     let trials: Vec<_> =
         steps.iter().flat_map(|(case, at)| FAULTS.map(|fault| (*case, *at, fault))).collect();
-    let now = &kinds;
+    let this = &kinds;
     all(trials, async |(case, at, fault)| {
         let vm = format!("{}-{at}-{fault:?}", case.name()).to_lowercase();
-        let trial = now.begin(case, vm, at, fault).await;
-        now.check(&trial, &format!("{fault:?}")).await;
+        let trial = this.begin(case, vm, at, fault).await;
+        this.check(&trial, &format!("{fault:?}")).await;
     })
     .await;
 
     // Cancels at each call, and injects faults into the rollback too.
-    kinds.stage.script.hold();
+    kinds.env.script.hold();
     let trials: Vec<_> = steps
         .iter()
         .filter(|(case, _)| undoable(case.kind))
         .flat_map(|(case, at)| {
-            [Fault::None, Fault::Fails, Fault::AnswerLost, Fault::Twice, Fault::Panics]
+            [Fault::None, Fault::Fails, Fault::ResponseLost, Fault::Twice, Fault::Panics]
                 .map(|undo| (*case, *at, undo))
         })
         .collect();
     let trials = all(trials, async |(case, at, undo)| {
         let vm = format!("{}-{at}-off-{undo:?}", case.name()).to_lowercase();
-        let trial = now.begin(case, vm, at, Fault::Holds).await;
+        let trial = this.begin(case, vm, at, Fault::Holds).await;
         // A migration cannot be cancelled after its switch.
-        let _ = cancel(&now.stage.client, &trial.operation).await;
-        now.stage.script.add(&trial.vm, undo);
+        let _ = cancel(&this.env.client, &trial.operation).await;
+        this.env.script.add(&trial.vm, undo);
         (trial, undo)
     })
     .await;
-    kinds.stage.script.release();
+    kinds.env.script.release();
     all(trials, async |(trial, undo)| {
-        now.check(&trial, &format!("cancelled, {undo:?}")).await;
+        this.check(&trial, &format!("cancelled, {undo:?}")).await;
     })
     .await;
 
     // Loses the leader while each call is held.
-    kinds.stage.script.hold();
+    kinds.env.script.hold();
     let trials = all(steps.clone(), async |(case, at)| {
         let vm = format!("{}-{at}-leader", case.name());
-        now.begin(case, vm, at, Fault::Holds).await
+        this.begin(case, vm, at, Fault::Holds).await
     })
     .await;
-    let leader = kinds.stage.lab.leader().await;
-    kinds.stage.lab.cluster.stop_node(leader).await;
-    kinds.stage.script.release();
-    kinds.stage.lab.cluster.start_node(leader).await.unwrap();
-    let now = &kinds;
-    all(trials, async |trial| now.check(&trial, "leader lost").await).await;
+    let leader = kinds.env.lab.leader().await;
+    kinds.env.lab.cluster.stop_node(leader).await;
+    kinds.env.script.release();
+    kinds.env.lab.cluster.start_node(leader).await.unwrap();
+    let this = &kinds;
+    all(trials, async |trial| this.check(&trial, "leader lost").await).await;
 
     // Loses the host and its guests at each call: briefly, and for longer than its lease.
-    for (lost, lapses) in [("host-0003", false), ("host-0002", true)] {
-        lose(&mut kinds, &steps, lost, lapses).await;
+    for (lost, lease_expires) in [("host-0003", false), ("host-0002", true)] {
+        lose_host(&mut kinds, &steps, lost, lease_expires).await;
     }
-    kinds.assert_hit(&steps);
-    kinds.stage.lab.cluster.stop().await;
+    kinds.assert_coverage(&steps);
+    kinds.env.lab.cluster.stop().await;
 }
 
 /// Loses a host while calls are held. If its lease expires, VMs with failover `rebuild` are recreated, with faults in
 /// those calls too.
-async fn lose(kinds: &mut Kinds, steps: &[(&'static Case, usize)], lost: &str, lapses: bool) {
-    kinds.stage.lab.await_voters(NODES).await;
-    let now = &*kinds;
+async fn lose_host(
+    kinds: &mut Suite,
+    steps: &[(&'static Case, usize)],
+    lost: &str,
+    lease_expires: bool,
+) {
+    kinds.env.lab.await_voters(NODES).await;
+    let this = &*kinds;
     let hosts: Vec<String> = (0..NODES).map(host_name).collect();
     // A migration is tested both from and to that host.
     let ways =
@@ -356,59 +368,59 @@ async fn lose(kinds: &mut Kinds, steps: &[(&'static Case, usize)], lost: &str, l
         .flat_map(|(case, at)| ways(case).into_iter().map(move |way| (*case, *at, way)))
         .map(|(case, at, way)| (case, at, way, format!("{}-{at}-{way}-{lost}", case.name())))
         .collect();
-    let made_on = async |there: bool| {
-        now.stage.open(&hosts, |host| (host == lost) == there).await;
-        let here = rows.iter().filter(|(_, _, way, _)| (*way != "to") == there).collect();
-        all(here, async |(case, _, _, vm)| now.make(case, vm, case.spec()).await).await;
+    let create_on = async |on_lost_host: bool| {
+        this.env.set_schedulable(&hosts, |host| (host == lost) == on_lost_host).await;
+        let here = rows.iter().filter(|(_, _, way, _)| (*way != "to") == on_lost_host).collect();
+        all(here, async |(case, _, _, vm)| this.prepare_vm(case, vm, case.spec()).await).await;
     };
-    made_on(false).await;
-    made_on(true).await;
+    create_on(false).await;
+    create_on(true).await;
     let rebuilt = v1::VmSpec { failover: "rebuild".to_owned(), ..spec() };
     let failovers: Vec<_> = (0..2)
         .flat_map(|at| FAULTS.map(|fault| (at, fault)))
         .map(|(at, fault)| (at, fault, format!("failover-{at}-{fault:?}").to_lowercase()))
-        .filter(|_| lapses)
+        .filter(|_| lease_expires)
         .collect();
     let running = &CASES[1];
     all(failovers.iter().collect(), async |(_, _, vm): &(usize, Fault, String)| {
-        let outcome = create(&now.stage.client, vm, rebuilt.clone()).await.unwrap();
-        assert_eq!(done(&now.stage.client, &outcome).await.status, "done");
+        let outcome = create(&this.env.client, vm, rebuilt.clone()).await.unwrap();
+        assert_eq!(wait_done(&this.env.client, &outcome).await.status, "done");
     })
     .await;
-    now.stage.script.hold();
+    this.env.script.hold();
     // New VMs are placed on that host, the only one that is not cordoned.
     let (creates, others): (Vec<_>, Vec<_>) =
         rows.into_iter().partition(|(case, ..)| case.kind == Kind::Create);
     let ask = async |(case, at, way, vm): (&'static Case, usize, &str, String)| {
         let to = if way == "to" { lost } else { "" };
-        let trial = now.ask_to(case, vm, at, Fault::Holds, to).await;
+        let trial = this.request_to(case, vm, at, Fault::Holds, to).await;
         (trial, format!("host lost ({way})"))
     };
     let mut trials = all(creates, ask).await;
-    now.stage.open(&hosts, |_| true).await;
+    this.env.set_schedulable(&hosts, |_| true).await;
     trials.extend(all(others, ask).await);
     for (at, fault, vm) in &failovers {
-        now.stage.script.arm(vm, *at, *fault);
+        this.env.script.arm(vm, *at, *fault);
     }
 
     let number = usize::from(lost.as_bytes()[8] - b'1');
-    kinds.stage.lab.cluster.stop_node(number).await;
-    kinds.stage.script.forget(lost);
-    kinds.stage.script.release();
-    let now = &*kinds;
+    kinds.env.lab.cluster.stop_node(number).await;
+    kinds.env.script.power_off(lost);
+    kinds.env.script.release();
+    let this = &*kinds;
     let again = all(failovers, async |(at, fault, vm)| {
         let mut operation = None;
         until("a failover", async || {
-            operation = failover_of(&now.stage.client, &vm).await.map(|row| row.id);
+            operation = failover_of(&this.env.client, &vm).await.map(|row| row.id);
             operation.is_some()
         })
         .await;
         let operation = operation.unwrap();
         let case = &Case { kind: Kind::Failover, ..*running };
-        now.check(&Trial { case, vm, at, fault, operation }, &format!("{fault:?}")).await;
+        this.check(&Trial { case, vm, at, fault, operation }, &format!("{fault:?}")).await;
     });
     again.await;
-    kinds.stage.lab.cluster.start_node(number).await.unwrap();
-    let now = &*kinds;
-    all(trials, async |(trial, how)| now.check(&trial, &how).await).await;
+    kinds.env.lab.cluster.start_node(number).await.unwrap();
+    let this = &*kinds;
+    all(trials, async |(trial, label)| this.check(&trial, &label).await).await;
 }

@@ -10,7 +10,12 @@ use v1::locks_client::LocksClient;
 
 use crate::harness::Lab;
 
-async fn ask(client: &Client, owner: &str, ttl_ms: u64, wait_ms: u64) -> v1::AcquireLockRequest {
+async fn lock_request(
+    client: &Client,
+    owner: &str,
+    ttl_ms: u64,
+    wait_ms: u64,
+) -> v1::AcquireLockRequest {
     v1::AcquireLockRequest {
         mutation: client.mutation().await.unwrap(),
         lock: "disk".to_owned(),
@@ -32,7 +37,7 @@ async fn acquire(
         .await
 }
 
-async fn held(client: &Client, fence: u64, renews: bool) -> Result<v1::Outcome, Error> {
+async fn renew_or_release(client: &Client, fence: u64, renews: bool) -> Result<v1::Outcome, Error> {
     let request = v1::HeldLockRequest {
         mutation: client.mutation().await?,
         lock: "disk".to_owned(),
@@ -64,13 +69,13 @@ async fn owner_of_an_expired_lock_cannot_write() {
     let client = lab.client();
     let resource = Resource::default();
 
-    let first = acquire(&client, ask(&client, "a", 5_000, 0).await).await.unwrap();
+    let first = acquire(&client, lock_request(&client, "a", 5_000, 0).await).await.unwrap();
     assert!(first.held && resource.write(first.fence));
-    let refused = acquire(&client, ask(&client, "b", 1_000, 0).await).await.unwrap_err();
+    let refused = acquire(&client, lock_request(&client, "b", 1_000, 0).await).await.unwrap_err();
     assert_eq!(refused.reason(), "LOCK_HELD", "{refused}");
 
     // The second owner waits. Repeating its request does not queue it twice.
-    let wish = ask(&client, "b", 60_000, 30_000).await;
+    let wish = lock_request(&client, "b", 60_000, 30_000).await;
     let (one, again) = tokio::join!(acquire(&client, wish.clone()), acquire(&client, wish));
     let second = one.unwrap();
     assert_eq!(second, again.unwrap());
@@ -79,24 +84,24 @@ async fn owner_of_an_expired_lock_cannot_write() {
 
     // The first owner wakes up, still believing that it holds the lock.
     assert!(!resource.write(first.fence), "a stale write was accepted");
-    assert_eq!(held(&client, first.fence, true).await.unwrap_err().reason(), "FENCED");
+    assert_eq!(renew_or_release(&client, first.fence, true).await.unwrap_err().reason(), "FENCED");
     assert!(resource.write(second.fence));
 
     // Releases grant the lock to the waiters in order.
-    held(&client, second.fence, true).await.unwrap();
+    renew_or_release(&client, second.fence, true).await.unwrap();
     let mut last = second.fence;
     let mut waiting = Vec::new();
     for owner in ["c", "d", "e"] {
-        let (client, wish) = (client.clone(), ask(&client, owner, 60_000, 60_000).await);
+        let (client, wish) = (client.clone(), lock_request(&client, owner, 60_000, 60_000).await);
         waiting.push(tokio::spawn(async move { acquire(&client, wish).await }));
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
-    held(&client, last, false).await.unwrap();
+    renew_or_release(&client, last, false).await.unwrap();
     for waiter in waiting {
         let next = waiter.await.unwrap().unwrap();
         assert!(next.held && next.fence > last);
         last = next.fence;
-        held(&client, last, false).await.unwrap();
+        renew_or_release(&client, last, false).await.unwrap();
     }
     let list = client.call(v1::ListLocksRequest::default(), async |channel, request| {
         LocksClient::new(channel).list_locks(request).await

@@ -4,11 +4,11 @@ use std::{path::Path, process::Command};
 
 use crate::harness::Lab;
 
-/// Runs `novacron` in `here`. Returns the exit code, and stdout followed by stderr.
-fn novacron(here: &Path, arguments: &str) -> (i32, String) {
+/// Runs `novacron` in `directory`. Returns the exit code, and stdout followed by stderr.
+fn novacron(directory: &Path, arguments: &str) -> (i32, String) {
     let output = Command::new(env!("CARGO_BIN_EXE_novacron"))
         .args(arguments.split(' '))
-        .current_dir(here)
+        .current_dir(directory)
         .env("NOVACRON_ACCESS", "access.json")
         .output()
         .unwrap();
@@ -20,7 +20,7 @@ fn novacron(here: &Path, arguments: &str) -> (i32, String) {
 async fn valid_files_are_applied_and_invalid_ones_change_nothing() {
     let lab = Lab::start(1, 1, 0).await;
     lab.image("tiny").await;
-    let here = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     let access = serde_json::to_vec(&lab.cluster.access).unwrap();
     let files: [(&str, &[u8]); 7] = [
         ("access.json", &access),
@@ -35,7 +35,7 @@ async fn valid_files_are_applied_and_invalid_ones_change_nothing() {
         ("broken.yaml", b"#cloud-config\nusers: [zoe\n"),
     ];
     for (name, data) in files {
-        std::fs::write(here.path().join(name), data).unwrap();
+        std::fs::write(directory.path().join(name), data).unwrap();
     }
     // The arguments, the exit code, and a part of the output.
     let table = [
@@ -53,15 +53,18 @@ async fn valid_files_are_applied_and_invalid_ones_change_nothing() {
         ("vm get db -o manifest", 0, "labels:\n    app: db\n"),
         ("host list -o manifest", 2, "only VMs"),
     ];
-    for (arguments, code, words) in table {
-        let (found, text) = novacron(here.path(), arguments);
-        assert!(found == code && text.contains(words), "{arguments}: {found} {text}");
+    for (arguments, code, expected_text) in table {
+        let (exit_code, text) = novacron(directory.path(), arguments);
+        assert!(
+            exit_code == code && text.contains(expected_text),
+            "{arguments}: {exit_code} {text}"
+        );
     }
     for (from, to) in [("manifest", "unchanged"), ("yaml", "-o manifest"), ("json", "-o manifest")]
     {
-        let (_, printed) = novacron(here.path(), &format!("vm list -o {from}"));
-        std::fs::write(here.path().join("again.yaml"), &printed).unwrap();
-        let (_, text) = novacron(here.path(), "apply -f again.yaml");
+        let (_, printed) = novacron(directory.path(), &format!("vm list -o {from}"));
+        std::fs::write(directory.path().join("again.yaml"), &printed).unwrap();
+        let (_, text) = novacron(directory.path(), "apply -f again.yaml");
         assert_eq!(text.matches(to).count(), 2, "{printed}\n{text}");
     }
     lab.cluster.stop().await;

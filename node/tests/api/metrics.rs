@@ -11,7 +11,7 @@ use std::{
 use client::v1;
 use http::{Method, StatusCode};
 use serde_json::Value;
-use telemetry::{Described, Kind};
+use telemetry::{Kind, MetricDesc};
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::TcpStream,
@@ -19,9 +19,9 @@ use tokio::{
 use v1::{locks_client::LocksClient, vms_client::VmsClient};
 
 use crate::{
-    doctor::free,
-    faces::{rest, watch},
-    harness::{Lab, create, done, spec},
+    doctor::free_address,
+    harness::{Lab, create, spec, wait_done},
+    transports::{rest, watch},
 };
 
 /// The type and labels of each metric family in a scrape.
@@ -31,7 +31,7 @@ struct Scraped {
     labels: BTreeMap<String, BTreeSet<String>>,
 }
 
-fn read(text: &str) -> Scraped {
+fn parse_scrape(text: &str) -> Scraped {
     let mut scraped = Scraped { kinds: BTreeMap::new(), labels: BTreeMap::new() };
     for line in text.lines().filter(|line| !line.is_empty()) {
         if let Some(kind) = line.strip_prefix("# TYPE ") {
@@ -57,7 +57,7 @@ fn read(text: &str) -> Scraped {
 }
 
 /// Metrics that may be missing from a scrape.
-const SELDOM: &[&str] = &[
+const OPTIONAL: &[&str] = &[
     "novacron_actor_failures_total",
     "novacron_raft_snapshot_duration_seconds",
     "novacron_state_copy_duration_seconds",
@@ -80,13 +80,13 @@ async fn scraped_metrics_match_the_inventory() {
     let lab = Lab::start(3, 2, 0).await;
     lab.await_voters(3).await;
     lab.image("tiny").await;
-    work(&lab).await;
+    generate_activity(&lab).await;
     let mut texts = Vec::new();
     // All nodes are scraped, because some metrics exist only on the leader.
     for node in 0..3 {
         texts.push(scrape(&lab, node).await);
     }
-    let inventory: BTreeMap<&str, &Described> = novacron::metrics::inventory()
+    let inventory: BTreeMap<&str, &MetricDesc> = novacron::metrics::inventory()
         .iter()
         .copied()
         .flatten()
@@ -94,7 +94,7 @@ async fn scraped_metrics_match_the_inventory() {
         .collect();
     let mut seen = BTreeSet::new();
     for text in &texts {
-        let scraped = read(text);
+        let scraped = parse_scrape(text);
         for (name, labels) in &scraped.labels {
             let metric = inventory.get(name.as_str());
             let metric = metric.unwrap_or_else(|| panic!("{name} is in no inventory"));
@@ -112,7 +112,7 @@ async fn scraped_metrics_match_the_inventory() {
         promtool(&["check", "metrics"], text);
     }
     let missing: Vec<_> =
-        inventory.keys().filter(|name| !seen.contains(*name) && !SELDOM.contains(name)).collect();
+        inventory.keys().filter(|name| !seen.contains(*name) && !OPTIONAL.contains(name)).collect();
     assert!(missing.is_empty(), "no node exports {missing:?}");
     for needle in [
         r#"vm_operations_total{service="vm-operations",operation="create",status="done"}"#,
@@ -131,10 +131,10 @@ async fn scraped_metrics_match_the_inventory() {
 }
 
 /// Generates activity for all regular metrics.
-async fn work(lab: &Lab) {
+async fn generate_activity(lab: &Lab) {
     let client = lab.client();
     let outcome = create(&client, "vm1", spec()).await.unwrap();
-    assert_eq!(done(&client, &outcome).await.status, "done");
+    assert_eq!(wait_done(&client, &outcome).await.status, "done");
     let request = v1::MigrateVmRequest {
         mutation: client.mutation().await.unwrap(),
         vm: "vm1".to_owned(),
@@ -144,7 +144,7 @@ async fn work(lab: &Lab) {
         .call(request, async |channel, request| VmsClient::new(channel).migrate_vm(request).await)
         .await
         .unwrap();
-    assert_eq!(done(&client, &outcome).await.status, "done");
+    assert_eq!(wait_done(&client, &outcome).await.status, "done");
     let request = v1::AcquireLockRequest {
         mutation: client.mutation().await.unwrap(),
         lock: "lock".to_owned(),
@@ -165,7 +165,7 @@ async fn work(lab: &Lab) {
 }
 
 pub async fn scrape(lab: &Lab, node: usize) -> String {
-    let (status, text) = crate::faces::rest_at(lab, node, Method::GET, "/metrics", None).await;
+    let (status, text) = crate::transports::rest_at(lab, node, Method::GET, "/metrics", None).await;
     assert_eq!(status, StatusCode::OK);
     text.as_str().unwrap().to_owned()
 }
@@ -205,9 +205,9 @@ fn promtool(arguments: &[&str], input: &str) {
         .unwrap();
     tool.stdin.take().unwrap().write_all(input.as_bytes()).unwrap();
     let output = tool.wait_with_output().unwrap();
-    let said = String::from_utf8_lossy(&output.stderr).into_owned()
+    let text = String::from_utf8_lossy(&output.stderr).into_owned()
         + &String::from_utf8_lossy(&output.stdout);
-    assert!(output.status.success(), "promtool {arguments:?}: {said}");
+    assert!(output.status.success(), "promtool {arguments:?}: {text}");
 }
 
 #[test]
@@ -235,8 +235,9 @@ fn rules_and_dashboards_use_only_existing_metrics() {
         for name in named {
             let family =
                 ["_bucket", "_sum", "_count"].iter().find_map(|end| name.strip_suffix(end));
-            let is = known.contains(name) || family.is_some_and(|family| known.contains(family));
-            assert!(is, "{name} is queried, but no such metric exists");
+            let exists =
+                known.contains(name) || family.is_some_and(|family| known.contains(family));
+            assert!(exists, "{name} is queried, but no such metric exists");
         }
     }
 }
@@ -283,7 +284,7 @@ impl Prometheus {
             .replace("127.0.0.1:7400", &access.endpoints[0])
             .replace("_interval: 15s", "_interval: 1s");
         write("prometheus.yml", &config);
-        let address = free();
+        let address = free_address();
         let process = Command::new("prometheus")
             .current_dir(directory)
             .args(["--config.file=prometheus.yml", "--storage.tsdb.path=data", "--log.level=warn"])
@@ -296,7 +297,7 @@ impl Prometheus {
     }
 
     /// The result of an instant query; empty while Prometheus is not listening.
-    async fn ask(&self, query: &str) -> Vec<Value> {
+    async fn instant_query(&self, query: &str) -> Vec<Value> {
         let url = format!("http://{}", self.address);
         let tool = tokio::process::Command::new("promtool")
             .args(["query", "instant", "--format=json", &url, query])
@@ -315,18 +316,18 @@ impl Prometheus {
         let mut connection = TcpStream::connect(&self.address).await.unwrap();
         let request = "GET /api/v1/rules HTTP/1.0\r\n\r\n";
         connection.write_all(request.as_bytes()).await.unwrap();
-        let mut answer = String::new();
-        connection.read_to_string(&mut answer).await.unwrap();
-        let (_, body) = answer.split_once("\r\n\r\n").unwrap();
-        let answer: Value = serde_json::from_str(body).unwrap();
-        answer["data"]["groups"][0]["rules"].as_array().unwrap().clone()
+        let mut response = String::new();
+        connection.read_to_string(&mut response).await.unwrap();
+        let (_, body) = response.split_once("\r\n\r\n").unwrap();
+        let response: Value = serde_json::from_str(body).unwrap();
+        response["data"]["groups"][0]["rules"].as_array().unwrap().clone()
     }
 
     /// Repeats the query until it returns at least `count` series.
     async fn await_series(&self, query: &str, count: usize) {
         let deadline = Instant::now() + Duration::from_secs(60);
         loop {
-            let found = self.ask(query).await;
+            let found = self.instant_query(query).await;
             if found.len() >= count {
                 return;
             }
@@ -337,7 +338,7 @@ impl Prometheus {
 }
 
 /// Dashboard queries that contain one of these have data only after failures or with a cloud provider.
-const QUIET: &[&str] =
+const MAY_BE_EMPTY: &[&str] =
     &["failures_total", "outcome!=", "code!=", "novacron_rented", "novacron_cloud"];
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -352,32 +353,32 @@ async fn a_prometheus_server_evaluates_the_dashboards_and_rules() {
     let prometheus = Prometheus::start(&lab, directory.path());
     prometheus.await_series(r#"up{job="novacron"} == 1"#, 3).await;
     // Only activity after the first scrape has a rate.
-    work(&lab).await;
+    generate_activity(&lab).await;
     // The leader exports one series for each follower.
     prometheus.await_series("novacron_raft_follower_lag_entries", 2).await;
     let migrated = "sum(migration_duration_seconds_count) > 0";
     prometheus.await_series(migrated, 1).await;
     for query in dashboards() {
-        let quiet = QUIET.iter().any(|part| query.contains(part));
-        if quiet {
+        let may_be_empty = MAY_BE_EMPTY.iter().any(|part| query.contains(part));
+        if may_be_empty {
             // Only checks that the query is valid.
-            prometheus.ask(&query).await;
+            prometheus.instant_query(&query).await;
         } else {
             prometheus.await_series(&query, 1).await;
         }
     }
     // One late scrape can make a rule pending, so the check is retried. The disk rules depend on the test machine.
-    const OF_THE_MACHINE: [&str; 2] = ["NovaCronSlowDisk", "NovaCronDiskFilling"];
-    let is_well = |rule: &Value| {
-        let is_ours = OF_THE_MACHINE.iter().all(|name| rule["name"] != *name);
-        rule["health"] == "ok" && (rule["state"] == "inactive" || !is_ours)
+    const MACHINE_DEPENDENT: [&str; 2] = ["NovaCronSlowDisk", "NovaCronDiskFilling"];
+    let is_healthy = |rule: &Value| {
+        let is_relevant = MACHINE_DEPENDENT.iter().all(|name| rule["name"] != *name);
+        rule["health"] == "ok" && (rule["state"] == "inactive" || !is_relevant)
     };
-    let begun = Instant::now();
+    let started = Instant::now();
     loop {
         let rules = prometheus.rules().await;
         assert!(rules.len() > 10);
-        let Some(rule) = rules.iter().find(|rule| !is_well(rule)) else { break };
-        assert!(begun.elapsed() < Duration::from_secs(90), "{rule}");
+        let Some(rule) = rules.iter().find(|rule| !is_healthy(rule)) else { break };
+        assert!(started.elapsed() < Duration::from_secs(90), "{rule}");
         tokio::time::sleep(Duration::from_millis(300)).await;
     }
     lab.cluster.stop().await;

@@ -10,7 +10,7 @@ use v1::{
 };
 
 use crate::{
-    harness::{Lab, create, done, get, spec},
+    harness::{Lab, create, get, spec, wait_done},
     kinds::act,
 };
 
@@ -30,7 +30,7 @@ pub async fn migrate(
     let call = client
         .call(request, async |channel, request| VmsClient::new(channel).migrate_vm(request).await);
     let outcome = call.await?;
-    client.note(outcome.revision);
+    client.record_revision(outcome.revision);
     Ok(outcome)
 }
 
@@ -43,7 +43,7 @@ pub async fn set(client: &Client, setting: &str, value: u64) {
     let set = client.call(request, async |channel, request| {
         SettingsClient::new(channel).set_setting(request).await
     });
-    client.note(set.await.unwrap().revision);
+    client.record_revision(set.await.unwrap().revision);
 }
 
 pub async fn cancel(client: &Client, operation: &str) -> Result<v1::Outcome, Error> {
@@ -66,14 +66,14 @@ async fn migrations_run_queue_and_can_be_cancelled() {
     let client = lab.client();
     for n in 0..4 {
         let outcome = create(&client, &format!("vm{n}"), spec()).await.unwrap();
-        done(&client, &outcome).await;
+        wait_done(&client, &outcome).await;
     }
 
     // Migrates to a named host, then to any other.
     let from = get(&client, "vm0").await.unwrap();
     let to = ["host-0001", "host-0002"].into_iter().find(|host| *host != from.host).unwrap();
     let outcome = migrate(&client, "vm0", to, 0).await.unwrap();
-    let ended = done(&client, &outcome).await;
+    let ended = wait_done(&client, &outcome).await;
     assert_eq!((ended.status.as_str(), ended.message.as_str()), ("done", ""));
     let steps: Vec<&str> = ended.steps.iter().map(|step| step.name.as_str()).collect();
     assert_eq!(steps, ["reserve", "prepare", "copy", "validate", "retire"]);
@@ -81,7 +81,7 @@ async fn migrations_run_queue_and_can_be_cancelled() {
     assert_eq!((moved.host.as_str(), moved.phase.as_str()), (to, "running"));
     assert_ne!(moved.instance, from.instance);
     let outcome = migrate(&client, "vm0", "", 0).await.unwrap();
-    assert_eq!(done(&client, &outcome).await.status, "done");
+    assert_eq!(wait_done(&client, &outcome).await.status, "done");
     assert_ne!(get(&client, "vm0").await.unwrap().host, to);
 
     // Invalid requests.
@@ -109,14 +109,14 @@ async fn migrations_run_queue_and_can_be_cancelled() {
     assert_eq!(refused.reason(), "VM_BUSY", "{refused}");
     set(&client, "migrations-queued-max", 4).await;
     let outcome = create(&client, "vm4", spec()).await.unwrap();
-    done(&client, &outcome).await;
+    wait_done(&client, &outcome).await;
     let refused = migrate(&client, "vm4", "", 0).await.unwrap_err();
     assert_eq!(refused.reason(), "QUEUE_FULL", "{refused}");
     cancel(&client, &waiting[0].operation).await.unwrap();
     set(&client, "migrations-workers", 1).await;
     let mut ended = Vec::new();
     for outcome in &waiting {
-        ended.push(done(&client, outcome).await);
+        ended.push(wait_done(&client, outcome).await);
     }
     assert_eq!((ended[0].status.as_str(), ended[0].message.as_str()), ("rolled_back", "cancelled"));
     let mut order: Vec<&v1::Operation> = ended[1..].iter().collect();
@@ -127,13 +127,13 @@ async fn migrations_run_queue_and_can_be_cancelled() {
     // If no host fits, the operation says why and can be cancelled.
     let big = v1::VmSpec { memory_mib: 700_000, ..spec() };
     let outcome = create(&client, "big", big.clone()).await.unwrap();
-    done(&client, &outcome).await;
+    wait_done(&client, &outcome).await;
     for n in 0..2 {
         let outcome = create(&client, &format!("big{n}"), big.clone()).await.unwrap();
-        done(&client, &outcome).await;
+        wait_done(&client, &outcome).await;
     }
     let outcome = migrate(&client, "big", "", 0).await.unwrap();
-    let begun = std::time::Instant::now();
+    let started = std::time::Instant::now();
     loop {
         let request =
             v1::GetOperationRequest { operation: outcome.operation.clone(), ..Default::default() };
@@ -144,10 +144,10 @@ async fn migrations_run_queue_and_can_be_cancelled() {
         if seen.message.contains("without enough memory") {
             break;
         }
-        assert!(begun.elapsed() < Duration::from_secs(20), "{seen:?}");
+        assert!(started.elapsed() < Duration::from_secs(20), "{seen:?}");
     }
     cancel(&client, &outcome.operation).await.unwrap();
-    assert_eq!(done(&client, &outcome).await.status, "rolled_back");
+    assert_eq!(wait_done(&client, &outcome).await.status, "rolled_back");
     assert_eq!(get(&client, "big").await.unwrap().phase, "running");
     lab.cluster.stop().await;
 }
@@ -166,7 +166,7 @@ pub async fn schedule(client: &Client, host: &str, verb: &str) -> v1::Outcome {
         }
     });
     let outcome = call.await.unwrap();
-    client.note(outcome.revision);
+    client.record_revision(outcome.revision);
     outcome
 }
 
@@ -177,7 +177,7 @@ pub async fn host(client: &Client, name: &str) -> v1::Host {
     seen.await.unwrap()
 }
 
-async fn fates(client: &Client, name: &str) -> Vec<(String, String)> {
+async fn drain_preview(client: &Client, name: &str) -> Vec<(String, String)> {
     let request = v1::PreviewDrainRequest { host: name.to_owned() };
     let seen = client.call(request, async |channel, request| {
         HostsClient::new(channel).preview_drain(request).await
@@ -193,38 +193,42 @@ async fn drain_moves_every_vm_that_can_migrate() {
     let client = lab.client();
     for n in 0..12 {
         let outcome = create(&client, &format!("vm{n}"), spec()).await.unwrap();
-        done(&client, &outcome).await;
+        wait_done(&client, &outcome).await;
     }
     let name = "host-0001";
     let before = host(&client, name).await.vms;
     assert!(before >= 3, "only {before} VMs were placed on the host");
-    let mut residents = Vec::new();
+    let mut original_vms = Vec::new();
     for n in 0..12 {
         let vm = get(&client, &format!("vm{n}")).await.unwrap();
-        residents.extend((vm.host == name).then_some(vm.name));
+        original_vms.extend((vm.host == name).then_some(vm.name));
     }
     let pinned = v1::VmSpec { host: name.to_owned(), ..spec() };
     let outcome = create(&client, "pinned", pinned).await.unwrap();
-    done(&client, &outcome).await;
-    let previewed = fates(&client, name).await;
+    wait_done(&client, &outcome).await;
+    let previewed = drain_preview(&client, name).await;
     let leave = previewed.iter().filter(|(_, fate)| fate == "leaves").count();
     assert_eq!(leave, usize::try_from(before).unwrap(), "{previewed:?}");
 
     let drain = schedule(&client, name, "drain").await;
-    let begun = std::time::Instant::now();
-    while fates(&client, name).await != [("pinned".to_owned(), "stays".to_owned())] {
-        assert!(begun.elapsed() < Duration::from_secs(60), "{:?}", fates(&client, name).await);
+    let started = std::time::Instant::now();
+    while drain_preview(&client, name).await != [("pinned".to_owned(), "stays".to_owned())] {
+        assert!(
+            started.elapsed() < Duration::from_secs(60),
+            "{:?}",
+            drain_preview(&client, name).await
+        );
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
     assert_eq!(host(&client, name).await.schedule, "draining");
-    println!("{before} guests left in {:.1?}", begun.elapsed());
+    println!("{before} guests left in {:.1?}", started.elapsed());
     for n in 0..12 {
         let vm = loop {
             let vm = get(&client, &format!("vm{n}")).await.unwrap();
             if vm.phase == "running" {
                 break vm;
             }
-            assert!(begun.elapsed() < Duration::from_secs(60), "{vm:?}");
+            assert!(started.elapsed() < Duration::from_secs(60), "{vm:?}");
         };
         assert_ne!(vm.host, name);
     }
@@ -239,38 +243,38 @@ async fn drain_moves_every_vm_that_can_migrate() {
     };
     let deleted = client
         .call(delete, async |channel, request| VmsClient::new(channel).delete_vm(request).await);
-    done(&client, &deleted.await.unwrap()).await;
+    wait_done(&client, &deleted.await.unwrap()).await;
     assert_eq!(host(&client, name).await.schedule, "drained");
-    assert_eq!(done(&client, &drain).await.status, "done");
+    assert_eq!(wait_done(&client, &drain).await.status, "done");
     let outcome = create(&client, "late", spec()).await.unwrap();
-    done(&client, &outcome).await;
+    wait_done(&client, &outcome).await;
     assert_ne!(get(&client, "late").await.unwrap().host, name);
 
     // A restore brings back the VMs that left, except one that was migrated manually since.
-    let moved = residents.pop().unwrap();
+    let moved = original_vms.pop().unwrap();
     let outcome = migrate(&client, &moved, "", 0).await.unwrap();
-    assert_eq!(done(&client, &outcome).await.status, "done");
+    assert_eq!(wait_done(&client, &outcome).await.status, "done");
     let restored = std::time::Instant::now();
     let restore = schedule(&client, name, "restore").await;
-    let ended = done(&client, &restore).await;
+    let ended = wait_done(&client, &restore).await;
     assert_eq!((ended.kind.as_str(), ended.status.as_str()), ("restore", "done"), "{ended:?}");
     for n in 0..12 {
         let vm = get(&client, &format!("vm{n}")).await.unwrap();
-        assert_eq!(vm.host == name, residents.contains(&vm.name), "{vm:?}");
+        assert_eq!(vm.host == name, original_vms.contains(&vm.name), "{vm:?}");
     }
     let again = schedule(&client, name, "restore").await;
-    assert_eq!(done(&client, &again).await.message, "no VM is to come back to it");
+    assert_eq!(wait_done(&client, &again).await.message, "no VM is to come back to it");
 
     // A VM that has just returned leaves again at once, even if stopped. Only a failed evacuation causes a delay.
-    let stopped = act(&client, Kind::Stop, &residents[0], "").await.unwrap();
-    assert_eq!(done(&client, &stopped).await.status, "done");
-    let pause = Duration::from_millis(limit::EVACUATION_PAUSE_MS);
+    let stopped = act(&client, Kind::Stop, &original_vms[0], "").await.unwrap();
+    assert_eq!(wait_done(&client, &stopped).await.status, "done");
+    let pause = Duration::from_millis(limit::EVACUATION_RETRY_MS);
     let drain = schedule(&client, name, "drain").await;
     // If the delay applied after a return, the drain would miss this timeout.
     let within = pause.saturating_sub(restored.elapsed()).max(pause / 2);
     let drained = client.wait(&drain.operation, within, |_| ()).await.unwrap();
     assert_eq!(drained.status, "done");
-    let left = get(&client, &residents[0]).await.unwrap();
+    let left = get(&client, &original_vms[0]).await.unwrap();
     assert_eq!(left.phase, "stopped");
     assert_ne!(left.host, name);
     lab.cluster.stop().await;

@@ -7,20 +7,20 @@ use domain::operation::Kind;
 use v1::monitoring_client::MonitoringClient;
 
 use crate::{
-    harness::{Lab, client, create, done, get, spec},
+    harness::{Lab, client, create, get, spec, wait_done},
     kinds::act,
 };
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
-async fn use_of_vms(client: &Client) -> v1::ListUseResponse {
+async fn vm_usage(client: &Client) -> v1::ListUseResponse {
     let call = client.call(v1::ListUseRequest::default(), async |channel, request| {
         MonitoringClient::new(channel).list_vm_use(request).await
     });
     call.await.unwrap()
 }
 
-async fn use_of_hosts(client: &Client) -> v1::ListUseResponse {
+async fn host_usage(client: &Client) -> v1::ListUseResponse {
     let call = client.call(v1::ListUseRequest::default(), async |channel, request| {
         MonitoringClient::new(channel).list_host_use(request).await
     });
@@ -36,21 +36,21 @@ async fn series(client: &Client, vm: &str) -> v1::Series {
 }
 
 /// Like `series`, but retries until all nodes have responded.
-async fn whole_series(client: &Client, vm: &str) -> v1::Series {
-    let begun = Instant::now();
+async fn complete_series(client: &Client, vm: &str) -> v1::Series {
+    let started = Instant::now();
     loop {
         let series = series(client, vm).await;
         if series.silent.is_empty() {
             return series;
         }
-        assert!(begun.elapsed() < PATIENCE, "{:?} do not respond", series.silent);
+        assert!(started.elapsed() < TIMEOUT, "{:?} do not respond", series.silent);
     }
 }
 
-async fn until(what: &str, mut is_so: impl AsyncFnMut() -> bool) {
-    let begun = Instant::now();
-    while !is_so().await {
-        assert!(begun.elapsed() < PATIENCE, "timed out waiting for {what}");
+async fn until(what: &str, mut condition: impl AsyncFnMut() -> bool) {
+    let started = Instant::now();
+    while !condition().await {
+        assert!(started.elapsed() < TIMEOUT, "timed out waiting for {what}");
         tokio::time::sleep(Duration::from_millis(200)).await;
     }
 }
@@ -69,17 +69,17 @@ async fn every_node_serves_the_usage_of_vms_and_hosts() {
     lab.await_voters(3).await;
     lab.image("tiny").await;
     let all = lab.client();
-    let made = create(&all, "web", spec()).await.unwrap();
-    assert_eq!(done(&all, &made).await.status, "done");
+    let created = create(&all, "web", spec()).await.unwrap();
+    assert_eq!(wait_done(&all, &created).await.status, "done");
     let first = get(&all, "web").await.unwrap().host;
-    until("a sample", async || use_of_vms(&all).await.uses.len() == 1).await;
+    until("a sample", async || vm_usage(&all).await.uses.len() == 1).await;
     // Queries each node separately.
     for endpoint in &lab.cluster.access.endpoints {
         let mut access = lab.cluster.access.clone();
         access.endpoints = vec![endpoint.clone()];
         let one = client(&access);
         until("the VM's usage through each node", async || {
-            let found = use_of_vms(&one).await;
+            let found = vm_usage(&one).await;
             if !found.silent.is_empty() {
                 return false;
             }
@@ -91,32 +91,35 @@ async fn every_node_serves_the_usage_of_vms_and_hosts() {
         })
         .await;
         until("the host's usage through each node", async || {
-            let hosts = use_of_hosts(&one).await;
-            let is_told = hosts.uses.iter().any(|host| host.name == first);
-            assert!(is_told || !hosts.silent.is_empty(), "{hosts:?}");
-            is_told
+            let hosts = host_usage(&one).await;
+            let is_listed = hosts.uses.iter().any(|host| host.name == first);
+            assert!(is_listed || !hosts.silent.is_empty(), "{hosts:?}");
+            is_listed
         })
         .await;
-        let series = whole_series(&one, "web").await;
+        let series = complete_series(&one, "web").await;
         assert_eq!(series.step_seconds, 10);
         assert!(!series.samples.is_empty());
         check(&series.samples);
     }
 
     // After a migration the series still has the earlier samples.
-    let past = whole_series(&all, "web").await.samples.last().unwrap().at;
+    let past = complete_series(&all, "web").await.samples.last().unwrap().at;
     let to = (1..=3).map(|number| format!("host-{number:04}")).find(|host| *host != first);
     let moved = act(&all, Kind::Migrate, "web", &to.clone().unwrap()).await.unwrap();
-    assert_eq!(done(&all, &moved).await.status, "done");
+    assert_eq!(wait_done(&all, &moved).await.status, "done");
     until("a sample from the target", async || {
-        let uses = use_of_vms(&all).await.uses;
+        let uses = vm_usage(&all).await.uses;
         uses.iter().any(|row| Some(&row.host) == to.as_ref() && row.sample.is_some())
     })
     .await;
-    let both = whole_series(&all, "web").await;
+    let both = complete_series(&all, "web").await;
     assert!(both.samples.iter().any(|sample| sample.at == past), "the earlier samples are missing");
     let times: Vec<u64> = both.samples.iter().map(|sample| sample.at).collect();
-    assert!(times.is_sorted_by(|one, other| one < other), "times repeat or are unsorted: {times:?}");
+    assert!(
+        times.is_sorted_by(|one, other| one < other),
+        "times repeat or are unsorted: {times:?}"
+    );
     assert!(both.samples.last().unwrap().at > past);
 
     // The response names an unreachable node.

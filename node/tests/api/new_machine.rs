@@ -8,7 +8,7 @@ use novacron::config::{
     draft::{Draft, Hypervisor},
 };
 
-use crate::desk::said;
+use crate::shell::captured;
 
 #[test]
 fn new_host_reserves_memory_and_an_existing_one_keeps_its_value() {
@@ -46,7 +46,7 @@ fn node_without_an_access_file_names_emergency_access() {
         let mut command = Command::new(env!("CARGO_BIN_EXE_novacron"));
         command.args(["vm", "list"]).env_clear();
         command.env("XDG_CONFIG_HOME", directory.path()).env("NOVACRON_CONFIG", &config);
-        let error = said(command.output().unwrap()).err;
+        let error = captured(command.output().unwrap()).err;
         assert!(error.contains("no cluster is selected"), "{error}");
         assert_eq!(error.contains("novacron node emergency-access --reason"), is_node, "{error}");
     }

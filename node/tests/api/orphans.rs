@@ -15,7 +15,7 @@ use domain::{
 };
 use drivers::{
     Driver, Owner, Ownership,
-    simulator::{self, Options, Places, Simulator},
+    simulator::{self, Options, Simulator, StateDirectories},
 };
 use newtype_uuid::GenericUuid;
 use uuid::Uuid;
@@ -23,7 +23,7 @@ use v1::hosts_client::HostsClient;
 
 use crate::{
     failover::await_host,
-    harness::{Lab, create, done, get, spec},
+    harness::{Lab, create, get, spec, wait_done},
     migration::{host, schedule, set},
 };
 
@@ -31,34 +31,35 @@ use crate::{
 #[derive(Clone)]
 struct Machine {
     /// The directory of the disks, with a subdirectory for each host.
-    at: PathBuf,
+    directory: PathBuf,
     /// Overrides the host's id and name, as an edited configuration would.
-    called: Option<(HostId, &'static str)>,
+    identity: Option<(HostId, &'static str)>,
     driver: Option<Arc<Simulator>>,
 }
 
 /// Shared, so that a test can change the machine between two starts of a node.
 type Machines = Arc<Mutex<Machine>>;
 
-fn machines(at: &Path) -> Machines {
-    Arc::new(Mutex::new(Machine { at: at.to_owned(), called: None, driver: None }))
+fn machines(directory: &Path) -> Machines {
+    Arc::new(Mutex::new(Machine { directory: directory.to_owned(), identity: None, driver: None }))
 }
 
 async fn lab(machines: &Machines, nodes: usize) -> Lab {
     let machines = machines.clone();
-    let over = move |host: &mut LocalHost| {
+    let hook = move |host: &mut LocalHost| {
         let mut machine = machines.lock().unwrap();
-        let at = machine.at.join(host.name.as_str());
-        if let Some((id, name)) = machine.called {
+        let directory = machine.directory.join(host.name.as_str());
+        if let Some((id, name)) = machine.identity {
             (host.id, host.name) = (id, Name::new(name).unwrap());
         }
-        let places = Places { volatile: at.join("v"), durable: at.join("d") };
+        let places =
+            StateDirectories { volatile: directory.join("v"), durable: directory.join("d") };
         let driver = Arc::new(Simulator::open(Options::default(), host.boot, places).unwrap());
         host.driver = driver.clone();
         host.guard = Some(driver.clone());
         machine.driver = Some(driver);
     };
-    let lab = Lab::start_over(nodes, nodes, Arc::new(over)).await;
+    let lab = Lab::start_with_hook(nodes, nodes, Arc::new(hook)).await;
     lab.await_voters(nodes).await;
     lab.image("tiny").await;
     set(&lab.client(), "host-lease-ttl-ms", 10_000).await;
@@ -68,7 +69,7 @@ async fn lab(machines: &Machines, nodes: usize) -> Lab {
 /// Creates a running VM and returns its id.
 async fn start(client: &Client, name: &str, spec: v1::VmSpec) -> VmId {
     let outcome = create(client, name, spec).await.unwrap();
-    assert_eq!(done(client, &outcome).await.status, "done");
+    assert_eq!(wait_done(client, &outcome).await.status, "done");
     get(client, name).await.unwrap().id.parse().unwrap()
 }
 
@@ -79,8 +80,8 @@ async fn restart(lab: &mut Lab, machines: &Machines, change: impl FnOnce(&mut Ma
 }
 
 /// How often the guest was started or resumed on the first host, and whether it executes now.
-fn executed(at: &Path, vm: VmId) -> (usize, bool) {
-    let records = simulator::records(&at.join("host-0001/v")).unwrap();
+fn executed(directory: &Path, vm: VmId) -> (usize, bool) {
+    let records = simulator::records(&directory.join("host-0001/v")).unwrap();
     let all = records.get(&vm).map(|record| record.executions.clone()).unwrap_or_default();
     (all.len(), all.last().is_some_and(|last| last.ended_ns.is_none()))
 }
@@ -113,7 +114,7 @@ async fn disks_and_guests_of_another_cluster_are_kept() {
     let machines = machines(new.path());
     let mut lab = lab(&machines, 1).await;
     let client = lab.client();
-    restart(&mut lab, &machines, |machine| machine.at = old.path().to_owned()).await;
+    restart(&mut lab, &machines, |machine| machine.directory = old.path().to_owned()).await;
     await_host(&client, "host-0001", |host| host.status == "lost").await;
     assert_eq!(executed(old.path(), vm), (1, true), "the guest was stopped or restarted");
 
@@ -125,7 +126,7 @@ async fn disks_and_guests_of_another_cluster_are_kept() {
     let cluster = lab.cluster.access.server_name.clone();
     assert!(!cluster.contains(&owner.cluster.to_string()), "{cluster}");
     let cluster = cluster.split('.').find_map(|part| part.parse().ok()).unwrap();
-    driver.own(&Owner { cluster, ..owner }).await.unwrap();
+    driver.set_owner(&Owner { cluster, ..owner }).await.unwrap();
     await_host(&client, "host-0001", |host| host.status == "ready").await;
     // Longer than it takes the node to check all instances on the host.
     tokio::time::sleep(Duration::from_secs(2)).await;
@@ -151,21 +152,21 @@ async fn host_is_refused_unless_it_has_its_own_disks() {
     let vm = start(&client, "web", spec()).await;
     let known: HostId = host(&client, "host-0001").await.id.parse().unwrap();
 
-    restart(&mut lab, &machines, |machine| machine.at = empty.path().to_owned()).await;
+    restart(&mut lab, &machines, |machine| machine.directory = empty.path().to_owned()).await;
     await_host(&client, "host-0001", |host| host.status == "lost").await;
     assert_eq!(get(&client, "web").await.unwrap().phase, "unknown");
     assert_eq!(executed(empty.path(), vm), (0, false), "the VM was recreated");
-    restart(&mut lab, &machines, |machine| machine.at = disks.path().to_owned()).await;
+    restart(&mut lab, &machines, |machine| machine.directory = disks.path().to_owned()).await;
     await_host(&client, "host-0001", |host| host.status == "ready").await;
     assert_eq!(executed(disks.path(), vm), (1, true));
 
     // A host with a new id must not take over the disks: its VMs belong to the old id.
     let other = HostId::from_untyped_uuid(Uuid::now_v7());
-    restart(&mut lab, &machines, |machine| machine.called = Some((other, "renamed"))).await;
+    restart(&mut lab, &machines, |machine| machine.identity = Some((other, "renamed"))).await;
     await_host(&client, "host-0001", |host| host.status == "lost").await;
     assert_eq!(executed(disks.path(), vm), (1, true));
     // It takes its old id under the new name, as with `novacron node adopt-host`.
-    restart(&mut lab, &machines, |machine| machine.called = Some((known, "renamed"))).await;
+    restart(&mut lab, &machines, |machine| machine.identity = Some((known, "renamed"))).await;
     await_host(&client, &known.to_string(), |host| host.name == "renamed").await;
     let web = get(&client, "web").await.unwrap();
     assert_eq!((&*web.host, &*web.phase), ("renamed", "running"));

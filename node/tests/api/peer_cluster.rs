@@ -4,13 +4,13 @@ use std::{collections::BTreeMap, io::Cursor, sync::Arc, time::Duration};
 
 use client::{Client, v1};
 use cloud::{
-    Cloud, Key, Kind, State, Wanted,
-    conformance::{self, Terms},
+    Cloud, Key, Kind, MachineRequest, State,
+    conformance::{self, Params},
 };
 use domain::{
     Revision,
     id::{ClusterId, Digest, VmId},
-    image::{File, Part},
+    image::{File, FileKind},
 };
 use drivers::ErrorKind;
 use newtype_uuid::GenericUuid;
@@ -40,8 +40,8 @@ fn open(lab: &Lab, bearer: &str, region: &str) -> Arc<dyn Cloud> {
     cloud::open(Kind::NovaCron, &credentials, "", region).unwrap()
 }
 
-fn wanted(vm: u128) -> Wanted {
-    Wanted {
+fn wanted(vm: u128) -> MachineRequest {
+    MachineRequest {
         key: Key {
             cluster: ClusterId::from_untyped_uuid(Uuid::from_u128(1)),
             vm: VmId::from_untyped_uuid(Uuid::from_u128(vm)),
@@ -68,7 +68,7 @@ async fn create_project(client: &Client) {
     let created = client.call(request, async |channel, request| {
         ProjectsClient::new(channel).create_project(request).await
     });
-    client.note(created.await.unwrap().revision);
+    client.record_revision(created.await.unwrap().revision);
 }
 
 async fn allow_vms(client: &Client, vms: u64) {
@@ -81,7 +81,7 @@ async fn allow_vms(client: &Client, vms: u64) {
     let updated = client.call(request, async |channel, request| {
         ProjectsClient::new(channel).update_project(request).await
     });
-    client.note(updated.await.unwrap().revision);
+    client.record_revision(updated.await.unwrap().revision);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -96,9 +96,9 @@ async fn vms_of_a_peer_cluster_behave_as_rented_machines() {
     let account = cloud.account().await.unwrap();
     assert_eq!(account.zones, [PROJECT]);
     let id = ClusterId::from_untyped_uuid(account.id.parse().unwrap());
-    assert!(cloud::expect_other_cluster(&account, id).is_err());
+    assert!(cloud::check_other_cluster(&account, id).is_err());
     let elsewhere = ClusterId::from_untyped_uuid(Uuid::from_u128(1));
-    assert!(cloud::expect_other_cluster(&account, elsewhere).is_ok());
+    assert!(cloud::check_other_cluster(&account, elsewhere).is_ok());
 
     // A key gets only one machine, even if another credential repeats the request.
     let web = wanted(1);
@@ -142,12 +142,12 @@ async fn peer_cluster_passes_the_conformance_suite() {
     create_project(&lab.client()).await;
     let (client, bearer) = lab.client_in(PROJECT, "operator", "operator").await;
     create(&client, "legacy", spec()).await.unwrap();
-    let terms = Terms {
+    let terms = Params {
         zone: PROJECT,
         good: ("1x1024", "tiny"),
         bad: ("1x1024", "none"),
-        legacy: Some("legacy"),
-        patience: Duration::from_secs(60),
+        foreign: Some("legacy"),
+        timeout: Duration::from_secs(60),
     };
     conformance::run(open(&lab, &bearer, PROJECT), terms).await.unwrap();
     lab.cluster.stop().await;
@@ -162,7 +162,7 @@ async fn a_disk_is_uploaded_once_for_a_project() {
     let mut bytes = vec![0; (1 << 20) + 7];
     bytes[510..512].copy_from_slice(&[0x55, 0xaa]);
     let (sha256, size_bytes) = (Digest::sha256(&bytes), bytes.len() as u64);
-    let disk = File { part: Part::Raw, sha256, size_bytes };
+    let disk = File { part: FileKind::Raw, sha256, size_bytes };
     let upload = async |cloud: &dyn Cloud, bytes: &[u8]| {
         let content = Box::pin(Cursor::new(bytes.to_vec()));
         cloud.images().unwrap().upload("debian", &disk, content).await
@@ -178,7 +178,7 @@ async fn a_disk_is_uploaded_once_for_a_project() {
     assert_eq!(upload(&*admin, b"").await.unwrap_err().kind, ErrorKind::Transient);
     assert_eq!(upload(&*admin, &bytes).await.unwrap(), image);
 
-    let id = cloud.create(&Wanted { image, ..wanted(1) }).await.unwrap().id;
+    let id = cloud.create(&MachineRequest { image, ..wanted(1) }).await.unwrap().id;
     await_state(&*cloud, &id, State::Running).await;
     lab.cluster.stop().await;
 }
@@ -190,24 +190,24 @@ async fn a_refusal_says_what_to_do() {
     create_project(&lab.client()).await;
     let viewer = lab.credential(PROJECT, "viewer", "viewer").await.bearer;
     let operator = lab.credential(PROJECT, "operator", "operator").await.bearer;
-    for (bearer, region, words) in [
+    for (bearer, region, expected_text) in [
         (&*viewer, PROJECT, "--role operator"),
         ("nct.unknown", PROJECT, "novacron credential create"),
         (&*operator, "default", "opens no project default"),
     ] {
         let refused = open(&lab, bearer, region).account().await.unwrap_err();
         assert_eq!(refused.kind, ErrorKind::Auth, "{refused}");
-        assert!(refused.message.contains(words), "{refused}");
+        assert!(refused.message.contains(expected_text), "{refused}");
     }
 
     // Without access to the project, the error is `Auth` and never `NotFound`.
     let closed = open(&lab, &operator, "default");
-    let nobody = Uuid::from_u128(1).to_string();
-    assert_eq!(closed.machine(&nobody).await.unwrap_err().kind, ErrorKind::Auth);
-    assert_eq!(closed.stop(&nobody, false).await.unwrap_err().kind, ErrorKind::Auth);
+    let unknown_id = Uuid::from_u128(1).to_string();
+    assert_eq!(closed.machine(&unknown_id).await.unwrap_err().kind, ErrorKind::Auth);
+    assert_eq!(closed.stop(&unknown_id, false).await.unwrap_err().kind, ErrorKind::Auth);
 
     let cloud = open(&lab, &operator, PROJECT);
-    let image = Wanted { image: "none".to_owned(), ..wanted(1) };
+    let image = MachineRequest { image: "none".to_owned(), ..wanted(1) };
     let refused = cloud.create(&image).await.unwrap_err();
     assert_eq!(refused.kind, ErrorKind::Permanent, "{refused}");
     assert!(refused.message.contains("none"), "{refused}");

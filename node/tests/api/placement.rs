@@ -4,7 +4,7 @@ use client::{Client, Error, v1};
 use v1::{hosts_client::HostsClient, vms_client::VmsClient};
 
 use crate::{
-    harness::{Lab, create, done, get, spec},
+    harness::{Lab, create, get, spec, wait_done},
     scripted::until,
 };
 
@@ -18,7 +18,7 @@ async fn label(client: &Client, host: &str, rack: &str) {
     let labelled = client.call(request, async |channel, request| {
         HostsClient::new(channel).label_host(request).await
     });
-    client.note(labelled.await.unwrap().revision);
+    client.record_revision(labelled.await.unwrap().revision);
 }
 
 async fn plan(client: &Client, vms: Vec<(&str, v1::VmSpec)>) -> Result<Vec<String>, Error> {
@@ -31,7 +31,7 @@ async fn plan(client: &Client, vms: Vec<(&str, v1::VmSpec)>) -> Result<Vec<Strin
     let planned = client
         .call(request, async |channel, request| VmsClient::new(channel).plan_vms(request).await)
         .await?;
-    let words = |row: v1::PlannedVm| {
+    let summary = |row: v1::PlannedVm| {
         format!(
             "{} {} {} {} {} {}",
             row.name,
@@ -45,7 +45,7 @@ async fn plan(client: &Client, vms: Vec<(&str, v1::VmSpec)>) -> Result<Vec<Strin
         .collect::<Vec<_>>()
         .join(" ")
     };
-    Ok(planned.vms.into_iter().map(words).collect())
+    Ok(planned.vms.into_iter().map(summary).collect())
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -68,16 +68,20 @@ async fn plan_predicts_placements_and_updates() {
     };
     let wanted = || vec![("db1", db.clone()), ("db2", db.clone()), ("db3", db.clone())];
     let planned = plan(&client, wanted()).await.unwrap();
-    let nowhere = "no host of 3 can run it: 2 excluded by anti-affinity to VM db1, which is in rack a, 1 excluded \
+    let unplaceable = "no host of 3 can run it: 2 excluded by anti-affinity to VM db1, which is in rack a, 1 excluded \
                    by anti-affinity to VM db2, which is in rack b";
     let expected =
-        ["db1 create host-0001", "db2 create host-0003", &format!("db3 create {nowhere}")];
+        ["db1 create host-0001", "db2 create host-0003", &format!("db3 create {unplaceable}")];
     assert_eq!(planned, expected);
-    assert_eq!(get(&client, "db1").await.unwrap_err().reason(), "NOT_FOUND", "a plan changes nothing");
+    assert_eq!(
+        get(&client, "db1").await.unwrap_err().reason(),
+        "NOT_FOUND",
+        "a plan changes nothing"
+    );
 
     for (name, spec) in wanted().into_iter().take(2) {
         let outcome = create(&client, name, spec).await.unwrap();
-        assert_eq!(done(&client, &outcome).await.status, "done");
+        assert_eq!(wait_done(&client, &outcome).await.status, "done");
     }
     create(&client, "db3", db.clone()).await.unwrap();
     until("the reason", async || {
@@ -112,8 +116,8 @@ async fn plan_predicts_placements_and_updates() {
 async fn manifest_changes_only_the_fields_that_it_has() {
     let lab = Lab::start(1, 1, 0).await;
     lab.image("tiny").await;
-    let here = tempfile::tempdir().unwrap();
-    let (access, file) = (here.path().join("access.json"), here.path().join("vms.yaml"));
+    let directory = tempfile::tempdir().unwrap();
+    let (access, file) = (directory.path().join("access.json"), directory.path().join("vms.yaml"));
     std::fs::write(&access, serde_json::to_vec(&lab.cluster.access).unwrap()).unwrap();
     let client = lab.client();
     let old = v1::VmSpec {
@@ -123,8 +127,8 @@ async fn manifest_changes_only_the_fields_that_it_has() {
         labels: [("tier".to_owned(), "gold".to_owned())].into(),
         ..spec()
     };
-    let made = create(&client, "web", old).await.unwrap();
-    assert_eq!(done(&client, &made).await.status, "done");
+    let created = create(&client, "web", old).await.unwrap();
+    assert_eq!(wait_done(&client, &created).await.status, "done");
     let old = get(&client, "web").await.unwrap().spec.unwrap();
 
     // A command, the spec in its manifest, and a part of its output.
@@ -135,7 +139,7 @@ async fn manifest_changes_only_the_fields_that_it_has() {
         ("apply", "{labels: {tier: null}}", "{\"app.kubernetes.io/name\":\"web\"}"),
         ("apply", "{vcpu: 2}", "vcpu"),
     ];
-    for (command, spec, said) in table {
+    for (command, spec, expected_text) in table {
         std::fs::write(&file, format!("kind: vm\nname: web\nspec: {spec}\n")).unwrap();
         let output = std::process::Command::new(env!("CARGO_BIN_EXE_novacron"))
             .args([command, "-f", file.to_str().unwrap(), "-o", "csv"])
@@ -144,7 +148,7 @@ async fn manifest_changes_only_the_fields_that_it_has() {
             .unwrap();
         let text = [output.stdout, output.stderr].concat();
         let text = String::from_utf8_lossy(&text);
-        assert!(text.contains(said), "{command} {spec}: {text}");
+        assert!(text.contains(expected_text), "{command} {spec}: {text}");
     }
     let labels = [("app.kubernetes.io/name".to_owned(), "web".to_owned())].into();
     let expected = v1::VmSpec { memory_mib: 128, labels, ..old };

@@ -1,24 +1,24 @@
 //! All commands choose their project in the same way.
 
 use crate::{
-    desk::{Desk, said},
     harness::Lab,
+    shell::{Shell, captured},
 };
 
 #[tokio::test(flavor = "multi_thread")]
 async fn manifest_then_option_then_variable_choose_the_project() {
     let lab = Lab::start(1, 1, 0).await;
     lab.image("tiny").await;
-    let desk = Desk::new(&lab);
+    let shell = Shell::new(&lab);
     for project in ["red", "green", "blue"] {
-        desk.ok(&format!("project create {project}"));
+        shell.ok(&format!("project create {project}"));
     }
-    desk.ok("vm create web --image tiny --memory 64");
-    desk.ok("credential create ci");
-    desk.write("web.yaml", "kind: vm\nname: web\nspec: {image: tiny, memory: 128}\n");
-    desk.write("blue.yaml", "kind: vm\nname: web\nproject: blue\nspec: {image: tiny}\n");
+    shell.ok("vm create web --image tiny --memory 64");
+    shell.ok("credential create ci");
+    shell.write("web.yaml", "kind: vm\nname: web\nspec: {image: tiny, memory: 128}\n");
+    shell.write("blue.yaml", "kind: vm\nname: web\nproject: blue\nspec: {image: tiny}\n");
     let in_red =
-        |line: &str| said(desk.command(line).env("NOVACRON_PROJECT", "red").output().unwrap());
+        |line: &str| captured(shell.command(line).env("NOVACRON_PROJECT", "red").output().unwrap());
 
     let plan = in_red("plan -f web.yaml -o csv --no-headers --columns project,action");
     assert_eq!(plan.out, "red,create\n", "{}", plan.err);
@@ -26,7 +26,7 @@ async fn manifest_then_option_then_variable_choose_the_project() {
         let applied = in_red(line);
         assert_eq!(applied.code, Some(0), "{line}: {}", applied.err);
     }
-    let vms = desk.ok("vm list -A -o csv --no-headers --columns project,memory").out;
+    let vms = shell.ok("vm list -A -o csv --no-headers --columns project,memory").out;
     let mut vms: Vec<&str> = vms.lines().collect();
     vms.sort_unstable();
     assert_eq!(vms, ["blue,256 MiB", "default,64 MiB", "green,128 MiB", "red,128 MiB"]);
@@ -35,7 +35,7 @@ async fn manifest_then_option_then_variable_choose_the_project() {
     for line in ["credential create ci", "credential revoke ci"] {
         assert_eq!(in_red(line).code, Some(0), "{line}");
     }
-    desk.ok("credential revoke ci");
+    shell.ok("credential revoke ci");
     lab.cluster.stop().await;
 }
 

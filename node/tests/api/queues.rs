@@ -22,10 +22,10 @@ use tokio::sync::Mutex;
 use v1::operations_client::OperationsClient;
 
 use crate::{
-    harness::{Lab, create, done, spec},
+    fault_env::all,
+    harness::{Lab, create, spec, wait_done},
     kinds::act,
     migration::set,
-    stage::all,
 };
 
 async fn probe(client: &Client, class: &str) -> Result<v1::Outcome, Error> {
@@ -41,13 +41,13 @@ async fn probe(client: &Client, class: &str) -> Result<v1::Outcome, Error> {
 }
 
 /// Retries the request while the VM is busy. Returns the operation, or `None` if the VM's state does not allow it.
-async fn ask(client: &Client, kind: Kind, vm: &str) -> Option<String> {
-    const PATIENCE: Duration = Duration::from_secs(60);
-    let begun = Instant::now();
+async fn act_when_free(client: &Client, kind: Kind, vm: &str) -> Option<String> {
+    const TIMEOUT: Duration = Duration::from_secs(60);
+    let started = Instant::now();
     loop {
         match act(client, kind, vm, "").await {
             Ok(outcome) => return Some(outcome.operation),
-            Err(error) if error.reason() == "VM_BUSY" && begun.elapsed() < PATIENCE => {
+            Err(error) if error.reason() == "VM_BUSY" && started.elapsed() < TIMEOUT => {
                 tokio::time::sleep(Duration::from_millis(50)).await;
             }
             // For example, a guest that is restarting cannot be rebooted.
@@ -58,14 +58,14 @@ async fn ask(client: &Client, kind: Kind, vm: &str) -> Option<String> {
 }
 
 /// An operation's position in the queue of its class.
-fn turn(operation: &Operation) -> (u64, Revision, OperationId) {
+fn queue_position(operation: &Operation) -> (u64, Revision, OperationId) {
     let handicap = u64::from(limit::PRIORITY_MAX - operation.priority);
     (operation.accepted_ms + handicap * limit::PRIORITY_POINT_MS, operation.accepted, operation.id)
 }
 
 /// Checks over all events that every operation that got a worker was ahead of all that kept waiting. Returns how many
 /// got one after waiting, and the longest wait in ms of lease time.
-fn judge(state: &State, class: Class) -> (usize, u64) {
+fn check_order(state: &State, class: Class) -> (usize, u64) {
     let mut waiting: BTreeMap<OperationId, (Arc<Operation>, u64)> = BTreeMap::new();
     let (mut count, mut longest_ms) = (0, 0);
     for event in state.events.iter() {
@@ -89,8 +89,8 @@ fn judge(state: &State, class: Class) -> (usize, u64) {
         count += admitted.len();
         // Urgent operations, such as a kill, skip the queue.
         admitted.retain(|row| !row.kind.definition().is_urgent);
-        let last = admitted.iter().map(|row| turn(row)).max();
-        let next = waiting.values().map(|(row, _)| turn(row)).min();
+        let last = admitted.iter().map(|row| queue_position(row)).max();
+        let next = waiting.values().map(|(row, _)| queue_position(row)).min();
         if let (Some(last), Some(next)) = (last, next) {
             assert!(last < next, "{class:?}: {last:?} before {next:?} at {}", event.revision);
         }
@@ -101,7 +101,7 @@ fn judge(state: &State, class: Class) -> (usize, u64) {
 /// Set `OPERATIONS` for a longer run.
 #[tokio::test(flavor = "multi_thread")]
 async fn every_operation_ends_although_workers_and_leaders_die() {
-    let many: usize = std::env::var("OPERATIONS").map_or(1_000, |text| text.parse().unwrap());
+    let total: usize = std::env::var("OPERATIONS").map_or(1_000, |text| text.parse().unwrap());
     let lab = Lab::start(3, 9, 10).await;
     lab.await_voters(3).await;
     lab.image("tiny").await;
@@ -112,43 +112,43 @@ async fn every_operation_ends_although_workers_and_leaders_die() {
         set(&client, class.workers_max().definition().name, 6).await;
     }
     let lab = Arc::new(Mutex::new(lab));
-    let over = Arc::new(AtomicBool::new(false));
-    let killer = tokio::spawn(kill_about(lab.clone(), over.clone()));
+    let is_finished = Arc::new(AtomicBool::new(false));
+    let killer = tokio::spawn(kill_periodically(lab.clone(), is_finished.clone()));
 
-    let begun = Instant::now();
+    let started = Instant::now();
     // Each VM goes through about six operations. Each probe has a child for each of the nine hosts.
-    let (vms, probes) = (many / 9, many / 40);
-    let lives = all((0..vms).collect(), async |n: usize| {
+    let (vms, probes) = (total / 9, total / 40);
+    let lifecycles = all((0..vms).collect(), async |n: usize| {
         let vm = format!("vm{n:04}");
         let outcome = create(&client, &vm, spec()).await.unwrap();
         let mut operations = vec![outcome.operation];
         let middle = [Kind::Stop, Kind::Kill, Kind::Reboot, Kind::Pause, Kind::Migrate];
         for step in 0..4 {
             let kind = middle[(n + step) % middle.len()];
-            operations.extend(ask(&client, kind, &vm).await);
+            operations.extend(act_when_free(&client, kind, &vm).await);
             if matches!(kind, Kind::Stop | Kind::Kill | Kind::Pause) {
-                operations.extend(ask(&client, Kind::Start, &vm).await);
+                operations.extend(act_when_free(&client, Kind::Start, &vm).await);
             }
         }
-        operations.extend(ask(&client, Kind::Delete, &vm).await);
+        operations.extend(act_when_free(&client, Kind::Delete, &vm).await);
         operations
     });
     let probes = all((0..probes).collect(), async |n: usize| {
         let class = [Class::MonitoringAlerts, Class::CostAnalysis][n % 2];
         vec![probe(&client, class.as_str()).await.unwrap().operation]
     });
-    let (lives, probes) = tokio::join!(lives, probes);
-    let operations: Vec<String> = lives.into_iter().chain(probes).flatten().collect();
+    let (lifecycles, probes) = tokio::join!(lifecycles, probes);
+    let operations: Vec<String> = lifecycles.into_iter().chain(probes).flatten().collect();
     let ended = all(operations, async |operation| {
         let outcome = v1::Outcome { operation, ..Default::default() };
-        done(&client, &outcome).await
+        wait_done(&client, &outcome).await
     });
     let mut ends: BTreeMap<(String, String), u32> = BTreeMap::new();
     for row in ended.await {
         *ends.entry((row.class, row.status)).or_default() += 1;
     }
-    let took = begun.elapsed();
-    over.store(true, Ordering::Relaxed);
+    let took = started.elapsed();
+    is_finished.store(true, Ordering::Relaxed);
     let (actors, leaders) = killer.await.unwrap();
 
     let lab = Arc::into_inner(lab).unwrap().into_inner();
@@ -164,7 +164,7 @@ async fn every_operation_ends_although_workers_and_leaders_die() {
         let (count, longest_ms) = match class {
             Class::Migrations => continue,
             Class::VmOperations | Class::MonitoringAlerts | Class::CostAnalysis => {
-                judge(state, class)
+                check_order(state, class)
             }
         };
         println!("{}: {count} waited, the longest {longest_ms} ms", class.as_str());
@@ -173,15 +173,15 @@ async fn every_operation_ends_although_workers_and_leaders_die() {
     let stuck =
         ends.iter().filter(|((_, status), _)| status == "stuck").map(|(_, n)| n).sum::<u32>();
     assert_eq!(stuck, 0, "{ends:?}");
-    assert!(all >= many && actors > 0 && leaders > 0);
+    assert!(all >= total && actors > 0 && leaders > 0);
     lab.cluster.stop().await;
 }
 
 /// Kills an actor every 400 ms and restarts the leader every 12th time. Returns both counts.
-async fn kill_about(lab: Arc<Mutex<Lab>>, over: Arc<AtomicBool>) -> (u32, u32) {
+async fn kill_periodically(lab: Arc<Mutex<Lab>>, is_finished: Arc<AtomicBool>) -> (u32, u32) {
     let (mut actors, mut leaders) = (0, 0);
     let mut round = 0;
-    while !over.load(Ordering::Relaxed) {
+    while !is_finished.load(Ordering::Relaxed) {
         round += 1;
         let mut lab = lab.lock().await;
         if round % 12 == 0 {

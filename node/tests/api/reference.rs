@@ -14,11 +14,11 @@ const HEAD: &str = "# The commands\n\nWhat `novacron … --help` prints. Options
 
 #[test]
 fn the_commands_are_documented() {
-    let whole = help(&[]);
-    let common: HashSet<&str> = parts(&whole).collect();
-    let mut page = format!("{HEAD}\n## novacron\n\n```text\n{}\n```\n", whole.trim_end());
-    for noun in subcommands(&whole) {
-        describe(&[&noun], &common, &mut page);
+    let top_level = help(&[]);
+    let common: HashSet<&str> = parts(&top_level).collect();
+    let mut page = format!("{HEAD}\n## novacron\n\n```text\n{}\n```\n", top_level.trim_end());
+    for subcommand in subcommands(&top_level) {
+        describe(&[&subcommand], &common, &mut page);
     }
     check("cli.md", &page);
 }
@@ -52,8 +52,8 @@ fn metrics_are_documented() {
     part += "\n### Periodic tasks\n\n| `actor` | runs on | every |\n|---|---|---|\n";
     for task in actors::TASKS {
         let on = match task.on {
-            actors::On::EveryNode => "every node",
-            actors::On::Leader => "the leader",
+            actors::RunsOn::EveryNode => "every node",
+            actors::RunsOn::Leader => "the leader",
         };
         writeln!(part, "| `{}` | {on} | {} s |", task.name, task.every.as_secs_f64()).unwrap();
     }
@@ -64,7 +64,8 @@ fn metrics_are_documented() {
 fn signals_of_alerts_are_documented() {
     let mut rows = "| signal | one for each | value |\n|---|---|---|\n".to_owned();
     for signal in Signal::ALL.map(Signal::definition) {
-        writeln!(rows, "| `{}` | {} | {} |", signal.name, signal.of, signal.meaning).unwrap();
+        writeln!(rows, "| `{}` | {} | {} |", signal.name, signal.subject_kind, signal.meaning)
+            .unwrap();
     }
     check_part("alerts.md", &rows);
 }
@@ -148,8 +149,8 @@ fn closed_stdout_is_not_an_error() {
         drop(reader);
         let mut novacron = Command::new(env!("CARGO_BIN_EXE_novacron"));
         let output = novacron.args(command).env_clear().stdout(writer).output().unwrap();
-        let said = String::from_utf8_lossy(&output.stderr);
-        assert_eq!((output.status.code(), &*said), (Some(0), ""), "{command:?}");
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        assert_eq!((output.status.code(), &*stderr), (Some(0), ""), "{command:?}");
     }
 }
 

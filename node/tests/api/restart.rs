@@ -5,12 +5,12 @@ use std::{
     time::{Duration, Instant},
 };
 
-use actors::{Leave, LocalHost};
+use actors::{LocalHost, StopReason};
 use domain::{host::Capacity, name::Name};
 
 use crate::{
     failover::await_host,
-    harness::{Lab, create, done, get, spec},
+    harness::{Lab, create, get, spec, wait_done},
 };
 
 /// A change to the host's section in `cluster.toml`.
@@ -19,13 +19,13 @@ type Edit = fn(&mut LocalHost);
 /// Starts one node whose host keeps its boot, driver and guard across restarts, as a libvirt host does.
 async fn start(edit: Arc<Mutex<Edit>>, has_guard: bool) -> Lab {
     let machine = OnceLock::new();
-    let over = move |host: &mut LocalHost| {
+    let hook = move |host: &mut LocalHost| {
         let guard = host.guard.clone().filter(|_| has_guard);
         let first = machine.get_or_init(|| (host.boot, host.driver.clone(), guard));
         (host.boot, host.driver, host.guard) = first.clone();
         edit.lock().unwrap()(host);
     };
-    let lab = Lab::start_over(1, 1, Arc::new(over)).await;
+    let lab = Lab::start_with_hook(1, 1, Arc::new(hook)).await;
     lab.image("tiny").await;
     lab
 }
@@ -40,7 +40,7 @@ async fn restart_applies_the_name_and_size_of_a_host() {
     let edit = unchanged();
     let mut lab = start(edit.clone(), true).await;
     let client = lab.client();
-    done(&client, &create(&client, "web", spec()).await.unwrap()).await;
+    wait_done(&client, &create(&client, "web", spec()).await.unwrap()).await;
     let instance = get(&client, "web").await.unwrap().instance;
     // An edit, and the host's name and memory afterwards. The cluster refuses the last edit.
     let cases: [(Edit, &str, u64); 4] = [
@@ -70,7 +70,7 @@ async fn restart_applies_the_name_and_size_of_a_host() {
         lab.cluster.stop_node(0).await;
         lab.cluster.start_node(0).await.unwrap();
         let created = create(&client, &format!("vm{n}"), spec()).await.unwrap();
-        assert_eq!(done(&client, &created).await.status, "done", "edit {n}");
+        assert_eq!(wait_done(&client, &created).await.status, "done", "edit {n}");
         let web = get(&client, "web").await.unwrap();
         assert_eq!((&*web.phase, &*web.host, &web.instance), ("running", name, &instance));
         let host = await_host(&client, name, |host| host.fencing == "guard").await;
@@ -86,16 +86,16 @@ async fn restart_applies_the_name_and_size_of_a_host() {
 async fn absence_ends_when_the_node_is_back() {
     for has_guard in [true, false] {
         let mut lab = start(unchanged(), has_guard).await;
-        lab.cluster.leave_node(0, Leave::Node).await;
+        lab.cluster.leave_node(0, StopReason::Node).await;
         lab.cluster.start_node(0).await.unwrap();
         let client = lab.client();
         // The node has applied its announcement by then.
-        done(&client, &create(&client, "web", spec()).await.unwrap()).await;
+        wait_done(&client, &create(&client, "web", spec()).await.unwrap()).await;
         let store = &lab.cluster.daemons[0].as_ref().unwrap().store;
-        let begun = Instant::now();
+        let started = Instant::now();
         while store.view().state.leases.values().any(|lease| lease.absence.is_some()) {
             // If the node did not end the absence, it would last 135 s.
-            assert!(begun.elapsed() < Duration::from_secs(60), "guard: {has_guard}");
+            assert!(started.elapsed() < Duration::from_secs(60), "guard: {has_guard}");
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
         let fencing = if has_guard { "guard" } else { "none" };

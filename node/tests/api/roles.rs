@@ -4,11 +4,11 @@ use client::{Client, v1};
 use tonic::Code;
 use v1::{events_client::EventsClient, vms_client::VmsClient};
 
-use crate::harness::{Lab, create, done, get, spec};
+use crate::harness::{Lab, create, get, spec, wait_done};
 
 const SECRET: &str = "hunter2";
 
-async fn found(client: &Client, filter: String) -> Vec<v1::Vm> {
+async fn list_vms(client: &Client, filter: String) -> Vec<v1::Vm> {
     let page = v1::Page { filter, ..Default::default() };
     let request = v1::ListVmsRequest {
         project: "default".to_owned(),
@@ -29,28 +29,28 @@ async fn viewers_read_no_secrets() {
     let viewer = lab.client_as("viewer", "looker").await.0;
     let spec = v1::VmSpec { user_data: format!("password: {SECRET}"), ..spec() };
     let outcome = create(&admin, "web", spec).await.unwrap();
-    done(&admin, &outcome).await;
+    wait_done(&admin, &outcome).await;
 
-    for (who, may, is_admin) in
+    for (caller, may_read, is_admin) in
         [(&admin, true, true), (&operator, true, false), (&viewer, false, false)]
     {
-        let one = get(who, "web").await.unwrap();
-        assert_eq!((one.name.as_str(), format!("{one:?}").contains(SECRET)), ("web", may));
-        let all = found(who, String::new()).await;
-        assert_eq!((all.len(), format!("{all:?}").contains(SECRET)), (1, may));
+        let one = get(caller, "web").await.unwrap();
+        assert_eq!((one.name.as_str(), format!("{one:?}").contains(SECRET)), ("web", may_read));
+        let all = list_vms(caller, String::new()).await;
+        assert_eq!((all.len(), format!("{all:?}").contains(SECRET)), (1, may_read));
         // A filter must not reveal the secret either.
-        let sought = found(who, format!("spec.userData:{SECRET}")).await;
-        assert_eq!(!sought.is_empty(), may);
-        let call = who.call(v1::ListEventsRequest::default(), async |channel, request| {
+        let filtered = list_vms(caller, format!("spec.userData:{SECRET}")).await;
+        assert_eq!(!filtered.is_empty(), may_read);
+        let call = caller.call(v1::ListEventsRequest::default(), async |channel, request| {
             EventsClient::new(channel).list_events(request).await
         });
         let events = call.await.unwrap().events;
         assert!(events.iter().flat_map(|event| &event.changes).any(|change| change.vm.is_some()));
-        assert_eq!(format!("{events:?}").contains(SECRET), may);
+        assert_eq!(format!("{events:?}").contains(SECRET), may_read);
         // Only admins see events about credentials.
         let request =
             v1::ListEventsRequest { kinds: vec!["credential".to_owned()], ..Default::default() };
-        let access = who.call(request, async |channel, request| {
+        let access = caller.call(request, async |channel, request| {
             EventsClient::new(channel).list_events(request).await
         });
         assert_eq!(!access.await.unwrap().events.is_empty(), is_admin);
@@ -58,21 +58,21 @@ async fn viewers_read_no_secrets() {
         for kinds in [vec!["vm".to_owned()], Vec::new()] {
             let since_revision = outcome.revision - 1;
             let request = v1::WatchRequest { since_revision, kinds, ..Default::default() };
-            let mut watch = who.watch(request);
+            let mut watch = caller.watch(request);
             let event = tokio::time::timeout(std::time::Duration::from_secs(20), watch.next());
             let event = event.await.unwrap().unwrap();
-            assert_eq!(format!("{event:?}").contains(SECRET), may);
+            assert_eq!(format!("{event:?}").contains(SECRET), may_read);
         }
         let request = v1::GetConsoleLogRequest {
             project: "default".to_owned(),
             vm: "web".to_owned(),
             ..Default::default()
         };
-        let log = who.call(request, async |channel, request| {
+        let log = caller.call(request, async |channel, request| {
             VmsClient::new(channel).get_console_log(request).await
         });
         let code = log.await.err().and_then(|error| error.code());
-        assert_eq!(code != Some(Code::PermissionDenied), may);
+        assert_eq!(code != Some(Code::PermissionDenied), may_read);
     }
     lab.cluster.stop().await;
 }

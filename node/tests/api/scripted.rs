@@ -14,17 +14,17 @@ use std::{
 use actors::LocalHost;
 use domain::{
     Fence,
-    disk::{Errand, Files, Whose},
-    host::Space,
+    disk::{CopyTask, DiskOwner, Files},
+    host::DiskUsage,
     id::{PoolId, VmId},
-    instance::{Landing, Observed},
+    instance::{MigrationEndpoint, Observed},
     name::Name,
     operation::Progress,
 };
 use drivers::{
-    Aside, Console, Departure, Driver, DriverError, ErrorKind, Foreign, Inventory, Migration,
-    Observation, Order, Orphan, Overview, Owner, Pause, Reconfigure, Screen, Usage,
-    simulator::Call,
+    Console, Driver, DriverError, ErrorKind, Foreign, HostObservation, Inventory, LaunchSpec,
+    Migration, Observation, Orphan, OutgoingMigration, Owner, Pause, Reconfigure, ReleaseRequest,
+    Screen, Usage, simulator::Call,
 };
 use tokio::sync::{broadcast, watch};
 
@@ -36,7 +36,7 @@ pub enum Fault {
     /// The call fails with a transient error and has no effect.
     Fails,
     /// The call takes effect, but its response is lost.
-    AnswerLost,
+    ResponseLost,
     /// This call and all later ones run twice.
     Twice,
     /// The calling task panics.
@@ -63,7 +63,7 @@ pub struct Script {
     plans: Mutex<BTreeMap<String, Plan>>,
     names: Mutex<BTreeMap<VmId, String>>,
     /// The wrapped drivers, by host. A restarted host has a new one.
-    below: Mutex<BTreeMap<String, Arc<dyn Driver>>>,
+    inner: Mutex<BTreeMap<String, Arc<dyn Driver>>>,
     open: watch::Sender<bool>,
     /// The directory of the sockets `VM.console` and `VM.screen`, if guests have them.
     sockets: Option<PathBuf>,
@@ -82,17 +82,17 @@ impl Script {
             lacks_disks: AtomicBool::new(false),
             plans: Mutex::default(),
             names: Mutex::default(),
-            below: Mutex::default(),
+            inner: Mutex::default(),
             open: watch::channel(true).0,
         })
     }
 
     /// Wraps the host's driver in a scripted one.
     pub fn wrap(self: &Arc<Script>, host: &mut LocalHost) {
-        let below = host.driver.clone();
-        self.below.lock().unwrap().insert(host.name.to_string(), below.clone());
+        let inner = host.driver.clone();
+        self.inner.lock().unwrap().insert(host.name.to_string(), inner.clone());
         let name = host.name.to_string();
-        host.driver = Arc::new(Scripted { script: self.clone(), host: name, below });
+        host.driver = Arc::new(Scripted { script: self.clone(), host: name, inner });
     }
 
     /// Starts counting the VM's calls, and injects the fault into call `at`.
@@ -101,9 +101,9 @@ impl Script {
     }
 
     /// Like `arm`, for a VM or a host, and injects `before` into all earlier calls.
-    pub fn arm_after(&self, whose: &str, at: usize, fault: Fault, before: Fault) {
+    pub fn arm_after(&self, target: &str, at: usize, fault: Fault, before: Fault) {
         let plan = Plan { at, fault, before, next: None, calls: Vec::new() };
-        self.plans.lock().unwrap().insert(whose.to_owned(), plan);
+        self.plans.lock().unwrap().insert(target.to_owned(), plan);
     }
 
     /// Also injects this fault into the next call of an armed VM.
@@ -119,7 +119,7 @@ impl Script {
     }
 
     /// The name of the call that got the fault; `None` until it is made.
-    pub fn struck(&self, vm: &str) -> Option<String> {
+    pub fn injected_call(&self, vm: &str) -> Option<String> {
         self.plans.lock().unwrap().get(vm).and_then(|plan| plan.calls.get(plan.at).cloned())
     }
 
@@ -138,18 +138,18 @@ impl Script {
     }
 
     /// Marks a host as powered off, so that `instances` ignores it.
-    pub fn forget(&self, host: &str) {
-        self.below.lock().unwrap().remove(host);
+    pub fn power_off(&self, host: &str) {
+        self.inner.lock().unwrap().remove(host);
     }
 
     /// The VM's actual state on each host that has it.
     pub async fn instances(&self, vm: &str) -> BTreeMap<String, Observed> {
         let names = self.names.lock().unwrap().clone();
         let ids = names.into_iter().filter(|(_, name)| name == vm).map(|(id, _)| id);
-        let below = self.below.lock().unwrap().clone();
+        let inner = self.inner.lock().unwrap().clone();
         let mut instances = BTreeMap::new();
         for id in ids {
-            for (host, driver) in &below {
+            for (host, driver) in &inner {
                 let seen = driver.observe(id).await.unwrap().observed;
                 if seen != Observed::Absent {
                     instances.insert(host.clone(), seen);
@@ -160,32 +160,32 @@ impl Script {
     }
 
     /// Records a VM's call and returns the fault to inject.
-    fn strike(&self, vm: VmId, call: Call) -> Fault {
+    fn fault_for_vm(&self, vm: VmId, call: Call) -> Fault {
         let name = self.names.lock().unwrap().get(&vm).cloned();
         let call = format!("{call:?}").to_lowercase();
-        name.map_or(Fault::None, |name| self.strike_what(&name, call))
+        name.map_or(Fault::None, |name| self.fault_for(&name, call))
     }
 
-    fn strike_what(&self, whose: &str, call: String) -> Fault {
+    fn fault_for(&self, target: &str, call: String) -> Fault {
         let mut plans = self.plans.lock().unwrap();
-        let Some(plan) = plans.get_mut(whose) else { return Fault::None };
+        let Some(plan) = plans.get_mut(target) else { return Fault::None };
         let number = plan.calls.len();
         plan.calls.push(call);
         if number < plan.at {
             return plan.before;
         }
-        let strikes =
+        let applies =
             |at: usize, fault: Fault| number == at || (fault == Fault::Twice && number > at);
-        if strikes(plan.at, plan.fault) {
+        if applies(plan.at, plan.fault) {
             return plan.fault;
         }
         match plan.next {
-            Some((at, fault)) if strikes(at, fault) => fault,
+            Some((at, fault)) if applies(at, fault) => fault,
             Some(_) | None => Fault::None,
         }
     }
 
-    fn meet(&self, order: &Order) {
+    fn remember_name(&self, order: &LaunchSpec) {
         self.names.lock().unwrap().insert(order.vm, order.name.to_string());
     }
 }
@@ -193,12 +193,12 @@ impl Script {
 struct Scripted {
     script: Arc<Script>,
     host: String,
-    below: Arc<dyn Driver>,
+    inner: Arc<dyn Driver>,
 }
 
 impl Scripted {
-    fn moves(&self) -> &dyn Migration {
-        self.below.migration().unwrap()
+    fn inner_migration(&self) -> &dyn Migration {
+        self.inner.migration().unwrap()
     }
 
     fn socket(&self, vm: VmId, of: &str) -> PathBuf {
@@ -209,18 +209,18 @@ impl Scripted {
 /// Makes a VM's call with the scripted fault.
 macro_rules! call {
     ($self:ident, $vm:expr, $call:expr, $make:expr) => {
-        become_of!($self, $self.script.strike($vm, $call), $call, $make)
+        with_fault!($self, $self.script.fault_for_vm($vm, $call), $call, $make)
     };
 }
 
-macro_rules! become_of {
+macro_rules! with_fault {
     ($self:ident, $fault:expr, $call:expr, $make:expr) => {
         match $fault {
             Fault::None => $make.await,
             Fault::Fails => {
                 Err(DriverError::new(ErrorKind::Transient, format!("{:?} fails", $call)))
             }
-            Fault::AnswerLost => {
+            Fault::ResponseLost => {
                 let _ = $make.await;
                 Err(DriverError::new(ErrorKind::Ambiguous, format!("answer of {:?} lost", $call)))
             }
@@ -241,54 +241,58 @@ macro_rules! become_of {
 #[tonic::async_trait]
 impl Driver for Scripted {
     async fn inventory(&self) -> Result<Inventory, DriverError> {
-        let fault = self.script.strike_what(&self.host, "inventory".to_owned());
-        become_of!(self, fault, "inventory", self.below.inventory())
+        let fault = self.script.fault_for(&self.host, "inventory".to_owned());
+        with_fault!(self, fault, "inventory", self.inner.inventory())
     }
     async fn observe(&self, vm: VmId) -> Result<Observation, DriverError> {
-        self.below.observe(vm).await
+        self.inner.observe(vm).await
     }
-    async fn observe_all(&self) -> Result<Overview, DriverError> {
-        self.below.observe_all().await
+    async fn observe_all(&self) -> Result<HostObservation, DriverError> {
+        self.inner.observe_all().await
     }
-    async fn prepare(&self, order: &Order) -> Result<(), DriverError> {
-        self.script.meet(order);
-        call!(self, order.vm, Call::Prepare, self.below.prepare(order))
+    async fn prepare(&self, order: &LaunchSpec) -> Result<(), DriverError> {
+        self.script.remember_name(order);
+        call!(self, order.vm, Call::Prepare, self.inner.prepare(order))
     }
-    async fn start(&self, order: &Order) -> Result<(), DriverError> {
-        call!(self, order.vm, Call::Start, self.below.start(order))
+    async fn start(&self, order: &LaunchSpec) -> Result<(), DriverError> {
+        call!(self, order.vm, Call::Start, self.inner.start(order))
     }
     async fn shutdown(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
-        call!(self, vm, Call::Shutdown, self.below.shutdown(vm, fence))
+        call!(self, vm, Call::Shutdown, self.inner.shutdown(vm, fence))
     }
     async fn kill(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
-        call!(self, vm, Call::Kill, self.below.kill(vm, fence))
+        call!(self, vm, Call::Kill, self.inner.kill(vm, fence))
     }
     async fn reboot(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
-        call!(self, vm, Call::Reboot, self.below.reboot(vm, fence))
+        call!(self, vm, Call::Reboot, self.inner.reboot(vm, fence))
     }
     async fn resume(&self, vm: VmId, fence: Fence, lease: Fence) -> Result<(), DriverError> {
-        call!(self, vm, Call::Resume, self.below.resume(vm, fence, lease))
+        call!(self, vm, Call::Resume, self.inner.resume(vm, fence, lease))
     }
     async fn release(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
-        call!(self, vm, Call::Release, self.below.release(vm, fence))
+        call!(self, vm, Call::Release, self.inner.release(vm, fence))
     }
-    async fn set_aside(&self, aside: &Aside, fence: Fence) -> Result<(), DriverError> {
-        call!(self, aside.vm, Call::SetAside, self.below.set_aside(aside, fence))
+    async fn release_keep_disks(
+        &self,
+        orphaned: &ReleaseRequest,
+        fence: Fence,
+    ) -> Result<(), DriverError> {
+        call!(self, orphaned.vm, Call::SetAside, self.inner.release_keep_disks(orphaned, fence))
     }
     async fn orphans(&self, placed: &BTreeSet<VmId>) -> Result<Vec<Orphan>, DriverError> {
-        self.below.orphans(placed).await
+        self.inner.orphans(placed).await
     }
     async fn delete_orphan(&self, id: &str) -> Result<(), DriverError> {
-        self.below.delete_orphan(id).await
+        self.inner.delete_orphan(id).await
     }
-    async fn own(&self, owner: &Owner) -> Result<(), DriverError> {
-        self.below.own(owner).await
+    async fn set_owner(&self, owner: &Owner) -> Result<(), DriverError> {
+        self.inner.set_owner(owner).await
     }
     async fn pools(&self) -> Result<BTreeMap<Name, PoolId>, DriverError> {
-        self.below.pools().await
+        self.inner.pools().await
     }
-    async fn space(&self) -> Result<Space, DriverError> {
-        self.below.space().await
+    async fn space(&self) -> Result<DiskUsage, DriverError> {
+        self.inner.space().await
     }
     async fn discard(
         &self,
@@ -297,10 +301,10 @@ impl Driver for Scripted {
         pool: &Name,
         identity: PoolId,
     ) -> Result<(), DriverError> {
-        call!(self, vm, Call::Discard, self.below.discard(vm, fence, pool, identity))
+        call!(self, vm, Call::Discard, self.inner.discard(vm, fence, pool, identity))
     }
     fn changes(&self) -> broadcast::Receiver<VmId> {
-        self.below.changes()
+        self.inner.changes()
     }
     async fn console_log(
         &self,
@@ -308,13 +312,13 @@ impl Driver for Scripted {
         offset: u64,
         bytes_max: usize,
     ) -> Result<(Vec<u8>, u64), DriverError> {
-        self.below.console_log(vm, offset, bytes_max).await
+        self.inner.console_log(vm, offset, bytes_max).await
     }
     async fn usage(&self, vm: VmId) -> Result<Usage, DriverError> {
-        self.below.usage(vm).await
+        self.inner.usage(vm).await
     }
     async fn foreign(&self) -> Result<Vec<Foreign>, DriverError> {
-        self.below.foreign().await
+        self.inner.foreign().await
     }
     fn migration(&self) -> Result<&dyn Migration, DriverError> {
         Ok(self)
@@ -329,31 +333,31 @@ impl Driver for Scripted {
         }
     }
     fn console(&self) -> Result<&dyn Console, DriverError> {
-        if self.script.sockets.is_some() { Ok(self) } else { self.below.console() }
+        if self.script.sockets.is_some() { Ok(self) } else { self.inner.console() }
     }
     fn screen(&self) -> Result<&dyn Screen, DriverError> {
-        if self.script.sockets.is_some() { Ok(self) } else { self.below.screen() }
+        if self.script.sockets.is_some() { Ok(self) } else { self.inner.screen() }
     }
 }
 
 #[tonic::async_trait]
 impl Reconfigure for Scripted {
-    async fn reconfigure(&self, order: &Order) -> Result<(), DriverError> {
-        call!(self, order.vm, Call::Reconfigure, self.below.reconfiguring()?.reconfigure(order))
+    async fn reconfigure(&self, order: &LaunchSpec) -> Result<(), DriverError> {
+        call!(self, order.vm, Call::Reconfigure, self.inner.reconfiguring()?.reconfigure(order))
     }
     async fn remove_volume(&self, files: &Files) -> Result<(), DriverError> {
-        let below = self.below.reconfiguring()?;
-        match files.of {
-            Whose::Vm(vm) => call!(self, vm, Call::RemoveVolume, below.remove_volume(files)),
-            Whose::Volume(_) => below.remove_volume(files).await,
+        let inner = self.inner.reconfiguring()?;
+        match files.owner {
+            DiskOwner::Vm(vm) => call!(self, vm, Call::RemoveVolume, inner.remove_volume(files)),
+            DiskOwner::Volume(_) => inner.remove_volume(files).await,
         }
     }
     async fn copy_volume(
         &self,
-        errand: &Errand,
-        order: Option<&Order>,
+        errand: &CopyTask,
+        order: Option<&LaunchSpec>,
     ) -> Result<Option<Progress>, DriverError> {
-        self.below.reconfiguring()?.copy_volume(errand, order).await
+        self.inner.reconfiguring()?.copy_volume(errand, order).await
     }
 }
 
@@ -369,7 +373,7 @@ impl Screen for Scripted {
     async fn screen_socket(&self, vm: VmId) -> Result<PathBuf, DriverError> {
         Ok(self.socket(vm, "screen"))
     }
-    async fn picture(&self, vm: VmId) -> Result<Vec<u8>, DriverError> {
+    async fn screenshot(&self, vm: VmId) -> Result<Vec<u8>, DriverError> {
         Ok(format!("picture of {vm}").into_bytes())
     }
 }
@@ -377,36 +381,36 @@ impl Screen for Scripted {
 #[tonic::async_trait]
 impl Pause for Scripted {
     async fn pause(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
-        call!(self, vm, Call::Pause, self.below.pausing()?.pause(vm, fence))
+        call!(self, vm, Call::Pause, self.inner.pausing()?.pause(vm, fence))
     }
 }
 
 #[tonic::async_trait]
 impl Migration for Scripted {
-    async fn receive(&self, order: &Order) -> Result<Landing, DriverError> {
-        self.script.meet(order);
-        call!(self, order.vm, Call::Receive, self.moves().receive(order))
+    async fn receive(&self, order: &LaunchSpec) -> Result<MigrationEndpoint, DriverError> {
+        self.script.remember_name(order);
+        call!(self, order.vm, Call::Receive, self.inner_migration().receive(order))
     }
-    async fn send(&self, departure: &Departure) -> Result<(), DriverError> {
-        call!(self, departure.vm, Call::Send, self.moves().send(departure))
+    async fn send(&self, departure: &OutgoingMigration) -> Result<(), DriverError> {
+        call!(self, departure.vm, Call::Send, self.inner_migration().send(departure))
     }
     async fn abort(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
-        call!(self, vm, Call::Abort, self.moves().abort(vm, fence))
+        call!(self, vm, Call::Abort, self.inner_migration().abort(vm, fence))
     }
     async fn progress(&self, vm: VmId) -> Result<Option<Progress>, DriverError> {
-        self.moves().progress(vm).await
+        self.inner_migration().progress(vm).await
     }
-    async fn answers(&self, vm: VmId) -> Result<Option<bool>, DriverError> {
-        self.moves().answers(vm).await
+    async fn ping_agent(&self, vm: VmId) -> Result<Option<bool>, DriverError> {
+        self.inner_migration().ping_agent(vm).await
     }
 }
 
 /// Polls until the condition holds. Panics after 90 s.
-pub async fn until(what: &str, mut is_so: impl AsyncFnMut() -> bool) {
-    const PATIENCE: Duration = Duration::from_secs(90);
-    let begun = Instant::now();
-    while !is_so().await {
-        assert!(begun.elapsed() < PATIENCE, "timed out waiting for: {what}");
+pub async fn until(what: &str, mut condition: impl AsyncFnMut() -> bool) {
+    const TIMEOUT: Duration = Duration::from_secs(90);
+    let started = Instant::now();
+    while !condition().await {
+        assert!(started.elapsed() < TIMEOUT, "timed out waiting for: {what}");
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
 }

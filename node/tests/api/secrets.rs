@@ -10,7 +10,7 @@ use clap::Parser;
 use client::{Client, Error, v1};
 use domain::{codec, data_key::DataKeyCommand};
 use novacron::{bundle, sealing::Sealer};
-use raft_store::{identity::Authority, rescue};
+use raft_store::{identity::Authority, offline};
 use v1::{
     events_client::EventsClient, providers_client::ProvidersClient, secrets_client::SecretsClient,
 };
@@ -70,7 +70,7 @@ pub async fn create_provider(client: &Client, name: &str) -> Result<v1::Outcome,
 }
 
 /// All API responses that could contain a secret.
-async fn told(client: &Client) -> Vec<(&'static str, String)> {
+async fn api_responses(client: &Client) -> Vec<(&'static str, String)> {
     let key = client.call(v1::GetDataKeyRequest::default(), async |channel, request| {
         SecretsClient::new(channel).get_data_key(request).await
     });
@@ -126,7 +126,7 @@ async fn secret_never_appears_in_plain_text() {
     let directory = tempfile::tempdir().unwrap();
     let [backup, access_file] = ["backup", "access.json"].map(|name| directory.path().join(name));
     client.back_up(&backup, |_, _| ()).await.unwrap();
-    let state = rescue::read_backup(&backup).unwrap();
+    let state = offline::read_backup(&backup).unwrap();
     let access = &lab.cluster.access;
     let text = serde_json::json!({
         "endpoints": access.endpoints, "authority": access.authority,
@@ -134,18 +134,20 @@ async fn secret_never_appears_in_plain_text() {
     });
     std::fs::write(&access_file, text.to_string()).unwrap();
     let cli = Cli::parse_from([Path::new("x"), Path::new("--access"), &access_file]);
-    let bundle = bundle::gather(&directory.path().join("none.toml"), &cli.common).await;
+    let bundle = bundle::collect(&directory.path().join("none.toml"), &cli.common).await;
 
     let mut seen: Vec<(String, Vec<u8>)> = Vec::new();
-    seen.extend(told(&client).await.into_iter().map(|(what, text)| (what.into(), text.into())));
+    seen.extend(
+        api_responses(&client).await.into_iter().map(|(what, text)| (what.into(), text.into())),
+    );
     seen.extend(state.rows().map(|row| ("the backup".into(), codec::encode(&row))));
     seen.extend(bundle.into_iter().map(|part| (part.name, part.text.into())));
     files(lab.directory(), &mut seen);
     seen.push(("the log".into(), log.0.lock().unwrap().clone()));
     for secret in [MARKER, &first, &second] {
         for (what, bytes) in &seen {
-            let is_there = bytes.windows(secret.len()).any(|part| part == secret.as_bytes());
-            assert!(!is_there, "{secret} is in {what}");
+            let is_leaked = bytes.windows(secret.len()).any(|part| part == secret.as_bytes());
+            assert!(!is_leaked, "{secret} is in {what}");
         }
     }
 

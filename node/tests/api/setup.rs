@@ -4,7 +4,7 @@ use client::v1::{self, tokens_client::TokensClient};
 use domain::name::Name;
 use novacron::{
     api::JoinSecret,
-    founding::{Setup, finish, join},
+    node_setup::{Setup, finish, join},
 };
 
 use crate::harness::Lab;
@@ -17,10 +17,10 @@ async fn a_failed_join_names_its_cause() {
     let token = async |node: &str, ttl_seconds: u32| {
         let mutation = client.mutation().await.unwrap();
         let request = v1::CreateTokenRequest { mutation, node: node.to_owned(), ttl_seconds };
-        let made = client.call(request, async |channel, request| {
+        let created = client.call(request, async |channel, request| {
             TokensClient::new(channel).create_token(request).await
         });
-        made.await.unwrap().token
+        created.await.unwrap().token
     };
     let join_with = async |host: &str, name: &str, token: &str| {
         let setup = Setup {
@@ -55,9 +55,9 @@ async fn a_failed_join_names_its_cause() {
     other.pin = domain::id::Digest::sha256(b"another authority");
     check(join_as("a", &other.to_string()).await, "belongs to another cluster");
     // No node responds.
-    let mut nobody = JoinSecret::parse(&token("", 60).await).unwrap();
-    nobody.addresses = vec!["127.0.0.1:9".to_owned()];
-    check(join_as("a", &nobody.to_string()).await, "no node of the cluster could be reached");
+    let mut unreachable = JoinSecret::parse(&token("", 60).await).unwrap();
+    unreachable.addresses = vec!["127.0.0.1:9".to_owned()];
+    check(join_as("a", &unreachable.to_string()).await, "no node of the cluster could be reached");
 
     let good = token("", 60).await;
     // The host's name is taken. This does not use up the token.

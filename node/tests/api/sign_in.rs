@@ -10,11 +10,11 @@ use tokio::{
 };
 
 use crate::{
-    dashboard::{Answer, whole},
-    faces::{rest, rest_as},
+    dashboard::{HttpResponse, fetch},
     harness::Lab,
     identity::{Provider, SECRET},
     secrets::create_key,
+    transports::{rest, rest_as},
 };
 
 /// A cluster with an issuer, and roles for two of its groups and one user.
@@ -35,8 +35,8 @@ async fn start() -> (Lab, Provider) {
         ("/v1/members", member("group", "red-team", "admin", "red")),
         ("/v1/members", member("user", "7", "viewer", "default")),
     ] {
-        let (status, answer) = rest(&lab, Method::POST, path, Some(body)).await;
-        assert_eq!(status, StatusCode::OK, "{path}: {answer}");
+        let (status, response) = rest(&lab, Method::POST, path, Some(body)).await;
+        assert_eq!(status, StatusCode::OK, "{path}: {response}");
     }
     (lab, provider)
 }
@@ -44,16 +44,16 @@ async fn start() -> (Lab, Provider) {
 /// Begins a browser sign-in at the first node. Returns the redirect URL and the cookie header.
 async fn begin(lab: &Lab, project: &str) -> (String, String) {
     let body = json!({"issuer": "corp", "origin": "https://n1:7400", "project": project});
-    let answer = whole(lab, 0, (Method::POST, "/v1/session:begin"), "", Some(body)).await;
-    assert_eq!(answer.status, 200, "{}", answer.json());
-    let cookie = answer.header("set-cookie").split(';').next().unwrap().to_owned();
-    (answer.json()["url"].as_str().unwrap().to_owned(), format!("cookie: {cookie}\r\n"))
+    let response = fetch(lab, 0, (Method::POST, "/v1/session:begin"), "", Some(body)).await;
+    assert_eq!(response.status, 200, "{}", response.json());
+    let cookie = response.header("set-cookie").split(';').next().unwrap().to_owned();
+    (response.json()["url"].as_str().unwrap().to_owned(), format!("cookie: {cookie}\r\n"))
 }
 
 /// Finishes the sign-in at the second node.
-async fn finish(lab: &Lab, cookie: &str, back: &Value) -> Answer {
+async fn finish(lab: &Lab, cookie: &str, callback: &Value) -> HttpResponse {
     let call = (Method::POST, "/v1/session:finish");
-    whole(lab, 1, call, cookie, Some(back.clone())).await
+    fetch(lab, 1, call, cookie, Some(callback.clone())).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -75,40 +75,40 @@ async fn a_browser_signs_in_and_has_the_role_of_a_member() {
         (json!({"sub": "8", "groups": ["x", "ops"]}), "", 200, r#""role":"operator""#),
     ] {
         let (url, cookie) = begin(&lab, project).await;
-        let back = provider.let_in(&url, claims.clone());
-        let answer = finish(&lab, &cookie, &back).await;
-        let text = String::from_utf8(answer.body.clone()).unwrap();
-        assert_eq!(answer.status, status, "{claims}: {text}");
+        let callback = provider.authorize(&url, claims.clone());
+        let response = finish(&lab, &cookie, &callback).await;
+        let text = String::from_utf8(response.body.clone()).unwrap();
+        assert_eq!(response.status, status, "{claims}: {text}");
         assert!(text.contains(part), "{claims}: {text}");
-        answer.header("set-cookie").split(';').next().unwrap().clone_into(&mut session);
+        response.header("set-cookie").split(';').next().unwrap().clone_into(&mut session);
         // A code works only once.
-        assert_eq!(finish(&lab, &cookie, &back).await.status, 401);
+        assert_eq!(finish(&lab, &cookie, &callback).await.status, 401);
     }
 
     // A callback without the cookie, or with that of another sign-in, is refused.
     let (url, cookie) = begin(&lab, "").await;
     let (_, other) = begin(&lab, "").await;
-    let back = provider.let_in(&url, json!({"sub": "7"}));
+    let callback = provider.authorize(&url, json!({"sub": "7"}));
     for wrong in ["", &other, "cookie: __Host-novacron-sign-in=x\r\n"] {
-        assert_eq!(finish(&lab, wrong, &back).await.status, 401, "{wrong}");
+        assert_eq!(finish(&lab, wrong, &callback).await.status, 401, "{wrong}");
     }
-    assert_eq!(finish(&lab, &cookie, &back).await.status, 200);
+    assert_eq!(finish(&lab, &cookie, &callback).await.status, 200);
 
     // Fetching keys is rate-limited, so not every token with an unknown key triggers it.
-    let asked = provider.keys_asked();
+    let asked = provider.key_requests();
     provider.replace_key();
     for _ in 0..2 {
         let (url, cookie) = begin(&lab, "").await;
-        let answer = finish(&lab, &cookie, &provider.let_in(&url, json!({"sub": "7"}))).await;
-        assert_eq!(answer.status, 401);
-        assert!(answer.json()["message"].as_str().unwrap().contains("does not publish"));
+        let response = finish(&lab, &cookie, &provider.authorize(&url, json!({"sub": "7"}))).await;
+        assert_eq!(response.status, 401);
+        assert!(response.json()["message"].as_str().unwrap().contains("does not publish"));
     }
-    assert_eq!(provider.keys_asked(), asked);
+    assert_eq!(provider.key_requests(), asked);
 
     // A session survives an outage of the provider, and ends when its role is removed.
-    provider.end();
+    provider.stop();
     let own = format!("cookie: {session}\r\n");
-    let get = || whole(&lab, 0, (Method::GET, "/v1/session"), &own, None);
+    let get = || fetch(&lab, 0, (Method::GET, "/v1/session"), &own, None);
     assert_eq!(get().await.json()["issuer"], "corp");
     let member = json!({"issuer": "corp", "group": "ops"});
     let (status, _) = rest(&lab, Method::POST, "/v1/members:remove", Some(member)).await;
@@ -133,34 +133,34 @@ fn command(access: &Path, line: &str) -> Command {
 async fn a_command_line_signs_in_and_out() {
     let (lab, provider) = start().await;
     let directory = tempfile::tempdir().unwrap();
-    let [admin, people] = ["admin.json", "people.json"].map(|name| directory.path().join(name));
+    let [admin, users] = ["admin.json", "people.json"].map(|name| directory.path().join(name));
     std::fs::write(&admin, serde_json::to_vec(&lab.cluster.access).unwrap()).unwrap();
-    let write = format!("issuer access {}", people.display());
+    let write = format!("issuer access {}", users.display());
     assert!(run(&admin, &write).await.0);
     // `login` does not overwrite a credential that could not be recovered.
-    let (works, said) = run(&admin, "login").await;
-    assert!(!works && said.contains("novacron issuer access"), "{said}");
+    let (succeeded, stderr) = run(&admin, "login").await;
+    assert!(!succeeded && stderr.contains("novacron issuer access"), "{stderr}");
 
-    assert!(!run(&people, "vm list").await.0);
-    let mut login = command(&people, "login --project red").stderr(Stdio::piped()).spawn().unwrap();
-    let mut said = BufReader::new(login.stderr.take().unwrap()).lines();
-    let first = said.next_line().await.unwrap().unwrap();
+    assert!(!run(&users, "vm list").await.0);
+    let mut login = command(&users, "login --project red").stderr(Stdio::piped()).spawn().unwrap();
+    let mut stderr = BufReader::new(login.stderr.take().unwrap()).lines();
+    let first = stderr.next_line().await.unwrap().unwrap();
     assert!(first.contains("https://id.example/device") && first.contains("ABCD-EFGH"), "{first}");
     // The command keeps polling after a failed request.
-    provider.miss_one();
+    provider.fail_next_request();
     provider.confirm(json!({"sub": "7", "groups": ["red-team"], "preferred_username": "Ann"}));
     assert!(login.wait().await.unwrap().success());
 
-    let access: Value = serde_json::from_slice(&std::fs::read(&people).unwrap()).unwrap();
+    let access: Value = serde_json::from_slice(&std::fs::read(&users).unwrap()).unwrap();
     assert_eq!(access["project"], "red");
     let bearer = access["bearer"].as_str().unwrap();
     let (_, own) = rest_as(&lab, bearer, Method::GET, "/v1/session", None).await;
     assert!(own["credential"].as_str().unwrap().starts_with("ann-"), "{own}");
-    assert!(run(&people, "vm list").await.0);
-    assert!(run(&people, "logout").await.0);
+    assert!(run(&users, "vm list").await.0);
+    assert!(run(&users, "logout").await.0);
     let (status, _) = rest_as(&lab, bearer, Method::GET, "/v1/session", None).await;
     assert_eq!(status, StatusCode::UNAUTHORIZED);
-    assert!(!run(&people, "vm list").await.0);
+    assert!(!run(&users, "vm list").await.0);
     lab.cluster.stop().await;
 }
 
@@ -178,12 +178,12 @@ async fn root_on_a_node_gets_emergency_access() {
     );
     std::fs::write(&file, config).unwrap();
     let (file, out) = (file.display(), out.display());
-    let ask = format!("node emergency-access --config {file} --access-out {out} --reason away");
-    let (works, said) = run(directory.path(), &ask).await;
-    assert!(works, "{said}");
+    let line = format!("node emergency-access --config {file} --access-out {out} --reason away");
+    let (succeeded, stderr) = run(directory.path(), &line).await;
+    assert!(succeeded, "{stderr}");
     // It does not overwrite an existing access file.
-    let (works, said) = run(directory.path(), &ask).await;
-    assert!(!works && said.contains("exists already"), "{said}");
+    let (succeeded, stderr) = run(directory.path(), &line).await;
+    assert!(!succeeded && stderr.contains("exists already"), "{stderr}");
     let output = command(Path::new(&out.to_string()), "credential list -o json").output().await;
     let list: Value = serde_json::from_slice(&output.unwrap().stdout).unwrap();
     let found = list.as_array().unwrap().iter().find(|row| row["emergency"] == "away").unwrap();

@@ -11,15 +11,16 @@ pub struct Tally(Mutex<BTreeMap<(&'static str, String, String), u32>>);
 
 impl Tally {
     /// Records that an operation ended correctly with this fault in this call.
-    pub fn note(&self, kind: &'static str, call: String, way: &str) {
-        *self.0.lock().unwrap().entry((kind, call, way.to_owned())).or_default() += 1;
+    pub fn record(&self, kind: &'static str, call: String, label: &str) {
+        *self.0.lock().unwrap().entry((kind, call, label.to_owned())).or_default() += 1;
     }
 
     /// The calls of a kind that got this fault.
-    pub fn struck(&self, kind: &str, way: &str) -> BTreeSet<String> {
+    pub fn injected_calls(&self, kind: &str, label: &str) -> BTreeSet<String> {
         let hits = self.0.lock().unwrap();
-        let struck = hits.keys().filter(|(of, _, how)| *of == kind && how == way);
-        struck.map(|(_, call, _)| call.clone()).collect()
+        let injected_calls =
+            hits.keys().filter(|(of, _, other_label)| *of == kind && other_label == label);
+        injected_calls.map(|(_, call, _)| call.clone()).collect()
     }
 
     /// The kinds that have at least one entry.
@@ -29,17 +30,17 @@ impl Tally {
 
     pub fn table(&self) -> String {
         let hits = self.0.lock().unwrap();
-        let ways: BTreeSet<&String> = hits.keys().map(|(_, _, way)| way).collect();
+        let labels: BTreeSet<&String> = hits.keys().map(|(_, _, label)| label).collect();
         let rows: BTreeSet<(&str, &String)> =
             hits.keys().map(|(kind, call, _)| (*kind, call)).collect();
         let mut text = format!("{:15} {:11}", "KIND", "CALL");
-        for way in &ways {
-            text += &format!(" {way:>22}");
+        for label in &labels {
+            text += &format!(" {label:>22}");
         }
         for (kind, call) in rows {
             text += &format!("\n{kind:15} {call:11}");
-            for way in &ways {
-                let count = hits.get(&(kind, call.clone(), (*way).clone())).copied();
+            for label in &labels {
+                let count = hits.get(&(kind, call.clone(), (*label).clone())).copied();
                 text += &format!(" {:>22}", count.map_or("-".to_owned(), |n| n.to_string()));
             }
         }

@@ -8,11 +8,11 @@ use std::{
     time::Duration,
 };
 
-use actors::{NodeContext, On, PeriodicTask, TASKS, Task};
+use actors::{NodeContext, PeriodicTask, RunsOn, TASKS, Task};
 use domain::id::NodeId;
 
 use crate::{
-    harness::{Lab, create, done, spec},
+    harness::{Lab, create, spec, wait_done},
     scripted::until,
 };
 
@@ -37,7 +37,7 @@ struct Blocker<const ON_LEADER: bool>;
 impl<const ON_LEADER: bool> PeriodicTask for Blocker<ON_LEADER> {
     const NAME: &str = "blocker";
     const EVERY: Duration = Duration::from_secs(1);
-    const ON: On = if ON_LEADER { On::Leader } else { On::EveryNode };
+    const ON: RunsOn = if ON_LEADER { RunsOn::Leader } else { RunsOn::EveryNode };
 
     async fn run(&mut self, _: &NodeContext) {
         /// Ends a failing test: with a blocked runtime none of its own timeouts would fire.
@@ -67,7 +67,7 @@ async fn blocked_tasks_delay_neither_lease_renewal_nor_placement() {
 
     let client = lab.client();
     let created = create(&client, "web", spec()).await.unwrap();
-    assert_eq!(done(&client, &created).await.status, "done");
+    assert_eq!(wait_done(&client, &created).await.status, "done");
     let blocked_at_ms = daemon.store.view().state.now_ms;
     until("the lease is renewed", async || {
         daemon.store.view().state.leases.values().any(|lease| lease.at_ms > blocked_at_ms)
@@ -91,7 +91,7 @@ struct Counter(u32);
 impl PeriodicTask for Counter {
     const NAME: &str = "counter";
     const EVERY: Duration = Duration::from_secs(1);
-    const ON: On = On::Leader;
+    const ON: RunsOn = RunsOn::Leader;
 
     async fn run(&mut self, context: &NodeContext) {
         self.0 += 1;

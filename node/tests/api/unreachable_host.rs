@@ -3,11 +3,11 @@
 use std::time::{Duration, Instant};
 
 use crate::{
-    contact::cluster,
+    endpoints::cluster,
     failover::{await_host, await_vm},
+    fault_env::host_name,
     harness::{Lab, create, spec},
     migration::host,
-    stage::host_name,
 };
 
 #[tokio::test(flavor = "multi_thread")]
@@ -21,14 +21,14 @@ async fn new_vms_avoid_the_host_of_a_dead_leader() {
     await_host(&client, &dead, |host| host.status == "ready").await;
     lab.cluster.stop_node(leader).await;
     // The status shows the node as unreachable seconds before its lease looks stale.
-    let begun = Instant::now();
+    let started = Instant::now();
     loop {
         let seen = cluster(&client, false).await;
         let node = seen.nodes.iter().find(|node| node.name == format!("n{}", leader + 1));
         if seen.from_leader && node.unwrap().silent_ms.is_none_or(|ms| ms > 2_000) {
             break;
         }
-        assert!(begun.elapsed() < Duration::from_secs(60), "{seen:?}");
+        assert!(started.elapsed() < Duration::from_secs(60), "{seen:?}");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
     let names = ["a", "b", "c", "d"];

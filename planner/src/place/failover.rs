@@ -15,7 +15,7 @@ use domain::{
     vm::{Vm, awaits_failover, failovers},
 };
 
-use super::{Candidate, Placement, Want, explain, target::best};
+use super::{Candidate, Placement, PlacementRequest, explain, target::best};
 
 /// Plans failovers for the VMs whose guests are known to have ended with their hosts, up to the limit of parallel
 /// failovers. Projects take turns. Within a project, VMs go by priority and then by age, but never before the VMs in
@@ -27,24 +27,27 @@ pub fn failover(state: &State) -> Placement {
     if waiting.is_empty() {
         return placement;
     }
-    let mut lines = lines(state, waiting);
-    let on_their_way: u64 = lines.values().map(|line| line.on_their_way).sum();
-    let room = state.setting(Key::FailoversParallel).saturating_sub(on_their_way);
+    let mut queues = queues(state, waiting);
+    let in_progress: u64 = queues.values().map(|queue| queue.in_progress).sum();
+    let free_slots = state.setting(Key::FailoversParallel).saturating_sub(in_progress);
     let mut hosts: Vec<Candidate> =
         state.hosts.values().map(|host| Candidate::of(state, host)).collect();
-    while (placement.placed.len() as u64) < room {
-        let turns = lines.values_mut().filter_map(|line| Some((line.turn()?, line)));
-        let Some((_, line)) = turns.min_by_key(|(turn, _)| *turn) else { break };
-        let Some(vm) = line.next().pop_front() else { break };
+    while (placement.placed.len() as u64) < free_slots {
+        let ranks = queues.values_mut().filter_map(|queue| Some((queue.rank()?, queue)));
+        let Some((_, queue)) = ranks.min_by_key(|(rank, _)| *rank) else { break };
+        let Some(vm) = queue.next().pop_front() else { break };
         let Some(instance) = state.instance_of(vm.id) else { continue };
-        let want = Want { leaves: Some(instance.host), ..Want::of(state, vm, &placement.placed) };
-        match best(&hosts, &want, |_| true) {
+        let request = PlacementRequest {
+            excluded_host: Some(instance.host),
+            ..PlacementRequest::of(state, vm, &placement.placed)
+        };
+        match best(&hosts, &request, |_| true) {
             Some(found) => {
-                hosts[found].take(&want);
+                hosts[found].allocate(&request);
                 placement.placed.push((vm.id, hosts[found].host.id));
-                line.on_their_way += 1;
+                queue.in_progress += 1;
             }
-            None => drop(placement.unplaceable.insert(vm.id, explain(&hosts, &want).into())),
+            None => drop(placement.unplaceable.insert(vm.id, explain(&hosts, &request).into())),
         }
     }
     placement
@@ -52,57 +55,57 @@ pub fn failover(state: &State) -> Placement {
 
 /// The failover queue of one project.
 #[derive(Default)]
-struct Line<'a> {
-    on_their_way: u64,
+struct ProjectQueue<'a> {
+    in_progress: u64,
     /// The revision at which the project's latest failover was accepted.
     latest: Revision,
     ready: VecDeque<&'a Vm>,
     /// VMs that wait for others in their `failover_after`.
-    later: VecDeque<&'a Vm>,
+    blocked: VecDeque<&'a Vm>,
 }
 
 /// Orders projects, lowest first: by failovers in progress, then by the revision of their latest failover.
-type Turn = (u64, Revision, VmId);
+type Rank = (u64, Revision, VmId);
 
-impl<'a> Line<'a> {
-    fn turn(&mut self) -> Option<Turn> {
+impl<'a> ProjectQueue<'a> {
+    fn rank(&mut self) -> Option<Rank> {
         let first = self.next().front()?.id;
-        Some((self.on_their_way, self.latest, first))
+        Some((self.in_progress, self.latest, first))
     }
 
     /// Returns the queue whose first VM is next. VMs that wait for each other would deadlock, so they go once no other
     /// VM of the project is ready or failing over.
     fn next(&mut self) -> &mut VecDeque<&'a Vm> {
-        let nobody_else = self.ready.is_empty() && self.on_their_way == 0;
-        if nobody_else { &mut self.later } else { &mut self.ready }
+        let is_idle = self.ready.is_empty() && self.in_progress == 0;
+        if is_idle { &mut self.blocked } else { &mut self.ready }
     }
 }
 
 /// Builds a queue of waiting VMs for each project. Before protocol 5 all projects share one.
-fn lines<'a>(
+fn queues<'a>(
     state: &'a State,
     mut waiting: Vec<&'a Arc<Vm>>,
-) -> BTreeMap<Option<&'a Name>, Line<'a>> {
-    let takes_turns = state.has(Feature::FairQueues);
-    let mut lines: BTreeMap<_, Line> = BTreeMap::new();
+) -> BTreeMap<Option<&'a Name>, ProjectQueue<'a>> {
+    let is_fair = state.has(Feature::FairQueues);
+    let mut queues: BTreeMap<_, ProjectQueue> = BTreeMap::new();
     let mut pending: BTreeSet<VmId> = waiting.iter().map(|vm| vm.id).collect();
     for failover in failovers(state) {
-        let line = lines.entry(failover.project().filter(|_| takes_turns)).or_default();
-        line.latest = line.latest.max(failover.accepted);
+        let queue = queues.entry(failover.project().filter(|_| is_fair)).or_default();
+        queue.latest = queue.latest.max(failover.accepted);
         if !failover.status.is_final() {
-            line.on_their_way += 1;
+            queue.in_progress += 1;
             pending.extend(failover.vm());
         }
     }
     waiting.sort_by_key(|vm| (Reverse(vm.spec.failover_priority), vm.id));
     for vm in waiting {
-        let line = lines.entry(takes_turns.then_some(&vm.project)).or_default();
+        let queue = queues.entry(is_fair.then_some(&vm.project)).or_default();
         match waits_for_another(state, vm, &pending) {
-            true => line.later.push_back(vm),
-            false => line.ready.push_back(vm),
+            true => queue.blocked.push_back(vm),
+            false => queue.ready.push_back(vm),
         }
     }
-    lines
+    queues
 }
 
 fn waiting(state: &State) -> Vec<&Arc<Vm>> {

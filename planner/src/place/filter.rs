@@ -6,26 +6,40 @@ use domain::{
     vm::{missing_cpu, missing_label},
 };
 
-use super::{Candidate, Want};
+use super::{Candidate, PlacementRequest};
 
-type Filter = fn(&Candidate, &Want) -> Option<String>;
+type Filter = fn(&Candidate, &PlacementRequest) -> Option<String>;
 
 const FILTERS: &[Filter] = &[
-    ready, open, elsewhere, able, pinned, labels, pool, disks, cpu, neighbours, capacity, reserve,
+    ready,
+    schedulable,
+    elsewhere,
+    can_migrate,
+    pinned,
+    labels,
+    pool,
+    disks,
+    cpu,
+    affinity,
+    capacity,
+    reserve,
     rented,
 ];
 
 /// Returns the first reason why `candidate` cannot take the VM, worded to follow a count of hosts.
-pub(super) fn refusal(candidate: &Candidate, want: &Want) -> Option<String> {
-    refusals(candidate, want).next()
+pub(super) fn refusal(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {
+    refusals(candidate, request).next()
 }
 
 /// Returns all reasons why `candidate` cannot take the VM.
-pub(super) fn refusals(candidate: &Candidate, want: &Want) -> impl Iterator<Item = String> {
-    FILTERS.iter().filter_map(|filter| filter(candidate, want))
+pub(super) fn refusals(
+    candidate: &Candidate,
+    request: &PlacementRequest,
+) -> impl Iterator<Item = String> {
+    FILTERS.iter().filter_map(|filter| filter(candidate, request))
 }
 
-fn ready(candidate: &Candidate, _: &Want) -> Option<String> {
+fn ready(candidate: &Candidate, _: &PlacementRequest) -> Option<String> {
     match candidate.host.status {
         Status::Lost => Some("unreachable".to_owned()),
         Status::Unattended => None,
@@ -38,7 +52,7 @@ fn ready(candidate: &Candidate, _: &Want) -> Option<String> {
     }
 }
 
-fn open(candidate: &Candidate, _: &Want) -> Option<String> {
+fn schedulable(candidate: &Candidate, _: &PlacementRequest) -> Option<String> {
     match candidate.host.schedule {
         Schedule::Open => None,
         Schedule::Cordoned => Some("cordoned".to_owned()),
@@ -46,56 +60,57 @@ fn open(candidate: &Candidate, _: &Want) -> Option<String> {
     }
 }
 
-fn elsewhere(candidate: &Candidate, want: &Want) -> Option<String> {
-    (want.leaves == Some(candidate.host.id)).then(|| "its current host".to_owned())
+fn elsewhere(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {
+    (request.excluded_host == Some(candidate.host.id)).then(|| "its current host".to_owned())
 }
 
-fn able(candidate: &Candidate, want: &Want) -> Option<String> {
-    missing_migration(want.from?, candidate.host)
+fn can_migrate(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {
+    missing_migration(request.from?, candidate.host)
 }
 
-fn pinned(candidate: &Candidate, want: &Want) -> Option<String> {
-    let elsewhere = want.only.is_some_and(|name| *name != candidate.host.name);
+fn pinned(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {
+    let elsewhere = request.pinned_host.is_some_and(|name| *name != candidate.host.name);
     elsewhere.then(|| "not the requested host".to_owned())
 }
 
-fn labels(candidate: &Candidate, want: &Want) -> Option<String> {
-    missing_label(&want.vm.spec.placement, candidate.host)
+fn labels(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {
+    missing_label(&request.vm.spec.placement, candidate.host)
 }
 
-fn pool(candidate: &Candidate, want: &Want) -> Option<String> {
-    missing_pool(want.vm, candidate.host)
+fn pool(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {
+    missing_pool(request.vm, candidate.host)
 }
 
-fn disks(candidate: &Candidate, want: &Want) -> Option<String> {
-    missing_disks(want.state, want.vm, candidate.host)
+fn disks(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {
+    missing_disks(request.state, request.vm, candidate.host)
 }
 
-fn cpu(candidate: &Candidate, want: &Want) -> Option<String> {
-    missing_cpu(want.spec, want.from, candidate.host)
+fn cpu(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {
+    missing_cpu(request.spec, request.from, candidate.host)
 }
 
-fn neighbours(candidate: &Candidate, want: &Want) -> Option<String> {
-    want.affinity.refusal(candidate.host)
+fn affinity(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {
+    request.affinity.refusal(candidate.host)
 }
 
-fn capacity(candidate: &Candidate, want: &Want) -> Option<String> {
+fn capacity(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {
     let host = candidate.host;
-    let is_there = || want.state.instance_of(want.vm.id).is_some_and(|it| it.host == host.id);
-    let lacks_space = host.lacks_free_space(want.booked.disk_mib) && !is_there();
-    let short = want.booked.shortage(host.allocatable(), candidate.used);
+    let is_on_host =
+        || request.state.instance_of(request.vm.id).is_some_and(|it| it.host == host.id);
+    let lacks_space = host.lacks_free_space(request.allocation.disk_mib) && !is_on_host();
+    let short = request.allocation.shortage(host.allocatable(), candidate.used);
     let short = short.or(lacks_space.then_some("free disk space"))?;
     Some(format!("without enough {short}"))
 }
 
-fn reserve(candidate: &Candidate, want: &Want) -> Option<String> {
-    let reserve = want.reserve.as_ref()?;
-    let allowed = reserve.allows(candidate.host.id, want.booked, want.movable);
+fn reserve(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {
+    let reserve = request.reserve.as_ref()?;
+    let allowed = reserve.allows(candidate.host.id, request.allocation, request.movable);
     (!allowed).then(|| "with no free capacity beyond the failover reserve".to_owned())
 }
 
 /// Runs last, because it searches all offers of a region.
-fn rented(candidate: &Candidate, want: &Want) -> Option<String> {
+fn rented(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {
     candidate.host.zone()?;
-    want.state.rental(want.vm, candidate.host).err()
+    request.state.rental(request.vm, candidate.host).err()
 }

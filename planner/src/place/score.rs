@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use domain::{host::Kind, vm::Scoring};
 
-use super::{Candidate, Want};
+use super::{Candidate, PlacementRequest};
 
 /// A host's score. The highest is chosen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -12,41 +12,41 @@ pub(super) enum Score {
     /// A zone, by its price. It ranks below every machine, because the cluster's own machines cost nothing extra.
     Price(Reverse<u64>),
     /// A machine, by its free share, in parts per million.
-    Room(u64),
+    FreeShare(u64),
 }
 
 /// Scores a host for a VM.
-pub(super) fn score(candidate: &Candidate, want: &Want) -> Score {
-    match (want.vm.spec.placement.scoring, spread(candidate)) {
+pub(super) fn score(candidate: &Candidate, request: &PlacementRequest) -> Score {
+    match (request.vm.spec.placement.scoring, spread(candidate)) {
         (_, Score::Price(_)) => {
-            let rental = want.state.rental(want.vm, candidate.host);
+            let rental = request.state.rental(request.vm, candidate.host);
             Score::Price(Reverse(rental.map_or(u64::MAX, |rental| rental.price_micros_per_hour)))
         }
         (Scoring::Spread, score) => score,
-        (Scoring::Pack, Score::Room(free)) => Score::Room(WHOLE - free),
+        (Scoring::Pack, Score::FreeShare(free)) => Score::FreeShare(FULL_PPM - free),
     }
 }
 
 /// Scores a host for the default strategy: the emptiest machine wins, so that losing one affects the fewest VMs.
 pub(super) fn spread(candidate: &Candidate) -> Score {
     match &candidate.host.kind {
-        Kind::Machine(_) => Score::Room(free(candidate)),
+        Kind::Machine(_) => Score::FreeShare(free(candidate)),
         // The price depends on the VM.
         Kind::Rented(_) => Score::Price(Reverse(u64::MAX)),
     }
 }
 
 /// 100 %, in parts per million.
-const WHOLE: u64 = 1_000_000;
+const FULL_PPM: u64 = 1_000_000;
 
 /// The free share of the scarcer of CPU and memory, in parts per million.
 pub(super) fn free(candidate: &Candidate) -> u64 {
     // Renting a machine does not reduce a zone's capacity.
     if candidate.host.zone().is_some() {
-        return WHOLE;
+        return FULL_PPM;
     }
-    let whole = candidate.host.allocatable();
-    let free = whole.minus(candidate.used);
-    let share = |free: u64, whole: u64| free.saturating_mul(WHOLE) / whole.max(1);
-    share(free.cpu_millicores, whole.cpu_millicores).min(share(free.memory_mib, whole.memory_mib))
+    let total = candidate.host.allocatable();
+    let free = total.minus(candidate.used);
+    let share = |free: u64, total: u64| free.saturating_mul(FULL_PPM) / total.max(1);
+    share(free.cpu_millicores, total.cpu_millicores).min(share(free.memory_mib, total.memory_mib))
 }

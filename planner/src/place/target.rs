@@ -9,10 +9,10 @@ use domain::{
     limit,
     operation::Class,
     rejected::Reason,
-    vm::may_migrate,
+    vm::ensure_migratable,
 };
 
-use super::{Candidate, Placement, Want, explain, filter, score};
+use super::{Candidate, Placement, PlacementRequest, explain, filter, score};
 
 /// Plans targets for the queued migrations in queue order, at most one for each free worker. Unplaceable VMs do not
 /// block others.
@@ -21,8 +21,8 @@ pub fn targets(state: &State) -> Placement {
     let mut hosts: Vec<Candidate> =
         state.hosts.values().map(|host| Candidate::of(state, host)).collect();
     let mut placement = Placement::default();
-    let under_way = state.migrating().count() as u64;
-    let free = state.workers(Class::Migrations).saturating_sub(under_way);
+    let in_progress = state.migrating().count() as u64;
+    let free = state.workers(Class::Migrations).saturating_sub(in_progress);
     for operation in state.waiting(Class::Migrations) {
         if placement.placed.len() as u64 >= free {
             break;
@@ -40,20 +40,21 @@ pub fn targets(state: &State) -> Placement {
             placement.unplaceable.insert(vm, "its host is unreachable".into());
             continue;
         }
-        let only = named.flatten().map(|host| &host.name);
+        let pinned_host = named.flatten().map(|host| &host.name);
         let Some(row) = state.vms.get(&vm) else { continue };
-        let want = Want::of(state, row, &placement.placed).moving(state, instance);
-        let want = Want { only, ..want };
-        let fits = |candidate: &&Candidate| filter::refusal(candidate, &want).is_none();
+        let request =
+            PlacementRequest::of(state, row, &placement.placed).for_migration(state, instance);
+        let request = PlacementRequest { pinned_host, ..request };
+        let fits = |candidate: &&Candidate| filter::refusal(candidate, &request).is_none();
         if !hosts.iter().any(|host| fits(&host)) {
-            let reason: Arc<str> = explain(&hosts, &want).into();
+            let reason: Arc<str> = explain(&hosts, &request).into();
             placement.unplaceable.insert(vm, reason);
             continue;
         }
         // If all suitable hosts are busy with other migrations, the VM waits and is not reported as unplaceable.
         let free = |host: &Candidate| state.has_slot(instance.host, host.host.id);
-        if let Some(best) = best(&hosts, &want, free) {
-            hosts[best].take(&want);
+        if let Some(best) = best(&hosts, &request, free) {
+            hosts[best].allocate(&request);
             placement.placed.push((vm, hosts[best].host.id));
         }
     }
@@ -62,66 +63,67 @@ pub fn targets(state: &State) -> Placement {
 
 /// The planned outcome for a VM on a draining host.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Fate {
+pub enum DrainOutcome {
     /// It is already leaving the host.
     Leaving,
     /// It must wait for another operation to finish.
     Waits,
     /// It would migrate to this host, in the current state.
-    Leaves(HostId),
+    MigratesTo(HostId),
     /// It stays, for this reason.
     Stays(String),
 }
 
 /// Plans the drain of `host`. Previews and the real drain both use this plan.
 #[must_use]
-pub fn evacuation(state: &State, host: HostId) -> Vec<(VmId, Fate)> {
+pub fn evacuation(state: &State, host: HostId) -> Vec<(VmId, DrainOutcome)> {
     let mut hosts: Vec<Candidate> =
         state.hosts.values().map(|host| Candidate::of(state, host)).collect();
-    let mut fates = Vec::new();
+    let mut outcomes = Vec::new();
     let mut planned = Vec::new();
     for instance in state.instances_on(host) {
         let Some(vm) = state.vms.get(&instance.vm) else { continue };
         let leaving = state.migration_of(vm.id).is_some()
             || state.instance_of(vm.id).is_none_or(|active| active.host != host);
-        let fate = match may_migrate(state, vm) {
-            _ if leaving => Fate::Leaving,
-            Err(refused) if refused.reason == Reason::VmBusy => Fate::Waits,
-            Err(refused) => Fate::Stays(refused.message),
+        let outcome = match ensure_migratable(state, vm) {
+            _ if leaving => DrainOutcome::Leaving,
+            Err(refused) if refused.reason == Reason::VmBusy => DrainOutcome::Waits,
+            Err(refused) => DrainOutcome::Stays(refused.message),
             Ok(()) => {
-                let want = Want::of(state, vm, &planned).moving(state, instance);
-                let want = Want { only: None, ..want };
-                match best(&hosts, &want, |_| true) {
+                let request =
+                    PlacementRequest::of(state, vm, &planned).for_migration(state, instance);
+                let request = PlacementRequest { pinned_host: None, ..request };
+                match best(&hosts, &request, |_| true) {
                     Some(best) => {
-                        hosts[best].take(&want);
+                        hosts[best].allocate(&request);
                         planned.push((vm.id, hosts[best].host.id));
-                        Fate::Leaves(hosts[best].host.id)
+                        DrainOutcome::MigratesTo(hosts[best].host.id)
                     }
-                    None => Fate::Stays(explain(&hosts, &want)),
+                    None => DrainOutcome::Stays(explain(&hosts, &request)),
                 }
             }
         };
-        fates.push((vm.id, fate));
+        outcomes.push((vm.id, outcome));
     }
-    fates
+    outcomes
 }
 
 /// Returns at most `limit` VMs that should now begin to migrate off draining hosts. A VM whose last attempt failed is
-/// skipped for [`EVACUATION_PAUSE_MS`](limit::EVACUATION_PAUSE_MS).
+/// skipped for [`EVACUATION_RETRY_MS`](limit::EVACUATION_RETRY_MS).
 #[must_use]
-pub fn leavers(state: &State, limit: usize) -> Vec<VmId> {
+pub fn next_evacuations(state: &State, limit: usize) -> Vec<VmId> {
     let draining = state.hosts.values().filter(|host| host.schedule == Schedule::Draining);
-    let fates = draining.flat_map(|host| evacuation(state, host.id));
-    let rested = |vm: &VmId| {
+    let outcomes = draining.flat_map(|host| evacuation(state, host.id));
+    let may_retry = |vm: &VmId| {
         state.vms.get(vm).is_some_and(|vm| {
             vm.migration_failed_ms == 0
-                || state.now_ms >= vm.migration_failed_ms + limit::EVACUATION_PAUSE_MS
+                || state.now_ms >= vm.migration_failed_ms + limit::EVACUATION_RETRY_MS
         })
     };
-    fates
-        .filter(|(_, fate)| matches!(fate, Fate::Leaves(_)))
+    outcomes
+        .filter(|(_, outcome)| matches!(outcome, DrainOutcome::MigratesTo(_)))
         .map(|(vm, _)| vm)
-        .filter(rested)
+        .filter(may_retry)
         .take(limit)
         .collect()
 }
@@ -129,16 +131,16 @@ pub fn leavers(state: &State, limit: usize) -> Vec<VmId> {
 /// Returns the best host that passes all filters and `also`.
 pub(super) fn best(
     hosts: &[Candidate],
-    want: &Want,
+    request: &PlacementRequest,
     also: impl Fn(&Candidate) -> bool,
 ) -> Option<usize> {
     let pick = |rented: bool| {
         let hosts = hosts.iter().enumerate();
         let fits = hosts.filter(|(_, host)| {
-            host.host.zone().is_some() == rented && filter::refusal(host, want).is_none()
+            host.host.zone().is_some() == rented && filter::refusal(host, request).is_none()
         });
         fits.filter(|(_, host)| also(host))
-            .max_by_key(|(index, host)| (score::score(host, want), std::cmp::Reverse(*index)))
+            .max_by_key(|(index, host)| (score::score(host, request), std::cmp::Reverse(*index)))
             .map(|(index, _)| index)
     };
     // Consider zones only if none of the cluster's own machines fits.

@@ -2,7 +2,7 @@
 
 use domain::{
     Revision, State,
-    alert::{Alert, AlertCommand, Rule, Severity, Signal, Silence, Test},
+    alert::{Alert, AlertCommand, Rule, RuleCondition, Severity, Signal, Silence},
     name::Name,
     principal::Principal,
     rejected::Rejected,
@@ -16,10 +16,10 @@ use crate::v1;
 #[must_use]
 pub fn rule(rule: &Rule) -> v1::AlertRule {
     let (test, value, within_ms) = match rule.test {
-        Test::Above(value) => ("above", value, 0),
-        Test::Below(value) => ("below", value, 0),
-        Test::Absent => ("absent", 0, 0),
-        Test::Rises { by, within_ms } => ("rises", by, within_ms),
+        RuleCondition::Above(value) => ("above", value, 0),
+        RuleCondition::Below(value) => ("below", value, 0),
+        RuleCondition::Absent => ("absent", 0, 0),
+        RuleCondition::Rises { by, within_ms } => ("rises", by, within_ms),
     };
     v1::AlertRule {
         name: rule.name.to_string(),
@@ -46,7 +46,7 @@ pub fn alert(state: &State, alert: &Alert, wall_ms: u64) -> v1::Alert {
     let rule = state.alert_rules.get(&alert.rule);
     v1::Alert {
         rule: alert.rule.to_string(),
-        of: alert.of.noun().to_owned(),
+        of: alert.subject.kind().to_owned(),
         name: alert.name.clone(),
         project: text(alert.project.as_ref()),
         state: alert.state.as_str().to_owned(),
@@ -61,8 +61,8 @@ pub fn alert(state: &State, alert: &Alert, wall_ms: u64) -> v1::Alert {
             .as_ref()
             .map(|it| author(state, it))
             .unwrap_or_default(),
-        told: alert.told.as_str().to_owned(),
-        notice: alert.notice.map(|operation| operation.to_string()).unwrap_or_default(),
+        told: alert.notified.as_str().to_owned(),
+        notice: alert.notification.map(|operation| operation.to_string()).unwrap_or_default(),
         silence: text(state.silence_of(alert, wall_ms).map(|silence| &silence.name)),
         etag: alert.revision.as_u64(),
         id: alert.key().text(),
@@ -76,7 +76,7 @@ pub fn silence(state: &State, silence: &Silence) -> v1::Silence {
         name: silence.name.to_string(),
         rule: text(silence.rule.as_ref()),
         project: text(silence.project.as_ref()),
-        of: text(silence.of.as_ref()),
+        of: text(silence.subject.as_ref()),
         until: time(silence.until_wall_ms),
         reason: silence.reason.clone(),
         author: author(state, &silence.author),
@@ -111,10 +111,10 @@ pub fn read_rule(named: &str, rule: v1::AlertRule) -> Result<AlertCommand, Rejec
         invalid("rule.signal", format!("is not a signal; use one of {}", all.join(", ")))
     })?;
     let test = match rule.test.as_str() {
-        "above" => Test::Above(rule.value),
-        "below" => Test::Below(rule.value),
-        "absent" => Test::Absent,
-        "rises" => Test::Rises { by: rule.value, within_ms: rule.within_ms },
+        "above" => RuleCondition::Above(rule.value),
+        "below" => RuleCondition::Below(rule.value),
+        "absent" => RuleCondition::Absent,
+        "rises" => RuleCondition::Rises { by: rule.value, within_ms: rule.within_ms },
         _ => return Err(invalid("rule.test", "use above, below, absent or rises")),
     };
     let severity = match rule.severity.as_str() {
@@ -150,7 +150,7 @@ pub fn read_silence(named: &str, what: v1::Silence) -> Result<AlertCommand, Reje
         name: name("silence", named)?,
         rule: optional("what.rule", &what.rule)?,
         project: optional("what.project", &what.project)?,
-        of: optional("what.of", &what.of)?,
+        subject: optional("what.of", &what.of)?,
         until_wall_ms: u64::try_from(until.as_millisecond()).unwrap_or(0),
         reason: what.reason,
         author: Principal::Founder,

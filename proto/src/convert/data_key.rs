@@ -16,7 +16,7 @@ pub fn data_key(state: &State, status: &str) -> v1::DataKey {
     v1::DataKey {
         status,
         version: key.version,
-        created_at: time(key.made_wall_ms),
+        created_at: time(key.created_wall_ms),
         secrets: u32::try_from(sealed).unwrap_or(u32::MAX),
     }
 }

@@ -2,7 +2,7 @@
 
 mod description;
 
-pub use description::{Names, author_of, name_of, named_author};
+pub use description::{DeletedNames, author_name, author_of, name_of};
 
 use domain::{
     State,
@@ -15,17 +15,17 @@ use domain::{
 use super::{alert, host, image, lock, operation, time, vm};
 use crate::v1;
 
-/// An event as the API shows it, with only the changes that `wanted` accepts. Values derived from other rows, such as a
+/// An event as the API shows it, with only the changes that `include` accepts. Values derived from other rows, such as a
 /// VM's phase, come from `state`, which is at least as new as the event. `names` has the names of the objects that the
 /// event deletes.
 #[must_use]
 pub fn event(
     state: &State,
-    names: &Names,
+    names: &DeletedNames,
     event: &Event,
-    wanted: impl Fn(&Change) -> bool,
+    include: impl Fn(&Change) -> bool,
 ) -> v1::Event {
-    let changes = event.changes.iter().filter(|row| wanted(row));
+    let changes = event.changes.iter().filter(|row| include(row));
     let changes = changes.filter_map(|row| {
         let (project, name) = name_of(state, names, event, row);
         let change = change(state, event, row)?;
@@ -34,7 +34,7 @@ pub fn event(
             name: name.to_owned(),
             project: project.to_owned(),
             verb: description::verb(event, row).to_owned(),
-            by: named_author(state, author_of(event, row)),
+            by: author_name(state, author_of(event, row)),
             ..change
         })
     });
@@ -90,8 +90,8 @@ fn instance(
     row: &Row<domain::instance::Instance>,
 ) -> Option<v1::Change> {
     let Row::Put(instance) = row else { return None };
-    let told = event.changes.iter().any(|change| change.key() == RowKey::Vm(instance.vm));
-    (!told).then(|| v1::Change {
+    let has_vm_change = event.changes.iter().any(|change| change.key() == RowKey::Vm(instance.vm));
+    (!has_vm_change).then(|| v1::Change {
         kind: Vm::KIND.to_owned(),
         object: instance.vm.to_string(),
         vm: state.vms.get(&instance.vm).map(|row| vm::vm(state, row).into()),

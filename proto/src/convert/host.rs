@@ -11,17 +11,17 @@ use crate::v1;
 #[must_use]
 pub fn host(state: &State, host: &Host) -> v1::Host {
     let node = state.nodes.get(&host.node);
-    let (whole, used) = (host.size().unwrap_or_default(), state.used_on(host.id));
-    let capabilities = Capability::ALL.into_iter().filter(|it| host.can(*it));
+    let (total, used) = (host.size().unwrap_or_default(), state.used_on(host.id));
+    let capabilities = Capability::ALL.into_iter().filter(|it| host.supports(*it));
     v1::Host {
         id: host.id.to_string(),
         name: host.name.to_string(),
         node: node.map(|node| node.name.to_string()).unwrap_or_default(),
         driver: host.driver.to_string(),
         status: host.status.as_str().to_owned(),
-        cpu_millicores: whole.cpu_millicores,
-        memory_mib: whole.memory_mib,
-        disk_mib: whole.disk_mib,
+        cpu_millicores: total.cpu_millicores,
+        memory_mib: total.memory_mib,
+        disk_mib: total.disk_mib,
         used_cpu_millicores: used.cpu_millicores,
         used_memory_mib: used.memory_mib,
         used_disk_mib: used.disk_mib,

@@ -3,7 +3,7 @@
 use domain::{
     State,
     id::Digest,
-    image::{File, Image, Part},
+    image::{File, FileKind, Image},
     rejected::Rejected,
 };
 
@@ -20,7 +20,7 @@ pub fn image(state: &State, image: &Image) -> v1::Image {
         files: image.files.iter().map(file).collect(),
         disk_mib: image.disk_mib,
         origin: image.origin.clone(),
-        vms: u32::try_from(state.users_of(image.id)).unwrap_or(u32::MAX),
+        vms: u32::try_from(state.vm_count_of_image(image.id)).unwrap_or(u32::MAX),
         etag: image.revision.as_u64(),
         holders: names.map(|node| node.name.to_string()).collect(),
         project: image.project.as_ref().map(ToString::to_string).unwrap_or_default(),
@@ -40,7 +40,7 @@ fn file(file: &File) -> v1::ImageFile {
 /// # Errors
 /// If its part or its SHA-256 is invalid.
 pub fn read_file(file: &v1::ImageFile) -> Result<File, Rejected> {
-    let part = Part::named(&file.part)
+    let part = FileKind::named(&file.part)
         .ok_or_else(|| invalid("files.part", "use qcow2, raw, kernel or initrd"))?;
     let sha256 = Digest::from_hex(&file.sha256)
         .ok_or_else(|| invalid("files.sha256", "must be 64 hexadecimal digits"))?;

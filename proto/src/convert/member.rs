@@ -1,7 +1,7 @@
 //! Members.
 
 use domain::{
-    member::{Member, Who},
+    member::{Member, MemberIdentity},
     rejected::Rejected,
 };
 
@@ -13,8 +13,8 @@ use crate::v1;
 pub fn member(member: &Member) -> v1::Member {
     let (scope, issuer, who) = &member.key;
     let (user, group) = match who {
-        Who::User(user) => (user.clone(), String::new()),
-        Who::Group(group) => (String::new(), group.clone()),
+        MemberIdentity::User(user) => (user.clone(), String::new()),
+        MemberIdentity::Group(group) => (String::new(), group.clone()),
     };
     v1::Member {
         issuer: issuer.to_string(),
@@ -29,11 +29,11 @@ pub fn member(member: &Member) -> v1::Member {
 ///
 /// # Errors
 /// Unless exactly one of them is given.
-pub fn read_who(user: &str, group: &str) -> Result<Who, Rejected> {
+pub fn read_who(user: &str, group: &str) -> Result<MemberIdentity, Rejected> {
     match (user, group) {
         ("", "") => Err(invalid("user", "name a user here, or a group in `group`")),
-        (user, "") => Ok(Who::User(user.to_owned())),
-        ("", group) => Ok(Who::Group(group.to_owned())),
+        (user, "") => Ok(MemberIdentity::User(user.to_owned())),
+        ("", group) => Ok(MemberIdentity::Group(group.to_owned())),
         (_, _) => Err(invalid("group", "name either a user or a group, not both")),
     }
 }

@@ -3,7 +3,7 @@
 use domain::{
     limit::MIGRATION_CONNECTIONS_MAX,
     migration_policy::{MigrationPolicy, MigrationPolicyCommand},
-    operation::{CopyPolicy, Terms, WhenSilent},
+    operation::{CopyPolicy, MigrationOptions, OnNoResponse},
     rejected::Rejected,
 };
 
@@ -13,7 +13,7 @@ use crate::v1;
 /// A policy as the API shows it.
 #[must_use]
 pub fn migration_policy(policy: &MigrationPolicy) -> v1::MigrationPolicy {
-    let Terms { copy, deadline_ms, deadline_ms_per_gib, when_silent } = policy.terms;
+    let MigrationOptions { copy, deadline_ms, deadline_ms_per_gib, on_no_response } = policy.terms;
     let labels = policy.labels.iter();
     v1::MigrationPolicy {
         name: policy.name.to_string(),
@@ -27,7 +27,7 @@ pub fn migration_policy(policy: &MigrationPolicy) -> v1::MigrationPolicy {
         stalled_downtime_ms: copy.stalled_downtime_ms,
         deadline_ms,
         deadline_ms_per_gib,
-        when_silent: when_silent.as_str().to_owned(),
+        when_silent: on_no_response.as_str().to_owned(),
         etag: policy.revision.as_u64(),
     }
 }
@@ -35,16 +35,16 @@ pub fn migration_policy(policy: &MigrationPolicy) -> v1::MigrationPolicy {
 /// Builds the command that sets a policy. Its handler checks the numeric ranges.
 ///
 /// # Errors
-/// If a name, a label or `when_silent` is invalid, or `connections` exceeds 255.
+/// If a name, a label or `on_no_response` is invalid, or `connections` exceeds 255.
 pub fn read(named: &str, policy: v1::MigrationPolicy) -> Result<MigrationPolicyCommand, Rejected> {
     let project = match policy.project.as_str() {
         "" => None,
         text => Some(name("policy.project", text)?),
     };
     let labels = super::labels("policy.labels", policy.labels)?;
-    let when_silent = match policy.when_silent.as_str() {
-        "" => WhenSilent::default(),
-        text => WhenSilent::ALL
+    let on_no_response = match policy.when_silent.as_str() {
+        "" => OnNoResponse::default(),
+        text => OnNoResponse::ALL
             .into_iter()
             .find(|choice| choice.as_str() == text)
             .ok_or_else(|| invalid("policy.when_silent", "use stay or return"))?,
@@ -53,8 +53,8 @@ pub fn read(named: &str, policy: v1::MigrationPolicy) -> Result<MigrationPolicyC
     let or = |value: u32, default: u32| if value == 0 { default } else { value };
     let connections = or(policy.connections, default.connections.into());
     let connections = u8::try_from(connections).map_err(|_| {
-        let most = MIGRATION_CONNECTIONS_MAX;
-        invalid("policy.connections", format!("is {connections}; it must be 1 to {most}"))
+        let max = MIGRATION_CONNECTIONS_MAX;
+        invalid("policy.connections", format!("is {connections}; it must be 1 to {max}"))
     })?;
     let copy = CopyPolicy {
         bandwidth_mib_s: policy.bandwidth_mib_per_second,
@@ -65,7 +65,7 @@ pub fn read(named: &str, policy: v1::MigrationPolicy) -> Result<MigrationPolicyC
         stalled_downtime_ms: policy.stalled_downtime_ms,
     };
     let (deadline_ms, deadline_ms_per_gib) = (policy.deadline_ms, policy.deadline_ms_per_gib);
-    let terms = Terms { copy, deadline_ms, deadline_ms_per_gib, when_silent };
+    let terms = MigrationOptions { copy, deadline_ms, deadline_ms_per_gib, on_no_response };
     Ok(MigrationPolicyCommand::Set {
         name: name("migration_policy", named)?,
         project,

@@ -7,27 +7,27 @@ use domain::{
     rejected::Rejected,
 };
 
-use super::{time, vm::trouble};
+use super::{time, vm::problem};
 use crate::v1;
 
 /// An operation as the API shows it.
 #[must_use]
 pub fn operation(operation: &Operation) -> v1::Operation {
     let migration = operation.migration.as_deref();
-    let nothing = v1::Operation::default;
+    let empty = v1::Operation::default;
     let of = match &operation.subject {
         Subject::Vm { project, name, .. } => {
-            v1::Operation { project: project.to_string(), vm: name.to_string(), ..nothing() }
+            v1::Operation { project: project.to_string(), vm: name.to_string(), ..empty() }
         }
         Subject::Volume { project, name, .. } => {
-            v1::Operation { project: project.to_string(), volume: name.to_string(), ..nothing() }
+            v1::Operation { project: project.to_string(), volume: name.to_string(), ..empty() }
         }
-        Subject::Host { name, .. } => v1::Operation { host: name.to_string(), ..nothing() },
+        Subject::Host { name, .. } => v1::Operation { host: name.to_string(), ..empty() },
         Subject::Vms { project } => {
             let project = project.as_ref().map(ToString::to_string);
-            v1::Operation { project: project.unwrap_or_default(), ..nothing() }
+            v1::Operation { project: project.unwrap_or_default(), ..empty() }
         }
-        Subject::Cluster | Subject::Alerts { .. } => nothing(),
+        Subject::Cluster | Subject::Alerts { .. } => empty(),
     };
     let copied = migration.and_then(|migration| migration.progress).or(operation.progress);
     let steps = &operation.steps;
@@ -37,8 +37,8 @@ pub fn operation(operation: &Operation) -> v1::Operation {
         class: operation.class.as_str().to_owned(),
         parent: operation.parent.map(|parent| parent.to_string()).unwrap_or_default(),
         failures: operation.failures,
-        ready: operation.waits(),
-        trace_id: operation.place_in_trace().id.to_string(),
+        ready: operation.is_waiting(),
+        trace_id: operation.span_context().id.to_string(),
         status: operation.status.as_str().to_owned(),
         done: operation.status.is_final(),
         message: operation.message.clone(),
@@ -76,18 +76,20 @@ fn progress(progress: Progress) -> v1::CopyProgress {
 
 /// Like [`operation`], but an unfinished operation's message says what it is waiting for.
 #[must_use]
-pub fn operation_now(state: &State, row: &Operation) -> v1::Operation {
+pub fn operation_with_reason(state: &State, row: &Operation) -> v1::Operation {
     let unattended = || {
         let provider = unattended(state, row)?;
         Some(format!("no node drives its zone; `novacron provider get {provider}` says why"))
     };
-    explained(state, row, || turn(state, row).or_else(|| stayed(state, row)).or_else(unattended))
+    with_reason(state, row, || {
+        queue_position(state, row).or_else(|| drain_failure(state, row)).or_else(unattended)
+    })
 }
 
-/// Like [`operation_now`], for project members, who must not see queue lengths or provider names.
+/// Like [`operation_with_reason`], for project members, who must not see queue lengths or provider names.
 #[must_use]
-pub fn operation_of_project(state: &State, row: &Operation) -> v1::Operation {
-    explained(state, row, || {
+pub fn operation_for_project(state: &State, row: &Operation) -> v1::Operation {
+    with_reason(state, row, || {
         let waits_for = match (waits_for_worker(row), unattended(state, row)) {
             (true, _) => "its turn",
             (false, Some(_)) => "its provider",
@@ -97,18 +99,18 @@ pub fn operation_of_project(state: &State, row: &Operation) -> v1::Operation {
     })
 }
 
-fn explained(
+fn with_reason(
     state: &State,
     row: &Operation,
-    otherwise: impl FnOnce() -> Option<String>,
+    fallback: impl FnOnce() -> Option<String>,
 ) -> v1::Operation {
-    let mut shown = operation(row);
-    if !shown.done && shown.message.is_empty() {
+    let mut converted = operation(row);
+    if !converted.done && converted.message.is_empty() {
         let vm = row.vm().and_then(|vm| state.vms.get(&vm));
-        let trouble = vm.and_then(|vm| trouble(state, vm));
-        shown.message = trouble.or_else(otherwise).unwrap_or_default();
+        let problem = vm.and_then(|vm| problem(state, vm));
+        converted.message = problem.or_else(fallback).unwrap_or_default();
     }
-    shown
+    converted
 }
 
 /// Parses the name of a class.
@@ -133,7 +135,7 @@ pub fn queue(state: &State, class: Class) -> v1::Queue {
         workers: state.workers(class),
         workers_min: state.setting(class.workers()),
         workers_max: state.setting(class.workers_max()),
-        running: state.busy(class),
+        running: state.busy_workers(class),
         waiting: state.waiting_count(class) as u64,
         next_waited_ms: next.map_or(0, |next| state.now_ms.saturating_sub(next.accepted_ms)),
         next: next.map(|next| next.id.to_string()).unwrap_or_default(),
@@ -148,11 +150,11 @@ fn unattended<'a>(state: &'a State, row: &Operation) -> Option<&'a Name> {
 }
 
 /// Explains a drain by its most recently failed migration.
-fn stayed(state: &State, row: &Operation) -> Option<String> {
+fn drain_failure(state: &State, row: &Operation) -> Option<String> {
     if row.kind != Kind::Drain {
         return None;
     }
-    let failed = state.failed_parts(row.id).next()?;
+    let failed = state.failed_children(row.id).next()?;
     let Subject::Vm { name, .. } = &failed.subject else { return None };
     Some(format!("{name} has not left yet: {}", failed.message))
 }
@@ -162,7 +164,7 @@ fn waits_for_worker(row: &Operation) -> bool {
 }
 
 /// Describes the operation's position in the queue, if it is waiting for a worker.
-fn turn(state: &State, row: &Operation) -> Option<String> {
+fn queue_position(state: &State, row: &Operation) -> Option<String> {
     if !waits_for_worker(row) {
         return None;
     }

@@ -12,10 +12,10 @@ pub fn pool(state: &State, pool: &Pool) -> v1::Pool {
         id: pool.id.to_string(),
         name: pool.name.to_string(),
         hosts: hosts.map(|host| host.name.to_string()).collect(),
-        size_mib: pool.room.map(|room| room.size_mib),
-        free_mib: pool.room.map(|room| room.free_mib),
-        booked_mib: pool.booked_mib,
-        bookable_mib: pool.bookable_mib,
-        namesakes: pool.namesakes.iter().map(ToString::to_string).collect(),
+        size_mib: pool.usage.map(|room| room.size_mib),
+        free_mib: pool.usage.map(|room| room.free_mib),
+        booked_mib: pool.allocated_mib,
+        bookable_mib: pool.allocatable_mib,
+        namesakes: pool.same_name.iter().map(ToString::to_string).collect(),
     }
 }

@@ -70,10 +70,10 @@ pub fn condition(state: &State, provider: &Provider) -> (&'static str, String) {
         return ("on_hold", message);
     }
     match &provider.refusal {
-        Some(why) => {
+        Some(reason) => {
             let remedy = format!("`novacron provider update {name} --credentials FILE`");
             let message = format!(
-                "the provider refuses the credentials: {why}; they are tried again from time to time. Replace them with {remedy}"
+                "the provider refuses the credentials: {reason}; they are tried again from time to time. Replace them with {remedy}"
             );
             ("refused", message)
         }
@@ -93,7 +93,7 @@ fn zone(state: &State, provider: &Provider, host: &Host) -> Option<v1::Zone> {
     let closed = zone.closed.keys().filter(|machine| zone.is_closed(machine, state.now_ms));
     let unpriced = || (priced == 0).then(|| "no machine type has a known price".to_owned());
     let offers_failure = region.and_then(|region| region.failure.clone().or_else(unpriced));
-    let lacks = Capability::ALL.into_iter().filter(|it| !host.can(*it));
+    let lacks = Capability::ALL.into_iter().filter(|it| !host.supports(*it));
     Some(v1::Zone {
         host: host.name.to_string(),
         region: zone.region.clone(),
@@ -112,11 +112,11 @@ fn zone(state: &State, provider: &Provider, host: &Host) -> Option<v1::Zone> {
 fn images(state: &State, provider: &Provider) -> Vec<v1::MappedImage> {
     let all = provider.images.iter();
     let all = all.flat_map(|(region, images)| images.iter().map(move |image| (region, image)));
-    let known = all.filter_map(|(region, (image, called))| {
+    let known = all.filter_map(|(region, (image, remote_name))| {
         Some(v1::MappedImage {
             image: state.images.get(image)?.name.to_string(),
             region: region.clone(),
-            called: called.clone(),
+            called: remote_name.clone(),
         })
     });
     known.collect()

@@ -6,12 +6,13 @@ use domain::{
     label::{LabelKey, Labels},
     limit::{DOWNTIME_MS_MAX, PRIORITY_MAX},
     name::Name,
-    operation::CopyWish,
+    operation::CopyOverrides,
     rejected::{Rejected, Violation},
     rental::{Rent, Rental},
     vm::{
         Disk, DiskBus, FIELDS, Failover, Firmware, Network, Nic, PlacementRules, RunPolicy,
-        Scoring, Takes, UserData, Vm, VmSpec, default_priority, is_down_with_host, why_unknown,
+        Scoring, TakesEffect, UserData, Vm, VmSpec, default_priority, is_down_with_host,
+        why_unknown,
     },
 };
 
@@ -32,24 +33,26 @@ pub fn vm(state: &State, vm: &Vm) -> v1::Vm {
         host: host.map(|host| host.name.to_string()).unwrap_or_default(),
         instance: instance.map(|instance| instance.id.to_string()).unwrap_or_default(),
         operation: vm.operation.map(|id| id.to_string()).unwrap_or_default(),
-        message: trouble(state, vm).unwrap_or_default(),
+        message: problem(state, vm).unwrap_or_default(),
         restarts: vm.restarts.count,
         restart_needed: instance.is_some_and(|instance| {
-            (instance.is_as_adopted() && instance.phase.executes())
-                || instance.generation != vm.generation && takes_a_start(&instance.spec, &vm.spec)
+            (instance.is_freshly_adopted() && instance.phase.is_in_memory())
+                || instance.generation != vm.generation && needs_restart(&instance.spec, &vm.spec)
         }),
         created_at: time(vm.created_wall_ms),
         etag: vm.revision.as_u64(),
-        macs: vm.card_macs().iter().map(ToString::to_string).collect(),
+        macs: vm.nic_macs().iter().map(ToString::to_string).collect(),
         addresses: instance.map(|instance| addresses(instance)).unwrap_or_default(),
         rental: instance.and_then(|it| it.current_rental()).map(|it| rental(state, &it)),
-        adopted: vm.is_taken_over(),
+        adopted: vm.is_adopted_original(),
     }
 }
 
 /// Whether a guest needs a restart to match its spec. A change that was reverted needs none.
-fn takes_a_start(guest: &VmSpec, wanted: &VmSpec) -> bool {
-    FIELDS.iter().any(|(_, takes, differs)| *takes == Takes::NextStart && differs(guest, wanted))
+fn needs_restart(guest: &VmSpec, desired: &VmSpec) -> bool {
+    FIELDS
+        .iter()
+        .any(|(_, takes, differs)| *takes == TakesEffect::NextStart && differs(guest, desired))
 }
 
 /// A rented machine as the API shows it.
@@ -67,13 +70,13 @@ pub fn rental(state: &State, rental: &Rental) -> v1::Rental {
 
 /// The guest's IP addresses, while it executes.
 fn addresses(instance: &Instance) -> Vec<String> {
-    let known = instance.addresses.iter().filter(|_| instance.phase.executes());
+    let known = instance.addresses.iter().filter(|_| instance.phase.is_in_memory());
     known.map(ToString::to_string).collect()
 }
 
 /// Why a VM is not in its desired state, if that is known.
 #[must_use]
-pub fn trouble(state: &State, vm: &Vm) -> Option<String> {
+pub fn problem(state: &State, vm: &Vm) -> Option<String> {
     let instance = state.instance_of(vm.id);
     let down = || {
         let host = state.hosts.get(&instance?.host).filter(|_| is_down_with_host(state, vm))?;
@@ -83,9 +86,9 @@ pub fn trouble(state: &State, vm: &Vm) -> Option<String> {
         ))
     };
     why_unknown(state, vm)
-        .map(|why| match &vm.placement_failure {
-            Some(failure) => format!("{why}; {failure}"),
-            None => why,
+        .map(|reason| match &vm.placement_failure {
+            Some(failure) => format!("{reason}; {failure}"),
+            None => reason,
         })
         .or_else(down)
         .or_else(|| instance.and_then(|instance| instance.failure.clone()))
@@ -120,11 +123,11 @@ pub fn spec(spec: &VmSpec) -> v1::VmSpec {
         deletion_protection: spec.deletion_protection,
         host: spec.host.as_ref().map(ToString::to_string).unwrap_or_default(),
         pool: spec.pool.as_ref().map(ToString::to_string).unwrap_or_default(),
-        labels: shown(&spec.labels),
+        labels: label_map(&spec.labels),
         placement: (!spec.placement.is_default()).then(|| v1::PlacementRules {
-            host_labels: shown(&spec.placement.host_labels),
-            near: shown(&spec.placement.near),
-            apart_from: shown(&spec.placement.apart_from),
+            host_labels: label_map(&spec.placement.host_labels),
+            near: label_map(&spec.placement.near),
+            apart_from: label_map(&spec.placement.apart_from),
             domain: spec.placement.domain.as_ref().map(ToString::to_string).unwrap_or_default(),
             scoring: spec.placement.scoring.as_str().to_owned(),
         }),
@@ -144,7 +147,7 @@ fn rent(rent: &Rent) -> v1::Rent {
     }
 }
 
-fn shown<M: FromIterator<(String, String)>>(labels: &Labels) -> M {
+fn label_map<M: FromIterator<(String, String)>>(labels: &Labels) -> M {
     labels.iter().map(|(label, value)| (label.to_string(), value.clone())).collect()
 }
 
@@ -243,9 +246,9 @@ pub fn read_spec(spec: Option<v1::VmSpec>) -> Result<VmSpec, Rejected> {
     })
 }
 
-fn read_nics(problems: &mut Problems, wanted: &[v1::Nic]) -> Vec<Nic> {
+fn read_nics(problems: &mut Problems, desired: &[v1::Nic]) -> Vec<Nic> {
     let mut nics = Vec::new();
-    for (index, nic) in wanted.iter().enumerate() {
+    for (index, nic) in desired.iter().enumerate() {
         let field = format!("spec.nics[{index}].network");
         match nic.network.split_once(':') {
             None if nic.network == "nat" => nics.push(Nic { network: Network::Nat }),
@@ -310,11 +313,11 @@ impl Problems {
         if text.is_empty() { None } else { self.name(field, text) }
     }
 
-    /// Looks `text` up in `words`. `None` if it is empty, or if it is unknown, which is a problem.
-    fn word<T: Copy>(&mut self, field: &str, text: &str, words: &[(&str, T)]) -> Option<T> {
-        let found = words.iter().find(|(word, _)| *word == text);
+    /// Looks `text` up in `choices`. `None` if it is empty, or if it is unknown, which is a problem.
+    fn word<T: Copy>(&mut self, field: &str, text: &str, choices: &[(&str, T)]) -> Option<T> {
+        let found = choices.iter().find(|(word, _)| *word == text);
         if found.is_none() && !text.is_empty() {
-            let ((last, _), others) = words.split_last()?;
+            let ((last, _), others) = choices.split_last()?;
             let others: Vec<&str> = others.iter().map(|(word, _)| *word).collect();
             self.add(field, &format!("use {} or {last}", others.join(", ")));
         }
@@ -351,7 +354,7 @@ impl Problems {
 ///
 /// # Errors
 /// If the priority or the downtime is out of range.
-pub fn read_migration(message: &v1::MigrateVmRequest) -> Result<(CopyWish, u8), Rejected> {
+pub fn read_migration(message: &v1::MigrateVmRequest) -> Result<(CopyOverrides, u8), Rejected> {
     let priority = u8::try_from(message.priority).ok().filter(|priority| *priority <= PRIORITY_MAX);
     let Some(priority) = priority else {
         return Err(super::invalid("priority", format!("must be 0 to {PRIORITY_MAX}")));
@@ -360,10 +363,10 @@ pub fn read_migration(message: &v1::MigrateVmRequest) -> Result<(CopyWish, u8), 
         return Err(super::invalid("downtime_ms", format!("must be at most {DOWNTIME_MS_MAX}")));
     }
     let given = |value: u32| (value > 0).then_some(value);
-    let wish = CopyWish {
+    let overrides = CopyOverrides {
         bandwidth_mib_s: given(message.bandwidth_mib_per_second),
         downtime_ms: given(message.downtime_ms),
         auto_converge: message.never_slow_down.then_some(false),
     };
-    Ok((wish, priority))
+    Ok((overrides, priority))
 }

@@ -22,7 +22,7 @@ pub fn volume(state: &State, volume: &Volume) -> v1::Volume {
         host: host.unwrap_or_default(),
         vm: vm.map(|vm| vm.name.to_string()).unwrap_or_default(),
         state: status(state, volume).to_owned(),
-        delete_with_vm: volume.goes_with_vm,
+        delete_with_vm: volume.delete_with_vm,
         created_at: time(volume.created_wall_ms),
         etag: volume.revision.as_u64(),
     }
@@ -37,7 +37,7 @@ fn status(state: &State, volume: &Volume) -> &'static str {
         };
     };
     let done = state.instance_of(attached.vm).map_or(0, |instance| instance.changes);
-    match attached.leaves {
+    match attached.detach_change {
         Some(_) => "detaching",
         None if volume.copies.moving.is_some() => "moving",
         None if attached.change > done => "attaching",

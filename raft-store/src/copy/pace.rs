@@ -3,47 +3,47 @@
 use std::time::{Duration, Instant};
 
 /// This many pending entries are written without waiting for more.
-const ENTRIES_TOGETHER: u64 = 16_384;
+const BATCH_ENTRIES: u64 = 16_384;
 /// Smallest batch that is written early to save its events, unless it is half of the ring buffer.
-const ENTRIES_TOGETHER_MIN: u64 = 512;
+const BATCH_ENTRIES_MIN: u64 = 512;
 /// After a write, the thread pauses for this multiple of the CPU time used. That limits it to 10% of a core even if
 /// another core is idle, because busy cores slow each other down.
-const REST: u32 = 9;
+const IDLE_FACTOR: u32 = 9;
 
 /// Rate limit for the writer thread.
 pub(super) struct Pace {
     /// Longest wait for a small batch to grow.
     wait: Duration,
     worked_at: Instant,
-    rests_until: Instant,
+    idle_until: Instant,
 }
 
 /// The entries that are not in the copy yet.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Waiting {
+pub(super) struct Backlog {
     /// Number of pending entries.
     pub(super) entries: u64,
     /// Number of most recent entries whose events are still in the ring buffer.
     pub(super) known: u64,
     /// Whether the ring buffer has dropped older events.
-    pub(super) forgotten: bool,
+    pub(super) has_dropped: bool,
 }
 
 impl Pace {
     pub(super) fn new(wait: Duration) -> Pace {
         let now = Instant::now();
-        Pace { wait, worked_at: now, rests_until: now }
+        Pace { wait, worked_at: now, idle_until: now }
     }
 
     /// Whether it is time to write.
-    pub(super) fn is_due(&self, waiting: Waiting) -> bool {
-        self.is_due_at(Instant::now(), waiting)
+    pub(super) fn is_due(&self, backlog: Backlog) -> bool {
+        self.is_due_at(Instant::now(), backlog)
     }
 
-    fn is_due_at(&self, now: Instant, waiting: Waiting) -> bool {
+    fn is_due_at(&self, now: Instant, backlog: Backlog) -> bool {
         let waited = now.saturating_duration_since(self.worked_at);
-        let due = waiting.is_urgent() || waited >= self.wait;
-        due && now >= self.rests_until
+        let due = backlog.is_urgent() || waited >= self.wait;
+        due && now >= self.idle_until
     }
 
     /// Runs `work` and computes the pause that follows it.
@@ -51,19 +51,19 @@ impl Pace {
         let before = processor_time();
         let done = work();
         self.worked_at = Instant::now();
-        self.rests_until = self.worked_at + REST * processor_time().saturating_sub(before);
+        self.idle_until = self.worked_at + IDLE_FACTOR * processor_time().saturating_sub(before);
         done
     }
 }
 
-impl Waiting {
+impl Backlog {
     /// Whether to write now: many entries are pending, or the ring buffer is full and may soon drop their events. Once
     /// it has dropped them, the whole copy must be rewritten. That is not urgent, as the machine is evidently busy.
     fn is_urgent(self) -> bool {
-        let Waiting { entries, known, forgotten } = self;
-        let soon_gone =
-            forgotten && 4 * entries >= known && entries >= ENTRIES_TOGETHER_MIN.min(known / 2);
-        (entries >= ENTRIES_TOGETHER || soon_gone) && entries <= known
+        let Backlog { entries, known, has_dropped } = self;
+        let is_at_risk =
+            has_dropped && 4 * entries >= known && entries >= BATCH_ENTRIES_MIN.min(known / 2);
+        (entries >= BATCH_ENTRIES || is_at_risk) && entries <= known
     }
 }
 
@@ -79,8 +79,8 @@ mod tests {
 
     #[test]
     fn entries_are_batched_until_their_events_are_at_risk() {
-        let many = ENTRIES_TOGETHER;
-        for (entries, known, forgotten, urgent) in [
+        let many = BATCH_ENTRIES;
+        for (entries, known, has_dropped, urgent) in [
             // A new cluster: the ring buffer has dropped nothing.
             (0, 0, false, false),
             (600, 600, false, false),
@@ -95,28 +95,28 @@ mod tests {
             (101, 100, true, false),
             (many, many - 1, true, false),
         ] {
-            let waiting = Waiting { entries, known, forgotten };
-            assert_eq!(waiting.is_urgent(), urgent, "{waiting:?}");
+            let backlog = Backlog { entries, known, has_dropped };
+            assert_eq!(backlog.is_urgent(), urgent, "{backlog:?}");
         }
     }
 
     #[test]
     fn writer_pauses_for_nine_times_its_cpu_time() {
         let mut pace = Pace::new(Duration::ZERO);
-        let waiting = Waiting { entries: 0, known: 0, forgotten: false };
-        assert!(pace.is_due(waiting));
+        let backlog = Backlog { entries: 0, known: 0, has_dropped: false };
+        assert!(pace.is_due(backlog));
         pace.work(|| {
             let begun = processor_time();
             while processor_time() < begun + Duration::from_millis(10) {}
         });
         // Use fixed instants, not the clock: the machine may stall for longer than the pause.
-        for now in [pace.worked_at, pace.rests_until - Duration::from_millis(1)] {
-            assert!(!pace.is_due_at(now, waiting));
+        for now in [pace.worked_at, pace.idle_until - Duration::from_millis(1)] {
+            assert!(!pace.is_due_at(now, backlog));
         }
-        assert!(pace.is_due_at(pace.rests_until, waiting));
-        assert!(pace.rests_until - pace.worked_at >= Duration::from_millis(90));
+        assert!(pace.is_due_at(pace.idle_until, backlog));
+        assert!(pace.idle_until - pace.worked_at >= Duration::from_millis(90));
         // Sleeping uses no CPU time.
         pace.work(|| std::thread::sleep(Duration::from_millis(50)));
-        assert!(pace.rests_until - pace.worked_at < Duration::from_millis(90));
+        assert!(pace.idle_until - pace.worked_at < Duration::from_millis(90));
     }
 }

@@ -7,28 +7,28 @@ use std::{
     time::{Duration, Instant},
 };
 
-use domain::{Revision, event::Event, request::Remembered};
+use domain::{Revision, event::Event, request::CompletedRequest};
 use tokio::sync::watch;
 
 use super::{
-    CopyError, Summary, THREAD, guarded, open,
-    pace::{Pace, Waiting},
+    CopyError, Summary, THREAD, catch_panic, open,
+    pace::{Backlog, Pace},
     ring_begin, rows,
 };
 use crate::{environment, metrics, snapshot::Header, view::View};
 use rows::{Fingerprint, Key, Packer};
 
 /// Interval between checks for new entries.
-const PAUSE: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// Longest wait for a small batch to grow. The cost of a batch hardly depends on its size.
-pub(crate) const WAIT: Duration = Duration::from_secs(60);
+pub(crate) const BATCH_WAIT: Duration = Duration::from_secs(60);
 /// Requests per row. sled is slow with many small rows. But 16 rows form a leaf, and sled stores a leaf above 128 KiB
 /// in a separate file that it does not sync.
-const REQUESTS_TOGETHER: usize = 16;
+const REQUESTS_PER_ROW: usize = 16;
 /// Largest compressed size of a row of events, for the same reason.
-const EVENTS_TOGETHER_BYTES: usize = 7 << 10;
+const EVENT_ROW_BYTES: usize = 7 << 10;
 /// Largest in-memory size of the events in a row. They are repetitive and compress well.
-const EVENTS_WEIGH_BYTES: usize = 48 << 10;
+const EVENT_ROW_MEMORY_BYTES: usize = 48 << 10;
 /// Batch size for a full rewrite.
 const BATCH_BYTES: usize = 1 << 20;
 /// Events kept as history beyond the ring buffer.
@@ -54,8 +54,8 @@ impl Copier {
         let (stop, stopped) = mpsc::channel();
         let (end, ended) = mpsc::channel();
         std::thread::Builder::new().name(THREAD.to_owned()).spawn(move || {
-            environment::yields();
-            keep(&directory, views, written, wait, &stopped);
+            environment::lower_priority();
+            run_writer(&directory, views, written, wait, &stopped);
             drop(end);
         })?;
         Ok(Copier { stop, ended: Mutex::new(ended) })
@@ -64,17 +64,17 @@ impl Copier {
     /// Asks the thread to write pending entries and exit. Waits 2 s at most: sled can hang when the disk is full, and
     /// nothing depends on the copy.
     pub(crate) fn stop(&self) {
-        const PATIENCE: Duration = Duration::from_secs(2);
+        const TIMEOUT: Duration = Duration::from_secs(2);
         let _ = self.stop.send(());
         if let Ok(ended) = self.ended.lock() {
-            let _ = ended.recv_timeout(PATIENCE);
+            let _ = ended.recv_timeout(TIMEOUT);
         }
     }
 }
 
 /// Updates the copy until stopped, and rebuilds it after an error. The first rebuild is immediate, since the files may
 /// just be damaged. Later ones back off exponentially.
-fn keep(
+fn run_writer(
     directory: &Path,
     mut views: watch::Receiver<Arc<View>>,
     written: Option<View>,
@@ -107,7 +107,7 @@ fn follow(
     let resumed = written.map_or(Ok(()), |written| copy.resume(written));
     let ended = resumed.and_then(|()| copy.follow(views, wait, stopped));
     // sled syncs on drop, and panics if that fails.
-    guarded(|| {
+    catch_panic(|| {
         drop(copy);
         ended
     })
@@ -122,9 +122,9 @@ struct Copy {
 impl Copy {
     /// Resumes from a copy that was just loaded.
     fn resume(&mut self, written: Arc<View>) -> Result<(), CopyError> {
-        let summary = guarded(|| Ok(self.db.get(Key::Summary.bytes())?))?;
+        let summary = catch_panic(|| Ok(self.db.get(Key::Summary.bytes())?))?;
         let summary = summary.ok_or(CopyError::Absent)?;
-        let summary: Summary = rows::unseal(&Key::Summary, &summary).map_err(CopyError::Wrong)?;
+        let summary: Summary = rows::unseal(&Key::Summary, &summary).map_err(CopyError::Invalid)?;
         self.fingerprint = summary.fingerprint;
         self.written = Some(written);
         Ok(())
@@ -140,7 +140,7 @@ impl Copy {
         let mut pace = Pace::new(wait);
         loop {
             let newest = views.borrow_and_update().clone();
-            if self.written.is_none() || pace.is_due(self.waiting(&newest)) {
+            if self.written.is_none() || pace.is_due(self.backlog(&newest)) {
                 let written = self.written.as_ref().and_then(|written| written.at);
                 let is_new = self.written.is_none() || written != newest.at;
                 let begun = Instant::now();
@@ -149,7 +149,7 @@ impl Copy {
                     took.record(begun.elapsed().as_secs_f64());
                 }
             }
-            let stop = stopped.recv_timeout(PAUSE) != Err(mpsc::RecvTimeoutError::Timeout);
+            let stop = stopped.recv_timeout(POLL_INTERVAL) != Err(mpsc::RecvTimeoutError::Timeout);
             if stop {
                 let newest = views.borrow_and_update().clone();
                 return self.catch_up(newest);
@@ -157,13 +157,13 @@ impl Copy {
         }
     }
 
-    fn waiting(&self, newest: &View) -> Waiting {
+    fn backlog(&self, newest: &View) -> Backlog {
         let index = newest.state.index;
-        let forgotten = newest.state.events.floor().index();
-        Waiting {
+        let expired = newest.state.events.floor().index();
+        Backlog {
             entries: index.saturating_sub(self.written_index()),
-            known: index.saturating_sub(forgotten),
-            forgotten: forgotten > 0,
+            known: index.saturating_sub(expired),
+            has_dropped: expired > 0,
         }
     }
 
@@ -183,7 +183,7 @@ impl Copy {
             Some(events) => self.write_events(view, &events)?,
             None => self.write_all(view)?,
         }
-        clear_away();
+        collect_garbage();
         Ok(())
     }
 
@@ -202,14 +202,14 @@ impl Copy {
             let key = Key::Row(key);
             last.insert(key.bytes(), (!change.is_delete()).then(|| rows::seal(&key, change)));
         }
-        for key in self.forgotten(view.state.requests.floor())? {
+        for key in self.expired(view.state.requests.floor())? {
             last.insert(key, None);
         }
         let requests = view.state.requests.since(self.written_index());
         last.extend(request_rows(requests).map(|(key, value)| (key, Some(value))));
         let mut fingerprint = self.fingerprint;
         for (key, value) in last {
-            if let Some(old) = guarded(|| Ok(self.db.get(&key)?))? {
+            if let Some(old) = catch_panic(|| Ok(self.db.get(&key)?))? {
                 fingerprint.toggle(&key, &old);
             }
             match value {
@@ -228,8 +228,8 @@ impl Copy {
     }
 
     /// Returns the keys of rows that contain only expired requests.
-    fn forgotten(&self, floor: u64) -> Result<Vec<Vec<u8>>, CopyError> {
-        guarded(|| {
+    fn expired(&self, floor: u64) -> Result<Vec<Vec<u8>>, CopyError> {
+        catch_panic(|| {
             let mut keys: Vec<Vec<u8>> = Vec::new();
             let mut last = None;
             for row in self.db.scan_prefix(Key::REQUESTS) {
@@ -251,7 +251,7 @@ impl Copy {
     /// Rewrites the whole copy. The summary is removed first and written last, so a partial copy counts as missing.
     fn write_all(&mut self, view: Arc<View>) -> Result<(), CopyError> {
         self.written = None;
-        guarded(|| {
+        catch_panic(|| {
             self.db.remove(Key::Summary.bytes())?;
             self.db.clear()?;
             Ok(())
@@ -275,7 +275,7 @@ impl Copy {
             batch.insert(key, value);
             if bytes >= BATCH_BYTES {
                 let full = std::mem::take(&mut batch);
-                guarded(|| Ok(self.db.apply_batch(full)?))?;
+                catch_panic(|| Ok(self.db.apply_batch(full)?))?;
                 bytes = 0;
             }
         }
@@ -300,7 +300,7 @@ impl Copy {
             events: view.state.events.len() as u64,
         };
         batch.insert(Key::Summary.bytes(), rows::seal(&Key::Summary, &summary));
-        guarded(|| Ok(self.db.apply_batch(batch)?))?;
+        catch_panic(|| Ok(self.db.apply_batch(batch)?))?;
         self.fingerprint = fingerprint;
         self.written = Some(view);
         Ok(())
@@ -308,7 +308,7 @@ impl Copy {
 
     /// Drops the oldest history, but no event that is still in the ring buffer.
     fn trim_history(&mut self, ring_floor: Revision) -> Result<(), CopyError> {
-        guarded(|| {
+        catch_panic(|| {
             let old = self.db.range(Key::EVENTS.to_vec()..ring_begin(&self.db, ring_floor)?);
             let mut batch = sled::Batch::default();
             let mut events = 0;
@@ -326,16 +326,16 @@ impl Copy {
 
 /// Frees the pages that sled has replaced. Histograms and sled share crossbeam's garbage collector, so otherwise any
 /// thread that records a duration would do this work.
-fn clear_away() {
+fn collect_garbage() {
     /// Garbage can be freed two epochs later. Each flush advances one epoch at most, and frees 500 pages.
-    const TURNS: usize = 64;
-    (0..TURNS).for_each(|_| crossbeam_epoch::pin().flush());
+    const FLUSHES: usize = 64;
+    (0..FLUSHES).for_each(|_| crossbeam_epoch::pin().flush());
 }
 
 /// Packs consecutive events into rows.
 fn event_rows(events: &[Arc<Event>]) -> impl Iterator<Item = (Vec<u8>, Vec<u8>)> {
     let (mut rest, mut packer) = (events, Packer::new());
-    let mut most = EVENTS_WEIGH_BYTES;
+    let mut most = EVENT_ROW_MEMORY_BYTES;
     std::iter::from_fn(move || {
         loop {
             let mut bytes = 0;
@@ -347,7 +347,7 @@ fn event_rows(events: &[Arc<Event>]) -> impl Iterator<Item = (Vec<u8>, Vec<u8>)>
             let (row, after) = rest.split_at(count);
             let key = Key::Events(row.first()?.revision, u32::try_from(count).ok()?);
             let value = packer.seal(&key, &row);
-            if value.len() > EVENTS_TOGETHER_BYTES && count > 1 {
+            if value.len() > EVENT_ROW_BYTES && count > 1 {
                 // These events compress poorly: try fewer.
                 most /= 2;
                 continue;
@@ -360,10 +360,10 @@ fn event_rows(events: &[Arc<Event>]) -> impl Iterator<Item = (Vec<u8>, Vec<u8>)>
 
 /// Packs consecutive completed requests into rows.
 fn request_rows(
-    mut requests: impl Iterator<Item = Remembered>,
+    mut requests: impl Iterator<Item = CompletedRequest>,
 ) -> impl Iterator<Item = (Vec<u8>, Vec<u8>)> {
     std::iter::from_fn(move || {
-        let row: Vec<Remembered> = requests.by_ref().take(REQUESTS_TOGETHER).collect();
+        let row: Vec<CompletedRequest> = requests.by_ref().take(REQUESTS_PER_ROW).collect();
         let key = Key::Requests(row.first()?.index);
         Some((key.bytes(), rows::seal(&key, &row)))
     })

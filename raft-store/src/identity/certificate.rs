@@ -3,7 +3,7 @@
 use domain::id::{ClusterId, Digest, NodeId};
 use rcgen::{CertificateSigningRequestParams, PublicKeyData};
 
-use super::{IdentityError, certificate, read};
+use super::{IdentityError, certificate, read_error};
 
 /// Returns the SHA-256 of a CA certificate, which join tokens pin.
 ///
@@ -29,15 +29,15 @@ pub fn request_key_digest(request_pem: &str) -> Result<Digest, IdentityError> {
 #[expect(clippy::wildcard_enum_match_arm, reason = "the enum is another crate's")]
 pub(crate) fn peer_node(der: &[u8], cluster: ClusterId) -> Result<NodeId, IdentityError> {
     use x509_parser::prelude::GeneralName;
-    let (_, parsed) = x509_parser::parse_x509_certificate(der).map_err(read)?;
-    let names = parsed.subject_alternative_name().map_err(read)?;
+    let (_, parsed) = x509_parser::parse_x509_certificate(der).map_err(read_error)?;
+    let names = parsed.subject_alternative_name().map_err(read_error)?;
     let prefix = format!("spiffe://{cluster}/node/");
     let node =
         names.iter().flat_map(|names| &names.value.general_names).find_map(|name| match name {
             GeneralName::URI(uri) => uri.strip_prefix(&prefix)?.parse().ok(),
             _ => None,
         });
-    node.ok_or_else(|| read("the certificate does not belong to a node of this cluster"))
+    node.ok_or_else(|| read_error("the certificate does not belong to a node of this cluster"))
 }
 
 /// Returns the cluster id in a node's certificate, without verifying the certificate.
@@ -46,18 +46,18 @@ pub(crate) fn peer_node(der: &[u8], cluster: ClusterId) -> Result<NodeId, Identi
 /// If it is not a node's certificate.
 pub fn cluster_of(der: &[u8]) -> Result<ClusterId, IdentityError> {
     use x509_parser::prelude::GeneralName;
-    let (_, parsed) = x509_parser::parse_x509_certificate(der).map_err(read)?;
-    let names = parsed.subject_alternative_name().map_err(read)?;
+    let (_, parsed) = x509_parser::parse_x509_certificate(der).map_err(read_error)?;
+    let names = parsed.subject_alternative_name().map_err(read_error)?;
     let names = names.iter().flat_map(|names| &names.value.general_names);
     for name in names {
         if let GeneralName::URI(uri) = name
             && let Some(rest) = uri.strip_prefix("spiffe://")
             && let Some((cluster, _)) = rest.split_once('/')
         {
-            return cluster.parse().map_err(read);
+            return cluster.parse().map_err(read_error);
         }
     }
-    Err(read("the certificate does not belong to a node"))
+    Err(read_error("the certificate does not belong to a node"))
 }
 
 /// Converts a certificate from DER to PEM.
@@ -79,7 +79,7 @@ pub fn to_pem(der: &[u8]) -> String {
 /// If the PEM is not a certificate.
 pub fn validity(certificate_pem: &str) -> Result<(i64, i64), IdentityError> {
     let der = certificate(certificate_pem)?;
-    let (_, parsed) = x509_parser::parse_x509_certificate(&der).map_err(read)?;
+    let (_, parsed) = x509_parser::parse_x509_certificate(&der).map_err(read_error)?;
     let validity = parsed.validity();
     Ok((validity.not_before.timestamp(), validity.not_after.timestamp()))
 }

@@ -29,31 +29,31 @@ use crate::{
 };
 
 /// Longest wait for a majority. After it, the read falls back to openraft's ReadIndex.
-const PATIENCE: Duration = Duration::from_millis(250);
+const TIMEOUT: Duration = Duration::from_millis(250);
 /// Delay before reconnecting to an unreachable peer.
-const REST: Duration = Duration::from_millis(100);
+const RECONNECT_DELAY: Duration = Duration::from_millis(100);
 /// Most queued checks. Further reads fall back to ReadIndex.
 const WAITING_MAX: usize = 4_096;
 /// Most queued requests per peer. Rounds run one at a time, so few are outstanding.
-const ASKED_MAX: usize = 8;
+const PEER_QUEUE_MAX: usize = 8;
 
 /// Handle of the task that confirms leadership.
-pub(crate) struct Confirmer(mpsc::Sender<Ask>);
+pub(crate) struct LeadershipCheck(mpsc::Sender<Check>);
 
 /// A request to check that `ballot` is still the vote of a majority of each voter set.
-struct Ask {
+struct Check {
     ballot: Ballot,
-    electorates: BTreeSet<BTreeSet<NodeId>>,
-    tell: oneshot::Sender<bool>,
+    voter_sets: BTreeSet<BTreeSet<NodeId>>,
+    reply: oneshot::Sender<bool>,
 }
 
-impl Confirmer {
+impl LeadershipCheck {
     /// Starts the task, which ends when the handle is dropped.
-    pub(crate) fn start(me: NodeId, pool: Arc<Pool>, log: Arc<dyn Journal>) -> Confirmer {
-        let (sender, asks) = mpsc::channel(WAITING_MAX);
-        let (links, answers, number) = (BTreeMap::new(), SelectAll::new(), 0);
-        tokio::spawn(Rounds { me, pool, log, links, answers, number }.run(asks));
-        Confirmer(sender)
+    pub(crate) fn start(me: NodeId, pool: Arc<Pool>, log: Arc<dyn Journal>) -> LeadershipCheck {
+        let (sender, checks) = mpsc::channel(WAITING_MAX);
+        let (links, responses, number) = (BTreeMap::new(), SelectAll::new(), 0);
+        tokio::spawn(Rounds { me, pool, log, links, responses, number }.run(checks));
+        LeadershipCheck(sender)
     }
 
     /// Returns true if none of these voter sets can have elected a leader after `ballot` before this call. False proves
@@ -61,22 +61,23 @@ impl Confirmer {
     pub(crate) async fn holds(
         &self,
         ballot: Ballot,
-        electorates: BTreeSet<BTreeSet<NodeId>>,
+        voter_sets: BTreeSet<BTreeSet<NodeId>>,
     ) -> bool {
-        let (tell, told) = oneshot::channel();
-        self.0.try_send(Ask { ballot, electorates, tell }).is_ok() && told.await.unwrap_or(false)
+        let (reply, result) = oneshot::channel();
+        self.0.try_send(Check { ballot, voter_sets, reply }).is_ok()
+            && result.await.unwrap_or(false)
     }
 }
 
 /// A peer's response.
-type Answer = (NodeId, Result<Confirmed, Status>);
+type PeerResponse = (NodeId, Result<Confirmed, Status>);
 
 struct Rounds {
     me: NodeId,
     pool: Arc<Pool>,
     log: Arc<dyn Journal>,
     links: BTreeMap<NodeId, Link>,
-    answers: SelectAll<BoxStream<'static, Answer>>,
+    responses: SelectAll<BoxStream<'static, PeerResponse>>,
     /// Number of the current round.
     number: u64,
 }
@@ -89,47 +90,47 @@ enum Link {
 }
 
 impl Rounds {
-    async fn run(mut self, mut asks: mpsc::Receiver<Ask>) {
+    async fn run(mut self, mut checks: mpsc::Receiver<Check>) {
         loop {
             let first = tokio::select! {
                 biased;
-                ask = asks.recv() => match ask {
-                    Some(ask) => ask,
+                check = checks.recv() => match check {
+                    Some(check) => check,
                     None => return,
                 },
                 // Late responses only serve to detect broken streams.
-                Some((node, answer)) = self.answers.next() => {
-                    self.note(node, answer.err());
+                Some((node, response)) = self.responses.next() => {
+                    self.mark_broken(node, response.err());
                     continue;
                 }
             };
             let mut waiting = vec![first];
-            while let Ok(ask) = asks.try_recv() {
-                waiting.push(ask);
+            while let Ok(check) = checks.try_recv() {
+                waiting.push(check);
             }
             let ballot = waiting[0].ballot;
-            let sets = waiting.iter_mut().flat_map(|ask| std::mem::take(&mut ask.electorates));
-            let asked = self.ask_all(ballot, sets.collect());
-            let held = tokio::time::timeout(PATIENCE, asked).await.unwrap_or(false);
-            for ask in waiting {
+            let sets = waiting.iter_mut().flat_map(|check| std::mem::take(&mut check.voter_sets));
+            let round = self.poll_voters(ballot, sets.collect());
+            let held = tokio::time::timeout(TIMEOUT, round).await.unwrap_or(false);
+            for check in waiting {
                 // The caller may have given up.
-                let _ = ask.tell.send(held && ask.ballot == ballot);
+                let _ = check.reply.send(held && check.ballot == ballot);
             }
         }
     }
 
     /// Asks every voter, and waits for a majority of each set.
-    async fn ask_all(&mut self, ballot: Ballot, voters: BTreeSet<BTreeSet<NodeId>>) -> bool {
+    async fn poll_voters(&mut self, ballot: Ballot, voters: BTreeSet<BTreeSet<NodeId>>) -> bool {
         let others: BTreeSet<NodeId> =
             voters.iter().flatten().copied().filter(|node| *node != self.me).collect();
         self.number += 1;
-        let question = wire::pack(&Confirm { number: self.number, ballot });
+        let frame = wire::pack(&Confirm { number: self.number, ballot });
         // Close the streams to nodes that are no longer voters.
         self.links.retain(|node, _| others.contains(node));
-        let mut silent = BTreeSet::new();
+        let mut failed = BTreeSet::new();
         for node in others {
-            if !self.ask(node, question.clone()) {
-                silent.insert(node);
+            if !self.send_to(node, frame.clone()) {
+                failed.insert(node);
             }
         }
         let mut agree: BTreeSet<NodeId> = [self.me].into();
@@ -138,84 +139,84 @@ impl Rounds {
                 // This node counts towards the majority, so check its own vote too, after all the others.
                 return holds(&*self.log, ballot);
             }
-            if !is_majority(&voters, |node| !silent.contains(&node)) {
+            if !is_majority(&voters, |node| !failed.contains(&node)) {
                 return false;
             }
-            let Some((node, answer)) = self.answers.next().await else { return false };
-            match answer {
+            let Some((node, response)) = self.responses.next().await else { return false };
+            match response {
                 Ok(Confirmed { number, holds }) if number == self.number => {
-                    let side = if holds { &mut agree } else { &mut silent };
+                    let side = if holds { &mut agree } else { &mut failed };
                     side.insert(node);
                 }
                 Ok(_) => {}
                 Err(status) => {
-                    silent.insert(node);
-                    self.note(node, Some(status));
+                    failed.insert(node);
+                    self.mark_broken(node, Some(status));
                 }
             }
         }
     }
 
     /// Sends a request to a peer. Returns false if it cannot be sent.
-    fn ask(&mut self, node: NodeId, question: Frame) -> bool {
+    fn send_to(&mut self, node: NodeId, frame: Frame) -> bool {
         if let Some(Link::Broken(until)) = self.links.get(&node)
             && Instant::now() < *until
         {
             return false;
         }
-        if let Some(Link::Open(questions)) = self.links.get(&node) {
+        if let Some(Link::Open(sender)) = self.links.get(&node) {
             // If the queue is full, the peer would not respond to this request either.
-            return questions.try_send(question).is_ok();
+            return sender.try_send(frame).is_ok();
         }
         let Some(address) = self.pool.address(node) else { return false };
-        let (questions, asked) = mpsc::channel(ASKED_MAX);
-        let _ = questions.try_send(question);
-        self.links.insert(node, Link::Open(questions));
-        self.answers.push(answers(&self.pool, node, &address, asked));
+        let (sender, frames) = mpsc::channel(PEER_QUEUE_MAX);
+        let _ = sender.try_send(frame);
+        self.links.insert(node, Link::Open(sender));
+        self.responses.push(responses(&self.pool, node, &address, frames));
         true
     }
 
     /// Marks a peer's stream as broken, if there is an error.
-    fn note(&mut self, node: NodeId, broken: Option<Status>) {
+    fn mark_broken(&mut self, node: NodeId, broken: Option<Status>) {
         if let Some(status) = broken {
-            self.pool.heed(&status);
-            self.links.insert(node, Link::Broken(Instant::now() + REST));
+            self.pool.inspect_refusal(&status);
+            self.links.insert(node, Link::Broken(Instant::now() + RECONNECT_DELAY));
         }
     }
 }
 
 /// Opens a stream to a peer and returns its responses. The last item is always an error.
-fn answers(
+fn responses(
     pool: &Pool,
     node: NodeId,
     address: &str,
-    asked: mpsc::Receiver<Frame>,
-) -> BoxStream<'static, Answer> {
-    let asked = stream::unfold(asked, async |mut asked| Some((asked.recv().await?, asked)));
-    let request = pool.request(node, asked);
+    frames: mpsc::Receiver<Frame>,
+) -> BoxStream<'static, PeerResponse> {
+    let frames = stream::unfold(frames, async |mut frames| Some((frames.recv().await?, frames)));
+    let request = pool.request(node, frames);
     let mut client = pool.client(node, address);
     let opened = async move { client.confirm(request).await.map(tonic::Response::into_inner) };
-    let answers = stream::once(opened).try_flatten();
-    let answers = answers.map(|frame| wire::unpack(&frame?));
+    let responses = stream::once(opened).try_flatten();
+    let responses = responses.map(|frame| wire::unpack(&frame?));
     let ended = stream::once(future::ready(Err(Status::unavailable("the peer closed the stream"))));
-    until_broken(answers.chain(ended)).map(move |answer| (node, answer)).boxed()
+    until_broken(responses.chain(ended)).map(move |response| (node, response)).boxed()
 }
 
 /// Ends a stream after its first error, which is included.
 fn until_broken(
-    answers: impl Stream<Item = Result<Confirmed, Status>> + Send,
+    responses: impl Stream<Item = Result<Confirmed, Status>> + Send,
 ) -> impl Stream<Item = Result<Confirmed, Status>> + Send {
-    answers.scan(false, |broken, answer| {
-        let before = std::mem::replace(broken, answer.is_err());
-        future::ready((!before).then_some(answer))
+    responses.scan(false, |broken, response| {
+        let before = std::mem::replace(broken, response.is_err());
+        future::ready((!before).then_some(response))
     })
 }
 
 /// Whether this node's vote is still for the term and candidate of `ballot`. A new vote is in the log before any peer
 /// learns of it.
 pub(crate) fn holds(log: &dyn Journal, ballot: Ballot) -> bool {
-    let promised = log.index().ballot;
-    promised.is_some_and(|it| (it.term, it.node) == (ballot.term, ballot.node))
+    let vote = log.index().ballot;
+    vote.is_some_and(|it| (it.term, it.node) == (ballot.term, ballot.node))
 }
 
 /// Whether the nodes for which `count` is true are a majority of each set.
@@ -234,14 +235,14 @@ mod tests {
     use super::{holds, is_majority};
     use crate::{
         types::Ballot,
-        wal::{Journal, Past, Record, Wal, WalOptions},
+        wal::{Journal, LogInfo, Record, Wal, WalOptions},
     };
 
     /// A new vote counts even before it is on disk.
     #[tokio::test]
     async fn vote_for_another_candidate_counts_at_once() {
         let directory = tempfile::tempdir().unwrap();
-        let log = Wal::open(directory.path(), WalOptions::default(), Past::default()).unwrap();
+        let log = Wal::open(directory.path(), WalOptions::default(), LogInfo::default()).unwrap();
         let ballot = |term, node, committed| Ballot { term, node, committed };
         let leads = ballot(3, 2, true);
         assert!(!holds(&log, leads));
@@ -254,9 +255,9 @@ mod tests {
             (ballot(4, 2, false), false),
             (ballot(5, 1, true), false),
         ];
-        for (promised, still) in steps {
-            log.write(vec![Record::Ballot(promised)], Box::new(|_| ()));
-            assert_eq!(holds(&log, leads), still, "{promised:?}");
+        for (vote, still) in steps {
+            log.write(vec![Record::Ballot(vote)], Box::new(|_| ()));
+            assert_eq!(holds(&log, leads), still, "{vote:?}");
         }
         log.close();
     }

@@ -16,14 +16,14 @@ use tokio::{
     sync::{mpsc, watch},
 };
 
-use super::{StoreError, Timing, confirm::Confirmer, read::Probe};
+use super::{StoreError, Timing, confirm::LeadershipCheck, read::CachedReadIndex};
 use crate::{
     clock::LeaseClock,
     environment::Environment,
     error::DamageError,
     metrics::{LeaderChecks, Proposals},
     state_machine::StateMachine,
-    transport::{Me, Pool},
+    transport::{LocalNode, Pool},
     types::{Ballot, TypeConfig},
     view::View,
     wal::Journal,
@@ -32,7 +32,7 @@ use crate::{
 type Raft = openraft::Raft<TypeConfig, StateMachine>;
 
 /// The directories that the peer listener uses.
-pub(crate) struct Folders {
+pub(crate) struct Directories {
     pub(crate) root: PathBuf,
     pub(crate) snapshots: PathBuf,
     /// See [`super::Options::shared`].
@@ -41,19 +41,19 @@ pub(crate) struct Folders {
 
 /// State shared by the store and its listeners.
 pub(crate) struct Core {
-    pub(crate) me: Me,
+    pub(crate) me: LocalNode,
     pub(crate) raft: Raft,
     pub(crate) views: watch::Receiver<Arc<View>>,
     pub(crate) pool: Arc<Pool>,
-    pub(crate) folders: Folders,
+    pub(crate) directories: Directories,
     pub(crate) environment: Environment,
     pub(super) timing: Timing,
-    pub(super) probe: Probe,
+    pub(super) cached_read_index: CachedReadIndex,
     pub(crate) log: Arc<dyn Journal>,
-    pub(super) confirmer: Confirmer,
+    pub(super) leadership_check: LeadershipCheck,
     pub(super) checks: LeaderChecks,
     /// Time of the last message from a leader, ms since boot.
-    heard_ms: AtomicU64,
+    leader_contact_ms: AtomicU64,
     /// Receives the connections that peers open to this node's drivers.
     pub(crate) connections: OnceLock<mpsc::Sender<DuplexStream>>,
     pub(super) proposals: Proposals,
@@ -62,31 +62,32 @@ pub(crate) struct Core {
 
 impl Core {
     pub(crate) fn new(
-        me: Me,
+        me: LocalNode,
         raft: Raft,
         views: watch::Receiver<Arc<View>>,
         pool: Arc<Pool>,
-        folders: Folders,
+        directories: Directories,
         timing: Timing,
         log: Arc<dyn Journal>,
     ) -> Core {
         let environment = pool.environment.clone();
-        let confirmer = Confirmer::start(me.node, pool.clone(), log.clone());
-        let (probe, clock) = (Probe::default(), LeaseClock::new(environment.clocks));
+        let leadership_check = LeadershipCheck::start(me.node, pool.clone(), log.clone());
+        let (cached_read_index, clock) =
+            (CachedReadIndex::default(), LeaseClock::new(environment.clocks));
         let proposals = Proposals::new();
         Core {
             me,
             raft,
             views,
             pool,
-            folders,
+            directories,
             environment,
             timing,
-            probe,
+            cached_read_index,
             log,
-            confirmer,
+            leadership_check,
             checks: LeaderChecks::new(),
-            heard_ms: AtomicU64::new(0),
+            leader_contact_ms: AtomicU64::new(0),
             connections: OnceLock::new(),
             proposals,
             clock,
@@ -101,23 +102,23 @@ impl Core {
     }
 
     /// Records a message from a leader.
-    pub(crate) fn hear_leader(&self) {
-        self.heard_ms.store(self.since_boot_ms(), Ordering::Relaxed);
+    pub(crate) fn record_leader_contact(&self) {
+        self.leader_contact_ms.store(self.since_boot_ms(), Ordering::Relaxed);
     }
 
     /// Whether a leader has been in contact recently. Raft keeps reporting a lost leader until another is elected.
-    pub(super) fn hears_leader(&self) -> bool {
-        self.leader_silence() < Duration::from_millis(self.silence_ms())
+    pub(super) fn has_leader_contact(&self) -> bool {
+        self.since_leader_contact() < Duration::from_millis(self.contact_timeout_ms())
     }
 
     /// Returns the time since the last message from a leader.
-    pub(super) fn leader_silence(&self) -> Duration {
-        let heard_ms = self.heard_ms.load(Ordering::Relaxed);
-        Duration::from_millis(self.since_boot_ms().saturating_sub(heard_ms))
+    pub(super) fn since_leader_contact(&self) -> Duration {
+        let leader_contact_ms = self.leader_contact_ms.load(Ordering::Relaxed);
+        Duration::from_millis(self.since_boot_ms().saturating_sub(leader_contact_ms))
     }
 
     /// Returns the time without contact after which a node counts as unreachable, ms.
-    pub(super) fn silence_ms(&self) -> u64 {
+    pub(super) fn contact_timeout_ms(&self) -> u64 {
         /// In multiples of the longest election timeout. A busy leader may miss a few.
         const ELECTIONS: u64 = 8;
         ELECTIONS * self.timing.election_ms_max
@@ -139,10 +140,10 @@ impl Core {
     pub(crate) async fn stopped(&self) -> StoreError {
         // Server metrics change rarely, and their channel closes when Raft stops. The full metrics would wake this task
         // at every entry.
-        let mut seldom = self.raft.server_metrics();
-        while seldom.changed().await.is_ok() {}
-        if *self.pool.witness.forgot.borrow() {
-            return DamageError::forgot(&self.folders.root).into();
+        let mut server_metrics = self.raft.server_metrics();
+        while server_metrics.changed().await.is_ok() {}
+        if *self.pool.ack_tracker.lost_data.borrow() {
+            return DamageError::lost_data(&self.directories.root).into();
         }
         StoreError::Raft(match &self.raft.metrics().borrow_watched().running_state {
             Err(fatal) => fatal.to_string(),

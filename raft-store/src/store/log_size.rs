@@ -7,7 +7,7 @@ use openraft::async_runtime::WatchReceiver;
 use tokio::sync::watch;
 
 use super::Core;
-use crate::environment::until_turn;
+use crate::environment::until_next_interval;
 
 const INTERVAL: Duration = Duration::from_secs(1);
 
@@ -15,9 +15,9 @@ const INTERVAL: Duration = Duration::from_secs(1);
 pub(super) async fn watch(core: Arc<Core>, mut stopped: watch::Receiver<bool>) {
     // The index to purge up to. It stays fixed until that purge is done: a purge waits for replication in progress,
     // which might never reach a moving target.
-    let mut going = None;
+    let mut target = None;
     loop {
-        let next = until_turn(INTERVAL, (core.environment.clocks.wall_ms)());
+        let next = until_next_interval(INTERVAL, (core.environment.clocks.wall_ms)());
         tokio::select! {
             () = tokio::time::sleep(next) => {}
             _ = stopped.wait_for(|stopped| *stopped) => return,
@@ -30,17 +30,17 @@ pub(super) async fn watch(core: Arc<Core>, mut stopped: watch::Receiver<bool>) {
                     .map(|at| at.as_ref().map(|at| at.index));
             (applied, snapshot, purged)
         };
-        going =
-            going.filter(|going| purged < Some(*going)).or_else(|| newest_to_go(&core, applied));
-        let Some(going) = going else { continue };
+        target =
+            target.filter(|target| purged < Some(*target)).or_else(|| purge_target(&core, applied));
+        let Some(target) = target else { continue };
         let trigger = core.raft.trigger();
-        let asked = if snapshot < Some(going) {
+        let triggered = if snapshot < Some(target) {
             trigger.snapshot().await
         } else {
-            trigger.purge_log(going).await
+            trigger.purge_log(target).await
         };
         // Raft has stopped.
-        if asked.is_err() {
+        if triggered.is_err() {
             return;
         }
     }
@@ -48,9 +48,9 @@ pub(super) async fn watch(core: Arc<Core>, mut stopped: watch::Receiver<bool>) {
 
 /// If the log is too large, returns the index to purge up to, so that a quarter of the limit remains. Never beyond
 /// `applied`, since a snapshot must cover it.
-fn newest_to_go(core: &Core, applied: Option<u64>) -> Option<u64> {
+fn purge_target(core: &Core, applied: Option<u64>) -> Option<u64> {
     let index = core.log.index();
     let is_large = index.bytes() > core.timing.log_bytes;
-    let beyond = is_large.then(|| index.beyond(core.timing.log_bytes / 4)).flatten()?;
+    let beyond = is_large.then(|| index.purge_index(core.timing.log_bytes / 4)).flatten()?;
     Some(beyond.min(applied?))
 }

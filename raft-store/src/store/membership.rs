@@ -18,7 +18,7 @@ pub struct Follower {
     /// The last entry known to match the leader's log.
     pub matched: Option<Position>,
     /// Time since its last response, ms. `None` if it has never responded.
-    pub silent_ms: Option<u64>,
+    pub last_contact_ms: Option<u64>,
 }
 
 /// The status of the Raft group, as this node sees it.
@@ -45,7 +45,7 @@ pub struct Status {
     pub voters: BTreeSet<NodeId>,
     /// The voter sets known to this node, each of which needs a majority. There are several until a membership change
     /// is committed.
-    pub electorates: BTreeSet<BTreeSet<NodeId>>,
+    pub voter_sets: BTreeSet<BTreeSet<NodeId>>,
     /// The new voter set, if the group is in joint consensus.
     pub unfinished: Option<BTreeSet<NodeId>>,
     /// The nodes that replicate the log but do not vote.
@@ -58,16 +58,17 @@ impl Status {
     /// Returns how many more voters can fail without losing quorum. Meaningful only on the leader, which alone has
     /// contact with all of them.
     #[must_use]
-    pub fn losable(&self) -> usize {
+    pub fn failure_tolerance(&self) -> usize {
         /// A voter that has not responded for longer counts as failed, ms.
-        const SILENCE_MS_MAX: u64 = 2_000;
-        let heard = |voter: &NodeId| {
-            let silent_ms = self.followers.get(voter).and_then(|follower| follower.silent_ms);
-            *voter == self.node || silent_ms.is_some_and(|ms| ms <= SILENCE_MS_MAX)
+        const UNREACHABLE_AFTER_MS: u64 = 2_000;
+        let responded = |voter: &NodeId| {
+            let last_contact_ms =
+                self.followers.get(voter).and_then(|follower| follower.last_contact_ms);
+            *voter == self.node || last_contact_ms.is_some_and(|ms| ms <= UNREACHABLE_AFTER_MS)
         };
-        let spare = self.electorates.iter().map(|voters| {
+        let spare = self.voter_sets.iter().map(|voters| {
             let quorum = voters.len() / 2 + 1;
-            voters.iter().filter(|voter| heard(voter)).count().saturating_sub(quorum)
+            voters.iter().filter(|voter| responded(voter)).count().saturating_sub(quorum)
         });
         spare.min().unwrap_or(0)
     }
@@ -125,21 +126,21 @@ impl Store {
     /// # Errors
     /// [`ProposeError::Unavailable`] if there is no leader, or `to` cannot take over.
     pub async fn transfer_leader(&self, to: NodeId) -> Result<(), ProposeError> {
-        let refuse = |why: String| Err(ProposeError::Unavailable(why));
+        let refuse = |reason: String| Err(ProposeError::Unavailable(reason));
         let Some(leader) = self.core.leader() else {
             return refuse("there is no leader".to_owned());
         };
         if leader == self.core.me.node {
-            return self.core.hand_over_here(to).await;
+            return self.core.transfer_leader_here(to).await;
         }
         let Some(address) = self.core.pool.address(leader) else {
             return refuse(format!("the address of node {leader} is unknown"));
         };
         let mut request = self.core.pool.request(leader, wire::pack(&to));
         request.set_timeout(self.core.timing.deadline);
-        let answer = self.core.pool.client(leader, &address).hand_over(request).await;
-        let handed: Result<(), String> = match answer {
-            Ok(answer) => wire::unpack(answer.get_ref()).unwrap_or_else(|s| Err(s.to_string())),
+        let response = self.core.pool.client(leader, &address).hand_over(request).await;
+        let handed: Result<(), String> = match response {
+            Ok(response) => wire::unpack(response.get_ref()).unwrap_or_else(|s| Err(s.to_string())),
             Err(status) => return Err(ProposeError::Unknown(status.message().to_owned())),
         };
         handed.or_else(refuse)
@@ -160,29 +161,30 @@ impl Core {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
         let membership = metrics.membership_config.membership();
-        let silent = |node: &NodeId| {
-            let heard = metrics.heartbeat.as_ref()?.get(node)?.as_ref()?;
-            u64::try_from(heard.elapsed().as_millis()).ok()
+        let since_contact = |node: &NodeId| {
+            let responded = metrics.heartbeat.as_ref()?.get(node)?.as_ref()?;
+            u64::try_from(responded.elapsed().as_millis()).ok()
         };
         let sets = membership.get_joint_config();
         let followers = metrics.replication.iter().flatten();
         let followers = followers.map(|(node, matched)| {
             let matched = matched.as_ref().map(|at| Position::from(*at));
-            (*node, Follower { matched, silent_ms: silent(node) })
+            (*node, Follower { matched, last_contact_ms: since_contact(node) })
         });
         let leads = metrics.state == openraft::ServerState::Leader;
-        let electorates = self.electorates_by(sets);
-        let is_heard = |node: &NodeId| {
-            *node == self.me.node || silent(node).is_some_and(|ms| ms < self.silence_ms())
+        let voter_sets = self.voter_sets_with(sets);
+        let is_reachable = |node: &NodeId| {
+            *node == self.me.node
+                || since_contact(node).is_some_and(|ms| ms < self.contact_timeout_ms())
         };
-        let hears_majority = sets.iter().all(|voters| {
-            let heard = voters.iter().filter(|node| is_heard(node)).count();
-            2 * heard > voters.len()
+        let has_quorum_contact = sets.iter().all(|voters| {
+            let responded = voters.iter().filter(|node| is_reachable(node)).count();
+            2 * responded > voters.len()
         });
-        let hears_leader = if leads { hears_majority } else { self.hears_leader() };
+        let has_leader_contact = if leads { has_quorum_contact } else { self.has_leader_contact() };
         Status {
             node: self.me.node,
-            leader: metrics.current_leader.filter(|_| hears_leader),
+            leader: metrics.current_leader.filter(|_| has_leader_contact),
             leads,
             term: metrics.current_term,
             last_index: metrics.last_log_index,
@@ -190,7 +192,7 @@ impl Core {
             snapshot_index: metrics.snapshot.as_ref().map(|at| at.index),
             purged_index: metrics.purged.as_ref().map(|at| at.index),
             voters: membership.voter_ids().collect(),
-            electorates,
+            voter_sets,
             unfinished: match sets.as_slice() {
                 [_, newest] => Some(newest.clone()),
                 _ => None,
@@ -200,16 +202,16 @@ impl Core {
         }
     }
 
-    /// See [`Status::electorates`].
-    pub(super) fn electorates(&self) -> BTreeSet<BTreeSet<NodeId>> {
+    /// See [`Status::voter_sets`].
+    pub(super) fn voter_sets(&self) -> BTreeSet<BTreeSet<NodeId>> {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
-        self.electorates_by(metrics.membership_config.membership().get_joint_config())
+        self.voter_sets_with(metrics.membership_config.membership().get_joint_config())
     }
 
-    /// Like `electorates`, given Raft's effective voter sets. For callers that have borrowed the metrics and must not
+    /// Like `voter_sets`, given Raft's effective voter sets. For callers that have borrowed the metrics and must not
     /// borrow them again.
-    fn electorates_by(&self, sets: &[BTreeSet<NodeId>]) -> BTreeSet<BTreeSet<NodeId>> {
+    fn voter_sets_with(&self, sets: &[BTreeSet<NodeId>]) -> BTreeSet<BTreeSet<NodeId>> {
         // Include the committed sets: the voters that would elect the next leader may not know of a change that is
         // already effective here.
         let committed = self.views.borrow().members.voters.clone();
@@ -220,8 +222,8 @@ impl Core {
     ///
     /// # Errors
     /// [`ProposeError::Unavailable`] if this node is not the leader, or `to` cannot take over.
-    pub(crate) async fn hand_over_here(&self, to: NodeId) -> Result<(), ProposeError> {
-        let refuse = |why: &str| Err(ProposeError::Unavailable(why.to_owned()));
+    pub(crate) async fn transfer_leader_here(&self, to: NodeId) -> Result<(), ProposeError> {
+        let refuse = |reason: &str| Err(ProposeError::Unavailable(reason.to_owned()));
         let status = self.status();
         if !status.leads {
             return refuse("this node is not the leader");
@@ -234,19 +236,20 @@ impl Core {
         }
         // Raft stops serving during a transfer and never cancels one, so do not try a target that may not respond.
         const LAG_MAX: u64 = 1_000;
-        const SILENCE_MS_MAX: u64 = 1_000;
+        const UNREACHABLE_AFTER_MS: u64 = 1_000;
         let follower = status.followers.get(&to);
         let matched = follower.and_then(|f| f.matched).map_or(0, |at| at.index);
         let caught_up = matched + LAG_MAX >= status.last_index.unwrap_or(0);
-        let heard = follower.and_then(|f| f.silent_ms).is_some_and(|ms| ms <= SILENCE_MS_MAX);
-        if !caught_up || !heard {
+        let responded =
+            follower.and_then(|f| f.last_contact_ms).is_some_and(|ms| ms <= UNREACHABLE_AFTER_MS);
+        if !caught_up || !responded {
             return refuse("the node is lagging or unreachable");
         }
         let handed = self.raft.trigger().transfer_leader(to).await;
         if let Err(error) = handed {
             return refuse(&error.to_string());
         }
-        let wait = self.raft.wait(Some(self.timing.hand_over()));
+        let wait = self.raft.wait(Some(self.timing.transfer_timeout()));
         let led = wait.current_leader(to, "the leadership is handed over").await;
         led.map(|_| ()).or_else(|_| refuse("the node did not take over in time"))
     }

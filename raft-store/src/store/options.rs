@@ -87,7 +87,7 @@ impl Timing {
 
     /// Returns the timeout of a leadership transfer. A live target starts an election at once. One that has just failed
     /// never responds, and must not delay a node that is stopping.
-    pub(crate) fn hand_over(&self) -> Duration {
+    pub(crate) fn transfer_timeout(&self) -> Duration {
         const ELECTIONS: u64 = 3;
         Duration::from_millis(ELECTIONS * self.election_ms_max)
     }

@@ -19,7 +19,7 @@ use tokio::time::Instant;
 use super::Core;
 use crate::{
     transport::wire::{self, Propose, Proposed},
-    types::{Answer, Ballot, Proposal, Vote},
+    types::{ApplyResult, Ballot, Proposal, Vote},
 };
 
 /// The outcome of a proposal that is not known to be accepted.
@@ -37,19 +37,23 @@ pub enum ProposeError {
 }
 
 /// Earlier attempts of a proposal whose outcome is unknown.
-struct Lost {
-    why: String,
+struct UnknownAttempts {
+    cause: String,
     /// The newest leader to which an attempt was pinned. `None` if any leader may still append one.
     only_by: Option<Ballot>,
 }
 
-impl Lost {
-    fn after(earlier: Option<Lost>, why: String, only_by: Option<Ballot>) -> Lost {
+impl UnknownAttempts {
+    fn after(
+        earlier: Option<UnknownAttempts>,
+        cause: String,
+        only_by: Option<Ballot>,
+    ) -> UnknownAttempts {
         let only_by = match earlier {
             Some(earlier) => earlier.only_by.zip(only_by).map(|(one, other)| one.max(other)),
             None => only_by,
         };
-        Lost { why, only_by }
+        UnknownAttempts { cause, only_by }
     }
 
     /// Returns the final outcome, given that the leader `by` refused a retry. `None` if an earlier attempt may still be
@@ -60,7 +64,7 @@ impl Lost {
             return Some(ProposeError::Unknown(rejected.to_string()));
         }
         // In a later leader's log, these attempts either precede its own entries or never appear.
-        let is_decided = self.only_by.zip(by).is_some_and(|(lost, by)| lost < by);
+        let is_decided = self.only_by.zip(by).is_some_and(|(unknown, by)| unknown < by);
         is_decided.then_some(rejected.into())
     }
 }
@@ -73,22 +77,22 @@ impl Core {
         request: Option<Request>,
         command: Command,
     ) -> Result<Outcome, ProposeError> {
-        self.understood(&command)?;
+        self.check_protocol(&command)?;
         let deadline = Instant::now() + self.timing.deadline;
         let safe_to_repeat = request.is_some();
         let trace = telemetry::trace::current();
         let mut propose = Propose { principal, request, trace, only_by: None, command };
         let mut hint = None;
-        let mut pauses = pauses();
-        let mut lost: Option<Lost> = None;
+        let mut retry_delays = retry_delays();
+        let mut unknown: Option<UnknownAttempts> = None;
         loop {
             let (leader, only_by) = match hint.take() {
                 // A peer's hint names the leader but not its ballot, so this attempt cannot be pinned.
                 Some(leader) => (Some(leader), None),
                 None => {
-                    let leads = self.ballot_of_leader();
+                    let ballot = self.ballot_of_leader();
                     let is_pinned = self.views.borrow().state.has(Feature::PinnedProposals);
-                    (leads.map(|leads| leads.node), leads.filter(|_| is_pinned))
+                    (ballot.map(|ballot| ballot.node), ballot.filter(|_| is_pinned))
                 }
             };
             propose.only_by = only_by;
@@ -97,33 +101,34 @@ impl Core {
                 Ok(proposed) => proposed,
                 Err(_) => Proposed::Unknown("the proposal timed out".to_owned()),
             };
-            let why = match proposed {
+            let cause = match proposed {
                 Proposed::Accepted(outcome) => return Ok(outcome),
                 Proposed::Rejected(rejected) => {
-                    let Some(lost) = &mut lost else { return Err(rejected.into()) };
-                    let why = rejected.to_string();
-                    if let Some(outcome) = lost.outcome(rejected, only_by) {
+                    let Some(unknown) = &mut unknown else { return Err(rejected.into()) };
+                    let cause = rejected.to_string();
+                    if let Some(outcome) = unknown.outcome(rejected, only_by) {
                         return Err(outcome);
                     }
-                    lost.why = format!("an attempt got no response, and the retry was refused: {why}");
-                    why
+                    unknown.cause =
+                        format!("an attempt got no response, and the retry was refused: {cause}");
+                    cause
                 }
                 Proposed::NotLeader(leader) => {
                     hint = leader;
                     "there is no leader".to_owned()
                 }
-                Proposed::Unavailable(why) => why,
-                Proposed::Unknown(why) if safe_to_repeat => {
-                    lost = Some(Lost::after(lost, why.clone(), only_by));
-                    why
+                Proposed::Unavailable(cause) => cause,
+                Proposed::Unknown(cause) if safe_to_repeat => {
+                    unknown = Some(UnknownAttempts::after(unknown, cause.clone(), only_by));
+                    cause
                 }
-                Proposed::Unknown(why) => return Err(ProposeError::Unknown(why)),
+                Proposed::Unknown(cause) => return Err(ProposeError::Unknown(cause)),
             };
-            let next = Instant::now() + pauses.next().unwrap_or_default();
+            let next = Instant::now() + retry_delays.next().unwrap_or_default();
             if next >= deadline {
-                return Err(match lost {
-                    Some(lost) => ProposeError::Unknown(lost.why),
-                    None => ProposeError::Unavailable(why),
+                return Err(match unknown {
+                    Some(unknown) => ProposeError::Unknown(unknown.cause),
+                    None => ProposeError::Unavailable(cause),
                 });
             }
             tokio::time::sleep_until(next).await;
@@ -131,13 +136,13 @@ impl Core {
     }
 
     /// Refuses a command that needs a newer protocol than the cluster's. It would stop nodes with an older release.
-    fn understood(&self, command: &Command) -> Result<(), Rejected> {
-        let speaks = self.views.borrow().state.protocol_version;
-        if command.protocol() <= speaks {
+    fn check_protocol(&self, command: &Command) -> Result<(), Rejected> {
+        let current = self.views.borrow().state.protocol_version;
+        if command.protocol() <= current {
             return Ok(());
         }
         let message = format!(
-            "this needs protocol {}, but the cluster uses {speaks} until every node runs this version; upgrade \
+            "this needs protocol {}, but the cluster uses {current} until every node runs this version; upgrade \
              the others first",
             command.protocol()
         );
@@ -159,17 +164,17 @@ impl Core {
         let mut request = self.pool.request(leader, wire::pack(propose));
         request.set_timeout(self.timing.deadline);
         match self.pool.client(leader, &address).propose(request).await {
-            Ok(answer) => wire::unpack(answer.get_ref())
+            Ok(response) => wire::unpack(response.get_ref())
                 .unwrap_or_else(|status| Proposed::Unknown(status.message().to_owned())),
             Err(status) => {
-                self.pool.heed(&status);
-                let why = format!("node {leader}: {}", status.message());
+                self.pool.inspect_refusal(&status);
+                let cause = format!("node {leader}: {}", status.message());
                 // A refused request was not executed. But a connection may have broken after the command arrived.
                 match status.code() {
                     tonic::Code::PermissionDenied | tonic::Code::InvalidArgument => {
-                        Proposed::Unavailable(why)
+                        Proposed::Unavailable(cause)
                     }
-                    _ => Proposed::Unknown(why),
+                    _ => Proposed::Unknown(cause),
                 }
             }
         }
@@ -178,17 +183,17 @@ impl Core {
     /// Proposes as the leader.
     pub(crate) async fn propose_here(&self, propose: Propose) -> Proposed {
         let begun = std::time::Instant::now();
-        let mut span = propose.trace.and_then(|asked| Span::below(asked, "raft.commit"));
+        let mut span = propose.trace.and_then(|asked| Span::child_of(asked, "raft.commit"));
         let proposed = self.decide(propose).await;
-        self.proposals.note(&proposed, begun.elapsed());
+        self.proposals.record(&proposed, begun.elapsed());
         if let Some(span) = &mut span {
-            note(span, &proposed);
+            record_outcome(span, &proposed);
         }
         proposed
     }
 
     async fn decide(&self, propose: Propose) -> Proposed {
-        let Some((leads, at_ms, wall_ms)) = self.stamp() else {
+        let Some((ballot, at_ms, wall_ms)) = self.stamp() else {
             return match self.leader() {
                 Some(leader) if leader == self.me.node => {
                     Proposed::Unavailable("a new leader is taking over".to_owned())
@@ -196,8 +201,8 @@ impl Core {
                 leader => Proposed::NotLeader(leader),
             };
         };
-        if propose.only_by.is_some_and(|asked| asked != leads) {
-            return Proposed::NotLeader(Some(leads.node));
+        if propose.only_by.is_some_and(|asked| asked != ballot) {
+            return Proposed::NotLeader(Some(ballot.node));
         }
         let envelope = Envelope {
             at_ms,
@@ -219,7 +224,7 @@ impl Core {
         // Copy without spare capacity: the entry stays in memory until it is purged.
         let proposal = Proposal(Bytes::copy_from_slice(&bytes));
         let (responder, written) = ProgressResponder::complete_only();
-        let write = self.raft.write(proposal).with_leader(Vote::from(leads).leader_id);
+        let write = self.raft.write(proposal).with_leader(Vote::from(ballot).leader_id);
         if let Err(error) = write.responder(responder).await {
             return Proposed::Unknown(error.to_string());
         }
@@ -228,9 +233,11 @@ impl Core {
         };
         match written {
             Ok(response) => match response.data {
-                Answer(Some(Ok(outcome))) => Proposed::Accepted(outcome),
-                Answer(Some(Err(rejected))) => Proposed::Rejected(rejected),
-                Answer(None) => Proposed::Unknown("the log has another entry in its place".to_owned()),
+                ApplyResult(Some(Ok(outcome))) => Proposed::Accepted(outcome),
+                ApplyResult(Some(Err(rejected))) => Proposed::Rejected(rejected),
+                ApplyResult(None) => {
+                    Proposed::Unknown("the log has another entry in its place".to_owned())
+                }
             },
             Err(ClientWriteError::ForwardToLeader(forward)) => match forward.leader_id {
                 Some(leader) => Proposed::NotLeader(Some(leader)),
@@ -249,16 +256,18 @@ impl Core {
         let applied = view.at.is_some_and(|at| (at.term, at.node) == (term, self.me.node));
         applied.then(|| {
             let at_ms = self.clock.stamp(term, view.state.now_ms);
-            let leads = Ballot { term, node: self.me.node, committed: true };
-            (leads, at_ms, view.state.wall_ms(at_ms, (self.environment.clocks.wall_ms)()))
+            let ballot = Ballot { term, node: self.me.node, committed: true };
+            (ballot, at_ms, view.state.wall_ms(at_ms, (self.environment.clocks.wall_ms)()))
         })
     }
 }
 
 /// Records a proposal's outcome in a span.
-fn note(span: &mut Span, proposed: &Proposed) {
+fn record_outcome(span: &mut Span, proposed: &Proposed) {
     match proposed {
-        Proposed::Accepted(outcome) => span.say("novacron.revision", outcome.revision.to_string()),
+        Proposed::Accepted(outcome) => {
+            span.set_attribute("novacron.revision", outcome.revision.to_string())
+        }
         Proposed::Rejected(rejected) => span.fail(rejected.reason.code()),
         Proposed::NotLeader(_) => span.fail("not_leader"),
         Proposed::Unavailable(_) => span.fail("unavailable"),
@@ -268,7 +277,7 @@ fn note(span: &mut Span, proposed: &Proposed) {
 
 /// Returns the delays between attempts: exponential backoff with jitter, so that callers do not retry all at once.
 /// Endless; the caller's deadline limits it.
-pub(super) fn pauses() -> impl Iterator<Item = Duration> {
+pub(super) fn retry_delays() -> impl Iterator<Item = Duration> {
     ExponentialBuilder::default()
         .with_min_delay(Duration::from_millis(10))
         .with_max_delay(Duration::from_millis(500))
@@ -285,11 +294,11 @@ mod tests {
     #[test]
     fn refusal_after_an_unknown_attempt_is_final_only_from_a_later_leader() {
         let led = |term| Some(Ballot { term, node: 1, committed: true });
-        let lost = |by| Lost::after(None, String::new(), by);
+        let unknown = |by| UnknownAttempts::after(None, String::new(), by);
         let (known, by_anyone) =
-            (Lost::after(Some(lost(led(2))), String::new(), led(1)), lost(None));
-        let check = |lost: &Lost, reason, by, expected: &str| {
-            let outcome = match lost.outcome(Rejected::new(reason, "no"), by) {
+            (UnknownAttempts::after(Some(unknown(led(2))), String::new(), led(1)), unknown(None));
+        let check = |unknown: &UnknownAttempts, reason, by, expected: &str| {
+            let outcome = match unknown.outcome(Rejected::new(reason, "no"), by) {
                 Some(ProposeError::Rejected(_)) => "refused",
                 Some(ProposeError::Unknown(_)) => "unknown",
                 Some(ProposeError::Unavailable(_)) => "not done",

@@ -13,11 +13,11 @@ use super::{Core, Timing};
 #[derive(Clone, Copy, Debug)]
 enum Role {
     /// The leader of a group with other members.
-    Leads,
+    Leader,
     /// The leader and only member.
     Alone,
     /// Not the leader. Holds the time since the last message from one.
-    Follows(Duration),
+    Follower(Duration),
 }
 
 /// The timer actions for a role.
@@ -52,9 +52,9 @@ pub(super) async fn drive(core: Arc<Core>, mut stopped: watch::Receiver<bool>) {
 fn due(role: Role, timing: &Timing) -> Due {
     let heartbeats = Duration::from_millis(timing.heartbeat_ms);
     match role {
-        Role::Leads => Due { heartbeat: true, ticks: false, next: heartbeats },
+        Role::Leader => Due { heartbeat: true, ticks: false, next: heartbeats },
         Role::Alone => Due { heartbeat: false, ticks: false, next: Duration::MAX },
-        Role::Follows(silence) => {
+        Role::Follower(silence) => {
             // No election is due sooner.
             let left = Duration::from_millis(timing.election_ms_min).saturating_sub(silence);
             let ticks = left.is_zero();
@@ -70,8 +70,8 @@ impl Core {
         let mut nodes = metrics.membership_config.membership().nodes();
         match metrics.state == openraft::ServerState::Leader {
             true if nodes.all(|(node, _)| *node == self.me.node) => Role::Alone,
-            true => Role::Leads,
-            false => Role::Follows(self.leader_silence()),
+            true => Role::Leader,
+            false => Role::Follower(self.since_leader_contact()),
         }
     }
 }
@@ -83,10 +83,10 @@ mod tests {
     #[test]
     fn raft_ticks_only_without_leader_contact() {
         let timing = Timing { heartbeat_ms: 100, election_ms_min: 300, ..Timing::default() };
-        let silent = |ms| Role::Follows(Duration::from_millis(ms));
+        let silent = |ms| Role::Follower(Duration::from_millis(ms));
         // Role, heartbeat due, tick enabled, and time until the next check.
         for (role, heartbeat, ticks, next_ms) in [
-            (Role::Leads, true, false, Some(100)),
+            (Role::Leader, true, false, Some(100)),
             (Role::Alone, false, false, None),
             (silent(0), false, false, Some(300)),
             (silent(299), false, false, Some(1)),

@@ -9,7 +9,7 @@ use domain::Revision;
 use openraft::ReadPolicy;
 use tokio::time::Instant;
 
-use super::{Store, core::Core, propose::pauses};
+use super::{Store, core::Core, propose::retry_delays};
 use crate::{
     InjectedBug,
     transport::wire::{self, ReadFrom},
@@ -42,7 +42,7 @@ pub enum ReadError {
 
 /// The cached read index, with the boot time at which it was requested.
 #[derive(Default)]
-pub(crate) struct Probe(Mutex<Option<(Duration, Option<Position>)>>);
+pub(crate) struct CachedReadIndex(Mutex<Option<(Duration, Option<Position>)>>);
 
 impl Store {
     /// Returns a view with the given consistency.
@@ -54,7 +54,7 @@ impl Store {
         match consistency {
             Consistency::Linearizable => self.core.read_newest(deadline).await,
             Consistency::AtLeast(revision) => self.core.await_revision(revision, deadline).await,
-            Consistency::MaxAge(age) => self.core.read_younger(age, deadline).await,
+            Consistency::MaxAge(age) => self.core.read_max_age(age, deadline).await,
         }
     }
 }
@@ -70,18 +70,18 @@ impl Core {
         if InjectedBug::ReadsLocally.is_active() {
             return Ok(None);
         }
-        let mut pauses = pauses();
+        let mut delays = retry_delays();
         loop {
-            let answer = tokio::time::timeout_at(deadline, self.read_index_once()).await;
-            let why = match answer {
+            let response = tokio::time::timeout_at(deadline, self.read_index_once()).await;
+            let reason = match response {
                 Ok(ReadFrom::Entry(at)) => return Ok(at),
                 Ok(ReadFrom::NotLeader(_)) => "there is no leader".to_owned(),
-                Ok(ReadFrom::Unavailable(why)) => why,
+                Ok(ReadFrom::Unavailable(reason)) => reason,
                 Err(_) => "the leader did not respond in time".to_owned(),
             };
-            let next = Instant::now() + pauses.next().unwrap_or_default();
+            let next = Instant::now() + delays.next().unwrap_or_default();
             if next >= deadline {
-                return Err(ReadError::Unavailable(why));
+                return Err(ReadError::Unavailable(reason));
             }
             tokio::time::sleep_until(next).await;
         }
@@ -95,13 +95,13 @@ impl Core {
                     return ReadFrom::NotLeader(None);
                 };
                 let unavailable = |status: tonic::Status| {
-                    self.pool.heed(&status);
+                    self.pool.inspect_refusal(&status);
                     ReadFrom::Unavailable(format!("node {leader}: {}", status.message()))
                 };
                 let mut request = self.pool.request(leader, wire::pack(&()));
                 request.set_timeout(Duration::from_secs(2));
                 match self.pool.client(leader, &address).read_index(request).await {
-                    Ok(answer) => wire::unpack(answer.get_ref()).unwrap_or_else(unavailable),
+                    Ok(response) => wire::unpack(response.get_ref()).unwrap_or_else(unavailable),
                     Err(status) => unavailable(status),
                 }
             }
@@ -136,9 +136,9 @@ impl Core {
         let view = self.views.borrow().clone();
         let at = view.at.filter(|at| (at.term, at.node) == (term, self.me.node))?;
         // A follower may have applied and served a committed entry before this node applied it.
-        let at = Position { index: at.index.max(self.pool.told()), ..at };
+        let at = Position { index: at.index.max(self.pool.sent_commit()), ..at };
         let ballot = Ballot { term, node: self.me.node, committed: true };
-        self.confirmer.holds(ballot, self.electorates()).await.then_some(at)
+        self.leadership_check.holds(ballot, self.voter_sets()).await.then_some(at)
     }
 
     async fn await_entry(
@@ -152,7 +152,9 @@ impl Core {
         match tokio::time::timeout_at(deadline, reached).await {
             Ok(Ok(view)) => Ok(view.clone()),
             Ok(Err(_)) => Err(ReadError::Unavailable("the node is stopping".to_owned())),
-            Err(_) => Err(ReadError::Unavailable("it is lagging and did not catch up in time".to_owned())),
+            Err(_) => {
+                Err(ReadError::Unavailable("it is lagging and did not catch up in time".to_owned()))
+            }
         }
     }
 
@@ -162,8 +164,8 @@ impl Core {
         deadline: Instant,
     ) -> Result<Arc<View>, ReadError> {
         /// A node that needs longer to catch up fails the read, so that the client tries another.
-        const PATIENCE: Duration = Duration::from_secs(2);
-        let deadline = deadline.min(Instant::now() + PATIENCE);
+        const TIMEOUT: Duration = Duration::from_secs(2);
+        let deadline = deadline.min(Instant::now() + TIMEOUT);
         let mut views = self.views.clone();
         let epoch = views.borrow().state.epoch;
         if revision != Revision::ZERO && revision.epoch() != epoch {
@@ -173,14 +175,16 @@ impl Core {
         match tokio::time::timeout_at(deadline, reached).await {
             Ok(Ok(view)) => Ok(view.clone()),
             Ok(Err(_)) => Err(ReadError::Unavailable("the node is stopping".to_owned())),
-            Err(_) => Err(ReadError::Unavailable("it is lagging and did not catch up in time".to_owned())),
+            Err(_) => {
+                Err(ReadError::Unavailable("it is lagging and did not catch up in time".to_owned()))
+            }
         }
     }
 
     /// Serves a read with bounded staleness from a recent read index. Its age counts from before it was requested.
     /// Receiving a heartbeat proves nothing about age.
-    async fn read_younger(&self, age: Duration, deadline: Instant) -> Result<Arc<View>, ReadError> {
-        let known = *self.probe.0.lock().unwrap_or_else(PoisonError::into_inner);
+    async fn read_max_age(&self, age: Duration, deadline: Instant) -> Result<Arc<View>, ReadError> {
+        let known = *self.cached_read_index.0.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some((sent, at)) = known
             && (self.environment.clocks.since_boot)().saturating_sub(sent) <= age
         {
@@ -190,15 +194,18 @@ impl Core {
             }
         }
         let sent = (self.environment.clocks.since_boot)();
-        let at = self.read_index(deadline.min(Instant::now() + age.max(MIN_PROBE))).await?;
-        *self.probe.0.lock().unwrap_or_else(PoisonError::into_inner) = Some((sent, at));
+        let at =
+            self.read_index(deadline.min(Instant::now() + age.max(READ_INDEX_TIMEOUT_MIN))).await?;
+        *self.cached_read_index.0.lock().unwrap_or_else(PoisonError::into_inner) = Some((sent, at));
         let view = self.await_entry(at, deadline).await?;
         if (self.environment.clocks.since_boot)().saturating_sub(sent) <= age {
             return Ok(view);
         }
-        Err(ReadError::Unavailable(format!("it cannot prove that its state is at most {age:?} old")))
+        Err(ReadError::Unavailable(format!(
+            "it cannot prove that its state is at most {age:?} old"
+        )))
     }
 }
 
 /// Shortest timeout for getting a read index.
-const MIN_PROBE: Duration = Duration::from_millis(100);
+const READ_INDEX_TIMEOUT_MIN: Duration = Duration::from_millis(100);

@@ -8,12 +8,12 @@ use openraft::{
 use std::sync::Arc;
 
 use crate::{
-    environment::Aside,
+    environment::BlockingWork,
     log::Log,
     state_machine::StateMachine,
     types::TypeConfig,
     view::View,
-    wal::{Past, Wal, WalOptions},
+    wal::{LogInfo, Wal, WalOptions},
 };
 
 struct Builder;
@@ -28,11 +28,12 @@ impl StoreBuilder<TypeConfig, Log, StateMachine, tempfile::TempDir> for Builder 
         };
         let directory = tempfile::tempdir().map_err(|error| failed(&error))?;
         let options = WalOptions { segment_bytes: 64 << 10, ..WalOptions::default() };
-        let wal = Wal::open(&directory.path().join("log"), options, Past::default())
+        let wal = Wal::open(&directory.path().join("log"), options, LogInfo::default())
             .map_err(|error| failed(&error))?;
         let snapshots = directory.path().join("snapshot");
         std::fs::create_dir(&snapshots).map_err(|error| failed(&error))?;
-        let (machine, views) = StateMachine::new(View::default(), None, snapshots, Aside::Thread);
+        let (machine, views) =
+            StateMachine::new(View::default(), None, snapshots, BlockingWork::Thread);
         // Nothing reads the views in this test.
         drop(views);
         Ok((directory, Log(Arc::new(wal)), machine))

@@ -15,11 +15,11 @@ use crate::{
 };
 
 /// Runs the writer thread on these views, in order.
-fn keep(directory: &Path, views: &[u64], written: Option<View>) {
-    keep_views(directory, views.iter().map(|count| view(*count)).collect(), written);
+fn run_writer(directory: &Path, views: &[u64], written: Option<View>) {
+    run_writer_on(directory, views.iter().map(|count| view(*count)).collect(), written);
 }
 
-fn keep_views(directory: &Path, views: Vec<View>, written: Option<View>) {
+fn run_writer_on(directory: &Path, views: Vec<View>, written: Option<View>) {
     let mut views = views.into_iter().map(Arc::new);
     let (sender, receiver) = watch::channel(views.next().unwrap());
     let copier = Copier::start(directory.to_owned(), receiver, written, Duration::ZERO).unwrap();
@@ -31,7 +31,7 @@ fn keep_views(directory: &Path, views: Vec<View>, written: Option<View>) {
 }
 
 /// Returns `view` without the requests and events of the entries up to `upto`.
-fn forgetful(view: &View, upto: u64) -> View {
+fn with_expired(view: &View, upto: u64) -> View {
     let floor = Revision::new(view.state.epoch, upto);
     let mut loader = Loader::default();
     for record in view.state.records() {
@@ -53,8 +53,8 @@ fn forgetful(view: &View, upto: u64) -> View {
 fn expired_requests_and_events_are_not_loaded() {
     for upto in [1, 7, 8, 16, 17, 18, 29, 30, 31, 45, 60] {
         let directory = tempfile::tempdir().unwrap();
-        let newest = forgetful(&view(60), upto);
-        keep_views(directory.path(), vec![view(30), newest.clone()], None);
+        let newest = with_expired(&view(60), upto);
+        run_writer_on(directory.path(), vec![view(30), newest.clone()], None);
         let loaded = load(directory.path()).unwrap();
         assert_eq!(loaded, newest, "{upto} forgotten");
         let db = open(directory.path()).unwrap();
@@ -65,8 +65,8 @@ fn expired_requests_and_events_are_not_loaded() {
         // One row may remain until the next batch: its expiry is inferred from the row after it.
         assert!(useless <= 1, "{upto} forgotten, {useless} rows kept");
         drop(db);
-        keep_views(directory.path(), vec![forgetful(&view(90), upto)], Some(loaded));
-        assert_eq!(load(directory.path()).unwrap(), forgetful(&view(90), upto));
+        run_writer_on(directory.path(), vec![with_expired(&view(90), upto)], Some(loaded));
+        assert_eq!(load(directory.path()).unwrap(), with_expired(&view(90), upto));
     }
 }
 
@@ -74,38 +74,38 @@ fn expired_requests_and_events_are_not_loaded() {
 #[test]
 fn copy_in_an_older_format_is_rebuilt() {
     let directory = tempfile::tempdir().unwrap();
-    keep(directory.path(), &[40], None);
+    run_writer(directory.path(), &[40], None);
     let db = open(directory.path()).unwrap();
     let key = [b"e".as_slice(), &Revision::new(1, 20).as_u64().to_be_bytes()].concat();
     db.insert(key, b"one event").unwrap();
     drop(db);
-    assert!(matches!(load(directory.path()).unwrap_err(), CopyError::Wrong(_)));
-    keep(directory.path(), &[40], None);
+    assert!(matches!(load(directory.path()).unwrap_err(), CopyError::Invalid(_)));
+    run_writer(directory.path(), &[40], None);
     assert_eq!(load(directory.path()).unwrap(), view(40));
 }
 
 #[test]
 fn copy_follows_views_and_resumes_after_loading() {
     let directory = tempfile::tempdir().unwrap();
-    keep(directory.path(), &[3, 30, 31], None);
+    run_writer(directory.path(), &[3, 30, 31], None);
     let loaded = load(directory.path()).unwrap();
     assert_eq!(loaded, view(31));
-    keep(directory.path(), &[31, 60], Some(loaded));
+    run_writer(directory.path(), &[31, 60], Some(loaded));
     assert_eq!(load(directory.path()).unwrap(), view(60));
 }
 
 #[test]
 fn missing_row_is_detected_and_repaired() {
     let directory = tempfile::tempdir().unwrap();
-    keep(directory.path(), &[40], None);
+    run_writer(directory.path(), &[40], None);
     for prefix in [b"r", b"e", b"s"] {
         let db = open(directory.path()).unwrap();
         let (key, _) = db.scan_prefix(prefix).next().unwrap().unwrap();
         db.remove(&key).unwrap();
         drop(db);
         let error = load(directory.path()).unwrap_err();
-        assert!(matches!(error, CopyError::Wrong(_) | CopyError::Absent), "{error}");
-        keep(directory.path(), &[40], None);
+        assert!(matches!(error, CopyError::Invalid(_) | CopyError::Absent), "{error}");
+        run_writer(directory.path(), &[40], None);
         assert_eq!(load(directory.path()).unwrap(), view(40));
     }
 }
@@ -114,14 +114,14 @@ fn missing_row_is_detected_and_repaired() {
 #[test]
 fn damaged_copy_is_rebuilt() {
     let directory = tempfile::tempdir().unwrap();
-    keep(directory.path(), &[40], None);
+    run_writer(directory.path(), &[40], None);
     let file = directory.path().join("db");
     let good = std::fs::read(&file).unwrap();
     let written: Vec<usize> = (0..good.len()).filter(|at| good[*at] != 0).collect();
     for part in 0..12 {
-        let mut bent = good.clone();
-        bent[written[written.len() * part / 12]] ^= 0x10;
-        std::fs::write(&file, &bent).unwrap();
+        let mut corrupted = good.clone();
+        corrupted[written[written.len() * part / 12]] ^= 0x10;
+        std::fs::write(&file, &corrupted).unwrap();
         if let Ok(loaded) = load(directory.path()) {
             assert_eq!(loaded, view(40), "part {part}");
         }

@@ -6,13 +6,13 @@ use super::{at, entry};
 use crate::{
     DamageError,
     types::{Ballot, LogEntry},
-    wal::{Index, Journal, Past, Record, Wal, WalOptions},
+    wal::{Index, Journal, LogInfo, Record, Wal, WalOptions},
 };
 
 /// A log in the current format.
-const SEALED: Past = Past { begun: false, seal: NonZeroU32::new(0x0009_1ce5) };
+const SEALED: LogInfo = LogInfo { begun: false, seal: NonZeroU32::new(0x0009_1ce5) };
 /// A log in the format before protocol 5.
-const PLAIN: Past = Past { begun: false, seal: None };
+const PLAIN: LogInfo = LogInfo { begun: false, seal: None };
 
 fn options() -> WalOptions {
     WalOptions { segment_bytes: 4 << 10, ..WalOptions::default() }
@@ -104,7 +104,7 @@ fn index_size_is_the_sum_of_its_entries() {
         Record::Purge(at(2)),
     ]);
     for record in records {
-        index.note(&record);
+        index.apply(&record);
         assert_eq!(index.bytes(), all(&index).iter().sum::<usize>(), "{record:?}");
     }
     let bytes = all(&index);
@@ -116,9 +116,9 @@ fn index_size_is_the_sum_of_its_entries() {
         (of_newest(5), Some(3)),
     ];
     for (kept, beyond) in rows {
-        assert_eq!(index.beyond(kept), beyond, "{kept}");
+        assert_eq!(index.purge_index(kept), beyond, "{kept}");
     }
-    assert_eq!(index.beyond(of_newest(6)), None);
+    assert_eq!(index.purge_index(of_newest(6)), None);
 }
 
 /// Purged segments are reused, so disk usage is bounded and they contain stale frames.
@@ -159,9 +159,9 @@ async fn a_large_entry_fits() {
 
 /// Flips bits throughout the log. Each flip is harmless, or makes opening fail with the file's name, or loses only the
 /// last frame, which is indistinguishable from one that was never acknowledged.
-async fn flip_bits(past: Past, step: usize) {
+async fn flip_bits(log_info: LogInfo, step: usize) {
     let directory = tempfile::tempdir().unwrap();
-    let wal = Wal::open(directory.path(), options(), past).unwrap();
+    let wal = Wal::open(directory.path(), options(), log_info).unwrap();
     for index in 0..60 {
         write(&wal, vec![Record::Entry(entry(index))]).await;
     }
@@ -173,10 +173,10 @@ async fn flip_bits(past: Past, step: usize) {
     for file in &files {
         let good = std::fs::read(file).unwrap();
         for byte in (0..good.len()).step_by(step) {
-            let mut bent = good.clone();
-            bent[byte] ^= 1 << (byte % 8);
-            std::fs::write(file, &bent).unwrap();
-            match Wal::open(directory.path(), options(), past) {
+            let mut corrupted = good.clone();
+            corrupted[byte] ^= 1 << (byte % 8);
+            std::fs::write(file, &corrupted).unwrap();
+            match Wal::open(directory.path(), options(), log_info) {
                 Err(DamageError::Damaged { file: named, .. }) => {
                     assert!(files.contains(&named));
                     refused += 1;
@@ -264,7 +264,7 @@ async fn missing_first_segment_is_detected_without_entries() {
 /// not.
 #[tokio::test]
 async fn entry_content_is_not_mistaken_for_a_frame_in_a_sealed_log() {
-    for (past, is_fooled) in [(SEALED, false), (PLAIN, true)] {
+    for (log_info, is_fooled) in [(SEALED, false), (PLAIN, true)] {
         // A valid frame from another log, with a higher sequence number than any in this one.
         let other = tempfile::tempdir().unwrap();
         let wal = Wal::open(other.path(), options(), PLAIN).unwrap();
@@ -280,7 +280,7 @@ async fn entry_content_is_not_mistaken_for_a_frame_in_a_sealed_log() {
             text.extend_from_slice(&bytes[begin..begin + 128]);
         }
         let directory = tempfile::tempdir().unwrap();
-        let wal = Wal::open(directory.path(), options(), past).unwrap();
+        let wal = Wal::open(directory.path(), options(), log_info).unwrap();
         write(&wal, vec![Record::Entry(entry(0))]).await;
         let before = std::fs::read(&segments(directory.path())[0]).unwrap();
         let last = before.windows(3).rposition(|three| three == b"NCF").unwrap();
@@ -294,7 +294,7 @@ async fn entry_content_is_not_mistaken_for_a_frame_in_a_sealed_log() {
         assert!(torn[end..].starts_with(b"NCF"));
         torn[end..end + 24].fill(0);
         std::fs::write(&file, torn).unwrap();
-        match Wal::open(directory.path(), options(), past) {
+        match Wal::open(directory.path(), options(), log_info) {
             Ok(wal) => assert!(!is_fooled && indexes(&wal) == [0]),
             Err(error) => assert!(is_fooled, "{error}"),
         }

@@ -12,16 +12,16 @@ use super::{at, command, view};
 use crate::{
     DamageError,
     snapshot::{Header, list, read, write},
-    state_machine::Successor,
-    types::{Answer, LogEntry, Members, Payload},
+    state_machine::ViewBuilder,
+    types::{ApplyResult, LogEntry, Members, Payload},
     view::View,
 };
 
 const NEWER: u32 = PROTOCOL_VERSION + 1;
 
-fn take(after: &mut Successor, index: u64, envelope: &Envelope) -> std::io::Result<Answer> {
+fn take(after: &mut ViewBuilder, index: u64, envelope: &Envelope) -> std::io::Result<ApplyResult> {
     let payload = Payload::Proposal(codec::encode(envelope).into());
-    after.take(LogEntry { at: at(index), payload })
+    after.apply(LogEntry { at: at(index), payload })
 }
 
 fn by_node(command: Command) -> Envelope {
@@ -29,24 +29,24 @@ fn by_node(command: Command) -> Envelope {
     Envelope { at_ms: 9, wall_ms: 9, principal, request, trace: None, command }
 }
 
-fn says_what_to_do(stopped: &std::io::Result<Answer>) -> bool {
+fn has_remedy(stopped: &std::io::Result<ApplyResult>) -> bool {
     let error = stopped.as_ref().err().map(ToString::to_string).unwrap_or_default();
     error.contains("install the newer program")
 }
 
 #[test]
 fn node_stops_at_the_entry_that_starts_a_newer_protocol() {
-    let mut founded = command(1);
-    if let Command::Cluster(ClusterCommand::Found(founding)) = &mut founded.command {
+    let mut created = command(1);
+    if let Command::Cluster(ClusterCommand::Create(founding)) = &mut created.command {
         founding.protocol_version = NEWER;
     }
-    assert!(says_what_to_do(&take(&mut Successor::of(View::default()), 1, &founded)));
+    assert!(has_remedy(&take(&mut ViewBuilder::of(View::default()), 1, &created)));
 
     // A refused raise changes nothing and does not stop the node.
     let raise = by_node(Command::Cluster(ClusterCommand::Raise { to: NEWER }));
-    let mut after = Successor::of(view(3));
+    let mut after = ViewBuilder::of(view(3));
     let refused = take(&mut after, 4, &raise).unwrap();
-    assert!(matches!(refused, Answer(Some(Err(_)))), "{refused:?}");
+    assert!(matches!(refused, ApplyResult(Some(Err(_)))), "{refused:?}");
     let report = Health {
         disk_used_percent: 1,
         condition: None,
@@ -54,11 +54,11 @@ fn node_stops_at_the_entry_that_starts_a_newer_protocol() {
         protocol_max: NEWER,
         peer_address: String::new(),
         api_address: String::new(),
-        hosts_not_taken_up: Default::default(),
+        refused_hosts: Default::default(),
     };
     let report = by_node(Command::Node(NodeCommand::Report(Box::new(report))));
     take(&mut after, 5, &report).unwrap().0.unwrap().unwrap();
-    assert!(says_what_to_do(&take(&mut after, 6, &raise)));
+    assert!(has_remedy(&take(&mut after, 6, &raise)));
 }
 
 #[test]

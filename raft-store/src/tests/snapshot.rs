@@ -43,9 +43,9 @@ fn a_flipped_bit_or_a_missing_byte_is_noticed() {
     let file = write(directory.path(), header(50), &view(50).state).unwrap();
     let good = std::fs::read(&file.path).unwrap();
     for byte in 0..good.len() {
-        let mut bent = good.clone();
-        bent[byte] ^= 1 << (byte % 8);
-        std::fs::write(&file.path, &bent).unwrap();
+        let mut corrupted = good.clone();
+        corrupted[byte] ^= 1 << (byte % 8);
+        std::fs::write(&file.path, &corrupted).unwrap();
         assert!(matches!(read(&file.path), Err(DamageError::Damaged { .. })), "byte {byte}");
     }
     for end in (0..good.len()).step_by(7) {

@@ -23,15 +23,15 @@ use proto::peer::{Frame, peer_client::PeerClient};
 use tokio_stream::Stream;
 use tonic::{Request, Status, transport::Channel};
 
-use super::{Pool, heartbeat::HeartbeatStream, notice, run_of, wire};
+use super::{Pool, commit_notice, heartbeat::HeartbeatStream, run_of, wire};
 use crate::{
+    ack_tracker::LogPosition,
     state_machine::SnapshotContent,
     types::{Ballot, Peer, Position, TypeConfig, Vote},
-    witness::Standing,
 };
 
 /// Size of a snapshot chunk.
-const PIECE_BYTES: usize = 1 << 20;
+const CHUNK_BYTES: usize = 1 << 20;
 
 type Rpc = RPCError<TypeConfig>;
 
@@ -79,14 +79,14 @@ impl Connection {
 
     /// Builds a Raft request. Fails if this node has lost acknowledged data, or may have.
     fn request<T>(&self, body: T) -> Result<Request<T>, Status> {
-        let witness = &self.pool.witness;
-        witness.takes_part().map_err(Status::failed_precondition)?;
-        Ok(self.pool.greet(self.node, body))
+        let tracker = &self.pool.ack_tracker;
+        tracker.check_may_vote().map_err(Status::failed_precondition)?;
+        Ok(self.pool.request_with_hello(self.node, body))
     }
 
     /// Records that the peer's process `run` has acknowledged the log up to `last` under `ballot`.
-    fn saw(&self, run: Option<u64>, ballot: Ballot, last: Option<Position>) {
-        self.pool.witness.saw(self.node, run, Standing::new(ballot, last));
+    fn record_ack(&self, run: Option<u64>, ballot: Ballot, last: Option<Position>) {
+        self.pool.ack_tracker.record_ack(self.node, run, LogPosition::new(ballot, last));
     }
 
     /// Sends a heartbeat over the stream `kept`, or over a new one if that is missing or broken.
@@ -95,43 +95,43 @@ impl Connection {
         kept: Option<Box<HeartbeatStream>>,
         heartbeat: AppendEntriesRequest<TypeConfig>,
     ) -> Result<StreamAppendResult<TypeConfig>, Status> {
-        self.pool.tells(&heartbeat);
+        self.pool.record_sent_commit(&heartbeat);
         let ballot = Ballot::from(heartbeat.vote);
         let frame = wire::pack(&wire::Append::of(heartbeat));
-        let answered = match kept {
-            Some(mut kept) => kept.ask(frame.clone()).await.ok().map(|answer| (kept, answer)),
+        let reused = match kept {
+            Some(mut kept) => kept.send(frame.clone()).await.ok().map(|response| (kept, response)),
             None => None,
         };
-        let (heartbeats, answer) = match answered {
-            Some(answered) => answered,
+        let (heartbeats, response) = match reused {
+            Some(reused) => reused,
             None => {
-                let greets = |frames| self.request(frames);
-                let begun = HeartbeatStream::begin(self.client(), greets, frame).await?;
+                let build_request = |frames| self.request(frames);
+                let begun = HeartbeatStream::open(self.client(), build_request, frame).await?;
                 (Box::new(begun.0), begun.1)
             }
         };
-        let answer: wire::Appended = wire::unpack(&answer)?;
+        let response: wire::Appended = wire::unpack(&response)?;
         // After any other response the peer closes the stream.
-        if let wire::Appended::Upto(last) = answer {
-            self.saw(heartbeats.run, ballot, last);
+        if let wire::Appended::Upto(last) = response {
+            self.record_ack(heartbeats.run, ballot, last);
             self.purpose = Purpose::Heartbeats(Some(heartbeats));
         }
-        Ok(answer.into_result())
+        Ok(response.into_result())
     }
 
     /// Reports a failed call as `Unreachable`, from which openraft backs off. It would retry a network error at once,
     /// many times.
     fn failed(&self, status: &Status) -> Rpc {
-        self.pool.heed(status);
+        self.pool.inspect_refusal(status);
         RPCError::Unreachable(Unreachable::new(status))
     }
 
     /// Backs off after a stream failed to open. openraft's own backoff is part of the request stream, which is never
     /// polled if the connection is refused, so it would retry in a busy loop.
-    async fn rest(&mut self) {
-        const LEAST_MS: u64 = 10;
-        const MOST_MS: u64 = 500;
-        let most_ms = (LEAST_MS << self.failures.min(10)).min(MOST_MS);
+    async fn back_off(&mut self) {
+        const DELAY_MS_MIN: u64 = 10;
+        const DELAY_MS_MAX: u64 = 500;
+        let most_ms = (DELAY_MS_MIN << self.failures.min(10)).min(DELAY_MS_MAX);
         self.failures = self.failures.saturating_add(1);
         tokio::time::sleep(Duration::from_millis(fastrand::u64(most_ms / 2..=most_ms))).await;
     }
@@ -143,14 +143,14 @@ impl Connection {
         option: &RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, Rpc> {
         let frame = wire::pack(&wire::AskVote::of(request, pre));
-        let mut asked = self.request(frame).map_err(|status| self.failed(&status))?;
-        asked.set_timeout(option.hard_ttl());
-        let answer = self.client().vote(asked).await.map_err(|status| self.failed(&status))?;
+        let mut rpc = self.request(frame).map_err(|status| self.failed(&status))?;
+        rpc.set_timeout(option.hard_ttl());
+        let response = self.client().vote(rpc).await.map_err(|status| self.failed(&status))?;
         let voted: wire::Voted =
-            wire::unpack(answer.get_ref()).map_err(|status| self.failed(&status))?;
+            wire::unpack(response.get_ref()).map_err(|status| self.failed(&status))?;
         let voted = voted.into_response();
         if voted.vote_granted && !pre {
-            self.saw(run_of(answer.metadata()), request.vote.into(), None);
+            self.record_ack(run_of(response.metadata()), request.vote.into(), None);
         }
         Ok(voted)
     }
@@ -165,8 +165,8 @@ impl RaftNetworkV2<TypeConfig> for Connection {
         request: AppendEntriesRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<AppendEntriesResponse<TypeConfig>, Rpc> {
-        let mut answers = self.stream_append(stream::iter([request]), option).await?;
-        match answers.next().await {
+        let mut responses = self.stream_append(stream::iter([request]), option).await?;
+        match responses.next().await {
             Some(Ok(Ok(upto))) => Ok(AppendEntriesResponse::PartialSuccess(upto)),
             Some(Ok(Err(openraft::raft::StreamAppendError::Conflict(_)))) => {
                 Ok(AppendEntriesResponse::Conflict)
@@ -194,48 +194,48 @@ impl RaftNetworkV2<TypeConfig> for Connection {
                 let Some(heartbeat) = input.next().await else {
                     return Ok(stream::empty().boxed());
                 };
-                let answer = self.send_heartbeat(kept, heartbeat).await;
-                let answer = answer.map_err(|status| self.failed(&status))?;
-                return Ok(stream::iter([Ok(answer)]).boxed());
+                let response = self.send_heartbeat(kept, heartbeat).await;
+                let response = response.map_err(|status| self.failed(&status))?;
+                return Ok(stream::iter([Ok(response)]).boxed());
             }
             let pool = self.pool.clone();
             let awaited = pool.awaited(self.node);
             // A request without entries only carries the commit index.
             let requests =
-                notice::with_entries(input, |request| request.entries.is_empty(), awaited);
+                commit_notice::with_entries(input, |request| request.entries.is_empty(), awaited);
             // All requests of a stream have the same ballot.
             let ballot = Arc::new(OnceLock::new());
             let of_stream = ballot.clone();
             let frames = requests.map(move |request| {
-                pool.tells(&request);
+                pool.record_sent_commit(&request);
                 of_stream.get_or_init(|| Ballot::from(request.vote));
                 wire::pack(&wire::Append::of(request))
             });
-            let answers = match self.request(frames) {
+            let responses = match self.request(frames) {
                 Ok(request) => self.client().append(request).await,
                 Err(status) => Err(status),
             };
-            let answers = match answers {
-                Ok(answers) => answers,
+            let responses = match responses {
+                Ok(responses) => responses,
                 Err(status) => {
                     let error = self.failed(&status);
-                    self.rest().await;
+                    self.back_off().await;
                     return Err(error);
                 }
             };
             self.failures = 0;
             let this = &*self;
-            let run = run_of(answers.metadata());
-            let answers = answers.into_inner().map(move |answer| {
-                let frame = answer.map_err(|status| this.failed(&status))?;
-                let answer: wire::Appended =
+            let run = run_of(responses.metadata());
+            let responses = responses.into_inner().map(move |response| {
+                let frame = response.map_err(|status| this.failed(&status))?;
+                let response: wire::Appended =
                     wire::unpack(&frame).map_err(|status| this.failed(&status))?;
-                if let (wire::Appended::Upto(last), Some(ballot)) = (&answer, ballot.get()) {
-                    this.saw(run, *ballot, *last);
+                if let (wire::Appended::Upto(last), Some(ballot)) = (&response, ballot.get()) {
+                    this.record_ack(run, *ballot, *last);
                 }
-                Ok(answer.into_result())
+                Ok(response.into_result())
             });
-            Ok(Box::pin(answers) as BoxStream<'s, _>)
+            Ok(Box::pin(responses) as BoxStream<'s, _>)
         })
     }
 
@@ -264,34 +264,34 @@ impl RaftNetworkV2<TypeConfig> for Connection {
     ) -> Result<SnapshotResponse<TypeConfig>, StreamingError<TypeConfig>> {
         let file = snapshot.snapshot.file;
         let first = wire::AnnounceSnapshot { ballot: vote.into(), header: file.header.clone() };
-        let aside = self.pool.environment.aside;
-        let opened = aside.run(move || File::open(&file.path)).await.and_then(|opened| opened);
+        let blocking = self.pool.environment.blocking;
+        let opened = blocking.run(move || File::open(&file.path)).await.and_then(|opened| opened);
         let reader = opened.map_err(|error| {
             // A newer snapshot may have replaced it. openraft then asks for the current one again.
             StreamingError::Network(NetworkError::new(&error))
         })?;
-        let pieces = stream::unfold(reader, move |mut reader| async move {
-            let read = aside.run(move || {
-                let mut piece = Vec::with_capacity(PIECE_BYTES);
-                let count = (&mut reader).take(PIECE_BYTES as u64).read_to_end(&mut piece)?;
-                Ok::<_, std::io::Error>((count > 0).then_some((piece, reader)))
+        let chunks = stream::unfold(reader, move |mut reader| async move {
+            let read = blocking.run(move || {
+                let mut chunk = Vec::with_capacity(CHUNK_BYTES);
+                let count = (&mut reader).take(CHUNK_BYTES as u64).read_to_end(&mut chunk)?;
+                Ok::<_, std::io::Error>((count > 0).then_some((chunk, reader)))
             });
             // A read error ends the stream early, and the receiver detects a truncated file.
-            let (piece, reader) = read.await.ok()?.ok()??;
-            Some((Frame { body: piece.into() }, reader))
+            let (chunk, reader) = read.await.ok()?.ok()??;
+            Some((Frame { body: chunk.into() }, reader))
         });
-        let frames = stream::iter([wire::pack(&first)]).chain(pieces);
+        let frames = stream::iter([wire::pack(&first)]).chain(chunks);
         let mut request = self.request(frames).map_err(|status| self.failed(&status))?;
         request.set_timeout(option.hard_ttl());
         let mut client = self.client();
-        let answer = tokio::select! {
+        let response = tokio::select! {
             closed = cancel => return Err(StreamingError::Closed(closed)),
-            answer = client.snapshot(request) => answer.map_err(|status| self.failed(&status))?,
+            response = client.snapshot(request) => response.map_err(|status| self.failed(&status))?,
         };
         let ballot: Ballot =
-            wire::unpack(answer.get_ref()).map_err(|status| self.failed(&status))?;
+            wire::unpack(response.get_ref()).map_err(|status| self.failed(&status))?;
         if (ballot.term, ballot.node) == (first.ballot.term, first.ballot.node) {
-            self.saw(run_of(answer.metadata()), ballot, first.header.at);
+            self.record_ack(run_of(response.metadata()), ballot, first.header.at);
         }
         Ok(SnapshotResponse::new(ballot.into()))
     }
@@ -304,10 +304,10 @@ impl RaftNetworkV2<TypeConfig> for Connection {
         let frame = wire::pack(&wire::TransferLeader::of(&request));
         let mut request = self.pool.request(self.node, frame);
         request.set_timeout(option.hard_ttl());
-        let answer =
+        let response =
             self.client().transfer_leader(request).await.map_err(|status| self.failed(&status))?;
         let accepted: bool =
-            wire::unpack(answer.get_ref()).map_err(|status| self.failed(&status))?;
+            wire::unpack(response.get_ref()).map_err(|status| self.failed(&status))?;
         if accepted {
             return Ok(Ok(()));
         }

@@ -12,14 +12,14 @@ use tonic::Status;
 use super::{Pool, pool::Traffic, wire};
 
 /// Size of a chunk.
-const PIECE_BYTES: usize = 512 << 10;
+const CHUNK_BYTES: usize = 512 << 10;
 /// Longest wait for the next chunk.
-const SILENCE_MAX: Duration = Duration::from_secs(30);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
 
-pub(super) type Pieces = Pin<Box<dyn Stream<Item = Result<Frame, Status>> + Send>>;
+pub(super) type Chunks = Pin<Box<dyn Stream<Item = Result<Frame, Status>> + Send>>;
 
 /// Streams a file in chunks.
-pub(super) async fn read(path: &std::path::Path) -> Result<Pieces, Status> {
+pub(super) async fn read(path: &std::path::Path) -> Result<Chunks, Status> {
     let file = match tokio::fs::File::open(path).await {
         Ok(file) => file,
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
@@ -27,14 +27,14 @@ pub(super) async fn read(path: &std::path::Path) -> Result<Pieces, Status> {
         }
         Err(error) => return Err(Status::internal(error.to_string())),
     };
-    let pieces = futures_util::stream::try_unfold(file, async |mut file| {
-        let mut piece = Vec::with_capacity(PIECE_BYTES);
-        let mut limited = (&mut file).take(PIECE_BYTES as u64);
-        let read = limited.read_to_end(&mut piece).await;
+    let chunks = futures_util::stream::try_unfold(file, async |mut file| {
+        let mut chunk = Vec::with_capacity(CHUNK_BYTES);
+        let mut limited = (&mut file).take(CHUNK_BYTES as u64);
+        let read = limited.read_to_end(&mut chunk).await;
         let count = read.map_err(|error| Status::internal(error.to_string()))?;
-        Ok((count > 0).then(|| (Frame { body: Bytes::from(piece) }, file)))
+        Ok((count > 0).then(|| (Frame { body: Bytes::from(chunk) }, file)))
     });
-    Ok(Box::pin(pieces))
+    Ok(Box::pin(chunks))
 }
 
 /// A download from a peer.
@@ -46,14 +46,15 @@ impl Fetch {
         from: NodeId,
         file: Digest,
     ) -> Result<Option<Fetch>, String> {
-        let address = pool.address(from).ok_or_else(|| format!("the address of node {from} is unknown"))?;
+        let address =
+            pool.address(from).ok_or_else(|| format!("the address of node {from} is unknown"))?;
         let mut client = pool.client_for(Traffic::Files, from, &address);
-        let asked = client.fetch(pool.request(from, wire::pack(&file)));
-        match tokio::time::timeout(SILENCE_MAX, asked).await {
-            Ok(Ok(answer)) => Ok(Some(Fetch(answer.into_inner()))),
+        let call = client.fetch(pool.request(from, wire::pack(&file)));
+        match tokio::time::timeout(IDLE_TIMEOUT, call).await {
+            Ok(Ok(response)) => Ok(Some(Fetch(response.into_inner()))),
             Ok(Err(status)) if status.code() == tonic::Code::NotFound => Ok(None),
-            Ok(Err(status)) => Err(said(&status)),
-            Err(_) => Err(silent()),
+            Ok(Err(status)) => Err(message_of(&status)),
+            Err(_) => Err(timed_out()),
         }
     }
 
@@ -62,18 +63,18 @@ impl Fetch {
     /// # Errors
     /// A message, if the stream fails or stalls for 30 s.
     pub async fn next(&mut self) -> Result<Option<Bytes>, String> {
-        match tokio::time::timeout(SILENCE_MAX, self.0.message()).await {
-            Ok(Ok(piece)) => Ok(piece.map(|frame| frame.body)),
-            Ok(Err(status)) => Err(said(&status)),
-            Err(_) => Err(silent()),
+        match tokio::time::timeout(IDLE_TIMEOUT, self.0.message()).await {
+            Ok(Ok(chunk)) => Ok(chunk.map(|frame| frame.body)),
+            Ok(Err(status)) => Err(message_of(&status)),
+            Err(_) => Err(timed_out()),
         }
     }
 }
 
-fn said(status: &Status) -> String {
+fn message_of(status: &Status) -> String {
     status.message().to_owned()
 }
 
-fn silent() -> String {
-    format!("the node sent nothing for {SILENCE_MAX:?}")
+fn timed_out() -> String {
+    format!("the node sent nothing for {IDLE_TIMEOUT:?}")
 }

@@ -11,41 +11,43 @@ use super::run_of;
 /// An open heartbeat stream.
 pub(super) struct HeartbeatStream {
     heartbeats: mpsc::Sender<Frame>,
-    answers: Streaming<Frame>,
+    responses: Streaming<Frame>,
     /// The id of the peer's process.
     pub(super) run: Option<u64>,
 }
 
 impl HeartbeatStream {
-    /// Opens a stream with the request that `greets` builds, and waits for the response to the `first` heartbeat. That
+    /// Opens a stream with the request that `build_request` builds, and waits for the response to the `first` heartbeat. That
     /// heartbeat is sent with the request, so a distant follower receives it even if the response comes too late.
-    pub(super) async fn begin(
+    pub(super) async fn open(
         mut client: PeerClient<Channel>,
-        greets: impl FnOnce(ReceiverStream<Frame>) -> Result<Request<ReceiverStream<Frame>>, Status>,
+        build_request: impl FnOnce(
+            ReceiverStream<Frame>,
+        ) -> Result<Request<ReceiverStream<Frame>>, Status>,
         first: Frame,
     ) -> Result<(HeartbeatStream, Frame), Status> {
         let (heartbeats, sent) = mpsc::channel(1);
-        heartbeats.send(first).await.map_err(|_| gone())?;
-        let answers = client.append(greets(ReceiverStream::new(sent))?).await?;
-        let run = run_of(answers.metadata());
-        let mut begun = HeartbeatStream { heartbeats, answers: answers.into_inner(), run };
-        let answer = begun.answer().await?;
-        Ok((begun, answer))
+        heartbeats.send(first).await.map_err(|_| closed())?;
+        let responses = client.append(build_request(ReceiverStream::new(sent))?).await?;
+        let run = run_of(responses.metadata());
+        let mut stream = HeartbeatStream { heartbeats, responses: responses.into_inner(), run };
+        let response = stream.response().await?;
+        Ok((stream, response))
     }
 
     /// Sends a heartbeat and waits for its response. If this is cancelled, the stream must not be reused: the next call
     /// would get this call's response.
-    pub(super) async fn ask(&mut self, heartbeat: Frame) -> Result<Frame, Status> {
-        self.heartbeats.send(heartbeat).await.map_err(|_| gone())?;
-        self.answer().await
+    pub(super) async fn send(&mut self, heartbeat: Frame) -> Result<Frame, Status> {
+        self.heartbeats.send(heartbeat).await.map_err(|_| closed())?;
+        self.response().await
     }
 
-    async fn answer(&mut self) -> Result<Frame, Status> {
-        self.answers.message().await?.ok_or_else(gone)
+    async fn response(&mut self) -> Result<Frame, Status> {
+        self.responses.message().await?.ok_or_else(closed)
     }
 }
 
-fn gone() -> Status {
+fn closed() -> Status {
     Status::unavailable("the node has ended the stream of heartbeats")
 }
 
@@ -62,11 +64,11 @@ mod tests {
         let client = PeerClient::new(Endpoint::from_static("http://peer").connect_lazy());
         let first = Frame { body: "first".into() };
         let mut sent = None;
-        let looks = |mut frames: ReceiverStream<Frame>| {
+        let inspect = |mut frames: ReceiverStream<Frame>| {
             sent = frames.next().now_or_never().flatten();
             Err(Status::cancelled("cancelled by the test"))
         };
-        assert!(HeartbeatStream::begin(client, looks, first.clone()).await.is_err());
+        assert!(HeartbeatStream::open(client, inspect, first.clone()).await.is_err());
         assert_eq!(sent, Some(first));
     }
 }

@@ -12,11 +12,11 @@ use domain::{
 use newtype_uuid::GenericUuid;
 use tonic::{Request, Status, metadata::MetadataValue};
 
-use super::{FORGOT, GREETING, REMOVED, header_of};
+use super::{HELLO, LOST_DATA, REMOVED, header_of};
 use crate::{
+    ack_tracker::{LostData, PeerHello},
     identity,
     store::Core,
-    witness::{Forgot, Greeting},
 };
 
 pub(super) struct PeerAuth {
@@ -34,8 +34,9 @@ impl PeerAuth {
     pub(super) fn caller<T>(&self, request: &Request<T>) -> Result<NodeId, Status> {
         let me = &self.core.me;
         let denied = |what: &str| Status::permission_denied(what.to_owned());
-        let header = header_of(request.metadata()).ok_or_else(|| denied("the peer header is missing"))?;
-        let node = identify(request, me.cluster).map_err(|why| denied(&why))?;
+        let header =
+            header_of(request.metadata()).ok_or_else(|| denied("the peer header is missing"))?;
+        let node = identify(request, me.cluster).map_err(|reason| denied(&reason))?;
         if header.cluster[..] != me.cluster.into_untyped_uuid().as_bytes()[..] {
             return Err(denied("the caller belongs to another cluster"));
         }
@@ -76,28 +77,29 @@ impl PeerAuth {
     }
 
     /// Like `caller`, and checks that neither side has lost acknowledged data.
-    pub(super) fn greeted<T>(&self, request: &Request<T>) -> Result<NodeId, Status> {
+    pub(super) fn checked_caller<T>(&self, request: &Request<T>) -> Result<NodeId, Status> {
         let node = self.caller(request)?;
-        let greeting = request.metadata().get_bin(GREETING).and_then(|it| it.to_bytes().ok());
+        let hello = request.metadata().get_bin(HELLO).and_then(|it| it.to_bytes().ok());
         // Older releases do not send it.
-        let greeting = greeting.and_then(|bytes| codec::decode::<Greeting>(&bytes).ok());
-        match greeting.map_or(Ok(()), |greeting| self.core.pool.witness.meet(node, &greeting)) {
+        let hello = hello.and_then(|bytes| codec::decode::<PeerHello>(&bytes).ok());
+        match hello.map_or(Ok(()), |hello| self.core.pool.ack_tracker.check_peer(node, &hello)) {
             Ok(()) => Ok(node),
-            Err(Forgot::Receiver) => Err(Status::failed_precondition("this node has lost acknowledged data")),
-            Err(Forgot::Sender) => {
-                let why =
-                    "the node has lost acknowledged data; its directory is an older copy";
-                let mut status = Status::permission_denied(why);
-                status.metadata_mut().insert(FORGOT, MetadataValue::from_static("1"));
+            Err(LostData::Receiver) => {
+                Err(Status::failed_precondition("this node has lost acknowledged data"))
+            }
+            Err(LostData::Sender) => {
+                let reason = "the node has lost acknowledged data; its directory is an older copy";
+                let mut status = Status::permission_denied(reason);
+                status.metadata_mut().insert(LOST_DATA, MetadataValue::from_static("1"));
                 Err(status)
             }
         }
     }
 
-    /// Like `greeted`, and checks that this node may vote and acknowledge entries.
+    /// Like `checked_caller`, and checks that this node may vote and acknowledge entries.
     pub(super) fn member<T>(&self, request: &Request<T>) -> Result<NodeId, Status> {
-        let node = self.greeted(request)?;
-        self.core.pool.witness.takes_part().map_err(Status::failed_precondition)?;
+        let node = self.checked_caller(request)?;
+        self.core.pool.ack_tracker.check_may_vote().map_err(Status::failed_precondition)?;
         Ok(node)
     }
 }

@@ -19,8 +19,8 @@ use tonic::{
     transport::{Channel, Endpoint},
 };
 
-use super::{FORGOT, GREETING, HEADER, MESSAGE_BYTES_MAX, Me, REMOVED};
-use crate::{environment::Environment, types::TypeConfig, view::View, witness::Witness};
+use super::{HEADER, HELLO, LOST_DATA, LocalNode, MESSAGE_BYTES_MAX, REMOVED};
+use crate::{ack_tracker::AckTracker, environment::Environment, types::TypeConfig, view::View};
 
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(1_000);
 /// Keepalives detect a dead peer, since replication streams have no deadline.
@@ -36,30 +36,30 @@ pub(crate) enum Traffic {
 
 /// Connections to other nodes, one per node, kind of traffic and address.
 pub(crate) struct Pool {
-    me: Me,
+    me: LocalNode,
     pub(crate) environment: Environment,
     channels: Mutex<BTreeMap<(NodeId, Traffic), (String, Channel)>>,
     /// Becomes true when a peer says that this node was removed.
     pub(crate) removed: watch::Sender<bool>,
     /// The highest commit index that this node has sent to any follower.
-    told: AtomicU64,
+    sent_commit: AtomicU64,
     /// By peer: notified when a caller there is waiting for the commit index.
     awaited: Mutex<BTreeMap<NodeId, Arc<Notify>>>,
     views: watch::Receiver<Arc<View>>,
-    pub(crate) witness: Arc<Witness>,
+    pub(crate) ack_tracker: Arc<AckTracker>,
 }
 
 impl Pool {
     pub(crate) fn new(
-        me: Me,
+        me: LocalNode,
         environment: Environment,
         views: watch::Receiver<Arc<View>>,
-        witness: Arc<Witness>,
+        ack_tracker: Arc<AckTracker>,
     ) -> Pool {
         let removed = watch::Sender::new(false);
-        let (channels, told) = (Mutex::default(), AtomicU64::new(0));
+        let (channels, sent_commit) = (Mutex::default(), AtomicU64::new(0));
         let awaited = Mutex::default();
-        Pool { me, environment, channels, removed, told, awaited, views, witness }
+        Pool { me, environment, channels, removed, sent_commit, awaited, views, ack_tracker }
     }
 
     /// Returns a peer's address: the one that it last reported, or else the one with which it joined.
@@ -122,22 +122,22 @@ impl Pool {
 
     /// Like `request`, and adds this node's progress at startup and the last acknowledgement that it knows from the
     /// peer.
-    pub(crate) fn greet<T>(&self, node: NodeId, body: T) -> Request<T> {
+    pub(crate) fn request_with_hello<T>(&self, node: NodeId, body: T) -> Request<T> {
         let mut request = self.request(node, body);
-        let greeting = codec::encode(&self.witness.greeting(node));
-        request.metadata_mut().insert_bin(GREETING, BinaryMetadataValue::from_bytes(&greeting));
+        let hello = codec::encode(&self.ack_tracker.hello(node));
+        request.metadata_mut().insert_bin(HELLO, BinaryMetadataValue::from_bytes(&hello));
         request
     }
 
     /// Returns the highest commit index that this node has sent. Followers may apply that entry before this node does.
-    pub(crate) fn told(&self) -> u64 {
-        self.told.load(Ordering::SeqCst)
+    pub(crate) fn sent_commit(&self) -> u64 {
+        self.sent_commit.load(Ordering::SeqCst)
     }
 
     /// Records the commit index of a request. Must be called before sending it.
-    pub(super) fn tells(&self, request: &AppendEntriesRequest<TypeConfig>) {
+    pub(super) fn record_sent_commit(&self, request: &AppendEntriesRequest<TypeConfig>) {
         if let Some(committed) = &request.leader_commit {
-            self.told.fetch_max(committed.index, Ordering::SeqCst);
+            self.sent_commit.fetch_max(committed.index, Ordering::SeqCst);
         }
     }
 
@@ -148,12 +148,12 @@ impl Pool {
     }
 
     /// Checks whether a refusal says that this node was removed or has lost acknowledged data.
-    pub(crate) fn heed(&self, status: &Status) {
+    pub(crate) fn inspect_refusal(&self, status: &Status) {
         if status.metadata().contains_key(REMOVED) {
             self.removed.send_replace(true);
         }
-        if status.metadata().contains_key(FORGOT) {
-            self.witness.forgot.send_replace(true);
+        if status.metadata().contains_key(LOST_DATA) {
+            self.ack_tracker.lost_data.send_replace(true);
         }
     }
 }

@@ -61,27 +61,28 @@ struct Service {
 
 impl Service {
     /// Builds a response to a Raft request, with the id of this process.
-    fn answer<T>(&self, body: T) -> Response<T> {
+    fn raft_response<T>(&self, body: T) -> Response<T> {
         let mut response = Response::new(body);
-        let run = MetadataValue::from(self.core.pool.witness.run);
+        let run = MetadataValue::from(self.core.pool.ack_tracker.run);
         response.metadata_mut().insert(RUN, run);
         response
     }
 
     /// Writes the chunks of a snapshot to a new temporary file and syncs it.
-    async fn receive(&self, mut pieces: Streaming<Frame>) -> Result<Received, Status> {
+    async fn receive(&self, mut chunks: Streaming<Frame>) -> Result<Received, Status> {
         let number = self.received.fetch_add(1, Ordering::Relaxed);
-        let received = Received(self.core.folders.snapshots.join(format!("received-{number}.tmp")));
+        let received =
+            Received(self.core.directories.snapshots.join(format!("received-{number}.tmp")));
         let io = |error: std::io::Error| Status::internal(error.to_string());
-        let (aside, path) = (self.core.environment.aside, received.0.clone());
-        let opened = aside.run(move || File::create(path)).await.and_then(|opened| opened);
+        let (blocking, path) = (self.core.environment.blocking, received.0.clone());
+        let opened = blocking.run(move || File::create(path)).await.and_then(|opened| opened);
         let file = Arc::new(opened.map_err(io)?);
-        while let Some(piece) = pieces.message().await? {
+        while let Some(chunk) = chunks.message().await? {
             let file = file.clone();
-            let written = aside.run(move || (&*file).write_all(&piece.body)).await;
+            let written = blocking.run(move || (&*file).write_all(&chunk.body)).await;
             written.and_then(|written| written).map_err(io)?;
         }
-        let synced = aside.run(move || file.sync_all()).await.and_then(|synced| synced);
+        let synced = blocking.run(move || file.sync_all()).await.and_then(|synced| synced);
         synced.map_err(io)?;
         Ok(received)
     }
@@ -109,23 +110,23 @@ impl Peer for Service {
         request: Request<Streaming<Frame>>,
     ) -> Result<Response<Self::AppendStream>, Status> {
         self.peer_auth.member(&request)?;
-        let witness = self.core.pool.witness.clone();
+        let tracker = self.core.pool.ack_tracker.clone();
         // End the stream at an unreadable frame; the sender then retries. Also end it when this node learns that it has
         // lost data, so that it acknowledges nothing more.
         let requests = request.into_inner().scan((), move |(), frame| {
             let request = frame
                 .ok()
-                .filter(|_| witness.takes_part().is_ok())
+                .filter(|_| tracker.check_may_vote().is_ok())
                 .and_then(|frame| wire::unpack::<wire::Append>(&frame).ok()?.into_request().ok());
             std::future::ready(request)
         });
         let core = self.core.clone();
-        let requests = requests.inspect(move |_| core.hear_leader());
-        let answers = self.core.raft.stream_append(requests).map(|answer| match answer {
+        let requests = requests.inspect(move |_| core.record_leader_contact());
+        let responses = self.core.raft.stream_append(requests).map(|answer| match answer {
             Ok(result) => Ok(wire::pack(&wire::Appended::of(result))),
             Err(error) => Err(fatal(error)),
         });
-        Ok(self.answer(Box::pin(answers)))
+        Ok(self.raft_response(Box::pin(responses)))
     }
 
     async fn vote(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
@@ -133,9 +134,9 @@ impl Peer for Service {
         let ask: wire::AskVote = wire::unpack(request.get_ref())?;
         let pre = ask.pre;
         let ask = ask.into_request();
-        let answer =
+        let result =
             if pre { self.core.raft.pre_vote(ask).await } else { self.core.raft.vote(ask).await };
-        Ok(self.answer(wire::pack(&wire::Voted::of(&answer.map_err(fatal)?))))
+        Ok(self.raft_response(wire::pack(&wire::Voted::of(&result.map_err(fatal)?))))
     }
 
     async fn snapshot(
@@ -143,13 +144,14 @@ impl Peer for Service {
         request: Request<Streaming<Frame>>,
     ) -> Result<Response<Frame>, Status> {
         self.peer_auth.member(&request)?;
-        let mut pieces = request.into_inner();
-        let first = pieces.message().await?;
-        let first = first.ok_or_else(|| Status::invalid_argument("the snapshot stream is empty"))?;
+        let mut chunks = request.into_inner();
+        let first = chunks.message().await?;
+        let first =
+            first.ok_or_else(|| Status::invalid_argument("the snapshot stream is empty"))?;
         let first: wire::AnnounceSnapshot = wire::unpack(&first)?;
-        let received = self.receive(pieces).await?;
+        let received = self.receive(chunks).await?;
         let path = received.0.clone();
-        let read = self.core.environment.aside.run(move || snapshot::read(&path));
+        let read = self.core.environment.blocking.run(move || snapshot::read(&path));
         let (file, state) = read.await.map_err(fatal)?.map_err(fatal)?;
         if file.header != first.header {
             return Err(Status::invalid_argument("the snapshot does not match its announcement"));
@@ -169,26 +171,26 @@ impl Peer for Service {
             // The snapshot arrived late, and the log already contains its last entry. openraft would go back to that
             // entry, and panics in a debug build. Sync the log instead: what is acknowledged must be on disk.
             self.core.log.write_durably(Vec::new()).await.map_err(fatal)?;
-            return Ok(self.answer(wire::pack(&first.ballot)));
+            return Ok(self.raft_response(wire::pack(&first.ballot)));
         }
         let content = SnapshotContent { file, state: Some(Arc::new(state)) };
         let snapshot = openraft::Snapshot { meta, snapshot: content };
         let installed = self.core.raft.install_full_snapshot(first.ballot.into(), snapshot).await;
         let SnapshotResponse { vote } = installed.map_err(fatal)?;
-        Ok(self.answer(wire::pack(&Ballot::from(vote))))
+        Ok(self.raft_response(wire::pack(&Ballot::from(vote))))
     }
 
     async fn transfer_leader(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
         self.peer_auth.caller(&request)?;
         let transfer: wire::TransferLeader = wire::unpack(request.get_ref())?;
-        let answer = self.core.raft.handle_transfer_leader(transfer.into_request()).await;
-        Ok(Response::new(wire::pack(&answer.map_err(fatal)?.is_ok())))
+        let result = self.core.raft.handle_transfer_leader(transfer.into_request()).await;
+        Ok(Response::new(wire::pack(&result.map_err(fatal)?.is_ok())))
     }
 
     async fn hand_over(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
         self.peer_auth.caller(&request)?;
         let to: NodeId = wire::unpack(request.get_ref())?;
-        let handed = self.core.hand_over_here(to).await.map_err(|error| error.to_string());
+        let handed = self.core.transfer_leader_here(to).await.map_err(|error| error.to_string());
         Ok(Response::new(wire::pack(&handed)))
     }
 
@@ -204,12 +206,12 @@ impl Peer for Service {
         Ok(Response::new(wire::pack(&proposed)))
     }
 
-    type FetchStream = file::Pieces;
+    type FetchStream = file::Chunks;
 
-    async fn fetch(&self, request: Request<Frame>) -> Result<Response<file::Pieces>, Status> {
+    async fn fetch(&self, request: Request<Frame>) -> Result<Response<file::Chunks>, Status> {
         self.peer_auth.caller(&request)?;
         let file: Digest = wire::unpack(request.get_ref())?;
-        let path = self.core.folders.shared.join(file.to_string());
+        let path = self.core.directories.shared.join(file.to_string());
         Ok(Response::new(file::read(&path).await?))
     }
 
@@ -221,20 +223,20 @@ impl Peer for Service {
     ) -> Result<Response<Self::ConfirmStream>, Status> {
         self.peer_auth.member(&request)?;
         let log = self.core.log.clone();
-        let answers = request.into_inner().map(move |question| {
-            let wire::Confirm { number, ballot } = wire::unpack(&question?)?;
+        let responses = request.into_inner().map(move |frame| {
+            let wire::Confirm { number, ballot } = wire::unpack(&frame?)?;
             Ok(wire::pack(&wire::Confirmed { number, holds: confirm::holds(&*log, ballot) }))
         });
         // End the stream when Raft stops, so that shutdown does not wait for the next request.
         let core = self.core.clone();
-        let answers = answers.take_until(async move { core.stopped().await });
-        Ok(Response::new(Box::pin(answers)))
+        let responses = responses.take_until(async move { core.stopped().await });
+        Ok(Response::new(Box::pin(responses)))
     }
 
     async fn remember(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
-        self.peer_auth.greeted(&request)?;
-        self.core.learn(wire::unpack(request.get_ref())?);
-        Ok(self.answer(Frame::default()))
+        self.peer_auth.checked_caller(&request)?;
+        self.core.merge_acks(wire::unpack(request.get_ref())?);
+        Ok(self.raft_response(Frame::default()))
     }
 
     type ConnectToDriverStream = Pin<Box<dyn Stream<Item = Result<Frame, Status>> + Send>>;
@@ -249,7 +251,7 @@ impl Peer for Service {
         if !taken {
             return Err(Status::unavailable("the node is not accepting driver connections"));
         }
-        tokio::spawn(pipe::pour(request.into_inner(), into));
+        tokio::spawn(pipe::copy_from_peer(request.into_inner(), into));
         Ok(Response::new(Box::pin(frames.map(Ok))))
     }
 

@@ -41,9 +41,9 @@ pub(super) struct Link {
 }
 
 /// The result of decoding at some offset.
-pub(super) enum Found {
+pub(super) enum Decoded {
     /// A valid frame. `bytes` includes header and padding; `next` is the link for the following frame.
-    Whole {
+    Valid {
         records: Vec<Record>,
         bytes: usize,
         next: Link,
@@ -54,7 +54,7 @@ pub(super) enum Found {
     /// A frame with a valid checksum and records that this release cannot decode.
     Unknown { sequence: u64 },
     /// No valid frame.
-    Nothing,
+    Invalid,
 }
 
 /// Encodes `records` as a frame. Also returns the link for the next frame.
@@ -95,11 +95,11 @@ fn u32_of(length: usize) -> u32 {
 }
 
 /// Decodes the frame at the start of `bytes`.
-pub(super) fn decode(bytes: &[u8], key: Key) -> Found {
+pub(super) fn decode(bytes: &[u8], key: Key) -> Decoded {
     let word = |at: usize| -> Option<u32> {
         Some(u32::from_le_bytes(bytes.get(at..at + 4)?.try_into().ok()?))
     };
-    let parse = || -> Option<Found> {
+    let parse = || -> Option<Decoded> {
         let seal = match word(0)? {
             PLAIN if key.plain => None,
             SEALED => Some(key.seal?),
@@ -116,14 +116,14 @@ pub(super) fn decode(bytes: &[u8], key: Key) -> Found {
             return None;
         }
         let Some(records) = records(&frame[HEADER_BYTES..]) else {
-            return Some(Found::Unknown { sequence });
+            return Some(Decoded::Unknown { sequence });
         };
         let bytes = (HEADER_BYTES + length).next_multiple_of(ALIGNMENT);
         let next = Link { sequence: sequence + 1, crc };
         let sealed = seal.is_some();
-        Some(Found::Whole { records, bytes, next, previous_crc, sequence, sealed })
+        Some(Decoded::Valid { records, bytes, next, previous_crc, sequence, sealed })
     };
-    parse().unwrap_or(Found::Nothing)
+    parse().unwrap_or(Decoded::Invalid)
 }
 
 pub(crate) fn records(mut payload: &[u8]) -> Option<Vec<Record>> {
@@ -139,7 +139,7 @@ pub(crate) fn records(mut payload: &[u8]) -> Option<Vec<Record>> {
 }
 
 /// Whether `bytes` contains a valid unsealed frame anywhere.
-pub(crate) fn is_any(bytes: &[u8]) -> bool {
+pub(crate) fn contains_frame(bytes: &[u8]) -> bool {
     find_later(bytes, 0, 0, Key { seal: None, plain: true }).is_some()
 }
 
@@ -147,7 +147,7 @@ pub(crate) fn is_any(bytes: &[u8]) -> bool {
 pub(super) fn find_later(bytes: &[u8], from: usize, sequence: u64, key: Key) -> Option<usize> {
     let mut at = from.next_multiple_of(ALIGNMENT);
     while at + HEADER_BYTES <= bytes.len() {
-        if let Found::Whole { sequence: found, .. } | Found::Unknown { sequence: found } =
+        if let Decoded::Valid { sequence: found, .. } | Decoded::Unknown { sequence: found } =
             decode(&bytes[at..], key)
             && found >= sequence
         {
@@ -175,7 +175,7 @@ mod tests {
         let link = Link { sequence: 5, crc: 77 };
         for seal in [None, SEAL] {
             let (bytes, after) = encode(&[ballot(1), ballot(2)], link, seal);
-            let Found::Whole { records, bytes: length, next, previous_crc, sequence, sealed } =
+            let Decoded::Valid { records, bytes: length, next, previous_crc, sequence, sealed } =
                 decode(&bytes, KEY)
             else {
                 panic!("not whole")
@@ -190,7 +190,7 @@ mod tests {
     fn frame_of_another_log_is_invalid() {
         let (plain, _) = encode(&[ballot(1)], Link::default(), None);
         let (sealed, _) = encode(&[ballot(1)], Link::default(), SEAL);
-        let reads = |bytes: &[u8], key| matches!(decode(bytes, key), Found::Whole { .. });
+        let reads = |bytes: &[u8], key| matches!(decode(bytes, key), Decoded::Valid { .. });
         let other = Key { seal: NonZeroU32::new(1), ..KEY };
         assert!(!reads(&plain, Key { plain: false, ..KEY }));
         assert!(!reads(&sealed, other) && !reads(&sealed, Key { seal: None, ..KEY }));
@@ -200,16 +200,16 @@ mod tests {
     fn every_flipped_bit_and_every_missing_byte_is_noticed() {
         for seal in [None, SEAL] {
             let (bytes, _) = encode(&[ballot(1)], Link::default(), seal);
-            let Found::Whole { records, .. } = decode(&bytes, KEY) else { panic!("not whole") };
+            let Decoded::Valid { records, .. } = decode(&bytes, KEY) else { panic!("not whole") };
             let payload = 4 + domain::codec::encode(&records[0]).len();
             let end = HEADER_BYTES + payload;
             for bit in 0..end * 8 {
-                let mut bent = bytes.clone();
-                bent[bit / 8] ^= 1 << (bit % 8);
-                assert!(matches!(decode(&bent, KEY), Found::Nothing), "bit {bit}");
+                let mut corrupted = bytes.clone();
+                corrupted[bit / 8] ^= 1 << (bit % 8);
+                assert!(matches!(decode(&corrupted, KEY), Decoded::Invalid), "bit {bit}");
             }
             for end in 0..end {
-                assert!(matches!(decode(&bytes[..end], KEY), Found::Nothing), "cut at {end}");
+                assert!(matches!(decode(&bytes[..end], KEY), Decoded::Invalid), "cut at {end}");
             }
         }
     }

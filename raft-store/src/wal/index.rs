@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use super::Record;
 use crate::{
+    ack_tracker::Acks,
     types::{Ballot, LogEntry, Position},
-    witness::Memory,
 };
 
 /// The log's content.
@@ -15,7 +15,7 @@ pub(crate) struct Index {
     pub(crate) purged: Option<Position>,
     pub(crate) committed: Option<Position>,
     /// The known acknowledgements of the voters.
-    pub(crate) remembered: Memory,
+    pub(crate) remembered: Acks,
     entries: BTreeMap<u64, LogEntry>,
     /// Approximate size of all entries.
     bytes: usize,
@@ -23,7 +23,7 @@ pub(crate) struct Index {
 
 impl Index {
     /// Applies one record.
-    pub(crate) fn note(&mut self, record: &Record) {
+    pub(crate) fn apply(&mut self, record: &Record) {
         match record {
             Record::Checkpoint { ballot, purged, committed, remembered } => {
                 self.remembered.clone_from(remembered);
@@ -38,12 +38,12 @@ impl Index {
             Record::Entry(entry) => {
                 self.bytes += entry.bytes();
                 let before = self.entries.insert(entry.at.index, entry.clone());
-                self.forget(before);
+                self.subtract_size(before);
             }
             Record::Ballot(ballot) => self.ballot = Some(*ballot),
             Record::Truncate(last) => {
                 let gone = self.entries.split_off(&last.map_or(0, |last| last.index + 1));
-                self.forget(gone.into_values());
+                self.subtract_size(gone.into_values());
             }
             Record::Purge(upto) => self.purge(*upto),
             Record::Committed(at) => self.committed = Some(*at),
@@ -54,11 +54,11 @@ impl Index {
     fn purge(&mut self, upto: Position) {
         let left = self.entries.split_off(&(upto.index + 1));
         let gone = std::mem::replace(&mut self.entries, left);
-        self.forget(gone.into_values());
+        self.subtract_size(gone.into_values());
         self.purged = self.purged.max(Some(upto));
     }
 
-    fn forget(&mut self, gone: impl IntoIterator<Item = LogEntry>) {
+    fn subtract_size(&mut self, gone: impl IntoIterator<Item = LogEntry>) {
         self.bytes -= gone.into_iter().map(|entry| entry.bytes()).sum::<usize>();
     }
 
@@ -68,14 +68,14 @@ impl Index {
     }
 
     /// Returns the index to purge up to, so that at most `bytes_max` remain. `None` if all entries fit.
-    pub(crate) fn beyond(&self, bytes_max: usize) -> Option<u64> {
+    pub(crate) fn purge_index(&self, bytes_max: usize) -> Option<u64> {
         let mut bytes = 0;
         let newest_first = self.entries.values().rev();
-        let mut beyond = newest_first.skip_while(|entry| {
+        let mut purge_index = newest_first.skip_while(|entry| {
             bytes += entry.bytes();
             bytes <= bytes_max
         });
-        beyond.next().map(|entry| entry.at.index)
+        purge_index.next().map(|entry| entry.at.index)
     }
 
     /// Returns the position of the last entry, or of the last purged one if the log is empty.
@@ -94,7 +94,7 @@ impl Index {
     }
 
     /// Returns the first missing index between the last purged entry (or the start) and the last entry.
-    pub(crate) fn hole(&self) -> Option<u64> {
+    pub(crate) fn first_gap(&self) -> Option<u64> {
         let first = self.purged.map_or(0, |purged| purged.index + 1);
         (first..)
             .zip(self.entries.keys())

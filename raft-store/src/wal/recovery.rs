@@ -4,7 +4,7 @@ use std::{num::NonZeroU32, path::Path};
 
 use super::{
     Index, Record,
-    frame::{self, Found, Key, Link},
+    frame::{self, Decoded, Key, Link},
     segment,
 };
 use crate::error::DamageError;
@@ -47,7 +47,7 @@ pub(super) fn recover(
             what: what.to_owned(),
         };
         let mut at = 0;
-        while let Found::Whole { records, bytes: length, next, previous_crc, sequence, sealed } =
+        while let Decoded::Valid { records, bytes: length, next, previous_crc, sequence, sealed } =
             frame::decode(&bytes[at..], key)
         {
             let first = at == 0;
@@ -63,12 +63,12 @@ pub(super) fn recover(
             }
             begun.get_or_insert(sequence);
             key.plain &= !sealed;
-            records.iter().for_each(|record| index.note(record));
+            records.iter().for_each(|record| index.apply(record));
             let last = at as u64;
             at += length;
             tail = Tail { segment: *number, last, end: at as u64, link: next };
         }
-        if let Found::Unknown { sequence } = frame::decode(&bytes[at..], key)
+        if let Decoded::Unknown { sequence } = frame::decode(&bytes[at..], key)
             && (begun.is_none() || sequence >= tail.link.sequence)
         {
             let what = "a newer program wrote this log: install the newer program".to_owned();
@@ -94,7 +94,7 @@ pub(super) fn recover(
     }
     let inconsistent =
         |what| Err(DamageError::Inconsistent { directory: directory.to_owned(), what });
-    if let Some(missing) = index.hole() {
+    if let Some(missing) = index.first_gap() {
         return inconsistent(format!("entry {missing} is missing from the log"));
     }
     // Segments are removed only after a purge.

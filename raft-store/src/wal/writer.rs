@@ -129,9 +129,7 @@ impl Writer {
 
     fn commit(&mut self, batch: &mut [Write]) -> io::Result<()> {
         if self.failed {
-            return Err(io::Error::other(
-                "an earlier write failed; the disk's content is unknown",
-            ));
+            return Err(io::Error::other("an earlier write failed; the disk's content is unknown"));
         }
         let result = self.write(batch);
         if let Err(error) = &result {

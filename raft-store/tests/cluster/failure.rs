@@ -3,7 +3,7 @@
 use domain::{envelope::Command, node::NodeCommand, principal::Principal};
 use novacron_raft_store::{Consistency, ProposeError, StoreError, Timing};
 
-use crate::harness::{Cluster, PATIENCE, create, id, name};
+use crate::harness::{Cluster, TIMEOUT, create, id, name};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_lost_leader_is_replaced() {
@@ -39,7 +39,7 @@ async fn removed_node_learns_of_its_removal() {
     // The node does not know of its removal until peers refuse its vote requests.
     let store = cluster.open(node).await;
     let mut removed = store.removed();
-    tokio::time::timeout(PATIENCE, removed.wait_for(|removed| *removed)).await.unwrap().unwrap();
+    tokio::time::timeout(TIMEOUT, removed.wait_for(|removed| *removed)).await.unwrap().unwrap();
     let refused = create(&store, "by-a-ghost", 9).await;
     assert!(refused.is_err());
     cluster.stop(node).await;
@@ -49,7 +49,7 @@ async fn removed_node_learns_of_its_removal() {
 /// A directory cannot be opened twice, and a missing log is not mistaken for a new one.
 #[tokio::test(flavor = "multi_thread")]
 async fn directory_in_use_or_without_its_log_is_refused() {
-    let mut cluster = Cluster::found(Timing::relaxed()).await;
+    let mut cluster = Cluster::init(Timing::relaxed()).await;
     create(&cluster.leader().await, "something", 1).await.unwrap();
     let error = cluster.try_open(1).await.err().unwrap().to_string();
     assert!(error.contains("in use by another process"), "{error}");
@@ -61,7 +61,10 @@ async fn directory_in_use_or_without_its_log_is_refused() {
     match cluster.try_open(1).await {
         Err(StoreError::Damage(error)) => {
             let error = error.to_string();
-            assert!(error.contains("the log is missing") && error.contains("node reset"), "{error}");
+            assert!(
+                error.contains("the log is missing") && error.contains("node reset"),
+                "{error}"
+            );
         }
         Err(other) => panic!("{other}"),
         Ok(_) => panic!("it started empty"),
@@ -72,7 +75,7 @@ async fn directory_in_use_or_without_its_log_is_refused() {
 #[tokio::test(flavor = "multi_thread")]
 async fn damaged_copy_or_snapshot_is_recovered_from_the_other() {
     let timing = Timing { snapshot_entries: 50, kept_entries: 10, ..Timing::relaxed() };
-    let mut cluster = Cluster::found(timing).await;
+    let mut cluster = Cluster::init(timing).await;
     for n in 0..200 {
         create(&cluster.leader().await, &format!("p{n}"), n).await.unwrap();
     }

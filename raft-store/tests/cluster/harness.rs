@@ -9,7 +9,9 @@ use std::{
 };
 
 use domain::{
-    cluster::{Cluster as Name, ClusterCommand, Founding, Invitation, Mark, PROTOCOL_VERSION},
+    cluster::{
+        Cluster as Name, ClusterCommand, ClusterInit, HistoryHash, InitialToken, PROTOCOL_VERSION,
+    },
     envelope::{Command, Outcome, Request},
     id::{ClusterId, Digest, NodeId, RequestId, StoreId},
     node::{Join, NodeCommand},
@@ -60,11 +62,11 @@ pub struct Cluster {
     counter: u128,
 }
 
-pub const PATIENCE: Duration = Duration::from_secs(30);
+pub const TIMEOUT: Duration = Duration::from_secs(30);
 
 impl Cluster {
     /// Creates a cluster with one node.
-    pub async fn found(timing: Timing) -> Cluster {
+    pub async fn init(timing: Timing) -> Cluster {
         let _ = tracing_subscriber::fmt()
             .with_env_filter(std::env::var("NOVACRON_TEST_LOG").unwrap_or_default())
             .with_test_writer()
@@ -84,13 +86,13 @@ impl Cluster {
         cluster.prepare(node, &request, &key, free_address(), id(100));
         let store = cluster.open(node).await;
         let address = cluster.nodes[&node].address.to_string();
-        let tokens = (1..=20).map(|n| Invitation {
+        let tokens = (1..=20).map(|n| InitialToken {
             token: id(n),
             secret_sha256: Digest::sha256(&n.to_be_bytes()),
             node: None,
             expires_wall_ms: u64::MAX,
         });
-        let founding = Founding {
+        let founding = ClusterInit {
             cluster: Name { id: cluster.id, name: name("test") },
             protocol_version: PROTOCOL_VERSION,
             node,
@@ -103,13 +105,13 @@ impl Cluster {
             admin_sha256: Digest::ZERO,
             tokens: tokens.collect(),
         };
-        store.found(&address, founding).await.unwrap();
+        store.create_cluster(&address, founding).await.unwrap();
         cluster
     }
 
     /// Creates a cluster with `count` voters.
     pub async fn of(count: usize, timing: Timing) -> Cluster {
-        let mut cluster = Cluster::found(timing).await;
+        let mut cluster = Cluster::init(timing).await;
         for _ in 1..count {
             let node = cluster.join().await;
             cluster.vote(node).await;
@@ -198,7 +200,7 @@ impl Cluster {
 
     /// Returns the leader, once a majority of the running nodes agree on it.
     pub async fn leader(&self) -> Store {
-        let deadline = tokio::time::Instant::now() + PATIENCE;
+        let deadline = tokio::time::Instant::now() + TIMEOUT;
         loop {
             let mut votes: BTreeMap<NodeId, usize> = BTreeMap::new();
             for store in self.running.values() {
@@ -230,7 +232,7 @@ impl Cluster {
 
     /// Waits until all running nodes hold the same history.
     pub async fn await_agreement(&self) {
-        let deadline = tokio::time::Instant::now() + PATIENCE;
+        let deadline = tokio::time::Instant::now() + TIMEOUT;
         loop {
             let views: Vec<_> = self.running.values().map(Store::view).collect();
             if views.windows(2).all(|pair| pair[0].at == pair[1].at) {
@@ -248,7 +250,7 @@ impl Cluster {
 
     pub async fn tick(&self) {
         let leader = self.leader().await;
-        let mark: Mark = leader.view().state.mark;
+        let mark: HistoryHash = leader.view().state.last_tick_hash;
         let tick = Command::Cluster(ClusterCommand::Tick(mark));
         leader.propose_as_node(tick).await.unwrap();
     }

@@ -8,7 +8,7 @@ use std::{
 use domain::{envelope::Command, lock::LockCommand, principal::Principal, rejected::Reason};
 use novacron_raft_store::{Consistency, ProposeError, ReadError, Timing};
 
-use crate::harness::{Cluster, PATIENCE, create, id, name};
+use crate::harness::{Cluster, TIMEOUT, create, id, name};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_node_proposes_and_reads() {
@@ -25,7 +25,7 @@ async fn every_node_proposes_and_reads() {
             // Retry: if the machine stalls, the node cannot prove the view's age and rightly refuses.
             let begun = Instant::now();
             while let Err(error) = reader.read(Consistency::MaxAge(Duration::from_secs(2))).await {
-                assert!(begun.elapsed() < PATIENCE, "{error}");
+                assert!(begun.elapsed() < TIMEOUT, "{error}");
             }
         }
     }
@@ -49,12 +49,12 @@ async fn every_node_proposes_and_reads() {
 async fn reading_the_status_does_not_block_raft() {
     let cluster = Cluster::of(1, Timing::relaxed()).await;
     let store = cluster.running[&1].clone();
-    let (asked, stop) = (store.clone(), std::sync::Arc::new(AtomicBool::new(false)));
+    let (polled, stop) = (store.clone(), std::sync::Arc::new(AtomicBool::new(false)));
     let stopped = stop.clone();
     let looks = std::thread::spawn(move || {
         let mut looks = 0;
         while !stopped.load(Ordering::Relaxed) {
-            looks += u64::from(asked.status().leads);
+            looks += u64::from(polled.status().leads);
         }
         looks
     });
@@ -80,8 +80,8 @@ async fn a_repeated_request_has_one_effect() {
             calls.spawn(async move { create(&store, "once", 5).await.unwrap() });
         }
     }
-    let answers = calls.join_all().await;
-    assert!(answers.windows(2).all(|pair| pair[0] == pair[1]), "{answers:?}");
+    let responses = calls.join_all().await;
+    assert!(responses.windows(2).all(|pair| pair[0] == pair[1]), "{responses:?}");
     cluster.await_agreement().await;
     assert_eq!(cluster.leader().await.view().state.projects.len(), 2);
 }
@@ -171,7 +171,7 @@ async fn await_purged(cluster: &Cluster, beyond: u64) -> Option<u64> {
         if purged > Some(beyond) {
             return purged;
         }
-        assert!(begun.elapsed() < PATIENCE, "the log was not purged: {purged:?}");
+        assert!(begun.elapsed() < TIMEOUT, "the log was not purged: {purged:?}");
         // A due snapshot starts only with the next entry.
         create(&cluster.leader().await, &format!("p{n}"), n).await.unwrap();
         n += 1;

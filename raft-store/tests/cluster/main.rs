@@ -4,5 +4,5 @@
 mod failure;
 mod harness;
 mod life;
-mod put_back;
 mod released;
+mod rollback;

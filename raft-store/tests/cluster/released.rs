@@ -7,7 +7,7 @@
 use std::{fs::File, path::Path};
 
 use domain::{State, invariant};
-use novacron_raft_store::rescue::{Stopped, read_backup};
+use novacron_raft_store::offline::{OfflineDirectory, read_backup};
 
 /// The VMs with their phases, and the names of the other rows that users created.
 fn summary(state: &State) -> String {
@@ -39,7 +39,7 @@ async fn data_of_each_release_loads_completely() {
         assert_eq!((backup.protocol_version, summary(&backup).as_str()), (protocol, saved));
 
         // Replaying the log fails if a hash differs from the one that the release computed.
-        let node = Stopped::open(&root.path().join("data")).unwrap();
+        let node = OfflineDirectory::open(&root.path().join("data")).unwrap();
         assert_eq!(summary(node.state()), saved.replace("night", "late:running night"));
     }
 }

@@ -2,22 +2,22 @@
 
 use domain::instance::Action;
 use ractor::{Actor, ActorProcessingErr, ActorRef};
-use telemetry::Present;
+use telemetry::CountGuard;
 use tracing::Instrument;
 
-use super::{ASKED, FINISHED, NAME, Task};
+use super::{FINISHED, NAME, SHUTDOWN_REQUESTED, Task};
 use crate::{
     injected_panic,
     metrics::{self, Wake},
 };
 
 pub(in crate::host) struct InstanceActor {
-    _present: Present,
+    _count: CountGuard,
 }
 
 impl InstanceActor {
     pub(in crate::host) fn new() -> InstanceActor {
-        InstanceActor { _present: metrics::at_work(NAME) }
+        InstanceActor { _count: metrics::count_running(NAME) }
     }
 }
 
@@ -42,18 +42,20 @@ impl Actor for InstanceActor {
         wake: Wake,
         task: &mut Box<Task>,
     ) -> Result<(), ActorProcessingErr> {
-        wake.taken(NAME);
+        wake.record_age(NAME);
         injected_panic::may_panic();
         // Boxed, because this future is large and would be moved with each one that wraps it.
-        let run = Box::pin(task.run().instrument(task.context.clone()));
+        let run = Box::pin(task.run().instrument(task.span.clone()));
         let done = match task.trace {
             Some(trace) => telemetry::trace::within(trace, run).await,
             None => run.await,
         };
         let reason = match done {
-            Ok(()) if matches!(task.action, Some(Action::Shutdown { .. })) => ASKED.to_owned(),
+            Ok(()) if matches!(task.action, Some(Action::Shutdown { .. })) => {
+                SHUTDOWN_REQUESTED.to_owned()
+            }
             Ok(()) => FINISHED.to_owned(),
-            Err(why) => why,
+            Err(error) => error,
         };
         me.stop(Some(reason));
         Ok(())

@@ -26,36 +26,36 @@ impl Payload {
     }
 
     /// Returns a copy without the alerts that match the predicate.
-    pub(super) fn without(&self, holds: impl Fn(&Alert) -> bool) -> Payload {
-        let alerts = self.alerts.iter().filter(|(alert, _)| !holds(alert)).cloned().collect();
+    pub(super) fn without(&self, predicate: impl Fn(&Alert) -> bool) -> Payload {
+        let alerts = self.alerts.iter().filter(|(alert, _)| !predicate(alert)).cloned().collect();
         Payload { cluster: self.cluster.clone(), alerts }
     }
 
     /// Returns the idempotency key: the operation and a hash of the alerts.
     pub(super) fn key(&self, operation: OperationId) -> String {
-        let told = self.alerts.iter().map(|(alert, _)| {
+        let entries = self.alerts.iter().map(|(alert, _)| {
             let state = alert.state.as_str();
             format!(
                 "{}/{}/{}/{state}/{}",
                 alert.rule,
-                alert.of.noun(),
+                alert.subject.kind(),
                 alert.name,
                 alert.fired_wall_ms
             )
         });
-        let digest = Digest::of(&[told.collect::<Vec<_>>().join("\n").as_bytes()]);
+        let digest = Digest::of(&[entries.collect::<Vec<_>>().join("\n").as_bytes()]);
         format!("{operation}-{}", &digest.to_string()[..16])
     }
 
     pub(super) fn for_alertmanager(&self, now_ms: u64) -> Vec<Value> {
-        let believed_ms = u64::try_from(ALERT_TTL.as_millis()).unwrap_or(u64::MAX);
-        let told = self.alerts.iter().map(|(alert, summary)| {
+        let ttl_ms = u64::try_from(ALERT_TTL.as_millis()).unwrap_or(u64::MAX);
+        let entries = self.alerts.iter().map(|(alert, summary)| {
             let mut labels = json!({
                 "alertname": alert.rule,
                 "severity": alert.severity,
                 "cluster": self.cluster,
             });
-            labels[alert.of.noun()] = alert.name.clone().into();
+            labels[alert.subject.kind()] = alert.name.clone().into();
             if let Some(pool) = pool_id(alert) {
                 labels["pool_id"] = pool.into();
             }
@@ -71,7 +71,7 @@ impl Payload {
             }
             let ends_ms = match alert.state {
                 AlertState::Resolved => alert.resolved_wall_ms,
-                AlertState::Pending | AlertState::Firing => now_ms + believed_ms,
+                AlertState::Pending | AlertState::Firing => now_ms + ttl_ms,
             };
             // The two times may come from different leaders' clocks, and Alertmanager refuses an end before the start.
             let ends_ms = ends_ms.max(alert.fired_wall_ms + 1);
@@ -82,7 +82,7 @@ impl Payload {
                 "endsAt": time(ends_ms),
             })
         });
-        told.collect()
+        entries.collect()
     }
 
     pub(super) fn for_webhook(&self) -> Value {
@@ -91,7 +91,7 @@ impl Payload {
                 "rule": alert.rule,
                 "state": alert.state.as_str(),
                 "severity": alert.severity,
-                "of": alert.of.noun(),
+                "of": alert.subject.kind(),
                 "name": alert.name,
                 "pool_id": pool_id(alert),
                 "project": alert.project,
@@ -109,7 +109,7 @@ impl Payload {
 
 /// The id of the pool that an alert is about: hosts may have other pools of the same name.
 fn pool_id(alert: &Alert) -> Option<String> {
-    let Subject::Pool(id) = alert.of else { return None };
+    let Subject::Pool(id) = alert.subject else { return None };
     Some(id.to_string())
 }
 
@@ -124,7 +124,7 @@ fn time(wall_ms: u64) -> Value {
 mod tests {
     use domain::{
         Revision,
-        alert::{Severity, Subject, Told},
+        alert::{NotifiedState, Severity, Subject},
         name::Name,
     };
 
@@ -143,7 +143,7 @@ mod tests {
         for (state, resolved_wall_ms, now_ms) in table {
             let alert = Alert {
                 rule: Name::default_project(),
-                of: Subject::Cluster,
+                subject: Subject::Cluster,
                 project: None,
                 name: String::new(),
                 state,
@@ -154,16 +154,16 @@ mod tests {
                 fired_wall_ms: FIRED_MS,
                 resolved_wall_ms,
                 acknowledged: None,
-                told: Told::default(),
-                notice: None,
-                untold_until_ms: 0,
+                notified: NotifiedState::default(),
+                notification: None,
+                notify_not_before_ms: 0,
                 revision: Revision::ZERO,
             };
             let payload = Payload { cluster: String::new(), alerts: vec![(alert, String::new())] };
-            let told = payload.for_alertmanager(now_ms).remove(0);
+            let entries = payload.for_alertmanager(now_ms).remove(0);
             let at =
-                |field: &str| told[field].as_str().unwrap().parse::<jiff::Timestamp>().unwrap();
-            assert!(at("startsAt") < at("endsAt"), "{told}");
+                |field: &str| entries[field].as_str().unwrap().parse::<jiff::Timestamp>().unwrap();
+            assert!(at("startsAt") < at("endsAt"), "{entries}");
         }
     }
 }

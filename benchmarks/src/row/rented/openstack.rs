@@ -23,30 +23,32 @@ pub(super) const REGION: &str = "north";
 /// The only machine type.
 const FLAVOR: &str = "small";
 /// Time that a machine takes to be created, started, stopped or rebooted.
-const MOMENT: Duration = Duration::from_millis(600);
+const ACTION_TIME: Duration = Duration::from_millis(600);
 
 /// A fault to inject.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Fault {
     /// Accepts requests, but never responds.
-    Silence,
+    NoResponse,
     /// Responds with status 500.
-    Breakdown,
+    ServerError,
     /// Responds with an HTML page and status 200.
-    Page,
+    HtmlPage,
     /// Responds with status 429.
     Throttling,
 }
 
 impl Fault {
     pub(super) const ALL: [Fault; 4] =
-        [Fault::Silence, Fault::Breakdown, Fault::Page, Fault::Throttling];
+        [Fault::NoResponse, Fault::ServerError, Fault::HtmlPage, Fault::Throttling];
 
-    async fn answer(self) -> Response {
+    async fn respond(self) -> Response {
         match self {
-            Fault::Silence => std::future::pending().await,
-            Fault::Breakdown => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
-            Fault::Page => Html("<html><body>We will be back soon.</body></html>").into_response(),
+            Fault::NoResponse => std::future::pending().await,
+            Fault::ServerError => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
+            Fault::HtmlPage => {
+                Html("<html><body>We will be back soon.</body></html>").into_response()
+            }
             Fault::Throttling => {
                 (StatusCode::TOO_MANY_REQUESTS, [(header::RETRY_AFTER, "1")]).into_response()
             }
@@ -57,19 +59,19 @@ impl Fault {
 /// The mock server, which runs until it is dropped.
 pub(super) struct OpenStack {
     address: SocketAddr,
-    world: Arc<Mutex<World>>,
+    world: Arc<Mutex<MockState>>,
     serving: JoinHandle<std::io::Result<()>>,
 }
 
 #[derive(Default)]
-struct World {
+struct MockState {
     fault: Option<Fault>,
     servers: BTreeMap<String, Server>,
 }
 
 struct Server {
     /// The `server` object of the create request.
-    wanted: Value,
+    spec: Value,
     status: &'static str,
     changed: Instant,
 }
@@ -77,8 +79,8 @@ struct Server {
 impl OpenStack {
     pub(super) async fn start() -> Result<OpenStack> {
         let listener = TcpListener::bind("127.0.0.1:0").await?;
-        let (address, world) = (listener.local_addr()?, Arc::new(Mutex::<World>::default()));
-        let router = Router::new().fallback(answer).with_state((address, world.clone()));
+        let (address, world) = (listener.local_addr()?, Arc::new(Mutex::<MockState>::default()));
+        let router = Router::new().fallback(respond).with_state((address, world.clone()));
         let serving = tokio::spawn(async move { axum::serve(listener, router).await });
         Ok(OpenStack { address, world, serving })
     }
@@ -93,7 +95,7 @@ impl OpenStack {
     }
 
     /// Injects a fault, or heals it with `None`.
-    pub(super) fn suffer(&self, fault: Option<Fault>) {
+    pub(super) fn inject(&self, fault: Option<Fault>) {
         lock(&self.world).fault = fault;
     }
 }
@@ -104,28 +106,28 @@ impl Drop for OpenStack {
     }
 }
 
-fn lock(world: &Mutex<World>) -> MutexGuard<'_, World> {
+fn lock(world: &Mutex<MockState>) -> MutexGuard<'_, MockState> {
     world.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-async fn answer(
-    State((address, world)): State<(SocketAddr, Arc<Mutex<World>>)>,
+async fn respond(
+    State((address, world)): State<(SocketAddr, Arc<Mutex<MockState>>)>,
     method: Method,
     uri: Uri,
     body: Bytes,
 ) -> Response {
     let fault = lock(&world).fault;
     if let Some(fault) = fault {
-        return fault.answer().await;
+        return fault.respond().await;
     }
     let path: Vec<&str> = uri.path().split('/').skip(1).collect();
     if path == ["v3", "auth", "tokens"] {
         let head = [("x-subject-token", "token")];
         return (StatusCode::CREATED, head, Json(token(address))).into_response();
     }
-    let asked: Value = serde_json::from_slice(&body).unwrap_or_default();
-    match lock(&world).nova(method.as_str(), path.get(1..).unwrap_or_default(), &asked) {
-        Some(answer) => Json(answer).into_response(),
+    let request: Value = serde_json::from_slice(&body).unwrap_or_default();
+    match lock(&world).nova(method.as_str(), path.get(1..).unwrap_or_default(), &request) {
+        Some(respond) => Json(respond).into_response(),
         None => StatusCode::NOT_FOUND.into_response(),
     }
 }
@@ -144,9 +146,9 @@ fn token(address: SocketAddr) -> Value {
     }})
 }
 
-impl World {
+impl MockState {
     /// Returns Nova's response; `None` for 404.
-    fn nova(&mut self, method: &str, path: &[&str], asked: &Value) -> Option<Value> {
+    fn nova(&mut self, method: &str, path: &[&str], request: &Value) -> Option<Value> {
         match (method, path) {
             ("GET", ["os-availability-zone"]) => {
                 let zone = json!({ "zoneName": "nova", "zoneState": { "available": true } });
@@ -158,19 +160,21 @@ impl World {
                 Some(json!({ "flavors": [flavor] }))
             }
             ("GET", ["servers", "detail"]) => {
-                let all: Vec<Value> = self.servers.iter().map(|(id, it)| it.row(id)).collect();
+                let all: Vec<Value> = self.servers.iter().map(|(id, it)| it.to_json(id)).collect();
                 Some(json!({ "servers": all }))
             }
             ("POST", ["servers"]) => {
                 let id = self.servers.len().to_string();
-                let (wanted, changed) = (asked["server"].clone(), Instant::now());
-                self.servers.insert(id.clone(), Server { wanted, status: "ACTIVE", changed });
+                let (spec, changed) = (request["server"].clone(), Instant::now());
+                self.servers.insert(id.clone(), Server { spec, status: "ACTIVE", changed });
                 Some(json!({ "server": { "id": id } }))
             }
-            ("GET", ["servers", id]) => Some(json!({ "server": self.servers.get(*id)?.row(id) })),
+            ("GET", ["servers", id]) => {
+                Some(json!({ "server": self.servers.get(*id)?.to_json(id) }))
+            }
             ("POST", ["servers", id, "action"]) => {
                 let server = self.servers.get_mut(*id)?;
-                server.status = if asked.get("os-stop").is_some() { "SHUTOFF" } else { "ACTIVE" };
+                server.status = if request.get("os-stop").is_some() { "SHUTOFF" } else { "ACTIVE" };
                 server.changed = Instant::now();
                 Some(Value::Null)
             }
@@ -180,15 +184,15 @@ impl World {
 }
 
 impl Server {
-    fn row(&self, id: &str) -> Value {
-        let task = (self.changed.elapsed() < MOMENT).then_some("changing");
+    fn to_json(&self, id: &str) -> Value {
+        let task = (self.changed.elapsed() < ACTION_TIME).then_some("changing");
         json!({
             "id": id,
-            "name": self.wanted["name"],
-            "tags": self.wanted["tags"],
+            "name": self.spec["name"],
+            "tags": self.spec["tags"],
             "status": self.status,
             "flavor": { "original_name": FLAVOR },
-            "OS-EXT-AZ:availability_zone": self.wanted["availability_zone"],
+            "OS-EXT-AZ:availability_zone": self.spec["availability_zone"],
             "OS-EXT-STS:task_state": task,
         })
     }

@@ -24,10 +24,10 @@ use drivers::Driver;
 use rustix::time::{ClockId, clock_gettime};
 
 use crate::{
-    book::{Aim, Book},
-    field::Extent,
-    ours::IMAGE,
-    row::placement::{apply, id, world},
+    novacron::IMAGE,
+    results::{Results, Target},
+    row::placement::{apply, build_state, id},
+    test_bed::RunConfig,
 };
 
 const VMS: u64 = 10_000;
@@ -36,29 +36,29 @@ const ZONE: &str = "north-a";
 /// Price of each machine, millionths of a US dollar per hour.
 const PRICE: u64 = 10_000;
 
-pub(super) async fn measure(extent: &Extent, book: &mut Book) -> Result<()> {
-    let vms = VMS / extent.fewer;
+pub(super) async fn measure(config: &RunConfig, results: &mut Results) -> Result<()> {
+    let vms = VMS / config.scale_divisor;
     let rented = rent(vms)?;
     let mut seconds = Vec::new();
-    for _ in 0..extent.rounds {
+    for _ in 0..config.rounds {
         let (zone, mut state) = (zone(&rented)?, rented.clone());
-        let begun = worked()?;
+        let begun = cpu_time()?;
         let reports = compare(&state, &zone).await?;
         for batch in reports.chunks(limit::BATCH_MAX) {
             let report = Command::Instance(InstanceCommand::Report(batch.to_vec()));
             apply(&mut state, Principal::Node(1), report)?;
         }
-        seconds.push((worked()? - begun).as_secs_f64());
+        seconds.push((cpu_time()? - begun).as_secs_f64());
         ensure!(reports.len() as u64 == vms, "{} of {vms} VMs were reported", reports.len());
     }
     let case = format!("{vms} rented VMs in one zone, all of them changed");
     let unit = "s of a processor to list, compare and report them";
-    book.alone(16, &case, unit, seconds, Aim::AtMost(5.0));
+    results.add(16, &case, unit, seconds, Target::AtMost(5.0));
     Ok(())
 }
 
 /// Returns the CPU time of this process.
-fn worked() -> Result<Duration> {
+fn cpu_time() -> Result<Duration> {
     Ok(Duration::try_from(clock_gettime(ClockId::ProcessCPUTime))?)
 }
 
@@ -68,7 +68,7 @@ async fn compare(state: &State, zone: &ZoneDriver) -> Result<Vec<Report>> {
     let reports = seen.instances.iter().filter_map(|seen| {
         let row = state.instance_of(seen.vm)?;
         let differs = row.phase.next(seen.observed) != row.phase || seen.starts > row.starts;
-        let report = Report::seen(row.id, row.fence, seen.observed);
+        let report = Report::new(row.id, row.fence, seen.observed);
         differs.then_some(Report { starts: seen.starts, ..report })
     });
     Ok(reports.collect())
@@ -80,7 +80,7 @@ fn zone(state: &State) -> Result<ZoneDriver> {
     for instance in state.instances.values() {
         let rental = instance.rental.as_ref().context("a VM has no machine")?;
         let key = Key { cluster, vm: instance.vm, since: rental.since };
-        cloud.rent_elsewhere(Machine {
+        cloud.add_machine(Machine {
             id: key.to_string(),
             name: String::new(),
             key: Some(key),
@@ -89,24 +89,24 @@ fn zone(state: &State) -> Result<ZoneDriver> {
             state: cloud::State::Running,
             fault: None,
             addresses: Vec::new(),
-            taken_back: false,
+            preempted: false,
             token: None,
             disk_mib: 0,
         });
     }
     let region = Arc::new(RentedRegion::new(Arc::new(cloud)));
-    let left = Arc::new(|| Duration::from_secs(20));
-    Ok(ZoneDriver::new(region, ZONE.to_owned(), cluster, left))
+    let lease_left = Arc::new(|| Duration::from_secs(20));
+    Ok(ZoneDriver::new(region, ZONE.to_owned(), cluster, lease_left))
 }
 
 /// Returns a state with `vms` VMs just placed in the zone.
 fn rent(vms: u64) -> Result<State> {
     let (admin, node) = (Principal::Credential(id(1)), Principal::Node(1));
-    let mut state = world(0, 0)?;
-    for command in [open()?, allow()?] {
+    let mut state = build_state(0, 0)?;
+    for command in [create_provider()?, allow_provider()?] {
         apply(&mut state, admin.clone(), command)?;
     }
-    for command in [offer(), drive()?] {
+    for command in [offer(), grant_lease()?] {
         apply(&mut state, node.clone(), command)?;
     }
     let rent = Rent { price_max_micros_per_hour: PRICE, ..Rent::default() };
@@ -132,7 +132,7 @@ fn rent(vms: u64) -> Result<State> {
     Ok(state)
 }
 
-fn open() -> Result<Command> {
+fn create_provider() -> Result<Command> {
     let (host, name) = (id(1), Name::new("zone")?);
     Ok(Command::Provider(ProviderCommand::Create {
         provider: id(1),
@@ -146,7 +146,7 @@ fn open() -> Result<Command> {
     }))
 }
 
-fn allow() -> Result<Command> {
+fn allow_provider() -> Result<Command> {
     let allowance =
         Allowance { vm_price_micros_per_hour: PRICE, price_micros_per_hour: 1_000_000 * PRICE };
     let providers = [(Name::new("cloud")?, allowance)].into();
@@ -175,7 +175,7 @@ fn offer() -> Command {
     Command::Provider(ProviderCommand::Offers { provider, region, offers, priced_wall_ms: 1 })
 }
 
-fn drive() -> Result<Command> {
+fn grant_lease() -> Result<Command> {
     Ok(Command::Host(HostCommand::Grant(Box::new(Grant {
         host: id(1),
         name: Name::new("zone")?,

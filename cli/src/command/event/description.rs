@@ -83,7 +83,7 @@ fn verb(change: &v1::Change) -> String {
     };
     let kind = operation.kind.as_str();
     match operation.status.as_str() {
-        "done" => done(kind).to_owned(),
+        "done" => past_tense(kind).to_owned(),
         "queued" => format!("{kind} requested"),
         "running" => format!("{kind} running"),
         "unwinding" => format!("{kind} being undone"),
@@ -93,7 +93,7 @@ fn verb(change: &v1::Change) -> String {
 }
 
 /// Returns the verb for a completed operation of this kind.
-fn done(kind: &str) -> &str {
+fn past_tense(kind: &str) -> &str {
     match kind {
         "create" => "ready",
         "start" => "started",
@@ -178,12 +178,12 @@ mod tests {
     fn events_become_readable_rows() {
         let check = |changes: Vec<v1::Change>, expected: &[&str]| {
             let event = v1::Event { author: "node:1".to_owned(), changes, ..Default::default() };
-            let told = rows(&event).into_iter().map(|row| {
+            let lines = rows(&event).into_iter().map(|row| {
                 ["kind", "name", "event", "by", "details"]
                     .map(|field| row[field].as_str().unwrap_or_default().to_owned())
                     .join("|")
             });
-            assert_eq!(told.collect::<Vec<_>>(), expected);
+            assert_eq!(lines.collect::<Vec<_>>(), expected);
         };
         check(
             vec![operation("create", "queued", ""), vm("created", "pending", "")],

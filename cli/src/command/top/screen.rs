@@ -13,7 +13,7 @@ use ratatui::{
 };
 use serde_json::Value;
 
-use super::{Seen, cluster, host, operation, vm};
+use super::{Sample, cluster, host, operation, vm};
 use crate::output::Column;
 
 /// The table that the screen shows.
@@ -62,13 +62,13 @@ pub(super) struct Screen {
     pub(super) view: View,
     pub(super) filter: String,
     /// Whether keys go into the filter.
-    pub(super) types: bool,
+    pub(super) is_typing: bool,
     pub(super) reversed: bool,
     /// The sort column; `None` keeps the API's order.
     sorted: Option<usize>,
     /// The first row that is shown.
     pub(super) top: usize,
-    seen: Seen,
+    sample: Sample,
     /// The error of the last refresh, if it failed.
     failed: Option<String>,
 }
@@ -78,24 +78,24 @@ impl Screen {
         Screen {
             view,
             filter,
-            types: false,
+            is_typing: false,
             reversed: false,
             sorted: None,
             top: 0,
-            seen: Seen::default(),
+            sample: Sample::default(),
             failed: None,
         }
     }
 
     /// Stores a new sample. After an error the previous one stays on the screen.
-    pub(super) fn show(&mut self, seen: Result<Seen>) {
-        match seen {
-            Ok(seen) => (self.seen, self.failed) = (seen, None),
+    pub(super) fn show(&mut self, sample: Result<Sample>) {
+        match sample {
+            Ok(sample) => (self.sample, self.failed) = (sample, None),
             Err(error) => self.failed = Some(format!("{error:#}")),
         }
     }
 
-    pub(super) fn go(&mut self, view: View) {
+    pub(super) fn switch_to(&mut self, view: View) {
         (self.view, self.sorted, self.top) = (view, None, 0);
     }
 
@@ -117,12 +117,12 @@ impl Screen {
     fn rows(&self) -> Vec<Vec<String>> {
         let nodes: Vec<Value>;
         let rows = match self.view {
-            View::Vms => &self.seen.vms,
-            View::Hosts => &self.seen.hosts,
-            View::Operations => &self.seen.operations,
+            View::Vms => &self.sample.vms,
+            View::Hosts => &self.sample.hosts,
+            View::Operations => &self.sample.operations,
             View::Nodes => {
                 let row = |node| serde_json::to_value(node).unwrap_or_default();
-                nodes = self.seen.cluster.nodes.iter().map(row).collect();
+                nodes = self.sample.cluster.nodes.iter().map(row).collect();
                 &nodes
             }
         };
@@ -174,7 +174,7 @@ impl Screen {
             vms,
             open_operations,
             ..
-        } = &self.seen.cluster;
+        } = &self.sample.cluster;
         let leader = match leader.as_str() {
             "" => "no leader".red().bold(),
             leader => format!("leader {leader} (term {term})").into(),
@@ -183,7 +183,7 @@ impl Screen {
         let hosts_part = if hosts_ready < hosts { hosts_part.red() } else { hosts_part };
         let gap = || Span::from("  ");
         // Only the leader knows which voters are reachable.
-        let losable = match answered_by == &self.seen.cluster.leader {
+        let losable = match answered_by == &self.sample.cluster.leader {
             true => format!("voters that can fail: {losable}").into(),
             false => format!("as {answered_by} sees it").into(),
         };
@@ -213,13 +213,13 @@ impl Screen {
         let (columns, rows) = (self.view.columns(), self.rows());
         let widths = columns.iter().enumerate().map(|(at, column)| {
             let cells = rows.iter().map(|row| row[at].chars().count());
-            let widest = cells.chain([column.head.len() + 1]).max().unwrap_or_default();
+            let widest = cells.chain([column.header.len() + 1]).max().unwrap_or_default();
             u16::try_from(widest.min(40)).unwrap_or(40)
         });
         let mark = if self.reversed { "▲" } else { "▼" };
         let heads = columns.iter().enumerate().map(|(at, column)| match self.sorted {
-            Some(sorted) if sorted == at => format!("{}{mark}", column.head),
-            _ => column.head.to_owned(),
+            Some(sorted) if sorted == at => format!("{}{mark}", column.header),
+            _ => column.header.to_owned(),
         });
         let header = Row::new(heads).style(Style::new().add_modifier(Modifier::BOLD));
         let widths: Vec<Constraint> = widths.map(Constraint::Length).collect();
@@ -232,7 +232,7 @@ impl Screen {
     }
 
     fn foot(&self) -> Line<'static> {
-        if self.types {
+        if self.is_typing {
             return Line::from(format!(
                 "/{}▏ Enter applies the filter, Esc clears it",
                 self.filter
@@ -252,8 +252,8 @@ impl Screen {
     /// Renders one screen as text, tall enough for all rows.
     pub(super) fn text(&self, columns: u16) -> String {
         /// Lines besides the rows: head, tabs, column headers, foot.
-        const AROUND: usize = 4;
-        let rows = u16::try_from(self.rows().len() + AROUND).unwrap_or(u16::MAX);
+        const EXTRA_LINES: usize = 4;
+        let rows = u16::try_from(self.rows().len() + EXTRA_LINES).unwrap_or(u16::MAX);
         let Ok(mut terminal) = Terminal::new(TestBackend::new(columns, rows.min(1_000)));
         let Ok(drawn) = terminal.draw(|frame| self.draw(frame));
         let buffer = drawn.buffer;
@@ -310,7 +310,7 @@ mod tests {
             ..Default::default()
         };
         let mut screen = Screen::new(View::Vms, String::new());
-        screen.show(Ok(Seen {
+        screen.show(Ok(Sample {
             cluster: v1::Cluster {
                 name: "lab".to_owned(),
                 leader: "n2".to_owned(),

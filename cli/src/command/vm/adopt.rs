@@ -67,7 +67,7 @@ pub(super) async fn run(session: &Session, adopt: Adopt) -> Result<()> {
             found.name
         ));
     }
-    let name = name.unwrap_or_else(|| import::allowed(&found.name));
+    let name = name.unwrap_or_else(|| import::sanitize_name(&found.name));
     let request = v1::AdoptVmRequest {
         mutation: session.client.mutation().await?,
         host,
@@ -77,5 +77,5 @@ pub(super) async fn run(session: &Session, adopt: Adopt) -> Result<()> {
         accept_losses: yes,
     };
     let outcome = call!(session, VmsClient<_>, adopt_vm, request).await?;
-    session.settle_vm(&name, "adopted", &outcome).await
+    session.finish_vm(&name, "adopted", &outcome).await
 }

@@ -19,16 +19,16 @@ const ESCAPE: u8 = 0x1d;
 const LINGER: Duration = Duration::from_secs(2);
 
 /// Keeps the terminal in raw mode until dropped.
-struct Raw;
+struct RawMode;
 
-impl Raw {
-    fn enter() -> Result<Raw> {
+impl RawMode {
+    fn enter() -> Result<RawMode> {
         terminal::enable_raw_mode().context("cannot switch the terminal to raw mode")?;
-        Ok(Raw)
+        Ok(RawMode)
     }
 }
 
-impl Drop for Raw {
+impl Drop for RawMode {
     fn drop(&mut self) {
         let _ = terminal::disable_raw_mode();
     }
@@ -37,14 +37,14 @@ impl Drop for Raw {
 /// Why the input ended.
 enum End {
     /// The escape key.
-    Left,
+    Escape,
     /// The end of piped input.
     Piped,
 }
 
 /// Prints the console log. With `follow`, keeps polling for more.
 pub(crate) async fn logs(session: &Session, project: &str, name: &str, follow: bool) -> Result<()> {
-    const PAUSE: Duration = Duration::from_millis(500);
+    const POLL_INTERVAL: Duration = Duration::from_millis(500);
     let mut offset = 0;
     loop {
         let request = v1::GetConsoleLogRequest {
@@ -62,30 +62,31 @@ pub(crate) async fn logs(session: &Session, project: &str, name: &str, follow: b
             if !follow {
                 return Ok(());
             }
-            tokio::time::sleep(PAUSE).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 }
 
 /// Connects standard input and output to the console.
 pub(crate) async fn attach(session: &Session, project: &str, vm: &str) -> Result<()> {
-    let (typed, messages) = mpsc::channel(16);
+    let (sender, messages) = mpsc::channel(16);
     let first = v1::AttachConsoleRequest {
         project: project.to_owned(),
         vm: vm.to_owned(),
         data: Vec::new(),
     };
-    typed.send(first).await.context("the console is closed")?;
+    sender.send(first).await.context("the console is closed")?;
     let (channel, request) = session.client.stream(ReceiverStream::new(messages));
-    let shown = ConsolesClient::new(channel).attach_console(request).await;
-    let mut shown = shown.map_err(|status| client::Error::Refused(Box::new(status)))?.into_inner();
+    let responses = ConsolesClient::new(channel).attach_console(request).await;
+    let mut responses =
+        responses.map_err(|status| client::Error::Refused(Box::new(status)))?.into_inner();
 
     let terminal = std::io::stdin().is_terminal();
     if terminal {
         eprintln!("Attached to the console of VM {vm}. Press Ctrl-] to detach.\r");
     }
-    let raw = if terminal { Some(Raw::enter()?) } else { None };
-    let typing = pass_on(&typed);
+    let raw = if terminal { Some(RawMode::enter()?) } else { None };
+    let typing = forward_stdin(&sender);
     tokio::pin!(typing);
     let mut end = None;
     loop {
@@ -96,10 +97,10 @@ pub(crate) async fn attach(session: &Session, project: &str, vm: &str) -> Result
             }
         };
         tokio::select! {
-            answer = shown.message() => match answer {
-                Ok(Some(answer)) => {
+            response = responses.message() => match response {
+                Ok(Some(response)) => {
                     let mut out = std::io::stdout().lock();
-                    out.write_all(&answer.data)?;
+                    out.write_all(&response.data)?;
                     out.flush()?;
                 }
                 Ok(None) => break,
@@ -109,7 +110,7 @@ pub(crate) async fn attach(session: &Session, project: &str, vm: &str) -> Result
                 }
             },
             ended = &mut typing, if end.is_none() => match ended? {
-                End::Left => break,
+                End::Escape => break,
                 End::Piped => end = Some(Instant::now() + LINGER),
             },
             () = linger => break,
@@ -125,7 +126,7 @@ pub(crate) async fn attach(session: &Session, project: &str, vm: &str) -> Result
 }
 
 /// Forwards standard input to the console.
-async fn pass_on(typed: &mpsc::Sender<v1::AttachConsoleRequest>) -> Result<End> {
+async fn forward_stdin(sender: &mpsc::Sender<v1::AttachConsoleRequest>) -> Result<End> {
     let mut input = tokio::io::stdin();
     let mut buffer = [0; 4_096];
     loop {
@@ -134,11 +135,11 @@ async fn pass_on(typed: &mpsc::Sender<v1::AttachConsoleRequest>) -> Result<End> 
             return Ok(End::Piped);
         }
         let keys = &buffer[..count];
-        let left = keys.iter().position(|key| *key == ESCAPE);
-        let data = keys[..left.unwrap_or(count)].to_vec();
+        let escape = keys.iter().position(|key| *key == ESCAPE);
+        let data = keys[..escape.unwrap_or(count)].to_vec();
         let message = v1::AttachConsoleRequest { data, ..Default::default() };
-        if typed.send(message).await.is_err() || left.is_some() {
-            return Ok(End::Left);
+        if sender.send(message).await.is_err() || escape.is_some() {
+            return Ok(End::Escape);
         }
     }
 }

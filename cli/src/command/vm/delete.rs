@@ -5,7 +5,7 @@ use client::v1::{self, snapshots_client::SnapshotsClient};
 
 use super::{
     COLUMNS, Selection,
-    many::{Action, each, ensure_some, selected},
+    bulk::{Action, each, ensure_not_empty, selected},
 };
 use crate::{Session, all_pages, command::volume, confirm::Confirm};
 
@@ -15,7 +15,7 @@ pub(super) async fn run(
     confirm: Confirm,
     dry_run: bool,
 ) -> Result<()> {
-    ensure_some(&selection)?;
+    ensure_not_empty(&selection)?;
     if dry_run {
         return session.output.rows(&selected(session, &selection).await?, COLUMNS);
     }
@@ -64,7 +64,7 @@ async fn question(session: &Session, project: &str, vms: &[v1::Vm]) -> Result<St
     ];
     let lists = lists.iter().filter(|(_, names)| !names.is_empty());
     let mut lines: Vec<String> =
-        lists.map(|(heading, names)| format!("{heading}: {}", abridged(names))).collect();
+        lists.map(|(heading, names)| format!("{heading}: {}", abbreviate(names))).collect();
     lines.push(match vms {
         [vm] => format!("Delete VM {} of project {project} and its disks?", vm.name),
         _ => format!("Delete {} VMs of project {project} and their disks?", vms.len()),
@@ -73,7 +73,7 @@ async fn question(session: &Session, project: &str, vms: &[v1::Vm]) -> Result<St
 }
 
 /// Joins the first 10 names, and counts the rest.
-fn abridged(names: &[String]) -> String {
+fn abbreviate(names: &[String]) -> String {
     const NAMED_MAX: usize = 10;
     let (named, rest) = names.split_at(names.len().min(NAMED_MAX));
     match rest.len() {
@@ -89,7 +89,7 @@ mod tests {
         for (count, end) in [(2, "web-1, web-2"), (10, "web-9, web-10"), (11, "web-10 and 1 more")]
         {
             let names: Vec<String> = (1..=count).map(|number| format!("web-{number}")).collect();
-            let text = super::abridged(&names);
+            let text = super::abbreviate(&names);
             assert!(text.starts_with("web-1, ") && text.ends_with(end), "{text}");
         }
     }

@@ -24,7 +24,7 @@ use crate::{
     spec::SpecFlags,
     text,
 };
-pub(crate) use machine::allowed;
+pub(crate) use machine::sanitize_name;
 use machine::{Disk, Machine};
 
 /// The most bytes that are read of a configuration.
@@ -67,8 +67,8 @@ const COLUMNS: &[Column] = &[
 
 /// Truncates a text to 40 characters.
 fn shortened(text: &str) -> String {
-    const LETTERS: usize = 40;
-    match text.char_indices().nth(LETTERS) {
+    const CHARS_MAX: usize = 40;
+    match text.char_indices().nth(CHARS_MAX) {
         Some((end, _)) => format!("{}…", &text[..end]),
         None => text.to_owned(),
     }
@@ -98,10 +98,10 @@ impl Plan {
         let image = format!("image {}, from which the VM boots", machine.name);
         for (number, disk) in machine.disks.clone().iter().enumerate() {
             match number {
-                0 => machine.takes(&disk.key, &disk.place, image.as_str()),
-                _ => machine.lacks(
+                0 => machine.record_imported(&disk.key, &disk.location, image.as_str()),
+                _ => machine.record_skipped(
                     &disk.key,
-                    &disk.place,
+                    &disk.location,
                     "not taken over yet: the data stays where it is",
                 ),
             }
@@ -109,7 +109,7 @@ impl Plan {
         machine.settings.sort_by_key(|setting| setting.taken_over);
         let boot_disk = match machine.disks.first() {
             Some(disk) if is_archive && import.files.is_empty() => Ok(Source {
-                member: Some(disk.place.clone()),
+                member: Some(disk.location.clone()),
                 ..Source::new(None, path.display().to_string())
             }),
             Some(disk) => find(disk, path, &import.files).map(|path| Source {
@@ -122,7 +122,7 @@ impl Plan {
     }
 
     /// Refuses to leave data disks behind without `--boot-disk-only`.
-    fn expect_whole(&self, import: &Import) -> Result<()> {
+    fn ensure_no_disk_skipped(&self, import: &Import) -> Result<()> {
         let further = self.machine.disks.iter().skip(1).map(|disk| disk.key.as_str());
         let further = further.collect::<Vec<_>>().join(", ");
         if further.is_empty() || import.boot_disk_only {
@@ -153,26 +153,24 @@ fn read(path: &Path) -> Result<(Machine, bool)> {
     let machine = match text::decode(&bytes) {
         Some(text) if text.trim_start().starts_with('<') => ovf::read(&text),
         Some(text) => proxmox::read(&text, &id),
-        None => {
-            Err("is not a VM configuration; give that first, and the disk after it".to_owned())
-        }
+        None => Err("is not a VM configuration; give that first, and the disk after it".to_owned()),
     };
-    let machine = machine.map_err(|why| Exit::Usage(format!("{name} {why}")))?;
+    let machine = machine.map_err(|reason| Exit::Usage(format!("{name} {reason}")))?;
     Ok((machine, is_archive))
 }
 
 /// Finds a disk's file among those given, or beside the configuration. A configuration cannot name a file elsewhere.
 fn find(disk: &Disk, configuration: &Path, given: &[PathBuf]) -> Result<PathBuf> {
     let stem = |path: &Path| path.file_stem().unwrap_or_default().to_string_lossy().to_lowercase();
-    let is_meant =
+    let is_match =
         |path: &&PathBuf| disk.files.iter().any(|file| stem(Path::new(file)) == stem(path));
-    match (given, given.iter().find(is_meant)) {
+    match (given, given.iter().find(is_match)) {
         (_, Some(path)) | ([path], None) => return Ok(path.clone()),
         ([], None) => {}
         (_, None) => {
             let text = format!(
                 "none of the files is the boot disk {} ({}); give that one alone",
-                disk.key, disk.place
+                disk.key, disk.location
             );
             return Err(Exit::Usage(text).into());
         }
@@ -183,14 +181,15 @@ fn find(disk: &Disk, configuration: &Path, given: &[PathBuf]) -> Result<PathBuf>
     if let Some(path) = beside.into_iter().find(|path| path.exists()) {
         return Ok(path);
     }
-    let Disk { key, place, .. } = disk;
+    let Disk { key, location, .. } = disk;
     let configuration = configuration.display();
-    let mut text =
-        format!("the boot disk {key} ({place}) is not beside {configuration}; give its file too");
+    let mut text = format!(
+        "the boot disk {key} ({location}) is not beside {configuration}; give its file too"
+    );
     // A Proxmox VE volume, such as local-lvm:vm-100-disk-0.
-    if place.contains(':') {
+    if location.contains(':') {
         text.push_str(&format!(
-            ". On the machine with Proxmox VE, `pvesm path {place}` shows where it is"
+            ". On the machine with Proxmox VE, `pvesm path {location}` shows where it is"
         ));
     }
     Err(Exit::Usage(text).into())
@@ -200,7 +199,7 @@ fn find(disk: &Disk, configuration: &Path, given: &[PathBuf]) -> Result<PathBuf>
 pub(crate) fn show(import: &Import, output: &Output) -> Result<()> {
     let plan = Plan::of(import)?;
     output.rows(&plan.machine.settings, COLUMNS)?;
-    plan.expect_whole(import)?;
+    plan.ensure_no_disk_skipped(import)?;
     plan.boot_disk.map(drop)
 }
 
@@ -210,11 +209,11 @@ pub(crate) async fn run(session: &Session, import: Import) -> Result<()> {
         let sign = if setting.taken_over { "" } else { "not the same: " };
         eprintln!("{sign}{}: {}", plain(&setting.key), plain(&setting.becomes));
     }
-    plan.expect_whole(&import)?;
+    plan.ensure_no_disk_skipped(&import)?;
     let project = import.project.of(session);
     let Machine { name, mut spec, .. } = plan.machine;
-    import.spec.put_into(&mut spec)?;
-    expect_free(session, &project, &name).await?;
+    import.spec.apply_to(&mut spec)?;
+    ensure_name_free(session, &project, &name).await?;
     if spec.image.is_empty() {
         add_image(session, &project, &name, plan.boot_disk?).await?;
         name.clone_into(&mut spec.image);
@@ -230,7 +229,7 @@ pub(crate) async fn run(session: &Session, import: Import) -> Result<()> {
 }
 
 /// Refuses a name that another VM has, before a long upload.
-async fn expect_free(session: &Session, project: &str, name: &str) -> Result<()> {
+async fn ensure_name_free(session: &Session, project: &str, name: &str) -> Result<()> {
     match vm::get(session, project, name).await {
         Ok(_) => {
             let text = format!("VM {name} exists already; choose another name with --name");
@@ -243,12 +242,14 @@ async fn expect_free(session: &Session, project: &str, name: &str) -> Result<()>
 
 /// Creates an image from a disk. Only the VM's project may use it, since it has all the VM's data.
 async fn add_image(session: &Session, project: &str, name: &str, disk: Source) -> Result<()> {
-    session.expect_owner(project).await?;
-    image::expect_free(session, project, name).await?;
+    session.ensure_project_option(project).await?;
+    image::ensure_name_free(session, project, name).await?;
     let origin = disk.from.clone();
     let files = [disk.get(None).await?];
-    let outcome = image::make(session, project.to_owned(), name.to_owned(), &files, origin).await?;
-    session.client.note(outcome.revision);
+    let outcome =
+        image::upload_and_create(session, project.to_owned(), name.to_owned(), &files, origin)
+            .await?;
+    session.client.record_revision(outcome.revision);
     Ok(())
 }
 

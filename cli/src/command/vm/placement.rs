@@ -35,24 +35,24 @@ fn columns_of(hosts: &[v1::HostVerdict]) -> Vec<Column> {
 }
 
 /// Explains the placement of an existing VM.
-pub(super) async fn why(
+pub(super) async fn explain(
     session: &Session,
     project: String,
     vm: String,
     host: String,
 ) -> Result<()> {
     let request = v1::ExplainVmRequest { project, vm, host, freshness: None };
-    let answer = call!(session, VmsClient<_>, explain_vm, request).await?;
-    if !answer.message.is_empty() {
-        eprintln!("{}", plain(&answer.message));
+    let response = call!(session, VmsClient<_>, explain_vm, request).await?;
+    if !response.message.is_empty() {
+        eprintln!("{}", plain(&response.message));
     }
     // A VM that has a host needs no choice.
-    if !answer.hosts.iter().any(|host| host.here)
-        && let Some(choice) = choice(&answer.hosts)
+    if !response.hosts.iter().any(|host| host.here)
+        && let Some(choice) = choice(&response.hosts)
     {
         eprintln!("{choice}");
     }
-    session.output.rows(&answer.hosts, &columns_of(&answer.hosts))
+    session.output.rows(&response.hosts, &columns_of(&response.hosts))
 }
 
 /// Explains the placement of a new VM without creating it.
@@ -94,7 +94,7 @@ fn choice(hosts: &[v1::HostVerdict]) -> Option<String> {
         None => host.host.clone(),
         Some(rental) => {
             let (machine, price) =
-                (plain(&rental.machine), price::both(rental.price_micros_per_hour));
+                (plain(&rental.machine), price::per_hour_and_month(rental.price_micros_per_hour));
             let rented =
                 format!("{} on a rented {machine} of {} for {price}", host.host, rental.provider);
             match rental.ordinary_price_micros_per_hour {
@@ -122,7 +122,7 @@ mod tests {
             let own = v1::HostVerdict::default();
             let hosts = [own.clone(), v1::HostVerdict { rental, ..own }];
             let shown = columns_of(&hosts).into_iter().filter(|column| !column.wide);
-            assert_eq!(shown.map(|column| column.head).collect::<Vec<_>>(), expected);
+            assert_eq!(shown.map(|column| column.header).collect::<Vec<_>>(), expected);
         };
         check(None, &["HOST", "VM IS", "FITS", "FREE", "REASONS"]);
         check(
@@ -134,7 +134,7 @@ mod tests {
     #[test]
     fn the_choice_names_machine_price_and_runner_up() {
         const SPOT: &str = "m7i.spot";
-        let verdict = |host: &str, fits: bool, machine: &str| v1::HostVerdict {
+        let candidate = |host: &str, fits: bool, machine: &str| v1::HostVerdict {
             host: host.to_owned(),
             fits,
             rental: (!machine.is_empty()).then(|| v1::Rental {
@@ -149,15 +149,15 @@ mod tests {
         let rented = "z1 on a rented m7i.large of aws for 0.10/h (73.00/month)";
         let table = [
             (vec![], None),
-            (vec![verdict("h1", false, "")], None),
-            (vec![verdict("h1", true, ""), verdict("h2", false, "")], Some("h1".to_owned())),
+            (vec![candidate("h1", false, "")], None),
+            (vec![candidate("h1", true, ""), candidate("h2", false, "")], Some("h1".to_owned())),
             (
-                vec![verdict("h1", true, ""), verdict("z1", true, "m7i.large")],
+                vec![candidate("h1", true, ""), candidate("z1", true, "m7i.large")],
                 Some(format!("h1; the runner-up is {rented}")),
             ),
-            (vec![verdict("z1", true, "m7i.large")], Some(rented.to_owned())),
+            (vec![candidate("z1", true, "m7i.large")], Some(rented.to_owned())),
             (
-                vec![verdict("z1", true, SPOT)],
+                vec![candidate("z1", true, SPOT)],
                 Some(format!(
                     "{} as a spot machine, which costs 0.30/h otherwise",
                     rented.replace("m7i.large", SPOT)

@@ -54,13 +54,13 @@ pub(crate) async fn run(session: &Session, screen: Screen) -> Result<()> {
         return save(session, project, vm, &file).await;
     }
     // Connect before a viewer does, so that errors show at once.
-    let line = Line::open(session, &project, &vm).await?;
+    let connection = Connection::open(session, &project, &vm).await?;
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, screen.port)).await;
     let listener = listener.with_context(|| format!("cannot use port {}", screen.port))?;
     let address = listener.local_addr()?;
     println!("vnc://{address}");
     let viewer = start(screen.viewer, address)?;
-    serve(session, &project, &vm, line, &listener, viewer).await
+    serve(session, &project, &vm, connection, &listener, viewer).await
 }
 
 async fn save(session: &Session, project: String, vm: String, file: &Path) -> Result<()> {
@@ -122,12 +122,12 @@ async fn serve(
     session: &Session,
     project: &str,
     vm: &str,
-    first: Line,
+    first: Connection,
     listener: &TcpListener,
     mut viewer: Option<Child>,
 ) -> Result<()> {
     let (mut first, mut connections) = (Some(first), JoinSet::new());
-    let (mut has_come, mut is_closed) = (false, false);
+    let (mut has_connected, mut is_closed) = (false, false);
     loop {
         let closed = async {
             match &mut viewer {
@@ -138,13 +138,13 @@ async fn serve(
         tokio::select! {
             accepted = listener.accept() => {
                 let (tcp, _) = accepted.context("cannot accept connections")?;
-                has_come = true;
-                let line = match first.take() {
-                    Some(line) => Ok(line),
-                    None => Line::open(session, project, vm).await,
+                has_connected = true;
+                let connection = match first.take() {
+                    Some(connection) => Ok(connection),
+                    None => Connection::open(session, project, vm).await,
                 };
-                match line {
-                    Ok(line) => drop(connections.spawn(line.carry(tcp))),
+                match connection {
+                    Ok(connection) => drop(connections.spawn(connection.forward(tcp))),
                     Err(error) => eprintln!("{error:#}"),
                 }
             }
@@ -155,41 +155,41 @@ async fn serve(
             }
             () = closed => {
                 is_closed = true;
-                if !has_come {
+                if !has_connected {
                     eprintln!("The viewer ended without connecting. Connect another one, or press Ctrl-C.");
                 }
             }
         }
         // A viewer may continue in the background.
-        if is_closed && has_come && connections.is_empty() {
+        if is_closed && has_connected && connections.is_empty() {
             return Ok(());
         }
     }
 }
 
 /// A connection to a guest's screen.
-struct Line {
-    typed: mpsc::Sender<v1::AttachConsoleRequest>,
-    shown: Streaming<v1::AttachConsoleResponse>,
+struct Connection {
+    sender: mpsc::Sender<v1::AttachConsoleRequest>,
+    output: Streaming<v1::AttachConsoleResponse>,
 }
 
-impl Line {
-    async fn open(session: &Session, project: &str, vm: &str) -> Result<Line> {
-        let (typed, messages) = mpsc::channel(16);
+impl Connection {
+    async fn open(session: &Session, project: &str, vm: &str) -> Result<Connection> {
+        let (sender, messages) = mpsc::channel(16);
         let (project, vm) = (project.to_owned(), vm.to_owned());
         let first = v1::AttachConsoleRequest { project, vm, data: Vec::new() };
-        typed.send(first).await.context("the screen is closed")?;
+        sender.send(first).await.context("the screen is closed")?;
         let (channel, request) = session.client.stream(ReceiverStream::new(messages));
-        let shown = ConsolesClient::new(channel).attach_screen(request).await;
-        let shown = shown.map_err(|status| client::Error::Refused(Box::new(status)))?;
-        Ok(Line { typed, shown: shown.into_inner() })
+        let output = ConsolesClient::new(channel).attach_screen(request).await;
+        let output = output.map_err(|status| client::Error::Refused(Box::new(status)))?;
+        Ok(Connection { sender, output: output.into_inner() })
     }
 
     /// Copies bytes between the screen and a viewer until either closes.
-    async fn carry(self, viewer: TcpStream) -> Result<()> {
-        let Line { typed, mut shown } = self;
+    async fn forward(self, viewer: TcpStream) -> Result<()> {
+        let Connection { sender, mut output } = self;
         let (mut from, mut to) = viewer.into_split();
-        let typing = async {
+        let to_guest = async {
             loop {
                 let mut data = Vec::with_capacity(16 << 10);
                 // Closing the viewer is not an error.
@@ -197,15 +197,17 @@ impl Line {
                     return;
                 }
                 let message = v1::AttachConsoleRequest { data, ..Default::default() };
-                if typed.send(message).await.is_err() {
+                if sender.send(message).await.is_err() {
                     std::future::pending::<()>().await;
                 }
             }
         };
-        let showing = async {
+        let to_viewer = async {
             loop {
-                match shown.message().await {
-                    Ok(Some(answer)) if to.write_all(&answer.data).await.is_err() => return Ok(()),
+                match output.message().await {
+                    Ok(Some(response)) if to.write_all(&response.data).await.is_err() => {
+                        return Ok(());
+                    }
                     Ok(Some(_)) => {}
                     Ok(None) => return Ok(()),
                     Err(status) => {
@@ -215,8 +217,8 @@ impl Line {
             }
         };
         tokio::select! {
-            () = typing => Ok(()),
-            shown = showing => shown,
+            () = to_guest => Ok(()),
+            output = to_viewer => output,
         }
     }
 }

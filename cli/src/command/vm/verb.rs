@@ -294,7 +294,7 @@ pub enum Verb {
     ///
     /// A running guest is powered off and started again. The disks' previous contents are kept as a snapshot for a day.
     #[command(after_help = "Example:\n  novacron vm rollback web before-upgrade")]
-    Rollback(snapshot::Which),
+    Rollback(snapshot::SnapshotRef),
     /// Delete VMs and their disks. Volumes are kept, unless they were created with `--delete-with-vm`.
     ///
     /// On a terminal it lists the snapshots and volumes that are deleted too, and asks. The original files of adopted VMs

@@ -98,7 +98,7 @@ async fn downloads_are_verified_with_the_published_checksum() {
             (format!("{FOLDER}/debian-13-generic-amd64.qcow2"), disks),
         ]);
         let image = find("debian:13", &mirrors(&[&server])).unwrap();
-        let given = given.map(|sum| Sum::pick(sum, "").unwrap());
+        let given = given.map(|sum| Checksum::pick(sum, "").unwrap());
         match (image.get(given).await, expected) {
             (Ok((local, origin)), Ok(build)) => {
                 let url = format!("{server}{FOLDER}/debian-13-generic-amd64.qcow2");
@@ -107,8 +107,8 @@ async fn downloads_are_verified_with_the_published_checksum() {
                 assert_eq!(std::fs::read(&local.upload.path).unwrap(), disk(build));
             }
             (Err(error), Err(words)) => {
-                let said = format!("{error:#}");
-                assert!(words.iter().all(|word| said.contains(word)), "row {number}: {said}");
+                let message = format!("{error:#}");
+                assert!(words.iter().all(|word| message.contains(word)), "row {number}: {message}");
             }
             (got, _) => panic!("row {number}: {:?}", got.map(|(_, origin)| origin)),
         }
@@ -177,7 +177,7 @@ async fn mirror_without_tls_is_refused() {
         ("http://localhost", false),
     ];
     for (url, expected) in table {
-        assert_eq!(may_change_on_the_way(url), expected, "{url}");
+        assert_eq!(is_insecure(url), expected, "{url}");
     }
     // It is refused before any request.
     let image = find("debian:13", &mirrors(&["http://mirror.invalid"])).unwrap();

@@ -50,7 +50,7 @@ fn is_disk(extent: &Extent) -> io::Result<bool> {
     let head = extent.head()?;
     let is_foreign = !matches!(Format::of(&head, &extent.tail()?), Ok(None));
     let content = Content::of(&head);
-    Ok(is_foreign || matches!(content, Content::Packed(_)) || content.disk().is_ok())
+    Ok(is_foreign || matches!(content, Content::Compressed(_)) || content.disk().is_ok())
 }
 
 /// Finds the named disk in an archive, or else its only disk.
@@ -61,11 +61,11 @@ pub(super) fn disk(archive: &Path, name: Option<&str>) -> Result<(String, Extent
     let unreadable = |error: io::Error| format!("cannot be read: {error}");
     let mut disks = Vec::new();
     for (member, extent) in members(archive).map_err(unreadable)? {
-        let is_meant = match name {
+        let is_match = match name {
             Some(name) => member == name,
             None => is_disk(&extent).map_err(unreadable)?,
         };
-        if is_meant {
+        if is_match {
             disks.push((member, extent));
         }
     }

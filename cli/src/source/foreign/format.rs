@@ -23,7 +23,7 @@ pub(super) enum Format {
 const DAMAGED: &str = "has a header that cannot be read; download or export the file again";
 
 /// Reads a little-endian number of `count` bytes.
-fn little(bytes: &[u8], at: usize, count: usize) -> Option<u64> {
+fn little_endian(bytes: &[u8], at: usize, count: usize) -> Option<u64> {
     let field = bytes.get(at..at + count)?;
     Some(field.iter().rev().fold(0, |value, byte| value << 8 | u64::from(*byte)))
 }
@@ -64,7 +64,7 @@ impl Format {
             return vhd(tail).map(Some);
         }
         match descriptor(head) {
-            Some(why) => Err(why),
+            Some(reason) => Err(reason),
             None => Ok(None),
         }
     }
@@ -72,7 +72,8 @@ impl Format {
 
 /// Accepts a VMware disk only if all its data is in this file.
 fn vmdk(head: &[u8]) -> Result<Format, String> {
-    let (capacity, at, size) = (little(head, 12, 8), little(head, 28, 8), little(head, 36, 8));
+    let (capacity, at, size) =
+        (little_endian(head, 12, 8), little_endian(head, 28, 8), little_endian(head, 36, 8));
     let (Some(capacity), Some(at), Some(size)) = (capacity, at, size) else {
         return Err(DAMAGED.to_owned());
     };
@@ -113,7 +114,7 @@ fn vhd(header: &[u8]) -> Result<Format, String> {
 }
 
 fn vdi(head: &[u8]) -> Result<Format, String> {
-    match little(head, 0x4c, 4) {
+    match little_endian(head, 0x4c, 4) {
         Some(1 | 2) => Ok(Format::Vdi),
         Some(3 | 4) => {
             Err("is a snapshot of another VirtualBox disk; clone the VM in its current state first"

@@ -19,9 +19,9 @@ const PROGRAM: &str = "qemu-img";
 /// The largest file that nodes accept, bytes (1 TiB).
 const BYTES_MAX: u64 = 1 << 40;
 /// The polling interval.
-const PAUSE: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The most bytes to read of its error output.
-const WORDS_MAX: u64 = 4 << 10;
+const STDERR_BYTES_MAX: u64 = 4 << 10;
 
 /// Whether `qemu-img` can be run.
 pub(super) fn is_installed() -> bool {
@@ -60,19 +60,19 @@ impl Drop for Running {
     }
 }
 
-/// Converts a disk to a temporary qcow2 file. `expect_caller` is polled, and its error cancels the work.
+/// Converts a disk to a temporary qcow2 file. `check_cancelled` is polled, and its error cancels the work.
 pub(super) fn convert(
     name: &str,
     disk: &Extent,
     format: Format,
-    expect_caller: &dyn Fn() -> io::Result<()>,
+    check_cancelled: &dyn Fn() -> io::Result<()>,
 ) -> Result<NamedTempFile> {
     let source = source(disk, format).with_context(|| format!("cannot convert {name}"))?;
     let to = NamedTempFile::new().context("cannot create a temporary file")?;
-    let mut said = tempfile::tempfile().context("cannot create a temporary file")?;
+    let mut stderr = tempfile::tempfile().context("cannot create a temporary file")?;
     let mut command = Command::new(PROGRAM);
     command.args(["convert", "-q", "-O", "qcow2"]).arg(source).arg(to.path());
-    command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(said.try_clone()?);
+    command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(stderr.try_clone()?);
     let mut running = match command.spawn() {
         Ok(child) => Running(child),
         Err(error) if error.kind() == io::ErrorKind::NotFound => bail!(
@@ -82,9 +82,9 @@ pub(super) fn convert(
         Err(error) => return Err(error).with_context(|| format!("cannot run {PROGRAM}")),
     };
     let transfer = Transfer::start(&format!("converting {name}"), None);
-    let mut told = 0;
+    let mut reported = 0;
     let ended = loop {
-        expect_caller()?;
+        check_cancelled()?;
         if let Some(ended) = running.0.try_wait()? {
             break ended;
         }
@@ -92,27 +92,33 @@ pub(super) fn convert(
         if bytes > BYTES_MAX {
             bail!("{name} has more than 1 TiB of data; larger images are not supported");
         }
-        transfer.advance(bytes.saturating_sub(told));
-        told = told.max(bytes);
-        std::thread::sleep(PAUSE);
+        transfer.advance(bytes.saturating_sub(reported));
+        reported = reported.max(bytes);
+        std::thread::sleep(POLL_INTERVAL);
     };
     if !ended.success() {
         bail!(
             "cannot convert {name}: {}; check that the file is complete and that TMPDIR has free space",
-            words(&mut said).context("cannot read the output of qemu-img")?
+            error_output(&mut stderr).context("cannot read the output of qemu-img")?
         );
     }
     Ok(to)
 }
 
 /// Returns the error output, without the `json:` file name that it repeats.
-fn words(said: &mut File) -> io::Result<String> {
-    let mut words = Vec::new();
-    said.rewind()?;
-    said.take(WORDS_MAX).read_to_end(&mut words)?;
-    let words = String::from_utf8_lossy(&words);
-    let words = words.rsplit("}': ").next().unwrap_or_default();
-    Ok(words.lines().map(str::trim).collect::<Vec<_>>().join(" ").trim_end_matches('.').to_owned())
+fn error_output(stderr: &mut File) -> io::Result<String> {
+    let mut error_output = Vec::new();
+    stderr.rewind()?;
+    stderr.take(STDERR_BYTES_MAX).read_to_end(&mut error_output)?;
+    let error_output = String::from_utf8_lossy(&error_output);
+    let error_output = error_output.rsplit("}': ").next().unwrap_or_default();
+    Ok(error_output
+        .lines()
+        .map(str::trim)
+        .collect::<Vec<_>>()
+        .join(" ")
+        .trim_end_matches('.')
+        .to_owned())
 }
 
 #[cfg(test)]

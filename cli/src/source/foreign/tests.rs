@@ -67,9 +67,9 @@ fn a_disk_is_the_same_in_qcow2() {
         check("ova", false);
     }
     check("raw", true);
-    let as_it_is = to_qcow2(&source(&path("raw"), false), &path("raw"), &|| Ok(())).unwrap();
-    assert!(as_it_is.is_none());
-    let given_up =
+    let unchanged = to_qcow2(&source(&path("raw"), false), &path("raw"), &|| Ok(())).unwrap();
+    assert!(unchanged.is_none());
+    let cancelled =
         to_qcow2(&source(&path("disk"), false), &path("disk"), &|| Err(io::Error::other("enough")));
-    assert!(given_up.is_err());
+    assert!(cancelled.is_err());
 }

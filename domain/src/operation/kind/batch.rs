@@ -6,7 +6,7 @@
 //!
 //! A VM that refuses the action gets an ended child with the reason. The others continue.
 
-use super::{Definition, ORDINARY, StepName};
+use super::{DEFAULTS, Definition, StepName};
 
 pub(super) const DEFINITION: Definition =
-    Definition { name: "batch", is_parent: true, steps: &[StepName::Each], ..ORDINARY };
+    Definition { name: "batch", is_parent: true, steps: &[StepName::Each], ..DEFAULTS };

@@ -8,12 +8,12 @@
 //!
 //! There is no point of no return: until the end a cancel removes the VM.
 
-use super::{Definition, ORDINARY, StepName, is_as_desired};
+use super::{DEFAULTS, Definition, StepName, is_as_desired};
 
 pub(super) const DEFINITION: Definition = Definition {
     name: "create",
     is_undoable: true,
     steps: &[StepName::Place, StepName::Prepare, StepName::Start],
     is_reached: |_, vm, instance| is_as_desired(vm.desired, instance.phase),
-    ..ORDINARY
+    ..DEFAULTS
 };

@@ -8,7 +8,7 @@
 //! stays attached: the operation becomes stuck, and the detach completes when the guest stops. A snapshot that was not
 //! taken by the end of its operation is abandoned, and the operation is rolled back.
 
-use super::{Definition, ORDINARY, StepName, is_as_desired};
+use super::{DEFAULTS, Definition, StepName, is_as_desired};
 
 pub(super) const SNAPSHOT: Definition = Definition { name: "snapshot", ..CHANGE };
 pub(super) const ATTACH: Definition = Definition { name: "attach", ..CHANGE };
@@ -24,5 +24,5 @@ pub(super) const ROLLBACK: Definition = Definition {
 const CHANGE: Definition = Definition {
     steps: &[StepName::Reconfigure],
     is_reached: |operation, _, instance| instance.changes >= operation.changes,
-    ..ORDINARY
+    ..DEFAULTS
 };

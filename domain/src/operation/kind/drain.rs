@@ -6,7 +6,7 @@
 //!
 //! Uncordoning the host cancels it. A guest that cannot move keeps it from finishing, and is reported.
 
-use super::{Class, Definition, ORDINARY, StepName};
+use super::{Class, DEFAULTS, Definition, StepName};
 use crate::setting::Key;
 
 pub(super) const DEFINITION: Definition = Definition {
@@ -15,5 +15,5 @@ pub(super) const DEFINITION: Definition = Definition {
     is_parent: true,
     deadline: Key::DrainDeadlineMs,
     steps: &[StepName::Empty],
-    ..ORDINARY
+    ..DEFAULTS
 };

@@ -6,13 +6,13 @@
 //!
 //! It is urgent: it supersedes the VM's current operation and does not wait for a worker.
 
-use super::{Definition, ORDINARY, StepName, is_at_rest};
+use super::{DEFAULTS, Definition, StepName, is_powered_off};
 
 pub(super) const DEFINITION: Definition = Definition {
     name: "kill",
     priority: 90,
     is_urgent: true,
     steps: &[StepName::Kill],
-    is_reached: |_, _, instance| is_at_rest(instance.phase),
-    ..ORDINARY
+    is_reached: |_, _, instance| is_powered_off(instance.phase),
+    ..DEFAULTS
 };

@@ -1,7 +1,7 @@
 //! The kind `migrate`: moves a VM to another host. It involves two instances, so its steps and rollback are described
 //! separately, in [`super::super::migration`].
 
-use super::{Class, Definition, ORDINARY, StepName};
+use super::{Class, DEFAULTS, Definition, StepName};
 use crate::setting::Key;
 
 pub(super) const DEFINITION: Definition = Definition {
@@ -16,5 +16,5 @@ pub(super) const DEFINITION: Definition = Definition {
         StepName::Validate,
         StepName::Retire,
     ],
-    ..ORDINARY
+    ..DEFAULTS
 };

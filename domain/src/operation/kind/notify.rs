@@ -6,7 +6,7 @@
 //!
 //! It never becomes stuck. If it fails, a later operation sends the alerts as they are by then.
 
-use super::{Class, Definition, ORDINARY, StepName};
+use super::{Class, DEFAULTS, Definition, StepName};
 use crate::setting::Key;
 
 pub(super) const DEFINITION: Definition = Definition {
@@ -16,5 +16,5 @@ pub(super) const DEFINITION: Definition = Definition {
     priority: 80,
     deadline: Key::NoticeDeadlineMs,
     steps: &[StepName::Tell],
-    ..ORDINARY
+    ..DEFAULTS
 };

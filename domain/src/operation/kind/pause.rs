@@ -4,7 +4,7 @@
 //! |---|---|---|---|
 //! | pause | no vCPU runs | resume the guest | it is paused |
 
-use super::{Definition, ORDINARY, StepName};
+use super::{DEFAULTS, Definition, StepName};
 use crate::instance::Phase;
 
 pub(super) const DEFINITION: Definition = Definition {
@@ -12,5 +12,5 @@ pub(super) const DEFINITION: Definition = Definition {
     is_undoable: true,
     steps: &[StepName::Pause],
     is_reached: |_, _, instance| matches!(instance.phase, Phase::Paused),
-    ..ORDINARY
+    ..DEFAULTS
 };

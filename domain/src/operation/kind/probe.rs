@@ -6,7 +6,7 @@
 //!
 //! Each host gets a child operation. The parent ends with the last child.
 
-use super::{Class, Definition, ORDINARY, StepName};
+use super::{Class, DEFAULTS, Definition, StepName};
 use crate::setting::Key;
 
 /// Failures after which a driver counts as unreachable.
@@ -17,5 +17,5 @@ pub(super) const DEFINITION: Definition = Definition {
     class: Class::MonitoringAlerts,
     deadline: Key::ProbeDeadlineMs,
     steps: &[StepName::Ask],
-    ..ORDINARY
+    ..DEFAULTS
 };

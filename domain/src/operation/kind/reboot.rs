@@ -5,7 +5,7 @@
 //! |---|---|---|---|
 //! | reboot | the reboot count rises by one | none: the request was already sent | the instance has reached that count, and runs |
 
-use super::{Definition, ORDINARY, StepName};
+use super::{DEFAULTS, Definition, StepName};
 use crate::instance::Phase;
 
 pub(super) const DEFINITION: Definition = Definition {
@@ -14,5 +14,5 @@ pub(super) const DEFINITION: Definition = Definition {
     is_reached: |operation, _, instance| {
         matches!(instance.phase, Phase::Running) && instance.reboots >= operation.reboots
     },
-    ..ORDINARY
+    ..DEFAULTS
 };

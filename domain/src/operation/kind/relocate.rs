@@ -6,7 +6,7 @@
 //!
 //! It has no deadline, but ends after too many failures.
 
-use super::{Definition, ORDINARY, StepName};
+use super::{DEFAULTS, Definition, StepName};
 
 pub(super) const DEFINITION: Definition =
-    Definition { name: "move", is_urgent: true, steps: &[StepName::Copy], ..ORDINARY };
+    Definition { name: "move", is_urgent: true, steps: &[StepName::Copy], ..DEFAULTS };

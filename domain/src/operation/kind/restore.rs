@@ -6,7 +6,7 @@
 //!
 //! A guest that a user has migrated since the drain has no home host, and stays where it is.
 
-use super::{Class, Definition, ORDINARY, StepName};
+use super::{Class, DEFAULTS, Definition, StepName};
 use crate::setting::Key;
 
 pub(super) const DEFINITION: Definition = Definition {
@@ -15,5 +15,5 @@ pub(super) const DEFINITION: Definition = Definition {
     is_parent: true,
     deadline: Key::DrainDeadlineMs,
     steps: &[StepName::Return],
-    ..ORDINARY
+    ..DEFAULTS
 };

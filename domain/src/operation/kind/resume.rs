@@ -4,7 +4,7 @@
 //! |---|---|---|---|
 //! | resume | its vCPUs run | pause it again | it runs |
 
-use super::{Definition, ORDINARY, StepName};
+use super::{DEFAULTS, Definition, StepName};
 use crate::instance::Phase;
 
 pub(super) const DEFINITION: Definition = Definition {
@@ -12,5 +12,5 @@ pub(super) const DEFINITION: Definition = Definition {
     is_undoable: true,
     steps: &[StepName::Resume],
     is_reached: |_, _, instance| matches!(instance.phase, Phase::Running),
-    ..ORDINARY
+    ..DEFAULTS
 };

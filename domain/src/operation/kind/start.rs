@@ -4,7 +4,7 @@
 //! |---|---|---|---|
 //! | start | a running guest; a paused one is resumed | restore the previous desired state | it runs |
 
-use super::{Definition, ORDINARY, StepName};
+use super::{DEFAULTS, Definition, StepName};
 use crate::instance::Phase;
 
 pub(super) const DEFINITION: Definition = Definition {
@@ -12,5 +12,5 @@ pub(super) const DEFINITION: Definition = Definition {
     is_undoable: true,
     steps: &[StepName::Start],
     is_reached: |_, _, instance| matches!(instance.phase, Phase::Running),
-    ..ORDINARY
+    ..DEFAULTS
 };

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use super::{existing, make, settled};
+use super::{create_from, ensure_no_disk_move, existing};
 use crate::{
     Draft,
-    disk::{Layer, Origin},
+    disk::{CloneSource, Layer},
     id::{OperationId, VmId},
     name::Name,
     rejected::{Rejected, Violation},
@@ -30,14 +30,14 @@ pub(super) fn begin(
     let found = found.filter(|row| row.taken && row.project == project).cloned();
     let found = found.ok_or_else(|| Rejected::not_found("snapshot", &snapshot))?;
     let source = existing(draft, source, None)?;
-    settled(draft.state(), &source)?;
+    ensure_no_disk_move(draft.state(), &source)?;
     let image_mib = draft.state().images.get(&source.image).map_or(0, |image| image.disk_mib);
     check_clone(&source, &found, &spec, image_mib)?;
-    make(draft, id, (project, name), spec, start, operation, Some(&source))?;
+    create_from(draft, id, (project, name), spec, start, operation, Some(&source))?;
     let Some(vm) = draft.state().vms.get(&id).cloned() else { return Ok(()) };
     let layer = Layer::begun(draft.revision());
-    let copy = source.copies.counts;
-    let origin = Some(Origin { vm: source.id, to: found.layer, layer, copy });
+    let copy = source.copies.current;
+    let origin = Some(CloneSource { vm: source.id, to: found.layer, layer, copy });
     // Use the pool that holds the snapshot; its name may mean another pool on other hosts.
     draft.put(Vm { origin, pool: source.pool, adopted: source.adopted, ..Vm::clone(&vm) });
     Ok(())
@@ -52,39 +52,39 @@ fn check_clone(
 ) -> Result<(), Rejected> {
     let old = &snapshot.spec;
     let mut violations = Vec::new();
-    let mut must = |is_so: bool, field: &str, message: String| {
-        if !is_so {
+    let mut require = |holds: bool, field: &str, message: String| {
+        if !holds {
             violations.push(Violation::new(field, message));
         }
     };
-    must(
+    require(
         spec.image == old.image,
         "spec.image",
         format!("must be {}, as in the snapshot", old.image),
     );
-    let leaves_it_to_image = spec.root_disk_mib == 0 || old.root_disk_mib > 0;
-    let root_mib = if leaves_it_to_image { old.root_disk_mib } else { image_mib };
-    must(
+    let uses_old_size = spec.root_disk_mib == 0 || old.root_disk_mib > 0;
+    let root_mib = if uses_old_size { old.root_disk_mib } else { image_mib };
+    require(
         spec.root_disk_mib >= root_mib,
         "spec.root_disk_mib",
         format!("must be at least {root_mib}, as in the snapshot"),
     );
     let fits = spec.disks.len() == old.disks.len()
         && spec.disks.iter().zip(&old.disks).all(|(new, old)| new.size_mib >= old.size_mib);
-    must(fits, "spec.disks", "must be those of the snapshot, or larger".to_owned());
+    require(fits, "spec.disks", "must be those of the snapshot, or larger".to_owned());
     let place =
         source.spec.pool.as_ref().map_or("no pool".to_owned(), |pool| format!("pool {pool}"));
-    must(
+    require(
         spec.pool == source.spec.pool,
         "spec.pool",
         format!("must be {place}, where the snapshot is"),
     );
-    must(
+    require(
         spec.failover != Failover::Rebuild,
         "spec.failover",
         "must be stay or restart: the image does not have the snapshot's data".to_owned(),
     );
-    must(
+    require(
         spec.rent.is_none(),
         "spec.rent",
         "must be absent: the snapshot is on one of the cluster's own hosts".to_owned(),

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::{Credentials, Problem, Secret};
+use crate::{Credentials, InputError, Secret};
 
 pub(super) const KEY: &str = "aws_access_key_id";
 pub(super) const SECRET: &str = "aws_secret_access_key";
@@ -22,18 +22,18 @@ const UNSUPPORTED: [&str; 7] = [
 type Fields = BTreeMap<String, String>;
 
 /// Reads a file; `profile` chooses the section of a credentials file.
-pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, Problem> {
-    let found = match access_key_list(text) {
+pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, InputError> {
+    let found = match parse_csv(text) {
         Some(fields) => fields,
-        None => chosen(profiles(text), profile)?,
+        None => select_profile(profiles(text), profile)?,
     };
     let first = |names: &[&str]| {
         let mut values = names.iter().filter_map(|name| found.get(*name));
         values.find(|value| !value.is_empty()).cloned()
     };
     if let Some(name) = UNSUPPORTED.into_iter().find(|name| first(&[name]).is_some()) {
-        let why = "is not supported: use a profile with only the access key of an IAM user in the account that is to pay";
-        return Err(problem(name, why));
+        let reason = "is not supported: use a profile with only the access key of an IAM user in the account that is to pay";
+        return Err(problem(name, reason));
     }
     let temporary = first(&[KEY]).is_some_and(|key| key.starts_with("ASIA"));
     let mut fields = BTreeMap::new();
@@ -56,12 +56,12 @@ pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, Problem> {
     Ok(Credentials { endpoint: first(&["endpoint_url", "aws_endpoint_url"]), region, fields })
 }
 
-fn problem(field: &str, why: &str) -> Problem {
-    Problem(format!("{field} {why}"))
+fn problem(field: &str, reason: &str) -> InputError {
+    InputError(format!("{field} {reason}"))
 }
 
 /// Parses the console's CSV file for a new access key: a header line and a line of values.
-fn access_key_list(text: &str) -> Option<Fields> {
+fn parse_csv(text: &str) -> Option<Fields> {
     let mut lines = text.lines().filter(|line| !line.trim().is_empty());
     let cells = |line: &str| -> Vec<String> {
         line.split(',').map(|cell| cell.trim().trim_matches('"').to_owned()).collect()
@@ -97,7 +97,10 @@ fn profiles(text: &str) -> BTreeMap<String, Fields> {
 }
 
 /// Selects the shell variables if there are any, else the requested profile, else `default`, else the only one.
-fn chosen(mut profiles: BTreeMap<String, Fields>, profile: &str) -> Result<Fields, Problem> {
+fn select_profile(
+    mut profiles: BTreeMap<String, Fields>,
+    profile: &str,
+) -> Result<Fields, InputError> {
     if let Some(variables) = profiles.remove("") {
         return Ok(variables);
     }
@@ -111,7 +114,7 @@ fn chosen(mut profiles: BTreeMap<String, Fields>, profile: &str) -> Result<Field
         Some((_, only)) if profile.is_empty() && names.len() == 1 => Ok(only),
         Some(_) => {
             let names = names.join(", ");
-            Err(Problem(format!("profile {wanted} is not in the file: choose one of {names}")))
+            Err(InputError(format!("profile {wanted} is not in the file: choose one of {names}")))
         }
     }
 }
@@ -123,16 +126,16 @@ mod tests {
     /// Compares the parsed values, or the error message, with `expected`.
     #[track_caller]
     fn check(text: &str, profile: &str, expected: &str) {
-        let told = match read(text, profile) {
+        let actual = match read(text, profile) {
             Ok(read) => {
-                let mut told: Vec<&str> = read.fields.values().map(Secret::reveal).collect();
-                told.extend(read.region.as_deref());
-                told.extend(read.endpoint.as_deref());
-                told.join(" ")
+                let mut actual: Vec<&str> = read.fields.values().map(Secret::reveal).collect();
+                actual.extend(read.region.as_deref());
+                actual.extend(read.endpoint.as_deref());
+                actual.join(" ")
             }
             Err(problem) => problem.to_string(),
         };
-        assert_eq!(told, expected, "of profile {profile:?} in:\n{text}");
+        assert_eq!(actual, expected, "of profile {profile:?} in:\n{text}");
     }
 
     #[test]

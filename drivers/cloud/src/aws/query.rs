@@ -8,8 +8,8 @@ use std::{
 use base64::{Engine, prelude::BASE64_STANDARD};
 use jiff::Timestamp;
 
-use super::answer::Image;
-use crate::{Key, Wanted};
+use super::response::Image;
+use crate::{Key, MachineRequest};
 
 /// EC2's limit on tags per machine. The driver uses four.
 const TAGS_MAX: usize = 50;
@@ -20,17 +20,17 @@ pub(super) struct Query {
     pub service: &'static str,
     pub action: &'static str,
     /// Whether it changes something.
-    pub changes: bool,
+    pub mutates: bool,
     pub parameters: Vec<(String, String)>,
 }
 
 impl Query {
-    fn ask(action: &'static str) -> Query {
-        Query { service: "ec2", action, changes: false, parameters: Vec::new() }
+    fn read(action: &'static str) -> Query {
+        Query { service: "ec2", action, mutates: false, parameters: Vec::new() }
     }
 
     fn change(action: &'static str) -> Query {
-        Query { changes: true, ..Query::ask(action) }
+        Query { mutates: true, ..Query::read(action) }
     }
 
     fn with(mut self, name: impl Into<String>, value: impl Display) -> Query {
@@ -39,7 +39,7 @@ impl Query {
     }
 
     /// Adds filter `number`: `name` must have one of `values`.
-    fn only(self, number: usize, name: &str, values: &[impl Display]) -> Query {
+    fn with_filter(self, number: usize, name: &str, values: &[impl Display]) -> Query {
         let filter = self.with(format!("Filter.{number}.Name"), name);
         values.iter().zip(1..).fold(filter, |query, (value, at)| {
             query.with(format!("Filter.{number}.Value.{at}"), value)
@@ -60,14 +60,14 @@ impl Query {
         let start = format!("Action={}&Version={version}", self.action);
         self.parameters.iter().fold(start, |mut body, (name, value)| {
             body.extend(["&", name.as_str(), "="]);
-            value.bytes().for_each(|byte| push(&mut body, byte));
+            value.bytes().for_each(|byte| push_encoded(&mut body, byte));
             body
         })
     }
 }
 
 /// Appends a byte, percent-encoded as AWS requires.
-fn push(body: &mut String, byte: u8) {
+fn push_encoded(body: &mut String, byte: u8) {
     if byte.is_ascii_alphanumeric() || b"-_.~".contains(&byte) {
         body.push(char::from(byte));
     } else {
@@ -77,51 +77,54 @@ fn push(body: &mut String, byte: u8) {
 }
 
 pub(super) fn identity() -> Query {
-    Query { service: "sts", ..Query::ask("GetCallerIdentity") }
+    Query { service: "sts", ..Query::read("GetCallerIdentity") }
 }
 
 /// Lists the regular availability zones. Other zones need an opt-in, and have few machine types.
 pub(super) fn zones() -> Query {
-    let query =
-        Query::ask("DescribeAvailabilityZones").only(1, "zone-type", &["availability-zone"]);
-    query.only(2, "state", &["available"])
+    let query = Query::read("DescribeAvailabilityZones").with_filter(
+        1,
+        "zone-type",
+        &["availability-zone"],
+    );
+    query.with_filter(2, "state", &["available"])
 }
 
 /// Lists those of the types that the region has. EC2 refuses a filter with more than 200 values.
 pub(super) fn types(names: &[&str]) -> Query {
-    Query::ask("DescribeInstanceTypes").only(1, "instance-type", names)
+    Query::read("DescribeInstanceTypes").with_filter(1, "instance-type", names)
 }
 
 /// Lists the current spot prices of these types in each zone. Linux in a VPC appears under either product description.
 pub(super) fn spot_prices(names: &[&str], now: Timestamp) -> Query {
-    let query = Query::ask("DescribeSpotPriceHistory")
+    let query = Query::read("DescribeSpotPriceHistory")
         .with("StartTime", now.strftime("%Y-%m-%dT%H:%M:%SZ"))
         .with("ProductDescription.1", "Linux/UNIX")
         .with("ProductDescription.2", "Linux/UNIX (Amazon VPC)");
-    query.only(1, "instance-type", names)
+    query.with_filter(1, "instance-type", names)
 }
 
 pub(super) fn image(id: &str) -> Query {
-    Query::ask("DescribeImages").with("ImageId.1", id)
+    Query::read("DescribeImages").with("ImageId.1", id)
 }
 
 pub(super) fn instances() -> Query {
-    Query::ask("DescribeInstances").with("MaxResults", 1000)
+    Query::read("DescribeInstances").with("MaxResults", 1000)
 }
 
 pub(super) fn instance(id: &str) -> Query {
-    Query::ask("DescribeInstances").with("InstanceId.1", id)
+    Query::read("DescribeInstances").with("InstanceId.1", id)
 }
 
 /// Lists the machines with a key: one, unless a user has copied its tags.
-pub(super) fn of(key: &Key) -> Query {
+pub(super) fn instances_with_key(key: &Key) -> Query {
     key.tags().iter().zip(1..).fold(instances(), |query, ((name, value), number)| {
-        query.only(number, &format!("tag:{name}"), &[value])
+        query.with_filter(number, &format!("tag:{name}"), &[value])
     })
 }
 
 /// Rents a machine. Its disks are deleted with it, regardless of the image's setting.
-pub(super) fn run(wanted: &Wanted, image: &Image) -> Query {
+pub(super) fn run(wanted: &MachineRequest, image: &Image) -> Query {
     let mut query = Query::change("RunInstances")
         .with("ClientToken", wanted.key)
         .with("MinCount", 1)
@@ -174,7 +177,7 @@ fn spot(query: Query, max_micros: u64) -> Query {
 }
 
 /// Returns the key's tags, the name, and as many of the VM's labels as fit.
-fn tags(wanted: &Wanted) -> BTreeMap<String, String> {
+fn tags(wanted: &MachineRequest) -> BTreeMap<String, String> {
     let own = wanted.key.tags().map(|(name, value)| (name.to_owned(), value));
     let own = own.into_iter().chain([("Name".to_owned(), wanted.machine_name())]);
     let labels = wanted.labels.clone().into_iter().take(TAGS_MAX - 4);
@@ -227,5 +230,5 @@ pub(super) fn terminate(id: &str) -> Query {
 }
 
 pub(super) fn console(id: &str) -> Query {
-    Query::ask("GetConsoleOutput").with("InstanceId", id).with("Latest", true)
+    Query::read("GetConsoleOutput").with("InstanceId", id).with("Latest", true)
 }

@@ -9,7 +9,7 @@ use ring::{digest, hmac};
 use super::credentials::{KEY, SECRET, TOKEN};
 use crate::Credentials;
 
-const TYPE: &str = "application/x-www-form-urlencoded; charset=utf-8";
+const CONTENT_TYPE: &str = "application/x-www-form-urlencoded; charset=utf-8";
 
 /// The credentials and scope of a signature.
 pub(super) struct Signer<'a> {
@@ -22,7 +22,8 @@ impl Signer<'_> {
     /// The headers of a POST of `body` to `url`, signed at the time `at`.
     pub fn headers(&self, url: &Url, body: &str, at: Timestamp) -> Vec<(&'static str, String)> {
         let time = at.strftime("%Y%m%dT%H%M%SZ").to_string();
-        let mut headers = vec![("content-type", TYPE.to_owned()), ("x-amz-date", time.clone())];
+        let mut headers =
+            vec![("content-type", CONTENT_TYPE.to_owned()), ("x-amz-date", time.clone())];
         let token = self.credentials.field(TOKEN);
         if !token.is_empty() {
             headers.push(("x-amz-security-token", token.to_owned()));
@@ -33,10 +34,10 @@ impl Signer<'_> {
         let names: Vec<&str> = signed.iter().map(|(name, _)| *name).collect();
         let names = names.join(";");
         let lines = signed.iter().map(|(name, value)| format!("{name}:{value}\n"));
-        let (lines, hash) = (lines.collect::<String>(), hashed(body));
+        let (lines, hash) = (lines.collect::<String>(), sha256_hex(body));
         let request = format!("POST\n{}\n\n{lines}\n{names}\n{hash}", url.path());
         let scope = format!("{}/{}/{}/aws4_request", &time[..8], self.region, self.service);
-        let text = format!("AWS4-HMAC-SHA256\n{time}\n{scope}\n{}", hashed(&request));
+        let text = format!("AWS4-HMAC-SHA256\n{time}\n{scope}\n{}", sha256_hex(&request));
         let key = self.credentials.field(KEY);
         let signature = self.signature(&scope, &text);
         let authorization = format!(
@@ -63,7 +64,7 @@ fn host(url: &Url) -> String {
     url.port().map_or_else(|| host.to_owned(), |port| format!("{host}:{port}"))
 }
 
-fn hashed(text: &str) -> String {
+fn sha256_hex(text: &str) -> String {
     hex(digest::digest(&digest::SHA256, text.as_bytes()).as_ref())
 }
 

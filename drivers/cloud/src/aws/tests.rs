@@ -11,11 +11,11 @@ use newtype_uuid::GenericUuid;
 use uuid::Uuid;
 
 use super::{
-    answer::{Images, Reservations, SpotPrices, Types, Zones},
+    error,
     query::{self, Query},
-    refusal,
+    response::{Images, Reservations, SpotPrices, Types, Zones},
 };
-use crate::{Cause, Key, Machine, Reason, State, Wanted, http::Answer};
+use crate::{Cause, Key, Machine, MachineRequest, Reason, State, http::Response};
 
 const INSTANCES: &str = include_str!("tests/instances.xml");
 const IMAGE: &str = r"<DescribeImagesResponse><imagesSet><item><imageId>ami-1</imageId>
@@ -34,8 +34,8 @@ fn key() -> Key {
     }
 }
 
-fn wanted(machine: &str, disk_mib: u32) -> Wanted {
-    Wanted {
+fn wanted(machine: &str, disk_mib: u32) -> MachineRequest {
+    MachineRequest {
         key: key(),
         name: "web".to_owned(),
         zone: "eu-central-1a".to_owned(),
@@ -55,14 +55,15 @@ fn run(machine: &str, disk_mib: u32) -> Query {
 
 fn run_spot() -> Query {
     let images: Images = quick_xml::de::from_str(IMAGE).unwrap();
-    let wanted = Wanted { spot_max: Some(1_050_000), ..wanted("m5.large", 1024) };
+    let wanted = MachineRequest { spot_max: Some(1_050_000), ..wanted("m5.large", 1024) };
     query::run(&wanted, &images.images_set.item[0])
 }
 
 #[test]
 fn launch_request_has_a_client_token_and_deletes_disks_on_termination() {
-    let told = run("t3a.small", 8 * 1024 + 1).parameters;
-    let told: Vec<String> = told.iter().map(|(name, value)| format!("{name}={value}")).collect();
+    let actual = run("t3a.small", 8 * 1024 + 1).parameters;
+    let actual: Vec<String> =
+        actual.iter().map(|(name, value)| format!("{name}={value}")).collect();
     let key = key().to_string();
     let name = format!("web-{}", &key[..16]);
     let tags = [
@@ -96,33 +97,42 @@ fn launch_request_has_a_client_token_and_deletes_disks_on_termination() {
             expected.extend([format!("{tag}.Key={name}"), format!("{tag}.Value={value}")]);
         }
     }
-    assert_eq!(told, expected);
+    assert_eq!(actual, expected);
 
-    let steady = run("m5.large", 1024).body();
-    assert!(!steady.contains("Credit") && !steady.contains("VolumeSize"), "{steady}");
-    assert!(steady.starts_with("Action=RunInstances&Version=2016-11-15&ClientToken="), "{steady}");
-    assert!(steady.ends_with("Key=team&TagSpecification.2.Tag.5.Value=a%20%26%20b"), "{steady}");
+    let non_burstable = run("m5.large", 1024).body();
+    assert!(
+        !non_burstable.contains("Credit") && !non_burstable.contains("VolumeSize"),
+        "{non_burstable}"
+    );
+    assert!(
+        non_burstable.starts_with("Action=RunInstances&Version=2016-11-15&ClientToken="),
+        "{non_burstable}"
+    );
+    assert!(
+        non_burstable.ends_with("Key=team&TagSpecification.2.Tag.5.Value=a%20%26%20b"),
+        "{non_burstable}"
+    );
 }
 
 #[test]
 fn spot_request_terminates_on_preemption() {
-    let told = run_spot().body();
+    let actual = run_spot().body();
     let expected = "&InstanceInitiatedShutdownBehavior=terminate&InstanceMarketOptions.MarketType=spot\
         &InstanceMarketOptions.SpotOptions.MaxPrice=1.050000\
         &InstanceMarketOptions.SpotOptions.SpotInstanceType=one-time\
         &InstanceMarketOptions.SpotOptions.InstanceInterruptionBehavior=terminate&";
-    assert!(told.contains(expected), "{told}");
+    assert!(actual.contains(expected), "{actual}");
 }
 
 /// Builds every EC2 request, each with all its optional parameters.
-fn every() -> Vec<Query> {
+fn all_queries() -> Vec<Query> {
     vec![
         query::zones(),
         query::types(&["m5.large", "t3.nano"]).page(Some("next")),
         query::image("ami-1"),
         query::instances().page(Some("next")),
         query::instance("i-1"),
-        query::of(&key()),
+        query::instances_with_key(&key()),
         run("t3.nano", 1 << 20),
         query::tag("i-1", &key()),
         run_spot(),
@@ -140,7 +150,7 @@ fn every() -> Vec<Query> {
 #[test]
 fn every_request_agrees_with_the_vendors_description() {
     let model = include_str!("model.txt");
-    for query in every() {
+    for query in all_queries() {
         let action = query.action;
         let lines = model.lines().skip_while(|line| *line != action).skip(1);
         let lines = lines.take_while(|line| !line.is_empty()).map(|line| line.split(' ').collect());
@@ -168,8 +178,8 @@ fn every_request_agrees_with_the_vendors_description() {
             // A structure's fields are required only if the structure is present.
             let of = row[0].trim_end_matches(".N").rsplit_once('.').map_or("", |(of, _)| of);
             let wanted = names.iter().any(|name| name.starts_with(of));
-            let there = names.iter().any(|name| name.starts_with(row[0]));
-            assert!(there || !wanted, "{action} lacks {}", row[0]);
+            let is_present = names.iter().any(|name| name.starts_with(row[0]));
+            assert!(is_present || !wanted, "{action} lacks {}", row[0]);
         }
     }
 }
@@ -195,7 +205,7 @@ fn own_and_foreign_machines_are_parsed() {
         state: State::Running,
         fault: None,
         addresses: vec!["203.0.113.5".parse().unwrap(), "172.31.0.5".parse().unwrap()],
-        taken_back: false,
+        preempted: false,
         token: Some(key().to_string()),
         disk_mib: 0,
     };
@@ -220,7 +230,7 @@ fn own_and_foreign_machines_are_parsed() {
         },
         Machine {
             fault: Some(Reason::new(Cause::Capacity, spot)),
-            taken_back: true,
+            preempted: true,
             ..other("i-5", State::Ended)
         },
     ];
@@ -240,12 +250,12 @@ fn examination_reports_lost_features_and_obstacles() {
              </reservationSet></DescribeInstancesResponse>"
         );
         let page: Reservations = quick_xml::de::from_str(&text).unwrap();
-        page.reservation_set.item[0].instances_set.item[0].examined()
+        page.reservation_set.item[0].instances_set.item[0].adoption_info()
     };
-    let disk = |goes: bool| {
+    let disk = |deleted: bool| {
         format!(
             "<blockDeviceMapping><item><deviceName>/dev/sdb</deviceName><ebs><volumeId>vol-1</volumeId>\
-             <deleteOnTermination>{goes}</deleteOnTermination></ebs></item></blockDeviceMapping>"
+             <deleteOnTermination>{deleted}</deleteOnTermination></ebs></item></blockDeviceMapping>"
         )
     };
     let group =
@@ -258,7 +268,11 @@ fn examination_reports_lost_features_and_obstacles() {
         (group.to_owned(), 0, 1),
     ] {
         let found = instance(&more);
-        assert_eq!((found.lost.len(), found.obstacles.len()), (lost, obstacles), "{found:?}");
+        assert_eq!(
+            (found.lost_features.len(), found.obstacles.len()),
+            (lost, obstacles),
+            "{found:?}"
+        );
     }
 }
 
@@ -302,9 +316,9 @@ fn refusals_map_to_error_kinds() {
                     format!("<Response><Errors>{error}</Errors><RequestID>1</RequestID></Response>")
                 }
             };
-            let answer =
-                Answer { status, headers: http::HeaderMap::new(), body: body.into_bytes() };
-            let error = refusal::refused(query, &answer);
+            let response =
+                Response { status, headers: http::HeaderMap::new(), body: body.into_bytes() };
+            let error = error::classify(query, &response);
             assert_eq!(error.kind, kind, "{code}: {error}");
             assert!(error.message.contains(part) && !error.message.contains("cipher"), "{error}");
         };

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-use crate::{Credentials, Problem, Secret};
+use crate::{Credentials, InputError, Secret};
 
 /// The stored fields: the name with `--sdk-auth`, and its alias.
 const FIELDS: [(&str, &str); 8] = [
@@ -28,8 +28,8 @@ pub(super) const GROUP: &str = "resourceGroup";
 pub(super) const SUBNET: &str = "subnetId";
 
 /// Reads a service principal. `profile` chooses one of the subscriptions that it may use, by id or name.
-pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, Problem> {
-    let problem = |text: &str| Err(Problem(text.to_owned()));
+pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, InputError> {
+    let problem = |text: &str| Err(InputError(text.to_owned()));
     // The parser's own message may show a value.
     let Ok(Value::Object(file)) = serde_json::from_str::<Value>(text.trim()) else {
         return problem(
@@ -49,7 +49,7 @@ pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, Problem> {
     }
     for (name, other) in FIELDS.into_iter().take(3) {
         if !fields.contains_key(name) {
-            return Err(Problem(format!(
+            return Err(InputError(format!(
                 "{other} is missing: create the service principal with `az ad sp create-for-rbac`, which has a password \
                  unless it gets a certificate"
             )));
@@ -59,9 +59,7 @@ pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, Problem> {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "-._()/".contains(c);
     for name in ["tenantId", GROUP, SUBNET] {
         if fields.get(name).is_some_and(|value| !value.chars().all(is_plain)) {
-            return Err(Problem(format!(
-                "{name} has invalid characters: copy it again"
-            )));
+            return Err(InputError(format!("{name} has invalid characters: copy it again")));
         }
     }
     if fields.get(SUBNET).is_some_and(|subnet| !subnet.to_lowercase().contains("/subnets/")) {
@@ -80,15 +78,15 @@ mod tests {
 
     /// Checks the parsed values or the error message, which must show no value.
     fn check(text: &str, profile: &str, expected: &str) {
-        let told = match read(text, profile) {
+        let actual = match read(text, profile) {
             Ok(read) => {
                 let names = ["clientId", "clientSecret", "tenantId", "subscriptionId"];
                 names.map(|name| read.field(name)).join(" ")
             }
-            Err(Problem(problem)) => problem,
+            Err(InputError(problem)) => problem,
         };
-        assert!(told.starts_with(expected), "{told}, not {expected}");
-        assert!(!told.contains("hidden"), "{told}");
+        assert!(actual.starts_with(expected), "{actual}, not {expected}");
+        assert!(!actual.contains("hidden"), "{actual}");
     }
 
     #[test]

@@ -12,7 +12,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use backon::{BackoffBuilder, ExponentialBuilder};
 use domain::{
-    image::{File, Part},
+    image::{File, FileKind},
     limit::UPLOAD_BYTES_PER_S_MIN,
 };
 use drivers::{DriverError, ErrorKind};
@@ -21,7 +21,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt, Chain};
 
-use super::{Azure, COMPUTE, DISKS, answer, machine::Resource, session::Call, vhd};
+use super::{Azure, COMPUTE, DISKS, machine::Resource, response, session::Call, vhd};
 use crate::{Images, Secret, http::Content, part};
 
 /// Azure's limit for one write.
@@ -30,13 +30,13 @@ const PART_BYTES: u64 = 4 << 20;
 const SECTOR_BYTES: u64 = 512;
 const CODE_BYTES: usize = 440;
 /// Timeout for creating a disk or an image.
-const PATIENCE: Duration = Duration::from_secs(900);
+const TIMEOUT: Duration = Duration::from_secs(900);
 /// The tag with the name that the image has in the cluster.
 const NAME: &str = "novacron-image";
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-struct Made {
+struct Provisioning {
     provisioning_state: String,
 }
 
@@ -57,39 +57,41 @@ impl Images for Azure {
         disk: &File,
         content: Content,
     ) -> Result<String, DriverError> {
-        if disk.part != Part::Raw {
+        if disk.part != FileKind::Raw {
             let message = "Azure takes only disks in raw format; convert it with `qemu-img convert -O raw`, create an image of \
                            the result with `novacron image create NAME --raw FILE`, and upload that one";
             return Err(DriverError::new(ErrorKind::Permanent, message));
         }
-        let called = format!("novacron-{}-{}", self.region, &disk.sha256.to_string()[..16]);
+        let resource_name = format!("novacron-{}-{}", self.region, &disk.sha256.to_string()[..16]);
         let compute = format!("{}/providers/Microsoft.Compute", self.group().await?);
-        let (image, copy) =
-            (format!("{compute}/images/{called}"), format!("{compute}/disks/{called}"));
-        if self.is_made(&image).await? {
+        let (image, upload_disk) = (
+            format!("{compute}/images/{resource_name}"),
+            format!("{compute}/disks/{resource_name}"),
+        );
+        if self.image_exists(&image).await? {
             return Ok(image);
         }
-        self.discard(&copy).await?;
-        let made = self.make_image(name, &image, &copy, disk, content).await;
-        if let Err(error) = self.discard(&copy).await {
-            tracing::warn!(disk = copy, %error, "cannot delete the disk of an upload; delete it in Azure");
+        self.discard(&upload_disk).await?;
+        let created = self.create_image(name, &image, &upload_disk, disk, content).await;
+        if let Err(error) = self.discard(&upload_disk).await {
+            tracing::warn!(disk = upload_disk, %error, "cannot delete the disk of an upload; delete it in Azure");
         }
-        made.map(|()| image)
+        created.map(|()| image)
     }
 }
 
 impl Azure {
-    async fn is_made(&self, image: &str) -> Result<bool, DriverError> {
+    async fn image_exists(&self, image: &str) -> Result<bool, DriverError> {
         let path = format!("{image}?api-version={COMPUTE}");
-        match self.session.get::<Resource<Made>>("get-image", path).await {
+        match self.session.get::<Resource<Provisioning>>("get-image", path).await {
             Err(error) if error.kind == ErrorKind::NotFound => Ok(false),
-            answer => Ok(answer?.properties.provisioning_state == "Succeeded"),
+            response => Ok(response?.properties.provisioning_state == "Succeeded"),
         }
     }
 
     /// Deletes an upload's disk, even while another caller writes to it.
     async fn discard(&self, disk: &str) -> Result<(), DriverError> {
-        match self.close(disk).await {
+        match self.revoke_access(disk).await {
             Err(error) if error.kind == ErrorKind::NotFound => return Ok(()),
             // If this error matters, the deletion fails too.
             Ok(()) | Err(_) => {}
@@ -98,15 +100,15 @@ impl Azure {
         self.change(Call::change("delete-resource", Method::DELETE, path)).await
     }
 
-    async fn make_image(
+    async fn create_image(
         &self,
         name: &str,
         image: &str,
-        copy: &str,
+        upload_disk: &str,
         disk: &File,
         mut content: Content,
     ) -> Result<(), DriverError> {
-        let head = part::next(&mut content, SECTOR_BYTES).await?;
+        let head = part::read_part(&mut content, SECTOR_BYTES).await?;
         // An image with BIOS boot code may also support UEFI; one without it needs UEFI.
         let boots_with_bios = head[..CODE_BYTES].iter().any(|byte| *byte != 0);
         let generation = if boots_with_bios { "V1" } else { "V2" };
@@ -117,12 +119,13 @@ impl Azure {
             "creationData": { "createOption": "Upload", "uploadSizeBytes": size_bytes },
         });
         let body = |properties: Value| json!({ "location": self.region, "tags": { NAME: name }, "properties": properties });
-        self.put("create-disk", format!("{copy}?api-version={DISKS}"), body(properties)).await?;
-        let url = self.open(copy, size_bytes).await?;
-        self.fill(&url, disk, std::io::Cursor::new(head).chain(content)).await?;
-        self.close(copy).await?;
+        self.put("create-disk", format!("{upload_disk}?api-version={DISKS}"), body(properties))
+            .await?;
+        let url = self.grant_access(upload_disk, size_bytes).await?;
+        self.write_disk(&url, disk, std::io::Cursor::new(head).chain(content)).await?;
+        self.revoke_access(upload_disk).await?;
         let system = json!({
-            "osType": "Linux", "osState": "Generalized", "managedDisk": { "id": copy },
+            "osType": "Linux", "osState": "Generalized", "managedDisk": { "id": upload_disk },
         });
         let properties = json!({
             "hyperVGeneration": generation, "storageProfile": { "osDisk": system },
@@ -135,28 +138,33 @@ impl Azure {
     }
 
     /// Requests a write URL that is valid for as long as the upload may take.
-    async fn open(&self, disk: &str, size_bytes: u64) -> Result<Secret, DriverError> {
-        let seconds = PATIENCE.as_secs() + size_bytes / UPLOAD_BYTES_PER_S_MIN;
+    async fn grant_access(&self, disk: &str, size_bytes: u64) -> Result<Secret, DriverError> {
+        let seconds = TIMEOUT.as_secs() + size_bytes / UPLOAD_BYTES_PER_S_MIN;
         let path = format!("{disk}/beginGetAccess?api-version={DISKS}");
         let body = json!({ "access": "Write", "durationInSeconds": seconds });
         let call = Call { body: Some(body), ..Call::change("open-disk", Method::POST, path) };
-        let answer = self.session.ask(&call).await?;
-        let access: Access = answer::parse(&self.session.result(answer, PATIENCE).await?)?;
+        let response = self.session.send(&call).await?;
+        let access: Access = response::parse(&self.session.result(response, TIMEOUT).await?)?;
         Ok(Secret::new(access.url))
     }
 
     /// Revokes the write URL, which makes the disk usable.
-    async fn close(&self, disk: &str) -> Result<(), DriverError> {
+    async fn revoke_access(&self, disk: &str) -> Result<(), DriverError> {
         let path = format!("{disk}/endGetAccess?api-version={DISKS}");
         self.change(Call::change("close-disk", Method::POST, path)).await
     }
 
     /// Writes a disk and its VHD footer, skipping parts that are all zeros.
-    async fn fill(&self, url: &Secret, disk: &File, mut bytes: Bytes) -> Result<(), DriverError> {
+    async fn write_disk(
+        &self,
+        url: &Secret,
+        disk: &File,
+        mut bytes: Bytes,
+    ) -> Result<(), DriverError> {
         let mut offset = 0;
         while offset < disk.size_bytes {
             let length = PART_BYTES.min(disk.size_bytes - offset);
-            let mut part = part::next(&mut bytes, length).await?;
+            let mut part = part::read_part(&mut bytes, length).await?;
             part.resize(part.len().next_multiple_of(512), 0);
             if part.iter().any(|byte| *byte != 0) {
                 self.write(url, offset, &part).await?;
@@ -170,11 +178,11 @@ impl Azure {
 
     /// Writes one part, with retries. That is safe because the bytes are the same.
     async fn write(&self, url: &Secret, offset: u64, part: &[u8]) -> Result<(), DriverError> {
-        let pauses = ExponentialBuilder::default().with_max_times(5).with_jitter().build();
-        for pause in pauses {
+        let delays = ExponentialBuilder::default().with_max_times(5).with_jitter().build();
+        for delay in delays {
             match self.session.write_signed(url, offset, part).await {
-                Err(error) if is_passing(error.kind) => tokio::time::sleep(pause).await,
-                answer => return answer,
+                Err(error) if is_retryable(error.kind) => tokio::time::sleep(delay).await,
+                response => return response,
             }
         }
         self.session.write_signed(url, offset, part).await
@@ -182,10 +190,10 @@ impl Azure {
 
     /// Sends a change and waits until it has finished.
     async fn change(&self, call: Call) -> Result<(), DriverError> {
-        self.session.finish(self.session.ask(&call).await?, PATIENCE).await.map(drop)
+        self.session.finish(self.session.send(&call).await?, TIMEOUT).await.map(drop)
     }
 }
 
-fn is_passing(kind: ErrorKind) -> bool {
+fn is_retryable(kind: ErrorKind) -> bool {
     matches!(kind, ErrorKind::Transient | ErrorKind::Ambiguous | ErrorKind::Throttled)
 }

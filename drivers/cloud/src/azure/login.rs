@@ -7,18 +7,18 @@ use http::Method;
 use reqwest::Url;
 use serde::Deserialize;
 
-use super::{answer, credentials};
+use super::{credentials, response};
 use crate::{
     Credentials, Secret,
-    http::{Answer, Request},
+    http::{Request, Response},
 };
 
 const PUBLIC: &str = "https://login.microsoftonline.com";
 
 /// The request for a token, for the Resource Manager at `audience`.
 pub(super) fn request(credentials: &Credentials, audience: &str) -> Request {
-    let named = credentials.field(credentials::LOGIN).trim_end_matches('/');
-    let login = if named.is_empty() { PUBLIC } else { named };
+    let configured = credentials.field(credentials::LOGIN).trim_end_matches('/');
+    let login = if configured.is_empty() { PUBLIC } else { configured };
     let scope = format!("{audience}/.default");
     let form = [
         ("grant_type", "client_credentials"),
@@ -35,12 +35,12 @@ pub(super) fn request(credentials: &Credentials, audience: &str) -> Request {
         url: format!("{login}/{}/oauth2/v2.0/token", credentials.field("tenantId")),
         headers: vec![("content-type", "application/x-www-form-urlencoded".to_owned())],
         body: body.into_bytes(),
-        changes: false,
+        mutates: false,
     }
 }
 
 #[derive(Deserialize)]
-struct Issued {
+struct TokenResponse {
     access_token: String,
     /// Seconds.
     expires_in: u64,
@@ -48,31 +48,31 @@ struct Issued {
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct Refusal {
+struct ErrorResponse {
     error_description: String,
 }
 
 /// Parses the token and its lifetime.
-pub(super) fn issued(answer: &Answer) -> Result<(Duration, Secret), DriverError> {
-    if answer.status >= 300 {
-        let refusal: Refusal = serde_json::from_slice(&answer.body).unwrap_or_default();
-        if answer.status == 404 && refusal.error_description.is_empty() {
+pub(super) fn issued(response: &Response) -> Result<(Duration, Secret), DriverError> {
+    if response.status >= 300 {
+        let refusal: ErrorResponse = serde_json::from_slice(&response.body).unwrap_or_default();
+        if response.status == 404 && refusal.error_description.is_empty() {
             // Entra ID has not looked at the credentials.
-            return Err(answer.refusal(false, &[], "", ""));
+            return Err(response.to_error(false, &[], "", ""));
         }
         // Further lines hold ids for Microsoft's support.
-        let why = refusal.error_description.lines().next().unwrap_or_default().to_owned();
+        let reason = refusal.error_description.lines().next().unwrap_or_default().to_owned();
         let message = format!(
-            "Microsoft Entra ID refuses the service principal: {why}; a new password takes some minutes to work. If it is refused for \
+            "Microsoft Entra ID refuses the service principal: {reason}; a new password takes some minutes to work. If it is refused for \
              longer, `az ad sp credential reset --id APP_ID` creates a new one"
         );
-        let kind = match answer.status {
+        let kind = match response.status {
             400..=404 => ErrorKind::Auth,
             _ => ErrorKind::Transient,
         };
         return Err(DriverError::new(kind, message));
     }
-    let issued: Issued = answer::parse(answer)?;
+    let issued: TokenResponse = response::parse(response)?;
     Ok((Duration::from_secs(issued.expires_in), Secret::new(issued.access_token)))
 }
 
@@ -113,25 +113,25 @@ mod tests {
 
     use super::*;
 
-    fn answer(status: u16, body: &str) -> Answer {
-        Answer { status, headers: HeaderMap::new(), body: body.as_bytes().to_vec() }
+    fn response(status: u16, body: &str) -> Response {
+        Response { status, headers: HeaderMap::new(), body: body.as_bytes().to_vec() }
     }
 
     #[test]
     fn tokens_are_requested_and_responses_parsed() {
         let text = r#"{"appId": "a", "password": "p&q", "tenant": "t"}"#;
-        let asked = request(&credentials::read(text, "").unwrap(), "https://api");
-        assert_eq!(asked.url, "https://login.microsoftonline.com/t/oauth2/v2.0/token");
+        let sent = request(&credentials::read(text, "").unwrap(), "https://api");
+        assert_eq!(sent.url, "https://login.microsoftonline.com/t/oauth2/v2.0/token");
         let form = "grant_type=client_credentials&client_id=a&client_secret=p%26q&scope=https%3A%2F%2Fapi%2F.default";
-        assert_eq!(String::from_utf8(asked.body).unwrap(), form);
+        assert_eq!(String::from_utf8(sent.body).unwrap(), form);
         let body = r#"{"token_type": "Bearer", "expires_in": 3599, "access_token": "x"}"#;
-        let (lifetime, token) = issued(&answer(200, body)).unwrap();
+        let (lifetime, token) = issued(&response(200, body)).unwrap();
         assert_eq!((lifetime.as_secs(), token.reveal()), (3599, "x"));
         let body = r#"{"error": "invalid_client", "error_description": "AADSTS7000222: The key is expired.\r\nTrace ID: 1"}"#;
-        let error = issued(&answer(401, body)).unwrap_err();
+        let error = issued(&response(401, body)).unwrap_err();
         assert!(error.kind == ErrorKind::Auth && !error.message.contains("Trace"), "{error}");
         assert!(error.message.contains("The key is expired"), "{error}");
-        let error = issued(&answer(404, "404 page not found")).unwrap_err();
+        let error = issued(&response(404, "404 page not found")).unwrap_err();
         assert_eq!(error.kind, ErrorKind::Transient, "{error}");
     }
 

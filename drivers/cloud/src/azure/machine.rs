@@ -4,8 +4,8 @@ use std::{collections::BTreeMap, net::IpAddr};
 
 use serde::Deserialize;
 
-use super::{answer::cause, ending::is_machine};
-use crate::{Cause, Key, Machine, Reason, State, adopting::is_adopted};
+use super::{delete::is_machine, response::cause};
+use crate::{Cause, Key, Machine, Reason, State, adoption::is_adopted};
 
 /// The tag with the zone, for resources that have none.
 pub(super) const ZONE: &str = "novacron-zone";
@@ -36,7 +36,7 @@ pub(super) struct Vm {
     /// `Spot` for spot machines.
     priority: String,
     provisioning_state: String,
-    instance_view: View,
+    instance_view: InstanceView,
 }
 
 #[derive(Default, Deserialize)]
@@ -47,7 +47,7 @@ struct Hardware {
 
 #[derive(Clone, Default, Deserialize)]
 #[serde(default)]
-pub(super) struct View {
+pub(super) struct InstanceView {
     statuses: Vec<Status>,
 }
 
@@ -101,7 +101,7 @@ impl<P> Resource<P> {
             state: State::Broken,
             fault: Some(Reason::new(Cause::Other, "leftover resource of a deleted machine")),
             addresses: Vec::new(),
-            taken_back: false,
+            preempted: false,
             token: None,
             disk_mib: 0,
         }
@@ -110,21 +110,21 @@ impl<P> Resource<P> {
 
 impl Resource<Vm> {
     /// Attaches the instance view, which comes from a separate list.
-    pub(super) fn with(mut self, view: Option<&View>) -> Resource<Vm> {
+    pub(super) fn with(mut self, view: Option<&InstanceView>) -> Resource<Vm> {
         self.properties.instance_view = view.cloned().unwrap_or_default();
         self
     }
 
-    pub(super) fn into_view(self) -> (String, View) {
+    pub(super) fn into_view(self) -> (String, InstanceView) {
         (self.id(), self.properties.instance_view)
     }
 
     /// Whether this is our machine, its last change failed, and its power state is missing, so that it may be running.
     /// The list of states omits a machine in rare cases.
-    pub(super) fn is_unseen(&self) -> bool {
+    pub(super) fn lacks_power_state(&self) -> bool {
         let vm = &self.properties;
         let has_failed = matches!(vm.provisioning_state.as_str(), "Failed" | "Canceled");
-        has_failed && vm.said("PowerState/").is_none() && self.key().is_some()
+        has_failed && vm.status_with("PowerState/").is_none() && self.key().is_some()
     }
 
     pub(super) fn machine(self, addresses: Vec<IpAddr>) -> Machine {
@@ -135,7 +135,7 @@ impl Resource<Vm> {
             state,
             fault,
             addresses,
-            taken_back: self.properties.is_evicted(),
+            preempted: self.properties.is_evicted(),
             token: None,
             disk_mib: 0,
             ..self.leftover()
@@ -144,13 +144,13 @@ impl Resource<Vm> {
 }
 
 impl Vm {
-    fn said(&self, of: &str) -> Option<(&str, &Status)> {
+    fn status_with(&self, prefix: &str) -> Option<(&str, &Status)> {
         let mut statuses = self.instance_view.statuses.iter();
-        statuses.find_map(|it| Some((it.code.strip_prefix(of)?, it)))
+        statuses.find_map(|it| Some((it.code.strip_prefix(prefix)?, it)))
     }
 
     fn state(&self) -> State {
-        let power = self.said("PowerState/").map_or("", |(power, _)| power);
+        let power = self.status_with("PowerState/").map_or("", |(power, _)| power);
         match (self.provisioning_state.as_str(), power) {
             ("Deleting", _) => State::Changing,
             // It runs before its guest reports to Azure, and even if the guest never does.
@@ -163,12 +163,12 @@ impl Vm {
 
     /// Whether it was preempted. The driver never stops a spot machine, so only Azure deallocates one.
     fn is_evicted(&self) -> bool {
-        let power = self.said("PowerState/").map(|(power, _)| power);
+        let power = self.status_with("PowerState/").map(|(power, _)| power);
         self.priority == "Spot" && self.state() == State::Stopped && power == Some("deallocated")
     }
 
     fn fault(&self) -> Option<Reason> {
-        let (code, status) = self.said("ProvisioningState/failed/")?;
+        let (code, status) = self.status_with("ProvisioningState/failed/")?;
         Some(Reason::new(cause(code, &status.message), format!("{code}: {}", status.message)))
     }
 }
@@ -222,14 +222,14 @@ mod tests {
             let found = machine(provisioning, power, "");
             assert_eq!(found.state, state, "{provisioning} {power}");
         }
-        for (priority, power, taken_back) in [
+        for (priority, power, preempted) in [
             ("Spot", "PowerState/deallocated", true),
             ("Spot", "PowerState/stopped", false),
             ("Spot", "PowerState/running", false),
             ("Regular", "PowerState/deallocated", false),
         ] {
             let found = with_priority(priority, "Succeeded", power, "");
-            assert_eq!(found.taken_back, taken_back, "{priority} {power}");
+            assert_eq!(found.preempted, preempted, "{priority} {power}");
         }
         let failed = machine("Failed", "", "/AllocationFailed");
         assert_eq!(failed.fault, Some(Reason::new(Cause::Capacity, "AllocationFailed: So it is.")));

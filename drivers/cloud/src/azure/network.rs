@@ -23,20 +23,21 @@ pub(super) async fn ensure(
     group: &str,
     region: &str,
 ) -> Result<String, DriverError> {
-    let of = |kind: &str| format!("{group}/providers/Microsoft.Network/{kind}/novacron-{region}");
-    let (rules, network) = (of("networkSecurityGroups"), of("virtualNetworks"));
-    let (subnet, place) =
+    let path_for =
+        |kind: &str| format!("{group}/providers/Microsoft.Network/{kind}/novacron-{region}");
+    let (rules, network) = (path_for("networkSecurityGroups"), path_for("virtualNetworks"));
+    let (subnet, network_path) =
         (format!("{network}/subnets/{NAME}"), format!("{network}?api-version={NETWORK}"));
-    if is_there(session, "get-network", place.clone()).await? {
+    if exists(session, "get-network", network_path.clone()).await? {
         return Ok(subnet);
     }
     let path = format!("{group}?api-version={GROUPS}");
-    if !is_there(session, "get-resource-group", path.clone()).await? {
-        make(session, "create-resource-group", path, json!({ "location": region })).await?;
+    if !exists(session, "get-resource-group", path.clone()).await? {
+        create(session, "create-resource-group", path, json!({ "location": region })).await?;
     }
     let path = format!("{rules}?api-version={NETWORK}");
-    if !is_there(session, "get-security-group", path.clone()).await? {
-        make(session, "create-security-group", path, json!({ "location": region })).await?;
+    if !exists(session, "get-security-group", path.clone()).await? {
+        create(session, "create-security-group", path, json!({ "location": region })).await?;
     }
     let body = json!({
         "location": region,
@@ -48,27 +49,23 @@ pub(super) async fn ensure(
             }],
         },
     });
-    make(session, "create-network", place, body).await?;
+    create(session, "create-network", network_path, body).await?;
     Ok(subnet)
 }
 
-async fn is_there(
-    session: &Session,
-    name: &'static str,
-    path: String,
-) -> Result<bool, DriverError> {
+async fn exists(session: &Session, name: &'static str, path: String) -> Result<bool, DriverError> {
     match session.get::<IgnoredAny>(name, path).await {
         Err(error) if error.kind == ErrorKind::NotFound => Ok(false),
-        answer => answer.map(|_| true),
+        response => response.map(|_| true),
     }
 }
 
-async fn make(
+async fn create(
     session: &Session,
     name: &'static str,
     path: String,
     body: Value,
 ) -> Result<(), DriverError> {
     let call = Call { body: Some(body), ..Call::change(name, Method::PUT, path) };
-    session.follow(session.ask(&call).await?).await.map(drop)
+    session.wait(session.send(&call).await?).await.map(drop)
 }

@@ -16,7 +16,7 @@ pub(super) struct Prices {
 }
 
 /// Returns a region's prices; none if the list lacks the region.
-pub(super) fn of(region: &str) -> Option<Prices> {
+pub(super) fn for_region(region: &str) -> Option<Prices> {
     let section = LIST.split("\n\n").skip(1).find_map(|section| {
         let (name, rest) = section.split_once(' ')?;
         (name == region).then_some(rest)
@@ -41,14 +41,14 @@ mod tests {
         let regions: Vec<&str> = regions.collect();
         assert!(regions.len() > 50, "{regions:?}");
         for region in regions {
-            let prices = of(region).unwrap();
+            let prices = for_region(region).unwrap();
             assert!(!prices.micros_per_hour.is_empty(), "{region}");
             assert!(prices.micros_per_hour.values().all(|price| *price > 5_000), "{region}");
         }
-        let amsterdam = of("westeurope").unwrap();
+        let amsterdam = for_region("westeurope").unwrap();
         assert_eq!(amsterdam.read_wall_ms, 1_781_740_800_000, "2026-06-18");
         assert_eq!(amsterdam.micros_per_hour["Standard_D2as_v5"], 104_000);
-        assert_eq!(of("westeurope9"), None);
-        assert_eq!(of("#"), None);
+        assert_eq!(for_region("westeurope9"), None);
+        assert_eq!(for_region("#"), None);
     }
 }

@@ -11,19 +11,19 @@ use ring::{
 use serde_json::{Value, json};
 
 use super::{machine::ZONE, spot};
-use crate::{Key, Wanted};
+use crate::{Key, MachineRequest};
 
 /// The user whom Azure creates. cloud-init gives it the SSH keys that are in the user data.
 const USER: &str = "azureuser";
 /// The network API version with which Azure creates the NIC.
-const CARDS: &str = "2022-11-01";
+const NIC_API_VERSION: &str = "2022-11-01";
 /// GB. Azure refuses a disk smaller than the image, and nearly all Linux images have this size.
 const DISK_MIN: u32 = 30;
 /// Azure's limit for one resource.
 pub(super) const TAGS_MAX: usize = 50;
 
 /// The region and network of a new machine.
-pub(super) struct Place<'a> {
+pub(super) struct Placement<'a> {
     pub(super) region: &'a str,
     pub(super) subnet: &'a str,
     /// Whether it gets a public address.
@@ -32,13 +32,13 @@ pub(super) struct Place<'a> {
 
 /// Builds the request body. `secret` is the service principal's.
 pub(super) fn request(
-    wanted: &Wanted,
-    place: &Place<'_>,
+    wanted: &MachineRequest,
+    placement: &Placement<'_>,
     secret: &str,
 ) -> Result<Value, DriverError> {
     let (name, tags) = (wanted.machine_name(), tags(wanted));
-    let mut address = json!({ "subnet": { "id": place.subnet }, "primary": true });
-    if place.is_public {
+    let mut address = json!({ "subnet": { "id": placement.subnet }, "primary": true });
+    if placement.is_public {
         address["publicIPAddressConfiguration"] = json!({
             "name": name,
             "sku": { "name": "Standard" },
@@ -46,7 +46,7 @@ pub(super) fn request(
             "properties": { "deleteOption": "Delete", "publicIPAllocationMethod": "Static" },
         });
     }
-    let card = json!({
+    let nic = json!({
         "name": name,
         "tags": tags,
         "properties": {
@@ -65,7 +65,7 @@ pub(super) fn request(
         disk["diskSizeGB"] = wanted.disk_mib.div_ceil(1024).max(DISK_MIN).into();
     }
     let path = format!("/home/{USER}/.ssh/authorized_keys");
-    let keys = json!([{ "path": path, "keyData": unused_key(secret, &wanted.key)? }]);
+    let keys = json!([{ "path": path, "keyData": placeholder_key(secret, &wanted.key)? }]);
     let mut system = json!({
         "computerName": name,
         "adminUsername": USER,
@@ -75,28 +75,30 @@ pub(super) fn request(
         system["customData"] = STANDARD.encode(&wanted.user_data).into();
     }
     let mut machine = json!({
-        "location": place.region,
+        "location": placement.region,
         "tags": tags,
         "properties": {
             "hardwareProfile": { "vmSize": wanted.machine },
             "storageProfile": { "imageReference": image(&wanted.image), "osDisk": disk },
             "osProfile": system,
-            "networkProfile": { "networkApiVersion": CARDS, "networkInterfaceConfigurations": [card] },
+            "networkProfile": { "networkApiVersion": NIC_API_VERSION, "networkInterfaceConfigurations": [nic] },
             // Without it there is no console log.
             "diagnosticsProfile": { "bootDiagnostics": { "enabled": true } },
         },
     });
     if let Some(max_micros) = wanted.spot_max {
-        spot::order(&mut machine["properties"], max_micros);
+        spot::make_spot(&mut machine["properties"], max_micros);
     }
-    if let Some(zone) = wanted.zone.strip_prefix(place.region).and_then(|it| it.strip_prefix('-')) {
+    if let Some(zone) =
+        wanted.zone.strip_prefix(placement.region).and_then(|it| it.strip_prefix('-'))
+    {
         machine["zones"] = json!([zone]);
     }
     Ok(machine)
 }
 
 /// Returns tags for the key, the zone, and as many labels as fit. Azure copies them to the disk.
-fn tags(wanted: &Wanted) -> BTreeMap<String, String> {
+fn tags(wanted: &MachineRequest) -> BTreeMap<String, String> {
     let own = wanted.key.tags().map(|(name, value)| (name.to_owned(), value));
     let zone = (ZONE.to_owned(), wanted.zone.clone());
     let labels = wanted.labels.iter().take(TAGS_MAX - own.len() - 1);
@@ -106,18 +108,18 @@ fn tags(wanted: &Wanted) -> BTreeMap<String, String> {
 }
 
 /// Builds an image reference: `publisher:offer:sku:version` for the marketplace, else an id.
-fn image(called: &str) -> Value {
-    if let [publisher, offer, sku, version] = called.split(':').collect::<Vec<_>>()[..] {
+fn image(reference: &str) -> Value {
+    if let [publisher, offer, sku, version] = reference.split(':').collect::<Vec<_>>()[..] {
         return json!({ "publisher": publisher, "offer": offer, "sku": sku, "version": version });
     }
-    let lower = called.to_lowercase();
+    let lower = reference.to_lowercase();
     let kinds = [
         ("/communitygalleries/", "communityGalleryImageId"),
         ("/sharedgalleries/", "sharedGalleryImageId"),
     ];
     let field = kinds.iter().find(|(begin, _)| lower.starts_with(begin));
     let field = field.map_or("id", |(_, field)| field);
-    json!({ field: called })
+    json!({ field: reference })
 }
 
 /// Generates a placeholder SSH key, since Azure requires a password or a key for Linux. The private half is discarded;
@@ -125,7 +127,7 @@ fn image(called: &str) -> Value {
 ///
 /// The key derives from the service principal's secret, so that a retry is identical. That secret gives full control of
 /// the machine anyway.
-fn unused_key(secret: &str, key: &Key) -> Result<String, DriverError> {
+fn placeholder_key(secret: &str, key: &Key) -> Result<String, DriverError> {
     const KIND: &str = "ssh-ed25519";
     let seed = hmac::Key::new(hmac::HMAC_SHA256, secret.as_bytes());
     let seed = hmac::sign(&seed, key.to_string().as_bytes());

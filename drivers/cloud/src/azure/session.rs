@@ -9,10 +9,10 @@ use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::Value;
 use tokio::time::Instant;
 
-use super::{answer, credentials, login};
+use super::{credentials, login, response};
 use crate::{
     Credentials, Kind, Secret,
-    http::{Answer, CHANGE_DELAY_MAX, Http, Login, Request},
+    http::{CHANGE_DELAY_MAX, Http, Login, Request, Response},
 };
 
 const PUBLIC: &str = "https://management.azure.com";
@@ -30,7 +30,7 @@ pub(super) struct Call {
     pub(super) path: String,
     pub(super) body: Option<Value>,
     /// For a change, when the driver began it. Its deadline counts from then.
-    pub(super) changes: Option<Instant>,
+    pub(super) change_started: Option<Instant>,
     /// A precondition header: `if-none-match` or `if-match`.
     pub(super) condition: Option<(&'static str, String)>,
 }
@@ -38,12 +38,12 @@ pub(super) struct Call {
 impl Call {
     /// Builds a read.
     pub(super) fn get(name: &'static str, path: String) -> Call {
-        Call { name, method: Method::GET, path, body: None, changes: None, condition: None }
+        Call { name, method: Method::GET, path, body: None, change_started: None, condition: None }
     }
 
     /// Builds a change that begins now.
     pub(super) fn change(name: &'static str, method: Method, path: String) -> Call {
-        Call { changes: Some(Instant::now()), method, ..Call::get(name, path) }
+        Call { change_started: Some(Instant::now()), method, ..Call::get(name, path) }
     }
 }
 
@@ -87,11 +87,11 @@ impl Session {
     }
 
     /// Sends a request. A refusal is an error.
-    pub(super) async fn ask(&self, call: &Call) -> Result<Answer, DriverError> {
-        let deadline = call.changes.map(|since| since + CHANGE_DELAY_MAX);
+    pub(super) async fn send(&self, call: &Call) -> Result<Response, DriverError> {
+        let deadline = call.change_started.map(|since| since + CHANGE_DELAY_MAX);
         let request = |token: &Token| Ok(self.request(call, &token.bearer));
-        let answer = self.login.send(&self.http, || self.log_in(), deadline, request).await?;
-        answer::accepted(answer, call.changes.is_some())
+        let response = self.login.send(&self.http, || self.log_in(), deadline, request).await?;
+        response::check_status(response, call.change_started.is_some())
     }
 
     /// Gets and parses one resource.
@@ -100,7 +100,7 @@ impl Session {
         name: &'static str,
         path: String,
     ) -> Result<T, DriverError> {
-        answer::parse(&self.ask(&Call::get(name, path)).await?)
+        response::parse(&self.send(&Call::get(name, path)).await?)
     }
 
     /// Fetches all pages of a list.
@@ -116,14 +116,17 @@ impl Session {
             let Some(next) = page.next.filter(|next| !next.is_empty()) else { return Ok(all) };
             path = path_of(&next)?;
         }
-        Err(DriverError::new(ErrorKind::Protocol, format!("the response to {name} has too many pages")))
+        Err(DriverError::new(
+            ErrorKind::Protocol,
+            format!("the response to {name} has too many pages"),
+        ))
     }
 
     /// Gets a signed URL, without a token.
-    pub(super) async fn read_signed(&self, url: String) -> Result<Answer, DriverError> {
+    pub(super) async fn read_signed(&self, url: String) -> Result<Response, DriverError> {
         let (call, method) = ("get-blob", Method::GET);
         let (headers, body) = (Vec::new(), Vec::new());
-        self.http.send(Request { call, method, url, headers, body, changes: false }).await
+        self.http.send(Request { call, method, url, headers, body, mutates: false }).await
     }
 
     /// Writes part of a disk to its signed URL. The storage service uses the API version named in the signature.
@@ -140,28 +143,28 @@ impl Session {
         ];
         let (call, method) = ("put-page", Method::PUT);
         let (url, body) = (format!("{}&comp=page", url.reveal()), part.to_vec());
-        let answer = self.http.send(Request { call, method, url, headers, body, changes: true });
-        let answer = answer.await?;
-        match answer.status {
+        let response = self.http.send(Request { call, method, url, headers, body, mutates: true });
+        let response = response.await?;
+        match response.status {
             ..300 => Ok(()),
             403 | 404 => {
-                let why = "Azure refused a write to the disk: another upload of it has begun, or \
+                let reason = "Azure refused a write to the disk: another upload of it has begun, or \
                     this one took too long";
-                Err(DriverError::new(ErrorKind::Conflict, why))
+                Err(DriverError::new(ErrorKind::Conflict, reason))
             }
             // The storage service's errors are XML, and are not parsed.
-            _ => Err(answer.refusal(true, &[], "", "the disk cannot be written")),
+            _ => Err(response.to_error(true, &[], "", "the disk cannot be written")),
         }
     }
 
     /// Reads the public price list from its own host, or from the endpoint if that is not Azure's.
-    pub(super) async fn read_prices(&self, path: &str) -> Result<Answer, DriverError> {
+    pub(super) async fn read_prices(&self, path: &str) -> Result<Response, DriverError> {
         let base = if self.base == PUBLIC { PRICES } else { self.base.as_str() };
         let (call, method, url) = ("list-prices", Method::GET, format!("{base}{path}"));
         let (headers, body) = (Vec::new(), Vec::new());
-        let answer =
-            self.http.send(Request { call, method, url, headers, body, changes: false }).await?;
-        answer::accepted(answer, false)
+        let response =
+            self.http.send(Request { call, method, url, headers, body, mutates: false }).await?;
+        response::check_status(response, false)
     }
 
     fn request(&self, call: &Call, bearer: &Secret) -> Request {
@@ -176,7 +179,7 @@ impl Session {
             url: format!("{}{}", self.base, call.path),
             headers,
             body: call.body.as_ref().map(|body| body.to_string().into_bytes()).unwrap_or_default(),
-            changes: call.changes.is_some(),
+            mutates: call.change_started.is_some(),
         }
     }
 
@@ -186,19 +189,19 @@ impl Session {
     }
 
     async fn log_in(&self) -> Result<(Duration, Token), DriverError> {
-        let named = self.credentials.field(credentials::MANAGEMENT).trim_end_matches('/');
-        let audience = if named.is_empty() { PUBLIC } else { named };
-        let answer = self.http.send(login::request(&self.credentials, audience)).await?;
-        let (lifetime, bearer) = login::issued(&answer)?;
+        let configured = self.credentials.field(credentials::MANAGEMENT).trim_end_matches('/');
+        let audience = if configured.is_empty() { PUBLIC } else { configured };
+        let response = self.http.send(login::request(&self.credentials, audience)).await?;
+        let (lifetime, bearer) = login::issued(&response)?;
         let wanted = self.credentials.field("subscriptionId");
         let subscription = match login::is_id(wanted) {
             true => wanted.to_owned(),
             false => {
                 let path = format!("/subscriptions?api-version={}", super::SUBSCRIPTIONS);
                 let request = self.request(&Call::get("list-subscriptions", path), &bearer);
-                let answer = self.http.send(request).await?;
+                let response = self.http.send(request).await?;
                 let page: Page<login::Subscription> =
-                    answer::parse(&answer::accepted(answer, false)?)?;
+                    response::parse(&response::check_status(response, false)?)?;
                 login::choose(page.value, wanted)?
             }
         };

@@ -36,8 +36,8 @@ impl Sku {
     ) -> Option<Offer> {
         let find = |name: &str| self.capabilities.iter().find(|it| it.name == name);
         let find = |name: &str| find(name).map(|it| it.value.as_str());
-        let is_closed = self.restrictions.iter().any(|it| it.kind == "Location");
-        if self.resource_type != "virtualMachines" || is_closed {
+        let is_restricted = self.restrictions.iter().any(|it| it.kind == "Location");
+        if self.resource_type != "virtualMachines" || is_restricted {
             return None;
         }
         let memory_gib: u32 = find("MemoryGB")?.parse().ok()?;
@@ -76,8 +76,8 @@ mod tests {
             .unwrap();
             let offer = sku.offer(7, 3);
             assert_eq!(offer.is_some(), expected, "{name} {generations} {closed}");
-            let told = offer.map(|it| (it.vcpus, it.memory_mib, it.shared, it.arm));
-            assert_eq!(told, expected.then_some((2, 8192, name.contains("_B"), false)));
+            let actual = offer.map(|it| (it.vcpus, it.memory_mib, it.shared, it.arm));
+            assert_eq!(actual, expected.then_some((2, 8192, name.contains("_B"), false)));
         };
         check("Standard_D2as_v5", "V1,V2", "Zone", true);
         check("Standard_B2as_v2", "V1,V2", "Zone", true);

@@ -6,7 +6,7 @@ use drivers::{DriverError, ErrorKind};
 use serde::Deserialize;
 use serde_json::{Number, Value};
 
-use super::{answer, session::Session};
+use super::{response, session::Session};
 use crate::price_list::millionths;
 
 /// A page has 1,000 prices, and a region one or two pages.
@@ -33,12 +33,13 @@ struct Price {
 
 impl Price {
     /// The machine type and its price, if that is for an hour with Linux.
-    fn of_machine(self) -> Option<(String, u64)> {
+    fn linux_hourly(self) -> Option<(String, u64)> {
         let is_other = ["Windows", "Cloud Services", "CloudServices"]
             .iter()
             .any(|other| self.product_name.contains(other));
-        let is_one = !self.arm_sku_name.is_empty() && !is_other && self.unit_of_measure == "1 Hour";
-        let price = millionths(&self.retail_price.to_string()).filter(|_| is_one)?;
+        let is_relevant =
+            !self.arm_sku_name.is_empty() && !is_other && self.unit_of_measure == "1 Hour";
+        let price = millionths(&self.retail_price.to_string()).filter(|_| is_relevant)?;
         Some((self.arm_sku_name, price))
     }
 }
@@ -55,8 +56,8 @@ pub(super) async fn prices(
     let filter = filter.replace(' ', "%20").replace('\'', "%27");
     let (mut path, mut prices) = (format!("/api/retail/prices?$filter={filter}"), BTreeMap::new());
     for _ in 0..PAGES_MAX {
-        let page: Page = answer::parse(&session.read_prices(&path).await?)?;
-        for (machine, price) in page.items.into_iter().filter_map(Price::of_machine) {
+        let page: Page = response::parse(&session.read_prices(&path).await?)?;
+        for (machine, price) in page.items.into_iter().filter_map(Price::linux_hourly) {
             let highest: &mut u64 = prices.entry(machine).or_default();
             *highest = price.max(*highest);
         }
@@ -70,7 +71,7 @@ pub(super) async fn prices(
 
 /// Turns a request into one for a spot machine. On preemption Azure deallocates the machine, so the driver can see that
 /// and delete it as an orphan.
-pub(super) fn order(properties: &mut Value, max_micros: u64) {
+pub(super) fn make_spot(properties: &mut Value, max_micros: u64) {
     // Azure takes five decimals.
     let (dollars, rest) = (max_micros / 1_000_000, max_micros % 1_000_000 / 10);
     let price = serde_json::from_str::<Number>(&format!("{dollars}.{rest:05}"));
@@ -94,7 +95,7 @@ mod tests {
                 "armSkuName": "Standard_D2as_v5", "productName": product, "skuName": "D2as v5 Spot",
                 "unitOfMeasure": unit, "retailPrice": price, "type": "Consumption",
             });
-            let found = serde_json::from_value::<Price>(row).unwrap().of_machine();
+            let found = serde_json::from_value::<Price>(row).unwrap().linux_hourly();
             let expected = expected.map(|price| ("Standard_D2as_v5".to_owned(), price));
             assert_eq!(found, expected, "{product} {unit}");
         };
@@ -109,7 +110,7 @@ mod tests {
     fn maximum_price_is_sent_in_dollars() {
         for (micros, expected) in [(1_050_000, json!(1.05)), (98_769, json!(0.09876))] {
             let mut properties = json!({});
-            order(&mut properties, micros);
+            make_spot(&mut properties, micros);
             assert_eq!(properties["billingProfile"]["maxPrice"], expected);
             assert_eq!(properties["priority"], "Spot");
         }

@@ -15,7 +15,7 @@ use axum::{
 use domain::{
     Revision,
     id::{ClusterId, Digest, VmId},
-    image::{File, Part},
+    image::{File, FileKind},
 };
 use drivers::{DriverError, ErrorKind};
 use newtype_uuid::GenericUuid;
@@ -24,20 +24,20 @@ use tokio::net::TcpListener;
 use uuid::Uuid;
 
 use super::{credentials, open, vhd};
-use crate::{Cloud, Key, State, Wanted};
+use crate::{Cloud, Key, MachineRequest, State};
 
 const MODEL: &str = include_str!("model.txt");
 const GROUP: &str = "/subscriptions/s/resourcegroups/novacron/providers";
 const DEBIAN: &str = "Debian:debian-12:12-gen2:latest";
 
-type Asked = Vec<(Method, Uri, Bytes)>;
+type Requests = Vec<(Method, Uri, Bytes)>;
 /// Status, code and message.
 type Refusal = (u16, &'static str, &'static str);
 
 /// A mock API that gives minimal responses and records requests.
 #[derive(Default)]
-struct Stand {
-    asked: Mutex<Asked>,
+struct MockApi {
+    requests: Mutex<Requests>,
     /// The range and data of each write to a disk.
     written: Mutex<Vec<(String, Bytes)>>,
     /// Queued refusals for requests about the machine `web`.
@@ -49,8 +49,8 @@ fn refused((status, code, message): Refusal) -> (StatusCode, String) {
     (StatusCode::from_u16(status).unwrap(), body.to_string())
 }
 
-async fn answer(
-    Shared(stand): Shared<Arc<Stand>>,
+async fn handle(
+    Shared(mock): Shared<Arc<MockApi>>,
     method: Method,
     uri: Uri,
     headers: HeaderMap,
@@ -59,24 +59,24 @@ async fn answer(
     let path = uri.path().to_lowercase();
     if path == "/blob" {
         let range = headers["x-ms-range"].to_str().unwrap().to_owned();
-        stand.written.lock().unwrap().push((range, body));
+        mock.written.lock().unwrap().push((range, body));
         return (StatusCode::CREATED, String::new());
     }
     if method == Method::POST && !headers.contains_key("content-length") {
         return refused((411, "", "Length Required"));
     }
     if path.contains("/virtualmachines/web")
-        && let Some(refusal) = stand.refusals.lock().unwrap().pop_front()
+        && let Some(refusal) = mock.refusals.lock().unwrap().pop_front()
     {
         return refused(refusal);
     }
     let tags = |vm: u128| BTreeMap::from(key(vm).tags());
-    let card = json!({ "id": format!("{GROUP}/microsoft.network/networkinterfaces/a") });
+    let nic = json!({ "id": format!("{GROUP}/microsoft.network/networkinterfaces/a") });
     let resource = |of: &str, vm: u128| {
         let (id, name) =
             (format!("{GROUP}/{of}").to_uppercase(), format!("web{}", key(vm).suffix()));
         let properties = json!({
-            "networkProfile": { "networkInterfaces": [&card] }, "provisioningState": "Failed",
+            "networkProfile": { "networkInterfaces": [&nic] }, "provisioningState": "Failed",
             "instanceView": { "statuses": [{ "code": "PowerState/running" }] },
         });
         json!({ "id": id, "name": name, "location": "westeurope", "tags": tags(vm), "properties": properties })
@@ -96,9 +96,9 @@ async fn answer(
         }
         // One NIC belongs to the machine; the other is a leftover.
         "networkinterfaces" => {
-            let card =
+            let nic =
                 |name, vm| resource(&format!("microsoft.network/networkinterfaces/{name}"), vm);
-            json!([card("a", 1), card("b", 2)])
+            json!([nic("a", 1), nic("b", 2)])
         }
         "publicipaddresses" | "disks" | "skus" | "locks" => json!([]),
         "begingetaccess" => {
@@ -113,7 +113,7 @@ async fn answer(
         _ if end.starts_with("novacron") && method == Method::GET => Value::Null,
         _ => resource("microsoft.compute/virtualmachines/1", 1),
     };
-    stand.asked.lock().unwrap().push((method, uri, body));
+    mock.requests.lock().unwrap().push((method, uri, body));
     match value {
         Value::Null => refused((404, "ResourceNotFound", "None.")),
         Value::Array(value) => (StatusCode::OK, json!({ "value": value }).to_string()),
@@ -123,11 +123,11 @@ async fn answer(
     }
 }
 
-async fn start() -> (Arc<Stand>, Arc<dyn Cloud>) {
+async fn start() -> (Arc<MockApi>, Arc<dyn Cloud>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
-    let stand = Arc::new(Stand::default());
-    let app = Router::new().fallback(answer).with_state(stand.clone());
+    let mock = Arc::new(MockApi::default());
+    let app = Router::new().fallback(handle).with_state(mock.clone());
     // A disk part exceeds axum's default body limit.
     let app = app.layer(DefaultBodyLimit::disable());
     tokio::spawn(async move { axum::serve(listener, app).await });
@@ -135,7 +135,7 @@ async fn start() -> (Arc<Stand>, Arc<dyn Cloud>) {
         "clientId": "a", "clientSecret": "p", "tenantId": "t", "activeDirectoryEndpointUrl": url,
     });
     let credentials = credentials::read(&file.to_string(), "").unwrap();
-    (stand, open(&credentials, &url, "westeurope").unwrap())
+    (mock, open(&credentials, &url, "westeurope").unwrap())
 }
 
 fn key(vm: u128) -> Key {
@@ -146,8 +146,8 @@ fn key(vm: u128) -> Key {
     }
 }
 
-fn wanted(image: &str) -> Wanted {
-    Wanted {
+fn wanted(image: &str) -> MachineRequest {
+    MachineRequest {
         key: key(1),
         name: "web".to_owned(),
         zone: "westeurope-1".to_owned(),
@@ -174,11 +174,11 @@ fn described(
 ) -> (&'static str, Vec<(&'static str, &'static str, bool)>) {
     let is_same = |call: &str| {
         let (of, known) = call.split_once(' ').unwrap();
-        let (known, asked) = (known.split('/'), path.split('/'));
+        let (known, requests) = (known.split('/'), path.split('/'));
         of == method.as_str()
-            && known.clone().count() == asked.clone().count()
+            && known.clone().count() == requests.clone().count()
             && known
-                .zip(asked)
+                .zip(requests)
                 .all(|(known, part)| known.starts_with('{') || known.eq_ignore_ascii_case(part))
     };
     let mut calls = MODEL.split("\n\n").skip(1).map(str::lines);
@@ -213,21 +213,21 @@ fn check(call: &str, rows: &[(&str, &str, bool)], prefix: &str, value: &Value) {
     }
     for (name, ..) in rows.iter().filter(|row| row.2) {
         let field = name.strip_prefix(prefix).filter(|field| !field.contains('.'));
-        let is_there = |field: &str| fields.iter().any(|(name, _)| *name == field);
-        assert!(value.is_array() || field.is_none_or(is_there), "{call} lacks {name}");
+        let is_present = |field: &str| fields.iter().any(|(name, _)| *name == field);
+        assert!(value.is_array() || field.is_none_or(is_present), "{call} lacks {name}");
     }
 }
 
 #[tokio::test]
 async fn every_request_agrees_with_the_vendors_description() {
-    let (stand, cloud) = start().await;
+    let (mock, cloud) = start().await;
     assert_eq!(cloud.account().await.unwrap().zones, ["westeurope-1"]);
     cloud.offers().await.unwrap();
     let machine = cloud.create(&wanted(DEBIAN)).await.unwrap().id;
     for image in ["/subscriptions/s/images/a", "/CommunityGalleries/a", "/SharedGalleries/a"] {
         assert_eq!(cloud.create(&wanted(image)).await.unwrap().id, machine);
     }
-    let spot = Wanted { spot_max: Some(100_000), ..wanted(DEBIAN) };
+    let spot = MachineRequest { spot_max: Some(100_000), ..wanted(DEBIAN) };
     assert_eq!(cloud.create(&spot).await.unwrap().id, machine);
     cloud.start(&machine).await.unwrap();
     cloud.stop(&machine, true).await.unwrap();
@@ -241,29 +241,30 @@ async fn every_request_agrees_with_the_vendors_description() {
         cloud.delete(&key(1), Some(id)).await.unwrap();
     }
     cloud.machines().await.unwrap();
-    let adopting = cloud.adopting().unwrap();
-    adopting.examine(&machine).await.unwrap();
+    let adopting = cloud.adoption().unwrap();
+    adopting.inspect(&machine).await.unwrap();
     let foreign = format!("{GROUP}/microsoft.compute/virtualmachines/foreign");
-    adopting.mark(&foreign, &key(2)).await.unwrap();
-    upload(&*cloud, Part::Raw, &[1; 600]).await.unwrap();
+    adopting.tag_machine(&foreign, &key(2)).await.unwrap();
+    upload(&*cloud, FileKind::Raw, &[1; 600]).await.unwrap();
 
-    let asked = std::mem::take(&mut *stand.asked.lock().unwrap());
+    let requests = std::mem::take(&mut *mock.requests.lock().unwrap());
     let mut called = Vec::new();
     // Neither the login nor the list of prices is part of the Resource Manager.
     let is_other = |uri: &Uri| uri.path().ends_with("/token") || uri.path() == "/api/retail/prices";
-    for (method, uri, body) in asked.iter().filter(|(_, uri, _)| !is_other(uri)) {
+    for (method, uri, body) in requests.iter().filter(|(_, uri, _)| !is_other(uri)) {
         let (call, rows) = described(method, uri.path());
         let (query, fields): (Vec<_>, Vec<_>) =
             rows.into_iter().partition(|row| row.0.starts_with('?'));
         let pairs = uri.query().unwrap_or_default().split('&').filter_map(|it| it.split_once('='));
-        let asked: BTreeMap<&str, &str> = pairs.collect();
+        let requests: BTreeMap<&str, &str> = pairs.collect();
         for (name, kind, required) in &query {
-            let value = asked.get(&name[1..]);
+            let value = requests.get(&name[1..]);
             assert!(value.is_some() || !required, "{call} lacks {name}");
-            let is_one = |value: &&str| !kind.starts_with('"') || *kind == format!("\"{value}\"");
-            assert!(value.is_none_or(is_one), "{call}: {name} is {value:?}, not {kind}");
+            let matches_kind =
+                |value: &&str| !kind.starts_with('"') || *kind == format!("\"{value}\"");
+            assert!(value.is_none_or(matches_kind), "{call}: {name} is {value:?}, not {kind}");
         }
-        for name in asked.keys() {
+        for name in requests.keys() {
             assert!(query.iter().any(|row| &row.0[1..] == *name), "{call} has no ?{name}");
         }
         check(call, &fields, "", &serde_json::from_slice(body).unwrap_or(json!({})));
@@ -274,7 +275,7 @@ async fn every_request_agrees_with_the_vendors_description() {
     }
 }
 
-async fn upload(cloud: &dyn Cloud, part: Part, bytes: &[u8]) -> Result<String, DriverError> {
+async fn upload(cloud: &dyn Cloud, part: FileKind, bytes: &[u8]) -> Result<String, DriverError> {
     let disk = File { part, sha256: Digest::sha256(bytes), size_bytes: bytes.len() as u64 };
     let content = Box::pin(std::io::Cursor::new(bytes.to_vec()));
     cloud.images().unwrap().upload("debian", &disk, content).await
@@ -282,13 +283,13 @@ async fn upload(cloud: &dyn Cloud, part: Part, bytes: &[u8]) -> Result<String, D
 
 #[tokio::test]
 async fn upload_skips_parts_that_are_all_zeros() {
-    let (stand, cloud) = start().await;
+    let (mock, cloud) = start().await;
     let mut bytes = vec![0; (9 << 20) + 100];
     (bytes[7], bytes[8 << 20]) = (1, 2);
-    let image = upload(&*cloud, Part::Raw, &bytes).await.unwrap();
+    let image = upload(&*cloud, FileKind::Raw, &bytes).await.unwrap();
     assert!(image.contains("/images/novacron-westeurope-"), "{image}");
     bytes.resize((9 << 20) + 512, 0);
-    let written = std::mem::take(&mut *stand.written.lock().unwrap());
+    let written = std::mem::take(&mut *mock.written.lock().unwrap());
     let id = *Digest::sha256(&bytes[..(9 << 20) + 100]).as_bytes().first_chunk().unwrap();
     let expected: [(&str, &[u8]); 3] = [
         ("bytes=0-4194303", &bytes[..4 << 20]),
@@ -299,14 +300,17 @@ async fn upload_skips_parts_that_are_all_zeros() {
     for ((range, found), (place, part)) in written.iter().zip(expected) {
         assert!(range == place && found == part, "{range}, not {place}");
     }
-    let refused = upload(&*cloud, Part::Qcow2, b"QFI").await.unwrap_err();
+    let refused = upload(&*cloud, FileKind::Qcow2, b"QFI").await.unwrap_err();
     assert!(refused.message.contains("raw format"), "{refused}");
-    assert_eq!(upload(&*cloud, Part::Raw, b"short").await.unwrap_err().kind, ErrorKind::Transient);
+    assert_eq!(
+        upload(&*cloud, FileKind::Raw, b"short").await.unwrap_err().kind,
+        ErrorKind::Transient
+    );
 }
 
 #[tokio::test]
 async fn leftovers_are_listed_until_they_are_deleted() {
-    let (stand, cloud) = start().await;
+    let (mock, cloud) = start().await;
     let found = cloud.machines().await.unwrap();
     let found: Vec<_> = found.iter().map(|it| (it.id.as_str(), it.key, it.state)).collect();
     let left = format!("{GROUP}/microsoft.network/networkinterfaces/b");
@@ -315,8 +319,8 @@ async fn leftovers_are_listed_until_they_are_deleted() {
         [(&*machine, Some(key(1)), State::Running), (&*left, Some(key(2)), State::Broken)];
     assert_eq!(found, expected);
     cloud.delete(&key(2), None).await.unwrap();
-    let asked = stand.asked.lock().unwrap();
-    let deleted = asked.iter().filter(|(method, ..)| *method == Method::DELETE);
+    let requests = mock.requests.lock().unwrap();
+    let deleted = requests.iter().filter(|(method, ..)| *method == Method::DELETE);
     assert_eq!(deleted.map(|(_, uri, _)| uri.path()).collect::<BTreeSet<_>>(), [&*left].into());
 }
 
@@ -331,23 +335,23 @@ async fn refused_creation_reports_its_reason() {
         (vec![(409, "OperationNotAllowed", small)], ErrorKind::Permanent, 2),
         (vec![(404, "ResourceGroupNotFound", "No group.")], ErrorKind::NotFound, 2),
     ] {
-        let (stand, cloud) = start().await;
-        let why = refusals[0].2;
-        *stand.refusals.lock().unwrap() = refusals.into();
+        let (mock, cloud) = start().await;
+        let reason = refusals[0].2;
+        *mock.refusals.lock().unwrap() = refusals.into();
         let error = cloud.create(&wanted(DEBIAN)).await.unwrap_err();
-        assert!(error.kind == kind && error.message.contains(why), "{error:?}");
+        assert!(error.kind == kind && error.message.contains(reason), "{error:?}");
         cloud.create(&wanted(DEBIAN)).await.unwrap();
-        let asked = stand.asked.lock().unwrap();
+        let requests = mock.requests.lock().unwrap();
         let is_network = |uri: &Uri| uri.path().ends_with("/virtualNetworks/novacron-westeurope");
         let made =
-            asked.iter().filter(|(method, uri, _)| *method == Method::PUT && is_network(uri));
-        assert_eq!(made.count(), networks, "{why}");
+            requests.iter().filter(|(method, uri, _)| *method == Method::PUT && is_network(uri));
+        assert_eq!(made.count(), networks, "{reason}");
     }
 }
 
 #[tokio::test]
 async fn lasting_conflict_becomes_permanent() {
-    let (stand, cloud) = start().await;
+    let (mock, cloud) = start().await;
     for (minutes, expected) in
         [(0, ErrorKind::Transient), (3, ErrorKind::Transient), (2, ErrorKind::Permanent)]
     {
@@ -355,7 +359,7 @@ async fn lasting_conflict_becomes_permanent() {
         tokio::time::advance(Duration::from_secs(60 * minutes)).await;
         tokio::time::resume();
         let odd = (409, "SomethingNew", "Not here.");
-        *stand.refusals.lock().unwrap() = [odd, (404, "ResourceNotFound", "None.")].into();
+        *mock.refusals.lock().unwrap() = [odd, (404, "ResourceNotFound", "None.")].into();
         let error = cloud.create(&wanted(DEBIAN)).await.unwrap_err();
         assert!(error.kind == expected && error.message.contains("Not here"), "{error:?}");
     }

@@ -26,9 +26,9 @@ impl Azure {
         let path = format!("{subscription}/locations?api-version={SUBSCRIPTIONS}");
         let locations: Vec<Location> = self.session.list("list-locations", path).await?;
         let here = locations.into_iter().find(|it| it.name == self.region).ok_or_else(|| {
-            let why =
+            let reason =
                 "region: the subscription has no such region; see `az account list-locations`";
-            DriverError::new(ErrorKind::Permanent, why)
+            DriverError::new(ErrorKind::Permanent, reason)
         })?;
         let zones = here.availability_zone_mappings.iter();
         let mut zones: Vec<String> =

@@ -3,7 +3,7 @@
 use serde_json::{Map, Value};
 
 use super::token;
-use crate::{Credentials, Problem, Secret};
+use crate::{Credentials, InputError, Secret};
 
 pub(super) const PROJECT: &str = "project_id";
 pub(super) const EMAIL: &str = "client_email";
@@ -14,13 +14,13 @@ pub(super) const TOKEN_URI: &str = "token_uri";
 const REMEDY: &str = "create a JSON key for a service account: in Google's console, IAM & Admin, Service Accounts, Keys";
 
 /// Reads a key. It has no profiles.
-pub(crate) fn read(text: &str, _: &str) -> Result<Credentials, Problem> {
+pub(crate) fn read(text: &str, _: &str) -> Result<Credentials, InputError> {
     // The parser's own message may show a value.
     let file: Map<String, Value> = serde_json::from_str(text)
-        .map_err(|_| Problem(format!("the file is not a JSON key: {REMEDY}")))?;
+        .map_err(|_| InputError(format!("the file is not a JSON key: {REMEDY}")))?;
     let field = |name: &str| file.get(name).and_then(Value::as_str).unwrap_or_default();
     if field("type") != "service_account" {
-        return Err(Problem(format!("type is not `service_account`: {REMEDY}")));
+        return Err(InputError(format!("type is not `service_account`: {REMEDY}")));
     }
     if !["", "googleapis.com"].contains(&field("universe_domain")) {
         return Err(problem(
@@ -36,10 +36,7 @@ pub(crate) fn read(text: &str, _: &str) -> Result<Credentials, Problem> {
     // It becomes part of URLs.
     let is_id = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || "-.:".contains(c);
     if !field(PROJECT).chars().all(is_id) {
-        return Err(problem(
-            PROJECT,
-            "has invalid characters: download the key again",
-        ));
+        return Err(problem(PROJECT, "has invalid characters: download the key again"));
     }
     if token::key_pair(field(KEY)).is_none() {
         return Err(problem(KEY, "is damaged: download the key again"));
@@ -49,8 +46,8 @@ pub(crate) fn read(text: &str, _: &str) -> Result<Credentials, Problem> {
     Ok(Credentials { fields: fields.into(), ..Credentials::default() })
 }
 
-fn problem(field: &str, why: &str) -> Problem {
-    Problem(format!("{field} {why}"))
+fn problem(field: &str, reason: &str) -> InputError {
+    InputError(format!("{field} {reason}"))
 }
 
 #[cfg(test)]
@@ -68,7 +65,7 @@ mod tests {
         let text = Value::Object(file).to_string();
         match (read(&text, ""), expected) {
             (Ok(read), Ok(project)) => assert_eq!(read.field(PROJECT), project),
-            (Err(Problem(problem)), Err(part)) => {
+            (Err(InputError(problem)), Err(part)) => {
                 assert!(problem.contains(part) && !problem.contains("hunter2"), "{problem}");
             }
             (read, expected) => panic!("{read:?}, not {expected:?}"),
@@ -85,8 +82,11 @@ mod tests {
         check(json!({ "client_email": null }), Err("client_email is missing"));
         check(json!({ "private_key": "hunter2" }), Err("private_key is damaged"));
         for other in ["", "hunter2", "[\"hunter2\"]"] {
-            let Problem(problem) = read(other, "").unwrap_err();
-            assert!(problem.contains("not a JSON key") && !problem.contains("hunter2"), "{problem}");
+            let InputError(problem) = read(other, "").unwrap_err();
+            assert!(
+                problem.contains("not a JSON key") && !problem.contains("hunter2"),
+                "{problem}"
+            );
         }
     }
 }

@@ -6,7 +6,7 @@ use crate::price_list::Prices;
 const LIST: &str = include_str!("prices.txt");
 
 /// Returns a region's prices; none if the list lacks the region.
-pub(super) fn of(region: &str) -> Option<Prices> {
+pub(super) fn for_region(region: &str) -> Option<Prices> {
     Prices::find(LIST, region)
 }
 
@@ -19,12 +19,12 @@ mod tests {
         let regions = Prices::regions(LIST);
         assert!(regions.len() > 40, "{regions:?}");
         for region in regions {
-            let prices = of(region).unwrap();
+            let prices = for_region(region).unwrap();
             assert_eq!(prices.read_wall_ms, 1_785_369_600_000, "2026-07-30");
             assert!(prices.micros_per_hour.len() > 4, "{region}");
             assert!(prices.micros_per_hour.values().all(|price| *price > 1_000), "{region}");
         }
-        assert_eq!(of("europe-west3").unwrap().micros_per_hour["e2-standard-2"], 86_336);
-        assert_eq!(of("europe-west99"), None);
+        assert_eq!(for_region("europe-west3").unwrap().micros_per_hour["e2-standard-2"], 86_336);
+        assert_eq!(for_region("europe-west99"), None);
     }
 }

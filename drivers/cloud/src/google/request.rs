@@ -8,8 +8,8 @@ use serde_json::{Value, json};
 use tokio::time::Instant;
 use uuid::{Builder, Uuid};
 
-use super::{adopting::FIELDS, answer::INSTANCE};
-use crate::{Key, Wanted};
+use super::{adoption::FIELDS, response::INSTANCE};
+use crate::{Key, MachineRequest};
 
 /// Google's limit on labels per machine. The driver uses three.
 const LABELS_MAX: usize = 64;
@@ -29,17 +29,17 @@ pub(super) struct Call {
     pub query: Vec<(&'static str, String)>,
     pub body: Option<Value>,
     /// For a change, when the driver began it. Its deadline counts from then.
-    pub changes: Option<Instant>,
+    pub change_started: Option<Instant>,
 }
 
 impl Call {
     pub fn get(name: &'static str, path: impl Into<String>) -> Call {
         let (method, path, query) = (Method::GET, path.into(), Vec::new());
-        Call { name, method, path, query, body: None, changes: None }
+        Call { name, method, path, query, body: None, change_started: None }
     }
 
     pub fn change(name: &'static str, method: Method, path: impl Into<String>) -> Call {
-        Call { method, changes: Some(Instant::now()), ..Call::get(name, path) }
+        Call { method, change_started: Some(Instant::now()), ..Call::get(name, path) }
     }
 
     pub fn with(mut self, name: &'static str, value: impl Display) -> Call {
@@ -104,8 +104,8 @@ pub(super) fn preemptions() -> Call {
 /// Gets a year of a type's spot prices in a region. It is a POST, but changes nothing.
 pub(super) fn spot_prices(region: &str, machine: &str) -> Call {
     let scheduling = json!({ "provisioningModel": SPOT });
-    let of = json!({ "machineType": machine, "scheduling": scheduling });
-    let body = Some(json!({ "types": ["PRICE"], "instanceProperties": of }));
+    let properties = json!({ "machineType": machine, "scheduling": scheduling });
+    let body = Some(json!({ "types": ["PRICE"], "instanceProperties": properties }));
     let path = format!("regions/{region}/advice/capacityHistory");
     let call = Call::get("advice.capacityHistory", path);
     Call { method: Method::POST, body, ..call }
@@ -125,8 +125,8 @@ pub(super) fn image(id: &str) -> Result<Call, DriverError> {
         name => format!("global/images/{name}"),
     };
     let is_part = |part: &str| {
-        let is_fine = |c: char| c.is_ascii_alphanumeric() || "-_.:".contains(c);
-        !part.is_empty() && part.chars().all(is_fine) && !part.starts_with('.')
+        let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-_.:".contains(c);
+        !part.is_empty() && part.chars().all(is_allowed) && !part.starts_with('.')
     };
     if !path.split('/').all(is_part) {
         let message = format!(
@@ -138,16 +138,16 @@ pub(super) fn image(id: &str) -> Result<Call, DriverError> {
 }
 
 /// Returns the machine's name. Google requires a letter at the start.
-pub(super) fn name(wanted: &Wanted) -> String {
+pub(super) fn name(wanted: &MachineRequest) -> String {
     if wanted.name.starts_with(|c: char| c.is_ascii_lowercase()) {
         return wanted.machine_name();
     }
-    Wanted { name: format!("vm-{}", wanted.name), ..wanted.clone() }.machine_name()
+    MachineRequest { name: format!("vm-{}", wanted.name), ..wanted.clone() }.machine_name()
 }
 
 /// Rents a machine. Its disk and address are deleted with it.
-pub(super) fn insert(wanted: &Wanted, image: &Call, disk_gib: u32, since: Instant) -> Call {
-    let Wanted { zone, machine, .. } = wanted;
+pub(super) fn insert(wanted: &MachineRequest, image: &Call, disk_gib: u32, since: Instant) -> Call {
+    let MachineRequest { zone, machine, .. } = wanted;
     let labels = labels(wanted);
     let user_data = String::from_utf8_lossy(&wanted.user_data);
     let metadata = if user_data.is_empty() {
@@ -184,7 +184,7 @@ pub(super) fn insert(wanted: &Wanted, image: &Call, disk_gib: u32, since: Instan
     let call = Call::change("instances.insert", Method::POST, path);
     Call {
         body: Some(body),
-        changes: Some(since),
+        change_started: Some(since),
         ..call.with("requestId", request_id(&wanted.key))
     }
 }
@@ -196,15 +196,15 @@ fn request_id(key: &Key) -> Uuid {
 }
 
 /// Returns the key's labels, and as many of the VM's labels as fit, in Google's character set.
-fn labels(wanted: &Wanted) -> BTreeMap<String, String> {
-    let permitted = |text: &str| -> String {
-        let is_fine = |c: &char| c.is_ascii_lowercase() || c.is_ascii_digit() || *c == '-';
+fn labels(wanted: &MachineRequest) -> BTreeMap<String, String> {
+    let sanitize = |text: &str| -> String {
+        let is_allowed = |c: &char| c.is_ascii_lowercase() || c.is_ascii_digit() || *c == '-';
         let text =
-            text.chars().map(|c| Some(c.to_ascii_lowercase()).filter(is_fine).unwrap_or('_'));
+            text.chars().map(|c| Some(c.to_ascii_lowercase()).filter(is_allowed).unwrap_or('_'));
         text.take(LABEL_BYTES_MAX).collect()
     };
     let own = wanted.key.tags().map(|(name, value)| (name.to_owned(), value));
-    let labels = wanted.labels.iter().map(|(key, value)| (permitted(key), permitted(value)));
+    let labels = wanted.labels.iter().map(|(key, value)| (sanitize(key), sanitize(value)));
     let labels = labels.filter(|(key, _)| key.starts_with(|c: char| c.is_ascii_lowercase()));
     labels.take(LABELS_MAX - own.len()).chain(own).collect()
 }

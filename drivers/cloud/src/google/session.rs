@@ -8,10 +8,10 @@ use serde::de::DeserializeOwned;
 use tokio::time::{Instant, sleep};
 
 use super::{
-    answer::Operation,
     credentials::PROJECT,
-    refusal,
+    error,
     request::{self, Call},
+    response::Operation,
     token,
 };
 use crate::{
@@ -26,9 +26,9 @@ const PAGES_MAX: usize = 1000;
 /// Longer than at other clouds: creating a machine may take two requests, and the second waits for the first.
 const CHANGE_DELAY_MAX: Duration = Duration::from_secs(3);
 /// How long to wait for the end of an operation. The whole change may take 45 s.
-const PATIENCE: Duration = Duration::from_secs(30);
+const OPERATION_TIMEOUT: Duration = Duration::from_secs(30);
 /// Initial and maximum interval for polling an operation.
-const PAUSE: (Duration, Duration) = (Duration::from_millis(250), Duration::from_secs(2));
+const POLL_INTERVAL: (Duration, Duration) = (Duration::from_millis(250), Duration::from_secs(2));
 
 /// The client for one region of a project.
 pub(super) struct Session {
@@ -60,18 +60,18 @@ impl Session {
     }
 
     /// Sends a request and parses the response. A refusal is an error.
-    pub(super) async fn ask<T: DeserializeOwned>(&self, call: &Call) -> Result<T, DriverError> {
-        let deadline = call.changes.map(|since| since + CHANGE_DELAY_MAX);
+    pub(super) async fn send<T: DeserializeOwned>(&self, call: &Call) -> Result<T, DriverError> {
+        let deadline = call.change_started.map(|since| since + CHANGE_DELAY_MAX);
         let log_in = || token::issue(&self.http, &self.credentials);
         let request = |token: &Secret| self.request(call, token);
-        let answer = self.login.send(&self.http, log_in, deadline, request).await?;
-        let changes = call.changes.is_some();
-        if answer.status >= 300 {
-            return Err(refusal::refused(call, &answer));
+        let response = self.login.send(&self.http, log_in, deadline, request).await?;
+        let mutates = call.change_started.is_some();
+        if response.status >= 300 {
+            return Err(error::classify(call, &response));
         }
-        serde_json::from_slice(&answer.body).map_err(|error| {
-            let why = format!("cannot parse the response to {}: {error}", call.name);
-            answer.refusal(changes, &[], "", &why)
+        serde_json::from_slice(&response.body).map_err(|error| {
+            let reason = format!("cannot parse the response to {}: {error}", call.name);
+            response.to_error(mutates, &[], "", &reason)
         })
     }
 
@@ -82,8 +82,8 @@ impl Session {
             headers.push(("content-type", "application/json".to_owned()));
         }
         let url = self.url_of(call)?;
-        let (method, changes) = (call.method.clone(), call.changes.is_some());
-        Ok(Request { call: call.name, method, url, headers, body, changes })
+        let (method, mutates) = (call.method.clone(), call.change_started.is_some());
+        Ok(Request { call: call.name, method, url, headers, body, mutates })
     }
 
     fn url_of(&self, call: &Call) -> Result<String, DriverError> {
@@ -102,16 +102,16 @@ impl Session {
         })
     }
 
-    /// Passes each page of a list to `take`, which returns the next page's token.
-    pub(super) async fn pages<T: DeserializeOwned>(
+    /// Passes each page of a list to `on_page`, which returns the next page's token.
+    pub(super) async fn for_each_page<T: DeserializeOwned>(
         &self,
         call: &Call,
-        mut take: impl FnMut(T) -> Result<Option<String>, DriverError> + Send,
+        mut on_page: impl FnMut(T) -> Result<Option<String>, DriverError> + Send,
     ) -> Result<(), DriverError> {
-        let mut next = take(self.ask(call).await?)?;
+        let mut next = on_page(self.send(call).await?)?;
         for _ in 1..PAGES_MAX {
             let Some(token) = next.filter(|token| !token.is_empty()) else { return Ok(()) };
-            next = take(self.ask(&call.clone().with("pageToken", token)).await?)?;
+            next = on_page(self.send(&call.clone().with("pageToken", token)).await?)?;
         }
         let message = format!("Google's response to {} has too many pages", call.name);
         Err(DriverError::new(ErrorKind::Protocol, message))
@@ -119,24 +119,24 @@ impl Session {
 
     /// Sends a change and waits for its operation. A timeout is no error: the operation continues.
     pub(super) async fn change(&self, call: &Call) -> Result<(), DriverError> {
-        let operation = self.ask(call).await?;
+        let operation = self.send(call).await?;
         self.finish(operation).await.map(drop)
     }
 
-    /// Waits for an operation. Returns false if it is still running after `PATIENCE`.
+    /// Waits for an operation. Returns false if it is still running after `OPERATION_TIMEOUT`.
     pub(super) async fn finish(&self, mut operation: Operation) -> Result<bool, DriverError> {
-        let (until, mut pause) = (Instant::now() + PATIENCE, PAUSE.0);
+        let (until, mut interval) = (Instant::now() + OPERATION_TIMEOUT, POLL_INTERVAL.0);
         while !operation.is_done() {
-            if Instant::now() + pause > until {
+            if Instant::now() + interval > until {
                 return Ok(false);
             }
-            sleep(pause).await;
-            pause = (pause * 2).min(PAUSE.1);
+            sleep(interval).await;
+            interval = (interval * 2).min(POLL_INTERVAL.1);
             // The operation continues even if polling fails.
-            if let Ok(seen) = self.ask(&request::operation(&operation.path())).await {
+            if let Ok(seen) = self.send(&request::operation(&operation.path())).await {
                 operation = seen;
             }
         }
-        operation.failure().map_or(Ok(true), |failure| Err(refusal::failed(failure)))
+        operation.failure().map_or(Ok(true), |failure| Err(error::operation_error(failure)))
     }
 }

@@ -6,11 +6,11 @@ use drivers::{DriverError, ErrorKind};
 use futures_util::{StreamExt, stream};
 use serde::Deserialize;
 
-use super::{Google, answer::Preemption, request, session::Session};
+use super::{Google, request, response::Preemption, session::Session};
 use crate::Machine;
 
 /// Concurrent price requests. Each returns the price of one type.
-const AT_ONCE: usize = 4;
+const CONCURRENCY: usize = 4;
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -64,13 +64,13 @@ pub(super) async fn prices(
     region: &str,
     machines: Vec<String>,
 ) -> BTreeMap<String, u64> {
-    let ask = |machine: String| async move {
+    let fetch = |machine: String| async move {
         let price = price(session, region, &machine).await;
         (machine, price)
     };
-    let mut answers = stream::iter(machines).map(ask).buffered(AT_ONCE);
+    let mut responses = stream::iter(machines).map(fetch).buffered(CONCURRENCY);
     let mut prices = BTreeMap::new();
-    while let Some((machine, price)) = answers.next().await {
+    while let Some((machine, price)) = responses.next().await {
         match price {
             Ok(price) => {
                 prices.insert(machine, price);
@@ -86,26 +86,26 @@ pub(super) async fn prices(
 
 async fn price(session: &Session, region: &str, machine: &str) -> Result<u64, DriverError> {
     use ErrorKind::{Capacity, NotFound, Permanent};
-    match session.ask::<History>(&request::spot_prices(region, machine)).await {
+    match session.send::<History>(&request::spot_prices(region, machine)).await {
         Err(DriverError { kind: Capacity | NotFound | Permanent, .. }) => Ok(0),
-        answer => answer.map(History::latest),
+        response => response.map(History::latest),
     }
 }
 
 impl Google {
     /// Clears the preempted flag of machines without a preemption operation. Their guest or a user stopped them.
-    pub(super) async fn confirm_taken_back(
+    pub(super) async fn confirm_preemptions(
         &self,
         machines: &mut [Machine],
     ) -> Result<(), DriverError> {
-        if !machines.iter().any(|machine| machine.taken_back) {
+        if !machines.iter().any(|machine| machine.preempted) {
             return Ok(());
         }
-        let scopes = self.everywhere(&request::preemptions()).await?;
-        let taken = scopes.iter().flat_map(|scope| &scope.operations);
-        let taken: BTreeSet<String> = taken.filter_map(Preemption::machine).collect();
+        let scopes = self.list_aggregated(&request::preemptions()).await?;
+        let targets = scopes.iter().flat_map(|scope| &scope.operations);
+        let targets: BTreeSet<String> = targets.filter_map(Preemption::machine).collect();
         for machine in machines {
-            machine.taken_back &= taken.contains(&machine.id);
+            machine.preempted &= targets.contains(&machine.id);
         }
         Ok(())
     }
@@ -137,12 +137,12 @@ mod tests {
             (json!([]), 0),
             (Value::Null, 0),
         ] {
-            let mut told = json!({});
+            let mut body = json!({});
             if !history.is_null() {
-                told["priceHistory"] = history;
+                body["priceHistory"] = history;
             }
-            let history: History = serde_json::from_value(told.clone()).unwrap();
-            assert_eq!(history.latest(), expected, "{told}");
+            let history: History = serde_json::from_value(body.clone()).unwrap();
+            assert_eq!(history.latest(), expected, "{body}");
         }
     }
 }

@@ -14,13 +14,13 @@ use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::{
-    answer::{Disk, Everywhere, Instance, MachineType, Page, Preemption, Zone},
     request::{self, Call},
+    response::{AggregatedPage, Disk, Instance, MachineType, Page, Preemption, Zone},
 };
 use crate::{
-    Key, Machine, State, Wanted,
-    adopting::adopt,
-    described::{self, Described},
+    Key, Machine, MachineRequest, State,
+    adoption::new_adopted_id,
+    api_model::{self, ApiModel},
 };
 
 const MODEL: &str = include_str!("model.txt");
@@ -34,9 +34,9 @@ fn key() -> Key {
     }
 }
 
-fn wanted(name: &str, labels: &[(&str, &str)]) -> Wanted {
+fn wanted(name: &str, labels: &[(&str, &str)]) -> MachineRequest {
     let labels = labels.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned()));
-    Wanted {
+    MachineRequest {
         key: key(),
         name: name.to_owned(),
         zone: "europe-west3-a".to_owned(),
@@ -54,7 +54,7 @@ fn insert(labels: &[(&str, &str)]) -> Call {
 }
 
 fn insert_spot() -> Call {
-    let wanted = Wanted { spot_max: Some(50_000), ..wanted("web", &[]) };
+    let wanted = MachineRequest { spot_max: Some(50_000), ..wanted("web", &[]) };
     request::insert(&wanted, &request::image("mine").unwrap(), 10, Instant::now())
 }
 
@@ -94,16 +94,16 @@ fn every_request_agrees_with_the_vendors_description() {
             true => format!("/{}", call.path),
             false => format!("/projects/shop-1/{}", call.path),
         };
-        let described = Described::of(MODEL, call.method.as_str(), &path);
+        let described = ApiModel::find(MODEL, call.method.as_str(), &path);
         for (name, value) in &call.query {
             described.check("?", &json!({ *name: value }));
         }
         described.check("", &call.body.unwrap_or_else(|| json!({})));
-        let only_asks = call.method == Method::GET || call.name.starts_with("advice.");
-        assert_eq!(call.changes.is_none(), only_asks, "{}", call.name);
+        let is_read = call.method == Method::GET || call.name.starts_with("advice.");
+        assert_eq!(call.change_started.is_none(), is_read, "{}", call.name);
         called.push(described.call);
     }
-    described::check_all(MODEL, &called);
+    api_model::assert_all_called(MODEL, &called);
 }
 
 #[test]
@@ -171,9 +171,9 @@ fn image_names_and_urls_resolve_to_paths() {
 }
 
 /// Parses a region's machines from an aggregated list.
-fn read(answer: Value, region: &str) -> Result<Vec<Machine>, String> {
-    let page: Everywhere = serde_json::from_value(answer).unwrap();
-    let scopes = page.of(region)?;
+fn read(response: Value, region: &str) -> Result<Vec<Machine>, String> {
+    let page: AggregatedPage = serde_json::from_value(response).unwrap();
+    let scopes = page.in_region(region)?;
     Ok(scopes.flat_map(|scope| scope.instances).map(Machine::from).collect())
 }
 
@@ -194,7 +194,7 @@ fn own_and_foreign_machines_of_the_region_are_parsed() {
         "ipv6AccessConfigs": [{ "externalIpv6": "2001:db8::1" }],
     }]);
     let nothing = json!({ "warning": { "code": "NO_RESULTS_ON_PAGE" } });
-    let answer = json!({ "items": {
+    let response = json!({ "items": {
         "regions/europe-west3": nothing,
         "zones/europe-west3-a": {
             "instances": [ours, copy, other("b", "TERMINATED"), other("c", "STAGING")],
@@ -203,7 +203,7 @@ fn own_and_foreign_machines_of_the_region_are_parsed() {
         "zones/europe-west31-a": { "instances": [other("d", "RUNNING")] },
         "zones/us-east1-b": { "warning": { "code": "UNREACHABLE" } },
     }});
-    let machines = read(answer.clone(), "europe-west3").unwrap();
+    let machines = read(response.clone(), "europe-west3").unwrap();
     let seen: Vec<_> = machines.iter().map(|it| (it.id.as_str(), it.key, it.state)).collect();
     let id = format!("zones/europe-west3-a/instances/{name}");
     let expected = [
@@ -221,7 +221,7 @@ fn own_and_foreign_machines_of_the_region_are_parsed() {
         ["203.0.113.5", "2001:db8::1", "10.156.0.2"].map(|it| it.parse().unwrap());
     assert_eq!(machines[0].addresses, addresses);
     // A listing with an unreachable zone must fail, or that zone's machines would count as deleted.
-    assert_eq!(read(answer, "us-east1"), Err("zones/us-east1-b".to_owned()));
+    assert_eq!(read(response, "us-east1"), Err("zones/us-east1-b".to_owned()));
     let cut = json!({ "unreachables": ["projects/shop-1/zones/europe-west3-b"] });
     assert!(read(cut.clone(), "europe-west3").is_err());
     assert_eq!(read(cut, "us-east1"), Ok(Vec::new()));
@@ -239,7 +239,7 @@ fn only_stopped_rented_spot_machines_may_be_preempted() {
         Machine::from(serde_json::from_value::<Instance>(of).unwrap())
     };
     let (rented, spot) = (key().tags().into(), json!({ "provisioningModel": "SPOT" }));
-    let adopted = Key { vm: adopt("web"), ..key() }.tags().into();
+    let adopted = Key { vm: new_adopted_id("web"), ..key() }.tags().into();
     for (labels, scheduling, status, expected) in [
         (&rented, &spot, "TERMINATED", true),
         (&rented, &json!({ "preemptible": true }), "TERMINATED", true),
@@ -249,12 +249,12 @@ fn only_stopped_rented_spot_machines_may_be_preempted() {
         (&adopted, &spot, "TERMINATED", false),
         (&BTreeMap::new(), &spot, "TERMINATED", false),
     ] {
-        let found = machine(labels, scheduling.clone(), status).taken_back;
+        let found = machine(labels, scheduling.clone(), status).preempted;
         assert_eq!(found, expected, "{labels:?} {scheduling} {status}");
     }
     let url = format!("https://www.googleapis.com/compute/v1/projects/shop-1/{ID}");
-    let told: Preemption = serde_json::from_value(json!({ "targetLink": url })).unwrap();
-    assert_eq!(told.machine().as_deref(), Some(ID));
+    let preemption: Preemption = serde_json::from_value(json!({ "targetLink": url })).unwrap();
+    assert_eq!(preemption.machine().as_deref(), Some(ID));
 }
 
 #[test]
@@ -267,7 +267,7 @@ fn reads_zones_types_and_disks() {
         zone("us-south10-a", "UP"),
     ]});
     let zones: Page<Zone> = serde_json::from_value(zones).unwrap();
-    let open = zones.items.iter().filter(|zone| zone.is_for_all("us-south1"));
+    let open = zones.items.iter().filter(|zone| zone.is_general("us-south1"));
     assert_eq!(open.map(|zone| zone.name.as_str()).collect::<Vec<_>>(), ["us-south1-a"]);
 
     let of = json!({
@@ -294,6 +294,6 @@ fn reads_zones_types_and_disks() {
         let zone = "x/zones/us-south1-a";
         let disk = json!({ "name": name, "zone": zone, "labels": labels, "users": users });
         let disk: Disk = serde_json::from_value(disk).unwrap();
-        assert_eq!(disk.left_of(&key()).as_deref(), expected);
+        assert_eq!(disk.leftover_path(&key()).as_deref(), expected);
     }
 }

@@ -16,7 +16,7 @@ use serde_json::json;
 use super::credentials::{EMAIL, KEY, KEY_ID, TOKEN_URI};
 use crate::{
     Credentials, Secret,
-    http::{Answer, Http, Request},
+    http::{Http, Request, Response},
 };
 
 /// The OAuth scope. The service account's roles limit it further.
@@ -24,17 +24,17 @@ const SCOPE: &str = "https://www.googleapis.com/auth/compute";
 /// The JWT's audience, regardless of the token endpoint.
 const AUDIENCE: &str = "https://oauth2.googleapis.com/token";
 /// The longest JWT lifetime that Google accepts, seconds.
-const STATEMENT_S: u64 = 3600;
+const JWT_LIFETIME_S: u64 = 3600;
 
 #[derive(Deserialize)]
-struct Issued {
+struct TokenResponse {
     access_token: String,
     expires_in: u64,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct Refusal {
+struct ErrorResponse {
     error: String,
     error_description: String,
 }
@@ -44,42 +44,42 @@ pub(super) async fn issue(
     http: &Http,
     credentials: &Credentials,
 ) -> Result<(Duration, Secret), DriverError> {
-    let statement = statement(credentials, http.now()).ok_or_else(|| {
+    let jwt = jwt(credentials, http.now()).ok_or_else(|| {
         let message = "private_key cannot sign: give the provider a new key";
         DriverError::new(ErrorKind::Auth, message)
     })?;
     let grant = "urn%3Aietf%3Aparams%3Aoauth%3Agrant-type%3Ajwt-bearer";
-    let answer = http
+    let response = http
         .send(Request {
             call: "create-token",
             method: Method::POST,
             url: credentials.field(TOKEN_URI).to_owned(),
             headers: vec![("content-type", "application/x-www-form-urlencoded".to_owned())],
-            body: format!("grant_type={grant}&assertion={statement}").into_bytes(),
-            changes: false,
+            body: format!("grant_type={grant}&assertion={jwt}").into_bytes(),
+            mutates: false,
         })
         .await?;
-    if answer.status >= 300 {
-        return Err(refused(&answer));
+    if response.status >= 300 {
+        return Err(classify(&response));
     }
-    let issued: Issued = serde_json::from_slice(&answer.body)
-        .map_err(|error| answer.refusal(false, &[], "", &format!("no token ({error})")))?;
+    let issued: TokenResponse = serde_json::from_slice(&response.body)
+        .map_err(|error| response.to_error(false, &[], "", &format!("no token ({error})")))?;
     Ok((Duration::from_secs(issued.expires_in), Secret::new(issued.access_token)))
 }
 
 /// Google refuses a deleted key with 400, as RFC 6749 specifies.
-fn refused(answer: &Answer) -> DriverError {
-    let said: Refusal = serde_json::from_slice(&answer.body).unwrap_or_default();
+fn classify(response: &Response) -> DriverError {
+    let error_body: ErrorResponse = serde_json::from_slice(&response.body).unwrap_or_default();
     let codes = [
         ("invalid_grant", ErrorKind::Auth),
         ("invalid_client", ErrorKind::Auth),
         ("unauthorized_client", ErrorKind::Auth),
     ];
-    answer.refusal(false, &codes, &said.error, &said.error_description)
+    response.to_error(false, &codes, &error_body.error, &error_body.error_description)
 }
 
 /// Builds and signs the JWT.
-fn statement(credentials: &Credentials, now: SystemTime) -> Option<String> {
+fn jwt(credentials: &Credentials, now: SystemTime) -> Option<String> {
     let now_s = now.duration_since(UNIX_EPOCH).ok()?.as_secs();
     let header = json!({ "alg": "RS256", "typ": "JWT", "kid": credentials.field(KEY_ID) });
     let claims = json!({
@@ -87,7 +87,7 @@ fn statement(credentials: &Credentials, now: SystemTime) -> Option<String> {
         "scope": SCOPE,
         "aud": AUDIENCE,
         "iat": now_s,
-        "exp": now_s + STATEMENT_S,
+        "exp": now_s + JWT_LIFETIME_S,
     });
     let [header, claims] =
         [header, claims].map(|part| BASE64_URL_SAFE_NO_PAD.encode(part.to_string()));
@@ -116,8 +116,8 @@ mod tests {
     fn jwt_has_the_expected_claims_and_a_valid_signature() {
         let credentials = super::super::read(include_str!("tests/key.json"), "").unwrap();
         let now = UNIX_EPOCH + Duration::from_secs(1_800_000_000);
-        let statement = statement(&credentials, now).unwrap();
-        let (text, signature) = statement.rsplit_once('.').unwrap();
+        let jwt = jwt(&credentials, now).unwrap();
+        let (text, signature) = jwt.rsplit_once('.').unwrap();
         let decode = |part: &str| BASE64_URL_SAFE_NO_PAD.decode(part).unwrap();
         let parts = text.split('.').map(|part| serde_json::from_slice(&decode(part)).unwrap());
         let expected = [

@@ -7,10 +7,10 @@ use http::Method;
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::Value;
 
-use super::answer::{self, Refusal};
+use super::response::{self, ApiError};
 use crate::{
     Kind,
-    http::{Answer, Http, Request},
+    http::{Http, Request, Response},
 };
 
 /// The most pages that a list may have, and the most items that Hetzner puts on one.
@@ -18,7 +18,7 @@ const PAGES_MAX: u32 = 1_000;
 const PER_PAGE: u32 = 50;
 /// Intervals for polling an action, ms. Their sum is below the timeout of a change. A project's rate limit is one
 /// request a second.
-const PAUSES_MS: [u64; 6] = [250, 500, 1_000, 2_000, 4_000, 8_000];
+const POLL_INTERVALS_MS: [u64; 6] = [250, 500, 1_000, 2_000, 4_000, 8_000];
 
 /// The client for a project. It ignores Hetzner's rate limit headers: the limit refills by one request a second, which
 /// is how long the HTTP layer waits after throttling.
@@ -51,7 +51,7 @@ struct Pagination {
 }
 
 #[derive(Deserialize)]
-struct Begun {
+struct ActionResponse {
     action: Action,
 }
 
@@ -59,7 +59,7 @@ struct Begun {
 struct Action {
     id: u64,
     status: String,
-    error: Option<Refusal>,
+    error: Option<ApiError>,
 }
 
 impl Api {
@@ -70,14 +70,14 @@ impl Api {
     }
 
     /// Sends one request. All but GET change something.
-    pub(super) async fn ask(
+    pub(super) async fn send(
         &self,
         name: &'static str,
         method: Method,
         path: &str,
         body: Option<&Value>,
-    ) -> Result<Answer, DriverError> {
-        let changes = method != Method::GET;
+    ) -> Result<Response, DriverError> {
+        let mutates = method != Method::GET;
         let mut headers = vec![("authorization", self.authorization.clone())];
         if body.is_some() {
             headers.push(("content-type", "application/json".to_owned()));
@@ -88,9 +88,9 @@ impl Api {
             url: format!("{}{path}", self.url),
             headers,
             body: body.map(Value::to_string).unwrap_or_default().into_bytes(),
-            changes,
+            mutates,
         };
-        answer::accepted(self.http.send(request).await?, changes)
+        response::check_status(self.http.send(request).await?, mutates)
     }
 
     pub(super) async fn get<T: DeserializeOwned>(
@@ -98,7 +98,7 @@ impl Api {
         name: &'static str,
         path: &str,
     ) -> Result<T, DriverError> {
-        answer::parse(&self.ask(name, Method::GET, path, None).await?, false)
+        response::parse(&self.send(name, Method::GET, path, None).await?, false)
     }
 
     /// Fetches all pages of a list. `filter` has further query parameters, each with a leading `&`.
@@ -123,7 +123,7 @@ impl Api {
     }
 
     /// Runs an action on a server and waits up to 16 s for it, since the server accepts no other action meanwhile.
-    pub(super) async fn act(
+    pub(super) async fn run_action(
         &self,
         name: &'static str,
         server: &str,
@@ -131,16 +131,17 @@ impl Api {
         body: Option<&Value>,
     ) -> Result<(), DriverError> {
         let path = format!("/servers/{server}/actions/{action}");
-        let answer = self.ask(name, Method::POST, &path, body).await?;
-        let mut action = answer::parse::<Begun>(&answer, true)?.action;
-        for pause in PAUSES_MS.map(Duration::from_millis) {
+        let response = self.send(name, Method::POST, &path, body).await?;
+        let mut action = response::parse::<ActionResponse>(&response, true)?.action;
+        for interval in POLL_INTERVALS_MS.map(Duration::from_millis) {
             match action.status.as_str() {
-                "running" => tokio::time::sleep(pause).await,
-                "error" => return Err(answer::failed(action.error)),
+                "running" => tokio::time::sleep(interval).await,
+                "error" => return Err(response::action_error(action.error)),
                 _ => return Ok(()),
             }
-            match self.get::<Begun>("get-action", &format!("/actions/{}", action.id)).await {
-                Ok(begun) => action = begun.action,
+            match self.get::<ActionResponse>("get-action", &format!("/actions/{}", action.id)).await
+            {
+                Ok(polled) => action = polled.action,
                 // Hetzner has accepted the action. The server's state will show the outcome.
                 Err(_) => return Ok(()),
             }

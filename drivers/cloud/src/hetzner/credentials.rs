@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 
-use crate::{Credentials, Problem, Secret};
+use crate::{Credentials, InputError, Secret};
 
 /// The token's name in the CLI's file.
 pub(super) const TOKEN: &str = "token";
@@ -37,26 +37,26 @@ struct Preferences {
 }
 
 /// Reads a file; `profile` chooses a context of the CLI's.
-pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, Problem> {
+pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, InputError> {
     let (token, endpoint) = match text.contains("[[contexts]]") {
-        true => chosen(text, profile)?,
-        false => plain(text),
+        true => select_context(text, profile)?,
+        false => parse_plain(text),
     };
     if token.is_empty() {
-        return Err(Problem(format!("token is missing: {REMEDY}")));
+        return Err(InputError(format!("token is missing: {REMEDY}")));
     }
     if !token.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.')) {
-        return Err(Problem("token has invalid characters: copy it again".to_owned()));
+        return Err(InputError("token has invalid characters: copy it again".to_owned()));
     }
     let fields = BTreeMap::from([(TOKEN.to_owned(), Secret::new(token))]);
     Ok(Credentials { endpoint, region: None, fields })
 }
 
 /// Returns token and endpoint of the requested context, else the active one, else the only one.
-fn chosen(text: &str, profile: &str) -> Result<(String, Option<String>), Problem> {
+fn select_context(text: &str, profile: &str) -> Result<(String, Option<String>), InputError> {
     // The parser's message quotes the line, which may hold a token.
     let broken =
-        |_| Problem("the file is not valid TOML: copy cli.toml of hcloud again".to_owned());
+        |_| InputError("the file is not valid TOML: copy cli.toml of hcloud again".to_owned());
     let file: File = toml::from_str(text).map_err(broken)?;
     let wanted: &str = if profile.is_empty() { &file.active_context } else { profile };
     let names = file.contexts.iter().map(|context| context.name.clone());
@@ -65,18 +65,18 @@ fn chosen(text: &str, profile: &str) -> Result<(String, Option<String>), Problem
     let mut contexts = file.contexts.into_iter();
     let found = contexts.find(|context| only || context.name == wanted);
     let context = found.ok_or_else(|| match wanted {
-        "" => Problem(format!("the file has several contexts: choose one of {names}")),
-        _ => Problem(format!("context {wanted} is not in the file: choose one of {names}")),
+        "" => InputError(format!("the file has several contexts: choose one of {names}")),
+        _ => InputError(format!("context {wanted} is not in the file: choose one of {names}")),
     })?;
     if context.token.is_empty() {
         let name = context.name;
-        return Err(Problem(format!("token is not in context {name} of the file: {REMEDY}")));
+        return Err(InputError(format!("token is not in context {name} of the file: {REMEDY}")));
     }
     Ok((context.token, context.preferences.endpoint.or(file.preferences.endpoint)))
 }
 
 /// Parses a bare token, or shell assignments such as `export HCLOUD_TOKEN=…`.
-fn plain(text: &str) -> (String, Option<String>) {
+fn parse_plain(text: &str) -> (String, Option<String>) {
     let lines =
         text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
     let (mut token, mut endpoint) = (String::new(), None);
@@ -118,13 +118,13 @@ token_command = "pass hetzner"
     /// Compares the parsed values, or the error message, with `expected`.
     #[track_caller]
     fn check(text: &str, profile: &str, expected: &str) {
-        let told = match read(text, profile) {
+        let actual = match read(text, profile) {
             Ok(read) => {
                 format!("{} {}", read.field(TOKEN), read.endpoint.as_deref().unwrap_or_default())
             }
             Err(problem) => problem.to_string(),
         };
-        assert_eq!(told.trim_end(), expected, "of context {profile:?} in:\n{text}");
+        assert_eq!(actual.trim_end(), expected, "of context {profile:?} in:\n{text}");
     }
 
     #[test]

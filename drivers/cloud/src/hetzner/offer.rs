@@ -22,7 +22,7 @@ pub(super) struct ServerType {
     cpu_type: String,
     architecture: String,
     prices: Vec<Price>,
-    locations: Vec<Sale>,
+    locations: Vec<Availability>,
 }
 
 #[derive(Deserialize)]
@@ -39,7 +39,7 @@ struct Amount {
 
 /// A location that offers a server type.
 #[derive(Deserialize)]
-struct Sale {
+struct Availability {
     name: String,
     /// Set once the type's retirement is announced.
     deprecation: Option<IgnoredAny>,
@@ -60,8 +60,8 @@ impl ServerType {
         Some(Offer {
             price_micros_per_hour: dollars(price.unwrap_or_default(), currency),
             machine: self.name.clone(),
-            vcpus: whole(&self.cores, 1)?,
-            memory_mib: whole(&self.memory, 1_024)?,
+            vcpus: scale(&self.cores, 1)?,
+            memory_mib: scale(&self.memory, 1_024)?,
             shared: self.cpu_type == "shared",
             arm: self.architecture == "arm",
             spot_price_micros_per_hour: 0,
@@ -80,7 +80,7 @@ fn has(locations: &[String], name: &str) -> bool {
 }
 
 /// Multiplies a decimal number by `units`, rounding down.
-fn whole(number: &Number, units: u64) -> Option<u32> {
+fn scale(number: &Number, units: u64) -> Option<u32> {
     let units = millionths(&number.to_string())?.checked_mul(units)? / 1_000_000;
     units.try_into().ok()
 }

@@ -6,32 +6,32 @@ use http::Method;
 use serde::Deserialize;
 use serde_json::json;
 
-use super::{answer, api::Api};
+use super::{api::Api, response};
 
 /// The marker's name. Placement group names are unique in a project.
-const MARK: &str = "novacron";
+const MARKER_NAME: &str = "novacron";
 
 #[derive(Deserialize)]
-struct Made {
-    placement_group: Mark,
+struct Created {
+    placement_group: Marker,
 }
 
 #[derive(Deserialize)]
-struct Mark {
+struct Marker {
     id: u64,
 }
 
 /// Returns the id of the project's marker, creating it if needed.
 pub(super) async fn id(api: &Api) -> Result<String, DriverError> {
-    let (path, mark) = ("/placement_groups", json!({ "name": MARK, "type": "spread" }));
-    let mark = match api.ask("create-placement-group", Method::POST, path, Some(&mark)).await {
-        Ok(answer) => answer::parse::<Made>(&answer, true)?.placement_group,
+    let (path, marker) = ("/placement_groups", json!({ "name": MARKER_NAME, "type": "spread" }));
+    let marker = match api.send("create-placement-group", Method::POST, path, Some(&marker)).await {
+        Ok(response) => response::parse::<Created>(&response, true)?.placement_group,
         Err(error) if error.kind == ErrorKind::Conflict => {
-            let filter = format!("&name={MARK}");
-            let marks: Vec<Mark> = api.list("list-placement-groups", path, &filter).await?;
-            marks.into_iter().next().ok_or(error)?
+            let filter = format!("&name={MARKER_NAME}");
+            let markers: Vec<Marker> = api.list("list-placement-groups", path, &filter).await?;
+            markers.into_iter().next().ok_or(error)?
         }
         Err(error) => return Err(error),
     };
-    Ok(mark.id.to_string())
+    Ok(marker.id.to_string())
 }

@@ -7,7 +7,7 @@ use std::{
 
 use serde::Deserialize;
 
-use crate::{Examined, Key, Machine, State};
+use crate::{AdoptionInfo, Key, Machine, State};
 
 /// A server, as the API returns it.
 #[derive(Deserialize)]
@@ -81,21 +81,21 @@ impl Server {
             state,
             fault: None,
             addresses,
-            taken_back: false,
+            preempted: false,
             token: None,
             disk_mib,
         }
     }
 
     /// Extracts the properties that matter for adoption.
-    pub(super) fn examined(&self) -> Examined {
+    pub(super) fn adoption_info(&self) -> AdoptionInfo {
         let volumes = self.volumes.iter();
         let volumes = volumes.map(|id| format!("volume {id}: it stays after the VM is deleted"));
         let protected = self.protection.delete;
-        let both =
+        let note =
             || "deletion protection at Hetzner: it stays; remove it there before you delete the VM";
-        let lost = volumes.chain(protected.then(|| both().to_owned())).collect();
-        Examined { disk_mib: self.disk_mib(), protected, lost, obstacles: Vec::new() }
+        let lost_features = volumes.chain(protected.then(|| note().to_owned())).collect();
+        AdoptionInfo { disk_mib: self.disk_mib(), protected, lost_features, obstacles: Vec::new() }
     }
 
     fn disk_mib(&self) -> u32 {
@@ -151,12 +151,12 @@ pub(super) fn is_label(key: &str, value: &str) -> bool {
 }
 
 /// Whether a text has at most 63 characters: letters and digits, with permitted separators inside.
-fn is_word(text: &str, may_be_between: fn(char) -> bool) -> bool {
+fn is_word(text: &str, is_separator: fn(char) -> bool) -> bool {
     let is_end = |c: char| c.is_ascii_alphanumeric();
     text.len() <= 63
         && text.starts_with(is_end)
         && text.ends_with(is_end)
-        && text.chars().all(|c| is_end(c) || may_be_between(c))
+        && text.chars().all(|c| is_end(c) || is_separator(c))
 }
 
 #[cfg(test)]
@@ -190,8 +190,8 @@ mod tests {
         assert_eq!(machine.key.unwrap().since.as_u64(), 7);
         let addresses: Vec<_> = machine.addresses.iter().map(ToString::to_string).collect();
         assert_eq!(addresses, ["192.0.2.1", "2001:db8:1:2::1", "10.0.0.2"]);
-        let told = [machine.id.as_str(), &machine.zone, &machine.machine];
-        assert_eq!(told, ["42", "fsn1", "ccx13"]);
+        let actual = [machine.id.as_str(), &machine.zone, &machine.machine];
+        assert_eq!(actual, ["42", "fsn1", "ccx13"]);
     }
 
     #[test]

@@ -23,42 +23,42 @@ use tokio::net::TcpListener;
 use uuid::Uuid;
 
 use super::{open, read};
-use crate::{Cloud, Examined, Key, Wanted, adopting::adopt};
+use crate::{AdoptionInfo, Cloud, Key, MachineRequest, adoption::new_adopted_id};
 
 const MODEL: &str = include_str!("model.txt");
 
 /// A mock API that records requests and refuses selected calls.
-struct Stand {
+struct MockApi {
     /// Error code and status, by method and path.
     refused: BTreeMap<&'static str, (&'static str, u16)>,
     /// Its servers: the id, and the fence in the key.
     servers: Vec<(u64, u64)>,
-    asked: Mutex<Vec<(Method, Uri, Bytes)>>,
+    requests: Mutex<Vec<(Method, Uri, Bytes)>>,
 }
 
-impl Stand {
+impl MockApi {
     async fn start(
         refused: &[(&'static str, &'static str, u16)],
         servers: &[(u64, u64)],
-    ) -> (Arc<Stand>, Arc<dyn Cloud>) {
+    ) -> (Arc<MockApi>, Arc<dyn Cloud>) {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}/v1", listener.local_addr().unwrap());
         let refused = refused.iter().map(|(call, code, status)| (*call, (*code, *status)));
-        let stand = Stand {
+        let mock = MockApi {
             refused: refused.collect(),
             servers: servers.to_vec(),
-            asked: Mutex::default(),
+            requests: Mutex::default(),
         };
-        let stand = Arc::new(stand);
-        let app = Router::new().fallback(answer).with_state(stand.clone());
+        let mock = Arc::new(mock);
+        let app = Router::new().fallback(reply).with_state(mock.clone());
         tokio::spawn(async move { axum::serve(listener, app).await });
-        (stand, open(&read("t", "").unwrap(), &url, "eu-central").unwrap())
+        (mock, open(&read("t", "").unwrap(), &url, "eu-central").unwrap())
     }
 
     /// Returns the method and path of each change received.
     fn changes(&self) -> Vec<String> {
-        let asked = self.asked.lock().unwrap();
-        let changes = asked.iter().filter(|(method, ..)| *method != Method::GET);
+        let requests = self.requests.lock().unwrap();
+        let changes = requests.iter().filter(|(method, ..)| *method != Method::GET);
         changes.map(|(method, uri, _)| format!("{method} {}", uri.path())).collect()
     }
 }
@@ -83,19 +83,19 @@ fn server((id, fence): (u64, u64)) -> Value {
     })
 }
 
-async fn answer(
-    State(stand): State<Arc<Stand>>,
+async fn reply(
+    State(mock): State<Arc<MockApi>>,
     method: Method,
     uri: Uri,
     body: Bytes,
 ) -> (StatusCode, String) {
     let call = format!("{method} {}", uri.path().trim_start_matches("/v1"));
-    stand.asked.lock().unwrap().push((method, uri, body));
-    if let Some((code, status)) = stand.refused.get(call.as_str()) {
+    mock.requests.lock().unwrap().push((method, uri, body));
+    if let Some((code, status)) = mock.refused.get(call.as_str()) {
         let error = json!({ "error": { "code": code, "message": "why" } });
         return (StatusCode::from_u16(*status).unwrap(), error.to_string());
     }
-    let known = |id: &str| stand.servers.iter().find(|(known, _)| known.to_string() == id);
+    let known = |id: &str| mock.servers.iter().find(|(known, _)| known.to_string() == id);
     let action = json!({ "id": 5, "status": "running", "error": null });
     let done = json!({ "id": 5, "status": "success", "error": null });
     let failed = json!({ "id": 5, "status": "error", "error": { "code": "placement_error", "message": "" } });
@@ -105,8 +105,7 @@ async fn answer(
         "name": "ccx13", "cores": 2, "memory": 8, "disk": 80, "cpu_type": "dedicated",
         "architecture": "x86", "prices": [price], "locations": [{ "name": "fsn1", "deprecation": null }],
     });
-    let mut answer = match call.split(' ').next_back().unwrap().split('/').collect::<Vec<_>>()[1..]
-    {
+    let mut reply = match call.split(' ').next_back().unwrap().split('/').collect::<Vec<_>>()[1..] {
         ["locations"] => json!({ "locations": locations }),
         ["pricing"] => json!({ "pricing": { "currency": "EUR" } }),
         ["server_types"] => json!({ "server_types": [server_type] }),
@@ -114,7 +113,7 @@ async fn answer(
             json!({ "placement_group": { "id": 7 }, "placement_groups": [{ "id": 8 }] })
         }
         ["servers"] => {
-            let servers: Vec<Value> = stand.servers.iter().copied().map(server).collect();
+            let servers: Vec<Value> = mock.servers.iter().copied().map(server).collect();
             json!({ "server": server((3, 7)), "servers": servers })
         }
         ["servers", id] => match known(id) {
@@ -133,12 +132,12 @@ async fn answer(
         ["servers", _, "actions", _] | ["actions", _] => json!({ "action": done }),
         _ => json!({}),
     };
-    answer["meta"] = json!({ "pagination": { "next_page": null } });
-    (StatusCode::OK, answer.to_string())
+    reply["meta"] = json!({ "pagination": { "next_page": null } });
+    (StatusCode::OK, reply.to_string())
 }
 
-fn wanted(disk_mib: u32) -> Wanted {
-    Wanted {
+fn wanted(disk_mib: u32) -> MachineRequest {
+    MachineRequest {
         key: key(7),
         name: "web".to_owned(),
         zone: "fsn1".to_owned(),
@@ -190,18 +189,18 @@ fn check(call: &str, rows: &[Vec<&str>], prefix: &str, value: &Value) {
 #[tokio::test]
 async fn every_request_agrees_with_the_vendors_description() {
     let taken = ("POST /placement_groups", "uniqueness_error", 409);
-    let (stand, cloud) = Stand::start(&[taken], &[(1, 7), (2, 0)]).await;
+    let (mock, cloud) = MockApi::start(&[taken], &[(1, 7), (2, 0)]).await;
     let account = cloud.account().await.unwrap();
     assert_eq!((account.id.as_str(), account.zones), ("8", vec!["fsn1".into(), "nbg1".into()]));
     assert_eq!(cloud.offers().await.unwrap()[0].price_micros_per_hour, 11_133);
     cloud.machine("1").await.unwrap();
     cloud.create(&wanted(1 << 10)).await.unwrap();
-    let adopting = cloud.adopting().unwrap();
-    assert_eq!(adopting.examine("1").await.unwrap(), Examined::default());
-    let lost = adopting.examine("2").await.unwrap().lost;
+    let adopting = cloud.adoption().unwrap();
+    assert_eq!(adopting.inspect("1").await.unwrap(), AdoptionInfo::default());
+    let lost = adopting.inspect("2").await.unwrap().lost_features;
     assert_eq!(lost, ["address 192.0.2.1: it stays after the VM is deleted"]);
-    adopting.mark("2", &key(8)).await.unwrap();
-    assert!(adopting.mark("1", &key(8)).await.is_err(), "it is another VM's");
+    adopting.tag_machine("2", &key(8)).await.unwrap();
+    assert!(adopting.tag_machine("1", &key(8)).await.is_err(), "it is another VM's");
     cloud.start("1").await.unwrap();
     cloud.stop("1", false).await.unwrap();
     cloud.stop("1", true).await.unwrap();
@@ -210,7 +209,7 @@ async fn every_request_agrees_with_the_vendors_description() {
     cloud.delete(&key(7), None).await.unwrap();
 
     let mut called = Vec::new();
-    for (method, uri, body) in stand.asked.lock().unwrap().iter() {
+    for (method, uri, body) in mock.requests.lock().unwrap().iter() {
         let path = uri.path().trim_start_matches("/v1");
         let (call, rows) = described(&format!("{method} {path}"));
         let query = uri.query().unwrap_or_default().split('&');
@@ -237,7 +236,7 @@ async fn name_conflict_returns_the_existing_machine() {
         ("not_found", 404, vec![(1, 7)], Err(ErrorKind::Permanent)),
         ("server_error", 500, vec![(1, 7)], Err(ErrorKind::Ambiguous)),
     ] {
-        let (_, cloud) = Stand::start(&[("POST /servers", code, status)], &servers).await;
+        let (_, cloud) = MockApi::start(&[("POST /servers", code, status)], &servers).await;
         let made = cloud.create(&wanted(0)).await;
         let made = made.as_ref().map(|made| made.id.as_str()).map_err(|error| error.kind);
         assert_eq!(made, expected, "{code} {servers:?}");
@@ -246,36 +245,36 @@ async fn name_conflict_returns_the_existing_machine() {
 
 #[tokio::test]
 async fn a_forced_reboot_resets_the_server() {
-    let (stand, cloud) = Stand::start(&[], &[]).await;
+    let (mock, cloud) = MockApi::start(&[], &[]).await;
     cloud.reboot("3").await.unwrap();
-    assert_eq!(stand.changes(), ["POST /v1/servers/3/actions/reset"]);
+    assert_eq!(mock.changes(), ["POST /v1/servers/3/actions/reset"]);
 }
 
 #[tokio::test]
 async fn disk_larger_than_the_types_is_refused() {
-    let (stand, cloud) = Stand::start(&[], &[]).await;
+    let (mock, cloud) = MockApi::start(&[], &[]).await;
     let error = cloud.create(&wanted(80 << 10)).await.unwrap_err();
     assert_eq!(error.kind, ErrorKind::Permanent);
     assert!(error.message.contains("76293 MiB, and the VM wants 81920"), "{error}");
-    assert_eq!(stand.changes(), Vec::<String>::new());
+    assert_eq!(mock.changes(), Vec::<String>::new());
 }
 
 /// Servers with another key stay, and so does a protected address.
 #[tokio::test]
 async fn delete_removes_only_the_keys_servers_and_their_addresses() {
     for refused in [vec![], vec![("PUT /primary_ips/10", "protected", 423)]] {
-        let (stand, cloud) = Stand::start(&refused, &[(1, 7), (2, 8)]).await;
+        let (mock, cloud) = MockApi::start(&refused, &[(1, 7), (2, 8)]).await;
         cloud.delete(&key(7), None).await.unwrap();
-        assert_eq!(stand.changes(), ["PUT /v1/primary_ips/10", "DELETE /v1/servers/1"]);
+        assert_eq!(mock.changes(), ["PUT /v1/primary_ips/10", "DELETE /v1/servers/1"]);
     }
     // The server is already deleted, and its id may have been reused.
     for servers in [&[][..], &[(1, 8)]] {
-        let (stand, cloud) = Stand::start(&[], servers).await;
+        let (mock, cloud) = MockApi::start(&[], servers).await;
         cloud.delete(&key(7), Some("1")).await.unwrap();
-        assert_eq!(stand.changes(), Vec::<String>::new());
+        assert_eq!(mock.changes(), Vec::<String>::new());
     }
     // An adopted server's addresses keep their owner's setting.
-    let (stand, cloud) = Stand::start(&[], &[(1, 0)]).await;
-    cloud.delete(&Key { vm: adopt("1"), ..key(7) }, Some("1")).await.unwrap();
-    assert_eq!(stand.changes(), ["DELETE /v1/servers/1"]);
+    let (mock, cloud) = MockApi::start(&[], &[(1, 0)]).await;
+    cloud.delete(&Key { vm: new_adopted_id("1"), ..key(7) }, Some("1")).await.unwrap();
+    assert_eq!(mock.changes(), ["DELETE /v1/servers/1"]);
 }

@@ -6,7 +6,7 @@ use std::{
 };
 
 use drivers::{DriverError, ErrorKind};
-use telemetry::Present;
+use telemetry::CountGuard;
 use tokio::time::Instant;
 
 use super::record;
@@ -15,7 +15,7 @@ use crate::Kind;
 /// Consecutive failures that open the breaker.
 const FAILURES_MAX: u32 = 5;
 /// Interval between trial requests.
-const PAUSE: Duration = Duration::from_secs(30);
+const TRIAL_INTERVAL: Duration = Duration::from_secs(30);
 /// A delete may be the trial this much earlier, because it saves money.
 const HEAD_START: Duration = Duration::from_secs(5);
 
@@ -35,8 +35,8 @@ struct State {
 }
 
 struct Open {
-    tried: Instant,
-    _shown: Present,
+    last_trial: Instant,
+    _gauge: CountGuard,
 }
 
 impl Breaker {
@@ -45,27 +45,27 @@ impl Breaker {
     }
 
     /// Fails while the breaker is open, unless a trial request is due.
-    pub(super) fn pass(&self, deletes: bool) -> Result<(), DriverError> {
+    pub(super) fn check(&self, deletes: bool) -> Result<(), DriverError> {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         let Some(open) = &mut state.open else { return Ok(()) };
-        let pause = if deletes { PAUSE - HEAD_START } else { PAUSE };
-        let left = pause.saturating_sub(open.tried.elapsed());
+        let interval = if deletes { TRIAL_INTERVAL - HEAD_START } else { TRIAL_INTERVAL };
+        let left = interval.saturating_sub(open.last_trial.elapsed());
         if left.is_zero() {
-            open.tried = Instant::now();
+            open.last_trial = Instant::now();
             return Ok(());
         }
-        let why = format!(
+        let reason = format!(
             "the cloud has not responded to {FAILURES_MAX} requests in a row; retrying in {} s",
             left.as_secs() + 1
         );
-        Err(DriverError::new(ErrorKind::Transient, why))
+        Err(DriverError::new(ErrorKind::Transient, reason))
     }
 
     /// Records whether the cloud responded.
-    pub(super) fn heard(&self, has_answered: bool) {
+    pub(super) fn record_result(&self, responded: bool) {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         let (cloud, region) = (self.kind.as_str(), &self.region);
-        if has_answered {
+        if responded {
             if std::mem::take(&mut *state).open.is_some() {
                 tracing::info!(cloud, region, "the cloud is reachable again");
             }
@@ -73,8 +73,8 @@ impl Breaker {
         }
         state.failures = state.failures.saturating_add(1);
         if state.failures >= FAILURES_MAX && state.open.is_none() {
-            let shown = record::BREAKERS.enter([cloud.to_owned(), region.clone()]);
-            state.open = Some(Open { tried: Instant::now(), _shown: shown });
+            let gauge = record::BREAKERS.enter([cloud.to_owned(), region.clone()]);
+            state.open = Some(Open { last_trial: Instant::now(), _gauge: gauge });
             tracing::warn!(
                 cloud,
                 region,
@@ -90,7 +90,7 @@ mod tests {
 
     enum Step {
         Fails(u32),
-        Answers,
+        Responds,
         Waits(u64),
         Passes(bool),
         Refuses(bool),
@@ -98,13 +98,13 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn breaker_opens_after_failures_and_closes_after_a_successful_trial() {
-        use Step::{Answers, Fails, Passes, Refuses, Waits};
+        use Step::{Fails, Passes, Refuses, Responds, Waits};
         let (delete, other) = (true, false);
         let breaker = Breaker::new(Kind::Aws, "there");
         for (number, step) in [
             Fails(4),
             Passes(other),
-            Answers,
+            Responds,
             Fails(4),
             Passes(other),
             Fails(1),
@@ -121,7 +121,7 @@ mod tests {
             Passes(other),
             Refuses(other),
             Refuses(delete),
-            Answers,
+            Responds,
             Passes(other),
             Passes(other),
             Fails(4),
@@ -131,12 +131,12 @@ mod tests {
         .enumerate()
         {
             match step {
-                Fails(count) => (0..count).for_each(|_| breaker.heard(false)),
-                Answers => breaker.heard(true),
+                Fails(count) => (0..count).for_each(|_| breaker.record_result(false)),
+                Responds => breaker.record_result(true),
                 Waits(seconds) => tokio::time::advance(Duration::from_secs(seconds)).await,
-                Passes(deletes) => assert_eq!(breaker.pass(deletes), Ok(()), "step {number}"),
+                Passes(deletes) => assert_eq!(breaker.check(deletes), Ok(()), "step {number}"),
                 Refuses(deletes) => {
-                    let kind = breaker.pass(deletes).map_err(|error| error.kind);
+                    let kind = breaker.check(deletes).map_err(|error| error.kind);
                     assert_eq!(kind, Err(ErrorKind::Transient), "step {number}");
                 }
             }

@@ -12,7 +12,7 @@ use http::{
 use jiff::{Timestamp, fmt::rfc2822::DateTimeParser};
 
 /// Clock skew above which errors mention it, seconds. Clouds permit 5 min or more.
-const APART_S_MAX: u64 = 60;
+const SKEW_S_MAX: u64 = 60;
 
 /// How far the cloud's clock is ahead of this machine's.
 #[derive(Default)]
@@ -22,7 +22,7 @@ pub(super) struct Clock {
 
 impl Clock {
     /// Updates the offset from a response's `Date`.
-    pub(super) fn learn(&self, headers: &HeaderMap) {
+    pub(super) fn update(&self, headers: &HeaderMap) {
         if let Some(ahead_s) = ahead_s(headers) {
             self.ahead_s.store(ahead_s, Ordering::Relaxed);
         }
@@ -36,8 +36,8 @@ impl Clock {
     /// The cloud's time.
     pub(super) fn now(&self) -> SystemTime {
         let (ours, ahead_s) = (SystemTime::now(), self.ahead_s());
-        let apart = Duration::from_secs(ahead_s.unsigned_abs());
-        let theirs = if ahead_s < 0 { ours.checked_sub(apart) } else { ours.checked_add(apart) };
+        let skew = Duration::from_secs(ahead_s.unsigned_abs());
+        let theirs = if ahead_s < 0 { ours.checked_sub(skew) } else { ours.checked_add(skew) };
         theirs.unwrap_or(ours)
     }
 }
@@ -53,18 +53,18 @@ pub(super) fn header_s(headers: &HeaderMap, name: &HeaderName) -> Option<i64> {
     Some(date.as_second())
 }
 
-/// Returns a message if the skew exceeds `APART_S_MAX`.
-pub(super) fn off(ahead_s: i64) -> Option<String> {
-    let apart_s = ahead_s.unsigned_abs();
+/// Returns a message if the skew exceeds `SKEW_S_MAX`.
+pub(super) fn skew_message(ahead_s: i64) -> Option<String> {
+    let skew_s = ahead_s.unsigned_abs();
     let side = if ahead_s > 0 { "behind" } else { "ahead of" };
-    (apart_s > APART_S_MAX).then(|| {
-        format!("this node's clock is {apart_s} s {side} the cloud's: correct it, and keep it in sync with NTP")
+    (skew_s > SKEW_S_MAX).then(|| {
+        format!("this node's clock is {skew_s} s {side} the cloud's: correct it, and keep it in sync with NTP")
     })
 }
 
 /// Returns a message if clock skew, not the credentials, may explain a refusal: the response showed that the signing
 /// time was wrong by `corrected_s`. The next request uses the corrected time.
-pub(super) fn refused_for(status: u16, corrected_s: i64) -> Option<String> {
-    let off = off(corrected_s).filter(|_| matches!(status, 400 | 401 | 403))?;
-    Some(format!("the cloud returned {status}; {off}"))
+pub(super) fn skew_refusal(status: u16, corrected_s: i64) -> Option<String> {
+    let skew_message = skew_message(corrected_s).filter(|_| matches!(status, 400 | 401 | 403))?;
+    Some(format!("the cloud returned {status}; {skew_message}"))
 }

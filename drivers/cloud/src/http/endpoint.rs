@@ -7,7 +7,7 @@ use reqwest::{
     dns::{Addrs, Name, Resolve, Resolving},
 };
 
-use crate::Problem;
+use crate::InputError;
 
 const LOCALHOST: &str = "localhost";
 
@@ -16,8 +16,8 @@ const LOCALHOST: &str = "localhost";
 ///
 /// # Errors
 /// If the URL is malformed, contains credentials, has a link-local address, or lacks TLS and is not on loopback.
-pub fn check_endpoint(url: &str) -> Result<(), Problem> {
-    let refused = |why: &str| Err(Problem(format!("endpoint: {why}")));
+pub fn check_endpoint(url: &str) -> Result<(), InputError> {
+    let refused = |reason: &str| Err(InputError(format!("endpoint: {reason}")));
     let Ok(parsed) = Url::parse(url) else {
         return refused("not a URL; write it as https://HOST/PATH");
     };
@@ -26,13 +26,13 @@ pub fn check_endpoint(url: &str) -> Result<(), Problem> {
     }
     let host = parsed.host_str().unwrap_or_default();
     let address = host.trim_matches(['[', ']']).parse::<IpAddr>().ok();
-    if address.is_some_and(is_refused) {
+    if address.is_some_and(is_forbidden) {
         return refused("link-local addresses are not allowed; use the address of the cloud's API");
     }
-    let is_here = host == LOCALHOST || address.is_some_and(is_loopback);
+    let is_local = host == LOCALHOST || address.is_some_and(is_loopback);
     match parsed.scheme() {
         "https" => Ok(()),
-        "http" if is_here => Ok(()),
+        "http" if is_local => Ok(()),
         "http" => refused("credentials would go over the network in clear text; use https://"),
         _ => refused("it must begin with https://"),
     }
@@ -44,7 +44,7 @@ fn is_loopback(address: IpAddr) -> bool {
 
 /// Whether the address is link-local or in AWS's `fd00:ec2::/32`. Metadata services hand out a machine's credentials
 /// there.
-fn is_refused(address: IpAddr) -> bool {
+fn is_forbidden(address: IpAddr) -> bool {
     match address.to_canonical() {
         IpAddr::V4(address) => address.is_link_local(),
         IpAddr::V6(address) => {
@@ -54,8 +54,8 @@ fn is_refused(address: IpAddr) -> bool {
 }
 
 /// Whether a name may resolve to this address. `localhost` is allowed without TLS, so it must be loopback.
-fn may_lead(name: &str, address: IpAddr) -> bool {
-    !is_refused(address) && (name != LOCALHOST || is_loopback(address))
+fn may_resolve_to(name: &str, address: IpAddr) -> bool {
+    !is_forbidden(address) && (name != LOCALHOST || is_loopback(address))
 }
 
 /// A DNS resolver that drops forbidden addresses.
@@ -67,11 +67,12 @@ impl Resolve for Resolver {
             let name = name.as_str();
             let found = tokio::net::lookup_host((name, 0)).await?;
             let kept: Vec<SocketAddr> =
-                found.filter(|address| may_lead(name, address.ip())).collect();
+                found.filter(|address| may_resolve_to(name, address.ip())).collect();
             if kept.is_empty() {
-                return Err(
-                    format!("{name} resolves to no address that is allowed for a cloud's API").into()
-                );
+                return Err(format!(
+                    "{name} resolves to no address that is allowed for a cloud's API"
+                )
+                .into());
             }
             Ok(Box::new(kept.into_iter()) as Addrs)
         })
@@ -150,7 +151,7 @@ mod tests {
             ("localhost", "::1", true),
             ("localhost", "192.0.2.1", false),
         ] {
-            assert_eq!(may_lead(name, address.parse().unwrap()), may, "{name} {address}");
+            assert_eq!(may_resolve_to(name, address.parse().unwrap()), may, "{name} {address}");
         }
     }
 }

@@ -7,12 +7,12 @@ use std::{sync::Arc, time::Duration};
 use drivers::{DriverError, ErrorKind};
 use tokio::{sync::Mutex, time::Instant};
 
-use super::{Answer, Http, Request};
+use super::{Http, Request, Response};
 
 /// A token is renewed this long before it expires, so that no request outlasts it.
 const RENEWAL_MARGIN: Duration = Duration::from_secs(300);
 /// Refused credentials are not tried again for this long: some clouds lock a user after repeated failures.
-const REFUSED_FOR: Duration = Duration::from_secs(60);
+const REFUSAL_TTL: Duration = Duration::from_secs(60);
 /// The longest that a change may wait for a token and for other lookups, since the caller's lease may expire. Their
 /// results are cached, so the next attempt is faster.
 pub(crate) const CHANGE_DELAY_MAX: Duration = Duration::from_secs(1);
@@ -43,7 +43,7 @@ impl<T> Login<T> {
             Ok((lifetime, token)) => {
                 (lifetime - RENEWAL_MARGIN.min(lifetime / 2), Ok(Arc::new(token)))
             }
-            Err(error) if error.kind == ErrorKind::Auth => (REFUSED_FOR, Err(error)),
+            Err(error) if error.kind == ErrorKind::Auth => (REFUSAL_TTL, Err(error)),
             // The caller would conclude that its machine is missing.
             Err(error) if error.kind == ErrorKind::NotFound => {
                 return Err(DriverError::new(ErrorKind::Transient, error.message));
@@ -62,21 +62,22 @@ impl<T> Login<T> {
         log_in: impl Fn() -> F,
         deadline: Option<Instant>,
         request: impl Fn(&T) -> Result<Request, DriverError>,
-    ) -> Result<Answer, DriverError>
+    ) -> Result<Response, DriverError>
     where
         F: Future<Output = Result<(Duration, T), DriverError>>,
     {
         let in_time = |token: &T| {
             if deadline.is_some_and(|deadline| Instant::now() > deadline) {
-                let message = "the login or lookups before a change took too long; retrying the change";
+                let message =
+                    "the login or lookups before a change took too long; retrying the change";
                 return Err(DriverError::new(ErrorKind::Transient, message));
             }
             request(token)
         };
         let token = self.token(&log_in).await?;
-        let answer = http.send(in_time(&token)?).await?;
-        if answer.status != 401 {
-            return Ok(answer);
+        let response = http.send(in_time(&token)?).await?;
+        if response.status != 401 {
+            return Ok(response);
         }
         // Another request may have replaced the token already.
         let is_refused = |last: &Arc<T>| Arc::ptr_eq(last, &token);

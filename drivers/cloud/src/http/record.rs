@@ -5,11 +5,11 @@ use std::time::Instant;
 use drivers::DriverError;
 use http::HeaderMap;
 use telemetry::{
-    Counter, Described, Histogram, Label, Level, SECONDS,
+    Counter, Histogram, Label, MetricDesc, SECONDS, UpDownCounter,
     trace::{self, Span},
 };
 
-use super::Answer;
+use super::Response;
 use crate::Kind;
 
 const PROVIDER: Label = Label { name: "provider", values: "the provider's kind, such as `aws`" };
@@ -33,22 +33,21 @@ static CALL_SECONDS: Histogram<2> = Histogram::new(
     [PROVIDER, CALL],
     SECONDS,
 );
-pub(super) static BREAKERS: Level<2> = Level::new(
+pub(super) static BREAKERS: UpDownCounter<2> = UpDownCounter::new(
     "novacron_cloud_breakers_open",
     "Regions of clouds that this node leaves alone because they did not answer 5 requests in a row.",
     [PROVIDER, Label { name: "region", values: "the regions of the cluster's providers" }],
 );
 
 /// All metrics of this crate.
-pub static INVENTORY: &[Described] =
-    &[CALLS.described(), CALL_SECONDS.described(), BREAKERS.described()];
+pub static INVENTORY: &[MetricDesc] = &[CALLS.desc(), CALL_SECONDS.desc(), BREAKERS.desc()];
 
 /// Headers with the provider's request id: AWS, OpenStack, Azure, Hetzner.
 const REQUEST_IDS: [&str; 4] =
     ["x-amzn-requestid", "x-openstack-request-id", "x-ms-request-id", "x-correlation-id"];
 
 /// Records a request when dropped, so cancelled requests count too.
-pub(super) struct Call {
+pub(super) struct CallRecorder {
     provider: &'static str,
     region: String,
     name: &'static str,
@@ -62,9 +61,9 @@ pub(super) struct Call {
     span: Option<Span>,
 }
 
-impl Call {
-    pub(super) fn begin(kind: Kind, region: &str, name: &'static str) -> Call {
-        Call {
+impl CallRecorder {
+    pub(super) fn begin(kind: Kind, region: &str, name: &'static str) -> CallRecorder {
+        CallRecorder {
             provider: kind.as_str(),
             region: region.to_owned(),
             name,
@@ -74,45 +73,46 @@ impl Call {
             status: None,
             request_id: None,
             error: None,
-            span: trace::current().and_then(|place| Span::below(place, format!("cloud.{name}"))),
+            span: trace::current()
+                .and_then(|parent| Span::child_of(parent, format!("cloud.{name}"))),
         }
     }
 
     /// Notes the time of sending.
-    pub(super) fn leaves(&mut self) {
+    pub(super) fn mark_sent(&mut self) {
         self.sent = Some(Instant::now());
     }
 
     /// Notes the response's status and request id.
-    pub(super) fn hears(&mut self, status: u16, headers: &HeaderMap) {
+    pub(super) fn record_response(&mut self, status: u16, headers: &HeaderMap) {
         self.status = Some(status);
         let id = REQUEST_IDS.iter().find_map(|name| headers.get(*name)?.to_str().ok());
         self.request_id = id.map(|id| id.chars().take(128).collect());
     }
 
-    pub(super) fn end(&mut self, answer: &Result<Answer, DriverError>) {
-        self.outcome = match answer {
-            Ok(answer) if answer.status < 400 => "ok",
+    pub(super) fn end(&mut self, response: &Result<Response, DriverError>) {
+        self.outcome = match response {
+            Ok(response) if response.status < 400 => "ok",
             Ok(_) => "refused",
             Err(_) if self.sent.is_none() => "held_back",
             Err(error) => error.kind.as_str(),
         };
-        self.error = answer.as_ref().err().map(|error| error.message.clone());
+        self.error = response.as_ref().err().map(|error| error.message.clone());
     }
 
-    fn tell_span(&mut self) {
+    fn annotate_span(&mut self) {
         let Some(span) = &mut self.span else { return };
-        span.say("novacron.provider", self.provider);
-        span.say("novacron.region", self.region.clone());
-        span.say("novacron.outcome", self.outcome);
+        span.set_attribute("novacron.provider", self.provider);
+        span.set_attribute("novacron.region", self.region.clone());
+        span.set_attribute("novacron.outcome", self.outcome);
         if let Some(sent) = self.sent {
-            span.say("novacron.waited_ms", (sent - self.begun).as_millis().to_string());
+            span.set_attribute("novacron.waited_ms", (sent - self.begun).as_millis().to_string());
         }
         if let Some(status) = self.status {
-            span.say("http.response.status_code", status.to_string());
+            span.set_attribute("http.response.status_code", status.to_string());
         }
         if let Some(id) = &self.request_id {
-            span.say("novacron.provider_request_id", id.clone());
+            span.set_attribute("novacron.provider_request_id", id.clone());
         }
         if let Some(error) = &self.error {
             span.fail(error.clone());
@@ -145,13 +145,13 @@ impl Call {
     }
 }
 
-impl Drop for Call {
+impl Drop for CallRecorder {
     fn drop(&mut self) {
         CALLS.of([self.provider, self.name, self.outcome]).increment(1);
         if let Some(sent) = self.sent {
             CALL_SECONDS.of([self.provider, self.name]).record(sent.elapsed().as_secs_f64());
         }
-        self.tell_span();
+        self.annotate_span();
         self.log();
     }
 }

@@ -21,31 +21,31 @@ use super::*;
 #[derive(Clone)]
 enum Reply {
     /// Sends this, and closes the connection.
-    Says(Vec<u8>),
+    Sends(Vec<u8>),
     /// Sends nothing until the client times out.
-    IsSilent,
+    Hangs,
 }
 
 /// Builds a response with a body and a correct `content-length`.
-fn says(head: &str, body: &str) -> Reply {
+fn reply_with(head: &str, body: &str) -> Reply {
     let length = body.len();
-    Reply::Says(format!("HTTP/1.1 {head}\r\ncontent-length: {length}\r\n\r\n{body}").into_bytes())
+    Reply::Sends(format!("HTTP/1.1 {head}\r\ncontent-length: {length}\r\n\r\n{body}").into_bytes())
 }
 
 /// Responds to every request with `reply`. Returns the URL and a request counter.
 async fn serve(reply: Reply) -> (String, Arc<AtomicUsize>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}/", listener.local_addr().unwrap());
-    let heard = Arc::new(AtomicUsize::new(0));
-    let count = Arc::clone(&heard);
+    let received = Arc::new(AtomicUsize::new(0));
+    let count = Arc::clone(&received);
     tokio::spawn(async move {
         while let Ok((mut stream, _)) = listener.accept().await {
             read_request(&mut stream).await.unwrap();
             count.fetch_add(1, Ordering::Relaxed);
             match &reply {
                 // The client may close the connection before it has read everything.
-                Reply::Says(bytes) => drop(stream.write_all(bytes).await),
-                Reply::IsSilent => {
+                Reply::Sends(bytes) => drop(stream.write_all(bytes).await),
+                Reply::Hangs => {
                     tokio::time::pause();
                     tokio::time::advance(TIMEOUT).await;
                     tokio::time::resume();
@@ -55,7 +55,7 @@ async fn serve(reply: Reply) -> (String, Arc<AtomicUsize>) {
             }
         }
     });
-    (url, heard)
+    (url, received)
 }
 
 /// All requests here have a body of four bytes.
@@ -67,14 +67,14 @@ async fn read_request(stream: &mut TcpStream) -> io::Result<()> {
     Ok(())
 }
 
-fn request(url: &str, changes: bool) -> Request {
+fn request(url: &str, mutates: bool) -> Request {
     Request {
         call: "AskSomething",
         method: Method::POST,
         url: url.to_owned(),
         headers: vec![("x-auth-token", "hush".to_owned())],
         body: b"body".to_vec(),
-        changes,
+        mutates,
     }
 }
 
@@ -83,14 +83,14 @@ fn http() -> Http {
 }
 
 /// Sends a request and returns the error that a driver would get; none on success.
-async fn meaning(http: &Http, url: &str, changes: bool, code: &str) -> Option<DriverError> {
+async fn error_of(http: &Http, url: &str, mutates: bool, code: &str) -> Option<DriverError> {
     let codes = [("TooManyCores", ErrorKind::Quota), ("InsufficientCores", ErrorKind::Capacity)];
     // The future must be `Send`.
-    let answer: Pin<Box<dyn Future<Output = Result<Answer, DriverError>> + Send + '_>> =
-        Box::pin(http.send(request(url, changes)));
-    match answer.await {
-        Ok(answer) if answer.status < 300 => None,
-        Ok(answer) => Some(answer.refusal(changes, &codes, code, "")),
+    let response: Pin<Box<dyn Future<Output = Result<Response, DriverError>> + Send + '_>> =
+        Box::pin(http.send(request(url, mutates)));
+    match response.await {
+        Ok(response) if response.status < 300 => None,
+        Ok(response) => Some(response.to_error(mutates, &codes, code, "")),
         Err(error) => Some(error),
     }
 }
@@ -105,54 +105,64 @@ async fn responses_map_to_error_kinds() {
     let full = "<Error><Code>InsufficientCores</Code></Error>";
     let unclear = (Some(Transient), Some(Ambiguous));
     let both = |kind| (Some(kind), Some(kind));
-    let cut = Reply::Says(b"HTTP/1.1 200 OK\r\ncontent-length: 9\r\n\r\nhalf".to_vec());
-    for (name, reply, code, meant) in [
-        ("success", says("200 OK", "{}"), "", (None, None)),
-        ("an empty page", says("202 Accepted\r\ncontent-type: text/html", ""), "", (None, None)),
-        ("closed", Reply::Says(Vec::new()), "", unclear),
+    let cut = Reply::Sends(b"HTTP/1.1 200 OK\r\ncontent-length: 9\r\n\r\nhalf".to_vec());
+    for (name, reply, code, expected) in [
+        ("success", reply_with("200 OK", "{}"), "", (None, None)),
+        (
+            "an empty page",
+            reply_with("202 Accepted\r\ncontent-type: text/html", ""),
+            "",
+            (None, None),
+        ),
+        ("closed", Reply::Sends(Vec::new()), "", unclear),
         ("cut", cut, "", unclear),
-        ("no HTTP", Reply::Says(b"220 smtp.example ready\r\n".to_vec()), "", unclear),
-        ("silence", Reply::IsSilent, "", unclear),
-        ("500", says("500 Internal Server Error", "{}"), "", unclear),
-        ("503", says("503 Service Unavailable", page), "", unclear),
-        ("a web page", says("200 OK", page), "", unclear),
-        ("too long", says("200 OK", &" ".repeat(BODY_BYTES_MAX + 1)), "", unclear),
-        ("408", says("408 Request Timeout", ""), "", unclear),
-        ("401", says("401 Unauthorized", page), "", both(Auth)),
-        ("403", says("403 Forbidden", "{}"), "", both(Auth)),
-        ("403 by its code", says("403 Forbidden", "{}"), "TooManyCores", both(Quota)),
+        ("no HTTP", Reply::Sends(b"220 smtp.example ready\r\n".to_vec()), "", unclear),
+        ("silence", Reply::Hangs, "", unclear),
+        ("500", reply_with("500 Internal Server Error", "{}"), "", unclear),
+        ("503", reply_with("503 Service Unavailable", page), "", unclear),
+        ("a web page", reply_with("200 OK", page), "", unclear),
+        ("too long", reply_with("200 OK", &" ".repeat(BODY_BYTES_MAX + 1)), "", unclear),
+        ("408", reply_with("408 Request Timeout", ""), "", unclear),
+        ("401", reply_with("401 Unauthorized", page), "", both(Auth)),
+        ("403", reply_with("403 Forbidden", "{}"), "", both(Auth)),
+        ("403 by its code", reply_with("403 Forbidden", "{}"), "TooManyCores", both(Quota)),
         (
             "403 for the rate",
-            says("403 Forbidden", r#"{"reason": "rateLimitExceeded"}"#),
+            reply_with("403 Forbidden", r#"{"reason": "rateLimitExceeded"}"#),
             "",
             both(Throttled),
         ),
-        ("429", says("429 Too Many Requests", ""), "", both(Throttled)),
-        ("503 for the rate", says("503 Service Unavailable", slower), "", both(Throttled)),
+        ("429", reply_with("429 Too Many Requests", ""), "", both(Throttled)),
+        ("503 for the rate", reply_with("503 Service Unavailable", slower), "", both(Throttled)),
         (
             "500 for lack of capacity",
-            says("500 Internal Server Error", full),
+            reply_with("500 Internal Server Error", full),
             "InsufficientCores",
             both(Capacity),
         ),
-        ("500 with an unknown capacity code", says("500 Internal Server Error", full), "", unclear),
+        (
+            "500 with an unknown capacity code",
+            reply_with("500 Internal Server Error", full),
+            "",
+            unclear,
+        ),
         (
             "a name like a code",
-            says("400 Bad Request", r#"{"message": "no \"Throttling\""}"#),
+            reply_with("400 Bad Request", r#"{"message": "no \"Throttling\""}"#),
             "",
             both(Permanent),
         ),
-        ("404", says("404 Not Found", "{}"), "ResourceNotFound", both(NotFound)),
-        ("404 without an API error", says("404 Not Found", "no route"), "", unclear),
-        ("409", says("409 Conflict", "{}"), "", both(Conflict)),
-        ("423", says("423 Locked", "{}"), "", both(Conflict)),
-        ("422", says("422 Unprocessable", "{}"), "", both(Permanent)),
+        ("404", reply_with("404 Not Found", "{}"), "ResourceNotFound", both(NotFound)),
+        ("404 without an API error", reply_with("404 Not Found", "no route"), "", unclear),
+        ("409", reply_with("409 Conflict", "{}"), "", both(Conflict)),
+        ("423", reply_with("423 Locked", "{}"), "", both(Conflict)),
+        ("422", reply_with("422 Unprocessable", "{}"), "", both(Permanent)),
     ] {
-        let (url, heard) = serve(reply).await;
-        let read = meaning(&http(), &url, false, code).await.map(|error| error.kind);
-        let change = meaning(&http(), &url, true, code).await.map(|error| error.kind);
-        assert_eq!((read, change), meant, "{name}");
-        assert_eq!(heard.load(Ordering::Relaxed), 2, "{name}: each is sent once");
+        let (url, received) = serve(reply).await;
+        let read = error_of(&http(), &url, false, code).await.map(|error| error.kind);
+        let change = error_of(&http(), &url, true, code).await.map(|error| error.kind);
+        assert_eq!((read, change), expected, "{name}");
+        assert_eq!(received.load(Ordering::Relaxed), 2, "{name}: each is sent once");
     }
 }
 
@@ -162,8 +172,8 @@ async fn failed_connection_is_transient_even_for_a_change() {
     let socket = TcpSocket::new_v4().unwrap();
     socket.bind("127.0.0.1:0".parse().unwrap()).unwrap();
     let url = format!("http://{}/", socket.local_addr().unwrap());
-    for changes in [false, true] {
-        let error = meaning(&http(), &url, changes, "").await.unwrap();
+    for mutates in [false, true] {
+        let error = error_of(&http(), &url, mutates, "").await.unwrap();
         assert_eq!(error.kind, ErrorKind::Transient);
         assert!(error.message.contains("cannot reach the cloud"), "{error}");
     }
@@ -171,39 +181,39 @@ async fn failed_connection_is_transient_even_for_a_change() {
 
 #[tokio::test]
 async fn a_redirect_is_not_followed() {
-    let (elsewhere, heard) = serve(says("200 OK", "{}")).await;
-    let (url, _) = serve(says(&format!("307 Elsewhere\r\nlocation: {elsewhere}"), "")).await;
-    let error = meaning(&http(), &url, false, "").await.unwrap();
-    assert_eq!((error.kind, heard.load(Ordering::Relaxed)), (ErrorKind::Permanent, 0));
+    let (elsewhere, received) = serve(reply_with("200 OK", "{}")).await;
+    let (url, _) = serve(reply_with(&format!("307 Elsewhere\r\nlocation: {elsewhere}"), "")).await;
+    let error = error_of(&http(), &url, false, "").await.unwrap();
+    assert_eq!((error.kind, received.load(Ordering::Relaxed)), (ErrorKind::Permanent, 0));
 }
 
 #[tokio::test]
 async fn nothing_is_sent_after_five_failures_or_while_throttled() {
-    let (url, heard) = serve(says("500 Internal Server Error", "")).await;
-    let sick = http();
+    let (url, received) = serve(reply_with("500 Internal Server Error", "")).await;
+    let failing = http();
     for _ in 0..7 {
-        meaning(&sick, &url, false, "").await.unwrap();
+        error_of(&failing, &url, false, "").await.unwrap();
     }
-    assert_eq!(heard.load(Ordering::Relaxed), 5);
+    assert_eq!(received.load(Ordering::Relaxed), 5);
 
-    let (url, heard) = serve(says("429 Too Many Requests\r\nretry-after: 60", "")).await;
+    let (url, received) = serve(reply_with("429 Too Many Requests\r\nretry-after: 60", "")).await;
     let busy = http();
     for _ in 0..3 {
-        let error = meaning(&busy, &url, false, "").await.unwrap();
+        let error = error_of(&busy, &url, false, "").await.unwrap();
         assert_eq!(error.kind, ErrorKind::Throttled);
     }
-    assert_eq!(heard.load(Ordering::Relaxed), 1);
+    assert_eq!(received.load(Ordering::Relaxed), 1);
 }
 
 #[tokio::test]
 async fn clock_skew_is_reported_and_corrected() {
     let theirs = Timestamp::now() + jiff::SignedDuration::from_hours(1);
     let date = DateTimePrinter::new().timestamp_to_rfc9110_string(&theirs).unwrap();
-    let (url, _) = serve(says(&format!("401 Unauthorized\r\ndate: {date}"), "{}")).await;
+    let (url, _) = serve(reply_with(&format!("401 Unauthorized\r\ndate: {date}"), "{}")).await;
     let http = http();
     // The first request was signed with the local time, so its refusal says nothing about the credentials.
     for kind in [ErrorKind::Transient, ErrorKind::Auth] {
-        let error = meaning(&http, &url, true, "").await.unwrap();
+        let error = error_of(&http, &url, true, "").await.unwrap();
         assert_eq!(error.kind, kind);
         assert!(error.message.contains("s behind the cloud's"), "{error}");
     }
@@ -214,8 +224,8 @@ async fn clock_skew_is_reported_and_corrected() {
 #[tokio::test]
 async fn auth_errors_name_a_remedy() {
     for (code, remedy) in [("ExpiredToken", "new credentials"), ("Denied", "what they permit")] {
-        let (url, _) = serve(says("403 Forbidden", "{}")).await;
-        let error = meaning(&http(), &url, false, code).await.unwrap();
+        let (url, _) = serve(reply_with("403 Forbidden", "{}")).await;
+        let error = error_of(&http(), &url, false, code).await.unwrap();
         assert!(error.message.contains(code) && error.message.contains(remedy), "{error}");
     }
 }
@@ -237,7 +247,7 @@ impl io::Write for Log {
 
 #[tokio::test]
 async fn requests_are_logged_and_counted_without_secrets() {
-    static MEASURED: &[&[telemetry::Described]] = &[INVENTORY];
+    static MEASURED: &[&[telemetry::MetricDesc]] = &[INVENTORY];
     let recorder = Recorder::start(MEASURED).unwrap();
     let log = Log::default();
     let lines = log.clone();
@@ -249,7 +259,7 @@ async fn requests_are_logged_and_counted_without_secrets() {
     tracing::subscriber::set_global_default(subscriber.finish()).unwrap();
 
     let head = "200 OK\r\nx-openstack-request-id: req-7\r\nx-subject-token: hush";
-    let (url, _) = serve(says(head, "hush")).await;
+    let (url, _) = serve(reply_with(head, "hush")).await;
     for call in ["ListThings", "DeleteThing"] {
         http().send(Request { call, ..request(&url, false) }).await.unwrap();
     }

@@ -14,7 +14,7 @@ use tokio::io::{AsyncRead, ReadBuf};
 use super::TIMEOUT;
 
 /// Size of the read buffer.
-const PIECE_BYTES: usize = 256 << 10;
+const CHUNK_BYTES: usize = 256 << 10;
 
 /// A file's bytes, from any source.
 pub type Content = Pin<Box<dyn AsyncRead + Send + Sync>>;
@@ -23,19 +23,19 @@ pub type Content = Pin<Box<dyn AsyncRead + Send + Sync>>;
 pub(crate) struct Upload {
     content: Content,
     /// Bytes not sent yet.
-    left: u64,
-    piece: Vec<u8>,
+    remaining: u64,
+    chunk: Vec<u8>,
 }
 
 impl Upload {
     /// The request fails if `content` is shorter than `size_bytes`.
     pub(crate) fn new(content: Content, size_bytes: u64) -> Upload {
-        Upload { content, left: size_bytes, piece: vec![0; PIECE_BYTES] }
+        Upload { content, remaining: size_bytes, chunk: vec![0; CHUNK_BYTES] }
     }
 
     /// Returns the timeout for upload and response.
-    pub(super) fn patience(&self) -> Duration {
-        TIMEOUT + Duration::from_secs(self.left / UPLOAD_BYTES_PER_S_MIN)
+    pub(super) fn timeout(&self) -> Duration {
+        TIMEOUT + Duration::from_secs(self.remaining / UPLOAD_BYTES_PER_S_MIN)
     }
 }
 
@@ -48,16 +48,16 @@ impl Body for Upload {
         context: &mut Context<'_>,
     ) -> Poll<Option<io::Result<Frame<Bytes>>>> {
         let this = self.get_mut();
-        let mut piece = ReadBuf::new(&mut this.piece);
-        ready!(this.content.as_mut().poll_read(context, &mut piece))?;
-        let read = Bytes::copy_from_slice(piece.filled());
-        this.left = this.left.saturating_sub(read.len() as u64);
+        let mut chunk = ReadBuf::new(&mut this.chunk);
+        ready!(this.content.as_mut().poll_read(context, &mut chunk))?;
+        let read = Bytes::copy_from_slice(chunk.filled());
+        this.remaining = this.remaining.saturating_sub(read.len() as u64);
         Poll::Ready((!read.is_empty()).then(|| Ok(Frame::data(read))))
     }
 
     /// It becomes the request's `content-length`.
     fn size_hint(&self) -> SizeHint {
-        SizeHint::with_exact(self.left)
+        SizeHint::with_exact(self.remaining)
     }
 }
 
@@ -85,7 +85,7 @@ mod tests {
         let url = format!("http://{}/", listener.local_addr().unwrap());
         tokio::spawn(async move { axum::serve(listener, Router::new().fallback(measure)).await });
         let http = Http::new(Kind::OpenStack, "there").unwrap();
-        let size = 3 * PIECE_BYTES + 1;
+        let size = 3 * CHUNK_BYTES + 1;
         for (announced, expected) in
             [(size, Ok(format!("{size} {size}"))), (size + 1, Err(ErrorKind::Ambiguous))]
         {
@@ -95,12 +95,12 @@ mod tests {
                 url: url.clone(),
                 headers: Vec::new(),
                 body: Vec::new(),
-                changes: true,
+                mutates: true,
             };
             let content = Box::pin(io::Cursor::new(vec![7_u8; size]));
-            let answer = http.upload(request, Upload::new(content, announced as u64)).await;
-            let told = answer.map(|answer| String::from_utf8(answer.body).unwrap());
-            assert_eq!(told.map_err(|error| error.kind), expected);
+            let response = http.upload(request, Upload::new(content, announced as u64)).await;
+            let actual = response.map(|response| String::from_utf8(response.body).unwrap());
+            assert_eq!(actual.map_err(|error| error.kind), expected);
         }
     }
 }

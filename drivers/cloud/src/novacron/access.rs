@@ -6,7 +6,7 @@ use client::{Client, Options};
 use drivers::{DriverError, ErrorKind};
 use serde_json::{Map, Value};
 
-use crate::credentials::{Credentials, Problem, Secret};
+use crate::credentials::{Credentials, InputError, Secret};
 
 /// The project to use with a cluster-wide credential.
 pub(super) const DEFAULT_PROJECT: &str = "default";
@@ -15,14 +15,14 @@ const CALL_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Parses the file. The project becomes the region: a cluster may offer several projects, which are isolated from each
 /// other.
-pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, Problem> {
+pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, InputError> {
     if !profile.is_empty() {
         let message = "an access file has one credential and no profiles; leave out the profile";
-        return Err(Problem(message.to_owned()));
+        return Err(InputError(message.to_owned()));
     }
     // The parser's message would quote the file.
     let access: Map<String, Value> = serde_json::from_str(text).map_err(|error| {
-        Problem(format!("this is not an access file (line {}); {REMEDY}", error.line()))
+        InputError(format!("this is not an access file (line {}); {REMEDY}", error.line()))
     })?;
     let mut fields = BTreeMap::new();
     for field in ["authority", "server_name", "bearer"] {
@@ -40,8 +40,8 @@ pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, Problem> {
 
 const REMEDY: &str = "use one that `novacron credential create --access-out FILE` has written";
 
-fn missing(field: &str) -> Problem {
-    Problem(format!("the access file has no {field}; {REMEDY}"))
+fn missing(field: &str) -> InputError {
+    InputError(format!("the access file has no {field}; {REMEDY}"))
 }
 
 /// A client of the cluster. `endpoint` replaces the file's addresses: `host:port`, or several with a comma between them.

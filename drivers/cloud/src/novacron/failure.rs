@@ -5,9 +5,9 @@ use drivers::{DriverError, ErrorKind};
 
 /// Whether a call reads or changes something.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Call {
-    Reads,
-    Changes,
+pub(super) enum CallKind {
+    Read,
+    Write,
 }
 
 /// Error kinds for the API's reasons. All other reasons are `Permanent`.
@@ -39,31 +39,31 @@ const KINDS: [(&str, ErrorKind); 23] = [
 
 /// The prefix of TLS certificate errors, and the messages that indicate clock skew.
 const CERTIFICATE: &str = "invalid peer certificate";
-const TIME: [&str; 2] = ["certificate not valid yet", "certificate expired"];
+const CLOCK_SKEW: [&str; 2] = ["certificate not valid yet", "certificate expired"];
 
 /// Converts a client error into a driver error.
-pub(super) fn failure(error: &Error, call: Call) -> DriverError {
+pub(super) fn failure(error: &Error, call: CallKind) -> DriverError {
     let message = error.to_string();
     let kind = match error {
         Error::Options(_) => ErrorKind::Permanent,
-        Error::Refused(_) => refused(&error.reason()),
-        Error::Unreachable(_) => unanswered(&message, call),
+        Error::Refused(_) => kind_of_reason(&error.reason()),
+        Error::Unreachable(_) => kind_without_response(&message, call),
         Error::Timeout(_) => ErrorKind::Ambiguous,
     };
     DriverError::new(kind, format!("the other cluster: {message}{}", remedy(kind, &message)))
 }
 
-fn refused(reason: &str) -> ErrorKind {
+fn kind_of_reason(reason: &str) -> ErrorKind {
     let known = KINDS.iter().find(|(known, _)| *known == reason);
     known.map_or(ErrorKind::Permanent, |(_, kind)| *kind)
 }
 
-fn unanswered(message: &str, call: Call) -> ErrorKind {
+fn kind_without_response(message: &str, call: CallKind) -> ErrorKind {
     match call {
         // The request was never sent.
         _ if message.contains(CERTIFICATE) => ErrorKind::Auth,
-        Call::Reads => ErrorKind::Transient,
-        Call::Changes => ErrorKind::Ambiguous,
+        CallKind::Read => ErrorKind::Transient,
+        CallKind::Write => ErrorKind::Ambiguous,
     }
 }
 
@@ -71,7 +71,7 @@ fn unanswered(message: &str, call: Call) -> ErrorKind {
 fn remedy(kind: ErrorKind, message: &str) -> &'static str {
     if kind != ErrorKind::Auth {
         ""
-    } else if TIME.iter().any(|time| message.contains(time)) {
+    } else if CLOCK_SKEW.iter().any(|time| message.contains(time)) {
         "; set the clock of this node and those of the other cluster's nodes"
     } else if message.contains(CERTIFICATE) {
         "; the access file or the address belongs to another cluster"
@@ -102,25 +102,25 @@ mod tests {
         for (reason, kind) in KINDS {
             let known = Reason::ALL.iter().any(|known| known.code() == reason);
             assert!(known || of_the_api.contains(&reason), "{reason}");
-            assert_eq!(refused(reason), kind);
+            assert_eq!(kind_of_reason(reason), kind);
         }
         for reason in ["INVALID", "DELETION_PROTECTED", "", "OF_A_LATER_RELEASE"] {
-            assert_eq!(refused(reason), ErrorKind::Permanent, "{reason}");
+            assert_eq!(kind_of_reason(reason), ErrorKind::Permanent, "{reason}");
         }
     }
 
     #[test]
     fn lost_response_is_not_treated_as_a_refusal() {
-        let check = |message: &str, call: Call, expected: ErrorKind, remedy_has: &str| {
-            let kind = unanswered(message, call);
+        let check = |message: &str, call: CallKind, expected: ErrorKind, remedy_has: &str| {
+            let kind = kind_without_response(message, call);
             assert_eq!(kind, expected, "{message}");
             assert!(remedy(kind, message).contains(remedy_has), "{message}");
         };
-        check("a:1: Connection refused", Call::Reads, ErrorKind::Transient, "");
-        check("a:1: Connection refused", Call::Changes, ErrorKind::Ambiguous, "");
+        check("a:1: Connection refused", CallKind::Read, ErrorKind::Transient, "");
+        check("a:1: Connection refused", CallKind::Write, ErrorKind::Ambiguous, "");
         let early = "a:1: invalid peer certificate: certificate not valid yet: verification time 7";
-        check(early, Call::Changes, ErrorKind::Auth, "clock");
+        check(early, CallKind::Write, ErrorKind::Auth, "clock");
         let other = "a:1: invalid peer certificate: UnknownIssuer";
-        check(other, Call::Reads, ErrorKind::Auth, "another cluster");
+        check(other, CallKind::Read, ErrorKind::Auth, "another cluster");
     }
 }

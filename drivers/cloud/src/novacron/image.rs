@@ -5,11 +5,11 @@ use client::v1::{self, images_client::ImagesClient};
 use domain::image::File;
 use drivers::{DriverError, ErrorKind};
 
-use super::{PAGE_SIZE, Peer, failure::Call};
+use super::{PAGE_SIZE, Peer, failure::CallKind};
 use crate::{Images, http::Content, part};
 
 /// Bytes per request, slightly below the API's limit.
-const PIECE_BYTES: u64 = 512 << 10;
+const CHUNK_BYTES: u64 = 512 << 10;
 
 /// Calls a method of the `Images` service.
 macro_rules! images {
@@ -40,28 +40,28 @@ impl Images for Peer {
             sha256: disk.sha256.to_string(),
             size_bytes: disk.size_bytes,
         };
-        let called = called(name, disk);
+        let remote_name = remote_name(name, disk);
         let request = v1::CreateImageRequest {
             mutation: self.mutation().await?,
-            name: called.clone(),
+            name: remote_name.clone(),
             files: vec![file],
             origin: format!("image {name} of another cluster"),
             holder,
             project: self.project.clone(),
         };
-        match self.changed(images!(self, create_image, request)).await {
+        match self.finish_change(images!(self, create_image, request)).await {
             // Another caller has uploaded it meanwhile.
             Err(error) if error.kind == ErrorKind::Conflict => {
                 self.image_of(disk).await?.ok_or(error)
             }
-            answer => answer.map(|_| called),
+            response => response.map(|_| remote_name),
         }
     }
 }
 
 /// Returns the image's name in the other cluster. The hash suffix keeps it from shadowing an image that the project can
 /// use.
-fn called(name: &str, disk: &File) -> String {
+fn remote_name(name: &str, disk: &File) -> String {
     let suffix = format!("-{}", &disk.sha256.to_string()[..8]);
     let name: String = name.chars().take(63 - suffix.len()).collect();
     format!("{name}{suffix}")
@@ -74,32 +74,32 @@ impl Peer {
         let page = v1::Page { page_size: PAGE_SIZE, ..Default::default() };
         let mut request = v1::ListImagesRequest { page: Some(page), freshness: None };
         loop {
-            let answer = match images!(self, list_images, request.clone()) {
-                Ok(answer) => answer,
-                Err(error) => return Err(self.failed(error, Call::Reads).await),
+            let response = match images!(self, list_images, request.clone()) {
+                Ok(response) => response,
+                Err(error) => return Err(self.classify(error, CallKind::Read).await),
             };
             let has_it = |image: &v1::Image| image.files.iter().any(|file| file.sha256 == sha256);
-            for image in answer.images.into_iter().filter(has_it) {
-                if self.is_meant(&image).await? {
+            for image in response.images.into_iter().filter(has_it) {
+                if self.resolves_to(&image).await? {
                     return Ok(Some(image.name));
                 }
             }
-            if answer.next_page_token.is_empty() {
+            if response.next_page_token.is_empty() {
                 return Ok(None);
             }
-            request.page.get_or_insert_default().page_token = answer.next_page_token;
+            request.page.get_or_insert_default().page_token = response.next_page_token;
         }
     }
 
     /// Whether the image's name resolves to this image in the project.
-    async fn is_meant(&self, image: &v1::Image) -> Result<bool, DriverError> {
+    async fn resolves_to(&self, image: &v1::Image) -> Result<bool, DriverError> {
         let (project, name) = (self.project.clone(), image.name.clone());
         let request = v1::GetImageRequest { image: name, freshness: None, project };
         match images!(self, get_image, request) {
             Ok(found) => Ok(found.id == image.id),
             // It is another project's.
             Err(error) if error.reason() == "NOT_FOUND" => Ok(false),
-            Err(error) => Err(self.failed(error, Call::Reads).await),
+            Err(error) => Err(self.classify(error, CallKind::Read).await),
         }
     }
 
@@ -109,22 +109,22 @@ impl Peer {
         let upload = disk.sha256.to_string();
         let (mut holder, mut offset) = (String::new(), 0);
         while offset < disk.size_bytes {
-            let length = PIECE_BYTES.min(disk.size_bytes - offset);
+            let length = CHUNK_BYTES.min(disk.size_bytes - offset);
             let request = v1::UploadImagePieceRequest {
                 upload: upload.clone(),
                 size_bytes: disk.size_bytes,
                 offset,
-                data: part::next(&mut content, length).await?,
+                data: part::read_part(&mut content, length).await?,
                 holder,
             };
-            let taken = match images!(self, upload_image_piece, request) {
-                Ok(taken) => taken,
-                Err(error) => return Err(self.failed(error, Call::Changes).await),
+            let stored = match images!(self, upload_image_piece, request) {
+                Ok(stored) => stored,
+                Err(error) => return Err(self.classify(error, CallKind::Write).await),
             };
-            if !taken.sha256.is_empty() {
-                return Ok(taken.holder);
+            if !stored.sha256.is_empty() {
+                return Ok(stored.holder);
             }
-            (holder, offset) = (taken.holder, offset + length);
+            (holder, offset) = (stored.holder, offset + length);
         }
         let message = "the other cluster did not confirm that it has the whole disk; try again";
         Err(DriverError::new(ErrorKind::Protocol, message))

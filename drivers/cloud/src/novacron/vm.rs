@@ -6,12 +6,12 @@ use drivers::{DriverError, ErrorKind};
 
 use crate::{
     Cause, Reason,
-    machine::{Key, Machine, State, Wanted},
+    machine::{Key, Machine, MachineRequest, State},
     size::Size,
 };
 
 /// Builds the VM's spec. It does not allow the other cluster to rent a machine in turn.
-pub(super) fn spec(wanted: &Wanted) -> Result<v1::VmSpec, DriverError> {
+pub(super) fn spec(wanted: &MachineRequest) -> Result<v1::VmSpec, DriverError> {
     let size = size(&wanted.machine)?;
     let (user_data, user_data_bytes) = match String::from_utf8(wanted.user_data.clone()) {
         Ok(text) => (text, Vec::new()),
@@ -37,17 +37,17 @@ pub(super) fn spec(wanted: &Wanted) -> Result<v1::VmSpec, DriverError> {
 
 /// Parses a machine type such as `2x4096`.
 pub(super) fn size(machine: &str) -> Result<Size, DriverError> {
-    Size::named(machine).ok_or_else(|| {
+    Size::parse(machine).ok_or_else(|| {
         let message = format!("{machine:?} is not a machine type; use vCPUs and MiB, as in 2x4096");
         DriverError::new(ErrorKind::Permanent, message)
     })
 }
 
-/// Converts a VM to a machine. With `is_given_up`, it has waited too long for a host and counts as broken.
-pub(super) fn machine(vm: v1::Vm, is_given_up: bool) -> Machine {
+/// Converts a VM to a machine. With `timed_out`, it has waited too long for a host and counts as broken.
+pub(super) fn machine(vm: v1::Vm, timed_out: bool) -> Machine {
     let spec = vm.spec.unwrap_or_default();
-    let state = if is_given_up { State::Broken } else { state(&vm.phase) };
-    let cause = if is_given_up { Cause::Capacity } else { Cause::Other };
+    let state = if timed_out { State::Broken } else { state(&vm.phase) };
+    let cause = if timed_out { Cause::Capacity } else { Cause::Other };
     Machine {
         // A clone has the labels of its origin.
         key: Key::read(|tag| spec.labels.get(tag).map(String::as_str))
@@ -59,7 +59,7 @@ pub(super) fn machine(vm: v1::Vm, is_given_up: bool) -> Machine {
         addresses: vm.addresses.iter().filter_map(|address| address.parse().ok()).collect(),
         id: vm.id,
         name: vm.name,
-        taken_back: false,
+        preempted: false,
         token: None,
         disk_mib: 0,
     }
@@ -100,13 +100,13 @@ mod tests {
 
     use super::*;
 
-    fn wanted() -> Wanted {
+    fn wanted() -> MachineRequest {
         let key = Key {
             cluster: ClusterId::from_untyped_uuid(Uuid::from_u128(1)),
             vm: VmId::from_untyped_uuid(Uuid::from_u128(2)),
             since: Revision::from_u64(3),
         };
-        Wanted {
+        MachineRequest {
             key,
             name: "web".to_owned(),
             zone: "red".to_owned(),
@@ -123,7 +123,7 @@ mod tests {
     fn machine_request_round_trips_through_a_vm() {
         let many = |count: usize| (0..count).map(|n| (format!("l{n}"), String::new())).collect();
         for labels in [wanted().labels, many(LABELS_MAX), BTreeMap::new()] {
-            let wanted = Wanted { labels, ..wanted() };
+            let wanted = MachineRequest { labels, ..wanted() };
             let spec = spec(&wanted).unwrap();
             assert!(spec.labels.len() <= LABELS_MAX);
             assert_eq!((spec.vcpus, spec.memory_mib, spec.root_disk_mib), (2, 4096, 20_480));
@@ -145,7 +145,7 @@ mod tests {
                 state: State::Running,
                 fault: None,
                 addresses: vec!["10.0.0.7".parse().unwrap()],
-                taken_back: false,
+                preempted: false,
                 token: None,
                 disk_mib: 0,
             };
@@ -158,20 +158,21 @@ mod tests {
     #[test]
     fn text_and_binary_user_data_are_passed_on() {
         for (data, is_text) in [(&b"#cloud-config"[..], true), (b"", true), (b"\x1f\x8b", false)] {
-            let spec = spec(&Wanted { user_data: data.to_vec(), ..wanted() }).unwrap();
+            let spec = spec(&MachineRequest { user_data: data.to_vec(), ..wanted() }).unwrap();
             let sent = if is_text { spec.user_data.as_bytes() } else { &spec.user_data_bytes };
             assert_eq!(sent, data);
             assert!(spec.user_data.is_empty() || spec.user_data_bytes.is_empty());
         }
-        let refused = spec(&Wanted { machine: "m7i.large".to_owned(), ..wanted() }).unwrap_err();
+        let refused =
+            spec(&MachineRequest { machine: "m7i.large".to_owned(), ..wanted() }).unwrap_err();
         assert_eq!(refused.kind, ErrorKind::Permanent);
     }
 
     #[test]
     fn vm_on_an_unreachable_host_counts_as_changing() {
-        let check = |phase: &str, is_given_up: bool, expected: State, cause: Option<Cause>| {
+        let check = |phase: &str, timed_out: bool, expected: State, cause: Option<Cause>| {
             let (phase, message) = (phase.to_owned(), "why".to_owned());
-            let machine = machine(v1::Vm { phase, message, ..Default::default() }, is_given_up);
+            let machine = machine(v1::Vm { phase, message, ..Default::default() }, timed_out);
             let fault = cause.map(|cause| Reason::new(cause, "why"));
             assert_eq!((machine.state, machine.fault), (expected, fault));
             assert_eq!(machine.key, None);

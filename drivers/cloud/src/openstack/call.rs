@@ -9,8 +9,8 @@ use serde::{
 use serde_json::Value;
 use tokio::time::Instant;
 
-use super::{answer, session::Session};
-use crate::http::Answer;
+use super::{response, session::Session};
+use crate::http::Response;
 
 /// The most pages that a list may have. nova's default page has 1,000 servers or flavors.
 const PAGES_MAX: usize = 1000;
@@ -33,7 +33,7 @@ pub(super) struct Call {
     pub(super) path: String,
     pub(super) body: Option<Value>,
     /// For a change, when the driver began it. Its deadline counts from then.
-    pub(super) changes: Option<Instant>,
+    pub(super) change_started: Option<Instant>,
 }
 
 #[derive(Deserialize)]
@@ -54,8 +54,9 @@ impl Session {
         path: impl Into<String>,
     ) -> Result<T, DriverError> {
         let path = path.into();
-        let call = Call { name, service, method: Method::GET, path, body: None, changes: None };
-        answer::parse(&self.ask(&call).await?, false)
+        let call =
+            Call { name, service, method: Method::GET, path, body: None, change_started: None };
+        response::parse(&self.send(&call).await?, false)
     }
 
     /// Asks nova for all pages of a list.
@@ -82,23 +83,33 @@ impl Session {
                 return Ok(all);
             }
             // In front, since the newest come first.
-            let mut again: Page<T> = self.get(name, Service::Compute, path).await?;
-            again.items.extend(all);
-            return Ok(again.items);
+            let mut first_page: Page<T> = self.get(name, Service::Compute, path).await?;
+            first_page.items.extend(all);
+            return Ok(first_page.items);
         }
-        Err(DriverError::new(ErrorKind::Protocol, format!("nova's response to {name} has too many pages")))
+        Err(DriverError::new(
+            ErrorKind::Protocol,
+            format!("nova's response to {name} has too many pages"),
+        ))
     }
 
     /// Runs an action on a server.
-    pub(super) async fn act(
+    pub(super) async fn run_action(
         &self,
         name: &'static str,
         id: &str,
         action: Value,
-        changes: Option<Instant>,
-    ) -> Result<Answer, DriverError> {
+        change_started: Option<Instant>,
+    ) -> Result<Response, DriverError> {
         let (service, path) = (Service::Compute, format!("/servers/{id}/action"));
-        self.ask(&Call { name, service, method: Method::POST, path, body: Some(action), changes })
-            .await
+        self.send(&Call {
+            name,
+            service,
+            method: Method::POST,
+            path,
+            body: Some(action),
+            change_started,
+        })
+        .await
     }
 }

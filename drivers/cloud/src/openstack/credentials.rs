@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 
 use super::openrc;
-use crate::{Credentials, Problem, Secret};
+use crate::{Credentials, InputError, Secret};
 
 /// The field with the name or id of the network for new machines. If it is empty, nova chooses.
 pub(super) const NETWORK: &str = "network";
 
 /// A parsed file. Fields are named as under `auth` in `clouds.yaml`.
-pub(super) struct Found {
+pub(super) struct Parsed {
     pub(super) fields: BTreeMap<String, String>,
     pub(super) region: Option<String>,
     /// Converts a field's name to the file's spelling, for errors.
@@ -41,24 +41,24 @@ struct Network {
 }
 
 /// Reads one cloud of a file: the one called `profile`, or the only one.
-pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, Problem> {
-    let found =
-        if openrc::is_one(text) { openrc::read(text)? } else { read_clouds(text, profile)? };
-    check(&found)?;
+pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, InputError> {
+    let parsed =
+        if openrc::is_openrc(text) { openrc::read(text)? } else { read_clouds(text, profile)? };
+    check(&parsed)?;
     let secret = |(name, value)| (name, Secret::new(value));
     Ok(Credentials {
-        endpoint: found.fields.get("auth_url").cloned(),
-        region: found.region,
-        fields: found.fields.into_iter().map(secret).collect(),
+        endpoint: parsed.fields.get("auth_url").cloned(),
+        region: parsed.region,
+        fields: parsed.fields.into_iter().map(secret).collect(),
     })
 }
 
-fn read_clouds(text: &str, profile: &str) -> Result<Found, Problem> {
+fn read_clouds(text: &str, profile: &str) -> Result<Parsed, InputError> {
     // The parser's own message shows the line, and with it a password.
     let file: File = serde_saphyr::from_str(text).map_err(|error| {
         let line = error.location().map(|it| format!(" (see line {})", it.line()));
         let line = line.unwrap_or_default();
-        Problem(format!(
+        InputError(format!(
             "the file is neither a clouds.yaml nor an openrc file{line}: download it again"
         ))
     })?;
@@ -68,29 +68,30 @@ fn read_clouds(text: &str, profile: &str) -> Result<Found, Problem> {
         entry.auth.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
     fields.extend(entry.auth_type.map(|kind| ("auth_type".to_owned(), kind)));
     fields.extend(default.map(|network| (NETWORK.to_owned(), network.name)));
-    Ok(Found { fields, region: entry.region_name, spell: str::to_owned })
+    Ok(Parsed { fields, region: entry.region_name, spell: str::to_owned })
 }
 
-fn choose(mut clouds: BTreeMap<String, Entry>, profile: &str) -> Result<Entry, Problem> {
+fn choose(mut clouds: BTreeMap<String, Entry>, profile: &str) -> Result<Entry, InputError> {
     let names = clouds.keys().cloned().collect::<Vec<_>>().join(", ");
     if !profile.is_empty() {
-        let missing = || Problem(format!("the file has no cloud of that name; it has {names}"));
+        let missing = || InputError(format!("the file has no cloud of that name; it has {names}"));
         return clouds.remove(profile).ok_or_else(missing);
     }
     match (clouds.pop_first(), clouds.is_empty()) {
         (Some((_, only)), true) => Ok(only),
         (Some(_), false) => {
-            Err(Problem(format!("the file has several clouds; choose one of {names}")))
+            Err(InputError(format!("the file has several clouds; choose one of {names}")))
         }
-        (None, _) => Err(Problem("the file has no cloud below `clouds`".to_owned())),
+        (None, _) => Err(InputError("the file has no cloud below `clouds`".to_owned())),
     }
 }
 
 /// Checks that the fields suffice to request a token.
-fn check(found: &Found) -> Result<(), Problem> {
-    let field = |name: &str| found.fields.get(name).map_or("", String::as_str);
+fn check(parsed: &Parsed) -> Result<(), InputError> {
+    let field = |name: &str| parsed.fields.get(name).map_or("", String::as_str);
     let has = |name: &str| !field(name).is_empty();
-    let problem = |name: &str, text: &str| Err(Problem(format!("{} {text}", (found.spell)(name))));
+    let problem =
+        |name: &str, text: &str| Err(InputError(format!("{} {text}", (parsed.spell)(name))));
     let known = ["", "password", "v3password", "v3applicationcredential"];
     if !known.contains(&field("auth_type")) {
         let text = "must be `password` or `v3applicationcredential`: create an application credential for NovaCron";
@@ -158,7 +159,7 @@ mod tests {
             }
             match (read, expected) {
                 (Ok(read), Ok(expected)) => assert_eq!(read.field("password"), expected, "{text}"),
-                (Err(Problem(problem)), Err(expected)) => {
+                (Err(InputError(problem)), Err(expected)) => {
                     assert!(problem.contains(expected), "{problem:?} for {text}");
                     assert!(!problem.contains("hunter2"), "{problem:?} shows a value");
                 }

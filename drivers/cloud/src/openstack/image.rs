@@ -13,8 +13,9 @@ use serde_json::{Value, json};
 use tokio::time::Instant;
 
 use super::{
-    OpenStack, answer,
+    OpenStack,
     call::{Call, Service},
+    response,
 };
 use crate::{
     Images,
@@ -29,7 +30,7 @@ const VOLUME_GIB: u32 = 20;
 
 /// An image's disk requirements.
 #[derive(Deserialize)]
-struct Needs {
+struct Requirements {
     /// GiB.
     #[serde(default)]
     min_disk: u32,
@@ -39,7 +40,7 @@ struct Needs {
     size: Option<u64>,
 }
 
-impl Needs {
+impl Requirements {
     fn volume_gib(&self) -> u32 {
         let bytes = self.virtual_size.max(self.size).unwrap_or_default();
         let gib = u32::try_from(bytes.div_ceil(1 << 30)).unwrap_or(u32::MAX);
@@ -48,7 +49,7 @@ impl Needs {
 }
 
 #[derive(Deserialize)]
-struct Found {
+struct ImageList {
     images: Vec<Image>,
 }
 
@@ -69,15 +70,15 @@ impl Images for OpenStack {
         let image = match self.image_of(disk).await? {
             Some(image) => image,
             None => {
-                let made = self.make_image(name, disk).await?;
+                let created = self.create_image(name, disk).await?;
                 // Another node may have created one concurrently. Both continue with the older one.
-                self.image_of(disk).await?.unwrap_or(made)
+                self.image_of(disk).await?.unwrap_or(created)
             }
         };
         let id = &image.id;
         match image.status.as_str() {
             "active" => {}
-            "queued" => self.fill_image(id, disk, content).await?,
+            "queued" => self.upload_data(id, disk, content).await?,
             "saving" | "uploading" | "importing" => {
                 let message = format!(
                     "the disk is being uploaded already, to image {id}; try again when that has ended"
@@ -98,21 +99,22 @@ impl Images for OpenStack {
 impl OpenStack {
     /// Returns the default volume size for an image, GiB.
     pub(super) async fn volume_gib(&self, image: &str) -> Result<u32, DriverError> {
-        let mut kept = self.volumes.lock().await;
-        if let Some(gib) = kept.get(image) {
+        let mut cache = self.volumes.lock().await;
+        if let Some(gib) = cache.get(image) {
             return Ok(*gib);
         }
         let path = format!("/images/{}", utf8_percent_encode(image, NON_ALPHANUMERIC));
-        let needs: Needs = match self.session.get("get-image", Service::Image, path).await {
+        let required: Requirements = match self.session.get("get-image", Service::Image, path).await
+        {
             Err(error) if error.kind == ErrorKind::NotFound => {
                 let message =
                     format!("the cloud has no image {image}; map the image to one of its images");
                 return Err(DriverError::new(ErrorKind::Permanent, message));
             }
-            needs => needs?,
+            required => required?,
         };
-        let gib = needs.volume_gib();
-        kept.insert(image.to_owned(), gib);
+        let gib = required.volume_gib();
+        cache.insert(image.to_owned(), gib);
         Ok(gib)
     }
 
@@ -121,11 +123,11 @@ impl OpenStack {
     async fn image_of(&self, disk: &File) -> Result<Option<Image>, DriverError> {
         let owner = self.session.token().await?.project.clone();
         let path = format!("/images?owner={owner}&{SHA256}={}&sort=created_at:asc", disk.sha256);
-        let found: Found = self.session.get("list-images", Service::Image, path).await?;
+        let found: ImageList = self.session.get("list-images", Service::Image, path).await?;
         Ok(found.images.into_iter().min_by_key(|image| image.status != "active"))
     }
 
-    async fn make_image(&self, name: &str, disk: &File) -> Result<Image, DriverError> {
+    async fn create_image(&self, name: &str, disk: &File) -> Result<Image, DriverError> {
         let image = json!({
             "name": name,
             "disk_format": disk.part.as_str(),
@@ -133,21 +135,26 @@ impl OpenStack {
             SHA256: disk.sha256.to_string(),
         });
         let call = change("create-image", Method::POST, "/images".to_owned(), Some(image));
-        answer::parse(&self.session.ask(&call).await?, true)
+        response::parse(&self.session.send(&call).await?, true)
     }
 
-    async fn fill_image(&self, id: &str, disk: &File, content: Content) -> Result<(), DriverError> {
+    async fn upload_data(
+        &self,
+        id: &str,
+        disk: &File,
+        content: Content,
+    ) -> Result<(), DriverError> {
         let call = change("upload-image", Method::PUT, format!("/images/{id}/file"), None);
-        let answer = self.session.upload(&call, Upload::new(content, disk.size_bytes)).await?;
-        if answer.status == 413 {
+        let response = self.session.upload(&call, Upload::new(content, disk.size_bytes)).await?;
+        if response.status == 413 {
             let message = "the image is too large for the cloud, or the project's quota for images \
                 is reached; ask its operator for more";
             return Err(DriverError::new(ErrorKind::Quota, message));
         }
-        answer::accepted(answer, true).map(drop)
+        response::check_status(response, true).map(drop)
     }
 }
 
 fn change(name: &'static str, method: Method, path: String, body: Option<Value>) -> Call {
-    Call { name, service: Service::Image, method, path, body, changes: Some(Instant::now()) }
+    Call { name, service: Service::Image, method, path, body, change_started: Some(Instant::now()) }
 }

@@ -20,17 +20,17 @@ pub(super) fn request(credentials: &Credentials, is_scoped: bool) -> Value {
         let mut application = json!({ "secret": secret });
         if field("application_credential_id").is_empty() {
             application["name"] = field("application_credential_name").into();
-            application["user"] = named(credentials, "user_id", "username", "user");
+            application["user"] = reference(credentials, "user_id", "username", "user");
         } else {
             application["id"] = field("application_credential_id").into();
         }
         let methods = ["application_credential"];
         return json!({ "auth": { "identity": { "methods": methods, "application_credential": application } } });
     }
-    let mut user = named(credentials, "user_id", "username", "user");
+    let mut user = reference(credentials, "user_id", "username", "user");
     user["password"] = field("password").into();
     let scope = if is_scoped {
-        json!({ "project": named(credentials, "project_id", "project_name", "project") })
+        json!({ "project": reference(credentials, "project_id", "project_name", "project") })
     } else {
         "unscoped".into()
     };
@@ -44,12 +44,12 @@ pub(super) fn is_application(credentials: &Credentials) -> bool {
 }
 
 /// A user or project by its id, or by its name and domain.
-fn named(credentials: &Credentials, id: &str, name: &str, whose: &str) -> Value {
+fn reference(credentials: &Credentials, id: &str, name: &str, prefix: &str) -> Value {
     let field = |name: &str| credentials.field(name);
     if !field(id).is_empty() {
         return json!({ "id": field(id) });
     }
-    let (domain_id, domain_name) = (format!("{whose}_domain_id"), format!("{whose}_domain_name"));
+    let (domain_id, domain_name) = (format!("{prefix}_domain_id"), format!("{prefix}_domain_name"));
     let domain = match (field(&domain_id), field(&domain_name)) {
         ("", "") => json!({ "id": "default" }),
         ("", name) => json!({ "name": name }),
@@ -59,7 +59,7 @@ fn named(credentials: &Credentials, id: &str, name: &str, whose: &str) -> Value 
 }
 
 #[derive(Deserialize)]
-pub(super) struct Issued {
+pub(super) struct TokenResponse {
     pub(super) token: Grant,
 }
 
@@ -110,9 +110,9 @@ impl Grant {
         let public = of_kind.flat_map(|it| &it.endpoints).filter(|it| it.interface == "public");
         let (mut regions, mut found) = (Vec::new(), None);
         for endpoint in public {
-            let there = endpoint.region_id.as_deref().unwrap_or_default();
-            regions.push(there);
-            if there == region {
+            let endpoint_region = endpoint.region_id.as_deref().unwrap_or_default();
+            regions.push(endpoint_region);
+            if endpoint_region == region {
                 found = Some(endpoint.url.trim_end_matches('/'));
             }
         }

@@ -2,25 +2,26 @@
 
 use std::{collections::BTreeMap, iter::Peekable, str::Chars};
 
-use super::credentials::Found;
-use crate::Problem;
+use super::credentials::Parsed;
+use crate::InputError;
 
 /// Whether a text sets one of OpenStack's variables.
-pub(super) fn is_one(text: &str) -> bool {
+pub(super) fn is_openrc(text: &str) -> bool {
     text.lines().any(|line| assignment(line).is_some())
 }
 
 /// Reads all variables.
-pub(super) fn read(text: &str) -> Result<Found, Problem> {
+pub(super) fn read(text: &str) -> Result<Parsed, InputError> {
     let mut fields = BTreeMap::new();
     for (name, value) in text.lines().filter_map(assignment) {
         // Projects were called tenants.
         let field = name.to_ascii_lowercase().replace("tenant_", "project_");
-        let value = unquote(value).map_err(|why| Problem(format!("{} {why}", spell(&field))))?;
+        let value =
+            unquote(value).map_err(|reason| InputError(format!("{} {reason}", spell(&field))))?;
         fields.insert(field, value);
     }
     let region = fields.remove("region_name").filter(|region| !region.is_empty());
-    Ok(Found { fields, region, spell })
+    Ok(Parsed { fields, region, spell })
 }
 
 fn spell(field: &str) -> String {
@@ -37,45 +38,45 @@ fn assignment(line: &str) -> Option<(&str, &str)> {
 /// Parses one word with shell quoting.
 fn unquote(text: &str) -> Result<String, &'static str> {
     let (mut word, mut rest) = (String::new(), text.chars().peekable());
-    while let Some(sign) = rest.next_if(|sign| !sign.is_whitespace() && *sign != ';') {
-        match sign {
+    while let Some(ch) = rest.next_if(|ch| !ch.is_whitespace() && *ch != ';') {
+        match ch {
             '\'' => literal(&mut word, &mut rest)?,
             '"' => quoted(&mut word, &mut rest)?,
             '\\' => word.extend(rest.next()),
-            _ => word.push(plain(sign)?),
+            _ => word.push(plain(ch)?),
         }
     }
     Ok(word)
 }
 
-const OPEN: &str = "has a quote that is not closed";
+const UNCLOSED_QUOTE: &str = "has a quote that is not closed";
 
 fn literal(word: &mut String, rest: &mut Peekable<Chars>) -> Result<(), &'static str> {
     loop {
-        match rest.next().ok_or(OPEN)? {
+        match rest.next().ok_or(UNCLOSED_QUOTE)? {
             '\'' => return Ok(()),
-            sign => word.push(sign),
+            ch => word.push(ch),
         }
     }
 }
 
 fn quoted(word: &mut String, rest: &mut Peekable<Chars>) -> Result<(), &'static str> {
     loop {
-        match rest.next().ok_or(OPEN)? {
+        match rest.next().ok_or(UNCLOSED_QUOTE)? {
             '"' => return Ok(()),
             // Before any other character, a backslash is literal.
-            '\\' => word.push(rest.next_if(|sign| "\"\\$`".contains(*sign)).unwrap_or('\\')),
-            sign => word.push(plain(sign)?),
+            '\\' => word.push(rest.next_if(|ch| "\"\\$`".contains(*ch)).unwrap_or('\\')),
+            ch => word.push(plain(ch)?),
         }
     }
 }
 
 /// Accepts a literal character. Refuses `$` and backquotes, which only a shell can expand, as for a password prompt.
-fn plain(sign: char) -> Result<char, &'static str> {
-    if matches!(sign, '$' | '`') {
+fn plain(ch: char) -> Result<char, &'static str> {
+    if matches!(ch, '$' | '`') {
         return Err(
             "gets its value only when a shell runs the file: write the value itself there, in single quotes",
         );
     }
-    Ok(sign)
+    Ok(ch)
 }

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, net::IpAddr};
 use drivers::{DriverError, ErrorKind};
 use serde::Deserialize;
 
-use crate::{Cause, Examined, Key, Machine, Reason, State};
+use crate::{AdoptionInfo, Cause, Key, Machine, Reason, State};
 
 /// A server, as nova returns it.
 #[derive(Deserialize)]
@@ -108,19 +108,19 @@ impl Server {
             state,
             fault: self.fault.filter(|_| state == State::Broken).map(Fault::reason),
             addresses: addresses.into_iter().map(|address| address.addr).collect(),
-            taken_back: false,
+            preempted: false,
             token: None,
             disk_mib,
         })
     }
 
     /// Extracts the properties that matter for adoption.
-    pub(super) fn examined(&self) -> Examined {
+    pub(super) fn adoption_info(&self) -> AdoptionInfo {
         let kept = self.volumes.iter().filter(|volume| !volume.delete_on_termination);
         let kept = kept.map(|it| format!("volume {}: it stays after the VM is deleted", it.id));
         let locked = || "it is locked; unlock it: openstack server unlock".to_owned();
         let obstacles = self.locked.then(locked).into_iter().collect();
-        Examined { lost: kept.collect(), obstacles, ..Examined::default() }
+        AdoptionInfo { lost_features: kept.collect(), obstacles, ..AdoptionInfo::default() }
     }
 
     fn state(&self) -> State {
@@ -197,11 +197,11 @@ mod tests {
             ("ERROR", Some("deleting"), 0, State::Changing),
             ("DELETED", None, 0, State::Ended),
         ] {
-            let says = json!({
+            let fields = json!({
                 "status": status, "OS-EXT-STS:task_state": task, "OS-EXT-STS:power_state": power,
                 "fault": { "message": "No valid host was found." },
             });
-            let machine = machine(&says).unwrap();
+            let machine = machine(&fields).unwrap();
             assert_eq!(machine.state, expected, "{status} {task:?}");
             assert_eq!(machine.fault.is_some(), expected == State::Broken, "{status}");
             assert_eq!(machine.machine.is_empty(), status == "VERIFY_RESIZE", "{status}");

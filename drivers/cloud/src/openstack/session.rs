@@ -6,13 +6,12 @@ use drivers::{DriverError, ErrorKind};
 use http::Method;
 
 use super::{
-    answer,
     call::{Call, Service},
-    login,
+    login, response,
 };
 use crate::{
     Credentials, Kind, Secret,
-    http::{Answer, CHANGE_DELAY_MAX, Http, Login, Request, Upload},
+    http::{CHANGE_DELAY_MAX, Http, Login, Request, Response, Upload},
 };
 
 /// The version of nova's API that all releases since 2020 have. Since 2.69 a listing says when some of nova's databases cannot
@@ -58,19 +57,19 @@ impl Session {
     }
 
     /// Sends a request to a service. A refusal is an error.
-    pub(super) async fn ask(&self, call: &Call) -> Result<Answer, DriverError> {
-        let deadline = call.changes.map(|since| since + CHANGE_DELAY_MAX);
+    pub(super) async fn send(&self, call: &Call) -> Result<Response, DriverError> {
+        let deadline = call.change_started.map(|since| since + CHANGE_DELAY_MAX);
         let request = |token: &Token| call.request(token, "application/json");
-        let answer = self.login.send(&self.http, || self.log_in(), deadline, request).await?;
-        if answer.status == 401 {
+        let response = self.login.send(&self.http, || self.log_in(), deadline, request).await?;
+        if response.status == 401 {
             let message = "a service of the cloud refuses the token that Keystone has just issued: the clocks of the cloud's own servers may differ; ask its operator";
             return Err(DriverError::new(ErrorKind::Auth, message));
         }
-        answer::accepted(answer, call.changes.is_some())
+        response::check_status(response, call.change_started.is_some())
     }
 
     /// Sends a file to a service.
-    pub(super) async fn upload(&self, call: &Call, file: Upload) -> Result<Answer, DriverError> {
+    pub(super) async fn upload(&self, call: &Call, file: Upload) -> Result<Response, DriverError> {
         let token = self.token().await?;
         self.http.upload(call.request(&token, "application/octet-stream")?, file).await
     }
@@ -81,22 +80,22 @@ impl Session {
     }
 
     async fn log_in(&self) -> Result<(Duration, Token), DriverError> {
-        let answer = self.authenticate(true).await?;
-        match answer.status {
-            401 => return Err(self.explain().await),
+        let response = self.authenticate(true).await?;
+        match response.status {
+            401 => return Err(self.diagnose_login().await),
             300 | 404 => {
                 let message = "auth_url does not point to version 3 of Keystone: see `openstack catalog show identity`";
                 // A proxy in front of Keystone also returns 404 while it has no route.
-                let is_proxy = answer.status == 404;
+                let is_proxy = response.status == 404;
                 let kind = if is_proxy { ErrorKind::Transient } else { ErrorKind::Permanent };
                 return Err(DriverError::new(kind, message));
             }
             _ => {}
         }
-        let answer = answer::accepted(answer, false)?;
-        let id = answer.headers.get("x-subject-token").and_then(|id| id.to_str().ok());
+        let response = response::check_status(response, false)?;
+        let id = response.headers.get("x-subject-token").and_then(|id| id.to_str().ok());
         let id = Secret::new(id.unwrap_or_default());
-        let grant = answer::parse::<login::Issued>(&answer, false)?.token;
+        let grant = response::parse::<login::TokenResponse>(&response, false)?.token;
         let compute = grant.url("compute", &self.region, "v2.1")?;
         let network = grant.url("network", &self.region, "v2.0")?;
         let image = grant.url("image", &self.region, "v2");
@@ -104,26 +103,26 @@ impl Session {
         Ok((lifetime, Token { id, project: grant.project.id, compute, network, image }))
     }
 
-    async fn authenticate(&self, is_scoped: bool) -> Result<Answer, DriverError> {
+    async fn authenticate(&self, is_scoped: bool) -> Result<Response, DriverError> {
         let request = Request {
             call: "create-token",
             method: Method::POST,
             url: format!("{}/auth/tokens", self.keystone),
             headers: vec![("content-type", "application/json".to_owned())],
             body: login::request(&self.credentials, is_scoped).to_string().into_bytes(),
-            changes: false,
+            mutates: false,
         };
         self.http.send(request).await
     }
 
     /// Diagnoses a refused login, for which Keystone gives no reason. If an unscoped login works, the password is
     /// right.
-    async fn explain(&self) -> DriverError {
+    async fn diagnose_login(&self) -> DriverError {
         let message = if login::is_application(&self.credentials) {
             "Keystone refuses the application credential: it has expired, was deleted, or has another secret; create a new one"
         } else {
             match self.authenticate(false).await {
-                Ok(answer) if answer.status < 300 => {
+                Ok(response) if response.status < 300 => {
                     "Keystone knows the user, but not in this project: correct project_name and project_domain_name, or give the user a role there"
                 }
                 Ok(_) => {
@@ -153,7 +152,7 @@ impl Call {
                 ("content-type", content_type.to_owned()),
             ],
             body: self.body.as_ref().map(|body| body.to_string().into_bytes()).unwrap_or_default(),
-            changes: self.changes.is_some(),
+            mutates: self.change_started.is_some(),
         })
     }
 }
@@ -196,14 +195,14 @@ mod tests {
             let body = if status < 300 { token.to_string() } else { String::new() };
             let head =
                 format!("HTTP/1.1 {status} -\r\nx-subject-token: t\r\nconnection: close\r\n");
-            let answer = format!("{head}content-length: {}\r\n\r\n{body}", body.len());
-            stream.write_all(answer.as_bytes()).await.unwrap();
+            let response = format!("{head}content-length: {}\r\n\r\n{body}", body.len());
+            stream.write_all(response.as_bytes()).await.unwrap();
         }
     }
 
-    /// Requests a server `asked` times, and checks the last result.
+    /// Requests a server `count` times, and checks the last result.
     async fn check(
-        (asked, changes): (usize, Option<Instant>),
+        (count, change_started): (usize, Option<Instant>),
         expected: Vec<(&str, u16)>,
         problem: Option<(ErrorKind, &str)>,
     ) {
@@ -211,33 +210,40 @@ mod tests {
         let endpoint = format!("http://{}", listener.local_addr().unwrap());
         let session = Session::new(&Credentials::default(), &endpoint, "north").unwrap();
         let (service, path) = (Service::Compute, "/servers/1".to_owned());
-        let call = Call { name: "any", service, method: Method::GET, path, body: None, changes };
+        let call =
+            Call { name: "any", service, method: Method::GET, path, body: None, change_started };
         let ask = async {
-            for _ in 1..asked {
-                drop(session.ask(&call).await);
+            for _ in 1..count {
+                drop(session.send(&call).await);
             }
-            session.ask(&call).await
+            session.send(&call).await
         };
-        let (answer, ()) = tokio::join!(ask, cloud(listener, expected));
-        match (answer, problem) {
+        let (response, ()) = tokio::join!(ask, cloud(listener, expected));
+        match (response, problem) {
             (Ok(_), None) => {}
             (Err(error), Some((kind, message))) => {
                 assert!(error.kind == kind && error.message.contains(message), "{error}");
             }
-            (answer, problem) => panic!("{answer:?}, not {problem:?}"),
+            (response, problem) => panic!("{response:?}, not {problem:?}"),
         }
     }
 
     const LOGIN: &str = "POST /v3/auth/tokens ";
-    const ASK: &str = "GET /v2.1/servers/1 ";
+    const GET_SERVER: &str = "GET /v2.1/servers/1 ";
 
     #[tokio::test]
     async fn token_is_renewed_only_when_needed() {
         let auth = |message| Some((ErrorKind::Auth, message));
         let (once, often) = ((1, None), (3, None));
-        check(often, vec![(LOGIN, 201), (ASK, 200), (ASK, 200), (ASK, 200)], None).await;
-        check(once, vec![(LOGIN, 201), (ASK, 401), (LOGIN, 201), (ASK, 200)], None).await;
-        let refused = vec![(LOGIN, 201), (ASK, 401), (LOGIN, 201), (ASK, 401)];
+        check(
+            often,
+            vec![(LOGIN, 201), (GET_SERVER, 200), (GET_SERVER, 200), (GET_SERVER, 200)],
+            None,
+        )
+        .await;
+        check(once, vec![(LOGIN, 201), (GET_SERVER, 401), (LOGIN, 201), (GET_SERVER, 200)], None)
+            .await;
+        let refused = vec![(LOGIN, 201), (GET_SERVER, 401), (LOGIN, 201), (GET_SERVER, 401)];
         check(once, refused, auth("the clocks of the cloud's own servers")).await;
         // A refused login is cached, not retried at once.
         check(often, vec![(LOGIN, 401), (LOGIN, 201)], auth("not in this project")).await;

@@ -14,7 +14,7 @@ use axum::{
 use domain::{
     Revision,
     id::{ClusterId, Digest, VmId},
-    image::{File, Part},
+    image::{File, FileKind},
 };
 use drivers::ErrorKind;
 use newtype_uuid::GenericUuid;
@@ -24,28 +24,28 @@ use uuid::Uuid;
 
 use super::{login, open};
 use crate::{
-    Cloud, Credentials, Key, Secret, Wanted,
-    described::{self, Described},
+    Cloud, Credentials, Key, MachineRequest, Secret,
+    api_model::{self, ApiModel},
 };
 
 const MODEL: &str = include_str!("model.txt");
 
 /// A mock API that gives minimal responses and records requests.
-struct Stand {
+struct MockApi {
     url: String,
     /// The images that glance lists.
     images: Value,
-    asked: Mutex<Vec<(Method, Uri, Bytes)>>,
+    requests: Mutex<Vec<(Method, Uri, Bytes)>>,
 }
 
-impl Stand {
-    async fn start(images: Value) -> Arc<Stand> {
+impl MockApi {
+    async fn start(images: Value) -> Arc<MockApi> {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
-        let stand = Arc::new(Stand { url, images, asked: Mutex::default() });
-        let app = Router::new().fallback(answer).with_state(stand.clone());
+        let mock = Arc::new(MockApi { url, images, requests: Mutex::default() });
+        let app = Router::new().fallback(reply).with_state(mock.clone());
         tokio::spawn(async move { axum::serve(listener, app).await });
-        stand
+        mock
     }
 
     fn open(&self, fields: &str) -> Arc<dyn Cloud> {
@@ -62,8 +62,8 @@ impl Stand {
     }
 }
 
-async fn answer(
-    State(stand): State<Arc<Stand>>,
+async fn reply(
+    State(mock): State<Arc<MockApi>>,
     method: Method,
     uri: Uri,
     body: Bytes,
@@ -72,8 +72,8 @@ async fn answer(
     let server = json!({ "id": "1", "status": "ACTIVE", "metadata": metadata });
     let newer = json!({ "id": "2", "status": "BUILD" });
     let flavor = |name: &str, disk: u8| json!({ "id": name, "name": name, "vcpus": 1, "ram": 512, "disk": disk });
-    let (status, answer) = match (method.as_str(), uri.path()) {
-        ("POST", "/v3/auth/tokens") => (StatusCode::CREATED, stand.token()),
+    let (status, reply) = match (method.as_str(), uri.path()) {
+        ("POST", "/v3/auth/tokens") => (StatusCode::CREATED, mock.token()),
         ("GET", "/v2.1/os-availability-zone") => {
             (StatusCode::OK, json!({ "availabilityZoneInfo": [] }))
         }
@@ -96,16 +96,16 @@ async fn answer(
         ("GET", "/v2.0/networks") => {
             (StatusCode::OK, json!({ "networks": [{ "id": "1", "name": "front" }] }))
         }
-        ("GET", "/v2/images") => (StatusCode::OK, json!({ "images": stand.images })),
+        ("GET", "/v2/images") => (StatusCode::OK, json!({ "images": mock.images })),
         ("GET", "/v2/images/1") => {
-            (StatusCode::OK, stand.images.get(0).cloned().unwrap_or(json!({})))
+            (StatusCode::OK, mock.images.get(0).cloned().unwrap_or(json!({})))
         }
         ("POST", "/v2/images") => (StatusCode::CREATED, json!({ "id": "new", "status": "queued" })),
         ("DELETE" | "PUT", _) => (StatusCode::OK, json!({})),
         _ => (StatusCode::NOT_FOUND, json!({})),
     };
-    stand.asked.lock().unwrap().push((method, uri, body));
-    (status, answer.to_string())
+    mock.requests.lock().unwrap().push((method, uri, body));
+    (status, reply.to_string())
 }
 
 fn credentials(fields: &str) -> Credentials {
@@ -115,7 +115,7 @@ fn credentials(fields: &str) -> Credentials {
 }
 
 fn disk() -> File {
-    File { part: Part::Qcow2, sha256: Digest::ZERO, size_bytes: 4 }
+    File { part: FileKind::Qcow2, sha256: Digest::ZERO, size_bytes: 4 }
 }
 
 fn key() -> Key {
@@ -126,8 +126,8 @@ fn key() -> Key {
     }
 }
 
-fn wanted(machine: &str, disk_mib: u32) -> Wanted {
-    Wanted {
+fn wanted(machine: &str, disk_mib: u32) -> MachineRequest {
+    MachineRequest {
         key: key(),
         name: "web".to_owned(),
         zone: "nova".to_owned(),
@@ -141,15 +141,15 @@ fn wanted(machine: &str, disk_mib: u32) -> Wanted {
 }
 
 /// Makes every request that the driver can make.
-async fn use_all(cloud: &dyn Cloud, wanted: Wanted) {
+async fn use_all(cloud: &dyn Cloud, wanted: MachineRequest) {
     cloud.account().await.unwrap();
     cloud.offers().await.unwrap();
     cloud.machines().await.unwrap();
     cloud.machine("1").await.unwrap();
     cloud.create(&wanted).await.unwrap();
-    let adopting = cloud.adopting().unwrap();
-    assert!(adopting.examine("2").await.unwrap().obstacles.is_empty());
-    adopting.mark("2", &wanted.key).await.unwrap();
+    let adopting = cloud.adoption().unwrap();
+    assert!(adopting.inspect("2").await.unwrap().obstacles.is_empty());
+    adopting.tag_machine("2", &wanted.key).await.unwrap();
     cloud.start("1").await.unwrap();
     cloud.stop("1", false).await.unwrap();
     cloud.reboot("1").await.unwrap();
@@ -165,16 +165,16 @@ const APPLICATION: &str =
 
 #[tokio::test]
 async fn every_request_agrees_with_the_vendors_description() {
-    let stand = Stand::start(json!([])).await;
+    let mock = MockApi::start(json!([])).await;
     let with_password = "user_id=1 password=pw project_name=shop network=front";
     // A disk larger than the flavor's, the flavor's own disk, and a diskless flavor.
-    use_all(&*stand.open(with_password), wanted("small", 1 << 20)).await;
-    use_all(&*stand.open(APPLICATION), wanted("small", 0)).await;
-    use_all(&*stand.open(APPLICATION), wanted("diskless", 0)).await;
+    use_all(&*mock.open(with_password), wanted("small", 1 << 20)).await;
+    use_all(&*mock.open(APPLICATION), wanted("small", 0)).await;
+    use_all(&*mock.open(APPLICATION), wanted("diskless", 0)).await;
     let mut called = Vec::new();
-    for (method, uri, body) in stand.asked.lock().unwrap().iter() {
+    for (method, uri, body) in mock.requests.lock().unwrap().iter() {
         let (_version, path) = uri.path()[1..].split_once('/').unwrap();
-        let described = Described::of(MODEL, method.as_str(), &format!("/{path}"));
+        let described = ApiModel::find(MODEL, method.as_str(), &format!("/{path}"));
         described.check_query(uri.query().unwrap_or_default());
         if *method != Method::PUT {
             let nothing = json!({});
@@ -183,8 +183,8 @@ async fn every_request_agrees_with_the_vendors_description() {
         called.push(described.call);
     }
     let unscoped = login::request(&credentials("username=ann password=pw"), false);
-    Described::of(MODEL, "POST", "/auth/tokens").check("", &unscoped);
-    described::check_all(MODEL, &called);
+    ApiModel::find(MODEL, "POST", "/auth/tokens").check("", &unscoped);
+    api_model::assert_all_called(MODEL, &called);
 }
 
 #[tokio::test]
@@ -199,10 +199,10 @@ async fn machine_boots_from_a_volume_if_the_flavors_disk_is_too_small() {
         ("diskless", 0, image(30, Some(25 << 30)), Some(30)),
         ("diskless", 0, image(0, Some((40 << 30) + 1)), Some(41)),
     ] {
-        let stand = Stand::start(json!([image])).await;
-        stand.open(APPLICATION).create(&wanted(machine, disk_gib << 10)).await.unwrap();
-        let asked = stand.asked.lock().unwrap();
-        let made = asked.iter().find(|(_, uri, _)| uri.path() == "/v2.1/servers");
+        let mock = MockApi::start(json!([image])).await;
+        mock.open(APPLICATION).create(&wanted(machine, disk_gib << 10)).await.unwrap();
+        let requests = mock.requests.lock().unwrap();
+        let made = requests.iter().find(|(_, uri, _)| uri.path() == "/v2.1/servers");
         let request: Value = serde_json::from_slice(&made.unwrap().2).unwrap();
         let volume = &request["server"]["block_device_mapping_v2"][0];
         assert_eq!(volume["volume_size"].as_u64(), expected, "{machine} {disk_gib} {image}");
@@ -212,8 +212,8 @@ async fn machine_boots_from_a_volume_if_the_flavors_disk_is_too_small() {
 /// If two servers share a key, the VM uses the older. nova lists the newest first, and may list a server twice.
 #[tokio::test]
 async fn servers_are_listed_oldest_first_without_duplicates() {
-    let stand = Stand::start(json!([])).await;
-    let machines = stand.open(APPLICATION).machines().await.unwrap();
+    let mock = MockApi::start(json!([])).await;
+    let machines = mock.open(APPLICATION).machines().await.unwrap();
     let found: Vec<_> = machines.iter().map(|of| (of.id.as_str(), of.key)).collect();
     assert_eq!(found, [("1", Some(key())), ("2", None)]);
 }
@@ -221,30 +221,30 @@ async fn servers_are_listed_oldest_first_without_duplicates() {
 /// Foreign servers stay.
 #[tokio::test]
 async fn delete_removes_only_the_keys_servers() {
-    let stand = Stand::start(json!([])).await;
-    stand.open(APPLICATION).delete(&key(), None).await.unwrap();
-    let asked = stand.asked.lock().unwrap();
-    let ended = asked.iter().filter(|(method, ..)| *method == Method::DELETE);
+    let mock = MockApi::start(json!([])).await;
+    mock.open(APPLICATION).delete(&key(), None).await.unwrap();
+    let requests = mock.requests.lock().unwrap();
+    let ended = requests.iter().filter(|(method, ..)| *method == Method::DELETE);
     assert_eq!(ended.map(|(_, uri, _)| uri.path()).collect::<Vec<_>>(), ["/v2.1/servers/1"]);
 }
 
 #[tokio::test]
 async fn a_disk_is_uploaded_once() {
     let image = |id: &str, status: &str| json!({ "id": id, "status": status });
-    for (there, expected, is_sent) in [
+    for (existing, expected, is_sent) in [
         (json!([]), Ok("new"), true),
         (json!([image("1", "queued"), image("2", "queued")]), Ok("1"), true),
         (json!([image("1", "queued"), image("2", "active")]), Ok("2"), false),
         (json!([image("1", "saving")]), Err(ErrorKind::Conflict), false),
         (json!([image("1", "deactivated")]), Err(ErrorKind::Permanent), false),
     ] {
-        let stand = Stand::start(there.clone()).await;
-        let cloud = stand.open(APPLICATION);
+        let mock = MockApi::start(existing.clone()).await;
+        let cloud = mock.open(APPLICATION);
         let content = Box::pin(b"disk".as_slice());
         let made = cloud.images().unwrap().upload("debian", &disk(), content).await;
-        assert_eq!(made.as_deref().map_err(|error| error.kind), expected, "{there}");
-        let asked = stand.asked.lock().unwrap();
-        let sent = asked.iter().find(|(method, ..)| *method == Method::PUT);
-        assert_eq!(sent.map(|(.., body)| &body[..]), is_sent.then_some(&b"disk"[..]), "{there}");
+        assert_eq!(made.as_deref().map_err(|error| error.kind), expected, "{existing}");
+        let requests = mock.requests.lock().unwrap();
+        let sent = requests.iter().find(|(method, ..)| *method == Method::PUT);
+        assert_eq!(sent.map(|(.., body)| &body[..]), is_sent.then_some(&b"disk"[..]), "{existing}");
     }
 }

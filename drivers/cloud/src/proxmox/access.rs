@@ -11,7 +11,7 @@ use reqwest::Url;
 use rustls::pki_types::{CertificateDer, pem::PemObject};
 use uuid::Uuid;
 
-use crate::{Credentials, Problem, Secret};
+use crate::{Credentials, InputError, Secret};
 
 /// The field with the token: `USER@REALM!TOKENID=UUID`.
 pub(super) const TOKEN: &str = "token";
@@ -21,17 +21,20 @@ pub(super) const AUTHORITIES: &str = "authorities";
 pub(super) const FINGERPRINTS: &str = "fingerprints";
 
 /// Parses any text that contains a token.
-pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, Problem> {
+pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, InputError> {
     if !profile.is_empty() {
-        return Err(Problem("the file has no profiles; leave out the profile".to_owned()));
+        return Err(InputError("the file has no profiles; leave out the profile".to_owned()));
     }
     let authorities =
         CertificateDer::pem_slice_iter(text.as_bytes()).collect::<Result<Vec<_>, _>>();
     let authorities = authorities.map_err(|_| {
-        Problem("a certificate in the file is damaged; copy /etc/pve/pve-root-ca.pem again".into())
+        InputError(
+            "a certificate in the file is damaged; copy /etc/pve/pve-root-ca.pem again".into(),
+        )
     })?;
-    let words: BTreeSet<&str> = text.split(is_between).collect();
-    let all = |is_one: fn(&str) -> bool| words.iter().copied().filter(move |word| is_one(word));
+    let words: BTreeSet<&str> = text.split(is_separator).collect();
+    let all =
+        |predicate: fn(&str) -> bool| words.iter().copied().filter(move |word| predicate(word));
     let name = only(all(is_token_id), "the id of an API token, such as novacron@pve!rent")?;
     let uuid = only(all(is_uuid), "the secret of the API token, a UUID")?;
     let fingerprints: Vec<String> =
@@ -50,8 +53,8 @@ pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, Problem> {
 }
 
 /// Whether a character separates words in plain text, tables, JSON or assignments.
-fn is_between(letter: char) -> bool {
-    letter.is_whitespace() || "=,;|│\"'{}".contains(letter)
+fn is_separator(ch: char) -> bool {
+    ch.is_whitespace() || "=,;|│\"'{}".contains(ch)
 }
 
 fn is_token_id(word: &str) -> bool {
@@ -69,22 +72,22 @@ fn fingerprint(word: &str) -> Option<Digest> {
     has_colons.then(|| Digest::from_hex(&word.replace(':', ""))).flatten()
 }
 
-fn only<'a>(mut found: impl Iterator<Item = &'a str>, what: &str) -> Result<&'a str, Problem> {
+fn only<'a>(mut found: impl Iterator<Item = &'a str>, what: &str) -> Result<&'a str, InputError> {
     match (found.next(), found.next()) {
         (Some(only), None) => Ok(only),
-        (None, _) => Err(Problem(format!("the file lacks {what}"))),
-        (Some(_), Some(_)) => Err(Problem(format!("the file has more than one of {what}"))),
+        (None, _) => Err(InputError(format!("the file lacks {what}"))),
+        (Some(_), Some(_)) => Err(InputError(format!("the file has more than one of {what}"))),
     }
 }
 
 /// Returns the API's origin, from any URL of the web interface.
-pub(super) fn origin(endpoint: &str) -> Result<String, Problem> {
+pub(super) fn origin(endpoint: &str) -> Result<String, InputError> {
     if endpoint.is_empty() {
         let message = "endpoint: name the address of a node, such as https://pve1.example:8006";
-        return Err(Problem(message.to_owned()));
+        return Err(InputError(message.to_owned()));
     }
     crate::check_endpoint(endpoint)?;
-    let url = Url::parse(endpoint).map_err(|error| Problem(format!("endpoint: {error}")))?;
+    let url = Url::parse(endpoint).map_err(|error| InputError(format!("endpoint: {error}")))?;
     Ok(url.origin().ascii_serialization())
 }
 
@@ -102,7 +105,7 @@ mod tests {
                 assert_eq!(found.field(TOKEN), format!("novacron@pve!rent={ID}"), "{text}");
                 assert_eq!(found.endpoint.unwrap_or_default(), endpoint, "{text}");
             }
-            (Err(Problem(problem)), Err(expected)) => {
+            (Err(InputError(problem)), Err(expected)) => {
                 assert!(problem.contains(expected) && !problem.contains(ID), "{problem}: {text}");
             }
             (found, expected) => panic!("{found:?}, not {expected:?}, for {text}"),

@@ -7,13 +7,13 @@ use http::Method;
 use tokio::time::Instant;
 
 use super::{
-    Proxmox, STEP,
+    Proxmox, STEP_TIMEOUT,
+    create::{path, still_cloning},
     disk::{Config, number, option},
-    guest::{is_unfinished, number_of, read_key},
-    make::{copying, path},
+    guest::{is_unfinished, read_key, vmid_of},
     session::Change,
 };
-use crate::{Cloud, Key, State, adopting::is_adopted};
+use crate::{Cloud, Key, State, adoption::is_adopted};
 
 /// How long to wait for a VM to stop. The HA manager acts every 10 s, and so does its agent on the node.
 const STOP_TIMEOUT: Duration = Duration::from_secs(25);
@@ -22,31 +22,31 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 impl Proxmox {
     /// Deletes the VM with this key. Another VM that has the number stays.
     pub(super) async fn destroy(&self, key: &Key, id: Option<&str>) -> Result<(), DriverError> {
-        let id = id.map_or_else(|| number_of(key).to_string(), str::to_owned);
+        let id = id.map_or_else(|| vmid_of(key).to_string(), str::to_owned);
         let guest = match self.find(&id).await {
             Err(error) if error.kind == ErrorKind::NotFound => return Ok(()),
             guest => guest?,
         };
         let config = self.config(&guest.node, guest.vmid).await?;
         if option(&config, "lock") == "clone" {
-            return Err(copying(guest.vmid));
+            return Err(still_cloning(guest.vmid));
         }
         if !["tags", "description"].iter().any(|of| read_key(option(&config, of)) == Some(*key)) {
             return Ok(());
         }
         let path = path(&guest.node, guest.vmid);
-        self.expect_unprotected(&path, &id, &config).await?;
+        self.check_unprotected(&path, &id, &config).await?;
         self.power_off(&id).await?;
         // Unreferenced disks with this number are leftovers of an interrupted clone. For an adopted VM they may instead
         // belong to another cluster on shared storage.
         let all = if is_adopted(key.vm) { "0" } else { "1" };
         let fields = [("purge", "1".to_owned()), ("destroy-unreferenced-disks", all.to_owned())];
         let change = Change { name: "delete-vm", method: Method::DELETE, path, fields: &fields };
-        self.session.finish(change, Instant::now() + STEP).await
+        self.session.finish(change, Instant::now() + STEP_TIMEOUT).await
     }
 
     /// Refuses a protected VM before it is stopped. An unfinished clone has its protection from the template, and loses it.
-    async fn expect_unprotected(
+    async fn check_unprotected(
         &self,
         path: &str,
         id: &str,

@@ -16,7 +16,7 @@ pub(super) fn option<'a>(config: &'a Config, name: &str) -> &'a str {
 
 /// A numeric or boolean option; 0 if it is not set.
 pub(super) fn number(config: &Config, name: &str) -> u64 {
-    config.get(name).and_then(super::answer::whole).unwrap_or_default()
+    config.get(name).and_then(super::response::to_integer).unwrap_or_default()
 }
 
 fn is_drive(name: &str) -> bool {
@@ -25,13 +25,13 @@ fn is_drive(name: &str) -> bool {
 }
 
 /// Whether there is a drive that cloud-init reads.
-pub(super) fn has_seed(config: &Config) -> bool {
+pub(super) fn has_cloud_init_drive(config: &Config) -> bool {
     config.keys().any(|name| is_drive(name) && option(config, name).contains("cloudinit"))
 }
 
 /// Returns the names of all disks except the boot disk.
-pub(super) fn of_data(config: &Config) -> impl Iterator<Item = &str> {
-    let system = of_system(config).map(|(name, _)| name);
+pub(super) fn data_disks(config: &Config) -> impl Iterator<Item = &str> {
+    let system = boot_disk(config).map(|(name, _)| name);
     disks(config).filter(move |name| Some(*name) != system)
 }
 
@@ -41,7 +41,7 @@ fn disks(config: &Config) -> impl Iterator<Item = &str> {
 }
 
 /// The disk that the VM boots from, and its size in MiB, if that is known.
-pub(super) fn of_system(config: &Config) -> Option<(&str, Option<u64>)> {
+pub(super) fn boot_disk(config: &Config) -> Option<(&str, Option<u64>)> {
     let order = option(config, "boot").trim_start_matches("order=").split(';');
     let name = order
         .chain([option(config, "bootdisk")])
@@ -91,7 +91,7 @@ mod tests {
             (json!({ "ide2": "none,media=cdrom" }), None),
         ] {
             let config: Config = serde_json::from_value(config).unwrap();
-            assert_eq!(of_system(&config), expected, "{config:?}");
+            assert_eq!(boot_disk(&config), expected, "{config:?}");
         }
     }
 
@@ -101,7 +101,7 @@ mod tests {
             [("a:vm-9000-cloudinit,media=cdrom", true), ("none,media=cdrom", false)]
         {
             let config = Config::from([("ide2".to_owned(), drive.into())]);
-            assert_eq!(has_seed(&config), expected, "{drive}");
+            assert_eq!(has_cloud_init_drive(&config), expected, "{drive}");
         }
     }
 }

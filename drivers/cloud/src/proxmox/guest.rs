@@ -2,8 +2,8 @@
 
 use serde::Deserialize;
 
-use super::answer::number;
-use crate::{Cause, Key, Machine, Reason, State, Wanted, size::Size};
+use super::response::number;
+use crate::{Cause, Key, Machine, MachineRequest, Reason, State, size::Size};
 
 /// A VM, as the API returns it. In the cluster-wide list it may also be a container or a node.
 #[derive(Clone, Deserialize)]
@@ -36,7 +36,7 @@ impl Guest {
     }
 
     pub(super) fn key(&self) -> Option<Key> {
-        read_key(&self.tags)?.unless_copied(|key| number_of(key) == self.vmid)
+        read_key(&self.tags)?.unless_copied(|key| vmid_of(key) == self.vmid)
     }
 
     pub(super) fn machine(&self) -> Machine {
@@ -51,7 +51,7 @@ impl Guest {
             state: self.state(),
             fault: None,
             addresses: Vec::new(),
-            taken_back: false,
+            preempted: false,
             token: None,
             disk_mib: 0,
         }
@@ -94,24 +94,24 @@ pub(super) fn read_key(text: &str) -> Option<Key> {
 }
 
 /// The lowest number of our VMs. Proxmox VE and its users choose smaller ones.
-const FIRST: u64 = 100_000_000;
+const FIRST_VMID: u64 = 100_000_000;
 /// The size of our range. Proxmox VE's highest number is 999,999,999.
-const COUNT: u64 = 900_000_000;
+const VMID_COUNT: u64 = 900_000_000;
 
 /// Derives the VM's number from a key, so that a retry targets the same VM. After a collision the cluster places the VM
 /// again, which gives a new key.
-pub(super) fn number_of(key: &Key) -> u64 {
-    number_from(&key.to_string())
+pub(super) fn vmid_of(key: &Key) -> u64 {
+    vmid_from(&key.to_string())
 }
 
 /// Maps hexadecimal digits to a number in our range.
-pub(super) fn number_from(digits: &str) -> u64 {
-    u64::from_str_radix(&digits[..15], 16).unwrap_or_default() % COUNT + FIRST
+pub(super) fn vmid_from(digits: &str) -> u64 {
+    u64::from_str_radix(&digits[..15], 16).unwrap_or_default() % VMID_COUNT + FIRST_VMID
 }
 
 /// Whether a VM's number is in our range.
 pub(super) fn is_ours(vmid: u64) -> bool {
-    vmid >= FIRST
+    vmid >= FIRST_VMID
 }
 
 /// Marks the notes of a VM until its creation is complete.
@@ -123,19 +123,19 @@ pub(super) fn is_unfinished(notes: &str) -> bool {
 }
 
 /// Returns the notes for a VM that is being created.
-pub(super) fn first_notes(wanted: &Wanted) -> String {
+pub(super) fn initial_notes(wanted: &MachineRequest) -> String {
     format!("{}\n\n{UNFINISHED}", tags(&wanted.key).replace(';', " "))
 }
 
 /// Returns the notes for a finished VM.
-pub(super) fn notes(wanted: &Wanted) -> String {
+pub(super) fn notes(wanted: &MachineRequest) -> String {
     let key = tags(&wanted.key).replace(';', " ");
     format!("{key}\n\nNovaCron runs VM {} here. Change it there, not here.", wanted.name)
 }
 
 /// Converts an abandoned VM that has a key in its notes but no tags. If it was never finished, it is a leftover and
 /// must not be used. Otherwise a user has removed its tags.
-pub(super) fn given_up(machine: Machine, key: Key, notes: &str) -> Machine {
+pub(super) fn into_abandoned(machine: Machine, key: Key, notes: &str) -> Machine {
     let key = Some(key);
     if !is_unfinished(notes) {
         return Machine { key, ..machine };
@@ -182,9 +182,12 @@ mod tests {
     #[test]
     fn each_key_has_a_number_of_its_own() {
         let numbers: std::collections::BTreeSet<u64> =
-            (1..100).map(|it| number_of(&key(it))).collect();
+            (1..100).map(|it| vmid_of(&key(it))).collect();
         assert_eq!(numbers.len(), 99);
-        assert!(numbers.iter().all(|it| (FIRST..FIRST + COUNT).contains(it)), "{numbers:?}");
+        assert!(
+            numbers.iter().all(|it| (FIRST_VMID..FIRST_VMID + VMID_COUNT).contains(it)),
+            "{numbers:?}"
+        );
     }
 
     #[test]
@@ -198,12 +201,12 @@ mod tests {
             ("unknown", "", State::Changing),
         ] {
             // Older releases write numbers as text.
-            let vmid = number_of(&key(7)).to_string();
-            let told = json!({
+            let vmid = vmid_of(&key(7)).to_string();
+            let body = json!({
                 "vmid": vmid, "node": "pve1", "name": "web", "status": status, "lock": lock, "cpus": 2,
                 "maxmem": 4u64 << 30, "tags": tags(&key(7)),
             });
-            let mut guest: Guest = serde_json::from_value(told).unwrap();
+            let mut guest: Guest = serde_json::from_value(body).unwrap();
             let machine = guest.machine();
             assert_eq!(machine.state, expected, "{status} {lock}");
             assert_eq!((machine.id, machine.machine.as_str()), (vmid, "2x4096"));

@@ -28,21 +28,21 @@ impl Index {
 
     /// Finds a template by name or number. Without shared storage each node has its own template of the same name, so
     /// the one on `node` is preferred.
-    pub(super) fn template(&self, called: &str, node: &str) -> Result<&Guest, DriverError> {
+    pub(super) fn template(&self, wanted: &str, node: &str) -> Result<&Guest, DriverError> {
         let vms = || self.0.iter().filter(|it| it.kind == "qemu");
-        let is_it = |it: &&Guest| it.name == called || it.vmid.to_string() == called;
-        let found = vms().filter(|it| it.is_template()).filter(is_it);
+        let is_match = |it: &&Guest| it.name == wanted || it.vmid.to_string() == wanted;
+        let found = vms().filter(|it| it.is_template()).filter(is_match);
         found.min_by_key(|it| it.node != node).ok_or_else(|| {
             // If a node has not reported for five minutes, the list has only the numbers of its VMs.
             if let Some(Guest { vmid, node, .. }) = vms().find(|it| it.name.is_empty()) {
                 let message = format!(
-                    "Proxmox VE does not report whether VM {vmid} on node {node} is template {called}: check that \
+                    "Proxmox VE does not report whether VM {vmid} on node {node} is template {wanted}: check that \
                      the node is up, and that pvestatd runs on it"
                 );
                 return DriverError::new(ErrorKind::Transient, message);
             }
             let message = format!(
-                "Proxmox VE has no template {called}: map the image to the name or number of one, and let the API token see it"
+                "Proxmox VE has no template {wanted}: map the image to the name or number of one, and let the API token see it"
             );
             DriverError::new(ErrorKind::Permanent, message)
         })
@@ -65,7 +65,7 @@ mod tests {
             template(100, "web", "pve1", 0),
         ]);
         let mut index = Index(serde_json::from_value(all).unwrap());
-        for (called, node, expected) in [
+        for (wanted, node, expected) in [
             ("debian-12", "pve1", Some(9001)),
             ("debian-12", "pve2", Some(9002)),
             ("debian-12", "pve3", Some(9001)),
@@ -74,20 +74,20 @@ mod tests {
             ("web", "pve1", None),
             ("100", "pve1", None),
         ] {
-            let found = index.template(called, node).map(|it| it.vmid).map_err(|error| error.kind);
-            assert_eq!(found, expected.ok_or(ErrorKind::Permanent), "{called} {node}");
+            let found = index.template(wanted, node).map(|it| it.vmid).map_err(|error| error.kind);
+            assert_eq!(found, expected.ok_or(ErrorKind::Permanent), "{wanted} {node}");
         }
         // A node has not reported for five minutes.
-        let silent = json!({ "type": "qemu", "vmid": 9004, "node": "pve3", "status": "unknown" });
-        index.0.push(serde_json::from_value(silent).unwrap());
-        for (called, expected) in [
+        let stale = json!({ "type": "qemu", "vmid": 9004, "node": "pve3", "status": "unknown" });
+        index.0.push(serde_json::from_value(stale).unwrap());
+        for (wanted, expected) in [
             ("debian-12", Ok(9001)),
             ("9004", Err(ErrorKind::Transient)),
             ("debian-14", Err(ErrorKind::Transient)),
         ] {
             let found =
-                index.template(called, "pve1").map(|it| it.vmid).map_err(|error| error.kind);
-            assert_eq!(found, expected, "{called}");
+                index.template(wanted, "pve1").map(|it| it.vmid).map_err(|error| error.kind);
+            assert_eq!(found, expected, "{wanted}");
         }
     }
 }

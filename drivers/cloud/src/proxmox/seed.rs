@@ -42,9 +42,7 @@ pub(super) fn options(user_data: &[u8]) -> Result<Vec<(&'static str, String)>, D
 fn option(name: &str, value: &Value) -> Option<(&'static str, String)> {
     match (name, value) {
         ("user", Value::String(user)) => Some(("ciuser", user.clone())),
-        ("package_upgrade", Value::Bool(is_so)) => {
-            Some(("ciupgrade", u8::from(*is_so).to_string()))
-        }
+        ("package_upgrade", Value::Bool(flag)) => Some(("ciupgrade", u8::from(*flag).to_string())),
         ("ssh_authorized_keys", Value::Array(keys)) => {
             let keys: Option<Vec<&str>> = keys.iter().map(Value::as_str).collect();
             // Proxmox VE wants them percent-encoded, on top of the form's own encoding.

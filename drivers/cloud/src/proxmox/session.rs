@@ -13,14 +13,14 @@ use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::Value;
 use tokio::{io::AsyncReadExt, time::Instant};
 
-use super::{access, answer, trust};
+use super::{access, response, trust};
 use crate::{
-    Credentials, Kind, Problem, Secret,
+    Credentials, InputError, Kind, Secret,
     http::{Content, Http, Request, Upload},
 };
 
 /// Initial and maximum interval for polling a task.
-const PAUSE: (Duration, Duration) = (Duration::from_millis(200), Duration::from_secs(2));
+const POLL_INTERVAL: (Duration, Duration) = (Duration::from_millis(200), Duration::from_secs(2));
 
 /// A client that authenticates with an API token.
 pub(super) struct Session {
@@ -54,8 +54,8 @@ pub(super) fn encode(text: &str) -> String {
 }
 
 /// Returns the task id in a response, if any.
-fn task_in(said: &Value) -> Option<String> {
-    said.as_str().filter(|task| task.starts_with("UPID:")).map(str::to_owned)
+fn task_in(data: &Value) -> Option<String> {
+    data.as_str().filter(|task| task.starts_with("UPID:")).map(str::to_owned)
 }
 
 impl Session {
@@ -64,10 +64,10 @@ impl Session {
         endpoint: &str,
         region: &str,
     ) -> Result<Session, DriverError> {
-        let refused = |problem: Problem| DriverError::new(ErrorKind::Permanent, problem.0);
-        let tls = trust::of(credentials).map_err(refused)?;
+        let refused = |problem: InputError| DriverError::new(ErrorKind::Permanent, problem.0);
+        let tls = trust::tls_config(credentials).map_err(refused)?;
         Ok(Session {
-            http: Http::trusting(Kind::Proxmox, region, tls)?,
+            http: Http::with_tls(Kind::Proxmox, region, tls)?,
             url: access::origin(endpoint).map_err(refused)?,
             token: Secret::new(credentials.field(access::TOKEN)),
         })
@@ -79,8 +79,8 @@ impl Session {
         name: &'static str,
         path: &str,
     ) -> Result<T, DriverError> {
-        let said = self.send(name, Method::GET, path, String::new()).await?;
-        serde_json::from_value(said).map_err(|error| {
+        let data = self.send(name, Method::GET, path, String::new()).await?;
+        serde_json::from_value(data).map_err(|error| {
             let message = format!("cannot parse Proxmox VE's response to {name}: {error}");
             DriverError::new(ErrorKind::Transient, message)
         })
@@ -94,8 +94,8 @@ impl Session {
             true => (format!("{}?{form}", change.path), String::new()),
             false => (change.path, form),
         };
-        let said = self.send(change.name, change.method, &path, body).await?;
-        Ok(task_in(&said))
+        let data = self.send(change.name, change.method, &path, body).await?;
+        Ok(task_in(&data))
     }
 
     /// Changes something and waits until it is done, but no longer than `until`.
@@ -136,9 +136,9 @@ impl Session {
         let body = Cursor::new(before).chain(content).chain(Cursor::new(after));
         let kind = format!("multipart/form-data; boundary={digest}");
         let request = self.request(NAME, Method::POST, path, Some(kind), String::new());
-        let answer = self.http.upload(request, Upload::new(Box::pin(body), size)).await;
-        let said = answer::accepted(&answer.map_err(|error| self.explain(error))?, true)?;
-        self.wait(NAME, task_in(&said), until).await
+        let response = self.http.upload(request, Upload::new(Box::pin(body), size)).await;
+        let data = response::into_data(&response.map_err(|error| self.explain(error))?, true)?;
+        self.wait(NAME, task_in(&data), until).await
     }
 
     /// Waits for the end of a task, if there is one.
@@ -151,22 +151,24 @@ impl Session {
         let Some(task) = task else { return Ok(()) };
         let node = task.split(':').nth(1).unwrap_or_default();
         let path = format!("/nodes/{}/tasks/{}/status", encode(node), encode(&task));
-        let mut pause = PAUSE.0;
+        let mut interval = POLL_INTERVAL.0;
         loop {
             let unknown =
-                |why: &str| DriverError::new(ErrorKind::Ambiguous, format!("{name}: {why}"));
+                |reason: &str| DriverError::new(ErrorKind::Ambiguous, format!("{name}: {reason}"));
             let seen: Task =
                 self.get("get-task", &path).await.map_err(|error| unknown(&error.message))?;
             if seen.status == "stopped" {
                 let is_done = seen.exitstatus == "OK" || seen.exitstatus.starts_with("WARNINGS");
-                let refused = || Err(answer::refused(500, &seen.exitstatus, true));
+                let refused = || Err(response::classify(500, &seen.exitstatus, true));
                 return if is_done { Ok(()) } else { refused() };
             }
-            if Instant::now() + pause > until {
-                return Err(unknown("Proxmox VE has not finished the task yet; checking again later"));
+            if Instant::now() + interval > until {
+                return Err(unknown(
+                    "Proxmox VE has not finished the task yet; checking again later",
+                ));
             }
-            tokio::time::sleep(pause).await;
-            pause = (pause * 2).min(PAUSE.1);
+            tokio::time::sleep(interval).await;
+            interval = (interval * 2).min(POLL_INTERVAL.1);
         }
     }
 
@@ -177,11 +179,11 @@ impl Session {
         path: &str,
         form: String,
     ) -> Result<Value, DriverError> {
-        let changes = method != Method::GET;
+        let mutates = method != Method::GET;
         let kind = (!form.is_empty()).then(|| "application/x-www-form-urlencoded".to_owned());
         let request = self.request(name, method, path, kind, form);
-        let answer = self.http.send(request).await.map_err(|error| self.explain(error))?;
-        answer::accepted(&answer, changes)
+        let response = self.http.send(request).await.map_err(|error| self.explain(error))?;
+        response::into_data(&response, mutates)
     }
 
     fn request(
@@ -194,14 +196,14 @@ impl Session {
     ) -> Request {
         let mut headers = vec![("authorization", format!("PVEAPIToken={}", self.token.reveal()))];
         headers.extend(kind.map(|kind| ("content-type", kind)));
-        let (url, changes) = (format!("{}/api2/extjs{path}", self.url), method != Method::GET);
-        Request { call: name, method, url, headers, body: body.into(), changes }
+        let (url, mutates) = (format!("{}/api2/extjs{path}", self.url), method != Method::GET);
+        Request { call: name, method, url, headers, body: body.into(), mutates }
     }
 
     /// Adds the remedy to a connection error about a certificate.
     fn explain(&self, error: DriverError) -> DriverError {
-        let Some((why, _)) = error.message.split_once("certificate") else { return error };
-        if !why.starts_with("cannot reach") {
+        let Some((reason, _)) = error.message.split_once("certificate") else { return error };
+        if !reason.starts_with("cannot reach") {
             return error;
         }
         let message = format!(

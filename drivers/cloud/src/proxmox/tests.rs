@@ -1,6 +1,6 @@
 //! Validates every Proxmox VE request against its schema (see `scripts/proxmox-model`), and tests unusual responses.
 
-mod left;
+mod abandoned;
 mod managed;
 mod templates;
 
@@ -17,7 +17,7 @@ use axum::{
 use domain::{
     Revision,
     id::{ClusterId, Digest, VmId},
-    image::{File, Part},
+    image::{File, FileKind},
 };
 use drivers::{DriverError, ErrorKind};
 use newtype_uuid::GenericUuid;
@@ -27,31 +27,32 @@ use tokio::net::TcpListener;
 use uuid::Uuid;
 
 use super::{
-    RIGHTS,
-    guest::{number_of, tags},
+    PRIVILEGES,
+    guest::{tags, vmid_of},
     open,
 };
-use crate::{Cloud, Credentials, Key, State, Wanted};
+use crate::{Cloud, Credentials, Key, MachineRequest, State};
 
 const MODEL: &str = include_str!("model.txt");
 
 /// A mock cluster with one template. It records requests.
-struct Stand {
+struct MockApi {
     url: String,
     /// Response overrides, by path. A number is a status without a body.
-    says: BTreeMap<String, Value>,
-    asked: Mutex<Vec<(Method, String, String)>>,
+    overrides: BTreeMap<String, Value>,
+    requests: Mutex<Vec<(Method, String, String)>>,
 }
 
-impl Stand {
-    async fn start(says: &[(&str, Value)]) -> Arc<Stand> {
+impl MockApi {
+    async fn start(overrides: &[(&str, Value)]) -> Arc<MockApi> {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
-        let says = says.iter().map(|(path, value)| ((*path).to_owned(), value.clone())).collect();
-        let stand = Arc::new(Stand { url, says, asked: Mutex::default() });
-        let app = Router::new().fallback(answer).with_state(stand.clone());
+        let overrides =
+            overrides.iter().map(|(path, value)| ((*path).to_owned(), value.clone())).collect();
+        let mock = Arc::new(MockApi { url, overrides, requests: Mutex::default() });
+        let app = Router::new().fallback(handle).with_state(mock.clone());
         tokio::spawn(async move { axum::serve(listener, app).await });
-        stand
+        mock
     }
 
     fn open(&self) -> Arc<dyn Cloud> {
@@ -59,20 +60,20 @@ impl Stand {
     }
 
     /// Whether it has received a request whose path ends with `end`.
-    fn was_asked(&self, method: &Method, end: &str) -> bool {
-        let asked = self.asked.lock().unwrap();
-        asked.iter().any(|(of, path, _)| of == method && path.ends_with(end))
+    fn received(&self, method: &Method, end: &str) -> bool {
+        let requests = self.requests.lock().unwrap();
+        requests.iter().any(|(of, path, _)| of == method && path.ends_with(end))
     }
 
     /// As under HA, the VM still runs when the task that stops it has ended, and stops after the next request for its status.
     fn has_stopped(&self) -> bool {
-        let asked = self.asked.lock().unwrap();
-        let mut since_stop = asked.iter().skip_while(|(_, path, _)| !path.ends_with("/stop"));
+        let requests = self.requests.lock().unwrap();
+        let mut since_stop = requests.iter().skip_while(|(_, path, _)| !path.ends_with("/stop"));
         since_stop.any(|(_, path, _)| path.ends_with("/current"))
     }
 
-    fn usual(&self, method: &Method, path: &str, form: &str) -> Value {
-        let (vmid, key) = (number_of(&key(7)), tags(&key(7)));
+    fn default_data(&self, method: &Method, path: &str, form: &str) -> Value {
+        let (vmid, key) = (vmid_of(&key(7)), tags(&key(7)));
         let (_, last) = path.rsplit_once('/').unwrap();
         let template = json!({ "type": "qemu", "vmid": 9000, "name": "debian-12", "node": "pve2", "template": 1 });
         let node = |name: &str| json!({ "type": "node", "node": name, "status": "online", "maxcpu": 4, "maxmem": 16u64 << 30 });
@@ -82,14 +83,14 @@ impl Stand {
         });
         let uploading = ["VM.Config.HWType", "VM.Config.Network", "VM.Migrate"];
         let rights: BTreeMap<&str, u8> =
-            RIGHTS.into_iter().chain(uploading).map(|right| (right, 1)).collect();
+            PRIVILEGES.into_iter().chain(uploading).map(|right| (right, 1)).collect();
         let fingerprint = ["AB"; 32].join(":");
         match (method.as_str(), last) {
             ("GET", "permissions") if form.ends_with("local") => {
                 json!({ "/storage/local": { "Datastore.AllocateTemplate": 1 } })
             }
             ("GET", "permissions") => json!({ "/vms": rights }),
-            ("GET", "resources") if self.was_asked(&Method::POST, "/clone") => {
+            ("GET", "resources") if self.received(&Method::POST, "/clone") => {
                 json!([template, nodes[0], nodes[1], machine])
             }
             ("GET", "resources") => json!([template, nodes[0], nodes[1]]),
@@ -122,18 +123,18 @@ impl Stand {
     }
 }
 
-async fn answer(
-    Extract(stand): Extract<Arc<Stand>>,
+async fn handle(
+    Extract(mock): Extract<Arc<MockApi>>,
     method: Method,
     uri: Uri,
     body: String,
 ) -> Result<String, StatusCode> {
     let path = uri.path().strip_prefix("/api2/extjs").unwrap().to_owned();
     let form = if body.is_empty() { uri.query().unwrap_or_default().to_owned() } else { body };
-    let usual = stand.usual(&method, &path, &form);
-    let data = stand.says.get(&path).cloned().unwrap_or(usual);
+    let default_data = mock.default_data(&method, &path, &form);
+    let data = mock.overrides.get(&path).cloned().unwrap_or(default_data);
     let is_refused = path.ends_with("/clone") && data.is_null();
-    stand.asked.lock().unwrap().push((method, path, form));
+    mock.requests.lock().unwrap().push((method, path, form));
     if let Some(status) = data.as_u64() {
         return Err(StatusCode::from_u16(status.try_into().unwrap()).unwrap());
     }
@@ -154,8 +155,8 @@ fn key(since: u64) -> Key {
     }
 }
 
-fn wanted() -> Wanted {
-    Wanted {
+fn wanted() -> MachineRequest {
+    MachineRequest {
         key: key(7),
         name: "web".to_owned(),
         zone: "pve1".to_owned(),
@@ -170,15 +171,15 @@ fn wanted() -> Wanted {
 
 /// Finds a call in the schema: its first line, and a row for each parameter.
 fn described(method: &Method, path: &str) -> (&'static str, Vec<Vec<&'static str>>) {
-    let asked = format!("{method} {path}");
+    let requests = format!("{method} {path}");
     let is_same = |call: &str| {
-        let (known, asked) = (call.split('/'), asked.split('/'));
-        known.clone().count() == asked.clone().count()
-            && known.zip(asked).all(|(known, part)| known == part || known.starts_with('{'))
+        let (known, requests) = (call.split('/'), requests.split('/'));
+        known.clone().count() == requests.clone().count()
+            && known.zip(requests).all(|(known, part)| known == part || known.starts_with('{'))
     };
     let mut calls = MODEL.split("\n\n").skip(1).map(str::lines);
     let found = calls.find_map(|mut lines| Some((lines.next().filter(|it| is_same(it))?, lines)));
-    let (call, rows) = found.unwrap_or_else(|| panic!("there is no {asked}"));
+    let (call, rows) = found.unwrap_or_else(|| panic!("there is no {requests}"));
     (call, rows.map(|row| row.split(' ').collect()).collect())
 }
 
@@ -199,7 +200,7 @@ fn fields(form: &str) -> BTreeMap<String, String> {
 }
 
 /// Whether a text has one of the types, or equals one of the literals, in `kind`.
-fn is_one(text: &str, kind: &str) -> bool {
+fn has_type(text: &str, kind: &str) -> bool {
     kind.split('|').any(|kind| match kind {
         "string" => true,
         "boolean" => matches!(text, "0" | "1"),
@@ -211,8 +212,8 @@ fn is_one(text: &str, kind: &str) -> bool {
 
 #[tokio::test]
 async fn every_request_agrees_with_the_schema() {
-    let stand = Stand::start(&[]).await;
-    let cloud = stand.open();
+    let mock = MockApi::start(&[]).await;
+    let cloud = mock.open();
     let account = cloud.account().await.unwrap();
     assert_eq!((account.id.as_str(), account.zones.len()), ("prod-abababababababab", 2));
     let offers = cloud.offers().await.unwrap();
@@ -227,14 +228,14 @@ async fn every_request_agrees_with_the_schema() {
     cloud.delete(&key(7), None).await.unwrap();
     assert_eq!(upload(&*cloud).await.unwrap(), "novacron-2cf24dba5fb0a30e");
     let mut called = BTreeSet::new();
-    for (method, path, form) in stand.asked.lock().unwrap().iter() {
+    for (method, path, form) in mock.requests.lock().unwrap().iter() {
         let (call, rows) = described(method, path);
         let fields = fields(form);
         for (name, value) in &fields {
             let several = format!("{}[n]", name.trim_end_matches(|c: char| c.is_ascii_digit()));
             let row = rows.iter().find(|row| row[0] == *name || row[0] == several);
             let row = row.unwrap_or_else(|| panic!("{call} has no {name}"));
-            assert!(is_one(value, row[1]), "{call}: {name} is {value}, not {}", row[1]);
+            assert!(has_type(value, row[1]), "{call}: {name} is {value}, not {}", row[1]);
         }
         for row in rows.iter().filter(|row| row.get(2) == Some(&"required")) {
             assert!(fields.contains_key(row[0]), "{call} lacks {}", row[0]);
@@ -248,7 +249,7 @@ async fn every_request_agrees_with_the_schema() {
 
 /// Uploads a small disk as a template.
 async fn upload(cloud: &dyn Cloud) -> Result<String, DriverError> {
-    let disk = File { part: Part::Raw, sha256: Digest::sha256(b"hello"), size_bytes: 5 };
+    let disk = File { part: FileKind::Raw, sha256: Digest::sha256(b"hello"), size_bytes: 5 };
     cloud.images().unwrap().upload("debian-12", &disk, Box::pin(&b"hello"[..])).await
 }
 
@@ -256,22 +257,23 @@ async fn upload(cloud: &dyn Cloud) -> Result<String, DriverError> {
 #[tokio::test]
 async fn machine_state_comes_from_its_node() {
     let node = |status: &str| json!({ "type": "node", "node": "pve1", "status": status });
-    let machine = json!({ "type": "qemu", "vmid": number_of(&key(7)), "node": "pve1", "status": "stopped", "tags": tags(&key(7)) });
+    let machine = json!({ "type": "qemu", "vmid": vmid_of(&key(7)), "node": "pve1", "status": "stopped", "tags": tags(&key(7)) });
     let theirs =
         json!({ "type": "lxc", "vmid": 100, "node": "pve1", "status": "stopped", "maxcpu": 0.5 });
-    let here = |status: &str| json!([{ "vmid": number_of(&key(7)), "status": status, "tags": tags(&key(7)) }]);
-    for (online, told, expected) in [
+    let here = |status: &str| json!([{ "vmid": vmid_of(&key(7)), "status": status, "tags": tags(&key(7)) }]);
+    for (online, listed, expected) in [
         ("online", here("running"), State::Running),
         ("online", here("stopped"), State::Stopped),
         ("online", json!([]), State::Changing),
         ("offline", json!([]), State::Changing),
     ] {
         let all = json!([node(online), machine, theirs]);
-        let stand = Stand::start(&[("/cluster/resources", all), ("/nodes/pve1/qemu", told)]).await;
-        let found = stand.open().machines().await.unwrap();
+        let mock =
+            MockApi::start(&[("/cluster/resources", all), ("/nodes/pve1/qemu", listed)]).await;
+        let found = mock.open().machines().await.unwrap();
         let found: Vec<_> = found.iter().map(|it| (it.id.as_str(), it.key, it.state)).collect();
         let theirs = ("100", None, State::Stopped);
-        let id = number_of(&key(7)).to_string();
+        let id = vmid_of(&key(7)).to_string();
         assert_eq!(found, [(&*id, Some(key(7)), expected), theirs], "{online}");
     }
 }
@@ -279,8 +281,8 @@ async fn machine_state_comes_from_its_node() {
 #[tokio::test]
 async fn token_without_vm_audit_fails_instead_of_listing_nothing() {
     for rights in [json!({}), json!({ "VM.Clone": 1 }), json!({ "VM.Clone": 1, "VM.Audit": "0" })] {
-        let stand = Stand::start(&[("/access/permissions", json!({ "/vms": rights }))]).await;
-        let cloud = stand.open();
+        let mock = MockApi::start(&[("/access/permissions", json!({ "/vms": rights }))]).await;
+        let cloud = mock.open();
         for error in [cloud.machines().await.unwrap_err(), cloud.machine("100").await.unwrap_err()]
         {
             assert!(
@@ -294,10 +296,10 @@ async fn token_without_vm_audit_fails_instead_of_listing_nothing() {
 /// A VM is ours only if its tags or notes hold the key, and it never serves as two machines.
 #[tokio::test]
 async fn ownership_is_checked_before_create_and_delete() {
-    let vmid = number_of(&key(7));
+    let vmid = vmid_of(&key(7));
     let config = format!("/nodes/pve1/qemu/{vmid}/config");
     let template = "/nodes/pve2/qemu/9000/config".to_owned();
-    for (path, says, expected, is_kept) in [
+    for (path, overrides, expected, is_kept) in [
         (
             &config,
             json!({ "description": "somebody's" }),
@@ -319,32 +321,32 @@ async fn ownership_is_checked_before_create_and_delete() {
             true,
         ),
     ] {
-        let stand = Stand::start(&[(path.as_str(), says.clone())]).await;
-        let cloud = stand.open();
+        let mock = MockApi::start(&[(path.as_str(), overrides.clone())]).await;
+        let cloud = mock.open();
         match (cloud.create(&wanted()).await, expected) {
             (Ok(_), None) => {}
             (Err(error), Some((kind, message))) => {
                 assert!(error.kind == kind && error.message.contains(message), "{error}");
             }
-            (made, expected) => panic!("{made:?}, not {expected:?}, for {says}"),
+            (made, expected) => panic!("{made:?}, not {expected:?}, for {overrides}"),
         }
         drop(cloud.delete(&key(7), None).await);
-        assert_eq!(!stand.was_asked(&Method::DELETE, &vmid.to_string()), is_kept, "{says}");
+        assert_eq!(!mock.received(&Method::DELETE, &vmid.to_string()), is_kept, "{overrides}");
     }
 }
 
 #[tokio::test]
 async fn a_node_that_is_off_gets_no_machines() {
     let off = json!([{ "type": "node", "node": "pve1", "status": "offline" }]);
-    let stand = Stand::start(&[("/cluster/resources", off)]).await;
-    let error = stand.open().create(&wanted()).await.unwrap_err();
+    let mock = MockApi::start(&[("/cluster/resources", off)]).await;
+    let error = mock.open().create(&wanted()).await.unwrap_err();
     assert!(error.kind == ErrorKind::Capacity && error.message.contains("pve1 is off"), "{error}");
 }
 
 #[tokio::test]
 async fn the_region_is_the_clusters_name() {
     let alone = json!([{ "type": "node", "name": "pve1", "local": 1 }]);
-    let stand = Stand::start(&[("/cluster/status", alone)]).await;
-    let error = stand.open().account().await.unwrap_err();
+    let mock = MockApi::start(&[("/cluster/status", alone)]).await;
+    let error = mock.open().account().await.unwrap_err();
     assert!(error.message.contains("is called pve1"), "{error}");
 }

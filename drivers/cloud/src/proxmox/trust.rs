@@ -13,30 +13,31 @@ use rustls::{
 };
 
 use super::access::{AUTHORITIES, FINGERPRINTS};
-use crate::{Credentials, Problem};
+use crate::{Credentials, InputError};
 
 /// Builds the TLS configuration from the credentials; none to use the system's trusted certificates.
-pub(super) fn of(credentials: &Credentials) -> Result<Option<ClientConfig>, Problem> {
+pub(super) fn tls_config(credentials: &Credentials) -> Result<Option<ClientConfig>, InputError> {
     let words = |name| credentials.field(name).split_whitespace();
-    let named: Vec<Digest> = words(FINGERPRINTS).filter_map(Digest::from_hex).collect();
+    let pinned: Vec<Digest> = words(FINGERPRINTS).filter_map(Digest::from_hex).collect();
     let authorities: Vec<&str> = words(AUTHORITIES).collect();
-    if named.is_empty() && authorities.is_empty() {
+    if pinned.is_empty() && authorities.is_empty() {
         return Ok(None);
     }
     let provider = Arc::new(ring::default_provider());
     let config = ClientConfig::builder_with_provider(provider.clone())
         .with_safe_default_protocol_versions()
-        .map_err(|error| Problem(format!("cannot prepare TLS: {error}")))?;
+        .map_err(|error| InputError(format!("cannot prepare TLS: {error}")))?;
     // Pinned certificates exclude all others.
-    if !named.is_empty() {
-        let verifier = Arc::new(Named { certificates: named, provider });
+    if !pinned.is_empty() {
+        let verifier = Arc::new(PinnedCertificates { certificates: pinned, provider });
         let config = config.dangerous().with_custom_certificate_verifier(verifier);
         return Ok(Some(config.with_no_client_auth()));
     }
     let mut roots = RootCertStore::empty();
     for authority in authorities {
-        let damaged =
-            || Problem("a certificate is not a valid CA certificate: use pve-root-ca.pem".into());
+        let damaged = || {
+            InputError("a certificate is not a valid CA certificate: use pve-root-ca.pem".into())
+        };
         let certificate = STANDARD.decode(authority).map_err(|_| damaged())?;
         roots.add(CertificateDer::from(certificate)).map_err(|_| damaged())?;
     }
@@ -45,12 +46,12 @@ pub(super) fn of(credentials: &Credentials) -> Result<Option<ClientConfig>, Prob
 
 /// Accepts certificates by fingerprint, regardless of their names and validity.
 #[derive(Debug)]
-struct Named {
+struct PinnedCertificates {
     certificates: Vec<Digest>,
     provider: Arc<CryptoProvider>,
 }
 
-impl ServerCertVerifier for Named {
+impl ServerCertVerifier for PinnedCertificates {
     fn verify_server_cert(
         &self,
         certificate: &CertificateDer<'_>,
@@ -59,11 +60,11 @@ impl ServerCertVerifier for Named {
         _: &[u8],
         _: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        let shown = Digest::sha256(certificate);
-        if self.certificates.contains(&shown) {
+        let presented = Digest::sha256(certificate);
+        if self.certificates.contains(&presented) {
             return Ok(ServerCertVerified::assertion());
         }
-        Err(Error::General(format!("the certificate has another fingerprint: {shown}")))
+        Err(Error::General(format!("the certificate has another fingerprint: {presented}")))
     }
 
     fn verify_tls12_signature(

@@ -10,10 +10,10 @@ use std::{
 use tokio::time::Instant;
 
 /// A VM counts as abandoned after this long without a request. An active caller retries more often.
-pub(super) const GIVEN_UP: Duration = Duration::from_secs(600);
+pub(super) const ABANDON_AFTER: Duration = Duration::from_secs(600);
 /// A gap between listings that resets the timers, since another node may have driven the region meanwhile. The active
 /// driver lists more often.
-const PAUSE: Duration = Duration::from_secs(300);
+const LISTING_GAP_MAX: Duration = Duration::from_secs(300);
 
 /// When each untagged VM was last requested, or else first seen.
 #[derive(Default)]
@@ -22,7 +22,7 @@ pub(super) struct Untagged(Mutex<Seen>);
 #[derive(Default)]
 struct Seen {
     since: BTreeMap<u64, Instant>,
-    looked: Option<Instant>,
+    last_listing: Option<Instant>,
 }
 
 impl Untagged {
@@ -31,19 +31,19 @@ impl Untagged {
     }
 
     /// Resets a VM's timer, because its creation is being retried.
-    pub(super) fn wanted(&self, vmid: u64) {
+    pub(super) fn touch(&self, vmid: u64) {
         self.seen().since.insert(vmid, Instant::now());
     }
 
-    /// Returns the abandoned VMs among the untagged ones in `there`.
-    pub(super) fn given_up(&self, there: &BTreeSet<u64>) -> BTreeSet<u64> {
+    /// Returns the abandoned VMs among the untagged ones in `listed`.
+    pub(super) fn abandoned(&self, listed: &BTreeSet<u64>) -> BTreeSet<u64> {
         let (mut seen, now) = (self.seen(), Instant::now());
-        if seen.looked.replace(now).is_some_and(|last| now - last >= PAUSE) {
+        if seen.last_listing.replace(now).is_some_and(|last| now - last >= LISTING_GAP_MAX) {
             seen.since.clear();
         }
-        seen.since.retain(|vmid, _| there.contains(vmid));
-        let is_old = |vmid: &u64| now - *seen.since.entry(*vmid).or_insert(now) >= GIVEN_UP;
-        there.iter().copied().filter(is_old).collect()
+        seen.since.retain(|vmid, _| listed.contains(vmid));
+        let is_old = |vmid: &u64| now - *seen.since.entry(*vmid).or_insert(now) >= ABANDON_AFTER;
+        listed.iter().copied().filter(is_old).collect()
     }
 }
 
@@ -55,7 +55,7 @@ mod tests {
     async fn untagged_vm_that_is_not_requested_counts_as_abandoned() {
         let (untagged, minute) = (Untagged::default(), Duration::from_secs(60));
         // The untagged VMs, the one requested beforehand, minutes until the next listing, and the abandoned VMs.
-        for (there, wanted, minutes, expected) in [
+        for (listed, wanted, minutes, expected) in [
             (vec![1, 2, 4], None, 4, vec![]),
             (vec![1, 3, 4], Some(4), 4, vec![]),
             (vec![1, 2, 3, 4], None, 2, vec![]),
@@ -63,9 +63,9 @@ mod tests {
             (vec![2, 3, 4], None, 5, vec![3, 4]),
             (vec![2, 3, 4], None, 1, vec![]),
         ] {
-            wanted.into_iter().for_each(|vmid| untagged.wanted(vmid));
-            let found = untagged.given_up(&there.iter().copied().collect());
-            assert_eq!(found, expected.into_iter().collect(), "{there:?}");
+            wanted.into_iter().for_each(|vmid| untagged.touch(vmid));
+            let found = untagged.abandoned(&listed.iter().copied().collect());
+            assert_eq!(found, expected.into_iter().collect(), "{listed:?}");
             tokio::time::advance(minutes * minute).await;
         }
     }

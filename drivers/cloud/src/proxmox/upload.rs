@@ -13,17 +13,17 @@ use serde::Deserialize;
 use tokio::time::Instant;
 
 use super::{
-    Proxmox, STEP,
-    answer::number,
-    guest::{Guest, number_from},
+    Proxmox, STEP_TIMEOUT,
+    create::path,
+    guest::{Guest, vmid_from},
     index::Index,
-    make::path,
+    response::number,
     session::{Change, encode},
 };
 use crate::{Images, http::Content};
 
 /// The additional privileges that the API token needs for uploads.
-const RIGHTS: [&str; 3] = ["VM.Config.HWType", "VM.Config.Network", "VM.Migrate"];
+const UPLOAD_PRIVILEGES: [&str; 3] = ["VM.Config.HWType", "VM.Config.Network", "VM.Migrate"];
 
 /// A storage, as a node sees it.
 #[derive(Clone, Debug, Deserialize)]
@@ -44,7 +44,7 @@ struct Storage {
 
 impl Storage {
     /// Whether it accepts a content type. ESXi storages list `import` too, but accept no uploads.
-    fn takes(&self, content: &str) -> bool {
+    fn accepts(&self, content: &str) -> bool {
         self.active == 1 && self.kind != "esxi" && self.content.split(',').any(|it| it == content)
     }
 }
@@ -64,15 +64,15 @@ struct Plan {
 
 impl Plan {
     /// Plans from each node's storages. For disks it prefers shared storage, then the one on the most nodes.
-    fn of(all: &BTreeMap<String, Vec<Storage>>) -> Result<Plan, DriverError> {
+    fn choose(all: &BTreeMap<String, Vec<Storage>>) -> Result<Plan, DriverError> {
         let with_disks = |name: &str| -> Vec<String> {
-            let has = |it: &Storage| it.storage == name && it.takes("images");
+            let has = |it: &Storage| it.storage == name && it.accepts("images");
             let nodes = all.iter().filter(|(_, storages)| storages.iter().any(has));
             nodes.map(|(node, _)| node.clone()).collect()
         };
         let of_node = |(node, storages): (&String, &Vec<Storage>)| {
-            let files = storages.iter().filter(|it| it.takes("import"));
-            let disks = storages.iter().filter(|it| it.takes("images"));
+            let files = storages.iter().filter(|it| it.accepts("import"));
+            let disks = storages.iter().filter(|it| it.accepts("images"));
             let files = files.max_by_key(|it| it.avail)?;
             let disks =
                 disks.max_by_key(|it| (it.shared, with_disks(&it.storage).len(), it.avail))?;
@@ -91,7 +91,7 @@ impl Plan {
     /// Returns the number and node of each needed template.
     fn templates(&self, disk: &File) -> Vec<(u64, &str)> {
         let number = |place: &str| {
-            number_from(&Digest::of(&[disk.sha256.as_bytes(), place.as_bytes()]).to_string())
+            vmid_from(&Digest::of(&[disk.sha256.as_bytes(), place.as_bytes()]).to_string())
         };
         if self.nodes.is_empty() {
             return vec![(number(""), self.node.as_str())];
@@ -106,8 +106,8 @@ fn name_of(disk: &File) -> String {
 }
 
 /// Returns the timeout of one step, which grows with the disk's size.
-fn patience(disk: &File) -> Duration {
-    STEP + Duration::from_secs(disk.size_bytes / UPLOAD_BYTES_PER_S_MIN)
+fn step_timeout(disk: &File) -> Duration {
+    STEP_TIMEOUT + Duration::from_secs(disk.size_bytes / UPLOAD_BYTES_PER_S_MIN)
 }
 
 /// The options of a template, as Proxmox VE recommends them for images with cloud-init.
@@ -142,19 +142,19 @@ impl Images for Proxmox {
         content: Content,
     ) -> Result<String, DriverError> {
         let index = self.index().await?;
-        let plan = Plan::of(&self.storages(&index).await?)?;
+        let plan = Plan::choose(&self.storages(&index).await?)?;
         let mut missing = plan.templates(disk);
         missing.retain(|(vmid, _)| !index.vm(*vmid).is_some_and(Guest::is_template));
         if missing.is_empty() {
             return Ok(name_of(disk));
         }
-        self.expect_rights("/vms", &RIGHTS).await?;
+        self.check_privileges("/vms", &UPLOAD_PRIVILEGES).await?;
         let volume = self.send_file(&plan, disk, content).await?;
         let options = options(name, disk, &plan.disks, &volume);
         for (vmid, node) in missing {
             let at = match index.vm(vmid) {
-                Some(begun) if !begun.lock.is_empty() => return Err(busy(begun)),
-                Some(begun) => begun.node.clone(),
+                Some(existing) if !existing.lock.is_empty() => return Err(busy(existing)),
+                Some(existing) => existing.node.clone(),
                 None => {
                     let mut fields = options.clone();
                     fields.push(("vmid", vmid.to_string()));
@@ -202,14 +202,15 @@ impl Proxmox {
         let volume = format!("{storage}:import/{name}");
         let path = format!("/nodes/{}/storage/{}", encode(&plan.node), encode(storage));
         let list = format!("{path}/content?content=import");
-        let there: Vec<Volume> = self.session.get("list-volumes", &list).await?;
+        let existing: Vec<Volume> = self.session.get("list-volumes", &list).await?;
         // A shorter file is an upload in progress, or an abandoned one.
-        if there.iter().any(|it| it.volid == volume && it.size == disk.size_bytes) {
+        if existing.iter().any(|it| it.volid == volume && it.size == disk.size_bytes) {
             return Ok(volume);
         }
         // Check first, since an upload without this privilege fails with no message.
-        self.expect_rights(&format!("/storage/{storage}"), &["Datastore.AllocateTemplate"]).await?;
-        let until = Instant::now() + 2 * patience(disk);
+        self.check_privileges(&format!("/storage/{storage}"), &["Datastore.AllocateTemplate"])
+            .await?;
+        let until = Instant::now() + 2 * step_timeout(disk);
         self.session.upload(&format!("{path}/upload"), &name, disk, content, until).await?;
         Ok(volume)
     }
@@ -222,13 +223,13 @@ impl Proxmox {
         disk: &File,
     ) -> Result<(), DriverError> {
         let change = Change { name, method: Method::POST, path, fields };
-        self.session.finish(change, Instant::now() + patience(disk)).await
+        self.session.finish(change, Instant::now() + step_timeout(disk)).await
     }
 }
 
 /// Builds the error for a template that is locked by another upload, running or crashed.
-fn busy(begun: &Guest) -> DriverError {
-    let Guest { vmid, node, lock, .. } = begun;
+fn busy(existing: &Guest) -> DriverError {
+    let Guest { vmid, node, lock, .. } = existing;
     let message = format!(
         "Proxmox VE is still creating the template, VM {vmid} on node {node} ({lock}); try again when that has \
          ended. If it has given up, run `qm unlock {vmid}` there, and delete the VM"
@@ -268,7 +269,7 @@ mod tests {
         ] {
             let read = |of: &serde_json::Value| serde_json::from_value(of.clone()).unwrap();
             let all = BTreeMap::from([("a".to_owned(), read(&a)), ("b".to_owned(), read(&b))]);
-            assert_eq!(Plan::of(&all).ok(), expected, "{a} {b}");
+            assert_eq!(Plan::choose(&all).ok(), expected, "{a} {b}");
         }
     }
 }

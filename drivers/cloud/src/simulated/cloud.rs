@@ -13,7 +13,7 @@ use super::{
     lock,
     world::{Entry, World},
 };
-use crate::{Account, Adopting, Cause, Cloud, Key, Machine, Reason, State, Wanted};
+use crate::{Account, Adoption, Cause, Cloud, Key, Machine, MachineRequest, Reason, State};
 
 /// The machine types: name, virtual CPUs, memory in MiB, millionths an hour, whether the CPUs are shared.
 const TYPES: [(&str, u32, u32, u64, bool); 5] = [
@@ -24,8 +24,8 @@ const TYPES: [(&str, u32, u32, u64, bool); 5] = [
     ("huge-16", 16, 65_536, 240_000, false),
 ];
 
-fn conflict(machine: &Machine, wish: &str) -> DriverError {
-    let message = format!("machine {} is {:?}: cannot {wish} it", machine.id, machine.state);
+fn conflict(machine: &Machine, action: &str) -> DriverError {
+    let message = format!("machine {} is {:?}: cannot {action} it", machine.id, machine.state);
     DriverError::new(ErrorKind::Conflict, message)
 }
 
@@ -35,7 +35,7 @@ fn check_type(machine: &str) -> Result<(), DriverError> {
 }
 
 impl Simulated {
-    fn enter(&self) -> Result<std::sync::MutexGuard<'_, World>, DriverError> {
+    fn authorize(&self) -> Result<std::sync::MutexGuard<'_, World>, DriverError> {
         let world = lock(&self.world);
         let message = "the credentials have expired; replace them with `novacron provider update`";
         let expired = || DriverError::new(ErrorKind::Auth, message);
@@ -48,15 +48,17 @@ impl Simulated {
         request: Request,
         effect: impl FnOnce(&mut World) -> Result<T, DriverError>,
     ) -> Result<T, DriverError> {
-        let mut world = self.enter()?;
+        let mut world = self.authorize()?;
         match world.fault(request) {
             Some(Fault::Refuse(kind)) => Err(refusal(kind)),
-            Some(Fault::LoseAnswer) => {
+            Some(Fault::LoseResponse) => {
                 // A refusal is lost with the response too.
                 let _ = effect(&mut world);
                 Err(lost())
             }
-            Some(Fault::Break | Fault::FailPage | Fault::CutPage) | None => effect(&mut world),
+            Some(Fault::FailLaunch | Fault::FailPage | Fault::TruncateListing) | None => {
+                effect(&mut world)
+            }
         }
     }
 
@@ -72,12 +74,12 @@ impl Simulated {
 #[async_trait]
 impl Cloud for Simulated {
     async fn account(&self) -> Result<Account, DriverError> {
-        let _world = self.enter()?;
+        let _world = self.authorize()?;
         Ok(Account { id: self.account.clone(), zones: self.zones.clone() })
     }
 
     async fn offers(&self) -> Result<Vec<Offer>, DriverError> {
-        let _world = self.enter()?;
+        let _world = self.authorize()?;
         let offer = |(name, vcpus, memory_mib, price, shared): (&str, u32, u32, u64, bool)| Offer {
             price_micros_per_hour: price,
             machine: name.to_owned(),
@@ -93,7 +95,7 @@ impl Cloud for Simulated {
     }
 
     async fn machines(&self) -> Result<Vec<Machine>, DriverError> {
-        let mut world = self.enter()?;
+        let mut world = self.authorize()?;
         world.listings += 1;
         let fault = world.fault(Request::List);
         let shows = !world.hides_machines;
@@ -101,27 +103,27 @@ impl Cloud for Simulated {
         let all: Vec<Machine> = listed.map(|entry| entry.machine.clone()).collect();
         match fault {
             Some(Fault::FailPage) => Err(refusal(ErrorKind::Transient)),
-            Some(Fault::CutPage) => Ok(all[..all.len() / 2].to_vec()),
-            Some(Fault::LoseAnswer | Fault::Refuse(_) | Fault::Break) | None => Ok(all),
+            Some(Fault::TruncateListing) => Ok(all[..all.len() / 2].to_vec()),
+            Some(Fault::LoseResponse | Fault::Refuse(_) | Fault::FailLaunch) | None => Ok(all),
         }
     }
 
     async fn machine(&self, id: &str) -> Result<Machine, DriverError> {
-        Ok(self.enter()?.entry(id)?.machine.clone())
+        Ok(self.authorize()?.entry(id)?.machine.clone())
     }
 
-    async fn create(&self, wanted: &Wanted) -> Result<Machine, DriverError> {
+    async fn create(&self, wanted: &MachineRequest) -> Result<Machine, DriverError> {
         check_type(&wanted.machine)?;
         if !self.zones.contains(&wanted.zone) {
             let message = format!("there is no zone {}", wanted.zone);
             return Err(DriverError::new(ErrorKind::Permanent, message));
         }
         self.change(Request::Create, |world| {
-            if let Some(machine) = world.known(&wanted.key) {
+            if let Some(machine) = world.find_by_key(&wanted.key) {
                 return Ok(machine);
             }
-            let breaks = world.fault(Request::Make).is_some();
-            let number = world.number();
+            let breaks = world.fault(Request::Launch).is_some();
+            let number = world.next_number();
             let entry = world.add(Machine {
                 fault: breaks.then(|| Reason::new(Cause::Capacity, "no machine has room for it")),
                 addresses: vec![address(number)],
@@ -133,8 +135,8 @@ impl Cloud for Simulated {
         })
     }
 
-    fn keeps_keys(&self) -> bool {
-        !lock(&self.world).forgets_keys
+    fn is_idempotent(&self) -> bool {
+        !lock(&self.world).not_idempotent
     }
 
     async fn start(&self, id: &str) -> Result<(), DriverError> {
@@ -170,7 +172,7 @@ impl Cloud for Simulated {
 
     async fn resize(&self, id: &str, machine: &str) -> Result<(), DriverError> {
         check_type(machine)?;
-        if let Some(kind) = self.enter()?.refused_types.get(machine) {
+        if let Some(kind) = self.authorize()?.refused_types.get(machine) {
             return Err(refusal(*kind));
         }
         self.change_one(id, |entry| match entry.machine.state {
@@ -187,10 +189,10 @@ impl Cloud for Simulated {
     async fn delete(&self, key: &Key, id: Option<&str>) -> Result<(), DriverError> {
         let Some(id) = id else {
             return self.change(Request::Change, |world| {
-                let is_its = |entry: &&mut Entry| {
+                let has_key = |entry: &&mut Entry| {
                     entry.machine.key.as_ref() == Some(key) && entry.machine.state != State::Ended
                 };
-                world.entries().filter(is_its).try_for_each(|entry| entry.change(State::Ended))
+                world.entries().filter(has_key).try_for_each(|entry| entry.change(State::Ended))
             });
         };
         self.change(Request::Change, |world| {
@@ -199,15 +201,15 @@ impl Cloud for Simulated {
                 return Ok(());
             }
             entry.change(State::Ended)?;
-            world.leave_part(id)
+            world.leave_leftover(id)
         })
     }
 
     async fn console_log(&self, id: &str) -> Result<Vec<u8>, DriverError> {
-        Ok(self.enter()?.entry(id)?.console.clone().into_bytes())
+        Ok(self.authorize()?.entry(id)?.console.clone().into_bytes())
     }
 
-    fn adopting(&self) -> Option<&dyn Adopting> {
+    fn adoption(&self) -> Option<&dyn Adoption> {
         Some(self)
     }
 

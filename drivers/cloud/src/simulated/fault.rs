@@ -6,74 +6,74 @@ use drivers::{DriverError, ErrorKind};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {
     /// The next change is applied, but its response is lost.
-    LoseAnswer,
+    LoseResponse,
     /// The next change is refused.
     Refuse(ErrorKind),
     /// The next machine fails to launch.
-    Break,
+    FailLaunch,
     /// The next listing fails after its first page.
     FailPage,
     /// The next listing silently omits its second half.
-    CutPage,
+    TruncateListing,
 }
 
 impl Fault {
     /// Every fault that can occur with valid credentials.
-    pub const EACH: [Fault; 8] = [
-        Fault::LoseAnswer,
+    pub const ALL: [Fault; 8] = [
+        Fault::LoseResponse,
         Fault::Refuse(ErrorKind::Transient),
         Fault::Refuse(ErrorKind::Throttled),
         Fault::Refuse(ErrorKind::Capacity),
         Fault::Refuse(ErrorKind::Quota),
-        Fault::Break,
+        Fault::FailLaunch,
         Fault::FailPage,
-        Fault::CutPage,
+        Fault::TruncateListing,
     ];
 
     /// Whether the fault applies to this kind of request.
-    pub(super) const fn fits(self, request: Request) -> bool {
+    pub(super) const fn applies_to(self, request: Request) -> bool {
         match self {
             // Only creation can fail for capacity or quota.
             Fault::Refuse(ErrorKind::Capacity | ErrorKind::Quota) => {
                 matches!(request, Request::Create)
             }
-            Fault::LoseAnswer | Fault::Refuse(_) => {
+            Fault::LoseResponse | Fault::Refuse(_) => {
                 matches!(request, Request::Create | Request::Change)
             }
-            Fault::Break => matches!(request, Request::Make),
-            Fault::FailPage | Fault::CutPage => matches!(request, Request::List),
+            Fault::FailLaunch => matches!(request, Request::Launch),
+            Fault::FailPage | Fault::TruncateListing => matches!(request, Request::List),
         }
     }
 }
 
 /// A source of random faults.
-pub(super) struct Chance {
+pub(super) struct RandomFaults {
     percent: u8,
     random: fastrand::Rng,
 }
 
-impl Chance {
+impl RandomFaults {
     /// The faults to draw from. Lost responses have triple weight, as they matter most to renting.
     const FAULTS: [Fault; 8] = [
-        Fault::LoseAnswer,
-        Fault::LoseAnswer,
-        Fault::LoseAnswer,
+        Fault::LoseResponse,
+        Fault::LoseResponse,
+        Fault::LoseResponse,
         Fault::Refuse(ErrorKind::Transient),
         Fault::Refuse(ErrorKind::Throttled),
-        Fault::Break,
+        Fault::FailLaunch,
         Fault::FailPage,
-        Fault::CutPage,
+        Fault::TruncateListing,
     ];
 
-    pub(super) fn new(percent: u8, seed: u64) -> Chance {
-        Chance { percent, random: fastrand::Rng::with_seed(seed) }
+    pub(super) fn new(percent: u8, seed: u64) -> RandomFaults {
+        RandomFaults { percent, random: fastrand::Rng::with_seed(seed) }
     }
 
     /// Draws the fault for a request, if any.
     pub(super) fn draw(&mut self, request: Request) -> Option<Fault> {
         let occurs = self.random.u8(..100) < self.percent;
-        let fault = self.random.choice(Chance::FAULTS)?;
-        Some(fault).filter(|fault| occurs && fault.fits(request))
+        let fault = self.random.choice(RandomFaults::FAULTS)?;
+        Some(fault).filter(|fault| occurs && fault.applies_to(request))
     }
 }
 
@@ -85,7 +85,7 @@ pub(super) enum Request {
     /// Any other change.
     Change,
     /// The launch of a machine, after its request was accepted.
-    Make,
+    Launch,
     /// Listing machines.
     List,
 }

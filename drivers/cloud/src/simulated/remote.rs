@@ -8,9 +8,9 @@ use drivers::{DriverError, ErrorKind};
 use http::Method;
 use serde::de::DeserializeOwned;
 
-use super::wire::{Ask, New, Refusal, Row, tags};
+use super::wire::{ApiCall, CreateRequest, Refusal, WireMachine, tags};
 use crate::{
-    Account, Cloud, Key, Kind, Machine, Wanted,
+    Account, Cloud, Key, Kind, Machine, MachineRequest,
     http::{Http, Request},
 };
 
@@ -18,7 +18,7 @@ use crate::{
 pub(super) struct Remote {
     http: Http,
     url: String,
-    keeps_keys: bool,
+    is_idempotent: bool,
 }
 
 /// Endpoint suffix that declares creation idempotent by key.
@@ -26,36 +26,37 @@ const KEEPS_KEYS: &str = "/keeps-keys";
 
 impl Remote {
     /// Whether the endpoint is a URL. Any other text names a cloud in this process.
-    pub(super) fn is_at(endpoint: &str) -> bool {
+    pub(super) fn is_url(endpoint: &str) -> bool {
         endpoint.starts_with("http://") || endpoint.starts_with("https://")
     }
 
     pub(super) fn open(endpoint: &str, region: &str) -> Result<Remote, DriverError> {
         let endpoint = endpoint.trim_end_matches('/');
-        let (url, keeps_keys) = (format!("{endpoint}/{region}"), endpoint.ends_with(KEEPS_KEYS));
-        Ok(Remote { http: Http::new(Kind::Simulator, region)?, url, keeps_keys })
+        let (url, is_idempotent) = (format!("{endpoint}/{region}"), endpoint.ends_with(KEEPS_KEYS));
+        Ok(Remote { http: Http::new(Kind::Simulator, region)?, url, is_idempotent })
     }
 
-    async fn ask<T: DeserializeOwned>(&self, ask: Ask) -> Result<T, DriverError> {
-        let (call, changes) = ask.name();
-        let body = serde_json::to_vec(&ask).map_err(|error| {
+    async fn request<T: DeserializeOwned>(&self, request: ApiCall) -> Result<T, DriverError> {
+        let (call, mutates) = request.name();
+        let body = serde_json::to_vec(&request).map_err(|error| {
             DriverError::new(ErrorKind::Permanent, format!("cannot build the request: {error}"))
         })?;
         let headers = vec![("content-type", "application/json".to_owned())];
         let (method, url) = (Method::POST, self.url.clone());
-        let answer = self.http.send(Request { call, method, url, headers, body, changes }).await?;
-        if answer.status < 300 {
-            return serde_json::from_slice(&answer.body).map_err(|error| {
-                answer.refusal(changes, &[], "", &format!("invalid response ({error})"))
+        let response =
+            self.http.send(Request { call, method, url, headers, body, mutates }).await?;
+        if response.status < 300 {
+            return serde_json::from_slice(&response.body).map_err(|error| {
+                response.to_error(mutates, &[], "", &format!("invalid response ({error})"))
             });
         }
-        let said: Refusal = serde_json::from_slice(&answer.body).unwrap_or_default();
+        let refusal: Refusal = serde_json::from_slice(&response.body).unwrap_or_default();
         let codes = ErrorKind::ALL.map(|kind| (kind.as_str(), kind));
-        Err(answer.refusal(changes, &codes, &said.code, &said.message))
+        Err(response.to_error(mutates, &codes, &refusal.code, &refusal.message))
     }
 
-    async fn ask_for_machine(&self, ask: Ask) -> Result<Machine, DriverError> {
-        let row: Row = self.ask(ask).await?;
+    async fn request_machine(&self, request: ApiCall) -> Result<Machine, DriverError> {
+        let row: WireMachine = self.request(request).await?;
         Ok(row.into())
     }
 }
@@ -63,53 +64,53 @@ impl Remote {
 #[async_trait]
 impl Cloud for Remote {
     async fn account(&self) -> Result<Account, DriverError> {
-        let (id, zones) = self.ask(Ask::Account).await?;
+        let (id, zones) = self.request(ApiCall::Account).await?;
         Ok(Account { id, zones })
     }
 
     async fn offers(&self) -> Result<Vec<Offer>, DriverError> {
-        self.ask(Ask::Offers).await
+        self.request(ApiCall::Offers).await
     }
 
     async fn machines(&self) -> Result<Vec<Machine>, DriverError> {
-        let rows: Vec<Row> = self.ask(Ask::Machines).await?;
+        let rows: Vec<WireMachine> = self.request(ApiCall::Machines).await?;
         Ok(rows.into_iter().map(Machine::from).collect())
     }
 
     async fn machine(&self, id: &str) -> Result<Machine, DriverError> {
-        self.ask_for_machine(Ask::Machine(id.to_owned())).await
+        self.request_machine(ApiCall::Machine(id.to_owned())).await
     }
 
-    async fn create(&self, wanted: &Wanted) -> Result<Machine, DriverError> {
-        self.ask_for_machine(Ask::Create(New::from(wanted))).await
+    async fn create(&self, wanted: &MachineRequest) -> Result<Machine, DriverError> {
+        self.request_machine(ApiCall::Create(CreateRequest::from(wanted))).await
     }
 
-    fn keeps_keys(&self) -> bool {
-        self.keeps_keys
+    fn is_idempotent(&self) -> bool {
+        self.is_idempotent
     }
 
     async fn start(&self, id: &str) -> Result<(), DriverError> {
-        self.ask(Ask::Start(id.to_owned())).await
+        self.request(ApiCall::Start(id.to_owned())).await
     }
 
     async fn stop(&self, id: &str, force: bool) -> Result<(), DriverError> {
-        self.ask(Ask::Stop(id.to_owned(), force)).await
+        self.request(ApiCall::Stop(id.to_owned(), force)).await
     }
 
     async fn reboot(&self, id: &str) -> Result<(), DriverError> {
-        self.ask(Ask::Reboot(id.to_owned())).await
+        self.request(ApiCall::Reboot(id.to_owned())).await
     }
 
     async fn resize(&self, id: &str, machine: &str) -> Result<(), DriverError> {
-        self.ask(Ask::Resize(id.to_owned(), machine.to_owned())).await
+        self.request(ApiCall::Resize(id.to_owned(), machine.to_owned())).await
     }
 
     async fn delete(&self, key: &Key, id: Option<&str>) -> Result<(), DriverError> {
-        self.ask(Ask::Delete(tags(key), id.map(str::to_owned))).await
+        self.request(ApiCall::Delete(tags(key), id.map(str::to_owned))).await
     }
 
     async fn console_log(&self, id: &str) -> Result<Vec<u8>, DriverError> {
-        self.ask(Ask::ConsoleLog(id.to_owned())).await
+        self.request(ApiCall::ConsoleLog(id.to_owned())).await
     }
 
     fn lacks(&self) -> BTreeSet<Capability> {
@@ -136,22 +137,22 @@ mod tests {
     async fn serve() -> (Arc<Simulated>, Arc<dyn Cloud>) {
         let cloud = Arc::new(Simulated::new("served", "r1"));
         let served = cloud.clone();
-        let answer = move |request: Bytes| async move {
-            let (status, body) = served.answer(&request).await;
+        let response = move |request: Bytes| async move {
+            let (status, body) = served.reply(&request).await;
             (StatusCode::from_u16(status).unwrap(), body)
         };
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
         let endpoint = format!("http://{}", listener.local_addr().unwrap());
-        let router = Router::new().route("/r1", post(answer));
+        let router = Router::new().route("/r1", post(response));
         tokio::spawn(async move { axum::serve(listener, router).await });
-        let way = open(Kind::Simulator, &Credentials::default(), &endpoint, "r1").unwrap();
-        (cloud, way)
+        let remote = open(Kind::Simulator, &Credentials::default(), &endpoint, "r1").unwrap();
+        (cloud, remote)
     }
 
-    fn wanted() -> Wanted {
+    fn wanted() -> MachineRequest {
         let cluster = ClusterId::from_untyped_uuid(uuid::Uuid::from_u128(1));
         let vm = VmId::from_untyped_uuid(uuid::Uuid::from_u128(2));
-        Wanted {
+        MachineRequest {
             key: Key { cluster, vm, since: Fence::from_u64(3) },
             name: "web".to_owned(),
             zone: "r1a".to_owned(),
@@ -166,29 +167,29 @@ mod tests {
 
     #[tokio::test]
     async fn remote_cloud_behaves_like_the_local_one() {
-        let (cloud, way) = serve().await;
-        assert_eq!(way.account().await.unwrap(), cloud.account().await.unwrap());
-        assert_eq!(way.offers().await.unwrap(), cloud.offers().await.unwrap());
-        let made = way.create(&wanted()).await.unwrap();
+        let (cloud, remote) = serve().await;
+        assert_eq!(remote.account().await.unwrap(), cloud.account().await.unwrap());
+        assert_eq!(remote.offers().await.unwrap(), cloud.offers().await.unwrap());
+        let made = remote.create(&wanted()).await.unwrap();
         assert_eq!((made.key, made.state), (Some(wanted().key), State::Changing));
-        let listed = way.machines().await.unwrap();
+        let listed = remote.machines().await.unwrap();
         assert_eq!(listed.iter().map(|it| &it.id).collect::<Vec<_>>(), [&made.id]);
-        way.delete(&wanted().key, Some(&made.id)).await.unwrap();
-        assert_eq!(way.machine("other").await.unwrap_err().kind, ErrorKind::NotFound);
+        remote.delete(&wanted().key, Some(&made.id)).await.unwrap();
+        assert_eq!(remote.machine("other").await.unwrap_err().kind, ErrorKind::NotFound);
     }
 
     #[tokio::test]
     async fn remote_faults_map_to_error_kinds() {
-        let (cloud, way) = serve().await;
-        for (fault, heard, billed) in [
+        let (cloud, remote) = serve().await;
+        for (fault, expected, billed) in [
             (Fault::Refuse(ErrorKind::Capacity), ErrorKind::Capacity, 0),
             (Fault::Refuse(ErrorKind::Quota), ErrorKind::Quota, 0),
             // A 503 does not say whether the cloud received the request.
             (Fault::Refuse(ErrorKind::Transient), ErrorKind::Ambiguous, 0),
-            (Fault::LoseAnswer, ErrorKind::Ambiguous, 1),
+            (Fault::LoseResponse, ErrorKind::Ambiguous, 1),
         ] {
-            cloud.plant(fault);
-            assert_eq!(way.create(&wanted()).await.unwrap_err().kind, heard, "{fault:?}");
+            cloud.inject(fault);
+            assert_eq!(remote.create(&wanted()).await.unwrap_err().kind, expected, "{fault:?}");
             assert_eq!(cloud.billed().len(), billed, "{fault:?}");
         }
     }

@@ -5,20 +5,20 @@ use serde::Serialize;
 
 use super::{
     Simulated,
-    wire::{Ask, Refusal, Row, key},
+    wire::{ApiCall, Refusal, WireMachine, key},
 };
 use crate::{Account, Cloud};
 
 /// Serializes a response as JSON.
-fn write(answer: &impl Serialize) -> Result<Vec<u8>, DriverError> {
+fn write(reply: &impl Serialize) -> Result<Vec<u8>, DriverError> {
     let failed = |error: serde_json::Error| {
         DriverError::new(ErrorKind::Permanent, format!("cannot serialize the response: {error}"))
     };
-    serde_json::to_vec(answer).map_err(failed)
+    serde_json::to_vec(reply).map_err(failed)
 }
 
-fn malformed(why: &str) -> DriverError {
-    DriverError::new(ErrorKind::Permanent, format!("cannot read the request: {why}"))
+fn malformed(reason: &str) -> DriverError {
+    DriverError::new(ErrorKind::Permanent, format!("cannot read the request: {reason}"))
 }
 
 /// Returns the HTTP status that a cloud or its proxy would send for an error.
@@ -41,12 +41,12 @@ const fn status(kind: ErrorKind) -> u16 {
 
 impl Simulated {
     /// Handles the body of a simulator driver's HTTP request. Returns the status and the response body.
-    pub async fn answer(&self, request: &[u8]) -> (u16, Vec<u8>) {
-        let answer = match serde_json::from_slice(request) {
-            Ok(ask) => self.carry_out(ask).await,
+    pub async fn reply(&self, request: &[u8]) -> (u16, Vec<u8>) {
+        let reply = match serde_json::from_slice(request) {
+            Ok(ask) => self.execute(ask).await,
             Err(error) => Err(malformed(&error.to_string())),
         };
-        answer.map_or_else(
+        reply.map_or_else(
             |DriverError { kind, message }| {
                 let refusal = Refusal { code: kind.as_str().to_owned(), message };
                 (status(kind), write(&refusal).unwrap_or_default())
@@ -55,31 +55,32 @@ impl Simulated {
         )
     }
 
-    async fn carry_out(&self, ask: Ask) -> Result<Vec<u8>, DriverError> {
-        match ask {
-            Ask::Account => {
+    async fn execute(&self, request: ApiCall) -> Result<Vec<u8>, DriverError> {
+        match request {
+            ApiCall::Account => {
                 let Account { id, zones } = self.account().await?;
                 write(&(id, zones))
             }
-            Ask::Offers => write(&self.offers().await?),
-            Ask::Machines => {
-                let rows: Vec<Row> = self.machines().await?.into_iter().map(Row::from).collect();
+            ApiCall::Offers => write(&self.offers().await?),
+            ApiCall::Machines => {
+                let rows: Vec<WireMachine> =
+                    self.machines().await?.into_iter().map(WireMachine::from).collect();
                 write(&rows)
             }
-            Ask::Machine(id) => write(&Row::from(self.machine(&id).await?)),
-            Ask::Create(new) => {
+            ApiCall::Machine(id) => write(&WireMachine::from(self.machine(&id).await?)),
+            ApiCall::Create(new) => {
                 let wanted = new.wanted().ok_or_else(|| malformed("the key is missing"))?;
-                write(&Row::from(self.create(&wanted).await?))
+                write(&WireMachine::from(self.create(&wanted).await?))
             }
-            Ask::Start(id) => write(&self.start(&id).await?),
-            Ask::Stop(id, force) => write(&self.stop(&id, force).await?),
-            Ask::Reboot(id) => write(&self.reboot(&id).await?),
-            Ask::Resize(id, machine) => write(&self.resize(&id, &machine).await?),
-            Ask::Delete(tags, id) => {
+            ApiCall::Start(id) => write(&self.start(&id).await?),
+            ApiCall::Stop(id, force) => write(&self.stop(&id, force).await?),
+            ApiCall::Reboot(id) => write(&self.reboot(&id).await?),
+            ApiCall::Resize(id, machine) => write(&self.resize(&id, &machine).await?),
+            ApiCall::Delete(tags, id) => {
                 let key = key(&tags).ok_or_else(|| malformed("the key is missing"))?;
                 write(&self.delete(&key, id.as_deref()).await?)
             }
-            Ask::ConsoleLog(id) => write(&self.console_log(&id).await?),
+            ApiCall::ConsoleLog(id) => write(&self.console_log(&id).await?),
         }
     }
 }

@@ -4,16 +4,16 @@ use std::{collections::BTreeMap, net::IpAddr};
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Key, Machine, Reason, State, Wanted};
+use crate::{Key, Machine, MachineRequest, Reason, State};
 
 /// A request.
 #[derive(Serialize, Deserialize)]
-pub(super) enum Ask {
+pub(super) enum ApiCall {
     Account,
     Offers,
     Machines,
     Machine(String),
-    Create(New),
+    Create(CreateRequest),
     Start(String),
     Stop(String, bool),
     Reboot(String),
@@ -22,21 +22,21 @@ pub(super) enum Ask {
     ConsoleLog(String),
 }
 
-impl Ask {
+impl ApiCall {
     /// Returns its name in metrics and logs, and whether it changes something.
     pub(super) const fn name(&self) -> (&'static str, bool) {
         match self {
-            Ask::Account => ("Account", false),
-            Ask::Offers => ("Offers", false),
-            Ask::Machines => ("Machines", false),
-            Ask::Machine(_) => ("Machine", false),
-            Ask::Create(_) => ("Create", true),
-            Ask::Start(_) => ("Start", true),
-            Ask::Stop(..) => ("Stop", true),
-            Ask::Reboot(_) => ("Reboot", true),
-            Ask::Resize(..) => ("Resize", true),
-            Ask::Delete(..) => ("Delete", true),
-            Ask::ConsoleLog(_) => ("ConsoleLog", false),
+            ApiCall::Account => ("Account", false),
+            ApiCall::Offers => ("Offers", false),
+            ApiCall::Machines => ("Machines", false),
+            ApiCall::Machine(_) => ("Machine", false),
+            ApiCall::Create(_) => ("Create", true),
+            ApiCall::Start(_) => ("Start", true),
+            ApiCall::Stop(..) => ("Stop", true),
+            ApiCall::Reboot(_) => ("Reboot", true),
+            ApiCall::Resize(..) => ("Resize", true),
+            ApiCall::Delete(..) => ("Delete", true),
+            ApiCall::ConsoleLog(_) => ("ConsoleLog", false),
         }
     }
 }
@@ -62,7 +62,7 @@ pub(super) fn key(tags: &Tags) -> Option<Key> {
 
 /// A request to rent a machine, with only the fields that the simulator uses.
 #[derive(Serialize, Deserialize)]
-pub(super) struct New {
+pub(super) struct CreateRequest {
     tags: Tags,
     name: String,
     zone: String,
@@ -71,9 +71,9 @@ pub(super) struct New {
     spot_max: Option<u64>,
 }
 
-impl From<&Wanted> for New {
-    fn from(wanted: &Wanted) -> New {
-        New {
+impl From<&MachineRequest> for CreateRequest {
+    fn from(wanted: &MachineRequest) -> CreateRequest {
+        CreateRequest {
             tags: tags(&wanted.key),
             name: wanted.name.clone(),
             zone: wanted.zone.clone(),
@@ -84,10 +84,10 @@ impl From<&Wanted> for New {
     }
 }
 
-impl New {
+impl CreateRequest {
     /// None without a key.
-    pub(super) fn wanted(self) -> Option<Wanted> {
-        Some(Wanted {
+    pub(super) fn wanted(self) -> Option<MachineRequest> {
+        Some(MachineRequest {
             key: key(&self.tags)?,
             name: self.name,
             zone: self.zone,
@@ -113,7 +113,7 @@ enum StateName {
 
 /// A machine in a response.
 #[derive(Serialize, Deserialize)]
-pub(super) struct Row {
+pub(super) struct WireMachine {
     id: String,
     name: String,
     tags: Tags,
@@ -123,21 +123,22 @@ pub(super) struct Row {
     state: State,
     fault: Option<Reason>,
     addresses: Vec<IpAddr>,
-    taken_back: bool,
+    #[serde(rename = "taken_back")]
+    preempted: bool,
 }
 
-impl From<Machine> for Row {
-    fn from(machine: Machine) -> Row {
-        let Machine { id, name, key, zone, machine, state, fault, addresses, taken_back, .. } =
+impl From<Machine> for WireMachine {
+    fn from(machine: Machine) -> WireMachine {
+        let Machine { id, name, key, zone, machine, state, fault, addresses, preempted, .. } =
             machine;
         let tags = key.as_ref().map(tags).unwrap_or_default();
-        Row { id, name, tags, zone, machine, state, fault, addresses, taken_back }
+        WireMachine { id, name, tags, zone, machine, state, fault, addresses, preempted }
     }
 }
 
-impl From<Row> for Machine {
-    fn from(row: Row) -> Machine {
-        let Row { id, name, tags, zone, machine, state, fault, addresses, taken_back } = row;
+impl From<WireMachine> for Machine {
+    fn from(row: WireMachine) -> Machine {
+        let WireMachine { id, name, tags, zone, machine, state, fault, addresses, preempted } = row;
         let key = key(&tags);
         let (token, disk_mib) = (None, 0);
         Machine {
@@ -149,7 +150,7 @@ impl From<Row> for Machine {
             state,
             fault,
             addresses,
-            taken_back,
+            preempted,
             token,
             disk_mib,
         }

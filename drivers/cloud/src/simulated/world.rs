@@ -8,13 +8,13 @@ use std::{
 use drivers::{DriverError, ErrorKind};
 use tokio::time::Instant;
 
-use super::fault::{Chance, Fault, Request};
+use super::fault::{Fault, RandomFaults, Request};
 use crate::{Cause, Key, Machine, Reason, State};
 
 /// Duration of every state transition.
-const MOMENT: Duration = Duration::from_millis(500);
+const TRANSITION_TIME: Duration = Duration::from_millis(500);
 /// How long a deleted machine is still listed and its key remembered.
-const SHOWN: Duration = Duration::from_secs(3_600);
+const DELETED_TTL: Duration = Duration::from_secs(3_600);
 
 /// A machine and its pending transition.
 pub(super) struct Entry {
@@ -26,7 +26,7 @@ pub(super) struct Entry {
     /// When it ended.
     ended: Option<Instant>,
     /// Whether it is a leftover resource, not a machine.
-    is_part: bool,
+    is_leftover: bool,
     pub(super) is_spot: bool,
     pub(super) console: String,
 }
@@ -34,12 +34,12 @@ pub(super) struct Entry {
 #[derive(Default)]
 pub(super) struct World {
     entries: BTreeMap<u64, Entry>,
-    made: u64,
+    created: u64,
     pub(super) faults: VecDeque<Fault>,
-    pub(super) chance: Option<Chance>,
-    pub(super) forgets_keys: bool,
-    pub(super) late: Duration,
-    pub(super) leaves_parts: bool,
+    pub(super) random_faults: Option<RandomFaults>,
+    pub(super) not_idempotent: bool,
+    pub(super) listing_delay: Duration,
+    pub(super) leaves_leftovers: bool,
     pub(super) expired: bool,
     /// Whether listings are empty.
     pub(super) hides_machines: bool,
@@ -47,20 +47,20 @@ pub(super) struct World {
     pub(super) refused_types: BTreeMap<String, ErrorKind>,
     pub(super) listings: u64,
     /// Machines rented while a live machine had the same key.
-    pub(super) doubled: u64,
+    pub(super) duplicates: u64,
 }
 
 impl Entry {
-    fn settle(&mut self) {
+    fn advance(&mut self) {
         if let Some((state, at)) = self.next
             && at <= Instant::now()
         {
             self.next = None;
-            self.become_so(state, at);
+            self.enter_state(state, at);
         }
     }
 
-    fn become_so(&mut self, state: State, at: Instant) {
+    fn enter_state(&mut self, state: State, at: Instant) {
         self.machine.state = state;
         match state {
             State::Running => self.console += &format!("GUEST-UP id={}\n", self.machine.name),
@@ -72,7 +72,7 @@ impl Entry {
     /// Begins a transition to `next`. Never fails.
     pub(super) fn change(&mut self, next: State) -> Result<(), DriverError> {
         self.machine.state = State::Changing;
-        self.next = Some((next, Instant::now() + MOMENT));
+        self.next = Some((next, Instant::now() + TRANSITION_TIME));
         Ok(())
     }
 }
@@ -80,20 +80,21 @@ impl Entry {
 impl World {
     /// Takes the first queued fault that applies to a request, or else draws a random one.
     pub(super) fn fault(&mut self, request: Request) -> Option<Fault> {
-        let planted = self.faults.iter().position(|fault| fault.fits(request));
-        match planted {
+        let queued = self.faults.iter().position(|fault| fault.applies_to(request));
+        match queued {
             Some(index) => self.faults.remove(index),
-            None => self.chance.as_mut()?.draw(request),
+            None => self.random_faults.as_mut()?.draw(request),
         }
     }
 
-    fn settle(&mut self) {
-        self.entries.values_mut().for_each(Entry::settle);
-        self.entries.retain(|_, entry| entry.ended.is_none_or(|ended| ended.elapsed() < SHOWN));
+    fn advance(&mut self) {
+        self.entries.values_mut().for_each(Entry::advance);
+        self.entries
+            .retain(|_, entry| entry.ended.is_none_or(|ended| ended.elapsed() < DELETED_TTL));
     }
 
     pub(super) fn entries(&mut self) -> impl Iterator<Item = &mut Entry> {
-        self.settle();
+        self.advance();
         self.entries.values_mut()
     }
 
@@ -108,43 +109,45 @@ impl World {
     }
 
     /// Returns the machine rented under a key, if creation is idempotent.
-    pub(super) fn known(&mut self, key: &Key) -> Option<Machine> {
-        let keeps = !self.forgets_keys;
-        let is_its = |entry: &&mut Entry| !entry.is_part && entry.machine.key.as_ref() == Some(key);
-        self.entries().find(is_its).filter(|_| keeps).map(|entry| entry.machine.clone())
+    pub(super) fn find_by_key(&mut self, key: &Key) -> Option<Machine> {
+        let keeps = !self.not_idempotent;
+        let has_key =
+            |entry: &&mut Entry| !entry.is_leftover && entry.machine.key.as_ref() == Some(key);
+        self.entries().find(has_key).filter(|_| keeps).map(|entry| entry.machine.clone())
     }
 
     /// The number of the next machine.
-    pub(super) fn number(&self) -> u64 {
-        self.made + 1
+    pub(super) fn next_number(&self) -> u64 {
+        self.created + 1
     }
 
     pub(super) fn add(&mut self, machine: Machine) -> &mut Entry {
-        let is_twin = |other: &mut Entry| {
-            let its = &other.machine;
-            its.key == machine.key && its.state != State::Ended && !other.is_part
+        let is_duplicate = |other: &mut Entry| {
+            let existing = &other.machine;
+            existing.key == machine.key && existing.state != State::Ended && !other.is_leftover
         };
-        let doubled = machine.key.is_some() && self.entries().any(is_twin);
-        self.doubled += u64::from(doubled);
-        let listed = Instant::now() + self.late;
+        let duplicates = machine.key.is_some() && self.entries().any(is_duplicate);
+        self.duplicates += u64::from(duplicates);
+        let listed = Instant::now() + self.listing_delay;
         self.insert(machine, listed, false)
     }
 
-    fn insert(&mut self, machine: Machine, listed: Instant, is_part: bool) -> &mut Entry {
-        self.made += 1;
+    fn insert(&mut self, machine: Machine, listed: Instant, is_leftover: bool) -> &mut Entry {
+        self.created += 1;
         let (next, ended, console) = (None, None, String::new());
         let is_spot = false;
-        let entry = Entry { machine, next, listed, ended, is_part, is_spot, console };
-        self.entries.entry(self.made).insert_entry(entry).into_mut()
+        let entry = Entry { machine, next, listed, ended, is_leftover, is_spot, console };
+        self.entries.entry(self.created).insert_entry(entry).into_mut()
     }
 
     /// Leaves a resource behind for a deleted machine, if enabled, as some clouds do with a NIC, address or disk. It
     /// has the machine's key, and is billed until it is deleted too.
-    pub(super) fn leave_part(&mut self, id: &str) -> Result<(), DriverError> {
+    pub(super) fn leave_leftover(&mut self, id: &str) -> Result<(), DriverError> {
         // It is listed once its machine has ended.
-        let (leaves, listed) = (self.leaves_parts, Instant::now() + MOMENT + self.late);
+        let (leaves, listed) =
+            (self.leaves_leftovers, Instant::now() + TRANSITION_TIME + self.listing_delay);
         let entry = self.entry(id)?;
-        if leaves && !entry.is_part {
+        if leaves && !entry.is_leftover {
             let part = Machine {
                 id: format!("part-of-{id}"),
                 machine: String::new(),
@@ -158,9 +161,9 @@ impl World {
         Ok(())
     }
 
-    pub(super) fn befall(&mut self, id: &str, state: State) {
+    pub(super) fn set_state(&mut self, id: &str, state: State) {
         if let Ok(entry) = self.entry(id) {
-            entry.become_so(state, Instant::now());
+            entry.enter_state(state, Instant::now());
         }
     }
 }

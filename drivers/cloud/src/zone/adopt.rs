@@ -11,52 +11,52 @@ use domain::{
     rental::{Rent, Rental},
     vm::{Desired, Network, Nic, VmSpec},
 };
-use drivers::{ADOPTED, Adoptable, DriverError, ErrorKind, Order};
+use drivers::{ADOPTED, Adoptable, DriverError, ErrorKind, LaunchSpec};
 use tokio::time::Instant;
 
-use super::{ZoneDriver, memory::Place, rent::may_have_happened};
+use super::{ZoneDriver, cache::MachineStatus, rent::may_have_happened};
 use crate::{
-    Adopting, Key, Machine, State,
-    adopting::{adopt, is_of, taken},
+    Adoption, Key, Machine, State,
+    adoption::{is_adopted_from, new_adopted_id, owned_message},
     size::Size,
 };
 
 /// Delay before reading the tags back: another cluster may have read the machine before we tagged it, and overwrite
 /// them.
-const CONTESTED: Duration = Duration::from_secs(5);
+const READ_BACK_DELAY: Duration = Duration::from_secs(5);
 
 fn permanent(message: String) -> DriverError {
     DriverError::new(ErrorKind::Permanent, message)
 }
 
 impl ZoneDriver {
-    fn adopting(&self) -> Result<&dyn Adopting, DriverError> {
+    fn adoption(&self) -> Result<&dyn Adoption, DriverError> {
         let message =
             "NovaCron cannot adopt machines of this provider; create a new VM, and copy the data";
-        self.cloud().adopting().ok_or_else(|| permanent(message.to_owned()))
+        self.cloud().adoption().ok_or_else(|| permanent(message.to_owned()))
     }
 
     /// Describes the VM that a foreign machine would become.
-    pub(super) async fn would_be(&self, called: &str) -> Result<Adoptable, DriverError> {
-        let adopting = self.adopting()?;
-        let vm = called.parse::<VmId>().ok();
-        let listed = choose(self.others().await?, called, vm)?;
-        let examined = adopting.examine(&listed.id).await?;
-        let mut obstacles = examined.obstacles;
+    pub(super) async fn preview_adoption(&self, wanted: &str) -> Result<Adoptable, DriverError> {
+        let adoption = self.adoption()?;
+        let vm = wanted.parse::<VmId>().ok();
+        let listed = choose(self.foreign_machines().await?, wanted, vm)?;
+        let info = adoption.inspect(&listed.id).await?;
+        let mut obstacles = info.obstacles;
         let machine = match obstacles.is_empty() {
             true => self.cloud().machine(&listed.id).await?,
             false => listed,
         };
-        obstacles.extend(machine.key.map(|key| taken(&machine.name, &key)));
+        obstacles.extend(machine.key.map(|key| owned_message(&machine.name, &key)));
         let desired = match machine.state {
             State::Running => Desired::Running,
             State::Stopped => Desired::Stopped,
             State::Changing | State::Broken | State::Ended => {
-                let why = machine
+                let reason = machine
                     .fault
                     .as_ref()
                     .map_or("it is being changed, or its host is off", |it| &it.message);
-                obstacles.push(format!("{why}; adopt it when it runs or is stopped"));
+                obstacles.push(format!("{reason}; adopt it when it runs or is stopped"));
                 Desired::Stopped
             }
         };
@@ -64,19 +64,21 @@ impl ZoneDriver {
         let image = Name::new(ADOPTED).expect("the literal is a name");
         let rent = Rent { machine: Some(machine.machine), shared, ..Rent::default() };
         Ok(Adoptable {
-            vm: vm.filter(|vm| is_of(*vm, &machine.id)).unwrap_or_else(|| adopt(&machine.id)),
+            vm: vm
+                .filter(|vm| is_adopted_from(*vm, &machine.id))
+                .unwrap_or_else(|| new_adopted_id(&machine.id)),
             name: machine.name,
             desired,
             spec: VmSpec {
-                root_disk_mib: examined.disk_mib,
+                root_disk_mib: info.disk_mib,
                 nics: vec![Nic { network: Network::Nat }],
-                deletion_protection: examined.protected,
+                deletion_protection: info.protected,
                 rent: Some(rent),
                 ..VmSpec::new(image, size.vcpus, size.memory_mib)
             },
             macs: Vec::new(),
             disks: Vec::new(),
-            lost: examined.lost,
+            lost: info.lost_features,
             obstacles,
         })
     }
@@ -87,7 +89,7 @@ impl ZoneDriver {
         machine: &str,
         obstacles: &mut Vec<String>,
     ) -> Result<(Size, bool), DriverError> {
-        if let Some(size) = Size::named(machine) {
+        if let Some(size) = Size::parse(machine) {
             return Ok((size, false));
         }
         let offers = self.cloud().offers().await?;
@@ -104,40 +106,44 @@ impl ZoneDriver {
     }
 
     /// Tags the machine that an order adopts, unless it is tagged already. Its state does not change.
-    pub(super) async fn claim(
+    pub(super) async fn adopt_machine(
         &self,
-        order: &Order,
+        order: &LaunchSpec,
         rental: &Rental,
     ) -> Result<Machine, DriverError> {
-        let place =
-            |place| self.memory.of(order.vm, |trace| std::mem::replace(&mut trace.place, place));
+        let new_status = |new_status| {
+            self.cache
+                .with_entry(order.vm, |entry| std::mem::replace(&mut entry.status, new_status))
+        };
         // If the call is cancelled from here on, the machine may or may not be tagged.
-        let before = place(Place::Doubt(None));
-        let claimed = self.mark(order, self.key(order.vm, rental.since)).await;
-        place(match &claimed {
-            Ok(machine) => Place::There(machine.id.clone(), Instant::now()),
-            Err(error) if may_have_happened(error.kind) => Place::Doubt(None),
+        let before = new_status(MachineStatus::Unconfirmed(None));
+        let claimed = self.tag_and_verify(order, self.key(order.vm, rental.since)).await;
+        new_status(match &claimed {
+            Ok(machine) => MachineStatus::Exists(machine.id.clone(), Instant::now()),
+            Err(error) if may_have_happened(error.kind) => MachineStatus::Unconfirmed(None),
             Err(_) => before,
         });
         claimed
     }
 
-    async fn mark(&self, order: &Order, key: Key) -> Result<Machine, DriverError> {
-        let adopting = self.adopting()?;
+    async fn tag_and_verify(&self, order: &LaunchSpec, key: Key) -> Result<Machine, DriverError> {
+        let adoption = self.adoption()?;
         let listing = self.region.machines().await?;
-        let is_it = |it: &&Machine| it.state != State::Ended && is_of(order.vm, &it.id);
-        let found = listing.machines.iter().find(is_it);
-        let gone = || permanent("the machine no longer exists at the provider; delete the VM".to_owned());
+        let is_match =
+            |it: &&Machine| it.state != State::Ended && is_adopted_from(order.vm, &it.id);
+        let found = listing.machines.iter().find(is_match);
+        let gone =
+            || permanent("the machine no longer exists at the provider; delete the VM".to_owned());
         let id = &found.ok_or_else(gone)?.id;
-        self.answer(self.change()?, adopting.mark(id, &key)).await?;
-        tokio::time::sleep(CONTESTED).await;
+        self.change_result(self.change()?, adoption.tag_machine(id, &key)).await?;
+        tokio::time::sleep(READ_BACK_DELAY).await;
         let machine = self.cloud().machine(id).await?;
         match machine.key {
-            Some(its) if its == key => {
+            Some(existing) if existing == key => {
                 tracing::info!(zone = self.zone, machine = id, vm = %key.vm, "adopted a machine");
                 Ok(machine)
             }
-            Some(its) => Err(permanent(taken(&machine.name, &its))),
+            Some(existing) => Err(permanent(owned_message(&machine.name, &existing))),
             None => {
                 let message = format!("machine {id} does not show its new tags yet; retrying");
                 Err(DriverError::new(ErrorKind::Ambiguous, message))
@@ -147,18 +153,19 @@ impl ZoneDriver {
 }
 
 /// Selects a machine by its id, by the id of the VM that it would become, or by its name.
-fn choose(others: Vec<Machine>, called: &str, vm: Option<VmId>) -> Result<Machine, DriverError> {
-    let is_it = |it: &Machine| it.id == called || vm.is_some_and(|vm| is_of(vm, &it.id));
-    let by_id = others.iter().any(is_it);
-    let fits = |it: &Machine| if by_id { is_it(it) } else { it.name == called };
+fn choose(others: Vec<Machine>, wanted: &str, vm: Option<VmId>) -> Result<Machine, DriverError> {
+    let is_match =
+        |it: &Machine| it.id == wanted || vm.is_some_and(|vm| is_adopted_from(vm, &it.id));
+    let by_id = others.iter().any(is_match);
+    let fits = |it: &Machine| if by_id { is_match(it) } else { it.name == wanted };
     let mut found: Vec<Machine> = others.into_iter().filter(fits).collect();
     if found.len() > 1 {
         let ids: Vec<_> = found.into_iter().map(|machine| machine.id).collect();
         let message =
-            format!("several machines are called {called}; use an id: {}", ids.join(", "));
+            format!("several machines are called {wanted}; use an id: {}", ids.join(", "));
         return Err(permanent(message));
     }
     let missing =
-        || DriverError::new(ErrorKind::NotFound, format!("there is no machine {called} to adopt"));
+        || DriverError::new(ErrorKind::NotFound, format!("there is no machine {wanted} to adopt"));
     found.pop().ok_or_else(missing)
 }

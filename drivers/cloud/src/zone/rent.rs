@@ -3,27 +3,29 @@
 use std::time::Duration;
 
 use domain::{Fence, id::VmId, rental::Rental};
-use drivers::{DriverError, ErrorKind, Order};
+use drivers::{DriverError, ErrorKind, LaunchSpec};
 use guard::InjectedBug;
 use tokio::time::Instant;
 
 use super::{
     ZoneDriver,
-    look::{Look, doubt},
-    memory::Place,
+    cache::MachineStatus,
+    lookup::{Lookup, unconfirmed_error},
 };
-use crate::{Cause, Key, Machine, State, Wanted, adopting::is_adopted, region::Change};
+use crate::{
+    Cause, Key, Machine, MachineRequest, State, adoption::is_adopted, region::ChangeGuard,
+};
 
 /// Timeout of a change. Shorter than the time for which an unlisted machine is looked for.
-const ANSWERS: Duration = Duration::from_secs(45);
+const CHANGE_TIMEOUT: Duration = Duration::from_secs(45);
 /// Timeout for a machine to reach the expected state. The caller retries later.
-const SETTLES: Duration = Duration::from_secs(60);
+const STATE_TIMEOUT: Duration = Duration::from_secs(60);
 /// Initial and maximum interval for polling a machine.
-const PAUSE: (Duration, Duration) = (Duration::from_millis(250), Duration::from_secs(5));
+const POLL_INTERVAL: (Duration, Duration) = (Duration::from_millis(250), Duration::from_secs(5));
 /// The lease time that must remain for a change. With less, another node may drive the zone when the request arrives.
-const LEASE_LEFT: Duration = Duration::from_secs(5);
+const LEASE_LEFT_MIN: Duration = Duration::from_secs(5);
 
-pub(super) fn rental(order: &Order) -> Result<&Rental, DriverError> {
+pub(super) fn rental(order: &LaunchSpec) -> Result<&Rental, DriverError> {
     let missing = || DriverError::new(ErrorKind::Permanent, "no machine was chosen for the VM");
     order.rental.as_deref().ok_or_else(missing)
 }
@@ -52,7 +54,7 @@ fn reason(machine: &Machine) -> &str {
 /// The error for a machine that the cloud accepted and could not launch. Only a lack of capacity or quota affects other VMs.
 pub(super) fn launch_error(machine: &Machine) -> DriverError {
     // The VM needs another key, and gets one by being placed again.
-    let is_gone = machine.is_leftover() || machine.taken_back;
+    let is_gone = machine.is_leftover() || machine.preempted;
     let kind = match machine.fault.as_ref().map(|reason| reason.cause) {
         _ if is_gone => ErrorKind::Capacity,
         Some(Cause::Capacity) => ErrorKind::Capacity,
@@ -66,49 +68,57 @@ pub(super) fn launch_error(machine: &Machine) -> DriverError {
 
 impl ZoneDriver {
     /// Rents a machine for the order's VM, unless it has one.
-    pub(super) async fn rent(&self, order: &Order) -> Result<(), DriverError> {
+    pub(super) async fn rent(&self, order: &LaunchSpec) -> Result<(), DriverError> {
         let rental = rental(order)?;
-        self.expect(order, rental)?;
+        self.check_order(order, rental)?;
         let found = match InjectedBug::RetryWithoutLooking.is_active() {
-            true => Look::Gone(None),
-            false => self.look(order.vm).await?,
+            true => Lookup::Absent(None),
+            false => self.lookup(order.vm).await?,
         };
         let machine = match found {
-            Look::There(machine) => machine,
+            Lookup::Found(machine) => machine,
             // A new machine would not have the adopted disks.
-            Look::Gone(Some(why)) if order.disks.are_taken_over() => {
-                return Err(DriverError::new(ErrorKind::Permanent, why.message));
+            Lookup::Absent(Some(cause)) if order.disks.are_adopted_originals() => {
+                return Err(DriverError::new(ErrorKind::Permanent, cause.message));
             }
-            Look::Gone(None) | Look::Missing if order.disks.are_taken_over() => {
-                self.claim(order, rental).await?
+            Lookup::Absent(None) | Lookup::Unconfirmed if order.disks.are_adopted_originals() => {
+                self.adopt_machine(order, rental).await?
             }
-            Look::Gone(Some(why)) => return Err(self.clear(order, rental, why).await?),
-            Look::Gone(None) => self.create(order, rental).await?,
+            Lookup::Absent(Some(cause)) => {
+                return Err(self.delete_leftovers(order, rental, cause).await?);
+            }
+            Lookup::Absent(None) => self.create(order, rental).await?,
             // A retry returns the same machine, if it exists.
-            Look::Missing if self.cloud().keeps_keys() => self.create(order, rental).await?,
-            Look::Missing => return Err(doubt(order.vm)),
+            Lookup::Unconfirmed if self.cloud().is_idempotent() => {
+                self.create(order, rental).await?
+            }
+            Lookup::Unconfirmed => return Err(unconfirmed_error(order.vm)),
         };
-        let machine = self.settled(machine).await?;
-        self.memory.of(order.vm, |trace| {
-            trace.guest.expect(order);
-            trace.guest.see(machine.state);
+        let machine = self.wait_until_stable(machine).await?;
+        self.cache.with_entry(order.vm, |entry| {
+            entry.guest.sync_with(order);
+            entry.guest.update(machine.state);
         });
         match machine.state {
             State::Running | State::Stopped | State::Changing => Ok(()),
-            State::Broken | State::Ended => Err(self.give_up(order, &machine).await?),
+            State::Broken | State::Ended => Err(self.handle_failed_launch(order, &machine).await?),
         }
     }
 
-    pub(super) fn expect(&self, order: &Order, rental: &Rental) -> Result<(), DriverError> {
-        if self.memory.expect(order, rental.since)? {
+    pub(super) fn check_order(
+        &self,
+        order: &LaunchSpec,
+        rental: &Rental,
+    ) -> Result<(), DriverError> {
+        if self.cache.check_order(order, rental.since)? {
             // A listing from an earlier lease may lack another node's changes.
             drop(self.region.change());
         }
         Ok(())
     }
 
-    async fn create(&self, order: &Order, rental: &Rental) -> Result<Machine, DriverError> {
-        let wanted = Wanted {
+    async fn create(&self, order: &LaunchSpec, rental: &Rental) -> Result<Machine, DriverError> {
+        let wanted = MachineRequest {
             key: self.key(order.vm, rental.since),
             name: order.name.to_string(),
             zone: self.zone.clone(),
@@ -120,12 +130,14 @@ impl ZoneDriver {
             spot_max: rental.spot.map(|spot| spot.dollar_max_micros_per_hour),
         };
         let change = self.change()?;
-        let place =
-            |place| self.memory.of(order.vm, |trace| std::mem::replace(&mut trace.place, place));
+        let new_status = |new_status| {
+            self.cache
+                .with_entry(order.vm, |entry| std::mem::replace(&mut entry.status, new_status))
+        };
         // If the call is cancelled from here on, the machine may or may not exist.
-        let before = place(Place::Doubt(None));
-        let answer = self.answer(change, self.cloud().create(&wanted)).await;
-        match &answer {
+        let before = new_status(MachineStatus::Unconfirmed(None));
+        let change_result = self.change_result(change, self.cloud().create(&wanted)).await;
+        match &change_result {
             Ok(machine) => {
                 tracing::info!(
                     zone = self.zone,
@@ -133,41 +145,43 @@ impl ZoneDriver {
                     kind = machine.machine,
                     "rented a machine"
                 );
-                place(Place::There(machine.id.clone(), Instant::now()));
+                new_status(MachineStatus::Exists(machine.id.clone(), Instant::now()));
             }
             Err(error) => {
                 let refused = matches!(error.kind, ErrorKind::Capacity | ErrorKind::Quota);
-                place(match (may_have_happened(error.kind), before) {
-                    (true, _) => Place::Doubt(None),
-                    (false, Place::Gone(_)) if refused => Place::Gone(Some(error.clone())),
+                new_status(match (may_have_happened(error.kind), before) {
+                    (true, _) => MachineStatus::Unconfirmed(None),
+                    (false, MachineStatus::Absent(_)) if refused => {
+                        MachineStatus::Absent(Some(error.clone()))
+                    }
                     (false, before) => before,
                 });
             }
         }
-        answer
+        change_result
     }
 
-    /// Deletes the leftovers of a machine that will never exist, such as its disk, and returns `why`. Once that error
+    /// Deletes the leftovers of a machine that will never exist, such as its disk, and returns `cause`. Once that error
     /// is reported the VM gets a new key, and this one is never looked up again.
-    async fn clear(
+    async fn delete_leftovers(
         &self,
-        order: &Order,
+        order: &LaunchSpec,
         rental: &Rental,
-        why: DriverError,
+        cause: DriverError,
     ) -> Result<DriverError, DriverError> {
         // A preempted machine is listed, and deleted as an orphan. Disks that a guest has written to are kept: the user
         // who deleted the machine may want them.
-        if order.disks_made || self.memory.of(order.vm, |trace| trace.taken_back) {
-            return Ok(why);
+        if order.disks_created || self.cache.with_entry(order.vm, |entry| entry.preempted) {
+            return Ok(cause);
         }
         // The lookup took time, so check the fence again.
-        self.expect(order, rental)?;
+        self.check_order(order, rental)?;
         let key = self.key(order.vm, rental.since);
         // Deletion takes several requests, and must end with the lease: afterwards another node may rent under this
         // key.
-        let deleted = tokio::time::timeout((self.left)(), self.delete(&key, None)).await;
-        let late = || DriverError::new(ErrorKind::Ambiguous, "the zone's lease has expired");
-        if let Err(error) = deleted.unwrap_or_else(|_| Err(late())) {
+        let deleted = tokio::time::timeout((self.lease_left)(), self.delete(&key, None)).await;
+        let timed_out = || DriverError::new(ErrorKind::Ambiguous, "the zone's lease has expired");
+        if let Err(error) = deleted.unwrap_or_else(|_| Err(timed_out())) {
             // Keep the error retryable, or the VM would fail and the leftovers would leak.
             let is_final = error.kind == ErrorKind::Permanent;
             let kind = if is_final { ErrorKind::Transient } else { error.kind };
@@ -177,61 +191,65 @@ impl ZoneDriver {
             );
             return Err(DriverError::new(kind, message));
         }
-        self.memory.of(order.vm, |trace| {
+        self.cache.with_entry(order.vm, |entry| {
             // An earlier listing may have shown the machine. This key gets no other.
-            if trace.since == Some(rental.since) && matches!(trace.place, Place::There(..)) {
-                trace.place = Place::Gone(Some(why.clone()));
+            if entry.since == Some(rental.since)
+                && matches!(entry.status, MachineStatus::Exists(..))
+            {
+                entry.status = MachineStatus::Absent(Some(cause.clone()));
             }
         });
-        Ok(why)
+        Ok(cause)
     }
 
     /// Deletes a machine that failed to launch, and returns the launch error. A machine that a guest has written to is
     /// kept, since the cloud's operator may restore it.
-    pub(super) async fn give_up(
+    pub(super) async fn handle_failed_launch(
         &self,
-        order: &Order,
+        order: &LaunchSpec,
         machine: &Machine,
     ) -> Result<DriverError, DriverError> {
-        if order.disks_made || order.disks.are_taken_over() {
+        if order.disks_created || order.disks.are_adopted_originals() {
             let message = format!("the cloud has lost machine {}: {}", machine.id, reason(machine));
             return Err(DriverError::new(ErrorKind::Permanent, message));
         }
-        let why = launch_error(machine);
+        let cause = launch_error(machine);
         let since = rental(order)?.since;
-        self.end(&self.key(order.vm, since), &machine.id).await?;
-        self.memory.of(order.vm, |trace| trace.place = Place::Gone(Some(why.clone())));
-        Ok(why)
+        self.delete_and_wait(&self.key(order.vm, since), &machine.id).await?;
+        self.cache.with_entry(order.vm, |entry| {
+            entry.status = MachineStatus::Absent(Some(cause.clone()))
+        });
+        Ok(cause)
     }
 
     /// Deletes a VM's machine with its attached resources, then any leftovers that are still listed.
     pub(super) async fn release_machine(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
-        let found = self.look(vm).await?;
-        let since = self.memory.of(vm, |trace| trace.since).unwrap_or(fence);
+        let found = self.lookup(vm).await?;
+        let since = self.cache.with_entry(vm, |entry| entry.since).unwrap_or(fence);
         let key = self.key(vm, since);
         match found {
-            Look::There(machine) => {
-                self.end(&key, &machine.id).await?;
+            Lookup::Found(machine) => {
+                self.delete_and_wait(&key, &machine.id).await?;
                 tracing::info!(zone = self.zone, machine = machine.id, "released a machine");
             }
-            Look::Missing => return Err(doubt(vm)),
+            Lookup::Unconfirmed => return Err(unconfirmed_error(vm)),
             // An adopted machine has no leftovers: anything with its tags is a user's copy.
-            Look::Gone(_) if is_adopted(vm) => {}
-            Look::Gone(_) => self.delete(&key, None).await?,
+            Lookup::Absent(_) if is_adopted(vm) => {}
+            Lookup::Absent(_) => self.delete(&key, None).await?,
         }
         let listing = self.region.machines().await?;
-        for left in self.alive_under(&listing, &key) {
-            self.end(&key, &left.id).await?;
+        for leftover in self.alive_under(&listing, &key) {
+            self.delete_and_wait(&key, &leftover.id).await?;
         }
-        self.memory.of(vm, |trace| {
-            trace.released = Some(since);
-            trace.place = Place::Gone(None);
+        self.cache.with_entry(vm, |entry| {
+            entry.released = Some(since);
+            entry.status = MachineStatus::Absent(None);
         });
         Ok(())
     }
 
     /// Deletes a machine, and waits until the cloud says that it has ended.
-    pub(super) async fn end(&self, key: &Key, id: &str) -> Result<(), DriverError> {
+    pub(super) async fn delete_and_wait(&self, key: &Key, id: &str) -> Result<(), DriverError> {
         self.delete(key, Some(id)).await?;
         match self.wait(id, |it| it.state == State::Ended).await {
             Err(error) if error.kind != ErrorKind::NotFound => Err(error),
@@ -241,43 +259,43 @@ impl ZoneDriver {
 
     /// Requests deletion of a machine, or without `id` of everything under the key.
     pub(super) async fn delete(&self, key: &Key, id: Option<&str>) -> Result<(), DriverError> {
-        match self.answer(self.change()?, self.cloud().delete(key, id)).await {
+        match self.change_result(self.change()?, self.cloud().delete(key, id)).await {
             Err(error) if error.kind != ErrorKind::NotFound => Err(error),
             Ok(()) | Err(_) => Ok(()),
         }
     }
 
-    pub(super) async fn settled(&self, machine: Machine) -> Result<Machine, DriverError> {
+    pub(super) async fn wait_until_stable(&self, machine: Machine) -> Result<Machine, DriverError> {
         match machine.state {
             State::Changing => self.wait(&machine.id, |it| it.state != State::Changing).await,
             State::Running | State::Stopped | State::Broken | State::Ended => Ok(machine),
         }
     }
 
-    /// Polls a machine until the predicate holds, for at most `SETTLES`.
+    /// Polls a machine until the predicate holds, for at most `STATE_TIMEOUT`.
     pub(super) async fn wait(
         &self,
         id: &str,
-        is_so: impl Fn(&Machine) -> bool,
+        predicate: impl Fn(&Machine) -> bool,
     ) -> Result<Machine, DriverError> {
-        let (until, mut pause) = (Instant::now() + SETTLES, PAUSE.0);
+        let (until, mut interval) = (Instant::now() + STATE_TIMEOUT, POLL_INTERVAL.0);
         loop {
             let machine = self.cloud().machine(id).await?;
-            if is_so(&machine) {
+            if predicate(&machine) {
                 return Ok(machine);
             }
             if Instant::now() >= until {
-                let message = format!("machine {id} is still changing after {SETTLES:?}");
+                let message = format!("machine {id} is still changing after {STATE_TIMEOUT:?}");
                 return Err(DriverError::new(ErrorKind::Transient, message));
             }
-            tokio::time::sleep(pause).await;
-            pause = (pause * 2).min(PAUSE.1);
+            tokio::time::sleep(interval).await;
+            interval = (interval * 2).min(POLL_INTERVAL.1);
         }
     }
 
     /// Returns the guard for a change, or fails if the zone's lease is about to expire.
-    pub(super) fn change(&self) -> Result<Change<'_>, DriverError> {
-        if (self.left)() >= LEASE_LEFT {
+    pub(super) fn change(&self) -> Result<ChangeGuard<'_>, DriverError> {
+        if (self.lease_left)() >= LEASE_LEFT_MIN {
             return Ok(self.region.change());
         }
         let message = format!("this node's lease of {} is about to expire; retrying", self.zone);
@@ -285,13 +303,14 @@ impl ZoneDriver {
     }
 
     /// Awaits a change. A timeout becomes `Ambiguous`.
-    pub(super) async fn answer<T>(
+    pub(super) async fn change_result<T>(
         &self,
-        _change: Change<'_>,
+        _change: ChangeGuard<'_>,
         request: impl Future<Output = Result<T, DriverError>>,
     ) -> Result<T, DriverError> {
-        let late = || DriverError::new(ErrorKind::Ambiguous, format!("no response in {ANSWERS:?}"));
-        tokio::time::timeout(ANSWERS, request).await.unwrap_or_else(|_| Err(late()))
+        let timed_out =
+            || DriverError::new(ErrorKind::Ambiguous, format!("no response in {CHANGE_TIMEOUT:?}"));
+        tokio::time::timeout(CHANGE_TIMEOUT, request).await.unwrap_or_else(|_| Err(timed_out()))
     }
 
     pub(super) fn key(&self, vm: VmId, since: Fence) -> Key {

@@ -11,7 +11,7 @@ use tokio::time::Instant;
 
 use super::{
     ZoneDriver,
-    look::{Look, doubt},
+    lookup::{Lookup, unconfirmed_error},
     rent::may_have_happened,
 };
 use crate::{Machine, State};
@@ -20,7 +20,7 @@ impl ZoneDriver {
     /// Asks a guest to shut down, or cuts its power and waits until it has stopped.
     pub(super) async fn stop(&self, vm: VmId, how: Ended) -> Result<(), DriverError> {
         /// Interval at which a shutdown request is repeated.
-        const AGAIN: Duration = Duration::from_secs(10);
+        const RESEND_INTERVAL: Duration = Duration::from_secs(10);
         let (machine, force) = (self.machine_of(vm).await?, how == Ended::Killed);
         let changing = machine.state == State::Changing;
         match machine.state {
@@ -28,21 +28,26 @@ impl ZoneDriver {
             State::Changing if !force => return Ok(()),
             State::Running | State::Changing => {}
         }
-        let listens = self.memory.of(vm, |trace| {
-            trace.guest.see(machine.state);
-            trace.guest.asked.is_some_and(|(last, at)| last == how && at.elapsed() < AGAIN)
+        let recently_asked = self.cache.with_entry(vm, |entry| {
+            entry.guest.update(machine.state);
+            entry
+                .guest
+                .stop_request
+                .is_some_and(|(last, at)| last == how && at.elapsed() < RESEND_INTERVAL)
         });
-        if listens && !force {
+        if recently_asked && !force {
             return Ok(());
         }
-        let answer = self.answer(self.change()?, self.cloud().stop(&machine.id, force)).await;
-        if answer.as_ref().err().is_none_or(|error| may_have_happened(error.kind)) {
-            self.memory.of(vm, |trace| trace.guest.asked = Some((how, Instant::now())));
+        let response =
+            self.change_result(self.change()?, self.cloud().stop(&machine.id, force)).await;
+        if response.as_ref().err().is_none_or(|error| may_have_happened(error.kind)) {
+            self.cache
+                .with_entry(vm, |entry| entry.guest.stop_request = Some((how, Instant::now())));
         }
-        if answer.is_ok() {
+        if response.is_ok() {
             tracing::info!(zone = self.zone, machine = machine.id, force, "stopping a machine");
         }
-        match answer {
+        match response {
             // A conflict is ignored if the machine is already changing state.
             Err(error) if !changing || error.kind != ErrorKind::Conflict => return Err(error),
             Ok(()) | Err(_) => {}
@@ -61,11 +66,11 @@ impl ZoneDriver {
             true => self.cloud().reboot(&machine.id),
             false => self.cloud().reboot_gracefully(&machine.id),
         };
-        self.answer(self.change()?, request).await?;
-        self.memory.of(vm, |trace| {
-            trace.guest.reboots += 1;
+        self.change_result(self.change()?, request).await?;
+        self.cache.with_entry(vm, |entry| {
+            entry.guest.reboots += 1;
             // A graceful reboot is chosen only when no resize is pending.
-            trace.guest.resize_refusal.take_if(|_| !force);
+            entry.guest.resize_refusal.take_if(|_| !force);
         });
         Ok(())
     }
@@ -73,7 +78,7 @@ impl ZoneDriver {
     /// Returns a VM's machine. Fails unless its guest is running.
     pub(super) async fn running(&self, vm: VmId) -> Result<Machine, DriverError> {
         let machine = self.machine_of(vm).await?;
-        let seen = self.memory.of(vm, |trace| trace.guest.see(machine.state));
+        let seen = self.cache.with_entry(vm, |entry| entry.guest.update(machine.state));
         if seen == Some(Observed::Running) {
             return Ok(machine);
         }
@@ -82,10 +87,10 @@ impl ZoneDriver {
 
     /// Returns a VM's machine. Fails if none is found.
     pub(super) async fn machine_of(&self, vm: VmId) -> Result<Machine, DriverError> {
-        match self.look(vm).await? {
-            Look::There(machine) => Ok(machine),
-            Look::Missing => Err(doubt(vm)),
-            Look::Gone(_) => {
+        match self.lookup(vm).await? {
+            Lookup::Found(machine) => Ok(machine),
+            Lookup::Unconfirmed => Err(unconfirmed_error(vm)),
+            Lookup::Absent(_) => {
                 let message = format!("VM {vm} has no machine in {}", self.zone);
                 Err(DriverError::new(ErrorKind::NotFound, message))
             }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use domain::id::VmId;
-use drivers::{DriverError, ErrorKind, Order};
+use drivers::{DriverError, ErrorKind, LaunchSpec};
 use tokio::time::Instant;
 
 use super::{ZoneDriver, rent::rental};
@@ -23,7 +23,7 @@ pub(super) struct Delay {
     machine: String,
     refusals: u32,
     until: Instant,
-    why: String,
+    message: String,
 }
 
 /// Whether the cloud has refused definitely, so that an early retry is useless.
@@ -32,31 +32,33 @@ const fn is_refusal(error: &DriverError) -> bool {
 }
 
 impl ZoneDriver {
-    pub(super) async fn start_machine(&self, order: &Order) -> Result<(), DriverError> {
+    pub(super) async fn start_machine(&self, order: &LaunchSpec) -> Result<(), DriverError> {
         let (vm, rental) = (order.vm, rental(order)?);
         let wanted = rental.machine.as_str();
-        self.expect(order, rental)?;
-        let machine = self.settled(self.machine_of(vm).await?).await?;
-        self.memory.of(vm, |trace| trace.guest.see(machine.state));
+        self.check_order(order, rental)?;
+        let machine = self.wait_until_stable(self.machine_of(vm).await?).await?;
+        self.cache.with_entry(vm, |entry| entry.guest.update(machine.state));
         match machine.state {
             State::Running | State::Changing => return Ok(()),
             State::Stopped => {}
-            State::Broken | State::Ended => return Err(self.give_up(order, &machine).await?),
+            State::Broken | State::Ended => {
+                return Err(self.handle_failed_launch(order, &machine).await?);
+            }
         }
         self.check_delay(vm, wanted)?;
         let started = self.resize_and_start(order, &machine, wanted).await;
         self.update_delay(vm, wanted, started.as_ref().err());
         started?;
         tracing::info!(zone = self.zone, machine = machine.id, "starting a machine");
-        let is_over = |it: &Machine| !matches!(it.state, State::Changing | State::Stopped);
-        let machine = self.wait(&machine.id, is_over).await?;
-        self.memory.of(vm, |trace| trace.guest.see(machine.state));
+        let has_started = |it: &Machine| !matches!(it.state, State::Changing | State::Stopped);
+        let machine = self.wait(&machine.id, has_started).await?;
+        self.cache.with_entry(vm, |entry| entry.guest.update(machine.state));
         Ok(())
     }
 
     async fn resize_and_start(
         &self,
-        order: &Order,
+        order: &LaunchSpec,
         machine: &Machine,
         wanted: &str,
     ) -> Result<(), DriverError> {
@@ -64,20 +66,20 @@ impl ZoneDriver {
         if old == wanted {
             return self.power_on(order, id, None).await;
         }
-        let kept = |why: &DriverError| {
-            let why = &why.message;
+        let refusal_notice = |cause: &DriverError| {
+            let cause = &cause.message;
             Some(format!(
-                "the VM still runs on machine type {old}, because the provider refused {wanted}: {why}; choose another size with `novacron vm update`, or reboot to try again"
+                "the VM still runs on machine type {old}, because the provider refused {wanted}: {cause}; choose another size with `novacron vm update`, or reboot to try again"
             ))
         };
-        if let Some(why) = self.try_resize(order.vm, machine, wanted).await? {
-            return self.power_on(order, id, kept(&why)).await;
+        if let Some(cause) = self.try_resize(order.vm, machine, wanted).await? {
+            return self.power_on(order, id, refusal_notice(&cause)).await;
         }
         match self.power_on(order, id, None).await {
             // Some clouds accept any type for a stopped machine, and look for capacity only when it starts.
-            Err(why) if is_refusal(&why) && !old.is_empty() => {
+            Err(cause) if is_refusal(&cause) && !old.is_empty() => {
                 self.resize(id, old).await?;
-                self.power_on(order, id, kept(&why)).await
+                self.power_on(order, id, refusal_notice(&cause)).await
             }
             started => started,
         }
@@ -86,7 +88,7 @@ impl ZoneDriver {
     /// Sends the start. With a `resize_refusal` the guest does not get the order's spec, so the change stays pending.
     async fn power_on(
         &self,
-        order: &Order,
+        order: &LaunchSpec,
         id: &str,
         resize_refusal: Option<String>,
     ) -> Result<(), DriverError> {
@@ -98,14 +100,14 @@ impl ZoneDriver {
                 "starting a machine with its old type"
             );
         }
-        self.memory.of(order.vm, |trace| {
-            let guest = &mut trace.guest;
-            guest.expect(order);
+        self.cache.with_entry(order.vm, |entry| {
+            let guest = &mut entry.guest;
+            guest.sync_with(order);
             guest.generation.take_if(|_| resize_refusal.is_some());
             guest.resize_refusal = resize_refusal;
         });
-        self.answer(self.change()?, self.cloud().start(id)).await?;
-        self.memory.of(order.vm, |trace| trace.guest.resize_failures = None);
+        self.change_result(self.change()?, self.cloud().start(id)).await?;
+        self.cache.with_entry(order.vm, |entry| entry.guest.resize_failures = None);
         Ok(())
     }
 
@@ -118,7 +120,7 @@ impl ZoneDriver {
     ) -> Result<Option<DriverError>, DriverError> {
         // Without a type it waits for the confirmation of a resize, and cannot start.
         let can_start = !machine.machine.is_empty();
-        let failures = self.memory.of(vm, |trace| trace.guest.resize_failures.clone());
+        let failures = self.cache.with_entry(vm, |entry| entry.guest.resize_failures.clone());
         let attempts = match failures {
             Some((attempts, last)) if attempts >= RESIZE_ATTEMPTS && can_start => {
                 return Ok(Some(last));
@@ -131,21 +133,22 @@ impl ZoneDriver {
             let has_type = self.cloud().machine(&machine.id).await?.machine == wanted;
             return if has_type { Err(error) } else { Ok(Some(error)) };
         }
-        self.memory
-            .of(vm, |trace| trace.guest.resize_failures = Some((attempts + 1, error.clone())));
+        self.cache.with_entry(vm, |entry| {
+            entry.guest.resize_failures = Some((attempts + 1, error.clone()))
+        });
         Err(error)
     }
 
     /// Changes a machine's type. Some clouds need a second request as confirmation.
     async fn resize(&self, id: &str, machine: &str) -> Result<(), DriverError> {
-        let is_settled = |it: &Machine| it.state != State::Changing;
+        let is_stable = |it: &Machine| it.state != State::Changing;
         for _ in 0..2 {
-            self.answer(self.change()?, self.cloud().resize(id, machine)).await?;
-            if self.wait(id, is_settled).await?.machine == machine {
+            self.change_result(self.change()?, self.cloud().resize(id, machine)).await?;
+            if self.wait(id, is_stable).await?.machine == machine {
                 return Ok(());
             }
         }
-        let has_type = |it: &Machine| is_settled(it) && !it.machine.is_empty();
+        let has_type = |it: &Machine| is_stable(it) && !it.machine.is_empty();
         for delay in [Duration::ZERO, STALE_TYPE] {
             tokio::time::sleep(delay).await;
             if self.wait(id, has_type).await?.machine == machine {
@@ -158,25 +161,25 @@ impl ZoneDriver {
     }
 
     fn check_delay(&self, vm: VmId, wanted: &str) -> Result<(), DriverError> {
-        let delay = self.memory.of(vm, |trace| trace.guest.delay.clone());
+        let delay = self.cache.with_entry(vm, |entry| entry.guest.delay.clone());
         match delay.filter(|delay| delay.machine == wanted && Instant::now() < delay.until) {
-            Some(delay) => Err(DriverError::new(ErrorKind::Transient, delay.why)),
+            Some(delay) => Err(DriverError::new(ErrorKind::Transient, delay.message)),
             None => Ok(()),
         }
     }
 
     fn update_delay(&self, vm: VmId, wanted: &str, failure: Option<&DriverError>) {
-        self.memory.of(vm, |trace| {
-            let delay = &mut trace.guest.delay;
+        self.cache.with_entry(vm, |entry| {
+            let delay = &mut entry.guest.delay;
             match failure {
                 None => *delay = None,
                 Some(error) if matches!(error.kind, ErrorKind::Capacity | ErrorKind::Quota) => {
                     let before = delay.as_ref().map_or(0, |delay| delay.refusals);
                     let jitter = 1.0 + fastrand::f64() / 4.0;
                     let until = Instant::now() + (DELAY * (1 << before.min(3))).mul_f64(jitter);
-                    let (machine, why) = (wanted.to_owned(), error.message.clone());
+                    let (machine, message) = (wanted.to_owned(), error.message.clone());
                     *delay =
-                        Some(Delay { machine, refusals: before.saturating_add(1), until, why });
+                        Some(Delay { machine, refusals: before.saturating_add(1), until, message });
                 }
                 Some(_) => {}
             }

@@ -32,44 +32,44 @@ struct Seen {
 }
 
 /// Starts the proxy for the moto at `upstream`, and returns its URL.
-pub async fn before(upstream: String) -> String {
+pub async fn start_proxy(upstream: String) -> String {
     let _ = rustls::crypto::ring::default_provider().install_default();
     let (client, seen) = (reqwest::Client::new(), Mutex::default());
     let ec2 = Arc::new(Ec2 { upstream, client, seen });
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
-    let app = Router::new().fallback(answer).with_state(ec2);
+    let app = Router::new().fallback(reply).with_state(ec2);
     tokio::spawn(async move { axum::serve(listener, app).await });
     url
 }
 
-async fn answer(State(ec2): State<Arc<Ec2>>, headers: HeaderMap, body: String) -> Response {
-    if let Some(known) = ec2.known(&body) {
-        return known;
+async fn reply(State(ec2): State<Arc<Ec2>>, headers: HeaderMap, body: String) -> Response {
+    if let Some(replay) = ec2.replay(&body) {
+        return replay;
     }
     let mut request = ec2.client.post(&ec2.upstream);
     for name in ["authorization", "content-type", "x-amz-date"] {
         request = request.header(name, &headers[name]);
     }
     let asked = ec2.complete(&body).replace("MaxResults=1000", PAGE);
-    let answer = request.body(asked).send().await.unwrap();
-    let status = answer.status();
-    let text = answer.text().await.unwrap();
+    let reply = request.body(asked).send().await.unwrap();
+    let status = reply.status();
+    let text = reply.text().await.unwrap();
     if status.is_success() {
-        ec2.note(body, &text);
+        ec2.record(body, &text);
     }
     (status, text).into_response()
 }
 
 impl Ec2 {
     /// Returns EC2's response if the client token was seen before.
-    fn known(&self, body: &str) -> Option<Response> {
+    fn replay(&self, body: &str) -> Option<Response> {
         let seen = self.seen.lock().unwrap();
-        let (asked, answer) = seen.tokens.get(&parameter(body, "ClientToken")?)?;
-        let code = if seen.ended.iter().any(|id| answer.contains(id)) {
+        let (asked, reply) = seen.tokens.get(&parameter(body, "ClientToken")?)?;
+        let code = if seen.ended.iter().any(|id| reply.contains(id)) {
             "IdempotentInstanceTerminated"
         } else if asked == body {
-            return Some(answer.clone().into_response());
+            return Some(reply.clone().into_response());
         } else {
             "IdempotentParameterMismatch"
         };
@@ -95,16 +95,16 @@ impl Ec2 {
         })
     }
 
-    fn note(&self, body: String, answer: &str) {
+    fn record(&self, body: String, reply: &str) {
         let mut seen = self.seen.lock().unwrap();
         if let Some(image) = parameter(&body, "ImageId.1") {
-            seen.images.extend(element(answer, "volumeSize").map(|gib| (image, gib)));
+            seen.images.extend(element(reply, "volumeSize").map(|gib| (image, gib)));
         }
         if body.starts_with("Action=TerminateInstances&") {
             seen.ended.extend(parameter(&body, "InstanceId.1"));
         }
         if let Some(token) = parameter(&body, "ClientToken") {
-            seen.tokens.insert(token, (body, answer.to_owned()));
+            seen.tokens.insert(token, (body, reply.to_owned()));
         }
     }
 }
@@ -115,7 +115,7 @@ fn parameter(body: &str, name: &str) -> Option<String> {
 }
 
 /// The text of the first element of that name.
-fn element(answer: &str, name: &str) -> Option<String> {
-    let (_, rest) = answer.split_once(&format!("<{name}>"))?;
+fn element(reply: &str, name: &str) -> Option<String> {
+    let (_, rest) = reply.split_once(&format!("<{name}>"))?;
     rest.split_once('<').map(|(text, _)| text.to_owned())
 }

@@ -28,14 +28,14 @@ pub struct Project {
 #[derive(Default)]
 struct Seen {
     /// By the server's id.
-    servers: BTreeMap<u64, Made>,
+    servers: BTreeMap<u64, ExtraFields>,
     /// Whether an address is deleted with its server, by the address's id.
     addresses: BTreeMap<u64, bool>,
     is_marked: bool,
 }
 
 /// The server properties that cloudalone does not store.
-struct Made {
+struct ExtraFields {
     labels: Value,
     /// Its type after a resize.
     server_type: Option<Value>,
@@ -43,13 +43,13 @@ struct Made {
 
 impl Project {
     /// Starts the proxy for the cloudalone at `upstream`.
-    pub async fn before(upstream: &str) -> Arc<Project> {
+    pub async fn start_proxy(upstream: &str) -> Arc<Project> {
         let _ = rustls::crypto::ring::default_provider().install_default();
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}/v1", listener.local_addr().unwrap());
         let (client, seen) = (reqwest::Client::new(), Mutex::default());
         let project = Arc::new(Project { upstream: upstream.to_owned(), url, client, seen });
-        let app = Router::new().fallback(answer).with_state(project.clone());
+        let app = Router::new().fallback(reply).with_state(project.clone());
         tokio::spawn(async move { axum::serve(listener, app).await });
         project
     }
@@ -75,13 +75,13 @@ impl Project {
                 request = request.header(name, value);
             }
         }
-        let answer = request.send().await.unwrap();
-        let status = answer.status();
-        (status, serde_json::from_str(&answer.text().await.unwrap()).unwrap())
+        let reply = request.send().await.unwrap();
+        let status = reply.status();
+        (status, serde_json::from_str(&reply.text().await.unwrap()).unwrap())
     }
 }
 
-async fn answer(
+async fn reply(
     State(project): State<Arc<Project>>,
     method: Method,
     uri: Uri,
@@ -90,8 +90,8 @@ async fn answer(
 ) -> Response {
     let asked: Value = serde_json::from_str(&body).unwrap_or_default();
     let path: Vec<&str> = uri.path().trim_start_matches("/v1/").split('/').collect();
-    if let Some((status, answer)) = project.seen.lock().unwrap().own(&method, &path, &asked) {
-        return (status, answer.to_string()).into_response();
+    if let Some((status, reply)) = project.seen.lock().unwrap().own(&method, &path, &asked) {
+        return (status, reply.to_string()).into_response();
     }
     if let [_, id, _, "change_type"] = path[..] {
         let uri = format!("/v1/server_types?name={}", asked["server_type"].as_str().unwrap());
@@ -103,17 +103,17 @@ async fn answer(
         let action = json!({ "id": 1, "status": "success", "error": null });
         return (StatusCode::CREATED, json!({ "action": action }).to_string()).into_response();
     }
-    let (status, mut answer) = project.forward(method.clone(), &uri, &headers, body).await;
+    let (status, mut reply) = project.forward(method.clone(), &uri, &headers, body).await;
     let mut seen = project.seen.lock().unwrap();
     if status.is_success() {
         match (method.as_str(), &path[..]) {
-            ("POST", ["servers"]) => seen.note(&answer["server"]["id"], &asked["labels"]),
+            ("POST", ["servers"]) => seen.record(&reply["server"]["id"], &asked["labels"]),
             ("DELETE", ["servers", id]) => seen.forget(id.parse().unwrap()),
             _ => {}
         }
-        seen.complete(&mut answer);
+        seen.complete(&mut reply);
     }
-    (status, answer.to_string()).into_response()
+    (status, reply.to_string()).into_response()
 }
 
 impl Seen {
@@ -149,9 +149,9 @@ impl Seen {
 
     /// Records a new server with two addresses. Hetzner does not document whether they are deleted with it; here they
     /// are not.
-    fn note(&mut self, id: &Value, labels: &Value) {
+    fn record(&mut self, id: &Value, labels: &Value) {
         let id = id.as_u64().unwrap();
-        self.servers.insert(id, Made { labels: labels.clone(), server_type: None });
+        self.servers.insert(id, ExtraFields { labels: labels.clone(), server_type: None });
         self.addresses.extend([(10 * id, false), (10 * id + 1, false)]);
     }
 
@@ -160,14 +160,14 @@ impl Seen {
     }
 
     /// Adds the fields that Hetzner's response would have.
-    fn complete(&self, answer: &mut Value) {
-        if let Some(server) = answer.get_mut("server") {
+    fn complete(&self, reply: &mut Value) {
+        if let Some(server) = reply.get_mut("server") {
             self.complete_server(server);
         }
-        if let Some(Value::Array(servers)) = answer.get_mut("servers") {
+        if let Some(Value::Array(servers)) = reply.get_mut("servers") {
             servers.iter_mut().for_each(|server| self.complete_server(server));
         }
-        if let Some(Value::Array(types)) = answer.get_mut("server_types") {
+        if let Some(Value::Array(types)) = reply.get_mut("server_types") {
             types.iter_mut().for_each(complete_type);
         }
     }

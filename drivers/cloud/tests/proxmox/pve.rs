@@ -37,7 +37,7 @@ pub struct Pve {
 
 impl Pve {
     /// Starts the proxy for the fakepve at `upstream`, trusting its certificate.
-    pub async fn before(upstream: String, certificate: &[u8]) -> Arc<Pve> {
+    pub async fn start_proxy(upstream: String, certificate: &[u8]) -> Arc<Pve> {
         let _ = rustls::crypto::ring::default_provider().install_default();
         let certificate = reqwest::Certificate::from_pem(certificate).unwrap();
         let client = reqwest::Client::builder().tls_certs_only([certificate]).build().unwrap();
@@ -50,7 +50,7 @@ impl Pve {
         let (loses, login) = (AtomicBool::new(false), login["data"].clone());
         let (files, vcpus) = (Mutex::default(), Mutex::default());
         let pve = Arc::new(Pve { url, loses, files, vcpus, upstream, client, login });
-        let app = Router::new().fallback(answer).with_state(pve.clone());
+        let app = Router::new().fallback(reply).with_state(pve.clone());
         tokio::spawn(async move { axum::serve(listener, app).await });
         pve
     }
@@ -118,15 +118,15 @@ impl Pve {
 
     /// Rewrites a request that imports a disk into one for an empty disk.
     fn without_import(&self, body: &str) -> Option<String> {
-        let (before, rest) = body.split_once("%3A0%2Cimport-from%3D")?;
+        let (start_proxy, rest) = body.split_once("%3A0%2Cimport-from%3D")?;
         let (volume, after) = rest.split_once('&').unwrap_or((rest, ""));
         let volume = volume.replace("%3A", ":").replace("%2F", "/");
         assert!(self.files.lock().unwrap().contains_key(&volume), "there is no {volume}");
-        Some(format!("{before}%3A3&{after}"))
+        Some(format!("{start_proxy}%3A3&{after}"))
     }
 }
 
-async fn answer(
+async fn reply(
     State(pve): State<Arc<Pve>>,
     method: Method,
     uri: Uri,
@@ -152,25 +152,25 @@ async fn answer(
     if let Some(kind) = headers.get("content-type") {
         request = request.header("content-type", kind).body(body);
     }
-    let answer = request.send().await.unwrap();
-    let (status, text) = (answer.status(), answer.text().await.unwrap());
+    let reply = request.send().await.unwrap();
+    let (status, text) = (reply.status(), reply.text().await.unwrap());
     if uri.path().ends_with("/clone") && pve.loses.swap(false, Ordering::Relaxed) {
         return StatusCode::BAD_GATEWAY.into_response();
     }
-    let mut told: Value = serde_json::from_str(&text).unwrap();
-    pve.limit_cpus(&mut told["data"]);
+    let mut actual: Value = serde_json::from_str(&text).unwrap();
+    pve.limit_cpus(&mut actual["data"]);
     if uri.path().ends_with("/certificates/info") {
-        told["data"][0]["filename"] = "pve-root-ca.pem".into();
+        actual["data"][0]["filename"] = "pve-root-ca.pem".into();
     }
     if uri.path().ends_with("/cluster/resources") {
-        for guest in told["data"].as_array_mut().unwrap() {
+        for guest in actual["data"].as_array_mut().unwrap() {
             if guest["type"] == "qemu" {
                 guest["status"] = json!("unknown");
             }
         }
     }
     if uri.path().ends_with("/storage") {
-        for storage in told["data"].as_array_mut().unwrap() {
+        for storage in actual["data"].as_array_mut().unwrap() {
             let content = format!("{},import", storage["content"].as_str().unwrap());
             match storage["storage"].as_str() {
                 Some("local") => storage["content"] = content.into(),
@@ -178,5 +178,5 @@ async fn answer(
             }
         }
     }
-    (status, told.to_string()).into_response()
+    (status, actual.to_string()).into_response()
 }

@@ -4,33 +4,33 @@ use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use cloud::{Cloud, Fault, Machine, Simulated, State, ZoneDriver};
 use domain::{disk::Disks, instance::Observed, rental::Rental};
-use drivers::{Driver, ErrorKind, Order};
+use drivers::{Driver, ErrorKind, LaunchSpec};
 
-use super::node::{driver, fence, legacy, order, region, release, rent};
+use super::node::{driver, fence, foreign_machine, order, region, release, rent};
 
 const ID: &str = "m-legacy";
 
 /// Creates a region with one foreign machine.
-fn inhabited() -> (Arc<Simulated>, ZoneDriver) {
+fn region_with_foreign() -> (Arc<Simulated>, ZoneDriver) {
     let cloud = region();
-    cloud.rent_elsewhere(legacy(ID));
+    cloud.add_machine(foreign_machine(ID));
     let driver = driver(&cloud);
     (cloud, driver)
 }
 
 /// Builds the order for an accepted adoption.
-async fn adoption(driver: &ZoneDriver, since: u64) -> Order {
+async fn adoption(driver: &ZoneDriver, since: u64) -> LaunchSpec {
     let found = driver.adoptable(ID).await.unwrap();
     assert_eq!((found.obstacles.len(), found.spec.vcpus), (0, 2), "{found:?}");
     let order = order(1, since, 1);
     let machine = found.spec.rent.unwrap().machine.unwrap();
     let rental = Rental { machine, ..Rental::clone(order.rental.as_ref().unwrap()) };
     let disks = Disks { adopted: true, ..Disks::default() };
-    Order { vm: found.vm, rental: Some(Arc::new(rental)), disks, ..order }
+    LaunchSpec { vm: found.vm, rental: Some(Arc::new(rental)), disks, ..order }
 }
 
 /// Asserts that only the machine exists and that it runs. Returns whether it is tagged.
-fn is_ours(cloud: &Simulated) -> bool {
+fn is_tagged(cloud: &Simulated) -> bool {
     let billed = cloud.billed();
     let seen: Vec<_> = billed.iter().map(|it| (it.id.as_str(), it.state)).collect();
     assert_eq!(seen, [(ID, State::Running)]);
@@ -40,26 +40,26 @@ fn is_ours(cloud: &Simulated) -> bool {
 #[tokio::test(start_paused = true)]
 async fn machine_keeps_running_through_any_fault_during_adoption() {
     for fault in [
-        Fault::LoseAnswer,
+        Fault::LoseResponse,
         Fault::FailPage,
         Fault::Refuse(ErrorKind::Transient),
         Fault::Refuse(ErrorKind::Throttled),
     ] {
-        let (cloud, first) = inhabited();
+        let (cloud, first) = region_with_foreign();
         let order = adoption(&first, 2).await;
-        cloud.plant(fault);
+        cloud.inject(fault);
         let _ = first.prepare(&order).await;
-        is_ours(&cloud);
+        is_tagged(&cloud);
         // The node crashes, and another one resumes.
         let next = driver(&cloud);
-        rent(&next, &Order { lease: fence(3), ..order.clone() }).await.unwrap();
-        assert!(is_ours(&cloud), "{fault:?}");
+        rent(&next, &LaunchSpec { lease: fence(3), ..order.clone() }).await.unwrap();
+        assert!(is_tagged(&cloud), "{fault:?}");
         assert_eq!(next.observe(order.vm).await.unwrap().observed, Observed::Running);
         for _ in 0..5 {
             next.observe_all().await.unwrap();
             tokio::time::sleep(Duration::from_secs(60)).await;
         }
-        assert!(is_ours(&cloud), "{fault:?}");
+        assert!(is_tagged(&cloud), "{fault:?}");
         release(&next, order.vm, order.fence).await.unwrap();
         assert_eq!(cloud.billed(), [], "it goes with its VM");
     }
@@ -67,21 +67,21 @@ async fn machine_keeps_running_through_any_fault_during_adoption() {
 
 #[tokio::test(start_paused = true)]
 async fn a_machine_that_was_not_adopted_yet_outlives_its_vm() {
-    let (cloud, driver) = inhabited();
+    let (cloud, driver) = region_with_foreign();
     let order = adoption(&driver, 2).await;
     release(&driver, order.vm, order.fence).await.unwrap();
     assert!(driver.prepare(&order).await.is_err(), "its VM is gone");
-    assert!(!is_ours(&cloud));
+    assert!(!is_tagged(&cloud));
 }
 
 /// Users may copy machines with their tags, remove tags, and delete machines.
 #[tokio::test(start_paused = true)]
 async fn users_copy_of_an_adopted_machine_is_never_touched() {
-    let (cloud, driver) = inhabited();
+    let (cloud, driver) = region_with_foreign();
     let order = adoption(&driver, 2).await;
     rent(&driver, &order).await.unwrap();
     let key = cloud.billed()[0].key;
-    cloud.rent_elsewhere(Machine { key, ..legacy("m-copy") });
+    cloud.add_machine(Machine { key, ..foreign_machine("m-copy") });
     tokio::time::sleep(Duration::from_secs(120)).await;
     driver.observe_all().await.unwrap();
     let foreign = driver.foreign().await.unwrap();
@@ -92,7 +92,7 @@ async fn users_copy_of_an_adopted_machine_is_never_touched() {
     let orphans = driver.orphans(&BTreeSet::new()).await.unwrap();
     assert_eq!(orphans.iter().map(|it| it.id.as_str()).collect::<Vec<_>>(), [ID]);
 
-    cloud.befall(ID, State::Ended);
+    cloud.set_state(ID, State::Ended);
     tokio::time::sleep(Duration::from_secs(120)).await;
     assert_eq!(driver.observe(order.vm).await.unwrap().observed, Observed::Absent);
     let refused = driver.prepare(&order).await.unwrap_err();

@@ -5,14 +5,14 @@ use domain::{
     host::Shortage,
     instance::{Ended, Observed},
 };
-use drivers::{Driver, ErrorKind, ExpectedMachine, Market, Order};
+use drivers::{Driver, ErrorKind, ExpectedMachine, LaunchSpec, Market};
 
 use super::{
+    mock_api::{MockApi, key},
     node::{ZONE, order, resized},
-    stand_in::{StandIn, key},
 };
 
-fn web() -> Order {
+fn web() -> LaunchSpec {
     order(1, 2, 1)
 }
 
@@ -41,8 +41,8 @@ fn refusal(status: u16, code: &str, message: &str) -> (u16, String) {
 }
 
 /// Starts a mock EC2 that responds to `RunInstances` with `launch`, and lists `machine`.
-async fn ec2(launch: (u16, String), machine: String) -> StandIn {
-    StandIn::start(Kind::Aws, move |request, _| {
+async fn ec2(launch: (u16, String), machine: String) -> MockApi {
+    MockApi::start(Kind::Aws, move |request, _| {
         if request.contains("=DescribeImages") {
             (200, "<R><imagesSet><item><blockDeviceMapping/></item></imagesSet></R>".to_owned())
         } else if request.contains("=RunInstances") {
@@ -54,7 +54,7 @@ async fn ec2(launch: (u16, String), machine: String) -> StandIn {
     .await
 }
 
-async fn showing(machine: String) -> StandIn {
+async fn ec2_listing(machine: String) -> MockApi {
     ec2((200, format!("<R>{}</R>", instance("small-1", "pending", "pending", true))), machine).await
 }
 
@@ -105,7 +105,7 @@ async fn a_failed_launch_is_a_refusal_only_for_lack_of_capacity() {
         ("Client.InvalidSnapshot.NotFound", ErrorKind::Permanent),
         ("Client.VolumeLimitExceeded", ErrorKind::Permanent),
     ] {
-        let ec2 = showing(instance("small-1", "terminated", reason, true)).await;
+        let ec2 = ec2_listing(instance("small-1", "terminated", reason, true)).await;
         // The second driver has taken the zone over, and finds the machine in a listing.
         for order in [web(), order(1, 2, 3)] {
             let node = ec2.driver();
@@ -126,9 +126,9 @@ async fn a_stop_by_aws_is_not_taken_for_the_guests_shutdown() {
         ("Client.InstanceInitiatedShutdown", Ended::Shutdown),
         ("Client.UserInitiatedHibernate", Ended::Shutdown),
     ] {
-        let node = showing(instance("small-1", "stopped", reason, true)).await.driver();
+        let node = ec2_listing(instance("small-1", "stopped", reason, true)).await.driver();
         assert_eq!(node.observe(web().vm).await.unwrap().observed, Observed::Stopped(ended));
-        let names_it = node.notice(web().vm).is_some_and(|notice| notice.contains(reason));
+        let names_it = node.status_message(web().vm).is_some_and(|notice| notice.contains(reason));
         assert_eq!(names_it, ended != Ended::Shutdown, "{reason}");
     }
 }
@@ -137,16 +137,16 @@ async fn a_stop_by_aws_is_not_taken_for_the_guests_shutdown() {
 async fn a_preempted_machine_is_recognized_without_its_tags() {
     for id in [None, Some("i-1".to_owned())] {
         let machine = instance("small-1", "terminated", "Server.SpotInstanceTermination", false);
-        let (node, order) = (showing(machine).await.driver(), web());
+        let (node, order) = (ec2_listing(machine).await.driver(), web());
         node.expect_machines([(order.vm, ExpectedMachine { since: order.fence, id })].into());
         assert_eq!(node.observe(order.vm).await.unwrap().observed, Observed::Absent);
-        assert!(node.has_taken_back(order.vm));
+        assert!(node.was_preempted(order.vm));
     }
 }
 
 #[tokio::test]
 async fn a_graceful_reboot_does_not_stop_the_machine() {
-    let ec2 = showing(instance("small-1", "running", "", true)).await;
+    let ec2 = ec2_listing(instance("small-1", "running", "", true)).await;
     let (node, order) = (ec2.driver(), web());
     node.observe(order.vm).await.unwrap();
     assert!(node.machine(order.vm).unwrap().graceful_reboot);
@@ -156,8 +156,8 @@ async fn a_graceful_reboot_does_not_stop_the_machine() {
 }
 
 /// Starts a mock EC2 with a stopped `small-1`, and capacity only for the type `available`.
-async fn with_capacity_for(available: &'static str) -> StandIn {
-    StandIn::start(Kind::Aws, move |request, before| {
+async fn with_capacity_for(available: &'static str) -> MockApi {
+    MockApi::start(Kind::Aws, move |request, before| {
         let mut types = before.iter().filter_map(|it| it.split("InstanceType.Value=").nth(1));
         let machine = types.next_back().unwrap_or("small-1");
         let mut since_resize = before.iter().rev().take_while(|it| !it.contains("=Modify"));
@@ -178,7 +178,7 @@ async fn a_machine_starts_with_its_old_type_if_the_new_one_is_sold_out() {
     let seen = node.observe(order.vm).await.unwrap();
     assert_eq!((seen.observed, seen.generation), (Observed::Running, None));
     assert_eq!(node.machine(order.vm).unwrap().machine, "small-1");
-    assert!(node.notice(order.vm).unwrap().contains("none left"));
+    assert!(node.status_message(order.vm).unwrap().contains("none left"));
 }
 
 #[tokio::test]
@@ -197,7 +197,7 @@ async fn a_start_without_capacity_is_not_repeated_at_once() {
 
 #[tokio::test]
 async fn on_demand_prices_are_read_when_spot_prices_fail() {
-    let ec2 = StandIn::start(Kind::Aws, |request, _| {
+    let ec2 = MockApi::start(Kind::Aws, |request, _| {
         if request.contains("=DescribeSpotPriceHistory") {
             return refusal(400, "InvalidParameterValue", "");
         }

@@ -4,29 +4,29 @@ use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use cloud::{
     State,
-    conformance::{self, Terms},
+    conformance::{self, Params},
 };
 use domain::{
     Fence,
     instance::{Ended, Observed},
     rental::Rental,
 };
-use drivers::{Driver, ErrorKind, Market, Order};
+use drivers::{Driver, ErrorKind, LaunchSpec, Market};
 
-use super::node::{ZONE, driver, legacy, order, region, release, rent};
+use super::node::{ZONE, driver, foreign_machine, order, region, release, rent};
 
 #[tokio::test(start_paused = true)]
 async fn a_zone_conforms() {
     for keeps in [true, false] {
         let cloud = region();
-        cloud.keep_keys(keeps);
-        cloud.rent_elsewhere(legacy("m-legacy"));
-        let terms = Terms {
+        cloud.set_idempotent(keeps);
+        cloud.add_machine(foreign_machine("m-legacy"));
+        let terms = Params {
             zone: ZONE,
             good: ("small-1", "none"),
             bad: ("none", "none"),
-            legacy: Some("legacy"),
-            patience: Duration::from_secs(120),
+            foreign: Some("legacy"),
+            timeout: Duration::from_secs(120),
         };
         conformance::run(cloud.clone(), terms).await.unwrap();
         conformance::run_spot(cloud.clone(), terms).await.unwrap();
@@ -51,7 +51,7 @@ async fn a_machine_gets_its_new_type_when_it_is_started() {
     rent(&driver, &order).await.unwrap();
     let rental =
         Rental { machine: "large-4".to_owned(), ..Rental::clone(order.rental.as_ref().unwrap()) };
-    let larger = Order { rental: Some(Arc::new(rental)), generation: 8, ..order };
+    let larger = LaunchSpec { rental: Some(Arc::new(rental)), generation: 8, ..order };
     for (starts, expected) in [(false, "small-1"), (true, "large-4")] {
         if starts {
             driver.kill(larger.vm, larger.fence).await.unwrap();
@@ -77,14 +77,14 @@ async fn preempted_machine_is_distinguished_from_a_deleted_one() {
         rent(&node, &order).await.unwrap();
         let machine = cloud.billed().remove(0).id;
         match taken {
-            true => cloud.take_back(&machine),
-            false => cloud.befall(&machine, State::Ended),
+            true => cloud.preempt(&machine),
+            false => cloud.set_state(&machine, State::Ended),
         }
         for node in [node, driver(&cloud)] {
             let all = node.observe_all().await.unwrap();
-            assert_eq!((all.instances.len(), all.unseen.len()), (0, 0));
+            assert_eq!((all.instances.len(), all.errors.len()), (0, 0));
             assert_eq!(node.observe(order.vm).await.unwrap().observed, Observed::Absent);
-            assert_eq!(node.has_taken_back(order.vm), taken);
+            assert_eq!(node.was_preempted(order.vm), taken);
             // No second machine is rented under its key.
             assert_eq!(node.prepare(&order).await.unwrap_err().kind, ErrorKind::Capacity);
             release(&node, order.vm, order.fence).await.unwrap();
@@ -106,7 +106,7 @@ async fn guest_of_an_orphaned_machine_can_be_shut_down() {
     // If its VM returns, it gets a new machine.
     let fence = Fence::new(2, 10);
     let rental = Rental { since: fence, ..Rental::clone(old.rental.as_ref().unwrap()) };
-    let order = Order { fence, lease: fence, rental: Some(Arc::new(rental)), ..old };
+    let order = LaunchSpec { fence, lease: fence, rental: Some(Arc::new(rental)), ..old };
     rent(&restored, &order).await.unwrap();
     assert_eq!(cloud.billed().len(), 2);
     assert_eq!(restored.orphans(&[order.vm].into()).await.unwrap(), orphans);

@@ -4,12 +4,12 @@ use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use cloud::{Fault, Key, Machine, RentedRegion, State};
 use domain::instance::Observed;
-use drivers::{Driver, ErrorKind, Market, Order, owner::orphan_id};
+use drivers::{Driver, ErrorKind, LaunchSpec, Market, owner::orphan_id};
 
 use super::node::{ZONE, driver, driver_of, fence, id, order, region, release, rent};
 
 /// A scenario for one VM. It must lead to one machine, and after the release to none.
-struct Story {
+struct Scenario {
     name: &'static str,
     faults: &'static [Fault],
     /// Delay before a new machine is listed, seconds.
@@ -20,33 +20,43 @@ struct Story {
 
 #[tokio::test(start_paused = true)]
 async fn one_machine_is_rented() {
-    use Fault::{CutPage, FailPage, LoseAnswer, Refuse};
-    let story = |name, faults, late, taken_over| Story { name, faults, late, taken_over };
+    use Fault::{FailPage, LoseResponse, Refuse, TruncateListing};
+    let scenario = |name, faults, late, taken_over| Scenario { name, faults, late, taken_over };
     let stories = [
-        story("nothing goes wrong", &[], 0, false),
-        story("an answer is lost", &[LoseAnswer], 0, false),
-        story("two answers are lost", &[LoseAnswer, LoseAnswer], 0, false),
-        story("an answer is lost, and listings are late", &[LoseAnswer], 50, false),
-        story("a node dies amid a create", &[LoseAnswer], 0, true),
-        story("a node dies amid a create, and listings are late", &[LoseAnswer], 50, true),
-        story("a node dies after a create", &[], 50, true),
-        story("a node dies before a create", &[Refuse(ErrorKind::Transient)], 0, true),
-        story("a listing is cut after a lost answer", &[LoseAnswer, CutPage, CutPage], 5, false),
-        story("a listing fails after a lost answer", &[LoseAnswer, FailPage, FailPage], 5, true),
-        story(
+        scenario("nothing goes wrong", &[], 0, false),
+        scenario("an answer is lost", &[LoseResponse], 0, false),
+        scenario("two answers are lost", &[LoseResponse, LoseResponse], 0, false),
+        scenario("an answer is lost, and listings are late", &[LoseResponse], 50, false),
+        scenario("a node dies amid a create", &[LoseResponse], 0, true),
+        scenario("a node dies amid a create, and listings are late", &[LoseResponse], 50, true),
+        scenario("a node dies after a create", &[], 50, true),
+        scenario("a node dies before a create", &[Refuse(ErrorKind::Transient)], 0, true),
+        scenario(
+            "a listing is cut after a lost answer",
+            &[LoseResponse, TruncateListing, TruncateListing],
+            5,
+            false,
+        ),
+        scenario(
+            "a listing fails after a lost answer",
+            &[LoseResponse, FailPage, FailPage],
+            5,
+            true,
+        ),
+        scenario(
             "a throttled request after a lost one",
-            &[LoseAnswer, Refuse(ErrorKind::Throttled)],
+            &[LoseResponse, Refuse(ErrorKind::Throttled)],
             20,
             false,
         ),
     ];
-    for Story { name, faults, late, taken_over } in stories {
+    for Scenario { name, faults, late, taken_over } in stories {
         for keeps in [true, false] {
             let case = format!("{name}; the cloud keeps keys: {keeps}");
             let cloud = region();
-            cloud.keep_keys(keeps);
-            cloud.list_late(Duration::from_secs(late));
-            faults.iter().for_each(|fault| cloud.plant(*fault));
+            cloud.set_idempotent(keeps);
+            cloud.delay_listing(Duration::from_secs(late));
+            faults.iter().for_each(|fault| cloud.inject(*fault));
             let mut node = driver(&cloud);
             let mut order = order(1, 2, 1);
             let _ = node.prepare(&order).await;
@@ -55,14 +65,14 @@ async fn one_machine_is_rented() {
             }
             rent(&node, &order).await.expect(&case);
             // A silently truncated listing can cause a temporary duplicate.
-            if !faults.contains(&CutPage) {
+            if !faults.contains(&TruncateListing) {
                 assert_eq!(cloud.billed().len(), 1, "{case}: it was rented twice");
             }
             assert_eq!(node.observe(order.vm).await.unwrap().observed, Observed::Running, "{case}");
-            cloud.calm();
+            cloud.clear_faults();
             tokio::time::sleep(Duration::from_secs(90)).await;
             let all = node.observe_all().await.unwrap();
-            assert_eq!((all.instances.len(), all.unseen.len()), (1, 0), "{case}");
+            assert_eq!((all.instances.len(), all.errors.len()), (1, 0), "{case}");
             assert_eq!(cloud.billed().len(), 1, "{case}");
             release(&node, order.vm, order.fence).await.expect(&case);
             assert_eq!(node.observe(order.vm).await.unwrap().observed, Observed::Absent, "{case}");
@@ -76,8 +86,8 @@ async fn one_machine_is_rented() {
 #[tokio::test(start_paused = true)]
 async fn leftover_is_not_mistaken_for_the_next_machine() {
     let cloud = region();
-    cloud.leave_parts(true);
-    cloud.plant(Fault::Break);
+    cloud.leave_leftovers(true);
+    cloud.inject(Fault::FailLaunch);
     let (node, first) = (driver(&cloud), order(1, 2, 1));
     assert_eq!(node.prepare(&first).await.unwrap_err().kind, ErrorKind::Capacity);
     assert!(cloud.billed()[0].is_leftover());
@@ -102,21 +112,21 @@ async fn leftover_is_not_mistaken_for_the_next_machine() {
 #[tokio::test(start_paused = true)]
 async fn nic_of_an_unlisted_machine_is_not_mistaken_for_the_machine() {
     let cloud = region();
-    cloud.list_late(Duration::from_secs(3));
-    cloud.plant(Fault::LoseAnswer);
+    cloud.delay_listing(Duration::from_secs(3));
+    cloud.inject(Fault::LoseResponse);
     let (node, order) = (driver(&cloud), order(1, 2, 1));
     assert_eq!(node.prepare(&order).await.unwrap_err().kind, ErrorKind::Ambiguous);
-    cloud.list_late(Duration::ZERO);
+    cloud.delay_listing(Duration::ZERO);
     let machine = cloud.billed().remove(0);
-    let card = Machine {
+    let nic = Machine {
         id: "card".to_owned(),
         machine: String::new(),
         state: State::Broken,
         ..machine.clone()
     };
-    cloud.rent_elsewhere(card);
+    cloud.add_machine(nic);
     // It is in use, so the cloud does not delete it.
-    cloud.plant(Fault::Refuse(ErrorKind::Conflict));
+    cloud.inject(Fault::Refuse(ErrorKind::Conflict));
     assert_eq!(node.prepare(&order).await.unwrap_err().kind, ErrorKind::Conflict);
     tokio::time::sleep(Duration::from_secs(5)).await;
     node.prepare(&order).await.unwrap();
@@ -127,11 +137,11 @@ async fn nic_of_an_unlisted_machine_is_not_mistaken_for_the_machine() {
 #[tokio::test(start_paused = true)]
 async fn every_refusal_keeps_its_kind_and_leaves_no_machine() {
     let refusals = ErrorKind::ALL.map(|kind| (Fault::Refuse(kind), kind));
-    for (fault, kind) in refusals.into_iter().chain([(Fault::Break, ErrorKind::Capacity)]) {
+    for (fault, kind) in refusals.into_iter().chain([(Fault::FailLaunch, ErrorKind::Capacity)]) {
         let cloud = region();
         let node = driver(&cloud);
         let order = order(1, 2, 1);
-        cloud.plant(fault);
+        cloud.inject(fault);
         assert_eq!(node.prepare(&order).await.unwrap_err().kind, kind, "{fault:?}");
         assert_eq!(cloud.billed(), [], "{fault:?}");
         let seen = node.observe(order.vm).await;
@@ -193,7 +203,7 @@ async fn foreign_machines_are_counted_and_never_touched() {
     let order = order(1, 2, 1);
     let key = Key { cluster: id(9), vm: order.vm, since: fence(2) };
     for (name, key) in [("without a key", None), ("another cluster's", Some(key))] {
-        cloud.rent_elsewhere(Machine {
+        cloud.add_machine(Machine {
             id: name.to_owned(),
             name: name.to_owned(),
             key,
@@ -202,7 +212,7 @@ async fn foreign_machines_are_counted_and_never_touched() {
             state: State::Running,
             fault: None,
             addresses: Vec::new(),
-            taken_back: false,
+            preempted: false,
             token: None,
             disk_mib: 0,
         });
@@ -236,7 +246,7 @@ async fn truncated_listing_does_not_prove_absence() {
     let rented = cloud.billed();
     let other = driver(&cloud);
     for sweep in 0..30 {
-        cloud.plant(if sweep % 3 == 0 { Fault::FailPage } else { Fault::CutPage });
+        cloud.inject(if sweep % 3 == 0 { Fault::FailPage } else { Fault::TruncateListing });
         for node in [&node, &other] {
             let _ = node.observe_all().await;
             for order in &orders {
@@ -256,7 +266,7 @@ async fn machine_deleted_by_a_user_is_not_rented_again_under_its_key() {
     let node = driver(&cloud);
     let old = order(1, 2, 1);
     rent(&node, &old).await.unwrap();
-    cloud.befall(&cloud.billed()[0].id, State::Ended);
+    cloud.set_state(&cloud.billed()[0].id, State::Ended);
     assert_eq!(node.observe(old.vm).await.unwrap().observed, Observed::Absent);
     for node in [node, driver(&cloud)] {
         assert_eq!(rent(&node, &order(1, 2, 3)).await.unwrap_err().kind, ErrorKind::Capacity);
@@ -270,25 +280,25 @@ async fn machine_deleted_by_a_user_is_not_rented_again_under_its_key() {
 /// A leftover may be a disk that the cloud does not list. It is deleted only if no guest has written to it.
 #[tokio::test(start_paused = true)]
 async fn leftovers_of_a_machine_that_fails_late_are_deleted() {
-    for disks_made in [false, true] {
+    for disks_created in [false, true] {
         let cloud = region();
         let node = driver(&cloud);
-        let order = Order { disks_made, ..order(1, 2, 1) };
+        let order = LaunchSpec { disks_created, ..order(1, 2, 1) };
         rent(&node, &order).await.unwrap();
         let machine = cloud.billed().remove(0);
-        cloud.befall(&machine.id, State::Ended);
+        cloud.set_state(&machine.id, State::Ended);
         let id = "disk".to_owned();
         let disk = Machine { id, machine: String::new(), state: State::Broken, ..machine };
-        cloud.rent_elsewhere(disk);
-        if !disks_made {
+        cloud.add_machine(disk);
+        if !disks_created {
             // The VM waits until the leftover can be deleted.
-            cloud.plant(Fault::Refuse(ErrorKind::Permanent));
+            cloud.inject(Fault::Refuse(ErrorKind::Permanent));
             assert_eq!(node.prepare(&order).await.unwrap_err().kind, ErrorKind::Transient);
         }
         for _ in 0..2 {
             assert_eq!(node.prepare(&order).await.unwrap_err().kind, ErrorKind::Capacity);
             tokio::time::sleep(Duration::from_secs(1)).await;
-            assert_eq!(cloud.billed().len(), usize::from(disks_made));
+            assert_eq!(cloud.billed().len(), usize::from(disks_created));
         }
     }
 }
@@ -300,8 +310,8 @@ async fn a_machine_that_breaks_after_it_ran_is_kept() {
     let node = driver(&cloud);
     let order = order(1, 2, 1);
     rent(&node, &order).await.unwrap();
-    cloud.befall(&cloud.billed()[0].id, State::Broken);
-    let order = Order { disks_made: true, ..order };
+    cloud.set_state(&cloud.billed()[0].id, State::Broken);
+    let order = LaunchSpec { disks_created: true, ..order };
     // A repeated start recreates the instance, so `prepare` is checked too.
     for asked in [node.start(&order).await, node.prepare(&order).await] {
         assert_eq!(asked.unwrap_err().kind, ErrorKind::Permanent);
@@ -314,12 +324,12 @@ async fn a_machine_that_breaks_after_it_ran_is_kept() {
 async fn of_two_machines_with_one_key_the_first_is_kept() {
     for (id, is_new) in [("m-99", true), ("m-0", true), ("m-99", false), ("m-0", false)] {
         let cloud = region();
-        cloud.keep_keys(false);
+        cloud.set_idempotent(false);
         let node = driver(&cloud);
         let order = order(1, 2, 1);
         rent(&node, &order).await.unwrap();
         let first = cloud.billed();
-        cloud.rent_elsewhere(Machine { id: id.to_owned(), ..first[0].clone() });
+        cloud.add_machine(Machine { id: id.to_owned(), ..first[0].clone() });
         tokio::time::sleep(Duration::from_secs(60)).await;
         let node = if is_new { driver(&cloud) } else { node };
         assert_eq!(node.observe_all().await.unwrap().instances.len(), 1);
@@ -347,7 +357,7 @@ async fn a_machine_that_was_moved_to_another_zone_is_kept() {
         let placed = [order.vm].into();
         for _ in 0..5 {
             for node in &nodes {
-                assert_eq!(node.observe_all().await.unwrap().unseen.len(), 0);
+                assert_eq!(node.observe_all().await.unwrap().errors.len(), 0);
                 assert_eq!(node.orphans(&placed).await.unwrap(), []);
             }
             let seen = nodes[0].observe(order.vm).await.unwrap();

@@ -37,8 +37,8 @@ impl History {
     fn new(seed: u64) -> History {
         let mut random = Random(seed);
         let cloud = region();
-        cloud.keep_keys(random.below(2) == 0);
-        cloud.list_late(Duration::from_secs(random.below(50)));
+        cloud.set_idempotent(random.below(2) == 0);
+        cloud.delay_listing(Duration::from_secs(random.below(50)));
         let node = driver(&cloud);
         History { random, cloud, node, revision: 1, lease: 1, vms: BTreeMap::new() }
     }
@@ -50,10 +50,10 @@ impl History {
 
     fn fault(&mut self) -> Fault {
         match self.random.below(8) {
-            0 | 1 => Fault::LoseAnswer,
-            2 => Fault::Break,
+            0 | 1 => Fault::LoseResponse,
+            2 => Fault::FailLaunch,
             3 => Fault::FailPage,
-            4 => Fault::CutPage,
+            4 => Fault::TruncateListing,
             _ => {
                 let kinds = [ErrorKind::Transient, ErrorKind::Throttled, ErrorKind::Capacity];
                 Fault::Refuse(kinds[usize::try_from(self.random.below(3)).unwrap()])
@@ -65,7 +65,7 @@ impl History {
         match self.random.below(10) {
             0 | 1 => {
                 let fault = self.fault();
-                self.cloud.plant(fault);
+                self.cloud.inject(fault);
             }
             2 | 3 => {
                 let since = self.next_revision();
@@ -81,7 +81,7 @@ impl History {
                 self.node = driver(&self.cloud);
             }
             6 => drop(self.node.observe_all().await),
-            _ => self.act().await,
+            _ => self.reconcile().await,
         }
         let pause = self.random.below(15);
         tokio::time::sleep(Duration::from_secs(pause)).await;
@@ -89,7 +89,7 @@ impl History {
 
     /// Deletes orphans, as the host's actor does. A silently truncated listing can cause them: a VM is placed again
     /// although its machine exists.
-    async fn sweep(&self) {
+    async fn delete_orphans(&self) {
         let placed = self.vms.keys().map(|vm| id(*vm)).collect();
         for orphan in self.node.orphans(&placed).await.unwrap_or_default() {
             let _ = self.node.delete_orphan(&orphan.id).await;
@@ -97,7 +97,7 @@ impl History {
     }
 
     /// Reconciles each VM, as the host's actor does. Calls are cancelled after a random time.
-    async fn act(&mut self) {
+    async fn reconcile(&mut self) {
         for (vm, (since, wanted)) in self.vms.clone() {
             let order = order(vm, since, self.lease);
             let patience = Duration::from_millis(self.random.below(3_000) + 1);
@@ -129,11 +129,11 @@ async fn billed_machines_converge_to_the_wanted_ones() {
         for _ in 0..40 {
             history.step().await;
         }
-        history.cloud.calm();
+        history.cloud.clear_faults();
         for _ in 0..40 {
-            history.act().await;
+            history.reconcile().await;
             let _ = history.node.observe_all().await;
-            history.sweep().await;
+            history.delete_orphans().await;
             tokio::time::sleep(Duration::from_secs(5)).await;
         }
         let wanted = history.vms.iter().map(|(vm, (since, _))| (id(*vm), fence(*since)));

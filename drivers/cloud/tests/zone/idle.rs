@@ -12,7 +12,7 @@ const VMS: u64 = 5;
 const HOUR: u64 = 3_600;
 
 /// Makes the read calls that a node and its users make on a zone.
-async fn look(zone: &ZoneDriver, vms: &BTreeSet<u64>) {
+async fn read_zone(zone: &ZoneDriver, vms: &BTreeSet<u64>) {
     let placed = vms.iter().map(|vm| id(*vm)).collect();
     assert_eq!(zone.observe_all().await.unwrap().instances.len(), vms.len());
     assert!(zone.orphans(&placed).await.unwrap().is_empty());
@@ -23,14 +23,14 @@ async fn look(zone: &ZoneDriver, vms: &BTreeSet<u64>) {
     }
 }
 
-/// Counts the listings in an hour in which each zone is read every `pause` seconds.
-async fn listings(cloud: &Simulated, zones: &[(ZoneDriver, BTreeSet<u64>)], pause: u64) -> u64 {
+/// Counts the listings in an hour in which each zone is read every `interval` seconds.
+async fn listings(cloud: &Simulated, zones: &[(ZoneDriver, BTreeSet<u64>)], interval: u64) -> u64 {
     let before = cloud.listings();
-    for _ in 0..HOUR / pause {
+    for _ in 0..HOUR / interval {
         for (zone, vms) in zones {
-            look(zone, vms).await;
+            read_zone(zone, vms).await;
         }
-        tokio::time::sleep(Duration::from_secs(pause)).await;
+        tokio::time::sleep(Duration::from_secs(interval)).await;
     }
     cloud.listings() - before
 }
@@ -50,9 +50,9 @@ async fn idle_region_is_listed_once_a_minute_however_often_it_is_read() {
     }
     // The region counts as busy for a while after the last change.
     listings(&cloud, &zones, 10).await;
-    for pause in [1, 10, 60] {
-        let listed = listings(&cloud, &zones, pause).await;
+    for interval in [1, 10, 60] {
+        let listed = listings(&cloud, &zones, interval).await;
         // 59 if the hour begins while the previous listing is still cached.
-        assert!((59..=60).contains(&listed), "each {pause} s: {listed} listings in an hour");
+        assert!((59..=60).contains(&listed), "each {interval} s: {listed} listings in an hour");
     }
 }

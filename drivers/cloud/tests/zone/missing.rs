@@ -6,10 +6,10 @@ use cloud::{State, ZoneDriver};
 use domain::{id::VmId, instance::Observed};
 use drivers::{Driver, ExpectedMachine, Market};
 
-use super::node::{driver, legacy, order, region, rent};
+use super::node::{driver, foreign_machine, order, region, rent};
 
 /// Returns what a driver observes after polling for five minutes.
-async fn conclusion(node: &ZoneDriver, vm: VmId) -> Observed {
+async fn final_observation(node: &ZoneDriver, vm: VmId) -> Observed {
     for _ in 0..10 {
         let _ = (node.observe_all().await, node.observe(vm).await);
         tokio::time::sleep(Duration::from_secs(30)).await;
@@ -33,14 +33,14 @@ async fn a_new_driver_asks_for_the_recorded_id() {
         cloud.hide_machines(true);
         let id = if case.starts_with("its id") { "m-other".to_owned() } else { record.id };
         match case {
-            "it has ended" => cloud.befall(&id, State::Ended),
-            "its id belongs to a foreign machine" => cloud.rent_elsewhere(legacy(&id)),
+            "it has ended" => cloud.set_state(&id, State::Ended),
+            "its id belongs to a foreign machine" => cloud.add_machine(foreign_machine(&id)),
             _ => {}
         }
         let second = driver(&cloud);
         let machine = ExpectedMachine { since: record.since, id: Some(id) };
         second.expect_machines([(order.vm, machine)].into());
-        assert_eq!(conclusion(&second, order.vm).await, expected, "{case}");
+        assert_eq!(final_observation(&second, order.vm).await, expected, "{case}");
     }
 }
 
@@ -51,7 +51,7 @@ async fn a_machine_that_turns_up_is_observed_again() {
     let node = driver(&cloud);
     for (hides, expected) in [(true, Observed::Absent), (false, Observed::Running)] {
         cloud.hide_machines(hides);
-        assert_eq!(conclusion(&node, order.vm).await, expected);
+        assert_eq!(final_observation(&node, order.vm).await, expected);
     }
     assert_eq!(node.machine(order.vm).unwrap().since, order.fence);
 }

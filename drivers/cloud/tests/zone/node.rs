@@ -4,7 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use cloud::{Machine, RentedRegion, Simulated, State, ZoneDriver};
 use domain::{Fence, id::VmId, name::Name, rental::Rental};
-use drivers::{Driver, DriverError, ErrorKind, Order, conformance};
+use drivers::{Driver, DriverError, ErrorKind, LaunchSpec, conformance};
 use newtype_uuid::{GenericUuid, TypedUuid, TypedUuidKind};
 
 pub const ZONE: &str = "x-1a";
@@ -33,7 +33,7 @@ pub fn driver_of(zone: &str, region: &Arc<RentedRegion>, left: u64) -> ZoneDrive
 }
 
 /// Builds an order for a VM placed by log entry `since`, under the lease of entry `lease`.
-pub fn order(vm: u64, since: u64, lease: u64) -> Order {
+pub fn order(vm: u64, since: u64, lease: u64) -> LaunchSpec {
     let name = |text: &str| Name::new(text).unwrap();
     let rental = Rental {
         provider: id(1),
@@ -46,22 +46,22 @@ pub fn order(vm: u64, since: u64, lease: u64) -> Order {
         spot: None,
         until_start: None,
     };
-    Order {
+    LaunchSpec {
         lease: if lease == 0 { Fence::ZERO } else { fence(lease) },
         rental: Some(Arc::new(rental)),
-        ..conformance::order(vm, fence(since))
+        ..conformance::launch_spec(vm, fence(since))
     }
 }
 
 /// The same order after the VM was resized to this machine type.
-pub fn resized(order: &Order, machine: &str) -> Order {
+pub fn resized(order: &LaunchSpec, machine: &str) -> LaunchSpec {
     let rental = Rental::clone(order.rental.as_ref().unwrap());
     let rental = Some(Arc::new(Rental { machine: machine.to_owned(), ..rental }));
-    Order { rental, generation: order.generation + 1, ..order.clone() }
+    LaunchSpec { rental, generation: order.generation + 1, ..order.clone() }
 }
 
 /// Builds a foreign machine in `ZONE`.
-pub fn legacy(id: &str) -> Machine {
+pub fn foreign_machine(id: &str) -> Machine {
     Machine {
         id: id.to_owned(),
         name: "legacy".to_owned(),
@@ -71,36 +71,38 @@ pub fn legacy(id: &str) -> Machine {
         state: State::Running,
         fault: None,
         addresses: Vec::new(),
-        taken_back: false,
+        preempted: false,
         token: None,
         disk_mib: 0,
     }
 }
 
 /// Whether the host's actor retries after this error, instead of placing the VM again or giving up.
-fn may_pass(kind: ErrorKind) -> bool {
+fn is_retryable(kind: ErrorKind) -> bool {
     !kind.is_permanent() && !matches!(kind, ErrorKind::Capacity | ErrorKind::Quota)
 }
 
 /// Runs an action up to 20 times, until it succeeds or its error is not retryable.
-pub async fn insist<F: Future<Output = Result<(), DriverError>>>(
+pub async fn retry<F: Future<Output = Result<(), DriverError>>>(
     mut action: impl FnMut() -> F,
 ) -> Result<(), DriverError> {
     let mut last = Ok(());
     for _ in 0..20 {
         last = action().await;
         match &last {
-            Err(error) if may_pass(error.kind) => tokio::time::sleep(Duration::from_secs(5)).await,
+            Err(error) if is_retryable(error.kind) => {
+                tokio::time::sleep(Duration::from_secs(5)).await
+            }
             Ok(()) | Err(_) => break,
         }
     }
     last
 }
 
-pub async fn rent(driver: &dyn Driver, order: &Order) -> Result<(), DriverError> {
-    insist(|| driver.prepare(order)).await
+pub async fn rent(driver: &dyn Driver, order: &LaunchSpec) -> Result<(), DriverError> {
+    retry(|| driver.prepare(order)).await
 }
 
 pub async fn release(driver: &dyn Driver, vm: VmId, fence: Fence) -> Result<(), DriverError> {
-    insist(|| driver.release(vm, fence)).await
+    retry(|| driver.release(vm, fence)).await
 }

@@ -8,15 +8,15 @@ use drivers::{Driver, ErrorKind, Market};
 use serde_json::{Value, json};
 
 use super::{
+    mock_api::{MockApi, key},
     node::{ZONE, order, resized},
-    stand_in::{StandIn, key},
 };
 
 /// A nova whose responses about servers come from `respond`.
 async fn nova(
     respond: impl Fn(&str, &[String]) -> Value + Clone + Send + Sync + 'static,
-) -> StandIn {
-    StandIn::start(Kind::OpenStack, move |request, before| {
+) -> MockApi {
+    MockApi::start(Kind::OpenStack, move |request, before| {
         let endpoints = json!([{ "interface": "public", "region_id": "us-east-1", "url": "URL" }]);
         let catalog = ["compute", "network"].map(|kind| json!({ "type": kind, "endpoints": endpoints }));
         let flavor = |name: &str| json!({ "id": name, "name": name, "vcpus": 1, "ram": 512, "disk": 10 });
@@ -96,7 +96,7 @@ async fn a_server_starts_with_its_old_flavor_if_nova_undoes_the_resize() {
     let (node, order) = (nova.driver(), order(1, 2, 3));
     node.start(&resized(&order, "tiny")).await.unwrap();
     assert_eq!(node.observe(order.vm).await.unwrap().observed, Observed::Running);
-    assert!(node.notice(order.vm).unwrap().contains("undid it"));
+    assert!(node.status_message(order.vm).unwrap().contains("undid it"));
     // With these sizes the state machine avoids such a flavor.
     assert_eq!(node.machine(order.vm).unwrap().disk_mib, 20 << 10);
     assert_eq!(nova.cloud.offers().await.unwrap()[0].disk_mib, 10 << 10);

@@ -35,7 +35,7 @@ async fn failed_listing_is_not_cached() {
     let cloud = region();
     let shared = Arc::new(RentedRegion::new(cloud.clone()));
     let zone = driver_of("x-1a", &shared, 20);
-    cloud.plant(Fault::FailPage);
+    cloud.inject(Fault::FailPage);
     assert!(zone.observe_all().await.is_err());
     assert!(zone.observe_all().await.is_ok());
     assert_eq!(cloud.listings(), 2);

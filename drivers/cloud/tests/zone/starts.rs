@@ -3,7 +3,7 @@
 use domain::instance::Observed;
 use drivers::{Driver, ErrorKind, Market};
 
-use super::node::{driver, insist, order, region, rent, resized};
+use super::node::{driver, order, region, rent, resized, retry};
 
 #[tokio::test(start_paused = true)]
 async fn the_guest_starts_on_its_old_type_however_the_resize_fails() {
@@ -16,7 +16,7 @@ async fn the_guest_starts_on_its_old_type_however_the_resize_fails() {
         for (wanted, is_granted) in [("large-4", false), ("medium-2", true)] {
             let order = resized(&order, wanted);
             node.kill(order.vm, order.fence).await.unwrap();
-            insist(|| node.start(&order)).await.unwrap();
+            retry(|| node.start(&order)).await.unwrap();
             let seen = node.observe(order.vm).await.unwrap();
             let generation = is_granted.then_some(order.generation);
             assert_eq!(
@@ -25,7 +25,7 @@ async fn the_guest_starts_on_its_old_type_however_the_resize_fails() {
                 "{kind:?}"
             );
             assert_eq!(cloud.billed()[0].machine, if is_granted { wanted } else { "small-1" });
-            assert_eq!(node.notice(order.vm).is_none(), is_granted, "{kind:?}");
+            assert_eq!(node.status_message(order.vm).is_none(), is_granted, "{kind:?}");
         }
     }
 }

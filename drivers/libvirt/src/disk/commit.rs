@@ -17,14 +17,14 @@ use drivers::{DriverError, ErrorKind};
 use rustix::process::{Signal, set_parent_process_death_signal};
 
 use crate::{
-    background::Next,
+    background::Recheck,
     disk::{
         self,
-        arrange::{remove, sync},
         in_use::is_linked,
-        layer::{Disk, Tidy},
+        layer::{Disk, LayerCleanup},
+        reconcile::{remove, sync},
     },
-    host::{Inner, lock},
+    host::{CallContext, lock},
     libvirt::{block_job::MIB_PER_S, error::io},
     record::Stacks,
 };
@@ -33,15 +33,15 @@ use crate::{
 #[derive(Debug)]
 pub(crate) struct Commit {
     top: PathBuf,
-    is_called_off: AtomicBool,
+    is_cancelled: AtomicBool,
     /// Set when the process has ended: true if it succeeded.
     done: OnceLock<bool>,
 }
 
-const LOOK: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 impl Commit {
-    fn begin(disk: &Disk, top: Layer, base: Layer) -> Result<Arc<Commit>, DriverError> {
+    fn start(disk: &Disk, top: Layer, base: Layer) -> Result<Arc<Commit>, DriverError> {
         let top_file = disk.file(top);
         let mut commit = Command::new("qemu-img");
         commit.args(["commit", "-q", "-f", "qcow2", "-r", &format!("{MIB_PER_S}M")]);
@@ -49,33 +49,34 @@ impl Commit {
         commit.args(["-b", &disk.name(base), &disk.name(top)]);
         commit.current_dir(top_file.parent().unwrap_or(&top_file));
         commit.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
-        let it = Arc::new(Commit {
+        let job = Arc::new(Commit {
             top: top_file,
-            is_called_off: AtomicBool::new(false),
+            is_cancelled: AtomicBool::new(false),
             done: OnceLock::new(),
         });
-        let told = it.clone();
+        let shared = job.clone();
         // The child is killed when the thread that spawned it exits, so this thread lives as long as the child.
         std::thread::Builder::new()
             .name("merge".to_owned())
             .spawn(move || {
-                let is_done = end_with_us(&mut commit).spawn().is_ok_and(|child| told.wait(child));
-                let _ = told.done.set(is_done);
+                let is_done =
+                    die_with_parent(&mut commit).spawn().is_ok_and(|child| shared.wait(child));
+                let _ = shared.done.set(is_done);
             })
             .map_err(io("the thread of a merge"))?;
-        Ok(it)
+        Ok(job)
     }
 
     fn wait(&self, mut child: Child) -> bool {
         loop {
             match child.try_wait() {
                 Ok(Some(status)) => return status.success(),
-                Ok(None) if self.is_called_off.load(Ordering::SeqCst) => {
+                Ok(None) if self.is_cancelled.load(Ordering::SeqCst) => {
                     let _ = child.kill();
                     let _ = child.wait();
                     return false;
                 }
-                Ok(None) => std::thread::sleep(LOOK),
+                Ok(None) => std::thread::sleep(POLL_INTERVAL),
                 Err(_) => return false,
             }
         }
@@ -84,7 +85,7 @@ impl Commit {
 
 /// Makes a child process die with this one. Otherwise it would keep the disks locked for the next driver process.
 #[allow(unsafe_code, reason = "`pre_exec` runs between fork and exec")]
-pub(crate) fn end_with_us(command: &mut Command) -> &mut Command {
+pub(crate) fn die_with_parent(command: &mut Command) -> &mut Command {
     // SAFETY: the closure makes one system call and does not allocate.
     unsafe {
         command.pre_exec(|| {
@@ -93,45 +94,47 @@ pub(crate) fn end_with_us(command: &mut Command) -> &mut Command {
     }
 }
 
-impl Inner {
+impl CallContext {
     /// Performs the next cleanup step on the layers of a stopped guest. Skips disks in pools: without a local guest,
     /// the driver cannot know whether another host uses them.
-    pub(crate) fn merge_at_rest(&self, id: VmId, stacks: &Stacks) -> Result<Next, DriverError> {
-        let under_way = lock(&self.commits).get(&id).cloned();
-        let merged = match under_way.as_ref().map(|commit| commit.done.get()) {
-            Some(None) => return Ok(Next::Soon),
+    pub(crate) fn merge_offline(&self, id: VmId, stacks: &Stacks) -> Result<Recheck, DriverError> {
+        let running = lock(&self.commits).get(&id).cloned();
+        let merged = match running.as_ref().map(|commit| commit.done.get()) {
+            Some(None) => return Ok(Recheck::Soon),
             Some(Some(is_done)) => {
                 lock(&self.commits).remove(&id);
                 if !is_done {
-                    return Ok(Next::Later);
+                    return Ok(Recheck::Later);
                 }
-                under_way.map(|commit| commit.top.clone())
+                running.map(|commit| commit.top.clone())
             }
             None => None,
         };
-        let mut next = Next::Never;
+        let mut next = Recheck::Never;
         for disk in stacks.disks.iter().filter(|disk| !self.is_pooled(&disk.first)) {
             let kept = disk.kept(&stacks.kept);
             let stack = disk.stack()?;
-            match stack.tidy(&kept, |layer| is_linked(&disk.file(layer))).first() {
-                None if stack.tidy(&kept, |_| false).is_empty() => continue,
-                None => next = Next::Later,
-                Some(Tidy::Remove(layer)) => {
+            match stack.cleanup_steps(&kept, |layer| is_linked(&disk.file(layer))).first() {
+                None if stack.cleanup_steps(&kept, |_| false).is_empty() => continue,
+                None => next = Recheck::Later,
+                Some(LayerCleanup::Remove(layer)) => {
                     remove(&disk.file(*layer))?;
-                    return Ok(Next::Soon);
+                    return Ok(Recheck::Soon);
                 }
-                Some(Tidy::Merge { top, above, base }) if merged == Some(disk.file(*top)) => {
+                Some(LayerCleanup::Merge { top, above, base })
+                    if merged == Some(disk.file(*top)) =>
+                {
                     sync(&disk.file(*base))?;
                     if let Some(above) = above {
-                        rest_on(disk, *above, *base)?;
+                        set_backing(disk, *above, *base)?;
                     }
                     remove(&disk.file(*top))?;
-                    return Ok(Next::Soon);
+                    return Ok(Recheck::Soon);
                 }
-                Some(Tidy::Merge { top, base, .. }) => {
-                    let commit = Commit::begin(disk, *top, *base)?;
+                Some(LayerCleanup::Merge { top, base, .. }) => {
+                    let commit = Commit::start(disk, *top, *base)?;
                     lock(&self.commits).insert(id, commit);
-                    return Ok(Next::Soon);
+                    return Ok(Recheck::Soon);
                 }
             }
         }
@@ -140,16 +143,16 @@ impl Inner {
 
     /// Cancels the merge of a stopped guest's layers and waits for it to end, so that the disks can be used.
     pub(crate) fn stop_merging(&self, id: VmId) -> Result<(), DriverError> {
-        const PATIENCE: Duration = Duration::from_secs(10);
+        const TIMEOUT: Duration = Duration::from_secs(10);
         let Some(commit) = lock(&self.commits).get(&id).cloned() else { return Ok(()) };
-        commit.is_called_off.store(true, Ordering::SeqCst);
-        let begun = std::time::Instant::now();
+        commit.is_cancelled.store(true, Ordering::SeqCst);
+        let started = std::time::Instant::now();
         while commit.done.get().is_none() {
-            if begun.elapsed() > PATIENCE {
+            if started.elapsed() > TIMEOUT {
                 let message = "timed out cancelling the merge of the VM's disks";
                 return Err(DriverError::new(ErrorKind::Transient, message));
             }
-            std::thread::sleep(LOOK / 4);
+            std::thread::sleep(POLL_INTERVAL / 4);
         }
         lock(&self.commits).remove(&id);
         Ok(())
@@ -157,7 +160,7 @@ impl Inner {
 }
 
 /// Changes a layer's backing file to `base`, which must have the same content as the old one.
-fn rest_on(disk: &Disk, layer: Layer, base: Layer) -> Result<(), DriverError> {
+fn set_backing(disk: &Disk, layer: Layer, base: Layer) -> Result<(), DriverError> {
     let mut rebase = Command::new("qemu-img");
     rebase.args(["rebase", "-q", "-u", "-f", "qcow2", "-F", "qcow2", "-b", &disk.name(base)]);
     rebase.arg(disk.file(layer));

@@ -12,42 +12,42 @@ use crate::disk::layer::{self, Disk};
 
 /// Points each disk at its current top layer, and removes `backingStore` elements: libvirt detects the chain itself.
 #[expect(clippy::wildcard_enum_match_arm, reason = "the enum is another crate's")]
-pub(crate) fn newest(definition: &str) -> Result<String, DriverError> {
+pub(crate) fn with_top_layers(definition: &str) -> Result<String, DriverError> {
     let mut reader = Reader::from_str(definition);
     let mut writer = Writer::new(Vec::new());
     loop {
-        let event = match reader.read_event().map_err(|error| unreadable(&error))? {
+        let event = match reader.read_event().map_err(|error| xml_error(&error))? {
             Event::Eof => break,
             Event::Start(chain) if chain.name().as_ref() == b"backingStore" => {
-                reader.read_to_end(chain.name()).map_err(|error| unreadable(&error))?;
+                reader.read_to_end(chain.name()).map_err(|error| xml_error(&error))?;
                 continue;
             }
             Event::Empty(chain) if chain.name().as_ref() == b"backingStore" => continue,
-            Event::Start(element) => Event::Start(with_newest(element)?),
-            Event::Empty(element) => Event::Empty(with_newest(element)?),
+            Event::Start(element) => Event::Start(update_source(element)?),
+            Event::Empty(element) => Event::Empty(update_source(element)?),
             other => other,
         };
-        writer.write_event(event).map_err(|error| unreadable(&error))?;
+        writer.write_event(event).map_err(|error| xml_error(&error))?;
     }
-    String::from_utf8(writer.into_inner()).map_err(|error| unreadable(&error))
+    String::from_utf8(writer.into_inner()).map_err(|error| xml_error(&error))
 }
 
-fn with_newest(element: BytesStart<'_>) -> Result<BytesStart<'_>, DriverError> {
+fn update_source(element: BytesStart<'_>) -> Result<BytesStart<'_>, DriverError> {
     let file = file_of(&element)?;
     let Some(file) = file.filter(|file| element.name().as_ref() == b"source" && is_layered(file))
     else {
         return Ok(element);
     };
-    let written = Disk::own(layer::of(Path::new(&file)).0).written()?;
-    let mut newest = BytesStart::new("source");
+    let top_file = Disk::own(layer::split_path(Path::new(&file)).0).top_file()?;
+    let mut updated = BytesStart::new("source");
     for attribute in element.attributes() {
-        let attribute = attribute.map_err(|error| unreadable(&error))?;
+        let attribute = attribute.map_err(|error| xml_error(&error))?;
         match attribute.key.as_ref() {
-            b"file" => newest.push_attribute(("file", &*written.to_string_lossy())),
-            _ => newest.push_attribute(attribute),
+            b"file" => updated.push_attribute(("file", &*top_file.to_string_lossy())),
+            _ => updated.push_attribute(attribute),
         }
     }
-    Ok(newest)
+    Ok(updated)
 }
 
 fn is_layered(file: &str) -> bool {
@@ -56,12 +56,12 @@ fn is_layered(file: &str) -> bool {
 
 /// The `file` attribute of an element.
 pub(crate) fn file_of(element: &BytesStart) -> Result<Option<String>, DriverError> {
-    let file = element.try_get_attribute("file").map_err(|error| unreadable(&error))?;
+    let file = element.try_get_attribute("file").map_err(|error| xml_error(&error))?;
     let text = file.map(|file| file.unescape_value().map(|text| text.into_owned()));
-    text.transpose().map_err(|error| unreadable(&error))
+    text.transpose().map_err(|error| xml_error(&error))
 }
 
-fn unreadable(error: &dyn std::fmt::Display) -> DriverError {
+fn xml_error(error: &dyn std::fmt::Display) -> DriverError {
     DriverError::new(ErrorKind::Protocol, format!("libvirt's definition: {error}"))
 }
 
@@ -83,6 +83,6 @@ mod tests {
         let new = format!(
             "<disk><source file=\"{at}/root.4.qcow2\" index=\"1\"/></disk><disk><source file='{at}/seed.iso'/></disk>"
         );
-        assert_eq!(newest(&old).unwrap(), new);
+        assert_eq!(with_top_layers(&old).unwrap(), new);
     }
 }

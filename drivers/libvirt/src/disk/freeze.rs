@@ -12,69 +12,69 @@ use domain::id::VmId;
 use drivers::DriverError;
 use virt::domain::Domain;
 
-use crate::host::Inner;
+use crate::host::CallContext;
 
 /// Longest freeze, counted from the request to freeze.
 const FROZEN_MAX: Duration = Duration::from_secs(10);
 /// Timeout of agent commands, seconds. libvirt first pings the agent, with the same timeout.
-const PATIENCE_S: i32 = 4;
+const TIMEOUT_S: i32 = 4;
 const FREEZE: &str = r#"{"execute":"guest-fsfreeze-freeze"}"#;
 const THAW: &str = r#"{"execute":"guest-fsfreeze-thaw"}"#;
 
 /// A guest whose file systems are frozen.
 pub(crate) struct Frozen {
-    over: mpsc::Sender<()>,
-    thawing: JoinHandle<Thawed>,
+    thaw_signal: mpsc::Sender<()>,
+    thread: JoinHandle<ThawResult>,
 }
 
 /// The result of thawing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Thawed {
+pub(crate) struct ThawResult {
     /// Whether the guest stayed frozen until the caller thawed it.
     pub(crate) in_time: bool,
     /// Whether the agent confirmed the thaw.
     pub(crate) is_thawed: bool,
 }
 
-impl Inner {
+impl CallContext {
     /// Freezes a guest's file systems. Returns `None` if there is no agent or it does not freeze them. After an error
     /// the guest may be frozen.
     pub(crate) fn freeze(&self, vm: VmId, domain: &Domain) -> Result<Option<Frozen>, DriverError> {
-        if !self.listens(domain)? {
+        if !self.has_agent(domain)? {
             return Ok(None);
         }
         // Thawing uses a separate connection, because the snapshot may block the call's own for a long time.
         let connect = self.connections.open()?;
-        let far = connect.lookup_domain_by_uuid_string(&vm.to_string());
-        let far = far.map_err(|error| self.failed(&error))?;
-        let begun = Instant::now();
-        if let Err(error) = domain.qemu_agent_command(FREEZE, PATIENCE_S, 0) {
+        let thaw_domain = connect.lookup_domain_by_uuid_string(&vm.to_string());
+        let thaw_domain = thaw_domain.map_err(|error| self.failed(&error))?;
+        let started = Instant::now();
+        if let Err(error) = domain.qemu_agent_command(FREEZE, TIMEOUT_S, 0) {
             tracing::info!(%vm, %error, "the guest agent failed to freeze the file systems");
             // The freeze may still take effect late.
-            return if thaw(&far) { Ok(None) } else { Err(self.failed(&error)) };
+            return if thaw(&thaw_domain) { Ok(None) } else { Err(self.failed(&error)) };
         }
-        let (over, told) = mpsc::channel();
-        let thawing = std::thread::spawn(move || {
+        let (thaw_signal, signal) = mpsc::channel();
+        let thread = std::thread::spawn(move || {
             let _connected = connect;
-            let told = told.recv_timeout(FROZEN_MAX.saturating_sub(begun.elapsed()));
-            let in_time = told != Err(mpsc::RecvTimeoutError::Timeout);
-            Thawed { in_time, is_thawed: thaw(&far) }
+            let signal = signal.recv_timeout(FROZEN_MAX.saturating_sub(started.elapsed()));
+            let in_time = signal != Err(mpsc::RecvTimeoutError::Timeout);
+            ThawResult { in_time, is_thawed: thaw(&thaw_domain) }
         });
-        Ok(Some(Frozen { over, thawing }))
+        Ok(Some(Frozen { thaw_signal, thread }))
     }
 }
 
 impl Frozen {
     /// Thaws the file systems and waits for the result.
-    pub(crate) fn thaw(self) -> Thawed {
-        drop(self.over);
-        self.thawing.join().unwrap_or_default()
+    pub(crate) fn thaw(self) -> ThawResult {
+        drop(self.thaw_signal);
+        self.thread.join().unwrap_or_default()
     }
 }
 
 /// Thaws a guest's file systems, no matter which process froze them. Returns whether the agent confirmed it.
 pub(crate) fn thaw(domain: &Domain) -> bool {
-    let thawed = domain.qemu_agent_command(THAW, PATIENCE_S, 0);
+    let thawed = domain.qemu_agent_command(THAW, TIMEOUT_S, 0);
     if let Err(error) = &thawed {
         tracing::warn!(%error, "the guest agent failed to thaw the file systems");
     }

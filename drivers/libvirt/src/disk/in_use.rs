@@ -11,7 +11,7 @@ use std::{
 use drivers::{DriverError, ErrorKind};
 use rustix::fs::{FlockOperation, fcntl_lock};
 
-use crate::{adopt::old_name, libvirt::error::io};
+use crate::{adopt::original_path, libvirt::error::io};
 
 /// The error for a file that is still in use.
 pub(crate) fn in_use(file: &Path) -> DriverError {
@@ -34,6 +34,6 @@ pub(crate) fn lock(file: &Path) -> Result<Option<File>, DriverError> {
 
 /// Whether a file has another hard link, apart from its path before adoption. If so, it backs another VM's disk.
 pub(crate) fn is_linked(file: &Path) -> bool {
-    let names = 1 + u64::from(old_name(file).is_some());
-    file.metadata().map_or(true, |about| about.nlink() > names)
+    let links = 1 + u64::from(original_path(file).is_some());
+    file.metadata().map_or(true, |metadata| metadata.nlink() > links)
 }

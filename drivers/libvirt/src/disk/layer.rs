@@ -32,7 +32,7 @@ const SUFFIX: &str = ".qcow2";
 
 /// Splits a layer's path into the disk's first file and the layer. A file without a layer number is its own first
 /// layer.
-pub(crate) fn of(file: &Path) -> (PathBuf, Layer) {
+pub(crate) fn split_path(file: &Path) -> (PathBuf, Layer) {
     let name = file.file_name().and_then(|name| name.to_str()).unwrap_or_default();
     let parts = name.strip_suffix(SUFFIX).and_then(|name| name.rsplit_once('.'));
     let numbered = parts.and_then(|(stem, number)| {
@@ -52,7 +52,7 @@ impl Disk {
     }
 
     /// The same disk in another directory.
-    pub(crate) fn within(&self, directory: &Path) -> Disk {
+    pub(crate) fn in_directory(&self, directory: &Path) -> Disk {
         let first = directory.join(self.first.file_name().unwrap_or_default());
         Disk { first, ..self.clone() }
     }
@@ -71,7 +71,7 @@ impl Disk {
     }
 
     /// Whether the snapshot with this layer includes the disk.
-    pub(crate) fn is_in(&self, snapshot: Layer) -> bool {
+    pub(crate) fn is_in_snapshot(&self, snapshot: Layer) -> bool {
         snapshot > self.since || self.earlier.contains(&snapshot)
     }
 
@@ -93,7 +93,7 @@ impl Disk {
         };
         for file in files {
             let path = file.map_err(io("the VM's disks"))?.path();
-            let (first, layer) = of(&path);
+            let (first, layer) = split_path(&path);
             if first == self.first {
                 layers.insert(layer, self.below(&path)?);
             }
@@ -106,7 +106,7 @@ impl Disk {
         let opened = std::fs::File::open(file).map_err(io("the VM's disk"))?;
         let below = qcow2::backing(&opened).map_err(io("the VM's disk"))?;
         let Some(below) = below.filter(|below| below.is_relative()) else { return Ok(None) };
-        match of(&self.first.with_file_name(&below)) {
+        match split_path(&self.first.with_file_name(&below)) {
             (first, layer) if first == self.first => Ok(Some(layer)),
             _ => {
                 let message =
@@ -117,17 +117,17 @@ impl Disk {
     }
 
     /// The file of the top layer. Fails if any layer is missing: an incomplete disk must never be used.
-    pub(crate) fn written(&self) -> Result<PathBuf, DriverError> {
+    pub(crate) fn top_file(&self) -> Result<PathBuf, DriverError> {
         let stack = self.stack()?;
         match stack.top() {
-            Some(top) if stack.is_whole() => Ok(self.file(top)),
-            Some(_) | None => Err(missing(&self.first)),
+            Some(top) if stack.is_complete() => Ok(self.file(top)),
+            Some(_) | None => Err(missing_disk(&self.first)),
         }
     }
 }
 
 /// The error for a missing disk that has been written to.
-pub(crate) fn missing(disk: &Path) -> DriverError {
+pub(crate) fn missing_disk(disk: &Path) -> DriverError {
     let message = format!(
         "the VM's disk {} is missing: mount its file system and start the VM again; if the disk is lost for good, \
          delete the VM",
@@ -142,7 +142,7 @@ pub(crate) struct Stack(BTreeMap<Layer, Option<Layer>>);
 
 /// A step that removes a layer without changing the content of any disk or snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Tidy {
+pub(crate) enum LayerCleanup {
     /// The layer is unused.
     Remove(Layer),
     /// Commits `top` into its backing layer `base`, rebases `above` onto `base`, and removes `top`.
@@ -174,7 +174,7 @@ impl Stack {
     }
 
     /// Whether the first layer and every backing layer exist.
-    fn is_whole(&self) -> bool {
+    fn is_complete(&self) -> bool {
         self.0.contains_key(&Layer::FIRST)
             && self.0.values().flatten().all(|below| self.0.contains_key(below))
     }
@@ -184,7 +184,11 @@ impl Stack {
     }
 
     /// Lists the possible cleanup steps. Never merges into a layer that is shared with another disk.
-    pub(crate) fn tidy(&self, kept: &[Layer], is_shared: impl Fn(Layer) -> bool) -> Vec<Tidy> {
+    pub(crate) fn cleanup_steps(
+        &self,
+        kept: &[Layer],
+        is_shared: impl Fn(Layer) -> bool,
+    ) -> Vec<LayerCleanup> {
         let top = self.top();
         let step = |layer: Layer| {
             let mut above = self.above(layer);
@@ -193,14 +197,14 @@ impl Stack {
                 return None;
             }
             if above.is_none() && top != Some(layer) {
-                return Some(Tidy::Remove(layer));
+                return Some(LayerCleanup::Remove(layer));
             }
             let base = self.below(layer)?;
             // If the top layer is merged, its base must become the highest layer.
-            let would_be_written = top != Some(layer)
+            let base_becomes_top = top != Some(layer)
                 || self.0.keys().rev().nth(1).is_some_and(|highest| *highest == base);
             let is_free = self.above(base).count() == 1 && !is_shared(base);
-            (is_free && would_be_written).then_some(Tidy::Merge { top: layer, base, above })
+            (is_free && base_becomes_top).then_some(LayerCleanup::Merge { top: layer, base, above })
         };
         self.0.keys().filter_map(|layer| step(*layer)).collect()
     }

@@ -18,46 +18,46 @@ use drivers::{DriverError, ErrorKind};
 use virt::domain::Domain;
 
 use crate::{
-    background::Next,
+    background::Recheck,
     disk::{
-        arrange::{remove, sync},
         freeze::thaw,
         in_use::{in_use, is_linked, lock},
-        layer::{Disk, Stack, Tidy},
-        snapshot::written,
+        layer::{Disk, LayerCleanup, Stack},
+        reconcile::{remove, sync},
+        snapshot::attached_top,
     },
     guest::process::Process,
-    host::Inner,
+    host::CallContext,
     libvirt::{
         block_graph::BlockGraph,
         block_job,
-        live::{self, Attached},
+        live::{self, AttachedDisk},
         observe,
     },
     record::{Held, Record, Stacks},
 };
 
 /// Time that QEMU gets to close a file after a pivot.
-const CLOSING: Duration = Duration::from_secs(1);
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 
-impl Inner {
+impl CallContext {
     /// Performs the next cleanup step on a VM's layers. Runs under the instance's lock and never waits long.
-    pub(crate) fn tidy(&self, id: VmId) -> Result<Next, DriverError> {
-        let Some(mut record) = self.records.read(id)? else { return Ok(Next::Never) };
-        self.let_go(id, &mut record)?;
+    pub(crate) fn clean_up_layers(&self, id: VmId) -> Result<Recheck, DriverError> {
+        let Some(mut record) = self.records.read(id)? else { return Ok(Recheck::Never) };
+        self.resume_held(id, &mut record)?;
         if record.held.is_some() {
-            return Ok(Next::Later);
+            return Ok(Recheck::Later);
         }
-        let Some(stacks) = record.stacks.clone() else { return Ok(Next::Never) };
+        let Some(stacks) = record.stacks.clone() else { return Ok(Recheck::Never) };
         // Merging needs the disk paths of the driver's own definition, which an adopted guest does not have yet.
         if record.sending || record.receiving || record.runs_as_adopted() {
-            return Ok(Next::Later);
+            return Ok(Recheck::Later);
         }
         match self.inspect(id, &mut record)? {
             Observed::Running => self.merge_live(id, &mut record, &stacks),
-            Observed::Ready | Observed::Stopped(_) => self.merge_at_rest(id, &stacks),
-            Observed::Paused | Observed::Incoming | Observed::Arrived => Ok(Next::Later),
-            Observed::Absent => Ok(Next::Never),
+            Observed::Ready | Observed::Stopped(_) => self.merge_offline(id, &stacks),
+            Observed::Paused | Observed::Incoming | Observed::Arrived => Ok(Recheck::Later),
+            Observed::Absent => Ok(Recheck::Never),
         }
     }
 
@@ -66,35 +66,35 @@ impl Inner {
         id: VmId,
         record: &mut Record,
         stacks: &Stacks,
-    ) -> Result<Next, DriverError> {
+    ) -> Result<Recheck, DriverError> {
         let domain = self.existing(id)?;
         self.repair_layers(id, record, &domain)?;
         let attached = live::disks(&domain)?;
-        let mut next = Next::Never;
+        let mut next = Recheck::Never;
         for disk in &stacks.disks {
-            let Some((top, target)) = written(&attached, disk) else { continue };
+            let Some((top, target)) = attached_top(&attached, disk) else { continue };
             let kept = disk.kept(&stacks.kept);
             self.remove_unwritten(record, disk, top, |layer| !kept.contains(&layer))?;
             let stack = disk.stack()?;
             if stack.top() != Some(top) {
                 // A higher layer exists that the guest has not been switched to yet.
-                next = Next::Later;
+                next = Recheck::Later;
                 continue;
             }
-            match block_job::of(&domain, &target)? {
-                Some(job) if job.is_active && job.is_in_step => {
-                    record.held = Some(Held::Still(disk.file(top)));
+            match block_job::merge_job(&domain, &target)? {
+                Some(job) if job.is_active && job.is_in_sync => {
+                    record.held = Some(Held::MergePivot(disk.file(top)));
                     self.records.write(id, record)?;
-                    self.let_go(id, record)?;
-                    return Ok(Next::Soon);
+                    self.resume_held(id, record)?;
+                    return Ok(Recheck::Soon);
                 }
-                Some(_) => return Ok(Next::Soon),
+                Some(_) => return Ok(Recheck::Soon),
                 None => {}
             }
             match self.merge_disk(record, (&domain, &target), (disk, &stack, top), &kept)? {
-                Next::Soon => return Ok(Next::Soon),
-                Next::Later => next = Next::Later,
-                Next::Never => {}
+                Recheck::Soon => return Ok(Recheck::Soon),
+                Recheck::Later => next = Recheck::Later,
+                Recheck::Never => {}
             }
         }
         Ok(next)
@@ -107,36 +107,36 @@ impl Inner {
         (domain, target): (&Domain, &str),
         (disk, stack, top): (&Disk, &Stack, Layer),
         kept: &[Layer],
-    ) -> Result<Next, DriverError> {
-        let mut next = Next::Never;
+    ) -> Result<Recheck, DriverError> {
+        let mut next = Recheck::Never;
         let mut merge = None;
-        for step in stack.tidy(kept, |layer| is_linked(&disk.file(layer))) {
+        for step in stack.cleanup_steps(kept, |layer| is_linked(&disk.file(layer))) {
             match step {
-                Tidy::Remove(layer) => {
+                LayerCleanup::Remove(layer) => {
                     // The layer may just have been merged, so sync its base first.
                     stack.below(layer).map_or(Ok(()), |below| sync(&disk.file(below)))?;
                     self.remove_unused(record, &disk.file(layer))?;
-                    next = Next::Soon;
+                    next = Recheck::Soon;
                 }
                 // Layers outside the guest's backing chain are merged only when the guest is stopped.
-                Tidy::Merge { top: merged, base, .. } => {
-                    let is_read = stack.chain(top).any(|layer| layer == merged);
-                    merge = merge.or(is_read.then_some((merged, base)));
+                LayerCleanup::Merge { top: merged, base, .. } => {
+                    let is_in_chain = stack.chain(top).any(|layer| layer == merged);
+                    merge = merge.or(is_in_chain.then_some((merged, base)));
                 }
             }
         }
-        if let (Next::Never, Some((merged, base))) = (next, merge) {
+        if let (Recheck::Never, Some((merged, base))) = (next, merge) {
             let (upper, lower) = (disk.file(merged), disk.file(base));
             block_job::merge(domain, target, (&upper, &lower), merged == top)?;
-            return Ok(Next::Soon);
+            return Ok(Recheck::Soon);
         }
-        let waits = next == Next::Never && !stack.tidy(kept, |_| false).is_empty();
-        Ok(if waits { Next::Later } else { next })
+        let waits = next == Recheck::Never && !stack.cleanup_steps(kept, |_| false).is_empty();
+        Ok(if waits { Recheck::Later } else { next })
     }
 
     /// Finishes the step for which the driver paused or froze a guest, and resumes it, even if an earlier driver
     /// process began the step. A frozen guest stays frozen while its agent is disconnected.
-    pub(crate) fn let_go(&self, id: VmId, record: &mut Record) -> Result<(), DriverError> {
+    pub(crate) fn resume_held(&self, id: VmId, record: &mut Record) -> Result<(), DriverError> {
         let Some(held) = record.held.clone() else { return Ok(()) };
         let domain = self.find(id)?;
         let is_active = domain.as_ref().map_or(Ok(false), Domain::is_active);
@@ -145,15 +145,15 @@ impl Inner {
             && is_active.map_err(|error| self.failed(&error))?
         {
             match held {
-                Held::Frozen if !self.listens(&domain)? => return Ok(()),
+                Held::Frozen if !self.has_agent(&domain)? => return Ok(()),
                 Held::Frozen if !thaw(&domain) => {
                     let message = "the guest agent failed to thaw the file systems";
                     return Err(DriverError::new(ErrorKind::Transient, message));
                 }
                 Held::Frozen => {}
-                Held::Still(file) => self.pivot(record, &domain, &file)?,
+                Held::MergePivot(file) => self.pivot(record, &domain, &file)?,
                 Held::Repair(repair) => self.finish_repair(&domain, &repair)?,
-                Held::Crossing(crossing) => self.finish_crossing(record, &domain, &crossing)?,
+                Held::CopyPivot(pivot) => self.finish_pivot(record, &domain, &pivot)?,
             }
         }
         record.held = None;
@@ -164,25 +164,25 @@ impl Inner {
     /// earlier attempt stopped, the guest stays paused until the layer that it no longer writes is removed.
     fn pivot(&self, record: &Record, domain: &Domain, file: &Path) -> Result<(), DriverError> {
         let failed = |error| self.failed(&error);
-        if !observe::is_still(domain).map_err(failed)? {
+        if !observe::is_paused(domain).map_err(failed)? {
             domain.suspend().map_err(failed)?;
         }
-        let writes = |disk: &Attached| disk.file == file;
+        let writes = |disk: &AttachedDisk| disk.file == file;
         if let Some(disk) = live::disks(domain)?.into_iter().find(writes)
-            && block_job::of(domain, &disk.target)?.is_some()
+            && block_job::merge_job(domain, &disk.target)?.is_some()
             && let Err(error) = block_job::end(domain, &disk.target, true)
         {
             tracing::info!(file = %file.display(), %error, "the pivot failed; restarting the merge");
-            block_job::stop(domain, &disk.target)?;
+            block_job::cancel_merge(domain, &disk.target)?;
         }
         // QEMU's open files show which layer it writes. libvirt may not know yet.
         let is_open = || record.process.is_some_and(|process| process.has_open(file));
         let is_written =
             live::disks(domain)?.iter().any(writes) && is_open() && !close_if_unused(domain, file)?;
         if !is_written {
-            let begun = Instant::now();
-            while is_open() && begun.elapsed() < CLOSING {
-                std::thread::sleep(CLOSING / 200);
+            let started = Instant::now();
+            while is_open() && started.elapsed() < CLOSE_TIMEOUT {
+                std::thread::sleep(CLOSE_TIMEOUT / 200);
             }
             self.remove_unused(record, file)?;
         }

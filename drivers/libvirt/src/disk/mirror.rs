@@ -8,7 +8,7 @@ use std::{
 };
 
 use domain::{
-    disk::{Errand, Layer},
+    disk::{CopyTask, Layer},
     operation::Progress,
 };
 use drivers::{DriverError, ErrorKind};
@@ -18,40 +18,41 @@ use virt::domain::Domain;
 use crate::{
     disk::{
         self,
-        arrange::sync,
-        copy::{Copying, Found, Part},
+        copy::{CopyJob, DiskCopy, GuestState},
         layer::{self, Disk},
-        mark, qcow2,
-        relocate::Next,
-        snapshot::{without, written},
+        marker, qcow2,
+        reconcile::sync,
+        relocate::MoveStep,
+        snapshot::{attached_top, disk_not_attached},
         volume::Device,
     },
-    host::Inner,
+    host::CallContext,
     libvirt::{
         block_job,
         error::io,
-        live::{self, Attached},
+        live::{self, AttachedDisk},
         observe,
     },
     record::{Held, Record},
 };
 
 /// Time that QEMU gets to close a file after a pivot.
-const CLOSING: Duration = Duration::from_secs(1);
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A pivot from a guest's top layer to its copy.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Crossing {
+pub(crate) struct DiskPivot {
     from: PathBuf,
     to: PathBuf,
     /// Whether to resume the guest afterwards. False if it was already paused.
-    goes_on: bool,
+    #[serde(rename = "goes_on")]
+    resumes: bool,
 }
 
-impl Crossing {
-    pub(crate) const fn goes_on(&self) -> bool {
-        self.goes_on
+impl DiskPivot {
+    pub(crate) const fn resumes(&self) -> bool {
+        self.resumes
     }
 }
 
@@ -59,60 +60,59 @@ impl Crossing {
 pub(crate) struct Guest<'a> {
     pub(crate) record: &'a mut Record,
     pub(crate) domain: &'a Domain,
-    pub(crate) found: Found,
+    pub(crate) guest_state: GuestState,
 }
 
-impl Inner {
+impl CallContext {
     /// Performs the next step of moving a running guest's disks.
-    pub(crate) fn move_guest(
+    pub(crate) fn move_live(
         &self,
-        errand: &Errand,
+        task: &CopyTask,
         guest: Guest<'_>,
-        mut parts: Vec<Part>,
-        copying: Option<&Copying>,
-    ) -> Result<Next, DriverError> {
+        mut parts: Vec<DiskCopy>,
+        job: Option<&CopyJob>,
+    ) -> Result<MoveStep, DriverError> {
         let attached = live::disks(guest.domain)?;
         let mut disks = Vec::new();
         for part in &mut parts {
-            let found = written(&attached, &part.from);
-            let (top, target) = found.ok_or_else(|| without(&part.from))?;
-            part.written = Some(top);
+            let found = attached_top(&attached, &part.from);
+            let (top, target) = found.ok_or_else(|| disk_not_attached(&part.from))?;
+            part.top_layer = Some(top);
             let disk = attached.iter().find(|disk| disk.target == target);
             disks.extend(disk.map(|disk| (disk, top)));
         }
-        let is_mirrored = |(part, (disk, top)): (&Part, &(&Attached, Layer))| {
+        let is_mirrored = |(part, (disk, top)): (&DiskCopy, &(&AttachedDisk, Layer))| {
             disk.mirror.as_ref().is_some_and(|mirror| mirror.file == part.to.file(*top))
         };
         if parts.iter().zip(&disks).all(is_mirrored) {
-            let progress = mirrored(guest.domain, &disks, copying)?;
-            if progress.remaining_bytes > 0 || !errand.pivots {
-                return Ok(Next::Wait(progress));
+            let progress = mirror_progress(guest.domain, &disks, job)?;
+            if progress.remaining_bytes > 0 || !task.may_pivot {
+                return Ok(MoveStep::Wait(progress));
             }
-            return self.cross(errand, guest, &parts);
+            return self.pivot_disks(task, guest, &parts);
         }
         for (disk, _) in &disks {
-            block_job::stop(guest.domain, &disk.target)?;
-            block_job::end_any(guest.domain, &disk.target)?;
+            block_job::cancel_merge(guest.domain, &disk.target)?;
+            block_job::cancel_any(guest.domain, &disk.target)?;
         }
-        let Some(copying) = copying else { return Ok(Next::Copy(guest.found, parts)) };
-        if copying.is_mirrored.swap(true, Ordering::Relaxed) {
-            let message =
-                "QEMU aborted the disk copy; check the free space at the destination";
+        let Some(job) = job else { return Ok(MoveStep::Copy(guest.guest_state, parts)) };
+        if job.is_mirrored.swap(true, Ordering::Relaxed) {
+            let message = "QEMU aborted the disk copy; check the free space at the destination";
             return Err(DriverError::new(ErrorKind::Transient, message));
         }
         for (part, (disk, top)) in parts.iter().zip(&disks) {
             self.mirror(guest.domain, part, disk, *top)?;
         }
-        let copied = copying.progress();
-        Ok(Next::Wait(Progress { remaining_bytes: 1, ..copied }))
+        let copied = job.progress();
+        Ok(MoveStep::Wait(Progress { remaining_bytes: 1, ..copied }))
     }
 
     /// Starts a block copy job: QEMU copies the layer, and then writes to both files.
     fn mirror(
         &self,
         domain: &Domain,
-        part: &Part,
-        disk: &Attached,
+        part: &DiskCopy,
+        disk: &AttachedDisk,
         top: Layer,
     ) -> Result<(), DriverError> {
         let (from, to) = (part.from.file(top), part.to.file(top));
@@ -126,76 +126,77 @@ impl Inner {
         }
         create.arg(&to).arg(size_bytes.to_string());
         disk::run(create)?;
-        self.own_if_pooled(&to)?;
+        self.chown_if_pooled(&to)?;
         sync(to.parent().unwrap_or(&to))?;
         let is_pooled = self.is_pooled(&to);
         let device = Device::new(String::new(), disk.target.clone(), self.source(to)?, is_pooled);
-        block_job::copy(domain, &disk.target, &device.text()?, below.is_some())
+        block_job::copy(domain, &disk.target, &device.to_xml()?, below.is_some())
     }
 
     /// Switches the guest to the copied disks one by one, pausing it for each.
-    fn cross(
+    fn pivot_disks(
         &self,
-        errand: &Errand,
+        task: &CopyTask,
         guest: Guest<'_>,
-        parts: &[Part],
-    ) -> Result<Next, DriverError> {
+        parts: &[DiskCopy],
+    ) -> Result<MoveStep, DriverError> {
         let Guest { record, domain, .. } = guest;
-        let Some(vm) = errand.vm else { return Ok(Next::Done) };
-        for Part { from, to, written } in parts {
-            let top = written.unwrap_or_default();
-            let goes_on = !observe::is_still(domain).map_err(|error| self.failed(&error))?;
-            let crossing = Crossing { from: from.file(top), to: to.file(top), goes_on };
-            record.held = Some(Held::Crossing(crossing));
+        let Some(vm) = task.vm else { return Ok(MoveStep::Done) };
+        for DiskCopy { from, to, top_layer } in parts {
+            let top = top_layer.unwrap_or_default();
+            let resumes = !observe::is_paused(domain).map_err(|error| self.failed(&error))?;
+            let pivot = DiskPivot { from: from.file(top), to: to.file(top), resumes };
+            record.held = Some(Held::CopyPivot(pivot));
             self.records.write(vm, record)?;
-            self.chores.add(vm);
-            self.let_go(vm, record)?;
-            if !mark::counts(to, record.fence)? {
+            self.background.add(vm);
+            self.resume_held(vm, record)?;
+            if !marker::is_current(to, record.fence)? {
                 let message = "QEMU did not switch to the copy of the disk";
                 return Err(DriverError::new(ErrorKind::Transient, message));
             }
         }
-        Ok(Next::Done)
+        Ok(MoveStep::Done)
     }
 
     /// Pivots the guest to the copy if that is in sync. Wherever an earlier attempt stopped, the guest stays paused
     /// until it is certain which copy is current.
-    pub(crate) fn finish_crossing(
+    pub(crate) fn finish_pivot(
         &self,
         record: &Record,
         domain: &Domain,
-        crossing: &Crossing,
+        pivot: &DiskPivot,
     ) -> Result<(), DriverError> {
         let failed = |error| self.failed(&error);
-        let runs = !observe::is_still(domain).map_err(failed)?;
-        if runs {
+        let is_running = !observe::is_paused(domain).map_err(failed)?;
+        if is_running {
             domain.suspend().map_err(failed)?;
         }
-        let is_it =
-            |disk: &Attached| disk.mirror.as_ref().is_some_and(|mirror| mirror.file == crossing.to);
-        if let Some(disk) = live::disks(domain)?.into_iter().find(is_it)
+        let is_mirrored = |disk: &AttachedDisk| {
+            disk.mirror.as_ref().is_some_and(|mirror| mirror.file == pivot.to)
+        };
+        if let Some(disk) = live::disks(domain)?.into_iter().find(is_mirrored)
             && let Err(error) = block_job::end(domain, &disk.target, true)
         {
-            tracing::info!(file = %crossing.to.display(), %error, "the pivot failed; restarting the disk copy");
+            tracing::info!(file = %pivot.to.display(), %error, "the pivot failed; restarting the disk copy");
             block_job::end(domain, &disk.target, false)?;
         }
         // QEMU's open files show which copy it writes. libvirt may not know yet.
         let is_open = |file: &Path| record.process.is_some_and(|process| process.has_open(file));
-        let begun = Instant::now();
-        while is_open(&crossing.from) && is_open(&crossing.to) && begun.elapsed() < CLOSING {
-            std::thread::sleep(CLOSING / 200);
+        let started = Instant::now();
+        while is_open(&pivot.from) && is_open(&pivot.to) && started.elapsed() < CLOSE_TIMEOUT {
+            std::thread::sleep(CLOSE_TIMEOUT / 200);
         }
-        let copy = Disk::own(layer::of(&crossing.to).0);
-        match (is_open(&crossing.from), is_open(&crossing.to)) {
+        let copy = Disk::own(layer::split_path(&pivot.to).0);
+        match (is_open(&pivot.from), is_open(&pivot.to)) {
             (true, false) => {}
-            (false, true) if mark::counts(&copy, record.fence)? => {}
-            (false, true) => mark::clear(&copy, record.fence)?,
+            (false, true) if marker::is_current(&copy, record.fence)? => {}
+            (false, true) => marker::clear(&copy, record.fence)?,
             (true, true) | (false, false) => {
                 let message = "QEMU is still switching to the copy of a disk";
                 return Err(DriverError::new(ErrorKind::Transient, message));
             }
         }
-        if runs || crossing.goes_on {
+        if is_running || pivot.resumes {
             domain.resume().map_err(failed)?;
         }
         Ok(())
@@ -211,10 +212,10 @@ impl Inner {
 }
 
 /// Combined progress of all mirror jobs. No bytes remain once every mirror is in sync.
-fn mirrored(
+fn mirror_progress(
     domain: &Domain,
-    disks: &[(&Attached, Layer)],
-    copying: Option<&Copying>,
+    disks: &[(&AttachedDisk, Layer)],
+    job: Option<&CopyJob>,
 ) -> Result<Progress, DriverError> {
     let (mut total_bytes, mut remaining_bytes) = (0, 0);
     for (disk, _) in disks {
@@ -224,7 +225,7 @@ fn mirrored(
             remaining_bytes += all.saturating_sub(done).max(1);
         }
     }
-    let copied = copying.map(Copying::progress).unwrap_or_default();
+    let copied = job.map(CopyJob::progress).unwrap_or_default();
     let total_bytes = total_bytes + copied.total_bytes;
     Ok(Progress { total_bytes, remaining_bytes, ..copied })
 }

@@ -7,11 +7,11 @@ use std::{
 };
 
 use domain::{
-    host::Room,
+    host::FileSystemUsage,
     id::{PoolId, VmId},
     name::Name,
 };
-use drivers::{DriverError, ErrorKind, Order, pool};
+use drivers::{DriverError, ErrorKind, LaunchSpec, pool};
 
 use crate::{disk::disk_space, libvirt::error::io};
 
@@ -19,19 +19,19 @@ use crate::{disk::disk_space, libvirt::error::io};
 #[derive(Debug, Default)]
 pub(crate) struct Pools {
     directories: BTreeMap<Name, PathBuf>,
-    look: Mutex<()>,
+    access: Mutex<()>,
 }
 
 impl Pools {
     pub(crate) fn new(directories: Vec<(Name, PathBuf)>) -> Pools {
-        Pools { directories: directories.into_iter().collect(), look: Mutex::default() }
+        Pools { directories: directories.into_iter().collect(), access: Mutex::default() }
     }
 
     /// Allows one caller at a time, so that a hung mount blocks only one.
-    fn look(&self) -> Result<MutexGuard<'_, ()>, DriverError> {
-        match self.look.try_lock() {
-            Ok(look) => Ok(look),
-            Err(TryLockError::Poisoned(look)) => Ok(look.into_inner()),
+    fn access(&self) -> Result<MutexGuard<'_, ()>, DriverError> {
+        match self.access.try_lock() {
+            Ok(access) => Ok(access),
+            Err(TryLockError::Poisoned(access)) => Ok(access.into_inner()),
             Err(TryLockError::WouldBlock) => {
                 let message = "a pool does not respond";
                 Err(DriverError::new(ErrorKind::Transient, message))
@@ -40,17 +40,18 @@ impl Pools {
     }
 
     /// Size and free space of the mounted pools.
-    pub(crate) fn rooms(&self) -> Result<BTreeMap<PoolId, Room>, DriverError> {
-        let _look = self.look()?;
+    pub(crate) fn spaces(&self) -> Result<BTreeMap<PoolId, FileSystemUsage>, DriverError> {
+        let _guard = self.access()?;
         let mounted = self.directories.values();
-        let mounted =
-            mounted.filter_map(|at| Some((pool::identity(at).ok()?, disk_space::of(at).ok()?)));
+        let mounted = mounted.filter_map(|at| {
+            Some((pool::identity(at).ok()?, disk_space::file_system_space(at).ok()?))
+        });
         Ok(mounted.collect())
     }
 
     /// Ids of the mounted pools.
     pub(crate) fn identities(&self) -> Result<BTreeMap<Name, PoolId>, DriverError> {
-        let _look = self.look()?;
+        let _guard = self.access()?;
         let mounted = self.directories.iter().filter_map(|(name, directory)| {
             match pool::identity(directory) {
                 Ok(id) => Some((name.clone(), id)),
@@ -64,15 +65,12 @@ impl Pools {
     }
 
     /// The directory of a VM's disks, if they are in a pool.
-    pub(crate) fn directory(&self, order: &Order) -> Result<Option<PathBuf>, DriverError> {
-        let Some(name) = &order.spec.pool else { return Ok(None) };
-        let id = order.pool.ok_or_else(|| {
-            DriverError::new(
-                ErrorKind::Protocol,
-                format!("the request has no id for pool {name}"),
-            )
+    pub(crate) fn directory(&self, launch: &LaunchSpec) -> Result<Option<PathBuf>, DriverError> {
+        let Some(name) = &launch.spec.pool else { return Ok(None) };
+        let id = launch.pool.ok_or_else(|| {
+            DriverError::new(ErrorKind::Protocol, format!("the request has no id for pool {name}"))
         })?;
-        Ok(Some(pool::directory_of(self.mounted(name, id)?, order.vm, order.disks.copy)))
+        Ok(Some(pool::directory_of(self.mounted(name, id)?, launch.vm, launch.disks.copy)))
     }
 
     /// Returns a pool's mount point. Fails unless the pool that is mounted there has this id.
@@ -80,10 +78,10 @@ impl Pools {
         let failed = |message: String| DriverError::new(ErrorKind::Transient, message);
         let missing = || failed(format!("the host has no pool {name}"));
         let directory = self.directories.get(name).ok_or_else(missing)?;
-        let there = pool::identity(directory).map_err(|error| {
+        let mounted_id = pool::identity(directory).map_err(|error| {
             failed(format!("pool {name} is not mounted at {}: {error}", directory.display()))
         })?;
-        if there != id {
+        if mounted_id != id {
             return Err(failed(format!(
                 "pool {name} on this host is not the one with the VM's disks"
             )));
@@ -109,7 +107,7 @@ impl Pools {
 }
 
 /// Parses `NAME=DIRECTORY`. The directory must be absolute.
-pub(crate) fn read(text: &str) -> Result<(Name, PathBuf), String> {
+pub(crate) fn parse(text: &str) -> Result<(Name, PathBuf), String> {
     let (name, directory) = text.split_once('=').ok_or("use NAME=DIRECTORY")?;
     let name = Name::new(name).map_err(|error| error.to_string())?;
     let directory = PathBuf::from(directory);

@@ -33,7 +33,7 @@ pub(crate) fn backing(file: &File) -> io::Result<Option<PathBuf>> {
 /// If the header cannot be read.
 pub(crate) fn size_bytes(file: &File) -> io::Result<u64> {
     const SIZE: u64 = 24;
-    number(file, SIZE)
+    read_u64(file, SIZE)
 }
 
 /// Whether a qcow2 file was never written to: its L1 table is empty.
@@ -48,11 +48,11 @@ pub(crate) fn is_blank(file: &File) -> io::Result<bool> {
     // QEMU limits the table to 32 MiB.
     let entries = usize::try_from(u32::from_be_bytes(length)).unwrap_or(0).min(4 << 20);
     let mut table = vec![0; entries * 8];
-    file.read_exact_at(&mut table, number(file, TABLE)?)?;
+    file.read_exact_at(&mut table, read_u64(file, TABLE)?)?;
     Ok(table.iter().all(|byte| *byte == 0))
 }
 
-fn number(file: &File, offset: u64) -> io::Result<u64> {
+fn read_u64(file: &File, offset: u64) -> io::Result<u64> {
     let mut bytes = [0; 8];
     file.read_exact_at(&mut bytes, offset)?;
     Ok(u64::from_be_bytes(bytes))

@@ -19,53 +19,53 @@ use std::{
 };
 
 use domain::{
-    disk::{Errand, Whose},
+    disk::{CopyTask, DiskOwner},
     instance::{Ended, Observed},
     operation::Progress,
 };
-use drivers::{DriverError, ErrorKind, Order};
+use drivers::{DriverError, ErrorKind, LaunchSpec};
 use virt::domain::Domain;
 
 use crate::{
-    calls::Kind,
+    calls::CallKind,
     disk::{
         self,
-        arrange::sync,
-        copy::{Copying, Found, Key, Part},
+        copy::{CopyJob, CopyKey, DiskCopy, GuestState},
         layer::{self, Disk},
-        mark,
+        marker,
         mirror::Guest,
+        reconcile::sync,
         volume,
     },
-    host::{Inner, LibvirtHost, lock},
+    host::{CallContext, LibvirtHost, lock},
     libvirt::error::io,
     record::Record,
 };
 
 /// How long a call waits for file copies before it returns their progress. Most files are small.
-const PATIENCE: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The next step of a move.
-pub(crate) enum Next {
+pub(crate) enum MoveStep {
     /// All disks are at the destination.
     Done,
     /// The move is in progress.
     Wait(Progress),
     /// These files must be copied first.
-    Copy(Found, Vec<Part>),
+    Copy(GuestState, Vec<DiskCopy>),
 }
 
 /// The VM whose disks move.
-struct Owner<'a> {
-    order: &'a Order,
+struct MovingVm<'a> {
+    launch: &'a LaunchSpec,
     record: Record,
     /// The domain, if the guest is running or paused.
     guest: Option<Domain>,
 }
 
-impl Owner<'_> {
-    fn found(&self) -> Found {
-        Found { runs: self.guest.is_some(), starts: self.record.starts }
+impl MovingVm<'_> {
+    fn guest_state(&self) -> GuestState {
+        GuestState { is_running: self.guest.is_some(), starts: self.record.starts }
     }
 }
 
@@ -73,94 +73,108 @@ impl LibvirtHost {
     /// Advances a move and returns its progress. `None` when all disks are complete and current at the destination.
     pub(crate) async fn relocate(
         &self,
-        errand: &Errand,
-        order: Option<&Order>,
+        task: &CopyTask,
+        launch: Option<&LaunchSpec>,
     ) -> Result<Option<Progress>, DriverError> {
         loop {
-            let (wanted, of) = (errand.clone(), order.cloned());
-            let look = move |inner: &Inner| inner.next_of_move(&wanted, of.as_ref());
-            let next = match errand.vm {
-                Some(vm) => self.on_instance(vm, look).await?,
-                None => self.call(Kind::Act, None, look).await?,
+            let (task_copy, launch_copy) = (task.clone(), launch.cloned());
+            let next_step =
+                move |inner: &CallContext| inner.next_move_step(&task_copy, launch_copy.as_ref());
+            let next = match task.vm {
+                Some(vm) => self.with_lock(vm, next_step).await?,
+                None => self.call(CallKind::Change, None, next_step).await?,
             };
-            let copying = match next {
-                Next::Done => return Ok(None),
-                Next::Wait(progress) => return Ok(Some(progress)),
-                Next::Copy(found, parts) => self.begin_copying(errand, found, parts),
+            let job = match next {
+                MoveStep::Done => return Ok(None),
+                MoveStep::Wait(progress) => return Ok(Some(progress)),
+                MoveStep::Copy(guest_state, parts) => self.start_copy(task, guest_state, parts),
             };
-            if !copying.ends_within(PATIENCE).await {
-                return Ok(Some(copying.progress()));
+            if !job.wait_for_end(TIMEOUT).await {
+                return Ok(Some(job.progress()));
             }
         }
     }
 
     /// Starts a copy, or returns the one that a concurrent call has started.
-    fn begin_copying(&self, errand: &Errand, found: Found, parts: Vec<Part>) -> Arc<Copying> {
-        let key = key(errand);
+    fn start_copy(
+        &self,
+        task: &CopyTask,
+        guest_state: GuestState,
+        parts: Vec<DiskCopy>,
+    ) -> Arc<CopyJob> {
+        let key = key(task);
         let mut copies = lock(&self.host.copies);
-        if let Some(copying) = copies.get(&key) {
-            return copying.clone();
+        if let Some(job) = copies.get(&key) {
+            return job.clone();
         }
-        let copying = Copying::new(found);
-        copies.insert(key, copying.clone());
-        let (host, fence, told) = (self.clone(), errand.fence, copying.clone());
+        let job = CopyJob::new(guest_state);
+        copies.insert(key, job.clone());
+        let (host, fence, shared) = (self.clone(), task.fence, job.clone());
         tokio::spawn(async move {
-            let of = told.clone();
-            let copy = move |inner: &Inner| inner.copy_layers(&parts, fence, &of);
-            told.end(host.call(Kind::Send, None, copy).await);
+            let worker = shared.clone();
+            let copy = move |inner: &CallContext| inner.copy_layers(&parts, fence, &worker);
+            shared.end(host.call(CallKind::Transfer, None, copy).await);
         });
-        copying
+        job
     }
 }
 
-fn key(errand: &Errand) -> Key {
-    (errand.to.of, errand.to.copy)
+fn key(task: &CopyTask) -> CopyKey {
+    (task.to.owner, task.to.copy)
 }
 
-impl Inner {
-    fn next_of_move(&self, errand: &Errand, order: Option<&Order>) -> Result<Next, DriverError> {
-        let mut owner = order.map(|order| self.owner(order)).transpose()?;
-        let parts = self.parts_to_move(errand, order)?;
-        let found = owner.as_ref().map(Owner::found).unwrap_or_default();
-        let copying = self.copied(key(errand), found);
-        let next = match (copying, &mut owner) {
-            _ if parts.is_empty() => Ok(Next::Done),
-            (Ok(Some(copying)), _) if copying.ended().is_none() => {
-                return Ok(Next::Wait(copying.progress()));
+impl CallContext {
+    fn next_move_step(
+        &self,
+        task: &CopyTask,
+        launch: Option<&LaunchSpec>,
+    ) -> Result<MoveStep, DriverError> {
+        let mut moving_vm = launch.map(|launch| self.moving_vm(launch)).transpose()?;
+        let parts = self.parts_to_move(task, launch)?;
+        let guest_state = moving_vm.as_ref().map(MovingVm::guest_state).unwrap_or_default();
+        let job = self.current_copy_job(key(task), guest_state);
+        let next = match (job, &mut moving_vm) {
+            _ if parts.is_empty() => Ok(MoveStep::Done),
+            (Ok(Some(job)), _) if job.result().is_none() => {
+                return Ok(MoveStep::Wait(job.progress()));
             }
             (Err(error), _) => Err(error),
-            (Ok(copying), Some(Owner { record, guest: Some(domain), .. })) => {
-                let guest = Guest { record, domain, found };
-                self.move_guest(errand, guest, parts, copying.as_deref())
+            (Ok(job), Some(MovingVm { record, guest: Some(domain), .. })) => {
+                let guest = Guest { record, domain, guest_state };
+                self.move_live(task, guest, parts, job.as_deref())
             }
-            (Ok(None), _) => Ok(Next::Copy(found, parts)),
-            (Ok(Some(copying)), owner) => {
-                self.settle_at_rest(errand, owner.as_ref(), &parts, &copying)
+            (Ok(None), _) => Ok(MoveStep::Copy(guest_state, parts)),
+            (Ok(Some(job)), moving_vm) => {
+                self.finish_offline_move(task, moving_vm.as_ref(), &parts, &job)
             }
         };
         // After a failure, the next call starts over.
-        if matches!(next, Ok(Next::Done) | Err(_)) {
-            lock(&self.copies).remove(&key(errand));
+        if matches!(next, Ok(MoveStep::Done) | Err(_)) {
+            lock(&self.copies).remove(&key(task));
         }
         next
     }
 
     /// Returns the running or finished copy. If the guest was started or stopped since, a running copy is cancelled and
     /// a finished one is discarded.
-    fn copied(&self, key: Key, found: Found) -> Result<Option<Arc<Copying>>, DriverError> {
-        let Some(copying) = lock(&self.copies).get(&key).cloned() else { return Ok(None) };
-        match copying.ended() {
-            Some(_) if copying.found != found => {
+    fn current_copy_job(
+        &self,
+        key: CopyKey,
+        guest_state: GuestState,
+    ) -> Result<Option<Arc<CopyJob>>, DriverError> {
+        let Some(job) = lock(&self.copies).get(&key).cloned() else { return Ok(None) };
+        match job.result() {
+            Some(_) if job.guest_state != guest_state => {
                 lock(&self.copies).remove(&key);
                 Ok(None)
             }
             Some(Err(error)) => Err(error),
-            Some(Ok(())) => Ok(Some(copying)),
+            Some(Ok(())) => Ok(Some(job)),
             None => {
-                if copying.found != found {
-                    copying.call_off();
+                if job.guest_state != guest_state {
+                    job.cancel();
                 }
-                Ok(Some(copying))
+                Ok(Some(job))
             }
         }
     }
@@ -168,34 +182,36 @@ impl Inner {
     /// The disks that have not moved yet.
     fn parts_to_move(
         &self,
-        errand: &Errand,
-        order: Option<&Order>,
-    ) -> Result<Vec<Part>, DriverError> {
-        let (from, to) = (self.files_directory(&errand.from)?, self.files_directory(&errand.to)?);
-        let disks = match (errand.from.of, order) {
-            (Whose::Vm(_), Some(order)) => disk::own(order, &from),
-            (Whose::Vm(_) | Whose::Volume(_), _) => vec![Disk::own(from.join(volume::FIRST))],
+        task: &CopyTask,
+        launch: Option<&LaunchSpec>,
+    ) -> Result<Vec<DiskCopy>, DriverError> {
+        let (from, to) = (self.files_directory(&task.from)?, self.files_directory(&task.to)?);
+        let disks = match (task.from.owner, launch) {
+            (DiskOwner::Vm(_), Some(launch)) => disk::own_disks(launch, &from),
+            (DiskOwner::Vm(_) | DiskOwner::Volume(_), _) => {
+                vec![Disk::own(from.join(volume::FIRST_FILE))]
+            }
         };
         let mut parts = Vec::new();
         for from in disks {
-            let to = from.within(&to);
-            if mark::counts(&to, errand.fence)? {
+            let to = from.in_directory(&to);
+            if marker::is_current(&to, task.fence)? {
                 continue;
             }
             if from.first.try_exists().map_err(io("the disk"))? {
-                parts.push(Part { from, to, written: None });
-            } else if errand.made {
-                return Err(layer::missing(&from.first));
+                parts.push(DiskCopy { from, to, top_layer: None });
+            } else if task.created {
+                return Err(layer::missing_disk(&from.first));
             }
         }
         Ok(parts)
     }
 
     /// Claims the VM whose disks move, and stops merging its layers for the duration of the move.
-    fn owner<'a>(&self, order: &'a Order) -> Result<Owner<'a>, DriverError> {
+    fn moving_vm<'a>(&self, launch: &'a LaunchSpec) -> Result<MovingVm<'a>, DriverError> {
         let conflict = |message: &str| Err(DriverError::new(ErrorKind::Conflict, message));
-        let mut record = self.records.claim(order.vm, order.fence)?;
-        let runs = match self.inspect(order.vm, &mut record)? {
+        let mut record = self.records.claim(launch.vm, launch.fence)?;
+        let is_running = match self.inspect(launch.vm, &mut record)? {
             Observed::Running | Observed::Paused => true,
             Observed::Ready
             | Observed::Stopped(Ended::Shutdown | Ended::Killed | Ended::Crashed) => false,
@@ -206,82 +222,82 @@ impl Inner {
                 return conflict("the VM's disks are not on this host, or are being migrated");
             }
         };
-        if record.at_rest || runs && record.sending {
+        if record.offline || is_running && record.sending {
             return conflict("the VM is being migrated");
         }
         if record.stacks.take().is_some() {
-            self.records.write(order.vm, &record)?;
+            self.records.write(launch.vm, &record)?;
         }
-        self.stop_merging(order.vm)?;
-        let guest = if runs { Some(self.existing(order.vm)?) } else { None };
+        self.stop_merging(launch.vm)?;
+        let guest = if is_running { Some(self.existing(launch.vm)?) } else { None };
         if let Some(domain) = &guest {
-            self.repair_layers(order.vm, &mut record, domain)?;
+            self.repair_layers(launch.vm, &mut record, domain)?;
         }
-        Ok(Owner { order, record, guest })
+        Ok(MovingVm { launch, record, guest })
     }
 
     /// Completes the move of disks that no guest writes, after all layers have been copied.
-    fn settle_at_rest(
+    fn finish_offline_move(
         &self,
-        errand: &Errand,
-        owner: Option<&Owner<'_>>,
-        parts: &[Part],
-        copying: &Copying,
-    ) -> Result<Next, DriverError> {
-        if owner.is_some() && !errand.pivots {
-            return Ok(Next::Wait(copying.progress()));
+        task: &CopyTask,
+        moving_vm: Option<&MovingVm<'_>>,
+        parts: &[DiskCopy],
+        job: &CopyJob,
+    ) -> Result<MoveStep, DriverError> {
+        if moving_vm.is_some() && !task.may_pivot {
+            return Ok(MoveStep::Wait(job.progress()));
         }
-        if let (Some(owner), Whose::Vm(_)) = (owner, errand.to.of) {
-            self.copy_nvram(owner.order, errand)?;
+        if let (Some(moving_vm), DiskOwner::Vm(_)) = (moving_vm, task.to.owner) {
+            self.copy_nvram(moving_vm.launch, task)?;
         }
-        parts.iter().try_for_each(|part| mark::clear(&part.to, errand.fence))?;
-        Ok(Next::Done)
+        parts.iter().try_for_each(|part| marker::clear(&part.to, task.fence))?;
+        Ok(MoveStep::Done)
     }
 
     /// Copies the UEFI variable store, which is kept with the disks if they are in a pool.
-    fn copy_nvram(&self, order: &Order, errand: &Errand) -> Result<(), DriverError> {
-        let directory = self.directory(order.vm);
-        let Some(from) = self.nvram(order, &directory)?.filter(|file| file.exists()) else {
+    fn copy_nvram(&self, launch: &LaunchSpec, task: &CopyTask) -> Result<(), DriverError> {
+        let directory = self.directory(launch.vm);
+        let Some(from) = self.nvram(launch, &directory)?.filter(|file| file.exists()) else {
             return Ok(());
         };
-        let to = match &errand.to.pool {
-            Some(_) => self.files_directory(&errand.to)?,
+        let to = match &task.to.pool {
+            Some(_) => self.files_directory(&task.to)?,
             None => directory,
         };
         let to = to.join(from.file_name().unwrap_or_default());
         std::fs::copy(&from, &to).map_err(io("the VM's UEFI variables"))?;
-        self.own_if_pooled(&to)?;
+        self.chown_if_pooled(&to)?;
         sync(&to)
     }
 
     /// Cancels the copies of a VM's disks and waits for them to end. QEMU cannot open a disk that is being copied.
-    pub(crate) fn stop_copying(&self, order: &Order) -> Result<(), DriverError> {
-        const PATIENCE: Duration = Duration::from_secs(10);
-        const LOOK: Duration = Duration::from_millis(20);
-        let is_its = |of: Whose| match of {
-            Whose::Vm(vm) => vm == order.vm,
-            Whose::Volume(id) => order.disks.volumes.iter().any(|it| it.volume == id),
+    pub(crate) fn stop_copying(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
+        const TIMEOUT: Duration = Duration::from_secs(10);
+        const POLL_INTERVAL: Duration = Duration::from_millis(20);
+        let is_of_vm = |owner: DiskOwner| match owner {
+            DiskOwner::Vm(vm) => vm == launch.vm,
+            DiskOwner::Volume(id) => launch.disks.volumes.iter().any(|it| it.volume == id),
         };
         // Do not hold the lock while waiting.
-        let copies: Vec<Arc<Copying>> = {
+        let copies: Vec<Arc<CopyJob>> = {
             let copies = lock(&self.copies);
-            copies.iter().filter(|(key, _)| is_its(key.0)).map(|(_, it)| it.clone()).collect()
+            copies.iter().filter(|(key, _)| is_of_vm(key.0)).map(|(_, it)| it.clone()).collect()
         };
-        let begun = Instant::now();
-        while !copies.iter().all(|copying| copying.call_off()) {
-            if begun.elapsed() > PATIENCE {
+        let started = Instant::now();
+        while !copies.iter().all(|job| job.cancel()) {
+            if started.elapsed() > TIMEOUT {
                 let message = "timed out cancelling the copy of the VM's disks";
                 return Err(DriverError::new(ErrorKind::Transient, message));
             }
-            std::thread::sleep(LOOK);
+            std::thread::sleep(POLL_INTERVAL);
         }
         Ok(())
     }
 
     /// Cancels a copy before its files are removed. Fails until the copy has ended.
-    pub(crate) fn call_off_copy(&self, key: Key) -> Result<(), DriverError> {
-        let Some(copying) = lock(&self.copies).get(&key).cloned() else { return Ok(()) };
-        if !copying.call_off() {
+    pub(crate) fn cancel_copy(&self, key: CopyKey) -> Result<(), DriverError> {
+        let Some(job) = lock(&self.copies).get(&key).cloned() else { return Ok(()) };
+        if !job.cancel() {
             let message = "the disk is still being copied";
             return Err(DriverError::new(ErrorKind::Transient, message));
         }

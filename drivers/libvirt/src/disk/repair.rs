@@ -24,12 +24,12 @@ use virt::domain::Domain;
 use crate::{
     disk::{
         layer::{self, Disk},
-        snapshot::written,
+        snapshot::attached_top,
     },
-    host::Inner,
+    host::CallContext,
     libvirt::{
         block_graph::{BlockGraph, OpenFile},
-        live::{self, Attached},
+        live::{self, AttachedDisk},
         observe,
     },
     record::{Held, Record},
@@ -45,7 +45,7 @@ pub(crate) struct Repair {
     pub(crate) resumes: bool,
 }
 
-impl Inner {
+impl CallContext {
     /// Makes libvirt and QEMU agree on the layers of an active guest. Must precede whatever acts on libvirt's list of them.
     pub(crate) fn repair_layers(
         &self,
@@ -57,7 +57,7 @@ impl Inner {
         if !record.runs_as_adopted() && !has_higher_layers(&live::disks(domain)?)? {
             return Ok(());
         }
-        self.let_go(vm, record)?;
+        self.resume_held(vm, record)?;
         let files = close_unused_layers(domain)?;
         if files.is_empty() {
             return Ok(());
@@ -65,17 +65,16 @@ impl Inner {
         // A guest that is still frozen must keep that entry in its record.
         if record.held.is_none() {
             tracing::warn!(%vm, ?files, "libvirt has lost track of a snapshot; repeating it");
-            let resumes = !observe::is_still(domain).map_err(|error| self.failed(&error))?;
+            let resumes = !observe::is_paused(domain).map_err(|error| self.failed(&error))?;
             record.held = Some(Held::Repair(Repair { files, resumes }));
             self.records.write(vm, record)?;
-            self.chores.add(vm);
-            self.let_go(vm, record)?;
+            self.background.add(vm);
+            self.resume_held(vm, record)?;
         }
         if close_unused_layers(domain)?.is_empty() {
             return Ok(());
         }
-        let message =
-            "libvirt has lost track of a snapshot of the VM; if this persists, stop and start the VM";
+        let message = "libvirt has lost track of a snapshot of the VM; if this persists, stop and start the VM";
         Err(DriverError::new(ErrorKind::Transient, message))
     }
 
@@ -86,7 +85,7 @@ impl Inner {
         repair: &Repair,
     ) -> Result<(), DriverError> {
         let failed = |error| self.failed(&error);
-        if !observe::is_still(domain).map_err(failed)? {
+        if !observe::is_paused(domain).map_err(failed)? {
             domain.suspend().map_err(failed)?;
         }
         if let Err(error) = self.repeat_snapshot(domain, &repair.files) {
@@ -118,14 +117,14 @@ impl Inner {
         if layers.is_empty() {
             return Ok(());
         }
-        self.take_snapshot(domain, &self.snapshot(&attached, &layers)?)
+        self.take_snapshot(domain, &self.snapshot_xml(&attached, &layers)?)
     }
 }
 
 /// Whether any disk has a file for a higher layer than the one that libvirt lists.
-fn has_higher_layers(attached: &[Attached]) -> Result<bool, DriverError> {
+fn has_higher_layers(attached: &[AttachedDisk]) -> Result<bool, DriverError> {
     for disk in attached.iter().filter(|disk| disk.file.extension() == Some("qcow2".as_ref())) {
-        let (first, top) = layer::of(&disk.file);
+        let (first, top) = layer::split_path(&disk.file);
         if Disk::own(first).stack()?.top() > Some(top) {
             return Ok(true);
         }
@@ -143,8 +142,8 @@ fn close_unused_layers(domain: &Domain) -> Result<Vec<PathBuf>, DriverError> {
 }
 
 /// Finds the disk of which `file` is a higher layer than the one that libvirt lists.
-fn disk_below<'a>(attached: &'a [Attached], file: &Path) -> Option<&'a Attached> {
-    let (first, layer) = layer::of(file);
-    let (top, target) = written(attached, &Disk::own(first))?;
+fn disk_below<'a>(attached: &'a [AttachedDisk], file: &Path) -> Option<&'a AttachedDisk> {
+    let (first, layer) = layer::split_path(file);
+    let (top, target) = attached_top(attached, &Disk::own(first))?;
     attached.iter().find(|disk| disk.target == target && layer > top)
 }

@@ -7,25 +7,25 @@
 use std::path::PathBuf;
 
 use domain::disk::Layer;
-use drivers::{DriverError, ErrorKind, Order};
+use drivers::{DriverError, ErrorKind, LaunchSpec};
 use serde::Serialize;
 use virt::{domain::Domain, sys};
 
 use crate::{
-    adopt::old_name,
+    adopt::original_path,
     disk::{
-        arrange::may_grow,
-        freeze::Thawed,
+        freeze::ThawResult,
         in_use::in_use,
         layer::{self, Disk},
         qcow2,
+        reconcile::check_layer_limit,
         volume::Source,
     },
-    host::Inner,
+    host::CallContext,
     libvirt::{
         block_job,
         error::io,
-        live::{self, Attached},
+        live::{self, AttachedDisk},
     },
     record::{Held, Record},
 };
@@ -38,12 +38,12 @@ struct Snapshot {
 
 #[derive(Serialize)]
 struct Disks {
-    disk: Vec<Part>,
+    disk: Vec<SnapshotDisk>,
 }
 
 /// A disk, and whether it gets a layer. Every disk is listed, because libvirt adds a layer to unlisted ones.
 #[derive(Serialize)]
-struct Part {
+struct SnapshotDisk {
     #[serde(rename = "@name")]
     name: String,
     #[serde(rename = "@snapshot")]
@@ -61,7 +61,7 @@ struct Format {
 }
 
 /// A disk that gets a layer.
-struct Next {
+struct NewLayer {
     disk: Disk,
     /// The target name in the definition.
     target: String,
@@ -69,37 +69,41 @@ struct Next {
     top: Layer,
 }
 
-impl Inner {
+impl CallContext {
     /// Takes the snapshots whose layers the guest does not have yet, in order.
-    pub(crate) fn begin_layers(
+    pub(crate) fn take_snapshots(
         &self,
-        order: &Order,
+        launch: &LaunchSpec,
         record: &mut Record,
         domain: &Domain,
-        runs: bool,
+        is_running: bool,
     ) -> Result<(), DriverError> {
-        let newest = order.disks.kept.last();
-        for layer in &order.disks.kept {
+        let newest = launch.disks.kept.last();
+        for layer in &launch.disks.kept {
             let attached = live::disks(domain)?;
             let mut next = Vec::new();
-            for wanted in self.wanted(order)? {
-                let disk = wanted.disk;
-                let (top, target) = written(&attached, &disk).ok_or_else(|| without(&disk))?;
-                if *layer > top && disk.is_in(*layer) {
-                    next.push(Next { disk, target, top });
+            for desired in self.desired_disks(launch)? {
+                let disk = desired.disk;
+                let (top, target) =
+                    attached_top(&attached, &disk).ok_or_else(|| disk_not_attached(&disk))?;
+                if *layer > top && disk.is_in_snapshot(*layer) {
+                    next.push(NewLayer { disk, target, top });
                 }
             }
             if next.is_empty() {
                 continue;
             }
-            let freezing =
-                Freezing { runs, must: order.disks.must_freeze && Some(layer) == newest };
-            self.make_files(order, record, domain, *layer, &next)?;
+            let policy = FreezePolicy {
+                is_running,
+                is_required: launch.disks.must_freeze && Some(layer) == newest,
+            };
+            self.create_layers(launch, record, domain, *layer, &next)?;
             let files = next.iter().map(|next| (next.target.as_str(), next.disk.file(*layer)));
-            let snapshot = self.snapshot(&attached, &files.collect::<Vec<_>>())?;
-            let taken = self.take_files(order, record, domain, (*layer, &snapshot), freezing);
+            let snapshot_xml = self.snapshot_xml(&attached, &files.collect::<Vec<_>>())?;
+            let taken =
+                self.freeze_and_snapshot(launch, record, domain, (*layer, &snapshot_xml), policy);
             if taken.is_err() {
-                for Next { disk, top, .. } in &next {
+                for NewLayer { disk, top, .. } in &next {
                     self.remove_unwritten(record, disk, *top, |_| true)?;
                 }
             }
@@ -108,34 +112,34 @@ impl Inner {
         Ok(())
     }
 
-    fn make_files(
+    fn create_layers(
         &self,
-        order: &Order,
+        launch: &LaunchSpec,
         record: &Record,
         domain: &Domain,
         layer: Layer,
-        next: &[Next],
+        next: &[NewLayer],
     ) -> Result<(), DriverError> {
-        for Next { disk, top, .. } in next {
-            may_grow(disk, *top)?;
+        for NewLayer { disk, top, .. } in next {
+            check_layer_limit(disk, *top)?;
         }
-        for Next { disk, target, top } in next {
-            block_job::stop(domain, target)?;
+        for NewLayer { disk, target, top } in next {
+            block_job::cancel_merge(domain, target)?;
             self.remove_unwritten(record, disk, *top, |_| true)?;
-            self.begin(order, disk, layer, *top)?;
+            self.create_layer(launch, disk, layer, *top)?;
         }
         Ok(())
     }
 
     /// Builds the XML of a snapshot from the target name and new file of each disk that gets a layer.
-    pub(super) fn snapshot(
+    pub(super) fn snapshot_xml(
         &self,
-        attached: &[Attached],
+        attached: &[AttachedDisk],
         files: &[(&str, PathBuf)],
     ) -> Result<String, DriverError> {
-        let part = |disk: &Attached| -> Result<Part, DriverError> {
+        let part = |disk: &AttachedDisk| -> Result<SnapshotDisk, DriverError> {
             let next = files.iter().find(|(target, _)| *target == disk.target);
-            Ok(Part {
+            Ok(SnapshotDisk {
                 name: disk.target.clone(),
                 kind: if next.is_some() { "external" } else { "no" },
                 driver: next.map(|_| Format { kind: "qcow2" }),
@@ -147,47 +151,54 @@ impl Inner {
             .map_err(|error| DriverError::new(ErrorKind::Permanent, error.to_string()))
     }
 
-    /// Switches the guest to the existing files that `snapshot` names.
-    pub(super) fn take_snapshot(&self, domain: &Domain, snapshot: &str) -> Result<(), DriverError> {
+    /// Switches the guest to the existing files that `snapshot_xml` names.
+    pub(super) fn take_snapshot(
+        &self,
+        domain: &Domain,
+        snapshot_xml: &str,
+    ) -> Result<(), DriverError> {
         const FLAGS: u32 = sys::VIR_DOMAIN_SNAPSHOT_CREATE_DISK_ONLY
             | sys::VIR_DOMAIN_SNAPSHOT_CREATE_REUSE_EXT
             | sys::VIR_DOMAIN_SNAPSHOT_CREATE_ATOMIC
             | sys::VIR_DOMAIN_SNAPSHOT_CREATE_NO_METADATA;
-        domain.create_snapshot_xml(snapshot, FLAGS).map(drop).map_err(|error| self.failed(&error))
+        domain
+            .create_snapshot_xml(snapshot_xml, FLAGS)
+            .map(drop)
+            .map_err(|error| self.failed(&error))
     }
 
     /// Switches the guest to the new files, with its file systems frozen if possible.
-    fn take_files(
+    fn freeze_and_snapshot(
         &self,
-        order: &Order,
+        launch: &LaunchSpec,
         record: &mut Record,
         domain: &Domain,
-        (layer, snapshot): (Layer, &str),
-        freezing: Freezing,
+        (layer, snapshot_xml): (Layer, &str),
+        policy: FreezePolicy,
     ) -> Result<(), DriverError> {
-        let take = || self.take_snapshot(domain, snapshot);
-        if !freezing.runs {
-            return if freezing.must { Err(not_frozen()) } else { take() };
+        let take = || self.take_snapshot(domain, snapshot_xml);
+        if !policy.is_running {
+            return if policy.is_required { Err(not_frozen()) } else { take() };
         }
         record.held = Some(Held::Frozen);
-        self.records.write(order.vm, record)?;
-        let frozen = self.freeze(order.vm, domain);
+        self.records.write(launch.vm, record)?;
+        let frozen = self.freeze(launch.vm, domain);
         let is_frozen = matches!(frozen, Ok(Some(_)));
-        let taken = if freezing.must && !is_frozen { Err(not_frozen()) } else { take() };
+        let taken = if policy.is_required && !is_frozen { Err(not_frozen()) } else { take() };
         let thawed = match frozen {
-            Ok(None) => Thawed { in_time: false, is_thawed: true },
+            Ok(None) => ThawResult { in_time: false, is_thawed: true },
             Ok(Some(frozen)) => frozen.thaw(),
-            Err(_) => Thawed::default(),
+            Err(_) => ThawResult::default(),
         };
         if thawed.is_thawed {
             record.held = None;
         } else {
-            self.chores.add(order.vm);
+            self.background.add(launch.vm);
         }
         if taken.is_ok() && thawed.in_time {
             record.frozen = layer;
         }
-        self.records.write(order.vm, record)?;
+        self.records.write(launch.vm, record)?;
         taken
     }
 
@@ -198,9 +209,9 @@ impl Inner {
         record: &Record,
         disk: &Disk,
         top: Layer,
-        is_needless: impl Fn(Layer) -> bool,
+        is_unneeded: impl Fn(Layer) -> bool,
     ) -> Result<(), DriverError> {
-        for layer in disk.stack()?.higher_than(top).filter(|layer| is_needless(*layer)) {
+        for layer in disk.stack()?.higher_than(top).filter(|layer| is_unneeded(*layer)) {
             let file = disk.file(layer);
             // libvirtd may have died after QEMU opened it. The next attempt repairs that.
             if record.process.is_some_and(|process| process.has_open(&file)) {
@@ -222,9 +233,9 @@ impl Inner {
 
 /// Whether a guest can be frozen, and whether it must be.
 #[derive(Clone, Copy)]
-struct Freezing {
-    runs: bool,
-    must: bool,
+struct FreezePolicy {
+    is_running: bool,
+    is_required: bool,
 }
 
 fn not_frozen() -> DriverError {
@@ -234,20 +245,20 @@ fn not_frozen() -> DriverError {
 }
 
 /// The error for a guest that lacks one of its disks.
-pub(crate) fn without(disk: &Disk) -> DriverError {
+pub(crate) fn disk_not_attached(disk: &Disk) -> DriverError {
     let message =
         format!("the guest does not have the disk {}; stop and start the VM", disk.first.display());
     DriverError::new(ErrorKind::Conflict, message)
 }
 
 /// The layer of `disk` that the guest writes, and the disk's target name. `None` if the disk is not attached.
-pub(crate) fn written(attached: &[Attached], disk: &Disk) -> Option<(Layer, String)> {
-    let old = old_name(&disk.first);
+pub(crate) fn attached_top(attached: &[AttachedDisk], disk: &Disk) -> Option<(Layer, String)> {
+    let old = original_path(&disk.first);
     attached.iter().find_map(|attached| {
         if old.as_ref() == Some(&attached.file) {
             return Some((Layer::FIRST, attached.target.clone()));
         }
-        let (first, top) = layer::of(&attached.file);
+        let (first, top) = layer::split_path(&attached.file);
         (first == disk.first).then(|| (top, attached.target.clone()))
     })
 }

@@ -7,14 +7,14 @@ use domain::id::VmId;
 use drivers::DriverError;
 use virt::{domain::Domain, error::Error, sys};
 
-use crate::host::Inner;
+use crate::host::CallContext;
 
 unsafe extern "C" {
     /// The C library's `free`, for memory that libvirt allocates.
     fn free(memory: *mut c_void);
 }
 
-impl Inner {
+impl CallContext {
     /// Whether a disk of the guest has failed for lack of space. Queries QEMU, so it may block.
     pub(crate) fn lacks_space(&self, id: VmId) -> Result<bool, DriverError> {
         lacks_space(&self.existing(id)?).map_err(|error| self.failed(&error))
@@ -26,10 +26,10 @@ fn lacks_space(domain: &Domain) -> Result<bool, Error> {
     const DISKS_MAX: usize = 64;
     let none = sys::virDomainDiskError { disk: std::ptr::null_mut(), error: 0 };
     let mut errors = [none; DISKS_MAX];
-    let most = u32::try_from(DISKS_MAX).unwrap_or(0);
-    // SAFETY: the reference keeps the domain alive, and the array has `most` elements.
+    let capacity = u32::try_from(DISKS_MAX).unwrap_or(0);
+    // SAFETY: the reference keeps the domain alive, and the array has `capacity` elements.
     let count =
-        unsafe { sys::virDomainGetDiskErrors(domain.as_ptr(), errors.as_mut_ptr(), most, 0) };
+        unsafe { sys::virDomainGetDiskErrors(domain.as_ptr(), errors.as_mut_ptr(), capacity, 0) };
     if count < 0 {
         return Err(Error::last_error());
     }

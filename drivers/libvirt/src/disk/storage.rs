@@ -11,7 +11,7 @@ use std::{
 
 use domain::{Fence, id::VmId, instance::Observed};
 use drivers::{
-    Aside, DriverError, ErrorKind, ORPHANS_MAX, Order, Orphan, Owner, Ownership,
+    DriverError, ErrorKind, LaunchSpec, ORPHANS_MAX, Orphan, Owner, Ownership, ReleaseRequest,
     owner::{self, is_orphan_id, orphan_id},
 };
 use serde::Deserialize;
@@ -20,88 +20,95 @@ use virt::{domain::Domain, sys};
 use crate::{
     disk::{self, definition},
     guest::xml,
-    host::Inner,
+    host::CallContext,
     libvirt::error::io,
     record::Record,
 };
 
 /// Files next to orphaned disks: their description, and the guest's definition.
-const NOTE: &str = "orphan.json";
+const DESCRIPTION: &str = "orphan.json";
 const DEFINITION: &str = "domain.xml";
 
-impl Inner {
+impl CallContext {
     /// The driver's state directory.
-    pub(crate) fn state(&self) -> &Path {
+    pub(crate) fn state_directory(&self) -> &Path {
         self.instances.parent().unwrap_or(&self.instances)
     }
 
-    fn aside(&self) -> PathBuf {
-        self.state().join("orphans")
+    fn orphans_directory(&self) -> PathBuf {
+        self.state_directory().join("orphans")
     }
 
     pub(crate) fn ownership(&self) -> Result<Ownership, DriverError> {
-        owner::read(self.state()).map_err(io("the owner file"))
+        owner::read(self.state_directory()).map_err(io("the owner file"))
     }
 
     /// Makes `owner` the owner of all disks on this host.
-    pub(crate) fn own(&self, owner: &Owner) -> Result<(), DriverError> {
+    pub(crate) fn set_owner(&self, owner: &Owner) -> Result<(), DriverError> {
         // Link the backing images first: the new owner may not know them, and would delete the files.
         for entry in std::fs::read_dir(&self.instances).map_err(io("the directory of VMs"))? {
             let instance = entry.map_err(io("the directory of VMs"))?.path();
-            if let Err(error) = disk::keep_base(&instance) {
+            if let Err(error) = disk::link_base(&instance) {
                 tracing::warn!(body = %instance.display(), %error, "cannot link the image; it may get deleted");
             }
         }
-        owner::write(self.state(), owner).map_err(io("the owner file"))
+        owner::write(self.state_directory(), owner).map_err(io("the owner file"))
     }
 
     /// Fails if disks that a guest may have written are missing, so that they are not recreated empty.
-    pub(crate) fn must_have_disks(
+    pub(crate) fn check_disks_exist(
         &self,
-        order: &Order,
+        launch: &LaunchSpec,
         record: &Record,
     ) -> Result<(), DriverError> {
-        let started = order.disks_made
-            || order.disks.are_taken_over()
+        let started = launch.disks_created
+            || launch.disks.are_adopted_originals()
             || record.starts > 0
             || record.sending
             || record.receiving;
         // Pools are checked in `ensure_in_pool`. For an instance from an older release, it is unknown whether it was
         // started.
-        if order.spec.pool.is_some() || !started && (record.blank || self.find(order.vm)?.is_none())
+        if launch.spec.pool.is_some()
+            || !started && (record.blank || self.find(launch.vm)?.is_none())
         {
             return Ok(());
         }
-        disk::must_be_there(&self.own_disks(order)?)
+        disk::check_exist(&self.own_disks(launch)?)
     }
 
     /// Removes an instance and keeps its disks as orphaned disks, unless they were never written.
-    pub(crate) fn set_aside(&self, aside: &Aside, fence: Fence) -> Result<(), DriverError> {
-        let id = aside.vm;
+    pub(crate) fn release_keep_disks(
+        &self,
+        request: &ReleaseRequest,
+        fence: Fence,
+    ) -> Result<(), DriverError> {
+        let id = request.vm;
         let mut record = self.claim_to_end(id, fence)?;
         let directory = self.directory(id);
         let is_blank = record.blank && record.starts == 0;
         if !is_blank && directory.try_exists().map_err(io("the VM's directory"))? {
             let domain = self.find(id)?;
-            self.end(id, domain.as_ref(), &mut record)?;
-            let kept = self.aside().join(orphan_id(id, fence));
-            write_note(aside, domain.as_ref(), &directory, &kept)
+            self.end_guest(id, domain.as_ref(), &mut record)?;
+            let destination = self.orphans_directory().join(orphan_id(id, fence));
+            write_description(request, domain.as_ref(), &directory, &destination)
                 .map_err(io("the description of the orphaned disks"))?;
-            move_to(&directory, &kept).map_err(io("the directory of the orphaned disks"))?;
-            tracing::warn!(vm = %id, disks = %kept.display(), why = aside.why, "kept orphaned disks");
+            move_to(&directory, &destination).map_err(io("the directory of the orphaned disks"))?;
+            tracing::warn!(vm = %id, disks = %destination.display(), why = request.reason, "kept orphaned disks");
         }
         self.release(id, fence)
     }
 
     pub(crate) fn orphans(&self, placed: &BTreeSet<VmId>) -> Result<Vec<Orphan>, DriverError> {
         let mut orphans = Vec::new();
-        match std::fs::read_dir(self.aside()) {
+        match std::fs::read_dir(self.orphans_directory()) {
             Err(error) if error.kind() == Io::NotFound => {}
             Err(error) => return Err(io("the orphaned disks")(error)),
             Ok(entries) => {
                 let ids = entries.filter_map(|entry| entry.ok()?.file_name().into_string().ok());
                 let ids = ids.filter(|id| is_orphan_id(id));
-                orphans.extend(ids.map(|id| read_note(&self.aside().join(&id), id)));
+                orphans.extend(
+                    ids.map(|id| read_description(&self.orphans_directory().join(&id), id)),
+                );
             }
         }
         let (all, _) = self.observe_all()?;
@@ -121,7 +128,7 @@ impl Inner {
             Observed::Running | Observed::Paused | Observed::Incoming | Observed::Arrived => true,
             Observed::Absent | Observed::Ready | Observed::Stopped(_) => false,
         };
-        let named = self.find(vm)?.and_then(|domain| Named::of(&domain)).unwrap_or_default();
+        let named = self.find(vm)?.and_then(|domain| VmMetadata::of(&domain)).unwrap_or_default();
         Ok(Orphan {
             id: vm.to_string(),
             vm: vm.to_string(),
@@ -129,7 +136,7 @@ impl Inner {
             name: named.name,
             size_bytes: size(&self.directory(vm)),
             since_wall_ms: 0,
-            why: owner::NOT_PLACED.to_owned(),
+            reason: owner::NOT_PLACED.to_owned(),
             running,
         })
     }
@@ -139,7 +146,7 @@ impl Inner {
             let message = format!("{id:?} is not the id of orphaned disks");
             return Err(DriverError::new(ErrorKind::Permanent, message));
         }
-        match std::fs::remove_dir_all(self.aside().join(id)) {
+        match std::fs::remove_dir_all(self.orphans_directory().join(id)) {
             Err(error) if error.kind() != Io::NotFound => Err(io("the orphaned disks")(error)),
             Ok(()) | Err(_) => Ok(()),
         }
@@ -148,15 +155,15 @@ impl Inner {
 
 /// The VM's project and name, from the domain's metadata.
 #[derive(Default, Deserialize)]
-pub(crate) struct Named {
+pub(crate) struct VmMetadata {
     #[serde(rename = "@project")]
     project: String,
     #[serde(rename = "@name")]
     name: String,
 }
 
-impl Named {
-    pub(crate) fn of(domain: &Domain) -> Option<Named> {
+impl VmMetadata {
+    pub(crate) fn of(domain: &Domain) -> Option<VmMetadata> {
         let element = i32::try_from(sys::VIR_DOMAIN_METADATA_ELEMENT).ok()?;
         let text = domain.metadata(element, Some(xml::NAMESPACE), 0).ok()?;
         quick_xml::de::from_str(&text).ok()
@@ -164,48 +171,48 @@ impl Named {
 }
 
 /// Writes the orphan's description and the guest's definition into `directory`. Paths in the definition point to
-/// `kept`.
-fn write_note(
-    aside: &Aside,
+/// `destination`.
+fn write_description(
+    request: &ReleaseRequest,
     domain: Option<&Domain>,
     directory: &Path,
-    kept: &Path,
+    destination: &Path,
 ) -> std::io::Result<()> {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     let orphan = Orphan {
-        project: aside.project.clone(),
-        name: aside.name.clone(),
-        why: aside.why.clone(),
+        project: request.project.clone(),
+        name: request.name.clone(),
+        reason: request.reason.clone(),
         since_wall_ms: u64::try_from(since.as_millis()).unwrap_or(u64::MAX),
         ..Orphan::default()
     };
-    let note = directory.join(NOTE);
-    std::fs::write(&note, serde_json::to_vec(&orphan)?)?;
-    File::open(&note)?.sync_all()?;
+    let description = directory.join(DESCRIPTION);
+    std::fs::write(&description, serde_json::to_vec(&orphan)?)?;
+    File::open(&description)?.sync_all()?;
     let definition = domain.and_then(|it| it.xml_desc(sys::VIR_DOMAIN_XML_INACTIVE).ok());
     if let Some(definition) = definition {
-        let definition = definition::newest(&definition).unwrap_or(definition);
-        let (from, to) = (directory.to_string_lossy(), kept.to_string_lossy());
+        let definition = definition::with_top_layers(&definition).unwrap_or(definition);
+        let (from, to) = (directory.to_string_lossy(), destination.to_string_lossy());
         std::fs::write(directory.join(DEFINITION), definition.replace(&*from, &to))?;
     }
     Ok(())
 }
 
-fn read_note(directory: &Path, id: String) -> Orphan {
-    let note = std::fs::read(directory.join(NOTE)).ok();
-    let orphan = note.and_then(|note| serde_json::from_slice(&note).ok());
+fn read_description(directory: &Path, id: String) -> Orphan {
+    let description = std::fs::read(directory.join(DESCRIPTION)).ok();
+    let orphan = description.and_then(|description| serde_json::from_slice(&description).ok());
     let vm = id.split_once('.').map(|(vm, _)| vm.to_owned()).unwrap_or_default();
     Orphan { id, vm, size_bytes: size(directory), running: false, ..orphan.unwrap_or_default() }
 }
 
 /// Moves a directory durably. After a crash it is at exactly one of the two paths.
 fn move_to(from: &Path, to: &Path) -> std::io::Result<()> {
-    let above = to.parent().unwrap_or(to);
-    std::fs::create_dir_all(above)?;
+    let parent = to.parent().unwrap_or(to);
+    std::fs::create_dir_all(parent)?;
     File::open(from)?.sync_all()?;
     std::fs::rename(from, to)?;
-    File::open(above)?.sync_all()?;
-    from.parent().map_or(Ok(()), |above| File::open(above)?.sync_all())
+    File::open(parent)?.sync_all()?;
+    from.parent().map_or(Ok(()), |parent| File::open(parent)?.sync_all())
 }
 
 /// Bytes that deleting a directory would free. Files with other hard links are not counted.
@@ -232,7 +239,7 @@ mod tests {
     #[test]
     fn metadata_gives_project_and_name() {
         let text = r#"<novacron:body xmlns:novacron="https://x" project="p" vm="1" name="web" fence="3"/>"#;
-        let named: Named = quick_xml::de::from_str(text).unwrap();
+        let named: VmMetadata = quick_xml::de::from_str(text).unwrap();
         assert_eq!((&*named.project, &*named.name), ("p", "web"));
     }
 
@@ -247,15 +254,16 @@ mod tests {
         std::fs::hard_link(&image, from.join("base")).unwrap();
         let vm = VmId::from_untyped_uuid(uuid::Uuid::nil());
         let text = |text: &str| text.to_owned();
-        let aside = Aside { vm, project: text("p"), name: text("web"), why: text("so") };
-        write_note(&aside, None, &from, &to).unwrap();
+        let request =
+            ReleaseRequest { vm, project: text("p"), name: text("web"), reason: text("so") };
+        write_description(&request, None, &from, &to).unwrap();
         move_to(&from, &to).unwrap();
         assert!(!from.exists());
-        let orphan = read_note(&to, "1.2".to_owned());
-        assert_eq!((&*orphan.vm, &*orphan.name, &*orphan.why), ("1", "web", "so"));
+        let orphan = read_description(&to, "1.2".to_owned());
+        assert_eq!((&*orphan.vm, &*orphan.name, &*orphan.reason), ("1", "web", "so"));
         assert!((1 << 20..1 << 21).contains(&orphan.size_bytes), "{orphan:?}");
         // Disks without a description are still listed, so that they can be deleted.
-        std::fs::remove_file(to.join(NOTE)).unwrap();
-        assert_eq!(read_note(&to, "1.2".to_owned()).vm, "1");
+        std::fs::remove_file(to.join(DESCRIPTION)).unwrap();
+        assert_eq!(read_description(&to, "1.2".to_owned()).vm, "1");
     }
 }

@@ -12,7 +12,7 @@ use std::{
 use drivers::DriverError;
 use serde::Deserialize;
 
-use crate::{guest::xml, host::Inner, libvirt::error::io};
+use crate::{guest::xml, host::CallContext, libvirt::error::io};
 
 /// A user and its group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,18 +49,18 @@ struct Label {
 impl User {
     /// Parses the DAC base label, such as `+64055:+64055`. The `+` marks a numeric id.
     fn read(capabilities: &str) -> Option<User> {
-        let told: Capabilities = quick_xml::de::from_str(capabilities).ok()?;
-        let dac = told.host.secmodel.into_iter().find(|model| model.model == "dac")?;
+        let xml: Capabilities = quick_xml::de::from_str(capabilities).ok()?;
+        let dac = xml.host.secmodel.into_iter().find(|model| model.model == "dac")?;
         let (id, group) = dac.baselabel.first()?.text.split_once(':')?;
         let number = |text: &str| text.trim_start_matches('+').parse().ok();
         Some(User { id: number(id)?, group: number(group)? })
     }
 
     /// Makes this user the owner of the files.
-    pub(crate) fn take(self, files: &[PathBuf]) -> Result<(), DriverError> {
+    pub(crate) fn chown(self, files: &[PathBuf]) -> Result<(), DriverError> {
         for file in files {
-            let about = file.metadata().map_err(io("the VM's files"))?;
-            if (about.uid(), about.gid()) != (self.id, self.group) {
+            let metadata = file.metadata().map_err(io("the VM's files"))?;
+            if (metadata.uid(), metadata.gid()) != (self.id, self.group) {
                 chown(file, Some(self.id), Some(self.group)).map_err(io("the VM's files"))?;
             }
         }
@@ -68,12 +68,12 @@ impl User {
     }
 }
 
-impl Inner {
+impl CallContext {
     /// Creates the directory in which QEMU creates its own files.
-    pub(crate) fn make_qemus_own(&self, directory: &Path) -> Result<(), DriverError> {
-        let own = xml::qemus_own(directory);
-        std::fs::create_dir_all(&own).map_err(io("the VM's directory"))?;
-        self.qemu_user()?.map_or(Ok(()), |user| user.take(&[own]))
+    pub(crate) fn create_qemu_directory(&self, directory: &Path) -> Result<(), DriverError> {
+        let path = xml::qemu_directory(directory);
+        std::fs::create_dir_all(&path).map_err(io("the VM's directory"))?;
+        self.qemu_user()?.map_or(Ok(()), |user| user.chown(&[path]))
     }
 
     /// `None` if libvirt does not change the owners of files.
@@ -81,8 +81,8 @@ impl Inner {
         if let Some(user) = self.user.get() {
             return Ok(*user);
         }
-        let told = self.connect()?.capabilities().map_err(|error| self.failed(&error))?;
-        Ok(*self.user.get_or_init(|| User::read(&told)))
+        let xml = self.connect()?.capabilities().map_err(|error| self.failed(&error))?;
+        Ok(*self.user.get_or_init(|| User::read(&xml)))
     }
 }
 
@@ -99,9 +99,9 @@ mod tests {
         for (models, expected) in
             [(dac.to_owned(), user), (format!("{other}{dac}"), user), (other.to_owned(), None)]
         {
-            let told =
+            let xml =
                 format!("<capabilities><host><uuid>a</uuid>{models}</host><guest/></capabilities>");
-            assert_eq!(User::read(&told), expected, "{told}");
+            assert_eq!(User::read(&xml), expected, "{xml}");
         }
     }
 }

@@ -4,11 +4,11 @@
 use std::path::{Path, PathBuf};
 
 use domain::{
-    disk::{Files, Plugged, Whose},
+    disk::{AttachedVolume, DiskOwner, Files},
     id::{VmId, VolumeId},
 };
 use drivers::{
-    DriverError, ErrorKind, Order,
+    DriverError, ErrorKind, LaunchSpec,
     pool::{directory_of, directory_of_volume},
 };
 use newtype_uuid::GenericUuid;
@@ -16,17 +16,16 @@ use serde::Serialize;
 
 use crate::{
     disk::{
-        self,
-        arrange::remove,
-        in_use,
+        self, in_use,
         layer::{self, Disk},
+        reconcile::remove,
     },
-    host::Inner,
+    host::CallContext,
     libvirt::error::io,
 };
 
 /// File name of a volume's first layer.
-pub(crate) const FIRST: &str = "disk.qcow2";
+pub(crate) const FIRST_FILE: &str = "disk.qcow2";
 
 /// A volume's `<disk>` element, for a definition or for hotplug.
 #[derive(Clone, Debug, Serialize)]
@@ -94,9 +93,9 @@ pub(crate) fn serial(volume: VolumeId) -> String {
 }
 
 /// Whether a file belongs to a volume, and not to a disk that was attached outside NovaCron.
-pub(crate) fn is_one(file: &Path) -> bool {
-    let above = file.parent().and_then(Path::parent).and_then(Path::file_name);
-    above.is_some_and(|name| name == "volumes")
+pub(crate) fn is_volume(file: &Path) -> bool {
+    let parent = file.parent().and_then(Path::parent).and_then(Path::file_name);
+    parent.is_some_and(|name| name == "volumes")
 }
 
 /// Target names for volumes. They sort after those of the other disks, of which there are fewer than 26.
@@ -128,22 +127,22 @@ impl Device {
     }
 
     /// Serialises the element to XML.
-    pub(crate) fn text(&self) -> Result<String, DriverError> {
+    pub(crate) fn to_xml(&self) -> Result<String, DriverError> {
         quick_xml::se::to_string(self)
             .map_err(|error| DriverError::new(ErrorKind::Permanent, error.to_string()))
     }
 }
 
-impl Inner {
+impl CallContext {
     /// The directory of one copy of a volume or of a VM's disks.
     pub(crate) fn files_directory(&self, files: &Files) -> Result<PathBuf, DriverError> {
         let pool = files.pool.as_ref().map(|(name, id)| self.pools.mounted(name, *id));
-        Ok(match (files.of, pool.transpose()?) {
-            (Whose::Volume(id), place) => {
-                directory_of_volume(place.unwrap_or_else(|| self.state()), id, files.copy)
+        Ok(match (files.owner, pool.transpose()?) {
+            (DiskOwner::Volume(id), mount) => {
+                directory_of_volume(mount.unwrap_or_else(|| self.state_directory()), id, files.copy)
             }
-            (Whose::Vm(id), Some(pool)) => directory_of(pool, id, files.copy),
-            (Whose::Vm(id), None) => self.own_directory(id, files.copy),
+            (DiskOwner::Vm(id), Some(pool)) => directory_of(pool, id, files.copy),
+            (DiskOwner::Vm(id), None) => self.own_directory(id, files.copy),
         })
     }
 
@@ -155,58 +154,62 @@ impl Inner {
         }
     }
 
-    pub(crate) fn volume(&self, order: &Order, plugged: &Plugged) -> Result<Disk, DriverError> {
-        let directory = self.files_directory(&plugged.files())?;
-        let (since, earlier) = (plugged.since, plugged.earlier.clone());
-        let disk = Disk { first: directory.join(FIRST), since, earlier };
-        self.that_counts(order, disk, plugged.may_count.as_ref())
+    pub(crate) fn volume(
+        &self,
+        launch: &LaunchSpec,
+        attachment: &AttachedVolume,
+    ) -> Result<Disk, DriverError> {
+        let directory = self.files_directory(&attachment.files())?;
+        let (since, earlier) = (attachment.since, attachment.earlier.clone());
+        let disk = Disk { first: directory.join(FIRST_FILE), since, earlier };
+        self.current_copy(launch, disk, attachment.pivot_target.as_ref())
     }
 
     /// Creates a volume on first use. A volume that was created before may hold data, and is never recreated.
     pub(crate) fn ensure_volume(
         &self,
-        order: &Order,
-        plugged: &Plugged,
+        launch: &LaunchSpec,
+        attachment: &AttachedVolume,
     ) -> Result<Disk, DriverError> {
-        let disk = self.volume(order, plugged)?;
+        let disk = self.volume(launch, attachment)?;
         if disk.first.try_exists().map_err(io("the volume"))? {
             return Ok(disk);
         }
-        if plugged.made {
-            return Err(layer::missing(&disk.first));
+        if attachment.created {
+            return Err(layer::missing_disk(&disk.first));
         }
         let directory = disk.first.parent().unwrap_or(&disk.first);
         std::fs::create_dir_all(directory).map_err(io("the volume's directory"))?;
-        disk::make_empty(order, &disk.first, plugged.size_mib)?;
-        self.own_if_pooled(&disk.first)?;
+        disk::create_empty(launch, &disk.first, attachment.size_mib)?;
+        self.chown_if_pooled(&disk.first)?;
         Ok(disk)
     }
 
     /// Deletes one copy of a volume or of a VM's disks.
     pub(crate) fn remove_copy(&self, files: &Files) -> Result<(), DriverError> {
-        self.call_off_copy((files.of, files.copy))?;
+        self.cancel_copy((files.owner, files.copy))?;
         let directory = self.files_directory(files)?;
-        if let (Whose::Vm(vm), 0, None) = (files.of, files.copy, &files.pool) {
-            self.remove_old_names(vm)?;
-            return remove_own(&directory);
+        if let (DiskOwner::Vm(vm), 0, None) = (files.owner, files.copy, &files.pool) {
+            self.remove_original_paths(vm)?;
+            return remove_own_disks(&directory);
         }
         remove_directory(&directory)
     }
 
     /// Whether a file is in a pool, where other hosts can access it.
     pub(crate) fn is_pooled(&self, file: &Path) -> bool {
-        !file.starts_with(self.state())
+        !file.starts_with(self.state_directory())
     }
 
     /// Makes QEMU's user the permanent owner of a file if it is in a pool.
-    pub(crate) fn own_if_pooled(&self, file: &Path) -> Result<(), DriverError> {
-        if self.is_pooled(file) { self.give_to_qemu(file) } else { Ok(()) }
+    pub(crate) fn chown_if_pooled(&self, file: &Path) -> Result<(), DriverError> {
+        if self.is_pooled(file) { self.chown_to_qemu(file) } else { Ok(()) }
     }
 
     /// Makes QEMU's user the owner of a file.
-    pub(crate) fn give_to_qemu(&self, file: &Path) -> Result<(), DriverError> {
+    pub(crate) fn chown_to_qemu(&self, file: &Path) -> Result<(), DriverError> {
         match self.qemu_user()? {
-            Some(user) => user.take(&[file.to_owned()]),
+            Some(user) => user.chown(&[file.to_owned()]),
             None => Ok(()),
         }
     }
@@ -241,14 +244,14 @@ fn remove_directory(directory: &Path) -> Result<(), DriverError> {
 }
 
 /// Removes the VM's own disks from a directory, and leaves the other files.
-fn remove_own(directory: &Path) -> Result<(), DriverError> {
+fn remove_own_disks(directory: &Path) -> Result<(), DriverError> {
     let files = match std::fs::read_dir(directory) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(()),
         files => files.map_err(io("the VM's directory"))?,
     };
     for file in files {
         let path = file.map_err(io("the VM's directory"))?.path();
-        if disk::is_own(&path) {
+        if disk::is_own_disk(&path) {
             std::fs::remove_file(path).map_err(io("the VM's disk"))?;
         }
     }

@@ -5,12 +5,12 @@ use drivers::{DriverError, ErrorKind};
 use serde::Deserialize;
 use virt::domain::Domain;
 
-use crate::host::Inner;
+use crate::host::CallContext;
 
 /// The name of the port on which a guest's agent listens.
 pub(crate) const PORT: &str = "org.qemu.guest_agent.0";
 /// Timeout of agent commands, seconds.
-const PATIENCE_S: i32 = 5;
+const TIMEOUT_S: i32 = 5;
 const PING: &str = r#"{"execute":"guest-ping"}"#;
 
 /// The part of a live definition that shows which channels the guest has opened.
@@ -38,27 +38,27 @@ struct Target {
     state: Option<String>,
 }
 
-impl Inner {
+impl CallContext {
     /// Whether the guest's agent responds to a ping. `None` if no agent is connected.
-    pub(crate) fn answers(&self, vm: VmId) -> Result<Option<bool>, DriverError> {
+    pub(crate) fn ping_agent(&self, vm: VmId) -> Result<Option<bool>, DriverError> {
         let domain = self.existing(vm)?;
-        if !self.listens(&domain)? {
+        if !self.has_agent(&domain)? {
             return Ok(None);
         }
-        Ok(Some(domain.qemu_agent_command(PING, PATIENCE_S, 0).is_ok()))
+        Ok(Some(domain.qemu_agent_command(PING, TIMEOUT_S, 0).is_ok()))
     }
 
     /// Whether the guest has opened the agent's channel.
-    pub(crate) fn listens(&self, domain: &Domain) -> Result<bool, DriverError> {
+    pub(crate) fn has_agent(&self, domain: &Domain) -> Result<bool, DriverError> {
         let live = domain.xml_desc(0).map_err(|error| self.failed(&error))?;
         let live: Live = quick_xml::de::from_str(&live).map_err(|error| {
             let message = format!("the domain's definition cannot be read: {error}");
             DriverError::new(ErrorKind::Protocol, message)
         })?;
         let targets = live.devices.channel.into_iter().filter_map(|channel| channel.target);
-        let ours = |target: Target| {
+        let is_agent = |target: Target| {
             target.name.as_deref() == Some(PORT) && target.state.as_deref() == Some("connected")
         };
-        Ok(targets.into_iter().any(ours))
+        Ok(targets.into_iter().any(is_agent))
     }
 }

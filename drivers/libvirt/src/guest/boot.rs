@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use crate::{
     disk::volume::Source,
-    guest::xml::{MACHINE, Parts},
+    guest::xml::{InstanceFiles, MACHINE},
 };
 
 #[derive(Serialize)]
@@ -77,7 +77,7 @@ struct Boot {
 }
 
 impl Os {
-    pub(crate) fn of(firmware: Firmware, parts: &Parts, cmdline: Option<String>) -> Os {
+    pub(crate) fn of(firmware: Firmware, parts: &InstanceFiles, cmdline: Option<String>) -> Os {
         let secure = match firmware {
             Firmware::Bios => None,
             Firmware::Uefi => Some("no"),
@@ -85,7 +85,7 @@ impl Os {
         };
         let nvram = parts.nvram.as_ref().map(|file| Nvram {
             kind: "file",
-            source: Source::new(file.to_owned(), parts.disks_are_qemus),
+            source: Source::new(file.to_owned(), parts.qemu_owns_disks),
         });
         Os {
             efi: secure.map(|_| "efi"),

@@ -17,14 +17,14 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     guest::xml,
-    host::{Inner, lock},
+    host::{CallContext, lock},
     libvirt::error::io,
 };
 
 /// Most rotated files to read. virtlogd can be configured to keep more than three.
-const OLD_MAX: usize = 64;
+const ROTATED_MAX: usize = 64;
 
-impl Inner {
+impl CallContext {
     pub(crate) fn console(
         &self,
         id: VmId,
@@ -36,14 +36,14 @@ impl Inner {
     }
 
     pub(crate) fn console_socket(&self, id: VmId) -> Result<PathBuf, DriverError> {
-        self.expect_guest(id)?;
+        self.check_running(id)?;
         Ok(xml::console_socket(&self.directory(id)))
     }
 
     /// Fails unless the guest is running or paused.
-    pub(crate) fn expect_guest(&self, id: VmId) -> Result<(), DriverError> {
+    pub(crate) fn check_running(&self, id: VmId) -> Result<(), DriverError> {
         let record = self.records.read(id)?.unwrap_or_default();
-        match self.glance(id, &record)? {
+        match self.peek(id, &record)? {
             Observed::Running | Observed::Paused => Ok(()),
             Observed::Absent
             | Observed::Ready
@@ -58,29 +58,29 @@ impl Inner {
 
 /// Identifies a file across renames. Includes the creation time, because inode numbers are reused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct Identity {
+struct FileId {
     inode: u64,
     born_ns: Option<u128>,
 }
 
-impl Identity {
-    fn of(file: &Metadata) -> Identity {
+impl FileId {
+    fn of(file: &Metadata) -> FileId {
         let born = file.created().ok().and_then(|born| born.duration_since(UNIX_EPOCH).ok());
-        Identity { inode: file.ino(), born_ns: born.map(|born| born.as_nanos()) }
+        FileId { inode: file.ino(), born_ns: born.map(|born| born.as_nanos()) }
     }
 }
 
 /// One file of a log.
-struct Part {
+struct LogFile {
     file: File,
-    identity: Identity,
+    identity: FileId,
     length: u64,
 }
 
 /// The offsets of the newest file at the last read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct Place {
-    newest: Identity,
+struct Offsets {
+    newest: FileId,
     begins: u64,
     ends: u64,
 }
@@ -92,22 +92,22 @@ fn read(log: &Path, offset: u64, bytes_max: usize) -> std::io::Result<(Vec<u8>, 
     let _reading = lock(&READING);
     let parts = parts(log)?;
     let Some(newest) = parts.last() else { return Ok((Vec::new(), 0)) };
-    let first = begin(log, &parts);
+    let first = first_offset(log, &parts);
     let end = first + parts.iter().map(|part| part.length).sum::<u64>();
-    remember(log, Place { newest: newest.identity, begins: end - newest.length, ends: end });
+    save_offsets(log, Offsets { newest: newest.identity, begins: end - newest.length, ends: end });
     // An offset past the end belongs to another log: the guest has migrated here since.
     let mut next = if offset > end { first } else { offset.max(first) };
     let (mut bytes, mut begins) = (Vec::new(), first);
     for part in parts {
         let ends = begins + part.length;
         if next < ends {
-            let room = bytes_max - bytes.len();
-            let wanted = usize::try_from(ends - next).unwrap_or(usize::MAX).min(room);
+            let remaining = bytes_max - bytes.len();
+            let wanted = usize::try_from(ends - next).unwrap_or(usize::MAX).min(remaining);
             let mut read = vec![0; wanted];
             let count = part.file.read_at(&mut read, next - begins)?;
             bytes.extend_from_slice(&read[..count]);
             next += count as u64;
-            if count < wanted || wanted == room {
+            if count < wanted || wanted == remaining {
                 break;
             }
         }
@@ -117,9 +117,9 @@ fn read(log: &Path, offset: u64, bytes_max: usize) -> std::io::Result<(Vec<u8>, 
 }
 
 /// A log's files, the oldest first.
-fn parts(log: &Path) -> std::io::Result<Vec<Part>> {
-    let mut parts: Vec<Part> = Vec::new();
-    let old = (0..OLD_MAX).map(|number| {
+fn parts(log: &Path) -> std::io::Result<Vec<LogFile>> {
+    let mut parts: Vec<LogFile> = Vec::new();
+    let old = (0..ROTATED_MAX).map(|number| {
         let mut name = log.as_os_str().to_owned();
         name.push(format!(".{number}"));
         PathBuf::from(name)
@@ -136,9 +136,9 @@ fn parts(log: &Path) -> std::io::Result<Vec<Part>> {
             Err(error) => return Err(error),
         };
         let metadata = file.metadata()?;
-        let (identity, length) = (Identity::of(&metadata), metadata.len());
+        let (identity, length) = (FileId::of(&metadata), metadata.len());
         if parts.iter().all(|part| part.identity != identity) {
-            parts.push(Part { file, identity, length });
+            parts.push(LogFile { file, identity, length });
         }
     }
     parts.reverse();
@@ -146,28 +146,28 @@ fn parts(log: &Path) -> std::io::Result<Vec<Part>> {
 }
 
 /// The offset at which the oldest file begins.
-fn begin(log: &Path, parts: &[Part]) -> u64 {
-    let known = std::fs::read(memory(log)).ok();
-    let Some(known) = known.and_then(|text| serde_json::from_slice::<Place>(&text).ok()) else {
+fn first_offset(log: &Path, parts: &[LogFile]) -> u64 {
+    let saved = std::fs::read(offsets_file(log)).ok();
+    let Some(saved) = saved.and_then(|text| serde_json::from_slice::<Offsets>(&text).ok()) else {
         return 0;
     };
-    match parts.iter().position(|part| part.identity == known.newest) {
+    match parts.iter().position(|part| part.identity == saved.newest) {
         Some(at) => {
-            known.begins.saturating_sub(parts[..at].iter().map(|part| part.length).sum::<u64>())
+            saved.begins.saturating_sub(parts[..at].iter().map(|part| part.length).sum::<u64>())
         }
         // All files from the last read have been deleted.
-        None => known.ends,
+        None => saved.ends,
     }
 }
 
-fn memory(log: &Path) -> PathBuf {
+fn offsets_file(log: &Path) -> PathBuf {
     log.with_extension("place")
 }
 
-fn remember(log: &Path, place: Place) {
-    let path = memory(log);
-    let text = serde_json::to_vec(&place).unwrap_or_default();
-    if std::fs::read(&path).is_ok_and(|known| known == text) {
+fn save_offsets(log: &Path, offsets: Offsets) {
+    let path = offsets_file(log);
+    let text = serde_json::to_vec(&offsets).unwrap_or_default();
+    if std::fs::read(&path).is_ok_and(|saved| saved == text) {
         return;
     }
     let new = path.with_extension("tmp");

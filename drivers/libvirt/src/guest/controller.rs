@@ -7,7 +7,7 @@
 use serde::Serialize;
 
 /// Spare ports for hotplug.
-const FREE: usize = 12;
+const SPARE_PORTS: usize = 12;
 
 #[derive(Serialize)]
 pub(crate) struct Controller {
@@ -48,6 +48,6 @@ impl Controller {
         // Other kinds of USB controllers keep QEMU busy when the guest is idle.
         let address = Some(Address::at("0x1d"));
         let usb = Controller { kind: "usb", model: "qemu-xhci", index: 0, address };
-        (1..=devices + others + FREE).map(port).chain([usb]).collect()
+        (1..=devices + others + SPARE_PORTS).map(port).chain([usb]).collect()
     }
 }

@@ -14,7 +14,7 @@ use drivers::{DriverError, ErrorKind};
 use serde::{Deserialize, Serialize};
 use virt::{connect::Connect, sys};
 
-use crate::{guest::xml::MACHINE, host::Inner, libvirt::error::libvirt};
+use crate::{guest::xml::MACHINE, host::CallContext, libvirt::error::libvirt};
 
 static LEVELS: [(&str, &[&str]); 2] = [(CPU_DEFAULT, V2), ("x86-64-v3", V3)];
 const V2: &[&str] = &["cx16", "lahf_lm", "pni", "popcnt", "sse4.1", "sse4.2", "ssse3"];
@@ -71,14 +71,14 @@ impl Cpu {
             LEVELS.iter().position(|(level, _)| *level == name).map(|last| &LEVELS[..=last]);
         let added = levels.into_iter().flatten().flat_map(|(_, features)| features.iter().copied());
         let added = added.map(|name| Feature { policy: "require", name });
-        let without = levels.map(|_| Feature { policy: "disable", name: "svm" });
+        let disabled = levels.map(|_| Feature { policy: "disable", name: "svm" });
         let name = if levels.is_some() { "qemu64" } else { name };
         Cpu {
             mode: "custom",
             matches: Some("exact"),
             check: "partial",
             model: Some(Model { fallback: "forbid", name: name.to_owned() }),
-            feature: added.chain(without).collect(),
+            feature: added.chain(disabled).collect(),
         }
     }
 }
@@ -100,13 +100,13 @@ struct Mode {
     #[serde(rename = "@name")]
     name: String,
     #[serde(default)]
-    model: Vec<Known>,
+    model: Vec<HostModel>,
     #[serde(default)]
-    feature: Vec<Had>,
+    feature: Vec<HostFeature>,
 }
 
 #[derive(Deserialize)]
-struct Known {
+struct HostModel {
     #[serde(rename = "@usable")]
     usable: Option<String>,
     #[serde(rename = "$text")]
@@ -114,22 +114,22 @@ struct Known {
 }
 
 #[derive(Deserialize)]
-struct Had {
+struct HostFeature {
     #[serde(rename = "@policy")]
     policy: String,
     #[serde(rename = "@name")]
     name: String,
 }
 
-impl Inner {
+impl CallContext {
     /// The CPU models that the host can offer to guests.
     pub(crate) fn cpus(&self) -> Result<Cpus, DriverError> {
         let connect = self.connect()?;
         let (arch, machine) = (Some("x86_64"), Some(MACHINE));
-        let told = connect.domain_capabilities(None, arch, machine, Some(&self.virt_type), 0);
-        let mut cpus = read(&told.map_err(|error| self.failed(&error))?)?;
+        let xml = connect.domain_capabilities(None, arch, machine, Some(&self.virt_type), 0);
+        let mut cpus = read(&xml.map_err(|error| self.failed(&error))?)?;
         for (level, _) in LEVELS {
-            if self.runs(&connect, &Cpu::named(level))? {
+            if self.supports_cpu(&connect, &Cpu::named(level))? {
                 cpus.models.insert(level.to_owned());
             }
         }
@@ -138,10 +138,10 @@ impl Inner {
 
     /// Whether guests here can have this CPU.
     #[allow(unsafe_code, reason = "the virt crate does not have this call")]
-    fn runs(&self, connect: &Connect, cpu: &Cpu) -> Result<bool, DriverError> {
-        let text = |text: &str| CString::new(text).map_err(|error| unread(&error));
+    fn supports_cpu(&self, connect: &Connect, cpu: &Cpu) -> Result<bool, DriverError> {
+        let text = |text: &str| CString::new(text).map_err(|error| parse_error(&error));
         let (arch, machine, kind) = (text("x86_64")?, text(MACHINE)?, text(&self.virt_type)?);
-        let cpu = quick_xml::se::to_string(cpu).map_err(|error| unread(&error))?;
+        let cpu = quick_xml::se::to_string(cpu).map_err(|error| parse_error(&error))?;
         let cpu = text(&cpu)?;
         // SAFETY: the connection and all strings outlive the call, which keeps none of them.
         let compared = unsafe {
@@ -164,14 +164,16 @@ impl Inner {
 
 fn read(capabilities: &str) -> Result<Cpus, DriverError> {
     let all: Capabilities =
-        quick_xml::de::from_str(capabilities).map_err(|error| unread(&error))?;
+        quick_xml::de::from_str(capabilities).map_err(|error| parse_error(&error))?;
     let mut cpus = Cpus::default();
     for mode in all.cpu.mode {
         match mode.name.as_str() {
             "host-model" => {
                 let Some(model) = mode.model.first() else { continue };
-                let features =
-                    mode.feature.iter().map(|had| format!("{}={}\n", had.name, had.policy));
+                let features = mode
+                    .feature
+                    .iter()
+                    .map(|feature| format!("{}={}\n", feature.name, feature.policy));
                 let mut features: Vec<String> = features.collect();
                 features.sort();
                 let digest = Digest::sha256(features.concat().as_bytes()).to_string();
@@ -188,7 +190,7 @@ fn read(capabilities: &str) -> Result<Cpus, DriverError> {
     Ok(cpus)
 }
 
-fn unread(error: &dyn std::fmt::Display) -> DriverError {
+fn parse_error(error: &dyn std::fmt::Display) -> DriverError {
     DriverError::new(ErrorKind::Protocol, format!("cannot read the host's CPU models: {error}"))
 }
 

@@ -12,13 +12,13 @@ use domain::{
     host::Capability,
     vm::{Firmware, VmSpec},
 };
-use drivers::{DriverError, ErrorKind, Order};
+use drivers::{DriverError, ErrorKind, LaunchSpec};
 use serde::Serialize;
 
-use crate::host::Inner;
+use crate::host::CallContext;
 
 /// Directories of firmware descriptors, from packages and from admins.
-const DESCRIPTIONS: [&str; 2] = ["/usr/share/qemu/firmware", "/etc/qemu/firmware"];
+const DESCRIPTORS: [&str; 2] = ["/usr/share/qemu/firmware", "/etc/qemu/firmware"];
 /// The programs that libvirt starts for a TPM.
 const EMULATOR: [&str; 2] = ["swtpm", "swtpm_setup"];
 
@@ -48,32 +48,32 @@ impl Tpm {
 pub(crate) fn missing() -> BTreeSet<Capability> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     let programs: Vec<PathBuf> = std::env::split_paths(&path).collect();
-    missing_in(&DESCRIPTIONS.map(PathBuf::from), &programs)
+    missing_in(&DESCRIPTORS.map(PathBuf::from), &programs)
 }
 
-fn missing_in(descriptions: &[PathBuf], programs: &[PathBuf]) -> BTreeSet<Capability> {
-    let files = descriptions.iter().filter_map(|directory| directory.read_dir().ok()).flatten();
+fn missing_in(descriptors: &[PathBuf], programs: &[PathBuf]) -> BTreeSet<Capability> {
+    let files = descriptors.iter().filter_map(|directory| directory.read_dir().ok()).flatten();
     // The directories also hold descriptors for other architectures.
     let mut texts = files.flatten().filter_map(|file| std::fs::read_to_string(file.path()).ok());
     let has_uefi = texts.any(|text| text.contains("\"x86_64\""));
-    let is_there = |name: &&str| programs.iter().any(|directory| directory.join(name).exists());
-    let has_tpm = EMULATOR.iter().all(is_there);
-    let had = [(Capability::Uefi, has_uefi), (Capability::Tpm, has_tpm)];
-    had.into_iter().filter(|(_, has)| !has).map(|(capability, _)| capability).collect()
+    let is_installed = |name: &&str| programs.iter().any(|directory| directory.join(name).exists());
+    let has_tpm = EMULATOR.iter().all(is_installed);
+    let present = [(Capability::Uefi, has_uefi), (Capability::Tpm, has_tpm)];
+    present.into_iter().filter(|(_, has)| !has).map(|(capability, _)| capability).collect()
 }
 
 /// Fails if the spec needs UEFI or a TPM that this host lacks.
-pub(crate) fn expect(spec: &VmSpec) -> Result<(), DriverError> {
+pub(crate) fn check_installed(spec: &VmSpec) -> Result<(), DriverError> {
     let needs = [
         (spec.firmware != Firmware::Bios, Capability::Uefi, "UEFI firmware", "ovmf"),
         (spec.tpm, Capability::Tpm, "TPM emulator", "swtpm-tools"),
     ];
-    if needs.iter().all(|(is_so, ..)| !is_so) {
+    if needs.iter().all(|(is_needed, ..)| !is_needed) {
         return Ok(());
     }
     let missing = missing();
-    for (is_so, capability, what, package) in needs {
-        if is_so && missing.contains(&capability) {
+    for (is_needed, capability, what, package) in needs {
+        if is_needed && missing.contains(&capability) {
             let message = format!(
                 "the host has no {what}: run `apt install {package}` there, then start the VM again"
             );
@@ -83,24 +83,24 @@ pub(crate) fn expect(spec: &VmSpec) -> Result<(), DriverError> {
     Ok(())
 }
 
-impl Inner {
+impl CallContext {
     /// Path of the guest's UEFI variable store. UEFI with Secure Boot has a separate file, because that holds the keys.
     pub(crate) fn nvram(
         &self,
-        order: &Order,
+        launch: &LaunchSpec,
         directory: &Path,
     ) -> Result<Option<PathBuf>, DriverError> {
-        let name = match order.spec.firmware {
+        let name = match launch.spec.firmware {
             Firmware::Bios => return Ok(None),
             Firmware::Uefi => "uefi.nvram",
             Firmware::UefiSecure => "uefi-secure.nvram",
         };
-        let pool = self.pools.directory(order)?;
+        let pool = self.pools.directory(launch)?;
         let path = pool.as_deref().unwrap_or(directory).join(name);
         if path.exists()
             && let Some(user) = self.qemu_user()?
         {
-            user.take(std::slice::from_ref(&path))?;
+            user.chown(std::slice::from_ref(&path))?;
         }
         Ok(Some(path))
     }
@@ -126,9 +126,9 @@ mod tests {
             (&programs, "swtpm_setup", "", BTreeSet::from([Capability::Uefi])),
             (&described, "60-edk2-x86_64.json", r#"{"architecture": "x86_64"}"#, BTreeSet::new()),
         ];
-        for (place, name, text, expected) in files {
-            std::fs::create_dir_all(place).unwrap();
-            std::fs::write(place.join(name), text).unwrap();
+        for (parent, name, text, expected) in files {
+            std::fs::create_dir_all(parent).unwrap();
+            std::fs::write(parent.join(name), text).unwrap();
             assert_eq!(missing(), expected, "{name}");
         }
     }

@@ -27,14 +27,14 @@ impl Process {
         let (wanted, processes) = (vm.to_string(), std::fs::read_dir("/proc").ok()?);
         let pids = processes.flatten().filter_map(|entry| entry.file_name().to_str()?.parse().ok());
         let network = |process: &str| std::fs::read_link(format!("/proc/{process}/ns/net")).ok();
-        let here = network("self");
-        let executes = |pid: &i32| {
+        let own_namespace = network("self");
+        let is_qemu = |pid: &i32| {
             let arguments = std::fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
             let arguments: Vec<&[u8]> = arguments.split(|byte| *byte == 0).collect();
             arguments.windows(2).any(|pair| pair[0] == b"-uuid" && pair[1] == wanted.as_bytes())
-                && network(&pid.to_string()) == here
+                && network(&pid.to_string()) == own_namespace
         };
-        let pid = pids.into_iter().find(executes)?;
+        let pid = pids.into_iter().find(is_qemu)?;
         Some(Process { pid, began: began(pid)? })
     }
 
@@ -47,24 +47,24 @@ impl Process {
     pub(crate) fn has_open(self, file: &Path) -> bool {
         let Ok(wanted) = file.metadata() else { return false };
         let files = std::fs::read_dir(format!("/proc/{}/fd", self.pid));
-        let is_it = |open: std::io::Result<DirEntry>| {
-            let about = open.and_then(|open| std::fs::metadata(open.path()));
-            about.is_ok_and(|it| (it.dev(), it.ino()) == (wanted.dev(), wanted.ino()))
+        let is_wanted = |open: std::io::Result<DirEntry>| {
+            let metadata = open.and_then(|open| std::fs::metadata(open.path()));
+            metadata.is_ok_and(|it| (it.dev(), it.ino()) == (wanted.dev(), wanted.ino()))
         };
         match files {
-            Ok(mut files) => files.any(is_it),
+            Ok(mut files) => files.any(is_wanted),
             Err(_) => self.is_alive(),
         }
     }
 
     /// Sends SIGTERM, on which QEMU closes its disks cleanly, then SIGKILL. Returns whether the process has ended: one
     /// that is blocked on disk I/O may not.
-    pub(crate) fn end(self) -> bool {
+    pub(crate) fn terminate(self) -> bool {
         const STEPS: [(Signal, Duration); 2] =
             [(Signal::TERM, Duration::from_secs(10)), (Signal::KILL, Duration::from_secs(5))];
-        STEPS.into_iter().any(|(signal, patience)| {
+        STEPS.into_iter().any(|(signal, timeout)| {
             self.send(signal);
-            self.ends_within(patience)
+            self.wait_for_exit(timeout)
         })
     }
 
@@ -74,14 +74,14 @@ impl Process {
     }
 
     /// Waits for the process to end. Returns false on timeout.
-    pub(crate) fn ends_within(self, patience: Duration) -> bool {
-        const LOOK: Duration = Duration::from_millis(5);
-        let begun = Instant::now();
+    pub(crate) fn wait_for_exit(self, timeout: Duration) -> bool {
+        const POLL_INTERVAL: Duration = Duration::from_millis(5);
+        let started = Instant::now();
         while self.is_alive() {
-            if begun.elapsed() > patience {
+            if started.elapsed() > timeout {
                 return false;
             }
-            std::thread::sleep(LOOK);
+            std::thread::sleep(POLL_INTERVAL);
         }
         true
     }
@@ -101,14 +101,14 @@ impl Process {
 /// The start time of a process; `None` if it has ended.
 fn began(pid: i32) -> Option<u64> {
     const STATE: usize = 0;
-    const BEGAN: usize = 19;
+    const START_TIME: usize = 19;
     let text = std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
     // The name is in parentheses and may contain anything.
     let fields: Vec<&str> = text.rsplit_once(')')?.1.split_whitespace().collect();
     // The state is that of the main thread. Other threads may still be blocked on a disk, and write to it.
     let others = || std::fs::read_dir(format!("/proc/{pid}/task")).is_ok_and(|all| all.count() > 1);
     let ended = matches!(*fields.get(STATE)?, "Z" | "X") && !others();
-    fields.get(BEGAN)?.parse().ok().filter(|_| !ended)
+    fields.get(START_TIME)?.parse().ok().filter(|_| !ended)
 }
 
 #[cfg(test)]
@@ -126,10 +126,10 @@ mod tests {
         let (mut child, process) = child("exec sleep 60");
         assert!(process.is_alive());
         assert!(!Process { began: process.began + 1, ..process }.is_alive());
-        assert!(!process.ends_within(Duration::from_millis(20)));
+        assert!(!process.wait_for_exit(Duration::from_millis(20)));
         child.kill().unwrap();
         // Until `wait`, the child is a zombie.
-        assert!(process.ends_within(Duration::from_secs(60)));
+        assert!(process.wait_for_exit(Duration::from_secs(60)));
         child.wait().unwrap();
         assert!(!process.is_alive());
     }
@@ -141,9 +141,9 @@ mod tests {
         std::fs::write(&other, "").unwrap();
         let (mut child, process) =
             child(&format!("exec 5>{}; echo; exec sleep 60", open.display()));
-        let begun = Instant::now();
+        let started = Instant::now();
         while !process.has_open(&open) {
-            assert!(begun.elapsed() < Duration::from_secs(60));
+            assert!(started.elapsed() < Duration::from_secs(60));
         }
         assert!(!process.has_open(&other));
         child.kill().unwrap();
@@ -156,9 +156,9 @@ mod tests {
         let (mut child, process) = child("exec sleep 60");
         // Another process with the same pid is not signalled.
         Process { began: process.began + 1, ..process }.kill();
-        assert!(!process.ends_within(Duration::from_millis(20)));
-        assert!(process.end());
-        assert!(process.end(), "the call is idempotent");
+        assert!(!process.wait_for_exit(Duration::from_millis(20)));
+        assert!(process.terminate());
+        assert!(process.terminate(), "the call is idempotent");
         child.wait().unwrap();
     }
 }

@@ -3,19 +3,19 @@
 use std::path::PathBuf;
 
 use domain::id::VmId;
-use drivers::{DriverError, ErrorKind, PICTURE_BYTES_MAX};
+use drivers::{DriverError, ErrorKind, SCREENSHOT_BYTES_MAX};
 use virt::{connect::Connect, domain::Domain, stream::Stream};
 
-use crate::{guest::xml, host::Inner};
+use crate::{guest::xml, host::CallContext};
 
 /// The screenshot format of QEMU 7.1 and later.
 const PNG: &str = "image/png";
 /// The first screen of a guest.
-const FIRST: u32 = 0;
+const FIRST_SCREEN: u32 = 0;
 
-impl Inner {
+impl CallContext {
     pub(crate) fn screen_socket(&self, id: VmId) -> Result<PathBuf, DriverError> {
-        self.expect_guest(id)?;
+        self.check_running(id)?;
         let socket = xml::screen_socket(&self.directory(id));
         if socket.exists() {
             return Ok(socket);
@@ -24,40 +24,42 @@ impl Inner {
         Err(DriverError::new(ErrorKind::Conflict, message))
     }
 
-    pub(crate) fn picture(&self, id: VmId) -> Result<Vec<u8>, DriverError> {
-        self.expect_guest(id)?;
+    pub(crate) fn screenshot(&self, id: VmId) -> Result<Vec<u8>, DriverError> {
+        self.check_running(id)?;
         let domain = self.existing(id)?;
-        take(&self.connect()?, &domain).map_err(|error| match error {
-            Untaken::Libvirt(error) => self.failed(&error),
-            Untaken::Unusable(message) => DriverError::new(ErrorKind::Permanent, message),
+        take_screenshot(&self.connect()?, &domain).map_err(|error| match error {
+            ScreenshotError::Libvirt(error) => self.failed(&error),
+            ScreenshotError::Unusable(message) => DriverError::new(ErrorKind::Permanent, message),
         })
     }
 }
 
 /// Why a screenshot failed.
 #[derive(Debug)]
-enum Untaken {
+enum ScreenshotError {
     Libvirt(virt::error::Error),
     Unusable(String),
 }
 
-impl From<virt::error::Error> for Untaken {
-    fn from(error: virt::error::Error) -> Untaken {
-        Untaken::Libvirt(error)
+impl From<virt::error::Error> for ScreenshotError {
+    fn from(error: virt::error::Error) -> ScreenshotError {
+        ScreenshotError::Libvirt(error)
     }
 }
 
 /// Takes a screenshot. `connect` must be the connection of `domain`.
-fn take(connect: &Connect, domain: &Domain) -> Result<Vec<u8>, Untaken> {
+fn take_screenshot(connect: &Connect, domain: &Domain) -> Result<Vec<u8>, ScreenshotError> {
     let stream = Stream::new(connect, 0)?;
-    let kind = domain.screenshot(&stream, FIRST, 0)?;
+    let kind = domain.screenshot(&stream, FIRST_SCREEN, 0)?;
     let received = if kind == PNG {
         receive(&stream)
     } else {
-        Err(Untaken::Unusable(format!("the host's QEMU takes screenshots as {kind}, not as {PNG}")))
+        Err(ScreenshotError::Unusable(format!(
+            "the host's QEMU takes screenshots as {kind}, not as {PNG}"
+        )))
     };
     match received {
-        Ok(picture) => stream.finish().map(|()| picture).map_err(Untaken::Libvirt),
+        Ok(screenshot) => stream.finish().map(|()| screenshot).map_err(ScreenshotError::Libvirt),
         // Abort, or the rest of the screenshot would be sent on a connection that later calls reuse.
         Err(error) => {
             let _ = stream.abort();
@@ -66,18 +68,18 @@ fn take(connect: &Connect, domain: &Domain) -> Result<Vec<u8>, Untaken> {
     }
 }
 
-fn receive(stream: &Stream) -> Result<Vec<u8>, Untaken> {
-    let (mut picture, mut piece) = (Vec::new(), vec![0; 64 << 10]);
+fn receive(stream: &Stream) -> Result<Vec<u8>, ScreenshotError> {
+    let (mut screenshot, mut chunk) = (Vec::new(), vec![0; 64 << 10]);
     loop {
-        let count = usize::try_from(stream.recv(&mut piece)?).unwrap_or_default();
+        let count = usize::try_from(stream.recv(&mut chunk)?).unwrap_or_default();
         if count == 0 {
-            return Ok(picture);
+            return Ok(screenshot);
         }
-        if picture.len() + count > PICTURE_BYTES_MAX {
-            let message = format!("the screenshot is larger than {PICTURE_BYTES_MAX} bytes");
-            return Err(Untaken::Unusable(message));
+        if screenshot.len() + count > SCREENSHOT_BYTES_MAX {
+            let message = format!("the screenshot is larger than {SCREENSHOT_BYTES_MAX} bytes");
+            return Err(ScreenshotError::Unusable(message));
         }
-        picture.extend_from_slice(&piece[..count]);
+        screenshot.extend_from_slice(&chunk[..count]);
     }
 }
 
@@ -92,9 +94,9 @@ mod tests {
         let domain = connect.lookup_domain_by_name("test").unwrap();
         // The connection can be reused.
         for _ in 0..2 {
-            let picture = take(&connect, &domain).unwrap();
-            assert!(picture.starts_with(b"\x89PNG\r\n"), "{:?}", picture.get(..8));
-            assert!(picture.ends_with(b"IEND\xae\x42\x60\x82"));
+            let screenshot = take_screenshot(&connect, &domain).unwrap();
+            assert!(screenshot.starts_with(b"\x89PNG\r\n"), "{:?}", screenshot.get(..8));
+            assert!(screenshot.ends_with(b"IEND\xae\x42\x60\x82"));
         }
     }
 }

@@ -5,60 +5,60 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use drivers::{DriverError, Order};
+use drivers::{DriverError, LaunchSpec};
 
 use crate::{disk, libvirt::error::io};
 
 /// Creates the seed, once in the instance's life. A VM that began without a seed never gets one, because cloud-init
 /// would treat the guest as new.
 pub(crate) fn ensure(
-    order: &Order,
+    launch: &LaunchSpec,
     directory: &Path,
     boots_disk: bool,
 ) -> Result<Option<PathBuf>, DriverError> {
-    let spec = &order.spec;
-    let says_more = !spec.user_data.is_empty() || !spec.network_config.is_empty();
-    if !(says_more || order.seeded && boots_disk) {
+    let spec = &launch.spec;
+    let has_config = !spec.user_data.is_empty() || !spec.network_config.is_empty();
+    if !(has_config || launch.seeded && boots_disk) {
         return Ok(None);
     }
     let path = directory.join("seed.iso");
     if !path.exists() {
-        let partial = disk::partial(order, &path);
-        std::fs::write(&partial, cd("cidata", &files(order))).map_err(io("the seed"))?;
-        disk::finish(&partial, &path)?;
+        let partial = disk::partial(launch, &path);
+        std::fs::write(&partial, iso("cidata", &files(launch))).map_err(io("the seed"))?;
+        disk::finalize(&partial, &path)?;
     }
     Ok(Some(path))
 }
 
 /// The seed's files, under the names that cloud-init expects, sorted by name.
-fn files(order: &Order) -> Vec<(&'static str, Vec<u8>)> {
+fn files(launch: &LaunchSpec) -> Vec<(&'static str, Vec<u8>)> {
     // Quoted, because YAML does not read a name such as `no` or `007` as a string.
-    let meta = format!("instance-id: {}\nlocal-hostname: \"{}\"\n", order.vm, order.name);
-    let network = match order.spec.network_config.as_str() {
-        "" if order.seeded => network(order),
+    let meta = format!("instance-id: {}\nlocal-hostname: \"{}\"\n", launch.vm, launch.name);
+    let network = match launch.spec.network_config.as_str() {
+        "" if launch.seeded => network(launch),
         given => given.to_owned(),
     };
     let mut files = vec![("META-DATA", meta.into_bytes())];
     if !network.is_empty() {
         files.push(("NETWORK-CONFIG", network.into_bytes()));
     }
-    files.push(("USER-DATA", order.spec.user_data.as_bytes().to_vec()));
+    files.push(("USER-DATA", launch.spec.user_data.as_bytes().to_vec()));
     files
 }
 
 /// Enables DHCP on all NICs; by default cloud-init configures only one. The boot waits only for the first.
-fn network(order: &Order) -> String {
+fn network(launch: &LaunchSpec) -> String {
     let mut text = "version: 2\nethernets:".to_owned();
-    for (card, _) in (0..).zip(&order.spec.nics) {
-        let mac = order.mac(card);
+    for (nic, _) in (0..).zip(&launch.spec.nics) {
+        let mac = launch.mac(nic);
         let _ = write!(
             text,
-            "\n  eth{card}:\n    match:\n      macaddress: \"{mac}\"\n    set-name: eth{card}\n    dhcp4: true\n    \
+            "\n  eth{nic}:\n    match:\n      macaddress: \"{mac}\"\n    set-name: eth{nic}\n    dhcp4: true\n    \
              optional: {}",
-            card > 0
+            nic > 0
         );
     }
-    if order.spec.nics.is_empty() {
+    if launch.spec.nics.is_empty() {
         text.push_str(" {}");
     }
     text.push('\n');
@@ -72,7 +72,7 @@ const PATHS: [usize; 2] = [18, 19];
 const ROOT: usize = 20;
 
 /// Builds an ISO 9660 image with the files in its root directory.
-fn cd(label: &str, files: &[(&str, Vec<u8>)]) -> Vec<u8> {
+fn iso(label: &str, files: &[(&str, Vec<u8>)]) -> Vec<u8> {
     let mut root = entry(&[0], ROOT, SECTOR, true);
     root.extend(entry(&[1], ROOT, SECTOR, true));
     let mut contents = Vec::new();
@@ -84,22 +84,22 @@ fn cd(label: &str, files: &[(&str, Vec<u8>)]) -> Vec<u8> {
     }
     let size = ROOT + 1 + contents.len() / SECTOR;
 
-    let mut cd = vec![0; (ROOT + 1) * SECTOR];
+    let mut iso = vec![0; (ROOT + 1) * SECTOR];
     let mut put = |sector: usize, at: usize, bytes: &[u8]| {
         let at = sector * SECTOR + at;
-        cd[at..at + bytes.len()].copy_from_slice(bytes);
+        iso[at..at + bytes.len()].copy_from_slice(bytes);
     };
     put(16, 0, b"\x01CD001\x01");
     // Text fields are padded with spaces. Dates are left unspecified.
     put(16, 8, &[b' '; 64]);
     put(16, 40, label.as_bytes());
-    put(16, 80, &both(size));
+    put(16, 80, &both_endian(size));
     for (at, number) in [(120, 1), (124, 1), (128, SECTOR)] {
-        put(16, at, &both_short(number));
+        put(16, at, &both_endian_u16(number));
     }
-    put(16, 132, &both(10));
-    put(16, 140, &little(PATHS[0]));
-    put(16, 148, &big(PATHS[1]));
+    put(16, 132, &both_endian(10));
+    put(16, 140, &little_endian(PATHS[0]));
+    put(16, 148, &big_endian(PATHS[1]));
     put(16, 156, &entry(&[0], ROOT, SECTOR, true));
     put(16, 190, &[b' '; 623]);
     for at in [813, 830, 847, 864] {
@@ -108,11 +108,11 @@ fn cd(label: &str, files: &[(&str, Vec<u8>)]) -> Vec<u8> {
     put(16, 881, &[1]);
     put(17, 0, b"\xffCD001\x01");
     // The path tables list only the root, which is its own parent.
-    put(PATHS[0], 0, &[&[1, 0][..], &little(ROOT), &[1, 0, 0, 0]].concat());
-    put(PATHS[1], 0, &[&[1, 0][..], &big(ROOT), &[0, 1, 0, 0]].concat());
+    put(PATHS[0], 0, &[&[1, 0][..], &little_endian(ROOT), &[1, 0, 0, 0]].concat());
+    put(PATHS[1], 0, &[&[1, 0][..], &big_endian(ROOT), &[0, 1, 0, 0]].concat());
     put(ROOT, 0, &root);
-    cd.extend(contents);
-    cd
+    iso.extend(contents);
+    iso
 }
 
 /// A directory record.
@@ -120,11 +120,11 @@ fn entry(name: &[u8], at: usize, bytes: usize, is_directory: bool) -> Vec<u8> {
     // 33 bytes plus the name, padded to an even length.
     let length = (33 + name.len()).next_multiple_of(2);
     let mut entry = vec![byte(length), 0];
-    entry.extend(both(at));
-    entry.extend(both(bytes));
+    entry.extend(both_endian(at));
+    entry.extend(both_endian(bytes));
     entry.extend([0; 7]);
     entry.extend([if is_directory { 2 } else { 0 }, 0, 0]);
-    entry.extend(both_short(1));
+    entry.extend(both_endian_u16(1));
     entry.push(byte(name.len()));
     entry.extend(name);
     entry.resize(length, 0);
@@ -135,20 +135,20 @@ fn byte(number: usize) -> u8 {
     u8::try_from(number).unwrap_or(u8::MAX)
 }
 
-fn little(number: usize) -> [u8; 4] {
+fn little_endian(number: usize) -> [u8; 4] {
     u32::try_from(number).unwrap_or(u32::MAX).to_le_bytes()
 }
 
-fn big(number: usize) -> [u8; 4] {
+fn big_endian(number: usize) -> [u8; 4] {
     u32::try_from(number).unwrap_or(u32::MAX).to_be_bytes()
 }
 
 /// ISO 9660 stores numbers in both byte orders.
-fn both(number: usize) -> Vec<u8> {
-    [little(number), big(number)].concat()
+fn both_endian(number: usize) -> Vec<u8> {
+    [little_endian(number), big_endian(number)].concat()
 }
 
-fn both_short(number: usize) -> Vec<u8> {
+fn both_endian_u16(number: usize) -> Vec<u8> {
     let number = u16::try_from(number).unwrap_or(u16::MAX);
     [number.to_le_bytes(), number.to_be_bytes()].concat()
 }
@@ -168,7 +168,7 @@ mod tests {
 
     use super::*;
 
-    fn order(called: &str, seeded: bool) -> Order {
+    fn launch(vm_name: &str, seeded: bool) -> LaunchSpec {
         let name = |text: &str| Name::new(text).unwrap();
         let image = Image {
             id: ImageId::from_untyped_uuid(uuid::Uuid::from_u128(1)),
@@ -180,20 +180,20 @@ mod tests {
             holders: Default::default(),
             revision: Revision::ZERO,
         };
-        Order {
+        LaunchSpec {
             vm: VmId::from_untyped_uuid(uuid::Uuid::from_u128(7)),
             fence: Fence::new(1, 1),
             lease: Fence::ZERO,
             project: name("default"),
             isolated: false,
-            name: name(called),
+            name: name(vm_name),
             spec: Arc::new(VmSpec::new(name("disk"), 1, 64)),
             generation: 1,
             reboots: 0,
             image: Arc::new(image),
             pool: None,
             rental: None,
-            disks_made: false,
+            disks_created: false,
             disks: Default::default(),
             macs: vec!["62:00:00:00:00:01".parse().unwrap(), "62:00:00:00:00:02".parse().unwrap()],
             seeded,
@@ -202,66 +202,66 @@ mod tests {
     }
 
     /// Reads a seed's files through its root directory, as a guest would.
-    fn made(order: &Order, boots_disk: bool) -> Vec<(String, Vec<u8>)> {
+    fn seed_files(launch: &LaunchSpec, boots_disk: bool) -> Vec<(String, Vec<u8>)> {
         let directory = tempfile::tempdir().unwrap();
-        let Some(path) = ensure(order, directory.path(), boots_disk).unwrap() else {
+        let Some(path) = ensure(launch, directory.path(), boots_disk).unwrap() else {
             return Vec::new();
         };
-        let cd = std::fs::read(path).unwrap();
-        assert_eq!(&cd[16 * SECTOR + 40..][..7], b"cidata ");
-        let number = |at: usize| u32::from_le_bytes(cd[at..at + 4].try_into().unwrap()) as usize;
-        assert_eq!(number(16 * SECTOR + 80) * SECTOR, cd.len());
+        let iso = std::fs::read(path).unwrap();
+        assert_eq!(&iso[16 * SECTOR + 40..][..7], b"cidata ");
+        let number = |at: usize| u32::from_le_bytes(iso[at..at + 4].try_into().unwrap()) as usize;
+        assert_eq!(number(16 * SECTOR + 80) * SECTOR, iso.len());
         let mut at = number(16 * SECTOR + 156 + 2) * SECTOR;
         let mut files = Vec::new();
-        while cd[at] != 0 {
-            let name = &cd[at + 33..][..usize::from(cd[at + 32])];
+        while iso[at] != 0 {
+            let name = &iso[at + 33..][..usize::from(iso[at + 32])];
             let (from, length) = (number(at + 2) * SECTOR, number(at + 10));
-            let is_directory = cd[at + 25] == 2;
+            let is_directory = iso[at + 25] == 2;
             if !is_directory {
                 let name = String::from_utf8(name.to_vec()).unwrap();
-                files.push((name, cd[from..from + length].to_vec()));
+                files.push((name, iso[from..from + length].to_vec()));
             }
-            at += usize::from(cd[at]);
+            at += usize::from(iso[at]);
         }
         files
     }
 
     #[test]
     fn seed_has_identity_and_network_config() {
-        let mut order = order("007", true);
-        let spec = Arc::make_mut(&mut order.spec);
+        let mut launch = launch("007", true);
+        let spec = Arc::make_mut(&mut launch.spec);
         spec.nics = vec![Nic { network: Network::Nat }, Nic { network: Network::Nat }];
         let packed: &[u8] = &[0x1f, 0x8b, 0, 0xff];
         spec.user_data = UserData::from(packed);
-        let files = made(&order, true);
+        let files = seed_files(&launch, true);
         let names: Vec<&str> = files.iter().map(|(name, _)| name.as_str()).collect();
         assert_eq!(names, ["META-DATA.;1", "NETWORK-CONFIG.;1", "USER-DATA.;1"]);
         let text = |number: usize| String::from_utf8(files[number].1.clone()).unwrap();
-        let id = order.vm;
+        let id = launch.vm;
         assert_eq!(text(0), format!("instance-id: {id}\nlocal-hostname: \"007\"\n"));
-        let card = |n: usize, optional: bool| {
+        let nic = |n: usize, optional: bool| {
             format!(
                 "  eth{n}:\n    match:\n      macaddress: \"62:00:00:00:00:0{}\"\n    set-name: eth{n}\n    \
                  dhcp4: true\n    optional: {optional}\n",
                 n + 1
             )
         };
-        let cards = [card(0, false), card(1, true)].concat();
-        assert_eq!(text(1), format!("version: 2\nethernets:\n{cards}"));
+        let nics = [nic(0, false), nic(1, true)].concat();
+        assert_eq!(text(1), format!("version: 2\nethernets:\n{nics}"));
         assert_eq!(files[2].1, packed);
-        Arc::make_mut(&mut order.spec).network_config = "version: 1\n".to_owned();
-        assert_eq!(made(&order, true)[1].1, b"version: 1\n");
+        Arc::make_mut(&mut launch.spec).network_config = "version: 1\n".to_owned();
+        assert_eq!(seed_files(&launch, true)[1].1, b"version: 1\n");
     }
 
     /// cloud-init would reinitialise a guest that finds a seed for the first time.
     #[test]
     fn vm_created_without_a_seed_gets_none() {
-        assert!(made(&order("old", false), true).is_empty());
-        assert!(made(&order("kernel", true), false).is_empty());
-        let mut old = order("old", false);
+        assert!(seed_files(&launch("old", false), true).is_empty());
+        assert!(seed_files(&launch("kernel", true), false).is_empty());
+        let mut old = launch("old", false);
         Arc::make_mut(&mut old.spec).user_data = "#!/bin/sh\n".to_owned().into();
-        let names: Vec<String> = made(&old, true).into_iter().map(|(name, _)| name).collect();
+        let names: Vec<String> = seed_files(&old, true).into_iter().map(|(name, _)| name).collect();
         assert_eq!(names, ["META-DATA.;1", "USER-DATA.;1"]);
-        assert_eq!(made(&order("new", true), true).len(), 3);
+        assert_eq!(seed_files(&launch("new", true), true).len(), 3);
     }
 }

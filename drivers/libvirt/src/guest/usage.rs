@@ -5,7 +5,7 @@ use drivers::{DriverError, ErrorKind, Usage};
 use serde::Deserialize;
 use virt::{domain::Domain, sys};
 
-use crate::host::Inner;
+use crate::host::CallContext;
 
 /// The part of a live definition with the target names of disks and NICs.
 #[derive(Deserialize)]
@@ -32,11 +32,11 @@ struct Target {
     name: String,
 }
 
-impl Inner {
+impl CallContext {
     pub(crate) fn usage(&self, id: VmId) -> Result<Usage, DriverError> {
         read(&self.existing(id)?).map_err(|error| match error {
-            Unread::Libvirt(error) => self.failed(&error),
-            Unread::Definition(error) => {
+            UsageError::Libvirt(error) => self.failed(&error),
+            UsageError::Definition(error) => {
                 let message = format!("the domain's definition cannot be read: {error}");
                 DriverError::new(ErrorKind::Protocol, message)
             }
@@ -44,23 +44,23 @@ impl Inner {
     }
 }
 
-enum Unread {
+enum UsageError {
     Libvirt(virt::error::Error),
     Definition(quick_xml::DeError),
 }
 
-impl From<virt::error::Error> for Unread {
-    fn from(error: virt::error::Error) -> Unread {
-        Unread::Libvirt(error)
+impl From<virt::error::Error> for UsageError {
+    fn from(error: virt::error::Error) -> UsageError {
+        UsageError::Libvirt(error)
     }
 }
 
-fn read(domain: &Domain) -> Result<Usage, Unread> {
+fn read(domain: &Domain) -> Result<Usage, UsageError> {
     if !domain.is_active()? {
         return Ok(Usage::default());
     }
     let live = domain.xml_desc(0)?;
-    let live: Live = quick_xml::de::from_str(&live).map_err(Unread::Definition)?;
+    let live: Live = quick_xml::de::from_str(&live).map_err(UsageError::Definition)?;
     let mut usage = Usage { cpu_ns: domain.info()?.cpu_time, ..Usage::default() };
     for stat in domain.memory_stats(0)? {
         if stat.tag == sys::VIR_DOMAIN_MEMORY_STAT_RSS {
@@ -74,7 +74,7 @@ fn read(domain: &Domain) -> Result<Usage, Unread> {
         usage.disk_read_bytes += count(stats.rd_bytes);
         usage.disk_written_bytes += count(stats.wr_bytes);
     }
-    for interface in live.devices.interface.into_iter().filter_map(|card| card.target) {
+    for interface in live.devices.interface.into_iter().filter_map(|nic| nic.target) {
         // From the guest's point of view: libvirt swaps the directions of the host's tap device.
         let stats = domain.interface_stats(&interface.name)?;
         usage.network_received_bytes += count(stats.rx_bytes);

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use domain::vm::{DiskBus, Failover};
-use drivers::{DriverError, ErrorKind, Order};
+use drivers::{DriverError, ErrorKind, LaunchSpec};
 use serde::Serialize;
 
 use crate::{
@@ -50,13 +50,13 @@ struct Domain<'a> {
 #[derive(Serialize)]
 struct Metadata {
     #[serde(rename = "novacron:body")]
-    instance: OurInstance,
+    instance: InstanceMetadata,
 }
 
 /// Metadata for admins and for recognising instances. The authoritative fence is in the record.
 #[derive(Serialize)]
 #[serde(rename = "body")]
-struct OurInstance {
+struct InstanceMetadata {
     #[serde(rename = "@xmlns:novacron", skip_serializing_if = "Option::is_none")]
     namespace: Option<&'static str>,
     #[serde(rename = "@project")]
@@ -217,14 +217,14 @@ struct Port {
 }
 
 /// The files of an instance on this host.
-pub(crate) struct Parts {
+pub(crate) struct InstanceFiles {
     pub(crate) kernel: Option<PathBuf>,
     pub(crate) initrd: Option<PathBuf>,
     /// Writable qcow2 disks, in the order of their names.
     pub(crate) disks: Vec<PathBuf>,
     pub(crate) volumes: Vec<volume::Device>,
     /// Whether QEMU's user owns the disks permanently.
-    pub(crate) disks_are_qemus: bool,
+    pub(crate) qemu_owns_disks: bool,
     /// The UEFI variable store.
     pub(crate) nvram: Option<PathBuf>,
     /// The NoCloud seed.
@@ -240,90 +240,94 @@ fn sysinfo(failover: Failover) -> Sysinfo {
     Sysinfo { kind: "smbios", system: System { entry } }
 }
 
-impl OurInstance {
-    fn of(order: &Order, namespace: Option<&'static str>) -> OurInstance {
-        OurInstance {
+impl InstanceMetadata {
+    fn of(launch: &LaunchSpec, namespace: Option<&'static str>) -> InstanceMetadata {
+        InstanceMetadata {
             namespace,
-            project: order.project.to_string(),
-            vm: order.vm.to_string(),
-            name: order.name.to_string(),
-            fence: order.fence.as_u64(),
+            project: launch.project.to_string(),
+            vm: launch.vm.to_string(),
+            name: launch.name.to_string(),
+            fence: launch.fence.as_u64(),
         }
     }
 }
 
 /// The domain's name: the VM's name, made unique by a part of its id.
-pub(crate) fn name(order: &Order) -> String {
-    format!("{}-{}", order.name, short(&order.vm.to_string()))
+pub(crate) fn name(launch: &LaunchSpec) -> String {
+    format!("{}-{}", launch.name, short_id(&launch.vm.to_string()))
 }
 
 /// The driver's metadata element, without the namespace, which libvirt adds.
-pub(crate) fn element(order: &Order) -> Result<String, DriverError> {
-    quick_xml::se::to_string(&OurInstance::of(order, None))
+pub(crate) fn metadata_element(launch: &LaunchSpec) -> Result<String, DriverError> {
+    quick_xml::se::to_string(&InstanceMetadata::of(launch, None))
         .map_err(|error| DriverError::new(ErrorKind::Permanent, error.to_string()))
 }
 
 /// The domain's definition.
-pub(crate) fn domain(order: &Order, parts: &Parts, virt_type: &str) -> Result<String, DriverError> {
-    let spec = &order.spec;
-    let cmdline = parts
+pub(crate) fn domain(
+    launch: &LaunchSpec,
+    files: &InstanceFiles,
+    virt_type: &str,
+) -> Result<String, DriverError> {
+    let spec = &launch.spec;
+    let cmdline = files
         .kernel
         .as_ref()
-        .map(|_| format!("console=ttyS0 panic=-1 g.id={} {}", order.vm, spec.cmdline));
+        .map(|_| format!("console=ttyS0 panic=-1 g.id={} {}", launch.vm, spec.cmdline));
     let domain = Domain {
         kind: virt_type,
-        name: name(order),
-        uuid: order.vm.to_string(),
-        metadata: Metadata { instance: OurInstance::of(order, Some(NAMESPACE)) },
+        name: name(launch),
+        uuid: launch.vm.to_string(),
+        metadata: Metadata { instance: InstanceMetadata::of(launch, Some(NAMESPACE)) },
         memory: Amount { unit: "MiB", amount: spec.memory_mib },
         vcpu: spec.vcpus,
         sysinfo: sysinfo(spec.failover),
-        os: Os::of(spec.firmware, parts, cmdline.map(|text| text.trim().to_owned())),
+        os: Os::of(spec.firmware, files, cmdline.map(|text| text.trim().to_owned())),
         features: Features { acpi: Empty {}, apic: Empty {} },
         cpu: Cpu::named(&spec.cpu),
         clock: Clock { offset: "utc" },
         on_poweroff: "destroy",
         on_reboot: "restart",
         on_crash: "destroy",
-        devices: devices(order, parts),
+        devices: devices(launch, files),
     };
     quick_xml::se::to_string(&domain).map_err(|error| {
         DriverError::new(ErrorKind::Permanent, format!("the definition cannot be written: {error}"))
     })
 }
 
-fn devices(order: &Order, parts: &Parts) -> Devices {
-    let (prefix, bus) = match order.spec.disk_bus {
+fn devices(launch: &LaunchSpec, files: &InstanceFiles) -> Devices {
+    let (prefix, bus) = match launch.spec.disk_bus {
         DiskBus::Virtio => ("vd", "virtio"),
         DiskBus::Sata => ("sd", "sata"),
     };
     let names = ('a'..='z').map(|letter| format!("{prefix}{letter}"));
     // Disks that several hosts access must bypass the page cache.
-    let cache = order.spec.pool.as_ref().map(|_| "none");
-    let disks = parts.disks.iter().map(|file| (file, "qcow2", Some("unmap"), None));
-    let seed = parts.seed.iter().map(|file| (file, "raw", None, Some(Empty {})));
+    let cache = launch.spec.pool.as_ref().map(|_| "none");
+    let disks = files.disks.iter().map(|file| (file, "qcow2", Some("unmap"), None));
+    let seed = files.seed.iter().map(|file| (file, "raw", None, Some(Empty {})));
     let disk = disks.chain(seed).zip(names).map(|((file, kind, discard, readonly), name)| Disk {
         kind: "file",
         // A SATA disk cannot be read-only.
         device: if readonly.is_some() && bus == "sata" { "cdrom" } else { "disk" },
         driver: DiskDriver { name: "qemu", kind, cache, discard },
-        source: Source::new(file.clone(), readonly.is_none() && parts.disks_are_qemus),
+        source: Source::new(file.clone(), readonly.is_none() && files.qemu_owns_disks),
         target: Target { device: name, bus },
         readonly,
     });
     let disk: Vec<Disk> = disk.collect();
-    let interface = Interface::all(order);
+    let interface = Interface::all(launch);
     let own = disk.iter().filter(|disk| disk.target.bus == "virtio").count();
-    let on_ports = own + parts.volumes.len() + interface.len();
+    let on_ports = own + files.volumes.len() + interface.len();
     Devices {
         disk,
-        volume: parts.volumes.clone(),
+        volume: files.volumes.clone(),
         controller: Controller::all(on_ports),
         interface,
         serial: Serial {
             kind: "unix",
-            source: SocketSource { mode: "bind", path: console_socket(&parts.directory) },
-            log: LogFile { file: console_log(&parts.directory), append: "on" },
+            source: SocketSource { mode: "bind", path: console_socket(&files.directory) },
+            log: LogFile { file: console_log(&files.directory), append: "on" },
             target: Port { port: 0 },
         },
         // libvirt chooses the socket's path on each host.
@@ -331,8 +335,8 @@ fn devices(order: &Order, parts: &Parts) -> Devices {
             kind: "unix",
             target: ChannelTarget { kind: "virtio", name: agent::PORT },
         },
-        tpm: order.spec.tpm.then(Tpm::emulated),
-        graphics: Graphics::at(Some(screen_socket(&parts.directory))),
+        tpm: launch.spec.tpm.then(Tpm::emulated),
+        graphics: Graphics::at(Some(screen_socket(&files.directory))),
         video: Video::vga(),
         input: Input::tablet(),
         // pvpanic, through which a guest reports a kernel panic.
@@ -348,7 +352,7 @@ pub(crate) fn console_socket(directory: &Path) -> PathBuf {
 
 /// The VNC socket of a guest's screen.
 pub(crate) fn screen_socket(directory: &Path) -> PathBuf {
-    qemus_own(directory).join("screen")
+    qemu_directory(directory).join("screen")
 }
 
 /// Whether a path is the VNC socket of any guest.
@@ -357,7 +361,7 @@ pub(crate) fn is_screen_socket(path: &Path) -> bool {
 }
 
 /// The directory in which QEMU creates files as its own user.
-pub(crate) fn qemus_own(directory: &Path) -> PathBuf {
+pub(crate) fn qemu_directory(directory: &Path) -> PathBuf {
     directory.join("qemu")
 }
 
@@ -367,7 +371,7 @@ pub(crate) fn console_log(directory: &Path) -> PathBuf {
 }
 
 /// The last part of a UUID: the random one.
-fn short(id: &str) -> &str {
+fn short_id(id: &str) -> &str {
     id.rsplit('-').next().unwrap_or(id)
 }
 

@@ -9,7 +9,7 @@ use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 use virt::domain::Domain;
 
-use crate::libvirt::{error::libvirt, live::Attached};
+use crate::libvirt::{error::libvirt, live::AttachedDisk};
 
 /// A part of QEMU's block graph.
 #[derive(Deserialize)]
@@ -30,7 +30,7 @@ struct Cache {
 }
 
 #[derive(Deserialize)]
-struct Answer<T> {
+struct QmpResponse<T> {
     #[serde(rename = "return")]
     result: T,
 }
@@ -67,8 +67,8 @@ pub(crate) struct BlockGraph<'a> {
 impl BlockGraph<'_> {
     /// Reads the graph. libvirt marks the domain as tainted, so callers first check that they need it.
     pub(crate) fn read(domain: &Domain) -> Result<BlockGraph<'_>, DriverError> {
-        let nodes: Vec<Node> = ask(domain, "query-named-block-nodes", &json!({ "flat": true }))?;
-        let devices: Vec<Device> = ask(domain, "query-block", &json!({}))?;
+        let nodes: Vec<Node> = qmp(domain, "query-named-block-nodes", &json!({ "flat": true }))?;
+        let devices: Vec<Device> = qmp(domain, "query-block", &json!({}))?;
         let open_file = |node: &Node| {
             let index = node.name.strip_prefix("libvirt-")?.strip_suffix("-storage")?;
             let index = index.parse().ok()?;
@@ -88,13 +88,13 @@ impl BlockGraph<'_> {
     /// Closes a file. QEMU refuses if a device or another layer uses it.
     pub(crate) fn close(&self, file: &OpenFile) -> Result<(), DriverError> {
         for node in self.nodes(file.index) {
-            ask::<Value>(self.domain, "blockdev-del", &json!({ "node-name": node.name }))?;
+            qmp::<Value>(self.domain, "blockdev-del", &json!({ "node-name": node.name }))?;
         }
         Ok(())
     }
 
     /// Moves the device that writes to `from`, if there is one, to the layer that libvirt lists as the top of `disk`.
-    pub(crate) fn switch(&self, from: &OpenFile, disk: &Attached) -> Result<(), DriverError> {
+    pub(crate) fn switch(&self, from: &OpenFile, disk: &AttachedDisk) -> Result<(), DriverError> {
         let Some(device) = &from.device else { return Ok(()) };
         let to = self.file(&disk.file).ok_or_else(|| {
             let message = format!("QEMU does not have {} open", disk.file.display());
@@ -103,7 +103,7 @@ impl BlockGraph<'_> {
         self.reopen(to.index, disk.below.first(), false)?;
         let [node, _] = node_names(to.index);
         let arguments = json!({ "path": device, "property": "drive", "value": node });
-        ask::<Value>(self.domain, "qom-set", &arguments).map(drop)
+        qmp::<Value>(self.domain, "qom-set", &arguments).map(drop)
     }
 
     /// The nodes of a file, upper one first. Raw files have no format node with libvirt 10 and later.
@@ -130,13 +130,13 @@ impl BlockGraph<'_> {
             "file": format!("libvirt-{index}-storage"),
             "backing": backing.map(|node| &node.name),
         });
-        ask::<Value>(self.domain, "blockdev-reopen", &json!({ "options": [options] })).map(drop)
+        qmp::<Value>(self.domain, "blockdev-reopen", &json!({ "options": [options] })).map(drop)
     }
 }
 
 /// Reopens the layer below the top one read-only. QEMU before 9.1 leaves it writable when a merge of the top layer is
 /// cancelled, and its lock then keeps out the QEMU of a clone or of a migration's target.
-pub(crate) fn reopen_read_only(domain: &Domain, disk: &Attached) -> Result<(), DriverError> {
+pub(crate) fn reopen_read_only(domain: &Domain, disk: &AttachedDisk) -> Result<(), DriverError> {
     let [layer, below @ ..] = disk.below.as_slice() else { return Ok(()) };
     BlockGraph::read(domain)?.reopen(*layer, below.first(), true)
 }
@@ -145,15 +145,15 @@ fn node_names(index: u32) -> [String; 2] {
     ["format", "storage"].map(|kind| format!("libvirt-{index}-{kind}"))
 }
 
-fn ask<T: DeserializeOwned>(
+fn qmp<T: DeserializeOwned>(
     domain: &Domain,
-    what: &str,
+    name: &str,
     arguments: &Value,
 ) -> Result<T, DriverError> {
-    let command = json!({ "execute": what, "arguments": arguments }).to_string();
-    let answer = domain.qemu_monitor_command(&command, 0).map_err(|error| libvirt(&error))?;
-    let answer: Answer<T> = serde_json::from_str(&answer).map_err(|_| {
-        DriverError::new(ErrorKind::Protocol, format!("QEMU refuses {what}: {answer}"))
+    let command = json!({ "execute": name, "arguments": arguments }).to_string();
+    let response = domain.qemu_monitor_command(&command, 0).map_err(|error| libvirt(&error))?;
+    let response: QmpResponse<T> = serde_json::from_str(&response).map_err(|_| {
+        DriverError::new(ErrorKind::Protocol, format!("QEMU refuses {name}: {response}"))
     })?;
-    Ok(answer.result)
+    Ok(response.result)
 }

@@ -20,12 +20,12 @@ pub(crate) struct Job {
     /// Whether it merges the top layer (an active commit). Such a job runs until it is pivoted.
     pub(crate) is_active: bool,
     /// Whether both layers are in sync.
-    pub(crate) is_in_step: bool,
+    pub(crate) is_in_sync: bool,
 }
 
 /// libvirt's information about a disk's job. `disk` is the target name.
 fn info(domain: &Domain, disk: &str) -> Result<Option<sys::virDomainBlockJobInfo>, DriverError> {
-    let disk = CString::new(disk).map_err(|error| unusable(&error))?;
+    let disk = CString::new(disk).map_err(|error| invalid_path(&error))?;
     let mut job = sys::virDomainBlockJobInfo { type_: 0, bandwidth: 0, cur: 0, end: 0 };
     // SAFETY: the domain and the name live as long as the call, and the pointer is to a local.
     let found =
@@ -37,14 +37,14 @@ fn info(domain: &Domain, disk: &str) -> Result<Option<sys::virDomainBlockJobInfo
 }
 
 /// The disk's running merge. Jobs of other kinds are ignored.
-pub(crate) fn of(domain: &Domain, disk: &str) -> Result<Option<Job>, DriverError> {
+pub(crate) fn merge_job(domain: &Domain, disk: &str) -> Result<Option<Job>, DriverError> {
     let Some(job) = info(domain, disk)? else { return Ok(None) };
     let kind = u32::try_from(job.type_).unwrap_or(sys::VIR_DOMAIN_BLOCK_JOB_TYPE_UNKNOWN);
     let is_active = kind == sys::VIR_DOMAIN_BLOCK_JOB_TYPE_ACTIVE_COMMIT;
     let is_merge = is_active || kind == sys::VIR_DOMAIN_BLOCK_JOB_TYPE_COMMIT;
     // libvirt makes them equal only when QEMU reports the job as ready.
-    let is_in_step = job.cur == job.end && job.end > 0;
-    Ok(is_merge.then_some(Job { is_active, is_in_step }))
+    let is_in_sync = job.cur == job.end && job.end > 0;
+    Ok(is_merge.then_some(Job { is_active, is_in_sync }))
 }
 
 /// Starts merging `top` into its backing layer `base`. Always names both, because by default libvirt merges into the
@@ -56,12 +56,12 @@ pub(crate) fn merge(
     is_active: bool,
 ) -> Result<(), DriverError> {
     let text = |path: &Path| CString::new(path.as_os_str().as_encoded_bytes());
-    let disk = CString::new(disk).map_err(|error| unusable(&error))?;
-    let top = text(top).map_err(|error| unusable(&error))?;
-    let base = text(base).map_err(|error| unusable(&error))?;
+    let disk = CString::new(disk).map_err(|error| invalid_path(&error))?;
+    let top = text(top).map_err(|error| invalid_path(&error))?;
+    let base = text(base).map_err(|error| invalid_path(&error))?;
     let active = if is_active { sys::VIR_DOMAIN_BLOCK_COMMIT_ACTIVE } else { 0 };
     // SAFETY: the domain and the names live as long as the call.
-    let begun = unsafe {
+    let result = unsafe {
         sys::virDomainBlockCommit(
             domain.as_ptr(),
             disk.as_ptr(),
@@ -71,7 +71,7 @@ pub(crate) fn merge(
             sys::VIR_DOMAIN_BLOCK_COMMIT_RELATIVE | active,
         )
     };
-    done(begun)
+    check(result)
 }
 
 /// Starts mirroring a guest's top layer to an existing file, which `to` describes as a `<disk>` element. Once both are
@@ -82,14 +82,14 @@ pub(crate) fn copy(
     to: &str,
     is_shallow: bool,
 ) -> Result<(), DriverError> {
-    let disk = CString::new(disk).map_err(|error| unusable(&error))?;
-    let to = CString::new(to).map_err(|error| unusable(&error))?;
+    let disk = CString::new(disk).map_err(|error| invalid_path(&error))?;
+    let to = CString::new(to).map_err(|error| invalid_path(&error))?;
     let flags = sys::VIR_DOMAIN_BLOCK_COPY_REUSE_EXT
         | sys::VIR_DOMAIN_BLOCK_COPY_TRANSIENT_JOB
         | sys::VIR_DOMAIN_BLOCK_COPY_SYNCHRONOUS_WRITES
         | if is_shallow { sys::VIR_DOMAIN_BLOCK_COPY_SHALLOW } else { 0 };
     // SAFETY: the domain and the strings outlive the call, and there are no parameters.
-    done(unsafe {
+    check(unsafe {
         sys::virDomainBlockCopy(
             domain.as_ptr(),
             disk.as_ptr(),
@@ -107,7 +107,7 @@ pub(crate) fn progress(domain: &Domain, disk: &str) -> Result<(u64, u64), Driver
 }
 
 /// Cancels a disk's job of any kind.
-pub(crate) fn end_any(domain: &Domain, disk: &str) -> Result<(), DriverError> {
+pub(crate) fn cancel_any(domain: &Domain, disk: &str) -> Result<(), DriverError> {
     match info(domain, disk)? {
         Some(_) => end(domain, disk, false),
         None => Ok(()),
@@ -116,15 +116,15 @@ pub(crate) fn end_any(domain: &Domain, disk: &str) -> Result<(), DriverError> {
 
 /// Ends a job. With `pivot`, the guest switches to the lower layer or the copy; otherwise the job is cancelled.
 pub(crate) fn end(domain: &Domain, disk: &str, pivot: bool) -> Result<(), DriverError> {
-    let disk = CString::new(disk).map_err(|error| unusable(&error))?;
+    let disk = CString::new(disk).map_err(|error| invalid_path(&error))?;
     let flags = if pivot { sys::VIR_DOMAIN_BLOCK_JOB_ABORT_PIVOT } else { 0 };
     // SAFETY: the domain and the name live as long as the call.
-    done(unsafe { sys::virDomainBlockJobAbort(domain.as_ptr(), disk.as_ptr(), flags) })
+    check(unsafe { sys::virDomainBlockJobAbort(domain.as_ptr(), disk.as_ptr(), flags) })
 }
 
 /// Cancels a disk's merge, as required before the disk is changed. The merge starts over later.
-pub(crate) fn stop(domain: &Domain, disk: &str) -> Result<(), DriverError> {
-    let Some(job) = of(domain, disk)? else { return Ok(()) };
+pub(crate) fn cancel_merge(domain: &Domain, disk: &str) -> Result<(), DriverError> {
+    let Some(job) = merge_job(domain, disk)? else { return Ok(()) };
     end(domain, disk, false)?;
     let attached = live::disks(domain)?.into_iter().find(|attached| attached.target == disk);
     if let Some(attached) = attached.filter(|_| job.is_active)
@@ -136,10 +136,10 @@ pub(crate) fn stop(domain: &Domain, disk: &str) -> Result<(), DriverError> {
     Ok(())
 }
 
-fn done(result: i32) -> Result<(), DriverError> {
+fn check(result: i32) -> Result<(), DriverError> {
     if result < 0 { Err(libvirt(&Error::last_error())) } else { Ok(()) }
 }
 
-fn unusable(error: &NulError) -> DriverError {
+fn invalid_path(error: &NulError) -> DriverError {
     DriverError::new(ErrorKind::Permanent, format!("the path of a disk: {error}"))
 }

@@ -24,7 +24,7 @@ pub(crate) struct Connections {
 }
 
 impl Connections {
-    pub(crate) fn to(uri: &str) -> Connections {
+    pub(crate) fn new(uri: &str) -> Connections {
         Connections { uri: uri.to_owned(), idle: Mutex::default() }
     }
 
@@ -33,7 +33,7 @@ impl Connections {
         loop {
             let idle = lock(&self.idle).pop();
             match idle {
-                Some(connect) if is_whole(&connect) => return Ok(connect),
+                Some(connect) if is_alive(&connect) => return Ok(connect),
                 Some(_) => {}
                 None => return self.open(),
             }
@@ -41,9 +41,9 @@ impl Connections {
     }
 
     /// Returns a connection to the pool.
-    pub(crate) fn give_back(&self, connect: Connect) {
+    pub(crate) fn put_back(&self, connect: Connect) {
         let mut idle = lock(&self.idle);
-        if idle.len() < IDLE_MAX && is_whole(&connect) {
+        if idle.len() < IDLE_MAX && is_alive(&connect) {
             idle.push(connect);
         }
     }
@@ -51,11 +51,11 @@ impl Connections {
     /// Opens a new connection, bypassing the pool.
     pub(crate) fn open(&self) -> Result<Connect, DriverError> {
         // A daemon that accepts connections but does not respond would block the caller forever.
-        const PATIENCE: Duration = Duration::from_secs(10);
-        let (tell, opened) = mpsc::channel();
+        const TIMEOUT: Duration = Duration::from_secs(10);
+        let (sender, opened) = mpsc::channel();
         let uri = self.uri.clone();
-        std::thread::spawn(move || tell.send(Connect::open(Some(&uri))));
-        let opened = opened.recv_timeout(PATIENCE).map_err(|error| unreachable(&error))?;
+        std::thread::spawn(move || sender.send(Connect::open(Some(&uri))));
+        let opened = opened.recv_timeout(TIMEOUT).map_err(|error| unreachable(&error))?;
         let connect = opened.map_err(|error| unreachable(&error.message()))?;
         // Keepalives detect a hung daemon.
         connect.set_keep_alive(5, 3).map_err(|error| unreachable(&error.message()))?;
@@ -64,7 +64,7 @@ impl Connections {
 }
 
 /// Whether a connection is alive.
-pub(crate) fn is_whole(connect: &Connect) -> bool {
+pub(crate) fn is_alive(connect: &Connect) -> bool {
     connect.is_alive().unwrap_or(false)
 }
 

@@ -13,66 +13,70 @@ use domain::id::VmId;
 use tokio::sync::broadcast;
 use virt::{connect::Connect, event, sys};
 
-use crate::{host::lock, libvirt::connections::is_whole};
+use crate::{host::lock, libvirt::connections::is_alive};
 
 /// Handles libvirt's events.
-pub(crate) struct News {
+pub(crate) struct EventHandler {
     /// Broadcasts the id of every domain that changes.
     pub(crate) changes: broadcast::Sender<VmId>,
     /// Guests that shut down, and whether the host caused it. libvirt reports the cause only in the event.
-    downs: Mutex<HashMap<VmId, bool>>,
+    stopped_by_host: Mutex<HashMap<VmId, bool>>,
     /// Guests that were asked to shut down since they were started.
-    asked: Mutex<HashSet<VmId>>,
+    shutdown_requests: Mutex<HashSet<VmId>>,
 }
 
-impl News {
-    pub(crate) fn new() -> News {
+impl EventHandler {
+    pub(crate) fn new() -> EventHandler {
         let (changes, _) = broadcast::channel(1_024);
-        News { changes, downs: Mutex::default(), asked: Mutex::default() }
+        EventHandler {
+            changes,
+            stopped_by_host: Mutex::default(),
+            shutdown_requests: Mutex::default(),
+        }
     }
 
-    pub(crate) fn note_asked(&self, vm: VmId) {
-        lock(&self.asked).insert(vm);
+    pub(crate) fn record_shutdown_request(&self, vm: VmId) {
+        lock(&self.shutdown_requests).insert(vm);
     }
 
-    pub(crate) fn was_asked(&self, vm: VmId) -> bool {
-        lock(&self.asked).contains(&vm)
+    pub(crate) fn was_shutdown_requested(&self, vm: VmId) -> bool {
+        lock(&self.shutdown_requests).contains(&vm)
     }
 
     /// Whether a guest shut down because its QEMU received a signal. If no event is known, as after a driver restart,
     /// the guest is assumed to have shut down by itself.
     pub(crate) fn was_ended_by_host(&self, vm: VmId) -> bool {
         // The event may arrive shortly after the state has changed.
-        const PATIENCE: Duration = Duration::from_millis(200);
-        const LOOK: Duration = Duration::from_millis(5);
-        let begun = Instant::now();
+        const TIMEOUT: Duration = Duration::from_millis(200);
+        const POLL_INTERVAL: Duration = Duration::from_millis(5);
+        let started = Instant::now();
         loop {
-            let known = lock(&self.downs).get(&vm).copied();
-            if known.is_some() || begun.elapsed() > PATIENCE {
+            let known = lock(&self.stopped_by_host).get(&vm).copied();
+            if known.is_some() || started.elapsed() > TIMEOUT {
                 return known.unwrap_or(false);
             }
-            std::thread::sleep(LOOK);
+            std::thread::sleep(POLL_INTERVAL);
         }
     }
 
-    fn note(&self, vm: VmId, event: u32, detail: u32) {
+    fn handle(&self, vm: VmId, event: u32, detail: u32) {
         // Bound the map: it includes foreign guests, and some guests never get another event.
-        const DOWNS_MAX: usize = 10_000;
-        let mut downs = lock(&self.downs);
+        const ENTRIES_MAX: usize = 10_000;
+        let mut stopped_by_host = lock(&self.stopped_by_host);
         match event {
             sys::VIR_DOMAIN_EVENT_SHUTDOWN => {
-                if downs.len() >= DOWNS_MAX {
-                    downs.clear();
+                if stopped_by_host.len() >= ENTRIES_MAX {
+                    stopped_by_host.clear();
                 }
-                downs.insert(vm, detail == sys::VIR_DOMAIN_EVENT_SHUTDOWN_HOST);
+                stopped_by_host.insert(vm, detail == sys::VIR_DOMAIN_EVENT_SHUTDOWN_HOST);
             }
             sys::VIR_DOMAIN_EVENT_STARTED | sys::VIR_DOMAIN_EVENT_UNDEFINED => {
-                downs.remove(&vm);
-                lock(&self.asked).remove(&vm);
+                stopped_by_host.remove(&vm);
+                lock(&self.shutdown_requests).remove(&vm);
             }
             _ => {}
         }
-        drop(downs);
+        drop(stopped_by_host);
         let _ = self.changes.send(vm);
     }
 }
@@ -84,8 +88,8 @@ pub(crate) struct Listener {
 }
 
 impl Listener {
-    pub(crate) fn hears(&self) -> bool {
-        is_whole(&self.connect)
+    pub(crate) fn is_connected(&self) -> bool {
+        is_alive(&self.connect)
     }
 }
 
@@ -111,15 +115,15 @@ pub(crate) fn start() -> Result<()> {
     // libvirt prints every error unless a handler is set.
     //
     // SAFETY: the function has the signature that libvirt expects and keeps nothing.
-    unsafe { sys::virSetErrorFunc(std::ptr::null_mut(), Some(quiet)) };
+    unsafe { sys::virSetErrorFunc(std::ptr::null_mut(), Some(ignore_error)) };
     Ok(())
 }
 
-unsafe extern "C" fn quiet(_: *mut c_void, _: sys::virErrorPtr) {}
+unsafe extern "C" fn ignore_error(_: *mut c_void, _: sys::virErrorPtr) {}
 
-/// Sends the lifecycle events of all domains to `news`.
-pub(crate) fn listen(connect: Connect, news: &Arc<News>) -> Result<Listener> {
-    let opaque = Box::into_raw(Box::new(news.clone())).cast::<c_void>();
+/// Sends the lifecycle events of all domains to `handler`.
+pub(crate) fn listen(connect: Connect, handler: &Arc<EventHandler>) -> Result<Listener> {
+    let opaque = Box::into_raw(Box::new(handler.clone())).cast::<c_void>();
     // SAFETY: a lifecycle callback is passed as the generic type, as libvirt's documentation asks;
     // libvirt owns `opaque` from here on and gives it back to `release` once.
     let callback = unsafe {
@@ -159,20 +163,20 @@ unsafe extern "C" fn lifecycle(
     let mut uuid = [0_u8; LENGTH];
     // SAFETY: libvirt passes a live domain, the buffer has the documented length, and `opaque` is
     // what was registered.
-    let news = unsafe {
+    let handler = unsafe {
         if sys::virDomainGetUUID(domain, uuid.as_mut_ptr()) < 0 {
             return 0;
         }
-        &*opaque.cast::<Arc<News>>()
+        &*opaque.cast::<Arc<EventHandler>>()
     };
     let number = |number| u32::try_from(number).unwrap_or(u32::MAX);
-    news.note(VmId::from_bytes(uuid), number(event), number(detail));
+    handler.handle(VmId::from_bytes(uuid), number(event), number(detail));
     0
 }
 
 unsafe extern "C" fn release(opaque: *mut c_void) {
     // SAFETY: made by `Box::into_raw` in `listen`, and released once.
-    drop(unsafe { Box::from_raw(opaque.cast::<Arc<News>>()) });
+    drop(unsafe { Box::from_raw(opaque.cast::<Arc<EventHandler>>()) });
 }
 
 /// The kernel's boot id.
@@ -186,15 +190,15 @@ mod tests {
 
     #[test]
     fn shutdown_cause_is_kept_until_the_next_start() {
-        let (news, vm) = (News::new(), VmId::from_u128(7));
-        let down = |detail| news.note(vm, sys::VIR_DOMAIN_EVENT_SHUTDOWN, detail);
-        assert!(!news.was_ended_by_host(vm), "there was no event");
-        down(sys::VIR_DOMAIN_EVENT_SHUTDOWN_HOST);
-        news.note(vm, sys::VIR_DOMAIN_EVENT_STOPPED, sys::VIR_DOMAIN_EVENT_STOPPED_SHUTDOWN);
-        assert!(news.was_ended_by_host(vm));
-        news.note(vm, sys::VIR_DOMAIN_EVENT_STARTED, 0);
-        assert!(!news.was_ended_by_host(vm));
-        down(sys::VIR_DOMAIN_EVENT_SHUTDOWN_GUEST);
-        assert!(!news.was_ended_by_host(vm));
+        let (handler, vm) = (EventHandler::new(), VmId::from_u128(7));
+        let shut_down = |detail| handler.handle(vm, sys::VIR_DOMAIN_EVENT_SHUTDOWN, detail);
+        assert!(!handler.was_ended_by_host(vm), "there was no event");
+        shut_down(sys::VIR_DOMAIN_EVENT_SHUTDOWN_HOST);
+        handler.handle(vm, sys::VIR_DOMAIN_EVENT_STOPPED, sys::VIR_DOMAIN_EVENT_STOPPED_SHUTDOWN);
+        assert!(handler.was_ended_by_host(vm));
+        handler.handle(vm, sys::VIR_DOMAIN_EVENT_STARTED, 0);
+        assert!(!handler.was_ended_by_host(vm));
+        shut_down(sys::VIR_DOMAIN_EVENT_SHUTDOWN_GUEST);
+        assert!(!handler.was_ended_by_host(vm));
     }
 }

@@ -24,13 +24,13 @@ pub(crate) fn progress(domain: &Domain) -> Result<Option<Progress>, Error> {
         return Ok(None);
     }
     let count = |name: &str| counts.get(name).copied().unwrap_or(0);
-    let small = |name: &str| u32::try_from(count(name)).unwrap_or(u32::MAX);
+    let count_u32 = |name: &str| u32::try_from(count(name)).unwrap_or(u32::MAX);
     Ok(Some(Progress {
         total_bytes: count("data_total"),
         remaining_bytes: count("data_remaining"),
         dirty_bytes_s: count("memory_dirty_rate").saturating_mul(count("memory_page_size")),
-        rounds: small("memory_iteration"),
-        downtime_ms: small("downtime"),
+        rounds: count_u32("memory_iteration"),
+        downtime_ms: count_u32("downtime"),
         downtime_max_ms: 0,
     }))
 }

@@ -16,7 +16,7 @@ struct LiveDevices {
     #[serde(default)]
     disk: Vec<LiveDisk>,
     #[serde(default)]
-    interface: Vec<LiveCard>,
+    interface: Vec<LiveNic>,
 }
 
 #[derive(Deserialize)]
@@ -60,7 +60,7 @@ struct LiveTarget {
 }
 
 #[derive(Deserialize)]
-struct LiveCard {
+struct LiveNic {
     mac: LiveMac,
     source: Option<LiveNetwork>,
 }
@@ -81,14 +81,14 @@ struct LiveNetwork {
 
 /// A disk attached to a guest.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Attached {
+pub(crate) struct AttachedDisk {
     /// The target name, such as `vda`.
     pub(crate) target: String,
     /// The top layer.
     pub(crate) file: PathBuf,
     /// The serial number of a volume.
     pub(crate) serial: Option<String>,
-    pub(crate) is_written: bool,
+    pub(crate) is_writable: bool,
     /// The copy to which the disk is being mirrored.
     pub(crate) mirror: Option<Mirror>,
     /// libvirt's indexes of the backing layers, from the top down.
@@ -113,7 +113,7 @@ impl LiveMirror {
 
 /// A NIC attached to a guest.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Card {
+pub(crate) struct AttachedNic {
     pub(crate) mac: String,
     /// The NIC's libvirt network. If `None`, it is on `bridge`.
     pub(crate) network: Option<String>,
@@ -132,22 +132,22 @@ fn live(domain: &Domain) -> Result<LiveDevices, DriverError> {
 }
 
 /// All disks of a domain.
-pub(crate) fn disks(domain: &Domain) -> Result<Vec<Attached>, DriverError> {
+pub(crate) fn disks(domain: &Domain) -> Result<Vec<AttachedDisk>, DriverError> {
     Ok(live(domain)?.disks())
 }
 
 /// All NICs of a domain.
-pub(crate) fn cards(domain: &Domain) -> Result<Vec<Card>, DriverError> {
-    Ok(live(domain)?.cards())
+pub(crate) fn nics(domain: &Domain) -> Result<Vec<AttachedNic>, DriverError> {
+    Ok(live(domain)?.nics())
 }
 
 impl LiveDevices {
-    fn disks(self) -> Vec<Attached> {
-        let attached = |disk: LiveDisk| Attached {
+    fn disks(self) -> Vec<AttachedDisk> {
+        let attached = |disk: LiveDisk| AttachedDisk {
             target: disk.target.device,
             file: disk.source.and_then(|source| source.file).unwrap_or_default(),
             serial: disk.serial,
-            is_written: disk.readonly.is_none(),
+            is_writable: disk.readonly.is_none(),
             mirror: disk.mirror.and_then(LiveMirror::copy),
             below: successors(disk.below.as_ref(), |layer| layer.below.as_deref())
                 .map_while(|layer| layer.index)
@@ -156,14 +156,14 @@ impl LiveDevices {
         self.disk.into_iter().map(attached).collect()
     }
 
-    fn cards(self) -> Vec<Card> {
-        let card = |card: LiveCard| {
+    fn nics(self) -> Vec<AttachedNic> {
+        let nic = |nic: LiveNic| {
             let (network, bridge) =
-                card.source.map_or((None, None), |source| (source.network, source.bridge));
+                nic.source.map_or((None, None), |source| (source.network, source.bridge));
             let bridge = bridge.filter(|_| network.is_none());
-            Card { mac: card.mac.address.to_lowercase(), network, bridge }
+            AttachedNic { mac: nic.mac.address.to_lowercase(), network, bridge }
         };
-        self.interface.into_iter().map(card).collect()
+        self.interface.into_iter().map(nic).collect()
     }
 }
 
@@ -199,8 +199,8 @@ mod tests {
             <interface type='bridge'><mac address='52:54:00:aa:00:02'/><source bridge='br0'/></interface>\
             </devices></domain>";
         let disks = read(live).unwrap().disks();
-        let told = disks.iter().map(|disk| (&*disk.target, &*disk.file, disk.is_written));
-        assert!(told.eq([
+        let summary = disks.iter().map(|disk| (&*disk.target, &*disk.file, disk.is_writable));
+        assert!(summary.eq([
             ("vda", "/vm/root.4.qcow2".as_ref(), true),
             ("vdb", "/vm/seed.iso".as_ref(), false),
             ("vdaa", "/v/1/disk.qcow2".as_ref(), true),
@@ -209,12 +209,12 @@ mod tests {
         let mirror = Mirror { file: "/w/1/disk.qcow2".into(), is_ready: true };
         assert_eq!((&disks[0].mirror, &disks[2].mirror), (&None, &Some(mirror)));
         let text = |text: &str| Some(text.to_owned());
-        let card = |mac: &str, network, bridge| Card { mac: mac.to_owned(), network, bridge };
+        let nic = |mac: &str, network, bridge| AttachedNic { mac: mac.to_owned(), network, bridge };
         assert_eq!(
-            read(live).unwrap().cards(),
+            read(live).unwrap().nics(),
             [
-                card("52:54:00:aa:00:01", text("novacron-nat"), None),
-                card("52:54:00:aa:00:02", None, text("br0")),
+                nic("52:54:00:aa:00:01", text("novacron-nat"), None),
+                nic("52:54:00:aa:00:02", None, text("br0")),
             ]
         );
     }

@@ -9,30 +9,30 @@ use crate::record::{Held, Record};
 /// An observed state, and whether a leftover QEMU may have to be ended. QEMU is left over if the guest panicked while
 /// libvirtd was down, or if it was started only to send a stopped instance's disks.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct Seen {
+pub(crate) struct DomainState {
     pub(crate) observed: Observed,
-    pub(crate) left_standing: bool,
+    pub(crate) has_leftover_qemu: bool,
     /// Why the guest is paused, if no call paused it.
     pub(crate) halted: Option<Halt>,
     /// The guest has shut down, and libvirt's state does not say whether it did so by itself.
-    pub(crate) went_down: bool,
+    pub(crate) has_shut_down: bool,
 }
 
-impl Seen {
+impl DomainState {
     /// An instance that has no domain.
-    pub(crate) fn off(observed: Observed) -> Seen {
-        Seen { observed, left_standing: false, halted: None, went_down: false }
+    pub(crate) fn without_domain(observed: Observed) -> DomainState {
+        DomainState { observed, has_leftover_qemu: false, halted: None, has_shut_down: false }
     }
 }
 
-pub(crate) fn observed(domain: &Domain, record: &Record) -> Result<Seen, Error> {
+pub(crate) fn observed(domain: &Domain, record: &Record) -> Result<DomainState, Error> {
     let (state, reason) = raw_state(domain)?;
     Ok(read(state, reason, record))
 }
 
-fn read(state: u32, reason: u32, record: &Record) -> Seen {
-    let sends_disks = record.at_rest && state == sys::VIR_DOMAIN_PAUSED;
-    let left_standing = state == sys::VIR_DOMAIN_CRASHED || sends_disks;
+fn read(state: u32, reason: u32, record: &Record) -> DomainState {
+    let sends_disks = record.offline && state == sys::VIR_DOMAIN_PAUSED;
+    let has_leftover_qemu = state == sys::VIR_DOMAIN_CRASHED || sends_disks;
     let observed = match state {
         _ if sends_disks => ended(sys::VIR_DOMAIN_SHUTOFF_UNKNOWN, record),
         // The guest has arrived and was not resumed yet. During the migration libvirt gives another reason.
@@ -41,7 +41,7 @@ fn read(state: u32, reason: u32, record: &Record) -> Seen {
             _ => Observed::Incoming,
         },
         // The driver has paused it briefly for its own purposes.
-        sys::VIR_DOMAIN_PAUSED if record.held.as_ref().is_some_and(Held::is_still) => {
+        sys::VIR_DOMAIN_PAUSED if record.held.as_ref().is_some_and(Held::is_transient_pause) => {
             Observed::Running
         }
         sys::VIR_DOMAIN_PAUSED => Observed::Paused,
@@ -57,11 +57,11 @@ fn read(state: u32, reason: u32, record: &Record) -> Seen {
         sys::VIR_DOMAIN_PAUSED_CRASHED => Some(Halt::Crashed),
         _ => None,
     };
-    let went_down = state == sys::VIR_DOMAIN_SHUTOFF
+    let has_shut_down = state == sys::VIR_DOMAIN_SHUTOFF
         && reason == sys::VIR_DOMAIN_SHUTOFF_SHUTDOWN
         && observed == Observed::Stopped(Ended::Shutdown)
         && record.ended.is_none();
-    Seen { observed, left_standing, halted, went_down }
+    DomainState { observed, has_leftover_qemu, halted, has_shut_down }
 }
 
 fn ended(reason: u32, record: &Record) -> Observed {
@@ -87,7 +87,7 @@ fn ended(reason: u32, record: &Record) -> Observed {
 }
 
 /// Whether a guest is paused.
-pub(crate) fn is_still(domain: &Domain) -> Result<bool, Error> {
+pub(crate) fn is_paused(domain: &Domain) -> Result<bool, Error> {
     Ok(raw_state(domain)?.0 == sys::VIR_DOMAIN_PAUSED)
 }
 
@@ -110,9 +110,9 @@ mod tests {
     #[test]
     fn states_are_read_with_their_reasons() {
         let started = Record { starts: 1, ..Record::default() };
-        let coming = Record { receiving: true, ..started.clone() };
-        let told = Record { ended: Some(Ended::Killed), ..started.clone() };
-        let held = Record { held: Some(Held::Still("a".into())), ..started.clone() };
+        let incoming = Record { receiving: true, ..started.clone() };
+        let recorded = Record { ended: Some(Ended::Killed), ..started.clone() };
+        let held = Record { held: Some(Held::MergePivot("a".into())), ..started.clone() };
         let (paused, off) = (sys::VIR_DOMAIN_PAUSED, sys::VIR_DOMAIN_SHUTOFF);
         let (full, down) = (sys::VIR_DOMAIN_PAUSED_IOERROR, sys::VIR_DOMAIN_SHUTOFF_SHUTDOWN);
         let (crashed, killed) =
@@ -137,18 +137,18 @@ mod tests {
                 false,
             ),
             (&held, paused, sys::VIR_DOMAIN_PAUSED_USER, Observed::Running, None, false),
-            (&coming, paused, full, Observed::Incoming, None, false),
+            (&incoming, paused, full, Observed::Incoming, None, false),
             (&started, sys::VIR_DOMAIN_RUNNING, full, Observed::Running, None, false),
             (&started, off, down, Observed::Stopped(Ended::Shutdown), None, true),
-            (&told, off, down, killed, None, false),
+            (&recorded, off, down, killed, None, false),
             (&started, off, sys::VIR_DOMAIN_SHUTOFF_CRASHED, crashed, None, false),
             (&Record::default(), off, down, Observed::Ready, None, false),
         ];
-        for (record, state, reason, observed, halted, went_down) in rows {
-            let seen = read(state, reason, record);
+        for (record, state, reason, observed, halted, has_shut_down) in rows {
+            let actual = read(state, reason, record);
             assert_eq!(
-                seen,
-                Seen { observed, left_standing: false, halted, went_down },
+                actual,
+                DomainState { observed, has_leftover_qemu: false, halted, has_shut_down },
                 "{reason}"
             );
         }

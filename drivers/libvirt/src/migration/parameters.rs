@@ -1,26 +1,26 @@
 //! libvirt's flags and parameters for a migration.
 
 use domain::operation::CopyPolicy;
-use drivers::{Departure, DriverError};
+use drivers::{DriverError, OutgoingMigration};
 use virt::{
     domain::{Domain, MigrateParameters},
     sys,
 };
 
 use crate::{
-    host::Inner,
+    host::CallContext,
     libvirt::live::{self, host_of},
-    migration::landing::Places,
+    migration::target_paths::TargetPaths,
 };
 
-impl Inner {
+impl CallContext {
     pub(crate) fn migration_parameters(
         &self,
-        departure: &Departure,
+        outgoing: &OutgoingMigration,
         domain: &Domain,
     ) -> Result<(u32, MigrateParameters), DriverError> {
-        let CopyPolicy { bandwidth_mib_s, auto_converge, connections, .. } = departure.policy;
-        let address = &departure.landing.address;
+        let CopyPolicy { bandwidth_mib_s, auto_converge, connections, .. } = outgoing.policy;
+        let address = &outgoing.landing.address;
         let mut flags = sys::VIR_MIGRATE_LIVE
             | sys::VIR_MIGRATE_PEER2PEER
             | sys::VIR_MIGRATE_PAUSED
@@ -39,9 +39,9 @@ impl Inner {
         if address.starts_with("qemu+tls:") {
             flags |= sys::VIR_MIGRATE_TLS;
         }
-        let written = live::disks(domain)?.into_iter().filter(|disk| disk.is_written);
+        let writable = live::disks(domain)?.into_iter().filter(|disk| disk.is_writable);
         let (pooled, copied): (Vec<_>, Vec<_>) =
-            written.partition(|disk| self.is_pooled(&disk.file));
+            writable.partition(|disk| self.is_pooled(&disk.file));
         let disks: Vec<String> = copied.into_iter().map(|disk| disk.target).collect();
         // The target already has each disk's base image, so only the top layer is copied.
         if !disks.is_empty() {
@@ -49,13 +49,13 @@ impl Inner {
         }
         // libvirt recognises only some shared file systems. This is safe: the target is known to see the same pool, and
         // pooled disks are not cached.
-        if departure.pooled || !pooled.is_empty() {
+        if outgoing.pooled || !pooled.is_empty() {
             flags |= sys::VIR_MIGRATE_UNSAFE;
         }
         let host = host_of(address).map(|host| format!("tcp://{host}"));
         let live = domain.xml_desc(sys::VIR_DOMAIN_XML_MIGRATABLE | sys::VIR_DOMAIN_XML_SECURE);
         let live = live.map_err(|error| crate::libvirt::error::libvirt(&error))?;
-        let definition = Places::read(&departure.landing.definition)?.apply(&live)?;
+        let definition = TargetPaths::read(&outgoing.landing.definition)?.apply(&live)?;
         let parameters = MigrateParameters {
             parallel_connections: (connections > 1).then_some(connections.into()),
             bandwidth: (bandwidth_mib_s > 0).then_some(u64::from(bandwidth_mib_s)),

@@ -7,10 +7,10 @@ use drivers::{DriverError, ErrorKind};
 use serde::Deserialize;
 use virt::{domain::Domain, error::Error, sys};
 
-use crate::host::Inner;
+use crate::host::CallContext;
 
 /// Timeout of agent commands, seconds.
-const PATIENCE_S: i32 = 5;
+const TIMEOUT_S: i32 = 5;
 
 /// The part of a live definition with the NICs' MAC addresses.
 #[derive(Deserialize)]
@@ -21,11 +21,11 @@ struct Live {
 #[derive(Deserialize)]
 struct Devices {
     #[serde(default)]
-    interface: Vec<Card>,
+    interface: Vec<Nic>,
 }
 
 #[derive(Deserialize)]
-struct Card {
+struct Nic {
     mac: Mac,
 }
 
@@ -35,7 +35,7 @@ struct Mac {
     address: String,
 }
 
-impl Inner {
+impl CallContext {
     /// The addresses of a guest's NICs. Interfaces that exist only inside the guest are skipped, as they are not
     /// reachable.
     pub(crate) fn addresses(&self, id: VmId) -> Result<Vec<IpAddr>, DriverError> {
@@ -45,28 +45,28 @@ impl Inner {
             let message = format!("the domain's definition cannot be read: {error}");
             DriverError::new(ErrorKind::Protocol, message)
         })?;
-        let cards = live.devices.interface;
-        if cards.is_empty() || !domain.is_active().map_err(|error| self.failed(&error))? {
+        let nics = live.devices.interface;
+        if nics.is_empty() || !domain.is_active().map_err(|error| self.failed(&error))? {
             return Ok(Vec::new());
         }
-        let ours = |mac: &str| cards.iter().any(|card| card.mac.address.eq_ignore_ascii_case(mac));
-        let known = |source| {
+        let is_nic = |mac: &str| nics.iter().any(|nic| nic.mac.address.eq_ignore_ascii_case(mac));
+        let lookup = |source| {
             // This fails without an agent, or without a libvirt network.
             let found = interfaces(&domain, source).unwrap_or_default().into_iter();
-            let found = found.filter(|(mac, _)| ours(mac)).map(|(_, address)| address);
-            found.filter(is_reached).collect::<BTreeSet<IpAddr>>()
+            let found = found.filter(|(mac, _)| is_nic(mac)).map(|(_, address)| address);
+            found.filter(is_routable).collect::<BTreeSet<IpAddr>>()
         };
-        let said = known(sys::VIR_DOMAIN_INTERFACE_ADDRESSES_SRC_AGENT);
-        let found = match said.is_empty() {
-            true => known(sys::VIR_DOMAIN_INTERFACE_ADDRESSES_SRC_LEASE),
-            false => said,
+        let from_agent = lookup(sys::VIR_DOMAIN_INTERFACE_ADDRESSES_SRC_AGENT);
+        let found = match from_agent.is_empty() {
+            true => lookup(sys::VIR_DOMAIN_INTERFACE_ADDRESSES_SRC_LEASE),
+            false => from_agent,
         };
         Ok(found.into_iter().take(ADDRESSES_MAX).collect())
     }
 }
 
 /// Whether an address is neither loopback nor link-local.
-fn is_reached(address: &IpAddr) -> bool {
+fn is_routable(address: &IpAddr) -> bool {
     match address {
         IpAddr::V4(address) => !address.is_loopback() && !address.is_link_local(),
         IpAddr::V6(address) => !address.is_loopback() && !address.is_unicast_link_local(),
@@ -84,7 +84,7 @@ fn interfaces(domain: &Domain, source: u32) -> Result<Vec<(String, IpAddr)>, Err
     // SAFETY: the domain lives as long as the reference, and the pointer is to a local.
     let count = unsafe {
         // By default libvirt waits forever.
-        sys::virDomainAgentSetResponseTimeout(domain.as_ptr(), PATIENCE_S, 0);
+        sys::virDomainAgentSetResponseTimeout(domain.as_ptr(), TIMEOUT_S, 0);
         sys::virDomainInterfaceAddresses(domain.as_ptr(), &mut found, source, 0)
     };
     let count = usize::try_from(count).map_err(|_| Error::last_error())?;

@@ -6,7 +6,7 @@
 use std::net::Ipv4Addr;
 
 use domain::vm;
-use drivers::{DriverError, ErrorKind, Order};
+use drivers::{DriverError, ErrorKind, LaunchSpec};
 use serde::{Deserialize, Serialize};
 
 use crate::network::subnet::{self, Subnet};
@@ -17,13 +17,13 @@ const SHARED_SUBNET: Subnet = Subnet::of(Ipv4Addr::new(192, 168, 222, 0), 24);
 
 /// Prefix of an isolated project's network, followed by the project's name. The name is the same on all hosts, because
 /// a migrating guest keeps it.
-pub(crate) const OWN: &str = "novacron-nat-";
+pub(crate) const PROJECT_PREFIX: &str = "novacron-nat-";
 
 /// The network for a VM's `nat` NICs; `None` if it has none.
-pub(crate) fn name(order: &Order) -> Option<String> {
-    let has_card = order.spec.nics.iter().any(|nic| nic.network == vm::Network::Nat);
-    has_card.then(|| match order.isolated {
-        true => format!("{OWN}{}", order.project),
+pub(crate) fn name(launch: &LaunchSpec) -> Option<String> {
+    let has_nic = launch.spec.nics.iter().any(|nic| nic.network == vm::Network::Nat);
+    has_nic.then(|| match launch.isolated {
+        true => format!("{PROJECT_PREFIX}{}", launch.project),
         false => SHARED.to_owned(),
     })
 }
@@ -79,10 +79,10 @@ struct Range {
 pub(crate) fn definition(name: &str, taken: &[Subnet]) -> Result<String, DriverError> {
     let full =
         || DriverError::new(ErrorKind::Permanent, "no /24 of 10.192.0.0/10 is free on the host");
-    let (bridge, subnet) = match name.strip_prefix(OWN) {
+    let (bridge, subnet) = match name.strip_prefix(PROJECT_PREFIX) {
         None => ("novacron0", SHARED_SUBNET),
         // libvirt replaces `%d` with the first free number and keeps it. A project's name may be too long for a bridge.
-        Some(project) => ("novacron-%d", subnet::free(project, taken).ok_or_else(full)?),
+        Some(project) => ("novacron-%d", subnet::find_free(project, taken).ok_or_else(full)?),
     };
     let network = Network {
         name,
@@ -100,16 +100,16 @@ pub(crate) fn definition(name: &str, taken: &[Subnet]) -> Result<String, DriverE
 
 /// The definition of any libvirt network.
 #[derive(Deserialize)]
-pub(crate) struct Known {
+pub(crate) struct NetworkInfo {
     /// The number of running guests' NICs on the network.
     #[serde(rename = "@connections", default)]
     pub(crate) connections: u32,
     #[serde(default)]
-    ip: Vec<KnownIp>,
+    ip: Vec<IpInfo>,
 }
 
 #[derive(Deserialize)]
-struct KnownIp {
+struct IpInfo {
     #[serde(rename = "@address")]
     address: String,
     #[serde(rename = "@netmask")]
@@ -118,8 +118,8 @@ struct KnownIp {
     prefix: Option<u32>,
 }
 
-impl Known {
-    pub(crate) fn read(definition: &str) -> Result<Known, DriverError> {
+impl NetworkInfo {
+    pub(crate) fn read(definition: &str) -> Result<NetworkInfo, DriverError> {
         quick_xml::de::from_str(definition).map_err(|error| {
             let message = format!("the definition of a network cannot be read: {error}");
             DriverError::new(ErrorKind::Protocol, message)
@@ -150,7 +150,7 @@ mod tests {
              <ip address=\"10.203.94.1\" netmask=\"255.255.255.0\">\
              <dhcp><range start=\"10.203.94.10\" end=\"10.203.94.250\"/></dhcp></ip></network>"
         );
-        let taken: Vec<Subnet> = Known::read(&xml).unwrap().subnets().collect();
+        let taken: Vec<Subnet> = NetworkInfo::read(&xml).unwrap().subnets().collect();
         let next = definition("novacron-nat-web", &taken).unwrap();
         assert!(next.contains("\"10.203.95.1\""), "{next}");
     }
@@ -171,9 +171,9 @@ mod tests {
             ),
         ];
         for (definition, connections, subnets) in rows {
-            let known = Known::read(definition).unwrap();
-            assert_eq!(known.connections, connections);
-            assert_eq!(known.subnets().collect::<Vec<_>>(), subnets);
+            let info = NetworkInfo::read(definition).unwrap();
+            assert_eq!(info.connections, connections);
+            assert_eq!(info.subnets().collect::<Vec<_>>(), subnets);
         }
     }
 }

@@ -57,7 +57,7 @@ pub(crate) fn routes(trie: &str) -> Vec<Subnet> {
 
 /// Chooses a free subnet for a project. It is the same on every host where it is free, so that a migrating guest keeps
 /// its address.
-pub(crate) fn free(project: &str, taken: &[Subnet]) -> Option<Subnet> {
+pub(crate) fn find_free(project: &str, taken: &[Subnet]) -> Option<Subnet> {
     const COUNT: u32 = 1 << (PREFIX - RANGE.prefix);
     // Ignore routes that cover the whole range, such as the default route.
     let taken = || taken.iter().filter(|taken| taken.prefix > RANGE.prefix);
@@ -114,9 +114,9 @@ Id 52:
         ];
         for (taken, expected) in rows {
             let taken: Vec<Subnet> = taken.iter().copied().map(subnet).collect();
-            assert_eq!(free("web", &taken), expected.map(subnet), "{taken:?}");
+            assert_eq!(find_free("web", &taken), expected.map(subnet), "{taken:?}");
         }
-        assert_eq!(free("db", &[]), Some(subnet("10.251.220.0/24")));
+        assert_eq!(find_free("db", &[]), Some(subnet("10.251.220.0/24")));
         assert_eq!(subnet("10.251.220.9/24").address(1).to_string(), "10.251.220.1");
     }
 }

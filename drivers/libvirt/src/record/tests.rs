@@ -24,16 +24,16 @@ fn a_fence_only_rises_and_outlives_a_restart() {
     records.write(id, &released).unwrap();
     assert!(records.networks().unwrap().is_empty());
     records.claim(id, fence(6)).unwrap();
-    assert_eq!(records.claim_to_make(id, fence(6)).unwrap_err().kind, ErrorKind::Fenced);
+    assert_eq!(records.claim_to_create(id, fence(6)).unwrap_err().kind, ErrorKind::Fenced);
     // A newer fence recreates the instance, and the call can be repeated.
-    records.claim_to_make(id, fence(7)).unwrap();
-    assert!(records.claim_to_make(id, fence(7)).unwrap().blank);
+    records.claim_to_create(id, fence(7)).unwrap();
+    assert!(records.claim_to_create(id, fence(7)).unwrap().blank);
     // A record from before `blank` existed, or files without a record, may mean written disks.
     std::fs::write(records.path(id), r#"{"fence":7,"starts":0}"#).unwrap();
-    assert!(!records.claim_to_make(id, fence(8)).unwrap().blank);
+    assert!(!records.claim_to_create(id, fence(8)).unwrap().blank);
     let other = VmId::from_u128(8);
     std::fs::create_dir_all(directory.path().join("bodies").join(other.to_string())).unwrap();
-    assert!(!records.claim_to_make(other, fence(1)).unwrap().blank);
+    assert!(!records.claim_to_create(other, fence(1)).unwrap().blank);
     std::fs::write(records.path(id), "{").unwrap();
     assert_eq!(records.claim(id, fence(9)).unwrap_err().kind, ErrorKind::Permanent);
 }
@@ -98,23 +98,23 @@ fn a_record_is_forgotten_when_no_late_call_can_come() {
     const ATTEMPTS: u64 = 5;
     const LEASE_MS_MAX: u64 = 120_000;
     let latest_ms = LEASE_MS_MAX + ATTEMPTS * 2 * domain::limit::DRIVER_CALL_MS_MAX;
-    assert!(KEPT > 2 * Duration::from_millis(latest_ms));
+    assert!(RETENTION > 2 * Duration::from_millis(latest_ms));
 
     let directory = tempfile::tempdir().unwrap();
     let records = Records::open(directory.path()).unwrap();
-    let [there, gone, called] = [1, 2, 3].map(VmId::from_u128);
+    let [existing, removed, called] = [1, 2, 3].map(VmId::from_u128);
     let write = |id| records.write(id, &Record::default()).unwrap();
-    [there, gone, called].into_iter().for_each(write);
-    let (mut idle, instances) = (Idle::default(), BTreeSet::from([there]));
-    assert_eq!(idle.round(&records, &instances), []);
-    assert_eq!(idle.round(&records, &instances), [], "the last sweep was too recent");
-    let pass = |idle: &mut Idle| idle.since = idle.since.unwrap().checked_sub(KEPT);
+    [existing, removed, called].into_iter().for_each(write);
+    let (mut idle, instances) = (IdleRecords::default(), BTreeSet::from([existing]));
+    assert_eq!(idle.sweep(&records, &instances), []);
+    assert_eq!(idle.sweep(&records, &instances), [], "the last sweep was too recent");
+    let pass = |idle: &mut IdleRecords| idle.since = idle.since.unwrap().checked_sub(RETENTION);
     pass(&mut idle);
     std::thread::sleep(Duration::from_millis(20));
     write(called);
-    assert_eq!(idle.round(&records, &instances), [gone]);
-    records.forget(gone);
+    assert_eq!(idle.sweep(&records, &instances), [removed]);
+    records.delete(removed);
     pass(&mut idle);
-    assert_eq!(idle.round(&records, &instances), [called]);
-    assert!(records.has(there));
+    assert_eq!(idle.sweep(&records, &instances), [called]);
+    assert!(records.has(existing));
 }

@@ -9,13 +9,13 @@ use domain::{
     image::Image,
     instance::Observed,
 };
-use drivers::{Driver, Order, conformance::Fixture};
+use drivers::{Driver, LaunchSpec, conformance::Fixture};
 use novacron_lab::DriverHost;
 
 use super::Libvirt;
 use crate::{
     harness::{guest, programs},
-    traveller::possible,
+    ticking_guest::can_run,
 };
 
 /// Starts a guest as an administrator does, with its system on a disk.
@@ -38,10 +38,10 @@ fn start(host: &DriverHost, vm: VmId, disk: &Path) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn running_guest_is_adopted_without_a_restart() {
-    if !possible("the adoption of a running guest") {
+    if !can_run("the adoption of a running guest") {
         return;
     }
-    let libvirt = Libvirt::of(DriverHost::start(&programs()).unwrap()).await;
+    let libvirt = Libvirt::connect(DriverHost::start(&programs()).unwrap()).await;
     let (host, driver) = (&libvirt.host, &libvirt.driver);
     let vm: VmId = "0199aabb-ccdd-7eef-8011-223344556677".parse().unwrap();
     let old = host.state().join("images/old.qcow2");
@@ -56,8 +56,8 @@ async fn running_guest_is_adopted_without_a_restart() {
     let found = driver.adoptable("old").await.unwrap();
     assert_eq!((process(), &*found.obstacles), (Some(before), &[][..]));
 
-    let order = libvirt.order(Fence::new(1, 2));
-    let order = Order {
+    let order = libvirt.launch_spec(Fence::new(1, 2));
+    let order = LaunchSpec {
         vm,
         spec: Arc::new(found.spec),
         image: Arc::new(Image { files: Vec::new(), ..Image::clone(&order.image) }),
@@ -74,7 +74,7 @@ async fn running_guest_is_adopted_without_a_restart() {
 
     // A snapshot works at once, although the disk still has its old name.
     let disks = Disks { changes: 1, kept: vec![Layer::from_u64(8)], ..order.disks.clone() };
-    let order = Order { disks, fence: Fence::new(1, 3), ..order };
+    let order = LaunchSpec { disks, fence: Fence::new(1, 3), ..order };
     driver.reconfiguring().unwrap().reconfigure(&order).await.unwrap();
     assert_eq!(process(), Some(before), "the guest was restarted");
     let directory = host.state().join("bodies").join(vm.to_string());

@@ -5,22 +5,22 @@ use std::{sync::Arc, time::Duration};
 
 use domain::{
     Fence,
-    disk::{Errand, Files, Whose},
+    disk::{CopyTask, DiskOwner, Files},
     instance::Observed,
     operation::Progress,
     vm::{Disk, VmSpec},
 };
-use drivers::{Driver, DriverError, Order, conformance::Fixture};
+use drivers::{Driver, DriverError, LaunchSpec, conformance::Fixture};
 use novacron_lab::DriverHost;
 use rustix::process::Signal;
 
 use super::Libvirt;
-use crate::{harness::programs, traveller::possible};
+use crate::{harness::programs, ticking_guest::can_run};
 
 /// A guest that writes numbers, and its order, which stands in for the cluster's state.
 pub(super) struct Writer {
     pub(super) libvirt: Libvirt,
-    pub(super) order: Order,
+    pub(super) order: LaunchSpec,
     boots: usize,
 }
 
@@ -31,12 +31,12 @@ impl Writer {
 
     /// Starts a guest that writes to the first of its disks.
     pub(super) async fn with_disks(count: usize) -> Writer {
-        let libvirt = Libvirt::of(DriverHost::start(&programs()).unwrap()).await;
-        let order = libvirt.order(Fence::new(1, 1));
+        let libvirt = Libvirt::connect(DriverHost::start(&programs()).unwrap()).await;
+        let order = libvirt.launch_spec(Fence::new(1, 1));
         let cmdline = "g.noshell=1 g.numbers=1 g.tick=0".to_owned();
         let disks = vec![Disk { size_mib: 16 }; count];
         let spec = Arc::new(VmSpec { cmdline, disks, ..VmSpec::clone(&order.spec) });
-        let mut writer = Writer { libvirt, order: Order { spec, ..order }, boots: 0 };
+        let mut writer = Writer { libvirt, order: LaunchSpec { spec, ..order }, boots: 0 };
         writer.libvirt.driver.prepare(&writer.order).await.unwrap();
         writer.boot().await;
         writer
@@ -47,16 +47,16 @@ impl Writer {
         let driver = &self.libvirt.driver;
         driver.start(&self.order).await.unwrap();
         self.boots += 1;
-        self.libvirt.await_said(self.order.vm, "numbers found ", self.boots).await;
-        self.told("numbers found ").await
+        self.libvirt.await_console(self.order.vm, "numbers found ", self.boots).await;
+        self.last_number("numbers found ").await
     }
 
     /// Returns the last number that the guest printed after this prefix.
-    pub(super) async fn told(&self, words: &str) -> usize {
-        let (said, _) = self.libvirt.driver.console_log(self.order.vm, 0, 1 << 20).await.unwrap();
-        let said = String::from_utf8_lossy(&said).into_owned();
-        let told = said.lines().filter_map(|line| line.trim().strip_prefix(words));
-        told.filter_map(|number| number.parse().ok()).next_back().unwrap_or(0)
+    pub(super) async fn last_number(&self, prefix: &str) -> usize {
+        let (output, _) = self.libvirt.driver.console_log(self.order.vm, 0, 1 << 20).await.unwrap();
+        let output = String::from_utf8_lossy(&output).into_owned();
+        let last_number = output.lines().filter_map(|line| line.trim().strip_prefix(prefix));
+        last_number.filter_map(|number| number.parse().ok()).next_back().unwrap_or(0)
     }
 
     /// Kills QEMU, restarts the guest, and checks that it finds every number that it had reported.
@@ -64,58 +64,61 @@ impl Writer {
         let vm = self.order.vm;
         self.libvirt.signal(vm, Signal::KILL);
         self.libvirt.await_instance(vm, |seen| matches!(seen, Observed::Stopped(_))).await;
-        let told = self.told("numbers written ").await;
+        let last_number = self.last_number("numbers written ").await;
         let found = self.boot().await;
-        assert!(told > 0 && found >= told, "of {told} numbers {found} are there");
+        assert!(
+            last_number > 0 && found >= last_number,
+            "of {last_number} numbers {found} are there"
+        );
     }
 
     /// The copies with odd numbers are in the pool.
     fn files(&self, copy: u64) -> Files {
         let pool = (copy % 2 == 1).then(|| self.libvirt.host.pool().unwrap());
-        Files { of: Whose::Vm(self.order.vm), copy, pool }
+        Files { owner: DiskOwner::Vm(self.order.vm), copy, pool }
     }
 
     /// Calls the driver once, and returns the progress of the copy.
-    async fn ask(&self, pivots: bool) -> Result<Option<Progress>, DriverError> {
+    async fn copy_once(&self, may_pivot: bool) -> Result<Option<Progress>, DriverError> {
         let (from, to) = (self.order.disks.copy, self.order.disks.copy + 1);
-        let errand = Errand {
+        let task = CopyTask {
             from: self.files(from),
             to: self.files(to),
-            made: true,
+            created: true,
             fence: self.order.fence,
             vm: Some(self.order.vm),
-            pivots,
+            may_pivot,
         };
-        self.libvirt.driver.reconfiguring()?.copy_volume(&errand, Some(&self.order)).await
+        self.libvirt.driver.reconfiguring()?.copy_volume(&task, Some(&self.order)).await
     }
 
-    async fn until(&self, pivots: bool, is_so: impl Fn(Option<Progress>) -> bool) {
+    async fn until(&self, pivots: bool, condition: impl Fn(Option<Progress>) -> bool) {
         let begun = std::time::Instant::now();
         loop {
-            let answer = self.ask(pivots).await;
-            if answer.as_ref().is_ok_and(|progress| is_so(*progress)) {
+            let response = self.copy_once(pivots).await;
+            if response.as_ref().is_ok_and(|progress| condition(*progress)) {
                 return;
             }
-            assert!(begun.elapsed() < self.libvirt.patience(), "{answer:?}");
+            assert!(begun.elapsed() < self.libvirt.timeout(), "{response:?}");
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
     }
 
     /// Copies the disk completely, and allows the pivot.
-    pub(super) async fn get_ready(&mut self) {
+    pub(super) async fn copy_fully(&mut self) {
         self.until(false, |progress| progress.is_some_and(|it| it.remaining_bytes == 0)).await;
-        self.order.disks.may_count = Some(self.files(self.order.disks.copy + 1));
+        self.order.disks.pivot_target = Some(self.files(self.order.disks.copy + 1));
     }
 
     /// Pivots to the copy, and makes it the current one in the order.
-    pub(super) async fn arrive(&mut self) {
+    pub(super) async fn pivot(&mut self) {
         self.until(true, |progress| progress.is_none()).await;
         let (from, to) = (self.files(self.order.disks.copy), self.files(self.order.disks.copy + 1));
         let (name, id) = to.pool.unzip();
         Arc::make_mut(&mut self.order.spec).pool = name;
-        (self.order.pool, self.order.disks_made) = (id, id.is_some());
+        (self.order.pool, self.order.disks_created) = (id, id.is_some());
         let disks = &mut self.order.disks;
-        (disks.copy, disks.may_count, disks.changes) = (to.copy, None, disks.changes + 1);
+        (disks.copy, disks.pivot_target, disks.changes) = (to.copy, None, disks.changes + 1);
         let driver = self.libvirt.driver.reconfiguring().unwrap();
         driver.reconfigure(&self.order).await.unwrap();
         driver.remove_volume(&from).await.unwrap();
@@ -124,13 +127,13 @@ impl Writer {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn no_number_is_missing_when_a_disk_moves() {
-    if !possible("moves of the disks of a guest that writes") {
+    if !can_run("moves of the disks of a guest that writes") {
         return;
     }
     let mut writer = Writer::start().await;
     for _ in 0..2 {
-        writer.get_ready().await;
-        writer.arrive().await;
+        writer.copy_fully().await;
+        writer.pivot().await;
         writer.crash().await;
     }
     // QEMU dies when the copy is complete except for the data in QEMU's memory.
@@ -139,19 +142,22 @@ async fn no_number_is_missing_when_a_disk_moves() {
     // QEMU or the driver dies at some point of the pivot. Their successors must complete it.
     for after_ms in [0, 15, 30, 60, 90, 120, 180] {
         for kills_driver in [true, false] {
-            writer.get_ready().await;
+            writer.copy_fully().await;
             let after = Duration::from_millis(after_ms);
             // Do not wait for the response: the kill comes first.
-            let _ = tokio::time::timeout(after, writer.ask(true)).await;
+            let _ = tokio::time::timeout(after, writer.copy_once(true)).await;
             if kills_driver {
                 writer.libvirt.restart().await;
                 let vm = writer.order.vm;
                 writer.libvirt.await_instance(vm, |seen| seen == Observed::Running).await;
-                let told = writer.told("numbers written ").await;
-                writer.libvirt.await_said(vm, &format!("numbers written {}", told + 5), 1).await;
+                let last_number = writer.last_number("numbers written ").await;
+                writer
+                    .libvirt
+                    .await_console(vm, &format!("numbers written {}", last_number + 5), 1)
+                    .await;
             }
             writer.crash().await;
-            writer.arrive().await;
+            writer.pivot().await;
         }
     }
     writer.crash().await;

@@ -12,7 +12,7 @@ use drivers::{Driver, conformance::Fixture};
 use serde_json::{Value, json};
 
 use super::relocate::Writer;
-use crate::traveller::possible;
+use crate::ticking_guest::can_run;
 
 fn layer(entry: u64) -> Layer {
     Layer::begun(Revision::from_u64(entry))
@@ -20,21 +20,23 @@ fn layer(entry: u64) -> Layer {
 
 impl Writer {
     /// Keeps the snapshots of these entries. Retries as a node does, but not after a permanent error.
-    async fn keep(&self, entries: &[u64]) {
+    async fn keep_snapshots(&self, entries: &[u64]) {
         let (mut order, begun) = (self.order.clone(), Instant::now());
         order.disks.kept = entries.iter().copied().map(layer).collect();
         let reconfigure = async || self.libvirt.driver.reconfiguring()?.reconfigure(&order).await;
         while let Err(error) = reconfigure().await {
             let is_permanent = error.kind == drivers::ErrorKind::Permanent;
-            assert!(!is_permanent && begun.elapsed() < self.libvirt.patience(), "{error}");
+            assert!(!is_permanent && begun.elapsed() < self.libvirt.timeout(), "{error}");
             tokio::time::sleep(Duration::from_millis(200)).await;
         }
     }
 
     /// Waits until the guest has flushed more numbers.
-    async fn writes(&self) {
-        let before = self.told("numbers written ").await;
-        self.libvirt.await_said(self.order.vm, &format!("numbers written {}", before + 3), 1).await;
+    async fn await_writes(&self) {
+        let before = self.last_number("numbers written ").await;
+        self.libvirt
+            .await_console(self.order.vm, &format!("numbers written {}", before + 3), 1)
+            .await;
     }
 
     /// The file of the first disk's layer that begins with this entry.
@@ -70,7 +72,7 @@ impl Writer {
     async fn await_job(&self, status: Value) {
         let begun = Instant::now();
         while self.qemu("query-jobs", &json!({}))[0]["status"] != status {
-            assert!(begun.elapsed() < self.libvirt.patience(), "the job is not {status}");
+            assert!(begun.elapsed() < self.libvirt.timeout(), "the job is not {status}");
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
     }
@@ -86,13 +88,13 @@ impl Writer {
 
     /// Takes a snapshot that libvirt forgets.
     async fn lose_snapshot(&self, entries: &[u64]) {
-        self.libvirt.host.kill_libvirtd_unsaved(self.keep(entries)).await.unwrap();
+        self.libvirt.host.kill_libvirtd_unsaved(self.keep_snapshots(entries)).await.unwrap();
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn snapshots_that_libvirt_forgot_are_repeated() {
-    if !possible("snapshots during which libvirtd dies") {
+    if !can_run("snapshots during which libvirtd dies") {
         return;
     }
     let mut writer = Writer::with_disks(2).await;
@@ -100,48 +102,48 @@ async fn snapshots_that_libvirt_forgot_are_repeated() {
     let below = writer.file(5).with_file_name("disk-0.qcow2");
     writer.lose_snapshot(&[5]).await;
     let kept = std::fs::read(&below).unwrap();
-    writer.writes().await;
-    writer.keep(&[5, 6]).await;
-    writer.writes().await;
+    writer.await_writes().await;
+    writer.keep_snapshots(&[5, 6]).await;
+    writer.await_writes().await;
     assert!(std::fs::read(&below).unwrap() == kept, "the snapshot has changed");
 
     // A paused guest stays paused.
     writer.libvirt.driver.pausing().unwrap().pause(vm, fence).await.unwrap();
     writer.lose_snapshot(&[5, 6, 7]).await;
-    writer.keep(&[5, 6, 7]).await;
+    writer.keep_snapshots(&[5, 6, 7]).await;
     assert!(writer.virsh("domblklist", &[]).contains(writer.file(7).to_str().unwrap()));
     assert_eq!(writer.libvirt.driver.observe(vm).await.unwrap().observed, Observed::Paused);
     writer.virsh("resume", &[]);
 
     // A snapshot that was given up is merged like the others.
     writer.lose_snapshot(&[5, 6, 7, 8]).await;
-    writer.writes().await;
-    writer.keep(&[]).await;
+    writer.await_writes().await;
+    writer.keep_snapshots(&[]).await;
     writer.libvirt.await_layers(vm, 2).await;
-    writer.writes().await;
+    writer.await_writes().await;
     writer.crash().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn disks_move_to_a_pool_after_libvirt_forgot_a_snapshot() {
-    if !possible("moves after libvirtd died") {
+    if !can_run("moves after libvirtd died") {
         return;
     }
     let mut writer = Writer::with_disks(1).await;
     writer.lose_snapshot(&[5]).await;
     writer.order.disks.kept = vec![layer(5)];
-    writer.get_ready().await;
-    writer.arrive().await;
+    writer.copy_fully().await;
+    writer.pivot().await;
     writer.lose_snapshot(&[5, 6]).await;
-    writer.writes().await;
-    writer.keep(&[5, 6, 7]).await;
-    writer.writes().await;
+    writer.await_writes().await;
+    writer.keep_snapshots(&[5, 6, 7]).await;
+    writer.await_writes().await;
     writer.crash().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn interrupted_snapshots_and_repairs_are_completed() {
-    if !possible("snapshots that were interrupted") {
+    if !can_run("snapshots that were interrupted") {
         return;
     }
     let mut writer = Writer::with_disks(1).await;
@@ -151,14 +153,14 @@ async fn interrupted_snapshots_and_repairs_are_completed() {
     let options =
         json!({ "node-name": node, "driver": "file", "filename": file, "read-only": true });
     writer.qemu("blockdev-add", &options);
-    writer.keep(&[5]).await;
-    writer.writes().await;
+    writer.keep_snapshots(&[5]).await;
+    writer.await_writes().await;
 
     // The driver died during a repair, when QEMU had closed the newest layer.
     writer.virsh("suspend", &[]);
     let file = writer.create_layer(6, &file);
     writer.hold(json!({ "Repair": { "files": [file], "resumes": true } }));
-    writer.writes().await;
+    writer.await_writes().await;
     assert!(writer.virsh("domblklist", &[]).contains(file.to_str().unwrap()));
     writer.crash().await;
 }
@@ -166,12 +168,12 @@ async fn interrupted_snapshots_and_repairs_are_completed() {
 /// If the old top layer stayed, the next start would find old data in it.
 #[tokio::test(flavor = "multi_thread")]
 async fn merges_that_libvirt_forgot_lose_no_write() {
-    if !possible("merges during which libvirtd dies") {
+    if !can_run("merges during which libvirtd dies") {
         return;
     }
     let mut writer = Writer::with_disks(1).await;
-    writer.keep(&[5]).await;
-    writer.writes().await;
+    writer.keep_snapshots(&[5]).await;
+    writer.await_writes().await;
     let top = writer.qemu("query-block", &json!({}))[0]["inserted"]["node-name"].take();
     writer.qemu("block-commit", &json!({ "job-id": "merge", "device": top }));
     writer.await_job(json!("ready")).await;
@@ -179,6 +181,6 @@ async fn merges_that_libvirt_forgot_lose_no_write() {
     writer.qemu("job-complete", &json!({ "id": "merge" }));
     writer.await_job(Value::Null).await;
     writer.hold(json!({ "Still": writer.file(5) }));
-    writer.writes().await;
+    writer.await_writes().await;
     writer.crash().await;
 }

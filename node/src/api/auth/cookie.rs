@@ -8,34 +8,36 @@ use http::{
 };
 
 /// Browsers keep a cookie with this prefix for one host, and send it by HTTPS alone.
-const NAME: &str = "__Host-novacron";
+const SESSION_COOKIE: &str = "__Host-novacron";
 /// The cookie with the sign-in state while the browser is at an identity provider.
-const AWAY: &str = "__Host-novacron-sign-in";
+const SIGN_IN_COOKIE: &str = "__Host-novacron-sign-in";
 /// Time allowed for signing in at the provider, seconds.
-pub(in crate::api) const AWAY_S: u64 = 600;
+pub(in crate::api) const SIGN_IN_TIMEOUT_S: u64 = 600;
 /// The dashboard sends this header with each request. Other origins cannot: it would need a CORS preflight.
-const MARK: &str = "x-novacron-ui";
+const UI_HEADER: &str = "x-novacron-ui";
 
 /// Returns the `Set-Cookie` value that stores a session's secret, or deletes it for `None`.
-pub(in crate::api) fn keep(secret: Option<&str>) -> String {
+pub(in crate::api) fn session_cookie(secret: Option<&str>) -> String {
     let (secret, age) = secret.map_or(("", "; Max-Age=0"), |secret| (secret, ""));
-    format!("{NAME}={secret}; Path=/; Secure; HttpOnly; SameSite=Strict{age}")
+    format!("{SESSION_COOKIE}={secret}; Path=/; Secure; HttpOnly; SameSite=Strict{age}")
 }
 
 /// Returns the `Set-Cookie` value that stores the sign-in state until the browser returns.
-pub(in crate::api) fn send_away(text: &str) -> String {
-    format!("{AWAY}={text}; Path=/; Secure; HttpOnly; SameSite=Strict; Max-Age={AWAY_S}")
+pub(in crate::api) fn sign_in_cookie(text: &str) -> String {
+    format!(
+        "{SIGN_IN_COOKIE}={text}; Path=/; Secure; HttpOnly; SameSite=Strict; Max-Age={SIGN_IN_TIMEOUT_S}"
+    )
 }
 
 /// Reads the sign-in state from its cookie.
-pub(in crate::api) fn away(headers: &HeaderMap) -> Option<&str> {
-    cookie(headers, AWAY)
+pub(in crate::api) fn sign_in_state(headers: &HeaderMap) -> Option<&str> {
+    cookie(headers, SIGN_IN_COOKIE)
 }
 
 /// Copies the session cookie into the `Authorization` header, so that later code treats it like any credential.
-pub(super) fn take_in(request: &mut Request) {
-    let counts = is_own_page(request) && !request.headers().contains_key(AUTHORIZATION);
-    let secret = cookie(request.headers(), NAME).filter(|_| counts);
+pub(super) fn copy_to_header(request: &mut Request) {
+    let is_accepted = is_from_dashboard(request) && !request.headers().contains_key(AUTHORIZATION);
+    let secret = cookie(request.headers(), SESSION_COOKIE).filter(|_| is_accepted);
     let bearer = secret.and_then(|secret| HeaderValue::try_from(format!("Bearer {secret}")).ok());
     if let Some(mut bearer) = bearer {
         bearer.set_sensitive(true);
@@ -44,18 +46,18 @@ pub(super) fn take_in(request: &mut Request) {
 }
 
 /// Whether the request has the dashboard's header and comes from this origin, or not from a browser.
-pub(super) fn is_own_page(request: &Request) -> bool {
+pub(super) fn is_from_dashboard(request: &Request) -> bool {
     let headers = request.headers();
     let value = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
     // HTTP/2 has `:authority` instead of `Host`.
     let host = request.uri().authority().map(|host| host.as_str()).or_else(|| value(HOST.as_str()));
-    let is_same = match (value("sec-fetch-site"), value(ORIGIN.as_str())) {
+    let is_same_origin = match (value("sec-fetch-site"), value(ORIGIN.as_str())) {
         // Prefer this header: a proxy may rewrite the host, and scripts cannot forge it.
         (Some(site), _) => site == "same-origin",
         (None, Some(origin)) => origin.strip_prefix("https://").is_some_and(|it| Some(it) == host),
         (None, None) => true,
     };
-    value(MARK) == Some("1") && is_same
+    value(UI_HEADER) == Some("1") && is_same_origin
 }
 
 fn cookie<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
@@ -75,20 +77,24 @@ mod tests {
     fn cookie_is_accepted_only_from_the_dashboard() {
         for (headers, expected) in [
             (vec![], None),
-            (vec![(MARK, "1")], Some("Bearer ncs.a.b")),
-            (vec![(MARK, "1"), ("origin", "https://n1:7443")], Some("Bearer ncs.a.b")),
-            (vec![(MARK, "1"), ("origin", "https://n1")], None),
-            (vec![(MARK, "1"), ("origin", "http://n1:7443")], None),
-            (vec![(MARK, "1"), ("origin", "null")], None),
-            (vec![(MARK, "0"), ("origin", "https://n1:7443")], None),
+            (vec![(UI_HEADER, "1")], Some("Bearer ncs.a.b")),
+            (vec![(UI_HEADER, "1"), ("origin", "https://n1:7443")], Some("Bearer ncs.a.b")),
+            (vec![(UI_HEADER, "1"), ("origin", "https://n1")], None),
+            (vec![(UI_HEADER, "1"), ("origin", "http://n1:7443")], None),
+            (vec![(UI_HEADER, "1"), ("origin", "null")], None),
+            (vec![(UI_HEADER, "0"), ("origin", "https://n1:7443")], None),
             (vec![("origin", "https://n1:7443")], None),
-            (vec![(MARK, "1"), ("sec-fetch-site", "same-site")], None),
-            (vec![(MARK, "1"), ("sec-fetch-site", "none")], None),
+            (vec![(UI_HEADER, "1"), ("sec-fetch-site", "same-site")], None),
+            (vec![(UI_HEADER, "1"), ("sec-fetch-site", "none")], None),
             (
-                vec![(MARK, "1"), ("sec-fetch-site", "same-origin"), ("origin", "https://proxy")],
+                vec![
+                    (UI_HEADER, "1"),
+                    ("sec-fetch-site", "same-origin"),
+                    ("origin", "https://proxy"),
+                ],
                 Some("Bearer ncs.a.b"),
             ),
-            (vec![(MARK, "1"), ("authorization", "Bearer nct.c.d")], Some("Bearer nct.c.d")),
+            (vec![(UI_HEADER, "1"), ("authorization", "Bearer nct.c.d")], Some("Bearer nct.c.d")),
         ] {
             let request = http::Request::get("/v1/vms").header("host", "n1:7443");
             let request = request.header("cookie", "a=b; __Host-novacron=ncs.a.b");
@@ -96,7 +102,7 @@ mod tests {
                 request.header(*name, *value)
             };
             let mut request = headers.iter().fold(request, with).body(Body::empty()).unwrap();
-            take_in(&mut request);
+            copy_to_header(&mut request);
             let found = request.headers().get(AUTHORIZATION).map(|value| value.to_str().unwrap());
             assert_eq!(found, expected, "{headers:?}");
         }

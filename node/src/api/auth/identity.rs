@@ -5,44 +5,44 @@ use http::{HeaderMap, header::AUTHORIZATION};
 use raft_store::View;
 use tonic::Status;
 
-use super::{Caller, missing};
+use super::{Caller, missing_credential};
 use crate::{
-    api::{errors, secret::Shown},
+    api::{errors, secret::PresentedSecret},
     clock::wall_ms,
 };
 
 /// Why authentication failed.
-pub(in crate::api) enum Unidentified {
+pub(in crate::api) enum AuthError {
     /// The secret is not in this view; a newer view may have it.
     Unknown(Box<Status>),
     Refused(Box<Status>),
 }
 
-impl From<Status> for Unidentified {
-    fn from(status: Status) -> Unidentified {
-        Unidentified::Refused(Box::new(status))
+impl From<Status> for AuthError {
+    fn from(status: Status) -> AuthError {
+        AuthError::Refused(Box::new(status))
     }
 }
 
 /// Authenticates a request by its `Authorization` header.
-pub(super) fn identify(view: &View, headers: &HeaderMap) -> Result<Caller, Unidentified> {
-    let value = headers.get(AUTHORIZATION).ok_or_else(missing)?;
+pub(super) fn identify(view: &View, headers: &HeaderMap) -> Result<Caller, AuthError> {
+    let value = headers.get(AUTHORIZATION).ok_or_else(missing_credential)?;
     let text = value.to_str().ok().and_then(|text| text.strip_prefix("Bearer "));
-    recognise(view, text.unwrap_or_default(), false)
+    identify_secret(view, text.unwrap_or_default(), false)
 }
 
-/// Authenticates a bearer text. With `signs_in` a sign-in code is valid and a session is not; without it, the reverse.
-pub(in crate::api) fn recognise(
+/// Authenticates a bearer text. With `is_sign_in` a sign-in code is valid and a session is not; without it, the reverse.
+pub(in crate::api) fn identify_secret(
     view: &View,
     text: &str,
-    signs_in: bool,
-) -> Result<Caller, Unidentified> {
-    let unknown = |status| Err(Unidentified::Unknown(Box::new(status)));
+    is_sign_in: bool,
+) -> Result<Caller, AuthError> {
+    let unknown = |status| Err(AuthError::Unknown(Box::new(status)));
     let malformed =
         || errors::unauthenticated("the credential is malformed; it looks like `nct.…`");
     let (state, now) = (&view.state, wall_ms());
-    let (id, session) = match Shown::read(text).ok_or_else(malformed)? {
-        Shown::Credential(id, hash) => {
+    let (id, session) = match PresentedSecret::parse(text).ok_or_else(malformed)? {
+        PresentedSecret::Credential(id, hash) => {
             let known = state.credentials.get(&id);
             // Comparing hashes leaks nothing about the secret through timing.
             if known.is_none_or(|credential| credential.secret_sha256 != hash) {
@@ -50,9 +50,13 @@ pub(in crate::api) fn recognise(
             }
             (id, None)
         }
-        Shown::Session(key) if state.session(&key, signs_in, now).is_some() => (key.0, Some(key)),
-        Shown::Session(_) if signs_in => return unknown(errors::rejected(unknown_code())),
-        Shown::Session(_) => {
+        PresentedSecret::Session(key) if state.session(&key, is_sign_in, now).is_some() => {
+            (key.0, Some(key))
+        }
+        PresentedSecret::Session(_) if is_sign_in => {
+            return unknown(errors::rejected(unknown_code()));
+        }
+        PresentedSecret::Session(_) => {
             return unknown(errors::unauthenticated("the session has ended; sign in again"));
         }
     };

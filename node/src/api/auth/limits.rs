@@ -8,7 +8,7 @@ use raft_store::listener;
 use tonic::Status;
 
 use super::Caller;
-use crate::api::{errors, places};
+use crate::api::{errors, permits};
 
 /// Rate limiters. A project's credentials share one rate across all addresses, and do not count against their address.
 pub(crate) struct RateLimits {
@@ -28,7 +28,7 @@ impl RateLimits {
         let per_second = per_second.get();
         RateLimits {
             addresses: RateLimiter::keyed(rate(per_second)),
-            projects: RateLimiter::keyed(rate(places::share(per_second))),
+            projects: RateLimiter::keyed(rate(permits::project_share(per_second))),
             failed: RateLimiter::keyed(rate(per_second / 10)),
         }
     }
@@ -37,7 +37,7 @@ impl RateLimits {
     pub(crate) async fn wait(&self, caller: &Caller, address: IpAddr) {
         match caller.rights.scope.project() {
             Some(project) => self.projects.until_key_ready(project).await,
-            None => self.addresses.until_key_ready(&listener::whose(address)).await,
+            None => self.addresses.until_key_ready(&listener::client_key(address)).await,
         }
     }
 
@@ -45,20 +45,22 @@ impl RateLimits {
     pub(super) fn count(&self, caller: Option<&Caller>, address: IpAddr) -> Result<(), Status> {
         match caller.and_then(|caller| caller.rights.scope.project()) {
             Some(project) => check(&self.projects, project).map_err(|wait| {
-                errors::too_many(&format!("with credentials of project {project}"), wait)
+                errors::rate_limited(&format!("with credentials of project {project}"), wait)
             }),
-            None => check(&self.addresses, &listener::whose(address)).map_err(from_here),
+            None => {
+                check(&self.addresses, &listener::client_key(address)).map_err(address_limit_error)
+            }
         }
     }
 
     /// Counts a request that may be guessing a secret.
     pub(super) fn count_failed(&self, address: IpAddr) -> Result<(), Status> {
-        check(&self.failed, &listener::whose(address)).map_err(from_here)
+        check(&self.failed, &listener::client_key(address)).map_err(address_limit_error)
     }
 }
 
-fn from_here(wait: Duration) -> Status {
-    errors::too_many("from this address", wait)
+fn address_limit_error(wait: Duration) -> Status {
+    errors::rate_limited("from this address", wait)
 }
 
 /// Counts a request, or returns the time to wait if the rate is exceeded.
@@ -89,7 +91,7 @@ mod tests {
     fn only_the_caller_over_its_rate_is_refused() {
         let limits = RateLimits::new(NonZeroU32::MIN);
         // Caller (a project, empty for a cluster role, `?` for anonymous, `!` for a guess), address, exceeded limit.
-        for (who, address, refusal) in [
+        for (client, address, refusal) in [
             ("?", "192.0.2.1", ""),
             ("?", "192.0.2.1", "from this address"),
             ("", "192.0.2.1", "from this address"),
@@ -109,19 +111,19 @@ mod tests {
             ("!", "192.0.2.2", ""),
         ] {
             let at = address.parse().unwrap();
-            let counted = match who {
+            let counted = match client {
                 "?" => limits.count(None, at),
                 "!" => limits.count_failed(at),
-                who => limits.count(Some(&caller(who)), at),
+                client => limits.count(Some(&caller(client)), at),
             };
             let expected = (!refusal.is_empty())
                 .then(|| (Code::ResourceExhausted, format!("too many requests {refusal}")));
-            let said = counted.err().map(|status| {
+            let error = counted.err().map(|status| {
                 let (what, then) = status.message().split_once("; ").unwrap();
                 assert!(then.starts_with("try again in "), "{then}");
                 (status.code(), what.to_owned())
             });
-            assert_eq!(said, expected, "{who} {address}");
+            assert_eq!(error, expected, "{client} {address}");
         }
     }
 }

@@ -21,80 +21,80 @@ struct Pick<'p> {
 /// There is no such value.
 #[derive(Debug, thiserror::Error)]
 #[error("there is no value")]
-struct Nothing;
+struct NoValue;
 
-impl serde::ser::Error for Nothing {
-    fn custom<T: Display>(_: T) -> Nothing {
-        Nothing
+impl serde::ser::Error for NoValue {
+    fn custom<T: Display>(_: T) -> NoValue {
+        NoValue
     }
 }
 
-type Found = Result<String, Nothing>;
+type Found = Result<String, NoValue>;
 
 impl Pick<'_> {
     fn found(self, value: impl ToString) -> Found {
-        if self.path.is_empty() { Ok(value.to_string()) } else { Err(Nothing) }
+        if self.path.is_empty() { Ok(value.to_string()) } else { Err(NoValue) }
     }
 }
 
 /// A message or a map, field by field.
-struct Parts<'p> {
+struct Fields<'p> {
     pick: Pick<'p>,
     /// For maps: whether the last key matched the path.
-    next: bool,
+    key_matches: bool,
     found: Option<String>,
 }
 
-impl<'p> Parts<'p> {
-    fn of(pick: Pick<'p>) -> Parts<'p> {
-        Parts { pick, next: false, found: None }
+impl<'p> Fields<'p> {
+    fn new(pick: Pick<'p>) -> Fields<'p> {
+        Fields { pick, key_matches: false, found: None }
     }
 
-    fn visit<T: Serialize + ?Sized>(&mut self, is_it: bool, value: &T) {
-        if let (true, [_, rest @ ..]) = (is_it, self.pick.path) {
+    fn visit<T: Serialize + ?Sized>(&mut self, is_match: bool, value: &T) {
+        if let (true, [_, rest @ ..]) = (is_match, self.pick.path) {
             self.found = value.serialize(Pick { path: rest }).ok();
         }
     }
 
-    fn is_next(&self, key: &str) -> bool {
+    fn matches_key(&self, key: &str) -> bool {
         self.pick.path.first().is_some_and(|step| step == key)
     }
 }
 
-impl SerializeStruct for Parts<'_> {
+impl SerializeStruct for Fields<'_> {
     type Ok = String;
-    type Error = Nothing;
+    type Error = NoValue;
 
     fn serialize_field<T: Serialize + ?Sized>(
         &mut self,
         key: &'static str,
         value: &T,
-    ) -> Result<(), Nothing> {
-        self.visit(self.is_next(key), value);
+    ) -> Result<(), NoValue> {
+        self.visit(self.matches_key(key), value);
         Ok(())
     }
 
     fn end(self) -> Found {
-        self.found.ok_or(Nothing)
+        self.found.ok_or(NoValue)
     }
 }
 
-impl SerializeMap for Parts<'_> {
+impl SerializeMap for Fields<'_> {
     type Ok = String;
-    type Error = Nothing;
+    type Error = NoValue;
 
-    fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> Result<(), Nothing> {
-        self.next = self.is_next(&key.serialize(Pick { path: &[] })?);
+    fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> Result<(), NoValue> {
+        self.key_matches = self.matches_key(&key.serialize(Pick { path: &[] })?);
         Ok(())
     }
 
-    fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), Nothing> {
-        self.visit(self.next, value);
+    fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), NoValue> {
+        self.visit(self.key_matches, value);
         Ok(())
     }
 
     fn end(self) -> Found {
-        self.found.ok_or(Nothing)
+        self.found.ok_or(NoValue)
     }
 }
 
@@ -109,14 +109,14 @@ macro_rules! texts {
 
 impl<'p> Serializer for Pick<'p> {
     type Ok = String;
-    type Error = Nothing;
-    type SerializeSeq = Impossible<String, Nothing>;
-    type SerializeTuple = Impossible<String, Nothing>;
-    type SerializeTupleStruct = Impossible<String, Nothing>;
-    type SerializeTupleVariant = Impossible<String, Nothing>;
-    type SerializeMap = Parts<'p>;
-    type SerializeStruct = Parts<'p>;
-    type SerializeStructVariant = Impossible<String, Nothing>;
+    type Error = NoValue;
+    type SerializeSeq = Impossible<String, NoValue>;
+    type SerializeTuple = Impossible<String, NoValue>;
+    type SerializeTupleStruct = Impossible<String, NoValue>;
+    type SerializeTupleVariant = Impossible<String, NoValue>;
+    type SerializeMap = Fields<'p>;
+    type SerializeStruct = Fields<'p>;
+    type SerializeStructVariant = Impossible<String, NoValue>;
 
     texts! {
         serialize_bool(bool);
@@ -135,11 +135,11 @@ impl<'p> Serializer for Pick<'p> {
     }
 
     fn serialize_bytes(self, _: &[u8]) -> Found {
-        Err(Nothing)
+        Err(NoValue)
     }
 
     fn serialize_none(self) -> Found {
-        Err(Nothing)
+        Err(NoValue)
     }
 
     fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Found {
@@ -147,11 +147,11 @@ impl<'p> Serializer for Pick<'p> {
     }
 
     fn serialize_unit(self) -> Found {
-        Err(Nothing)
+        Err(NoValue)
     }
 
     fn serialize_unit_struct(self, _: &'static str) -> Found {
-        Err(Nothing)
+        Err(NoValue)
     }
 
     fn serialize_unit_variant(self, _: &'static str, _: u32, variant: &'static str) -> Found {
@@ -169,23 +169,23 @@ impl<'p> Serializer for Pick<'p> {
         _: &'static str,
         _: &T,
     ) -> Found {
-        Err(Nothing)
+        Err(NoValue)
     }
 
-    fn serialize_seq(self, _: Option<usize>) -> Result<Self::SerializeSeq, Nothing> {
-        Err(Nothing)
+    fn serialize_seq(self, _: Option<usize>) -> Result<Self::SerializeSeq, NoValue> {
+        Err(NoValue)
     }
 
-    fn serialize_tuple(self, _: usize) -> Result<Self::SerializeTuple, Nothing> {
-        Err(Nothing)
+    fn serialize_tuple(self, _: usize) -> Result<Self::SerializeTuple, NoValue> {
+        Err(NoValue)
     }
 
     fn serialize_tuple_struct(
         self,
         _: &'static str,
         _: usize,
-    ) -> Result<Self::SerializeTupleStruct, Nothing> {
-        Err(Nothing)
+    ) -> Result<Self::SerializeTupleStruct, NoValue> {
+        Err(NoValue)
     }
 
     fn serialize_tuple_variant(
@@ -194,16 +194,16 @@ impl<'p> Serializer for Pick<'p> {
         _: u32,
         _: &'static str,
         _: usize,
-    ) -> Result<Self::SerializeTupleVariant, Nothing> {
-        Err(Nothing)
+    ) -> Result<Self::SerializeTupleVariant, NoValue> {
+        Err(NoValue)
     }
 
-    fn serialize_map(self, _: Option<usize>) -> Result<Parts<'p>, Nothing> {
-        Ok(Parts::of(self))
+    fn serialize_map(self, _: Option<usize>) -> Result<Fields<'p>, NoValue> {
+        Ok(Fields::new(self))
     }
 
-    fn serialize_struct(self, _: &'static str, _: usize) -> Result<Parts<'p>, Nothing> {
-        Ok(Parts::of(self))
+    fn serialize_struct(self, _: &'static str, _: usize) -> Result<Fields<'p>, NoValue> {
+        Ok(Fields::new(self))
     }
 
     fn serialize_struct_variant(
@@ -212,7 +212,7 @@ impl<'p> Serializer for Pick<'p> {
         _: u32,
         _: &'static str,
         _: usize,
-    ) -> Result<Self::SerializeStructVariant, Nothing> {
-        Err(Nothing)
+    ) -> Result<Self::SerializeStructVariant, NoValue> {
+        Err(NoValue)
     }
 }

@@ -12,7 +12,7 @@ use crate::api::{
     Api, Reply,
     change::not_found,
     errors,
-    list::{Lazy, page},
+    list::{LazyRow, page},
 };
 
 #[tonic::async_trait]
@@ -27,11 +27,11 @@ impl Alerts for Api {
             let project = row.project.as_ref().map(ToString::to_string);
             let project = project.unwrap_or_default();
             // An object that was deleted and recreated may have two alerts with the same name.
-            format!("{}/{}/{project}/{}/{:?}", row.rule, row.of.noun(), row.name, row.of)
+            format!("{}/{}/{project}/{}/{:?}", row.rule, row.subject.kind(), row.name, row.subject)
         };
         let mut rows: Vec<_> = view.alerts().map(|row| (key(row), row)).collect();
         rows.sort_by(|one, other| one.0.cmp(&other.0));
-        let rows = rows.into_iter().map(|(key, row)| Lazy::new(key, || view.show_alert(row)));
+        let rows = rows.into_iter().map(|(key, row)| LazyRow::new(key, || view.show_alert(row)));
         let (alerts, next_page_token) = page(message.page, "novacron.v1.Alert", "", rows)?;
         let revision = view.revision();
         Ok(Response::new(v1::ListAlertsResponse { alerts, next_page_token, revision }))
@@ -39,8 +39,8 @@ impl Alerts for Api {
 
     async fn acknowledge_alert(&self, request: Request<v1::AcknowledgeAlertRequest>) -> Reply {
         let rule = convert::name("rule", &request.get_ref().rule).map_err(errors::rejected)?;
-        self.change(request, |message, seen, _| {
-            let alert = seen.alert(&rule, &seen.project(&message.project)?, &message.name)?.key();
+        self.change(request, |message, view, _| {
+            let alert = view.alert(&rule, &view.project(&message.project)?, &message.name)?.key();
             Ok(Command::Alert(AlertCommand::Acknowledge { alert }))
         })
         .await
@@ -63,7 +63,7 @@ impl Alerts for Api {
         let named = &message.alert_rule;
         let name = convert::name("alert_rule", named).map_err(errors::rejected)?;
         let view = self.view(message.freshness.as_ref()).await?;
-        let rule = view.whole()?.alert_rules.get(&name);
+        let rule = view.full_state()?.alert_rules.get(&name);
         let rule = rule.ok_or_else(|| errors::rejected(not_found("alert rule", named)))?;
         Ok(Response::new(convert::alert::rule(rule)))
     }
@@ -74,8 +74,8 @@ impl Alerts for Api {
     ) -> Reply<v1::ListAlertRulesResponse> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
-        let rows = view.whole()?.alert_rules.values();
-        let rows = rows.map(|row| Lazy::new(&row.name, || convert::alert::rule(row)));
+        let rows = view.full_state()?.alert_rules.values();
+        let rows = rows.map(|row| LazyRow::new(&row.name, || convert::alert::rule(row)));
         let (alert_rules, next_page_token) = page(message.page, "novacron.v1.AlertRule", "", rows)?;
         let revision = view.revision();
         Ok(Response::new(v1::ListAlertRulesResponse { alert_rules, next_page_token, revision }))
@@ -105,9 +105,9 @@ impl Alerts for Api {
     ) -> Reply<v1::ListSilencesResponse> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
-        let state = view.whole()?;
+        let state = view.full_state()?;
         let rows = state.silences.values();
-        let rows = rows.map(|row| Lazy::new(&row.name, || convert::alert::silence(state, row)));
+        let rows = rows.map(|row| LazyRow::new(&row.name, || convert::alert::silence(state, row)));
         let (silences, next_page_token) = page(message.page, "novacron.v1.Silence", "", rows)?;
         let revision = view.revision();
         Ok(Response::new(v1::ListSilencesResponse { silences, next_page_token, revision }))

@@ -19,11 +19,11 @@ use tonic::{Request, Response, Status, Streaming, transport::server::TcpConnectI
 
 use crate::api::{
     Api, Reply, auth, errors,
-    measure::{Asked, STREAM, Series},
+    measure::{RequestTimer, STREAM, Series},
 };
 
 /// Most changes of one stream that are in progress at once.
-const AT_A_TIME: usize = 256;
+const IN_FLIGHT_MAX: usize = 256;
 
 #[tonic::async_trait]
 impl Changes for Api {
@@ -37,73 +37,73 @@ impl Changes for Api {
         let caller = auth::caller()?;
         let connection = request.extensions().get::<TcpConnectInfo>();
         let address = connection.and_then(TcpConnectInfo::remote_addr).map(|it| it.ip());
-        let place = Arc::new(self.streams.take(&caller)?);
-        let (limits, asker) = (self.limits.clone(), caller.clone());
+        let permit = Arc::new(self.change_streams.acquire(&caller)?);
+        let (limits, limited_caller) = (self.limits.clone(), caller.clone());
         // The rate limit applies backpressure: while one message waits, no more are read.
-        let asked = request.into_inner().then(move |asked| {
-            let (limits, asker) = (limits.clone(), asker.clone());
+        let incoming = request.into_inner().then(move |incoming| {
+            let (limits, limited_caller) = (limits.clone(), limited_caller.clone());
             async move {
                 if let Some(address) = address {
-                    limits.wait(&asker, address).await;
+                    limits.wait(&limited_caller, address).await;
                 }
-                asked
+                incoming
             }
         });
         let api = self.clone();
-        let answers = asked.map(move |asked| {
-            let (api, caller, place) = (api.clone(), caller.clone(), place.clone());
+        let responses = incoming.map(move |incoming| {
+            let (api, caller, permit) = (api.clone(), caller.clone(), permit.clone());
             async move {
-                let _place = place;
-                let v1::MakeChangesRequest { id, change } = asked?;
-                let answer = api.make_one(caller, change).await;
+                let _permit = permit;
+                let v1::MakeChangesRequest { id, change } = incoming?;
+                let answer = api.handle_change(caller, change).await;
                 let answer = answer.unwrap_or_else(|status| Answer::Refusal(refusal(&status)));
                 Ok(v1::MakeChangesResponse { id, answer: Some(answer) })
             }
         });
-        Ok(Response::new(Box::pin(answers.buffer_unordered(AT_A_TIME))))
+        Ok(Response::new(Box::pin(responses.buffer_unordered(IN_FLIGHT_MAX))))
     }
 }
 
 impl Api {
     /// Executes one change as the caller, with the same authorization and metrics as a call.
-    async fn make_one(
+    async fn handle_change(
         &self,
         caller: auth::Caller,
         change: Option<Change>,
     ) -> Result<Answer, Status> {
-        let change = change.ok_or_else(|| {
-            errors::rejected(proto::convert::invalid("change", "is required"))
-        })?;
-        let caller = self.gate.renewed(&caller)?;
+        let change = change
+            .ok_or_else(|| errors::rejected(proto::convert::invalid("change", "is required")))?;
+        let caller = self.store.refresh_caller(&caller)?;
         let method = method(&change);
         if let Some(call) = Method::named(method) {
-            caller.may(call.needs)?;
+            caller.authorize(call.needs)?;
         }
         let series = SERIES.get(method).cloned().unwrap_or_else(|| Series::new(STREAM, method));
-        let (place, mut asked) = Asked::begin(series, None, None);
-        let made = telemetry::trace::within(place, auth::scope(caller, self.make(change)));
-        let made = made.await;
-        asked.ends(made.as_ref().err().map(Status::code));
-        made
+        let (context, mut timer) = RequestTimer::start(series, None, None);
+        let result =
+            telemetry::trace::within(context, auth::scope(caller, self.dispatch_change(change)));
+        let result = result.await;
+        timer.set_result(result.as_ref().err().map(Status::code));
+        result
     }
 
-    async fn make(&self, change: Change) -> Result<Answer, Status> {
+    async fn dispatch_change(&self, change: Change) -> Result<Answer, Status> {
         let outcome = match change {
-            Change::CreateVm(asked) => self.create_vm(Request::new(asked)).await,
-            Change::UpdateVm(asked) => self.update_vm(Request::new(asked)).await,
-            Change::DeleteVm(asked) => self.delete_vm(Request::new(asked)).await,
-            Change::StartVm(asked) => self.start_vm(Request::new(asked)).await,
-            Change::StopVm(asked) => self.stop_vm(Request::new(asked)).await,
-            Change::RebootVm(asked) => self.reboot_vm(Request::new(asked)).await,
-            Change::PauseVm(asked) => self.pause_vm(Request::new(asked)).await,
-            Change::ResumeVm(asked) => self.resume_vm(Request::new(asked)).await,
-            Change::MigrateVm(asked) => self.migrate_vm(Request::new(asked)).await,
-            Change::RenewLock(asked) => self.renew_lock(Request::new(asked)).await,
-            Change::ReleaseLock(asked) => self.release_lock(Request::new(asked)).await,
-            Change::AcquireLock(asked) => {
+            Change::CreateVm(request) => self.create_vm(Request::new(request)).await,
+            Change::UpdateVm(request) => self.update_vm(Request::new(request)).await,
+            Change::DeleteVm(request) => self.delete_vm(Request::new(request)).await,
+            Change::StartVm(request) => self.start_vm(Request::new(request)).await,
+            Change::StopVm(request) => self.stop_vm(Request::new(request)).await,
+            Change::RebootVm(request) => self.reboot_vm(Request::new(request)).await,
+            Change::PauseVm(request) => self.pause_vm(Request::new(request)).await,
+            Change::ResumeVm(request) => self.resume_vm(Request::new(request)).await,
+            Change::MigrateVm(request) => self.migrate_vm(Request::new(request)).await,
+            Change::RenewLock(request) => self.renew_lock(Request::new(request)).await,
+            Change::ReleaseLock(request) => self.release_lock(Request::new(request)).await,
+            Change::AcquireLock(request) => {
                 // Never wait here: that could block the release later in the stream. Boxed like the other calls,
                 // because an unboxed future would enlarge the future of every change, which is moved before it starts.
-                let acquired = Box::pin(self.acquire(Request::new(asked), Duration::ZERO));
+                let acquired = Box::pin(self.acquire(Request::new(request), Duration::ZERO));
                 return Ok(Answer::Lock(acquired.await?));
             }
         };

@@ -23,7 +23,7 @@ use crate::api::{
     Api, Reply,
     change::not_found,
     errors, find,
-    relay::{self, pass_on},
+    relay::{self, forward},
     visible::Visible,
 };
 
@@ -45,7 +45,7 @@ fn count(rows: usize) -> u32 {
 fn role(group: &Group, node: NodeId) -> &'static str {
     if group.leader == Some(node) {
         "leader"
-    } else if group.electorates.iter().all(|voters| voters.contains(&node)) {
+    } else if group.voter_sets.iter().all(|voters| voters.contains(&node)) {
         "voter"
     } else if group.learners.contains(&node) || group.voters.contains(&node) {
         "learner"
@@ -54,8 +54,8 @@ fn role(group: &Group, node: NodeId) -> &'static str {
     }
 }
 
-fn guarded(host: &LocalHost) -> Option<v1::GuardedHost> {
-    let ends_in = host.held_for()?.as_millis();
+fn guarded_host(host: &LocalHost) -> Option<v1::GuardedHost> {
+    let ends_in = host.guard_time_left()?.as_millis();
     let ends_in_ms = u64::try_from(ends_in).unwrap_or(u64::MAX);
     Some(v1::GuardedHost { host: host.name.to_string(), ends_in_ms })
 }
@@ -70,30 +70,30 @@ fn member(group: &Group, node: &Node) -> v1::Node {
         peer_address: node.peer_address.clone(),
         api_address: node.api_address.clone(),
         role: role(group, node.id).to_owned(),
-        silent_ms: follower.and_then(|follower| follower.silent_ms),
+        silent_ms: follower.and_then(|follower| follower.last_contact_ms),
         behind: matched.map(behind),
         disk_used_percent: u32::from(node.disk_used_percent),
         version: node.version.clone(),
         protocol_max: node.protocol_max,
         hosts_not_taken_up: node
-            .hosts_not_taken_up
+            .refused_hosts
             .iter()
-            .map(|(host, why)| (host.to_string(), why.clone()))
+            .map(|(host, reason)| (host.to_string(), reason.clone()))
             .collect(),
     }
 }
 
 /// Whether the request asks for a linearizable read.
-fn is_newest(freshness: Option<&v1::Freshness>) -> bool {
+fn is_linearizable(freshness: Option<&v1::Freshness>) -> bool {
     freshness.is_none_or(|freshness| *freshness == v1::Freshness::default())
 }
 
 impl Api {
     /// Returns the part that every caller may see: the cluster's identity and its nodes' addresses.
-    fn in_brief(&self, seen: &Visible) -> v1::Cluster {
-        let group = self.gate.group();
-        let name = |id: NodeId| seen.node(id).map(|node| node.name.to_string()).unwrap_or_default();
-        let (id, called) = match seen.cluster() {
+    fn cluster_summary(&self, view: &Visible) -> v1::Cluster {
+        let group = self.store.raft_status();
+        let name = |id: NodeId| view.node(id).map(|node| node.name.to_string()).unwrap_or_default();
+        let (id, cluster_name) = match view.cluster() {
             Some(cluster) => (cluster.id.to_string(), cluster.name.to_string()),
             None => (String::new(), String::new()),
         };
@@ -105,32 +105,32 @@ impl Api {
         };
         v1::Cluster {
             id,
-            name: called,
-            revision: seen.revision(),
-            chain: seen.chain().to_string(),
+            name: cluster_name,
+            revision: view.revision(),
+            chain: view.history_hash().to_string(),
             leader: group.leader.map(name).unwrap_or_default(),
             term: group.term,
-            nodes: seen.nodes().map(address).collect(),
+            nodes: view.nodes().map(address).collect(),
             answered_by: name(group.node),
-            protocol_version: seen.protocol_version(),
+            protocol_version: view.protocol_version(),
             ..Default::default()
         }
     }
 
     /// Fetches the cluster's status from the leader. `None` if there is none or it does not respond within 2 s.
-    async fn ask_leader(
+    async fn status_from_leader(
         &self,
         state: &State,
         leader: Option<NodeId>,
         caller: &MetadataMap,
     ) -> Option<v1::Cluster> {
-        const PATIENCE: Duration = Duration::from_secs(2);
+        const TIMEOUT: Duration = Duration::from_secs(2);
         let leader = state.nodes.get(&leader?)?;
-        let node = self.neighbour(leader, caller, PATIENCE).ok()?;
+        let node = self.peer_client(leader, caller, TIMEOUT).ok()?;
         let freshness = Some(v1::Freshness { stale: true, ..Default::default() });
         let request = Request::new(v1::GetClusterRequest { freshness });
-        let said = pass_on!(node, ClustersClient<_>, get_cluster, request);
-        said.ok().map(Response::into_inner).filter(|said| said.from_leader)
+        let remote = forward!(node, ClustersClient<_>, get_cluster, request);
+        remote.ok().map(Response::into_inner).filter(|remote| remote.from_leader)
     }
 }
 
@@ -139,33 +139,36 @@ impl Clusters for Api {
     async fn get_cluster(&self, request: Request<v1::GetClusterRequest>) -> Reply<v1::Cluster> {
         let (caller, _, message) = request.into_parts();
         let view = self.view(message.freshness.as_ref()).await?;
-        let answer = self.in_brief(&view);
+        let summary = self.cluster_summary(&view);
         // A project's caller gets only the summary, to discover nodes.
-        let Ok(state) = view.whole() else { return Ok(Response::new(answer)) };
-        let group = self.gate.group();
-        let asks = !group.leads && is_newest(message.freshness.as_ref());
-        let said = match asks && !relay::is_passed_on(&caller) {
-            true => self.ask_leader(state, group.leader, &caller).await,
+        let Ok(state) = view.full_state() else { return Ok(Response::new(summary)) };
+        let group = self.store.raft_status();
+        let needs_leader = !group.leads && is_linearizable(message.freshness.as_ref());
+        let remote = match needs_leader && !relay::is_forwarded(&caller) {
+            true => self.status_from_leader(state, group.leader, &caller).await,
             false => None,
         };
         let mut nodes: Vec<_> = state.nodes.values().map(|node| member(&group, node)).collect();
         for node in &mut nodes {
-            let said = said.iter().flat_map(|said| &said.nodes).find(|said| said.id == node.id);
-            if let Some(said) = said {
-                (node.silent_ms, node.behind) = (said.silent_ms, said.behind);
+            let remote =
+                remote.iter().flat_map(|remote| &remote.nodes).find(|remote| remote.id == node.id);
+            if let Some(remote) = remote {
+                (node.silent_ms, node.behind) = (remote.silent_ms, remote.behind);
             }
         }
         let ready = state.hosts.values().filter(|row| row.is_reachable());
         Ok(Response::new(v1::Cluster {
             nodes,
-            losable: said.as_ref().map_or_else(|| count(group.losable()), |said| said.losable),
-            from_leader: group.leader == Some(group.node) || said.is_some(),
+            losable: remote
+                .as_ref()
+                .map_or_else(|| count(group.failure_tolerance()), |remote| remote.losable),
+            from_leader: group.leader == Some(group.node) || remote.is_some(),
             hosts_ready: count(ready.count()),
             hosts: count(state.hosts.len()),
             vms: count(state.vms.len()),
             open_operations: count(state.open_operations()),
-            guarded_hosts: self.hosts.iter().filter_map(|host| guarded(host)).collect(),
-            ..answer
+            guarded_hosts: self.hosts.iter().filter_map(|host| guarded_host(host)).collect(),
+            ..summary
         }))
     }
 
@@ -179,8 +182,8 @@ impl Clusters for Api {
     }
 
     async fn remove_node(&self, request: Request<v1::RemoveNodeRequest>) -> Reply {
-        self.change(request, |message, seen, _| {
-            let row = node(seen.whole()?, &message.node);
+        self.change(request, |message, view, _| {
+            let row = node(view.full_state()?, &message.node);
             let row = row.ok_or_else(|| not_found("node", &message.node))?;
             Ok(Command::Node(NodeCommand::Remove { node: row.id }))
         })
@@ -193,13 +196,13 @@ impl Clusters for Api {
     ) -> Reply<v1::TransferLeaderResponse> {
         let message = request.into_inner();
         let view = self.view(None).await?;
-        let (state, group) = (view.whole()?, self.gate.group());
+        let (state, group) = (view.full_state()?, self.store.raft_status());
         let to = match message.node.as_str() {
             "" => group.voters.iter().copied().find(|node| Some(*node) != group.leader),
             text => node(state, text).map(|node| node.id),
         };
         let to = to.ok_or_else(|| errors::rejected(not_found("voter", &message.node)))?;
-        self.gate.transfer_leader(to).await?;
+        self.store.transfer_leader(to).await?;
         let leader = state.nodes.get(&to).map(|node| node.name.to_string());
         Ok(Response::new(v1::TransferLeaderResponse { leader: leader.unwrap_or_default() }))
     }
@@ -216,9 +219,9 @@ impl Clusters for Api {
             [("peer_address", &message.peer_address), ("api_address", &message.api_address)]
         {
             if address.len() > ADDRESS_BYTES_MAX {
-                let why =
+                let reason =
                     format!("has {} bytes; at most {ADDRESS_BYTES_MAX} are allowed", address.len());
-                return Err(invalid(field, &why));
+                return Err(invalid(field, &reason));
             }
         }
         let key_sha256 = raft_store::identity::request_key_digest(&message.signing_request)
@@ -233,7 +236,7 @@ impl Clusters for Api {
             key_sha256,
             protocol_max: message.protocol_max,
         };
-        let joined = self.gate.join(join, &message.hosts).await?;
+        let joined = self.store.join(join, &message.hosts).await?;
         let node_id: NodeId =
             joined.object.parse().map_err(|_| Status::internal("the outcome has no node id"))?;
         let subject = Subject { cluster: self.files.node.cluster, node: node_id, addresses };

@@ -11,11 +11,11 @@ use tonic::{Request, Response};
 use crate::{
     api::{
         Api, Reply,
-        change::mint,
+        caller_store::credential_name,
+        change::new_id,
         errors,
-        gate::name_of,
-        list::{Lazy, page},
-        secret::{bearer, fresh_secret},
+        list::{LazyRow, page},
+        secret::{bearer, random_secret},
     },
     clock::wall_ms,
     emergency,
@@ -36,22 +36,22 @@ impl Credentials for Api {
             0 => CREDENTIAL_TTL_DEFAULT_S,
             seconds => seconds,
         };
-        let (id, secret): (CredentialId, _) = (mint(), fresh_secret());
+        let (id, secret): (CredentialId, _) = (new_id(), random_secret());
         let expires_wall_ms = wall_ms() + u64::from(ttl_s) * 1_000;
-        let created = self.change(request, |message, seen, _| {
+        let created = self.change(request, |message, view, _| {
             Ok(Command::Credential(CredentialCommand::Create {
                 credential: id,
                 name: name.clone(),
                 role,
-                scope: seen.scope(&message.project)?,
+                scope: view.scope(&message.project)?,
                 secret_sha256: Digest::sha256(secret.as_bytes()),
                 expires_wall_ms,
             }))
         });
         let outcome = created.await?.into_inner();
         // A retry returns the first request's credential, whose secret is no longer known.
-        let shown = outcome.object == id.to_string();
-        let bearer = if shown { bearer(id, &secret) } else { String::new() };
+        let is_new = outcome.object == id.to_string();
+        let bearer = if is_new { bearer(id, &secret) } else { String::new() };
         Ok(Response::new(v1::CreateCredentialResponse { outcome: Some(outcome), bearer }))
     }
 
@@ -61,12 +61,13 @@ impl Credentials for Api {
     ) -> Reply<v1::CreateCredentialResponse> {
         let reason = emergency::reason(&self.files.authority, &request.get_ref().proof);
         let reason = reason.map_err(errors::unauthenticated)?;
-        let (credential, secret): (CredentialId, _) = (mint(), fresh_secret());
-        let name = name_of("emergency", credential)?;
+        let (credential, secret): (CredentialId, _) = (new_id(), random_secret());
+        let name = credential_name("emergency", credential)?;
         let secret_sha256 = Digest::sha256(secret.as_bytes());
         tracing::warn!(reason, %credential, "emergency access was requested");
         let emergency = Emergency { credential, name, reason, secret_sha256 };
-        let outcome = self.gate.let_in(CredentialCommand::Emergency(Box::new(emergency))).await?;
+        let outcome =
+            self.store.propose_as_node(CredentialCommand::Emergency(Box::new(emergency))).await?;
         let (outcome, bearer) = (Some(outcome.into()), bearer(credential, &secret));
         Ok(Response::new(v1::CreateCredentialResponse { outcome, bearer }))
     }
@@ -79,7 +80,7 @@ impl Credentials for Api {
         let view = self.view(message.freshness.as_ref()).await?;
         let rows = view
             .credentials()
-            .map(|row| Lazy::new(row.id, || convert::credential::credential(row)));
+            .map(|row| LazyRow::new(row.id, || convert::credential::credential(row)));
         let (credentials, next_page_token) =
             page(message.page, "novacron.v1.Credential", "", rows)?;
         let revision = view.revision();
@@ -87,8 +88,8 @@ impl Credentials for Api {
     }
 
     async fn revoke_credential(&self, request: Request<v1::RevokeCredentialRequest>) -> Reply {
-        self.change(request, |message, seen, _| {
-            let row = seen.credential(&message.project, &message.credential)?;
+        self.change(request, |message, view, _| {
+            let row = view.credential(&message.project, &message.credential)?;
             Ok(Command::Credential(CredentialCommand::Revoke { credential: row.id }))
         })
         .await

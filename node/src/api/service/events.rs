@@ -10,7 +10,7 @@ use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
 use crate::{
-    api::{Api, Reply, auth, gate::Views, places::Place},
+    api::{Api, Reply, auth, caller_store::Views, permits::Permit},
     metrics,
 };
 
@@ -32,33 +32,33 @@ impl Events for Api {
 
     async fn watch(&self, request: Request<v1::WatchRequest>) -> Reply<Self::WatchStream> {
         let message = request.into_inner();
-        let place = self.watches.take(&auth::caller()?)?;
+        let permit = self.watches.acquire(&auth::caller()?)?;
         let view = match message.since_revision {
-            0 => self.gate.read(Consistency::Linearizable).await?,
-            since => self.gate.read(Consistency::AtLeast(Revision::from_u64(since))).await?,
+            0 => self.store.read(Consistency::Linearizable).await?,
+            since => self.store.read(Consistency::AtLeast(Revision::from_u64(since))).await?,
         };
         let cursor = match message.since_revision {
             0 => Revision::from_u64(view.revision()),
             since => Revision::from_u64(since),
         };
         // Fail the call itself, not the stream.
-        view.expect_events(cursor)?;
-        let authors = (!message.by.is_empty()).then(|| view.names_of(&message.by));
+        view.ensure_not_compacted(cursor)?;
+        let authors = (!message.by.is_empty()).then(|| view.author_names(&message.by));
         // A watch that starts now gets a bookmark at once, so that it can resume.
         let begin = v1::WatchResponse { event: None, bookmark: cursor.as_u64() };
         let ready = if message.since_revision == 0 { vec![begin] } else { Vec::new() };
         let watcher = Watcher {
             api: self.clone(),
-            views: self.gate.views()?,
+            views: self.store.views()?,
             request: message,
             authors,
             cursor,
-            bookmarked: Instant::now(),
-            next_look: Instant::now(),
+            last_bookmark: Instant::now(),
+            next_poll: Instant::now(),
             ready,
-            given: metrics::WATCHED.of::<&str>([]),
-            _present: metrics::WATCHERS.enter::<&str>([]),
-            _place: place,
+            sent_events: metrics::WATCH_EVENTS.of::<&str>([]),
+            _active: metrics::WATCHERS.enter::<&str>([]),
+            _permit: permit,
         };
         let stream = futures_util::stream::unfold(Some(watcher), |watcher| async move {
             let mut watcher = watcher?;
@@ -79,47 +79,48 @@ struct Watcher {
     /// Sends only changes by these authors; `None` for all.
     authors: Option<BTreeSet<String>>,
     cursor: Revision,
-    bookmarked: Instant,
-    next_look: Instant,
+    last_bookmark: Instant,
+    next_poll: Instant,
     /// Messages to send, newest first.
     ready: Vec<v1::WatchResponse>,
-    given: telemetry::series::Counter,
-    _present: telemetry::Present,
-    _place: Place,
+    sent_events: telemetry::series::Counter,
+    _active: telemetry::CountGuard,
+    _permit: Permit,
 }
 
 impl Watcher {
     async fn next(&mut self) -> Result<v1::WatchResponse, Box<Status>> {
         loop {
             if let Some(message) = self.ready.pop() {
-                self.given.increment(u64::from(message.event.is_some()));
+                self.sent_events.increment(u64::from(message.event.is_some()));
                 return Ok(message);
             }
-            tokio::time::sleep_until(self.next_look).await;
+            tokio::time::sleep_until(self.next_poll).await;
             // A stream must not outlive its credential.
-            self.api.gate.expect_valid(self.views.caller())?;
-            self.take_new()?;
+            self.api.store.ensure_valid(self.views.caller())?;
+            self.fetch_batch()?;
             if !self.ready.is_empty() {
                 continue;
             }
-            let bookmark_at = self.bookmarked + BOOKMARK_INTERVAL;
+            let bookmark_at = self.last_bookmark + BOOKMARK_INTERVAL;
             if tokio::time::timeout_at(bookmark_at, self.views.changed()).await.is_err() {
-                self.bookmarked = Instant::now();
+                self.last_bookmark = Instant::now();
                 return Ok(v1::WatchResponse { event: None, bookmark: self.cursor.as_u64() });
             }
         }
     }
 
     /// Fetches the next batch of events.
-    fn take_new(&mut self) -> Result<(), Box<Status>> {
+    fn fetch_batch(&mut self) -> Result<(), Box<Status>> {
         const EVENTS_MAX: usize = 256;
         /// Least interval between batches once the watcher has caught up, so that many events share a network write.
-        const PAUSE: Duration = Duration::from_millis(20);
+        const MIN_INTERVAL: Duration = Duration::from_millis(20);
         let view = self.views.newest();
-        let wanted =
-            |change: &v1::Change, by: &str| wants(&self.request, self.authors.as_ref(), change, by);
-        let events = view.events_after(self.cursor, EVENTS_MAX, &self.api.shown, wanted)?;
-        let taken = events.len();
+        let wanted = |change: &v1::Change, by: &str| {
+            matches_watch(&self.request, self.authors.as_ref(), change, by)
+        };
+        let events = view.events_after(self.cursor, EVENTS_MAX, &self.api.event_cache, wanted)?;
+        let count = events.len();
         for (revision, event) in events {
             self.cursor = revision;
             let dropped = event.revision.is_multiple_of(40)
@@ -128,9 +129,9 @@ impl Watcher {
                 self.ready.push(v1::WatchResponse { event: Some(event), bookmark: 0 });
             }
         }
-        if taken < EVENTS_MAX {
+        if count < EVENTS_MAX {
             self.cursor = self.cursor.max(Revision::from_u64(view.revision()));
-            self.next_look = Instant::now() + PAUSE;
+            self.next_poll = Instant::now() + MIN_INTERVAL;
         } else {
             self.views.mark_changed();
         }
@@ -140,7 +141,7 @@ impl Watcher {
 }
 
 /// Whether a change matches a watch's kinds, project and authors.
-fn wants(
+fn matches_watch(
     watch: &v1::WatchRequest,
     authors: Option<&BTreeSet<String>>,
     change: &v1::Change,
@@ -149,8 +150,8 @@ fn wants(
     let v1::WatchRequest { kinds, project, .. } = watch;
     let kind = kinds.is_empty() || kinds.contains(&change.kind);
     // The project of a VM that was deleted since is unknown; its deletion event follows.
-    let lost = change.kind == "vm" && change.vm.is_none() && !change.deleted;
-    let elsewhere = lost || (!change.project.is_empty() && change.project != *project);
+    let is_unknown = change.kind == "vm" && change.vm.is_none() && !change.deleted;
+    let elsewhere = is_unknown || (!change.project.is_empty() && change.project != *project);
     let author = authors.is_none_or(|authors| authors.contains(by));
     kind && author && (project.is_empty() || !elsewhere)
 }

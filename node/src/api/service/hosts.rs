@@ -15,7 +15,7 @@ use domain::{
     vm::Vm,
 };
 use drivers::Foreign;
-use planner::place::Fate;
+use planner::place::DrainOutcome;
 use proto::{
     convert, v1,
     v1::{hosts_client::HostsClient, hosts_server::Hosts},
@@ -24,11 +24,11 @@ use tonic::{Request, Response};
 
 use crate::api::{
     Api, Reply,
-    change::{mint, not_found},
+    change::{new_id, not_found},
     errors::Refused,
     find,
-    list::{Lazy, page},
-    relay::{Driven, pass_on, within},
+    list::{LazyRow, page},
+    relay::{HostLocation, call_driver, forward},
     visible::Visible,
 };
 
@@ -43,29 +43,29 @@ pub(super) fn host<'a>(state: &'a State, text: &str) -> Option<&'a Host> {
 }
 
 /// Finds a host by name or id. Needs a cluster role.
-fn known<'a>(seen: &'a Visible, text: &str) -> Result<&'a Host, Refused> {
-    host(seen.whole()?, text).ok_or_else(|| not_found("host", text).into())
+fn find_host<'a>(view: &'a Visible, text: &str) -> Result<&'a Host, Refused> {
+    host(view.full_state()?, text).ok_or_else(|| not_found("host", text).into())
 }
 
 /// Returns each VM's latest migration failure in the host's drain.
 fn failures(state: &State, host: &Host) -> BTreeMap<VmId, String> {
-    let failed = host.drain.into_iter().flat_map(|drain| state.failed_parts(drain));
+    let failed = host.drain.into_iter().flat_map(|drain| state.failed_children(drain));
     let mut reasons = BTreeMap::new();
-    for part in failed {
-        if let Some(vm) = part.vm() {
-            reasons.entry(vm).or_insert_with(|| part.message.clone());
+    for child in failed {
+        if let Some(vm) = child.vm() {
+            reasons.entry(vm).or_insert_with(|| child.message.clone());
         }
     }
     reasons
 }
 
-fn drain_row(state: &State, vm: &Vm, fate: Fate, failed: Option<String>) -> v1::DrainRow {
+fn drain_row(state: &State, vm: &Vm, fate: DrainOutcome, failed: Option<String>) -> v1::DrainRow {
     let failed = failed.unwrap_or_default();
     let (fate, host, reason) = match fate {
-        Fate::Leaving => ("leaving", None, failed),
-        Fate::Waits => ("waits", None, "another operation on it must end first".to_owned()),
-        Fate::Leaves(host) => ("leaves", state.hosts.get(&host), failed),
-        Fate::Stays(reason) => ("stays", None, reason),
+        DrainOutcome::Leaving => ("leaving", None, failed),
+        DrainOutcome::Waits => ("waits", None, "another operation on it must end first".to_owned()),
+        DrainOutcome::MigratesTo(host) => ("leaves", state.hosts.get(&host), failed),
+        DrainOutcome::Stays(reason) => ("stays", None, reason),
     };
     v1::DrainRow {
         project: vm.project.to_string(),
@@ -85,8 +85,8 @@ impl Api {
         let v1::ScheduleHostRequest { mutation, host } = request.into_inner();
         // The schedule is part of the digest, so the same request id with another verb is not a retry.
         let verb = Scheduling { host, schedule: schedule.as_str().to_owned() };
-        self.change_as(SCHEDULING, mutation, &verb, |verb, seen, operation| {
-            let row = known(seen, &verb.host)?;
+        self.change_named(SCHEDULING, mutation, &verb, |verb, view, operation| {
+            let row = find_host(view, &verb.host)?;
             let operation = (schedule == Schedule::Draining).then_some(operation);
             Ok(Command::Host(HostCommand::Schedule { host: row.id, schedule, operation }))
         })
@@ -124,8 +124,8 @@ impl Hosts for Api {
     async fn get_host(&self, request: Request<v1::GetHostRequest>) -> Reply<v1::Host> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
-        let row = known(&view, &message.host)?;
-        Ok(Response::new(convert::host::host(view.whole()?, row)))
+        let row = find_host(&view, &message.host)?;
+        Ok(Response::new(convert::host::host(view.full_state()?, row)))
     }
 
     async fn list_hosts(
@@ -134,9 +134,9 @@ impl Hosts for Api {
     ) -> Reply<v1::ListHostsResponse> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
-        let state = view.whole()?;
+        let state = view.full_state()?;
         let rows = state.hosts_by_name();
-        let rows = rows.map(|row| Lazy::new(&row.name, || convert::host::host(state, row)));
+        let rows = rows.map(|row| LazyRow::new(&row.name, || convert::host::host(state, row)));
         let (hosts, next_page_token) = page(message.page, MESSAGE, "", rows)?;
         let revision = view.revision();
         Ok(Response::new(v1::ListHostsResponse { hosts, next_page_token, revision }))
@@ -148,11 +148,12 @@ impl Hosts for Api {
     ) -> Reply<v1::ListForeignVmsResponse> {
         let message = request.get_ref();
         let view = self.view(None).await?;
-        let row = known(&view, &message.host)?;
-        match self.driven(&view, row.id, request.metadata())? {
-            Driven::Here(host) => {
-                let foreign = within(host.driver.foreign()).await?.into_iter();
-                let price = |machine: &str| Some(view.whole().ok()?.offer_like(row, machine)?.0);
+        let row = find_host(&view, &message.host)?;
+        match self.locate_host(&view, row.id, request.metadata())? {
+            HostLocation::Local(host) => {
+                let foreign = call_driver(host.driver.foreign()).await?.into_iter();
+                let price =
+                    |machine: &str| Some(view.full_state().ok()?.matching_offer(row, machine)?.0);
                 let vms = foreign.map(|Foreign { name, uuid, running, machine, cluster }| {
                     v1::ForeignVm {
                         name,
@@ -165,7 +166,7 @@ impl Hosts for Api {
                 });
                 Ok(Response::new(v1::ListForeignVmsResponse { vms: vms.collect() }))
             }
-            Driven::There(node) => pass_on!(node, HostsClient<_>, list_foreign_vms, request),
+            HostLocation::Remote(node) => forward!(node, HostsClient<_>, list_foreign_vms, request),
         }
     }
 
@@ -175,10 +176,12 @@ impl Hosts for Api {
     ) -> Reply<v1::ListOrphansResponse> {
         let view = self.view(None).await?;
         let message = request.get_ref();
-        let row = known(&view, &message.host)?;
-        match self.driven(&view, row.id, request.metadata())? {
-            Driven::Here(host) => orphans::list(view.whole()?, &host).await.map(Response::new),
-            Driven::There(node) => pass_on!(node, HostsClient<_>, list_orphans, request),
+        let row = find_host(&view, &message.host)?;
+        match self.locate_host(&view, row.id, request.metadata())? {
+            HostLocation::Local(host) => {
+                orphans::list(view.full_state()?, &host).await.map(Response::new)
+            }
+            HostLocation::Remote(node) => forward!(node, HostsClient<_>, list_orphans, request),
         }
     }
 
@@ -188,12 +191,12 @@ impl Hosts for Api {
     ) -> Reply<v1::DeleteOrphanResponse> {
         let view = self.view(None).await?;
         let message = request.get_ref();
-        let row = known(&view, &message.host)?;
-        match self.driven(&view, row.id, request.metadata())? {
-            Driven::Here(host) => {
-                orphans::delete(view.whole()?, &host, message).await.map(Response::new)
+        let row = find_host(&view, &message.host)?;
+        match self.locate_host(&view, row.id, request.metadata())? {
+            HostLocation::Local(host) => {
+                orphans::delete(view.full_state()?, &host, message).await.map(Response::new)
             }
-            Driven::There(node) => pass_on!(node, HostsClient<_>, delete_orphan, request),
+            HostLocation::Remote(node) => forward!(node, HostsClient<_>, delete_orphan, request),
         }
     }
 
@@ -215,7 +218,7 @@ impl Hosts for Api {
     ) -> Reply<v1::PreviewDrainResponse> {
         let message = request.into_inner();
         let view = self.view(None).await?;
-        let (state, row) = (view.whole()?, known(&view, &message.host)?);
+        let (state, row) = (view.full_state()?, find_host(&view, &message.host)?);
         let fates = planner::place::evacuation(state, row.id).into_iter();
         let mut failed = failures(state, row);
         let vms = fates.filter_map(|(vm, fate)| {
@@ -227,18 +230,18 @@ impl Hosts for Api {
     async fn restore_host(&self, request: Request<v1::ScheduleHostRequest>) -> Reply {
         let v1::ScheduleHostRequest { mutation, host } = request.into_inner();
         let verb = Scheduling { host, schedule: "restore".to_owned() };
-        self.change_as(SCHEDULING, mutation, &verb, |verb, seen, operation| {
-            let (state, row) = (seen.whole()?, known(seen, &verb.host)?);
+        self.change_named(SCHEDULING, mutation, &verb, |verb, view, operation| {
+            let (state, row) = (view.full_state()?, find_host(view, &verb.host)?);
             let home = state.vms.values().filter(|vm| vm.home == Some(row.id));
-            let moves = home.take(limit::BATCH_MAX).map(|vm| (vm.id, mint())).collect();
+            let moves = home.take(limit::BATCH_MAX).map(|vm| (vm.id, new_id())).collect();
             Ok(Command::Host(HostCommand::Restore { host: row.id, operation, moves }))
         })
         .await
     }
 
     async fn label_host(&self, request: Request<v1::LabelHostRequest>) -> Reply {
-        self.change(request, |message, seen, _| {
-            let row = known(seen, &message.host)?;
+        self.change(request, |message, view, _| {
+            let row = find_host(view, &message.host)?;
             let labels = labels(message)?;
             Ok(Command::Host(HostCommand::Label { host: row.id, labels }))
         })
@@ -246,8 +249,8 @@ impl Hosts for Api {
     }
 
     async fn confirm_host_dead(&self, request: Request<v1::ConfirmHostDeadRequest>) -> Reply {
-        self.change(request, |message, seen, _| {
-            let row = known(seen, &message.host)?;
+        self.change(request, |message, view, _| {
+            let row = find_host(view, &message.host)?;
             let boot = row.boot().unwrap_or_default();
             Ok(Command::Host(HostCommand::ConfirmDead { host: row.id, boot }))
         })
@@ -255,8 +258,8 @@ impl Hosts for Api {
     }
 
     async fn remove_host(&self, request: Request<v1::RemoveHostRequest>) -> Reply {
-        self.change(request, |message, seen, _| {
-            let row = known(seen, &message.host)?;
+        self.change(request, |message, view, _| {
+            let row = find_host(view, &message.host)?;
             Ok(Command::Host(HostCommand::Remove { host: row.id }))
         })
         .await

@@ -2,7 +2,7 @@
 
 mod uploads;
 
-pub(crate) use uploads::Pieces;
+pub(crate) use uploads::ChunkedUploads;
 
 use domain::{
     envelope::Command,
@@ -15,9 +15,9 @@ use tonic::{Code, Request, Response, Status};
 
 use crate::api::{
     Api, Reply,
-    change::mint,
+    change::new_id,
     errors,
-    list::{Lazy, page},
+    list::{LazyRow, page},
     visible::Visible,
 };
 
@@ -26,7 +26,7 @@ const MESSAGE: &str = "novacron.v1.Image";
 impl Api {
     /// Checks that `holder` has the files and that their headers match their declared parts. Returns the disk's size,
     /// MiB.
-    async fn look_at(&self, holder: &str, files: &[File]) -> Result<u32, Status> {
+    async fn check_files(&self, holder: &str, files: &[File]) -> Result<u32, Status> {
         let view = self.view(None).await?;
         let node = view.nodes().find(|node| node.name.as_str() == holder);
         // `decide` reports an unknown holder.
@@ -34,49 +34,50 @@ impl Api {
         let mut disk_mib = 0;
         // `decide` refuses more than two files.
         for file in files.iter().take(2) {
-            let head = self.head_for(&view, node.id, file.sha256).await.map_err(|why| {
-                let message = format!("cannot ask {holder} for {}: {why}", file.sha256);
-                errors::status(Code::Unavailable, &message, "HOLDER_UNREACHABLE")
-            })?;
+            let head =
+                self.head_for_caller(&view, node.id, file.sha256).await.map_err(|reason| {
+                    let message = format!("cannot ask {holder} for {}: {reason}", file.sha256);
+                    errors::status(Code::Unavailable, &message, "HOLDER_UNREACHABLE")
+                })?;
             let Some(head) = head else {
                 let message = format!("{holder} does not hold {}; upload it first", file.sha256);
                 return Err(errors::rejected(convert::invalid("holder", message)));
             };
             let size = content::check(file.part, &head, file.size_bytes);
-            disk_mib += size.map_err(|why| {
-                let message = format!("the {} {why}", file.part.as_str());
+            disk_mib += size.map_err(|reason| {
+                let message = format!("the {} {reason}", file.part.as_str());
                 errors::rejected(convert::invalid("files", message))
             })?;
         }
         Ok(disk_mib)
     }
 
-    /// Like [`Api::head_at`], but `None` if the caller needs an upload receipt and has none.
-    async fn head_for(
+    /// Like [`Api::read_head`], but `None` if the caller needs an upload receipt and has none.
+    async fn head_for_caller(
         &self,
         view: &Visible,
         node: NodeId,
         file: Digest,
     ) -> Result<Option<Vec<u8>>, String> {
         if let Some(receipt) = view.receipt(file)
-            && self.head_at(node, receipt).await?.is_none()
+            && self.read_head(node, receipt).await?.is_none()
         {
             return Ok(None);
         }
-        self.head_at(node, file).await
+        self.read_head(node, file).await
     }
 
     /// Reads the first bytes of a file on a node. `None` if the node lacks the file.
-    async fn head_at(&self, node: NodeId, file: Digest) -> Result<Option<Vec<u8>>, String> {
-        if node == self.gate.node() {
-            return Ok(self.images.hold(file).and_then(|_| self.images.head(file)));
+    async fn read_head(&self, node: NodeId, file: Digest) -> Result<Option<Vec<u8>>, String> {
+        if node == self.store.node() {
+            return Ok(self.images.retain(file).and_then(|_| self.images.head(file)));
         }
-        let Some(mut pieces) = self.gate.fetch(node, file).await? else { return Ok(None) };
+        let Some(mut chunks) = self.store.fetch(node, file).await? else { return Ok(None) };
         let mut head = Vec::new();
         while head.len() < content::HEAD_BYTES
-            && let Some(piece) = pieces.next().await?
+            && let Some(chunk) = chunks.next().await?
         {
-            head.extend_from_slice(&piece);
+            head.extend_from_slice(&chunk);
         }
         head.truncate(content::HEAD_BYTES);
         Ok(Some(head))
@@ -110,23 +111,23 @@ impl Images for Api {
         let name = convert::name("name", &message.name).map_err(errors::rejected)?;
         let files = message.files.iter().map(convert::image::read_file);
         let files: Vec<_> = files.collect::<Result<_, _>>().map_err(errors::rejected)?;
-        let disk_mib = match self.look_at(&message.holder, &files).await {
+        let disk_mib = match self.check_files(&message.holder, &files).await {
             Ok(disk_mib) => disk_mib,
             Err(refused) => {
                 // This may be a retry whose first attempt succeeded while the holder was up.
-                return self.answered_before(message).await?.ok_or(refused);
+                return self.previous_response(message).await?.ok_or(refused);
             }
         };
-        let id: ImageId = mint();
-        self.change(request, |message, seen, _| {
-            let holder = seen.nodes().find(|node| node.name.as_str() == message.holder);
+        let id: ImageId = new_id();
+        self.change(request, |message, view, _| {
+            let holder = view.nodes().find(|node| node.name.as_str() == message.holder);
             Ok(Command::Image(ImageCommand::Create {
                 image: id,
                 name: name.clone(),
-                project: seen.scope(&message.project)?.project().cloned(),
+                project: view.scope(&message.project)?.project().cloned(),
                 files: files.clone(),
                 // Before protocol 5 the size is measured later.
-                disk_mib: if seen.protocol_version() >= 5 { disk_mib } else { 0 },
+                disk_mib: if view.protocol_version() >= 5 { disk_mib } else { 0 },
                 origin: without_secrets(&message.origin),
                 holder: holder.map(|node| node.id),
             }))
@@ -138,7 +139,7 @@ impl Images for Api {
         &self,
         request: Request<v1::UploadImagePieceRequest>,
     ) -> Reply<v1::UploadImagePieceResponse> {
-        self.upload_piece(request).await
+        self.upload_chunk(request).await
     }
 
     async fn get_image(&self, request: Request<v1::GetImageRequest>) -> Reply<v1::Image> {
@@ -155,15 +156,15 @@ impl Images for Api {
         let view = self.view(message.freshness.as_ref()).await?;
         let rows = view
             .images()
-            .map(|row| Lazy::new(key(row.project.as_ref(), &row.name), || view.show_image(row)));
+            .map(|row| LazyRow::new(key(row.project.as_ref(), &row.name), || view.show_image(row)));
         let (images, next_page_token) = page(message.page, MESSAGE, "", rows)?;
         let revision = view.revision();
         Ok(Response::new(v1::ListImagesResponse { images, next_page_token, revision }))
     }
 
     async fn delete_image(&self, request: Request<v1::DeleteImageRequest>) -> Reply {
-        self.change(request, |message, seen, _| {
-            let row = seen.image(&message.project, &message.image)?;
+        self.change(request, |message, view, _| {
+            let row = view.image(&message.project, &message.image)?;
             Ok(Command::Image(ImageCommand::Delete { image: row.id }))
         })
         .await

@@ -15,22 +15,22 @@ use crate::{
         Api, Reply,
         change::{etag, not_found},
         errors::{self, Refused},
-        list::{Lazy, page},
+        list::{LazyRow, page},
         visible::Visible,
     },
     sealing::Sealer,
     sign_in,
 };
 
-fn known<'a>(seen: &'a Visible, text: &str) -> Result<&'a Issuer, Refused> {
-    let state = seen.whole()?;
+fn find_issuer<'a>(view: &'a Visible, text: &str) -> Result<&'a Issuer, Refused> {
+    let state = view.full_state()?;
     let found = Name::new(text).ok().and_then(|name| state.issuers.get(&name));
     found.map(|row| &**row).ok_or_else(|| not_found("issuer", text).into())
 }
 
 /// Returns a keyed hash that replaces the secret in the request's digest.
-fn mark(sealer: &Sealer, secret: &str) -> String {
-    URL_SAFE_NO_PAD.encode(sealer.mark(secret.as_bytes()))
+fn secret_digest(sealer: &Sealer, secret: &str) -> String {
+    URL_SAFE_NO_PAD.encode(sealer.keyed_hash(secret.as_bytes()))
 }
 
 #[tonic::async_trait]
@@ -39,21 +39,21 @@ impl Issuers for Api {
         let message = request.get_mut();
         let sealer = Sealer::new(&self.files.authority);
         let secret = std::mem::take(&mut message.client_secret);
-        message.client_secret = mark(&sealer, &secret);
+        message.client_secret = secret_digest(&sealer, &secret);
         // A retry is answered without asking the provider again.
-        if let Some(before) = self.answered_before(message).await? {
-            return Ok(before);
+        if let Some(previous) = self.previous_response(message).await? {
+            return Ok(previous);
         }
         let name = convert::name("name", &message.name).map_err(errors::rejected)?;
-        let url = sign_in::name_at(&message.url).await;
-        let url = url.map_err(|why| errors::rejected(convert::invalid("url", why)))?;
+        let url = sign_in::discover_issuer(&message.url).await;
+        let url = url.map_err(|reason| errors::rejected(convert::invalid("url", reason)))?;
         let groups_claim = match message.groups_claim.as_str() {
             "" => "groups".to_owned(),
             claim => claim.to_owned(),
         };
-        self.change(request, |message, seen, _| {
-            let bound = Issuer::secret_of(&name);
-            let seal = || sealer.seal(seen.whole()?, secret.as_bytes(), &bound);
+        self.change(request, |message, view, _| {
+            let binding = Issuer::secret_of(&name);
+            let seal = || sealer.seal(view.full_state()?, secret.as_bytes(), &binding);
             Ok(Command::Issuer(IssuerCommand::Create(Box::new(Issuer {
                 name: name.clone(),
                 url: url.clone(),
@@ -70,7 +70,7 @@ impl Issuers for Api {
     async fn get_issuer(&self, request: Request<v1::GetIssuerRequest>) -> Reply<v1::Issuer> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
-        Ok(Response::new(convert::issuer::issuer(known(&view, &message.issuer)?)))
+        Ok(Response::new(convert::issuer::issuer(find_issuer(&view, &message.issuer)?)))
     }
 
     async fn list_issuers(
@@ -79,8 +79,8 @@ impl Issuers for Api {
     ) -> Reply<v1::ListIssuersResponse> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
-        let rows = view.whole()?.issuers.values();
-        let rows = rows.map(|row| Lazy::new(&row.name, || convert::issuer::issuer(row)));
+        let rows = view.full_state()?.issuers.values();
+        let rows = rows.map(|row| LazyRow::new(&row.name, || convert::issuer::issuer(row)));
         let (issuers, next_page_token) = page(message.page, "novacron.v1.Issuer", "", rows)?;
         let revision = view.revision();
         Ok(Response::new(v1::ListIssuersResponse { issuers, next_page_token, revision }))
@@ -90,15 +90,15 @@ impl Issuers for Api {
         let message = request.get_mut();
         let sealer = Sealer::new(&self.files.authority);
         let secret = message.client_secret.take();
-        message.client_secret = secret.as_ref().map(|secret| mark(&sealer, secret));
-        self.change(request, |message, seen, _| {
-            let old = known(seen, &message.issuer)?;
+        message.client_secret = secret.as_ref().map(|secret| secret_digest(&sealer, secret));
+        self.change(request, |message, view, _| {
+            let old = find_issuer(view, &message.issuer)?;
             let client_secret = match secret.as_deref() {
                 None => old.client_secret.clone(),
                 Some("") => None,
                 Some(secret) => {
-                    let bound = Issuer::secret_of(&old.name);
-                    Some(sealer.seal(seen.whole()?, secret.as_bytes(), &bound)?)
+                    let binding = Issuer::secret_of(&old.name);
+                    Some(sealer.seal(view.full_state()?, secret.as_bytes(), &binding)?)
                 }
             };
             let or =
@@ -116,8 +116,8 @@ impl Issuers for Api {
     }
 
     async fn delete_issuer(&self, request: Request<v1::DeleteIssuerRequest>) -> Reply {
-        self.change(request, |message, seen, _| {
-            let name = known(seen, &message.issuer)?.name.clone();
+        self.change(request, |message, view, _| {
+            let name = find_issuer(view, &message.issuer)?.name.clone();
             Ok(Command::Issuer(IssuerCommand::Delete { name }))
         })
         .await

@@ -15,36 +15,36 @@ use tonic::{Request, Response, Status};
 
 use crate::api::{
     Api, Reply,
-    change::{mint, not_found},
+    change::{new_id, not_found},
     errors::{self, Refused},
-    list::{Lazy, page},
+    list::{LazyRow, page},
     visible::Visible,
 };
 
 const MESSAGE: &str = "novacron.v1.Lock";
 /// Longest wait of one call.
-const WAIT: Duration = Duration::from_secs(30);
+const WAIT_MAX: Duration = Duration::from_secs(30);
 
-fn key(seen: &Visible, project: &str, lock: &str) -> Result<LockKey, Refused> {
-    Ok((seen.project(project)?, convert::name("lock", lock)?))
+fn key(view: &Visible, project: &str, lock: &str) -> Result<LockKey, Refused> {
+    Ok((view.project(project)?, convert::name("lock", lock)?))
 }
 
 /// The state of a request to acquire a lock.
-enum Standing {
+enum TicketState {
     Held(Lock),
-    Waits,
-    Gone,
+    Waiting,
+    Missing,
 }
 
-fn standing(seen: &Visible, key: &LockKey, ticket: TicketId) -> Standing {
-    let Some(lock) = seen.lock(key) else { return Standing::Gone };
+fn ticket_state(view: &Visible, key: &LockKey, ticket: TicketId) -> TicketState {
+    let Some(lock) = view.lock(key) else { return TicketState::Missing };
     if lock.holder.ticket == ticket {
-        return Standing::Held(Lock::clone(lock));
+        return TicketState::Held(Lock::clone(lock));
     }
     if lock.waiters.iter().any(|waiter| waiter.ticket == ticket) {
-        Standing::Waits
+        TicketState::Waiting
     } else {
-        Standing::Gone
+        TicketState::Missing
     }
 }
 
@@ -54,15 +54,20 @@ impl Locks for Api {
         &self,
         request: Request<v1::AcquireLockRequest>,
     ) -> Reply<v1::AcquireLockResponse> {
-        Ok(Response::new(self.acquire(request, WAIT).await?))
+        Ok(Response::new(self.acquire(request, WAIT_MAX).await?))
     }
 
     async fn renew_lock(&self, request: Request<v1::HeldLockRequest>) -> Reply {
-        self.held(request, "renew", |lock, fence| LockCommand::Renew { lock, fence }).await
+        self.change_held_lock(request, "renew", |lock, fence| LockCommand::Renew { lock, fence })
+            .await
     }
 
     async fn release_lock(&self, request: Request<v1::HeldLockRequest>) -> Reply {
-        self.held(request, "release", |lock, fence| LockCommand::Release { lock, fence }).await
+        self.change_held_lock(request, "release", |lock, fence| LockCommand::Release {
+            lock,
+            fence,
+        })
+        .await
     }
 
     async fn get_lock(&self, request: Request<v1::GetLockRequest>) -> Reply<v1::Lock> {
@@ -80,7 +85,7 @@ impl Locks for Api {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
         let project = view.project(&message.project)?;
-        let rows = view.locks(&project).map(|row| Lazy::new(&row.name, || view.show_lock(row)));
+        let rows = view.locks(&project).map(|row| LazyRow::new(&row.name, || view.show_lock(row)));
         let (locks, next_page_token) = page(message.page, MESSAGE, &message.project, rows)?;
         let revision = view.revision();
         Ok(Response::new(v1::ListLocksResponse { locks, next_page_token, revision }))
@@ -102,12 +107,13 @@ impl Api {
     pub(super) async fn acquire(
         &self,
         request: Request<v1::AcquireLockRequest>,
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<v1::AcquireLockResponse, Status> {
         let message = request.get_ref();
-        let validates = message.mutation.as_ref().is_some_and(|mutation| mutation.validate_only);
-        let lock = key(&self.gate.latest()?, &message.project, &message.lock)?;
-        let ticket: TicketId = mint();
+        let validate_only =
+            message.mutation.as_ref().is_some_and(|mutation| mutation.validate_only);
+        let lock = key(&self.store.latest()?, &message.project, &message.lock)?;
+        let ticket: TicketId = new_id();
         let acquired = self.change(request, |message, _, _| {
             Ok(Command::Lock(LockCommand::Acquire {
                 lock: lock.clone(),
@@ -118,20 +124,21 @@ impl Api {
             }))
         });
         let outcome = acquired.await?.into_inner();
-        if validates {
+        if validate_only {
             return Ok(v1::AcquireLockResponse { outcome: Some(outcome), ..Default::default() });
         }
         // A retry continues with the first request's ticket.
-        let ticket = outcome.object.parse().map_err(|_| Status::internal("the ticket is not an id"))?;
-        self.gate.read(Consistency::AtLeast(Revision::from_u64(outcome.revision))).await?;
-        let mut views = self.gate.views()?;
-        let decided =
-            views.wait_for(|seen| !matches!(standing(seen, &lock, ticket), Standing::Waits));
-        let _ = tokio::time::timeout(patience, decided).await;
-        let (held, fence, ttl_ms) = match standing(&self.gate.latest()?, &lock, ticket) {
-            Standing::Held(lock) => (true, lock.holder.fence.as_u64(), lock.holder.ttl_ms),
-            Standing::Waits => (false, 0, 0),
-            Standing::Gone => {
+        let ticket =
+            outcome.object.parse().map_err(|_| Status::internal("the ticket is not an id"))?;
+        self.store.read(Consistency::AtLeast(Revision::from_u64(outcome.revision))).await?;
+        let mut views = self.store.views()?;
+        let decided = views
+            .wait_for(|view| !matches!(ticket_state(view, &lock, ticket), TicketState::Waiting));
+        let _ = tokio::time::timeout(timeout, decided).await;
+        let (held, fence, ttl_ms) = match ticket_state(&self.store.latest()?, &lock, ticket) {
+            TicketState::Held(lock) => (true, lock.holder.fence.as_u64(), lock.holder.ttl_ms),
+            TicketState::Waiting => (false, 0, 0),
+            TicketState::Missing => {
                 let message = format!("lock {} was not released in time, or has expired", lock.1);
                 return Err(errors::rejected(Rejected::new(Reason::LockHeld, message)));
             }
@@ -139,7 +146,7 @@ impl Api {
         Ok(v1::AcquireLockResponse { held, fence, ttl_ms, outcome: Some(outcome) })
     }
 
-    async fn held(
+    async fn change_held_lock(
         &self,
         request: Request<v1::HeldLockRequest>,
         verb: &str,
@@ -147,10 +154,10 @@ impl Api {
     ) -> Reply {
         let mut message = request.into_inner();
         let mutation = message.mutation.take();
-        let lock = key(&self.gate.latest()?, &message.project, &message.lock)?;
+        let lock = key(&self.store.latest()?, &message.project, &message.lock)?;
         let fence = message.fence;
         let verb = Verb { name: verb.to_owned(), of: Some(message) };
-        self.change_as("novacron::api::locks::Verb", mutation, &verb, |_, _, _| {
+        self.change_named("novacron::api::locks::Verb", mutation, &verb, |_, _, _| {
             Ok(Command::Lock(command(lock.clone(), Fence::from_u64(fence))))
         })
         .await

@@ -10,27 +10,27 @@ use tonic::{Request, Response};
 
 use crate::api::{
     Api, Reply,
-    list::{Lazy, page},
+    list::{LazyRow, page},
     visible::Visible,
 };
 
 /// The member that a request names.
-fn named(
-    seen: &Visible,
+fn member_key(
+    view: &Visible,
     project: &str,
     issuer: &str,
     [user, group]: [&str; 2],
 ) -> Result<MemberKey, Rejected> {
     let who = convert::member::read_who(user, group)?;
-    Ok((seen.scope(project)?, convert::name("issuer", issuer)?, who))
+    Ok((view.scope(project)?, convert::name("issuer", issuer)?, who))
 }
 
 #[tonic::async_trait]
 impl Members for Api {
     async fn add_member(&self, request: Request<v1::AddMemberRequest>) -> Reply {
-        self.change(request, |message, seen, _| {
+        self.change(request, |message, view, _| {
             let v1::AddMemberRequest { project, issuer, user, group, role, .. } = message;
-            let member = named(seen, project, issuer, [user, group])?;
+            let member = member_key(view, project, issuer, [user, group])?;
             let role = convert::credential::read_role(role)?;
             Ok(Command::Member(MemberCommand::Set { member, role }))
         })
@@ -49,16 +49,16 @@ impl Members for Api {
         });
         let mut rows: Vec<_> = rows.collect();
         rows.sort_by(|a, b| a.0.cmp(&b.0));
-        let rows = rows.into_iter().map(|(key, row)| Lazy::new(key, || row));
+        let rows = rows.into_iter().map(|(key, row)| LazyRow::new(key, || row));
         let (members, next_page_token) = page(message.page, "novacron.v1.Member", "", rows)?;
         let revision = view.revision();
         Ok(Response::new(v1::ListMembersResponse { members, next_page_token, revision }))
     }
 
     async fn remove_member(&self, request: Request<v1::RemoveMemberRequest>) -> Reply {
-        self.change(request, |message, seen, _| {
+        self.change(request, |message, view, _| {
             let v1::RemoveMemberRequest { project, issuer, user, group, .. } = message;
-            let member = named(seen, project, issuer, [user, group])?;
+            let member = member_key(view, project, issuer, [user, group])?;
             Ok(Command::Member(MemberCommand::Remove { member }))
         })
         .await

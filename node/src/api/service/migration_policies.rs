@@ -8,7 +8,7 @@ use crate::api::{
     Api, Reply,
     change::not_found,
     errors,
-    list::{Lazy, page},
+    list::{LazyRow, page},
 };
 
 #[tonic::async_trait]
@@ -30,7 +30,7 @@ impl MigrationPolicies for Api {
         let named = &message.migration_policy;
         let name = convert::name("migration_policy", named).map_err(errors::rejected)?;
         let view = self.view(message.freshness.as_ref()).await?;
-        let policy = view.whole()?.migration_policies.get(&name);
+        let policy = view.full_state()?.migration_policies.get(&name);
         let policy =
             policy.ok_or_else(|| errors::rejected(not_found("migration policy", named)))?;
         Ok(Response::new(convert::migration_policy::migration_policy(policy)))
@@ -42,15 +42,16 @@ impl MigrationPolicies for Api {
     ) -> Reply<v1::ListMigrationPoliciesResponse> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
-        let rows = view.whole()?.migration_policies.values();
-        let rows = rows
-            .map(|row| Lazy::new(&row.name, || convert::migration_policy::migration_policy(row)));
+        let rows = view.full_state()?.migration_policies.values();
+        let rows = rows.map(|row| {
+            LazyRow::new(&row.name, || convert::migration_policy::migration_policy(row))
+        });
         let (migration_policies, next_page_token) =
             page(message.page, "novacron.v1.MigrationPolicy", "", rows)?;
         let revision = view.revision();
-        let answer =
+        let response =
             v1::ListMigrationPoliciesResponse { migration_policies, next_page_token, revision };
-        Ok(Response::new(answer))
+        Ok(Response::new(response))
     }
 
     async fn delete_migration_policy(

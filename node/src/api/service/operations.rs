@@ -12,9 +12,9 @@ use tonic::{Request, Response};
 
 use crate::api::{
     Api, Reply,
-    change::{mint, not_found},
+    change::{new_id, not_found},
     errors,
-    list::{Lazy, page},
+    list::{LazyRow, page},
 };
 
 const MESSAGE: &str = "novacron.v1.Operation";
@@ -32,15 +32,20 @@ struct Asked {
 }
 
 impl Api {
-    async fn ask(
+    async fn change_operation(
         &self,
         mutation: Option<v1::Mutation>,
-        asked: Asked,
-        how: impl Fn(OperationId) -> OperationCommand + Send + Sync,
+        action: Asked,
+        command: impl Fn(OperationId) -> OperationCommand + Send + Sync,
     ) -> Reply {
-        self.change_as("novacron::api::operations::Asked", mutation, &asked, |asked, seen, _| {
-            Ok(Command::Operation(how(seen.operation(&asked.operation)?.id)))
-        })
+        self.change_named(
+            "novacron::api::operations::Asked",
+            mutation,
+            &action,
+            |action, view, _| {
+                Ok(Command::Operation(command(view.operation(&action.operation)?.id)))
+            },
+        )
         .await
     }
 }
@@ -62,7 +67,7 @@ impl Operations for Api {
     ) -> Reply<v1::ListOperationsResponse> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
-        let rows = view.operations().map(|row| Lazy::new(row.id, || view.show_operation(row)));
+        let rows = view.operations().map(|row| LazyRow::new(row.id, || view.show_operation(row)));
         let (operations, next_page_token) = page(message.page, MESSAGE, "", rows)?;
         let revision = view.revision();
         Ok(Response::new(v1::ListOperationsResponse { operations, next_page_token, revision }))
@@ -79,38 +84,42 @@ impl Operations for Api {
         };
         // The operation may be so new that this node does not know it yet.
         self.view(None).await?.operation(&message.operation)?;
-        let mut views = self.gate.views()?;
-        let ended = views.wait_for(|seen| {
-            seen.operation(&message.operation).map_or(true, |row| row.status.is_final())
+        let mut views = self.store.views()?;
+        let ended = views.wait_for(|view| {
+            view.operation(&message.operation).map_or(true, |row| row.status.is_final())
         });
         let timeout = Duration::from_millis(u64::from(timeout_ms));
         let _ = tokio::time::timeout(timeout, ended).await;
-        let seen = self.gate.latest()?;
-        Ok(Response::new(seen.show_operation(seen.operation(&message.operation)?)))
+        let view = self.store.latest()?;
+        Ok(Response::new(view.show_operation(view.operation(&message.operation)?)))
     }
 
     async fn cancel_operation(&self, request: Request<v1::CancelOperationRequest>) -> Reply {
         let v1::CancelOperationRequest { mutation, operation } = request.into_inner();
-        let how = |operation| OperationCommand::Cancel { operation };
-        self.ask(mutation, Asked { operation, verb: "cancel".to_owned() }, how).await
+        let command = |operation| OperationCommand::Cancel { operation };
+        self.change_operation(mutation, Asked { operation, verb: "cancel".to_owned() }, command)
+            .await
     }
 
     async fn retry_operation(&self, request: Request<v1::RetryOperationRequest>) -> Reply {
         let v1::RetryOperationRequest { mutation, operation } = request.into_inner();
-        let how = |operation| OperationCommand::Retry { operation };
-        self.ask(mutation, Asked { operation, verb: "retry".to_owned() }, how).await
+        let command = |operation| OperationCommand::Retry { operation };
+        self.change_operation(mutation, Asked { operation, verb: "retry".to_owned() }, command)
+            .await
     }
 
     async fn resume_operation(&self, request: Request<v1::ResumeOperationRequest>) -> Reply {
         let v1::ResumeOperationRequest { mutation, operation } = request.into_inner();
-        let how = |operation| OperationCommand::Resume { operation };
-        self.ask(mutation, Asked { operation, verb: "resume".to_owned() }, how).await
+        let command = |operation| OperationCommand::Resume { operation };
+        self.change_operation(mutation, Asked { operation, verb: "resume".to_owned() }, command)
+            .await
     }
 
     async fn abandon_operation(&self, request: Request<v1::AbandonOperationRequest>) -> Reply {
         let v1::AbandonOperationRequest { mutation, operation } = request.into_inner();
-        let how = |operation| OperationCommand::Abandon { operation };
-        self.ask(mutation, Asked { operation, verb: "abandon".to_owned() }, how).await
+        let command = |operation| OperationCommand::Abandon { operation };
+        self.change_operation(mutation, Asked { operation, verb: "abandon".to_owned() }, command)
+            .await
     }
 
     async fn probe_hosts(&self, request: Request<v1::ProbeHostsRequest>) -> Reply {
@@ -118,11 +127,11 @@ impl Operations for Api {
             "" => Class::MonitoringAlerts,
             text => convert::operation::class(text).map_err(errors::rejected)?,
         };
-        self.change(request, |message, seen, operation| {
-            let state = seen.whole()?;
+        self.change(request, |message, view, operation| {
+            let state = view.full_state()?;
             let hosts: Vec<HostId> = if message.hosts.is_empty() {
-                let heard = state.hosts.values().filter(|host| host.is_reachable());
-                heard.map(|host| host.id).collect()
+                let reachable = state.hosts.values().filter(|host| host.is_reachable());
+                reachable.map(|host| host.id).collect()
             } else {
                 let named = message.hosts.iter().map(|name| {
                     let found = super::hosts::host(state, name);
@@ -130,7 +139,7 @@ impl Operations for Api {
                 });
                 named.collect::<Result<_, _>>()?
             };
-            let hosts = hosts.into_iter().map(|host| (host, mint())).collect();
+            let hosts = hosts.into_iter().map(|host| (host, new_id())).collect();
             Ok(Command::Operation(OperationCommand::Probe { operation, class, hosts }))
         })
         .await
@@ -141,7 +150,7 @@ impl Operations for Api {
         request: Request<v1::ListQueuesRequest>,
     ) -> Reply<v1::ListQueuesResponse> {
         let view = self.view(request.into_inner().freshness.as_ref()).await?;
-        let state = view.whole()?;
+        let state = view.full_state()?;
         let queues = Class::ALL.map(|class| convert::operation::queue(state, class));
         Ok(Response::new(v1::ListQueuesResponse { queues: queues.into() }))
     }

@@ -8,19 +8,19 @@ use crate::api::{
     Api, Reply,
     change::not_found,
     errors,
-    list::{Lazy, page},
+    list::{LazyRow, page},
 };
 
 /// Finds a pool by name or id. A name that several pools share is refused.
-fn known(all: Vec<Pool>, text: &str) -> Result<Pool, Status> {
+fn find_pool(all: Vec<Pool>, text: &str) -> Result<Pool, Status> {
     let (id, name) = (text.parse::<PoolId>().ok(), Name::new(text).ok());
-    let is_it = |pool: &Pool| Some(pool.id) == id || Some(&pool.name) == name.as_ref();
-    let found = all.into_iter().find(is_it);
+    let is_match = |pool: &Pool| Some(pool.id) == id || Some(&pool.name) == name.as_ref();
+    let found = all.into_iter().find(is_match);
     let found = found.ok_or_else(|| errors::rejected(not_found("pool", text)))?;
-    if Some(found.id) == id || found.namesakes.is_empty() {
+    if Some(found.id) == id || found.same_name.is_empty() {
         return Ok(found);
     }
-    let others = found.namesakes.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
+    let others = found.same_name.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
     let message = format!(
         "is the name of several pools on different hosts; use an id: {}, {others}",
         found.id
@@ -33,8 +33,8 @@ impl Pools for Api {
     async fn get_pool(&self, request: Request<v1::GetPoolRequest>) -> Reply<v1::Pool> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
-        let state = view.whole()?;
-        let pool = known(state.pools(), &message.pool)?;
+        let state = view.full_state()?;
+        let pool = find_pool(state.pools(), &message.pool)?;
         Ok(Response::new(convert::pool::pool(state, &pool)))
     }
 
@@ -44,10 +44,10 @@ impl Pools for Api {
     ) -> Reply<v1::ListPoolsResponse> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
-        let state = view.whole()?;
+        let state = view.full_state()?;
         let all = state.pools();
         let rows = all.iter().map(|row| {
-            Lazy::new(format!("{}\0{}", row.name, row.id), || convert::pool::pool(state, row))
+            LazyRow::new(format!("{}\0{}", row.name, row.id), || convert::pool::pool(state, row))
         });
         let (pools, next_page_token) = page(message.page, "novacron.v1.Pool", "", rows)?;
         let revision = view.revision();

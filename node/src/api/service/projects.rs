@@ -8,7 +8,7 @@ use crate::api::{
     Api, Reply,
     change::{etag, not_found},
     errors,
-    list::{Lazy, page},
+    list::{LazyRow, page},
 };
 
 #[tonic::async_trait]
@@ -36,7 +36,7 @@ impl Projects for Api {
     ) -> Reply<v1::ListProjectsResponse> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
-        let rows = view.projects().map(|row| Lazy::new(&row.name, || view.show_project(row)));
+        let rows = view.projects().map(|row| LazyRow::new(&row.name, || view.show_project(row)));
         let (projects, next_page_token) = page(message.page, "novacron.v1.Project", "", rows)?;
         let revision = view.revision();
         Ok(Response::new(v1::ListProjectsResponse { projects, next_page_token, revision }))

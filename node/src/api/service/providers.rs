@@ -22,10 +22,10 @@ use tonic::{Code, Request, Response, Status};
 use crate::{
     api::{
         Api, Reply, auth,
-        change::{etag, mint, not_found},
+        change::{etag, new_id, not_found},
         errors::{self, Refused},
         find,
-        list::{Lazy, page},
+        list::{LazyRow, page},
         visible::Visible,
     },
     sealing::Sealer,
@@ -33,8 +33,8 @@ use crate::{
 use account::{Access, Account};
 
 /// The provider of this name or id.
-fn known<'a>(seen: &'a Visible, text: &str) -> Result<&'a Provider, Refused> {
-    let state = seen.whole()?;
+fn find_provider<'a>(view: &'a Visible, text: &str) -> Result<&'a Provider, Refused> {
+    let state = view.full_state()?;
     let found = find(
         text,
         |id: ProviderId| state.providers.get(&id).map(|row| &**row),
@@ -44,7 +44,7 @@ fn known<'a>(seen: &'a Visible, text: &str) -> Result<&'a Provider, Refused> {
 }
 
 fn read_kind(text: &str) -> Result<Kind, Status> {
-    Kind::named(text).ok_or_else(|| {
+    Kind::parse(text).ok_or_else(|| {
         let all = Kind::ALL.map(Kind::as_str).join(", ");
         errors::rejected(convert::invalid("kind", format!("use one of {all}")))
     })
@@ -58,20 +58,20 @@ fn regions_of(state: &State, provider: ProviderId) -> BTreeSet<String> {
 
 impl Api {
     /// Verifies new credentials for a provider. They must belong to the same account.
-    async fn reopen(
+    async fn verify_credentials(
         &self,
         message: &v1::UpdateProviderRequest,
         file: &[u8],
     ) -> Result<Account, Status> {
         let view = self.view(None).await?;
-        let row = known(&view, &message.provider)?;
+        let row = find_provider(&view, &message.provider)?;
         let access = Access {
             kind: read_kind(row.kind.as_str())?,
             cluster: self.files.node.cluster,
             file,
             profile: &message.profile,
             endpoint: &row.endpoint,
-            regions: regions_of(view.whole()?, row.id),
+            regions: regions_of(view.full_state()?, row.id),
         };
         let account = access.open().await?;
         if account.id == row.account {
@@ -91,21 +91,21 @@ impl Providers for Api {
         let message = request.get_mut();
         let sealer = Sealer::new(&self.files.authority);
         let file = std::mem::take(&mut message.credentials);
-        message.credentials = sealer.mark(&file);
+        message.credentials = sealer.keyed_hash(&file);
         // A retry is answered without asking the cloud again.
-        if let Some(before) = self.answered_before(message).await? {
-            return Ok(before);
+        if let Some(previous) = self.previous_response(message).await? {
+            return Ok(previous);
         }
         let name = convert::name("name", &message.name).map_err(errors::rejected)?;
         let limit = Spend {
             vcpus: message.vcpus_max,
             price_micros_per_hour: message.price_max_micros_per_hour,
         };
-        for (field, most) in [
+        for (field, max) in [
             ("vcpus_max", u64::from(limit.vcpus)),
             ("price_max_micros_per_hour", limit.price_micros_per_hour),
         ] {
-            if most == 0 {
+            if max == 0 {
                 let message = "must be more than 0: it limits what may be rented";
                 return Err(errors::rejected(convert::invalid(field, message)));
             }
@@ -119,9 +119,9 @@ impl Providers for Api {
             regions: message.regions.iter().cloned().collect(),
         };
         let account = access.open().await?;
-        let provider: ProviderId = mint();
-        self.change(request, |message, seen, _| {
-            let (state, text) = (seen.whole()?, account.credentials.to_bytes());
+        let provider: ProviderId = new_id();
+        self.change(request, |message, view, _| {
+            let (state, text) = (view.full_state()?, account.credentials.to_bytes());
             Ok(Command::Provider(ProviderCommand::Create {
                 provider,
                 name: name.clone(),
@@ -139,8 +139,8 @@ impl Providers for Api {
     async fn get_provider(&self, request: Request<v1::GetProviderRequest>) -> Reply<v1::Provider> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
-        let row = known(&view, &message.provider)?;
-        Ok(Response::new(convert::provider::provider(view.whole()?, row)))
+        let row = find_provider(&view, &message.provider)?;
+        Ok(Response::new(convert::provider::provider(view.full_state()?, row)))
     }
 
     async fn list_providers(
@@ -149,10 +149,10 @@ impl Providers for Api {
     ) -> Reply<v1::ListProvidersResponse> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
-        let state = view.whole()?;
+        let state = view.full_state()?;
         let rows = state
             .providers_by_name()
-            .map(|row| Lazy::new(&row.name, || convert::provider::provider(state, row)));
+            .map(|row| LazyRow::new(&row.name, || convert::provider::provider(state, row)));
         let (providers, next_page_token) = page(message.page, "novacron.v1.Provider", "", rows)?;
         let revision = view.revision();
         Ok(Response::new(v1::ListProvidersResponse { providers, next_page_token, revision }))
@@ -164,14 +164,14 @@ impl Providers for Api {
         let file = std::mem::take(&mut message.credentials);
         let mut account = None;
         if !file.is_empty() {
-            message.credentials = sealer.mark(&file);
-            if let Some(before) = self.answered_before(message).await? {
-                return Ok(before);
+            message.credentials = sealer.keyed_hash(&file);
+            if let Some(previous) = self.previous_response(message).await? {
+                return Ok(previous);
             }
-            account = Some(self.reopen(message, &file).await?);
+            account = Some(self.verify_credentials(message, &file).await?);
         }
-        self.change(request, |message, seen, _| {
-            let (state, row) = (seen.whole()?, known(seen, &message.provider)?);
+        self.change(request, |message, view, _| {
+            let (state, row) = (view.full_state()?, find_provider(view, &message.provider)?);
             let seal = |account: &Account| {
                 sealer.seal(state, &account.credentials.to_bytes(), &row.id.to_string())
             };
@@ -191,21 +191,21 @@ impl Providers for Api {
     }
 
     async fn map_image(&self, request: Request<v1::MapImageRequest>) -> Reply {
-        self.change(request, |message, seen, _| {
+        self.change(request, |message, view, _| {
             Ok(Command::Provider(ProviderCommand::MapImage {
-                provider: known(seen, &message.provider)?.id,
+                provider: find_provider(view, &message.provider)?.id,
                 region: message.region.clone(),
-                image: seen.image("", &message.image)?.id,
-                called: Some(message.called.clone()).filter(|called| !called.is_empty()),
+                image: view.image("", &message.image)?.id,
+                called: Some(message.called.clone()).filter(|remote_name| !remote_name.is_empty()),
             }))
         })
         .await
     }
 
     async fn adjust_prices(&self, request: Request<v1::AdjustPricesRequest>) -> Reply {
-        self.change(request, |message, seen, _| {
+        self.change(request, |message, view, _| {
             Ok(Command::Provider(ProviderCommand::AdjustPrices {
-                provider: known(seen, &message.provider)?.id,
+                provider: find_provider(view, &message.provider)?.id,
                 percent: message.percent,
             }))
         })
@@ -213,10 +213,10 @@ impl Providers for Api {
     }
 
     async fn set_price(&self, request: Request<v1::SetPriceRequest>) -> Reply {
-        self.change(request, |message, seen, _| {
+        self.change(request, |message, view, _| {
             let price = message.price_micros_per_hour;
             Ok(Command::Provider(ProviderCommand::SetPrice {
-                provider: known(seen, &message.provider)?.id,
+                provider: find_provider(view, &message.provider)?.id,
                 region: message.region.clone(),
                 machine: message.machine.clone(),
                 price_micros_per_hour: (price > 0).then_some(price),
@@ -227,7 +227,7 @@ impl Providers for Api {
 
     async fn get_currency(&self, request: Request<v1::GetCurrencyRequest>) -> Reply<v1::Currency> {
         let view = self.view(request.into_inner().freshness.as_ref()).await?;
-        Ok(Response::new(convert::provider::currency(&view.whole()?.currency())))
+        Ok(Response::new(convert::provider::currency(&view.full_state()?.currency())))
     }
 
     async fn set_currency(&self, request: Request<v1::SetCurrencyRequest>) -> Reply {
@@ -239,8 +239,8 @@ impl Providers for Api {
     }
 
     async fn confirm_provider(&self, request: Request<v1::ConfirmProviderRequest>) -> Reply {
-        self.change(request, |message, seen, _| {
-            let provider = known(seen, &message.provider)?.id;
+        self.change(request, |message, view, _| {
+            let provider = find_provider(view, &message.provider)?.id;
             Ok(Command::Provider(ProviderCommand::Confirm { provider }))
         })
         .await
@@ -248,15 +248,15 @@ impl Providers for Api {
 
     async fn delete_provider(&self, request: Request<v1::DeleteProviderRequest>) -> Reply {
         let message = request.get_ref();
-        if let Some(before) = self.answered_before(message).await? {
-            return Ok(before);
+        if let Some(previous) = self.previous_response(message).await? {
+            return Ok(previous);
         }
         let abandon = self.check_deletion(message).await?;
-        self.change(request, |message, seen, _| {
-            let (state, row) = (seen.whole()?, known(seen, &message.provider)?);
+        self.change(request, |message, view, _| {
+            let (state, row) = (view.full_state()?, find_provider(view, &message.provider)?);
             // Before protocol 6 the state machine does not check this, and always abandons.
             if !state.has(Feature::CheckedProviderDeletion) && !abandon {
-                state.expect_released(row)?;
+                state.ensure_released(row)?;
             }
             let abandon = abandon && state.has(Feature::CheckedProviderDeletion);
             Ok(Command::Provider(ProviderCommand::Delete { provider: row.id, abandon }))
@@ -266,29 +266,30 @@ impl Providers for Api {
 
     async fn upload_image(&self, request: Request<v1::UploadImageRequest>) -> Reply {
         let message = request.into_inner();
-        let _place = self.uploads.take(&auth::caller()?)?;
-        let map = |called: &str, validate_only| {
+        let _permit = self.uploads.acquire(&auth::caller()?)?;
+        let map = |remote_name: &str, validate_only| {
             let v1::UploadImageRequest { provider, region, image } = message.clone();
             // No request id: an upload may outlast the time for which ids are remembered, and mapping is idempotent.
             let mutation = Some(v1::Mutation { validate_only, ..Default::default() });
-            let called = called.to_owned();
+            let remote_name = remote_name.to_owned();
             self.map_image(Request::new(v1::MapImageRequest {
                 mutation,
                 provider,
                 region,
                 image,
-                called,
+                called: remote_name,
             }))
         };
         // Validate the mapping before uploading.
         map("it", true).await?;
         let view = self.view(None).await?;
-        let row = known(&view, &message.provider)?;
+        let row = find_provider(&view, &message.provider)?;
         let image = view.image("", &message.image)?;
-        let called = self.upload(view.whole()?, row, &message.region, image).await;
-        let called = called
-            .map_err(|why| errors::status(Code::FailedPrecondition, &why, "IMAGE_NOT_UPLOADED"))?;
-        map(&called, false).await
+        let remote_name = self.upload(view.full_state()?, row, &message.region, image).await;
+        let remote_name = remote_name.map_err(|reason| {
+            errors::status(Code::FailedPrecondition, &reason, "IMAGE_NOT_UPLOADED")
+        })?;
+        map(&remote_name, false).await
     }
 
     async fn list_offers(
@@ -297,7 +298,7 @@ impl Providers for Api {
     ) -> Reply<v1::ListOffersResponse> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
-        let (state, row) = (view.whole()?, known(&view, &message.provider)?);
+        let (state, row) = (view.full_state()?, find_provider(&view, &message.provider)?);
         let wanted = |region: &str| message.region.is_empty() || message.region == region;
         let mut zones = state.hosts.values().filter_map(|host| host.zone());
         if !zones.any(|zone| zone.provider == row.id && wanted(&zone.region)) {

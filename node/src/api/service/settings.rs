@@ -16,7 +16,7 @@ impl Settings for Api {
         request: Request<v1::ListSettingsRequest>,
     ) -> Reply<v1::ListSettingsResponse> {
         let view = self.view(request.into_inner().freshness.as_ref()).await?;
-        let state = view.whole()?;
+        let state = view.full_state()?;
         let settings = DEFINITIONS.iter().map(|row| convert::setting::setting(state, row));
         let revision = view.revision();
         Ok(Response::new(v1::ListSettingsResponse { settings: settings.collect(), revision }))

@@ -11,7 +11,7 @@ use tonic::{Request, Response};
 
 use crate::api::{
     Api, Reply, errors,
-    list::{Lazy, page},
+    list::{LazyRow, page},
 };
 
 impl Api {
@@ -22,8 +22,8 @@ impl Api {
     ) -> Reply {
         let name =
             convert::name("snapshot", &request.get_ref().snapshot).map_err(errors::rejected)?;
-        self.change(request, |message, seen, operation| {
-            let vm = seen.vm(&message.project, &message.vm)?.id;
+        self.change(request, |message, view, operation| {
+            let vm = view.vm(&message.project, &message.vm)?.id;
             Ok(Command::Snapshot(command(vm, name.clone(), operation)))
         })
         .await
@@ -34,8 +34,8 @@ impl Api {
 impl Snapshots for Api {
     async fn create_snapshot(&self, request: Request<v1::CreateSnapshotRequest>) -> Reply {
         let name = convert::name("name", &request.get_ref().name).map_err(errors::rejected)?;
-        self.change(request, |message, seen, operation| {
-            let vm = seen.vm(&message.project, &message.vm)?.id;
+        self.change(request, |message, view, operation| {
+            let vm = view.vm(&message.project, &message.vm)?.id;
             let (name, must_freeze) = (name.clone(), message.must_freeze);
             Ok(Command::Snapshot(SnapshotCommand::Create { vm, name, must_freeze, operation }))
         })
@@ -63,7 +63,7 @@ impl Snapshots for Api {
         let rows = vms.iter().flat_map(|vm| {
             let rows = view.snapshots(vm);
             rows.map(|row| {
-                Lazy::new(format!("{}\0{}", vm.name, row.name), || view.show_snapshot(row))
+                LazyRow::new(format!("{}\0{}", vm.name, row.name), || view.show_snapshot(row))
             })
         });
         let scope = format!("{project}/{}", message.vm);

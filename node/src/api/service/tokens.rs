@@ -12,10 +12,10 @@ use tonic::{Request, Response, Status};
 use crate::{
     api::{
         Api, Reply,
-        change::mint,
+        change::new_id,
         errors,
-        list::{Lazy, page},
-        secret::{JoinSecret, fresh_secret},
+        list::{LazyRow, page},
+        secret::{JoinSecret, random_secret},
     },
     clock::wall_ms,
 };
@@ -42,7 +42,7 @@ impl Tokens for Api {
                 return Err(errors::rejected(convert::invalid("ttl_seconds", message)));
             }
         };
-        let (id, secret): (TokenId, _) = (mint(), fresh_secret());
+        let (id, secret): (TokenId, _) = (new_id(), random_secret());
         let expires_wall_ms = wall_ms() + u64::from(ttl_s) * 1_000;
         let created = self.change(request, |_, _, _| {
             Ok(Command::Token(TokenCommand::Create {
@@ -53,8 +53,8 @@ impl Tokens for Api {
             }))
         });
         let outcome = created.await?.into_inner();
-        let shown = outcome.object == id.to_string();
-        let token = if shown { self.join_secret(secret)? } else { String::new() };
+        let is_new = outcome.object == id.to_string();
+        let token = if is_new { self.join_secret(secret)? } else { String::new() };
         Ok(Response::new(v1::CreateTokenResponse { outcome: Some(outcome), token }))
     }
 
@@ -64,8 +64,8 @@ impl Tokens for Api {
     ) -> Reply<v1::ListTokensResponse> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
-        let (rows, now) = (view.whole()?.tokens.values(), wall_ms());
-        let rows = rows.map(|row| Lazy::new(row.id, move || convert::token::token(row, now)));
+        let (rows, now) = (view.full_state()?.tokens.values(), wall_ms());
+        let rows = rows.map(|row| LazyRow::new(row.id, move || convert::token::token(row, now)));
         let (tokens, next_page_token) = page(message.page, "novacron.v1.Token", "", rows)?;
         let revision = view.revision();
         Ok(Response::new(v1::ListTokensResponse { tokens, next_page_token, revision }))
@@ -83,8 +83,8 @@ impl Api {
     fn join_secret(&self, secret: String) -> Result<String, Status> {
         let pin = identity::pin(self.files.authority.certificate_pem())
             .map_err(|error| Status::internal(error.to_string()))?;
-        let seen = self.gate.latest()?;
-        let addresses = seen.nodes().map(|node| node.api_address.clone());
+        let view = self.store.latest()?;
+        let addresses = view.nodes().map(|node| node.api_address.clone());
         Ok(JoinSecret { pin, addresses: addresses.collect(), secret }.to_string())
     }
 }

@@ -5,7 +5,7 @@ mod adopt;
 mod console;
 mod list;
 mod plan;
-mod wanted;
+mod validate;
 
 use domain::{
     State,
@@ -13,9 +13,9 @@ use domain::{
     host::Host,
     id::{OperationId, VmId},
     rejected::{Reason, Rejected},
-    vm::{SpecPatch, Vm, VmCommand, may_migrate},
+    vm::{SpecPatch, Vm, VmCommand, ensure_migratable},
 };
-use planner::place::Verdict;
+use planner::place::HostFit;
 use proto::{
     convert, v1,
     v1::{vms_client::VmsClient, vms_server::Vms},
@@ -25,9 +25,9 @@ use tonic::{Request, Response};
 use super::hosts::host;
 use crate::api::{
     Api, Reply,
-    change::{etag, mint, not_found},
+    change::{etag, new_id, not_found},
     errors,
-    relay::{Driven, pass_on, within},
+    relay::{HostLocation, call_driver, forward},
 };
 
 const MESSAGE: &str = "novacron.v1.Vm";
@@ -35,12 +35,12 @@ const MESSAGE: &str = "novacron.v1.Vm";
 #[tonic::async_trait]
 impl Vms for Api {
     async fn create_vm(&self, request: Request<v1::CreateVmRequest>) -> Reply {
-        let id: VmId = mint();
-        self.change(request, |message, seen, operation| {
-            let (project, start) = (seen.project(&message.project)?, !message.stopped);
+        let id: VmId = new_id();
+        self.change(request, |message, view, operation| {
+            let (project, start) = (view.project(&message.project)?, !message.stopped);
             let Some(from) = &message.from else {
                 let (name, spec) =
-                    seen.read_wanted(&project, &message.name, message.spec.clone())?;
+                    view.read_name_and_spec(&project, &message.name, message.spec.clone())?;
                 let (vm, spec) = (id, spec.into());
                 return Ok(Command::Vm(VmCommand::Create {
                     vm,
@@ -51,13 +51,21 @@ impl Vms for Api {
                     operation,
                 }));
             };
-            let source = seen.vm(&message.project, &from.vm)?;
-            let snapshot = seen.snapshot(source, &from.snapshot)?;
-            let wanted = message.spec.clone().unwrap_or_else(|| convert::vm::spec(&snapshot.spec));
-            let (name, spec) = seen.read_wanted(&project, &message.name, Some(wanted))?;
+            let source = view.vm(&message.project, &from.vm)?;
+            let snapshot = view.snapshot(source, &from.snapshot)?;
+            let desired = message.spec.clone().unwrap_or_else(|| convert::vm::spec(&snapshot.spec));
+            let (name, spec) = view.read_name_and_spec(&project, &message.name, Some(desired))?;
             let of = (source.id, snapshot.name.clone());
             let (vm, spec) = (id, spec.into());
-            Ok(Command::Vm(VmCommand::Clone { vm, of, project, name, spec, start, operation }))
+            Ok(Command::Vm(VmCommand::Clone {
+                vm,
+                snapshot: of,
+                project,
+                name,
+                spec,
+                start,
+                operation,
+            }))
         })
         .await
     }
@@ -86,8 +94,8 @@ impl Vms for Api {
     async fn update_vm(&self, request: Request<v1::UpdateVmRequest>) -> Reply {
         let spec =
             convert::vm::read_spec(request.get_ref().spec.clone()).map_err(errors::rejected)?;
-        self.change(request, |message, seen, _| {
-            let vm = seen.vm(&message.project, &message.vm)?.id;
+        self.change(request, |message, view, _| {
+            let vm = view.vm(&message.project, &message.vm)?.id;
             let patch = SpecPatch { whole: Some(Box::new(spec.clone())), ..SpecPatch::default() };
             Ok(Command::Vm(VmCommand::Update {
                 vm,
@@ -103,8 +111,8 @@ impl Vms for Api {
     }
 
     async fn stop_vm(&self, request: Request<v1::StopVmRequest>) -> Reply {
-        self.change(request, |message, seen, operation| {
-            let vm = seen.vm(&message.project, &message.vm)?.id;
+        self.change(request, |message, view, operation| {
+            let vm = view.vm(&message.project, &message.vm)?.id;
             Ok(Command::Vm(VmCommand::Stop { vm, force: message.force, operation }))
         })
         .await
@@ -149,9 +157,9 @@ impl Vms for Api {
         let view = self.view(None).await?;
         let instance = view.instance(view.vm(&message.project, &message.vm)?);
         let Some(instance) = instance else { return Ok(Response::new(v1::VmUsage::default())) };
-        match self.driven(&view, instance.host, request.metadata())? {
-            Driven::Here(host) => {
-                let usage = within(host.driver.usage(instance.vm)).await?;
+        match self.locate_host(&view, instance.host, request.metadata())? {
+            HostLocation::Local(host) => {
+                let usage = call_driver(host.driver.usage(instance.vm)).await?;
                 Ok(Response::new(v1::VmUsage {
                     cpu_ns: usage.cpu_ns,
                     memory_mib: usage.memory_mib,
@@ -161,33 +169,33 @@ impl Vms for Api {
                     network_sent_bytes: usage.network_sent_bytes,
                 }))
             }
-            Driven::There(node) => pass_on!(node, VmsClient<_>, get_vm_usage, request),
+            HostLocation::Remote(node) => forward!(node, VmsClient<_>, get_vm_usage, request),
         }
     }
 
     async fn migrate_vm(&self, request: Request<v1::MigrateVmRequest>) -> Reply {
-        let (wish, priority) =
+        let (overrides, priority) =
             convert::vm::read_migration(request.get_ref()).map_err(errors::rejected)?;
-        self.change(request, |message, seen, operation| {
-            let row = seen.vm(&message.project, &message.vm)?;
+        self.change(request, |message, view, operation| {
+            let row = view.vm(&message.project, &message.vm)?;
             let to = match message.host.as_str() {
                 "" => None,
                 text => {
-                    let state = seen.whole()?;
+                    let state = view.full_state()?;
                     let to = host(state, text).ok_or_else(|| not_found("host", text))?;
-                    expect_fit(state, row, to)?;
+                    ensure_host_fits(state, row, to)?;
                     Some(to.id)
                 }
             };
-            Ok(Command::Vm(VmCommand::Migrate { vm: row.id, to, wish, priority, operation }))
+            Ok(Command::Vm(VmCommand::Migrate { vm: row.id, to, overrides, priority, operation }))
         })
         .await
     }
 
     async fn move_vm_disks(&self, request: Request<v1::MoveVmDisksRequest>) -> Reply {
         let pool = convert::pool(&request.get_ref().pool).map_err(errors::rejected)?;
-        self.change(request, |message, seen, operation| {
-            let vm = seen.vm(&message.project, &message.vm)?.id;
+        self.change(request, |message, view, operation| {
+            let vm = view.vm(&message.project, &message.vm)?.id;
             Ok(Command::Vm(VmCommand::MoveDisks { vm, pool: pool.clone(), operation }))
         })
         .await
@@ -199,7 +207,7 @@ impl Vms for Api {
     ) -> Reply<v1::ExplainVmResponse> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
-        let (state, row) = (view.whole()?, view.vm(&message.project, &message.vm)?);
+        let (state, row) = (view.full_state()?, view.vm(&message.project, &message.vm)?);
         let only = match message.host.as_str() {
             "" => None,
             text => {
@@ -207,11 +215,11 @@ impl Vms for Api {
                 Some(found.ok_or_else(|| errors::rejected(not_found("host", text)))?)
             }
         };
-        let verdicts = planner::place::verdicts(state, row).into_iter();
-        let verdicts = verdicts.filter(|verdict| only.is_none_or(|only| only == verdict.host));
-        let hosts = verdicts.filter_map(|verdict| show_verdict(state, verdict));
+        let results = planner::place::host_fits(state, row).into_iter();
+        let results = results.filter(|result| only.is_none_or(|only| only == result.host));
+        let hosts = results.filter_map(|result| show_host_fit(state, result));
         Ok(Response::new(v1::ExplainVmResponse {
-            message: convert::vm::trouble(state, row).unwrap_or_default(),
+            message: convert::vm::problem(state, row).unwrap_or_default(),
             hosts: hosts.collect(),
         }))
     }
@@ -221,8 +229,8 @@ impl Vms for Api {
     }
 
     async fn delete_vm(&self, request: Request<v1::DeleteVmRequest>) -> Reply {
-        self.change(request, |message, seen, operation| {
-            let vm = seen.vm(&message.project, &message.vm)?.id;
+        self.change(request, |message, view, operation| {
+            let vm = view.vm(&message.project, &message.vm)?.id;
             Ok(Command::Vm(VmCommand::Delete { vm, etag: etag(message.etag), operation }))
         })
         .await
@@ -250,38 +258,38 @@ impl Api {
     ) -> Reply {
         let v1::VmActionRequest { mutation, project, vm } = request.into_inner();
         let verb = Verb { name: verb.to_owned(), project, vm };
-        self.change_as("novacron::api::vms::Verb", mutation, &verb, |verb, seen, operation| {
-            Ok(Command::Vm(command(seen.vm(&verb.project, &verb.vm)?.id, operation)))
+        self.change_named("novacron::api::vms::Verb", mutation, &verb, |verb, view, operation| {
+            Ok(Command::Vm(command(view.vm(&verb.project, &verb.vm)?.id, operation)))
         })
         .await
     }
 }
 
 /// Converts the planner's result for one host to its API message.
-pub(super) fn show_verdict(state: &State, verdict: Verdict) -> Option<v1::HostVerdict> {
+pub(super) fn show_host_fit(state: &State, result: HostFit) -> Option<v1::HostVerdict> {
     Some(v1::HostVerdict {
-        host: state.hosts.get(&verdict.host)?.name.to_string(),
-        here: verdict.here,
-        fits: verdict.refusals.is_empty(),
-        reasons: verdict.refusals,
-        free_ppm: u32::try_from(verdict.free_ppm).unwrap_or(u32::MAX),
-        rental: verdict.rental.map(|rental| convert::vm::rental(state, &rental)),
+        host: state.hosts.get(&result.host)?.name.to_string(),
+        here: result.here,
+        fits: result.refusals.is_empty(),
+        reasons: result.refusals,
+        free_ppm: u32::try_from(result.free_ppm).unwrap_or(u32::MAX),
+        rental: result.rental.map(|rental| convert::vm::rental(state, &rental)),
     })
 }
 
 /// Refuses a target host that cannot take the VM, since the migration would wait until an admin intervenes. Unreachable
 /// and away hosts pass, because they come back by themselves. The state machine reports all other problems.
-fn expect_fit(state: &State, vm: &Vm, to: &Host) -> Result<(), Rejected> {
-    let is_there = to.is_reachable() && state.away_for_ms(to.id).is_none();
-    if !is_there || may_migrate(state, vm).is_err() {
+fn ensure_host_fits(state: &State, vm: &Vm, to: &Host) -> Result<(), Rejected> {
+    let is_available = to.is_reachable() && state.away_for_ms(to.id).is_none();
+    if !is_available || ensure_migratable(state, vm).is_err() {
         return Ok(());
     }
-    let verdicts = planner::place::verdicts(state, vm).into_iter();
-    let mut unfit = verdicts.filter(|it| it.host == to.id && !it.here && !it.refusals.is_empty());
+    let results = planner::place::host_fits(state, vm).into_iter();
+    let mut unfit = results.filter(|it| it.host == to.id && !it.here && !it.refusals.is_empty());
     match unfit.next() {
-        Some(verdict) => {
-            let why = verdict.refusals.join(", ");
-            let message = format!("host {} cannot run VM {}: {why}", to.name, vm.name);
+        Some(result) => {
+            let reason = result.refusals.join(", ");
+            let message = format!("host {} cannot run VM {}: {reason}", to.name, vm.name);
             Err(Rejected::new(Reason::HostUnfit, message))
         }
         None => Ok(()),

@@ -6,9 +6,9 @@ use tonic::{Request, Response};
 
 use crate::api::{
     Api, Reply,
-    change::{etag, mint},
+    change::{etag, new_id},
     errors,
-    list::{Lazy, page},
+    list::{LazyRow, page},
 };
 
 #[tonic::async_trait]
@@ -17,15 +17,15 @@ impl Volumes for Api {
         let message = request.get_ref();
         let name = convert::name("name", &message.name).map_err(errors::rejected)?;
         let pool = convert::pool(&message.pool).map_err(errors::rejected)?;
-        let id: VolumeId = mint();
-        self.change(request, |message, seen, _| {
+        let id: VolumeId = new_id();
+        self.change(request, |message, view, _| {
             Ok(Command::Volume(VolumeCommand::Create {
                 volume: id,
-                project: seen.project(&message.project)?,
+                project: view.project(&message.project)?,
                 name: name.clone(),
                 size_mib: message.size_mib,
                 pool: pool.clone(),
-                goes_with_vm: message.delete_with_vm,
+                delete_with_vm: message.delete_with_vm,
             }))
         })
         .await
@@ -48,7 +48,7 @@ impl Volumes for Api {
             one => vec![view.project(one)?],
         };
         let rows = projects.iter().flat_map(|project| view.volumes(project)).map(|row| {
-            Lazy::new(format!("{}\0{}", row.project, row.name), || view.show_volume(row))
+            LazyRow::new(format!("{}\0{}", row.project, row.name), || view.show_volume(row))
         });
         let (volumes, next_page_token) =
             page(message.page, "novacron.v1.Volume", &message.project, rows)?;
@@ -57,12 +57,12 @@ impl Volumes for Api {
     }
 
     async fn update_volume(&self, request: Request<v1::UpdateVolumeRequest>) -> Reply {
-        self.change(request, |message, seen, _| {
-            let volume = seen.volume(&message.project, &message.volume)?.id;
+        self.change(request, |message, view, _| {
+            let volume = view.volume(&message.project, &message.volume)?.id;
             Ok(Command::Volume(VolumeCommand::Update {
                 volume,
                 size_mib: message.size_mib,
-                goes_with_vm: message.delete_with_vm,
+                delete_with_vm: message.delete_with_vm,
                 etag: etag(message.etag),
             }))
         })
@@ -70,25 +70,25 @@ impl Volumes for Api {
     }
 
     async fn delete_volume(&self, request: Request<v1::DeleteVolumeRequest>) -> Reply {
-        self.change(request, |message, seen, _| {
-            let volume = seen.volume(&message.project, &message.volume)?.id;
+        self.change(request, |message, view, _| {
+            let volume = view.volume(&message.project, &message.volume)?.id;
             Ok(Command::Volume(VolumeCommand::Delete { volume, etag: etag(message.etag) }))
         })
         .await
     }
 
     async fn attach_volume(&self, request: Request<v1::AttachVolumeRequest>) -> Reply {
-        self.change(request, |message, seen, operation| {
-            let volume = seen.volume(&message.project, &message.volume)?.id;
-            let vm = seen.vm(&message.project, &message.vm)?.id;
+        self.change(request, |message, view, operation| {
+            let volume = view.volume(&message.project, &message.volume)?.id;
+            let vm = view.vm(&message.project, &message.vm)?.id;
             Ok(Command::Volume(VolumeCommand::Attach { volume, vm, operation }))
         })
         .await
     }
 
     async fn detach_volume(&self, request: Request<v1::DetachVolumeRequest>) -> Reply {
-        self.change(request, |message, seen, operation| {
-            let volume = seen.volume(&message.project, &message.volume)?.id;
+        self.change(request, |message, view, operation| {
+            let volume = view.volume(&message.project, &message.volume)?.id;
             Ok(Command::Volume(VolumeCommand::Detach { volume, operation }))
         })
         .await
@@ -96,8 +96,8 @@ impl Volumes for Api {
 
     async fn move_volume(&self, request: Request<v1::MoveVolumeRequest>) -> Reply {
         let pool = convert::pool(&request.get_ref().pool).map_err(errors::rejected)?;
-        self.change(request, |message, seen, operation| {
-            let volume = seen.volume(&message.project, &message.volume)?.id;
+        self.change(request, |message, view, operation| {
+            let volume = view.volume(&message.project, &message.volume)?.id;
             Ok(Command::Volume(VolumeCommand::Move { volume, pool: pool.clone(), operation }))
         })
         .await

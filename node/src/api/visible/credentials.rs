@@ -22,14 +22,14 @@ impl Visible {
     }
 
     /// Whether an event's author is a credential of another project.
-    pub(super) fn is_stranger(&self, author: &str) -> bool {
+    pub(super) fn is_foreign_author(&self, author: &str) -> bool {
         let id = author.strip_prefix("credential:").and_then(|id| id.parse().ok());
-        id.is_some_and(|id| self.is_foreign(id))
+        id.is_some_and(|id| self.is_foreign_credential(id))
     }
 
     /// Whether a credential belongs to another project than the caller's. A deleted one is assumed to.
-    pub(super) fn is_foreign(&self, id: CredentialId) -> bool {
-        let Some(own) = self.own() else { return false };
+    pub(super) fn is_foreign_credential(&self, id: CredentialId) -> bool {
+        let Some(own) = self.own_project() else { return false };
         let row = self.state().credentials.get(&id);
         row.is_none_or(|row| row.scope.project().is_some_and(|project| project != own))
     }

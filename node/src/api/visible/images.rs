@@ -38,7 +38,8 @@ impl Visible {
     /// must not give access to it. `None` if no receipt is needed: for cluster roles, and for files of images that the
     /// caller may use.
     pub(in crate::api) fn receipt(&self, file: Digest) -> Option<Digest> {
-        let (Some(_), Principal::Credential(caller)) = (self.own(), &self.caller.principal) else {
+        let (Some(_), Principal::Credential(caller)) = (self.own_project(), &self.caller.principal)
+        else {
             return None;
         };
         if self.images().flat_map(|image| &image.files).any(|known| known.sha256 == file) {
@@ -58,7 +59,7 @@ impl Visible {
     }
 
     pub(super) fn redact_image(&self, image: &mut v1::Image) {
-        if let Some(own) = self.own() {
+        if let Some(own) = self.own_project() {
             let id = image.id.parse::<ImageId>().ok();
             let users = self.state().vms_in(own).filter(|vm| Some(vm.image) == id);
             image.vms = u32::try_from(users.count()).unwrap_or(u32::MAX);

@@ -16,7 +16,7 @@ impl Visible {
     }
 
     /// The hash of the history up to here.
-    pub(in crate::api) fn chain(&self) -> Digest {
+    pub(in crate::api) fn history_hash(&self) -> Digest {
         self.view.chain()
     }
 
@@ -34,9 +34,9 @@ impl Visible {
     }
 
     /// The nodes that drive at least one host.
-    pub(in crate::api) fn drivers(&self) -> impl Iterator<Item = &Node> {
-        let drivers = self.state().hosts.values().map(|host| host.node);
-        let drivers: BTreeSet<NodeId> = drivers.collect();
-        drivers.into_iter().filter_map(|id| self.node(id))
+    pub(in crate::api) fn host_nodes(&self) -> impl Iterator<Item = &Node> {
+        let host_nodes = self.state().hosts.values().map(|host| host.node);
+        let host_nodes: BTreeSet<NodeId> = host_nodes.collect();
+        host_nodes.into_iter().filter_map(|id| self.node(id))
     }
 }

@@ -20,15 +20,15 @@ impl Visible {
     }
 
     pub(super) fn sees_operation(&self, row: &Operation) -> bool {
-        self.sees_row(row) && row.accepted >= self.since()
+        self.sees_row(row) && row.accepted >= self.project_created_at()
     }
 
     /// Converts an operation. A project does not see the queue's length, which would reveal the cluster's load.
     pub(in crate::api) fn show_operation(&self, row: &Operation) -> v1::Operation {
-        match self.own() {
-            None => convert::operation::operation_now(self.state(), row),
+        match self.own_project() {
+            None => convert::operation::operation_with_reason(self.state(), row),
             Some(_) => {
-                let mut operation = convert::operation::operation_of_project(self.state(), row);
+                let mut operation = convert::operation::operation_for_project(self.state(), row);
                 self.redact_operation(&mut operation);
                 operation
             }
@@ -36,6 +36,6 @@ impl Visible {
     }
 
     pub(super) fn redact_operation(&self, operation: &mut v1::Operation) {
-        self.redact_words(&mut operation.message);
+        self.redact_message(&mut operation.message);
     }
 }

@@ -28,9 +28,9 @@ use super::Visible;
 
 /// The prefix and the hits so far.
 struct Hits<'q> {
-    begin: &'q str,
+    prefix: &'q str,
     /// Most hits for each kind.
-    most: usize,
+    max_hits: usize,
     found: Vec<SearchHit>,
 }
 
@@ -43,8 +43,8 @@ impl Hits<'_> {
     ) {
         let hits = rows.filter_map(|(project, name, id, state)| {
             let object = id.to_string();
-            let begins = name.starts_with(self.begin) || object.starts_with(self.begin);
-            begins.then(|| SearchHit {
+            let is_match = name.starts_with(self.prefix) || object.starts_with(self.prefix);
+            is_match.then(|| SearchHit {
                 kind: kind.to_owned(),
                 object,
                 project: project.map(ToString::to_string).unwrap_or_default(),
@@ -52,48 +52,48 @@ impl Hits<'_> {
                 state: state.to_owned(),
             })
         });
-        self.found.extend(hits.take(self.most));
+        self.found.extend(hits.take(self.max_hits));
     }
 }
 
 /// Returns the smallest id with this prefix; `None` if no id can have it.
-fn least<K: TypedUuidKind>(begin: &str) -> Option<TypedUuid<K>> {
-    let digits = begin.replace('-', "");
+fn first_id<K: TypedUuidKind>(prefix: &str) -> Option<TypedUuid<K>> {
+    let digits = prefix.replace('-', "");
     let is_id = digits.len() <= 32 && digits.bytes().all(|byte| byte.is_ascii_hexdigit());
     is_id.then(|| format!("{digits:0<32}").parse().ok()).flatten()
 }
 
 impl Visible {
-    /// Returns up to `most` objects of each kind whose name or id has this lower-case prefix.
-    pub(in crate::api) fn search(&self, begin: &str, most: usize) -> Vec<SearchHit> {
-        let mut hits = Hits { begin, most, found: Vec::new() };
+    /// Returns up to `max_hits` objects of each kind whose name or id has this lower-case prefix.
+    pub(in crate::api) fn search(&self, prefix: &str, max_hits: usize) -> Vec<SearchHit> {
+        let mut hits = Hits { prefix, max_hits, found: Vec::new() };
         let state = self.state();
-        let first = Name::new(begin).ok();
+        let first = Name::new(prefix).ok();
         let phase = |vm: &Vm| state.phase(vm).as_str();
 
         let named = self.projects().flat_map(|project| {
             let rows = first.clone().map(|first| self.vms_from(&project.name, Some(first)));
-            rows.into_iter().flatten().take_while(move |vm| vm.name.as_str().starts_with(begin))
+            rows.into_iter().flatten().take_while(move |vm| vm.name.as_str().starts_with(prefix))
         });
-        let by_id = least(begin).into_iter().flat_map(|first: VmId| state.vms.range(first..));
+        let by_id = first_id(prefix).into_iter().flat_map(|first: VmId| state.vms.range(first..));
         let by_id = by_id.map(|(_, vm)| &**vm);
-        let by_id = by_id.take_while(|vm| vm.id.to_string().starts_with(begin));
+        let by_id = by_id.take_while(|vm| vm.id.to_string().starts_with(prefix));
         // Skip VMs that were already found by name.
-        let is_new = |vm: &&Vm| !vm.name.as_str().starts_with(begin) && self.sees_row(*vm);
+        let is_new = |vm: &&Vm| !vm.name.as_str().starts_with(prefix) && self.sees_row(*vm);
         let vms = named.chain(by_id.filter(is_new));
         hits.add(Vm::KIND, vms.map(|vm| (Some(&vm.project), vm.name.as_str(), vm.id, phase(vm))));
 
         let named = self.projects().flat_map(|project| {
             let rows = first.clone().map(|first| state.volumes_from(&project.name, first));
             let rows = rows.into_iter().flatten();
-            rows.take_while(move |row| row.name.as_str().starts_with(begin))
+            rows.take_while(move |row| row.name.as_str().starts_with(prefix))
         });
-        let by_id = least(begin).into_iter();
+        let by_id = first_id(prefix).into_iter();
         let by_id = by_id.flat_map(|first: VolumeId| state.volumes.range(first..));
         let by_id = by_id.map(|(_, row)| row);
-        let by_id = by_id.take_while(|row| row.id.to_string().starts_with(begin));
+        let by_id = by_id.take_while(|row| row.id.to_string().starts_with(prefix));
         let is_new =
-            |row: &&Arc<Volume>| !row.name.as_str().starts_with(begin) && self.sees_row(&***row);
+            |row: &&Arc<Volume>| !row.name.as_str().starts_with(prefix) && self.sees_row(&***row);
         let volumes = named.chain(by_id.filter(is_new));
         hits.add(Volume::KIND, volumes.map(|it| (Some(&it.project), it.name.as_str(), it.id, "")));
 
@@ -106,17 +106,17 @@ impl Visible {
             let from = first.clone().map(|first| (project.name.clone(), first));
             let rows = from.map(|from| state.locks.range(from..)).into_iter().flatten();
             rows.take_while(move |((of, name), _)| {
-                *of == project.name && name.as_str().starts_with(begin)
+                *of == project.name && name.as_str().starts_with(prefix)
             })
         });
         let locks =
             locks.map(|(_, lock)| (Some(&lock.project), lock.name.as_str(), &lock.name, ""));
         hits.add(Lock::KIND, locks);
 
-        let operations = least(begin).into_iter();
+        let operations = first_id(prefix).into_iter();
         let operations = operations.flat_map(|first: OperationId| state.operations.range(first..));
         let operations = operations.map(|(_, row)| &**row);
-        let operations = operations.take_while(|row| row.id.to_string().starts_with(begin));
+        let operations = operations.take_while(|row| row.id.to_string().starts_with(prefix));
         let operations = operations.filter(|row| self.sees_operation(row));
         hits.add(
             Operation::KIND,
@@ -127,7 +127,7 @@ impl Visible {
             let rows = rows.map(|row| (row.scope.project(), row.name.as_str(), row.id, ""));
             hits.add(Credential::KIND, rows);
         }
-        if self.own().is_none() {
+        if self.own_project().is_none() {
             self.search_cluster(&mut hits);
         }
         hits.found

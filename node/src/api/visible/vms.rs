@@ -11,7 +11,7 @@ use domain::{
 use proto::{convert, v1};
 
 use super::Visible;
-use crate::api::{change::not_found, errors::Refused, find, words::Words};
+use crate::api::{change::not_found, errors::Refused, find, search_terms::SearchTerms};
 
 impl Visible {
     /// A VM by its name in a project, or by its id.
@@ -19,7 +19,7 @@ impl Visible {
         let project = self.project(project)?;
         let found = find(
             text,
-            |id: VmId| self.vm_of(id).filter(|vm| vm.project == project),
+            |id: VmId| self.vm_by_id(id).filter(|vm| vm.project == project),
             |name| self.vm_named(&project, &name),
         );
         found.ok_or_else(|| not_found("VM", text).into())
@@ -27,17 +27,17 @@ impl Visible {
 
     /// Resolves the projects of a list; `-` means all that the caller may see.
     pub(in crate::api) fn projects_of(&self, text: &str) -> Result<Vec<&Name>, Refused> {
-        let one = self.one_or_all(text)?;
+        let one = self.project_or_all(text)?;
         let rows = self.projects().map(|project| &project.name);
         Ok(rows.filter(|name| one.as_ref().is_none_or(|one| one == *name)).collect())
     }
 
     /// Resolves a project name or `-`. `None` means all projects, for a cluster role.
-    pub(in crate::api) fn one_or_all(&self, text: &str) -> Result<Option<Name>, Refused> {
-        if text == "-" { Ok(self.own().cloned()) } else { self.project(text).map(Some) }
+    pub(in crate::api) fn project_or_all(&self, text: &str) -> Result<Option<Name>, Refused> {
+        if text == "-" { Ok(self.own_project().cloned()) } else { self.project(text).map(Some) }
     }
 
-    pub(in crate::api) fn vm_of(&self, id: VmId) -> Option<&Vm> {
+    pub(in crate::api) fn vm_by_id(&self, id: VmId) -> Option<&Vm> {
         self.state().vms.get(&id).map(|vm| &**vm).filter(|vm| self.sees_row(*vm))
     }
 
@@ -61,7 +61,7 @@ impl Visible {
         self.state().instance_of(vm.id).map(|instance| &**instance)
     }
 
-    pub(in crate::api) fn migrates(&self, vm: &Vm) -> bool {
+    pub(in crate::api) fn is_migrating(&self, vm: &Vm) -> bool {
         self.state().phase(vm) == Phase::Migrating
     }
 
@@ -77,31 +77,31 @@ impl Visible {
     }
 
     /// Whether each of the words is in the VM's name, id, host or one of its labels.
-    pub(in crate::api) fn has_words(&self, vm: &Vm, words: &Words) -> bool {
-        words.all(|word| {
-            vm.name.as_str().contains(word)
-                || vm.id.to_string().contains(word)
-                || self.host(vm).is_some_and(|(host, _)| host.as_str().contains(word))
+    pub(in crate::api) fn matches_terms(&self, vm: &Vm, terms: &SearchTerms) -> bool {
+        terms.all(|term| {
+            vm.name.as_str().contains(term)
+                || vm.id.to_string().contains(term)
+                || self.host(vm).is_some_and(|(host, _)| host.as_str().contains(term))
                 || vm
                     .spec
                     .labels
                     .iter()
-                    .any(|(key, value)| format!("{key}={value}").to_lowercase().contains(word))
+                    .any(|(key, value)| format!("{key}={value}").to_lowercase().contains(term))
         })
     }
 
     /// Fails if the driver of the instance's host lacks this capability.
-    pub(in crate::api) fn expect(
+    pub(in crate::api) fn ensure_capability(
         &self,
         instance: &Instance,
         capability: Capability,
     ) -> Result<(), Refused> {
         let host = self.state().hosts.get(&instance.host);
-        Ok(host.map_or(Ok(()), |host| host.expect(capability))?)
+        Ok(host.map_or(Ok(()), |host| host.require(capability))?)
     }
 
     /// The node that drives a host.
-    pub(in crate::api) fn driver(&self, host: HostId) -> Option<NodeId> {
+    pub(in crate::api) fn node_of_host(&self, host: HostId) -> Option<NodeId> {
         self.state().hosts.get(&host).map(|host| host.node)
     }
 
@@ -114,7 +114,7 @@ impl Visible {
 
     /// Redacts the message and, for viewers, the cloud-init data and kernel arguments, which may hold secrets.
     pub(super) fn redact_vm(&self, vm: &mut v1::Vm) {
-        self.redact_words(&mut vm.message);
+        self.redact_message(&mut vm.message);
         vm.spec.iter_mut().for_each(|spec| self.redact_spec(spec));
     }
 

@@ -10,7 +10,7 @@ use tonic::{Code, Status};
 use super::check_part;
 
 /// Reasons that come from the responding node, not from the state machine.
-const OF_THE_NODE: [(&str, Code, &str, &str); 15] = [
+const NODE_REASONS: [(&str, Code, &str, &str); 15] = [
     (
         "COMPACTED",
         Code::OutOfRange,
@@ -104,7 +104,7 @@ const OF_THE_NODE: [(&str, Code, &str, &str); 15] = [
 ];
 
 /// Reasons for REST requests that fail before they reach a method.
-const OF_REST: [(&str, StatusCode, &str, &str); 3] = [
+const REST_REASONS: [(&str, StatusCode, &str, &str); 3] = [
     (
         "MALFORMED",
         StatusCode::BAD_REQUEST,
@@ -132,13 +132,13 @@ fn every_reason_is_documented() {
         let code = novacron::api::refusal(Rejected::new(*reason, "")).code();
         rows.insert(reason.code(), row(code, reason.meaning(), reason.remedy()));
     }
-    for (reason, code, meaning, remedy) in OF_THE_NODE {
+    for (reason, code, meaning, remedy) in NODE_REASONS {
         rows.insert(reason, row(code, meaning, remedy));
     }
-    for (reason, status, meaning, remedy) in OF_REST {
+    for (reason, status, meaning, remedy) in REST_REASONS {
         rows.insert(reason, format!("{} | – | – | {meaning} | {remedy}", status.as_u16()));
     }
-    for reason in written() {
+    for reason in reasons_in_source() {
         assert!(rows.contains_key(&*reason), "{reason} has no meaning and no remedy here");
     }
     let mut table =
@@ -161,7 +161,7 @@ fn row(code: Code, meaning: &str, remedy: &str) -> String {
 }
 
 /// The reasons that appear as string literals in the API's source.
-fn written() -> Vec<String> {
+fn reasons_in_source() -> Vec<String> {
     let sources = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/api");
     let mut found = Vec::new();
     for file in std::fs::read_dir(sources).unwrap().map(|entry| entry.unwrap().path()) {
@@ -173,8 +173,8 @@ fn written() -> Vec<String> {
         let texts = source.split('"').filter(|text| {
             text.len() > 4 && text.bytes().all(|byte| byte.is_ascii_uppercase() || byte == b'_')
         });
-        let of_cargo = |text: &&str| text.starts_with("CARGO_") || *text == "OUT_DIR";
-        found.extend(texts.filter(|text| !of_cargo(text)).map(str::to_owned));
+        let is_cargo_variable = |text: &&str| text.starts_with("CARGO_") || *text == "OUT_DIR";
+        found.extend(texts.filter(|text| !is_cargo_variable(text)).map(str::to_owned));
     }
     assert!(found.len() > 10, "{found:?}");
     found

@@ -8,22 +8,22 @@ use super::{check, path};
 
 /// Internal timing and batching constants, which the page omits.
 const INTERNAL: [&str; 16] = [
-    "ALERTS_LOOK_MS",
-    "ALERT_UNTOLD_KEPT_MS",
+    "ALERT_EVALUATION_INTERVAL_MS",
+    "ALERT_UNNOTIFIED_KEPT_MS",
     "CANARY_MS_MAX",
     "CLOCK_SKEW_STEP_MS",
-    "CONDITION_MS",
-    "EVACUATION_PAUSE_MS",
-    "LOOK_OVER_MS",
-    "NOTICE_ALERTS_MAX",
-    "NOTICE_PAUSE_MS",
-    "PLAN_NEIGHBOURS_MAX",
+    "CONDITION_TTL_MS",
+    "EVACUATION_RETRY_MS",
+    "HOST_INSPECTION_MS",
+    "NOTIFICATION_ALERTS_MAX",
+    "NOTIFICATION_RETRY_MS",
+    "PLAN_RELATED_VMS_MAX",
     "PRIORITY_MAX",
     "PRIORITY_POINT_MS",
     "SNAPSHOT_RETRY_MS",
-    "SESSION_STEP_MS",
-    "TURN_PATIENCE_MS",
-    "WORKERS_LOOK_MS",
+    "SESSION_RENEW_INTERVAL_MS",
+    "SCALE_UP_WAIT_MS",
+    "SCALE_DOWN_INTERVAL_MS",
 ];
 
 /// The label and the limit of each row of the page.
@@ -49,7 +49,7 @@ fn rows() -> Vec<(&'static str, String)> {
         ("issuers", count(limit::ISSUERS_MAX)),
         ("members, people and groups with a role", count(limit::MEMBERS_MAX)),
         ("time that people are signed in", time(limit::LOGIN_MS)),
-        ("sign-ins of one person that are remembered", count(limit::LOGINS_OF_PERSON_MAX)),
+        ("sign-ins of one person that are remembered", count(limit::LOGINS_OF_USER_MAX)),
         ("time that an ended sign-in is remembered", time(limit::LOGIN_KEPT_MS)),
         ("time of emergency access", time(limit::EMERGENCY_MS)),
         ("join tokens", count(limit::TOKENS_MAX)),
@@ -123,13 +123,13 @@ fn rows() -> Vec<(&'static str, String)> {
         ("addition to the kernel command line", size(limit::CMDLINE_BYTES_MAX)),
         ("VMs in `failover_after`", count(limit::FAILOVER_AFTER_MAX)),
         ("pause before a crashed guest is restarted", time(limit::RESTART_DELAY_MS_MAX)),
-        ("running time that resets the pause", time(limit::RESTART_FORGIVEN_MS)),
+        ("running time that resets the pause", time(limit::RESTART_BACKOFF_RESET_MS)),
         ("time to shut down", set(Key::StopGraceMs)),
         // Rented machines.
         ("providers", count(limit::PROVIDERS_MAX)),
         ("regions of all providers", count(limit::REGIONS_MAX)),
         ("machine types of a region", count(limit::OFFERS_MAX)),
-        ("images with a name of their own in a region", count(limit::MAPPED_MAX)),
+        ("images with a name of their own in a region", count(limit::MAPPED_IMAGES_MAX)),
         (
             "correction of a provider's list prices",
             format!("{} to {} %", limit::PRICE_PERCENT_MIN, limit::PRICE_PERCENT_MAX),
@@ -140,7 +140,7 @@ fn rows() -> Vec<(&'static str, String)> {
         ),
         (
             "name of an account, region, zone, machine type or image there",
-            size(limit::PLACE_BYTES_MAX),
+            size(limit::EXTERNAL_NAME_BYTES_MAX),
         ),
         (
             "slowest upload of an image",
@@ -148,11 +148,11 @@ fn rows() -> Vec<(&'static str, String)> {
         ),
         (
             "pause after a cloud has run out of a machine type",
-            range(time(limit::CLOSED_MS_MIN), time(limit::CLOSED_MS_MAX)),
+            range(time(limit::TYPE_BACKOFF_MS_MIN), time(limit::TYPE_BACKOFF_MS_MAX)),
         ),
         (
             "pause after a quota at a cloud, or a zone's addresses, are used up",
-            range(time(limit::CLOSED_QUOTA_MS_MIN), time(limit::CLOSED_QUOTA_MS_MAX)),
+            range(time(limit::QUOTA_BACKOFF_MS_MIN), time(limit::QUOTA_BACKOFF_MS_MAX)),
         ),
         // Texts.
         ("problems in one error", count(limit::VIOLATIONS_MAX)),
@@ -193,14 +193,17 @@ fn limits_are_documented() {
     }
     check("limits.md", &page);
 
-    let is_between = |letter: char| !letter.is_alphanumeric() && letter != '_';
-    let here: BTreeSet<&str> = include_str!("limits.rs").split(is_between).collect();
+    let is_separator = |letter: char| !letter.is_alphanumeric() && letter != '_';
+    let mentioned: BTreeSet<&str> = include_str!("limits.rs").split(is_separator).collect();
     let source = include_str!("../../../../domain/src/limit.rs");
     let constants = source.lines().filter_map(|line| line.strip_prefix("pub const "));
     for constant in constants.filter_map(|line| line.split(':').next()) {
-        assert!(here.contains(constant), "{constant} needs a row here, or is one of INTERNAL");
+        assert!(mentioned.contains(constant), "{constant} needs a row here, or is one of INTERNAL");
     }
-    assert!(INTERNAL.iter().all(|name| source.contains(name)), "a constant in INTERNAL no longer exists");
+    assert!(
+        INTERNAL.iter().all(|name| source.contains(name)),
+        "a constant in INTERNAL no longer exists"
+    );
 }
 
 fn count(number: impl TryInto<u64>) -> String {
@@ -212,7 +215,7 @@ fn count(number: impl TryInto<u64>) -> String {
 }
 
 /// Formats a number in the largest unit that divides it.
-fn whole(number: u64, units: &[(u64, &str)]) -> String {
+fn in_largest_unit(number: u64, units: &[(u64, &str)]) -> String {
     let unit = units.iter().find(|(unit, _)| number >= *unit && number.is_multiple_of(*unit));
     let (unit, name) = unit.unwrap_or(&(1, ""));
     let plural = if *name == "day" && number > *unit { "s" } else { "" };
@@ -224,22 +227,22 @@ fn time(ms: impl TryInto<u64>) -> String {
         [(86_400_000, "day"), (3_600_000, "h"), (60_000, "min"), (1_000, "s"), (1, "ms")];
     match ms.try_into().ok().unwrap() {
         0 => "0".to_owned(),
-        ms => whole(ms, &UNITS),
+        ms => in_largest_unit(ms, &UNITS),
     }
 }
 
 fn size(bytes: impl TryInto<u64>) -> String {
     const UNITS: [(u64, &str); 5] =
         [(1 << 40, "TiB"), (1 << 30, "GiB"), (1 << 20, "MiB"), (1 << 10, "KiB"), (1, "bytes")];
-    whole(bytes.try_into().ok().unwrap(), &UNITS)
+    in_largest_unit(bytes.try_into().ok().unwrap(), &UNITS)
 }
 
 fn mib(mib: u32) -> String {
     size(u64::from(mib) << 20)
 }
 
-fn range(least: String, most: String) -> String {
-    format!("{least} to {most}")
+fn range(min: String, max: String) -> String {
+    format!("{min} to {max}")
 }
 
 /// Formats a setting's default, name and bounds.

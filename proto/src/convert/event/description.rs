@@ -17,19 +17,19 @@ use domain::{
 
 /// The names of deleted objects. A deletion has only the id, so the name comes from an older event.
 #[derive(Default)]
-pub struct Names(BTreeMap<RowKey, String>);
+pub struct DeletedNames(BTreeMap<RowKey, String>);
 
-impl Names {
+impl DeletedNames {
     /// Looks up the names of the objects that these events delete, in the retained history.
     #[must_use]
-    pub fn of<'a>(state: &State, events: impl IntoIterator<Item = &'a Event>) -> Names {
+    pub fn of<'a>(state: &State, events: impl IntoIterator<Item = &'a Event>) -> DeletedNames {
         let mut names = BTreeMap::new();
         for event in events {
-            let deleted = event.changes.iter().filter(|change| is_nameless(event, change));
+            let deleted = event.changes.iter().filter(|change| needs_name_lookup(event, change));
             names.extend(deleted.map(|change| (change.key(), String::new())));
         }
         if names.is_empty() {
-            return Names(names);
+            return DeletedNames(names);
         }
         for change in state.events.iter().flat_map(|event| &event.changes) {
             if let Some(name) = change.name()
@@ -38,7 +38,7 @@ impl Names {
                 name.clone_into(slot);
             }
         }
-        Names(names)
+        DeletedNames(names)
     }
 
     fn get(&self, change: &Change) -> &str {
@@ -47,7 +47,7 @@ impl Names {
 }
 
 /// Whether it deletes an object whose name has to be looked up.
-fn is_nameless(event: &Event, change: &Change) -> bool {
+fn needs_name_lookup(event: &Event, change: &Change) -> bool {
     if let Change::Vm(Row::Delete(id)) = change {
         return vm_in(event, *id).is_none();
     }
@@ -77,7 +77,7 @@ fn vm_in(event: &Event, vm: VmId) -> Option<(&str, &str)> {
 #[must_use]
 pub fn name_of<'a>(
     state: &'a State,
-    names: &'a Names,
+    names: &'a DeletedNames,
     event: &'a Event,
     change: &'a Change,
 ) -> (&'a str, &'a str) {
@@ -94,7 +94,7 @@ pub fn name_of<'a>(
     let name = if let RowKey::Session((credential, _)) = change.key() {
         state.credentials.get(&credential).map_or("", |row| row.name.as_str())
     } else if let Change::Alert(Row::Delete((_, of))) = change {
-        alerted(state, *of)
+        alert_subject_name(state, *of)
     } else {
         change.name().unwrap_or_else(|| names.get(change))
     };
@@ -102,7 +102,7 @@ pub fn name_of<'a>(
 }
 
 /// The name of an alert's subject, if that still exists.
-fn alerted(state: &State, of: AlertSubject) -> &str {
+fn alert_subject_name(state: &State, of: AlertSubject) -> &str {
     let name = match of {
         AlertSubject::Node(id) => state.nodes.get(&id).map(|row| &row.name),
         AlertSubject::Host(id) => state.hosts.get(&id).map(|row| &row.name),
@@ -129,7 +129,7 @@ pub(super) fn verb(event: &Event, change: &Change) -> &'static str {
         Change::Snapshot(Row::Put(row)) => since(row.created_wall_ms, "created"),
         Change::Node(Row::Put(row)) => since(row.joined_wall_ms, "joined"),
         Change::Session(Row::Put(row)) => since(row.opened_wall_ms, "opened"),
-        Change::DataKey(Row::Put(row)) => since(row.made_wall_ms, "created"),
+        Change::DataKey(Row::Put(row)) => since(row.created_wall_ms, "created"),
         Change::Credential(Row::Put(row)) if row.revoked => "revoked",
         Change::Token(Row::Put(row)) if row.used_by.is_some() => "used",
         Change::Project(Row::Put(row)) if !is_created(event, row) => "changed",
@@ -161,8 +161,8 @@ fn has_zones_of(event: &Event, row: &Provider) -> bool {
 /// Whether the event created the project. Before protocol 5 rows did not record their creation, but projects could not
 /// be updated either.
 fn is_created(event: &Event, row: &Project) -> bool {
-    let is_bare = row.quota.is_unlimited() && row.offers.is_empty() && !row.isolated;
-    row.made == event.revision || is_bare
+    let is_default = row.quota.is_unlimited() && row.offers.is_empty() && !row.isolated;
+    row.created_revision == event.revision || is_default
 }
 
 /// The principal that requested a change. A node's work for an operation is attributed to the operation's author.
@@ -177,11 +177,11 @@ pub fn author_of<'a>(event: &'a Event, change: &'a Change) -> &'a Principal {
         change.key()
     };
     let RowKey::Vm(vm) = key else { return &event.principal };
-    let asked = event.changes.iter().find_map(|change| {
+    let requester = event.changes.iter().find_map(|change| {
         let Change::Operation(Row::Put(row)) = change else { return None };
         matches!(&row.subject, Subject::Vm { id, .. } if *id == vm).then_some(&row.author)
     });
-    match (&event.principal, asked) {
+    match (&event.principal, requester) {
         (Principal::Node(_), Some(author)) => author,
         (principal, _) => principal,
     }
@@ -189,7 +189,7 @@ pub fn author_of<'a>(event: &'a Event, change: &'a Change) -> &'a Principal {
 
 /// A principal's display name.
 #[must_use]
-pub fn named_author(state: &State, principal: &Principal) -> String {
+pub fn author_name(state: &State, principal: &Principal) -> String {
     match principal {
         Principal::Credential(id) => {
             let known = state.credentials.get(id);

@@ -21,7 +21,7 @@ pub(super) struct Machine {
 pub(super) struct Disk {
     pub(super) key: String,
     /// Its location as written in the configuration.
-    pub(super) place: String,
+    pub(super) location: String,
     /// The names that its file may have.
     pub(super) files: Vec<String>,
 }
@@ -50,13 +50,13 @@ pub(super) enum Device {
 
 impl Machine {
     /// Records a setting that was taken over.
-    pub(super) fn takes(&mut self, key: &str, value: &str, becomes: impl Into<String>) {
+    pub(super) fn record_imported(&mut self, key: &str, value: &str, becomes: impl Into<String>) {
         self.note(key, value, true, becomes.into());
     }
 
     /// Records a setting that was not taken over, with the reason or a remedy.
-    pub(super) fn lacks(&mut self, key: &str, value: &str, why: impl Into<String>) {
-        self.note(key, value, false, why.into());
+    pub(super) fn record_skipped(&mut self, key: &str, value: &str, reason: impl Into<String>) {
+        self.note(key, value, false, reason.into());
     }
 
     fn note(&mut self, key: &str, value: &str, taken_over: bool, becomes: String) {
@@ -65,7 +65,7 @@ impl Machine {
     }
 
     /// Adds a device to the spec.
-    pub(super) fn fit(&mut self, key: &str, value: &str, device: Device) {
+    pub(super) fn add_device(&mut self, key: &str, value: &str, device: Device) {
         let becomes = match device {
             Device::Uefi => {
                 "uefi".clone_into(&mut self.spec.firmware);
@@ -84,27 +84,27 @@ impl Machine {
                 "disks on SATA"
             }
         };
-        self.takes(key, value, becomes);
+        self.record_imported(key, value, becomes);
     }
 
     /// Takes over the VM's name, made valid if necessary.
-    pub(super) fn take_name(&mut self, key: &str, given: &str) {
-        self.name = allowed(given);
+    pub(super) fn import_name(&mut self, key: &str, given: &str) {
+        self.name = sanitize_name(given);
         let becomes = match self.name == given {
             true => format!("name {given}"),
             false => format!("name {}, since names have only a-z, 0-9 and '-'", self.name),
         };
-        self.takes(key, given, becomes);
+        self.record_imported(key, given, becomes);
     }
 
     /// Adds a NIC.
-    pub(super) fn add_card(&mut self, network: String) {
+    pub(super) fn add_nic(&mut self, network: String) {
         self.spec.nics.push(v1::Nic { network });
     }
 }
 
 /// Turns a text into a valid name; empty if nothing is left.
-pub(crate) fn allowed(text: &str) -> String {
+pub(crate) fn sanitize_name(text: &str) -> String {
     let text = text.trim().to_lowercase();
     let words = text.split(|letter: char| !letter.is_ascii_alphanumeric());
     let mut name = words.filter(|word| !word.is_empty()).collect::<Vec<_>>().join("-");
@@ -130,7 +130,7 @@ mod tests {
         ];
         for (given, expected) in table {
             let mut machine = Machine::default();
-            machine.take_name("name", given);
+            machine.import_name("name", given);
             assert_eq!(machine.name, expected);
             assert_eq!(machine.settings[0].becomes.contains("only a-z"), given != expected);
         }

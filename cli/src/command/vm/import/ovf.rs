@@ -37,33 +37,33 @@ pub(super) fn read(file: &str) -> Result<Machine, String> {
     };
     let mut machine = Machine::default();
     let name = Some(text(system, "Name")).filter(|name| !name.is_empty());
-    machine.take_name("Name", name.or(attribute(system, "id")).unwrap_or_default());
+    machine.import_name("Name", name.or(attribute(system, "id")).unwrap_or_default());
     // If the file offers several sizes, take the default one.
     let sizes: Vec<Node<'_, '_>> = all(root, "Configuration").collect();
     let is_default = |size: &&Node<'_, '_>| attribute(**size, "default") == Some("true");
     let size =
         sizes.iter().find(is_default).or(sizes.first()).and_then(|size| attribute(*size, "id"));
-    let is_meant = |item: &Node<'_, '_>| match attribute(*item, "configuration") {
+    let is_selected = |item: &Node<'_, '_>| match attribute(*item, "configuration") {
         Some(sizes) => sizes.split_whitespace().any(|name| Some(name) == size),
         None => true,
     };
     let hardware = all(system, "VirtualHardwareSection").next();
     let items = hardware.into_iter().flat_map(|hardware| hardware.children());
     let items: Vec<Node<'_, '_>> =
-        items.filter(|item| item.tag_name().name().ends_with("Item")).filter(is_meant).collect();
+        items.filter(|item| item.tag_name().name().ends_with("Item")).filter(is_selected).collect();
     for item in &items {
-        take(&mut machine, root, *item)?;
+        import_item(&mut machine, root, *item)?;
     }
     if machine.spec.vcpus == 0 || machine.spec.memory_mib == 0 {
         return Err(
             "does not say how many CPUs and how much memory the VM has; export it again".to_owned()
         );
     }
-    take_firmware(&mut machine, system);
-    if let Some(Disk { key, place, .. }) = machine.disks.first().cloned()
+    import_firmware(&mut machine, system);
+    if let Some(Disk { key, location, .. }) = machine.disks.first().cloned()
         && is_ide_or_sata(&items, &key)
     {
-        machine.fit(&key, &place, Device::SataDisk);
+        machine.add_device(&key, &location, Device::SataDisk);
     }
     Ok(machine)
 }
@@ -77,7 +77,11 @@ fn key(item: Node<'_, '_>) -> String {
 }
 
 /// Takes over a device if possible. The resource types are those of DMTF's CIM.
-fn take(machine: &mut Machine, root: Node<'_, '_>, item: Node<'_, '_>) -> Result<(), String> {
+fn import_item(
+    machine: &mut Machine,
+    root: Node<'_, '_>,
+    item: Node<'_, '_>,
+) -> Result<(), String> {
     let (key, quantity) = (key(item), text(item, "VirtualQuantity"));
     let number = || {
         quantity
@@ -86,37 +90,43 @@ fn take(machine: &mut Machine, root: Node<'_, '_>, item: Node<'_, '_>) -> Result
     };
     let is_tpm = format!("{key} {}", text(item, "ResourceSubType")).to_lowercase().contains("tpm");
     match text(item, "ResourceType") {
-        _ if is_tpm => machine.fit(&key, "", Device::Tpm),
+        _ if is_tpm => machine.add_device(&key, "", Device::Tpm),
         "3" => {
             machine.spec.vcpus = u32::try_from(number()?).unwrap_or(u32::MAX);
-            machine.takes(&key, quantity, format!("vcpus {quantity}"));
+            machine.record_imported(&key, quantity, format!("vcpus {quantity}"));
         }
         "4" => {
             let unit = text(item, "AllocationUnits");
             let mib = mib(number()?, unit)
                 .ok_or_else(|| format!("has memory in {unit:?}, which is not a known unit"))?;
             machine.spec.memory_mib = mib;
-            machine.takes(&key, &format!("{quantity} {unit}"), format!("memory {mib} MiB"));
+            machine.record_imported(
+                &key,
+                &format!("{quantity} {unit}"),
+                format!("memory {mib} MiB"),
+            );
         }
         "10" => {
             let network = text(item, "Connection");
-            machine.add_card("nat".to_owned());
+            machine.add_nic("nat".to_owned());
             match network.eq_ignore_ascii_case("nat") {
-                true => machine.takes(&key, network, "a NIC on nat, with a new MAC address"),
-                false => machine.lacks(
+                true => {
+                    machine.record_imported(&key, network, "a NIC on nat, with a new MAC address")
+                }
+                false => machine.record_skipped(
                     &key,
                     network,
                     "the NIC is on nat; use --nic bridge:NAME for another network",
                 ),
             }
         }
-        "17" => take_disk(machine, root, item, key)?,
+        "17" => import_disk(machine, root, item, key)?,
         // Controllers: a VM gets those that it needs anyway.
         "5" | "6" | "20" | "23" => {}
         "15" | "16" if text(item, "HostResource").is_empty() => {
-            machine.takes(&key, "", "nothing to do")
+            machine.record_imported(&key, "", "nothing to do")
         }
-        _ => machine.lacks(&key, "", "NovaCron has no equivalent"),
+        _ => machine.record_skipped(&key, "", "NovaCron has no equivalent"),
     }
     Ok(())
 }
@@ -136,7 +146,7 @@ fn mib(quantity: u64, unit: &str) -> Option<u32> {
 }
 
 /// Finds the file of a disk: the device names a disk, and that names a file.
-fn take_disk(
+fn import_disk(
     machine: &mut Machine,
     root: Node<'_, '_>,
     item: Node<'_, '_>,
@@ -159,13 +169,15 @@ fn take_disk(
         },
     };
     let Some(file) = file.filter(|file| !file.is_empty()) else {
-        machine.lacks(&key, resource, "an empty disk; add one with --disk SIZE");
+        machine.record_skipped(&key, resource, "an empty disk; add one with --disk SIZE");
         return Ok(());
     };
-    let place = with("File", "id", file).and_then(|file| attribute(file, "href"));
-    let place = place.ok_or_else(|| format!("has {key} without a file; export the VM again"))?;
-    let place = percent_decode_str(place).decode_utf8_lossy().trim_start_matches("./").to_owned();
-    machine.disks.push(Disk { key, files: vec![place.clone()], place });
+    let location = with("File", "id", file).and_then(|file| attribute(file, "href"));
+    let location =
+        location.ok_or_else(|| format!("has {key} without a file; export the VM again"))?;
+    let location =
+        percent_decode_str(location).decode_utf8_lossy().trim_start_matches("./").to_owned();
+    machine.disks.push(Disk { key, files: vec![location.clone()], location });
     Ok(())
 }
 
@@ -176,7 +188,7 @@ fn is_ide_or_sata(items: &[Node<'_, '_>], disk: &str) -> bool {
 }
 
 /// Takes over firmware and TPM. VMware and VirtualBox use different elements for them.
-fn take_firmware(machine: &mut Machine, system: Node<'_, '_>) {
+fn import_firmware(machine: &mut Machine, system: Node<'_, '_>) {
     let config = |key: &str| {
         let found = all(system, "Config").find(|config| attribute(*config, "key") == Some(key));
         found.and_then(|config| attribute(config, "value")).unwrap_or_default()
@@ -186,11 +198,11 @@ fn take_firmware(machine: &mut Machine, system: Node<'_, '_>) {
     if firmware.to_lowercase().starts_with("efi") {
         let is_secure = config("bootOptions.efiSecureBootEnabled") == "true";
         let device = if is_secure { Device::UefiWithSecureBoot } else { Device::Uefi };
-        machine.fit("firmware", firmware, device);
+        machine.add_device("firmware", firmware, device);
     }
     let tpm = all(system, "TrustedPlatformModule").next();
     if let Some(kind) = tpm.and_then(|tpm| attribute(tpm, "type")).filter(|kind| *kind != "None") {
-        machine.fit("TrustedPlatformModule", kind, Device::Tpm);
+        machine.add_device("TrustedPlatformModule", kind, Device::Tpm);
     }
 }
 

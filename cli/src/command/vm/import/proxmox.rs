@@ -6,7 +6,7 @@ use percent_encoding::percent_decode_str;
 use super::machine::{Device, Disk, Machine};
 
 /// Settings to ignore: every VM here has them, or does not need them.
-const NEEDLESS: &[&str] = &[
+const IGNORED: &[&str] = &[
     "acpi",
     "agent",
     "allow-ksm",
@@ -65,7 +65,7 @@ struct Config<'a> {
     settings: Vec<(String, &'a str)>,
     description: String,
     sections: Vec<&'a str>,
-    unread: Vec<&'a str>,
+    unparsed: Vec<&'a str>,
 }
 
 impl<'a> Config<'a> {
@@ -90,7 +90,7 @@ impl<'a> Config<'a> {
                     (key, value) => config.settings.push((key, value)),
                 }
             } else {
-                config.unread.push(line);
+                config.unparsed.push(line);
             }
         }
         config
@@ -156,86 +156,86 @@ pub(super) fn read(text: &str, id: &str) -> Result<Machine, String> {
     machine.spec.memory_mib = config.number("memory")?.unwrap_or(512);
     if config.get("name").is_none() {
         let is_id = id.bytes().all(|byte| byte.is_ascii_digit());
-        machine.take_name("name", &if is_id { format!("vm-{id}") } else { id.to_owned() });
+        machine.import_name("name", &if is_id { format!("vm-{id}") } else { id.to_owned() });
     }
     for (key, value) in &config.settings {
-        take(&mut machine, &config, key, value);
+        import_setting(&mut machine, &config, key, value);
     }
     if let Some(boot) = config.boot_disk(&machine.disks) {
         machine.disks[..=boot].rotate_right(1);
     }
-    if let Some(Disk { key, place, .. }) = machine.disks.first().cloned()
+    if let Some(Disk { key, location, .. }) = machine.disks.first().cloned()
         && (key.starts_with("ide") || key.starts_with("sata"))
     {
-        machine.fit(&key, &place, Device::SataDisk);
+        machine.add_device(&key, &location, Device::SataDisk);
     }
     if !config.description.is_empty() {
-        machine.lacks(
+        machine.record_skipped(
             "description",
             config.description.trim(),
             "VMs have no description; use --label KEY=VALUE",
         );
     }
     for section in config.sections {
-        let why = match section.to_lowercase() {
+        let reason = match section.to_lowercase() {
             name if name == "pending" => {
                 "changes that wait for the VM's next start in Proxmox VE are not taken over"
             }
             name if name.starts_with("special:") => continue,
             _ => "a snapshot; only the current state is taken over",
         };
-        machine.lacks(&format!("[{section}]"), "", why);
+        machine.record_skipped(&format!("[{section}]"), "", reason);
     }
-    for line in config.unread {
-        machine.lacks(line, "", "this line is not understood");
+    for line in config.unparsed {
+        machine.record_skipped(line, "", "this line is not understood");
     }
     Ok(machine)
 }
 
 /// Takes over one setting if possible.
-fn take(machine: &mut Machine, config: &Config<'_>, key: &str, value: &str) {
+fn import_setting(machine: &mut Machine, config: &Config<'_>, key: &str, value: &str) {
     let (vcpus, memory) = (machine.spec.vcpus, machine.spec.memory_mib);
     match key.trim_end_matches(|letter: char| letter.is_ascii_digit()) {
-        "name" => machine.take_name(key, value),
+        "name" => machine.import_name(key, value),
         "cores" | "sockets" | "smp" | "vcpus" => {
-            machine.takes(key, value, format!("vcpus {vcpus}"))
+            machine.record_imported(key, value, format!("vcpus {vcpus}"))
         }
-        "memory" => machine.takes(key, value, format!("memory {memory} MiB")),
-        "cpu" => take_cpu(machine, key, value),
-        "net" => take_card(machine, key, value),
-        "ide" | "sata" | "scsi" | "virtio" => take_drive(machine, key, value),
+        "memory" => machine.record_imported(key, value, format!("memory {memory} MiB")),
+        "cpu" => import_cpu(machine, key, value),
+        "net" => import_nic(machine, key, value),
+        "ide" | "sata" | "scsi" | "virtio" => import_drive(machine, key, value),
         "bios" if value.eq_ignore_ascii_case("ovmf") => {
             let keys = config.get("efidisk0").and_then(|disk| property(disk, "pre-enrolled-keys"));
             let is_secure = keys == Some("1");
-            machine.fit(
+            machine.add_device(
                 key,
                 value,
                 if is_secure { Device::UefiWithSecureBoot } else { Device::Uefi },
             );
         }
-        "bios" => machine.takes(key, value, "BIOS, as always"),
-        "tpmstate" => machine.fit(key, value, Device::Tpm),
+        "bios" => machine.record_imported(key, value, "BIOS, as always"),
+        "tpmstate" => machine.add_device(key, value, Device::Tpm),
         "protection" => {
             machine.spec.deletion_protection = value == "1";
-            machine.takes(key, value, format!("deletion protection {}", value == "1"));
+            machine.record_imported(key, value, format!("deletion protection {}", value == "1"));
         }
         "ostype" if value.to_lowercase().starts_with('w') => {
-            machine.lacks(
+            machine.record_skipped(
                 key,
                 value,
                 "only Linux guests were tested; install virtio drivers in Windows first",
             );
         }
-        name if NEEDLESS.contains(&name) => machine.takes(key, value, "nothing to do"),
+        name if IGNORED.contains(&name) => machine.record_imported(key, value, "nothing to do"),
         name => {
             let remedy = REMEDIES.iter().find(|(key, _)| *key == name).map(|(_, remedy)| *remedy);
             let value = if name == SECRET { "…" } else { value };
-            machine.lacks(key, value, remedy.unwrap_or("NovaCron has no equivalent"));
+            machine.record_skipped(key, value, remedy.unwrap_or("NovaCron has no equivalent"));
         }
     }
 }
 
-fn take_cpu(machine: &mut Machine, key: &str, value: &str) {
+fn import_cpu(machine: &mut Machine, key: &str, value: &str) {
     let model = property(value, "cputype").or(value.split(',').next()).unwrap_or_default();
     let model = model.to_lowercase();
     let known = ["host", "x86-64-v2", "x86-64-v3"]
@@ -244,36 +244,42 @@ fn take_cpu(machine: &mut Machine, key: &str, value: &str) {
     match known {
         Some(known) => {
             known.clone_into(&mut machine.spec.cpu);
-            machine.takes(key, value, format!("cpu {known}"));
+            machine.record_imported(key, value, format!("cpu {known}"));
         }
-        None => machine.lacks(key, value, "the VM gets x86-64-v2; use --cpu for another model"),
+        None => {
+            machine.record_skipped(key, value, "the VM gets x86-64-v2; use --cpu for another model")
+        }
     }
 }
 
-fn take_card(machine: &mut Machine, key: &str, value: &str) {
+fn import_nic(machine: &mut Machine, key: &str, value: &str) {
     let bridge = property(value, "bridge");
     let is_off = property(value, "link_down") == Some("1");
     match (bridge, property(value, "tag")) {
         _ if is_off => {
-            return machine.lacks(key, value, "the NIC was disconnected; use --nic to have one");
+            return machine.record_skipped(
+                key,
+                value,
+                "the NIC was disconnected; use --nic to have one",
+            );
         }
         (Some(bridge), None) if Name::new(bridge).is_ok() => {
-            machine.add_card(format!("bridge:{bridge}"));
+            machine.add_nic(format!("bridge:{bridge}"));
             let becomes = format!(
                 "a NIC on bridge:{bridge}, which hosts need under this name. It gets a new MAC address"
             );
-            machine.takes(key, value, becomes);
+            machine.record_imported(key, value, becomes);
         }
         (None, _) => {
-            machine.add_card("nat".to_owned());
-            machine.takes(key, value, "a NIC on nat, with a new MAC address");
+            machine.add_nic("nat".to_owned());
+            machine.record_imported(key, value, "a NIC on nat, with a new MAC address");
         }
         // On the untagged bridge, the NIC would be in a different network than before.
         (Some(bridge), tag) => {
-            machine.add_card("nat".to_owned());
+            machine.add_nic("nat".to_owned());
             let network =
                 tag.map_or_else(|| bridge.to_owned(), |tag| format!("VLAN {tag} of {bridge}"));
-            machine.lacks(
+            machine.record_skipped(
                 key,
                 value,
                 format!("the NIC is on nat instead of {network}; use --nic bridge:NAME"),
@@ -283,25 +289,25 @@ fn take_card(machine: &mut Machine, key: &str, value: &str) {
     for (name, what) in [("firewall", "firewall"), ("rate", "rate limit"), ("trunks", "VLAN trunk")]
     {
         if let Some(set) = property(value, name).filter(|set| *set != "0") {
-            machine.lacks(&format!("{key} {name}"), set, format!("NICs have no {what}"));
+            machine.record_skipped(&format!("{key} {name}"), set, format!("NICs have no {what}"));
         }
     }
 }
 
-fn take_drive(machine: &mut Machine, key: &str, value: &str) {
+fn import_drive(machine: &mut Machine, key: &str, value: &str) {
     let place = value.split(',').next().unwrap_or_default();
     let place = place.split_once('=').map_or(place, |(_, place)| place).trim();
     let file = place.rsplit(['/', ':']).next().unwrap_or_default();
     if property(value, "media") != Some("cdrom") {
         // `vma extract` writes the second name when it unpacks a backup.
         let files = vec![file.to_owned(), format!("disk-drive-{key}.raw")];
-        machine.disks.push(Disk { key: key.to_owned(), place: place.to_owned(), files });
+        machine.disks.push(Disk { key: key.to_owned(), location: place.to_owned(), files });
     } else if file.contains("cloudinit") {
-        machine.lacks(key, value, CLOUD_INIT);
+        machine.record_skipped(key, value, CLOUD_INIT);
     } else if place == "none" {
-        machine.takes(key, value, "nothing to do");
+        machine.record_imported(key, value, "nothing to do");
     } else {
-        machine.lacks(key, value, "VMs have no CD drive");
+        machine.record_skipped(key, value, "VMs have no CD drive");
     }
 }
 

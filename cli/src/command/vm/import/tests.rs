@@ -48,15 +48,15 @@ fn the_boot_disk_is_found_and_nothing_is_left_behind_silently() {
         let import =
             Flags::parse_from(std::iter::once("import".to_owned()).chain(arguments)).import;
         let found = Plan::of(&import).and_then(|plan| {
-            plan.expect_whole(&import)?;
+            plan.ensure_no_disk_skipped(&import)?;
             plan.boot_disk
         });
         match (found, expected) {
             (Ok(found), Ok(expected)) => assert_eq!(found.from, path(expected)),
             (Ok(found), Err(expected)) => panic!("{}, not {expected}", found.from),
             (Err(error), expected) => {
-                let said = format!("{error:#}");
-                assert!(said.contains(expected.unwrap_err()), "{said}");
+                let message = format!("{error:#}");
+                assert!(message.contains(expected.unwrap_err()), "{message}");
             }
         }
     }

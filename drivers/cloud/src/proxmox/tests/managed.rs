@@ -1,17 +1,17 @@
 //! Options that a clone inherits, VMs under HA, and nodes that hang.
 
 use super::*;
-use crate::proxmox::guest::{first_notes, notes};
+use crate::proxmox::guest::{initial_notes, notes};
 
 fn config_path() -> String {
-    format!("/nodes/pve1/qemu/{}/config", number_of(&key(7)))
+    format!("/nodes/pve1/qemu/{}/config", vmid_of(&key(7)))
 }
 
 /// The fields of each request that has set options.
-fn options_set(stand: &Stand) -> Vec<BTreeMap<String, String>> {
-    let asked = stand.asked.lock().unwrap();
+fn options_set(mock: &MockApi) -> Vec<BTreeMap<String, String>> {
+    let requests = mock.requests.lock().unwrap();
     let puts =
-        asked.iter().filter(|(method, path, _)| method == Method::PUT && *path == config_path());
+        requests.iter().filter(|(method, path, _)| method == Method::PUT && *path == config_path());
     puts.map(|(.., form)| fields(form)).collect()
 }
 
@@ -26,12 +26,12 @@ async fn inherited_options_do_not_override_size_or_deletion() {
         ("cores", json!(4), "delete", None),
     ] {
         let config =
-            json!({ "description": first_notes(&wanted()), "protection": 1, option: value });
-        let stand = Stand::start(&[(&config_path(), config)]).await;
-        let cloud = stand.open();
+            json!({ "description": initial_notes(&wanted()), "protection": 1, option: value });
+        let mock = MockApi::start(&[(&config_path(), config)]).await;
+        let cloud = mock.open();
         let id = cloud.create(&wanted()).await.unwrap().id;
         cloud.resize(&id, "1x1024").await.unwrap();
-        let set = options_set(&stand);
+        let set = options_set(&mock);
         let [created, _tags, resized] = &set[..] else { panic!("{set:?}") };
         for fields in [created, resized] {
             assert_eq!(fields.get(field).map(String::as_str), expected, "{option}: {fields:?}");
@@ -43,15 +43,15 @@ async fn inherited_options_do_not_override_size_or_deletion() {
 
 #[tokio::test]
 async fn only_an_unfinished_clone_loses_its_protection() {
-    let vm = json!([{ "type": "qemu", "vmid": number_of(&key(7)), "node": "pve1" }]);
-    for (notes, is_deleted) in [(first_notes(&wanted()), true), (notes(&wanted()), false)] {
+    let vm = json!([{ "type": "qemu", "vmid": vmid_of(&key(7)), "node": "pve1" }]);
+    for (notes, is_deleted) in [(initial_notes(&wanted()), true), (notes(&wanted()), false)] {
         let config = json!({ "description": notes, "protection": 1 });
-        let stand =
-            Stand::start(&[("/cluster/resources", vm.clone()), (&config_path(), config)]).await;
-        let deleted = stand.open().delete(&key(7), None).await;
+        let mock =
+            MockApi::start(&[("/cluster/resources", vm.clone()), (&config_path(), config)]).await;
+        let deleted = mock.open().delete(&key(7), None).await;
         assert_eq!(deleted.is_ok(), is_deleted, "{deleted:?}");
-        assert_eq!(options_set(&stand).len(), usize::from(is_deleted));
-        assert_eq!(stand.was_asked(&Method::POST, "/stop"), is_deleted);
+        assert_eq!(options_set(&mock).len(), usize::from(is_deleted));
+        assert_eq!(mock.received(&Method::POST, "/stop"), is_deleted);
         if let Err(error) = deleted {
             assert!(
                 error.kind == ErrorKind::Permanent && error.message.contains("--protection 0"),
@@ -63,11 +63,11 @@ async fn only_an_unfinished_clone_loses_its_protection() {
 
 #[tokio::test]
 async fn vm_under_ha_is_destroyed_once_it_has_stopped() {
-    let vm = json!([{ "type": "qemu", "vmid": number_of(&key(7)), "node": "pve1" }]);
-    let stand = Stand::start(&[("/cluster/resources", vm)]).await;
-    stand.open().delete(&key(7), None).await.unwrap();
-    let asked = stand.asked.lock().unwrap();
-    let since_stop = asked.iter().skip_while(|(_, path, _)| !path.ends_with("/stop"));
+    let vm = json!([{ "type": "qemu", "vmid": vmid_of(&key(7)), "node": "pve1" }]);
+    let mock = MockApi::start(&[("/cluster/resources", vm)]).await;
+    mock.open().delete(&key(7), None).await.unwrap();
+    let requests = mock.requests.lock().unwrap();
+    let since_stop = requests.iter().skip_while(|(_, path, _)| !path.ends_with("/stop"));
     let before_delete = since_stop.take_while(|(method, ..)| method != Method::DELETE);
     assert_eq!(before_delete.filter(|(_, path, _)| path.ends_with("/current")).count(), 2);
 }
@@ -76,7 +76,7 @@ async fn vm_under_ha_is_destroyed_once_it_has_stopped() {
 async fn node_that_hangs_does_not_hide_the_vms_of_others() {
     let node = |name: &str| json!({ "type": "node", "node": name, "status": "online" });
     let vm = |since: u64, node: &str| {
-        let (vmid, tags) = (number_of(&key(since)), tags(&key(since)));
+        let (vmid, tags) = (vmid_of(&key(since)), tags(&key(since)));
         json!({ "type": "qemu", "vmid": vmid, "node": node, "status": "stopped", "tags": tags })
     };
     let all = json!([node("pve1"), node("pve2"), vm(7, "pve1"), vm(8, "pve2")]);
@@ -85,7 +85,7 @@ async fn node_that_hangs_does_not_hide_the_vms_of_others() {
         [(595, both.clone()), (596, both.clone()), (599, both), (401, Err(ErrorKind::Auth))]
     {
         let says = [("/cluster/resources", all.clone()), ("/nodes/pve2/qemu", json!(status))];
-        let found = Stand::start(&says).await.open().machines().await;
+        let found = MockApi::start(&says).await.open().machines().await;
         let found = found.map(|all| all.iter().map(|it| (it.key, it.state)).collect::<Vec<_>>());
         assert_eq!(found.map_err(|error| error.kind), expected, "{status}");
     }

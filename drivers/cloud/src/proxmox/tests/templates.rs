@@ -5,10 +5,10 @@ use super::*;
 /// The nodes share no storage, so cloning to another node would be refused.
 #[tokio::test]
 async fn a_disk_becomes_a_template_on_each_node() {
-    let stand = Stand::start(&[]).await;
-    upload(&*stand.open()).await.unwrap();
-    let asked = stand.asked.lock().unwrap().clone();
-    let steps: Vec<(&str, BTreeMap<String, String>)> = asked
+    let mock = MockApi::start(&[]).await;
+    upload(&*mock.open()).await.unwrap();
+    let requests = mock.requests.lock().unwrap().clone();
+    let steps: Vec<(&str, BTreeMap<String, String>)> = requests
         .iter()
         .filter(|(method, ..)| method == Method::POST)
         .map(|(_, path, form)| (path.as_str(), fields(form)))
@@ -50,11 +50,11 @@ async fn a_disk_becomes_a_template_on_each_node() {
         let all = json!([node("pve1"), node("pve2"), there(one, 1, ""), begun]);
         let file = json!([{ "volid": format!("local:import/{}", sent["filename"]), "size": 5 }]);
         let content = "/nodes/pve1/storage/local/content";
-        let stand = Stand::start(&[("/cluster/resources", all), (content, file)]).await;
-        let done = upload(&*stand.open()).await;
+        let mock = MockApi::start(&[("/cluster/resources", all), (content, file)]).await;
+        let done = upload(&*mock.open()).await;
         assert_eq!(done.is_ok(), expected.is_some(), "{begun}: {done:?}");
-        let asked = stand.asked.lock().unwrap();
-        let steps = asked.iter().filter(|(method, ..)| method == Method::POST).count();
-        assert_eq!(steps, expected.unwrap_or_default(), "{begun}: {asked:?}");
+        let requests = mock.requests.lock().unwrap();
+        let steps = requests.iter().filter(|(method, ..)| method == Method::POST).count();
+        assert_eq!(steps, expected.unwrap_or_default(), "{begun}: {requests:?}");
     }
 }

@@ -1,8 +1,8 @@
 use super::*;
 
-struct Host;
+struct MockHost;
 
-impl Around for Host {
+impl HostLookup for MockHost {
     fn bridge(&self, network: &str) -> Option<String> {
         (network == "default").then(|| "virbr0".to_owned())
     }
@@ -13,13 +13,13 @@ impl Around for Host {
 }
 
 /// Builds and reads a definition with these devices and elements.
-fn found(os: &str, devices: &str, parts: &str) -> Adoptable {
+fn adoptable(os: &str, devices: &str, parts: &str) -> Adoptable {
     let definition = format!(
         "<domain type='kvm' id='3' xmlns:qemu='q'><name>Old Web</name><memory unit='KiB'>1048577</memory>\
          <vcpu placement='static' current='2'>4</vcpu>{os}<clock offset='utc'/>{parts}<devices>{devices}</devices></domain>"
     );
     let vm = "0199aabb-ccdd-7eef-8011-223344556677".parse().unwrap();
-    read(&definition, vm, Desired::Running, &Host).unwrap()
+    read(&definition, vm, Desired::Running, &MockHost).unwrap()
 }
 
 const Q35: &str = "<os><type arch='x86_64' machine='pc-q35-7.2'>hvm</type></os>";
@@ -47,10 +47,14 @@ fn a_plain_domain_is_a_vm_and_loses_nothing() {
          <model type='virtio'/></interface>"
             .to_owned(),
     ];
-    let found = found(Q35, &devices.concat(), "");
-    assert_eq!((found.lost, found.obstacles), (Vec::new(), Vec::new()));
-    assert_eq!(found.disks, ["/a/system.qcow2", "/a/data.qcow2"], "the boot disk must come first");
-    let macs: Vec<String> = found.macs.iter().map(ToString::to_string).collect();
+    let adoptable = adoptable(Q35, &devices.concat(), "");
+    assert_eq!((adoptable.lost, adoptable.obstacles), (Vec::new(), Vec::new()));
+    assert_eq!(
+        adoptable.disks,
+        ["/a/system.qcow2", "/a/data.qcow2"],
+        "the boot disk must come first"
+    );
+    let macs: Vec<String> = adoptable.macs.iter().map(ToString::to_string).collect();
     assert_eq!(macs, ["52:54:00:aa:00:01", "52:54:00:aa:00:02"]);
     let bridge = |name| Nic { network: Network::Bridge(Name::new(name).unwrap()) };
     let expected = VmSpec {
@@ -59,13 +63,13 @@ fn a_plain_domain_is_a_vm_and_loses_nothing() {
         nics: vec![bridge("virbr0"), bridge("br0")],
         ..VmSpec::new(Name::new("adopted").unwrap(), 2, 1_025)
     };
-    assert_eq!((&*found.name, found.spec), ("Old Web", expected));
+    assert_eq!((&*adoptable.name, adoptable.spec), ("Old Web", expected));
 }
 
 /// Each case is a domain with a disk and one unsupported setting.
 #[test]
 fn unsupported_settings_are_listed_as_lost() {
-    let card = |kind: &str, more: &str| {
+    let nic = |kind: &str, more: &str| {
         format!("<interface type='{kind}'><mac address='52:54:00:aa:00:01'/>{more}</interface>")
     };
     let virtio = "<model type='virtio'/>";
@@ -74,16 +78,16 @@ fn unsupported_settings_are_listed_as_lost() {
         (Q35, "<rng/>".to_owned(), "", &["its devices <rng>"]),
         (Q35, "<graphics/><graphics/>".to_owned(), "", &["its additional screens"]),
         (Q35, "<emulator>/opt/my-qemu</emulator>".to_owned(), "", &["its emulator my-qemu"]),
-        (Q35, card("direct", virtio), "", &["the network of its NIC"]),
+        (Q35, nic("direct", virtio), "", &["the network of its NIC"]),
         (
             Q35,
-            card("bridge", "<source bridge='br0'/><model type='e1000'/>"),
+            nic("bridge", "<source bridge='br0'/><model type='e1000'/>"),
             "",
             &["e1000: it becomes"],
         ),
         (
             Q35,
-            card("bridge", &format!("<source bridge='br0'/>{virtio}<vlan/>")),
+            nic("bridge", &format!("<source bridge='br0'/>{virtio}<vlan/>")),
             "",
             &["the <vlan>"],
         ),
@@ -106,11 +110,11 @@ fn unsupported_settings_are_listed_as_lost() {
         (Q35, "<tpm><backend type='passthrough'/></tpm>".to_owned(), "", &["its TPM"]),
     ];
     for (os, devices, parts, expected) in cases {
-        let found = found(os, &(disk("/a/root.qcow2", "vda", "") + &devices), parts);
-        assert_eq!(found.obstacles, [""; 0], "{devices}{parts}");
-        let all = found.lost.len() == expected.len()
-            && found.lost.iter().zip(expected).all(|(lost, expected)| lost.contains(expected));
-        assert!(all, "{:?} and not {expected:?}", found.lost);
+        let adoptable = adoptable(os, &(disk("/a/root.qcow2", "vda", "") + &devices), parts);
+        assert_eq!(adoptable.obstacles, [""; 0], "{devices}{parts}");
+        let all = adoptable.lost.len() == expected.len()
+            && adoptable.lost.iter().zip(expected).all(|(lost, expected)| lost.contains(expected));
+        assert!(all, "{:?} and not {expected:?}", adoptable.lost);
     }
 }
 
@@ -129,7 +133,11 @@ fn obstacles_are_reported_with_a_remedy() {
         (Q35, String::new(), "it has no disk"),
         ("<os><type arch='aarch64' machine='q35'/></os>", disk("/a", "vda", ""), "only x86_64"),
     ] {
-        let found = found(os, &devices, "");
-        assert!(found.obstacles[0].contains(expected), "{:?} and not {expected}", found.obstacles);
+        let adoptable = adoptable(os, &devices, "");
+        assert!(
+            adoptable.obstacles[0].contains(expected),
+            "{:?} and not {expected}",
+            adoptable.obstacles
+        );
     }
 }

@@ -16,13 +16,13 @@ struct File {
 }
 
 /// A disk, its guest, and the expected content.
-struct World {
+struct Model {
     random: fastrand::Rng,
     inodes: Vec<Content>,
     files: BTreeMap<Layer, File>,
     /// The layer that the guest writes, if it runs.
     written: Option<Layer>,
-    now: Content,
+    expected: Content,
     /// Snapshots, and their content once their layer exists.
     kept: BTreeMap<Layer, Option<Content>>,
     /// Each clone's backing inodes, from the top down, and its content.
@@ -30,14 +30,14 @@ struct World {
     number: u64,
 }
 
-impl World {
-    fn new(seed: u64) -> World {
-        World {
+impl Model {
+    fn new(seed: u64) -> Model {
+        Model {
             random: fastrand::Rng::with_seed(seed),
             inodes: vec![Content::new()],
             files: [(Layer::FIRST, File { below: None, inode: 0 })].into(),
             written: Some(Layer::FIRST),
-            now: Content::new(),
+            expected: Content::new(),
             kept: BTreeMap::new(),
             clones: Vec::new(),
             number: 0,
@@ -61,9 +61,9 @@ impl World {
         Layer::from_u64(self.number)
     }
 
-    fn begin(&mut self, layer: Layer, on: Layer) {
+    fn create_layer(&mut self, layer: Layer, backing: Layer) {
         self.inodes.push(Content::new());
-        self.files.insert(layer, File { below: Some(on), inode: self.inodes.len() - 1 });
+        self.files.insert(layer, File { below: Some(backing), inode: self.inodes.len() - 1 });
     }
 
     fn is_interrupted(&mut self) -> bool {
@@ -72,28 +72,28 @@ impl World {
 
     fn write(&mut self) {
         let Some(layer) = self.written else { return };
-        let (place, number) = (self.random.u8(..8), self.random.u64(..));
+        let (offset, number) = (self.random.u8(..8), self.random.u64(..));
         let inode = self.files[&layer].inode;
-        self.inodes[inode].insert(place, number);
-        self.now.insert(place, number);
+        self.inodes[inode].insert(offset, number);
+        self.expected.insert(offset, number);
     }
 
     /// Stops the guest, or starts it from the highest layer.
     fn toggle(&mut self) {
         self.written = if self.written.is_some() { None } else { self.stack().top() };
-        self.note_begun(self.stack().top());
+        self.record_snapshots(self.stack().top());
     }
 
-    fn note_begun(&mut self, top: Option<Layer>) {
+    fn record_snapshots(&mut self, top: Option<Layer>) {
         for (layer, content) in &mut self.kept {
             if Some(*layer) <= top && content.is_none() {
-                *content = Some(self.now.clone());
+                *content = Some(self.expected.clone());
             }
         }
     }
 
     /// Creates the missing snapshot layers.
-    fn keep(&mut self) {
+    fn take_snapshots(&mut self) {
         let layers: Vec<Layer> = self.kept.keys().copied().collect();
         for layer in layers {
             let stack = self.stack();
@@ -103,12 +103,12 @@ impl World {
             }
             // Recreate layers that the running guest was never switched to.
             self.files.retain(|other, _| *other <= top);
-            self.begin(layer, top);
+            self.create_layer(layer, top);
             if self.is_interrupted() {
                 return;
             }
             self.written = self.written.map(|_| layer);
-            self.note_begun(Some(layer));
+            self.record_snapshots(Some(layer));
         }
     }
 
@@ -116,17 +116,17 @@ impl World {
         let kept: Vec<Layer> = self.kept.keys().copied().collect();
         let Some(to) = self.random.choice(kept) else { return };
         self.written = None;
-        self.note_begun(self.stack().top());
+        self.record_snapshots(self.stack().top());
         let (mark, layer) = (self.next(), self.next());
         self.kept.insert(mark, None);
         while !self.files.contains_key(&mark) {
-            self.keep();
+            self.take_snapshots();
         }
-        self.note_begun(Some(mark));
+        self.record_snapshots(Some(mark));
         let Some(Some(content)) = self.kept.get(&to).cloned() else { return };
-        let on = self.stack().below(to).unwrap();
-        self.begin(layer, on);
-        self.now = content;
+        let backing = self.stack().below(to).unwrap();
+        self.create_layer(layer, backing);
+        self.expected = content;
     }
 
     fn clone_disk(&mut self) {
@@ -136,7 +136,7 @@ impl World {
         self.clones.push((self.inodes(self.stack().below(layer).unwrap()), content));
     }
 
-    fn tidy(&mut self) {
+    fn clean_up(&mut self) {
         let kept: Vec<Layer> = self.kept.keys().copied().collect();
         if let Some(written) = self.written {
             self.files.retain(|layer, _| *layer <= written || kept.contains(layer));
@@ -148,22 +148,22 @@ impl World {
         let shared: BTreeSet<usize> =
             self.clones.iter().flat_map(|(inodes, _)| inodes.iter().copied()).collect();
         let is_shared = |layer| shared.contains(&self.files[&layer].inode);
-        match self.random.choice(stack.tidy(&kept, is_shared)) {
+        match self.random.choice(stack.cleanup_steps(&kept, is_shared)) {
             None => {}
-            Some(Tidy::Remove(layer)) => drop(self.files.remove(&layer)),
-            Some(Tidy::Merge { top, base, above }) => self.merge(top, base, above),
+            Some(LayerCleanup::Remove(layer)) => drop(self.files.remove(&layer)),
+            Some(LayerCleanup::Merge { top, base, above }) => self.merge(top, base, above),
         }
     }
 
     fn merge(&mut self, top: Layer, base: Layer, above: Option<Layer>) {
         let (from, to) = (self.files[&top].inode, self.files[&base].inode);
-        for (place, number) in self.inodes[from].clone() {
+        for (offset, number) in self.inodes[from].clone() {
             if self.is_interrupted() {
                 // A clone may be created from both layers meanwhile.
                 self.clone_disk();
                 return;
             }
-            self.inodes[to].insert(place, number);
+            self.inodes[to].insert(offset, number);
         }
         if self.is_interrupted() {
             return;
@@ -188,10 +188,10 @@ impl World {
         let top = self.stack().top().unwrap();
         assert_eq!(
             self.read(&self.inodes(top)),
-            self.now,
+            self.expected,
             "{what}: a guest that starts now has lost writes"
         );
-        assert!(self.stack().is_whole(), "{what}");
+        assert!(self.stack().is_complete(), "{what}");
         for (layer, content) in &self.kept {
             if let Some(content) = content {
                 let kept = self.inodes(self.stack().below(*layer).unwrap());
@@ -207,57 +207,57 @@ impl World {
 #[test]
 fn nothing_is_lost_whatever_is_interrupted() {
     for seed in 0..300 {
-        let mut world = World::new(seed);
+        let mut model = Model::new(seed);
         for step in 0..200 {
-            let what = match world.random.u8(..20) {
+            let what = match model.random.u8(..20) {
                 0 => {
-                    world.toggle();
+                    model.toggle();
                     "the guest ends or starts"
                 }
                 1 | 2 => {
-                    let layer = world.next();
-                    world.kept.insert(layer, None);
-                    world.keep();
+                    let layer = model.next();
+                    model.kept.insert(layer, None);
+                    model.take_snapshots();
                     "a snapshot"
                 }
                 3 => {
-                    world.keep();
+                    model.take_snapshots();
                     "an interrupted snapshot is retried"
                 }
                 4 => {
-                    world.roll_back();
+                    model.roll_back();
                     "a rollback"
                 }
                 5 | 6 => {
-                    let kept: Vec<Layer> = world.kept.keys().copied().collect();
-                    let gone = world.random.choice(kept);
-                    gone.map(|gone| world.kept.remove(&gone));
+                    let kept: Vec<Layer> = model.kept.keys().copied().collect();
+                    let deleted = model.random.choice(kept);
+                    deleted.map(|deleted| model.kept.remove(&deleted));
                     "a snapshot is deleted"
                 }
-                7 if world.random.bool() => {
-                    world.clone_disk();
+                7 if model.random.bool() => {
+                    model.clone_disk();
                     "a clone"
                 }
                 8..=12 => {
-                    world.tidy();
+                    model.clean_up();
                     "layers are merged"
                 }
                 _ => {
-                    world.write();
+                    model.write();
                     "a write"
                 }
             };
-            world.check(&format!("seed {seed}, step {step}, {what}"));
+            model.check(&format!("seed {seed}, step {step}, {what}"));
         }
         // Without snapshots and clones, one layer remains.
-        world.kept.clear();
-        world.clones.clear();
-        world.written = None;
+        model.kept.clear();
+        model.clones.clear();
+        model.written = None;
         for _ in 0..1_000 {
-            world.tidy();
+            model.clean_up();
         }
-        assert_eq!(world.files.len(), 1, "seed {seed}: {:?}", world.stack());
-        world.check("at the end");
+        assert_eq!(model.files.len(), 1, "seed {seed}: {:?}", model.stack());
+        model.check("at the end");
     }
 }
 
@@ -272,7 +272,7 @@ fn file_name_gives_disk_and_layer() {
         ("/vm/root.4.9.partial", "/vm/root.4.9.partial", 0),
         ("/vm/seed.iso", "/vm/seed.iso", 0),
     ] {
-        let (known, number) = of(Path::new(file));
+        let (known, number) = split_path(Path::new(file));
         assert_eq!((known.as_path(), number.as_u64()), (Path::new(first), layer), "{file}");
         if layer > 0 {
             assert_eq!(Disk::own(known).file(number), Path::new(file));
@@ -284,7 +284,7 @@ fn file_name_gives_disk_and_layer() {
 fn a_disk_is_read_from_its_files() {
     let directory = tempfile::tempdir().unwrap();
     let disk = Disk::own(directory.path().join("root.qcow2"));
-    assert_eq!(disk.written().unwrap_err().kind, ErrorKind::Permanent);
+    assert_eq!(disk.top_file().unwrap_err().kind, ErrorKind::Permanent);
     let write = |name: &str, below: &str| {
         let mut file = vec![0; 104];
         if !below.is_empty() {
@@ -298,9 +298,9 @@ fn a_disk_is_read_from_its_files() {
     write("root.qcow2", "/images/abc");
     write("root.4.7.partial", "");
     write("disk-0.qcow2", "");
-    assert!(disk.written().is_err(), "layer 4 is missing");
+    assert!(disk.top_file().is_err(), "layer 4 is missing");
     write("root.4.qcow2", "root.qcow2");
-    assert_eq!(disk.written().unwrap(), directory.path().join("root.9.qcow2"));
+    assert_eq!(disk.top_file().unwrap(), directory.path().join("root.9.qcow2"));
     let layers = |numbers: &[u64]| numbers.iter().copied().map(Layer::from_u64).collect::<Vec<_>>();
     let stack = disk.stack().unwrap();
     assert_eq!(stack.chain(layers(&[9])[0]).collect::<Vec<_>>(), layers(&[9, 4, 0]));

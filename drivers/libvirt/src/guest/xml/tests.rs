@@ -11,41 +11,41 @@ use domain::{
 use super::*;
 
 /// The definition of a guest with a disk, a seed and two NICs.
-fn defined(change: fn(&mut VmSpec, &mut Parts)) -> String {
+fn definition(change: fn(&mut VmSpec, &mut InstanceFiles)) -> String {
     let name = |text: &str| Name::new(text).unwrap();
     let mut spec = VmSpec::new(name("disk"), 1, 64);
     spec.nics = vec![Nic { network: Network::Nat }, Nic { network: Network::Bridge(name("br0")) }];
-    let mut parts = Parts {
+    let mut files = InstanceFiles {
         kernel: None,
         initrd: None,
         disks: vec!["/vm/root.qcow2".into()],
         volumes: Vec::new(),
-        disks_are_qemus: false,
+        qemu_owns_disks: false,
         nvram: None,
         seed: Some("/vm/seed.iso".into()),
         directory: "/vm".into(),
     };
-    change(&mut spec, &mut parts);
-    let order = Order {
+    change(&mut spec, &mut files);
+    let launch = LaunchSpec {
         name: name("web"),
         spec: Arc::new(spec),
         generation: 1,
-        ..drivers::conformance::order(7, Fence::new(1, 1))
+        ..drivers::conformance::launch_spec(7, Fence::new(1, 1))
     };
-    domain(&order, &parts, "qemu").unwrap()
+    domain(&launch, &files, "qemu").unwrap()
 }
 
 #[test]
 fn a_definition_has_what_the_spec_asks_for() {
-    type Change = fn(&mut VmSpec, &mut Parts);
-    let uefi: Change = |spec, parts| {
+    type Change = fn(&mut VmSpec, &mut InstanceFiles);
+    let uefi: Change = |spec, files| {
         spec.firmware = Firmware::Uefi;
-        parts.nvram = Some("/vm/uefi.nvram".into());
+        files.nvram = Some("/vm/uefi.nvram".into());
     };
-    let secure: Change = |spec, parts| {
+    let secure: Change = |spec, files| {
         spec.firmware = Firmware::UefiSecure;
-        parts.nvram = Some("/pool/uefi-secure.nvram".into());
-        parts.disks_are_qemus = true;
+        files.nvram = Some("/pool/uefi-secure.nvram".into());
+        files.qemu_owns_disks = true;
     };
     let cases: [(Change, &[&str], &[&str]); 6] = [
         (
@@ -92,13 +92,13 @@ fn a_definition_has_what_the_spec_asks_for() {
             &["\"vd"],
         ),
         (
-            |_, parts| parts.kernel = Some("/kernel".into()),
+            |_, files| files.kernel = Some("/kernel".into()),
             &["<kernel>/kernel</kernel><cmdline>console=ttyS0"],
             &["<boot"],
         ),
     ];
     for (change, has, lacks) in cases {
-        let text = defined(change);
+        let text = definition(change);
         for part in has {
             assert!(text.contains(part), "no {part} in\n{text}");
         }
@@ -111,16 +111,16 @@ fn a_definition_has_what_the_spec_asks_for() {
 /// Every guest has the same number of spare ports. Each hotplugged device takes one.
 #[test]
 fn ports_are_free() {
-    type Change = fn(&mut VmSpec, &mut Parts);
+    type Change = fn(&mut VmSpec, &mut InstanceFiles);
     // Ports in use: two disks, two NICs, the agent's channel and the balloon.
     let cases: [(Change, usize); 4] = [
         (|_, _| (), 6),
         (|spec, _| spec.nics.clear(), 4),
-        (|_, parts| parts.disks.push("/vm/disk-0.qcow2".into()), 7),
+        (|_, files| files.disks.push("/vm/disk-0.qcow2".into()), 7),
         (|spec, _| spec.disk_bus = DiskBus::Sata, 4),
     ];
     for (change, taken) in cases {
-        let text = defined(change);
+        let text = definition(change);
         assert_eq!(text.matches("pcie-root-port").count(), taken + 12, "{text}");
         assert!(text.contains(&format!("model=\"pcie-root-port\" index=\"{}\"", taken + 12)));
     }

@@ -11,62 +11,66 @@ use tonic::{Request, Response, Status};
 use crate::api::{Api, Reply};
 
 /// Payload of one message, bytes.
-const PIECE_BYTES: usize = 256 << 10;
+const CHUNK_BYTES: usize = 256 << 10;
 
 /// Temporary directory for a backup being sent; removed on drop. It is on the data disk, whose free space is monitored.
 /// The next backup removes what a crash left.
-struct Scratch(PathBuf);
+struct ScratchDirectory(PathBuf);
 
-impl Scratch {
-    fn make(path: PathBuf) -> std::io::Result<Scratch> {
+impl ScratchDirectory {
+    fn create(path: PathBuf) -> std::io::Result<ScratchDirectory> {
         let _ = std::fs::remove_dir_all(&path);
         std::fs::DirBuilder::new().mode(0o700).create(&path)?;
-        Ok(Scratch(path))
+        Ok(ScratchDirectory(path))
     }
 }
 
-impl Drop for Scratch {
+impl Drop for ScratchDirectory {
     fn drop(&mut self) {
         let _ = std::fs::remove_dir_all(&self.0);
     }
 }
 
-type Pieces = Pin<Box<dyn Stream<Item = Result<v1::BackUpResponse, Status>> + Send>>;
+type Chunks = Pin<Box<dyn Stream<Item = Result<v1::BackUpResponse, Status>> + Send>>;
 
 #[tonic::async_trait]
 impl Backups for Api {
-    type BackUpStream = Pieces;
+    type BackUpStream = Chunks;
 
-    async fn back_up(&self, _: Request<v1::BackUpRequest>) -> Reply<Pieces> {
-        let busy = |_| Status::resource_exhausted("another backup is in progress on this node; try again later");
-        let turn = self.backups.clone().try_acquire_owned().map_err(busy)?;
-        let view = self.view(None).await?.into_whole()?;
+    async fn back_up(&self, _: Request<v1::BackUpRequest>) -> Reply<Chunks> {
+        let busy = |_| {
+            Status::resource_exhausted(
+                "another backup is in progress on this node; try again later",
+            )
+        };
+        let permit = self.backups.clone().try_acquire_owned().map_err(busy)?;
+        let view = self.view(None).await?.into_full_view()?;
         let data = self.directory.clone();
         // The disk may be full; `UNAVAILABLE` makes the client try another node.
         let failed =
             |error: &dyn std::fmt::Display| Status::unavailable(format!("backup failed: {error}"));
-        let made = tokio::task::spawn_blocking(move || {
-            let directory = Scratch::make(data.join("backup"))?;
+        let written = tokio::task::spawn_blocking(move || {
+            let directory = ScratchDirectory::create(data.join("backup"))?;
             let path = Store::back_up(&view, &directory.0).map_err(std::io::Error::other)?;
             let size_bytes = std::fs::metadata(&path)?.len();
             Ok::<_, std::io::Error>((directory, path, size_bytes, view.revision()))
         });
-        let made = made.await.map_err(|error| failed(&error))?;
-        let (directory, path, size_bytes, revision) = made.map_err(|error| failed(&error))?;
+        let written = written.await.map_err(|error| failed(&error))?;
+        let (directory, path, size_bytes, revision) = written.map_err(|error| failed(&error))?;
         let file = File::open(&path).await.map_err(|error| failed(&error))?;
         let first =
             v1::BackUpResponse { revision: revision.as_u64(), size_bytes, data: Vec::new() };
-        let begun = (Some(first), file, directory, turn);
-        let pieces = stream::try_unfold(begun, async |(first, mut file, directory, turn)| {
+        let initial = (Some(first), file, directory, permit);
+        let chunks = stream::try_unfold(initial, async |(first, mut file, directory, permit)| {
             if let Some(first) = first {
-                return Ok(Some((first, (None, file, directory, turn))));
+                return Ok(Some((first, (None, file, directory, permit))));
             }
-            let mut data = vec![0; PIECE_BYTES];
+            let mut data = vec![0; CHUNK_BYTES];
             let count = file.read(&mut data).await?;
             data.truncate(count);
-            let piece = v1::BackUpResponse { data, ..Default::default() };
-            Ok((count > 0).then_some((piece, (None, file, directory, turn))))
+            let chunk = v1::BackUpResponse { data, ..Default::default() };
+            Ok((count > 0).then_some((chunk, (None, file, directory, permit))))
         });
-        Ok(Response::new(Box::pin(pieces)))
+        Ok(Response::new(Box::pin(chunks)))
     }
 }

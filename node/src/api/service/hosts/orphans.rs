@@ -6,13 +6,14 @@ use drivers::Orphan;
 use proto::{convert, v1};
 use tonic::{Code, Status};
 
-use crate::api::{change::not_found, errors, relay::within};
+use crate::api::{change::not_found, errors, relay::call_driver};
 
 pub(super) async fn list(
     state: &State,
     host: &LocalHost,
 ) -> Result<v1::ListOrphansResponse, Status> {
-    let orphans = within(host.driver.orphans(&state.vms_around(host.id))).await?.into_iter();
+    let orphans =
+        call_driver(host.driver.orphans(&state.vms_in_region(host.id))).await?.into_iter();
     let orphans = orphans.map(|orphan| v1::Orphan {
         orphan: orphan.id,
         vm: orphan.vm,
@@ -23,7 +24,7 @@ pub(super) async fn list(
             0 => String::new(),
             since => convert::time(since),
         },
-        reason: orphan.why,
+        reason: orphan.reason,
         running: orphan.running,
     });
     Ok(v1::ListOrphansResponse { orphans: orphans.collect() })
@@ -34,21 +35,22 @@ pub(super) async fn delete(
     host: &LocalHost,
     request: &v1::DeleteOrphanRequest,
 ) -> Result<v1::DeleteOrphanResponse, Status> {
-    let all = within(host.driver.orphans(&state.vms_around(host.id))).await?;
+    let all = call_driver(host.driver.orphans(&state.vms_in_region(host.id))).await?;
     let found = all.into_iter().find(|orphan| orphan.id == request.orphan);
     let Orphan { id, vm, running, .. } =
         found.ok_or_else(|| errors::rejected(not_found("orphan", &request.orphan)))?;
     if running && !request.end_guest {
-        let message = format!("the guest of orphan {id} is running; stop it first, or set end_guest");
+        let message =
+            format!("the guest of orphan {id} is running; stop it first, or set end_guest");
         return Err(errors::status(Code::FailedPrecondition, &message, "ORPHAN_RUNS"));
     }
     match vm.parse::<VmId>() {
         // The instance is still in place under its VM's id, so release it.
         Ok(vm) if id == vm.to_string() => {
-            let fence = within(host.driver.observe(vm)).await?.fence;
-            within(host.driver.release(vm, fence)).await?;
+            let fence = call_driver(host.driver.observe(vm)).await?.fence;
+            call_driver(host.driver.release(vm, fence)).await?;
         }
-        Ok(_) | Err(_) => within(host.driver.delete_orphan(&id)).await?,
+        Ok(_) | Err(_) => call_driver(host.driver.delete_orphan(&id)).await?,
     }
     tracing::info!(host = %host.name, orphan = id, "an orphaned disk was deleted");
     Ok(v1::DeleteOrphanResponse {})

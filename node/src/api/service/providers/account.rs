@@ -16,7 +16,7 @@ use tonic::{Code, Status};
 use crate::api::errors;
 
 /// Timeout for a request to the cloud, during which the API's caller waits.
-const PATIENCE: Duration = Duration::from_secs(15);
+const TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The parameters for opening a cloud account.
 pub(super) struct Access<'a> {
@@ -59,10 +59,11 @@ impl Access<'_> {
             let message = format!("name 1 to {} regions", limit::REGIONS_MAX);
             return Err(errors::rejected(invalid("regions", message)));
         }
-        let asked = regions.iter().map(|region| ask(self.kind, &credentials, &endpoint, region));
-        let accounts = future::try_join_all(asked).await?;
+        let call =
+            regions.iter().map(|region| fetch_account(self.kind, &credentials, &endpoint, region));
+        let accounts = future::try_join_all(call).await?;
         for account in &accounts {
-            cloud::expect_other_cluster(account, self.cluster)
+            cloud::check_other_cluster(account, self.cluster)
                 .map_err(|problem| errors::rejected(invalid("credentials", problem)))?;
         }
         let id = accounts.first().map(|account| account.id.clone()).unwrap_or_default();
@@ -74,23 +75,23 @@ impl Access<'_> {
     }
 }
 
-async fn ask(
+async fn fetch_account(
     kind: Kind,
     credentials: &Credentials,
     endpoint: &str,
     region: &str,
 ) -> Result<cloud::Account, Status> {
-    let asked = async { cloud::open(kind, credentials, endpoint, region)?.account().await };
-    let silent = |_| {
-        let message = format!("no response within {} s", PATIENCE.as_secs());
+    let call = async { cloud::open(kind, credentials, endpoint, region)?.account().await };
+    let timed_out = |_| {
+        let message = format!("no response within {} s", TIMEOUT.as_secs());
         Err(DriverError::new(ErrorKind::Transient, message))
     };
-    let answer = tokio::time::timeout(PATIENCE, asked).await.unwrap_or_else(silent);
-    answer.map_err(|error| refusal(kind, region, &error))
+    let response = tokio::time::timeout(TIMEOUT, call).await.unwrap_or_else(timed_out);
+    response.map_err(|error| to_status(kind, region, &error))
 }
 
 /// Counts a cluster's remaining machines in these regions. `None` if the cloud fails or does not respond.
-pub(super) async fn rented_by(
+pub(super) async fn count_machines(
     cluster: ClusterId,
     kind: Kind,
     credentials: &Credentials,
@@ -98,7 +99,7 @@ pub(super) async fn rented_by(
     regions: &BTreeSet<String>,
 ) -> Option<usize> {
     let listed = regions.iter().map(|region| machines(kind, credentials, endpoint, region));
-    let listed = tokio::time::timeout(PATIENCE, future::try_join_all(listed)).await.ok()?.ok()?;
+    let listed = tokio::time::timeout(TIMEOUT, future::try_join_all(listed)).await.ok()?.ok()?;
     let is_ours = |it: &&Machine| {
         let is_ours = it.key.is_some_and(|key| key.cluster == cluster);
         is_ours && it.state != State::Ended && !it.is_copy()
@@ -116,16 +117,16 @@ async fn machines(
 }
 
 /// Converts a cloud's error to a status, with advice.
-fn refusal(kind: Kind, region: &str, error: &DriverError) -> Status {
-    let (kind, why) = (kind.as_str(), &error.message);
+fn to_status(kind: Kind, region: &str, error: &DriverError) -> Status {
+    let (kind, reason) = (kind.as_str(), &error.message);
     match error.kind {
         ErrorKind::Auth => {
-            let message = format!("{kind} refuses them in region {region}: {why}");
+            let message = format!("{kind} refuses them in region {region}: {reason}");
             errors::rejected(invalid("credentials", message))
         }
         ErrorKind::Permanent | ErrorKind::NotFound | ErrorKind::Conflict => {
             // If one field is at fault, the driver's message names it.
-            let message = format!("{kind} cannot be used in region {region}: {why}");
+            let message = format!("{kind} cannot be used in region {region}: {reason}");
             errors::rejected(Rejected::new(Reason::Invalid, message))
         }
         ErrorKind::Transient
@@ -137,7 +138,7 @@ fn refusal(kind: Kind, region: &str, error: &DriverError) -> Status {
         | ErrorKind::Protocol
         | ErrorKind::Ambiguous => {
             let message = format!(
-                "the credentials could not be verified at {kind} in region {region}: {why}; check the endpoint and \
+                "the credentials could not be verified at {kind} in region {region}: {reason}; check the endpoint and \
                  whether this node can connect to it"
             );
             // Not `UNAVAILABLE`: a retry on another node would fail too.

@@ -9,7 +9,7 @@ use domain::{
 use proto::v1;
 use tonic::Status;
 
-use super::{account, known, read_kind, regions_of};
+use super::{account, find_provider, read_kind, regions_of};
 use crate::{
     api::{Api, errors},
     sealing::Sealer,
@@ -22,26 +22,28 @@ impl Api {
         request: &v1::DeleteProviderRequest,
     ) -> Result<bool, Status> {
         let view = self.view(None).await?;
-        let (state, row) = (view.whole()?, known(&view, &request.provider)?);
+        let (state, row) = (view.full_state()?, find_provider(&view, &request.provider)?);
         // The state machine refuses while VMs run there.
         if state.vms_at(row.id) > 0 {
             return Ok(false);
         }
-        let left = match request.abandon {
+        let remaining = match request.abandon {
             Some(true) => None,
-            Some(false) | None => self.machines_left(state, row).await,
+            Some(false) | None => self.remaining_machines(state, row).await,
         };
         // Clients that do not know the field can still delete a provider whose account is closed.
-        if request.abandon.unwrap_or(left.is_none()) {
+        if request.abandon.unwrap_or(remaining.is_none()) {
             for vm in state.unreleased_at(row.id) {
                 tracing::warn!(provider = %row.name, vm, "asked to abandon the machine of a VM; delete it in the cloud's console");
             }
             return Ok(true);
         }
-        state.expect_released(row).map_err(errors::rejected)?;
-        let Some(left) = left.filter(|left| *left > 0) else { return Ok(false) };
+        state.ensure_released(row).map_err(errors::rejected)?;
+        let Some(remaining) = remaining.filter(|remaining| *remaining > 0) else {
+            return Ok(false);
+        };
         let message = format!(
-            "machines that this cluster rented are left at provider {}: {left}. Those that no VM needs are deleted within 15 \
+            "machines that this cluster rented are left at provider {}: {remaining}. Those that no VM needs are deleted within 15 \
              minutes; `novacron host orphans` lists them",
             row.name
         );
@@ -50,7 +52,7 @@ impl Api {
 
     /// Counts this cluster's machines at the cloud. `None` if the cloud does not respond, or if the provider is on hold: they may
     /// be another cluster's then.
-    async fn machines_left(&self, state: &State, row: &Provider) -> Option<usize> {
+    async fn remaining_machines(&self, state: &State, row: &Provider) -> Option<usize> {
         if row.is_on_hold(state) {
             return None;
         }
@@ -59,6 +61,6 @@ impl Api {
         let credentials = Credentials::from_bytes(&opened).ok()?;
         let (kind, regions) = (read_kind(row.kind.as_str()).ok()?, regions_of(state, row.id));
         let cluster = self.files.node.cluster;
-        account::rented_by(cluster, kind, &credentials, &row.endpoint, &regions).await
+        account::count_machines(cluster, kind, &credentials, &row.endpoint, &regions).await
     }
 }

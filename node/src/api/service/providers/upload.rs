@@ -12,7 +12,7 @@ use tokio::io::{AsyncWriteExt, DuplexStream};
 use crate::{api::Api, clouds, sealing::Sealer};
 
 /// Buffer between the node that holds the disk and the upload, bytes.
-const AHEAD_BYTES: usize = 1 << 20;
+const BUFFER_BYTES: usize = 1 << 20;
 
 impl Api {
     /// Uploads an image's disk to a region, and returns its name there.
@@ -45,23 +45,23 @@ impl Api {
         let disk = image.disk().ok_or_else(|| {
             format!("image {} has no disk, and rented machines boot only from disks", image.name)
         })?;
-        let content = self.content(image, disk).await?;
+        let content = self.open_disk(image, disk).await?;
         let uploaded = images.upload(image.name.as_str(), disk, content).await;
         uploaded.map_err(|error| format!("provider {name}: {}", error.message))
     }
 
     /// Opens a disk for reading: this node's copy, or a stream from another node.
-    async fn content(&self, image: &Image, disk: &File) -> Result<Content, String> {
+    async fn open_disk(&self, image: &Image, disk: &File) -> Result<Content, String> {
         if let Some(path) = self.images.path(disk.sha256) {
             let file = tokio::fs::File::open(path).await;
             let file = file.map_err(|error| format!("cannot read image {}: {error}", image.name));
             return Ok(Box::pin(file?));
         }
         for holder in &image.holders {
-            if let Ok(Some(pieces)) = self.gate.fetch(*holder, disk.sha256).await {
-                let (here, there) = tokio::io::duplex(AHEAD_BYTES);
-                tokio::spawn(pass_on(pieces, there));
-                return Ok(Box::pin(here));
+            if let Ok(Some(chunks)) = self.store.fetch(*holder, disk.sha256).await {
+                let (reader, writer) = tokio::io::duplex(BUFFER_BYTES);
+                tokio::spawn(copy_chunks(chunks, writer));
+                return Ok(Box::pin(reader));
             }
         }
         Err(format!("no node that has image {} can be reached; try again later", image.name))
@@ -69,10 +69,10 @@ impl Api {
 }
 
 /// Copies a file from another node into the upload. If it ends early, so does the upload, and the cloud discards it.
-async fn pass_on(mut pieces: Fetch, mut to: DuplexStream) {
-    while let Ok(Some(piece)) = pieces.next().await {
+async fn copy_chunks(mut chunks: Fetch, mut to: DuplexStream) {
+    while let Ok(Some(chunk)) = chunks.next().await {
         // The upload has ended.
-        if to.write_all(&piece).await.is_err() {
+        if to.write_all(&chunk).await.is_err() {
             return;
         }
     }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use domain::{State, limit, name::Name, provider::NewZone};
 
-use crate::api::change::mint;
+use crate::api::change::new_id;
 
 /// Longest name.
 const BYTES_MAX: usize = 63;
@@ -16,7 +16,7 @@ pub(super) fn hosts(state: &State, provider: &Name, zones: &[(String, String)]) 
         let is_free = |name: &Name| state.host_named(name).is_none() && !taken.contains(name);
         let name = name(provider, region, zone, is_free);
         taken.insert(name.clone());
-        NewZone { host: mint(), name, region: region.clone(), zone: zone.clone() }
+        NewZone { host: new_id(), name, region: region.clone(), zone: zone.clone() }
     });
     zones.collect()
 }
@@ -25,13 +25,13 @@ pub(super) fn hosts(state: &State, provider: &Name, zones: &[(String, String)]) 
 /// is taken.
 fn name(provider: &Name, region: &str, zone: &str, is_free: impl Fn(&Name) -> bool) -> Name {
     let region = if zone.starts_with(region) { "" } else { region };
-    let whole = format!("{provider}-{region}-{zone}").to_lowercase();
-    let words = whole.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
+    let joined = format!("{provider}-{region}-{zone}").to_lowercase();
+    let words = joined.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
     let words = words.collect::<Vec<_>>().join("-");
     let numbered = |number: usize| {
-        let end = if number == 1 { String::new() } else { format!("-{number}") };
-        let begin = &words[..words.len().min(BYTES_MAX - end.len())];
-        Name::new(&format!("{}{end}", begin.trim_end_matches('-'))).ok()
+        let suffix = if number == 1 { String::new() } else { format!("-{number}") };
+        let prefix = &words[..words.len().min(BYTES_MAX - suffix.len())];
+        Name::new(&format!("{}{suffix}", prefix.trim_end_matches('-'))).ok()
     };
     // More candidates than there can be hosts, so one is free.
     let mut free = (1..=limit::HOSTS_MAX + 1).filter_map(numbered).filter(is_free);

@@ -13,11 +13,11 @@ use tonic::Request;
 use super::{Api, MESSAGE};
 use crate::api::{
     Reply,
-    change::{mint, not_found},
+    change::{new_id, not_found},
     errors,
     filter::Filter,
+    search_terms::SearchTerms,
     visible::Visible,
-    words::Words,
 };
 
 impl Api {
@@ -26,9 +26,9 @@ impl Api {
         // Select from the newest state: the state machine does not check the filter again.
         let newest = self.view(None).await?;
         self.change(request, |message, _, operation| {
-            let project = newest.one_or_all(&message.project)?;
-            let vms = chosen(&newest, message)?;
-            let vms = vms.into_iter().map(|vm| (vm.id, mint())).collect();
+            let project = newest.project_or_all(&message.project)?;
+            let vms = select_vms(&newest, message)?;
+            let vms = vms.into_iter().map(|vm| (vm.id, new_id())).collect();
             Ok(Command::Vm(VmCommand::Batch { operation, project, action, vms }))
         })
         .await
@@ -45,30 +45,35 @@ fn read_action(text: &str) -> Result<Action, Rejected> {
 }
 
 /// Returns the named VMs, or those that match the filter and query.
-fn chosen<'a>(seen: &'a Visible, message: &v1::ActOnVmsRequest) -> Result<Vec<&'a Vm>, Rejected> {
-    let all = message.filter.is_empty() && message.query.is_empty();
-    if all == message.vms.is_empty() {
+fn select_vms<'a>(
+    view: &'a Visible,
+    message: &v1::ActOnVmsRequest,
+) -> Result<Vec<&'a Vm>, Rejected> {
+    let by_name = message.filter.is_empty() && message.query.is_empty();
+    if by_name == message.vms.is_empty() {
         return Err(invalid("vms", "name VMs, or give a filter or a query that matches them"));
     }
-    if all {
+    if by_name {
         let named = |text: &String| match message.project.as_str() {
-            "-" => {
-                text.parse().ok().and_then(|id| seen.vm_of(id)).ok_or_else(|| not_found("VM", text))
-            }
-            project => Ok(seen.vm(project, text)?),
+            "-" => text
+                .parse()
+                .ok()
+                .and_then(|id| view.vm_by_id(id))
+                .ok_or_else(|| not_found("VM", text)),
+            project => Ok(view.vm(project, text)?),
         };
         return message.vms.iter().map(named).collect();
     }
-    let (filter, words) =
-        (Filter::parse(&message.filter, MESSAGE)?, Words::read("query", &message.query)?);
-    if filter.is_empty() && words.is_empty() {
+    let (filter, terms) =
+        (Filter::parse(&message.filter, MESSAGE)?, SearchTerms::parse("query", &message.query)?);
+    if filter.is_empty() && terms.is_empty() {
         return Err(invalid("filter", "is empty; `name:` selects all VMs"));
     }
-    let passing = seen.projects_of(&message.project)?.into_iter();
-    let passing = passing.flat_map(|project| seen.vms_from(project, None));
-    let passing = passing.filter(|vm| seen.has_words(vm, &words));
-    let passing = passing.filter(|vm| filter.is_empty() || filter.passes(&seen.show_vm(vm)));
-    let vms: Vec<&Vm> = passing.take(BATCH_MAX + 1).collect();
+    let matching = view.projects_of(&message.project)?.into_iter();
+    let matching = matching.flat_map(|project| view.vms_from(project, None));
+    let matching = matching.filter(|vm| view.matches_terms(vm, &terms));
+    let matching = matching.filter(|vm| filter.is_empty() || filter.matches(&view.show_vm(vm)));
+    let vms: Vec<&Vm> = matching.take(BATCH_MAX + 1).collect();
     match vms.len() {
         0 => Err(invalid("filter", "matches no VM")),
         1..=BATCH_MAX => Ok(vms),

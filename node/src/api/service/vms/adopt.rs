@@ -18,15 +18,15 @@ use tonic::{Code, Request, Response, Status};
 use super::Api;
 use crate::api::{
     Reply,
-    change::{answer, mint, not_found},
+    change::{new_id, not_found, to_response},
     errors::{self, Refused},
-    relay::{Driven, pass_on, within},
+    relay::{HostLocation, call_driver, forward},
     service::hosts::host,
     visible::Visible,
 };
 
-fn known<'a>(seen: &'a Visible, text: &str) -> Result<&'a Host, Refused> {
-    host(seen.whole()?, text).ok_or_else(|| not_found("host", text).into())
+fn find_host<'a>(view: &'a Visible, text: &str) -> Result<&'a Host, Refused> {
+    host(view.full_state()?, text).ok_or_else(|| not_found("host", text).into())
 }
 
 impl Api {
@@ -36,39 +36,39 @@ impl Api {
     ) -> Reply<v1::AdoptableVm> {
         let view = self.view(None).await?;
         let message = request.get_ref();
-        let row = known(&view, &message.host)?;
-        match self.driven(&view, row.id, request.metadata())? {
-            Driven::Here(local) => {
-                let found = look(&local, &message.domain).await?;
-                Ok(Response::new(show(price(view.whole()?, row, found))))
+        let row = find_host(&view, &message.host)?;
+        match self.locate_host(&view, row.id, request.metadata())? {
+            HostLocation::Local(local) => {
+                let found = inspect_domain(&local, &message.domain).await?;
+                Ok(Response::new(show(price(view.full_state()?, row, found))))
             }
-            Driven::There(node) => pass_on!(node, VmsClient<_>, get_adoptable_vm, request),
+            HostLocation::Remote(node) => forward!(node, VmsClient<_>, get_adoptable_vm, request),
         }
     }
 
     pub(super) async fn adopt(&self, request: Request<v1::AdoptVmRequest>) -> Reply {
         let view = self.view(None).await?;
-        let row = known(&view, &request.get_ref().host)?;
-        match self.driven(&view, row.id, request.metadata())? {
-            Driven::Here(local) => self.adopt_here(&local, request).await,
-            Driven::There(node) => pass_on!(node, VmsClient<_>, adopt_vm, request),
+        let row = find_host(&view, &request.get_ref().host)?;
+        match self.locate_host(&view, row.id, request.metadata())? {
+            HostLocation::Local(local) => self.adopt_here(&local, request).await,
+            HostLocation::Remote(node) => forward!(node, VmsClient<_>, adopt_vm, request),
         }
     }
 
     async fn adopt_here(&self, local: &LocalHost, request: Request<v1::AdoptVmRequest>) -> Reply {
         let message = request.get_ref();
         // A retry would no longer find the domain among the foreign ones.
-        if let Some(outcome) = self.answered_before(message).await? {
+        if let Some(outcome) = self.previous_response(message).await? {
             return Ok(outcome);
         }
         let mut view = self.view(None).await?;
-        let found = look(local, &message.domain).await?;
-        let found = match view.whole()?.hosts.get(&local.id) {
-            Some(host) => price(view.whole()?, host, found),
+        let found = inspect_domain(local, &message.domain).await?;
+        let found = match view.full_state()?.hosts.get(&local.id) {
+            Some(host) => price(view.full_state()?, host, found),
             None => found,
         };
-        expect_whole(&found, message.accept_losses).map_err(errors::rejected)?;
-        let instance = mint();
+        ensure_adoptable(&found, message.accept_losses).map_err(errors::rejected)?;
+        let instance = new_id();
         let command = |message: &v1::AdoptVmRequest, seen: &Visible, operation: OperationId| {
             let name = if message.name.is_empty() { &found.name } else { &message.name };
             Ok(Command::Vm(VmCommand::Adopt(Box::new(Adoption {
@@ -83,17 +83,17 @@ impl Api {
                 operation,
             }))))
         };
-        if view.whole()?.image_named(&found.spec.image).is_none() {
-            let image = image(found.spec.image.clone());
+        if view.full_state()?.image_named(&found.spec.image).is_none() {
+            let image = placeholder_image(found.spec.image.clone());
             if message.mutation.as_ref().is_some_and(|mutation| mutation.validate_only) {
-                view.try_out(None, image).map_err(errors::rejected)?;
-                let adopt = command(message, &view, mint()).map_err(errors::rejected)?;
-                return view.try_out(None, adopt).map(answer).map_err(errors::rejected);
+                view.dry_run(None, image).map_err(errors::rejected)?;
+                let adopt = command(message, &view, new_id()).map_err(errors::rejected)?;
+                return view.dry_run(None, adopt).map(to_response).map_err(errors::rejected);
             }
-            match self.gate.propose(None, image).await {
+            match self.store.propose(None, image).await {
                 // A concurrent request has created it.
                 Err(refused) if refused.code() == Code::AlreadyExists => {}
-                made => drop(made?),
+                result => drop(result?),
             }
         }
         self.change(request, command).await
@@ -101,14 +101,14 @@ impl Api {
 }
 
 /// Asks the driver for the spec that a foreign domain would have as a VM.
-async fn look(local: &LocalHost, domain: &str) -> Result<Adoptable, Status> {
-    let looked = async {
+async fn inspect_domain(local: &LocalHost, domain: &str) -> Result<Adoptable, Status> {
+    let call = async {
         match local.driver.adoptable(domain).await {
             Err(error) if error.kind == ErrorKind::NotFound => Ok(None),
             found => found.map(Some),
         }
     };
-    let found = within(looked).await?;
+    let found = call_driver(call).await?;
     found.ok_or_else(|| errors::rejected(not_found("adoptable domain", domain)))
 }
 
@@ -116,7 +116,7 @@ async fn look(local: &LocalHost, domain: &str) -> Result<Adoptable, Status> {
 fn price(state: &State, host: &Host, mut found: Adoptable) -> Adoptable {
     let Some(rent) = &mut found.spec.rent else { return found };
     let machine = rent.machine.as_deref().unwrap_or_default();
-    match state.offer_like(host, machine) {
+    match state.matching_offer(host, machine) {
         Some((price, _)) => rent.price_max_micros_per_hour = price,
         None => found.obstacles.push(format!(
             "the price of machine type {machine} is not known; set it with `novacron price set`"
@@ -126,7 +126,7 @@ fn price(state: &State, host: &Host, mut found: Adoptable) -> Adoptable {
 }
 
 /// Refuses a VM that cannot be adopted, or that would lose features without the caller's consent.
-fn expect_whole(found: &Adoptable, accepts_losses: bool) -> Result<(), Rejected> {
+fn ensure_adoptable(found: &Adoptable, accepts_losses: bool) -> Result<(), Rejected> {
     let name = &found.name;
     if !found.obstacles.is_empty() {
         let message = format!("{name} cannot be adopted: {}", found.obstacles.join("; "));
@@ -135,17 +135,15 @@ fn expect_whole(found: &Adoptable, accepts_losses: bool) -> Result<(), Rejected>
     if accepts_losses || found.lost.is_empty() {
         return Ok(());
     }
-    let message = format!(
-        "must be true, since {name} would lose features: {}",
-        found.lost.join("; ")
-    );
+    let message =
+        format!("must be true, since {name} would lose features: {}", found.lost.join("; "));
     Rejected::unless_empty(vec![Violation::new("accept_losses", message)])
 }
 
 /// Returns the command that creates the placeholder image of adopted VMs, which already have their disks.
-fn image(name: Name) -> Command {
+fn placeholder_image(name: Name) -> Command {
     Command::Image(ImageCommand::Create {
-        image: mint(),
+        image: new_id(),
         name,
         project: None,
         files: Vec::new(),

@@ -12,14 +12,14 @@ use tonic::{Request, Response, Status, Streaming};
 
 use crate::api::{
     Api, Reply,
-    line::{Port, Shown, guest},
-    relay::{Driven, pass_on, within},
+    guest_connection::{GuestOutput, Port, find_instance},
+    relay::{HostLocation, call_driver, forward},
 };
 
 const BYTES_DEFAULT: u32 = 64 << 10;
 const BYTES_MAX: u32 = 1 << 20;
 /// Timeout for the stream's first message.
-const FIRST_TIMEOUT: Duration = Duration::from_secs(10);
+const FIRST_MESSAGE_TIMEOUT: Duration = Duration::from_secs(10);
 
 impl Api {
     pub(super) async fn console_log(
@@ -31,10 +31,10 @@ impl Api {
         let Some(instance) = view.instance(view.vm(&message.project, &message.vm)?) else {
             return Ok(Response::new(v1::ConsoleLog::default()));
         };
-        let host = match self.driven(&view, instance.host, request.metadata())? {
-            Driven::Here(host) => host,
-            Driven::There(node) => {
-                return pass_on!(node, VmsClient<_>, get_console_log, request);
+        let host = match self.locate_host(&view, instance.host, request.metadata())? {
+            HostLocation::Local(host) => host,
+            HostLocation::Remote(node) => {
+                return forward!(node, VmsClient<_>, get_console_log, request);
             }
         };
         let bytes_max = match message.bytes_max {
@@ -43,7 +43,7 @@ impl Api {
         };
         let bytes_max = usize::try_from(bytes_max).unwrap_or(usize::MAX);
         let read = host.driver.console_log(instance.vm, message.offset, bytes_max);
-        let (bytes, next_offset) = within(read).await?;
+        let (bytes, next_offset) = call_driver(read).await?;
         let text = String::from_utf8_lossy(&bytes).into_owned();
         Ok(Response::new(v1::ConsoleLog { text, next_offset }))
     }
@@ -54,41 +54,42 @@ impl Api {
     ) -> Reply<v1::Picture> {
         let message = request.get_ref();
         let view = self.view(None).await?;
-        let instance = guest(&view, &message.project, &message.vm, Capability::Screen)?;
-        match self.driven(&view, instance.host, request.metadata())? {
-            Driven::Here(host) => {
-                let taken = async { host.driver.screen()?.picture(instance.vm).await };
-                Ok(Response::new(v1::Picture { png: within(taken).await? }))
+        let instance = find_instance(&view, &message.project, &message.vm, Capability::Screen)?;
+        match self.locate_host(&view, instance.host, request.metadata())? {
+            HostLocation::Local(host) => {
+                let screenshot = async { host.driver.screen()?.screenshot(instance.vm).await };
+                Ok(Response::new(v1::Picture { png: call_driver(screenshot).await? }))
             }
-            Driven::There(node) => pass_on!(node, VmsClient<_>, get_picture, request),
+            HostLocation::Remote(node) => forward!(node, VmsClient<_>, get_picture, request),
         }
     }
 
     /// Connects to the guest that the first message names.
-    async fn attach(&self, port: Port, request: Request<Typed>) -> Reply<Shown> {
-        let (metadata, _, mut typed) = request.into_parts();
-        let none = || Status::invalid_argument("no VM was named");
-        let first = tokio::time::timeout(FIRST_TIMEOUT, typed.message()).await;
+    async fn attach(&self, port: Port, request: Request<GuestInput>) -> Reply<GuestOutput> {
+        let (metadata, _, mut input) = request.into_parts();
+        let missing = || Status::invalid_argument("no VM was named");
+        let first = tokio::time::timeout(FIRST_MESSAGE_TIMEOUT, input.message()).await;
         let first = first.map_err(|_| Status::deadline_exceeded("no VM was named"))??;
         // An unreadable message ends the input.
-        let typed = typed.scan((), |(), message| std::future::ready(message.ok()));
-        let shown = self.line(port, first.ok_or_else(none)?, typed, &metadata).await?;
-        Ok(Response::new(shown))
+        let input = input.scan((), |(), message| std::future::ready(message.ok()));
+        let output =
+            self.open_connection(port, first.ok_or_else(missing)?, input, &metadata).await?;
+        Ok(Response::new(output))
     }
 }
 
-type Typed = Streaming<v1::AttachConsoleRequest>;
+type GuestInput = Streaming<v1::AttachConsoleRequest>;
 
 #[tonic::async_trait]
 impl Consoles for Api {
-    type AttachConsoleStream = Shown;
-    type AttachScreenStream = Shown;
+    type AttachConsoleStream = GuestOutput;
+    type AttachScreenStream = GuestOutput;
 
-    async fn attach_console(&self, request: Request<Typed>) -> Reply<Shown> {
+    async fn attach_console(&self, request: Request<GuestInput>) -> Reply<GuestOutput> {
         self.attach(Port::Console, request).await
     }
 
-    async fn attach_screen(&self, request: Request<Typed>) -> Reply<Shown> {
+    async fn attach_screen(&self, request: Request<GuestInput>) -> Reply<GuestOutput> {
         self.attach(Port::Screen, request).await
     }
 }

@@ -10,9 +10,9 @@ use super::{Api, MESSAGE};
 use crate::api::{
     errors,
     filter::Filter,
-    list::{Lazy, page_after},
+    list::{LazyRow, page_after},
+    search_terms::SearchTerms,
     visible::Visible,
-    words::Words,
 };
 
 impl Api {
@@ -32,9 +32,9 @@ impl Api {
 
 fn list(view: &Visible, message: v1::ListVmsRequest) -> Result<v1::ListVmsResponse, Status> {
     let projects = view.projects_of(&message.project)?;
-    let words = Words::read("query", &message.query).map_err(errors::rejected)?;
+    let terms = SearchTerms::parse("query", &message.query).map_err(errors::rejected)?;
     let from = |project, first| {
-        view.vms_from(project, first).filter(|vm: &&Vm| view.has_words(vm, &words))
+        view.vms_from(project, first).filter(|vm: &&Vm| view.matches_terms(vm, &terms))
     };
     let rows = |after: Option<&str>| {
         let (at, vm) = after.and_then(|key| key.split_once('\0')).unwrap_or_default();
@@ -47,7 +47,7 @@ fn list(view: &Visible, message: v1::ListVmsRequest) -> Result<v1::ListVmsRespon
             });
         rest.flat_map(|(project, first)| {
             from(project, first).map(move |vm| {
-                Lazy::new(format!("{project}\0{}", vm.name), move || view.show_vm(vm))
+                LazyRow::new(format!("{project}\0{}", vm.name), move || view.show_vm(vm))
             })
         })
     };
@@ -59,7 +59,7 @@ fn list(view: &Visible, message: v1::ListVmsRequest) -> Result<v1::ListVmsRespon
         let filter = Filter::parse(&filter, MESSAGE).map_err(errors::rejected)?;
         let all = projects.iter().copied().flat_map(|project| from(project, None));
         // Converting a VM is expensive; do it only for a filter.
-        let passes = |vm: &&Vm| filter.is_empty() || filter.passes(&view.show_vm(vm));
+        let passes = |vm: &&Vm| filter.is_empty() || filter.matches(&view.show_vm(vm));
         Ok::<_, Status>(count(view, all.filter(passes)))
     });
     Ok(v1::ListVmsResponse {

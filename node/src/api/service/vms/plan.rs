@@ -9,13 +9,13 @@ use domain::{
     limit,
     name::Name,
     rejected::Rejected,
-    vm::{FIELDS, SpecPatch, Takes, VmCommand, VmSpec},
+    vm::{FIELDS, SpecPatch, TakesEffect, VmCommand, VmSpec},
 };
 use proto::{convert, v1};
 use tonic::Status;
 
-use super::show_verdict;
-use crate::api::{Api, change::mint, errors, filter::camel, visible::Visible};
+use super::show_host_fit;
+use crate::api::{Api, change::new_id, errors, filter::camel_case, visible::Visible};
 
 /// Most VMs in one plan.
 const VMS_MAX: usize = 1_000;
@@ -25,10 +25,10 @@ const VALUE_BYTES_MAX: usize = 200;
 
 /// A private copy of the state, and the results so far.
 struct Plan {
-    seen: Visible,
+    view: Visible,
     rows: Vec<v1::PlannedVm>,
     /// Each VM's index in `rows`.
-    places: BTreeMap<VmId, usize>,
+    row_indexes: BTreeMap<VmId, usize>,
 }
 
 impl Api {
@@ -40,12 +40,12 @@ impl Api {
             let rejected = convert::invalid("vms", format!("must be at most {VMS_MAX}"));
             return Err(errors::rejected(rejected));
         }
-        let seen = self.view(message.freshness.as_ref()).await?;
-        let revision = seen.revision();
+        let view = self.view(message.freshness.as_ref()).await?;
+        let revision = view.revision();
         let planned = tokio::task::spawn_blocking(move || {
-            let mut plan = Plan { seen, rows: Vec::new(), places: BTreeMap::new() };
-            for (index, wanted) in message.vms.into_iter().enumerate() {
-                plan.decide(index, wanted);
+            let mut plan = Plan { view, rows: Vec::new(), row_indexes: BTreeMap::new() };
+            for (index, desired) in message.vms.into_iter().enumerate() {
+                plan.decide(index, desired);
             }
             plan.place();
             plan.rows
@@ -60,7 +60,7 @@ fn changes(fields: &[String], old: &VmSpec, new: &VmSpec) -> Vec<v1::FieldChange
     let [old, new] = [old, new].map(|spec| serde_json::to_value(convert::vm::spec(spec)));
     let (Ok(old), Ok(new)) = (old, new) else { return Vec::new() };
     let value = |spec: &serde_json::Value, field: &str| {
-        let value = spec.get(camel(field)).map(ToString::to_string).unwrap_or_default();
+        let value = spec.get(camel_case(field)).map(ToString::to_string).unwrap_or_default();
         limit::clip_to(&value, VALUE_BYTES_MAX)
     };
     let change = |field: &String| v1::FieldChange {
@@ -72,21 +72,21 @@ fn changes(fields: &[String], old: &VmSpec, new: &VmSpec) -> Vec<v1::FieldChange
 }
 
 impl Plan {
-    fn decide(&mut self, index: usize, wanted: v1::WantedVm) {
-        let project = self.seen.project(&wanted.project);
+    fn decide(&mut self, index: usize, desired: v1::WantedVm) {
+        let project = self.view.project(&desired.project);
         let mut row = v1::PlannedVm {
-            project: project.as_ref().map_or(wanted.project, ToString::to_string),
-            name: wanted.name,
+            project: project.as_ref().map_or(desired.project, ToString::to_string),
+            name: desired.name,
             ..Default::default()
         };
         let read = || -> Result<(Name, Name, VmSpec), Rejected> {
             let project = project?;
-            let (name, spec) = self.seen.read_wanted(&project, &row.name, wanted.spec)?;
+            let (name, spec) = self.view.read_name_and_spec(&project, &row.name, desired.spec)?;
             Ok((project, name, spec))
         };
         let decided = read().and_then(|(project, name, spec)| {
-            let Some(vm) = self.seen.vm_named(&project, &name).cloned() else {
-                let (vm, operation) = (mint(), mint());
+            let Some(vm) = self.view.vm_named(&project, &name).cloned() else {
+                let (vm, operation) = (new_id(), new_id());
                 let create = VmCommand::Create {
                     vm,
                     project,
@@ -103,8 +103,9 @@ impl Plan {
                 FIELDS.iter().filter(|(_, _, differs)| differs(&vm.spec, &spec)).collect();
             row.fields = changed.iter().map(|(field, ..)| (*field).to_owned()).collect();
             row.changes = changes(&row.fields, &vm.spec, &spec);
-            let waits = changed.iter().any(|(_, takes, _)| *takes == Takes::NextStart);
-            row.takes = match (changed.is_empty(), waits) {
+            let needs_restart =
+                changed.iter().any(|(_, takes, _)| *takes == TakesEffect::NextStart);
+            row.takes = match (changed.is_empty(), needs_restart) {
                 (true, _) => String::new(),
                 (false, true) => "next_start".to_owned(),
                 (false, false) => "live".to_owned(),
@@ -116,7 +117,7 @@ impl Plan {
             Ok(vm.id)
         });
         match decided {
-            Ok(vm) => drop(self.places.insert(vm, index)),
+            Ok(vm) => drop(self.row_indexes.insert(vm, index)),
             Err(rejected) => {
                 "refused".clone_into(&mut row.action);
                 row.takes = String::new();
@@ -131,35 +132,36 @@ impl Plan {
     }
 
     fn apply(&mut self, command: VmCommand) -> Result<(), Rejected> {
-        self.seen.try_out(None, Command::Vm(command)).map(drop)
+        self.view.dry_run(None, Command::Vm(command)).map(drop)
     }
 
     /// Fills in each VM's current or planned host. Only callers with a cluster role see planned hosts and why a VM is
     /// unplaceable.
     fn place(&mut self) {
-        let state = self.seen.whole().ok();
+        let state = self.view.full_state().ok();
         let placement = state.map(|state| planner::place::place(state, usize::MAX));
         let placement = placement.unwrap_or_default();
         let planned: BTreeMap<_, _> = placement.placed.into_iter().collect();
-        for (vm, index) in &self.places {
+        for (vm, index) in &self.row_indexes {
             let row = &mut self.rows[*index];
-            let here = self.seen.vm_of(*vm).and_then(|vm| self.seen.host(vm));
-            let there = || Some(&state?.hosts.get(planned.get(vm)?)?.name);
-            let host = here.map(|(name, _)| name).or_else(there);
+            let current = self.view.vm_by_id(*vm).and_then(|vm| self.view.host(vm));
+            let planned_host = || Some(&state?.hosts.get(planned.get(vm)?)?.name);
+            let host = current.map(|(name, _)| name).or_else(planned_host);
             row.host = host.map(ToString::to_string).unwrap_or_default();
             if let Some(reason) = placement.unplaceable.get(vm) {
                 row.message = reason.to_string();
             }
-            let Some((state, vm)) = state.zip(self.seen.vm_of(*vm)) else { continue };
-            let own = state.instance_of(vm.id).map(|instance| instance.rental.as_deref().cloned());
-            let rental = own.unwrap_or_else(|| {
+            let Some((state, vm)) = state.zip(self.view.vm_by_id(*vm)) else { continue };
+            let current_rental =
+                state.instance_of(vm.id).map(|instance| instance.rental.as_deref().cloned());
+            let rental = current_rental.unwrap_or_else(|| {
                 let host = state.hosts.get(planned.get(&vm.id)?)?;
                 state.rental(vm, host).ok()
             });
             row.rental = rental.map(|rental| convert::vm::rental(state, &rental));
-            if self.places.len() == 1 {
-                let verdicts = planner::place::verdicts(state, vm).into_iter();
-                row.hosts = verdicts.filter_map(|it| show_verdict(state, it)).collect();
+            if self.row_indexes.len() == 1 {
+                let results = planner::place::host_fits(state, vm).into_iter();
+                row.hosts = results.filter_map(|it| show_host_fit(state, it)).collect();
             }
         }
     }

@@ -103,7 +103,7 @@ fn a_vm_is_read_as_it_was_exported() {
         ),
         (VIRTUALBOX, "db", (1, 1024), &["db-disk001.vmdk", "db-disk002.vmdk"], &[]),
     ];
-    for (text, name, size, disks, lacks) in table {
+    for (text, name, size, disks, skipped) in table {
         let machine = read(text).unwrap();
         assert_eq!(machine.name, name);
         assert_eq!((machine.spec.vcpus, machine.spec.memory_mib), size, "{name}");
@@ -112,10 +112,14 @@ fn a_vm_is_read_as_it_was_exported() {
         let devices =
             if name == "db" { ("uefi", true, "sata") } else { ("uefi-secure", false, "") };
         assert_eq!((spec.firmware.as_str(), spec.tpm, spec.disk_bus.as_str()), devices);
-        let places: Vec<&str> = machine.disks.iter().map(|disk| disk.place.as_str()).collect();
+        let places: Vec<&str> = machine.disks.iter().map(|disk| disk.location.as_str()).collect();
         assert_eq!(places, disks);
         let found = machine.settings.iter().filter(|setting| !setting.taken_over);
-        assert_eq!(found.map(|setting| setting.key.as_str()).collect::<Vec<_>>(), lacks, "{name}");
+        assert_eq!(
+            found.map(|setting| setting.key.as_str()).collect::<Vec<_>>(),
+            skipped,
+            "{name}"
+        );
     }
 }
 
@@ -137,8 +141,8 @@ fn invalid_files_are_refused() {
         (&VMWARE.replace("medium large", "medium"), "does not say how many CPUs"),
     ];
     for (text, expected) in table {
-        let why = read(text).unwrap_err();
-        assert!(why.contains(expected), "{why}, not {expected}");
+        let error = read(text).unwrap_err();
+        assert!(error.contains(expected), "{error}, not {expected}");
     }
 }
 

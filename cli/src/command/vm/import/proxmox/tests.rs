@@ -2,7 +2,7 @@
 
 use super::*;
 
-/// A file and the expected result. `size` is vCPUs and MiB, `disks` begins with the boot disk, and `lacks` has the
+/// A file and the expected result. `size` is vCPUs and MiB, `disks` begins with the boot disk, and `skipped` has the
 /// settings that are not taken over.
 struct Case {
     text: &'static str,
@@ -11,7 +11,7 @@ struct Case {
     cpu: &'static str,
     nics: &'static [&'static str],
     disks: &'static [&'static str],
-    lacks: &'static [&'static str],
+    skipped: &'static [&'static str],
 }
 
 const LINUX: &str = "\
@@ -91,7 +91,7 @@ fn a_vm_is_read_as_it_was_written() {
             cpu: "x86-64-v2",
             nics: &["bridge:vmbr0", "nat"],
             disks: &["scsi0 local-lvm:vm-100-disk-0", "scsi1 local:100/vm-100-disk-1.qcow2"],
-            lacks: &[
+            skipped: &[
                 "net0 firewall",
                 "net1",
                 "smbios1",
@@ -108,7 +108,7 @@ fn a_vm_is_read_as_it_was_written() {
             cpu: "host",
             nics: &[],
             disks: &["sata0 local-lvm:vm-201-disk-1"],
-            lacks: &["efidisk0", "net0", "ostype"],
+            skipped: &["efidisk0", "net0", "ostype"],
         },
         Case {
             text: OLD,
@@ -120,7 +120,7 @@ fn a_vm_is_read_as_it_was_written() {
                 "virtio0 nas:9000/base-9000-disk-0.qcow2",
                 "scsi3 local:9000/vm-9000-disk-1.raw",
             ],
-            lacks: &["ide2", "cipassword", "ide3", "unused0", "what is this"],
+            skipped: &["ide2", "cipassword", "ide3", "unused0", "what is this"],
         },
     ];
     for case in table {
@@ -135,10 +135,10 @@ fn a_vm_is_read_as_it_was_written() {
         assert_eq!((spec.firmware.as_str(), spec.tpm, spec.disk_bus.as_str()), devices);
         let nics: Vec<&str> = spec.nics.iter().map(|nic| nic.network.as_str()).collect();
         assert_eq!(nics, case.nics, "{}", case.name);
-        let disks = machine.disks.iter().map(|disk| format!("{} {}", disk.key, disk.place));
+        let disks = machine.disks.iter().map(|disk| format!("{} {}", disk.key, disk.location));
         assert_eq!(disks.collect::<Vec<_>>(), case.disks);
-        let lacks = machine.settings.iter().filter(|setting| !setting.taken_over);
-        assert_eq!(lacks.map(|setting| setting.key.as_str()).collect::<Vec<_>>(), case.lacks);
+        let skipped = machine.settings.iter().filter(|setting| !setting.taken_over);
+        assert_eq!(skipped.map(|setting| setting.key.as_str()).collect::<Vec<_>>(), case.skipped);
         assert!(machine.settings.iter().all(|setting| !setting.value.contains("secret")));
     }
 }
@@ -165,7 +165,7 @@ fn invalid_files_are_refused() {
         ("memory: -1\n", "has memory: -1"),
     ];
     for (text, expected) in table {
-        let why = read(text, "100").unwrap_err();
-        assert!(why.contains(expected), "{text}: {why}");
+        let error = read(text, "100").unwrap_err();
+        assert!(error.contains(expected), "{text}: {error}");
     }
 }

@@ -1,0 +1,89 @@
+//! A three-node cluster with counters as its workload.
+
+use std::{
+    path::PathBuf,
+    time::{Duration, Instant},
+};
+
+use anyhow::{Result, bail};
+use lab::{Cluster, ClusterOptions, Hosts, Storage, disks_are_possible};
+use novacron_chaos_tests::Counters;
+
+pub const NODES: usize = 3;
+/// Enough writers to keep every group commit full.
+const WRITERS: usize = 32;
+
+pub struct Fixture {
+    pub cluster: Cluster,
+    pub counters: Counters,
+}
+
+impl Fixture {
+    pub async fn start(storage: Storage) -> Result<Fixture> {
+        let test = std::env::current_exe()?;
+        let programs: PathBuf = test.ancestors().nth(2).map(Into::into).unwrap_or_default();
+        let options =
+            ClusterOptions { storage, ..ClusterOptions::new(NODES, Hosts::Simulated, programs) };
+        let cluster = Cluster::start(options, |_| ()).await?;
+        cluster.await_voters(NODES).await?;
+        let counters = Counters::create(&cluster.client()?, WRITERS).await?;
+        Ok(Fixture { cluster, counters })
+    }
+
+    /// Writes for a while and cuts the victims' power. Returns how many unsynced bytes were lost.
+    pub async fn cut_power(&mut self, victims: &[usize], load: Duration) -> Result<u64> {
+        let client = self.cluster.client()?;
+        let writers = self.counters.write(&client);
+        tokio::time::sleep(load).await;
+        for victim in victims {
+            self.cluster.kill(*victim)?;
+        }
+        let mut lost = 0;
+        for victim in victims {
+            lost += self.cluster.cut_power(*victim)?;
+        }
+        if victims.len() < NODES {
+            self.await_progress(victims).await?;
+        }
+        drop(writers);
+        Ok(lost)
+    }
+
+    /// Restarts the victims, and checks that every node has all acknowledged writes.
+    pub async fn recover(&mut self, victims: &[usize]) -> Result<()> {
+        for victim in victims {
+            self.cluster.run(*victim)?;
+        }
+        for victim in victims {
+            self.cluster.await_ready(*victim).await?;
+        }
+        for node in 0..NODES {
+            let client = self.cluster.patient_client_of(node)?;
+            if let Err(all) = self.counters.check(&client).await? {
+                let all: Vec<String> = all.iter().map(ToString::to_string).collect();
+                bail!("node {} has lost acknowledged writes: {}", node + 1, all.join("; "));
+            }
+        }
+        Ok(())
+    }
+
+    /// Waits until the remaining nodes have acknowledged more writes.
+    pub async fn await_progress(&self, victims: &[usize]) -> Result<()> {
+        const TIMEOUT: Duration = Duration::from_secs(30);
+        let (begun, before) = (Instant::now(), self.counters.acknowledged());
+        while self.counters.acknowledged() < before + WRITERS as u64 {
+            if begun.elapsed() > TIMEOUT {
+                bail!("no write succeeded for {TIMEOUT:?} while {victims:?} was down");
+            }
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+        Ok(())
+    }
+}
+
+pub fn is_possible() -> bool {
+    let Err(reason) = disks_are_possible() else { return true };
+    assert!(std::env::var_os("REQUIRE_REAL_VMS").is_none(), "{reason}");
+    println!("SKIPPED power cuts: {reason}");
+    false
+}

@@ -1,0 +1,27 @@
+//! A change of type that Hetzner refuses, and a forced reboot.
+
+use super::Vm;
+use crate::{run::Run, script::Action};
+
+pub async fn resized_and_reset(run: &Run) {
+    let vm = Vm::new(run, "hetzner", "resized");
+    let script = &vm.cloud.proxy.script;
+    // The mock has one price for all types.
+    run.novacron(&["price", "set", "hetzner/eu-central/small", "0.005/h"]);
+    vm.create();
+    let before = vm.await_phase("running").await;
+
+    let reset = script.always(&["POST", "/actions/reset "], Action::Count);
+    vm.request("reboot", &["--force"]);
+    vm.await_rule(&reset, "a reset").await;
+    vm.await_phase("running").await;
+
+    let body = vm.cloud.vendor.refusal("invalid_server_type", "server type has a smaller disk");
+    let refused = script.always(&["POST", "/actions/change_type "], Action::Respond(422, body));
+    vm.request("update", &["--vcpus", "4", "--memory", "8G"]);
+    vm.request("reboot", &[]);
+    vm.await_rule(&refused, "invalid_server_type").await;
+    let after = vm.await_phase("running").await;
+    assert_eq!(after["rental"], before["rental"], "it runs on its old type, at the old price");
+    assert!(after["message"].as_str().unwrap().contains("smaller disk"), "{after}");
+}

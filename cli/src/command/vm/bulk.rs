@@ -1,0 +1,159 @@
+//! One command for many VMs.
+
+use std::collections::BTreeMap;
+
+use anyhow::{Result, bail};
+use client::v1::{self, vms_client::VmsClient};
+
+use super::{MigrateFlags, Selection, get, list};
+use crate::{Session, call, exit::Exit, progress::still_running, report};
+
+/// The action to apply to each VM.
+#[derive(Clone, Copy)]
+pub(super) enum Action<'a> {
+    Start,
+    Stop { force: bool },
+    Reboot { force: bool },
+    Pause,
+    Resume,
+    Migrate(&'a MigrateFlags),
+    Delete,
+}
+
+impl Action<'_> {
+    const fn past_tense(self) -> &'static str {
+        match self {
+            Action::Start => "started",
+            Action::Stop { .. } => "stopped",
+            Action::Reboot { .. } => "rebooted",
+            Action::Pause => "paused",
+            Action::Resume => "resumed",
+            Action::Migrate(_) => "migrated",
+            Action::Delete => "deleted",
+        }
+    }
+}
+
+/// Fetches the selected VMs.
+pub(super) async fn selected(session: &Session, selection: &Selection) -> Result<Vec<v1::Vm>> {
+    let project = &selection.project.of(session);
+    let Some(filter) = &selection.selector else {
+        let mut vms = Vec::new();
+        for name in &selection.names {
+            vms.push(get(session, project, name).await?);
+        }
+        return Ok(vms);
+    };
+    // An empty filter probably comes from an unset shell variable.
+    if filter.split(" AND ").all(|term| term.trim().is_empty()) {
+        let message = "the filter is empty; `-l name:` selects all VMs";
+        return Err(Exit::Usage(message.to_owned()).into());
+    }
+    let page = v1::Page { filter: filter.clone(), page_size: 1000, ..Default::default() };
+    let (vms, _) = list(session, project, page).await?;
+    if vms.is_empty() {
+        return Err(Exit::NotFound("no VM matches the filter".to_owned()).into());
+    }
+    Ok(vms)
+}
+
+pub(super) fn ensure_not_empty(selection: &Selection) -> Result<()> {
+    if selection.names.is_empty() && selection.selector.is_none() {
+        bail!("name at least one VM, or select VMs with --selector");
+    }
+    Ok(())
+}
+
+/// Sends all requests before it waits, so that the operations run concurrently.
+pub(super) async fn each(
+    session: &Session,
+    selection: Selection,
+    action: Action<'_>,
+) -> Result<()> {
+    ensure_not_empty(&selection)?;
+    let names = match &selection.selector {
+        None => selection.names,
+        Some(_) => selected(session, &selection).await?.into_iter().map(|vm| vm.name).collect(),
+    };
+    let print_error = |error: &anyhow::Error| {
+        if session.output.is_structured() {
+            eprintln!("{}", report::failure(error));
+        } else {
+            eprintln!("error: {error:#}{}", report::reason_in_brackets(error));
+        }
+    };
+    let done = action.past_tense();
+    let mut accepted = BTreeMap::new();
+    let mut failed = None;
+    for name in names {
+        match send_action(session, &selection.project.of(session), &name, action).await {
+            Ok(outcome) => {
+                let (what, operation) = (format!("VM {name} {done}"), &outcome.operation);
+                session.pending.add(operation, still_running(&what, "accepted", operation));
+                accepted.insert(name, outcome);
+            }
+            Err(error) => {
+                let (error, vm) = (anyhow::Error::from(error), format!("VM {name}"));
+                // Most errors name the VM already.
+                let is_named = error.to_string().contains(&vm);
+                let error = if is_named { error } else { error.context(vm) };
+                // The last error is returned, and earlier ones are printed.
+                if let Some(before) = failed.replace(error) {
+                    print_error(&before);
+                }
+            }
+        }
+    }
+    for (name, outcome) in accepted {
+        if let Err(error) = session.finish_vm(&name, done, &outcome).await {
+            failed.iter().for_each(print_error);
+            return Err(error);
+        }
+    }
+    failed.map_or(Ok(()), Err)
+}
+
+async fn send_action(
+    session: &Session,
+    project: &str,
+    name: &str,
+    action: Action<'_>,
+) -> Result<v1::Outcome, client::Error> {
+    let (project, vm) = (project.to_owned(), name.to_owned());
+    let mutation = session.client.mutation().await?;
+    let plain = v1::VmActionRequest { mutation, project: project.clone(), vm: vm.clone() };
+    match action {
+        Action::Start => call!(session, VmsClient<_>, start_vm, plain).await,
+        Action::Pause => call!(session, VmsClient<_>, pause_vm, plain).await,
+        Action::Resume => call!(session, VmsClient<_>, resume_vm, plain).await,
+        Action::Stop { force } => {
+            let mutation = session.client.mutation().await?;
+            let stop = v1::StopVmRequest { mutation, project, vm, force };
+            call!(session, VmsClient<_>, stop_vm, stop).await
+        }
+        Action::Reboot { force } => {
+            let mutation = session.client.mutation().await?;
+            let reboot = v1::RebootVmRequest { mutation, project, vm, force };
+            call!(session, VmsClient<_>, reboot_vm, reboot).await
+        }
+        Action::Migrate(flags) => {
+            let mutation = session.client.mutation().await?;
+            let migrate = v1::MigrateVmRequest {
+                mutation,
+                project,
+                vm,
+                host: flags.to.clone(),
+                bandwidth_mib_per_second: flags.bandwidth,
+                downtime_ms: flags.downtime,
+                never_slow_down: flags.never_slow_down,
+                priority: flags.priority,
+            };
+            call!(session, VmsClient<_>, migrate_vm, migrate).await
+        }
+        Action::Delete => {
+            let mutation = session.client.mutation().await?;
+            let delete = v1::DeleteVmRequest { mutation, project, vm, etag: 0 };
+            call!(session, VmsClient<_>, delete_vm, delete).await
+        }
+    }
+}

@@ -1,0 +1,40 @@
+//! How commands call the API.
+
+/// Calls `$client::$method` for every page of a list. Returns all `$rows` and the first page's revision.
+macro_rules! all_pages {
+    ($session:expr, $client:path, $method:ident, $request:expr, $rows:ident) => {{
+        let mut all = Vec::new();
+        // A watch from the first page's revision misses no change made while later pages were read.
+        let mut first = None;
+        let mut request = $request;
+        if $session.stale {
+            request.freshness = Some(client::v1::Freshness { stale: true, ..Default::default() });
+        }
+        loop {
+            let response = $session
+                .client
+                .call(request.clone(), async |channel, request| {
+                    <$client>::new(channel).$method(request).await
+                })
+                .await?;
+            $session.client.record_revision(response.revision);
+            let revision = *first.get_or_insert(response.revision);
+            all.extend(response.$rows);
+            if response.next_page_token.is_empty() {
+                break (all, revision);
+            }
+            request.page.get_or_insert_default().page_token = response.next_page_token;
+        }
+    }};
+}
+pub(crate) use all_pages;
+
+/// Calls `$client::$method` with `$request`.
+macro_rules! call {
+    ($session:expr, $client:path, $method:ident, $request:expr) => {
+        $session
+            .client
+            .call($request, async |channel, request| <$client>::new(channel).$method(request).await)
+    };
+}
+pub(crate) use call;

@@ -1,0 +1,103 @@
+//! Effects and rechecks: the step that runs after a command's handler.
+//!
+//! A handler writes only rows of its own resource. It requests changes to other rows as effects (`Effect`). Each
+//! written row queues rechecks, which run until the queue is empty. Rechecks have a fixed order, so every node gets the
+//! same result.
+//!
+//! ```text
+//!  command ─► handler ─► own rows, effects ─► rows ─► rechecks ─► rows ─► … ─► queue is empty ─► workers are assigned
+//! ```
+//!
+//! A command with many items, such as a node's reports, acts like many small commands: this step runs after each item.
+
+mod effect;
+
+use std::collections::BTreeSet;
+
+pub(crate) use effect::Effect;
+
+use crate::{
+    Draft, Feature, disk, host,
+    id::{HostId, VmId},
+    operation, vm,
+};
+
+/// The key of something to evaluate again after a change. The lowest key runs first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Recheck {
+    /// A host became reachable or unreachable, or its lease was granted again.
+    HostReachability(HostId),
+    /// There is new evidence that a host's guests have ended.
+    Ended(HostId),
+    /// The VM got an instance on another host, or a new operation: check whether the operation can begin.
+    Place(VmId),
+    /// The VM, its instances or its operation have changed.
+    Vm(VmId),
+    /// Hosts or pools were added or removed, so more disks may be removable.
+    Pools,
+}
+
+/// The pending rechecks, in order.
+pub type RecheckQueue = BTreeSet<Recheck>;
+
+/// More rechecks than this in a row mean that two handlers undo each other.
+const RECHECKS_MAX: usize = 10_000_000;
+
+/// Applies the queued effects, then runs rechecks until none is left.
+///
+/// # Panics
+/// If the rechecks never end. The command is then refused as a bug, on every node.
+pub(crate) fn reconcile(draft: &mut Draft) {
+    draft.step(|draft| {
+        while let Some(next) = draft.next_effect() {
+            next.apply(draft);
+        }
+        run_rechecks(draft);
+    });
+}
+
+fn run_rechecks(draft: &mut Draft) {
+    for _ in 0..RECHECKS_MAX {
+        match draft.next_recheck() {
+            Some(Recheck::HostReachability(host)) => host::reachability_changed(draft, host),
+            Some(Recheck::Ended(host)) => host::guests_ended(draft, host),
+            Some(Recheck::Pools) => disk::protocol5::recheck_cleanups(draft),
+            Some(Recheck::Place(vm)) => operation::update_readiness(draft, vm),
+            Some(Recheck::Vm(vm)) => {
+                reconcile_vm(draft, vm);
+                if !draft.state().has(Feature::EagerRechecks) {
+                    // Protocol 4 takes one step of a migration for each report.
+                    draft.cancel_recheck(Recheck::Vm(vm));
+                }
+            }
+            None => return,
+        }
+    }
+    unreachable!("the rechecks do not terminate");
+}
+
+/// Reconciles a VM. Most VMs need only the last step, so the others are skipped to save table lookups.
+fn reconcile_vm(draft: &mut Draft, id: VmId) {
+    let Some(vm) = draft.state().vms.get(&id) else { return };
+    let (deleting, has_changes) = (vm.deleting, vm.has_disk_changes());
+    if deleting {
+        vm::continue_deletion(draft, id);
+    }
+    if deleting || has_changes {
+        disk::reconcile(draft, id);
+    }
+    operation::reconcile(draft, id);
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::{Draft, State, name::Name, principal::Principal, project::Project};
+
+    #[test]
+    #[cfg(debug_assertions)]
+    #[should_panic(expected = "request it as an effect")]
+    fn handler_that_writes_another_resource_panics() {
+        let mut draft = Draft::new(State::default(), Principal::Founder, 0);
+        draft.run_handler(&["vm"], |draft| draft.put(Project::new(Name::default_project(), false)));
+    }
+}

@@ -1,0 +1,223 @@
+//! Effects: all the ways in which one resource's handler changes the rows of another.
+
+use std::sync::Arc;
+
+use crate::{
+    Draft, alert, canary, cluster, credential,
+    data_key::Resealed,
+    disk::{self, CopyReport, DiskOwner, Rollback},
+    host,
+    id::{HostId, ImageId, NodeId, OperationId, ProviderId, TokenId, VmId},
+    image,
+    instance::{self, Ended, Liveness, Observed, Place, ReportSummary},
+    issuer,
+    member::{self, MemberKey},
+    migration,
+    name::Name,
+    operation::{self, Operation, Progress},
+    project,
+    provider::{self, NewZone},
+    rental::Rental,
+    token, vm, volume,
+};
+
+/// A change that a handler requests in other rows, with the data needed to apply it.
+#[derive(Clone, Debug)]
+pub(crate) enum Effect {
+    /// Lease time has passed.
+    Tick,
+    /// Protocol 6 has come into force.
+    UpgradeDisks,
+    /// A node joined with this token.
+    TokenUsed(TokenId, NodeId),
+    /// A node was removed: no node drives its hosts, and its copies of images are lost.
+    NodeRemoved(NodeId),
+    /// A project was deleted.
+    ProjectDeleted(Name),
+    /// An image was deleted.
+    ImageDeleted(ImageId),
+    /// A provider was added, with its name and kind: each of its zones is a host.
+    ZonesAdded(ProviderId, Name, Name, Vec<NewZone>),
+    /// The provider of this name was deleted, and its zones with it.
+    ProviderDeleted(Name, Vec<HostId>),
+    /// There is a new data key, with which these secrets are sealed.
+    Resealed(Resealed),
+    /// An issuer was deleted, so it grants no more roles.
+    IssuerDeleted(Name),
+    /// A member's role was changed or removed, so its users must sign in again.
+    MemberChanged(MemberKey),
+    /// A provider refused a machine in this zone.
+    MachineRefused(HostId, host::Refusal),
+    /// An admin updated a provider, perhaps after a quota was raised.
+    ProviderUpdated(ProviderId),
+    /// An image's disk was measured: the size in MiB to allocate for its VMs.
+    DiskMeasured(ImageId, u32),
+    /// A host's canary needs its next step. Carries ids for a new VM and a new operation.
+    CanaryStep(HostId, VmId, OperationId),
+
+    /// A foreign guest becomes a VM on its current host. Carries the rental if the machine is a provider's.
+    Adopt(Place, Option<Arc<Rental>>),
+    /// The host has taken over an adopted guest, and observed this state.
+    Adopted(VmId, Observed),
+    /// A VM without a host was placed.
+    Placed(VmId),
+    /// A waiting migration got its target.
+    TargetReserved(VmId),
+    /// This operation is to migrate a VM off a draining host.
+    Evacuate(VmId, OperationId),
+    /// This operation is to fail over a VM of a lost host.
+    FailOver(VmId, OperationId),
+    /// A VM's machine was preempted. This operation recreates the VM, with this reason.
+    Recreate(VmId, OperationId, String),
+    /// A host has reported on a VM's instance.
+    InstanceReported(ReportSummary),
+    /// A VM's failed instance has no guest, so it holds no volume open.
+    GuestAbsent(VmId),
+    /// A host has more instances than it has capacity for.
+    Overcommitted(HostId),
+    /// A VM's disks were created in its pool.
+    DisksCreated(VmId),
+    /// A deleted VM's disks were removed from its pool.
+    DisksRemoved(VmId),
+    /// A step of a VM's operation failed for this reason. It is retried, unless it has failed too often.
+    StepFailed(VmId, String),
+    /// The progress of a migration's copy, and whether the guest left the source with a responding agent.
+    MigrationProgress(VmId, Option<Progress>, bool),
+    /// A guest ended while it was copied.
+    CopyFailed(VmId, Ended),
+    /// The result of checking a migrated guest on its target.
+    GuestValidated(VmId, Liveness),
+
+    /// A host was opened, cordoned or set to drain.
+    ScheduleChanged(HostId),
+    /// This operation migrates VMs back to a host. Each VM comes with the id of its child operation.
+    ReturnDrainedVms(HostId, Box<Operation>, Vec<(VmId, OperationId)>),
+    /// This operation applies one action to these VMs, with a child operation for each.
+    RunBatch(Box<Operation>, vm::Action, Vec<(VmId, OperationId)>),
+    /// A host's machine is shutting down, and its guests with it.
+    HostShutdown(HostId),
+    /// A host was removed, so pending work on volume files there is dropped.
+    DropHostFiles(HostId),
+    /// A host's progress with the volume that this operation moves.
+    VolumeCopied(OperationId, CopyReport),
+    /// A host has reported its progress with this copy of disks.
+    DisksCopied(DiskOwner, u64, CopyReport),
+    /// A host has removed this copy of disks. Reports of protocol 5 do not name the place.
+    CopyRemoved(DiskOwner, u64, Option<disk::Place>),
+    /// A host was removed. Carries the operation that was draining it, if any.
+    HostRemoved(HostId, Option<OperationId>),
+
+    /// An operation begins, and supersedes its VM's current one.
+    BeginOperation(Box<Operation>),
+    /// An operation that had ended resumes, and becomes its VM's current operation again.
+    ResumeOperation(OperationId),
+    /// An operation has ended, and releases the objects that were busy with it.
+    OperationEnded(Arc<Operation>),
+    /// An operation was cancelled or abandoned, so its VM's previous desired state is restored. Carries the operation
+    /// as it was before it ended.
+    RestoreDesired(Arc<Operation>),
+    /// A migration is to be rolled back, for this reason.
+    RollBackMigration(VmId, String),
+    /// The result of a notification: the receivers, or the error.
+    Notified(OperationId, Result<String, String>),
+
+    /// The cause of a VM's failed instance may have been fixed, so the instance is retried.
+    RetryInstance(VmId),
+    /// A change to a VM's disks was requested, possibly a rollback.
+    Reconfigure(VmId, Option<Rollback>),
+    /// The spec for a VM's next start has changed.
+    SpecChanged(VmId),
+    /// A waiting migration has no target, for this reason.
+    NoTarget(VmId, String),
+}
+
+impl Effect {
+    /// Applies the effect.
+    pub(crate) fn apply(self, draft: &mut Draft) {
+        match self {
+            Effect::Tick => cluster::tick(draft),
+            Effect::UpgradeDisks => disk::protocol5::upgrade(draft),
+            Effect::TokenUsed(id, by) => token::mark_used(draft, id, by),
+            Effect::NodeRemoved(id) => {
+                host::node_removed(draft, id);
+                image::forget_holder(draft, id);
+            }
+            Effect::ProjectDeleted(name) => {
+                credential::forget_project(draft, &name);
+                member::forget_project(draft, &name);
+                alert::forget_project(draft, &name);
+                volume::forget_project(draft, &name);
+            }
+            Effect::ImageDeleted(id) => provider::forget_image(draft, id),
+            Effect::ZonesAdded(id, name, kind, zones) => {
+                host::add_zones(draft, id, &name, &kind, zones)
+            }
+            Effect::ProviderDeleted(name, zones) => {
+                host::remove_zones(draft, zones);
+                project::forget_provider(draft, &name);
+            }
+            Effect::Resealed(resealed) => {
+                provider::reseal(draft, resealed.providers);
+                issuer::reseal(draft, resealed.issuers);
+            }
+            Effect::IssuerDeleted(name) => {
+                member::forget_issuer(draft, &name);
+                credential::revoke_logins(draft, |login| *login.issuer() == name);
+            }
+            Effect::MemberChanged(member) => {
+                credential::revoke_logins(draft, |login| login.member == member);
+            }
+            Effect::MachineRefused(host, refusal) => host::back_off(draft, host, refusal),
+            Effect::ProviderUpdated(provider) => host::clear_backoffs(draft, provider),
+            Effect::DiskMeasured(id, disk_mib) => image::allocate_image_disks(draft, id, disk_mib),
+            Effect::CanaryStep(host, vm, operation) => {
+                canary::take_step(draft, host, vm, operation)
+            }
+            Effect::Adopt(place, rental) => instance::adopt(draft, place, rental),
+            Effect::Adopted(vm, observed) => vm::adopted(draft, vm, observed),
+            Effect::Placed(vm) => disk::vm_placed(draft, vm),
+            Effect::TargetReserved(vm) => migration::prepare(draft, vm),
+            Effect::Evacuate(vm, operation) => vm::evacuate(draft, vm, operation),
+            Effect::FailOver(vm, operation) => vm::fail_over(draft, vm, operation),
+            Effect::Recreate(vm, operation, reason) => vm::recreate(draft, vm, operation, &reason),
+            Effect::InstanceReported(seen) => instance::reported(draft, seen),
+            Effect::GuestAbsent(vm) => disk::release_volumes(draft, vm),
+            Effect::Overcommitted(id) => host::mark_overcommitted(draft, id),
+            Effect::DisksCreated(vm) => disk::record_created(draft, vm),
+            Effect::DisksRemoved(vm) => disk::protocol5::record_disks_removed(draft, vm),
+            Effect::StepFailed(vm, reason) => operation::failed(draft, vm, &reason),
+            Effect::MigrationProgress(vm, progress, agent) => {
+                migration::record_progress(draft, vm, progress, agent)
+            }
+            Effect::CopyFailed(vm, ended) => migration::copy_failed(draft, vm, ended),
+            Effect::GuestValidated(vm, liveness) => migration::guest_validated(draft, vm, liveness),
+            Effect::ScheduleChanged(id) => host::schedule_changed(draft, id),
+            Effect::ReturnDrainedVms(host, parent, moves) => {
+                operation::return_drained_vms(draft, host, *parent, moves)
+            }
+            Effect::RunBatch(parent, action, vms) => vm::run_batch(draft, *parent, action, vms),
+            Effect::HostShutdown(host) => vm::shut_down_with_host(draft, host),
+            Effect::DropHostFiles(host) => disk::host_removed(draft, host),
+            Effect::VolumeCopied(id, copied) => operation::copy_progress(draft, id, copied),
+            Effect::DisksCopied(owner, copy, copied) => {
+                disk::copy_progress(draft, owner, copy, copied)
+            }
+            Effect::CopyRemoved(owner, copy, place) => {
+                disk::copy_removed(draft, owner, |location| location.matches(copy, place));
+            }
+            Effect::HostRemoved(id, drain) => operation::host_removed(draft, id, drain),
+            Effect::BeginOperation(operation) => operation::accept(draft, *operation),
+            Effect::ResumeOperation(operation) => operation::occupy(draft, operation),
+            Effect::OperationEnded(operation) => operation::release_subject(draft, &operation),
+            Effect::RestoreDesired(operation) => vm::restore_desired(draft, &operation),
+            Effect::RollBackMigration(vm, reason) => {
+                migration::mark_rolling_back(draft, vm, &reason);
+            }
+            Effect::Notified(operation, result) => operation::notified(draft, operation, result),
+            Effect::RetryInstance(vm) => instance::retry_failed(draft, vm),
+            Effect::Reconfigure(vm, rollback) => disk::reconfigure(draft, vm, rollback),
+            Effect::SpecChanged(vm) => instance::allocate(draft, vm),
+            Effect::NoTarget(vm, reason) => migration::record_no_target(draft, vm, &reason),
+        }
+    }
+}

@@ -1,0 +1,153 @@
+//! The encoding is stable: every later release reads what an earlier one wrote. The golden bytes are committed, and
+//! changing them needs a new protocol version.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt::Write as _,
+};
+
+use novacron_domain::{
+    Revision,
+    codec::{decode, encode},
+    envelope::{Command, Envelope, Request},
+    host::HostCommand,
+    id::Digest,
+    principal::Principal,
+};
+
+use crate::{sample::commands, world::id};
+
+/// The name of a command, such as `vm.create`, from the stored names of its two enum variants.
+fn name_of(command: &Command) -> String {
+    let bytes = encode(command);
+    let (resource, rest) = variant(&bytes);
+    kebab_name(resource, variant(rest).0)
+}
+
+/// Splits off an encoded variant's name: a short string, alone or as the key of a map with one entry.
+fn variant(bytes: &[u8]) -> (&str, &[u8]) {
+    let bytes = bytes.strip_prefix(&[0x81]).unwrap_or(bytes);
+    let (name, rest) = bytes[1..].split_at(usize::from(bytes[0] & 0x1f));
+    (str::from_utf8(name).unwrap(), rest)
+}
+
+fn kebab_name(resource: &str, verb: &str) -> String {
+    let mut name = String::new();
+    for (n, letter) in format!("{resource}.{verb}").char_indices() {
+        if letter.is_uppercase() && n > 0 && !name.ends_with('.') {
+            name.push('-');
+        }
+        name.push(letter.to_ascii_lowercase());
+    }
+    name
+}
+
+fn envelope(command: Command) -> Envelope {
+    let request = Request { id: id(8), digest: Digest::ZERO, since: Some(Revision::new(1, 2)) };
+    let principal = Principal::Credential(id(1));
+    Envelope { at_ms: 1, wall_ms: 2, principal, request: Some(request), trace: None, command }
+}
+
+#[test]
+fn golden_commands() {
+    let mut golden = String::new();
+    for command in commands() {
+        let (name, bytes) = (name_of(&command), encode(&command));
+        let hex: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
+        let _ = writeln!(golden, "{name} {hex}");
+        assert_eq!(decode::<Command>(&bytes).unwrap(), command, "{name}");
+        let envelope = envelope(command);
+        assert_eq!(decode::<Envelope>(&encode(&envelope)).unwrap(), envelope, "{name}");
+    }
+    insta::assert_snapshot!(golden);
+}
+
+/// The variants of `Command`, or of one resource's commands. Taken from the decoder's error about an unknown variant.
+fn variants(resource: Option<&str>) -> Vec<String> {
+    let unknown = BTreeMap::from([("?", ())]);
+    let bytes = match resource {
+        None => encode(&unknown),
+        Some(resource) => encode(&BTreeMap::from([(resource, unknown)])),
+    };
+    let error = decode::<Command>(&bytes).unwrap_err().to_string();
+    let (_, known) = error.split_once("unknown variant `?`, expected").unwrap();
+    known.split('`').skip(1).step_by(2).map(str::to_owned).collect()
+}
+
+#[test]
+fn no_command_lacks_its_golden_bytes() {
+    let golden: BTreeSet<String> = commands().iter().map(name_of).collect();
+    let mut missing = Vec::new();
+    for resource in variants(None) {
+        let all = variants(Some(&resource)).into_iter().map(|verb| kebab_name(&resource, &verb));
+        missing.extend(all.filter(|name| !golden.contains(name)));
+    }
+    assert!(missing.is_empty(), "add one of each to sample.rs: {missing:?}");
+}
+
+/// The decoder fails on unknown data and never skips it.
+#[test]
+fn unknown_fields_and_variants_are_errors() {
+    #[derive(serde::Serialize)]
+    struct Newer {
+        vm: novacron_domain::id::VmId,
+        operation: novacron_domain::id::OperationId,
+        politely: bool,
+    }
+    #[derive(serde::Serialize)]
+    enum Verb {
+        Start(Newer),
+        Hibernate(Newer),
+    }
+    #[derive(serde::Serialize)]
+    enum Resource {
+        Vm(Verb),
+        Cat,
+    }
+    let newer = || Newer { vm: id(1), operation: id(2), politely: true };
+    let cases = [
+        (encode(&Resource::Vm(Verb::Start(newer()))), "unknown field `politely`"),
+        (encode(&Resource::Vm(Verb::Hibernate(newer()))), "unknown variant `Hibernate`"),
+        (encode(&Resource::Cat), "unknown variant `Cat`"),
+        (vec![0xc1], "cannot decode"),
+        (Vec::new(), "cannot decode"),
+    ];
+    for (bytes, expected) in cases {
+        let error = decode::<Command>(&bytes).unwrap_err().to_string();
+        assert!(error.contains(expected), "{error}");
+    }
+    let mut long = encode(&Command::Host(HostCommand::Remove { host: id(1) }));
+    long.push(0);
+    assert!(decode::<Command>(&long).unwrap_err().to_string().contains("left over"));
+}
+
+/// A field that an older release did not write takes its default.
+#[test]
+fn missing_field_takes_its_default() {
+    #[derive(serde::Serialize)]
+    struct Older {
+        at_ms: u64,
+        wall_ms: u64,
+        principal: Principal,
+        command: Command,
+    }
+    let command = Command::Host(HostCommand::Remove { host: id(1) });
+    let older = Older { at_ms: 1, wall_ms: 2, principal: Principal::Node(1), command };
+    assert_eq!(decode::<Envelope>(&encode(&older)).unwrap().request, None);
+}
+
+/// Corrupt input must not cause a panic or a huge allocation.
+#[test]
+fn corrupt_bytes_do_not_panic_and_truncated_ones_are_refused() {
+    for command in commands() {
+        let bytes = encode(&envelope(command));
+        for at in 0..bytes.len() {
+            for flip in [0x01, 0x80, 0xff] {
+                let mut corrupted = bytes.clone();
+                corrupted[at] ^= flip;
+                let _ = decode::<Envelope>(&corrupted);
+            }
+            assert!(decode::<Envelope>(&bytes[..at]).is_err());
+        }
+    }
+}

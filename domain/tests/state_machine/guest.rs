@@ -1,0 +1,245 @@
+//! A guest's CPU model, MAC addresses, cloud-init seed and IP addresses.
+
+use std::net::IpAddr;
+
+use novacron_domain::{
+    Fence,
+    cluster::{PROTOCOL_OLDEST, PROTOCOL_VERSION},
+    envelope::Command,
+    host::{Capability, HostCommand},
+    id::{HostId, VmId},
+    instance::{AddressReport, InstanceCommand, Observed, Place, Report},
+    limit,
+    operation::CopyOverrides,
+    rejected::{Reason, Rejected},
+    vm::{
+        Cpus, Disk, DiskBus, Failover, Firmware, Mac, Network, Nic, SpecPatch, UserData, Vm,
+        VmCommand, VmSpec,
+    },
+};
+
+use crate::world::{World, id, name, rented_spec, spec};
+
+fn create(world: &mut World, n: u128, spec: VmSpec) -> Result<(), Rejected> {
+    let (project, vm_name) = (name("default"), name(&format!("vm{n}")));
+    let (vm, operation) = (id(n), id(n));
+    let create =
+        VmCommand::Create { vm, project, name: vm_name, spec: spec.into(), start: true, operation };
+    world.admin(Command::Vm(create)).map(drop)
+}
+
+fn change(world: &mut World, n: u128, spec: VmSpec) -> Result<(), Rejected> {
+    let patch = SpecPatch { whole: Some(Box::new(spec)), ..SpecPatch::default() };
+    let update = VmCommand::Update { vm: id(n), patch: Box::new(patch), etag: None };
+    world.admin(Command::Vm(update)).map(drop)
+}
+
+fn vm(world: &World, n: u128) -> &Vm {
+    &world.state.vms[&id(n)]
+}
+
+fn send_report(world: &mut World, n: u128, own: &str, models: &[&str]) -> Result<(), Rejected> {
+    let fence = world.state.hosts[&id(n)].fence;
+    let models = models.iter().map(|model| (*model).to_owned()).collect();
+    let cpus = Cpus { own: own.to_owned(), models };
+    world.node(Command::Host(HostCommand::Cpus { host: id(n), fence, cpus })).map(drop)
+}
+
+/// Proposes a placement and returns whether it was accepted.
+fn place(world: &mut World, vm: VmId, host: HostId) -> bool {
+    let place = Place { vm, instance: id(300 + u128::from(world.state.index)), host };
+    world.node(Command::Instance(InstanceCommand::Place(vec![place]))).unwrap();
+    world.state.instance_of(vm).is_some()
+}
+
+fn report(world: &mut World, vm: VmId, observed: Observed) {
+    let row = world.state.instance_of(vm).unwrap().clone();
+    let starts = u32::from(observed == Observed::Running);
+    let report = Report { generation: Some(1), starts, ..Report::new(row.id, row.fence, observed) };
+    world.node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
+}
+
+#[test]
+fn mac_addresses_are_unique_and_survive_an_upgrade() {
+    let nic = || Nic { network: Network::Nat };
+    let with = |count| VmSpec { nics: vec![nic(); count], ..spec() };
+    let mut world = World::at_protocol(PROTOCOL_OLDEST);
+    create(&mut world, 1, with(1)).unwrap();
+    let old = vec![Mac::legacy(id(1), 0)];
+    assert_eq!((vm(&world, 1).nic_macs(), vm(&world, 1).seeded), (old.clone(), false));
+    assert!(vm(&world, 1).macs.is_empty(), "an older node does not know the field");
+    world.state.protocol_version = PROTOCOL_VERSION;
+    create(&mut world, 2, with(2)).unwrap();
+    assert!(vm(&world, 2).seeded);
+    change(&mut world, 1, with(3)).unwrap();
+    let (first, second) = (vm(&world, 1).nic_macs(), vm(&world, 2).nic_macs());
+    assert_eq!((first.len(), &first[..1]), (3, &old[..]), "a NIC keeps its MAC address");
+    let mut all = [first, second].concat();
+    all.sort();
+    all.dedup();
+    assert_eq!(all.len(), 5, "MAC addresses are unique: {all:?}");
+    // An unrelated update keeps the MAC addresses.
+    let before = vm(&world, 2).macs.clone();
+    change(&mut world, 2, VmSpec { memory_mib: 300, ..with(2) }).unwrap();
+    assert_eq!(vm(&world, 2).macs, before);
+}
+
+#[test]
+fn placement_requires_the_cpu_model() {
+    let with = |cpu: &str| VmSpec { cpu: cpu.to_owned(), ..spec() };
+    let mut world = World::new();
+    create(&mut world, 1, spec()).unwrap();
+    assert!(place(&mut world, id(1), id(1)), "a host that reported no CPUs is eligible");
+    send_report(&mut world, 1, "a", &["x86-64-v2", "Nehalem"]).unwrap();
+    send_report(&mut world, 2, "b", &["x86-64-v2", "x86-64-v3"]).unwrap();
+    send_report(&mut world, 3, "a", &[]).unwrap();
+    for (n, cpu, hosts) in [
+        (2, "", [true, true, false]),
+        (3, "x86-64-v3", [false, true, false]),
+        (4, "Nehalem", [true, false, false]),
+        (5, "host", [true, true, true]),
+    ] {
+        for (host, is_allowed) in (1..).zip(hosts) {
+            let mut world = World { state: world.state.clone(), now_ms: world.now_ms };
+            create(&mut world, n, with(cpu)).unwrap();
+            assert_eq!(place(&mut world, id(n), id(host)), is_allowed, "{cpu:?} on {host}");
+        }
+    }
+    // An update to a CPU model that the host lacks is refused.
+    let refused = change(&mut world, 1, with("x86-64-v3")).unwrap_err();
+    assert_eq!(refused.reason, Reason::HostUnfit);
+    assert!(refused.message.contains("h1, which is without CPU x86-64-v3"), "{refused}");
+    change(&mut world, 1, with("Nehalem")).unwrap();
+    let refused = create(&mut world, 9, with("x86 64")).unwrap_err();
+    assert!(refused.to_string().contains("spec.cpu"), "{refused}");
+}
+
+#[test]
+fn placement_requires_the_firmware_and_tpm() {
+    let mut world = World::new();
+    for (n, lacks) in [(1, Capability::Uefi), (2, Capability::Tpm)] {
+        let (host, fence) = (id(n), world.state.hosts[&id(n)].fence);
+        let lacks = [lacks].into();
+        world.node(Command::Host(HostCommand::Capabilities { host, fence, lacks })).unwrap();
+    }
+    let uefi = VmSpec { firmware: Firmware::Uefi, ..spec() };
+    let tpm = VmSpec { tpm: true, ..spec() };
+    for (wanted, hosts) in [(&uefi, [false, true, true]), (&tpm, [true, false, true])] {
+        for (host, is_allowed) in (1..).zip(hosts) {
+            let mut world = World { state: world.state.clone(), now_ms: world.now_ms };
+            create(&mut world, 1, wanted.clone()).unwrap();
+            assert_eq!(place(&mut world, id(1), id(host)), is_allowed, "{wanted:?} on {host}");
+        }
+    }
+}
+
+#[test]
+fn incompatible_hardware_options_are_refused() {
+    let disks = |count| vec![Disk { size_mib: 1 }; count];
+    let sata = |count| VmSpec { disk_bus: DiskBus::Sata, disks: disks(count), ..spec() };
+    let pool = Some(name("shared"));
+    for (wanted, field) in [
+        (VmSpec { firmware: Firmware::Uefi, tpm: true, ..spec() }, ""),
+        (
+            VmSpec { firmware: Firmware::UefiSecure, ..spec() },
+            "spec.firmware: image tiny is a kernel",
+        ),
+        (sata(4), ""),
+        (sata(5), "spec.disk_bus"),
+        (VmSpec { tpm: true, failover: Failover::Rebuild, ..spec() }, ""),
+        (VmSpec { tpm: true, failover: Failover::Restart, pool, ..spec() }, "spec.tpm"),
+        (VmSpec { tpm: true, ..rented_spec(1) }, "spec.rent: a VM with a TPM"),
+    ] {
+        let refused = create(&mut World::new(), 1, wanted.clone()).err();
+        let message = refused.map(|refused| refused.to_string()).unwrap_or_default();
+        assert!(
+            message.contains(field) && message.is_empty() == field.is_empty(),
+            "{wanted:?}: {message}"
+        );
+    }
+}
+
+/// A guest with the CPU model `host` migrates only to a host with the same CPU.
+#[test]
+fn guest_with_host_cpu_migrates_only_to_the_same_cpu() {
+    for (own, is_allowed) in [("a", true), ("b", false)] {
+        let mut world = World::new();
+        send_report(&mut world, 1, "a", &["x86-64-v2"]).unwrap();
+        send_report(&mut world, 2, own, &["x86-64-v2"]).unwrap();
+        create(&mut world, 1, VmSpec { cpu: "host".to_owned(), ..spec() }).unwrap();
+        assert!(place(&mut world, id(1), id(1)));
+        report(&mut world, id(1), Observed::Ready);
+        report(&mut world, id(1), Observed::Running);
+        let overrides = CopyOverrides::default();
+        let migrate =
+            VmCommand::Migrate { vm: id(1), to: None, overrides, priority: 0, operation: id(7) };
+        world.admin(Command::Vm(migrate)).unwrap();
+        let place = Place { vm: id(1), instance: id(900), host: id(2) };
+        world.node(Command::Instance(InstanceCommand::Reserve(vec![place]))).unwrap();
+        assert_eq!(world.state.secondary_of(id(1)).is_some(), is_allowed, "to {own}");
+    }
+}
+
+#[test]
+fn ip_addresses_are_kept_only_while_the_guest_runs() {
+    let mut world = World::new();
+    create(&mut world, 1, spec()).unwrap();
+    place(&mut world, id(1), id(1));
+    let ip = |n: u8| vec![IpAddr::from([10, 0, 0, n])];
+    let send_report = |world: &mut World, fence: Option<Fence>, addresses: Vec<IpAddr>| {
+        let instance = world.state.instance_of(id(1)).unwrap().clone();
+        let row = AddressReport {
+            instance: instance.id,
+            fence: fence.unwrap_or(instance.fence),
+            addresses,
+        };
+        world.node(Command::Instance(InstanceCommand::Addresses(vec![row]))).unwrap();
+        world.state.instance_of(id(1)).unwrap().addresses.clone()
+    };
+    assert!(send_report(&mut world, None, ip(1)).is_empty(), "there is no guest yet");
+    report(&mut world, id(1), Observed::Ready);
+    report(&mut world, id(1), Observed::Running);
+    assert_eq!(send_report(&mut world, None, ip(2)), ip(2));
+    assert_eq!(send_report(&mut world, Some(Fence::new(1, 1)), ip(3)), ip(2), "the fence is stale");
+    let many = (0..99).flat_map(ip).collect();
+    assert_eq!(send_report(&mut world, None, many).len(), limit::ADDRESSES_MAX);
+    report(&mut world, id(1), Observed::Stopped(novacron_domain::instance::Ended::Shutdown));
+    assert!(world.state.instance_of(id(1)).unwrap().addresses.is_empty());
+}
+
+/// A command with a field that older nodes cannot decode requires protocol 5.
+#[test]
+fn new_fields_wait_for_their_protocol() {
+    let compressed: &[u8] = &[0x1f, 0x8b, 0, 0xff];
+    for (spec, expected) in [
+        (spec(), 4),
+        (VmSpec { user_data: "#cloud-config".to_owned().into(), ..spec() }, 4),
+        (VmSpec { user_data: UserData::from(compressed), ..spec() }, 5),
+        (VmSpec { cpu: "host".to_owned(), ..spec() }, 5),
+        (VmSpec { network_config: "version: 2".to_owned(), ..spec() }, 5),
+        (VmSpec { firmware: Firmware::Uefi, ..spec() }, 5),
+        (VmSpec { tpm: true, ..spec() }, 5),
+        (VmSpec { disk_bus: DiskBus::Sata, ..spec() }, 5),
+    ] {
+        let patch = SpecPatch { whole: Some(Box::new(spec.clone())), ..SpecPatch::default() };
+        let (vm, project, operation) = (id(1), name("default"), id(1));
+        let create = VmCommand::Create {
+            vm,
+            project,
+            name: name("web"),
+            spec: spec.into(),
+            start: true,
+            operation,
+        };
+        let update = VmCommand::Update { vm, patch: Box::new(patch), etag: None };
+        for command in [create, update] {
+            let command = Command::Vm(command);
+            assert_eq!(command.protocol(), expected, "{command:?}");
+        }
+    }
+    let mut world = World::at_protocol(PROTOCOL_OLDEST);
+    let nul = || VmSpec { user_data: UserData::from(&b"a\0"[..]), ..spec() };
+    assert_eq!(create(&mut world, 1, nul()).unwrap_err().reason, Reason::Invalid);
+    world.state.protocol_version = PROTOCOL_VERSION;
+    create(&mut world, 1, nul()).unwrap();
+}

@@ -1,0 +1,99 @@
+//! Long random histories.
+//!
+//! The effect of an entry at a given protocol must never change. A history's hash covers every row that an entry
+//! changed. If a line of the snapshot changes for protocol 4 or 5, nodes of an older release would diverge from this
+//! one.
+//!
+//! To run more: `HISTORY_SEEDS=300 HISTORY_STEPS=600 scripts/cargo-all test --test state_machine history::`
+
+use std::{collections::BTreeMap, fmt::Write as _};
+
+use novacron_domain::{
+    cluster::{PROTOCOL_OLDEST, PROTOCOL_VERSION},
+    invariant,
+};
+
+use crate::random_cluster::RandomCluster;
+
+fn number(variable: &str, default: u64) -> u64 {
+    std::env::var(variable).map_or(default, |text| text.parse().unwrap())
+}
+
+#[test]
+fn hashes_of_long_histories_are_stable() {
+    let (seeds, steps) = (number("HISTORY_SEEDS", 24), number("HISTORY_STEPS", 600));
+    let mut table = String::new();
+    let mut accepted: BTreeMap<&str, u32> = BTreeMap::new();
+    let mut ended: BTreeMap<String, u32> = BTreeMap::new();
+    for protocol in PROTOCOL_OLDEST..=PROTOCOL_VERSION {
+        for seed in 0..seeds {
+            let mut cluster = RandomCluster::new(seed, protocol);
+            for step in 0..steps {
+                cluster.step();
+                if step % 50 == 0 {
+                    invariant::check(cluster.state()).unwrap();
+                }
+            }
+            cluster.accepted.iter().for_each(|(what, n)| *accepted.entry(what).or_default() += n);
+            for row in cluster.state().operations.values() {
+                *ended
+                    .entry(format!("{} {}", row.kind.as_str(), row.status.as_str()))
+                    .or_default() += 1;
+            }
+            let _ = writeln!(table, "{protocol} {seed} {}", cluster.state().chain);
+        }
+    }
+    println!("{accepted:#?}\n{ended:#?}");
+    if seeds == 24 && steps == 600 {
+        insta::assert_snapshot!(table);
+    } else {
+        println!("{table}");
+    }
+}
+
+/// Every third cluster starts at the oldest protocol and is upgraded halfway.
+#[test]
+fn invariants_hold_in_random_histories() {
+    let (seeds, steps) = (number("HISTORY_SEEDS", 12), number("HISTORY_STEPS", 600));
+    let mut accepted: BTreeMap<&str, u32> = BTreeMap::new();
+    for seed in 0..seeds {
+        let is_old = seed % 3 == 1;
+        let protocol = if is_old { PROTOCOL_OLDEST } else { PROTOCOL_VERSION };
+        let mut cluster = RandomCluster::with_all_commands(seed, protocol);
+        for step in 1..=steps {
+            if is_old && step == steps / 2 {
+                cluster.upgrade();
+            }
+            if !is_old && step % 250 == 0 {
+                cluster.restore();
+            }
+            cluster.step();
+            if step % 10 == 0 {
+                let last = cluster.entries.last().map(|entry| &entry.envelope.command);
+                let checked = invariant::check(cluster.state());
+                checked.unwrap_or_else(|broken| {
+                    panic!("seed {seed}, step {step}: {broken} after {last:?}")
+                });
+            }
+        }
+        cluster.accepted.iter().for_each(|(what, n)| *accepted.entry(what).or_default() += n);
+    }
+    println!("{accepted:#?}");
+}
+
+#[test]
+fn nothing_hangs_once_all_faults_are_healed() {
+    let (seeds, steps) = (number("HISTORY_SEEDS", 24), number("HISTORY_STEPS", 300));
+    for seed in 0..seeds {
+        let mut cluster = RandomCluster::with_all_commands(seed, PROTOCOL_VERSION);
+        for step in 1..=steps {
+            if seed % 4 == 0 && step == steps / 2 {
+                cluster.restore();
+            }
+            cluster.step();
+        }
+        cluster.recover();
+        let unfinished = cluster.unfinished();
+        assert!(unfinished.is_empty(), "seed {seed}:\n{}", unfinished.join("\n"));
+    }
+}

@@ -1,0 +1,261 @@
+//! Hosts: the encoding of their rows, expired leases, and capabilities.
+
+use std::fmt::Write as _;
+
+use novacron_domain::{
+    codec::{decode, encode},
+    envelope::Command,
+    host::{Capability, Capacity, Fencing, Grant, Host, HostCommand, Schedule, Status},
+    instance::{Action, InstanceCommand, Observed, Place, Report},
+    node::{Node, NodeCommand},
+    operation::CopyOverrides,
+    principal::Principal,
+    rejected::{Reason, Rejected},
+    vm::{Cpus, Phase, VmCommand, VmSpec},
+};
+
+use crate::world::{World, grant, id, name, rented_spec, spec};
+
+fn create(vm: u128) -> Command {
+    create_as(vm, spec())
+}
+
+fn create_as(vm: u128, spec: VmSpec) -> Command {
+    Command::Vm(VmCommand::Create {
+        vm: id(vm),
+        project: name("default"),
+        name: name(&format!("vm{vm}")),
+        spec: spec.into(),
+        start: true,
+        operation: id(100 + vm),
+    })
+}
+
+fn place(vm: u128, host: u128) -> Command {
+    let place = Place { vm: id(vm), instance: id(200 + vm), host: id(host) };
+    Command::Instance(InstanceCommand::Place(vec![place]))
+}
+
+/// The grant of a host that has rebooted with less memory than its VMs need.
+fn smaller(n: u128) -> Command {
+    let Command::Host(HostCommand::Grant(original)) = grant(n) else { panic!("no grant") };
+    let capacity = Capacity { memory_mib: 128, ..original.capacity };
+    let reserved = Capacity { memory_mib: 64, ..Capacity::default() };
+    let boot = id(n + 10);
+    Command::Host(HostCommand::Grant(Box::new(Grant {
+        capacity,
+        reserved,
+        boot,
+        foreign: 3,
+        ..*original
+    })))
+}
+
+/// Older nodes read these bytes, and the history's hash covers them.
+#[test]
+fn rows_of_machines_keep_their_bytes() {
+    let mut world = World::at_protocol(5);
+    let (host, fence) = (id(1), world.state.hosts[&id(1)].fence);
+    let cpus = Cpus { own: "EPYC-1".into(), models: ["x86-64-v2".into()].into() };
+    let labels = [(name("rack").into(), Some("r1".to_owned()))].into();
+    let pools = [(name("shared"), id(5))].into();
+    let (drain, draining) = (Some(id(9)), Schedule::Draining);
+    let steps = [
+        ("labelled", Command::Host(HostCommand::Label { host, labels })),
+        ("with pools", Command::Host(HostCommand::Pools { host, fence, pools })),
+        ("with CPUs", Command::Host(HostCommand::Cpus { host, fence, cpus })),
+        (
+            "guarded",
+            Command::Host(HostCommand::Fencing { host, fence, fencing: Fencing::Watchdog }),
+        ),
+        ("with a VM", create(1)),
+        ("booked", place(1, 1)),
+        (
+            "drained",
+            Command::Host(HostCommand::Schedule { host, schedule: draining, operation: drain }),
+        ),
+        ("smaller", smaller(1)),
+        ("off", Command::Host(HostCommand::ConfirmDead { host, boot: id(11) })),
+    ];
+    let mut golden = String::new();
+    let mut record = |what: &str, world: &World| {
+        let row = &world.state.hosts[&id(1)];
+        let bytes = encode(&**row);
+        assert_eq!(decode::<Host>(&bytes).unwrap(), **row, "{what}");
+        let hex: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
+        let _ = writeln!(golden, "{what}: {hex}");
+    };
+    record("granted", &world);
+    for (what, command) in steps {
+        if what == "off" {
+            world.tick(3_600_000);
+            record("lost", &world);
+        }
+        let by_node = matches!(
+            command,
+            Command::Instance(_)
+                | Command::Host(
+                    HostCommand::Grant(_)
+                        | HostCommand::Pools { .. }
+                        | HostCommand::Cpus { .. }
+                        | HostCommand::Fencing { .. }
+                )
+        );
+        let result = if by_node { world.node(command) } else { world.admin(command) };
+        result.unwrap();
+        record(what, &world);
+    }
+    insta::assert_snapshot!(golden);
+}
+
+/// Creates a VM, places it on the host and reports it as running.
+fn run(world: &mut World, vm: u128, host: u128) {
+    world.admin(create(vm)).unwrap();
+    world.node(place(vm, host)).unwrap();
+    for observed in [Observed::Ready, Observed::Running] {
+        let row = world.state.instance_of(id(vm)).unwrap();
+        let report = Report { generation: Some(1), ..Report::new(row.id, row.fence, observed) };
+        world.node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
+    }
+}
+
+#[test]
+fn expired_lease_makes_a_machine_lost_and_a_zone_unattended() {
+    let cases = [
+        (false, Status::Lost, Phase::Unknown, false),
+        (true, Status::Unattended, Phase::Running, true),
+    ];
+    for (is_rented, status, phase, accepts_vms) in cases {
+        let mut world = World::new();
+        run(&mut world, 1, 1);
+        if is_rented {
+            world.make_zone(1);
+        }
+        let row = Host::clone(&world.state.hosts[&id(1)]);
+        assert_eq!(decode::<Host>(&encode(&row)).unwrap(), row);
+        world.tick(3_600_000);
+        assert_eq!(world.state.hosts[&id(1)].status, status);
+        assert_eq!(world.state.phase(&world.state.vms[&id(1)]), phase);
+        let next = world.state.next_action(world.state.instance_of(id(1)).unwrap());
+        assert_eq!(next, Action::Idle, "no node drives the host");
+        world.admin(create_as(2, rented_spec(10_000))).unwrap();
+        world.node(place(2, 1)).unwrap();
+        assert_eq!(world.state.instance_of(id(2)).is_some(), accepts_vms);
+        // A grant to another node does not change the host's kind.
+        let second = Node { id: 2, name: name("n2"), ..Node::clone(&world.state.nodes[&1]) };
+        world.state.nodes.insert(2, second.into());
+        world.apply(Principal::Node(2), None, grant(1)).reply.unwrap();
+        let host = &world.state.hosts[&id(1)];
+        assert_eq!(
+            (host.node, host.status, host.machine().is_some()),
+            (2, Status::Ready, !is_rented)
+        );
+        assert_eq!(world.state.phase(&world.state.vms[&id(1)]), Phase::Running);
+    }
+}
+
+/// Another node takes over the zones once no call of the removed node can still take effect.
+#[test]
+fn node_that_drives_only_zones_can_be_removed() {
+    for is_rented in [false, true] {
+        let mut world = World::new();
+        run(&mut world, 1, 1);
+        if is_rented {
+            world.make_zone(1);
+        }
+        let second = Node { id: 2, name: name("n2"), ..Node::clone(&world.state.nodes[&1]) };
+        world.state.nodes.insert(2, second.into());
+        let host = Host { node: 2, ..Host::clone(&world.state.hosts[&id(1)]) };
+        world.state.hosts.insert(host.id, host.into());
+        let removed = world.admin(Command::Node(NodeCommand::Remove { node: 2 }));
+        assert_eq!(removed.is_ok(), is_rented, "{removed:?}");
+        if !is_rented {
+            continue;
+        }
+        assert_eq!(world.node(grant(1)).unwrap_err().reason, Reason::Fenced);
+        world.tick(3_600_000);
+        world.node(grant(1)).unwrap();
+        assert_eq!(world.state.hosts[&id(1)].node, 1);
+    }
+}
+
+#[test]
+fn zone_cannot_be_confirmed_dead() {
+    let mut world = World::new();
+    world.make_zone(1);
+    world.tick(3_600_000);
+    let confirm = |n| Command::Host(HostCommand::ConfirmDead { host: id(n), boot: id(n) });
+    let refused = world.admin(confirm(1)).unwrap_err();
+    assert_eq!(refused.message, "host h1 is rented; its VMs run even if no node drives it");
+    world.admin(confirm(2)).unwrap();
+}
+
+fn migrate(world: &mut World, to: Option<u128>) -> Result<(), Rejected> {
+    let (vm, to, overrides) = (id(1), to.map(id), CopyOverrides::default());
+    let migrate = VmCommand::Migrate { vm, to, overrides, priority: 100, operation: id(900) };
+    world.admin(Command::Vm(migrate)).map(drop)
+}
+
+/// Hosts 1 and 3 run the simulator, and host 2 runs libvirt. A VM runs on host 1.
+fn mixed(protocol: u32) -> World {
+    let mut world = World::at_protocol(protocol);
+    let Command::Host(HostCommand::Grant(second)) = grant(2) else { panic!("no grant") };
+    let second = Grant { driver: name("libvirt"), ..*second };
+    world.node(Command::Host(HostCommand::Grant(Box::new(second)))).unwrap();
+    run(&mut world, 1, 1);
+    world
+}
+
+#[test]
+fn migration_requires_the_same_driver() {
+    // Protocol 4 accepted another driver, and must keep doing so.
+    for (protocol, to_other) in [(4, true), (5, false)] {
+        let mut world = mixed(protocol);
+        match migrate(&mut world, Some(2)) {
+            Ok(()) => assert!(to_other),
+            Err(refused) => {
+                let expected = "host h2 cannot run VM vm1: with another hypervisor (libvirt)";
+                assert_eq!((to_other, &*refused.message), (false, expected));
+                migrate(&mut world, None).unwrap();
+            }
+        }
+        let reserve = |host| {
+            let place = Place { vm: id(1), instance: id(300), host: id(host) };
+            Command::Instance(InstanceCommand::Reserve(vec![place]))
+        };
+        world.node(reserve(2)).unwrap();
+        assert_eq!(world.state.secondary_of(id(1)).is_some(), to_other, "protocol {protocol}");
+        world.node(reserve(3)).unwrap();
+        assert!(world.state.secondary_of(id(1)).is_some());
+    }
+}
+
+#[test]
+fn command_that_needs_a_missing_capability_is_refused() {
+    let no_pause = "the driver of host h1 (simulator) cannot pause VMs; stop the VM instead";
+    let no_migration =
+        "the driver of host h1 (simulator) cannot migrate VMs; recreate the VM on another host";
+    let no_target = "host h3 cannot run VM vm1: unable to migrate VMs";
+    // The host, the capabilities that it lacks, and the errors for a pause and for a migration to host 3.
+    let cases = [
+        (1, vec![], "", ""),
+        (1, vec![Capability::Pause], no_pause, ""),
+        (1, vec![Capability::Migrate], "", no_migration),
+        (3, Capability::ALL.to_vec(), "", no_target),
+    ];
+    for (n, lacks, to_pause, to_migrate) in cases {
+        let error_of = |what: fn(&mut World) -> Result<(), Rejected>| {
+            let mut world = mixed(5);
+            let (host, fence) = (id(n), world.state.hosts[&id(n)].fence);
+            let lacks = lacks.iter().copied().collect();
+            world.node(Command::Host(HostCommand::Capabilities { host, fence, lacks })).unwrap();
+            what(&mut world).err().map(|refused| refused.message).unwrap_or_default()
+        };
+        let pause = |world: &mut World| {
+            let pause = VmCommand::Pause { vm: id(1), operation: id(900) };
+            world.admin(Command::Vm(pause)).map(drop)
+        };
+        assert_eq!(error_of(pause), to_pause);
+        assert_eq!(error_of(|world| migrate(world, Some(3))), to_migrate);
+    }
+}

@@ -1,0 +1,38 @@
+//! An idle cluster emits no events, so the actors of its nodes can sleep.
+
+use novacron_domain::{
+    envelope::Command,
+    host::HostCommand,
+    node::{Health, NodeCommand, OwnCondition},
+};
+
+use crate::world::{World, health};
+
+/// Simulates one idle second: lease renewals, a health report and a tick.
+fn second(world: &mut World) {
+    let leases = world.state.leases.iter().map(|(host, lease)| (*host, lease.fence));
+    let renew = HostCommand::Renew(leases.collect());
+    world.node(Command::Host(renew)).unwrap();
+    let report = Health {
+        condition: Some(OwnCondition {
+            wall_ms: 1_700_000_000_000 + world.now_ms,
+            slowest_sync_ms: 1,
+            certificate_until_wall_ms: 1_800_000_000_000,
+        }),
+        ..health(1)
+    };
+    world.node(Command::Node(NodeCommand::Report(Box::new(report)))).unwrap();
+    world.tick(1_000);
+}
+
+#[test]
+fn renewals_health_reports_and_ticks_emit_no_events() {
+    for protocol in [4, 5] {
+        let mut world = World::at_protocol(protocol);
+        second(&mut world);
+        let (newest, now_ms) = (world.state.events.newest(), world.state.now_ms);
+        (0..60).for_each(|_| second(&mut world));
+        assert_eq!(world.state.events.newest(), newest, "protocol {protocol}");
+        assert_eq!(world.state.now_ms, now_ms + 60_000);
+    }
+}

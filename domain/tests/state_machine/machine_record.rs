@@ -1,0 +1,131 @@
+//! The record of a rented machine determines its price, how it reboots, and the types that it can change to.
+
+use std::sync::Arc;
+
+use novacron_domain::{
+    envelope::Command,
+    instance::{Action, Failure, InstanceCommand, Observed, Phase, Report},
+    provider::ProviderCommand,
+    rental::MachineRecord,
+    vm::{VmCommand, VmSpec},
+};
+
+use crate::{
+    rental::{grant_default_zone, machine, report_state, resize, run, with_provider},
+    world::{World, id, rented_spec},
+};
+
+fn running(mut world: World, vcpus: u32) -> World {
+    grant_default_zone(&mut world);
+    run(&mut world, 1, VmSpec { vcpus, ..rented_spec(90_000) });
+    world
+}
+
+fn record(world: &World, machine: &str) -> MachineRecord {
+    let since = world.state.instance_of(id(1)).unwrap().rental.as_ref().unwrap().since;
+    let (id, machine) = ("i-1".to_owned(), machine.to_owned());
+    MachineRecord { id, since, machine, disk_mib: 0, graceful_reboot: true }
+}
+
+fn report(world: &mut World, observed: Observed, machine: MachineRecord, failure: Option<Failure>) {
+    let row = world.state.instance_of(id(1)).unwrap();
+    let machine = Some(Arc::new(machine));
+    let report = Report { machine, failure, ..Report::new(row.id, row.fence, observed) };
+    let command = Command::Instance(InstanceCommand::Report(vec![report]));
+    assert_eq!(command.protocol(), 6);
+    world.node(command).unwrap();
+}
+
+fn cost(world: &World) -> u64 {
+    world.state.rented_from(id(1)).price_micros_per_hour
+}
+
+#[test]
+fn missing_machine_that_reappears_is_counted_again() {
+    use novacron_domain::instance::Ended::Crashed;
+    // The protocol when the machine went missing, its observed state and phase when it is found, and its price after
+    // the list price has doubled.
+    for (protocol, observed, phase, price) in [
+        (6, Observed::Running, Phase::Running, 10_000),
+        (6, Observed::Stopped(Crashed), Phase::Stopped, 10_000),
+        (5, Observed::Running, Phase::Running, 20_000),
+    ] {
+        let mut world = World::at_protocol(protocol);
+        world.add_provider();
+        let mut world = running(world, 1);
+        let seen = record(&world, "m1");
+        report_state(&mut world, 1, Observed::Absent, None);
+        assert_eq!(cost(&world), 0);
+        let lost = &world.state.instance_of(id(1)).unwrap().lost_rental;
+        assert_eq!(lost.is_some(), protocol == 6);
+        world.state.protocol_version = 6;
+        let adjust = ProviderCommand::AdjustPrices { provider: id(1), percent: 100 };
+        world.admin(Command::Provider(adjust)).unwrap();
+        report(&mut world, observed, seen.clone(), None);
+        let row = world.state.instance_of(id(1)).unwrap();
+        assert_eq!((row.phase, cost(&world)), (phase, price), "{protocol} {observed:?}");
+        assert!(world.state.has_machine(id(1), seen.since));
+        assert_eq!(row.machine.as_deref(), Some(&seen));
+    }
+}
+
+#[test]
+fn a_reboot_stops_the_machine_only_if_the_provider_cannot_do_it() {
+    for (graceful_reboot, vcpus, in_place) in [(true, 1, true), (true, 2, false), (false, 1, false)]
+    {
+        let mut world = running(with_provider(), 1);
+        let seen = MachineRecord { graceful_reboot, ..record(&world, "m1") };
+        report(&mut world, Observed::Running, seen, None);
+        resize(&mut world, vcpus).unwrap();
+        let reboot = VmCommand::Reboot { vm: id(1), force: false, operation: id(900) };
+        world.admin(Command::Vm(reboot)).unwrap();
+        let next = world.state.next_action(world.state.instance_of(id(1)).unwrap());
+        assert_eq!(next == Action::Reboot, in_place, "{graceful_reboot} {vcpus}: {next:?}");
+    }
+}
+
+#[test]
+fn a_new_type_must_hold_the_machines_disk() {
+    // The types' disk size per CPU, the machine's disk size, and the type after a resize from 2 CPUs to 1.
+    for (per_cpu_mib, disk_mib, expected) in [
+        (100, 0, Some("m1 0.01/h")),
+        (100, 100, Some("m1 0.01/h")),
+        (100, 200, Some("m2 0.03/h")),
+        (100, 500, None),
+        (0, 200, Some("m1 0.01/h")),
+    ] {
+        let mut world = running(with_provider(), 2);
+        let (provider, region) = (id(1), "north".to_owned());
+        let mut offers = world.state.regions[&(provider, region.clone())].offers.clone();
+        offers.iter_mut().for_each(|offer| offer.disk_mib = offer.vcpus * per_cpu_mib);
+        let read = ProviderCommand::Offers { provider, region, offers, priced_wall_ms: 2 };
+        let read = Command::Provider(read);
+        assert_eq!(read.protocol(), if per_cpu_mib > 0 { 6 } else { 5 });
+        world.node(read).unwrap();
+        let seen = MachineRecord { disk_mib, ..record(&world, "m2") };
+        report(&mut world, Observed::Running, seen, None);
+        match resize(&mut world, 1) {
+            Ok(()) => assert_eq!(machine(&world.state, 1).as_deref(), expected, "{disk_mib}"),
+            Err(refused) => {
+                let has_reason = refused.message.contains("a disk of at least 500 MiB");
+                assert!(has_reason && expected.is_none(), "{refused:?}");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_refused_resize_keeps_the_old_price() {
+    let mut world = running(with_provider(), 2);
+    resize(&mut world, 1).unwrap();
+    let failure = Failure { permanent: false, message: "refused".to_owned(), refused: false };
+    let seen = record(&world, "m2");
+    report(&mut world, Observed::Running, seen, Some(failure));
+    let row = world.state.instance_of(id(1)).unwrap();
+    let current = row.current_rental().unwrap();
+    assert_eq!((&*current.machine, current.price_micros_per_hour), ("m2", 30_000));
+    assert_eq!((cost(&world), row.failure.as_deref()), (30_000, Some("refused")));
+    assert_eq!(world.state.next_action(row), Action::Idle);
+    resize(&mut world, 2).unwrap();
+    assert_eq!(world.state.instance_of(id(1)).unwrap().failure, None);
+}

@@ -1,0 +1,55 @@
+//! Black-box tests of the state machine: golden encodings, transition tables, transcripts and properties.
+#![allow(clippy::unwrap_used, clippy::panic, reason = "a panic fails the test")]
+#![allow(clippy::wildcard_enum_match_arm, reason = "tests pick the variants they are about")]
+
+mod absence;
+mod adopt;
+mod affinity;
+mod alert;
+mod batch;
+mod canary;
+mod data_key;
+mod deletion_event;
+mod disk_move;
+mod disks;
+mod duplicate;
+mod encoding;
+mod event_history;
+mod failing_provider;
+mod free_space;
+mod guest;
+mod history;
+mod host;
+mod idle;
+mod image;
+mod late_changes;
+mod lock;
+mod machine_record;
+mod members;
+mod migration;
+mod migration_policy;
+mod pending_events;
+mod pool;
+mod project;
+mod property;
+mod protocol;
+mod provider_deletion;
+mod pruning;
+mod quota;
+mod random_cluster;
+mod removal;
+mod rental;
+mod restore;
+mod sample;
+mod schema;
+mod session;
+mod shares;
+mod shortage;
+mod sign_in;
+mod spot;
+mod table;
+mod tenants;
+mod transcript;
+mod unprepared;
+mod volumes;
+mod world;

@@ -1,0 +1,100 @@
+//! Cluster members: stale reports of full disks, removal of voters, and clock skew.
+
+use std::collections::BTreeSet;
+
+use novacron_domain::{
+    alert::AlertCommand,
+    cluster::PROTOCOL_OLDEST,
+    envelope::Command,
+    id::NodeId,
+    limit,
+    node::{Health, Node, NodeCommand, OwnCondition},
+    principal::Principal,
+    project::ProjectCommand,
+    rejected::Reason,
+};
+
+use crate::world::{World, health, name};
+
+fn grow(world: &mut World) -> Option<Reason> {
+    let project = name(&format!("p{}", world.state.index));
+    let create = Command::Project(ProjectCommand::Create { name: project });
+    world.admin(create).err().map(|refused| refused.reason)
+}
+
+#[test]
+fn stale_report_of_a_full_disk_stops_blocking_growth() {
+    for (protocol, later) in [(PROTOCOL_OLDEST, Some(Reason::DiskFull)), (5, None)] {
+        let mut world = World::at_protocol(protocol);
+        let condition =
+            OwnCondition { wall_ms: 0, slowest_sync_ms: 0, certificate_until_wall_ms: 0 };
+        let report =
+            NodeCommand::Report(Box::new(Health { condition: Some(condition), ..health(97) }));
+        world.node(Command::Node(report)).unwrap();
+        assert_eq!(grow(&mut world), Some(Reason::DiskFull));
+        world.tick(limit::CONDITION_TTL_MS + 1);
+        assert_eq!(grow(&mut world), later, "protocol {protocol}");
+    }
+}
+
+#[test]
+fn a_voter_that_is_needed_is_not_removed() {
+    let mut world = World::new();
+    let voters = |needed: &[NodeId]| {
+        let needed: BTreeSet<NodeId> = needed.iter().copied().collect();
+        Command::Alert(AlertCommand::Voters { unreachable: 1, failure_tolerance: 0, needed })
+    };
+    assert_eq!((voters(&[]).protocol(), voters(&[1]).protocol()), (PROTOCOL_OLDEST, 5));
+    let remove = || Command::Node(NodeCommand::Remove { node: 1 });
+    world.node(voters(&[1])).unwrap();
+    let refused = world.admin(remove()).unwrap_err();
+    assert!(refused.message.contains("bring them back or remove them first"), "{refused}");
+    world.node(voters(&[])).unwrap();
+    let refused = world.admin(remove()).unwrap_err();
+    assert!(refused.message.contains("the last node"), "{refused}");
+}
+
+/// Each case has the leader's clock, the clocks that nodes reported, and the wall time of the leader's entries.
+#[test]
+fn leader_clock_is_clamped_to_that_of_the_majority() {
+    const NOW: u64 = 1_800_000_000_000;
+    const DAY: u64 = 86_400_000;
+    const SKEW_MAX: u64 = limit::CLOCK_SKEW_MS_MAX;
+    let table: [(u64, &[u64], u64); 7] = [
+        // Too few nodes have reported their clocks.
+        (NOW + DAY, &[], NOW + DAY),
+        (NOW, &[NOW + DAY], NOW),
+        // A small skew is tolerated.
+        (NOW + 900, &[NOW, NOW, NOW], NOW + 900),
+        (NOW + DAY, &[NOW + DAY, NOW, NOW], NOW + SKEW_MAX),
+        (NOW - DAY, &[NOW - DAY, NOW, NOW + 5], NOW - SKEW_MAX),
+        // With two nodes, either clock may be right.
+        (NOW + DAY, &[NOW + DAY, NOW], NOW + DAY),
+        (NOW + 2 * DAY, &[NOW + DAY, NOW], NOW + DAY + SKEW_MAX),
+    ];
+    for (own, reported, expected) in table {
+        let mut world = World::new();
+        let node = world.state.nodes[&1].clone();
+        let nodes: u64 = if reported.len() == 2 { 2 } else { 3 };
+        for id in 1..=nodes {
+            let node = Node { id, name: name(&format!("n{id}")), ..Node::clone(&node) };
+            world.state.nodes.insert(id, node.into());
+        }
+        for (id, wall_ms) in (1..).zip(reported) {
+            let condition = OwnCondition {
+                wall_ms: *wall_ms,
+                slowest_sync_ms: 0,
+                certificate_until_wall_ms: 0,
+            };
+            let report = Command::Node(NodeCommand::Report(Box::new(Health {
+                condition: Some(condition),
+                ..health(0)
+            })));
+            world.apply(Principal::Node(id), None, report).reply.unwrap();
+        }
+        let state = &world.state;
+        assert_eq!(state.wall_ms(state.now_ms, own), expected, "{own} and {reported:?}");
+        // The reported clocks advance with lease time.
+        assert_eq!(state.wall_ms(state.now_ms + 70, own + 70), expected + 70);
+    }
+}

@@ -1,0 +1,433 @@
+//! For any sequence of commands, the invariants hold (`World` checks them after every entry), two nodes reach the same
+//! state, and a retried request takes effect once.
+
+use std::sync::Arc;
+
+use novacron_domain::{
+    Applier, Revision, State,
+    alert::{AlertCommand, Rule, RuleCondition, Severity, Signal},
+    cluster::ClusterCommand,
+    envelope::{Command, Envelope, Request},
+    host::{HostCommand, Schedule},
+    id::Digest,
+    image::ImageCommand,
+    instance::{Ended, Failure, InstanceCommand, Observed, Place, Report},
+    limit,
+    operation::{Class, OperationCommand, Status},
+    principal::{Access, Principal},
+    project::{ProjectCommand, Quota},
+    rejected::Reason,
+    setting::SettingCommand,
+    state::Loader,
+    vm::{RunPolicy, SpecPatch, VmCommand},
+};
+use proptest::prelude::*;
+
+use crate::{
+    quota::exceeded,
+    world::{World, check_refusal, grant, id, image, name, spec},
+};
+
+/// One random step. Numbers are mapped to a few objects, so that steps often hit the same one.
+#[derive(Clone, Debug)]
+enum Step {
+    Create { vm: u8, memory: u8, policy: u8, start: bool },
+    Verb { vm: u8, verb: u8 },
+    Patch { vm: u8, memory: u8 },
+    Place { vm: u8, host: u8 },
+    Report { vm: u8, observed: u8, failure: u8, stale: bool },
+    Cancel { back: u8 },
+    HandleStuck { back: u8, verb: u8 },
+    Workers { count: u8 },
+    Probe { host: u8 },
+    Probed { host: u8, responds: bool },
+    Drain { host: u8, begins: bool },
+    Grant { host: u8 },
+    Renew { host: u8 },
+    Tick { seconds: u16 },
+    Image { delete: bool },
+    RemoveHost { host: u8 },
+    Rule { number: u8, deletes: bool },
+    Notify,
+    Notified { accepted: bool },
+    Quota { vms: u8, memory: u8, operations: u8 },
+}
+
+fn step() -> impl Strategy<Value = Step> {
+    prop_oneof![
+        4 => (any::<u8>(), any::<u8>(), any::<u8>(), any::<bool>())
+            .prop_map(|(vm, memory, policy, start)| Step::Create { vm, memory, policy, start }),
+        6 => (any::<u8>(), any::<u8>()).prop_map(|(vm, verb)| Step::Verb { vm, verb }),
+        1 => (any::<u8>(), any::<u8>()).prop_map(|(vm, memory)| Step::Patch { vm, memory }),
+        6 => (any::<u8>(), any::<u8>()).prop_map(|(vm, host)| Step::Place { vm, host }),
+        12 => (any::<u8>(), any::<u8>(), any::<u8>(), prop::bool::weighted(0.1))
+            .prop_map(|(vm, observed, failure, stale)| Step::Report { vm, observed, failure, stale }),
+        2 => any::<u8>().prop_map(|back| Step::Cancel { back }),
+        3 => (any::<u8>(), any::<u8>()).prop_map(|(back, verb)| Step::HandleStuck { back, verb }),
+        2 => any::<u8>().prop_map(|count| Step::Workers { count }),
+        1 => any::<u8>().prop_map(|host| Step::Probe { host }),
+        2 => (any::<u8>(), any::<bool>())
+            .prop_map(|(host, responds)| Step::Probed { host, responds }),
+        1 => (any::<u8>(), any::<bool>()).prop_map(|(host, begins)| Step::Drain { host, begins }),
+        2 => any::<u8>().prop_map(|host| Step::Grant { host }),
+        4 => any::<u8>().prop_map(|host| Step::Renew { host }),
+        3 => (0_u16..800).prop_map(|seconds| Step::Tick { seconds }),
+        1 => any::<bool>().prop_map(|delete| Step::Image { delete }),
+        1 => any::<u8>().prop_map(|host| Step::RemoveHost { host }),
+        2 => (any::<u8>(), prop::bool::weighted(0.3))
+            .prop_map(|(number, deletes)| Step::Rule { number, deletes }),
+        2 => Just(Step::Notify),
+        2 => any::<bool>().prop_map(|accepted| Step::Notified { accepted }),
+        2 => (any::<u8>(), any::<u8>(), any::<u8>())
+            .prop_map(|(vms, memory, operations)| Step::Quota { vms, memory, operations }),
+    ]
+}
+
+/// The command for a step; `None` if the step does not apply to this state.
+fn command(world: &World, step: &Step, count: u128) -> Option<Command> {
+    let state = &world.state;
+    let vm_name = |n: u8| name(&format!("vm{}", n % 4));
+    let vm_of = |n: u8| state.vm_named(&name("default"), &vm_name(n)).map(|vm| vm.id);
+    let operation = id(1_000 + count);
+    Some(match *step {
+        Step::Create { vm, memory, policy, start } => {
+            let mut spec = spec();
+            spec.memory_mib = u32::from(memory) * 4;
+            spec.run_policy = [RunPolicy::Always, RunPolicy::OnFailure, RunPolicy::Manual]
+                [usize::from(policy % 3)];
+            let (vm, name) = (id(2_000 + count), vm_name(vm));
+            let project = crate::world::name("default");
+            let spec = spec.into();
+            Command::Vm(VmCommand::Create { vm, project, name, spec, start, operation })
+        }
+        Step::Verb { vm, verb } => {
+            let vm = vm_of(vm)?;
+            Command::Vm(match verb % 7 {
+                0 => VmCommand::Start { vm, operation },
+                1 => VmCommand::Stop { vm, force: false, operation },
+                2 => VmCommand::Stop { vm, force: true, operation },
+                3 => VmCommand::Reboot { vm, force: false, operation },
+                4 => VmCommand::Pause { vm, operation },
+                5 => VmCommand::Resume { vm, operation },
+                _ => VmCommand::Delete { vm, etag: None, operation },
+            })
+        }
+        Step::Patch { vm, memory } => {
+            let memory_mib = Some(u32::from(memory) * 4);
+            let patch = Box::new(SpecPatch { memory_mib, ..SpecPatch::default() });
+            Command::Vm(VmCommand::Update { vm: vm_of(vm)?, patch, etag: None })
+        }
+        Step::Place { vm, host } => {
+            let place = Place {
+                vm: vm_of(vm)?,
+                instance: id(3_000 + count),
+                host: id(u128::from(host % 3) + 1),
+            };
+            Command::Instance(InstanceCommand::Place(vec![place]))
+        }
+        Step::Report { vm, observed, failure, stale } => {
+            let row = state.instance_of(vm_of(vm)?)?;
+            let all = [
+                Observed::Absent,
+                Observed::Ready,
+                Observed::Running,
+                Observed::Running,
+                Observed::Paused,
+                Observed::Stopped(Ended::Shutdown),
+                Observed::Stopped(Ended::Killed),
+                Observed::Stopped(Ended::Crashed),
+            ];
+            let failure = (failure % 8 < 2).then(|| Failure {
+                permanent: failure % 8 == 0,
+                message: "failure".into(),
+                refused: false,
+            });
+            let fence = if stale { novacron_domain::Revision::new(0, 1) } else { row.fence };
+            Command::Instance(InstanceCommand::Report(vec![Report {
+                generation: Some(state.vms[&row.vm].generation),
+                reboots: row.reboots + u32::from(observed % 2),
+                starts: row.starts + u32::from(observed % 3 == 0),
+                failure,
+                ..Report::new(row.id, fence, all[usize::from(observed) % all.len()])
+            }]))
+        }
+        Step::Cancel { back } => {
+            let operation = *state.operations.keys().rev().nth(usize::from(back % 4))?;
+            Command::Operation(OperationCommand::Cancel { operation })
+        }
+        Step::HandleStuck { back, verb } => {
+            let stuck = state.operations.values().rev();
+            let stuck = stuck.filter(|operation| operation.status == Status::Stuck);
+            let operation = stuck.map(|operation| operation.id).nth(usize::from(back % 2))?;
+            Command::Operation(match verb % 3 {
+                0 => OperationCommand::Retry { operation },
+                1 => OperationCommand::Resume { operation },
+                _ => OperationCommand::Abandon { operation },
+            })
+        }
+        Step::Workers { count } => Command::Setting(SettingCommand::Set {
+            key: [Class::VmOperations, Class::MonitoringAlerts][usize::from(count & 1)].workers(),
+            value: u64::from(count) / 2 % 3,
+        }),
+        Step::Probe { host } => {
+            let mut hosts = vec![(id(u128::from(host % 3) + 1), id(4_000 + count))];
+            // Sometimes adds a missing host. The changes made for the first host must then be rolled back.
+            hosts.extend((host > 127).then(|| (id(99), id(5_000 + count))));
+            Command::Operation(OperationCommand::Probe {
+                operation,
+                class: Class::MonitoringAlerts,
+                hosts,
+            })
+        }
+        Step::Probed { host, responds } => {
+            let operation = state.running_probes(id(u128::from(host % 3) + 1)).next()?;
+            let result = if responds { Ok(1) } else { Err("no answer".to_owned()) };
+            Command::Operation(OperationCommand::Probed { operation, result })
+        }
+        Step::Rule { number, deletes: true } => {
+            Command::Alert(AlertCommand::DeleteRule { rule: name(&format!("r{}", number % 2)) })
+        }
+        Step::Rule { number, deletes: false } => {
+            let signal = [Signal::VmRunning, Signal::HostUp][usize::from(number % 2)];
+            Command::Alert(AlertCommand::SetRule(Box::new(Rule {
+                name: name(&format!("r{}", number % 2)),
+                signal,
+                test: RuleCondition::Below(1),
+                for_ms: u64::from(number / 2 % 2) * 5_000,
+                project: None,
+                labels: Default::default(),
+                severity: Severity::Info,
+                summary: String::new(),
+                revision: Revision::ZERO,
+            })))
+        }
+        Step::Notify => {
+            let alerts = state.alerts_to_notify(u64::MAX);
+            Command::Alert(AlertCommand::Notify { operation, alerts })
+        }
+        Step::Notified { accepted } => {
+            let notification = state.notifications().next()?;
+            let delivered = notification.alerts.iter();
+            let delivered =
+                delivered.map(|alert| ((alert.rule.clone(), alert.subject), alert.state)).collect();
+            let result = if accepted { Ok("told".into()) } else { Err("refused".into()) };
+            let operation = notification.operation;
+            Command::Alert(AlertCommand::Notified { operation, result, sent: delivered })
+        }
+        Step::Drain { host, begins } => Command::Host(HostCommand::Schedule {
+            host: id(u128::from(host % 3) + 1),
+            schedule: if begins { Schedule::Draining } else { Schedule::Open },
+            operation: begins.then_some(operation),
+        }),
+        Step::Grant { host } => grant(u128::from(host % 3) + 1),
+        Step::Renew { host } => {
+            let host = state.hosts.get(&id(u128::from(host % 3) + 1))?;
+            Command::Host(HostCommand::Renew(vec![(host.id, host.fence)]))
+        }
+        Step::Image { delete: true } => Command::Image(ImageCommand::Delete { image: id(1) }),
+        Step::Image { delete: false } => image(),
+        Step::RemoveHost { host } => {
+            Command::Host(HostCommand::Remove { host: id(u128::from(host % 3) + 1) })
+        }
+        Step::Quota { vms, memory, operations } => {
+            let quota = Quota {
+                vms: (vms > 30).then_some(u64::from(vms % 4)),
+                memory_mib: (memory > 30).then_some(u64::from(memory) * 8),
+                operations: (operations > 30).then_some(u64::from(operations % 3)),
+                ..Quota::default()
+            };
+            let (name, quota, offers) = (name("default"), Some(quota), None);
+            Command::Project(ProjectCommand::Update {
+                name,
+                quota,
+                offers,
+                isolated: None,
+                etag: None,
+            })
+        }
+        Step::Tick { .. } => return None,
+    })
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 200, ..ProptestConfig::default() })]
+
+    #[test]
+    fn invariants_hold(steps in prop::collection::vec(step(), 1..80)) {
+        let mut world = World::new();
+        for (count, step) in steps.iter().enumerate() {
+            let before = world.state.usage_of(&name("default"));
+            if let Step::Tick { seconds } = step {
+                world.tick(u64::from(*seconds) * 1000);
+            } else if let Some(command) = command(&world, step, count as u128) {
+                let reply = match command {
+                    command if command.access() == Access::Node => world.node(command),
+                    command => world.admin(command),
+                };
+                let bug = reply.as_ref().is_err_and(|rejected| rejected.reason == Reason::Bug);
+                prop_assert!(!bug, "{step:?}");
+            }
+            let violation = exceeded(&world.state, before);
+            prop_assert!(violation.is_none(), "{step:?}: {violation:?}");
+        }
+    }
+
+    /// A node that restarts from a snapshot at any point ends with the same state and history hash.
+    #[test]
+    fn a_restored_node_agrees(steps in prop::collection::vec(step(), 1..60), cut in 0_usize..60) {
+        let mut world = World::new();
+        let mut other = world.state.clone();
+        let mut in_place = Applier::new(world.state.clone());
+        for (count, step) in steps.iter().enumerate() {
+            if count == cut {
+                other = reload(&other);
+            }
+            if let Step::Tick { seconds } = step {
+                world.now_ms += u64::from(*seconds) * 1000;
+            }
+            let mark = world.state.last_tick_hash;
+            let tick = Command::Cluster(ClusterCommand::Tick(mark));
+            let command = command(&world, step, count as u128).unwrap_or(tick);
+            let principal = match command.access() {
+                Access::Node => Principal::Node(1),
+                Access::Role(_) | Access::Token | Access::Init => Principal::Credential(id(1)),
+            };
+            let envelope = Envelope { at_ms: world.now_ms, wall_ms: 5, principal, request: None, trace: None, command };
+            let index = world.state.index + 1;
+            world.state = world.state.apply(index, envelope.clone()).state;
+            other = other.apply(index, envelope.clone()).state;
+            let _ = in_place.apply(index, envelope);
+            prop_assert_eq!(world.state.chain, other.chain);
+        }
+        prop_assert_eq!(&world.state, &other);
+        prop_assert_eq!(world.state, in_place.finish());
+    }
+}
+
+#[test]
+fn applying_entries_in_batches_equals_applying_them_singly() {
+    let world = World::new();
+    let mut singly = world.state.clone();
+    let mut batched = Applier::new(world.state.clone());
+    let mut chunked = Applier::new(world.state);
+    let (mut refused_late, mut replayed) = (0, 0);
+    for count in 1..=1_100_u64 {
+        let n = u128::from(count);
+        let index = singly.index + 1;
+        if count % 150 == 0 {
+            singly = singly.skip(index);
+            batched.skip(index);
+            chunked.skip(index);
+            continue;
+        }
+        let (principal, command) = if count % 97 == 1 {
+            // The second host does not exist, so the changes made for the first one are rolled back.
+            let (operation, class) = (id(10_000 + n), Class::MonitoringAlerts);
+            let hosts = vec![(id(1), id(20_000 + n)), (id(99), id(30_000 + n))];
+            let probe = OperationCommand::Probe { operation, class, hosts };
+            (Principal::Credential(id(1)), Command::Operation(probe))
+        } else if count % 5 == 0 {
+            (Principal::Node(1), Command::Cluster(ClusterCommand::Tick(singly.last_tick_hash)))
+        } else {
+            (Principal::Credential(id(1)), create(40_000 + n))
+        };
+        // Each request id is used twice.
+        let request = (count % 3 == 0 && count % 5 != 0).then(|| Request {
+            id: id(n / 6),
+            digest: Digest::ZERO,
+            since: Some(singly.revision()),
+        });
+        // One pause is long enough for the stored request ids to expire.
+        let pause_ms = if count == 700 { limit::REQUEST_WINDOW_MS } else { 1 };
+        let at_ms = singly.now_ms + pause_ms;
+        let envelope = Envelope { at_ms, wall_ms: 5, principal, request, trace: None, command };
+        let applied = singly.apply(index, envelope.clone());
+        let reply = batched.apply(index, envelope.clone());
+        assert_eq!(reply, applied.reply);
+        if count % 13 == 4 {
+            chunked = Applier::new(chunked.finish());
+        }
+        assert_eq!(chunked.apply(index, envelope), applied.reply);
+        check_refusal(&singly, &applied);
+        replayed += u32::from(reply.as_ref().is_ok_and(|outcome| outcome.revision.index() < index));
+        refused_late += u32::from(reply.is_err_and(|rejected| rejected.reason == Reason::NotFound));
+        singly = applied.state;
+    }
+    assert!(refused_late > 8, "{refused_late}");
+    assert!(replayed > 50, "{replayed}");
+    assert!(singly.vms.len() > 400, "{}", singly.vms.len());
+    assert!(singly.requests.floor() > 0);
+    assert_eq!(batched.finish(), singly);
+    assert_eq!(chunked.finish(), singly);
+}
+
+/// Encodes the state as records and loads it again.
+fn reload(state: &State) -> State {
+    let mut loader = Loader::default();
+    for record in state.records() {
+        let bytes = novacron_domain::codec::encode(&record);
+        loader.push(novacron_domain::codec::decode(&bytes).unwrap()).unwrap();
+    }
+    let loaded = loader.finish().unwrap();
+    for instance in loaded.vms.keys().filter_map(|vm| loaded.instance_of(*vm)) {
+        let vm = &loaded.vms[&instance.vm];
+        assert_eq!(
+            vm.spec == instance.spec,
+            Arc::ptr_eq(&vm.spec, &instance.spec),
+            "equal specs share one allocation"
+        );
+    }
+    loaded
+}
+
+fn create(n: u128) -> Command {
+    Command::Vm(VmCommand::Create {
+        vm: id(n),
+        project: name("default"),
+        name: name(&format!("vm{n}")),
+        spec: spec().into(),
+        start: true,
+        operation: id(n),
+    })
+}
+
+#[test]
+fn retry_takes_effect_once_and_gets_the_same_reply() {
+    let mut world = World::new();
+    let first = world.with_request_id(1, b"create vm1", None, create(1)).unwrap();
+    // A retry generates new ids, but gets the first reply.
+    let again = world.with_request_id(1, b"create vm1", None, create(2)).unwrap();
+    assert_eq!(first, again);
+    assert_eq!(world.state.vms.len(), 1);
+
+    let reused = world.with_request_id(1, b"create vm3", None, create(3)).unwrap_err();
+    assert_eq!(reused.reason, Reason::RequestIdReused);
+
+    // Stored request ids survive a restart.
+    world.state = reload(&world.state);
+    assert_eq!(world.with_request_id(1, b"create vm1", None, create(4)).unwrap(), first);
+}
+
+#[test]
+fn request_older_than_the_window_is_refused() {
+    let mut world = World::new();
+    let seen = world.state.revision();
+    world.with_request_id(1, b"1", Some(seen), create(1)).unwrap();
+    world.tick(novacron_domain::limit::REQUEST_WINDOW_MS + 1);
+    // Request 1 has left the window, so it is unknown whether it was executed.
+    let late = world.with_request_id(1, b"1", Some(seen), create(2)).unwrap_err();
+    assert_eq!(late.reason, Reason::RequestTooOld);
+    let fresh = Some(world.state.revision());
+    world.with_request_id(2, b"2", fresh, create(3)).unwrap();
+}
+
+/// A leader whose clock is behind the state's cannot turn lease time back.
+#[test]
+fn time_never_runs_backwards() {
+    let mut world = World::new();
+    world.tick(5_000);
+    let before = world.state.now_ms;
+    world.now_ms = 0;
+    world.tick(0);
+    assert_eq!(world.state.now_ms, before);
+}

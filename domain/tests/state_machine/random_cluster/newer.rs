@@ -1,0 +1,328 @@
+//! Commands added after the first release: volumes, snapshots, clones, disk moves, rented machines and restores from
+//! backups.
+
+use novacron_domain::{
+    Applier,
+    cluster::{ClusterCommand, PROTOCOL_VERSION},
+    disk::{Copies, CopyReport},
+    envelope::Command,
+    host::{Capacity, Grant, HostCommand, Schedule},
+    instance::InstanceCommand,
+    node::{Health, NodeCommand},
+    operation::Progress,
+    provider::ProviderCommand,
+    setting::{Key, SettingCommand},
+    snapshot::SnapshotCommand,
+    state::NewEpoch,
+    vm::{Action as Each, Disk, Failover, Network, Nic, SpecPatch, VmCommand, VmSpec},
+    volume::VolumeCommand,
+};
+
+use super::{Next, RandomCluster, TICK};
+use crate::{
+    sample::commands,
+    world::{World, grant, health, id, name, rented_spec},
+};
+
+const DAY_MS: u64 = 86_400_000;
+
+impl RandomCluster {
+    /// A cluster that uses all commands of its protocol. Every third seed also rents machines.
+    pub fn with_all_commands(seed: u64, protocol: u32) -> RandomCluster {
+        let mut world = World::at_protocol(protocol);
+        if protocol > 4 && seed.is_multiple_of(3) {
+            world.add_provider();
+        }
+        RandomCluster { uses_all: true, ..RandomCluster::from_world(world, seed, protocol) }
+    }
+
+    /// Raises the protocol to the newest.
+    pub fn upgrade(&mut self) {
+        let to = PROTOCOL_VERSION;
+        let report = Health { protocol_max: to, ..health(1) };
+        self.apply("health", Some(Command::Node(NodeCommand::Report(Box::new(report)))));
+        self.apply("raise", Some(Command::Cluster(ClusterCommand::Raise { to })));
+        assert_eq!(self.state().protocol_version, to);
+        self.protocol = to;
+    }
+
+    /// Restores the cluster from a backup of its current state.
+    pub fn restore(&mut self) {
+        let state = self.state();
+        let (node, epoch) = ((*state.nodes[&1]).clone(), state.epoch + 1);
+        let recovery = NewEpoch { node, epoch, credentials: Vec::new(), tokens: Vec::new() };
+        self.applier =
+            Applier::new(state.with_single_member(recovery, 1_700_000_000_000 + self.now_ms));
+    }
+
+    pub(super) fn newer_command(&mut self) -> Next {
+        match self.rng.below(24) {
+            0..=6 => self.volume(),
+            7..=11 => self.snapshot(),
+            12..=17 => self.files(),
+            18 => self.batch(),
+            19 | 20 => self.zone(),
+            21 | 22 => self.other(),
+            _ => {
+                self.now_ms += if self.rng.one_in(8) { DAY_MS } else { 0 };
+                TICK
+            }
+        }
+    }
+
+    pub(super) fn add_options(&mut self, spec: &mut VmSpec) {
+        if !self.state().providers.is_empty() && self.rng.one_in(3) {
+            spec.rent = rented_spec(90_000).rent;
+            spec.rent.as_mut().unwrap().spot = self.rng.one_in(3);
+        }
+        if self.rng.one_in(3) {
+            spec.disks = vec![Disk { size_mib: 10 }];
+            spec.nics = vec![Nic { network: Network::Nat }];
+        }
+        if self.rng.one_in(4) {
+            spec.labels = [(name("tier").into(), "gold".to_owned())].into();
+            spec.placement.apart_from = spec.labels.clone();
+        }
+        spec.deletion_protection = self.rng.one_in(30);
+    }
+
+    fn volume(&mut self) -> Next {
+        let operation = self.new_id(1);
+        let pool = self.rng.choose([None, Some(name("fast")), Some(name("slow"))]).unwrap();
+        let volumes: Vec<_> = self.state().volumes.values().cloned().collect();
+        let volume = if volumes.len() < 3 { None } else { self.rng.choose(volumes) };
+        let Some(row) = volume else {
+            let create = VolumeCommand::Create {
+                volume: self.new_id(2),
+                project: name("default"),
+                name: name(&format!("data{}", self.rng.below(9))),
+                size_mib: 10,
+                pool,
+                delete_with_vm: self.rng.one_in(3),
+            };
+            return ("create volume", Some(Command::Volume(create)));
+        };
+        let (volume, etag) = (row.id, None);
+        let vm = self.vm().map_or(id(0), |vm| vm.id);
+        let (what, command) = match self.rng.below(12) {
+            0..=5 => ("attach", VolumeCommand::Attach { volume, vm, operation }),
+            6 | 7 => ("detach", VolumeCommand::Detach { volume, operation }),
+            8 => {
+                let (size_mib, delete_with_vm) =
+                    (Some(row.size_mib + 3), Some(!row.delete_with_vm));
+                let update = VolumeCommand::Update { volume, size_mib, delete_with_vm, etag };
+                ("update volume", update)
+            }
+            9 => ("delete volume", VolumeCommand::Delete { volume, etag }),
+            _ => ("move volume", VolumeCommand::Move { volume, pool, operation }),
+        };
+        (what, Some(Command::Volume(command)))
+    }
+
+    /// A command about a VM's own disks: a snapshot, rollback, clone, move or resize.
+    fn snapshot(&mut self) -> Next {
+        let operation = self.new_id(1);
+        let Some(row) = self.vm() else { return TICK };
+        let (vm, snapshot_name) = (row.id, name(&format!("s{}", self.rng.below(5))));
+        let snapshots: Vec<_> = self.state().snapshots.values().cloned().collect();
+        let (choice, snapshot) = (self.rng.below(8), self.rng.choose(snapshots));
+        let (what, command) = match (choice, snapshot) {
+            (0, _) => {
+                let pool = self.rng.choose([None, Some(name("fast")), Some(name("slow"))]).unwrap();
+                let moves = VmCommand::MoveDisks { vm, pool, operation };
+                return ("move disks", Some(Command::Vm(moves)));
+            }
+            (1, _) => {
+                let mut whole = VmSpec::clone(&row.spec);
+                whole.disks.iter_mut().for_each(|disk| disk.size_mib += 5);
+                whole.nics.push(Nic { network: Network::Nat });
+                let patch = SpecPatch { whole: Some(Box::new(whole)), ..SpecPatch::default() };
+                let update = VmCommand::Update { vm, patch: Box::new(patch), etag: None };
+                return ("update disks", Some(Command::Vm(update)));
+            }
+            (2, Some(row)) => {
+                let source = self.state().vms.get(&row.vm);
+                let pool = source.and_then(|vm| vm.spec.pool.clone());
+                let failover = if pool.is_some() { Failover::Restart } else { Failover::Stay };
+                let clone = VmCommand::Clone {
+                    vm: self.new_id(2),
+                    snapshot: (row.vm, row.name.clone()),
+                    project: row.project.clone(),
+                    name: name(&format!("vm{}", self.rng.below(9))),
+                    spec: VmSpec { pool, failover, rent: None, ..VmSpec::clone(&row.spec) }.into(),
+                    start: !self.rng.one_in(3),
+                    operation,
+                };
+                return ("clone", Some(Command::Vm(clone)));
+            }
+            (3, Some(row)) => {
+                let (vm, name) = (row.vm, row.name.clone());
+                ("delete snapshot", SnapshotCommand::Delete { vm, name })
+            }
+            (4 | 5, Some(row)) => {
+                let (vm, name) = (row.vm, row.name.clone());
+                ("rollback", SnapshotCommand::RollBack { vm, name, operation })
+            }
+            _ => {
+                let must_freeze = self.rng.one_in(4);
+                (
+                    "snapshot",
+                    SnapshotCommand::Create { vm, name: snapshot_name, must_freeze, operation },
+                )
+            }
+        };
+        (what, Some(Command::Snapshot(command)))
+    }
+
+    /// A host copies or removes files.
+    fn files(&mut self) -> Next {
+        let host = self.any_host();
+        if !self.state().hosts.get(&host).is_some_and(|host| host.is_reachable()) {
+            return TICK;
+        }
+        let removed: Vec<_> = self.state().files_to_remove(host).collect();
+        if !removed.is_empty() && self.rng.one_in(2) {
+            let removed = removed.into_iter().map(|files| (files.owner, files.copy)).collect();
+            return ("removed", Some(Command::Volume(VolumeCommand::Removed(removed))));
+        }
+        let tasks: Vec<_> = self.state().files_to_copy(host).collect();
+        let Some(task) = self.rng.choose(tasks) else { return TICK };
+        let copied = match self.rng.below(6) {
+            0 if !self.is_healthy => CopyReport::Failed("it failed".into()),
+            1 => CopyReport::InProgress(Progress { remaining_bytes: 7, ..Progress::default() }),
+            _ if task.vm.is_none() || task.may_pivot => CopyReport::Complete,
+            _ => CopyReport::InProgress(Progress::default()),
+        };
+        let (owner, copy) = (task.to.owner, task.to.copy);
+        ("copied", Some(Command::Volume(VolumeCommand::Copied { owner, copy, copied })))
+    }
+
+    fn batch(&mut self) -> Next {
+        let actions = [Each::Start, Each::Stop, Each::Reset, Each::Migrate, Each::Delete];
+        let action = self.rng.choose(actions).unwrap();
+        let vms = self.state().vms.keys().take(3).enumerate();
+        let vms = vms.map(|(n, vm)| (*vm, self.new_id(200 + n as u128))).collect();
+        let batch = VmCommand::Batch { operation: self.new_id(1), project: None, action, vms };
+        ("batch", Some(Command::Vm(batch)))
+    }
+
+    /// Grants the lease of an unattended zone.
+    fn zone(&mut self) -> Next {
+        let is_free = |id: &_| {
+            let host = self.state().hosts.get(id);
+            host.is_some_and(|host| host.zone().is_some() && !host.is_reachable())
+        };
+        let Some(zone) = [id(11), id(12)].into_iter().find(is_free) else { return TICK };
+        let row = &self.state().hosts[&zone];
+        let grant = Grant {
+            host: zone,
+            name: row.name.clone(),
+            driver: row.driver.clone(),
+            capacity: Capacity::default(),
+            reserved: Capacity::default(),
+            boot: self.new_id(6),
+            foreign: 2,
+        };
+        ("zone", Some(Command::Host(HostCommand::Grant(Box::new(grant)))))
+    }
+
+    /// A sample command that is not about VMs, disks, hosts or nodes.
+    fn other(&mut self) -> Next {
+        let is_other = |command: &Command| {
+            !matches!(
+                command,
+                Command::Cluster(_)
+                    | Command::Node(_)
+                    | Command::Host(_)
+                    | Command::Canary(_)
+                    | Command::Vm(_)
+                    | Command::Volume(_)
+                    | Command::Snapshot(_)
+                    | Command::Instance(_)
+                    | Command::Operation(_)
+            )
+        };
+        ("other", self.rng.choose(commands().into_iter().filter(is_other)))
+    }
+
+    /// Heals all faults, then runs until no work is left, for at most 20 minutes of lease time.
+    pub fn recover(&mut self) {
+        (self.is_healthy, self.unreachable_host) = (true, None);
+        for key in [Key::VmOperationsWorkers, Key::MigrationsWorkers] {
+            let set = SettingCommand::Set { key, value: 20 };
+            self.apply("workers", Some(Command::Setting(set)));
+        }
+        for _ in 0..600 {
+            if self.unfinished().is_empty() {
+                return;
+            }
+            self.now_ms += 2_000;
+            (1..=3).for_each(|n| self.heal_host(n));
+            for command in [
+                ProviderCommand::Refused { provider: id(1), why: None },
+                ProviderCommand::Confirm { provider: id(1) },
+            ] {
+                self.apply("provider", Some(Command::Provider(command)));
+            }
+            self.renew();
+            for _ in 0..4 {
+                for next in
+                    [RandomCluster::leader_command, RandomCluster::files, RandomCluster::zone]
+                {
+                    let (what, command) = next(self);
+                    self.apply(what, command);
+                }
+            }
+            for row in self.state().instances.values().cloned().collect::<Vec<_>>() {
+                let action = self.state().next_action(&row);
+                let report = self.report_after(&row, action).map(|report| vec![report]);
+                let report = report.map(|rows| Command::Instance(InstanceCommand::Report(rows)));
+                self.apply("report", report);
+            }
+        }
+    }
+
+    fn heal_host(&mut self, n: u128) {
+        if self.state().hosts.get(&id(n)).is_none_or(|host| !host.is_reachable()) {
+            let Command::Host(HostCommand::Grant(again)) = grant(n) else { unreachable!() };
+            let again = Grant { boot: self.new_id(5), ..*again };
+            self.apply("grant", Some(Command::Host(HostCommand::Grant(Box::new(again)))));
+        }
+        let Some(row) = self.state().hosts.get(&id(n)).cloned() else { return };
+        let (host, fence, pools) = (row.id, row.fence, self.pools());
+        if *row.pools() != pools {
+            let pools = HostCommand::Pools { host, fence, pools };
+            self.apply("pools", Some(Command::Host(pools)));
+        }
+        if row.schedule != Schedule::Open {
+            let open = HostCommand::Schedule { host, schedule: Schedule::Open, operation: None };
+            self.apply("uncordon", Some(Command::Host(open)));
+        }
+    }
+
+    /// Describes all unfinished operations, deletions, detaches, moves and spare instances.
+    pub fn unfinished(&self) -> Vec<String> {
+        let state = self.state();
+        let of_vm = |vm| {
+            let instance = state.instance_of(vm);
+            let action = instance.map(|instance| state.next_action(instance));
+            format!("{:?}\n  {instance:?}\n  {action:?}", state.vms.get(&vm))
+        };
+        let moves = |copies: &Copies| copies.moving.is_some() || !copies.unused.is_empty();
+        let vms = state.vms.values().filter(|vm| vm.deleting || moves(&vm.copies));
+        let vms = vms.map(|vm| of_vm(vm.id));
+        let volumes = state.volumes.values().filter(|row| {
+            let leaves = row.attached.is_some_and(|attached| attached.detach_change.is_some());
+            row.deleting || leaves || moves(&row.copies)
+        });
+        let volumes = volumes.map(|row| {
+            let vm = row.attached.map(|attached| of_vm(attached.vm));
+            format!("{row:?}\n  {}", vm.unwrap_or_default())
+        });
+        let operations = state.operations.values().filter(|row| !row.status.is_final());
+        let operations =
+            operations.map(|row| format!("{row:?}\n  {}", row.vm().map(of_vm).unwrap_or_default()));
+        let spares = state.secondaries().map(|row| format!("{row:?}\n  {}", of_vm(row.vm)));
+        vms.chain(volumes).chain(operations).chain(spares).collect()
+    }
+}

@@ -1,0 +1,472 @@
+//! A sample of every command, with every field that the first release wrote. `encoding.rs` checks that none is missing.
+
+use std::{net::Ipv6Addr, sync::Arc};
+
+use novacron_domain::{
+    Fence, Revision,
+    alert::{AlertCommand, AlertState, Rule, RuleCondition, Severity, Signal, Silence, Subject},
+    canary::CanaryCommand,
+    cluster::{ClusterCommand, HistoryHash, PROTOCOL_VERSION},
+    credential::{CredentialCommand, Emergency, SignIn},
+    data_key::{DataKeyCommand, Resealed},
+    disk::{CopyReport, DiskOwner, Files},
+    envelope::Command,
+    host::{Capability, DiskUsage, Fencing, FileSystemUsage, HostCommand, Schedule},
+    id::Digest,
+    image::ImageCommand,
+    instance::{
+        AddressReport, Ended, Failure, InstanceCommand, Observed, Place, Report, StrayReport,
+    },
+    issuer::{Issuer, IssuerCommand},
+    lock::LockCommand,
+    member::{MemberCommand, MemberIdentity},
+    migration_policy::MigrationPolicyCommand,
+    node::{Join, NodeCommand},
+    operation::{Class, CopyOverrides, MigrationOptions, OnNoResponse, OperationCommand},
+    principal::{Principal, Role},
+    project::{Offers, ProjectCommand, Quota},
+    provider::ProviderCommand,
+    region::Offer,
+    rental::Spend,
+    scope::Scope,
+    sealed::Sealed,
+    session::SessionCommand,
+    setting::{Key, SettingCommand},
+    snapshot::SnapshotCommand,
+    token::TokenCommand,
+    vm::{Action, Adoption, Cpus, Desired, Disk, Mac, Network, Nic, SpecPatch, VmCommand},
+    volume::VolumeCommand,
+};
+
+use crate::world::{create_cluster, create_provider, grant, health, id, image, join, name, spec};
+
+/// A sample of every command, grouped by resource.
+pub fn commands() -> Vec<Command> {
+    let mut all = vec![create_cluster(PROTOCOL_VERSION)];
+    all.extend(cluster().map(Command::Cluster));
+    all.extend(node().map(Command::Node));
+    all.extend(token().map(Command::Token));
+    all.extend(credential().map(Command::Credential));
+    all.extend(session().map(Command::Session));
+    all.extend(issuer().map(Command::Issuer));
+    all.extend(member().map(Command::Member));
+    all.extend(setting().map(Command::Setting));
+    all.extend(migration_policy().map(Command::MigrationPolicy));
+    all.extend(data_key().map(Command::DataKey));
+    all.extend(project().map(Command::Project));
+    all.extend(provider().map(Command::Provider));
+    all.push(grant(1));
+    all.extend(host().map(Command::Host));
+    all.push(image());
+    all.extend(images().map(Command::Image));
+    all.extend(vm().map(Command::Vm));
+    all.extend(volume().map(Command::Volume));
+    all.extend(snapshot().map(Command::Snapshot));
+    all.extend(instance().map(Command::Instance));
+    all.extend(operation().map(Command::Operation));
+    all.extend(lock().map(Command::Lock));
+    all.extend(alert().map(Command::Alert));
+    all.push(Command::Canary(CanaryCommand::Turn { host: id(1), vm: id(2), operation: id(3) }));
+    all
+}
+
+fn fence() -> Fence {
+    Revision::new(1, 5)
+}
+
+fn secret() -> Digest {
+    Digest::sha256(b"secret")
+}
+
+fn cluster() -> [ClusterCommand; 2] {
+    let mark = HistoryHash { index: 8, chain: secret() };
+    [ClusterCommand::Tick(mark), ClusterCommand::Raise { to: 2 }]
+}
+
+fn node() -> [NodeCommand; 3] {
+    let join = Join { store: id(5), ..join(2, secret(), 1) };
+    [
+        NodeCommand::Join(Box::new(join)),
+        NodeCommand::Report(Box::new(health(12))),
+        NodeCommand::Remove { node: 3 },
+    ]
+}
+
+fn token() -> [TokenCommand; 2] {
+    let (token, secret_sha256) = (id(7), secret());
+    let node = Some(name("n2"));
+    [
+        TokenCommand::Create { token, secret_sha256, node, expires_wall_ms: 9 },
+        TokenCommand::Revoke { token },
+    ]
+}
+
+fn credential() -> [CredentialCommand; 5] {
+    let create = CredentialCommand::Create {
+        credential: id(6),
+        name: name("ops"),
+        role: Role::Operator,
+        scope: Scope::Cluster,
+        secret_sha256: secret(),
+        expires_wall_ms: 9,
+    };
+    let sign_in = SignIn {
+        credential: id(7),
+        name: name("alice-1"),
+        issuer: name("corp"),
+        subject: "42".to_owned(),
+        groups: vec!["team".to_owned()],
+        project: Some(name("default")),
+        secret_sha256: secret(),
+        token_sha256: secret(),
+    };
+    let emergency = Emergency {
+        credential: id(8),
+        name: name("emergency-1"),
+        reason: "the admin is away".to_owned(),
+        secret_sha256: secret(),
+    };
+    [
+        create,
+        CredentialCommand::Revoke { credential: id(6) },
+        CredentialCommand::Emergency(Box::new(emergency)),
+        CredentialCommand::SignIn(Box::new(sign_in)),
+        CredentialCommand::SignOut { credential: id(7) },
+    ]
+}
+
+fn issuer() -> [IssuerCommand; 3] {
+    let issuer = || {
+        Box::new(Issuer {
+            name: name("corp"),
+            url: "https://login.example.com".to_owned(),
+            client_id: "novacron".to_owned(),
+            client_secret: Some(Sealed { key: 1, bytes: vec![5, 6] }),
+            groups_claim: "groups".to_owned(),
+            scopes: "profile".to_owned(),
+            revision: Revision::ZERO,
+        })
+    };
+    [
+        IssuerCommand::Create(issuer()),
+        IssuerCommand::Update(issuer()),
+        IssuerCommand::Delete { name: name("corp") },
+    ]
+}
+
+fn member() -> [MemberCommand; 2] {
+    let member = (Scope::Cluster, name("corp"), MemberIdentity::Group("team".to_owned()));
+    [
+        MemberCommand::Set { member: member.clone(), role: Role::Operator },
+        MemberCommand::Remove { member },
+    ]
+}
+
+fn session() -> [SessionCommand; 4] {
+    let session = (id(6), secret());
+    [
+        SessionCommand::Invite { session },
+        SessionCommand::Open { session, code: Some(secret()) },
+        SessionCommand::Renew { session },
+        SessionCommand::End { session },
+    ]
+}
+
+fn data_key() -> [DataKeyCommand; 2] {
+    let (by_authority, by_recovery) = (vec![1, 2], vec![3, 4]);
+    let sealed = Sealed { key: 1, bytes: vec![5, 6] };
+    let (providers, issuers) = ([(id(1), sealed)].into(), Default::default());
+    let resealed = Some(Resealed { seen: fence(), providers, issuers });
+    [
+        DataKeyCommand::Create { version: 1, by_authority, by_recovery, resealed },
+        DataKeyCommand::Wrap { version: 1, by_authority: vec![7] },
+    ]
+}
+
+fn setting() -> [SettingCommand; 2] {
+    let key = Key::VotersMax;
+    [SettingCommand::Set { key, value: 3 }, SettingCommand::Reset { key }]
+}
+
+fn migration_policy() -> [MigrationPolicyCommand; 2] {
+    let terms = MigrationOptions {
+        deadline_ms: Some(5_000),
+        on_no_response: OnNoResponse::Return,
+        ..MigrationOptions::default()
+    };
+    let labels = [(name("tier").into(), "gold".into())].into();
+    let project = Some(name("default"));
+    [
+        MigrationPolicyCommand::Set { name: name("p"), project, labels, terms },
+        MigrationPolicyCommand::Delete { name: name("p") },
+    ]
+}
+
+fn project() -> [ProjectCommand; 3] {
+    let quota = Some(Quota { vms: Some(9), ..Quota::default() });
+    let (bridges, pools) = ([name("br0")].into(), [name("ceph")].into());
+    let offers = Some(Offers { bridges, pools, ..Offers::default() });
+    let name = name("p");
+    let (isolated, etag) = (Some(true), Some(fence()));
+    [
+        ProjectCommand::Create { name: name.clone() },
+        ProjectCommand::Update { name: name.clone(), quota, offers, isolated, etag },
+        ProjectCommand::Delete { name },
+    ]
+}
+
+fn provider() -> [ProviderCommand; 11] {
+    let (provider, region) = (id(1), "north".to_owned());
+    let (limit, priced_wall_ms) = (Some(Spend { vcpus: 4, price_micros_per_hour: 9 }), 8);
+    let machine = "m1".to_owned();
+    let (vcpus, memory_mib) = (1, 512);
+    let offer = Offer {
+        price_micros_per_hour: 7,
+        machine,
+        vcpus,
+        memory_mib,
+        shared: true,
+        arm: true,
+        spot_price_micros_per_hour: 0,
+        disk_mib: 0,
+    };
+    let offers = vec![offer];
+    let image_name = Some("ami-1".to_owned());
+    [
+        create_provider(1, "cloud", &[11]),
+        ProviderCommand::Update { provider, credentials: None, limit, etag: Some(fence()) },
+        ProviderCommand::MapImage {
+            provider,
+            region: region.clone(),
+            image: id(1),
+            called: image_name,
+        },
+        ProviderCommand::AdjustPrices { provider, percent: -12 },
+        ProviderCommand::SetPrice {
+            provider,
+            region: region.clone(),
+            machine: "m1".to_owned(),
+            price_micros_per_hour: Some(5),
+        },
+        ProviderCommand::SetCurrency { code: "EUR".to_owned(), dollar_micros: 920_000 },
+        ProviderCommand::Confirm { provider },
+        ProviderCommand::Delete { provider, abandon: false },
+        ProviderCommand::Offers { provider, region: region.clone(), offers, priced_wall_ms },
+        ProviderCommand::Refused { provider, why: Some("expired".to_owned()) },
+        ProviderCommand::OffersFailed { provider, region, why: "denied".to_owned() },
+    ]
+}
+
+fn host() -> [HostCommand; 13] {
+    let lacks = [Capability::Pause, Capability::Console].into();
+    let (host, boot, fence) = (id(1), id(2), fence());
+    let cpus = Cpus { own: "EPYC-1".into(), models: ["x86-64-v2".into()].into() };
+    let labels = [(name("rack").into(), Some("a".into())), (name("old").into(), None)].into();
+    let schedule = Schedule::Draining;
+    let free_space = FileSystemUsage { size_mib: 9, free_mib: 8 };
+    let space = DiskUsage { disk: Some(free_space), pools: [(id(5), free_space)].into() };
+    [
+        HostCommand::Renew(vec![(host, fence)]),
+        HostCommand::Away { hosts: vec![(host, fence)], for_ms: 9, with_guests: true },
+        HostCommand::Schedule { host, schedule, operation: Some(id(3)) },
+        HostCommand::Restore { host, operation: id(3), moves: vec![(id(2), id(4))] },
+        HostCommand::Label { host, labels },
+        HostCommand::Pools { host, fence, pools: [(name("ceph"), id(5))].into() },
+        HostCommand::Space { host, fence, space },
+        HostCommand::Cpus { host, fence, cpus },
+        HostCommand::Capabilities { host, fence, lacks },
+        HostCommand::Fencing { host, fence, fencing: Fencing::Watchdog },
+        HostCommand::PoweredOff { host, boot, fence },
+        HostCommand::ConfirmDead { host, boot },
+        HostCommand::Remove { host },
+    ]
+}
+
+fn images() -> [ImageCommand; 3] {
+    let image = id(1);
+    [
+        ImageCommand::Held { image },
+        ImageCommand::Measured { image, disk_mib: 9 },
+        ImageCommand::Delete { image },
+    ]
+}
+
+fn volume() -> [VolumeCommand; 10] {
+    let (volume, vm, operation) = (id(8), id(2), id(3));
+    let (project, pool, etag) = (name("default"), Some(name("ceph")), Some(fence()));
+    let (size_mib, delete_with_vm) = (9, true);
+    let files = Files { owner: DiskOwner::Vm(vm), copy: 7, pool: Some((name("fast"), id(7))) };
+    let (name, to) = (name("data"), name("fast"));
+    [
+        VolumeCommand::Create { volume, project, name, size_mib, pool, delete_with_vm },
+        VolumeCommand::Update { volume, size_mib: Some(10), delete_with_vm: Some(false), etag },
+        VolumeCommand::Delete { volume, etag },
+        VolumeCommand::Attach { volume, vm, operation },
+        VolumeCommand::Detach { volume, operation },
+        VolumeCommand::Move { volume, pool: Some(to), operation },
+        VolumeCommand::Copied {
+            owner: DiskOwner::Volume(volume),
+            copy: 7,
+            copied: CopyReport::Failed("full".into()),
+        },
+        VolumeCommand::Removed(vec![(DiskOwner::Vm(vm), 7)]),
+        VolumeCommand::FilesRemoved { host: id(1), fence: fence(), files: vec![files] },
+        VolumeCommand::RemovalFailed { vm, message: "it is read-only".into() },
+    ]
+}
+
+fn snapshot() -> [SnapshotCommand; 3] {
+    let (vm, name, operation) = (id(2), name("before"), id(3));
+    [
+        SnapshotCommand::Create { vm, name: name.clone(), must_freeze: true, operation },
+        SnapshotCommand::RollBack { vm, name: name.clone(), operation },
+        SnapshotCommand::Delete { vm, name },
+    ]
+}
+
+fn vm() -> [VmCommand; 14] {
+    let (vm, operation) = (id(2), id(3));
+    let mut full = spec();
+    full.disks = vec![Disk { size_mib: 7 }];
+    full.nics = vec![Nic { network: Network::Nat }, Nic { network: Network::Bridge(name("br0")) }];
+    full.labels = [(name("tier").into(), "gold".to_owned())].into();
+    full.host = Some(name("h1"));
+    let (project, whole) = (name("default"), Some(Box::new(spec())));
+    let spec = Arc::new(full);
+    let patch = Box::new(SpecPatch { vcpus: Some(2), whole, ..SpecPatch::default() });
+    let overrides = CopyOverrides { downtime_ms: Some(9), ..CopyOverrides::default() };
+    [
+        VmCommand::Create {
+            vm,
+            project: project.clone(),
+            name: name("web"),
+            spec: spec.clone(),
+            start: true,
+            operation,
+        },
+        VmCommand::Adopt(Box::new(Adoption {
+            vm,
+            project: name("default"),
+            name: name("web"),
+            spec: spec.clone(),
+            macs: vec![Mac::legacy(vm, 0)],
+            desired: Desired::Running,
+            host: id(1),
+            instance: id(4),
+            operation,
+        })),
+        VmCommand::Clone {
+            vm,
+            snapshot: (id(9), name("gold")),
+            project,
+            name: name("web"),
+            spec,
+            start: true,
+            operation,
+        },
+        VmCommand::Update { vm, patch, etag: None },
+        VmCommand::Start { vm, operation },
+        VmCommand::Stop { vm, force: true, operation },
+        VmCommand::Reboot { vm, force: false, operation },
+        VmCommand::Pause { vm, operation },
+        VmCommand::Resume { vm, operation },
+        VmCommand::Delete { vm, etag: None, operation },
+        VmCommand::Migrate { vm, to: Some(id(1)), overrides, priority: 7, operation },
+        VmCommand::MoveDisks { vm, pool: Some(name("fast")), operation },
+        VmCommand::Batch {
+            operation,
+            project: Some(name("default")),
+            action: Action::Stop,
+            vms: vec![(vm, id(4))],
+        },
+        VmCommand::Unplaceable([(vm, "full".into())].into()),
+    ]
+}
+
+fn instance() -> [InstanceCommand; 7] {
+    let (vm, instance) = (id(2), id(4));
+    let place = Place { vm, instance, host: id(1) };
+    let report = Report {
+        generation: Some(2),
+        reboots: 1,
+        starts: 3,
+        failure: Some(Failure { permanent: true, message: "gone".into(), refused: false }),
+        ..Report::new(instance, Revision::new(1, 9), Observed::Stopped(Ended::Crashed))
+    };
+    let addresses = vec![[10, 0, 0, 1].into(), Ipv6Addr::LOCALHOST.into()];
+    [
+        InstanceCommand::Place(vec![place.clone()]),
+        InstanceCommand::Reserve(vec![place]),
+        InstanceCommand::FailOver(vec![(vm, id(3))]),
+        InstanceCommand::Evacuate(vec![(vm, id(3))]),
+        InstanceCommand::Report(vec![report]),
+        InstanceCommand::Addresses(vec![AddressReport { instance, fence: fence(), addresses }]),
+        InstanceCommand::ClaimStrays(vec![StrayReport {
+            vm,
+            instance,
+            host: id(1),
+            fence: fence(),
+            observed: Observed::Running,
+            starts: 1,
+        }]),
+    ]
+}
+
+fn operation() -> [OperationCommand; 6] {
+    let operation = id(3);
+    let (class, hosts) = (Class::MonitoringAlerts, vec![(id(1), id(4))]);
+    [
+        OperationCommand::Cancel { operation },
+        OperationCommand::Retry { operation },
+        OperationCommand::Resume { operation },
+        OperationCommand::Abandon { operation },
+        OperationCommand::Probe { operation, class, hosts },
+        OperationCommand::Probed { operation, result: Err("no answer".into()) },
+    ]
+}
+
+fn lock() -> [LockCommand; 3] {
+    let lock = || (name("default"), name("deploy"));
+    let (ticket, owner, fence) = (id(5), "ci".to_owned(), fence());
+    [
+        LockCommand::Acquire { lock: lock(), ticket, owner, ttl_ms: 9_000, wait_ms: 1 },
+        LockCommand::Renew { lock: lock(), fence },
+        LockCommand::Release { lock: lock(), fence },
+    ]
+}
+
+fn alert() -> [AlertCommand; 8] {
+    let (operation, alert) = (id(3), (name("full"), Subject::Node(1)));
+    let rule = Rule {
+        name: name("full"),
+        signal: Signal::VmDown,
+        test: RuleCondition::Rises { by: 1, within_ms: 60_000 },
+        for_ms: 9,
+        project: Some(name("default")),
+        labels: [(name("tier").into(), "gold".into())].into(),
+        severity: Severity::Warning,
+        summary: "it fills up".into(),
+        revision: Revision::ZERO,
+    };
+    let silence = Silence {
+        name: name("night"),
+        rule: Some(name("full")),
+        project: Some(name("default")),
+        subject: Some(name("n1")),
+        until_wall_ms: 9,
+        reason: "cleaning".into(),
+        author: Principal::Founder,
+        revision: Revision::ZERO,
+    };
+    let delivered = vec![(alert.clone(), AlertState::Firing)];
+    [
+        AlertCommand::SetRule(Box::new(rule)),
+        AlertCommand::DeleteRule { rule: name("full") },
+        AlertCommand::Acknowledge { alert: alert.clone() },
+        AlertCommand::SetSilence(Box::new(silence)),
+        AlertCommand::DeleteSilence { silence: name("night") },
+        AlertCommand::Notify { operation, alerts: vec![alert] },
+        AlertCommand::Notified { operation, result: Ok("pager".into()), sent: delivered },
+        AlertCommand::Voters { unreachable: 1, failure_tolerance: 0, needed: [1].into() },
+    ]
+}

@@ -1,0 +1,78 @@
+//! Shortages at a provider: what they close in a zone, and for how long.
+
+use novacron_domain::{
+    envelope::Command,
+    host::{Shortage, Zone},
+    instance::{Failure, InstanceCommand, Observed, Report},
+    provider::ProviderCommand,
+};
+
+use crate::{
+    rental::{ZONE, create, grant_default_zone, place, with_provider},
+    world::{World, id, rented_spec},
+};
+
+/// A cluster whose provider has refused an `m1`.
+fn refused(protocol: u32, shortage: Option<Shortage>) -> World {
+    let mut world = World::at_protocol(protocol);
+    world.add_provider();
+    grant_default_zone(&mut world);
+    create(&mut world, 1, rented_spec(90_000)).unwrap();
+    place(&mut world, 1, ZONE);
+    let row = world.state.instance_of(id(1)).unwrap();
+    let failure = Some(Failure { permanent: false, message: "why".to_owned(), refused: true });
+    let report = Report { failure, shortage, ..Report::new(row.id, row.fence, Observed::Absent) };
+    world.node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
+    world
+}
+
+fn zone(world: &World) -> &Zone {
+    world.state.hosts[&id(ZONE)].zone().unwrap()
+}
+
+#[test]
+fn kind_of_shortage_decides_scope_and_duration_of_the_closure() {
+    for (shortage, closes_others, minutes) in
+        [(None, false, 10), (Some(Shortage::Quota), false, 2), (Some(Shortage::Zone), true, 2)]
+    {
+        let world = refused(6, shortage);
+        let (zone, end_ms) = (zone(&world), world.state.now_ms + minutes * 60_000);
+        let closed = |at_ms| ["m1", "m2"].map(|machine| zone.is_closed(machine, at_ms));
+        assert_eq!([closed(end_ms - 1), closed(end_ms)], [[true, closes_others], [false; 2]]);
+        assert_eq!([zone.refusal(end_ms - 1), zone.refusal(end_ms)], [Some("why"), None]);
+    }
+}
+
+#[test]
+fn an_update_of_the_provider_reopens_its_zones() {
+    for protocol in [5, 6] {
+        let mut world = refused(protocol, None);
+        assert_eq!(zone(&world).refusal(world.state.now_ms).is_some(), protocol == 6);
+        let update =
+            ProviderCommand::Update { provider: id(1), credentials: None, limit: None, etag: None };
+        world.admin(Command::Provider(update)).unwrap();
+        assert_eq!(zone(&world).is_closed("m1", world.state.now_ms), protocol == 5);
+    }
+}
+
+#[test]
+fn a_failure_to_read_machine_types_is_kept_until_they_are_read() {
+    let (mut world, key) = (with_provider(), (id(1), "north".to_owned()));
+    let offers = world.state.regions[&key].offers.clone();
+    let (provider, region) = key.clone();
+    let reason = "denied".to_owned();
+    for (command, failure) in [
+        (
+            ProviderCommand::OffersFailed { provider, region: region.clone(), why: reason },
+            Some("denied"),
+        ),
+        (
+            ProviderCommand::Offers { provider, region, offers: offers.clone(), priced_wall_ms: 1 },
+            None,
+        ),
+    ] {
+        world.node(Command::Provider(command)).unwrap();
+        let row = &world.state.regions[&key];
+        assert_eq!((row.failure.as_deref(), &row.offers), (failure, &offers));
+    }
+}

@@ -1,0 +1,92 @@
+//! Checks that an existing machine is adopted unchanged, and by only one cluster.
+
+use std::{collections::BTreeSet, sync::Arc};
+
+use domain::{
+    Fence, disk::Disks, host::Capability, instance::Observed, rental::Rental, vm::Desired,
+};
+use drivers::{Adoptable, Driver, DriverError, ErrorKind, LaunchSpec, conformance::Renting};
+
+use super::{Zone, order};
+
+fn to_message(error: DriverError) -> String {
+    error.to_string()
+}
+
+/// Adopts and deletes the foreign machine of the terms. Without one, checks that the driver refuses adoption exactly if
+/// it lacks the capability.
+pub(super) async fn check_adoption(zone: &Zone<'_>) -> Result<(), String> {
+    let driver = &zone.driver;
+    let lacks = driver.lacks().await.map_err(to_message)?.contains(&Capability::Adopt);
+    let Some(name) = zone.params.foreign else {
+        return match driver.adoptable("none").await {
+            Err(error) if lacks == (error.kind == ErrorKind::Permanent) => Ok(()),
+            found => Err(format!("capability missing: {lacks}, but the result is {found:?}")),
+        };
+    };
+    let found = driver.adoptable(name).await.map_err(to_message)?;
+    let again = driver.adoptable(&found.vm.to_string()).await.map_err(to_message)?;
+    if !found.obstacles.is_empty() || again != found {
+        return Err(format!("it cannot be adopted: {found:?}; {again:?}"));
+    }
+    let before = zone.billed().await.map_err(to_message)?;
+    let order = adoption_order(zone, &found, Fence::new(1, 1));
+    driver.prepare(&order).await.map_err(to_message)?;
+    // A second node repeats the call, as after a crash of the first.
+    let other = zone.another_node();
+    other
+        .prepare(&LaunchSpec { lease: Fence::new(1, 2), ..order.clone() })
+        .await
+        .map_err(to_message)?;
+    let seen = other.observe(order.vm).await.map_err(to_message)?.observed;
+    if (found.desired == Desired::Running) != (seen == Observed::Running) {
+        return Err(format!("it was {:?}, and is {seen:?}", found.desired));
+    }
+    if zone.billed().await.map_err(to_message)? != before {
+        return Err("adoption changed the set of billed machines".to_owned());
+    }
+    let orphans = other.orphans(&BTreeSet::new()).await.map_err(to_message)?;
+    if orphans.iter().any(|orphan| drivers::owner::is_orphan_id(&orphan.id)) {
+        return Err(format!("it would be deleted automatically: {orphans:?}"));
+    }
+    check_exclusive(zone, name, &found).await?;
+    other.release(order.vm, order.fence).await.map_err(to_message)?;
+    let left = zone.billed().await.map_err(to_message)?.len();
+    if left + 1 != before.len() {
+        return Err(format!(
+            "of {} machines {left} are left after its VM was deleted",
+            before.len()
+        ));
+    }
+    Ok(())
+}
+
+fn adoption_order(zone: &Zone<'_>, found: &Adoptable, fence: Fence) -> LaunchSpec {
+    let order = order(fence, zone.params.good, None);
+    let machine = found.spec.rent.as_ref().and_then(|rent| rent.machine.clone());
+    let rental = order
+        .rental
+        .as_deref()
+        .cloned()
+        .map(|rental| Arc::new(Rental { machine: machine.unwrap_or_default(), ..rental }));
+    let disks = Disks { adopted: true, ..Disks::default() };
+    LaunchSpec { vm: found.vm, spec: Arc::new(found.spec.clone()), rental, disks, ..order }
+}
+
+/// Checks that another cluster cannot adopt the machine, even if it examined it before it was tagged.
+async fn check_exclusive(zone: &Zone<'_>, name: &str, found: &Adoptable) -> Result<(), String> {
+    let cluster = zone.cluster.to_string();
+    let theirs = zone.another_cluster();
+    let obstacles = theirs.adoptable(name).await.map_err(to_message)?.obstacles;
+    if !obstacles.iter().any(|obstacles| obstacles.contains(&cluster)) {
+        return Err(format!(
+            "the obstacles for another cluster do not name the owner: {obstacles:?}"
+        ));
+    }
+    match theirs.prepare(&adoption_order(zone, found, Fence::new(1, 3))).await {
+        Err(error) if error.kind == ErrorKind::Permanent && error.message.contains(&cluster) => {
+            Ok(())
+        }
+        response => Err(format!("another cluster was not refused: {response:?}")),
+    }
+}

@@ -1,0 +1,65 @@
+//! Tests of abandoned clones, and of the disks that are deleted with a VM.
+
+use super::*;
+use crate::{
+    adoption::new_adopted_id,
+    proxmox::{
+        guest::{initial_notes, notes},
+        untagged::ABANDON_AFTER,
+    },
+};
+
+/// Cloning a large template can take longer than `ABANDON_AFTER`, but the caller keeps retrying meanwhile.
+#[tokio::test]
+async fn untagged_vm_is_abandoned_only_if_it_is_not_requested() {
+    let vmid = vmid_of(&key(7));
+    let config = format!("/nodes/pve1/qemu/{vmid}/config");
+    let (begun, done) = (initial_notes(&wanted()), notes(&wanted()));
+    for (notes, is_wanted, expected) in [
+        (&begun, true, (None, "1x1024", State::Stopped)),
+        (&begun, false, (Some(key(7)), "", State::Broken)),
+        // A user has removed its tags.
+        (&done, false, (Some(key(7)), "1x1024", State::Stopped)),
+    ] {
+        let copy = json!({
+            "type": "qemu", "vmid": vmid, "node": "pve1", "status": "stopped", "maxcpu": 1, "maxmem": 1 << 30,
+        });
+        let copying = json!({ "lock": "clone", "description": notes });
+        let overrides = [("/cluster/resources", json!([copy])), (config.as_str(), copying)];
+        let cloud = MockApi::start(&overrides).await.open();
+        let mut found = Vec::new();
+        for _ in 0..4 {
+            if is_wanted {
+                let error = cloud.create(&wanted()).await.unwrap_err();
+                assert_eq!(error.kind, ErrorKind::Conflict, "{error}");
+            }
+            found = cloud.machines().await.unwrap();
+            tokio::time::pause();
+            tokio::time::advance(ABANDON_AFTER / 3).await;
+            tokio::time::resume();
+        }
+        let found: Vec<_> = found.iter().map(|it| (it.key, &*it.machine, it.state)).collect();
+        assert_eq!(found, [expected], "{notes}, wanted: {is_wanted}");
+    }
+}
+
+/// A VM of another cluster may have the same number as an adopted one, and disks on the same storage.
+#[tokio::test]
+async fn deleting_an_adopted_vm_keeps_unreferenced_disks() {
+    let (rented, adopted) = (key(7), Key { vm: new_adopted_id("100"), ..key(7) });
+    for (vm_key, vmid, expected) in [(rented, vmid_of(&rented), "1"), (adopted, 100, "0")] {
+        let path = format!("/nodes/pve1/qemu/{vmid}");
+        let (config, current) = (format!("{path}/config"), format!("{path}/status/current"));
+        let vm = json!({ "type": "qemu", "vmid": vmid, "node": "pve1", "status": "stopped" });
+        let overrides = [
+            ("/cluster/resources", json!([vm])),
+            (config.as_str(), json!({ "tags": tags(&vm_key) })),
+            (current.as_str(), vm),
+        ];
+        let mock = MockApi::start(&overrides).await;
+        mock.open().delete(&vm_key, Some(&vmid.to_string())).await.unwrap();
+        let requests = mock.requests.lock().unwrap();
+        let (.., form) = requests.iter().find(|(method, ..)| method == Method::DELETE).unwrap();
+        assert_eq!(fields(form)["destroy-unreferenced-disks"], expected, "VM {vmid}");
+    }
+}

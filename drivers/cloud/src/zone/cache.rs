@@ -1,0 +1,313 @@
+//! A zone driver's cache about its VMs. The cloud and the cluster's state are authoritative: a driver with an empty
+//! cache does the same, only later.
+//!
+//! | cached | why |
+//! |---|---|
+//! | the highest fence, and that of the last release | a stale call in this process must do nothing |
+//! | the machine's status | listings lack a new machine for a while, which a new driver has to wait out |
+//! | the machine ids from the cluster's state | a listing may be incomplete, so a missing machine is requested by id |
+//! | why there is no machine | the key of a refused or ended machine is not used again |
+//! | generation, starts, reboots, the last stop request | the cluster compares them with its own; clouds do not track them |
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::{Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
+
+use domain::{
+    Fence,
+    id::VmId,
+    instance::{Ended, Observed},
+    rental::MachineRecord,
+};
+use drivers::{DriverError, ErrorKind, ExpectedMachine, LaunchSpec};
+use tokio::time::Instant;
+
+use super::start::Delay;
+use crate::{Cause, Key, Machine, State};
+
+/// Lifetime of an entry that is neither used nor listed. Longer than any call takes.
+const ENTRY_TTL: Duration = Duration::from_secs(600);
+
+/// Whether a VM's machine is known to exist.
+#[derive(Clone, Debug)]
+pub(super) enum MachineStatus {
+    /// It may have been requested. Holds the time of the first listing that lacked it.
+    Unconfirmed(Option<Instant>),
+    /// It exists: the cloud's id, and when it was learned.
+    Exists(String, Instant),
+    /// It certainly does not exist. With an error, none can be created under this key, for that reason.
+    Absent(Option<DriverError>),
+}
+
+/// How a machine was given up when its VM left the zone.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Disposal {
+    Released,
+    Orphaned,
+}
+
+/// The cache entry of a VM.
+#[derive(Clone, Debug)]
+pub(super) struct VmEntry {
+    pub(super) fence: Fence,
+    /// The fence under which its machine was released or set aside last.
+    given_up: Option<Fence>,
+    /// The log entry in its machine's key.
+    pub(super) since: Option<Fence>,
+    pub(super) status: MachineStatus,
+    /// Whether its machine was preempted.
+    pub(super) preempted: bool,
+    /// Machines with this log entry in their key, or an older one, are kept as orphans.
+    pub(super) orphaned: Option<Fence>,
+    /// Machines with this log entry in their key are to be deleted.
+    pub(super) released: Option<Fence>,
+    /// Its machine as it was observed last.
+    pub(super) record: Option<MachineRecord>,
+    pub(super) guest: Guest,
+    touched: Instant,
+}
+
+/// The cached state of a guest.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Guest {
+    pub(super) generation: Option<u32>,
+    pub(super) reboots: u32,
+    pub(super) starts: u32,
+    /// Whether it was seen running, and not stopped since.
+    pub(super) up: bool,
+    /// The kind and time of the last stop request.
+    pub(super) stop_request: Option<(Ended, Instant)>,
+    /// Why the cloud stopped its machine, if this driver did not ask for that.
+    pub(super) stop_reason: Option<String>,
+    /// Why it was started on its old machine type.
+    pub(super) resize_refusal: Option<String>,
+    /// Failed attempts to resize its machine since its last start: how many, and the last error.
+    pub(super) resize_failures: Option<(u32, DriverError)>,
+    /// The delay after the cloud had no capacity to start it.
+    pub(super) delay: Option<Delay>,
+}
+
+impl Guest {
+    /// Takes the generation and reboot count from an order.
+    pub(super) fn sync_with(&mut self, order: &LaunchSpec) {
+        self.generation = Some(order.generation);
+        self.reboots = self.reboots.max(order.reboots);
+    }
+
+    /// Like [`Guest::update`], with the cloud's reason for a stop that this driver did not ask for.
+    pub(super) fn observe(&mut self, machine: &Machine) -> Option<Observed> {
+        let observed = self.update(machine.state)?;
+        let is_external = machine.state == State::Stopped && self.stop_request.is_none();
+        let reason = machine.fault.as_ref().filter(|_| is_external);
+        self.stop_reason = reason
+            .map(|reason| format!("the machine was stopped at the provider: {}", reason.message));
+        Some(reason.map_or(observed, |reason| match reason.cause {
+            Cause::User => Observed::Stopped(Ended::Killed),
+            Cause::Capacity | Cause::Quota | Cause::Other => Observed::Stopped(Ended::Crashed),
+        }))
+    }
+
+    /// Updates the guest from its machine's state. Returns none if the machine is changing and the guest was not
+    /// running.
+    pub(super) fn update(&mut self, state: State) -> Option<Observed> {
+        let up = match state {
+            State::Running => true,
+            // A guest that was running may still be running.
+            State::Changing => return self.up.then_some(Observed::Running),
+            State::Stopped | State::Broken | State::Ended => false,
+        };
+        if up && !self.up {
+            self.starts += 1;
+            self.stop_request = None;
+        }
+        self.up = up;
+        // Most clouds do not say how a guest has ended.
+        let ended = self.stop_request.map_or(Ended::Shutdown, |(how, _)| how);
+        Some(match state {
+            State::Running | State::Changing => Observed::Running,
+            State::Stopped => Observed::Stopped(ended),
+            State::Broken => Observed::Stopped(Ended::Crashed),
+            State::Ended => Observed::Absent,
+        })
+    }
+}
+
+impl VmEntry {
+    fn new() -> VmEntry {
+        VmEntry {
+            fence: Fence::ZERO,
+            given_up: None,
+            since: None,
+            status: MachineStatus::Unconfirmed(None),
+            preempted: false,
+            orphaned: None,
+            released: None,
+            record: None,
+            guest: Guest::default(),
+            touched: Instant::now(),
+        }
+    }
+}
+
+#[derive(Default)]
+pub(super) struct Cache(Mutex<Entries>);
+
+#[derive(Default)]
+struct Entries {
+    /// The newest lease seen in an order.
+    lease: Fence,
+    all: BTreeMap<VmId, VmEntry>,
+    /// The machines recorded in the cluster's state.
+    expected: BTreeMap<VmId, ExpectedMachine>,
+}
+
+impl Cache {
+    fn lock(&self) -> MutexGuard<'_, Entries> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Calls `action` with a VM's entry, creating it if needed.
+    pub(super) fn with_entry<T>(&self, vm: VmId, action: impl FnOnce(&mut VmEntry) -> T) -> T {
+        let mut entries = self.lock();
+        let entry = entries.all.entry(vm).or_insert_with(VmEntry::new);
+        entry.touched = Instant::now();
+        action(entry)
+    }
+
+    /// Raises the VM's fence, or fails if `fence` is stale.
+    pub(super) fn raise_fence(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
+        self.with_entry(vm, |entry| {
+            if fence < entry.fence {
+                let seen = entry.fence;
+                return Err(fenced(format!("fence {fence} is lower than {seen}, which was seen")));
+            }
+            entry.fence = fence;
+            Ok(())
+        })
+    }
+
+    /// Records that the VM's machine is being given up. No machine is created under this fence afterwards.
+    pub(super) fn mark_given_up(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
+        self.raise_fence(vm, fence)?;
+        self.with_entry(vm, |entry| entry.given_up = Some(fence));
+        Ok(())
+    }
+
+    /// Checks an order's fence, and resets the VM's entry if its key has changed. Returns whether the zone's lease is
+    /// new, in which case other nodes may have made changes.
+    pub(super) fn check_order(
+        &self,
+        order: &LaunchSpec,
+        since: Fence,
+    ) -> Result<bool, DriverError> {
+        self.raise_fence(order.vm, order.fence)?;
+        let is_new_lease = {
+            let mut entries = self.lock();
+            let is_new_lease = order.lease > entries.lease;
+            if is_new_lease {
+                entries.lease = order.lease;
+                entries
+                    .all
+                    .values_mut()
+                    .for_each(|entry| entry.status = MachineStatus::Unconfirmed(None));
+            }
+            is_new_lease
+        };
+        self.with_entry(order.vm, |entry| {
+            if entry.given_up.is_some_and(|disposal| order.fence <= disposal) {
+                return Err(fenced(
+                    "the VM's machine was released or orphaned under this fence".to_owned(),
+                ));
+            }
+            if entry.since != Some(since) {
+                entry.since = Some(since);
+                entry.guest = Guest::default();
+                entry.preempted = false;
+                // If the VM was placed under this lease, no other driver can have requested its machine.
+                let known = since >= order.lease;
+                entry.status = if known {
+                    MachineStatus::Absent(None)
+                } else {
+                    MachineStatus::Unconfirmed(None)
+                };
+            }
+            Ok(is_new_lease)
+        })
+    }
+
+    /// Returns the cloud's id of a VM's machine, if known.
+    pub(super) fn id(&self, vm: VmId) -> Option<String> {
+        match &self.lock().all.get(&vm)?.status {
+            MachineStatus::Exists(id, _) => Some(id.clone()),
+            MachineStatus::Unconfirmed(_) | MachineStatus::Absent(_) => None,
+        }
+    }
+
+    pub(super) fn expect_machines(&self, machines: BTreeMap<VmId, ExpectedMachine>) {
+        self.lock().expected = machines;
+    }
+
+    /// The machine that a VM should have, by this driver's own observation or else by the cluster's state.
+    pub(super) fn expected_machine(&self, vm: VmId) -> Option<ExpectedMachine> {
+        let entries = self.lock();
+        let entry = entries.all.get(&vm)?;
+        let seen = entry.record.as_ref().filter(|record| Some(record.since) == entry.since);
+        let seen = seen.map(|it| ExpectedMachine { since: it.since, id: Some(it.id.clone()) });
+        seen.or_else(|| entries.expected.get(&vm).cloned()).filter(|machine| {
+            entry.since.is_none_or(|since| since == machine.since)
+                && entry.orphaned.is_none_or(|orphaned| machine.since > orphaned)
+        })
+    }
+
+    /// Returns whether a listed machine was released or kept as an orphan.
+    pub(super) fn disposal(&self, key: &Key) -> Option<Disposal> {
+        let entries = self.lock();
+        let entry = entries.all.get(&key.vm)?;
+        if entry.released == Some(key.since) {
+            return Some(Disposal::Released);
+        }
+        entry.orphaned.filter(|orphaned| key.since <= *orphaned).map(|_| Disposal::Orphaned)
+    }
+
+    /// Records a listed machine that was believed not to exist, unless it was released or set aside.
+    pub(super) fn record_found(&self, key: &Key, machine: &Machine, at: Instant) {
+        if self.disposal(key).is_some() {
+            return;
+        }
+        if let Some(entry) = self.lock().all.get_mut(&key.vm)
+            && matches!(entry.status, MachineStatus::Absent(_))
+        {
+            match entry.since {
+                Some(since) if since == key.since => {
+                    entry.status = MachineStatus::Exists(machine.id.clone(), at);
+                }
+                Some(_) => {}
+                // The next lookup chooses among the VM's machines.
+                None => entry.status = MachineStatus::Unconfirmed(None),
+            }
+        }
+    }
+
+    /// Returns the VMs that may have a machine but are not in `listed`.
+    pub(super) fn expected(&self, listed: &BTreeSet<VmId>) -> Vec<VmId> {
+        let entries = self.lock();
+        let is_expected = |vm: &VmId, entry: &VmEntry| {
+            !listed.contains(vm) && !matches!(entry.status, MachineStatus::Absent(_))
+        };
+        let expected = entries.all.iter().filter(|(vm, entry)| is_expected(vm, entry));
+        expected.map(|(vm, _)| *vm).collect()
+    }
+
+    /// Evicts entries that were unused for `ENTRY_TTL` and are not in `listed`.
+    pub(super) fn evict(&self, listed: &BTreeSet<VmId>) {
+        let matters =
+            |vm: &VmId, entry: &VmEntry| entry.touched.elapsed() < ENTRY_TTL || listed.contains(vm);
+        self.lock().all.retain(|vm, entry| matters(vm, entry));
+    }
+}
+
+fn fenced(message: String) -> DriverError {
+    DriverError::new(ErrorKind::Fenced, message)
+}

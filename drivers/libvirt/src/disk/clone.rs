@@ -1,0 +1,90 @@
+//! Clones disks from another VM's snapshot. Both VMs then share the same read-only layers.
+
+use std::path::Path;
+
+use domain::{
+    disk::{CloneSource, DiskOwner, Files},
+    id::VmId,
+};
+use drivers::{DriverError, ErrorKind, LaunchSpec};
+
+use crate::{
+    disk::{
+        self,
+        layer::Disk,
+        reconcile::{remove, sync},
+    },
+    host::CallContext,
+    libvirt::{block_job, error::io, live},
+};
+
+impl CallContext {
+    /// Creates the missing disks of a clone. Existing disks are kept.
+    pub(crate) fn clone_disks(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
+        let Some(origin) = launch.disks.origin.filter(|_| !launch.disks_created) else {
+            return Ok(());
+        };
+        let directory = self.disk_directory(launch)?;
+        let pool = launch.spec.pool.clone().zip(launch.pool);
+        let origin_files = Files { owner: DiskOwner::Vm(origin.vm), copy: origin.copy, pool };
+        let origin_files = self.files_directory(&origin_files)?;
+        std::fs::create_dir_all(&directory).map_err(io("the VM's directory"))?;
+        for disk in disk::own_disks(launch, &directory) {
+            if !disk.first.try_exists().map_err(io("the VM's disk"))? {
+                self.clone_disk(launch, &origin, &origin_files, &disk)?;
+            }
+        }
+        if let Err(error) = disk::link_base(&directory) {
+            tracing::debug!(vm = %launch.vm, %error, "cannot hard-link the backing image");
+        }
+        self.cancel_merges_of(origin.vm)
+    }
+
+    /// Cancels merges of the source VM's read-only layers, because a layer that is being written cannot be opened by
+    /// the clone. Shared layers are never merged again, since they now have two hard links.
+    fn cancel_merges_of(&self, vm: VmId) -> Result<(), DriverError> {
+        self.stop_merging(vm)?;
+        let Some(domain) = self.find(vm)? else { return Ok(()) };
+        if !domain.is_active().map_err(|error| self.failed(&error))? {
+            return Ok(());
+        }
+        for disk in live::disks(&domain)? {
+            if block_job::merge_job(&domain, &disk.target)?.is_some_and(|job| !job.is_active) {
+                block_job::cancel_merge(&domain, &disk.target)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Creates the clone's top layer and hard-links the shared layers. The lowest layer is linked last, so the disk is
+    /// either missing or complete.
+    fn clone_disk(
+        &self,
+        launch: &LaunchSpec,
+        origin: &CloneSource,
+        origin_directory: &Path,
+        disk: &Disk,
+    ) -> Result<(), DriverError> {
+        let name = disk.first.file_name().unwrap_or_default();
+        let source = Disk::own(origin_directory.join(name));
+        let stack = source.stack()?;
+        let below = stack.below(origin.to).ok_or_else(|| {
+            let message = format!(
+                "VM {} has no such snapshot of its disk {} on this host; choose a snapshot that exists",
+                origin.vm,
+                source.first.display()
+            );
+            DriverError::new(ErrorKind::Permanent, message)
+        })?;
+        let file = disk.file(origin.layer);
+        remove(&file)?;
+        disk::create_layer(launch, &source.file(below), &file)?;
+        self.chown_if_pooled(&file)?;
+        for layer in stack.chain(below) {
+            remove(&disk.file(layer))?;
+            let linked = std::fs::hard_link(source.file(layer), disk.file(layer));
+            linked.map_err(io("a layer of the other VM's disk"))?;
+        }
+        sync(disk.first.parent().unwrap_or(&disk.first))
+    }
+}

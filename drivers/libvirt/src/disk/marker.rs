@@ -1,0 +1,115 @@
+//! Decides which copy of a moving disk is current. A marker file is next to the new copy for as long as that copy is
+//! behind.
+//!
+//! ```text
+//!  root.7.behind                        the marker is created before the copy
+//!  root.7.behind  root.qcow2            the old copy is current, whatever the new one contains
+//!                 root.qcow2            the new copy is current: it is complete, and only now does the guest resume
+//! ```
+//!
+//! The marker's name contains the fence of the disk's owner. A new owner first renames it to its own fence, so that an
+//! earlier owner can no longer remove it.
+
+use std::{fs::File, io::ErrorKind as Io, path::PathBuf};
+
+use domain::Fence;
+use drivers::{DriverError, ErrorKind};
+
+use crate::{
+    disk::{layer::Disk, reconcile::sync},
+    libvirt::error::io,
+};
+
+const BEHIND: &str = "behind";
+
+fn marker_path(copy: &Disk, fence: Fence) -> PathBuf {
+    copy.first.with_extension(format!("{}.{BEHIND}", fence.as_u64()))
+}
+
+fn markers(copy: &Disk) -> Result<Vec<Fence>, DriverError> {
+    let (Some(directory), Some(stem)) = (copy.first.parent(), copy.first.file_stem()) else {
+        return Ok(Vec::new());
+    };
+    let files = match std::fs::read_dir(directory) {
+        Err(error) if error.kind() == Io::NotFound => return Ok(Vec::new()),
+        files => files.map_err(io("the copy of a disk"))?,
+    };
+    let mut markers = Vec::new();
+    for file in files {
+        let name = file.map_err(io("the copy of a disk"))?.file_name();
+        let name = name.to_string_lossy();
+        let number = name.strip_prefix(&*stem.to_string_lossy());
+        let number = number.and_then(|rest| rest.strip_prefix('.')?.strip_suffix(BEHIND));
+        let number = number.and_then(|rest| rest.strip_suffix('.')?.parse().ok());
+        markers.extend(number.map(Fence::from_u64));
+    }
+    Ok(markers)
+}
+
+/// Marks a copy as behind. Must be called before any file of the copy is created.
+pub(crate) fn set(copy: &Disk, fence: Fence) -> Result<(), DriverError> {
+    let directory = copy.first.parent().unwrap_or(&copy.first);
+    std::fs::create_dir_all(directory).map_err(io("the directory of a disk's copy"))?;
+    File::create(marker_path(copy, fence)).map_err(io("the marker of a disk's copy"))?;
+    sync(directory)?;
+    directory.parent().map_or(Ok(()), sync)
+}
+
+/// Whether `copy` is the current copy. Takes over its marker, so the caller must own the disk.
+pub(crate) fn is_current(copy: &Disk, fence: Fence) -> Result<bool, DriverError> {
+    let markers = markers(copy)?;
+    if let Some(newer) = markers.iter().find(|seen| **seen > fence) {
+        let message =
+            format!("fence {fence} is lower than {newer}, under which the disk is copied");
+        return Err(DriverError::new(ErrorKind::Fenced, message));
+    }
+    for older in markers.iter().filter(|seen| **seen < fence) {
+        match std::fs::rename(marker_path(copy, *older), marker_path(copy, fence)) {
+            // The previous owner has just removed the marker.
+            Err(error) if error.kind() == Io::NotFound => return is_current(copy, fence),
+            renamed => renamed.map_err(io("the marker of a disk's copy"))?,
+        }
+    }
+    Ok(markers.is_empty() && copy.first.try_exists().map_err(io("the copy of a disk"))?)
+}
+
+/// Makes `copy` the current copy. It must contain all writes, and nothing may still write to another copy.
+pub(crate) fn clear(copy: &Disk, fence: Fence) -> Result<(), DriverError> {
+    match std::fs::remove_file(marker_path(copy, fence)) {
+        Err(error) if error.kind() == Io::NotFound => {
+            let message = "another owner has cancelled the disk copy";
+            Err(DriverError::new(ErrorKind::Fenced, message))
+        }
+        Err(error) => Err(io("the marker of a disk's copy")(error)),
+        Ok(()) => sync(copy.first.parent().unwrap_or(&copy.first)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn fence(number: u64) -> Fence {
+        Fence::from_u64(number)
+    }
+
+    #[test]
+    fn copy_becomes_current_when_its_owner_clears_the_marker() {
+        let directory = tempfile::tempdir().unwrap();
+        let copy = Disk::own(directory.path().join("7/root.qcow2"));
+        let other = Disk::own(directory.path().join("7/root-2.qcow2"));
+        assert!(!is_current(&copy, fence(1)).unwrap(), "there is none");
+        set(&copy, fence(1)).unwrap();
+        std::fs::write(&copy.first, "").unwrap();
+        assert!(!is_current(&copy, fence(1)).unwrap());
+        // Another host starts the guest from the old copy. The first host can no longer switch to the new one.
+        assert!(!is_current(&copy, fence(2)).unwrap());
+        assert_eq!(clear(&copy, fence(1)).unwrap_err().kind, ErrorKind::Fenced);
+        assert_eq!(is_current(&copy, fence(1)).unwrap_err().kind, ErrorKind::Fenced);
+        assert!(!is_current(&copy, fence(2)).unwrap());
+        set(&other, fence(2)).unwrap();
+        clear(&copy, fence(2)).unwrap();
+        assert!(is_current(&copy, fence(3)).unwrap());
+        assert_eq!(markers(&other).unwrap(), [fence(2)]);
+    }
+}

@@ -1,0 +1,221 @@
+//! Reconciles a VM's disks with the desired state while no guest has them open.
+//!
+//! Each step completes one file before giving it its final name, and the next step starts from the files that exist. So
+//! a call after a crash resumes where the last one stopped.
+
+use std::path::{Path, PathBuf};
+
+use domain::{
+    disk::{AttachedVolume, Files, Layer},
+    image::FileKind,
+};
+use drivers::{DriverError, ErrorKind, LaunchSpec};
+
+use crate::{
+    disk::{
+        self,
+        layer::{self, Disk},
+        marker,
+        volume::{self, Device, serial},
+    },
+    host::CallContext,
+    libvirt::error::io,
+    record::{Record, Stacks},
+};
+
+/// Longest backing chain. Every layer adds a lookup to reads.
+const LAYERS_MAX: usize = 32;
+
+/// A disk and its desired size.
+pub(crate) struct DesiredDisk {
+    pub(crate) disk: Disk,
+    /// Disks only grow.
+    pub(crate) size_mib: u32,
+}
+
+impl CallContext {
+    /// The directory of the VM's own disks.
+    pub(crate) fn disk_directory(&self, launch: &LaunchSpec) -> Result<PathBuf, DriverError> {
+        let on_host = || self.own_directory(launch.vm, launch.disks.copy);
+        Ok(self.pools.directory(launch)?.unwrap_or_else(on_host))
+    }
+
+    /// The current copy of each of the VM's own disks.
+    pub(crate) fn own_disks(&self, launch: &LaunchSpec) -> Result<Vec<Disk>, DriverError> {
+        let own = disk::own_disks(launch, &self.disk_directory(launch)?).into_iter();
+        own.map(|disk| self.current_copy(launch, disk, launch.disks.pivot_target.as_ref()))
+            .collect()
+    }
+
+    /// Returns the current copy of a disk: the one in `copy` if the disk has already moved there, else `disk`.
+    pub(crate) fn current_copy(
+        &self,
+        launch: &LaunchSpec,
+        disk: Disk,
+        copy: Option<&Files>,
+    ) -> Result<Disk, DriverError> {
+        let Some(copy) = copy else { return Ok(disk) };
+        let copy = disk.in_directory(&self.files_directory(copy)?);
+        Ok(if marker::is_current(&copy, launch.fence)? { copy } else { disk })
+    }
+
+    /// All disks of the VM: its own, then its volumes.
+    pub(crate) fn desired_disks(
+        &self,
+        launch: &LaunchSpec,
+    ) -> Result<Vec<DesiredDisk>, DriverError> {
+        let root_mib = disk::has_root(launch).then_some(launch.spec.root_disk_mib);
+        let sizes = root_mib.into_iter().chain(launch.spec.disks.iter().map(|disk| disk.size_mib));
+        let own = self.own_disks(launch)?.into_iter().zip(sizes);
+        let mut desired_disks: Vec<DesiredDisk> =
+            own.map(|(disk, size_mib)| DesiredDisk { disk, size_mib }).collect();
+        for attachment in &launch.disks.volumes {
+            desired_disks.push(DesiredDisk {
+                disk: self.volume(launch, attachment)?,
+                size_mib: attachment.size_mib,
+            });
+        }
+        Ok(desired_disks)
+    }
+
+    /// Creates missing disks. Returns the top layers of the VM's own disks, and its volumes. If `offline`, also
+    /// reconciles layers and sizes with `launch`.
+    pub(crate) fn ensure_disks(
+        &self,
+        launch: &LaunchSpec,
+        base: Option<(&Path, FileKind)>,
+        offline: bool,
+    ) -> Result<(Vec<PathBuf>, Vec<Device>), DriverError> {
+        let disk_directory = self.disk_directory(launch)?;
+        if offline {
+            self.stop_merging(launch.vm)?;
+            self.stop_copying(launch)?;
+            self.clone_disks(launch)?;
+        }
+        match launch.spec.pool {
+            Some(_) => disk::ensure_in_pool(launch, &disk_directory, base)?,
+            None => disk::ensure(launch, &disk_directory, base, offline)?,
+        }
+        let own = self.own_disks(launch)?;
+        own.iter().try_for_each(|disk| self.chown_if_pooled(&disk.first))?;
+        for attachment in &launch.disks.volumes {
+            self.ensure_volume(launch, attachment)?;
+        }
+        if offline {
+            self.reconcile_offline(launch)?;
+        }
+        let device = |(attachment, target): (&AttachedVolume, String)| {
+            let source = self.source(self.volume(launch, attachment)?.top_file()?)?;
+            Ok(Device::new(serial(attachment.volume), target, source, attachment.pool.is_some()))
+        };
+        let volumes = launch.disks.volumes.iter().zip(volume::targets()).map(device);
+        let written = own.iter().map(Disk::top_file).collect::<Result<Vec<_>, _>>()?;
+        // The definition treats all disks as being where the log says they are, but one may already have moved.
+        let is_qemu_owned = |file: &&PathBuf| launch.spec.pool.is_some() || self.is_pooled(file);
+        written.iter().filter(is_qemu_owned).try_for_each(|file| self.chown_to_qemu(file))?;
+        Ok((written, volumes.collect::<Result<_, DriverError>>()?))
+    }
+
+    /// Reconciles the disks of a stopped guest with `launch`: creates snapshot layers, rolls back and resizes.
+    pub(crate) fn reconcile_offline(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
+        let rollback = launch.disks.rollback;
+        for DesiredDisk { disk, size_mib } in self.desired_disks(launch)? {
+            let missing = || layer::missing_disk(&disk.first);
+            let mut top = disk.stack()?.top().ok_or_else(missing)?;
+            let kept = launch
+                .disks
+                .kept
+                .iter()
+                .filter(|it| disk.is_in_snapshot(**it))
+                .map(|it| (*it, None));
+            let rollback = rollback.filter(|rollback| disk.is_in_snapshot(rollback.to));
+            let mut new_layers: Vec<(Layer, Option<Layer>)> =
+                kept.chain(rollback.map(|rollback| (rollback.layer, Some(rollback.to)))).collect();
+            new_layers.sort_unstable();
+            for (layer, to) in new_layers {
+                if layer <= top {
+                    continue;
+                }
+                let backing = match to {
+                    None => top,
+                    Some(to) => match disk.stack()?.below(to) {
+                        Some(below) => below,
+                        // The disk was attached after the snapshot and is not rolled back.
+                        None => continue,
+                    },
+                };
+                // Skip the limit during a rollback: no layers are merged until it has finished.
+                if launch.disks.rollback.is_none() {
+                    check_layer_limit(&disk, top)?;
+                }
+                self.create_layer(launch, &disk, layer, backing)?;
+                top = layer;
+            }
+            disk::grow(&disk.top_file()?, size_mib)?;
+        }
+        Ok(())
+    }
+
+    /// Creates `layer` on top of `backing`.
+    pub(crate) fn create_layer(
+        &self,
+        launch: &LaunchSpec,
+        disk: &Disk,
+        layer: Layer,
+        backing: Layer,
+    ) -> Result<(), DriverError> {
+        let file = disk.file(layer);
+        disk::create_layer(launch, &disk.file(backing), &file)?;
+        self.chown_if_pooled(&file)
+    }
+
+    /// Records which disks have layers that may be merged, now or later.
+    pub(crate) fn record_stacks(
+        &self,
+        launch: &LaunchSpec,
+        record: &mut Record,
+    ) -> Result<(), DriverError> {
+        let disks: Vec<Disk> =
+            self.desired_disks(launch)?.into_iter().map(|desired| desired.disk).collect();
+        let mut has_layers = false;
+        for disk in &disks {
+            has_layers |= disk.stack()?.top() > Some(Layer::FIRST);
+        }
+        let can_merge =
+            has_layers && launch.disks.rollback.is_none() && !launch.disks.may_have_pivoted();
+        let kept = launch.disks.kept.clone();
+        record.stacks = can_merge.then_some(Stacks { kept, disks });
+        if can_merge {
+            self.background.add(launch.vm);
+        }
+        Ok(())
+    }
+}
+
+/// Fails if the chain under `top` already has `LAYERS_MAX` layers.
+pub(crate) fn check_layer_limit(disk: &Disk, top: Layer) -> Result<(), DriverError> {
+    if disk.stack()?.chain(top).count() < LAYERS_MAX {
+        return Ok(());
+    }
+    let message = format!(
+        "the disk {} has the maximum of {LAYERS_MAX} layers; wait until some are merged, which needs a running \
+         guest if the disk is in a pool, or delete snapshots",
+        disk.first.display()
+    );
+    Err(DriverError::new(ErrorKind::Transient, message))
+}
+
+/// Removes a file and syncs its directory.
+pub(crate) fn remove(file: &Path) -> Result<(), DriverError> {
+    match std::fs::remove_file(file) {
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(()),
+        Err(error) => Err(io("an unused layer")(error)),
+        Ok(()) => sync(file.parent().unwrap_or(file)),
+    }
+}
+
+/// Syncs a file or directory, so that it survives a power loss.
+pub(crate) fn sync(path: &Path) -> Result<(), DriverError> {
+    let synced = std::fs::File::open(path).and_then(|file| file.sync_all());
+    synced.map_err(io("the VM's disk"))
+}

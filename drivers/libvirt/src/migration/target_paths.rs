@@ -1,0 +1,278 @@
+//! Rewrites a migrating guest's definition with the target's paths. Everything else stays as the source's libvirt has
+//! it, including the machine version and device addresses.
+
+use std::path::{Path, PathBuf};
+
+use drivers::{DriverError, ErrorKind, LaunchSpec};
+use quick_xml::{
+    Reader, Writer,
+    events::{BytesStart, BytesText, Event},
+};
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    disk::{
+        definition::file_of,
+        layer,
+        volume::{self, Device},
+    },
+    guest::{
+        display::Graphics,
+        xml::{self, InstanceFiles},
+    },
+};
+
+/// An instance's paths on one host, and the fence under which it was created there.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct TargetPaths {
+    fence: u64,
+    kernel: Option<PathBuf>,
+    initrd: Option<PathBuf>,
+    /// Disks by name, then the seed, the volumes and the VNC socket. The socket is in this list because an older driver
+    /// would reject a new field, but ignores an extra disk.
+    disks: Vec<PathBuf>,
+    console_socket: PathBuf,
+    console_log: PathBuf,
+    /// The UEFI variable store.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    nvram: Option<PathBuf>,
+}
+
+impl TargetPaths {
+    pub(crate) fn of(launch: &LaunchSpec, files: &InstanceFiles) -> TargetPaths {
+        TargetPaths {
+            fence: launch.fence.as_u64(),
+            kernel: files.kernel.clone(),
+            initrd: files.initrd.clone(),
+            disks: (files.disks.iter().chain(&files.seed))
+                .chain(files.volumes.iter().map(Device::file))
+                .cloned()
+                .chain([xml::screen_socket(&files.directory)])
+                .collect(),
+            console_socket: xml::console_socket(&files.directory),
+            console_log: xml::console_log(&files.directory),
+            nvram: files.nvram.clone(),
+        }
+    }
+
+    pub(crate) fn write(&self) -> Result<String, DriverError> {
+        serde_json::to_string(self).map_err(|error| protocol_error(&error))
+    }
+
+    pub(crate) fn read(text: &str) -> Result<TargetPaths, DriverError> {
+        serde_json::from_str(text).map_err(|error| protocol_error(&error))
+    }
+
+    /// Returns the live definition with these paths.
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the enum is another crate's")]
+    pub(crate) fn apply(&self, live: &str) -> Result<String, DriverError> {
+        let mut reader = Reader::from_str(live);
+        let mut writer = Writer::new(Vec::new());
+        let mut path: Vec<String> = Vec::new();
+        loop {
+            let event = match reader.read_event().map_err(|error| protocol_error(&error))? {
+                Event::Eof => break,
+                // The target's libvirt detects the backing chain itself.
+                Event::Start(element) if is_backing_store(&path, &element) => {
+                    reader.read_to_end(element.name()).map_err(|error| protocol_error(&error))?;
+                    continue;
+                }
+                Event::Empty(element) if is_backing_store(&path, &element) => continue,
+                Event::Start(element) if is_screen(&path, &element) => {
+                    reader.read_to_end(element.name()).map_err(|error| protocol_error(&error))?;
+                    writer.get_mut().extend(self.screen()?.into_bytes());
+                    continue;
+                }
+                Event::Empty(element) if is_screen(&path, &element) => {
+                    writer.get_mut().extend(self.screen()?.into_bytes());
+                    continue;
+                }
+                Event::Start(element) => {
+                    path.push(name(&element));
+                    Event::Start(self.with_target_path(&path, element)?)
+                }
+                Event::Empty(element) => {
+                    path.push(name(&element));
+                    let with_target_path = self.with_target_path(&path, element)?;
+                    path.pop();
+                    Event::Empty(with_target_path)
+                }
+                Event::End(end) => {
+                    path.pop();
+                    Event::End(end)
+                }
+                Event::Text(text) => match self.text(&path) {
+                    Some(target) => Event::Text(BytesText::new(target).into_owned()),
+                    None => Event::Text(text),
+                },
+                other => other,
+            };
+            writer.write_event(event).map_err(|error| protocol_error(&error))?;
+        }
+        String::from_utf8(writer.into_inner()).map_err(|error| protocol_error(&error))
+    }
+
+    /// A disk's path on the target. Keeps the source's file name, because only the source knows the top layer.
+    fn disk(&self, file: &Path) -> Option<PathBuf> {
+        let key = |path: &Path| {
+            let (first, _) = layer::split_path(path);
+            let volume = volume::is_volume(path).then(|| first.parent()?.file_name()).flatten();
+            (volume.map(ToOwned::to_owned), first.file_name().map(ToOwned::to_owned))
+        };
+        let target = self.disks.iter().find(|target| key(target) == key(file))?;
+        Some(target.with_file_name(file.file_name()?))
+    }
+
+    /// Replaces an element's host-specific attribute, if it has one.
+    fn with_target_path<'a>(
+        &self,
+        path: &[String],
+        element: BytesStart<'a>,
+    ) -> Result<BytesStart<'a>, DriverError> {
+        let (key, value) = if is_at(path, &["domain", "devices", "disk", "source"]) {
+            let file = file_of(&element)?.unwrap_or_default();
+            let target = self.disk(Path::new(&file));
+            let target = target.ok_or_else(|| {
+                protocol_error(&"the guest has more disks than the target host expects")
+            })?;
+            ("file", text_of(&target)?.to_owned())
+        } else if is_at(path, &["domain", "devices", "serial", "source"])
+            || is_at(path, &["domain", "devices", "console", "source"])
+        {
+            ("path", text_of(&self.console_socket)?.to_owned())
+        } else if is_at(path, &["domain", "devices", "serial", "log"])
+            || is_at(path, &["domain", "devices", "console", "log"])
+        {
+            ("file", text_of(&self.console_log)?.to_owned())
+        } else if is_at(path, &["domain", "os", "nvram", "source"]) {
+            let nvram = self.nvram.as_deref();
+            let nvram = nvram.ok_or_else(|| protocol_error(&"the target host expects no UEFI"))?;
+            ("file", text_of(nvram)?.to_owned())
+        } else if is_at(path, &["domain", "metadata", "novacron:body"]) {
+            ("fence", self.fence.to_string())
+        } else {
+            return Ok(element);
+        };
+        let mut with_target_path = BytesStart::new(name(&element));
+        for attribute in element.attributes() {
+            let attribute = attribute.map_err(|error| protocol_error(&error))?;
+            if attribute.key.as_ref() == key.as_bytes() {
+                with_target_path.push_attribute((key, value.as_str()));
+            } else {
+                with_target_path.push_attribute(attribute);
+            }
+        }
+        Ok(with_target_path)
+    }
+
+    /// Builds a new `<graphics>` element, because libvirt writes it in several forms. If an older target gave no
+    /// socket, libvirt chooses one.
+    fn screen(&self) -> Result<String, DriverError> {
+        let socket = self.disks.iter().rfind(|path| xml::is_screen_socket(path));
+        let screen = Graphics::at(socket.cloned());
+        quick_xml::se::to_string(&screen).map_err(|error| protocol_error(&error))
+    }
+
+    /// The new text of the element at `path`, if that text is a host-specific path.
+    fn text(&self, path: &[String]) -> Option<&str> {
+        let target = if is_at(path, &["domain", "os", "kernel"]) {
+            &self.kernel
+        } else if is_at(path, &["domain", "os", "initrd"]) {
+            &self.initrd
+        } else {
+            return None;
+        };
+        target.as_ref()?.to_str()
+    }
+}
+
+fn is_at(path: &[String], wanted: &[&str]) -> bool {
+    path.iter().map(String::as_str).eq(wanted.iter().copied())
+}
+
+fn name(element: &BytesStart) -> String {
+    String::from_utf8_lossy(element.name().as_ref()).into_owned()
+}
+
+fn is_backing_store(path: &[String], element: &BytesStart) -> bool {
+    is_at(path, &["domain", "devices", "disk"]) && element.name().as_ref() == b"backingStore"
+}
+
+fn is_screen(path: &[String], element: &BytesStart) -> bool {
+    is_at(path, &["domain", "devices"]) && element.name().as_ref() == b"graphics"
+}
+
+fn text_of(path: &Path) -> Result<&str, DriverError> {
+    path.to_str().ok_or_else(|| protocol_error(&"a path is not valid UTF-8"))
+}
+
+fn protocol_error(error: &dyn std::fmt::Display) -> DriverError {
+    DriverError::new(
+        ErrorKind::Protocol,
+        format!("cannot adapt the definition to the target host: {error}"),
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// In particular the CPU model stays, even if new guests get another one.
+    #[test]
+    fn only_host_paths_change() {
+        let paths = TargetPaths {
+            fence: 9,
+            kernel: Some("/there/kernel".into()),
+            initrd: None,
+            disks: vec!["/there/a".into(), "/there/b".into(), "/there/qemu/screen".into()],
+            console_socket: "/there/sock".into(),
+            console_log: "/there/log".into(),
+            nvram: Some("/there/nvram".into()),
+        };
+        let live = "<domain type='qemu' id='3'>\
+            <metadata><novacron:body vm='v' fence='1'/></metadata>\
+            <cpu mode='custom' match='exact'><model fallback='forbid'>qemu64</model></cpu>\
+            <os><type machine='pc-q35-7.2'>hvm</type><loader secure='no'>/code</loader>\
+            <nvram template='/vars'><source file='/here/nvram'/></nvram><kernel>/here/kernel</kernel>\
+            <cmdline>a &amp; b machine=\"q35\"</cmdline></os><devices>\
+            <disk><source file='/here/a' index='1'/><backingStore><source file='/here/base'/>\
+            <backingStore/></backingStore><target dev='vda'/></disk>\
+            <disk><source file='/here/b'/><backingStore/><target dev='vdb'/></disk>\
+            <serial><source mode='bind' path='/here/sock'/><log file='/here/log' append='on'/></serial>\
+            <console><source mode='bind' path='/here/sock'/></console>\
+            <graphics type='vnc' socket='/here/qemu/screen'>\n</graphics><video/></devices></domain>";
+        let expected = "<domain type='qemu' id='3'>\
+            <metadata><novacron:body vm=\"v\" fence=\"9\"/></metadata>\
+            <cpu mode='custom' match='exact'><model fallback='forbid'>qemu64</model></cpu>\
+            <os><type machine='pc-q35-7.2'>hvm</type><loader secure='no'>/code</loader>\
+            <nvram template='/vars'><source file=\"/there/nvram\"/></nvram><kernel>/there/kernel</kernel>\
+            <cmdline>a &amp; b machine=\"q35\"</cmdline></os><devices>\
+            <disk><source file=\"/there/a\" index=\"1\"/><target dev='vda'/></disk>\
+            <disk><source file=\"/there/b\"/><target dev='vdb'/></disk>\
+            <serial><source mode=\"bind\" path=\"/there/sock\"/>\
+            <log file=\"/there/log\" append=\"on\"/></serial>\
+            <console><source mode=\"bind\" path=\"/there/sock\"/></console>\
+            <graphics type=\"vnc\" sharePolicy=\"ignore\">\
+            <listen type=\"socket\" socket=\"/there/qemu/screen\"/></graphics>\
+            <video/></devices></domain>";
+        assert_eq!(paths.apply(live).unwrap(), expected);
+        assert_eq!(TargetPaths::read(&paths.write().unwrap()).unwrap(), paths);
+        // An older driver expects no screen.
+        let older = TargetPaths { disks: paths.disks[..2].to_vec(), ..paths.clone() };
+        let expected = expected.replace(" socket=\"/there/qemu/screen\"", "");
+        assert_eq!(older.apply(live).unwrap(), expected);
+        // After a volume was detached, the next volume does not get its path.
+        let disks = ["/p/vms/1/root.qcow2", "/p/volumes/7/disk.qcow2", "/p/volumes/8/disk.qcow2"];
+        let pooled = TargetPaths { disks: disks.map(PathBuf::from).into(), ..paths.clone() };
+        for (here, expected) in [
+            ("/q/volumes/8/disk.4.qcow2", Some("/p/volumes/8/disk.4.qcow2")),
+            ("/q/vms/1/root.9.qcow2", Some("/p/vms/1/root.9.qcow2")),
+            ("/q/volumes/9/disk.qcow2", None),
+        ] {
+            assert_eq!(pooled.disk(Path::new(here)), expected.map(PathBuf::from), "{here}");
+        }
+        let fewer = TargetPaths { disks: vec!["/there/a".into()], ..paths };
+        assert_eq!(fewer.apply(live).unwrap_err().kind, ErrorKind::Protocol);
+    }
+}

@@ -1,0 +1,85 @@
+//! The input for creating or starting an instance.
+
+use std::{
+    collections::BTreeMap,
+    path::{Path, PathBuf},
+    sync::Arc,
+};
+
+use domain::{
+    Fence,
+    disk::Disks,
+    id::{Digest, PoolId, VmId},
+    image::{FileKind, Image},
+    name::Name,
+    rental::Rental,
+    vm::{Mac, VmSpec},
+};
+
+use crate::{DriverError, ErrorKind};
+
+/// Everything that a driver needs to create or start an instance.
+#[derive(Clone, Debug)]
+pub struct LaunchSpec {
+    /// The VM's id, which also identifies its instance. A host has at most one instance of a VM.
+    pub vm: VmId,
+    /// The fence of this call.
+    pub fence: Fence,
+    /// The fence of the host's lease under which the call was decided. A call that outlasts the lease starts nothing.
+    pub lease: Fence,
+    /// The VM's project, shown to admins on the hypervisor.
+    pub project: Name,
+    /// Whether the project is isolated. If so, `nat` means the project's own network from the guest's next start.
+    pub isolated: bool,
+    /// The VM's name, shown to admins on the hypervisor.
+    pub name: Name,
+    /// The desired configuration.
+    pub spec: Arc<VmSpec>,
+    /// The generation of `spec`.
+    pub generation: u32,
+    /// The number of reboots so far, for a guest that comes from another host.
+    pub reboots: u32,
+    /// The image to boot from.
+    pub image: Arc<Image>,
+    /// The pool that holds the disks, if any.
+    pub pool: Option<PoolId>,
+    /// Whether the disks were already created at their location and written to. If so, they are never recreated.
+    pub disks_created: bool,
+    /// The desired state of the disks beyond the spec, such as snapshots and volumes.
+    pub disks: Disks,
+    /// The NICs' MAC addresses, in the order of the spec.
+    pub macs: Vec<Mac>,
+    /// Whether the VM gets a cloud-init seed even without user data or network config.
+    pub seeded: bool,
+    /// The rented machine, if the VM runs at a provider.
+    pub rental: Option<Arc<Rental>>,
+    /// Local paths of the image's files, which are read-only.
+    pub files: BTreeMap<Digest, PathBuf>,
+}
+
+impl LaunchSpec {
+    /// The MAC address of a NIC. Derived from the VM's id if the node is too old to send addresses.
+    #[must_use]
+    pub fn mac(&self, nic: u8) -> Mac {
+        let given = self.macs.get(usize::from(nic)).copied();
+        given.unwrap_or_else(|| Mac::legacy(self.vm, nic))
+    }
+
+    /// Finds the image's file for one of these parts, if it has one.
+    ///
+    /// # Errors
+    /// If the file is missing on this host.
+    pub fn file(&self, wanted: &[FileKind]) -> Result<Option<(&Path, FileKind)>, DriverError> {
+        let Some(file) = self.image.files.iter().find(|file| wanted.contains(&file.part)) else {
+            return Ok(None);
+        };
+        let missing = || {
+            let part = file.part.as_str();
+            let message =
+                format!("the {part} file of image {} is missing on this host", self.image.name);
+            DriverError::new(ErrorKind::NotFound, message)
+        };
+        let path = self.files.get(&file.sha256).ok_or_else(missing)?;
+        Ok(Some((path, file.part)))
+    }
+}

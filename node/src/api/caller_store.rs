@@ -1,0 +1,134 @@
+//! The handlers' only access to the cluster. Reads show what the caller may see, and commands are proposed as the
+//! caller.
+
+mod join;
+mod session;
+mod sign_in;
+
+pub(super) use session::CallerIdentity;
+pub(super) use sign_in::credential_name;
+
+use std::sync::Arc;
+
+use domain::{
+    envelope::{Command, Outcome, Request},
+    id::{Digest, NodeId},
+};
+use raft_store::{Consistency, Fetch, Status as Group, Store, View};
+use tokio::sync::watch;
+use tonic::Status;
+
+use super::{
+    auth::{self, Caller},
+    errors,
+    visible::Visible,
+};
+
+/// The store, restricted to the current caller's rights.
+#[derive(Clone)]
+pub(crate) struct CallerStore(Store);
+
+impl CallerStore {
+    pub(crate) const fn new(store: Store) -> CallerStore {
+        CallerStore(store)
+    }
+
+    /// Reads the state that the caller may see, with this consistency.
+    pub(super) async fn read(&self, consistency: Consistency) -> Result<Visible, Status> {
+        let caller = auth::caller()?;
+        let view = self.0.read(consistency).await.map_err(errors::read_failed)?;
+        Ok(Visible::new(view, caller))
+    }
+
+    /// Returns the local state that the caller may see, which may be stale.
+    pub(super) fn latest(&self) -> Result<Visible, Status> {
+        Ok(Visible::new(self.0.view(), auth::caller()?))
+    }
+
+    /// Subscribes to the state that the caller may see.
+    pub(super) fn views(&self) -> Result<Views, Status> {
+        Ok(Views { views: self.0.views(), caller: auth::caller()? })
+    }
+
+    /// Proposes a command as the caller and waits for the outcome.
+    pub(super) async fn propose(
+        &self,
+        request: Option<Request>,
+        command: Command,
+    ) -> Result<Outcome, Status> {
+        let principal = auth::caller()?.principal;
+        self.0.propose(principal, request, command).await.map_err(errors::propose_failed)
+    }
+
+    /// Returns the caller with its current rights. Streams call this repeatedly.
+    ///
+    /// # Errors
+    /// If the credential is no longer valid, or the session has ended.
+    pub(super) fn refresh_caller(&self, caller: &Caller) -> Result<Caller, Status> {
+        let (view, now) = (self.0.view(), crate::clock::wall_ms());
+        if caller.session.is_some_and(|key| view.state.session(&key, false, now).is_none()) {
+            return Err(errors::unauthenticated("the session has ended"));
+        }
+        let rights = view.state.rights_of(&caller.principal, now).map_err(errors::rejected)?;
+        Ok(Caller { rights, ..caller.clone() })
+    }
+
+    /// Fails if the credential or session of a stream's caller is no longer valid.
+    pub(super) fn ensure_valid(&self, caller: &Caller) -> Result<(), Status> {
+        let invalid = |_| errors::unauthenticated("the credential is not valid any more");
+        self.refresh_caller(caller).map(drop).map_err(invalid)
+    }
+
+    pub(super) fn node(&self) -> NodeId {
+        self.0.node()
+    }
+
+    /// The Raft group's status, as this node sees it.
+    pub(super) fn raft_status(&self) -> Group {
+        self.0.status()
+    }
+
+    /// See [`Store::transfer_leader`].
+    pub(super) async fn transfer_leader(&self, to: NodeId) -> Result<(), Status> {
+        let transferred = self.0.transfer_leader(to).await;
+        transferred.map_err(|error| Status::failed_precondition(error.to_string()))
+    }
+
+    /// See [`Store::fetch`].
+    pub(super) async fn fetch(&self, from: NodeId, file: Digest) -> Result<Option<Fetch>, String> {
+        self.0.fetch(from, file).await
+    }
+}
+
+/// A subscription to the state that a caller may see.
+pub(super) struct Views {
+    views: watch::Receiver<Arc<View>>,
+    caller: Caller,
+}
+
+impl Views {
+    /// Waits until the predicate holds, or the node stops.
+    pub(super) async fn wait_for(&mut self, mut predicate: impl FnMut(&Visible) -> bool) {
+        let caller = self.caller.clone();
+        let holds = |view: &Arc<View>| predicate(&Visible::new(view.clone(), caller.clone()));
+        let _ = self.views.wait_for(holds).await;
+    }
+
+    /// Waits for a change since [`Views::newest`].
+    pub(super) async fn changed(&mut self) {
+        let _ = self.views.changed().await;
+    }
+
+    pub(super) fn newest(&mut self) -> Visible {
+        Visible::new(self.views.borrow_and_update().clone(), self.caller.clone())
+    }
+
+    /// Makes [`Views::changed`] return at once, because the current view is not fully processed.
+    pub(super) fn mark_changed(&mut self) {
+        self.views.mark_changed();
+    }
+
+    pub(super) const fn caller(&self) -> &Caller {
+        &self.caller
+    }
+}

@@ -1,0 +1,267 @@
+//! Connections to guests' serial consoles and screens.
+//!
+//! The node that drives the guest's host connects to the guest. Any other node forwards to that one, so a connection
+//! may pass through two nodes.
+
+use std::{
+    collections::BTreeMap,
+    path::PathBuf,
+    pin::{Pin, pin},
+    sync::{Arc, Mutex, PoisonError},
+    time::Duration,
+};
+
+use actors::LocalHost;
+use domain::{host::Capability, id::VmId, instance::Instance};
+use futures_util::{Stream, StreamExt, future::BoxFuture, stream};
+use proto::{v1, v1::consoles_client::ConsolesClient};
+use tokio::{
+    io::{AsyncReadExt, AsyncWriteExt},
+    net::UnixStream,
+    sync::mpsc,
+};
+use tokio_stream::wrappers::ReceiverStream;
+use tonic::{Code, Status, metadata::MetadataMap};
+
+use super::{
+    Api, auth, errors,
+    relay::{HostLocation, NODE_TIMEOUT, PeerClient, call_driver, refused},
+    visible::Visible,
+};
+
+/// Interval between checks that the caller's credential is still valid.
+const CHECK_INTERVAL: Duration = Duration::from_secs(5);
+/// Most open connections through one node.
+const CONNECTIONS_MAX: usize = 256;
+/// Chunks buffered in each direction. A full buffer blocks the sender.
+const BUFFERED_CHUNKS: usize = 16;
+
+/// The guest device to connect to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Port {
+    Console,
+    Screen,
+}
+
+impl Port {
+    pub(super) const ALL: [Port; 2] = [Port::Console, Port::Screen];
+
+    /// The name in the API.
+    pub(super) const fn as_str(self) -> &'static str {
+        match self {
+            Port::Console => "console",
+            Port::Screen => "screen",
+        }
+    }
+
+    pub(super) const fn capability(self) -> Capability {
+        match self {
+            Port::Console => Capability::Console,
+            Port::Screen => Capability::Screen,
+        }
+    }
+
+    /// Most connections to this port of one guest. A serial console would mix the input of several users.
+    const fn connections_max(self) -> usize {
+        match self {
+            Port::Console => 1,
+            Port::Screen => 8,
+        }
+    }
+
+    async fn socket(self, host: Arc<LocalHost>, vm: VmId) -> Result<PathBuf, Status> {
+        call_driver(async {
+            match self {
+                Port::Console => host.driver.console()?.console_socket(vm).await,
+                Port::Screen => host.driver.screen()?.screen_socket(vm).await,
+            }
+        })
+        .await
+    }
+}
+
+/// Open connections through this node, by VM and port.
+#[derive(Clone, Default)]
+pub(crate) struct GuestConnections(Arc<Mutex<BTreeMap<(VmId, Port), usize>>>);
+
+/// A permit for one connection; released when dropped.
+struct Permit {
+    connections: GuestConnections,
+    target: (VmId, Port),
+}
+
+impl GuestConnections {
+    fn acquire(&self, vm: VmId, port: Port) -> Result<Permit, Status> {
+        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let (total, on_port) = (all.values().sum::<usize>(), all.get(&(vm, port)).copied());
+        let on_port = on_port.unwrap_or_default();
+        if on_port >= port.connections_max() {
+            return Err(Status::failed_precondition(match port {
+                Port::Console => "another client is attached to the console",
+                Port::Screen => "too many clients are connected to the screen",
+            }));
+        }
+        if total >= CONNECTIONS_MAX {
+            let message = "this node has too many console and screen connections; try another node";
+            return Err(Status::resource_exhausted(message));
+        }
+        all.insert((vm, port), on_port + 1);
+        Ok(Permit { connections: self.clone(), target: (vm, port) })
+    }
+}
+
+impl Drop for Permit {
+    fn drop(&mut self) {
+        let mut all = self.connections.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(count) = all.get_mut(&self.target) {
+            *count -= 1;
+            if *count == 0 {
+                all.remove(&self.target);
+            }
+        }
+    }
+}
+
+/// The guest's output. The stream ends when the guest does.
+pub(super) type GuestOutput =
+    Pin<Box<dyn Stream<Item = Result<v1::AttachConsoleResponse, Status>> + Send>>;
+type OutputSender = mpsc::Sender<Result<v1::AttachConsoleResponse, Status>>;
+
+/// Returns a VM's instance, if its host's driver has this capability.
+pub(super) fn find_instance<'a>(
+    view: &'a Visible,
+    project: &str,
+    vm: &str,
+    capability: Capability,
+) -> Result<&'a Instance, Status> {
+    let not_running =
+        || errors::status(Code::FailedPrecondition, "the VM is not running", "NOT_RUNNING");
+    let instance = view.instance(view.vm(project, vm)?).ok_or_else(not_running)?;
+    view.ensure_capability(instance, capability)?;
+    Ok(instance)
+}
+
+impl Api {
+    /// Connects the caller to the guest that `first` names. The future is boxed because the compiler cannot otherwise
+    /// prove that it is `Send`.
+    pub(super) fn open_connection<'a>(
+        &'a self,
+        port: Port,
+        first: v1::AttachConsoleRequest,
+        input: impl Stream<Item = v1::AttachConsoleRequest> + Send + 'static,
+        metadata: &'a MetadataMap,
+    ) -> BoxFuture<'a, Result<GuestOutput, Status>> {
+        Box::pin(async move {
+            let view = self.view(None).await?;
+            let instance = find_instance(&view, &first.project, &first.vm, port.capability())?;
+            let location = self.locate_host(&view, instance.host, metadata)?;
+            let permit = self.guest_connections.acquire(instance.vm, port)?;
+            let host = match location {
+                HostLocation::Local(host) => host,
+                HostLocation::Remote(node) => {
+                    return forward(node, port, first, input, permit).await;
+                }
+            };
+            let socket = port.socket(host, instance.vm).await?;
+            let guest = UnixStream::connect(socket).await.map_err(|error| {
+                let what = port.as_str();
+                Status::failed_precondition(format!("the {what} cannot be reached: {error}"))
+            })?;
+            self.connect(guest, input, permit)
+        })
+    }
+
+    /// Copies bytes between a guest and the caller, as long as the caller's credential is valid.
+    fn connect(
+        &self,
+        guest: UnixStream,
+        input: impl Stream<Item = v1::AttachConsoleRequest> + Send + 'static,
+        permit: Permit,
+    ) -> Result<GuestOutput, Status> {
+        let caller = auth::caller()?;
+        let (output, receiver) = mpsc::channel(BUFFERED_CHUNKS);
+        let store = self.store.clone();
+        tokio::spawn(async move {
+            let valid = async {
+                while store.ensure_valid(&caller).is_ok() {
+                    tokio::time::sleep(CHECK_INTERVAL).await;
+                }
+            };
+            // Ends when the guest or the client disconnects, or the credential becomes invalid.
+            let revoked = tokio::select! {
+                () = copy_streams(guest, input, &output) => false,
+                () = valid => true,
+                () = output.closed() => false,
+            };
+            drop(permit);
+            if revoked {
+                // Do not wait for a client that is not reading.
+                let invalid = errors::unauthenticated("the credential is not valid any more");
+                let _ = output.try_send(Err(invalid));
+            }
+        });
+        Ok(Box::pin(ReceiverStream::new(receiver)))
+    }
+}
+
+/// Forwards the connection to the node that drives the guest's host.
+async fn forward(
+    node: PeerClient,
+    port: Port,
+    first: v1::AttachConsoleRequest,
+    input: impl Stream<Item = v1::AttachConsoleRequest> + Send + 'static,
+    permit: Permit,
+) -> Result<GuestOutput, Status> {
+    let first = stream::once(std::future::ready(first));
+    let (channel, request) = node.stream(first.chain(input))?;
+    let mut client = ConsolesClient::new(channel);
+    let call = async {
+        match port {
+            Port::Console => client.attach_console(request).await,
+            Port::Screen => client.attach_screen(request).await,
+        }
+    };
+    let timed_out = |_| Status::deadline_exceeded("the node that drives the host does not respond");
+    let output = tokio::time::timeout(NODE_TIMEOUT, call).await.map_err(timed_out)?;
+    let output = output.map_err(|status| refused(client::Error::Refused(Box::new(status))))?;
+    Ok(Box::pin(output.into_inner().inspect(move |_| {
+        // The stream owns the permit.
+        let _ = &permit;
+    })))
+}
+
+/// Copies input to the guest and output to the client, until either side disconnects.
+async fn copy_streams(
+    guest: UnixStream,
+    input: impl Stream<Item = v1::AttachConsoleRequest>,
+    output: &OutputSender,
+) {
+    let (mut from, mut to) = guest.into_split();
+    let mut input = pin!(input);
+    let copy_output = async {
+        let mut data = Vec::new();
+        loop {
+            let response = v1::AttachConsoleResponse { data: std::mem::take(&mut data) };
+            if output.send(Ok(response)).await.is_err() {
+                return;
+            }
+            data.reserve(16 << 10);
+            if !from.read_buf(&mut data).await.is_ok_and(|count| count > 0) {
+                return;
+            }
+        }
+    };
+    let copy_streams = async {
+        while let Some(message) = input.next().await {
+            if to.write_all(&message.data).await.is_err() {
+                return;
+            }
+        }
+        // The input has ended, but the client still wants the output.
+        std::future::pending::<()>().await;
+    };
+    tokio::select! {
+        () = copy_output => {}
+        () = copy_streams => {}
+    }
+}

@@ -1,0 +1,153 @@
+//! The filter for lists of events.
+
+use std::collections::BTreeSet;
+
+use domain::{
+    event::{Change, Event, KINDS},
+    host::Host,
+    instance::Instance,
+    operation::{Operation, Subject},
+    principal::{Principal, Role},
+    rejected::Rejected,
+    table::{Resource, Row},
+    vm::Vm,
+    volume::Volume,
+};
+use proto::{
+    convert::{
+        event::{DeletedNames, author_name, author_of, name_of},
+        invalid,
+    },
+    v1,
+};
+
+use crate::api::visible::Visible;
+
+/// The kinds that callers can filter by. Changes to instances count as changes to their VM.
+fn known_kinds() -> impl Iterator<Item = &'static str> {
+    KINDS.iter().copied().filter(|kind| *kind != Instance::KIND)
+}
+
+/// A caller's filter, combined with its rights. An empty field matches everything.
+pub(super) struct EventFilter<'a> {
+    view: &'a Visible,
+    since_wall_ms: u64,
+    kinds: Vec<String>,
+    name: String,
+    authors: Option<BTreeSet<Principal>>,
+}
+
+impl<'a> EventFilter<'a> {
+    pub(super) fn read(
+        view: &'a Visible,
+        request: &v1::ListEventsRequest,
+    ) -> Result<EventFilter<'a>, Rejected> {
+        let since = match request.since.as_str() {
+            "" => 0,
+            text => {
+                let instant = text.parse::<jiff::Timestamp>().map_err(|_| {
+                    invalid("since", "is not a time; use the format 2026-12-19T14:00:00Z")
+                })?;
+                u64::try_from(instant.as_millisecond()).unwrap_or(0)
+            }
+        };
+        let is_known = |kind: &str| known_kinds().any(|known| known == kind);
+        if let Some(kind) = request.kinds.iter().find(|kind| !is_known(kind)) {
+            let kind: String = kind.chars().take(64).collect();
+            let known = known_kinds().collect::<Vec<_>>().join(", ");
+            return Err(invalid("kinds", format!("{kind:?} is not a kind; use {known}")));
+        }
+        Ok(EventFilter {
+            view,
+            since_wall_ms: since,
+            kinds: request.kinds.clone(),
+            name: request.name.clone(),
+            authors: (!request.by.is_empty()).then(|| authors(view, &request.by)),
+        })
+    }
+
+    /// Returns the newest `limit` events with a matching change, oldest first.
+    pub(super) fn newest<'e>(
+        &self,
+        events: impl Iterator<Item = &'e Event>,
+        limit: u32,
+    ) -> Vec<&'e Event> {
+        let limit = usize::try_from(limit).unwrap_or(usize::MAX);
+        let events = events.filter(|event| event.wall_ms >= self.since_wall_ms);
+        let mut events: Vec<&'e Event> = events.collect();
+        if !self.matches_all() {
+            // Names of deleted objects are needed only to filter by name.
+            let to_name = if self.name.is_empty() { &events[..0] } else { &events[..] };
+            let names = DeletedNames::of(self.view.state(), to_name.iter().copied());
+            let is_match = |event: &&Event| {
+                event.changes.iter().any(|change| self.matches(&names, event, change))
+            };
+            let mut found: Vec<&Event> =
+                events.into_iter().rev().filter(is_match).take(limit).collect();
+            found.reverse();
+            return found;
+        }
+        events.split_off(events.len().saturating_sub(limit))
+    }
+
+    fn matches_all(&self) -> bool {
+        let sees_all = self.view.own_project().is_none() && self.view.role() == Role::Admin;
+        sees_all && self.kinds.is_empty() && self.name.is_empty() && self.authors.is_none()
+    }
+
+    pub(super) fn matches(&self, names: &DeletedNames, event: &Event, change: &Change) -> bool {
+        // An instance's deletion is not shown; its VM's change is.
+        if matches!(change, Change::Instance(Row::Delete(_))) {
+            return false;
+        }
+        let (project, name) = name_of(self.view.state(), names, event, change);
+        let is_kind = |kind: &String| kinds(change).contains(&kind.as_str());
+        self.view.sees_change(event.revision, project, change.kind())
+            && (self.kinds.is_empty() || self.kinds.iter().any(is_kind))
+            && self.authors.as_ref().is_none_or(|all| all.contains(author_of(event, change)))
+            && (self.name.is_empty() || name == self.name)
+    }
+}
+
+/// Returns a change's kind and, for an operation, also the kind of its subject.
+fn kinds(change: &Change) -> [&'static str; 2] {
+    if let Change::Operation(Row::Put(row)) = change {
+        let of = match row.subject {
+            Subject::Vm { .. } | Subject::Vms { .. } => Vm::KIND,
+            Subject::Host { .. } => Host::KIND,
+            Subject::Volume { .. } => Volume::KIND,
+            Subject::Cluster | Subject::Alerts { .. } => Operation::KIND,
+        };
+        return [Operation::KIND, of];
+    }
+    let kind = if matches!(change, Change::Instance(_)) { Vm::KIND } else { change.kind() };
+    [kind; 2]
+}
+
+impl Visible {
+    /// Returns the author names that a watch for `by` matches. `by` itself is included, in case a credential gets that
+    /// name later.
+    pub(in crate::api) fn author_names(&self, by: &str) -> BTreeSet<String> {
+        let known = authors(self, by).into_iter();
+        let known = known.map(|author| author_name(self.state(), &author));
+        known.chain([by.to_owned()]).collect()
+    }
+}
+
+/// Returns all principals with this name or id that the caller may see. Credential names can be reused.
+fn authors(view: &Visible, by: &str) -> BTreeSet<Principal> {
+    let state = view.state();
+    let credentials = state.credentials.keys().map(|id| Principal::Credential(*id));
+    let nodes = state.nodes.keys().map(|id| Principal::Node(*id));
+    let others = [Principal::Joiner, Principal::Founder];
+    let all = credentials.chain(nodes).chain(others);
+    let named = all.filter(|principal| author_name(state, principal) == by);
+    // Deleted principals can be named only by id.
+    let node = by.strip_prefix("node ").and_then(|id| id.parse().ok()).map(Principal::Node);
+    let named = named.chain(by.parse().ok().map(Principal::Credential)).chain(node);
+    let is_known = |principal: &Principal| match principal {
+        Principal::Credential(id) => !view.is_foreign_credential(*id),
+        Principal::Node(_) | Principal::Joiner | Principal::Founder => true,
+    };
+    named.filter(is_known).collect()
+}

@@ -1,0 +1,243 @@
+//! Node setup: `init` creates or restores a cluster, `join` enters one, `reset` deletes the node's data, and `recover`
+//! continues with this node alone.
+
+mod init_result;
+mod joining;
+mod recovery;
+
+use init_result::{INIT_RESULT_FILE, RestoreSource, remove};
+pub use init_result::{InitResult, finish};
+pub use joining::{join, local_address};
+pub use recovery::RecoveryPlan;
+
+use std::{path::Path, sync::Arc};
+
+use anyhow::{Context, Result, bail};
+use domain::{
+    State,
+    cluster::{Cluster, ClusterInit, InitialToken, PROTOCOL_VERSION},
+    id::{CredentialId, Digest, NodeId, StoreId, TokenId},
+    name::Name,
+    state::NewEpoch,
+};
+use newtype_uuid::{GenericUuid, TypedUuid, TypedUuidKind};
+use raft_store::{
+    Founder, Options, Store, Timing, WalOptions,
+    identity::{self, Authority, Identity, Subject},
+    offline,
+};
+
+use crate::{
+    api::{JoinSecret, bearer, random_secret},
+    files::{self, Files, NodeFile},
+};
+
+/// Lifetime of the join tokens that `init` prints.
+const TOKEN_TTL_MS: u64 = 60 * 60 * 1000;
+
+fn new_id<K: TypedUuidKind>() -> TypedUuid<K> {
+    TypedUuid::from_untyped_uuid(uuid::Uuid::now_v7())
+}
+
+/// The directory, name and addresses of a new node.
+#[derive(Clone, Debug)]
+pub struct Setup<'a> {
+    /// Its data directory.
+    pub directory: &'a Path,
+    /// The node's name, unique in the cluster.
+    pub name: Name,
+    /// Where other nodes reach it.
+    pub peer_address: &'a str,
+    /// Where clients reach it.
+    pub api_address: &'a str,
+    /// The names of its hosts.
+    pub hosts: Vec<Name>,
+}
+
+/// Creates a cluster in a fresh data directory, durably, so that the node can be run. Creates a join token for each
+/// entry in `expect`; `None` allows any node name.
+///
+/// # Errors
+/// If the directory is in use or cannot be written.
+pub async fn init(
+    setup: &Setup<'_>,
+    cluster_name: Name,
+    expect: &[Option<Name>],
+) -> Result<InitResult> {
+    create_first_node(
+        setup,
+        Cluster { id: new_id(), name: cluster_name },
+        Founder::NODE,
+        expect,
+        None,
+    )
+    .await
+}
+
+/// Restores a cluster from a backup into a fresh data directory, with this node alone, a new authority, and an
+/// additional admin credential. `epoch` must be higher than any that the cluster has had; the default is the backup's
+/// plus one.
+///
+/// # Errors
+/// If the file is not a complete backup, if the epoch is too low, or as [`found`].
+pub async fn restore(
+    setup: &Setup<'_>,
+    backup: &Path,
+    epoch: Option<u16>,
+    expect: &[Option<Name>],
+) -> Result<InitResult> {
+    let requested = (backup.to_owned(), epoch);
+    let saved = offline::read_backup(backup)?;
+    let cluster = saved.cluster.clone().context("the backup contains no cluster")?;
+    let node = saved.index + 1;
+    let epoch = epoch.unwrap_or(saved.epoch.saturating_add(1));
+    if epoch <= saved.epoch {
+        bail!("the backup is from epoch {}; give a later --epoch", saved.epoch);
+    }
+    create_first_node(setup, cluster, node, expect, Some((saved, epoch, requested))).await
+}
+
+/// Makes the first node of a cluster, new or from a backup.
+async fn create_first_node(
+    setup: &Setup<'_>,
+    cluster: Cluster,
+    node: NodeId,
+    expect: &[Option<Name>],
+    saved: Option<(State, u16, RestoreSource)>,
+) -> Result<InitResult> {
+    if files::is_set_up(setup.directory) {
+        bail!("{} is set up already; `novacron run` starts it", setup.directory.display());
+    }
+    if setup.directory.join(INIT_RESULT_FILE).exists() {
+        // Remove the files of an attempt that was interrupted before the cluster existed.
+        reset(setup.directory)?;
+    }
+    let store_id: StoreId = new_id();
+    let Cluster { id: cluster, name: cluster_name } = cluster;
+    let authority = Authority::create(cluster_name.as_str())?;
+    let (request, key_pem) = identity::signing_request()?;
+    let addresses = vec![setup.peer_address.to_owned(), setup.api_address.to_owned()];
+    let certificate_pem = authority.sign(&request, &Subject { cluster, node, addresses })?;
+    let identity = Identity::load(&certificate_pem, &key_pem, authority.certificate_pem())?;
+
+    let (admin, admin_secret): (CredentialId, _) = (new_id(), random_secret());
+    let pin = identity::pin(authority.certificate_pem())?;
+    let expires_wall_ms = crate::clock::wall_ms() + TOKEN_TTL_MS;
+    let created =
+        expect.iter().map(|name| create_join_token(name.clone(), pin, setup, expires_wall_ms));
+    let (invitations, tokens) = created.unzip();
+    let founding = ClusterInit {
+        cluster: Cluster { id: cluster, name: cluster_name.clone() },
+        protocol_version: PROTOCOL_VERSION,
+        node,
+        node_name: setup.name.clone(),
+        peer_address: setup.peer_address.to_owned(),
+        api_address: setup.api_address.to_owned(),
+        store: store_id,
+        key_sha256: identity::request_key_digest(&request)?,
+        admin,
+        admin_sha256: Digest::sha256(admin_secret.as_bytes()),
+        tokens: invitations,
+    };
+    let result = InitResult {
+        cluster,
+        authority: authority.certificate_pem().to_owned(),
+        bearer: bearer(admin, &admin_secret),
+        tokens,
+        tokens_expire_wall_ms: expires_wall_ms,
+        restored: saved.as_ref().map(|(_, _, requested)| requested.clone()),
+    };
+    files::make_directory(setup.directory)?;
+    files::write(&setup.directory.join(INIT_RESULT_FILE), &serde_json::to_string(&result)?)?;
+    match saved {
+        Some((saved, epoch, _)) => {
+            let new_epoch = new_epoch(&saved, epoch, &founding);
+            offline::restore(setup.directory, &saved, new_epoch).await?;
+        }
+        None => write_log(setup, &identity, founding).await?,
+    }
+    let node_file =
+        NodeFile { cluster, cluster_name, node, name: setup.name.clone(), store: store_id };
+    Files::create(setup.directory, &node_file, &authority, &certificate_pem, &key_pem)
+        // The files written so far would block the next attempt.
+        .inspect_err(|_| drop(reset(setup.directory)))?;
+    Ok(result)
+}
+
+/// Creates a join token. Returns its row for the state, and the node's name with the text that `join` takes.
+fn create_join_token(
+    node: Option<Name>,
+    pin: Digest,
+    setup: &Setup<'_>,
+    expires_wall_ms: u64,
+) -> (InitialToken, (Option<Name>, String)) {
+    let (token, secret): (TokenId, _) = (new_id(), random_secret());
+    let secret_sha256 = Digest::sha256(secret.as_bytes());
+    let text = JoinSecret { pin, addresses: vec![setup.api_address.to_owned()], secret };
+    let invitation = InitialToken { token, secret_sha256, node: node.clone(), expires_wall_ms };
+    (invitation, (node, text.to_string()))
+}
+
+/// Converts the data of a new cluster into the new epoch of a restored one.
+fn new_epoch(saved: &State, epoch: u16, founding: &ClusterInit) -> NewEpoch {
+    // Credential names are unique; the index distinguishes this one from those of earlier restores.
+    let name = Name::new(&format!("restored-{}", saved.index)).expect("letters, a dash and digits");
+    NewEpoch {
+        node: founding.first_node(crate::clock::wall_ms()),
+        epoch,
+        credentials: vec![founding.admin(name)],
+        tokens: founding.join_tokens().collect(),
+    }
+}
+
+/// Writes the first entries of a cluster's log.
+async fn write_log(
+    setup: &Setup<'_>,
+    identity: &Arc<Identity>,
+    founding: ClusterInit,
+) -> Result<()> {
+    // The node needs no peers yet, so it listens on an ephemeral loopback port.
+    let store = Store::open(
+        Options {
+            directory: setup.directory.to_owned(),
+            store: founding.store,
+            cluster: founding.cluster.id,
+            node: founding.node,
+            peer_address: ([127, 0, 0, 1], 0).into(),
+            shared: files::images(setup.directory),
+            timing: Timing::default(),
+            wal: WalOptions::default(),
+        },
+        identity,
+    )
+    .await?;
+    let result = store.create_cluster(setup.peer_address, founding).await;
+    store.shutdown().await;
+    Ok(result?)
+}
+
+/// Locks a data directory against a running node until the result is dropped. `None` if no node has ever run there.
+///
+/// # Errors
+/// If a node is running.
+pub(crate) fn lock_directory(data: &Path) -> Result<Option<std::fs::File>> {
+    let lock = std::fs::OpenOptions::new().write(true).open(data.join("lock")).ok();
+    let operation = rustix::fs::FlockOperation::NonBlockingLockExclusive;
+    if lock.as_ref().is_some_and(|file| rustix::fs::flock(file, operation).is_err()) {
+        bail!("{} is in use; stop the node first", data.display());
+    }
+    Ok(lock)
+}
+
+/// Deletes the node from a data directory for good, so that the machine can join again.
+///
+/// # Errors
+/// If the directory is in use or cannot be emptied.
+pub fn reset(data: &Path) -> Result<()> {
+    let _lock = lock_directory(data)?;
+    // Host ids and disks stay, so that the next node can take the hosts over.
+    for name in ["identity", "log", "snapshot", "state", "marker", "lock"] {
+        remove(&data.join(name))?;
+    }
+    finish(data)
+}

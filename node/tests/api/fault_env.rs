@@ -1,0 +1,107 @@
+//! A cluster of simulated hosts with scripted drivers, for fault injection.
+
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+use client::Client;
+use domain::instance::Observed;
+use futures_util::{StreamExt, stream};
+
+use crate::{
+    harness::{Lab, get},
+    migration::{schedule, set},
+    scripted::{Fault, Script},
+    tally::Tally,
+};
+
+/// A VM's expected phase and number of instances.
+pub type Expected = (&'static str, usize);
+
+pub const DELETED: Expected = ("gone", 0);
+pub const RUNNING: Expected = ("running", 1);
+pub const STOPPED: Expected = ("stopped", 1);
+pub const PAUSED: Expected = ("paused", 1);
+
+pub const FAULTS: [Fault; 4] = [Fault::Fails, Fault::ResponseLost, Fault::Twice, Fault::Panics];
+/// The number of nodes. Host `n` is driven by node `n % NODES`.
+pub const NODES: usize = 3;
+pub const TIMEOUT: Duration = Duration::from_secs(90);
+
+pub struct FaultEnv {
+    pub lab: Lab,
+    pub client: Client,
+    pub script: Arc<Script>,
+    pub tally: Arc<Tally>,
+}
+
+pub fn host_name(number: usize) -> String {
+    format!("host-{:04}", number + 1)
+}
+
+impl FaultEnv {
+    pub async fn start(hosts: usize, tally: &Arc<Tally>) -> FaultEnv {
+        let script = Script::new();
+        let hook = script.clone();
+        let lab = Lab::start_with_hook(NODES, hosts, Arc::new(move |host| hook.wrap(host))).await;
+        lab.await_voters(NODES).await;
+        lab.image("tiny").await;
+        let client = lab.client();
+        for (setting, value) in [
+            ("migrations-workers", 200),
+            ("migrations-per-host", 100),
+            ("host-lease-ttl-ms", 10_000),
+            ("stop-grace-ms", 3_000),
+        ] {
+            set(&client, setting, value).await;
+        }
+        FaultEnv { lab, client, script, tally: tally.clone() }
+    }
+
+    /// Uncordons the hosts that `is_open` accepts, and cordons the rest.
+    pub async fn set_schedulable(&self, hosts: &[String], is_open: impl Fn(&str) -> bool) {
+        let verbs = hosts.iter().map(|host| (host, is_open(host))).collect();
+        all(verbs, async |(host, is_open)| {
+            let verb = if is_open { "uncordon" } else { "cordon" };
+            schedule(&self.client, host, verb).await
+        })
+        .await;
+    }
+
+    /// Waits until the cluster's state and the hosts both match `expected`, on a host that `may_be_on` accepts.
+    pub async fn await_vm(
+        &self,
+        vm: &str,
+        expected: Expected,
+        may_be_on: impl Fn(&str) -> bool,
+        what: &str,
+    ) {
+        let started = Instant::now();
+        loop {
+            let row = get(&self.client, vm).await;
+            let phase = row.as_ref().map_or("gone", |row| row.phase.as_str()).to_owned();
+            let instances = self.script.instances(vm).await;
+            let is_in_state = instances.values().all(|observed| match expected.0 {
+                "running" => *observed == Observed::Running,
+                "paused" => matches!(observed, Observed::Paused | Observed::Arrived),
+                _ => matches!(observed, Observed::Ready | Observed::Stopped(_)),
+            });
+            let host = row.map(|row| row.host).unwrap_or_default();
+            let is_on_host = instances.keys().all(|at| *at == host && may_be_on(at));
+            if phase == expected.0 && instances.len() == expected.1 && is_in_state && is_on_host {
+                return;
+            }
+            assert!(
+                started.elapsed() < TIMEOUT,
+                "{what}: {vm} is {phase} on {host}, {instances:?}"
+            );
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+    }
+}
+
+/// Runs `make` for all items, 64 at a time, and returns the results in order.
+pub async fn all<T, F: Future>(items: Vec<T>, make: impl Fn(T) -> F) -> Vec<F::Output> {
+    stream::iter(items).map(make).buffered(64).collect().await
+}

@@ -1,0 +1,110 @@
+//! Builds requests that name a target object in every possible field.
+
+use prost_reflect::{FieldDescriptor, Kind, MessageDescriptor, OneofDescriptor};
+use serde_json::{Map, Value, json};
+
+use crate::call::Reply;
+
+/// Text fields that name no object of a project.
+const PLAIN_TEXTS: &str = "\
+    api_address author by called class client_id client_secret cmdline code cpu disk_bus \
+    endpoint failover failover_after filter firmware group groups_claim holder hosts kind kinds \
+    machine network_config of origin peer_address profile proof query reason recovery_key region \
+    regions remove run_policy scopes secret severity sha256 signal signing_request since state \
+    store_id summary test ticket until upload url user_data when_silent";
+
+/// The project and objects that a request names.
+#[derive(Clone, Debug)]
+pub(super) struct Target {
+    pub(super) project: &'static str,
+    /// The names or ids of the VM, image, operation and credential, in this order.
+    pub(super) objects: [String; 4],
+}
+
+impl Target {
+    pub(super) fn named(project: &'static str, name: &str) -> Target {
+        Target { project, objects: [name; 4].map(str::to_owned) }
+    }
+
+    /// Returns the value for a request field, or `None` to leave it out. Panics on an unknown text field: it might name an
+    /// object, and the test would miss what its call reveals.
+    fn value(&self, field: &FieldDescriptor) -> Option<Value> {
+        let [vm, image, operation, credential] = &self.objects;
+        let text = |text: &str| Some(text.into());
+        match field.name() {
+            "project" => text(self.project),
+            "vm" => text(vm),
+            "image" => text(image),
+            "operation" => text(operation),
+            "credential" => text(credential),
+            "name" | "lock" | "rule" | "volume" | "snapshot" | "alert_rule"
+            | "migration_policy" | "silence" | "host" | "node" | "orphan" | "provider"
+            | "token" | "setting" | "pool" | "issuer" | "user" | "domain" => text(vm),
+            // A search must not find it either.
+            "q" => text(vm),
+            "role" => text("viewer"),
+            "to" => text("console"),
+            "action" => text("stop"),
+            "vms" => text(vm),
+            "owner" => text("somebody"),
+            "ttl_ms" => text("60000"),
+            "vcpus" => Some(1.into()),
+            "memory_mib" => Some(64.into()),
+            "timeout_ms" | "size_mib" => Some(1.into()),
+            _ if field.kind() != Kind::String => None,
+            name if PLAIN_TEXTS.split(' ').any(|plain| plain == name) => None,
+            unknown => panic!("give the field {unknown} a value here, or add it to PLAIN_TEXTS"),
+        }
+    }
+
+    /// A message that names the target in every possible field. Changes are dry runs.
+    pub(super) fn message(&self, descriptor: &MessageDescriptor) -> Value {
+        let mut fields = Map::new();
+        for field in descriptor.fields() {
+            let is_choice = field.containing_oneof().is_some_and(|one| !one.is_synthetic());
+            let value = match (field.name(), field.kind()) {
+                _ if is_choice => None,
+                // A request that names a host or a pool would be refused for that reason alone.
+                ("host", _) if descriptor.name() == "VmSpec" => None,
+                ("pool", _) if descriptor.name() != "GetPoolRequest" => None,
+                ("mutation", _) => Some(json!({"validateOnly": true})),
+                ("spec" | "policy" | "rule" | "what" | "vms", Kind::Message(descriptor)) => {
+                    Some(self.message(&descriptor))
+                }
+                _ => self.value(&field),
+            };
+            let value = value.map(|value| if field.is_list() { json!([value]) } else { value });
+            fields.extend(value.map(|value| (field.json_name().to_owned(), value)));
+        }
+        Value::Object(fields)
+    }
+
+    /// The messages for a stream: one for each variant of the `oneof`.
+    pub(super) fn messages(&self, descriptor: &MessageDescriptor) -> Vec<Value> {
+        let is_choice = |one: OneofDescriptor| !one.is_synthetic();
+        let choices =
+            descriptor.fields().filter(|field| field.containing_oneof().is_some_and(is_choice));
+        let choices = choices.enumerate().filter_map(|(id, field)| {
+            let Kind::Message(descriptor) = field.kind() else { return None };
+            let mut message = json!({"id": id.to_string()});
+            message[field.json_name()] = self.message(&descriptor);
+            Some(message)
+        });
+        let choices: Vec<Value> = choices.collect();
+        if choices.is_empty() { vec![self.message(descriptor)] } else { choices }
+    }
+
+    /// The response as text, with the names from the request masked.
+    pub(super) fn without_echo(&self, response: &Reply) -> String {
+        let mut text = match response {
+            Reply::Done(response) => response.to_string(),
+            Reply::Refused { code, reason, message, fields } => {
+                format!("{code} {reason} {message} {fields:?}")
+            }
+        };
+        for named in self.objects.iter().map(String::as_str).chain([self.project]) {
+            text = text.replace(named, "…");
+        }
+        text
+    }
+}

@@ -1,0 +1,91 @@
+//! Runs the CLI against a test cluster, in a temporary directory.
+
+use std::{
+    io::Write as _,
+    path::PathBuf,
+    process::{Command, Stdio},
+};
+
+use tempfile::TempDir;
+
+use crate::harness::Lab;
+
+/// A working directory with an access file for the cluster.
+pub struct Shell {
+    directory: TempDir,
+    access: PathBuf,
+}
+
+/// A command's exit code and output.
+pub struct CommandOutput {
+    pub code: Option<i32>,
+    pub out: String,
+    pub err: String,
+}
+
+impl Shell {
+    pub fn new(lab: &Lab) -> Shell {
+        let directory = tempfile::tempdir().unwrap();
+        let access = directory.path().join("access.json");
+        std::fs::write(&access, serde_json::to_vec(&lab.cluster.access).unwrap()).unwrap();
+        Shell { directory, access }
+    }
+
+    pub fn command(&self, line: &str) -> Command {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_novacron"));
+        command
+            .args(line.split(' '))
+            .current_dir(self.directory.path())
+            .env("NOVACRON_ACCESS", &self.access)
+            .env("XDG_CONFIG_HOME", self.directory.path())
+            .env_remove("NOVACRON_PROJECT")
+            .stdin(Stdio::null())
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped());
+        command
+    }
+
+    pub fn run(&self, line: &str) -> CommandOutput {
+        captured(self.command(line).output().unwrap())
+    }
+
+    /// Runs a command that must succeed.
+    pub fn ok(&self, line: &str) -> CommandOutput {
+        let captured = self.run(line);
+        assert_eq!(captured.code, Some(0), "{line}: {}", captured.err);
+        captured
+    }
+
+    /// Writes a file into the working directory.
+    pub fn write(&self, name: &str, text: &str) {
+        std::fs::write(self.directory.path().join(name), text).unwrap();
+    }
+
+    /// Runs a command on a terminal, which `script` of util-linux provides, and types `input`. All output is in `out`.
+    pub fn on_terminal(&self, line: &str, input: &str) -> CommandOutput {
+        let mut child = Command::new("script")
+            .args([
+                "--quiet",
+                "--return",
+                "--command",
+                &format!("\"$NOVACRON\" {line}"),
+                "/dev/null",
+            ])
+            .current_dir(self.directory.path())
+            .env("NOVACRON", env!("CARGO_BIN_EXE_novacron"))
+            .env("NOVACRON_ACCESS", &self.access)
+            .env("XDG_CONFIG_HOME", self.directory.path())
+            .env("SHELL", "/bin/sh")
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .spawn()
+            .unwrap();
+        child.stdin.as_mut().unwrap().write_all(input.as_bytes()).unwrap();
+        captured(child.wait_with_output().unwrap())
+    }
+}
+
+pub fn captured(output: std::process::Output) -> CommandOutput {
+    let text = |bytes| String::from_utf8(bytes).unwrap();
+    CommandOutput { code: output.status.code(), out: text(output.stdout), err: text(output.stderr) }
+}

@@ -1,0 +1,59 @@
+//! Explains placement to users: the result of the filters and the score of each host, for one VM.
+
+use std::cmp::Reverse;
+
+use domain::{State, id::HostId, rental::Rental, vm::Vm};
+
+use super::{Candidate, PlacementRequest, filter, score};
+
+/// The result of evaluating one host for a VM.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct HostFit {
+    /// The host.
+    pub host: HostId,
+    /// Whether the VM's instance is on it.
+    pub here: bool,
+    /// Every reason why it cannot take the VM; empty if it can.
+    pub refusals: Vec<String>,
+    /// The free share of the scarcer of its CPU and memory, parts per million. Placement takes the suitable machine
+    /// with the highest free share, or the lowest for VMs that are to be packed.
+    pub free_ppm: u64,
+    /// The machine that is or would be rented there for the VM, if any.
+    pub rental: Option<Rental>,
+}
+
+/// Evaluates every host as if the VM were placed now, and returns the results in order of preference, suitable hosts
+/// first. The VM's own allocation counts as free on its current host.
+#[must_use]
+pub fn host_fits(state: &State, vm: &Vm) -> Vec<HostFit> {
+    let instance = state.instance_of(vm.id);
+    let all: Vec<_> = state.hosts.values().map(|host| Candidate::of(state, host)).collect();
+    let request = PlacementRequest::of(state, vm, &[]);
+    // A VM that is already placed need not keep the failover reserve.
+    let request = if instance.is_some() { request } else { request.with_reserve(state, vm, &all) };
+    let mut host_fits: Vec<_> = state
+        .hosts
+        .values()
+        .enumerate()
+        .map(|(index, host)| {
+            let here = instance.filter(|instance| instance.host == host.id);
+            let used = state.used_on(host.id);
+            let used = here.map_or(used, |instance| used.minus(instance.allocated));
+            let candidate = Candidate { used, ..Candidate::of(state, host) };
+            let fit = HostFit {
+                host: host.id,
+                here: here.is_some(),
+                refusals: filter::refusals(&candidate, &request).collect(),
+                free_ppm: score::free(&candidate),
+                rental: match here {
+                    Some(instance) => instance.rental.as_deref().cloned(),
+                    None => state.rental(vm, host).ok(),
+                },
+            };
+            let rank = (fit.refusals.len(), Reverse(score::score(&candidate, &request)), index);
+            (rank, fit)
+        })
+        .collect();
+    host_fits.sort_by_key(|(rank, _)| *rank);
+    host_fits.into_iter().map(|(_, fit)| fit).collect()
+}

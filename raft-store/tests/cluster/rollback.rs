@@ -1,0 +1,142 @@
+//! A node's directory is replaced by an older copy. The node has lost acknowledged data, and must not take part in
+//! Raft.
+
+use std::{path::Path, process::Command, time::Duration};
+
+use domain::id::NodeId;
+use novacron_raft_store::{Store, StoreError, Timing};
+
+use crate::harness::{Cluster, TIMEOUT, create, name};
+
+/// Longer than an election, and than the interval at which the leader shares acknowledgements.
+const DETECTION_TIME: Duration = Duration::from_secs(4);
+
+fn run(program: &str, arguments: &[&Path]) {
+    assert!(Command::new(program).args(arguments).status().unwrap().success());
+}
+
+/// Creates a cluster of three. Returns the node to roll back, and the other two with the leader first.
+async fn three() -> (Cluster, NodeId, [NodeId; 2]) {
+    let cluster = Cluster::of(3, Timing::relaxed()).await;
+    cluster.await_agreement().await;
+    let leader = cluster.leader().await.node();
+    let mut others = cluster.nodes.keys().copied().filter(|node| *node != leader);
+    let (node, second) = (others.next().unwrap(), others.next().unwrap());
+    (cluster, node, [leader, second])
+}
+
+async fn write(cluster: &Cluster, text: &str) {
+    for n in 0..5 {
+        let text = format!("{text}-{n}");
+        let request = text.bytes().fold(0, |sum, byte| sum * 256 + u128::from(byte));
+        create(&cluster.leader().await, &text, request).await.unwrap();
+    }
+}
+
+/// Asserts that the node stops and refuses to restart.
+async fn assert_refused(cluster: &Cluster, node: NodeId, store: Store) {
+    let error =
+        tokio::time::timeout(TIMEOUT, store.stopped()).await.expect("the node did not stop");
+    assert!(matches!(error, StoreError::Damage(_)), "{error}");
+    store.shutdown().await;
+    drop(store);
+    tokio::time::sleep(Duration::from_millis(300)).await;
+    let error = cluster.try_open(node).await.err().expect("the node restarted");
+    assert!(matches!(error, StoreError::Damage(_)), "{error}");
+    let error = error.to_string();
+    assert!(error.contains("older copy") && error.contains("novacron node reset"), "{error}");
+}
+
+/// Asserts that the running nodes accept writes and have all acknowledged data.
+async fn assert_nothing_lost(cluster: &Cluster) {
+    write(cluster, "after").await;
+    cluster.await_agreement().await;
+    let view = cluster.leader().await.view();
+    for text in ["before", "late", "after"].iter().flat_map(|text| (0..5).map(move |n| (text, n))) {
+        let text = format!("{}-{}", text.0, text.1);
+        assert!(view.state.projects.contains_key(&name(&text)), "{text} is lost");
+    }
+}
+
+/// Rolls a node's disk back, so that the directory itself shows no sign of it. Only one peer is up, after a restart:
+/// the leader that saw the acknowledgements (0), or the follower that it shared them with (1).
+async fn roll_back_disk(survivor: usize) {
+    let (mut cluster, node, others) = three().await;
+    let directory = cluster.nodes[&node].directory.clone();
+    let old_copy = directory.with_extension("aside");
+    cluster.stop(node).await;
+    run("mv", &[&directory, &old_copy]);
+    run("cp", &["-a".as_ref(), &old_copy, &directory]);
+    cluster.open(node).await;
+    write(&cluster, "before").await;
+    tokio::time::sleep(DETECTION_TIME).await;
+    cluster.stop(others[1]).await;
+    write(&cluster, "late").await;
+    cluster.stop(node).await;
+    cluster.stop(others[0]).await;
+    run("rm", &["-r".as_ref(), &directory]);
+    run("mv", &[&old_copy, &directory]);
+
+    let left = cluster.open(others[survivor]).await;
+    let store = cluster.try_open(node).await.unwrap();
+    assert_refused(&cluster, node, store).await;
+    tokio::time::sleep(DETECTION_TIME).await;
+    assert!(!left.status().leads);
+    drop(left);
+    cluster.open(others[1 - survivor]).await;
+    assert_nothing_lost(&cluster).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn former_leader_detects_a_rolled_back_disk() {
+    roll_back_disk(0).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn follower_detects_a_rolled_back_disk() {
+    roll_back_disk(1).await;
+}
+
+/// A backup of the directory is restored. The only running peer was down throughout, so it cannot detect the loss.
+#[tokio::test(flavor = "multi_thread")]
+async fn copied_directory_waits_for_confirmation_by_peers() {
+    let (mut cluster, node, [leader, away]) = three().await;
+    let directory = cluster.nodes[&node].directory.clone();
+    let backup = directory.with_extension("backup");
+    write(&cluster, "before").await;
+    cluster.stop(away).await;
+    cluster.stop(node).await;
+    run("cp", &["-a".as_ref(), &directory, &backup]);
+    cluster.open(node).await;
+    write(&cluster, "late").await;
+    tokio::time::sleep(DETECTION_TIME).await;
+    cluster.stop(node).await;
+    cluster.stop(leader).await;
+    run("rm", &["-r".as_ref(), &directory]);
+    run("mv", &[&backup, &directory]);
+
+    let other = cluster.open(away).await;
+    let store = cluster.try_open(node).await.unwrap();
+    tokio::time::sleep(DETECTION_TIME).await;
+    assert!(!other.status().leads && !store.status().leads);
+    drop(other);
+    cluster.open(leader).await;
+    assert_refused(&cluster, node, store).await;
+    assert_nothing_lost(&cluster).await;
+}
+
+/// A directory that was moved to another disk while its node was stopped is complete.
+#[tokio::test(flavor = "multi_thread")]
+async fn moved_directory_is_accepted() {
+    let (mut cluster, node, _) = three().await;
+    let directory = cluster.nodes[&node].directory.clone();
+    let elsewhere = directory.with_extension("elsewhere");
+    write(&cluster, "before").await;
+    cluster.stop(node).await;
+    run("cp", &["-a".as_ref(), &directory, &elsewhere]);
+    run("rm", &["-r".as_ref(), &directory]);
+    run("mv", &[&elsewhere, &directory]);
+    cluster.open(node).await;
+    write(&cluster, "late").await;
+    assert_nothing_lost(&cluster).await;
+}
