@@ -11,7 +11,7 @@ use anyhow::{Context, Result, ensure};
 use lab::Cluster;
 use uuid::Uuid;
 
-/// Its libvirt domain name.
+/// The baseline guest's name in libvirt.
 pub(crate) const DOMAIN_NAME: &str = "foreign";
 /// The marker that a guest prints on its console once it is up.
 const UP_MARKER: &str = "GUEST-UP";

@@ -153,7 +153,7 @@ async fn receive_responses(
         let v1::MakeChangesResponse { id, answer } = match responses.message().await {
             Ok(Some(answer)) => answer,
             Ok(None) => return Status::unavailable("the stream of changes ended"),
-            // Whatever broke the stream, the outcome of pending changes is unknown.
+            // After any stream error, the outcome of pending changes is unknown.
             Err(status) => return Status::unavailable(status.message().to_owned()),
         };
         let reply = lock(waiting).as_mut().and_then(|waiting| waiting.remove(&id));

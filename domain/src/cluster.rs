@@ -27,9 +27,9 @@ use crate::{
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Cluster {
-    /// Its unique id.
+    /// The cluster's unique id.
     pub id: ClusterId,
-    /// Its display name.
+    /// The cluster's display name.
     pub name: Name,
 }
 

@@ -70,7 +70,7 @@ pub enum CredentialCommand {
     Create {
         /// The new credential's id.
         credential: CredentialId,
-        /// Its name.
+        /// The new credential's name.
         name: Name,
         /// The role that it grants.
         role: Role,

@@ -72,7 +72,7 @@ pub enum Kind {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "encoded::Encoded", into = "encoded::Encoded")]
 pub struct Host {
-    /// Its unique id.
+    /// The host's unique id.
     pub id: HostId,
     /// Its name, unique in the cluster.
     pub name: Name,

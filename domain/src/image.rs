@@ -52,7 +52,7 @@ impl FileKind {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct File {
-    /// Its role and format.
+    /// The file's role and format.
     pub part: FileKind,
     /// SHA-256 of its bytes; its name in every store.
     pub sha256: Digest,
@@ -64,7 +64,7 @@ pub struct File {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Image {
-    /// Its unique id.
+    /// The image's unique id.
     pub id: ImageId,
     /// Its name, unique in its project, or among the shared images.
     pub name: Name,

@@ -25,7 +25,7 @@
 //!  source   Running ───────────▶ Yielded ────┘ switch: becomes Retiring, is released
 //! ```
 //!
-//! A stopped VM migrates the same way, using a helper guest that never executes. The source stays `Stopped` until it
+//! A stopped VM migrates the same way, using a helper guest that never runs. The source stays `Stopped` until it
 //! has yielded. After the switch the target stays `Arrived` until the helper guest is killed.
 
 mod address;
@@ -92,7 +92,7 @@ pub enum Phase {
     Failed,
     /// A migrated guest has arrived completely and is paused. It may resume only after the switch.
     Arrived,
-    /// The guest has left. It has not executed here since its copy was complete, and cannot do so again.
+    /// The guest has left. It has not run here since its copy was complete, and cannot do so again.
     Yielded,
 }
 
@@ -148,7 +148,7 @@ pub enum Role {
     Active,
     /// It receives the guest of a migration.
     Incoming,
-    /// It is to be released.
+    /// The instance is no longer needed and awaits release.
     Retiring,
 }
 
@@ -166,7 +166,7 @@ pub struct MigrationEndpoint {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Instance {
-    /// Its unique id. Hypervisors use the VM's id instead, since a host has at most one instance of a VM.
+    /// The instance's unique id. Hypervisors use the VM's id instead, since a host has at most one instance of a VM.
     pub id: InstanceId,
     /// The VM that it belongs to.
     pub vm: VmId,
@@ -177,7 +177,7 @@ pub struct Instance {
     pub role: Role,
     /// The revision of the entry that placed it here or last renewed its fence. Drivers refuse calls with a lower one.
     pub fence: Fence,
-    /// Its last observed state.
+    /// The instance's last observed state.
     pub phase: Phase,
     /// The spec that it was created from, or last started with.
     pub spec: Arc<VmSpec>,

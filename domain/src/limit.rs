@@ -109,7 +109,7 @@ pub const ALERT_WITHIN_MS_MAX: u64 = 7 * 86_400_000;
 pub const ALERT_KEPT_MS: u64 = 3_600_000;
 /// How long a resolved alert is kept while a receiver has not been notified of its end, milliseconds.
 pub const ALERT_UNNOTIFIED_KEPT_MS: u64 = 7 * 86_400_000;
-/// Most alerts of one rule, so that a rule that matches every VM cannot crowd out the others.
+/// The maximum number of alerts per rule, so that a rule that matches every VM leaves capacity for the others.
 pub const ALERTS_OF_RULE_MAX: usize = 1_000;
 /// How long a node's report about itself is valid, milliseconds of lease time.
 pub const CONDITION_TTL_MS: u64 = 90_000;

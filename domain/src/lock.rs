@@ -60,7 +60,7 @@ pub struct Waiter {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Lock {
-    /// Its project.
+    /// The project that owns the lock.
     pub project: Name,
     /// Its name in the project.
     pub name: Name,

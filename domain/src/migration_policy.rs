@@ -42,7 +42,7 @@ pub struct MigrationPolicy {
 pub enum MigrationPolicyCommand {
     /// Creates or replaces a policy. It applies to migrations that are requested afterwards.
     Set {
-        /// Its name.
+        /// The policy's name. An existing policy with this name is replaced.
         name: Name,
         /// See [`MigrationPolicy::project`].
         project: Option<Name>,
@@ -53,7 +53,7 @@ pub enum MigrationPolicyCommand {
     },
     /// Deletes a policy.
     Delete {
-        /// Its name.
+        /// The policy's name.
         name: Name,
     },
 }

@@ -79,7 +79,7 @@ pub enum Status {
     RollingBack,
     /// It succeeded.
     Done,
-    /// It was undone.
+    /// The operation's changes were rolled back.
     RolledBack,
     /// It cannot continue until a user acts.
     Stuck,
@@ -196,18 +196,18 @@ pub struct Operation {
 pub enum Subject {
     /// A VM.
     Vm {
-        /// Its id.
+        /// The VM's id.
         id: VmId,
-        /// Its project.
+        /// The VM's project.
         project: Name,
-        /// Its name.
+        /// The VM's name, unique in the project.
         name: Name,
     },
     /// A host.
     Host {
-        /// Its id.
+        /// The host's id.
         id: HostId,
-        /// Its name.
+        /// The host's name.
         name: Name,
     },
     /// The hosts of the cluster.
@@ -219,16 +219,16 @@ pub enum Subject {
     },
     /// Several VMs, of one project or of any.
     Vms {
-        /// Their project.
+        /// The VMs' project. `None`: any project.
         project: Option<Name>,
     },
     /// A volume.
     Volume {
-        /// Its id.
+        /// The volume's id.
         id: VolumeId,
-        /// Its project.
+        /// The volume's project.
         project: Name,
-        /// Its name.
+        /// The volume's name, unique in the project.
         name: Name,
     },
 }

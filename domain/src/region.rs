@@ -32,7 +32,7 @@ pub struct Offer {
     pub price_micros_per_hour: u64,
     /// The provider's name for it: `m7i.large`.
     pub machine: String,
-    /// Its virtual CPUs.
+    /// The number of virtual CPUs.
     pub vcpus: u32,
     /// Its memory, MiB.
     pub memory_mib: u32,

@@ -49,13 +49,13 @@ macro_rules! reasons {
                 match self { $(Reason::$variant => Category::$category,)+ }
             }
 
-            /// What it means, for docs/errors.md.
+            /// Returns the reason's meaning, for docs/errors.md.
             #[must_use]
             pub const fn meaning(self) -> &'static str {
                 match self { $(Reason::$variant => $meaning.trim_ascii(),)+ }
             }
 
-            /// What to do about it, for docs/errors.md.
+            /// Returns advice for the user, for docs/errors.md.
             #[must_use]
             pub const fn remedy(self) -> &'static str {
                 match self { $(Reason::$variant => $remedy.trim_ascii(),)+ }
@@ -204,7 +204,7 @@ reasons! {
 pub struct Violation {
     /// The field, as a path in the API's message: `spec.disks[0].size_mib`.
     pub field: String,
-    /// What is wrong with it.
+    /// A message that describes the problem.
     pub message: String,
 }
 

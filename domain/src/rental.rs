@@ -21,7 +21,7 @@ use crate::{
     table::Amount,
 };
 
-/// What may be rented for a VM when the cluster's own hosts are full.
+/// Limits on the machine that is rented for a VM when the cluster's own hosts are full.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Rent {
@@ -56,7 +56,7 @@ pub struct Rental {
     pub machine: String,
     /// The provider's name for the image.
     pub image: String,
-    /// Its virtual CPUs.
+    /// The number of virtual CPUs.
     pub vcpus: u32,
     /// Its price, millionths of the cluster's currency. For a spot machine it is the price at which it was rented.
     pub price_micros_per_hour: u64,

@@ -23,7 +23,7 @@ pub struct Definition {
     pub max: u64,
     /// Its value until an admin changes it.
     pub default: u64,
-    /// What it does, and when a new value applies if that is not at once.
+    /// A description of the setting's effect. It says when a new value applies, if that is not at once.
     pub meaning: &'static str,
 }
 
@@ -89,9 +89,9 @@ settings! {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Setting {
-    /// Which one.
+    /// The setting's key.
     pub key: Key,
-    /// Its value.
+    /// The value that replaces the default.
     pub value: u64,
     /// The entry that changed it last.
     pub revision: Revision,
@@ -103,14 +103,14 @@ pub struct Setting {
 pub enum SettingCommand {
     /// Changes the value.
     Set {
-        /// Which one.
+        /// The setting's key.
         key: Key,
         /// The value.
         value: u64,
     },
     /// Restores the default.
     Reset {
-        /// Which one.
+        /// The setting's key.
         key: Key,
     },
 }

@@ -75,7 +75,7 @@ use crate::{
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Desired {
-    /// The guest executes.
+    /// The guest runs.
     Running,
     /// The guest is suspended in memory.
     Paused,

@@ -10,7 +10,7 @@ use crate::{DriverError, ErrorKind};
 /// A host's guard. It is separate from the driver, because it must work when the driver does not.
 #[async_trait]
 pub trait Guard: Send + Sync + 'static {
-    /// Allows guests to execute until the deadline of a lease renewal, and ends them then. Returns the level of
+    /// Allows guests to run until the deadline of a lease renewal, and ends them then. Returns the level of
     /// protection that the guard guarantees under this lease.
     async fn hold(&self, warrant: Renewal) -> Result<Level, DriverError>;
 

@@ -64,7 +64,7 @@ pub trait Driver: Send + Sync + 'static {
     /// Creates the instance's disks and definition, without starting it.
     async fn prepare(&self, launch: &LaunchSpec) -> Result<(), DriverError>;
 
-    /// Starts the guest with the spec in `launch`, if the host's guard allows guests to execute under `launch_spec.lease`.
+    /// Starts the guest with the spec in `launch`, if the host's guard allows guests to run under `launch_spec.lease`.
     /// This is checked after the guest exists and before its first instruction, so a guard whose deadline passes in
     /// between ends the guest.
     async fn start(&self, launch: &LaunchSpec) -> Result<(), DriverError>;
@@ -78,7 +78,7 @@ pub trait Driver: Send + Sync + 'static {
     /// Restarts the guest within its instance.
     async fn reboot(&self, vm: VmId, fence: Fence) -> Result<(), DriverError>;
 
-    /// Resumes the guest, if the host's guard allows guests to execute under `lease`. A guest that was paused by a full
+    /// Resumes the guest, if the host's guard allows guests to run under `lease`. A guest that was paused by a full
     /// disk stays paused until there is free space.
     async fn resume(&self, vm: VmId, fence: Fence, lease: Fence) -> Result<(), DriverError>;
 

@@ -20,11 +20,11 @@ pub trait Migration: Send + Sync {
     async fn receive(&self, launch: &LaunchSpec) -> Result<MigrationEndpoint, DriverError>;
 
     /// Migrates the guest, and returns when it has left or the migration has failed. Joins a migration that is already
-    /// running. A stopped instance's disks are sent by a guest that never executes, and the instance is observed as
+    /// running. A stopped instance's disks are sent by a guest that never runs, and the instance is observed as
     /// stopped meanwhile.
     ///
     /// After success the instance is observed as [`domain::instance::Ended::Migrated`], which guarantees that the guest
-    /// has not executed here since the copy was complete. A guest that has arrived must be resumed before it can be
+    /// has not run here since the copy was complete. A guest that has arrived must be resumed before it can be
     /// sent again.
     async fn send(&self, outgoing: &OutgoingMigration) -> Result<(), DriverError>;
 

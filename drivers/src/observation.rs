@@ -139,7 +139,7 @@ pub struct Inventory {
     pub boot: BootId,
     /// The number of foreign domains.
     pub foreign: u32,
-    /// The socket of the guard that the driver asks before a guest executes, if the guard is a separate process.
+    /// The socket of the guard that the driver asks before a guest runs, if the guard is a separate process.
     pub guard: Option<PathBuf>,
     /// The owner of the host's disks.
     pub ownership: Ownership,

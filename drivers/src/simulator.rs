@@ -157,7 +157,7 @@ impl Simulator {
         lock(&self.shared.world).expire();
     }
 
-    /// Checks that a guest may begin to execute under this lease.
+    /// Checks that a guest may begin to run under this lease.
     ///
     /// # Errors
     /// If the host's guard refuses.

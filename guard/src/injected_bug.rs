@@ -15,7 +15,7 @@ pub enum InjectedBug {
     IgnoresFence,
     /// A migrating guest resumes on the target as soon as it has been copied.
     NoPause,
-    /// Guards let guests execute for longer than the cluster waits before it starts them elsewhere.
+    /// Guards let guests run for longer than the cluster waits before it starts them elsewhere.
     TargetBeforeSource,
     /// Hosts do not sync the fences that they have seen.
     UnsyncedFence,

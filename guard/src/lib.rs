@@ -1,7 +1,7 @@
 //! The protocol between a host's guard and its node and driver: one request line and one response line, over a Unix
 //! socket.
 //!
-//! The node reports each renewal of the host's lease. The driver asks for permission before it lets a guest execute.
+//! The node reports each renewal of the host's lease. The driver asks for permission before it lets a guest run.
 //! Calls block for [`TIMEOUT`] at most.
 
 mod injected_bug;

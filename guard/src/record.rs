@@ -6,7 +6,7 @@ use std::{
     time::Duration,
 };
 
-/// The current lease and the deadline until which guests may execute, as time since boot.
+/// The current lease and the deadline until which guests may run, as time since boot.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct HeldLease {
     pub(crate) lease: u64,

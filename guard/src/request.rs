@@ -20,13 +20,13 @@ pub struct Renewal {
 pub enum Request {
     /// Asks whether the guard has passed its self-test and can kill guests.
     Ready,
-    /// Let guests execute until the deadline that follows from a renewal.
+    /// Allows guests to run until the deadline that follows from a renewal.
     Hold(Renewal),
     /// Asks whether this VM's guest, which exists and is paused, may start or resume under this lease.
     MayExecute(u64, String),
     /// Kill every guest now, spared ones too: the host was declared to be off.
     KillAll,
-    /// Stop guarding and let guests execute. Carries the sender's lease; an older lease is refused.
+    /// Stop guarding and let guests run. Carries the sender's lease; an older lease is refused.
     Dismiss(u64),
 }
 
@@ -86,7 +86,7 @@ pub fn deadline(requested_at: Duration, ttl: Duration) -> Duration {
     requested_at + (ttl * (100 - DRIFT_PERCENT) / 100).saturating_sub(KILL_BUDGET)
 }
 
-/// Returns the lease TTL that lets guests execute for `time` after the renewal was requested.
+/// Returns the lease TTL that lets guests run for `time` after the renewal was requested.
 #[must_use]
 pub fn lease_for(time: Duration) -> Duration {
     let whole = (time + KILL_BUDGET) * 100 / (100 - DRIFT_PERCENT);

@@ -36,7 +36,7 @@ impl Host {
         }
     }
 
-    /// Renews the lease so that guests may execute for `time`.
+    /// Renews the lease so that guests may run for `time`.
     fn hold(&self, lease: u64, time: Duration) {
         // Add the margins: 2 s for killing, 10% for drift.
         let ttl = (time + Duration::from_secs(2)) * 10 / 9 + Duration::from_millis(1);

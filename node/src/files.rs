@@ -41,7 +41,7 @@ pub struct Files {
     pub node: NodeFile,
     /// The cluster's authority.
     pub authority: Authority,
-    /// Its certificate and key.
+    /// The node's certificate and key.
     pub identity: Arc<Identity>,
 }
 

@@ -42,7 +42,7 @@ fn new_id<K: TypedUuidKind>() -> TypedUuid<K> {
 /// The directory, name and addresses of a new node.
 #[derive(Clone, Debug)]
 pub struct Setup<'a> {
-    /// Its data directory.
+    /// The node's data directory.
     pub directory: &'a Path,
     /// The node's name, unique in the cluster.
     pub name: Name,

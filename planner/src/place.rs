@@ -73,7 +73,7 @@ impl<'a> Candidate<'a> {
     }
 }
 
-/// The requirements of a VM that is to be placed.
+/// The requirements that a host must meet for a VM.
 struct PlacementRequest<'a> {
     state: &'a State,
     allocation: Capacity,

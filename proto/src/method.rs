@@ -7,7 +7,7 @@ use domain::principal::Role;
 pub struct Method {
     /// `Service/Method`.
     pub name: &'static str,
-    /// Its access rule.
+    /// The access rule that callers must satisfy.
     pub needs: Needs,
 }
 

@@ -41,9 +41,9 @@ pub enum Kind {
 pub struct MetricDesc {
     /// Its name, with its unit.
     pub name: &'static str,
-    /// Its Prometheus type.
+    /// The metric's Prometheus type.
     pub kind: Kind,
-    /// Its `# HELP` text.
+    /// The text of the `# HELP` line.
     pub help: &'static str,
     /// Its labels, in the order in which their values are passed.
     pub labels: &'static [Label],

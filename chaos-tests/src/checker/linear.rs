@@ -28,7 +28,7 @@ pub(crate) struct Entry<S> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Linearizable {
     Yes,
-    /// Not linearizable. Has the index of the entry at which the longest attempt failed.
+    /// Not linearizable, with the index of the entry at which the longest attempt failed.
     No(usize),
     /// The search reached its limit of states.
     Undecided,

@@ -10,7 +10,7 @@ use super::{Evidence, Fault, FaultContext};
 #[derive(Default)]
 pub(super) struct Restart {
     victim: Option<usize>,
-    /// Its exit status.
+    /// The exit status of the node's old process.
     ended: Option<ExitStatus>,
     /// Whether it was upgraded.
     upgraded: bool,

@@ -20,7 +20,7 @@ use crate::{
 pub struct Emergency {
     /// The new credential's id.
     pub credential: CredentialId,
-    /// Its name.
+    /// The new credential's name.
     pub name: Name,
     /// Why it is needed.
     pub reason: String,

@@ -45,13 +45,13 @@ impl Login {
 pub struct SignIn {
     /// The new credential's id.
     pub credential: CredentialId,
-    /// Its name.
+    /// The new credential's name.
     pub name: Name,
     /// The issuer.
     pub issuer: Name,
     /// See [`Login::subject`].
     pub subject: String,
-    /// Those of the user's groups that are members.
+    /// The user's groups, limited to those that are members.
     pub groups: Vec<String>,
     /// Limits the login to this project. `None`: the widest scope in which the user has a role.
     pub project: Option<Name>,

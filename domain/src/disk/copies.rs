@@ -46,7 +46,7 @@ pub struct Copies {
     /// The move in progress, whose copy is to become current.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub moving: Option<DiskMove>,
-    /// Unused copies that are to be removed.
+    /// Unused copies that await removal.
     #[serde(rename = "left", skip_serializing_if = "Vec::is_empty")]
     pub unused: Vec<CopyLocation>,
 }

@@ -41,7 +41,7 @@ pub enum HostCommand {
         host: HostId,
         /// The new schedule.
         schedule: Schedule,
-        /// The id for the drain operation, if the host is to be drained.
+        /// The id for the drain operation, if the command starts a drain.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         operation: Option<OperationId>,
     },
@@ -164,7 +164,7 @@ impl ResourceCommand for HostCommand {
 pub struct Grant {
     /// The host's id, which is stored on the host.
     pub host: HostId,
-    /// Its name.
+    /// The host's name.
     pub name: Name,
     /// The driver's kind.
     pub driver: Name,

@@ -12,7 +12,7 @@ use crate::{
 /// A machine that runs VMs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Machine {
-    /// Its total capacity.
+    /// The machine's total capacity, including the reserved part.
     pub capacity: Capacity,
     /// The part that is reserved for the machine itself.
     pub reserved: Capacity,

@@ -21,12 +21,12 @@ pub enum ImageCommand {
     Create {
         /// The new image's id.
         image: ImageId,
-        /// Its name.
+        /// The new image's name.
         name: Name,
         /// See [`Image::project`]. Since protocol 5.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         project: Option<Name>,
-        /// Its files.
+        /// The files that make up the image.
         files: Vec<File>,
         /// See [`Image::disk_mib`].
         #[serde(default, skip_serializing_if = "crate::state::is_zero")]

@@ -27,7 +27,7 @@ pub enum Content {
     Other {
         /// Its description, worded to follow "is".
         what: &'static str,
-        /// What to do; `FILE` stands for its name.
+        /// Advice for the user; `FILE` stands for the file's name.
         remedy: &'static str,
     },
     /// None of these. A raw disk without a boot sector cannot be distinguished from arbitrary bytes.

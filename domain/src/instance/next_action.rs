@@ -114,7 +114,7 @@ impl State {
     fn next_for_active(&self, instance: &Instance, vm: &Vm) -> Action {
         match (instance.phase, vm.desired) {
             (Phase::Failed | Phase::Yielded, _) => Action::Idle,
-            // This helper guest only carried the disks of a stopped VM, and has never executed.
+            // This helper guest only carried the disks of a stopped VM, and has never run.
             (Phase::Arrived, _) => Action::Kill,
             (Phase::Reserved, _) => Action::Prepare,
             (Phase::Ready | Phase::Stopped, Desired::Running | Desired::Paused) => {
@@ -181,7 +181,7 @@ impl State {
         self.migration_of(vm).is_some_and(|(_, migration)| migration.step == Step::Validate)
     }
 
-    /// Whether the guest of the VM's other instance may still execute, and so write to the disks in its pool.
+    /// Whether the guest of the VM's other instance may still run, and so write to the disks in its pool.
     pub(crate) fn may_write_elsewhere(&self, vm: VmId) -> bool {
         self.secondary_of(vm).is_some_and(|secondary| {
             let host = self.hosts.get(&secondary.host);

@@ -10,7 +10,7 @@ pub(crate) enum Proof {
     Absent,
     /// No driver has created it.
     NeverCreated,
-    /// Its host is lost. If the host returns, it finds the instance as a stray.
+    /// The instance's host is lost. If the host returns, it finds the instance as a stray.
     HostLost,
     /// The VM's guest was found on another host.
     FoundElsewhere,

@@ -22,7 +22,7 @@ use crate::{
 pub enum Ended {
     /// It shut itself down, on request or on its own.
     Shutdown,
-    /// Its power was cut.
+    /// The guest was powered off without a shutdown.
     Killed,
     /// It crashed, or its hypervisor process died.
     Crashed,
@@ -273,7 +273,7 @@ pub(super) fn record(draft: &mut Draft, node: NodeId, report: Report) {
     }
     let ended = match (old.phase, new.phase) {
         (Phase::Stopped, Phase::Stopped) if !started_since => None,
-        // The guest never executed here.
+        // The guest never ran here.
         (Phase::Arrived, _) => None,
         (_, Phase::Stopped) => new.ended,
         _ => None,

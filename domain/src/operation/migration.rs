@@ -9,7 +9,7 @@
 //! | validate | the guest works on the target | migrate back, if the policy says so | its vCPUs make progress, and its agent responds if it did before | before the source's disks are removed |
 //! | retire | the source is released | none: retried until done | it is removed | its disks were the current copy until the switch |
 //!
-//! A stopped VM is copied with a guest that never executes. Nothing is validated, and that guest is ended before the
+//! A stopped VM is copied with a guest that never runs. Nothing is validated, and that guest is ended before the
 //! source is released.
 //!
 //! Before the switch, a failure, a cancel or the deadline rolls the migration back. After it, the migration can only
@@ -106,7 +106,7 @@ impl CopyOverrides {
     }
 }
 
-/// What happens to a guest that does not respond on the target.
+/// The policy for a guest that does not respond on the target.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[derive(strum::IntoStaticStr, strum::VariantArray)]
@@ -131,7 +131,7 @@ pub struct MigrationOptions {
     pub deadline_ms: Option<u64>,
     /// Extra time for each GiB of memory and disks, milliseconds. `None`: the setting `migration-deadline-ms-per-gib`.
     pub deadline_ms_per_gib: Option<u64>,
-    /// What happens if the guest does not respond on the target.
+    /// The policy for a guest that does not respond on the target.
     #[serde(rename = "when_silent")]
     pub on_no_response: OnNoResponse,
 }
@@ -165,7 +165,7 @@ pub struct Migration {
     /// The policy that these options come from, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub policy: Option<Name>,
-    /// Its current step.
+    /// The migration's current step.
     pub step: Step,
     /// `None` until the source reports progress.
     #[serde(default)]

@@ -20,12 +20,12 @@ use crate::{
 pub enum ProjectCommand {
     /// Create a project.
     Create {
-        /// Its name.
+        /// The new project's name, unique in the cluster.
         name: Name,
     },
     /// Change what it may use. Fields that are `None` stay unchanged. Since protocol 5.
     Update {
-        /// Its name.
+        /// The project's name.
         name: Name,
         /// See [`Project::quota`](super::Project::quota).
         quota: Option<Quota>,
@@ -38,7 +38,7 @@ pub enum ProjectCommand {
     },
     /// Delete an empty project.
     Delete {
-        /// Its name.
+        /// The project's name.
         name: Name,
     },
 }

@@ -18,9 +18,9 @@ use crate::{
 pub struct Usage {
     /// VMs, until they are deleted.
     pub vms: u64,
-    /// Their virtual CPUs.
+    /// The total number of the VMs' virtual CPUs.
     pub vcpus: u64,
-    /// Their memory, MiB.
+    /// The VMs' total memory, MiB.
     pub memory_mib: u64,
     /// Their disks and all volumes, MiB.
     pub disk_mib: u64,

@@ -48,7 +48,7 @@ pub enum ProviderCommand {
         credentials: Sealed,
         /// See [`Provider::limit`](super::Provider::limit).
         limit: Spend,
-        /// Its zones.
+        /// The provider's zones. Each becomes a host.
         zones: Vec<NewZone>,
     },
     /// Change its limit or credentials. Fields that are `None` stay unchanged.

@@ -116,7 +116,7 @@ pub(crate) enum Effect {
     /// An operation was cancelled or abandoned, so its VM's previous desired state is restored. Carries the operation
     /// as it was before it ended.
     RestoreDesired(Arc<Operation>),
-    /// A migration is to be rolled back, for this reason.
+    /// Rolls back a VM's migration, for this reason.
     RollBackMigration(VmId, String),
     /// The result of a notification: the receivers, or the error.
     Notified(OperationId, Result<String, String>),

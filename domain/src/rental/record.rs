@@ -13,7 +13,7 @@ pub struct MachineRecord {
     pub id: String,
     /// The entry in the machine's key, as in [`Rental::since`].
     pub since: Fence,
-    /// Its type. It differs from [`Rental::machine`] while a resize is pending.
+    /// The machine's current type. It differs from [`Rental::machine`] while a resize is pending.
     pub machine: String,
     /// The size of the disk that came with its type, MiB. Another type needs one as large. 0: the disk is independent of
     /// the type.

@@ -22,7 +22,7 @@ const CHANGE_COUNT_GAP: u32 = 1 << 20;
 /// The node, epoch and credentials with which the cluster continues.
 #[derive(Clone, Debug)]
 pub struct NewEpoch {
-    /// Its only member.
+    /// The only member of the cluster in the new epoch.
     pub node: Node,
     /// The epoch; later than any before.
     pub epoch: u16,

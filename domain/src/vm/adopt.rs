@@ -32,7 +32,7 @@ use crate::{
 pub struct Adoption {
     /// The VM's id, by which its hypervisor knows the guest already.
     pub vm: VmId,
-    /// Its project.
+    /// The project that owns the new VM.
     pub project: Name,
     /// Its name, unique in the project.
     pub name: Name,

@@ -27,11 +27,11 @@ pub enum VmCommand {
     Create {
         /// The new VM's id, minted by the proposer.
         vm: VmId,
-        /// Its project.
+        /// The project that owns the new VM.
         project: Name,
         /// Its name, unique in the project.
         name: Name,
-        /// Its desired configuration.
+        /// The new VM's desired configuration.
         spec: Arc<VmSpec>,
         /// Whether to start it. Otherwise it is prepared and stays stopped.
         start: bool,
@@ -49,7 +49,7 @@ pub enum VmCommand {
         project: Name,
         /// Its name, unique in the project.
         name: Name,
-        /// Its desired configuration.
+        /// The new VM's desired configuration.
         spec: Arc<VmSpec>,
         /// Whether it is started.
         start: bool,
@@ -62,7 +62,7 @@ pub enum VmCommand {
     Update {
         /// The VM.
         vm: VmId,
-        /// What changes.
+        /// The changes to the spec.
         patch: Box<SpecPatch>,
         /// The revision the change is based on.
         etag: Option<Revision>,

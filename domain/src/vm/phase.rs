@@ -15,7 +15,7 @@ pub enum Phase {
     Creating,
     /// Its guest is being started.
     Starting,
-    /// Its guest executes.
+    /// The guest is running.
     Running,
     /// Its guest is being paused.
     Pausing,

@@ -28,7 +28,7 @@ pub enum RunPolicy {
     Manual,
 }
 
-/// What happens to a VM when its host is lost.
+/// The policy for a VM whose host is lost.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[derive(strum::IntoStaticStr)]
@@ -137,7 +137,7 @@ pub struct VmSpec {
     /// When a guest that ended by itself is started again.
     #[serde(default)]
     pub run_policy: RunPolicy,
-    /// What happens to it when its host is lost.
+    /// The policy that applies when the VM's host is lost.
     #[serde(default)]
     pub failover: Failover,
     /// 0 to [`PRIORITY_MAX`](crate::limit::PRIORITY_MAX). Higher priorities fail over first.
@@ -158,7 +158,7 @@ pub struct VmSpec {
     /// Host labels, affinity and scoring for its placement.
     #[serde(default, skip_serializing_if = "PlacementRules::is_default")]
     pub placement: PlacementRules,
-    /// What may be rented for it when the cluster's own hosts are full. `None`: nothing.
+    /// Limits on the machine that is rented when the cluster's own hosts are full. `None`: never rent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rent: Option<Rent>,
 }

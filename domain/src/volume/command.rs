@@ -22,7 +22,7 @@ pub enum VolumeCommand {
     Create {
         /// The new volume's id, minted by the proposer.
         volume: VolumeId,
-        /// Its project.
+        /// The project that owns the new volume.
         project: Name,
         /// Its name, unique in the project.
         name: Name,

@@ -1,5 +1,5 @@
 //! Migrations under faults: driver calls are late, lost or repeated, guests crash, and copies end at any moment. At
-//! most one guest executes, none if the VM is stopped, and the state eventually records its host.
+//! most one guest runs, none if the VM is stopped, and the state eventually records its host.
 
 use novacron_domain::{
     Fence,
@@ -77,9 +77,9 @@ struct Model {
     crashes: u32,
     /// Whether the hosts have guards. Without them the VM never fails over, although its spec allows it.
     guarded: bool,
-    /// Whether the VM is stopped: only its disks are copied, and no guest executes.
+    /// Whether the VM is stopped: only its disks are copied, and no guest runs.
     stopped: bool,
-    /// The `life` of the guest that executed last.
+    /// The `life` of the guest that ran last.
     last_life: u32,
     /// For each host, whether the guest fails its liveness check there.
     unresponsive: [bool; 2],
@@ -154,7 +154,7 @@ impl Model {
         model
     }
 
-    /// The hosts on which the guest executes.
+    /// The hosts on which the guest runs.
     fn executing(&self) -> Vec<usize> {
         let runs = |host: &Host| matches!(host.actual, Actual::Guest { executes: true, .. });
         (0..2).filter(|n| runs(&self.hosts[*n])).collect()
@@ -363,7 +363,7 @@ impl Model {
         self.world.node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
     }
 
-    /// Checks that at most one guest executes, and that it is not a stale copy.
+    /// Checks that at most one guest runs, and that it is not a stale copy.
     fn check_single_guest(&mut self) {
         let runs = self.executing();
         let most = usize::from(!self.stopped);
@@ -515,7 +515,7 @@ impl Model {
         if self.stopped { Phase::Stopped } else { Phase::Running }
     }
 
-    /// Checks, after `run_healthy`, that the state matches the hosts: one guest executes, or a stopped VM's disks are intact
+    /// Checks, after `run_healthy`, that the state matches the hosts: one guest runs, or a stopped VM's disks are intact
     /// on one host.
     fn assert_consistent(&self) {
         let state = &self.world.state;

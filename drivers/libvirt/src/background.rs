@@ -102,7 +102,7 @@ impl LibvirtHost {
     }
 
     async fn run_cleanup(&self, vm: VmId) {
-        /// Keeps a hung QEMU from blocking the other VMs. Its own call continues.
+        /// Keeps a hung QEMU from blocking the other VMs. The call to that QEMU continues.
         const TIMEOUT: Duration = Duration::from_secs(30);
         let checked_at = Instant::now();
         // A call that holds the instance's lock has priority.

@@ -155,7 +155,7 @@ impl Host {
         Ok(())
     }
 
-    /// Asks the guard whether a guest may execute under this lease. Call it while the guest exists and is paused, so
+    /// Asks the guard whether a guest may run under this lease. Call it while the guest exists and is paused, so
     /// that the guard can find the guest from then on.
     pub(crate) fn admit(&self, id: VmId, lease: Fence) -> Result<(), DriverError> {
         let Some(guard) = &self.guard else { return Ok(()) };

@@ -116,7 +116,7 @@ impl CallContext {
         })
     }
 
-    /// Records what cannot be found out later: how a guest ended, and which process executes it.
+    /// Records what cannot be found out later: how a guest ended, and which process runs it.
     pub(crate) fn record_state(
         &self,
         id: VmId,
@@ -148,7 +148,7 @@ impl CallContext {
         record: &Record,
     ) -> Result<(), DriverError> {
         let ended = match state.observed {
-            // A QEMU that was started only to send a stopped instance's disks executes no guest code.
+            // A QEMU that was started only to send a stopped instance's disks runs no guest code.
             Observed::Absent | Observed::Ready | Observed::Stopped(_) => {
                 !(state.has_leftover_qemu && record.offline)
             }
@@ -160,7 +160,7 @@ impl CallContext {
         Ok(())
     }
 
-    /// Ends a guest, if it executes. Succeeds only when its process has ended: a process that is blocked on a disk may
+    /// Ends a guest, if it runs. Succeeds only when its process has ended: a process that is blocked on a disk may
     /// still write to it.
     pub(crate) fn end_guest(
         &self,

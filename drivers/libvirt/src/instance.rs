@@ -160,7 +160,7 @@ impl CallContext {
             return Err(fenced);
         }
         if let Err(refused) = self.admit(id, launch.lease) {
-            // The guest has not executed, so record neither a start nor an end.
+            // The guest has not run, so record neither a start nor an end.
             self.end_guest(id, Some(&domain), &mut record)?;
             self.records.write(id, &before)?;
             return Err(refused);

@@ -18,7 +18,7 @@ use super::{
 };
 use crate::{DriverError, ErrorKind, Guard};
 
-/// The lease under which guests may execute, and the deadline. Zero if the guard has received no lease since the boot.
+/// The lease under which guests may run, and the deadline. Zero if the guard has received no lease since the boot.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub(super) struct GuardLease {
     lease: u64,
@@ -65,7 +65,7 @@ impl HostState {
         }
     }
 
-    /// Whether a guest may begin to execute under this lease. Without a guard it may.
+    /// Whether a guest may begin to run under this lease. Without a guard it may.
     pub(super) fn admit(&self, lease: Fence) -> Result<(), DriverError> {
         match self.held {
             Some(held)

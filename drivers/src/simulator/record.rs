@@ -1,5 +1,5 @@
 //! State of a simulated host that survives its driver's process: the instances, and the fences, which also survive a
-//! power loss. For the fault tests' checkers, it also records when each guest executed and under which fences calls
+//! power loss. For the fault tests' checkers, it also records when each guest ran and under which fences calls
 //! ran.
 
 use std::{
@@ -30,12 +30,12 @@ pub struct StateDirectories {
     pub durable: PathBuf,
 }
 
-/// An interval in which a host executed a guest, in nanoseconds since the machine booted.
+/// An interval in which a host ran a guest, in nanoseconds since the machine booted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Execution {
     /// When it began.
     pub begun_ns: u64,
-    /// When it ended; `None` while the guest executes.
+    /// When it ended; `None` while the guest runs.
     pub ended_ns: Option<u64>,
     /// The fence of the call that started it; `None` if no call did.
     pub fence: Option<u64>,

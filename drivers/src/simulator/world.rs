@@ -76,7 +76,7 @@ impl Domain {
         }
     }
 
-    /// Whether its guest executes.
+    /// Whether its guest runs.
     pub(super) fn executes(&self) -> bool {
         self.state == Observed::Running && !self.leaving
     }

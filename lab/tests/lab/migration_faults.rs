@@ -1,4 +1,4 @@
-//! Whichever fault hits a live migration, exactly one guest is left.
+//! Exactly one guest is left after any fault during a live migration.
 
 use std::time::{Duration, Instant};
 

@@ -18,7 +18,7 @@ enum Fault {
     Deaf,
     /// It can receive, but not send.
     Mute,
-    /// Its process is paused.
+    /// The node's process is paused.
     Paused,
 }
 

@@ -88,7 +88,7 @@ fn access_rule(verb: &Verb, path: &str, is_loopback: bool) -> Needs {
         | "/openapi.json"
         | "/grpc.health.v1.Health/Check"
         | "/grpc.health.v1.Health/Watch" => Needs::Nothing,
-        // Its ticket authenticates it.
+        // A websocket is authenticated by its ticket.
         websocket::PATH => Needs::Nothing,
         "/metrics" if is_loopback => Needs::Nothing,
         "/metrics" | discovery::PATH => Needs::Role(Role::Viewer, Reach::Cluster),

@@ -79,7 +79,7 @@ async fn restart(lab: &mut Lab, machines: &Machines, change: impl FnOnce(&mut Ma
     lab.cluster.start_node(0).await.unwrap();
 }
 
-/// How often the guest was started or resumed on the first host, and whether it executes now.
+/// How often the guest was started or resumed on the first host, and whether it runs now.
 fn executed(directory: &Path, vm: VmId) -> (usize, bool) {
     let records = simulator::records(&directory.join("host-0001/v")).unwrap();
     let all = records.get(&vm).map(|record| record.executions.clone()).unwrap_or_default();

@@ -16,7 +16,7 @@ pub struct HostFit {
     /// Every reason why it cannot take the VM; empty if it can.
     pub refusals: Vec<String>,
     /// The free share of the scarcer of its CPU and memory, parts per million. Placement takes the suitable machine
-    /// with the highest free share, or the lowest for VMs that are to be packed.
+    /// with the highest free share, or the lowest when it packs VMs.
     pub free_ppm: u64,
     /// The machine that is or would be rented there for the VM, if any.
     pub rental: Option<Rental>,

@@ -68,7 +68,7 @@ pub fn rental(state: &State, rental: &Rental) -> v1::Rental {
     }
 }
 
-/// The guest's IP addresses, while it executes.
+/// The guest's IP addresses, while it runs.
 fn addresses(instance: &Instance) -> Vec<String> {
     let known = instance.addresses.iter().filter(|_| instance.phase.is_in_memory());
     known.map(ToString::to_string).collect()

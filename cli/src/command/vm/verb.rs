@@ -171,7 +171,7 @@ pub enum Verb {
     },
     /// Open the screen of a VM in a VNC viewer, or save a picture of it.
     ///
-    /// The screen is at a port of this machine until the viewer is closed or Ctrl-C is pressed. Meanwhile everybody on this
+    /// The screen is served on a local port until you close the viewer or press Ctrl-C. Meanwhile any user of this
     /// machine can connect to it.
     #[command(
         after_help = "Examples:\n  novacron vm screen web\n  novacron vm screen web --picture screen.png"

@@ -61,7 +61,7 @@ pub(super) struct VmEntry {
     pub(super) preempted: bool,
     /// Machines with this log entry in their key, or an older one, are kept as orphans.
     pub(super) orphaned: Option<Fence>,
-    /// Machines with this log entry in their key are to be deleted.
+    /// Machines with this log entry in their key must be deleted.
     pub(super) released: Option<Fence>,
     /// Its machine as it was observed last.
     pub(super) record: Option<MachineRecord>,

@@ -47,7 +47,7 @@ fn read(state: u32, reason: u32, record: &Record) -> DomainState {
         sys::VIR_DOMAIN_PAUSED => Observed::Paused,
         sys::VIR_DOMAIN_CRASHED => Observed::Stopped(Ended::Crashed),
         sys::VIR_DOMAIN_SHUTOFF => ended(reason, record),
-        // Running, blocked, shutting down: the guest executes.
+        // Running, blocked, shutting down: the guest runs.
         _ => Observed::Running,
     };
     let halted = match reason {

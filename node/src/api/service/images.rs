@@ -84,7 +84,7 @@ impl Api {
     }
 }
 
-/// Strips user, password, query and fragment from an image's origin, which everybody can read. A query may hold a
+/// Strips user, password, query and fragment from an image's origin, which all users can read. A query may hold a
 /// signature.
 fn without_secrets(origin: &str) -> String {
     let Some((scheme, rest)) = origin.split_once("://") else { return origin.to_owned() };
