@@ -1,5 +1,5 @@
-//! Generates `TASKS` from the `mod` lines in `src/tasks.rs`. A macro could declare the modules too, but rustfmt would skip
-//! their files.
+//! Generates `TASKS` from the `mod` lines in `src/tasks.rs`. A macro could declare the modules too, but rustfmt would
+//! skip their files.
 
 use std::{env, error::Error, fs, path::Path};
 

@@ -1,5 +1,5 @@
-//! The actors of a node. They read the desired state, do their part, and report by proposing a command. All authoritative
-//! state is in the cluster's state, so any actor can be restarted.
+//! The actors of a node. They read the desired state, do their part, and report by proposing a command. All
+//! authoritative state is in the cluster's state, so any actor can be restarted.
 //!
 //! ```text
 //!  root ─┬─ leader            on the leading node only: time, placement, failover, fencing, membership

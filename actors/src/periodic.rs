@@ -41,8 +41,8 @@ pub trait PeriodicTask: Default + Send + Sync + 'static {
 pub enum RunsOn {
     /// Every node, with or without a quorum.
     EveryNode,
-    /// The leader, right after it has committed a tick: `store.view()` is then as fresh as a linearizable read. Ticks are one
-    /// second apart. The task is dropped when the node stops leading, and recreated for each term.
+    /// The leader, right after it has committed a tick: `store.view()` is then as fresh as a linearizable read. Ticks
+    /// are one second apart. The task is dropped when the node stops leading, and recreated for each term.
     Leader,
 }
 
@@ -136,7 +136,8 @@ impl<T: PeriodicTask> PeriodicActor<T> {
     }
 }
 
-/// Polls one run on a blocking thread, so that it cannot occupy the runtime's workers. Dropping the future cancels the run.
+/// Polls one run on a blocking thread, so that it cannot occupy the runtime's workers. Dropping the future cancels the
+/// run.
 async fn run_on_thread<T: PeriodicTask>(
     mut task: T,
     context: Arc<NodeContext>,

@@ -112,7 +112,8 @@ struct Child {
     /// The label in metrics. All hosts share one.
     kind: &'static str,
     name: String,
-    /// Whether a stopping node lets it finish its current work. The others are killed, since they may be waiting for a lost quorum.
+    /// Whether a stopping node lets it finish its current work. The others are killed, since they may be waiting for a
+    /// lost quorum.
     stops_gracefully: bool,
     start: Box<Start>,
     /// `None` while it waits for its start.

@@ -15,7 +15,8 @@ pub(crate) trait Stepper: Sized + Send + Sync + 'static {
     /// The label in metrics and logs.
     const NAME: &str;
 
-    /// Runs one iteration, and returns the delay before the next. A graceful stop waits for the iteration, not for the delay.
+    /// Runs one iteration, and returns the delay before the next. A graceful stop waits for the iteration, not for the
+    /// delay.
     fn step(&mut self) -> impl Future<Output = Result<Duration, ActorProcessingErr>> + Send;
 
     /// Starts the loop as a child of `supervisor`.

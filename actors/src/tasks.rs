@@ -19,6 +19,7 @@ mod task {
 
     use crate::periodic::Task;
 
-    /// All periodic tasks. `build.rs` generates one entry for each module above, such as `Task::of::<alerts::Alerts>()`.
+    /// All periodic tasks. `build.rs` generates one entry for each module above, such as
+    /// `Task::of::<alerts::Alerts>()`.
     pub const TASKS: &[Task] = &include!(concat!(env!("OUT_DIR"), "/tasks.rs"));
 }

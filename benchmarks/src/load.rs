@@ -1,5 +1,5 @@
-//! Load generators. In closed-loop load, each client sends its next request when it has the last response; `run_fixed_rate` sends
-//! at a fixed rate.
+//! Load generators. In closed-loop load, each client sends its next request when it has the last response;
+//! `run_fixed_rate` sends at a fixed rate.
 
 use std::time::{Duration, Instant};
 
@@ -17,7 +17,6 @@ pub(crate) trait LoadClient: Send {
 /// The concurrent clients of a load.
 pub(crate) type LoadClients = Vec<Box<dyn LoadClient>>;
 
-/// The duration of a load.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct LoadDuration {
     /// Requests in this period are not measured.

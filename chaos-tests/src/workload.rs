@@ -29,7 +29,6 @@ pub(crate) const GUEST: &str = "idle";
 /// The host label for the kind of host.
 const KIND: &str = "kind";
 
-/// The kind of a host.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum HostKind {
     /// Simulated: `h1`, `h2` ….

@@ -48,8 +48,8 @@ pub struct SpecFlags {
     /// Whether the VM has a TPM 2.0. Takes effect at the next start.
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     tpm: Option<bool>,
-    /// How the guest sees its disks: `virtio`, or `sata` until a guest such as Windows has virtio drivers. Takes effect at
-    /// the next start.
+    /// How the guest sees its disks: `virtio`, or `sata` until a guest such as Windows has virtio drivers. Takes effect
+    /// at the next start.
     #[arg(long, value_name = "BUS", value_parser = ["virtio", "sata"])]
     disk_bus: Option<String>,
     /// A file with the cloud-init network configuration. Default: DHCP on each NIC.
@@ -82,8 +82,8 @@ pub struct SpecFlags {
     /// Set a label with `KEY=VALUE`, or remove it with `KEY-`; repeat for more.
     #[arg(long = "label", value_name = "KEY=VALUE")]
     labels: Vec<String>,
-    /// Host label rule: run the VM only on hosts with this label; repeat for more. `KEY-` removes a rule; this works for
-    /// --near and --apart-from, too.
+    /// Host label rule: run the VM only on hosts with this label; repeat for more. `KEY-` removes a rule; this works
+    /// for --near and --apart-from, too.
     #[arg(long = "host-label", value_name = "KEY=VALUE")]
     host_labels: Vec<String>,
     /// Affinity: run the VM where VMs with this label run; repeat to ask for several labels.
@@ -106,8 +106,8 @@ pub struct SpecFlags {
 /// Constraints on the machine that is rented for a VM.
 #[derive(Clone, Debug, Default, Args)]
 struct RentFlags {
-    /// Rent a machine if the cluster's own hosts are full, for at most this price: `0.10/h` or `72/month`; `none` for own
-    /// hosts only.
+    /// Rent a machine if the cluster's own hosts are full, for at most this price: `0.10/h` or `72/month`; `none` for
+    /// own hosts only.
     #[arg(long, value_name = "PRICE", value_parser = price::parse_or_none)]
     rent: Option<u64>,
     /// Rent only from this provider. This and the options below need --rent.

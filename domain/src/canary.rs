@@ -1,8 +1,8 @@
 //! Canaries: real VMs that are created, started and deleted on each host in turn, per driver, to find broken hosts
 //! before users do.
 //!
-//! The next host and action are derived from the state ([`State::host_with_canary_due`]). The leader proposes each step and
-//! supplies the new ids, because the state machine cannot generate any.
+//! The next host and action are derived from the state ([`State::host_with_canary_due`]). The leader proposes each step
+//! and supplies the new ids, because the state machine cannot generate any.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,7 +1,7 @@
 //! Disks: one set of rules for a VM's own disks and for volumes.
 //!
-//! A disk is a stack of [`Layer`]s, and its files exist in numbered [`Copies`]. Two kinds of rows own disks: a VM owns those
-//! that it was created with, and a volume owns one. Code that moves, counts or removes files treats both alike.
+//! A disk is a stack of [`Layer`]s, and its files exist in numbered [`Copies`]. Two kinds of rows own disks: a VM owns
+//! those that it was created with, and a volume owns one. Code that moves, counts or removes files treats both alike.
 
 mod copies;
 mod desired;

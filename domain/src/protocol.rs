@@ -18,7 +18,8 @@
 
 use crate::State;
 
-/// The newest protocol version that this program understands. Nothing newer than [`State::protocol_version`] is proposed.
+/// The newest protocol version that this program understands. Nothing newer than [`State::protocol_version`] is
+/// proposed.
 pub const PROTOCOL_VERSION: u32 = 6;
 
 /// The oldest protocol version that was released.

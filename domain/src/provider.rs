@@ -137,7 +137,8 @@ impl State {
         vms.filter(|vm| !vm.deleting).count()
     }
 
-    /// The VMs that are being deleted at a provider, as `PROJECT/NAME in ZONE`. Their machines may exist, or still be created.
+    /// The VMs that are being deleted at a provider, as `PROJECT/NAME in ZONE`. Their machines may exist, or still be
+    /// created.
     #[must_use]
     pub fn unreleased_at(&self, provider: ProviderId) -> Vec<String> {
         let zones = self.zones_of(provider);

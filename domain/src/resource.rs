@@ -174,7 +174,7 @@ resources! {
     locks: Lock(lock::Lock) = 6,
 }
 
-// `since` is the first protocol that has any of the commands. A handler changes other rows through a `Effect`.
+// `since` is the first protocol that has any of the commands. A handler changes other rows through an `Effect`.
 commands! {
     // Creating the cluster writes the first rows.
     Cluster(cluster::ClusterCommand) since 4 writes [

@@ -98,7 +98,6 @@ pub struct Restarts {
 }
 
 impl Restarts {
-    /// Resets the backoff.
     #[must_use]
     pub(crate) const fn reset_backoff(self) -> Restarts {
         Restarts { count: 0, not_before_ms: 0, ..self }

@@ -51,7 +51,7 @@ pub trait Reconfigure: Send + Sync {
     /// complete, durable and current. The copy is cancelled if it is no longer polled.
     ///
     /// `launch` belongs to the VM that has the disks, whose guest may keep writing to them. Once the copy is in sync,
-    /// the progress shows no remaining bytes until `copy_task.pivots` is set. Then the guest pivots to the copy. After
+    /// the progress shows no remaining bytes until `task.pivots` is set. Then the guest pivots to the copy. After
     /// a crash of any process at any moment, the next start finds all the guest's writes: until a `LaunchSpec` names
     /// the copy as current, it lists it in [`pivot_target`](domain::disk::Disks::pivot_target).
     async fn copy_volume(

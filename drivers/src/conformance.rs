@@ -27,7 +27,7 @@ use crate::{Driver, DriverError, ErrorKind, LaunchSpec};
 pub trait Fixture: Send + Sync {
     /// The driver under test.
     fn driver(&self) -> &dyn Driver;
-    /// Returns an `LaunchSpec` for a new VM, under this fence.
+    /// Returns a `LaunchSpec` for a new VM, under this fence.
     fn launch_spec(&self, fence: Fence) -> LaunchSpec;
     /// Ends the guest without the driver's knowledge, like a crash.
     async fn crash(&self, vm: VmId);

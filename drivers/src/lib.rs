@@ -64,7 +64,7 @@ pub trait Driver: Send + Sync + 'static {
     /// Creates the instance's disks and definition, without starting it.
     async fn prepare(&self, launch: &LaunchSpec) -> Result<(), DriverError>;
 
-    /// Starts the guest with the spec in `launch`, if the host's guard allows guests to run under `launch_spec.lease`.
+    /// Starts the guest with the spec in `launch`, if the host's guard allows guests to run under `launch.lease`.
     /// This is checked after the guest exists and before its first instruction, so a guard whose deadline passes in
     /// between ends the guest.
     async fn start(&self, launch: &LaunchSpec) -> Result<(), DriverError>;
@@ -110,8 +110,8 @@ pub trait Driver: Send + Sync + 'static {
         Ok(DiskUsage::default())
     }
 
-    /// Removes all of a deleted VM's disks from the pool with this name and identity. Since protocol 6, only a driver that
-    /// lacks [`Capability::Disks`] gets this call; the others get [`Reconfigure::remove_volume`].
+    /// Removes all of a deleted VM's disks from the pool with this name and identity. Since protocol 6, only a driver
+    /// that lacks [`Capability::Disks`] gets this call; the others get [`Reconfigure::remove_volume`].
     async fn discard(&self, _: VmId, _: Fence, pool: &Name, _: PoolId) -> Result<(), DriverError> {
         Err(DriverError::new(ErrorKind::Permanent, format!("the driver has no pool {pool}")))
     }

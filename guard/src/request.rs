@@ -79,8 +79,8 @@ pub fn may_pet(until: Duration, now: Duration) -> bool {
 }
 
 /// Returns the time at which the guard starts to kill guests. The cluster fails over when the lease expires by the
-/// leader's clock, which was read after `requested_at`. The deadline is earlier by the clock drift and the time that killing
-/// takes.
+/// leader's clock, which was read after `requested_at`. The deadline is earlier by the clock drift and the time that
+/// killing takes.
 #[must_use]
 pub fn deadline(requested_at: Duration, ttl: Duration) -> Duration {
     requested_at + (ttl * (100 - DRIFT_PERCENT) / 100).saturating_sub(KILL_BUDGET)

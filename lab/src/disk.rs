@@ -135,8 +135,8 @@ impl Disk {
         run_tool(Command::new("fsfreeze").arg("-u").arg(&self.mount))
     }
 
-    /// Cuts and restores the power, which loses unsynced data. Returns how many bytes of the `PROBE_FILE` file were lost.
-    /// The disk must be unused: a concurrent sync could succeed without being durable.
+    /// Cuts and restores the power, which loses unsynced data. Returns how many bytes of the `PROBE_FILE` file were
+    /// lost. The disk must be unused: a concurrent sync could succeed without being durable.
     pub(crate) fn cut_power(&self) -> Result<u64> {
         let probe = self.mount.join(PROBE_FILE);
         let file = File::create(&probe)?;

@@ -123,7 +123,8 @@ impl DriverHost {
         self.await_ready()
     }
 
-    /// Runs `action`, then kills libvirtd as if it had died before it saved what `action` did to its guests. It is started again.
+    /// Runs `action`, then kills libvirtd as if it had died before it saved what `action` did to its guests. It is
+    /// started again.
     ///
     /// # Errors
     /// If libvirtd does not run, or its state cannot be read or written.

@@ -22,7 +22,6 @@ use redact::redacted;
 const EVENTS_MAX: u32 = 1_000;
 /// Most VMs, operations, hosts and images to include, of each.
 const ROWS_MAX: u32 = 1_000;
-/// Lines of the journal.
 const JOURNAL_LINES: &str = "20000";
 const ZSTD_LEVEL: i32 = 9;
 

@@ -54,7 +54,8 @@ enum Command {
     Operate(cli::Command),
     /// Open the dashboard in your browser.
     ///
-    /// It forwards the browser's requests to the cluster until you stop it. If a node fails, it switches to the next one.
+    /// It forwards the browser's requests to the cluster until you stop it. If a node fails, it switches to the next
+    /// one.
     Dashboard(Dashboard),
     /// Try a whole cluster on this machine, with simulated hosts.
     Dev(Dev),

@@ -11,8 +11,8 @@
 //! `seal` fails and suggests `novacron secret init`. So the recovery key is shown only to an admin who asks for it, and
 //! is not lost in the output of a script that adds a provider.
 //!
-//! Replace the secret with [`Sealer::keyed_hash`] before `Api::change` computes the message's digest. The digest is in the
-//! log, and a short secret could be guessed from it.
+//! Replace the secret with [`Sealer::keyed_hash`] before `Api::change` computes the message's digest. The digest is in
+//! the log, and a short secret could be guessed from it.
 //!
 //! **For drivers**, call `open` with the same id at each use. Its errors tell the user what to do.
 

@@ -4,8 +4,9 @@
 //! bounds. Each crate lists its metrics in `INVENTORY`. The inventories produce docs/metrics.md, the `# HELP` lines and
 //! the buckets of histograms.
 //!
-//! Events are recorded when they happen, in the process's recorder ([`Counter`], [`Histogram`], [`UpDownCounter`]). Current
-//! values ([`Gauge`]) are read from the node's state at each scrape and are not kept, so no series outlives its object.
+//! Events are recorded when they happen, in the process's recorder ([`Counter`], [`Histogram`], [`UpDownCounter`]).
+//! Current values ([`Gauge`]) are read from the node's state at each scrape and are not kept, so no series outlives its
+//! object.
 
 /// Handles of single series, which callers may cache.
 pub mod series {

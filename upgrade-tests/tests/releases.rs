@@ -1,4 +1,5 @@
-//! During a rolling upgrade, nodes of two releases apply the same log. A node whose hash differs from the leader's stops.
+//! During a rolling upgrade, nodes of two releases apply the same log. A node whose hash differs from the leader's
+//! stops.
 //!
 //! The previous release comes from git. The next one is this one with one more field and one more resource; see
 //! `scripts/release-source`. More histories: `HISTORY_SEEDS=300 scripts/cargo-all test --test releases`

@@ -76,8 +76,8 @@ impl LocalHost {
     }
 }
 
-/// A guard that was removed from the host's configuration but still runs. It gets no renewals, so it would end guests after
-/// its last deadline.
+/// A guard that was removed from the host's configuration but still runs. It gets no renewals, so it would end guests
+/// after its last deadline.
 pub struct FormerGuard {
     guard: Arc<dyn Guard>,
     /// Deletes the record of this guard.

@@ -42,9 +42,9 @@ pub(crate) fn renewable(
     held.collect()
 }
 
-/// Passes a grant or renewal of `lease` to the guard. `requested_at` is the boot time at which it was requested, and `state`
-/// must include the grant. A guard is reported to the cluster only after it has accepted its deadline; its failure is
-/// reported at once.
+/// Passes a grant or renewal of `lease` to the guard. `requested_at` is the boot time at which it was requested, and
+/// `state` must include the grant. A guard is reported to the cluster only after it has accepted its deadline; its
+/// failure is reported at once.
 pub(crate) async fn forward_renewal(
     store: &Store,
     state: &State,

@@ -1,5 +1,5 @@
-//! Replaces the lease that a restarted node still holds, if the host's configuration has changed or its absence is to end.
-//! Both take a new grant.
+//! Replaces the lease that a restarted node still holds, if the host's configuration has changed or its absence is to
+//! end. Both take a new grant.
 
 use domain::{
     Feature, State,
@@ -42,15 +42,15 @@ fn is_needed(state: &State, host: &Host, grant: &Grant) -> bool {
 }
 
 impl HostState {
-    /// Requests a new lease if one is needed, once after the start. Returns whether the node may act on `state`, which must
-    /// be the newest one.
+    /// Requests a new lease if one is needed, once after the start. Returns whether the node may act on `state`, which
+    /// must be the newest one.
     pub(super) async fn regrant(&mut self, state: &State) -> bool {
         let Some(Regrant { grant, attempts_left }) = self.regrant.take() else { return true };
         if !state.hosts.get(&grant.host).is_some_and(|host| is_needed(state, host, &grant)) {
             return true;
         }
-        // Only a grant with a later lease time than the absence ends it. After a restart of the leader, lease time advances
-        // with the next tick or renewal.
+        // Only a grant with a later lease time than the absence ends it. After a restart of the leader, lease time
+        // advances with the next tick or renewal.
         let absence = state.leases.get(&grant.host).and_then(|lease| lease.absence);
         if absence.is_some_and(|absence| absence.since_ms >= state.now_ms) {
             self.regrant = Some(Regrant { grant, attempts_left });

@@ -69,8 +69,8 @@ pub(super) fn to_failure(error: &DriverError, is_rented: bool) -> Failure {
     }
 }
 
-/// Whether a failure to release a machine is worth reporting, after the message `reported`. Words with digits are ignored,
-/// since providers include times and ids. Transient errors do not replace an earlier message.
+/// Whether a failure to release a machine is worth reporting, after the message `reported`. Words with digits are
+/// ignored, since providers include times and ids. Transient errors do not replace an earlier message.
 fn is_new_failure(reported: Option<&str>, cause: &DriverError) -> bool {
     fn wording(text: &str) -> impl Iterator<Item = &str> {
         text.split_whitespace().filter(|word| !word.contains(|it: char| it.is_ascii_digit()))

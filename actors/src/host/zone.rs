@@ -27,7 +27,6 @@ const LOOKUPS_MAX: usize = 64;
 enum GcDecision {
     /// Keep it for now: a listing may have been wrong.
     Wait,
-    /// Delete it.
     Delete,
     /// Keep it: it is from another epoch, so another cluster may still use it.
     Keep,

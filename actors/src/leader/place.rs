@@ -82,8 +82,8 @@ impl Placer {
     }
 }
 
-/// Returns a copy of the state in which machines are marked lost if this leader cannot reach their node. Their leases show
-/// that only later, since lease time does not advance during an election.
+/// Returns a copy of the state in which machines are marked lost if this leader cannot reach their node. Their leases
+/// show that only later, since lease time does not advance during an election.
 fn for_planning(store: &Store) -> State {
     const UNREACHABLE_MS: u64 = 2_000;
     let (view, followers) = (store.view(), store.status().followers);

@@ -1,7 +1,7 @@
 //! Closes a provider whose cloud keeps refusing its credentials, and reopens it when the cloud accepts them again.
 //!
-//! Clouds refuse good credentials for moments: while a service restarts, or until a new secret has spread. So a refused request
-//! only starts a series of checks, and the first check that succeeds ends it.
+//! Clouds refuse good credentials for moments: while a service restarts, or until a new secret has spread. So a refused
+//! request only starts a series of checks, and the first check that succeeds ends it.
 
 use std::{
     collections::BTreeMap,
@@ -25,8 +25,8 @@ use crate::{
     task_set::TaskSet,
 };
 
-/// A provider is closed when its checks have been refused for this long. It is half of a VM operation's default deadline, so that
-/// users see the reason before their operations give up.
+/// A provider is closed when its checks have been refused for this long. It is half of a VM operation's default
+/// deadline, so that users see the reason before their operations give up.
 const GRACE: Duration = Duration::from_secs(300);
 /// Shortest and longest interval between two checks.
 const INTERVAL: (Duration, Duration) = (Duration::from_secs(30), Duration::from_secs(600));

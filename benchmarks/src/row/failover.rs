@@ -14,7 +14,6 @@ use crate::{
 
 /// Interval between attempts.
 const ATTEMPT_INTERVAL: Duration = Duration::from_millis(20);
-/// Timeout of an attempt.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(1);
 /// Timeout of the whole failover.
 const FAILOVER_TIMEOUT: Duration = Duration::from_secs(90);

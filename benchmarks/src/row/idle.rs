@@ -17,7 +17,6 @@ pub(crate) const SETTLE_TIME: Duration = Duration::from_secs(90);
 
 /// Initial timeout of a read attempt after a restart.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(50);
-/// Timeout of a restart.
 const RESTART_TIMEOUT: Duration = Duration::from_secs(90);
 
 pub(crate) async fn measure(bed: &mut TestBed, results: &mut Results) -> Result<()> {

@@ -66,7 +66,6 @@ impl LoadClient for EtcdGet {
     }
 }
 
-/// Gets a lock.
 pub(crate) struct GetLock {
     client: Client,
     stale: bool,

@@ -3,7 +3,8 @@
 use super::{CheckResult, check_history};
 use crate::history::{Event, Kind};
 
-/// Lines are `PROCESS TYPE MODEL F KEY [VALUE or ERROR]`; each is 100 ms after the one before it. `+SECONDS` is a pause.
+/// Lines are `PROCESS TYPE MODEL F KEY [VALUE or ERROR]`; each is 100 ms after the one before it. `+SECONDS` is a
+/// pause.
 fn events(text: &str) -> Vec<Event> {
     let lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
     let mut paused_ns = 0;

@@ -30,7 +30,6 @@ const KINDS: [&str; 13] = [
 /// The most faults at a time.
 const ACTIVE_MAX: usize = 3;
 
-/// An active fault.
 enum ActiveFault {
     /// One-way partitions, from the first machine of each pair to the second.
     Cut(Vec<(Machine, Machine)>),

@@ -47,8 +47,8 @@ pub enum HostVerb {
         #[command(flatten)]
         window: metrics::Window,
     },
-    /// List the VMs on a host, or the machines in a provider's zone, that NovaCron does not manage. It changes them only if
-    /// you adopt them: see `novacron vm adopt`.
+    /// List the VMs on a host, or the machines in a provider's zone, that NovaCron does not manage. It changes them
+    /// only if you adopt them: see `novacron vm adopt`.
     Foreign {
         /// The name or id of the host.
         name: String,

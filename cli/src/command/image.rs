@@ -33,8 +33,8 @@ pub enum ImageVerb {
     ///
     /// It is a distribution's cloud image by its well-known name, a disk, or a kernel with an initrd, from local files
     /// or URLs. A disk that is packed with gzip, xz or zstd is unpacked, and one of VMware, Hyper-V or VirtualBox is
-    /// converted, with `qemu-img` on this machine. The cluster keeps copies on several nodes and sends them to the hosts
-    /// that need them. An image without any file is for simulated hosts.
+    /// converted, with `qemu-img` on this machine. The cluster keeps copies on several nodes and sends them to the
+    /// hosts that need them. An image without any file is for simulated hosts.
     #[command(after_help = "Examples:\n  novacron image create --from debian:13\n  \
         novacron image create debian --disk debian-12.qcow2\n  \
         novacron image create web --disk web.ova\n  \

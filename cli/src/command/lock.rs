@@ -58,8 +58,8 @@ pub enum Verb {
     Release(HeldLock),
     /// Run a command while holding a lock.
     ///
-    /// The command gets the fencing token in NOVACRON_FENCE. It is killed when the lock is lost. If it fails, the exit code
-    /// is 3.
+    /// The command gets the fencing token in NOVACRON_FENCE. It is killed when the lock is lost. If it fails, the exit
+    /// code is 3.
     #[command(after_help = "Example:\n  novacron lock run backup --wait 600 -- ./backup.sh")]
     Run {
         #[command(flatten)]

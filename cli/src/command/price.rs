@@ -44,8 +44,8 @@ pub enum Verb {
     },
     /// Show the currency of all prices and limits, or choose it.
     ///
-    /// Choose it before you create the first provider. The list prices of providers are in US dollars, and are converted
-    /// at the rate that you enter. Enter a new rate at any time.
+    /// Choose it before you create the first provider. The list prices of providers are in US dollars, and are
+    /// converted at the rate that you enter. Enter a new rate at any time.
     #[command(
         after_help = "Examples:\n  novacron price currency\n  novacron price currency EUR --dollar 0.92"
     )]

@@ -55,8 +55,8 @@ pub enum Verb {
     },
     /// Upload the disk of an image to a region, so that VMs can be rented there from it.
     ///
-    /// This takes as long as the disk needs. If it is interrupted, run it again: no disk is uploaded twice. OpenStack, Azure,
-    /// Proxmox VE and other NovaCron clusters take disks; use `map-image` for other clouds.
+    /// This takes as long as the disk needs. If it is interrupted, run it again: no disk is uploaded twice. OpenStack,
+    /// Azure, Proxmox VE and other NovaCron clusters take disks; use `map-image` for other clouds.
     #[command(
         after_help = "Example:\n  novacron provider upload-image openstack debian-12 --region RegionOne"
     )]

@@ -25,8 +25,8 @@ pub enum Verb {
     ///
     /// This also works if you have lost the recovery key. Older backups still need the old one.
     Rotate {
-        /// Give up all secrets, if the cluster was restored from a backup and the recovery key is lost. Enter them again
-        /// afterwards.
+        /// Give up all secrets, if the cluster was restored from a backup and the recovery key is lost. Enter them
+        /// again afterwards.
         #[arg(long)]
         discard_secrets: bool,
     },

@@ -40,8 +40,8 @@ impl SnapshotRef {
 pub enum Verb {
     /// Take a snapshot of all disks of a VM, even while its guest runs.
     ///
-    /// If the guest has a guest agent, its file systems are frozen for that moment. Otherwise the snapshot is as after a
-    /// power failure.
+    /// If the guest has a guest agent, its file systems are frozen for that moment. Otherwise the snapshot is as after
+    /// a power failure.
     #[command(
         after_help = "Examples:\n  novacron snapshot create web before-upgrade\n  novacron vm rollback web before-upgrade"
     )]

@@ -191,7 +191,6 @@ impl Field {
 }
 
 impl Kind {
-    /// Parses a scalar.
     fn parse_scalar(&self, text: &str) -> Option<Json> {
         match self {
             Kind::Text => Some(text.into()),

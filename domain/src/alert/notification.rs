@@ -31,7 +31,8 @@ impl State {
         })
     }
 
-    /// Returns the alerts that are due for a notification, most severe first; at most [`limit::NOTIFICATION_ALERTS_MAX`].
+    /// Returns the alerts that are due for a notification, most severe first; at most
+    /// [`limit::NOTIFICATION_ALERTS_MAX`].
     #[must_use]
     pub fn alerts_to_notify(&self, wall_ms: u64) -> Vec<AlertKey> {
         let alerts_to_notify =

@@ -1,4 +1,5 @@
-//! The desired state of a VM's disks apart from its spec: snapshots, volumes and a rollback. Drivers receive it with each order.
+//! The desired state of a VM's disks apart from its spec: snapshots, volumes and a rollback. Drivers receive it with
+//! each order.
 
 use std::sync::Arc;
 

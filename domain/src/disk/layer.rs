@@ -1,4 +1,5 @@
-//! Layers. Only the highest layer of a disk is written. The lower ones never change, so they can be kept, cloned and copied.
+//! Layers. Only the highest layer of a disk is written. The lower ones never change, so they can be kept, cloned and
+//! copied.
 //!
 //! ```text
 //!  snapshot 4 ─► layer 4 begins, and keeps all below it         image ◄─ 0 ◄─ 4 ◄─ 9   written

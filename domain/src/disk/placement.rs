@@ -1,7 +1,7 @@
 //! The hosts on which a VM's disks allow it to run.
 //!
-//! A pool is known by the identity stored in it, not by its name alone: a host on which it is not mounted does not have it,
-//! and neither does a host with another pool of the same name.
+//! A pool is known by the identity stored in it, not by its name alone: a host on which it is not mounted does not have
+//! it, and neither does a host with another pool of the same name.
 
 use crate::{Draft, State, host::Host, id::VmId, vm::Vm};
 

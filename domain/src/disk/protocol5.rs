@@ -1,7 +1,8 @@
 //! Disks before protocol 6, and their conversion when it comes into force.
 //!
-//! Protocols 4 and 5 remove a deleted VM's disks from a pool through an instance that never runs: its host releases it and
-//! calls the driver's `discard`. The code stays, because nodes must apply entries of those protocols as their releases did.
+//! Protocols 4 and 5 remove a deleted VM's disks from a pool through an instance that never runs: its host releases it
+//! and calls the driver's `discard`. The code stays, because nodes must apply entries of those protocols as their
+//! releases did.
 
 use std::sync::Arc;
 
@@ -18,8 +19,8 @@ use crate::{
     vm::{Vm, VmSpec},
 };
 
-/// Converts the rows when protocol 6 comes into force. Snapshots get their list of volumes, and the disks of deleted VMs
-/// are removed like all other files.
+/// Converts the rows when protocol 6 comes into force. Snapshots get their list of volumes, and the disks of deleted
+/// VMs are removed like all other files.
 pub(crate) fn upgrade(draft: &mut Draft) {
     let state = draft.state();
     let listed = state.snapshots.values().filter_map(|row| {
@@ -40,8 +41,8 @@ pub(crate) fn record_disks_removed(draft: &mut Draft, id: VmId) {
     draft.put(vm);
 }
 
-/// Places the instance that removes a deleted VM's disks on a reachable host with their pool: the next one after `last`,
-/// which has failed.
+/// Places the instance that removes a deleted VM's disks on a reachable host with their pool: the next one after
+/// `last`, which has failed.
 pub(crate) fn place_cleanup_instance(draft: &mut Draft, id: VmId, last: Option<HostId>) {
     let state = draft.state();
     let Some(vm) = state.vms.get(&id).filter(|vm| vm.pool.is_some()) else { return };

@@ -20,7 +20,8 @@ use crate::{
     volume::Volume,
 };
 
-/// Counts a requested change of a VM's disks. Its instance gets a new fence, so that delayed calls cannot undo the change.
+/// Counts a requested change of a VM's disks. Its instance gets a new fence, so that delayed calls cannot undo the
+/// change.
 pub(crate) fn reconfigure(draft: &mut Draft, id: VmId, rollback: Option<Rollback>) {
     let Some(vm) = draft.state().vms.get(&id).cloned() else { return };
     // A rollback gives the guest different disks, so reset its crash back-off.
@@ -84,8 +85,8 @@ fn mark_taken(draft: &mut Draft, vm: VmId, done: u32, frozen: Layer) {
     }
 }
 
-/// Cancels a snapshot that was not taken before its operation ended. Its host would keep trying, and make no other change
-/// to the VM's disks.
+/// Cancels a snapshot that was not taken before its operation ended. Its host would keep trying, and make no other
+/// change to the VM's disks.
 fn cancel_late_snapshot(draft: &mut Draft, id: VmId) {
     let state = draft.state();
     let Some(vm) = state.vms.get(&id).filter(|vm| !vm.deleting) else { return };
@@ -112,7 +113,8 @@ fn cancel_late_snapshot(draft: &mut Draft, id: VmId) {
     reconfigure(draft, id, None);
 }
 
-/// Marks the volumes attached by the first `created` changes as created, and frees those detached by the first `released`.
+/// Marks the volumes attached by the first `created` changes as created, and frees those detached by the first
+/// `released`.
 fn reconcile_volumes(draft: &mut Draft, vm: VmId, created: u32, released: u32) {
     let volumes: Vec<_> = draft.state().volumes_of(vm).cloned().collect();
     for row in volumes {
@@ -126,8 +128,8 @@ fn reconcile_volumes(draft: &mut Draft, vm: VmId, created: u32, released: u32) {
     }
 }
 
-/// Completes the detaching of volumes from a VM whose instance has failed and has no guest. Its driver cannot finish the
-/// change, for example because another disk is missing.
+/// Completes the detaching of volumes from a VM whose instance has failed and has no guest. Its driver cannot finish
+/// the change, for example because another disk is missing.
 pub(crate) fn release_volumes(draft: &mut Draft, id: VmId) {
     let state = draft.state();
     let Some(vm) = state.vms.get(&id).filter(|_| !state.may_write_elsewhere(id)) else { return };

@@ -70,8 +70,8 @@ pub(crate) fn destination(
     Ok((host.id, CopyLocation { place, pool, copy }))
 }
 
-/// Begins a move if the destination has enough space. `fits_host` checks that for a host, with the row's new copies, and
-/// `open` creates the operation.
+/// Begins a move if the destination has enough space. `fits_host` checks that for a host, with the row's new copies,
+/// and `open` creates the operation.
 pub(crate) fn begin_move(
     draft: &mut Draft,
     row: &impl OwnsDisks,
@@ -161,7 +161,8 @@ pub(crate) fn is_irreversible(state: &State, operation: &Operation) -> bool {
         && (operation.changes > 0 || moved_by(state, operation).into_iter().any(may_pivot))
 }
 
-/// Cancels the move of an operation that has ended. If the copy may be in use already, its host finishes the move instead.
+/// Cancels the move of an operation that has ended. If the copy may be in use already, its host finishes the move
+/// instead.
 pub(crate) fn move_ended(draft: &mut Draft, ended: &Operation) {
     for owner in moved_by(draft.state(), ended) {
         if let Some(row) = draft.state().disk_owner(owner)
@@ -173,8 +174,8 @@ pub(crate) fn move_ended(draft: &mut Draft, ended: &Operation) {
     }
 }
 
-/// Makes all moves irreversible when the cluster continues from an earlier state. They may have finished since, and only
-/// the files show that.
+/// Makes all moves irreversible when the cluster continues from an earlier state. They may have finished since, and
+/// only the files show that.
 pub(crate) fn assume_pivoted(draft: &mut Draft) {
     for owner in draft.state().indexes.file_work.moves().collect::<Vec<_>>() {
         if let Some(row) = draft.state().disk_owner(owner)

@@ -1,4 +1,5 @@
-//! The disk files that hosts have to copy or remove. An index lets a host find its own work without reading that of others.
+//! The disk files that hosts have to copy or remove. An index lets a host find its own work without reading that of
+//! others.
 
 use std::{collections::BTreeSet, sync::Arc};
 

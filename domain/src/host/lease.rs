@@ -110,8 +110,8 @@ impl State {
         Some(until_ms.saturating_sub(self.now_ms))
     }
 
-    /// Whether the host's lease has an absence that was announced under an earlier lease. A report of the host's fencing
-    /// ends it.
+    /// Whether the host's lease has an absence that was announced under an earlier lease. A report of the host's
+    /// fencing ends it.
     #[must_use]
     pub fn has_inherited_absence(&self, host: &Host) -> bool {
         let absence = self.leases.get(&host.id).and_then(|lease| lease.absence);

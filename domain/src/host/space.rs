@@ -73,8 +73,8 @@ impl Host {
         self.machine().map(|machine| &machine.space)
     }
 
-    /// Whether a new disk of this size, or this much growth, exceeds the free space that the host has reported. A host that
-    /// is configured to offer more than its file system's size overcommits the free space by the same factor.
+    /// Whether a new disk of this size, or this much growth, exceeds the free space that the host has reported. A host
+    /// that is configured to offer more than its file system's size overcommits the free space by the same factor.
     #[must_use]
     pub fn lacks_free_space(&self, more_mib: u64) -> bool {
         let Some(machine) = self.machine() else { return false };

@@ -1,7 +1,7 @@
 //! Strays: instances that a host has although the state does not place their VM there.
 //!
-//! After a restore the state may be the one that is wrong: the VM was migrated or failed over after the backup. A row from
-//! before the restore therefore proves nothing until its host has reported the instance.
+//! After a restore the state may be the one that is wrong: the VM was migrated or failed over after the backup. A row
+//! from before the restore therefore proves nothing until its host has reported the instance.
 
 use serde::{Deserialize, Serialize};
 
@@ -101,8 +101,8 @@ impl State {
     }
 }
 
-/// Makes a stray its VM's instance, unless the state has changed since the host decided so. The instance on the old host
-/// becomes a stray.
+/// Makes a stray its VM's instance, unless the state has changed since the host decided so. The instance on the old
+/// host becomes a stray.
 pub(super) fn claim(draft: &mut Draft, node: NodeId, report: StrayReport) {
     let state = draft.state();
     let Some(host) = state.hosts.get(&report.host) else { return };

@@ -1,8 +1,8 @@
 //! Takes VMs off a lost host that never reported their instances, so that they are placed again.
 //!
 //! This needs no evidence that a guest has ended. A node starts a guest only when the log has its instance as prepared.
-//! If the row has not changed since the placement, no node has seen that, and once the row is deleted none will. The host
-//! may still create the disks; it sets them aside when it returns.
+//! If the row has not changed since the placement, no node has seen that, and once the row is deleted none will. The
+//! host may still create the disks; it sets them aside when it returns.
 
 use super::{Instance, Phase, Proof, Role};
 use crate::{Draft, Feature, State, id::HostId, operation::Kind};

@@ -8,8 +8,8 @@
 //! - **Order.** Within a project, by priority and then by age. One priority point equals [`limit::PRIORITY_POINT_MS`]
 //!   of waiting, so no operation starves.
 //! - **Growth.** A long queue doubles the workers, up to the class's maximum. They are rechecked after
-//!   [`limit::SCALE_DOWN_INTERVAL_MS`], and halved if the queue is empty and half of them are idle. The delay keeps them
-//!   available for the next burst.
+//!   [`limit::SCALE_DOWN_INTERVAL_MS`], and halved if the queue is empty and half of them are idle. The delay keeps
+//!   them available for the next burst.
 //! - **Parents** hold no worker, since their children need some.
 //! - **Rented machines** need none either. A provider limits its own concurrency, and an unreachable one would hold
 //!   workers that the cluster's own hosts and other providers need.

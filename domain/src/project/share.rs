@@ -1,4 +1,5 @@
-//! Limits on the number of rows. One project can fill only a share of each table, so that the others can still create rows.
+//! Limits on the number of rows. One project can fill only a share of each table, so that the others can still create
+//! rows.
 
 use super::offers::is_project_scoped;
 use crate::{

@@ -14,13 +14,15 @@ use crate::region::Offer;
 pub struct Prices {
     /// The surcharge on each list price, percent; a discount is negative.
     pub percent: i32,
-    /// The prices of single machine types by region, millionths of the currency per hour. No percentage is added to them.
+    /// The prices of single machine types by region, millionths of the currency per hour. No percentage is added to
+    /// them.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub set: BTreeMap<String, BTreeMap<String, u64>>,
 }
 
 impl Prices {
-    /// The price of a machine type in a region, millionths of the cluster's currency per hour; 0 when that is not known.
+    /// The price of a machine type in a region, millionths of the cluster's currency per hour; 0 when that is not
+    /// known.
     #[must_use]
     pub fn of(&self, region: &str, offer: &Offer, currency: &Currency) -> u64 {
         let set = self.set.get(region).and_then(|machines| machines.get(&offer.machine));

@@ -15,8 +15,8 @@ pub struct MachineRecord {
     pub since: Fence,
     /// The machine's current type. It differs from [`Rental::machine`] while a resize is pending.
     pub machine: String,
-    /// The size of the disk that came with its type, MiB. Another type needs one as large. 0: the disk is independent of
-    /// the type.
+    /// The size of the disk that came with its type, MiB. Another type needs one as large. 0: the disk is independent
+    /// of the type.
     pub disk_mib: u32,
     /// Whether the provider can reboot it in place: it asks the guest first, and resets the machine after a timeout.
     pub graceful_reboot: bool,

@@ -1,4 +1,5 @@
-//! An index of VMs by their labels and by their anti-affinity rules. A query reads the VMs that it concerns, not the project.
+//! An index of VMs by their labels and by their anti-affinity rules. A query reads the VMs that it concerns, not the
+//! project.
 
 use imbl::OrdSet;
 use newtype_uuid::GenericUuid;
@@ -14,7 +15,6 @@ use crate::{
 
 type Label = (LabelKey, SmolStr);
 
-/// The index.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct LabelIndex {
     /// One entry for each label of a VM, by project.

@@ -422,7 +422,8 @@ impl Disks {
         moving.map(|moving| moving.to.copy).filter(is_ready).unwrap_or(copies(world, owner).current)
     }
 
-    /// Acts as a host that works on a copy, and returns its report. `has_source`: whether the host has the source files.
+    /// Acts as a host that works on a copy, and returns its report. `has_source`: whether the host has the source
+    /// files.
     fn copy_step(&mut self, copy_task: &CopyTask, has_source: bool) -> CopyReport {
         let copy = copy_task.to.copy;
         if self.written.contains_key(&copy) && !self.behind.contains(&copy) {

@@ -280,8 +280,8 @@ impl Model {
         }
     }
 
-    /// Finishes on the source after the guest has arrived. With `confirmation` 0 the hypervisor gets no confirmation and
-    /// resumes the guest. With 1 it was restarted and leaves the guest as it is. Otherwise it terminates the guest.
+    /// Finishes on the source after the guest has arrived. With `confirmation` 0 the hypervisor gets no confirmation
+    /// and resumes the guest. With 1 it was restarted and leaves the guest as it is. Otherwise it terminates the guest.
     fn end_source(&mut self, confirmation: u8) {
         let Some(n) = self.unconfirmed_source.take() else { return };
         if !self.can_be_sent(self.hosts[n].actual) {
@@ -515,8 +515,8 @@ impl Model {
         if self.stopped { Phase::Stopped } else { Phase::Running }
     }
 
-    /// Checks, after `run_healthy`, that the state matches the hosts: one guest runs, or a stopped VM's disks are intact
-    /// on one host.
+    /// Checks, after `run_healthy`, that the state matches the hosts: one guest runs, or a stopped VM's disks are
+    /// intact on one host.
     fn assert_consistent(&self) {
         let state = &self.world.state;
         let instance = state.instance_of(self.vm).unwrap();

@@ -221,8 +221,8 @@ impl World {
         self.apply(Principal::Credential(admin_id()), Some(request), command).reply
     }
 
-    /// Adds the provider `cloud` with the zones `z11` and `z12` of one region, which the default project may rent from: one
-    /// CPU costs 0.01/h, two cost 0.03/h and four 0.05/h.
+    /// Adds the provider `cloud` with the zones `z11` and `z12` of one region, which the default project may rent from:
+    /// one CPU costs 0.01/h, two cost 0.03/h and four 0.05/h.
     pub fn add_provider(&mut self) {
         self.admin(Command::Provider(create_provider(1, "cloud", &[11, 12]))).unwrap();
         let offer = |vcpus, price| Offer {

@@ -138,7 +138,8 @@ impl Proxmox {
         self.session.get("get-vm-config", &format!("{}/config", path(node, vmid))).await
     }
 
-    /// The VMs of a node; none if it does not respond. A node is online as long as corosync sees it, whatever its API does.
+    /// The VMs of a node; none if it does not respond. A node is online as long as corosync sees it, whatever its API
+    /// does.
     async fn guests_on(&self, node: &str) -> Result<Vec<Guest>, DriverError> {
         let path = format!("/nodes/{}/qemu", encode(node));
         let timed_out = |_| Err(DriverError::new(ErrorKind::Transient, "no response"));

@@ -142,8 +142,8 @@ pub(crate) fn check_exist(disks: &[Disk]) -> Result<(), DriverError> {
     disks.iter().try_for_each(|disk| disk.top_file().map(drop))
 }
 
-/// Creates a layer at `path`, backed by the file name of `backing`. It is built next to `backing`, so `path` may be in another
-/// directory. An existing file is kept.
+/// Creates a layer at `path`, backed by the file name of `backing`. It is built next to `backing`, so `path` may be in
+/// another directory. An existing file is kept.
 pub(crate) fn create_layer(
     launch: &LaunchSpec,
     backing: &Path,

@@ -66,7 +66,6 @@ impl MigrationJob {
 
 /// Which call performs an outgoing migration.
 enum StartedBy<'a> {
-    /// This call.
     ThisCall(Registered<'a>),
     /// An earlier call to this process.
     EarlierCall,

@@ -28,7 +28,8 @@ impl CallContext {
     fn reconfigure(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
         let conflict = |message: &str| Err(DriverError::new(ErrorKind::Conflict, message));
         let mut record = self.records.claim(launch.vm, launch.fence)?;
-        // A detached volume may go to another VM although this call fails. Its layers must not be merged for this VM then.
+        // A detached volume may go to another VM although this call fails. Its layers must not be merged for this VM
+        // then.
         if record.stacks.take().is_some() {
             self.records.write(launch.vm, &record)?;
         }

@@ -54,7 +54,7 @@ pub(crate) struct Record {
     pub(crate) receiving: bool,
     /// The guest is being migrated away, or has been.
     pub(crate) sending: bool,
-    /// A stopped instance is being migrated. Its QEMU was started only to send the disks, and never executes.
+    /// A stopped instance is being migrated. Its QEMU was started only to send the disks, and never runs.
     #[serde(rename = "at_rest")]
     pub(crate) offline: bool,
     /// The guest's current or last QEMU process.
@@ -283,7 +283,8 @@ pub(crate) struct IdleRecords {
 }
 
 impl IdleRecords {
-    /// Returns the records to delete: without an instance, and unchanged since the last round, at least `RETENTION` ago.
+    /// Returns the records to delete: without an instance, and unchanged since the last round, at least `RETENTION`
+    /// ago.
     pub(crate) fn sweep(&mut self, records: &Records, existing: &BTreeSet<VmId>) -> Vec<VmId> {
         if self.since.is_some_and(|since| since.elapsed() < RETENTION) {
             return Vec::new();

@@ -16,7 +16,7 @@ use newtype_uuid::GenericUuid;
 use super::{Fixture, await_instance, expect_error, fence, ok, supports};
 use crate::{Driver, DriverError, ErrorKind, LaunchSpec};
 
-/// An `LaunchSpec` that the test changes step by step.
+/// A `LaunchSpec` that the test changes step by step.
 struct LaunchSpecBuilder<'a> {
     fixture: &'a dyn Fixture,
     launch: LaunchSpec,

@@ -36,7 +36,8 @@ fn migration(fixture: &dyn Fixture) -> Result<&dyn Migration, String> {
     ok(fixture.driver().migration())
 }
 
-/// Starts a guest on the source and prepares the target. Returns the target's `LaunchSpec` and the migration's parameters.
+/// Starts a guest on the source and prepares the target. Returns the target's `LaunchSpec` and the migration's
+/// parameters.
 async fn prepared(
     from: &dyn Fixture,
     to: &dyn Fixture,

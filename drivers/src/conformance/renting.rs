@@ -16,7 +16,7 @@ pub trait Renting: Fixture {
     fn another_node(&self) -> Box<dyn Driver>;
     /// Another cluster's driver of the same zone.
     fn another_cluster(&self) -> Box<dyn Driver>;
-    /// An `LaunchSpec` for a machine that the cloud refuses or fails to create.
+    /// A `LaunchSpec` for a machine that the cloud refuses or fails to create.
     fn impossible_launch(&self) -> LaunchSpec;
     /// The cloud's names of all billed machines, whichever cluster rented them.
     async fn billed(&self) -> Result<BTreeSet<String>, DriverError>;

@@ -1,6 +1,6 @@
-//! `novacron-lab-rpc-proxy LISTEN CONNECT PKI FAULT EVIDENCE`: proxies libvirt RPC to the daemon at CONNECT, and injects
-//! the fault in the file FAULT into one message. Just before that, it writes `MICROSECONDS FAULT` to the file EVIDENCE.
-//! It terminates TLS on both sides with the host's certificates in PKI.
+//! `novacron-lab-rpc-proxy LISTEN CONNECT PKI FAULT EVIDENCE`: proxies libvirt RPC to the daemon at CONNECT, and
+//! injects the fault in the file FAULT into one message. Just before that, it writes `MICROSECONDS FAULT` to the file
+//! EVIDENCE. It terminates TLS on both sides with the host's certificates in PKI.
 
 use std::{
     net::SocketAddr,

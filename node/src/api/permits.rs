@@ -10,7 +10,6 @@ use tonic::{Code, Status};
 
 use super::{auth::Caller, errors};
 
-/// A pool of permits.
 pub(crate) struct PermitPool {
     /// Plural noun for error messages, such as "uploads".
     noun: &'static str,

@@ -81,7 +81,7 @@ pub(super) async fn open(
         .on_upgrade(move |socket| auth::scope(ticket.caller.clone(), relay(api, ticket, socket)))
 }
 
-/// Whether `CloneSource` matches `Host`. Clients other than browsers send no origin, and pass.
+/// Whether `Origin` matches `Host`. Clients other than browsers send no origin, and pass.
 fn is_same_origin(headers: &HeaderMap) -> bool {
     let Some(origin) = headers.get(ORIGIN) else { return true };
     let origin = origin.to_str().ok().and_then(|text| text.parse::<Uri>().ok());
@@ -107,7 +107,6 @@ enum CloseReason {
     GuestEnded,
     /// The guest now runs on another host.
     Moved,
-    /// The node is stopping.
     NodeStopping,
     Refused(Status),
 }

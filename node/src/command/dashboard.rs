@@ -141,7 +141,7 @@ async fn forward_websocket(proxy: &Proxy, mut request: Request) -> Response {
     head.into_response()
 }
 
-/// Removes hop-by-hop headers. Removes the proxy's own `CloneSource` too, so that the node treats the request as
+/// Removes hop-by-hop headers. Removes the proxy's own `Origin` too, so that the node treats the request as
 /// same-origin.
 fn strip_headers(headers: &mut HeaderMap, own: &str) {
     let others =

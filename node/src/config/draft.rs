@@ -33,8 +33,8 @@ pub struct Draft {
     pub memory_mib: u64,
 }
 
-/// Returns the memory that a new host keeps for its kernel, the node and the overhead of QEMU: 1 GiB and 5 %, but at most
-/// half of it.
+/// Returns the memory that a new host keeps for its kernel, the node and the overhead of QEMU: 1 GiB and 5 %, but at
+/// most half of it.
 fn reserved_memory_mib(memory_mib: u64) -> u64 {
     (1_024 + memory_mib / 20).min(memory_mib / 2)
 }

@@ -14,7 +14,6 @@ use crate::{
     transports::{rest, send_with},
 };
 
-/// An HTTP response.
 pub(crate) struct HttpResponse {
     pub(crate) status: u16,
     headers: HeaderMap,

@@ -15,9 +15,9 @@ use domain::{
 use super::{alert, host, image, lock, operation, time, vm};
 use crate::v1;
 
-/// An event as the API shows it, with only the changes that `include` accepts. Values derived from other rows, such as a
-/// VM's phase, come from `state`, which is at least as new as the event. `names` has the names of the objects that the
-/// event deletes.
+/// An event as the API shows it, with only the changes that `include` accepts. Values derived from other rows, such as
+/// a VM's phase, come from `state`, which is at least as new as the event. `names` has the names of the objects that
+/// the event deletes.
 #[must_use]
 pub fn event(
     state: &State,

@@ -35,7 +35,7 @@ pub fn migration_policy(policy: &MigrationPolicy) -> v1::MigrationPolicy {
 /// Builds the command that sets a policy. Its handler checks the numeric ranges.
 ///
 /// # Errors
-/// If a name, a label or `on_no_response` is invalid, or `connections` exceeds 255.
+/// If a name, a label or `when_silent` is invalid, or `connections` exceeds 255.
 pub fn read(named: &str, policy: v1::MigrationPolicy) -> Result<MigrationPolicyCommand, Rejected> {
     let project = match policy.project.as_str() {
         "" => None,

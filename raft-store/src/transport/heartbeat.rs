@@ -17,8 +17,9 @@ pub(super) struct HeartbeatStream {
 }
 
 impl HeartbeatStream {
-    /// Opens a stream with the request that `build_request` builds, and waits for the response to the `first` heartbeat. That
-    /// heartbeat is sent with the request, so a distant follower receives it even if the response comes too late.
+    /// Opens a stream with the request that `build_request` builds, and waits for the response to the `first`
+    /// heartbeat. That heartbeat is sent with the request, so a distant follower receives it even if the response comes
+    /// too late.
     pub(super) async fn open(
         mut client: PeerClient<Channel>,
         build_request: impl FnOnce(

@@ -1,8 +1,8 @@
 //! Data directories and backups that released programs wrote.
 //!
-//! Each archive in `tests/released/` is from one node of a release: protocol 4 is commit 1233af9, protocol 5 is a5b2af1b. The
-//! node got the rows listed below and was backed up. Then it was restarted, got the VM `late`, and was killed. Its keys are
-//! left out.
+//! Each archive in `tests/released/` is from one node of a release: protocol 4 is commit 1233af9, protocol 5 is
+//! a5b2af1b. The node got the rows listed below and was backed up. Then it was restarted, got the VM `late`, and was
+//! killed. Its keys are left out.
 
 use std::{fs::File, path::Path};
 

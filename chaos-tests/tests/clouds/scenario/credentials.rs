@@ -33,8 +33,8 @@ pub async fn refused_once(run: &Run) {
     future::join_all(scenarios).await;
 }
 
-/// All clouds refuse everything until their providers are closed. These must reopen without a command, and carry out the
-/// deletions that were requested meanwhile.
+/// All clouds refuse everything until their providers are closed. These must reopen without a command, and carry out
+/// the deletions that were requested meanwhile.
 pub async fn refused_for_long(run: &Run) {
     let refuse = |cloud: &crate::cloud::Cloud| {
         let (status, body) = cloud.vendor.refuse(Refusal::Expired);

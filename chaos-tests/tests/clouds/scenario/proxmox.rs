@@ -16,7 +16,8 @@ pub async fn run_all(run: &Run) {
     edited_while_adopted(run).await;
 }
 
-/// The template has `vcpus`, `balloon` and `protection`. A clone that kept them could not be created, restarted or deleted.
+/// The template has `vcpus`, `balloon` and `protection`. A clone that kept them could not be created, restarted or
+/// deleted.
 async fn inherited_options(vm: &Vm<'_>) {
     let template = vm.cloud.query("/api2/json/nodes/pve1/qemu/9000/config").await;
     for option in ["\"vcpus\"", "\"balloon\"", "\"protection\""] {

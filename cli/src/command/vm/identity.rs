@@ -13,7 +13,8 @@ const METRICS_ADDRESS: &str = "metrics-address";
 /// Keys of a `#cloud-config` that identify the guest.
 const USER_DATA_KEYS: [&str; 3] = ["hostname", "fqdn", "ssh_keys"];
 
-/// Returns the spec that a clone starts from: the origin's, without its addresses. An empty network configuration means DHCP.
+/// Returns the spec that a clone starts from: the origin's, without its addresses. An empty network configuration means
+/// DHCP.
 pub(super) fn for_clone(origin: &v1::VmSpec) -> v1::VmSpec {
     let mut spec = origin.clone();
     if !fixed_addresses(&spec.network_config).is_empty() {

@@ -36,8 +36,8 @@ pub struct Import {
     /// The VM's configuration: ID.conf of Proxmox VE, an .ovf or an .ova file.
     #[arg(value_name = "FILE")]
     configuration: PathBuf,
-    /// The file or block device of the boot disk. Default: the one that the configuration names, in the same folder or in
-    /// the .ova file.
+    /// The file or block device of the boot disk. Default: the one that the configuration names, in the same folder or
+    /// in the .ova file.
     #[arg(value_name = "DISK")]
     files: Vec<PathBuf>,
     /// The name of the VM and of its image. Default: the VM's name there, with '-' for what names cannot have.

@@ -36,8 +36,8 @@ pub struct Screen {
     name: String,
     #[command(flatten)]
     project: Project,
-    /// The VNC viewer to start; `none` starts none. Default: the first that is installed of remote-viewer, vncviewer and
-    /// gvncviewer.
+    /// The VNC viewer to start; `none` starts none. Default: the first that is installed of remote-viewer, vncviewer
+    /// and gvncviewer.
     #[arg(long, value_name = "PROGRAM")]
     viewer: Option<PathBuf>,
     /// The port of this machine for the screen. Default: any free one.

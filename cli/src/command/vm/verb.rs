@@ -48,8 +48,8 @@ pub struct MigrateFlags {
     /// The bandwidth limit in MiB/s. 0 takes the limit of the VM's migration policy, if it has one.
     #[arg(long, value_name = "MIB", default_value_t = 0)]
     pub(super) bandwidth: u32,
-    /// How long the guest may be paused for the switch, in milliseconds. 0 takes the limit of the VM's migration policy,
-    /// or 300 without one.
+    /// How long the guest may be paused for the switch, in milliseconds. 0 takes the limit of the VM's migration
+    /// policy, or 300 without one.
     #[arg(long, value_name = "MS", default_value_t = 0)]
     pub(super) downtime: u32,
     /// Do not throttle the guest's CPUs when it writes memory faster than it can be copied.
@@ -253,8 +253,8 @@ pub enum Verb {
     },
     /// Move the disks of a VM to another pool, even while its guest runs.
     ///
-    /// All disks that the VM was created with are moved. If you cancel the operation, they stay where they were. Volumes are
-    /// moved with `novacron volume move`.
+    /// All disks that the VM was created with are moved. If you cancel the operation, they stay where they were.
+    /// Volumes are moved with `novacron volume move`.
     #[command(
         visible_alias = "move-disk",
         after_help = "Examples:\n  novacron vm move-disks web --to fast\n  novacron vm move-disks web --to-host"
@@ -297,8 +297,8 @@ pub enum Verb {
     Rollback(snapshot::SnapshotRef),
     /// Delete VMs and their disks. Volumes are kept, unless they were created with `--delete-with-vm`.
     ///
-    /// On a terminal it lists the snapshots and volumes that are deleted too, and asks. The original files of adopted VMs
-    /// are deleted too.
+    /// On a terminal it lists the snapshots and volumes that are deleted too, and asks. The original files of adopted
+    /// VMs are deleted too.
     #[command(
         visible_alias = "rm",
         after_help = "Example:\n  novacron vm delete -l labels.tier=test --dry-run"

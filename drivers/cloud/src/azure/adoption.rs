@@ -213,8 +213,8 @@ mod tests {
 
     use super::*;
 
-    /// Examines a machine with a system and a data disk. `deleted_with_vm` has their delete options; `more` overrides one JSON
-    /// field.
+    /// Examines a machine with a system and a data disk. `deleted_with_vm` has their delete options; `more` overrides
+    /// one JSON field.
     fn check(
         deleted_with_vm: [&str; 2],
         more: (&str, Value),

@@ -84,7 +84,8 @@ pub(super) struct Zone {
 }
 
 impl Zone {
-    /// Whether it is one of the region's general zones. Those for accelerators have longer names, and few machine types.
+    /// Whether it is one of the region's general zones. Those for accelerators have longer names, and few machine
+    /// types.
     pub fn is_general(&self, region: &str) -> bool {
         let letter = self.name.strip_prefix(region).and_then(|rest| rest.strip_prefix('-'));
         self.status == "UP" && letter.is_some_and(|letter| letter.len() == 1)
@@ -302,7 +303,6 @@ impl Operation {
     }
 }
 
-/// An error response.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 pub(super) struct ErrorResponse {

@@ -78,7 +78,6 @@ impl RateLimiter {
     }
 }
 
-/// A token bucket.
 struct TokenBucket {
     per_second: f64,
     /// Tokens at time `at`. Negative if later requests have already reserved some.

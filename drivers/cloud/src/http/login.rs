@@ -54,8 +54,8 @@ impl<T> Login<T> {
         outcome
     }
 
-    /// Sends a request with the token. After a 401 the cloud has changed nothing, so the request is sent once more with a
-    /// new token. A change has a `deadline`, after which it is not sent.
+    /// Sends a request with the token. After a 401 the cloud has changed nothing, so the request is sent once more with
+    /// a new token. A change has a `deadline`, after which it is not sent.
     pub(crate) async fn send<F>(
         &self,
         http: &Http,

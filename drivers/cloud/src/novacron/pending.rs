@@ -9,7 +9,6 @@ use std::{
 use client::v1;
 use tokio::time::Instant;
 
-/// Timeout for placement.
 const PLACEMENT_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// When each VM was first seen without a host. The VM's own timestamp is not used, since the clusters' clocks may

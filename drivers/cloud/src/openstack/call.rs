@@ -61,9 +61,9 @@ impl Session {
 
     /// Asks nova for all pages of a list.
     ///
-    /// nova names the servers of a cell that is down only if the request has no parameter, not even `limit` or `marker`.
-    /// Other pages silently lack them. So a list of several pages ends with the first one again, in case a cell failed
-    /// meanwhile, and may have items twice.
+    /// nova names the servers of a cell that is down only if the request has no parameter, not even `limit` or
+    /// `marker`. Other pages silently lack them. So a list of several pages ends with the first one again, in case a
+    /// cell failed meanwhile, and may have items twice.
     pub(super) async fn list<T: DeserializeOwned>(
         &self,
         name: &'static str,

@@ -14,8 +14,8 @@ use crate::{
     http::{CHANGE_DELAY_MAX, Http, Login, Request, Response, Upload},
 };
 
-/// The version of nova's API that all releases since 2020 have. Since 2.69 a listing says when some of nova's databases cannot
-/// be reached.
+/// The version of nova's API that all releases since 2020 have. Since 2.69 a listing says when some of nova's databases
+/// cannot be reached.
 const COMPUTE_VERSION: &str = "compute 2.79";
 
 /// A client that renews its token as needed.

@@ -45,7 +45,8 @@ impl Proxmox {
         self.session.finish(change, Instant::now() + STEP_TIMEOUT).await
     }
 
-    /// Refuses a protected VM before it is stopped. An unfinished clone has its protection from the template, and loses it.
+    /// Refuses a protected VM before it is stopped. An unfinished clone has its protection from the template, and loses
+    /// it.
     async fn check_unprotected(
         &self,
         path: &str,

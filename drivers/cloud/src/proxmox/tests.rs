@@ -65,7 +65,8 @@ impl MockApi {
         requests.iter().any(|(of, path, _)| of == method && path.ends_with(end))
     }
 
-    /// As under HA, the VM still runs when the task that stops it has ended, and stops after the next request for its status.
+    /// As under HA, the VM still runs when the task that stops it has ended, and stops after the next request for its
+    /// status.
     fn has_stopped(&self) -> bool {
         let requests = self.requests.lock().unwrap();
         let mut since_stop = requests.iter().skip_while(|(_, path, _)| !path.ends_with("/stop"));

@@ -1,4 +1,5 @@
-//! Finds a VM's machine that a listing lacks. Listings can be incomplete without saying so, and ended machines lose their tags.
+//! Finds a VM's machine that a listing lacks. Listings can be incomplete without saying so, and ended machines lose
+//! their tags.
 
 use domain::id::VmId;
 use drivers::{DriverError, ErrorKind};

@@ -1,8 +1,8 @@
 //! Finds a VM's machine and observes its state.
 //!
 //! Absence is never inferred from one listing. It needs proof: the cloud refused to create the machine or reports it as
-//! ended, or two complete listings at least `LISTING_LAG_MAX` apart both lack it. A machine whose id is known is also requested by
-//! id.
+//! ended, or two complete listings at least `LISTING_LAG_MAX` apart both lack it. A machine whose id is known is also
+//! requested by id.
 //!
 //! The key ties a machine to its VM in any zone of the region, since a cloud's operator may move it. The zone only
 //! decides where it is created, and which driver handles it as an orphan.
@@ -313,8 +313,8 @@ fn id_of_orphan(key: &Key, machine: &Machine) -> String {
 }
 
 impl VmEntry {
-    /// Records that the VM's machine has ended. Clouds rent no other one under its key, so the VM is placed again, unless
-    /// the machine failed for a reason of its own.
+    /// Records that the VM's machine has ended. Clouds rent no other one under its key, so the VM is placed again,
+    /// unless the machine failed for a reason of its own.
     pub(super) fn mark_ended(&mut self, id: &str, machine: Option<&Machine>) -> Lookup {
         let has_failed =
             |it: &&Machine| it.fault.as_ref().is_some_and(|it| it.cause != Cause::User);

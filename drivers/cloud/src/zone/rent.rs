@@ -51,7 +51,8 @@ fn reason(machine: &Machine) -> &str {
     machine.fault.as_ref().map_or("the cloud gives no reason", |reason| &reason.message)
 }
 
-/// The error for a machine that the cloud accepted and could not launch. Only a lack of capacity or quota affects other VMs.
+/// The error for a machine that the cloud accepted and could not launch. Only a lack of capacity or quota affects other
+/// VMs.
 pub(super) fn launch_error(machine: &Machine) -> DriverError {
     // The VM needs another key, and gets one by being placed again.
     let is_gone = machine.is_leftover() || machine.preempted;

@@ -1,4 +1,5 @@
-//! Starts a stopped machine, with the type that its VM wants. If the cloud refuses that type, the guest starts on the old one.
+//! Starts a stopped machine, with the type that its VM wants. If the cloud refuses that type, the guest starts on the
+//! old one.
 
 use std::time::Duration;
 

@@ -18,8 +18,8 @@ pub struct MockApi {
 }
 
 impl MockApi {
-    /// `respond` gets the request as `METHOD /path?query body`, and the requests before it. `URL` in a response is replaced
-    /// by the server's own.
+    /// `respond` gets the request as `METHOD /path?query body`, and the requests before it. `URL` in a response is
+    /// replaced by the server's own.
     pub async fn start(
         kind: Kind,
         respond: impl Fn(&str, &[String]) -> (u16, String) + Clone + Send + Sync + 'static,

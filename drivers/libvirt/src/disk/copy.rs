@@ -52,7 +52,6 @@ pub(crate) struct GuestState {
     pub(crate) starts: u32,
 }
 
-/// A disk to copy.
 #[derive(Clone, Debug)]
 pub(crate) struct DiskCopy {
     pub(crate) from: Disk,

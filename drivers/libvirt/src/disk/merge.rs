@@ -203,8 +203,8 @@ impl CallContext {
     }
 }
 
-/// Closes a layer unless it is QEMU's top one, and returns whether it is closed. If libvirtd dies at the end of a pivot, the
-/// old top stays open and libvirt keeps listing it, although the guest writes to the layer below.
+/// Closes a layer unless it is QEMU's top one, and returns whether it is closed. If libvirtd dies at the end of a
+/// pivot, the old top stays open and libvirt keeps listing it, although the guest writes to the layer below.
 fn close_if_unused(domain: &Domain, file: &Path) -> Result<bool, DriverError> {
     let graph = BlockGraph::read(domain)?;
     match graph.file(file) {

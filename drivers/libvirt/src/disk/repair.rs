@@ -1,8 +1,8 @@
 //! Repairs a snapshot during which libvirtd died.
 //!
 //! libvirt opens the new layers in QEMU, switches the guest to them, and only then saves its state. After a restart it
-//! trusts that state and does not ask QEMU, so QEMU may have *untracked* layers. One that the guest does not write is closed.
-//! If the guest writes one, the snapshot is repeated with the same file:
+//! trusts that state and does not ask QEMU, so QEMU may have *untracked* layers. One that the guest does not write is
+//! closed. If the guest writes one, the snapshot is repeated with the same file:
 //!
 //! ```text
 //!                                    QEMU       libvirt
@@ -12,7 +12,8 @@
 //!  4. resume the guest
 //! ```
 //!
-//! No file changes. The snapshot keeps its moment, and a guest that is started after a crash at any step has all its data.
+//! No file changes. The snapshot keeps its moment, and a guest that is started after a crash at any step has all its
+//! data.
 
 use std::path::{Path, PathBuf};
 
@@ -46,7 +47,8 @@ pub(crate) struct Repair {
 }
 
 impl CallContext {
-    /// Makes libvirt and QEMU agree on the layers of an active guest. Must precede whatever acts on libvirt's list of them.
+    /// Makes libvirt and QEMU agree on the layers of an active guest. Must precede whatever acts on libvirt's list of
+    /// them.
     pub(crate) fn repair_layers(
         &self,
         vm: VmId,
@@ -78,7 +80,8 @@ impl CallContext {
         Err(DriverError::new(ErrorKind::Transient, message))
     }
 
-    /// Continues a repair from any step. Whether or not it succeeds, the guest resumes only if QEMU writes its newest layers.
+    /// Continues a repair from any step. Whether or not it succeeds, the guest resumes only if QEMU writes its newest
+    /// layers.
     pub(crate) fn finish_repair(
         &self,
         domain: &Domain,

@@ -1,5 +1,5 @@
-//! libvirtd dies in the middle of a snapshot or a merge, and QEMU is left with other layers than libvirt lists. The guest
-//! loses no flushed write.
+//! libvirtd dies in the middle of a snapshot or a merge, and QEMU is left with other layers than libvirt lists. The
+//! guest loses no flushed write.
 
 use std::{
     path::{Path, PathBuf},

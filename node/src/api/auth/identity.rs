@@ -31,7 +31,8 @@ pub(super) fn identify(view: &View, headers: &HeaderMap) -> Result<Caller, AuthE
     identify_secret(view, text.unwrap_or_default(), false)
 }
 
-/// Authenticates a bearer text. With `is_sign_in` a sign-in code is valid and a session is not; without it, the reverse.
+/// Authenticates a bearer text. With `is_sign_in` a sign-in code is valid and a session is not; without it, the
+/// reverse.
 pub(in crate::api) fn identify_secret(
     view: &View,
     text: &str,

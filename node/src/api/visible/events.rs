@@ -114,8 +114,8 @@ impl Visible {
         self.state().events.after(since).map(drop).map_err(errors::compacted)
     }
 
-    /// Returns up to `max_events` events after a revision, each with the changes that match the predicate. The predicate also
-    /// gets the name of the change's author, empty if the caller may not see it.
+    /// Returns up to `max_events` events after a revision, each with the changes that match the predicate. The
+    /// predicate also gets the name of the change's author, empty if the caller may not see it.
     pub(in crate::api) fn events_after(
         &self,
         since: Revision,

@@ -26,8 +26,8 @@ impl Target {
         Target { project, objects: [name; 4].map(str::to_owned) }
     }
 
-    /// Returns the value for a request field, or `None` to leave it out. Panics on an unknown text field: it might name an
-    /// object, and the test would miss what its call reveals.
+    /// Returns the value for a request field, or `None` to leave it out. Panics on an unknown text field: it might name
+    /// an object, and the test would miss what its call reveals.
     fn value(&self, field: &FieldDescriptor) -> Option<Value> {
         let [vm, image, operation, credential] = &self.objects;
         let text = |text: &str| Some(text.into());

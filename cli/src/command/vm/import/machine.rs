@@ -97,7 +97,6 @@ impl Machine {
         self.record_imported(key, given, becomes);
     }
 
-    /// Adds a NIC.
     pub(super) fn add_nic(&mut self, network: String) {
         self.spec.nics.push(v1::Nic { network });
     }

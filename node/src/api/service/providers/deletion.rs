@@ -16,7 +16,8 @@ use crate::{
 };
 
 impl Api {
-    /// Refuses while the cloud lists machines of this cluster. Returns whether machines that are not released are abandoned.
+    /// Refuses while the cloud lists machines of this cluster. Returns whether machines that are not released are
+    /// abandoned.
     pub(super) async fn check_deletion(
         &self,
         request: &v1::DeleteProviderRequest,
@@ -50,8 +51,8 @@ impl Api {
         Err(errors::rejected(Rejected::new(Reason::ProviderInUse, message)))
     }
 
-    /// Counts this cluster's machines at the cloud. `None` if the cloud does not respond, or if the provider is on hold: they may
-    /// be another cluster's then.
+    /// Counts this cluster's machines at the cloud. `None` if the cloud does not respond, or if the provider is on
+    /// hold: they may be another cluster's then.
     async fn remaining_machines(&self, state: &State, row: &Provider) -> Option<usize> {
         if row.is_on_hold(state) {
             return None;
