@@ -59,13 +59,13 @@ pub(crate) static STEP: Histogram<2> = Histogram::new(
 pub(crate) static QUEUED: Histogram<1> = Histogram::new(
     "novacron_operation_wait_seconds",
     "How long operations waited for a worker. Counted by the leader.",
-    [Label { name: "class", values: "the operation's class, one of four" }],
+    [Label { name: "class", values: "the operation's class; there are four" }],
     SECONDS,
 );
 
 pub(crate) static CANARY: Histogram<2> = Histogram::new(
     "novacron_canary_duration_seconds",
-    "Time from the request to create or delete a canary until it ran or was gone. Counted by the leader.",
+    "Time from the request to create or delete a canary until it ran or was deleted. Counted by the leader.",
     [
         Label { name: "provider", values: "the host's driver" },
         Label { name: "what", values: "`create`, `delete`" },

@@ -75,29 +75,32 @@ pub(crate) const PAGE: Layout = Layout {
     head: "\
 # Growth
 
-`make bench-growth` writes this page and `growth.json`: how a cluster does as it grows. All nodes run on one machine beside the
-clients that load them, so more nodes share the same processors. Where a figure was taken in rounds it is their median, with the
-lowest and the highest.
+This page shows how a cluster performs as it grows. `make bench-growth` writes it and `growth.json`. All nodes and the
+load generators run on one machine, so more nodes share the same processors. A figure that was measured in rounds is
+their median, with the lowest and the highest value.
 
 ",
     rows: &[
-        (WITH_NODES, "With nodes"),
-        (WITH_VMS, "With VMs, on three nodes"),
-        (WITH_LATENCY, "Over links on which packets are late, on three nodes"),
+        (WITH_NODES, "Number of nodes"),
+        (WITH_VMS, "Number of VMs, on three nodes"),
+        (WITH_LATENCY, "Network latency, on three nodes"),
     ],
     bottlenecks: &[
         (
             WITH_NODES,
-            "What goes first is the rate of changes: each node syncs and applies all of them, here on the same two processors. Another leader is found as soon as before.",
+            "The write rate drops first: each node syncs and applies every change, here on the same two processors. \
+             Electing a new leader takes no longer with more nodes.",
         ),
         (
             WITH_VMS,
-            "Changes take no longer. What goes first is what looks at all VMs: a whole list, and a start, which reads the state, and then the log where a load has left one. Memory is that of a node \
-             that has just been under load. More than 200,000 VMs are refused ([limits](limits.md)).",
+            "Writes take no longer. Work that reads all VMs slows down first: a full list, and a node's start, which \
+             reads the state and then any log left by earlier load. Memory is measured just after the node was under \
+             load. The cluster refuses more than 200,000 VMs ([limits](limits.md)).",
         ),
         (
             WITH_LATENCY,
-            "Each packet is late by a time of its own, half of the most on average. A change waits for a majority there and back, so its rate goes first; the leader stays.",
+            "Each packet has its own delay, on average half of the maximum. A write waits for a round trip to a \
+             majority, so the write rate drops first. The leader does not change.",
         ),
     ],
     has_baselines: false,

@@ -31,52 +31,66 @@ pub(crate) const COMPARISON: Layout = Layout {
     head: "\
 # Benchmarks
 
-`make bench` writes this page and `benchmarks.json`; `make bench ROWS=1,2` takes these rows anew and leaves the others as they are. Clusters of three nodes and three etcd members run on one machine
-beside the clients that load them: figures of one and the other are taken in turn, while the processes of the one that is
-not loaded stand still, and what counts is their ratio. Both speak TLS among themselves and with their clients, both sync before they answer, both are asked at the
-node that leads, over the same number of connections, with their default timing; etcd's clients show certificates, ours
-show a credential and carry a request id. What etcd puts has as many bytes as our log takes for the same change, with all
-that follows from it (rows 1 and 2), and 256 otherwise. “µs of processors” is what both processors worked in all, clients
-and all nodes, for each answer. A figure is the median of the rounds, with the lowest and the highest. “Per s” is better
-when higher, times are better when lower.
+`make bench` writes this page and `benchmarks.json`. `make bench ROWS=1,2` measures only those rows and keeps the
+others.
 
-What is to be reached as a time or a rate by itself depends on the machine, and machines that others share are slower on some days: hence the rate at which one processor hashed. When a plain
-file took 2.2 million entries a second (row 12; on 2026-11-30, of 9bf4e588b715), 10,000 requests a second were held with a p95 of 4.7 ms and a p99 of 13 ms (row 4), a node answered 0.73 s
-after its start (row 8), who watched 100 changes a second heard within 45 ms (row 9), and an idle node used 1.23 % of a core (row 13).
+A three-node NovaCron cluster, a three-member etcd cluster and the load generators share one machine. The clusters are
+measured alternately, and the processes of the idle one are paused. The ratio between them is the result that matters.
+
+Both use TLS between nodes and with clients, sync before they respond, and run with their default timing. Clients send
+requests to the leader, over the same number of connections. etcd's clients present certificates; NovaCron's send a
+credential and a request id. In rows 1 and 2, an etcd put has as many bytes as NovaCron logs for the same change and all
+its effects. Elsewhere it has 256 bytes.
+
+“µs of processors” is the CPU time per response on both processors, for the clients and all nodes together. Each figure
+is the median of the rounds, with the lowest and the highest value. Higher is better for “per s”, and lower is better
+for times.
+
+Absolute times and rates depend on the machine, and a shared machine is slower on some days. Each run therefore records
+the hash rate of one processor. On 2026-11-30, at commit 9bf4e588b715, a plain file took 2.2 million entries a second
+(row 12). In that run, the cluster sustained 10,000 requests a second with a p95 of 4.7 ms and a p99 of 13 ms (row 4). A
+node responded 0.73 s after its start (row 8). At 100 changes a second, watchers received events within 45 ms (row 9).
+An idle node used 1.23 % of a core (row 13).
 
 ",
     rows: &[
-    (1, "Acknowledged changes, synced on a majority's disks before the answer"),
-    (2, "The same over eight streams, beside calls to etcd"),
+    (1, "Acknowledged writes, synced to a majority's disks before the response"),
+    (2, "Writes over eight streams, compared with calls to etcd"),
     (3, "Reads"),
-    (4, "Reads and changes at a fixed rate"),
+    (4, "Reads and writes at a fixed rate"),
     (5, "Lists"),
-    (6, "Many VMs that are wanted at once, on 102 simulated hosts"),
-    (7, "Placement decisions of the planner by itself"),
+    (6, "Many VMs requested at once, on 102 simulated hosts"),
+    (7, "Placement decisions of the planner alone"),
     (8, "Memory, a restart, and snapshots"),
-    (9, "Who watches everything: how late it hears of a change, from when that was asked for"),
-    (10, "A leader is killed: time to the next acknowledged change"),
-    (11, "A real guest: asked for, and moved, beside what `virsh` does with the same guest on the same hosts"),
-    (12, "The log by itself"),
-    (13, "Nobody asks for anything"),
-    (14, "Traces are told to a collector, beside the same without"),
-    (15, "The control plane by itself, over REST and without guests, beside Incus"),
-    (16, "Rented machines: one provider is ill, beside the same while it is well; and all machines of a zone are looked at"),
-    (17, "Disks of a real guest, beside `virsh` with a plain qcow2 file"),
+    (9, "Watches on everything: latency from the request for a change to its event"),
+    (10, "Leader failover: time from the kill to the next acknowledged write"),
+    (11, "Creating and migrating a real guest, compared with `virsh` for the same guest and hosts"),
+    (12, "The log alone"),
+    (13, "An idle cluster"),
+    (14, "Exporting traces to a collector, compared with no tracing"),
+    (15, "The control plane alone, over REST and without guests, compared with Incus"),
+    (16, "Rented machines: one failing provider compared with a healthy one, and checking all machines of a zone"),
+    (17, "Disks of a real guest, compared with `virsh` and a plain qcow2 file"),
 ],
     bottlenecks: &[
     (
         1,
-        "Both processors are busy, with clients and all three nodes. Where 64 clients create VMs (perf) the leader had 41 % of them, each follower 20 %, the clients \
-         12 %, and 5 % was idle. Applying entries took 28 %, on the three nodes together, HTTP/2, TLS and what admits and counts requests 29 %, actors 13 %, the log 5 % and \
-         Raft 5 %: no large piece is left. A create is several entries of the log (it is asked for, placed and reported), and each is applied three times. What was tried, and what it \
-         gave, is in [ADR 0016](adr/0016-optimisations-found-by-profiling-must-stay.md).",
+        "The clients and the three nodes saturate both processors. With 64 clients creating VMs, the leader used 41 \
+         % of the CPU time, each follower 20 % and the clients 12 %; 5 % was idle (perf). Applying entries took 28 % \
+         on the three nodes together. HTTP/2, TLS, and request admission and metrics took 29 %, actors 13 %, the log \
+         5 % and Raft 5 %. No single large cost remains. A create takes several log entries (request, placement and \
+         report), and each is applied three times. [ADR \
+         0016](adr/0016-optimisations-found-by-profiling-must-stay.md) lists the optimisations that were tried and \
+         their results.",
     ),
     (
         2,
-        "The processors again. Where 256 locks at a time come over streams (perf) the leader had 47 % of them, each follower 18 %, the clients 9 %, and 7 % was \
-         idle. Applying entries took 20 %, the copies in sled 9 %, the log and Raft 5 % each, snapshots 4 %. VMs have more to be told than locks: a label is nearly twice as many \
-         bytes of the log, and a create several entries of it. What was tried, and what it gave, is in [ADR 0016](adr/0016-optimisations-found-by-profiling-must-stay.md).",
+        "CPU is the limit here too. With 256 concurrent locks over streams, the leader used 47 % of the CPU time, \
+         each follower 18 % and the clients 9 %; 7 % was idle (perf). Applying entries took 20 %, the copies in sled \
+         9 %, the log and Raft 5 % each, and snapshots 4 %. VMs need more data than locks: a label change logs \
+         nearly twice as many bytes, and a create takes several entries. [ADR \
+         0016](adr/0016-optimisations-found-by-profiling-must-stay.md) lists the optimisations that were tried and \
+         their results.",
     ),
     (
         4,
@@ -85,32 +99,39 @@ after its start (row 8), who watched 100 changes a second heard within 45 ms (ro
     ),
     (
         5,
-        "The whole list is ten pages, each asked for when the one before has been read: what makes, encrypts and reads them is one processor at a time. \
-         100,000 VMs are on [the page of growth](growth.md).",
+        "The whole list has ten pages, and the client requests each after it has read the previous one. So building, \
+         encrypting and reading them uses one processor at a time. See [Growth](growth.md) for 100,000 VMs.",
     ),
     (
         8,
-        "Of memory: the log (up to 62,500 entries), 262,144 remembered requests, 100,000 events, and what the allocator keeps for later. 100,000 VMs are on [the page of growth](growth.md). \
-         Snapshots are written by all three nodes at a time, one after the other without a pause; a cluster under load writes one after 50,000 entries.",
+        "Memory holds the log (up to 62,500 entries), 262,144 remembered requests, 100,000 events, and free space \
+         that the allocator retains. See [Growth](growth.md) for 100,000 VMs. In this benchmark all three nodes \
+         write snapshots at the same time, back to back. A cluster under load writes one every 50,000 entries.",
     ),
     (
         9,
-        "With 100 changes a second 100,000 events are to be told each second, with 1,000 a million, by a node that shares two processors with those who read \
-         them: they take 59 % of what is used, and the nodes 41 % (perf). An event is encoded once for all who see the same of it; what is left is HTTP/2, TLS and the network.",
+        "At 100 changes a second the node sends 100,000 events a second, and at 1,000 it sends a million. It shares \
+         two processors with the watchers, which take 59 % of the CPU time used; the nodes take 41 % (perf). An \
+         event is encoded once for all watchers with the same view of it. The remaining cost is HTTP/2, TLS and the \
+         network.",
     ),
     (
         11,
-        "Here all three nodes and hypervisors run beside each other, and nodes have the timing that tests have: QEMU emulates. Ours, copy to switch, \
-         is what the migration's steps in the log say; virsh's is the whole command.",
+        "All three nodes and hypervisors run on one machine. QEMU uses emulation, so the nodes run with the timing \
+         of the tests. NovaCron's time from copy to switch comes from the migration's steps in the log; virsh's \
+         covers the whole command.",
     ),
     (
         12,
-        "An entry by itself wakes two threads, the one that writes and the one that asked. Many together cost processor time, for checksums and copies.",
+        "A single entry wakes two threads: the writer and the caller. Large batches cost CPU time for checksums and \
+         copies.",
     ),
     (
         15,
-        "Incus makes empty containers with a directory each, ours are stopped VMs on simulated hosts. So this says how fast requests are decided, stored and answered, and \
-         nothing of guests. Both are asked at the member that leads; Incus hands a request on to the member that has the instance. Incus is not stopped while ours is loaded.",
+        "Incus creates empty containers with one directory each; NovaCron creates stopped VMs on simulated hosts. So \
+         this row measures how fast requests are decided, stored and answered, and says nothing about guests. \
+         Clients send requests to the leader of each cluster; Incus forwards them to the member that has the \
+         instance. Incus is not paused while NovaCron is under load.",
     ),
 ],
     has_baselines: true,

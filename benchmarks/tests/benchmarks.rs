@@ -1,5 +1,5 @@
 //! Smoke tests: every row can be measured. The results of such short runs are meaningless.
-#![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
+#![allow(clippy::unwrap_used, reason = "a panic fails the test")]
 
 use std::process::Command;
 

@@ -52,7 +52,7 @@ impl fmt::Display for OutOfRange {
 
 /// Running writers, which stop when this is dropped.
 #[derive(Debug)]
-pub struct Writers(#[expect(dead_code, reason = "held for its drop")] JoinSet<()>);
+pub struct Writers(#[expect(dead_code, reason = "kept only to be dropped")] JoinSet<()>);
 
 impl Counters {
     /// Creates counters in a new cluster.

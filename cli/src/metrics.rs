@@ -205,7 +205,7 @@ fn show_series(session: &Session, series: &v1::Series, since_s: u32) -> Result<(
 }
 
 /// Returns a row for each metric.
-#[expect(clippy::cast_precision_loss, reason = "there are few")]
+#[expect(clippy::cast_precision_loss, reason = "the number of samples is small")]
 fn lines(series: &v1::Series, since_s: u32) -> Vec<Value> {
     /// The longest delay of a sample after the end of its interval.
     const LATE_S: u64 = 30;
@@ -236,7 +236,7 @@ const WIDTH: u64 = 40;
     clippy::cast_possible_truncation,
     clippy::cast_sign_loss,
     clippy::cast_precision_loss,
-    reason = "a bar is one of eight"
+    reason = "there are only eight bar heights"
 )]
 fn sparkline(series: &v1::Series, of: fn(&v1::Sample) -> f32, since_s: u32) -> String {
     const BARS: [char; 8] = ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];

@@ -2,7 +2,7 @@
 //!
 //! `make bench-entries` applies one of each command to a small cluster and to one that is eight times as large. It
 //! fails if a command takes more than three times as long there, and exceeds its budget.
-#![allow(clippy::unwrap_used, clippy::panic, reason = "a benchmark that cannot go on fails")]
+#![allow(clippy::unwrap_used, clippy::panic, reason = "a panic fails the benchmark")]
 #![allow(clippy::print_stdout, reason = "it prints its results")]
 #![allow(dead_code, reason = "the tests use the rest of the shared modules")]
 

@@ -35,7 +35,7 @@ impl From<(u64, u64, u64, bool)> for Trace {
     }
 }
 
-#[expect(clippy::cast_possible_truncation, reason = "the halves of a number")]
+#[expect(clippy::cast_possible_truncation, reason = "splits the number into two halves")]
 impl From<Trace> for (u64, u64, u64, bool) {
     fn from(trace: Trace) -> (u64, u64, u64, bool) {
         ((trace.id.0 >> 64) as u64, trace.id.0 as u64, trace.span, trace.sampled)

@@ -1,6 +1,6 @@
 //! Runs the conformance suite against an external driver in any language: examples/driver.py, or the program that
 //! `DRIVER` names. docs/drivers.md describes how to test your own.
-#![allow(clippy::unwrap_used, clippy::panic, reason = "a test that cannot go on fails")]
+#![allow(clippy::unwrap_used, clippy::panic, reason = "a panic fails the test")]
 #![allow(clippy::print_stdout, reason = "a skipped test prints the reason")]
 
 use std::{

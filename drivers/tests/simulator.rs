@@ -1,5 +1,5 @@
 //! The simulator passes the suite that real drivers pass, is deterministic, and fails on demand.
-#![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
+#![allow(clippy::unwrap_used, reason = "a panic fails the test")]
 
 use std::{
     collections::BTreeSet,

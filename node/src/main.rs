@@ -1,5 +1,5 @@
 //! `novacron`: the node and the operator commands in one binary.
-#![allow(clippy::print_stdout, clippy::print_stderr, reason = "this is what speaks to people")]
+#![allow(clippy::print_stdout, clippy::print_stderr, reason = "it prints the CLI's output")]
 
 mod command;
 

@@ -41,13 +41,13 @@ const RESOURCE: Label =
 
 pub(crate) static REQUESTS: Counter<3> = Counter::new(
     "novacron_api_requests_total",
-    "API requests that have been answered.",
+    "API requests that have received a response.",
     [
         PROTOCOL,
         METHOD,
         Label {
             name: "code",
-            values: "the gRPC status code, such as `OK` or `NOT_FOUND`; REST answers are mapped to the same codes",
+            values: "the gRPC status code, such as `OK` or `NOT_FOUND`; REST responses are mapped to the same codes",
         },
     ],
 );
@@ -173,7 +173,7 @@ static OPEN: Gauge<0> =
     Gauge::new("novacron_operations_open", "Operations that have not ended.", []);
 static STUCK: Gauge<0> = Gauge::new(
     "novacron_operations_stuck",
-    "Operations that are stuck: someone must retry, resume or abandon them.",
+    "Operations that are stuck: a user must retry, resume or abandon them.",
     [],
 );
 static LOCKS: Gauge<0> = Gauge::new("novacron_locks_held", "Locks that are held.", []);

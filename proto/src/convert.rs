@@ -46,7 +46,7 @@ impl From<Outcome> for v1::Outcome {
 }
 
 /// Returns the `key` of a change. Stored outcomes hold only one part of a compound row key, so that part is used.
-#[expect(clippy::wildcard_enum_match_arm, reason = "outcomes name all other rows as events do")]
+#[expect(clippy::wildcard_enum_match_arm, reason = "other rows use the same key as events")]
 fn change_key(row: &RowKey, object: &str) -> String {
     match row {
         RowKey::Snapshot((_, name)) | RowKey::Lock((_, name)) => name.to_string(),

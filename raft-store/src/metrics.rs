@@ -15,7 +15,7 @@ const FOLLOWER: Label = Label { name: "follower", values: "the follower's name" 
 /// Time on the leader from receiving a proposal to applying it.
 pub(crate) static COMMIT: Histogram<0> = Histogram::new(
     "novacron_raft_commit_duration_seconds",
-    "Time from the proposal of a command to this node as the leader until a majority had it on disk and it was applied.",
+    "Time from proposing a command until a majority had it on disk and it was applied. Measured on the leader.",
     [],
     SECONDS,
 );
@@ -31,7 +31,7 @@ static LEADER_CHECKS: Counter<1> = Counter::new(
 );
 pub(crate) static SYNC: Histogram<0> = Histogram::new(
     "novacron_log_sync_duration_seconds",
-    "Time to write and sync a batch of log entries. Nothing is acknowledged before.",
+    "Time to write and sync a batch of log entries. Entries are acknowledged only after the sync.",
     [],
     SYNC_SECONDS,
 );
@@ -88,7 +88,7 @@ static FAILURE_TOLERANCE: Gauge<0> = Gauge::new(
     [],
 );
 static EVENTS: Gauge<0> =
-    Gauge::new("novacron_events_kept", "Events kept, from which a watch can resume.", []);
+    Gauge::new("novacron_events_kept", "Retained events, from which a watch can resume.", []);
 
 /// All metrics of the store.
 pub static INVENTORY: &[MetricDesc] = &[

@@ -4,7 +4,7 @@
 //! The previous release comes from git. The next one is this one with one more field and one more resource; see
 //! `scripts/release-source`. More histories: `HISTORY_SEEDS=300 scripts/cargo-all test --test releases`
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a panic fails the test")]
-#![allow(clippy::wildcard_enum_match_arm, reason = "tests pick the variants they are about")]
+#![allow(clippy::wildcard_enum_match_arm, reason = "tests match only some variants")]
 #![allow(dead_code, reason = "other test programs use the rest of the shared modules")]
 
 #[path = "../../domain/tests/state_machine/random_cluster.rs"]

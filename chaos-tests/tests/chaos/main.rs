@@ -1,6 +1,6 @@
 //! Faults on clusters of real processes.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "tests fail by panicking")]
-#![allow(clippy::print_stdout, reason = "figures for the reader of a test's output")]
+#![allow(clippy::print_stdout, reason = "tests print their measurements")]
 
 mod fixture;
 mod full_disk;

@@ -3,7 +3,7 @@
 //! The cluster consists of real processes. Mocks on this machine replace AWS, Azure, Google, Hetzner and Proxmox VE. A
 //! proxy in front of each injects every kind of cloud fault, and gives the responses in `scene`.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "tests fail by panicking")]
-#![allow(clippy::print_stdout, reason = "it takes minutes, and says how far it is")]
+#![allow(clippy::print_stdout, reason = "this long test prints its progress")]
 
 mod cloud;
 #[path = "../../../drivers/cloud/tests/aws/ec2.rs"]

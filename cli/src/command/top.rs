@@ -137,7 +137,7 @@ async fn show(
 
 impl Screen {
     /// Handles a key. Returns whether to quit.
-    #[expect(clippy::wildcard_enum_match_arm, reason = "the enum is another crate's")]
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the enum belongs to another crate")]
     fn press(&mut self, key: KeyEvent) -> bool {
         if key.modifiers.contains(KeyModifiers::CONTROL) && key.code == KeyCode::Char('c') {
             return true;

@@ -13,10 +13,7 @@ use crate::{
 /// A command about a project.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[expect(
-    clippy::large_enum_variant,
-    reason = "projects are seldom changed, and a command lives for a moment"
-)]
+#[expect(clippy::large_enum_variant, reason = "project commands are rare and short-lived")]
 pub enum ProjectCommand {
     /// Create a project.
     Create {

@@ -1,6 +1,6 @@
 //! Black-box tests of the state machine: golden encodings, transition tables, transcripts and properties.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a panic fails the test")]
-#![allow(clippy::wildcard_enum_match_arm, reason = "tests pick the variants they are about")]
+#![allow(clippy::wildcard_enum_match_arm, reason = "tests match only some variants")]
 
 mod absence;
 mod adopt;

@@ -3,8 +3,8 @@
 //!
 //! The script sets `CLOUDS_AWS` to moto's URL and `CLOUDS_PYTHON` to a Python with boto3. The tests use boto3 to read
 //! back what the driver has created.
-#![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
-#![allow(clippy::print_stdout, reason = "one that cannot run says so")]
+#![allow(clippy::unwrap_used, reason = "a panic fails the test")]
+#![allow(clippy::print_stdout, reason = "a skipped test prints the reason")]
 
 #[path = "aws/ec2.rs"]
 mod ec2;

@@ -3,8 +3,8 @@
 //!
 //! The script sets `CLOUDS_AZURE` to the mock's URL and `CLOUDS_PYTHON` to a Python with Microsoft's clients. These
 //! first validate the mock, then read back what the driver has created.
-#![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
-#![allow(clippy::print_stdout, reason = "one that cannot run says so")]
+#![allow(clippy::unwrap_used, reason = "a panic fails the test")]
+#![allow(clippy::print_stdout, reason = "a skipped test prints the reason")]
 
 use std::{
     collections::BTreeMap,

@@ -2,8 +2,8 @@
 //! `scripts/clouds cargo test -p novacron-driver-cloud --test openstack`.
 //!
 //! The script sets `CLOUDS` to their directory. OpenStack's own client reads back what the driver has created.
-#![allow(clippy::unwrap_used, clippy::panic, reason = "a test that cannot go on fails")]
-#![allow(clippy::print_stdout, reason = "one that cannot run says so")]
+#![allow(clippy::unwrap_used, clippy::panic, reason = "a panic fails the test")]
+#![allow(clippy::print_stdout, reason = "a skipped test prints the reason")]
 
 use std::{
     collections::BTreeMap,

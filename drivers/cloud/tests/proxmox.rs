@@ -3,8 +3,8 @@
 //!
 //! The script sets `CLOUDS_PROXMOX` to fakepve's URL, `CLOUDS_PROXMOX_CERTIFICATE` to its certificate file, and
 //! `CLOUDS_PYTHON` to a Python with proxmoxer. The tests use proxmoxer to read back what the driver has created.
-#![allow(clippy::unwrap_used, clippy::panic, reason = "a test that cannot go on fails")]
-#![allow(clippy::print_stdout, reason = "one that cannot run says so")]
+#![allow(clippy::unwrap_used, clippy::panic, reason = "a panic fails the test")]
+#![allow(clippy::print_stdout, reason = "a skipped test prints the reason")]
 
 #[path = "proxmox/pve.rs"]
 mod pve;

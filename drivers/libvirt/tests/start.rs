@@ -1,5 +1,5 @@
 //! The driver exits at once with a clear message if its options are wrong.
-#![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
+#![allow(clippy::unwrap_used, reason = "a panic fails the test")]
 
 use std::process::Command;
 

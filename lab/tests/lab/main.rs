@@ -1,6 +1,6 @@
 //! Real processes, and real VMs where the machine can run them.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "tests fail by panicking")]
-#![allow(clippy::print_stdout, reason = "figures for the reader of a test's output")]
+#![allow(clippy::print_stdout, reason = "tests print their measurements")]
 
 mod consoles;
 mod dashboard;

@@ -77,7 +77,7 @@ async fn readiness(store: Store) -> Response {
 }
 
 /// Converts a status to a REST error: `{"code", "message", "details"}`.
-#[expect(clippy::wildcard_enum_match_arm, reason = "the enum is another crate's")]
+#[expect(clippy::wildcard_enum_match_arm, reason = "the enum belongs to another crate")]
 pub(super) fn response(status: &Status) -> Response {
     let code = match status.code() {
         Code::InvalidArgument => StatusCode::BAD_REQUEST,
@@ -254,7 +254,7 @@ fn bad_request<'a>(fields: impl Iterator<Item = (&'a String, &'a String)>) -> Va
     })
 }
 
-#[expect(clippy::wildcard_enum_match_arm, reason = "the enum is another crate's")]
+#[expect(clippy::wildcard_enum_match_arm, reason = "the enum belongs to another crate")]
 fn detail(detail: ErrorDetail) -> Option<Value> {
     match detail {
         ErrorDetail::ErrorInfo(found) => Some(info(&found.reason)),

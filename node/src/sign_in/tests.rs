@@ -20,7 +20,7 @@ use super::{
 use crate::clock::wall_ms;
 
 #[path = "../../tests/api/identity.rs"]
-#[allow(dead_code, reason = "other tests need more of it")]
+#[allow(dead_code, reason = "other tests use the rest of this module")]
 mod identity;
 
 /// An issuer's signing key.

@@ -85,7 +85,7 @@ fn validation(algorithm: Algorithm, expected: &Expected) -> Validation {
     validation
 }
 
-#[expect(clippy::wildcard_enum_match_arm, reason = "the enum is another crate's")]
+#[expect(clippy::wildcard_enum_match_arm, reason = "the enum belongs to another crate")]
 fn describe(error: &Error) -> String {
     match error.kind() {
         ErrorKind::InvalidSignature => "has a wrong signature".to_owned(),

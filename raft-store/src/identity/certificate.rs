@@ -26,7 +26,7 @@ pub fn request_key_digest(request_pem: &str) -> Result<Digest, IdentityError> {
 ///
 /// # Errors
 /// If the certificate does not belong to a node of `cluster`.
-#[expect(clippy::wildcard_enum_match_arm, reason = "the enum is another crate's")]
+#[expect(clippy::wildcard_enum_match_arm, reason = "the enum belongs to another crate")]
 pub(crate) fn peer_node(der: &[u8], cluster: ClusterId) -> Result<NodeId, IdentityError> {
     use x509_parser::prelude::GeneralName;
     let (_, parsed) = x509_parser::parse_x509_certificate(der).map_err(read_error)?;

@@ -158,7 +158,7 @@ impl Core {
     }
 
     /// Forwards a proposal to the leader.
-    #[expect(clippy::wildcard_enum_match_arm, reason = "the enum is another crate's")]
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the enum belongs to another crate")]
     async fn propose_at(&self, leader: NodeId, propose: &Propose) -> Proposed {
         let Some(address) = self.pool.address(leader) else { return Proposed::NotLeader(None) };
         let mut request = self.pool.request(leader, wire::pack(propose));

@@ -14,7 +14,7 @@ use crate::{
 };
 
 /// Creates a VM whose disks start from a snapshot.
-#[expect(clippy::too_many_arguments, reason = "they are the fields of the command")]
+#[expect(clippy::too_many_arguments, reason = "the arguments are the command's fields")]
 pub(super) fn begin(
     draft: &mut Draft,
     id: VmId,

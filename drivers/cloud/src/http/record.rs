@@ -13,29 +13,29 @@ use super::Response;
 use crate::Kind;
 
 const PROVIDER: Label = Label { name: "provider", values: "the provider's kind, such as `aws`" };
-const CALL: Label = Label { name: "call", values: "what drivers ask a cloud for, about 20 a kind" };
+const CALL: Label = Label { name: "call", values: "the API call; there are about 20 per kind of provider" };
 
 static CALLS: Counter<3> = Counter::new(
     "novacron_cloud_calls_total",
-    "Requests to the APIs of clouds that have ended.",
+    "Cloud API requests that have ended.",
     [
         PROVIDER,
         CALL,
         Label {
             name: "outcome",
-            values: "`ok`; `refused` with a status of 400 or more; `throttled`; `transient` and `ambiguous` for no usable answer, to a read and to a change; `held_back`, not sent because too many wait or the cloud does not answer; `given_up` when nobody waited any more",
+            values: "`ok`; `refused` for a status of 400 or more; `throttled`; `transient` if a read got no usable response, `ambiguous` if a change got none; `held_back` if it was not sent because too many requests are waiting or the cloud is unreachable; `given_up` if the caller stopped waiting",
         },
     ],
 );
 static CALL_SECONDS: Histogram<2> = Histogram::new(
     "novacron_cloud_call_duration_seconds",
-    "Time from sending a request to a cloud's API to the end of its answer, or to giving up.",
+    "Time from sending a cloud API request until its response ended or the caller stopped waiting.",
     [PROVIDER, CALL],
     SECONDS,
 );
 pub(super) static BREAKERS: UpDownCounter<2> = UpDownCounter::new(
     "novacron_cloud_breakers_open",
-    "Regions of clouds that this node leaves alone because they did not answer 5 requests in a row.",
+    "Cloud regions whose circuit breaker is open on this node, after 5 requests in a row got no response.",
     [PROVIDER, Label { name: "region", values: "the regions of the cluster's providers" }],
 );
 

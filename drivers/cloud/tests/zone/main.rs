@@ -1,6 +1,6 @@
 //! Tests of the zone driver against a simulated cloud with faults, on tokio's paused clock. `aws` and `openstack` use
 //! the real drivers, against scripted responses.
-#![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
+#![allow(clippy::unwrap_used, reason = "a panic fails the test")]
 
 mod adopts;
 mod aws;

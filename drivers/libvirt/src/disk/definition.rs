@@ -11,7 +11,7 @@ use quick_xml::{
 use crate::disk::layer::{self, Disk};
 
 /// Points each disk at its current top layer, and removes `backingStore` elements: libvirt detects the chain itself.
-#[expect(clippy::wildcard_enum_match_arm, reason = "the enum is another crate's")]
+#[expect(clippy::wildcard_enum_match_arm, reason = "the enum belongs to another crate")]
 pub(crate) fn with_top_layers(definition: &str) -> Result<String, DriverError> {
     let mut reader = Reader::from_str(definition);
     let mut writer = Writer::new(Vec::new());

@@ -4,7 +4,7 @@ use drivers::{DriverError, ErrorKind};
 use virt::error::{Error, ErrorNumber};
 
 /// Classifies a libvirt error.
-#[expect(clippy::wildcard_enum_match_arm, reason = "the enum is another crate's")]
+#[expect(clippy::wildcard_enum_match_arm, reason = "the enum belongs to another crate")]
 pub(crate) fn libvirt(error: &Error) -> DriverError {
     if is_locked(error.message()) {
         // A constant message, so that the same failure is not reported repeatedly.

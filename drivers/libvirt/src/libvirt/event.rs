@@ -1,5 +1,5 @@
 //! libvirt's lifecycle events. The virt crate has no safe API for them.
-#![allow(unsafe_code, reason = "libvirt's callbacks are C")]
+#![allow(unsafe_code, reason = "libvirt's callbacks are C functions")]
 
 use std::{
     collections::{HashMap, HashSet},

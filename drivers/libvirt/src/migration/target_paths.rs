@@ -65,7 +65,7 @@ impl TargetPaths {
     }
 
     /// Returns the live definition with these paths.
-    #[expect(clippy::wildcard_enum_match_arm, reason = "the enum is another crate's")]
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the enum belongs to another crate")]
     pub(crate) fn apply(&self, live: &str) -> Result<String, DriverError> {
         let mut reader = Reader::from_str(live);
         let mut writer = Writer::new(Vec::new());

@@ -115,7 +115,7 @@ fn alert_subject_name(state: &State, of: AlertSubject) -> &str {
 }
 
 /// Returns the verb for a change, such as `created` or `deleted`.
-#[allow(clippy::wildcard_enum_match_arm, reason = "any resource can be said to have changed")]
+#[allow(clippy::wildcard_enum_match_arm, reason = "`changed` is a valid verb for any resource")]
 pub(super) fn verb(event: &Event, change: &Change) -> &'static str {
     let since = |wall_ms: u64, verb| if wall_ms == event.wall_ms { verb } else { "changed" };
     if change.is_delete() {
