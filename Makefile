@@ -11,10 +11,10 @@ build: ## Build the binary `novacron` (debug).
 	cargo build
 
 .PHONY: package
-package: ## A Debian package and an archive for Debian 12 and 13, of release binaries, in target/package. PROGRAMS=… VERSION=…
+package: ## A Debian package and an archive for Debian 12 and 13, in target/package. PROFILE=no halves the build time; PROGRAMS=… VERSION=…
 	$(if $(PROGRAMS),,scripts/package --check)
-	$(if $(PROGRAMS),,cargo build --release -p novacron -p novacron-driver-libvirt -p novacron-guard)
-	scripts/package
+	$(if $(PROGRAMS),,scripts/release-build)
+	PROGRAMS=$(or $(PROGRAMS),target/optimised) scripts/package
 
 .PHONY: package-test
 package-test: ## Install the package on fresh Debian 12 and 13 roots, reboot, upgrade and remove it with a VM running; needs root. PROGRAMS=… RELEASES=…
@@ -116,11 +116,13 @@ debian: ## Build a standard Debian 12 disk image from packages, boot it as a VM 
 	DEBIAN_IMAGE=$(CURDIR)/target/machine/debian.qcow2 cargo test -p novacron-lab --test lab -- --ignored --nocapture an_ordinary_debian
 
 .PHONY: bench
-bench: ## How fast it is, beside etcd, Incus, virsh and the disk: writes docs/benchmarks.md. About 40 minutes, or some rows with ROWS=1,2; real guests need root.
+bench: ## Compare the package's programs with etcd, Incus, virsh and the disk; writes docs/benchmarks.md. About 40 minutes after the build; real guests need root. ROWS=1,2 PROFILE=no
 	scripts/packages
 	scripts/peers
-	cargo build --release -p novacron -p novacron-benchmarks -p novacron-lab -p novacron-driver-libvirt
-	PATH="$(CURDIR)/target/peers/usr/bin:$$PATH" target/release/benchmarks $(if $(ROWS),--row $(ROWS)) --page docs/benchmarks.md --json docs/benchmarks.json
+	scripts/release-build
+	cargo build --release -p novacron-benchmarks -p novacron-lab
+	cp target/release/{benchmarks,novacron-driver-simulator,novacron-lab-{power,reaper,rpc-proxy,watchdog}} target/optimised/
+	PATH="$(CURDIR)/target/peers/usr/bin:$$PATH" target/optimised/benchmarks $(if $(ROWS),--row $(ROWS)) --page docs/benchmarks.md --json docs/benchmarks.json
 
 .PHONY: bench-growth
 bench-growth: ## Measure scaling with nodes, VMs and network latency, and write docs/growth.md; the latency row needs root. About 15 minutes; ROWS=2 selects rows.
