@@ -50,7 +50,7 @@ pub struct Rental {
     pub provider: ProviderId,
     /// The project that it is for.
     pub project: Name,
-    /// Together with the VM's id, the idempotency key under which the machine is rented; see [`Rental::key`].
+    /// The log entry that rented it. With the VM's id it forms the idempotency key; see [`Rental::key`].
     pub since: Fence,
     /// Its type, as the provider names it.
     pub machine: String,
@@ -60,10 +60,10 @@ pub struct Rental {
     pub vcpus: u32,
     /// Its price, millionths of the cluster's currency. For a spot machine it is the price at which it was rented.
     pub price_micros_per_hour: u64,
-    /// The terms of a spot machine; `None` for an ordinary one.
+    /// The terms of a spot machine; `None` for an on-demand one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub spot: Option<Spot>,
-    /// The cost of the VM's current machine, if it changes to this one at its next start.
+    /// After a resize: the cost of the old machine type, which applies until the VM restarts on this one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub until_start: Option<Spend>,
 }
@@ -72,7 +72,7 @@ pub struct Rental {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Spot {
-    /// The price of an ordinary machine of the same type, millionths of the cluster's currency.
+    /// The price of an on-demand machine of the same type, millionths of the cluster's currency.
     pub ordinary_micros_per_hour: u64,
     /// The provider may charge at most this, millionths of a US dollar: the price can rise while the machine is rented.
     pub dollar_max_micros_per_hour: u64,
@@ -119,7 +119,7 @@ impl Amount for Spend {
 }
 
 impl Rental {
-    /// The name under which a shortage of this machine is recorded. Spot and ordinary machines of a type run out
+    /// The name under which a shortage of this machine is recorded. Spot and on-demand machines of a type run out
     /// separately.
     #[must_use]
     pub fn backoff_key(&self) -> String {

@@ -29,7 +29,7 @@ impl Prices {
         set.copied().unwrap_or_else(|| self.adjust(offer.price_micros_per_hour, currency))
     }
 
-    /// The price of a spot machine of this type. Prices set by hand apply only to ordinary machines.
+    /// The price of a spot machine of this type. Prices set by hand apply only to on-demand machines.
     #[must_use]
     pub fn of_spot(&self, offer: &Offer, currency: &Currency) -> u64 {
         self.adjust(offer.spot_price_micros_per_hour, currency)

@@ -1,4 +1,4 @@
-//! Splits a disk for a multipart upload.
+//! Reads one part of a disk for a multipart upload.
 
 use std::fmt::Display;
 

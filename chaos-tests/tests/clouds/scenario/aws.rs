@@ -107,7 +107,7 @@ pub async fn stopped_and_restarted(run: &Run) {
     vm.await_phase("running").await;
 }
 
-/// Makes EC2 refuse requests for spot prices. The ordinary machine types must be offered all the same.
+/// Makes EC2 refuse requests for spot prices. The on-demand machine types must be offered all the same.
 pub fn refuse_spot_prices(run: &Run) -> Arc<Rule> {
     let cloud = run.cloud("aws");
     let body = cloud.vendor.refusal("InvalidParameterValue", "Invalid value for StartTime.");

@@ -13,7 +13,8 @@ use super::Response;
 use crate::Kind;
 
 const PROVIDER: Label = Label { name: "provider", values: "the provider's kind, such as `aws`" };
-const CALL: Label = Label { name: "call", values: "the API call; there are about 20 per kind of provider" };
+const CALL: Label =
+    Label { name: "call", values: "the API call; there are about 20 per kind of provider" };
 
 static CALLS: Counter<3> = Counter::new(
     "novacron_cloud_calls_total",

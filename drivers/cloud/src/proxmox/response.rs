@@ -47,7 +47,7 @@ struct Envelope {
     errors: BTreeMap<String, String>,
 }
 
-/// Returns a response's data, or converts its refusal into an error.
+/// Returns a response's data, or converts an error response into an error.
 pub(super) fn into_data(response: &Response, mutates: bool) -> Result<Value, DriverError> {
     // A refused token gets a response without a body.
     let Ok(envelope) = serde_json::from_slice::<Envelope>(&response.body) else {
@@ -61,7 +61,7 @@ pub(super) fn into_data(response: &Response, mutates: bool) -> Result<Value, Dri
     Err(classify(envelope.status, &text, mutates))
 }
 
-/// Classifies a refusal by its status and message.
+/// Classifies an error response by its status and message.
 pub(super) fn classify(status: u16, text: &str, mutates: bool) -> DriverError {
     let text = text.trim().replace('\n', " ");
     let lower = text.to_ascii_lowercase();
@@ -69,11 +69,11 @@ pub(super) fn classify(status: u16, text: &str, mutates: bool) -> DriverError {
     let kind = match (status, known) {
         (_, Some((_, kind))) => *kind,
         (401, None) => ErrorKind::Auth,
-        // Includes a missing privilege, which is not `Auth`: the token is valid, and other VMs may not need it.
+        // On a write, 403 is `Permanent` too: the token is valid, and other VMs may not need the missing privilege.
         (..=500, None) if mutates => ErrorKind::Permanent,
         (403, None) => ErrorKind::Auth,
         (..=500, None) => ErrorKind::Transient,
-        // One node could not reach the other.
+        // Above 500, such as 595: one Proxmox node could not forward the request to another.
         (_, None) if mutates => ErrorKind::Ambiguous,
         (_, None) => ErrorKind::Transient,
     };
@@ -91,7 +91,7 @@ pub(super) fn number<'de, D: Deserializer<'de>>(from: D) -> Result<u64, D::Error
     to_integer(&value).ok_or_else(|| D::Error::custom(format!("{value} is not an integer")))
 }
 
-/// The whole part of a number.
+/// The integer part of a number. Null counts as 0.
 pub(super) fn to_integer(value: &Value) -> Option<u64> {
     let read = |text: &str| text.split('.').next()?.parse().ok();
     match value {
