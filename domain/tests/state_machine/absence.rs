@@ -1,4 +1,6 @@
-//! Absences that nodes announce: how long a host is not marked lost, and which deadline its guard can rely on.
+//! Planned absences. A node that stops for maintenance announces how long its hosts will be away, so that they are not
+//! marked lost. The lease must outlast the deadline of the host's guard, the process that kills guests when the lease
+//! is not renewed.
 
 use novacron_domain::{
     Fence,
@@ -223,7 +225,7 @@ enum Step {
     Renew,
     Leave(u64),
     Grant,
-    /// The guard gets the current lease, and the node reports that.
+    /// The guard takes its deadline from the current lease, and the node reports that.
     Guard,
 }
 
@@ -238,7 +240,8 @@ fn step() -> impl Strategy<Value = Step> {
 }
 
 proptest! {
-    /// The lease lasts until every deadline that a guard was given, so its guests have ended before a failover starts.
+    /// A guard kills its guests at its deadline and a failover starts when the lease ends. So the lease must last until
+    /// every deadline that the guard was given, or a guest could run twice.
     #[test]
     fn a_lease_never_ends_before_the_deadline_of_its_guard(steps in prop::collection::vec(step(), 1..40)) {
         let mut world = World::new();

@@ -188,7 +188,7 @@ fn rented(machine: &str, (vcpus, memory_mib): (u32, u32), price_max: u64) -> Ado
     Adoption { spec: spec.into(), macs: Vec::new(), host: id(11), ..adoption(id(7)) }
 }
 
-/// Like `adopt_with`, but in a cluster with a provider whose zones support adoption.
+/// Like `adopt_with`, but in a cluster with a cloud provider whose zone (host 11) supports adoption.
 fn adopt_rented(has_any_size: bool, request: Adoption) -> (World, Result<(), Rejected>) {
     let (mut world, _) = adopt_with(|adoption| adoption.host = id(99));
     world.add_provider();
@@ -207,7 +207,7 @@ fn adopt_rented(has_any_size: bool, request: Adoption) -> (World, Result<(), Rej
 }
 
 #[test]
-fn a_machine_of_a_provider_counts_as_rented() {
+fn adopted_cloud_machine_counts_towards_spending() {
     for (has_any_size, machine, size, expected) in [
         (false, "m2", (2, 1_024), Ok(30_000)),
         (false, "m2", (1, 512), Ok(30_000)),

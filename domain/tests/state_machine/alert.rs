@@ -382,7 +382,7 @@ fn provider_problems_raise_alerts() {
         let firing_alerts: Vec<_> = firing_alerts.map(|alert| alert.name.clone()).collect();
         assert_eq!(firing_alerts, expected, "{rule_name}");
     };
-    // A zone without a node is not a lost host.
+    // A provider's zone is stored as a host, but is not reported as lost when no node manages it.
     check(&mut world, "lost", &[]);
     check(&mut world, "unattended", &["z11", "z12"]);
     check(&mut world, "refused", &[]);
@@ -405,7 +405,7 @@ fn provider_problems_raise_alerts() {
     check(&mut world, "unattended", &[]);
 }
 
-/// A new project may reuse the name. In protocol 4 it inherits the alerts.
+/// A new project may reuse the name and must not inherit the alerts. In protocol 4 it does.
 #[test]
 fn alerts_of_a_deleted_project_belong_to_the_cluster() {
     for (protocol, expected) in [(4, Some(name("red"))), (5, None)] {

@@ -1,4 +1,5 @@
-//! Canary VMs: which host gets the next one, and how failures are counted.
+//! Canaries, the short-lived VMs that test each host in turn: which host gets the next one, and how failures are
+//! counted.
 
 use novacron_domain::{
     alert::{AlertState, Subject},
@@ -114,7 +115,7 @@ fn hosts_get_a_canary_in_rotation() {
     assert!(world.state.host_with_canary_due().is_none());
 }
 
-/// A canary in a zone would rent a machine each time.
+/// A provider's zone is stored as a host, but each canary there would rent a machine and cost money.
 #[test]
 fn zones_get_no_canary() {
     let mut world = world();

@@ -1,4 +1,5 @@
-//! The data key: only one exists, its version only grows, and a rotation reseals every secret.
+//! The data key, which encrypts (seals) stored secrets: only one exists, its version only grows, and a rotation reseals
+//! every secret.
 
 use novacron_domain::{
     Revision,

@@ -1,4 +1,5 @@
-//! Disk moves: at every step, exactly one copy is current and has all written data.
+//! Moves of disks between hosts and pools. At every step exactly one copy is current and has all written data. A
+//! running guest pivots (switches) to the new copy once that has caught up.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -234,7 +235,7 @@ fn invalid_or_cancelled_move_leaves_the_disks_in_place() {
     assert_eq!(row.pool, Some(name("a")));
 }
 
-/// A backup does not show how far a move progressed afterwards.
+/// A backup does not show whether the guest pivoted afterwards, so neither copy may be removed.
 #[test]
 fn copy_that_may_be_current_survives_a_recovery() {
     for owner in [VOLUME(), DISKS()] {
@@ -297,7 +298,7 @@ fn orphaned_volume(from: Option<&str>, to: Option<&str>) -> World {
 }
 
 #[test]
-fn a_volume_outlives_the_host_that_moved_it() {
+fn volume_survives_the_loss_of_its_host_during_a_move() {
     let remove = || Command::Host(HostCommand::Remove { host: id(1) });
     let end = |world: &mut World| {
         if let Some(errand) = copy_task(world) {

@@ -325,7 +325,8 @@ fn snapshot_cannot_be_deleted_until_its_clone_is_created() {
     world.admin(delete()).unwrap();
 }
 
-/// A model of a disk on a host: for each layer, its backing layer and the last value written to it.
+/// A model of a disk's chain of copy-on-write layers: for each layer, its backing layer and the last value written to
+/// it.
 #[derive(Default)]
 struct Stack(BTreeMap<Layer, (Option<Layer>, Option<u32>)>);
 
@@ -395,7 +396,7 @@ proptest! {
     /// After any sequence of snapshots, rollbacks, deletions and merges, each snapshot has the data from when it was
     /// taken, and the guest reads what it wrote last.
     #[test]
-    fn snapshots_keep_what_was_written(steps in prop::collection::vec((0_u8..4, 0_usize..4), 1..40)) {
+    fn snapshots_keep_their_data(steps in prop::collection::vec((0_u8..4, 0_usize..4), 1..40)) {
         let mut world = running(&[(1, 1)]);
         let mut stack = Stack([(Layer::FIRST, (None, None))].into());
         let (mut current, mut kept) = (None, BTreeMap::new());

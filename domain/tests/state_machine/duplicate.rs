@@ -32,10 +32,10 @@ pub fn restored(mut world: World) -> World {
     world
 }
 
-/// A VM may have been allowed to rent after the backup. If its project may not rent at all, it does not wait for
-/// providers.
+/// After the backup was taken, the VM may have moved to a rented machine, so it waits until the provider's zones are
+/// inspected. It does not wait if its project may not rent.
 #[test]
-fn a_vm_waits_for_the_providers_that_its_project_may_use() {
+fn restored_vm_waits_for_providers_that_its_project_may_use() {
     for is_offered in [true, false] {
         let mut world = World::new();
         world.add_provider();

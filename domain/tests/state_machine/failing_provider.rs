@@ -14,7 +14,7 @@ use crate::world::{World, id, name, rented_spec, spec};
 const ZONE: u128 = 11;
 const LOCAL_HOST: u128 = 1;
 
-/// A cluster with one worker and a zone that a node drives.
+/// A cluster with one worker for VM operations, and a provider's zone (stored as a host) whose lease a node holds.
 fn world_with_zone() -> World {
     let mut world = World::new();
     world.add_provider();

@@ -209,7 +209,7 @@ fn ip_addresses_are_kept_only_while_the_guest_runs() {
 
 /// A command with a field that older nodes cannot decode requires protocol 5.
 #[test]
-fn new_fields_wait_for_their_protocol() {
+fn new_spec_fields_require_protocol_5() {
     let compressed: &[u8] = &[0x1f, 0x8b, 0, 0xff];
     for (spec, expected) in [
         (spec(), 4),

@@ -51,7 +51,8 @@ fn smaller(n: u128) -> Command {
     })))
 }
 
-/// Older nodes read these bytes, and the history's hash covers them.
+/// Golden encoding of a physical host's row. Older nodes read these bytes, and the hash by which nodes compare their
+/// histories covers them.
 #[test]
 fn rows_of_machines_keep_their_bytes() {
     let mut world = World::at_protocol(5);
@@ -120,7 +121,7 @@ fn run(world: &mut World, vm: u128, host: u128) {
 }
 
 #[test]
-fn expired_lease_makes_a_machine_lost_and_a_zone_unattended() {
+fn expired_lease_makes_a_physical_host_lost_and_a_zone_unmanaged() {
     let cases = [
         (false, Status::Lost, Phase::Unknown, false),
         (true, Status::Unattended, Phase::Running, true),
@@ -154,7 +155,8 @@ fn expired_lease_makes_a_machine_lost_and_a_zone_unattended() {
     }
 }
 
-/// Another node takes over the zones once no call of the removed node can still take effect.
+/// A provider's zones are stored as hosts, but are not tied to a node. Another node takes them over once no call of the
+/// removed node can still take effect.
 #[test]
 fn node_that_drives_only_zones_can_be_removed() {
     for is_rented in [false, true] {

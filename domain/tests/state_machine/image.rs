@@ -68,7 +68,7 @@ fn root_disk_smaller_than_the_image_is_refused() {
 
 /// Each test host has 10,000 MiB of disk.
 #[test]
-fn the_disk_of_an_image_is_counted() {
+fn image_disk_size_counts_against_host_capacity() {
     let mut world = world(6_000);
     create(&mut world, 1, 0).unwrap();
     create(&mut world, 2, 0).unwrap();
@@ -107,7 +107,7 @@ fn existing_vms_are_recounted_when_their_image_is_measured() {
 
 /// Fields and label keys that protocol 4 cannot decode require protocol 5.
 #[test]
-fn new_fields_and_keys_wait_for_their_protocol() {
+fn new_fields_and_label_keys_require_protocol_5() {
     let label = |key: &str| {
         let labels = [(LabelKey::new(key).unwrap(), Some("x".to_owned()))].into();
         Command::Host(HostCommand::Label { host: id(1), labels })

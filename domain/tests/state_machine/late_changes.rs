@@ -1,4 +1,5 @@
-//! Disk changes that a host completes late, after the backup that was restored, or never.
+//! Disk changes that a host completes late or never, or that it completed after the backup from which the cluster was
+//! restored.
 
 use novacron_domain::{
     Applier,

@@ -1,4 +1,5 @@
-//! The record of a rented machine determines its price, how it reboots, and the types that it can change to.
+//! A driver's report about a rented machine (`MachineRecord`) determines its price, how it reboots, and the machine
+//! types that it can change to.
 
 use std::sync::Arc;
 

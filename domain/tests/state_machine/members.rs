@@ -38,7 +38,7 @@ fn stale_report_of_a_full_disk_stops_blocking_growth() {
 }
 
 #[test]
-fn a_voter_that_is_needed_is_not_removed() {
+fn voter_needed_for_quorum_is_not_removed() {
     let mut world = World::new();
     let voters = |needed: &[NodeId]| {
         let needed: BTreeSet<NodeId> = needed.iter().copied().collect();
@@ -94,7 +94,7 @@ fn leader_clock_is_clamped_to_that_of_the_majority() {
         }
         let state = &world.state;
         assert_eq!(state.wall_ms(state.now_ms, own), expected, "{own} and {reported:?}");
-        // The reported clocks advance with lease time.
+        // The reported clocks are extrapolated with lease time, the cluster's monotonic clock.
         assert_eq!(state.wall_ms(state.now_ms + 70, own + 70), expected + 70);
     }
 }

@@ -27,7 +27,8 @@ enum Actual {
     Nothing,
     /// Disks and no guest.
     Disks,
-    /// A guest. `life` grows with each boot, and whenever the guest resumes after it was copied.
+    /// A guest. Its incarnation number grows with each boot, and whenever it resumes after it was copied. A copy with a
+    /// lower number is stale.
     Guest {
         life: u32,
         executes: bool,
@@ -59,7 +60,8 @@ struct Host {
     actual: Actual,
     fence: Fence,
     calls: Vec<Call>,
-    /// The lease under which the guard lets guests run. `None` after the guard has killed them.
+    /// The lease under which the guard (the process that kills guests when the lease expires) lets guests run. `None`
+    /// after it has killed them.
     guard_lease: Option<Fence>,
 }
 
@@ -79,7 +81,7 @@ struct Model {
     guarded: bool,
     /// Whether the VM is stopped: only its disks are copied, and no guest runs.
     stopped: bool,
-    /// The `life` of the guest that ran last.
+    /// The incarnation of the guest that ran last.
     last_life: u32,
     /// For each host, whether the guest fails its liveness check there.
     unresponsive: [bool; 2],
@@ -255,7 +257,7 @@ impl Model {
         }
     }
 
-    /// Starts or resumes a guest with a new `life`, which makes all copies of it stale.
+    /// Starts or resumes a guest as a new incarnation, which makes all copies of it stale.
     fn new_life(&mut self) -> Actual {
         self.lives += 1;
         Actual::Guest { life: self.lives, executes: true }
@@ -540,9 +542,10 @@ impl Model {
             "the other host still has an instance"
         );
         for row in state.operations.values() {
-            // A migration cannot be rolled back after the switch, so a missed deadline makes it stuck.
+            // A migration cannot be rolled back after the switch to the target host, so a missed deadline makes it
+            // stuck.
             let switched = row.migration.as_ref().is_some_and(|row| row.step.is_past_switch());
-            // A failover is never given up either. Stuck only means that it is late.
+            // A failover is never rolled back either. Stuck only means that it is late.
             let forward = switched || row.kind == Kind::Failover;
             // A migration is also stuck if the guest could not migrate back.
             let is_returning = row.migration.as_ref().is_some_and(|row| row.back_to.is_some());
@@ -567,7 +570,7 @@ fn a_stopped_vm_moves_with_its_disks() {
 }
 
 #[test]
-fn a_migration_keeps_the_guest() {
+fn migration_does_not_restart_the_guest() {
     let mut model = Model::new();
     for count in 1..=3 {
         model.migrate(count);
@@ -716,7 +719,7 @@ fn explanation_names_the_unreachable_target() {
 
 /// Cancels the migration after each step, with one or two calls per host and round.
 #[test]
-fn every_step_can_be_undone() {
+fn migration_can_be_cancelled_at_every_step() {
     for rounds in 0..12 {
         for twice in [false, true] {
             for stopped in [false, true] {
@@ -786,7 +789,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 300, ..ProptestConfig::default() })]
 
     #[test]
-    fn at_most_one_guest_executes_under_any_faults(
+    fn at_most_one_guest_runs_under_any_faults(
         steps in prop::collection::vec((0_u8..35, any::<u8>()), 1..120),
         guarded: bool,
         stopped: bool,

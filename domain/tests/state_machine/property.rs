@@ -274,7 +274,7 @@ proptest! {
 
     /// A node that restarts from a snapshot at any point ends with the same state and history hash.
     #[test]
-    fn a_restored_node_agrees(steps in prop::collection::vec(step(), 1..60), cut in 0_usize..60) {
+    fn node_restored_from_a_snapshot_reaches_the_same_state(steps in prop::collection::vec(step(), 1..60), cut in 0_usize..60) {
         let mut world = World::new();
         let mut other = world.state.clone();
         let mut in_place = Applier::new(world.state.clone());
@@ -421,7 +421,7 @@ fn request_older_than_the_window_is_refused() {
     world.with_request_id(2, b"2", fresh, create(3)).unwrap();
 }
 
-/// A leader whose clock is behind the state's cannot turn lease time back.
+/// Lease time, the cluster's clock, is monotonic, even if a new leader's clock is behind.
 #[test]
 fn time_never_runs_backwards() {
     let mut world = World::new();

@@ -53,7 +53,7 @@ impl Rng {
     }
 }
 
-/// A label for the statistics, and a command. `None` stands for a tick.
+/// A label for the statistics, and the next command. `None` stands for a tick, which only advances the cluster's clock.
 type Next = (&'static str, Option<Command>);
 
 const TICK: Next = ("tick", None);
@@ -71,7 +71,7 @@ pub struct RandomCluster {
     applier: Applier,
     now_ms: u64,
     protocol: u32,
-    /// Whether it uses all commands. If not, its history is the same in every release.
+    /// Whether it uses commands added after the first release. If not, its history is the same in every release.
     uses_all: bool,
     /// Whether all actions of hosts succeed.
     is_healthy: bool,

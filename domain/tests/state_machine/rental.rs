@@ -1,4 +1,5 @@
-//! Rented machines: choice of the type, prices, limits and lifecycle.
+//! Machines rented from cloud providers: choice of the machine type, prices, limits and lifecycle. A provider's zone is
+//! stored as a host, and a VM that is placed there gets its own machine.
 
 use novacron_domain::{
     Revision, State,
@@ -226,7 +227,7 @@ fn prices_are_in_the_currency_that_was_chosen() {
 
 /// An unrelated command must not accept a large price change, which the admin has not reviewed.
 #[test]
-fn only_an_update_accepts_prices() {
+fn only_a_provider_update_accepts_changed_prices() {
     let (provider, region) = (id(1), "north".to_owned());
     for (command, accepts) in [
         (ProviderCommand::Update { provider, credentials: None, limit: None, etag: None }, true),
@@ -309,7 +310,7 @@ fn refused_machine_is_replaced_by_another_type_or_zone() {
     assert_eq!(machine(&world.state, 3).as_deref(), Some("m1 0.01/h"));
 }
 
-/// An earlier report may still be in flight when the deletion starts.
+/// A report that the machine is absent may predate the deletion, so only a confirmed release ends the rental.
 #[test]
 fn only_a_release_ends_a_rental() {
     let permanent_failure =
@@ -429,7 +430,7 @@ fn shrunk_vm_keeps_its_price_until_it_restarts() {
 }
 
 #[test]
-fn a_rented_vm_gets_another_machine_with_another_size() {
+fn resizing_a_rented_vm_changes_its_machine_type() {
     let mut world = with_provider();
     grant_default_zone(&mut world);
     run(&mut world, 1, rented_spec(90_000));
@@ -443,7 +444,7 @@ fn a_rented_vm_gets_another_machine_with_another_size() {
     assert_eq!(machine(&world.state, 1).as_deref(), Some("m1 0.01/h"));
 }
 
-/// After a recovery two clusters may claim the same machines, and no cloud refuses a stale fence.
+/// After a recovery the old cluster may still run and claim the same machines. Clouds do not check fencing tokens.
 #[test]
 fn after_a_recovery_nothing_is_rented_until_an_admin_confirms() {
     let mut world = with_provider();

@@ -1,4 +1,5 @@
-//! After a restore, hosts may have VMs that moved to them after the backup.
+//! Strays: after a restore, a host may have an instance of a VM that moved there after the backup, and that the state
+//! has on another host.
 
 use novacron_domain::{
     envelope::Command,

@@ -1,4 +1,5 @@
-//! Sessions: a code opens only one. Each belongs to one credential, and ends with it or when idle.
+//! Browser sessions. A one-time code opens a single session. Each session belongs to one credential, and ends with it
+//! or when idle.
 
 use novacron_domain::{
     credential::CredentialCommand,

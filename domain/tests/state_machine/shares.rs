@@ -144,7 +144,7 @@ fn one_project_fills_only_its_share_of_a_table() {
 }
 
 #[test]
-fn a_queue_that_one_project_has_filled_takes_other_projects_and_drains() {
+fn queue_filled_by_one_project_still_accepts_other_projects_and_host_drains() {
     let mut world = world();
     set(&mut world, Key::MigrationsQueuedMax, 3);
     (1..=3).for_each(|n| run_vm(&mut world, n, RED.0, 2));
@@ -184,7 +184,7 @@ fn a_batch_of_large_vms_leaves_watchers_time_to_read_recent_events() {
     apply_as(&mut applier, BLUE.1, create_volume(1, BLUE.0)).unwrap();
     assert!(applier.state().events.after(seen).is_ok());
 
-    // The ring stays bounded, during a burst and after it.
+    // The event buffer stays bounded, during a burst and after it.
     let weight = |applier: &Applier| -> usize {
         applier.state().events.iter().map(|event| event.weight_bytes()).sum()
     };

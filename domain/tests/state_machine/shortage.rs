@@ -1,4 +1,4 @@
-//! Shortages at a provider: what they close in a zone, and for how long.
+//! Capacity shortages at a provider: which machine types they make unavailable (closed) in a zone, and for how long.
 
 use novacron_domain::{
     envelope::Command,

@@ -100,7 +100,7 @@ fn preempted_vm_is_rebuilt_or_fails_with_a_reason() {
     let reason =
         "provider cloud took its spot machine back; its disks are made anew from the image";
     assert_eq!((operation.kind, operation.message.as_str()), (Kind::Failover, reason));
-    // This type is closed for spot machines for a while, but not for on-demand ones.
+    // After a preemption this machine type is not rented as spot for a while, but still on demand.
     place(&mut world, 1, ZONE);
     assert_eq!(machine(&world.state, 1).as_deref(), Some("m2 0.008/h"));
     assert!(world.state.instance_of(id(1)).unwrap().rental.as_ref().unwrap().since > before.since);

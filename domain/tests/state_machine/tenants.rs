@@ -335,7 +335,7 @@ fn members_use_only_offered_bridges_and_pools() {
 }
 
 #[test]
-fn members_narrow_the_hosts_by_offered_labels() {
+fn members_select_hosts_only_by_offered_labels() {
     let mut world = world();
     let offers = Offers { host_labels: [name("zone").into()].into(), ..Offers::default() };
     world.admin(limits("red", None, Some(offers))).unwrap();

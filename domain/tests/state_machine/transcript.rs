@@ -215,7 +215,7 @@ impl Interpreter {
             }
             ["queue", class] => return queue(&self.world.state, class),
             ["show", vm] => return show(&self.world.state, vm),
-            // Shows the VM's spare instance on another host.
+            // Shows the VM's secondary instance on another host.
             ["left", vm] => {
                 let state = &self.world.state;
                 let left = state.secondary_of(vm_id(vm)).map(|instance| {

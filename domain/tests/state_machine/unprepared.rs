@@ -54,7 +54,7 @@ fn only_a_vm_that_was_never_reported_leaves_its_lost_host() {
     }
 }
 
-/// The VM may have started after the backup.
+/// The VM may have started after the backup was taken, so placing it again could run it twice.
 #[test]
 fn a_restore_leaves_unreported_instances_on_their_hosts() {
     let mut world = World::new();

@@ -38,14 +38,14 @@ fn fail(world: &mut World, vm: u128, observed: Observed, permanent: bool, messag
 enum Step {
     Attach(u128),
     Detach(u128),
-    /// The guest does not release it.
+    /// A detach that fails because the guest does not release the volume.
     TryToDetach,
     Snapshot,
     Delete,
 }
 
 #[test]
-fn a_snapshot_keeps_its_volumes_or_says_why_not() {
+fn snapshot_reports_which_volumes_a_rollback_restores() {
     use Step::{Attach, Delete, Detach, Snapshot, TryToDetach};
     let cases: [(&[Step], Coverage); 10] = [
         (&[Attach(1), Snapshot], Coverage::Restored),
@@ -92,7 +92,7 @@ fn a_snapshot_keeps_its_volumes_or_says_why_not() {
     }
 }
 
-/// Volume 1 is in snapshot `s` of VM 1, and attached to VM 2.
+/// Detaches volume 1, which is in snapshot `s` of VM 1, and attaches it to VM 2.
 fn handed_over(mut world: World) -> World {
     detach(&mut world, 1).unwrap();
     finish(&mut world, 1);
@@ -202,7 +202,7 @@ fn a_guest_that_runs_on_after_a_permanent_failure_is_still_stopped() {
 }
 
 #[test]
-fn undoing_a_creation_does_not_delete_a_vm_that_must_stay() {
+fn undoing_a_creation_does_not_delete_a_protected_or_cloned_vm() {
     let cancel = Command::Operation(OperationCommand::Cancel { operation: id(101) });
     let abandon = Command::Operation(OperationCommand::Abandon { operation: id(101) });
     for (command, is_stuck, is_cloned, expected) in [

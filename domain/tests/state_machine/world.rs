@@ -25,7 +25,7 @@ use novacron_domain::{
 };
 use uuid::Uuid;
 
-/// The n-th id of a kind. Deterministic.
+/// The n-th UUID of a kind, so that tests are deterministic.
 pub fn id<K: TypedUuidKind>(n: u128) -> TypedUuid<K> {
     TypedUuid::from_untyped_uuid(Uuid::from_u128(n))
 }
@@ -143,7 +143,7 @@ pub fn check_refusal(before: &State, applied: &Applied) {
     assert_eq!(same, applied.state);
 }
 
-/// A state and its clocks.
+/// A test cluster: the state machine's state, and the lease time (the cluster's monotonic clock) of the next command.
 pub struct World {
     pub state: State,
     pub now_ms: u64,
@@ -264,7 +264,7 @@ impl World {
         }))
     }
 
-    /// Turns host `n` into a zone of the provider `cloud`.
+    /// Turns host `n` into a zone of the provider `cloud`. A provider's zone is stored as a host.
     pub fn make_zone(&mut self, n: u128) {
         if self.state.providers.is_empty() {
             self.add_provider();

@@ -1,4 +1,4 @@
-//! Adoption of a foreign VM through the API.
+//! Adoption through the API of a foreign VM, one that the cluster did not create.
 
 use client::{Client, Error, v1};
 use v1::{hosts_client::HostsClient, vms_client::VmsClient};
@@ -36,7 +36,7 @@ async fn foreign_vm_is_adopted_on_its_host() {
     let found = call!(client, VmsClient<_>, get_adoptable_vm, request).unwrap();
     assert_eq!((&*found.phase, found.lost.len()), ("running", 1));
 
-    // Losses must be accepted explicitly, and a dry run changes nothing.
+    // Features that the VM loses by adoption must be accepted explicitly, and a dry run changes nothing.
     let mutation = client.mutation().await.unwrap();
     let request = v1::AdoptVmRequest { mutation, host, domain, ..Default::default() };
     let refused = adopt(client, &request).await.unwrap_err();
@@ -59,7 +59,7 @@ async fn foreign_vm_is_adopted_on_its_host() {
     assert!(vm.adopted && vm.restart_needed && vm.host == "host-0001", "{vm:?}");
     assert_eq!(foreign(client).await, [""; 0]);
 
-    // After its next start it is an ordinary VM.
+    // After its next start it is like any other VM.
     let reboot = v1::RebootVmRequest {
         mutation: client.mutation().await.unwrap(),
         vm: "legacy".to_owned(),

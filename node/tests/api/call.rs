@@ -138,7 +138,7 @@ impl Reply {
             fields.remove("recoveryKey");
             fields.remove("code");
             fields.remove("expiresAt");
-            // A countdown.
+            // The time left on each guarded host counts down between reads.
             for guarded in
                 fields.get_mut("guardedHosts").and_then(Value::as_array_mut).into_iter().flatten()
             {

@@ -1,4 +1,5 @@
-//! Canaries on healthy hosts export their durations as metrics. Failures are tested in `domain/tests`.
+//! Canaries, the short-lived VMs that test each host in turn, export their durations as metrics. Failures are tested in
+//! `domain/tests`.
 
 use std::time::{Duration, Instant};
 

@@ -105,7 +105,7 @@ async fn streamed_change_behaves_like_its_unary_call() {
 
 /// The node stops during 200 concurrent sequences of changes. Each change is applied exactly once.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_stream_that_breaks_loses_nothing_and_repeats_nothing() {
+async fn broken_stream_applies_each_change_exactly_once() {
     const LOCKS: usize = 200;
     let mut lab = Lab::start(3, 0, 0).await;
     lab.await_voters(3).await;

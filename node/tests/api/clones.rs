@@ -72,7 +72,7 @@ async fn clone_does_not_take_the_addresses_of_its_origin() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn commands_for_all_disks_name_the_volumes_that_they_leave_out() {
+async fn clone_rollback_and_move_warn_about_skipped_volumes() {
     let lab = Lab::start(1, 1, 0).await;
     lab.image("tiny").await;
     let shell = Shell::new(&lab);

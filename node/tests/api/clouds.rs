@@ -158,7 +158,7 @@ async fn vm_gets_a_rented_machine_when_no_local_host_fits() {
     }
     shell.check("provider delete cloud", 1, "delete them first").await;
 
-    // The node that drives the zone stops, and another node takes over the same machine.
+    // The node that manages the provider's zone (stored as a host) stops, and another node takes over the same machine.
     let host = format!("host get cloud-{} -o json", rented[0].zone);
     let driver = async || {
         let text = shell.run(&host).await.1;

@@ -1,4 +1,5 @@
-//! Providers that refuse credentials for a while, and providers that are deleted too early.
+//! Providers that refuse credentials for a while, and providers that are deleted while they still have machines. A
+//! provider is closed (not used) while its credentials are refused.
 
 use client::{
     Client, Error,

@@ -94,7 +94,7 @@ async fn assert_done(client: &Client, outcome: Result<v1::Outcome, Error>) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_volume_outlives_its_vm_and_a_clone_its_origin() {
+async fn volumes_and_clones_survive_the_deletion_of_their_vm() {
     let lab = Lab::start(1, 2, 0).await;
     let client = &lab.client();
     lab.image("tiny").await;

@@ -283,7 +283,8 @@ async fn problems_that_block_renting_are_found() {
     let provider = *store.view().state.providers.keys().next().unwrap();
     let refused = ProviderCommand::Refused { provider, why: Some("expired".to_owned()) };
     store.propose_as_node(Command::Provider(refused)).await.unwrap();
-    // As after a restore, the key is wrapped by another authority.
+    // As after a restore, the data key is encrypted for another certificate authority, so the cluster's secrets are
+    // locked.
     let locked = DataKeyCommand::Wrap { version: 1, by_authority: vec![7; 60] };
     let admin = Principal::Credential(*store.view().state.credentials.keys().next().unwrap());
     store.propose(admin, None, Command::DataKey(locked)).await.unwrap();
@@ -293,7 +294,7 @@ async fn problems_that_block_renting_are_found() {
     lab.cluster.stop_node(0).await;
     let data = lab.directory().join("n1");
     let mut survivor = None;
-    // The node's last task holds the directory a moment longer.
+    // The stopped node's last task holds the data directory a moment longer, so this is retried.
     until("the node's directory", async || {
         survivor = RecoveryPlan::load(&data).ok();
         survivor.is_some()

@@ -1,5 +1,6 @@
-//! Injects faults into the migrations of drains and restores. A drained host ends up empty, a restored host gets its
-//! VMs back, and after a cancellation each VM has moved completely or not at all.
+//! Injects faults into the migrations of drains and restores (which bring a drained host's VMs back). A drained host
+//! ends up empty, a restored host gets its VMs back, and after a cancellation each VM has moved completely or not at
+//! all.
 
 mod lost;
 
@@ -37,7 +38,7 @@ struct VmSlot {
 const SLOTS: [VmSlot; 2] =
     [VmSlot { suffix: "runs", expected: RUNNING }, VmSlot { suffix: "rests", expected: STOPPED }];
 
-/// A drain or restore of a dedicated host. The fault is injected into call `at` of each of its VMs.
+/// A drain or restore of a dedicated host. The fault is injected into the same driver call of each of its VMs.
 #[derive(Clone)]
 struct Trial {
     kind: Kind,
@@ -223,7 +224,7 @@ impl Drains {
         .await;
     }
 
-    /// Arms the script and requests the drain or restore.
+    /// Schedules the trial's faults and requests the drain or restore.
     async fn request_operation(&self, trial: &Trial) -> Before {
         let (client, script) = (&self.env.client, &self.env.script);
         let mut origins = Vec::new();

@@ -135,7 +135,8 @@ async fn invalid_requests_get_specific_errors() {
     send(dry).await.unwrap();
     assert_eq!(reason(get(&admin, "dry").await).0, "NOT_FOUND");
 
-    // A new client first fetches a revision, because an id without one is refused once any request id has expired.
+    // A new client first fetches a revision, because a request id without one is refused once any request id has
+    // expired.
     let first = lab.client().mutation().await.unwrap().unwrap();
     assert!(first.since_revision > 0);
 
@@ -179,7 +180,7 @@ async fn invalid_requests_get_specific_errors() {
     assert!(message.contains("belongs to another list"), "{message}");
     assert_eq!(reason(list("colour=red", String::new()).await).0, "INVALID");
 
-    // A watch from a revision of another epoch.
+    // A watch from a revision of another epoch (cluster generation) is refused.
     let watch = v1::WatchRequest { since_revision: 9 << 48, ..Default::default() };
     let refused = admin
         .call(watch, async |channel, request| EventsClient::new(channel).watch(request).await)
@@ -263,7 +264,7 @@ async fn late_watch_gets_the_same_events() {
 
 /// A watch ends soon after its credential is revoked, and resumes on another node without a gap.
 #[tokio::test(flavor = "multi_thread")]
-async fn watches_end_with_their_credential_and_miss_nothing() {
+async fn watch_resumes_without_a_gap_and_ends_on_revocation() {
     let mut lab = Lab::start(3, 3, 0).await;
     lab.image("tiny").await;
     let admin = lab.client();

@@ -1,4 +1,4 @@
-//! Events show objects as they were after each change, under the key that the outcome has.
+//! Events show objects as they were after each change, under the same key as the response (`Outcome`) to that change.
 
 use http::Method;
 use serde_json::{Value, json};

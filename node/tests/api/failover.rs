@@ -123,7 +123,7 @@ async fn vms_of_a_lost_host_follow_their_failover_policy() {
         let vm = get(&client, name).await.unwrap();
         assert_eq!((&*vm.phase, &*vm.host), (phase, lost));
     }
-    // An admin confirms that the host is off. A VM with failover `stay` still waits for it.
+    // An admin confirms that the host is off. A VM with the failover policy `stay` still waits for the host.
     confirm_dead(&client, lost).await.unwrap();
     assert_eq!(await_host(&client, lost, |_| true).await.ended, "person");
     let db = get(&client, "db").await.unwrap();

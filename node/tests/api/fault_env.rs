@@ -1,4 +1,4 @@
-//! A cluster of simulated hosts with scripted drivers, for fault injection.
+//! A cluster of simulated hosts whose drivers inject faults according to a `Script`.
 
 use std::{
     sync::Arc,

@@ -1,4 +1,4 @@
-//! A test cluster and its clients.
+//! `Lab`, an in-process test cluster with simulated hosts, and helpers for its clients.
 
 use std::{
     path::Path,

@@ -1,4 +1,5 @@
-//! Image files: uploaded to one node, replicated to others, and fetched by the hosts that need them.
+//! Image files: uploaded to one node, replicated to others, and fetched by the hosts that need them. A node that has a
+//! copy is a holder.
 
 use std::{
     io::{Read, Write},

@@ -163,7 +163,7 @@ impl Suite {
         assert_eq!(wait_done(&self.env.client, &outcome).await.status, "done");
     }
 
-    /// Arms the script and requests the operation.
+    /// Schedules the fault for one driver call, and requests the operation.
     async fn request_operation<'a>(
         &self,
         case: &'a Case,
@@ -256,7 +256,7 @@ async fn every_operation_completes_or_rolls_back_under_faults() {
     );
     println!("{}", tally.table());
     let kinds = tally.kinds();
-    // A batch only runs child operations, and disk copies bypass the script.
+    // A batch only runs child operations, and disk copies bypass the fault injection.
     let of_vms = |kind: &Kind| !matches!(kind, Kind::Batch | Kind::Move);
     for kind in Kind::ALL.into_iter().filter(of_vms) {
         assert!(kinds.contains(kind.as_str()), "no fault was injected into {kind:?}");
@@ -315,7 +315,7 @@ async fn of_vms(tally: &Arc<Tally>) {
     let trials = all(trials, async |(case, at, undo)| {
         let vm = format!("{}-{at}-off-{undo:?}", case.name()).to_lowercase();
         let trial = this.begin(case, vm, at, Fault::Holds).await;
-        // A migration cannot be cancelled after its switch.
+        // Cancelling may fail: a migration cannot be cancelled after the switch to its target.
         let _ = cancel(&this.env.client, &trial.operation).await;
         this.env.script.add(&trial.vm, undo);
         (trial, undo)
@@ -327,7 +327,7 @@ async fn of_vms(tally: &Arc<Tally>) {
     })
     .await;
 
-    // Loses the leader while each call is held.
+    // Loses the leader while each driver call is blocked.
     kinds.env.script.hold();
     let trials = all(steps.clone(), async |(case, at)| {
         let vm = format!("{}-{at}-leader", case.name());
@@ -349,8 +349,8 @@ async fn of_vms(tally: &Arc<Tally>) {
     kinds.env.lab.cluster.stop().await;
 }
 
-/// Loses a host while calls are held. If its lease expires, VMs with failover `rebuild` are recreated, with faults in
-/// those calls too.
+/// Loses a host while driver calls are blocked. If its lease expires, VMs with the failover policy `rebuild` are
+/// recreated, with faults in those calls too.
 async fn lose_host(
     kinds: &mut Suite,
     steps: &[(&'static Case, usize)],

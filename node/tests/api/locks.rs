@@ -1,4 +1,4 @@
-//! Locks through the API: one owner at a time, and a resource that refuses stale fences.
+//! Locks through the API: one owner at a time, and a resource that refuses stale fences (fencing tokens).
 
 use std::{
     sync::atomic::{AtomicU64, Ordering},

@@ -3,7 +3,7 @@
 
 use std::{collections::BTreeSet, fs, path::Path};
 
-/// Each crate with the fields that a5b2af1b logs, which must stay, and those added since.
+/// Each crate with the fields that commit a5b2af1b logs, which must stay, and those added since.
 const FIELDS: &[(&str, &str, &str)] = &[
     (
         "actors",

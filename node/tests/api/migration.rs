@@ -250,7 +250,7 @@ async fn drain_moves_every_vm_that_can_migrate() {
     wait_done(&client, &outcome).await;
     assert_ne!(get(&client, "late").await.unwrap().host, name);
 
-    // A restore brings back the VMs that left, except one that was migrated manually since.
+    // Restoring the host brings back the VMs that the drain moved away, except one that was migrated manually since.
     let moved = original_vms.pop().unwrap();
     let outcome = migrate(&client, &moved, "", 0).await.unwrap();
     assert_eq!(wait_done(&client, &outcome).await.status, "done");

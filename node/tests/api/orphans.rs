@@ -165,7 +165,7 @@ async fn host_is_refused_unless_it_has_its_own_disks() {
     restart(&mut lab, &machines, |machine| machine.identity = Some((other, "renamed"))).await;
     await_host(&client, "host-0001", |host| host.status == "lost").await;
     assert_eq!(executed(disks.path(), vm), (1, true));
-    // It takes its old id under the new name, as with `novacron node adopt-host`.
+    // With its old id under the new name, as after `novacron node adopt-host`, the host is accepted.
     restart(&mut lab, &machines, |machine| machine.identity = Some((known, "renamed"))).await;
     await_host(&client, &known.to_string(), |host| host.name == "renamed").await;
     let web = get(&client, "web").await.unwrap();
@@ -176,7 +176,7 @@ async fn host_is_refused_unless_it_has_its_own_disks() {
 
 /// When a VM is rebuilt on another host, its old disks are kept as orphans.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_failover_leaves_the_old_disks() {
+async fn failover_keeps_the_old_disks_as_orphans() {
     let disks = tempfile::tempdir().unwrap();
     let mut lab = lab(&machines(disks.path()), 3).await;
     let client = lab.client();

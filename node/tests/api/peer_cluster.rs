@@ -100,7 +100,7 @@ async fn vms_of_a_peer_cluster_behave_as_rented_machines() {
     let elsewhere = ClusterId::from_untyped_uuid(Uuid::from_u128(1));
     assert!(cloud::check_other_cluster(&account, elsewhere).is_ok());
 
-    // A key gets only one machine, even if another credential repeats the request.
+    // A machine's key is an idempotency key: it gets only one machine, even if another credential repeats the request.
     let web = wanted(1);
     let id = cloud.create(&web).await.unwrap().id;
     assert_eq!(cloud.create(&web).await.unwrap().id, id);
@@ -184,7 +184,7 @@ async fn a_disk_is_uploaded_once_for_a_project() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_refusal_says_what_to_do() {
+async fn peer_errors_have_the_right_kind_and_a_remedy() {
     let lab = Lab::start(1, 1, 0).await;
     lab.image("tiny").await;
     create_project(&lab.client()).await;

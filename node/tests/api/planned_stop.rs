@@ -23,7 +23,7 @@ use crate::{
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// A fencing agent that creates the file `sent` and reports success.
+/// A fencing agent that only creates this file and reports success.
 fn agent(host: &str, sent: &Path) -> FencingAgent {
     FencingAgent {
         host: Name::new(host).unwrap(),

@@ -21,7 +21,7 @@ const HOSTS: usize = 18;
 /// The healthy host, which is probed together with each of the others.
 const HEALTHY: usize = 0;
 
-/// A probe of `host` and the healthy host. On `host`, call `at` gets the fault and all earlier calls fail.
+/// A probe of `host` and the healthy host. On `host`, one driver call gets the fault and all earlier calls fail.
 struct Trial {
     host: String,
     at: usize,

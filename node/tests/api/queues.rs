@@ -64,7 +64,7 @@ fn queue_position(operation: &Operation) -> (u64, Revision, OperationId) {
 }
 
 /// Checks over all events that every operation that got a worker was ahead of all that kept waiting. Returns how many
-/// got one after waiting, and the longest wait in ms of lease time.
+/// got one after waiting, and the longest wait in ms on the cluster's clock.
 fn check_order(state: &State, class: Class) -> (usize, u64) {
     let mut waiting: BTreeMap<OperationId, (Arc<Operation>, u64)> = BTreeMap::new();
     let (mut count, mut longest_ms) = (0, 0);

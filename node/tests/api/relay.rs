@@ -1,4 +1,4 @@
-//! WebSockets to guests' consoles and screens: tickets, relaying through any node, and close reasons.
+//! WebSockets to guests' consoles and screens: single-use tickets, relaying through any node, and close reasons.
 
 use std::{
     collections::BTreeMap,
@@ -279,7 +279,7 @@ async fn close_frame_says_why_the_connection_ended() {
 
 /// `vm screen` forwards a local port to the guest's screen, for any number of viewers.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_viewer_reaches_a_screen_at_a_port() {
+async fn vnc_viewer_reaches_the_screen_through_a_local_port() {
     let fixture = Fixture::open().await;
     let picture = fixture.command("vm screen far --picture far.png").status().unwrap();
     assert!(picture.success());

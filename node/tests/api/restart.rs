@@ -16,7 +16,8 @@ use crate::{
 /// A change to the host's section in `cluster.toml`.
 type Edit = fn(&mut LocalHost);
 
-/// Starts one node whose host keeps its boot, driver and guard across restarts, as a libvirt host does.
+/// Starts one node whose host keeps its boot id, driver and guard (the process that kills guests when the lease
+/// expires) across restarts, as a libvirt host does.
 async fn start(edit: Arc<Mutex<Edit>>, has_guard: bool) -> Lab {
     let machine = OnceLock::new();
     let hook = move |host: &mut LocalHost| {
@@ -66,7 +67,7 @@ async fn restart_applies_the_name_and_size_of_a_host() {
     ];
     for (n, (change, name, memory_mib)) in cases.into_iter().enumerate() {
         *edit.lock().unwrap() = change;
-        // No absence is announced, so only the edit can cause a new grant.
+        // The node stops without announcing an absence, so only the edit can cause a new lease grant.
         lab.cluster.stop_node(0).await;
         lab.cluster.start_node(0).await.unwrap();
         let created = create(&client, &format!("vm{n}"), spec()).await.unwrap();
@@ -89,7 +90,7 @@ async fn absence_ends_when_the_node_is_back() {
         lab.cluster.leave_node(0, StopReason::Node).await;
         lab.cluster.start_node(0).await.unwrap();
         let client = lab.client();
-        // The node has applied its announcement by then.
+        // Once this change is done, the node has applied its own announcement of the absence.
         wait_done(&client, &create(&client, "web", spec()).await.unwrap()).await;
         let store = &lab.cluster.daemons[0].as_ref().unwrap().store;
         let started = Instant::now();

@@ -67,7 +67,7 @@ pub struct Script {
     open: watch::Sender<bool>,
     /// The directory of the sockets `VM.console` and `VM.screen`, if guests have them.
     sockets: Option<PathBuf>,
-    /// Whether the drivers list `disks` in `lacks`.
+    /// Whether the drivers report that they lack the capability `disks`.
     pub lacks_disks: AtomicBool,
 }
 
@@ -95,12 +95,12 @@ impl Script {
         host.driver = Arc::new(Scripted { script: self.clone(), host: name, inner });
     }
 
-    /// Starts counting the VM's calls, and injects the fault into call `at`.
+    /// Starts counting the VM's driver calls, and injects the fault into the call with this index.
     pub fn arm(&self, vm: &str, at: usize, fault: Fault) {
         self.arm_after(vm, at, fault, Fault::None);
     }
 
-    /// Like `arm`, for a VM or a host, and injects `before` into all earlier calls.
+    /// Like `arm`, for a VM or a host, and injects a second fault into all earlier calls.
     pub fn arm_after(&self, target: &str, at: usize, fault: Fault, before: Fault) {
         let plan = Plan { at, fault, before, next: None, calls: Vec::new() };
         self.plans.lock().unwrap().insert(target.to_owned(), plan);

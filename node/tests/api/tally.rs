@@ -1,4 +1,4 @@
-//! Counts the injected faults by kind of operation, call and fault.
+//! Counts injected faults by kind of operation, driver call and fault, so that tests can check their coverage.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -40,7 +40,7 @@ impl<const ON_LEADER: bool> PeriodicTask for Blocker<ON_LEADER> {
     const ON: RunsOn = if ON_LEADER { RunsOn::Leader } else { RunsOn::EveryNode };
 
     async fn run(&mut self, _: &NodeContext) {
-        /// Ends a failing test: with a blocked runtime none of its own timeouts would fire.
+        /// Ends a failing test: if this task blocks the runtime, none of the test's async timeouts can fire.
         const TIMEOUT: Duration = Duration::from_secs(60);
         BLOCKED.fetch_add(1, SeqCst);
         let (released, changed) = &RELEASED;

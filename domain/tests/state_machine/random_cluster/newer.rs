@@ -206,7 +206,7 @@ impl RandomCluster {
         ("batch", Some(Command::Vm(batch)))
     }
 
-    /// Grants the lease of an unattended zone.
+    /// Grants the lease of a provider's zone (stored as a host) that no node manages.
     fn zone(&mut self) -> Next {
         let is_free = |id: &_| {
             let host = self.state().hosts.get(id);
@@ -245,7 +245,7 @@ impl RandomCluster {
         ("other", self.rng.choose(commands().into_iter().filter(is_other)))
     }
 
-    /// Heals all faults, then runs until no work is left, for at most 20 minutes of lease time.
+    /// Heals all faults, then runs until no work is left, for at most 20 simulated minutes.
     pub fn recover(&mut self) {
         (self.is_healthy, self.unreachable_host) = (true, None);
         for key in [Key::VmOperationsWorkers, Key::MigrationsWorkers] {
@@ -300,7 +300,7 @@ impl RandomCluster {
         }
     }
 
-    /// Describes all unfinished operations, deletions, detaches, moves and spare instances.
+    /// Describes all unfinished operations, deletions, detaches, moves and secondary instances.
     pub fn unfinished(&self) -> Vec<String> {
         let state = self.state();
         let of_vm = |vm| {

@@ -10,8 +10,8 @@ use crate::{
 };
 
 impl Drains {
-    /// Loses a node and its hosts while calls are held. Depending on the trial, that is the source, the target, or only
-    /// the leader.
+    /// Stops a node and powers off its hosts while driver calls are blocked. Depending on the trial, that loses the
+    /// migration's source, its target, or only the leader.
     pub(super) async fn lose_node(
         &mut self,
         steps: &[(Kind, usize)],
