@@ -1,7 +1,7 @@
 //! The public API: gRPC and REST on one TLS port, with the same responses.
 //!
 //! A request passes [`measure`] (metrics and traces), [`auth`] (authentication, rate limits, authorization) and then
-//! the resource's handler. Handlers read through [`gate`], which shows only what the caller may see, and propose
+//! the resource's handler. Handlers read through [`visible`], which shows only what the caller may see, and propose
 //! through [`change`].
 
 // The handlers.
@@ -69,11 +69,11 @@ type Reply<M = v1::Outcome> = Result<tonic::Response<M>, Status>;
 pub struct Api {
     /// Access to the cluster with the caller's rights.
     pub(crate) store: CallerStore,
-    /// This node's identity and keys. The authority signs the certificates of joining nodes.
+    /// This node's identity and keys. The cluster's CA, which is among them, signs the certificates of joining nodes.
     pub(crate) files: Arc<Files>,
-    /// The machines this node drives: their consoles are read here.
+    /// The hypervisor hosts that this node drives. Calls that need their drivers, such as consoles, are served here.
     pub(crate) hosts: Vec<Arc<actors::LocalHost>>,
-    /// The zones of providers that it drives.
+    /// The cloud zones that this node drives. Each is stored as a host.
     pub(crate) zones: actors::Zones,
     /// This node's copies of images.
     pub(crate) images: Arc<actors::ImageFiles>,
@@ -97,7 +97,7 @@ pub struct Api {
     pub(crate) event_cache: Arc<visible::EventCache>,
     /// Request rates by address and by project.
     pub(crate) limits: Arc<auth::RateLimits>,
-    /// Connections to the other nodes.
+    /// Cached clients for forwarding calls to other nodes.
     pub(crate) connections: relay::Connections,
     /// Usage samples of this node's hosts and VMs.
     pub(crate) monitor: Arc<actors::Monitor>,

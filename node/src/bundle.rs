@@ -107,9 +107,9 @@ fn machine() -> String {
     files.map(|file| format!("## {file}\n{}\n", read(Path::new(file)))).concat()
 }
 
-/// Returns the journal of the node and the guards, newest last.
+/// Returns the systemd journal of the node and of its hosts' guards (self-fencing services), newest last.
 async fn journal() -> String {
-    /// A journal on a broken disk answers late, or never.
+    /// On a broken disk, `journalctl` may hang.
     const TIMEOUT: Duration = Duration::from_secs(30);
     let command = tokio::process::Command::new("journalctl")
         .args(["--no-pager", "--output=short-iso-precise", "--lines", JOURNAL_LINES])

@@ -1,4 +1,5 @@
-//! The wall clock: for timestamps, certificates and expiry of credentials, never for leases.
+//! The wall clock: for timestamps, certificates and expiry of credentials. Leases never use it; they use lease time,
+//! the cluster's own clock.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 

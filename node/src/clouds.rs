@@ -1,4 +1,4 @@
-//! Opens the clouds in whose zones this node rents machines.
+//! Creates the cloud clients and drivers for the provider zones that this node drives. Each zone is stored as a host.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

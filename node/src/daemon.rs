@@ -52,9 +52,9 @@ pub struct DaemonOptions {
     pub hosts: Vec<Arc<LocalHost>>,
     /// Connects its simulated hosts to those of other nodes.
     pub links: Arc<PeerLinks>,
-    /// Whether it drives zones of providers.
+    /// Whether it drives cloud zones, in which machines are rented.
     pub rents: bool,
-    /// The agents that can power hosts off.
+    /// The fencing agents, which power hosts off.
     pub agents: Arc<[FencingAgent]>,
     /// The receivers of alert notifications.
     pub receivers: Arc<[Receiver]>,
@@ -260,7 +260,7 @@ fn disable_huge_pages() {
     }
 }
 
-/// Renews the node's certificate in time.
+/// Checks periodically whether the node's certificate is due, and renews it.
 async fn renew_certificate(files: Arc<Files>, addresses: Vec<String>) {
     /// Check often: a wrong clock may be corrected at any time.
     const INTERVAL: Duration = Duration::from_secs(60);

@@ -38,13 +38,13 @@ pub struct DevOptions {
     pub directory: PathBuf,
     /// Calls of a simulated driver that fail, out of a thousand.
     pub failures_per_mille: u64,
-    /// How fast nodes expect each other to answer.
+    /// Raft's timeouts and snapshot thresholds.
     pub timing: Timing,
     /// A hook that modifies each host before its node starts.
     pub host_hook: Option<HostHook>,
     /// The receivers of alert notifications.
     pub receivers: Arc<[actors::Receiver]>,
-    /// The agents that can power hosts off.
+    /// The fencing agents, which power hosts off.
     pub agents: Arc<[actors::FencingAgent]>,
 }
 
@@ -66,9 +66,9 @@ pub struct DevCluster {
 pub struct Access {
     /// `host:port` of the nodes' API.
     pub endpoints: Vec<String>,
-    /// The cluster's authority, PEM.
+    /// The cluster's CA certificate, PEM.
     pub authority: String,
-    /// The name that certificates carry.
+    /// The TLS server name in the nodes' certificates.
     pub server_name: String,
     /// The admin credential.
     pub bearer: String,
@@ -206,7 +206,8 @@ impl DevCluster {
         Daemon::start(options, files).await
     }
 
-    /// Every `nodes`-th host; names and identities follow from the number.
+    /// Creates a node's simulated hosts, which are assigned round-robin. A host's name and id derive from its number,
+    /// so they survive restarts.
     fn hosts_of(&self, node: usize, links: &Arc<PeerLinks>) -> Vec<Arc<LocalHost>> {
         let numbers = (0..self.options.hosts).filter(|host| host % self.options.nodes == node);
         let shared = Name::new("shared").expect("the literal is a name");
@@ -218,7 +219,7 @@ impl DevCluster {
                 pools: [hosts::simulated_pool(&shared)].into(),
                 failures_per_mille: self.options.failures_per_mille,
                 links: Some(links.clone()),
-                // For `host foreign` and `vm adopt`.
+                // The first host has foreign VMs, for trying `host foreign` and `vm adopt`.
                 foreign: number == 0,
                 ..SimulatorOptions::default()
             };

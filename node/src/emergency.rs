@@ -1,4 +1,4 @@
-//! Emergency access: root on a node gets an admin credential by proving that it can read the authority's key.
+//! Emergency access: root on a node gets an admin credential by proving that it can read the key of the cluster's CA.
 
 use anyhow::{Context, Result, ensure};
 use client::{Client, Options, v1, v1::credentials_client::CredentialsClient};
@@ -9,7 +9,7 @@ use std::time::Duration;
 use crate::{clock::wall_ms, config::Config, files::Files, sealing::Sealer};
 
 const PURPOSE: &str = "emergency";
-/// Lifetime of a proof, ms. Long enough for the clocks of two nodes to differ.
+/// Lifetime of a proof, ms. Long enough to tolerate clock skew between two nodes.
 const PROOF_TTL_MS: u64 = 300_000;
 /// Timeout of the request.
 const TIMEOUT: Duration = Duration::from_secs(30);

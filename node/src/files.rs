@@ -30,7 +30,7 @@ pub struct NodeFile {
     pub node: NodeId,
     /// This node's name.
     pub name: Name,
-    /// The identity of its data directory.
+    /// The id of its data directory.
     pub store: StoreId,
 }
 
@@ -39,7 +39,7 @@ pub struct Files {
     directory: PathBuf,
     /// The node's ids and names.
     pub node: NodeFile,
-    /// The cluster's authority.
+    /// The cluster's CA: certificate and key.
     pub authority: Authority,
     /// The node's certificate and key.
     pub identity: Arc<Identity>,
@@ -246,7 +246,7 @@ mod tests {
     }
 
     #[test]
-    fn a_certificate_is_renewed_when_it_ends_soon_or_does_not_hold_yet() {
+    fn certificate_is_renewed_if_it_expires_soon_or_is_not_valid_yet() {
         let directory = tempfile::tempdir().unwrap();
         let files = node(directory.path());
         let key = std::fs::read(identity_directory(directory.path()).join(KEY)).unwrap();

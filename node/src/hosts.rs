@@ -235,7 +235,7 @@ impl DriverProcess {
     }
 }
 
-/// A simulated host that has just booted.
+/// Creates a simulated host with a new boot id. The simulator is both its driver and its guard (self-fencing).
 #[must_use]
 pub fn simulated(id: HostId, name: Name, reserved: Capacity, options: Options) -> Arc<LocalHost> {
     let boot = BootId::from_untyped_uuid(uuid::Uuid::now_v7());

@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_is_an_object_with_the_fields_that_apply() {
+    fn json_line_has_the_fields_of_the_event_and_its_own_spans() {
         let written = Written::default();
         let writer = written.clone();
         let lines = tracing_subscriber::fmt::layer().with_writer(move || writer.clone());

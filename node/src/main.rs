@@ -21,8 +21,8 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 fn main() -> ExitCode {
     let cli = Cli::parse();
     let mut runtime = tokio::runtime::Builder::new_multi_thread();
-    // Woken tasks queue behind waiting ones, so they find larger batches; see docs/adr/0016. `cargo install` ignores
-    // this repository's flags and keeps the LIFO slot.
+    // Without tokio's LIFO slot, woken tasks queue behind waiting ones and so find larger batches; see docs/adr/0016.
+    // `cargo install` ignores this repository's `tokio_unstable` flag, so such builds keep the slot.
     #[cfg(tokio_unstable)]
     runtime.disable_lifo_slot();
     let runtime = match runtime.enable_all().build() {

@@ -231,7 +231,7 @@ pub fn inventory() -> &'static [&'static [MetricDesc]] {
     })
 }
 
-/// The sources of a scrape.
+/// The sources from which a scrape samples its gauges.
 pub(crate) struct Node {
     pub(crate) store: Store,
     pub(crate) hosts: Vec<Arc<LocalHost>>,
@@ -283,7 +283,7 @@ fn cluster(state: &State) {
         let count = state.hosts.values().filter(|host| host.status == status).count();
         HOSTS.set([status.as_str()], count);
     }
-    // Zones are limited by cost, not by capacity.
+    // Skip cloud zones, which are stored as hosts: they are limited by cost and have no capacity.
     for host in state.hosts.values().filter(|host| host.zone().is_none()) {
         let name = host.name.as_str();
         let labels = [name, host.driver.as_str(), host.schedule.as_str()].map(str::to_owned);

@@ -74,12 +74,11 @@ pub async fn init(
     .await
 }
 
-/// Restores a cluster from a backup into a fresh data directory, with this node alone, a new authority, and an
-/// additional admin credential. `epoch` must be higher than any that the cluster has had; the default is the backup's
-/// plus one.
+/// Restores a cluster from a backup into a fresh data directory, with this node alone, a new CA, and an additional
+/// admin credential. `epoch` must be higher than any that the cluster has had; the default is the backup's plus one.
 ///
 /// # Errors
-/// If the file is not a complete backup, if the epoch is too low, or as [`found`].
+/// If the file is not a complete backup, if the epoch is too low, or as [`init`].
 pub async fn restore(
     setup: &Setup<'_>,
     backup: &Path,

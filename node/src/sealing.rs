@@ -40,7 +40,7 @@ const SECRET: &str = "secret";
 /// HKDF label of the keys that wrap the data key, derived from the authority's key or the recovery key.
 const DATA_KEY: &str = "data key";
 
-/// Seals and opens secrets, with keys derived from the authority's key.
+/// Seals (encrypts) and opens (decrypts) secrets, with keys derived from the key of the cluster's CA, the authority.
 pub struct Sealer {
     wrapping_key: LessSafeKey,
     digest_key: hmac::Key,

@@ -2,8 +2,8 @@
 //!
 //! ```text
 //!  browser ─ begin ─► provider's page ─► back with a code ─ finish ──────────┐
-//!                                                                            ├─► ID token ─► Person
-//!  command ─ begin_device ─► the user confirms a code ◄─ finish_device ──────┘
+//!                                                                            ├─► ID token ─► User
+//!  CLI ───── begin_device ─► the user confirms a code ◄─── polling ──────────┘
 //! ```
 //!
 //! Nodes never accept an ID token from the user; they fetch it from the provider.

@@ -64,7 +64,7 @@ pub fn name(field: &str, text: &str) -> Result<Name, Rejected> {
     Name::new(text).map_err(|error| invalid(field, error))
 }
 
-/// Parses the name of a pool. An empty string gives `None`, which means the host.
+/// Parses the name of a pool. An empty string gives `None`, which means the host's local storage.
 ///
 /// # Errors
 /// If it is invalid; reported for the field `pool`.
@@ -99,7 +99,7 @@ pub fn id<K: TypedUuidKind>(field: &str, text: &str) -> Result<TypedUuid<K>, Rej
     text.parse().map_err(|_| invalid(field, format!("{} is not an id", clip(text))))
 }
 
-/// A refusal of one field.
+/// Builds the rejection for one invalid field.
 pub fn invalid(field: &str, message: impl std::fmt::Display) -> Rejected {
     let violation = Violation::new(field, message.to_string());
     let message = format!("{field}: {message}");

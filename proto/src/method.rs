@@ -2,7 +2,7 @@
 
 use domain::principal::Role;
 
-/// A call.
+/// An RPC of the public API.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Method {
     /// `Service/Method`.
@@ -43,8 +43,8 @@ impl Method {
         METHODS.iter().find(|method| method.name == name)
     }
 
-    /// The call that a gRPC or REST request is for. It is found by the path, never by the content type that the request
-    /// claims.
+    /// Finds the call that a gRPC or REST request is for. It goes by the path, never by the content type, which the
+    /// client could fake to get another access rule.
     #[must_use]
     pub fn of(verb: &str, path: &str) -> Option<&'static Method> {
         let name = path.strip_prefix("/novacron.v1.").or_else(|| crate::rest::called(verb, path));

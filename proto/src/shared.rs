@@ -99,10 +99,10 @@ impl<'de, M: Deserialize<'de>> Deserialize<'de> for Shared<M> {
 /// A message of a watch. It must match `event.proto`.
 #[derive(Clone, PartialEq, Message)]
 pub struct WatchResponse {
-    /// An event, or a bookmark: everything up to its revision was sent.
+    /// The event; `None` in a bookmark.
     #[prost(message, optional, tag = "1")]
     pub event: Option<Shared<Event>>,
-    /// The revision of a bookmark.
+    /// In a bookmark, the revision up to which all events were sent; otherwise 0.
     #[prost(uint64, tag = "2")]
     pub bookmark: u64,
 }

@@ -138,7 +138,8 @@ pub(crate) async fn authenticate<F: Future<Output = Response>>(
         let newest = Box::pin(store.read(Consistency::Linearizable));
         identified = match tokio::time::timeout(CATCH_UP_TIMEOUT, newest).await {
             Ok(Ok(view)) => identify(&view, request.headers()),
-            // Without a fresh state, a wrong credential looks like a new one.
+            // Without a linearizable read, the node cannot tell a wrong credential from one that it has not replicated
+            // yet.
             Ok(Err(_)) | Err(_) => Err(AuthError::Refused(Box::new(errors::status(
                 Code::Unavailable,
                 "this node does not know the credential and cannot reach the others; try another node",
@@ -222,7 +223,7 @@ pub(super) mod tests {
 
     /// gRPC and REST are both matched by path. Undeclared paths need a credential, except the dashboard's.
     #[test]
-    fn a_request_needs_what_its_call_declares() {
+    fn access_rule_is_the_one_that_the_call_declares() {
         let viewer = |reach| Needs::Role(Role::Viewer, reach);
         for (verb, path, expected) in [
             ("POST", "/novacron.v1.Clusters/GetVersion", Needs::Nothing),

@@ -44,7 +44,7 @@ impl Api {
         let since = Revision::from_u64(mutation.since_revision);
         let command = match self.build(since, &|seen, id| build(message, seen, id)).await {
             Ok(command) => command,
-            // A retry may name an object that its first attempt deleted.
+            // This may be a retry that names an object which its first attempt deleted. Return the first response then.
             Err(error) => return self.stored_response(request.as_ref()).await?.ok_or(error),
         };
         if mutation.validate_only {
@@ -54,7 +54,8 @@ impl Api {
         self.store.propose(request, command).await.map(to_response)
     }
 
-    /// Returns the first response if the request is a retry. For handlers that work before they call [`Api::change`].
+    /// Returns the stored response if the request is a retry. For handlers that do other work, such as calling a cloud,
+    /// before [`Api::change`].
     pub(super) async fn previous_response<M: ChangeRequest>(
         &self,
         message: &M,

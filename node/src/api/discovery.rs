@@ -23,7 +23,7 @@ pub(super) struct Params {
     of: String,
 }
 
-/// `?of=nodes` (or nothing), `?of=vms`.
+/// Lists scrape targets: nodes for `?of=nodes`, the default, and VMs for `?of=vms`.
 pub(super) async fn targets(store: CallerStore, Query(params): Query<Params>) -> Response {
     match list_targets(&store, &params.of) {
         Ok(targets) => Json(targets).into_response(),

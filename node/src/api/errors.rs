@@ -42,8 +42,8 @@ pub fn rejected(rejected: Rejected) -> Status {
     with_details(code, &rejected.message, rejected.reason.code(), details)
 }
 
-/// A rejection that `?` converts to either `Rejected` or `Status`, for helpers that command builders and handlers
-/// share.
+/// A wrapper that `?` converts to either `Rejected` or `Status`. Command builders return the first and gRPC handlers
+/// the second, so helpers that both use return this.
 #[derive(Debug)]
 pub(super) struct Refused(Rejected);
 
@@ -65,7 +65,7 @@ impl From<Refused> for Status {
     }
 }
 
-/// A proposal that was not accepted.
+/// Converts the error of a failed proposal to a status.
 pub(crate) fn propose_failed(error: ProposeError) -> Status {
     match error {
         ProposeError::Rejected(rejection) => rejected(rejection),

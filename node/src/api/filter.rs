@@ -170,7 +170,7 @@ fn path(field: &str, message: &str) -> Result<Vec<String>, String> {
             schema = &OPENAPI["components"]["schemas"][name];
         }
         if schema["additionalProperties"].is_object() {
-            // A map: any key, as it is written, and it may have dots.
+            // In a map, the rest of the path is one key: it keeps its case and may contain dots.
             path.push(steps.to_owned());
             break;
         }

@@ -142,8 +142,8 @@ pub(super) fn find_instance<'a>(
 }
 
 impl Api {
-    /// Connects the caller to the guest that `first` names. The future is boxed because the compiler cannot otherwise
-    /// prove that it is `Send`.
+    /// Connects the caller to the guest that the stream's `first` message names. The future is boxed because the
+    /// compiler cannot otherwise prove that it is `Send`.
     pub(super) fn open_connection<'a>(
         &'a self,
         port: Port,

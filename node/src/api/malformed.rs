@@ -82,7 +82,7 @@ fn check(schema: &Value, value: &Value, field: &str, problems: &mut Vec<Violatio
                 let (of, property) =
                     (&schema["additionalProperties"], &schema["properties"][camel_case(name)]);
                 if of.is_object() {
-                    // A map: its keys are as they were written.
+                    // The keys of a map are user data, so their case is not converted.
                     check(of, value, &child_path(name), problems);
                 } else if property.is_null() {
                     problems.push(unknown_field(&child_path(&snake_case(name))));

@@ -14,7 +14,7 @@ use tonic::Code;
 use super::auth;
 use crate::metrics;
 
-/// The method label for unknown paths. Names chosen by callers must not become labels.
+/// The method label for unknown paths. Using the path itself would let callers create any number of series.
 const OTHER: &str = "other";
 /// Paths that are not API methods.
 pub(super) const PLAIN_PATHS: &[&str] = &[

@@ -20,14 +20,14 @@ use tonic::{
 
 use super::{Api, errors, visible::Visible};
 
-/// Longest wait for a host.
+/// Timeout for a call to a host's driver.
 const HOST_TIMEOUT: Duration = Duration::from_secs(10);
-/// Longest wait for another node.
+/// Timeout for a forwarded call. Longer than the driver's timeout, so that the other node's error arrives first.
 pub(super) const NODE_TIMEOUT: Duration = Duration::from_secs(12);
 /// Header that marks a forwarded request, which is not forwarded again.
 const FORWARDED_HEADER: &str = "novacron-hop";
 
-/// Where a host is driven.
+/// Whether this node or a peer drives a host.
 pub(super) enum HostLocation {
     Local(Arc<LocalHost>),
     Remote(PeerClient),

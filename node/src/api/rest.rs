@@ -29,7 +29,8 @@ pub(super) fn with_rest(router: Router, api: &Api) -> Router {
     router.fallback_service(service)
 }
 
-/// Health, metrics, the API's description, websockets.
+/// Returns the routes that are not API methods: health, metrics, service discovery, websockets and the OpenAPI
+/// document.
 pub(super) fn plain_routes(api: &Api, store: &Store) -> Router {
     let (ready, discovered, relay) = (store.clone(), api.store.clone(), api.clone());
     let node = Arc::new(Node {

@@ -7,7 +7,7 @@ use domain::{
 };
 use newtype_uuid::GenericUuid;
 
-/// 244 random bits.
+/// Generates a secret with 244 random bits, in URL-safe base64.
 #[must_use]
 pub fn random_secret() -> String {
     let (a, b) = (uuid::Uuid::new_v4(), uuid::Uuid::new_v4());
@@ -52,9 +52,9 @@ impl PresentedSecret {
 /// A join token, as `novacron join` takes it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct JoinSecret {
-    /// SHA-256 of the authority's certificate.
+    /// SHA-256 of the cluster's CA certificate, with which the joining node verifies the cluster.
     pub pin: Digest,
-    /// `host:port` of nodes to ask.
+    /// API addresses of the nodes to join through, `host:port`.
     pub addresses: Vec<String>,
     /// The token's secret.
     pub secret: String,
@@ -98,7 +98,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn secrets_are_read_as_they_were_written() {
+    fn secrets_round_trip_and_malformed_ones_are_refused() {
         let id = CredentialId::from_untyped_uuid(uuid::Uuid::from_u128(7));
         let secret = random_secret();
         let hash = Digest::sha256(secret.as_bytes());

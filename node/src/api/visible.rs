@@ -105,7 +105,7 @@ impl Visible {
         }
     }
 
-    /// Resolves a request's project. Empty means the caller's own, or the default project.
+    /// Resolves a request's project. Empty means the caller's project or, for a cluster role, the default project.
     pub(super) fn project(&self, text: &str) -> Result<Name, Refused> {
         let project = match (text, self.own_project()) {
             ("", Some(own)) => own.clone(),
@@ -118,8 +118,8 @@ impl Visible {
         Err(Rejected::not_found("project", project).into())
     }
 
-    /// Resolves the owner of an object that may belong to a project or to the cluster. `None`, the cluster, if a caller
-    /// with a cluster role names no project.
+    /// Resolves the owner of an object that may belong to a project or to the cluster. Returns `None` for the cluster,
+    /// which is the owner if a caller with a cluster role names no project.
     fn owner(&self, text: &str) -> Result<Option<Name>, Refused> {
         if text.is_empty() { Ok(self.own_project().cloned()) } else { self.project(text).map(Some) }
     }

@@ -289,7 +289,7 @@ mod tests {
     }
 
     #[test]
-    fn a_reason_fits_into_a_frame() {
+    fn long_close_reason_is_clipped_to_fit_the_frame() {
         let refusal = Status::unavailable("ä".repeat(100));
         let close_frame = close_frame(CloseReason::Refused(refusal)).unwrap();
         assert_eq!((close_frame.code, close_frame.reason.as_str().len()), (close_code::ERROR, 122));

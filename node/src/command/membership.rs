@@ -108,8 +108,8 @@ pub(super) async fn init(options: Init) -> Result<()> {
     } else {
         println!("Manage the cluster:      novacron cluster status");
     }
-    // The user has all secrets now. If the saved copy stayed, a later `init` could start over on a cluster that is in
-    // use.
+    // The user has all secrets now, so delete the saved result. Otherwise a later `init` would take a cluster that is
+    // in use for an interrupted setup.
     node_setup::finish(&data)?;
     started
 }
@@ -226,7 +226,8 @@ pub(super) async fn join(options: Join) -> Result<()> {
     node_setup::finish(&data)
 }
 
-/// A join token gives no admin credential, so the cluster could be managed only while the first machine is up.
+/// Prints how to get admin access on this machine. A join token gives no admin credential, so the cluster could
+/// otherwise be managed only while the first machine is up.
 fn explain_access() {
     let file = cli::Access::SYSTEM;
     println!(

@@ -83,8 +83,8 @@ fn wal() -> WalOptions {
 
 /// Whether `systemctl` reports that the machine is shutting down or rebooting. False without systemd.
 async fn is_shutting_down(mut systemctl: Command) -> bool {
-    // systemd is slow during a shutdown, and without its response guests are not shut down. The unit's stop timeout is
-    // 120 s.
+    // The timeout is long because systemd is slow during a shutdown, and without its response the node would not shut
+    // its guests down. It must stay below the unit's stop timeout of 120 s.
     const TIMEOUT: Duration = Duration::from_secs(20);
     systemctl.arg("is-system-running").stdin(Stdio::null()).kill_on_drop(true);
     match tokio::time::timeout(TIMEOUT, systemctl.output()).await {

@@ -13,7 +13,8 @@ pub(super) async fn is_installed() -> bool {
     has_unit(NODE_UNIT).await
 }
 
-/// Whether systemd runs on this machine and knows the guard's unit.
+/// Whether systemd runs on this machine and knows the unit of the guard, which kills a host's guests when its lease
+/// expires.
 pub(super) async fn is_guard_installed() -> bool {
     has_unit("novacron-guard@.service").await
 }

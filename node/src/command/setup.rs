@@ -188,7 +188,7 @@ async fn generate(
     check_machine(&config, "\nYou can set the address, port and driver with options: see --help")
         .await?;
     create_parent(file)?;
-    // It holds no secret.
+    // World-readable, because it holds no secret.
     write_atomically(file, 0o644, &text)
         .with_context(|| format!("cannot write {}; run this command as root", file.display()))?;
     Ok(config)
@@ -305,7 +305,7 @@ mod tests {
     }
 
     #[test]
-    fn the_same_options_may_be_given_again() {
+    fn only_options_that_differ_from_the_configuration_contradict_it() {
         let config = Config::parse(&draft()).unwrap();
         for (flags, expected) in [
             ("", None),

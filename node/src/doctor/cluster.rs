@@ -1,4 +1,4 @@
-//! The cluster as one of its nodes sees it.
+//! Checks the cluster through the API: quorum, hosts, nodes, versions, operations, providers, secrets and clock skew.
 
 use std::time::Duration;
 
@@ -154,8 +154,8 @@ async fn stuck(client: &Client) -> Option<Finding> {
     })
 }
 
-/// Reports providers that refuse their credentials or are on hold. An error is ignored: an older cluster lacks the
-/// call, and a project's credential may not use it.
+/// Reports providers that refuse their credentials, or are on hold until an admin confirms them after a restore or
+/// recovery. An error is ignored: an older cluster lacks the call, and a project's credential may not use it.
 async fn providers(client: &Client) -> Vec<Finding> {
     let request = v1::ListProvidersRequest::default();
     let call = client.call(request, async |channel, request| {

@@ -105,7 +105,7 @@ fn free_space(place: &Path) -> Finding {
     }
 }
 
-/// Measures syncs of a preallocated file, which is how the log writes.
+/// Measures the latency of `fdatasync` on a preallocated file, which is how the Raft log writes.
 fn sync_latency(place: &Path) -> Finding {
     const CHECK: &str = "disk.sync";
     let mut durations = match measure(place) {

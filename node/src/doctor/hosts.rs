@@ -1,4 +1,5 @@
-//! Checks that a host can run and fence guests.
+//! Checks that a host can run guests and fence them. Fencing needs a guard, the process that kills guests when the
+//! host's lease expires, or a fencing agent.
 
 use std::{
     fs::OpenOptions,

@@ -5,7 +5,7 @@ use rustix::process::{Resource, getrlimit};
 
 use crate::config::Config;
 
-/// Files besides connections of clients: the log, images, drivers, other nodes.
+/// File descriptors needed besides client connections: for the log, images, drivers and peers.
 const OWN_FILES: u64 = 512;
 
 pub(super) fn check(config: &Config) -> Vec<Finding> {

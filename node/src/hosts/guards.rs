@@ -1,4 +1,5 @@
-//! Records each host's configured guard, so that a guard removed from the configuration can be dismissed.
+//! Records on disk which guard each host is configured with. A guard is the process that kills a host's guests when its
+//! lease expires. One that was removed from the configuration gets no more renewals, so the node must dismiss it.
 
 use std::{
     os::unix::ffi::{OsStrExt, OsStringExt},

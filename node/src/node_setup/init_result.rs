@@ -18,11 +18,11 @@ pub(super) type RestoreSource = (PathBuf, Option<u16>);
 pub struct InitResult {
     /// The cluster.
     pub cluster: ClusterId,
-    /// Its authority's certificate, PEM.
+    /// The cluster's CA certificate, PEM.
     pub authority: String,
-    /// The admin credential; shown this once.
+    /// The admin credential. The cluster stores only its hash, so it cannot be shown again.
     pub bearer: String,
-    /// A token per expected node: its name, if it must have a certain one, and what `novacron join` takes.
+    /// One join token for each expected node: the node's name, or `None` for any, and the text for `novacron join`.
     pub tokens: Vec<(Option<Name>, String)>,
     /// When the tokens expire, Unix milliseconds.
     pub tokens_expire_wall_ms: u64,
@@ -54,7 +54,7 @@ impl InitResult {
     }
 }
 
-/// Removes the files with which `found` and `join` resume after an interruption. Call it once the user has the results.
+/// Removes the files with which `init` and `join` resume after an interruption. Call it once the user has the results.
 ///
 /// # Errors
 /// If they cannot be removed.

@@ -12,7 +12,7 @@ use crate::files::Files;
 pub struct RecoveryPlan {
     stopped: OfflineDirectory,
     node: Node,
-    /// The names of the other members.
+    /// The names of the other nodes, which the recovery removes.
     pub others: Vec<Name>,
     /// Number of VMs in its state.
     pub vms: usize,

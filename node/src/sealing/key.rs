@@ -1,4 +1,4 @@
-//! Creates and rotates the data key, and unlocks it under a new authority.
+//! Creates and rotates the data key. After a restore, which creates a new CA, unlocks it with the recovery key.
 
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use domain::{

@@ -14,7 +14,8 @@ use super::http;
 
 /// How long a configuration is cached.
 pub(super) const AGE_MAX: Duration = Duration::from_secs(3600);
-/// Least age for a refetch because of an unknown key, so that such tokens cannot cause constant requests.
+/// Minimum age of the cached keys before an unknown key id causes a refetch, so that such tokens cannot cause constant
+/// requests.
 pub(super) const AGE_MIN: Duration = Duration::from_secs(60);
 /// How long a failure is cached.
 const FAILURE_TTL: Duration = Duration::from_secs(5);

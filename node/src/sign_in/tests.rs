@@ -258,7 +258,7 @@ fn rs256_signatures_are_verified() {
 }
 
 #[tokio::test]
-async fn a_new_key_is_fetched_but_not_for_each_token() {
+async fn unknown_key_causes_a_rate_limited_refetch() {
     let provider = Provider::start().await;
     let issuer = Issuer {
         name: Name::new("corp").unwrap(),

@@ -13,7 +13,7 @@ use crate::clock::wall_ms;
 
 /// Allowed clock skew between a provider and this node, seconds.
 const LEEWAY_S: u64 = 60;
-/// How old a token may be, seconds: it comes straight from the provider.
+/// Maximum age of a token, seconds. It can be short, because the node fetches the token itself.
 const AGE_S_MAX: u64 = 600;
 
 /// The required values of a token's claims.
@@ -31,7 +31,7 @@ pub(super) struct Claims {
     iat: u64,
     nonce: Option<String>,
     azp: Option<String>,
-    /// All the others.
+    /// All other claims, such as name and groups.
     #[serde(flatten)]
     pub(super) others: Map<String, Value>,
 }

@@ -125,7 +125,7 @@ pub fn class(text: &str) -> Result<Class, Rejected> {
     })
 }
 
-/// A class of operations as the API shows it.
+/// The queue and workers of a class of operations, as the API shows them.
 #[must_use]
 pub fn queue(state: &State, class: Class) -> v1::Queue {
     let next = state.waiting(class).next();
@@ -149,7 +149,7 @@ fn unattended<'a>(state: &'a State, row: &Operation) -> Option<&'a Name> {
     state.providers.get(&zone.provider).map(|provider| &provider.name)
 }
 
-/// Explains a drain by its most recently failed migration.
+/// Returns why a drain has not finished: the error of its most recently failed migration.
 fn drain_failure(state: &State, row: &Operation) -> Option<String> {
     if row.kind != Kind::Drain {
         return None;

@@ -39,7 +39,7 @@ pub fn snapshot(state: &State, snapshot: &Snapshot) -> v1::Snapshot {
     }
 }
 
-/// Why a rollback skips a volume: the word for programs, and the message for users.
+/// Returns why a rollback skips a volume: a stable reason code, and a message for users.
 const fn skipped(coverage: Coverage) -> Option<(&'static str, &'static str)> {
     Some(match coverage {
         Coverage::Restored => return None,

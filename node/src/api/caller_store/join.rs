@@ -47,7 +47,7 @@ impl CallerStore {
     }
 }
 
-/// Refuses a host whose name is taken: its node would join but never drive it.
+/// Refuses a host whose name is taken. Otherwise the node would join, but could never register that host.
 fn check_host_name(state: &State, host: &v1::JoiningHost) -> Result<(), Rejected> {
     let id: HostId = convert::id("hosts.id", &host.id)?;
     let name = convert::name("hosts.name", &host.name)?;

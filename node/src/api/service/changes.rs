@@ -1,4 +1,5 @@
-//! Many changes over one stream. Each behaves like the call of the same name, without its overhead.
+//! Pipelines many changes over one gRPC stream. Each behaves like the unary call of the same name, without the cost of
+//! a request.
 
 use std::{
     collections::HashMap,
@@ -101,8 +102,9 @@ impl Api {
             Change::RenewLock(request) => self.renew_lock(Request::new(request)).await,
             Change::ReleaseLock(request) => self.release_lock(Request::new(request)).await,
             Change::AcquireLock(request) => {
-                // Never wait here: that could block the release later in the stream. Boxed like the other calls,
-                // because an unboxed future would enlarge the future of every change, which is moved before it starts.
+                // Never wait for the lock here: that could block its release later in the same stream. The future is
+                // boxed like those of the other calls; unboxed, it would enlarge the future of every change, which is
+                // moved before it starts.
                 let acquired = Box::pin(self.acquire(Request::new(request), Duration::ZERO));
                 return Ok(Answer::Lock(acquired.await?));
             }

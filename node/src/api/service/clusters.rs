@@ -117,7 +117,8 @@ impl Api {
         }
     }
 
-    /// Fetches the cluster's status from the leader. `None` if there is none or it does not respond within 2 s.
+    /// Fetches the cluster's status from the leader, which alone knows how far followers lag. `None` if there is no
+    /// leader or it does not respond within 2 s.
     async fn status_from_leader(
         &self,
         state: &State,

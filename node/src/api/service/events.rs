@@ -14,7 +14,7 @@ use crate::{
     metrics,
 };
 
-/// Interval between bookmarks on an idle watch.
+/// Interval between bookmarks on an idle watch. A bookmark has no event, only the revision to resume from.
 const BOOKMARK_INTERVAL: Duration = Duration::from_secs(5);
 
 #[tonic::async_trait]
@@ -41,7 +41,7 @@ impl Events for Api {
             0 => Revision::from_u64(view.revision()),
             since => Revision::from_u64(since),
         };
-        // Fail the call itself, not the stream.
+        // If the revision is compacted, fail the call itself instead of the stream's first message.
         view.ensure_not_compacted(cursor)?;
         let authors = (!message.by.is_empty()).then(|| view.author_names(&message.by));
         // A watch that starts now gets a bookmark at once, so that it can resume.
@@ -71,7 +71,7 @@ impl Events for Api {
     }
 }
 
-/// A cursor into the event ring. It buffers one batch at most.
+/// One watch: a cursor into the state's ring buffer of events. It buffers one batch at most.
 struct Watcher {
     api: Api,
     views: Views,
@@ -81,7 +81,7 @@ struct Watcher {
     cursor: Revision,
     last_bookmark: Instant,
     next_poll: Instant,
-    /// Messages to send, newest first.
+    /// Messages to send, newest first, so that `pop` returns the oldest.
     ready: Vec<v1::WatchResponse>,
     sent_events: telemetry::series::Counter,
     _active: telemetry::CountGuard,
@@ -149,7 +149,8 @@ fn matches_watch(
 ) -> bool {
     let v1::WatchRequest { kinds, project, .. } = watch;
     let kind = kinds.is_empty() || kinds.contains(&change.kind);
-    // The project of a VM that was deleted since is unknown; its deletion event follows.
+    // A change to a VM that has since been deleted has no project. A watch on one project skips it, and gets the
+    // deletion event later.
     let is_unknown = change.kind == "vm" && change.vm.is_none() && !change.deleted;
     let elsewhere = is_unknown || (!change.project.is_empty() && change.project != *project);
     let author = authors.is_none_or(|authors| authors.contains(by));

@@ -83,7 +83,8 @@ impl Api {
         schedule: Schedule,
     ) -> Reply {
         let v1::ScheduleHostRequest { mutation, host } = request.into_inner();
-        // The schedule is part of the digest, so the same request id with another verb is not a retry.
+        // Cordon, drain and uncordon share a request message. The digest includes the action, so the same request id
+        // with another action is not a retry.
         let verb = Scheduling { host, schedule: schedule.as_str().to_owned() };
         self.change_named(SCHEDULING, mutation, &verb, |verb, view, operation| {
             let row = find_host(view, &verb.host)?;

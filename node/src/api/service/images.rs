@@ -24,15 +24,15 @@ use crate::api::{
 const MESSAGE: &str = "novacron.v1.Image";
 
 impl Api {
-    /// Checks that `holder` has the files and that their headers match their declared parts. Returns the disk's size,
-    /// MiB.
+    /// Checks that `holder`, the node to which the files were uploaded, has them, and that each header matches the
+    /// declared kind (qcow2, raw, kernel or initrd). Returns the disk's size, MiB.
     async fn check_files(&self, holder: &str, files: &[File]) -> Result<u32, Status> {
         let view = self.view(None).await?;
         let node = view.nodes().find(|node| node.name.as_str() == holder);
-        // `decide` reports an unknown holder.
+        // The state machine rejects an unknown holder.
         let Some(node) = node else { return Ok(0) };
         let mut disk_mib = 0;
-        // `decide` refuses more than two files.
+        // The state machine rejects more than two files.
         for file in files.iter().take(2) {
             let head =
                 self.head_for_caller(&view, node.id, file.sha256).await.map_err(|reason| {
@@ -52,7 +52,8 @@ impl Api {
         Ok(disk_mib)
     }
 
-    /// Like [`Api::read_head`], but `None` if the caller needs an upload receipt and has none.
+    /// Like [`Api::read_head`], but `None` if the caller must prove that it uploaded the file, and the node has no
+    /// receipt for that.
     async fn head_for_caller(
         &self,
         view: &Visible,
@@ -177,7 +178,7 @@ mod tests {
 
     /// The state orders images by project and name.
     #[test]
-    fn keys_are_in_the_order_of_the_rows() {
+    fn page_keys_sort_like_the_rows() {
         let name = |text: &str| Name::new(text).unwrap();
         let images = [
             (None, "a"),

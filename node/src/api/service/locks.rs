@@ -29,7 +29,7 @@ fn key(view: &Visible, project: &str, lock: &str) -> Result<LockKey, Refused> {
     Ok((view.project(project)?, convert::name("lock", lock)?))
 }
 
-/// The state of a request to acquire a lock.
+/// The state of one attempt to acquire a lock. Its ticket id identifies it as the holder or in the queue of waiters.
 enum TicketState {
     Held(Lock),
     Waiting,

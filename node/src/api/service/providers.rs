@@ -254,7 +254,8 @@ impl Providers for Api {
         let abandon = self.check_deletion(message).await?;
         self.change(request, |message, view, _| {
             let (state, row) = (view.full_state()?, find_provider(view, &message.provider)?);
-            // Before protocol 6 the state machine does not check this, and always abandons.
+            // Before protocol 6 the state machine does not check for unreleased machines and always abandons them, so
+            // check here.
             if !state.has(Feature::CheckedProviderDeletion) && !abandon {
                 state.ensure_released(row)?;
             }
@@ -280,7 +281,7 @@ impl Providers for Api {
                 called: remote_name,
             }))
         };
-        // Validate the mapping before uploading.
+        // Dry-run the mapping with a placeholder name, so that an invalid request fails before the upload.
         map("it", true).await?;
         let view = self.view(None).await?;
         let row = find_provider(&view, &message.provider)?;

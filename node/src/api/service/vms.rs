@@ -277,8 +277,9 @@ pub(super) fn show_host_fit(state: &State, result: HostFit) -> Option<v1::HostVe
     })
 }
 
-/// Refuses a target host that cannot take the VM, since the migration would wait until an admin intervenes. Unreachable
-/// and away hosts pass, because they come back by themselves. The state machine reports all other problems.
+/// Refuses a target host that cannot take the VM, since the migration would wait until an admin intervenes. Hosts that
+/// are unreachable or stopped for maintenance pass, because they come back by themselves. The state machine reports all
+/// other problems.
 fn ensure_host_fits(state: &State, vm: &Vm, to: &Host) -> Result<(), Rejected> {
     let is_available = to.is_reachable() && state.away_for_ms(to.id).is_none();
     if !is_available || ensure_migratable(state, vm).is_err() {

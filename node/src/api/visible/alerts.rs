@@ -26,7 +26,7 @@ impl Visible {
             alert.name == name && alert.project.as_ref().is_none_or(|of| of == project)
         };
         let found = self.state().alerts_of(rule).filter(|row| self.sees_row(*row)).filter(is_of);
-        // A recreated object may also have a resolved alert; prefer the other.
+        // A deleted object of the same name may have left a resolved alert; prefer the unresolved one.
         let found = found.min_by_key(|alert| alert.state == AlertState::Resolved);
         let text: String = name.chars().take(64).collect();
         let missing = format!("rule {rule} has no alert for {text}");

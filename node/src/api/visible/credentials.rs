@@ -27,7 +27,8 @@ impl Visible {
         id.is_some_and(|id| self.is_foreign_credential(id))
     }
 
-    /// Whether a credential belongs to another project than the caller's. A deleted one is assumed to.
+    /// Whether a credential belongs to another project than the caller's. A deleted credential counts as foreign, since
+    /// its project is unknown.
     pub(super) fn is_foreign_credential(&self, id: CredentialId) -> bool {
         let Some(own) = self.own_project() else { return false };
         let row = self.state().credentials.get(&id);

@@ -34,9 +34,9 @@ impl Visible {
         rows.filter(|row| self.sees_image(row))
     }
 
-    /// Returns the name of the receipt that a node stores when the caller uploads a file. Knowing only a file's SHA-256
-    /// must not give access to it. `None` if no receipt is needed: for cluster roles, and for files of images that the
-    /// caller may use.
+    /// Returns the name of an upload receipt: a marker file that proves that this caller uploaded the file to a node.
+    /// Without receipts, knowing a file's SHA-256 would give access to another project's upload. `None` if no receipt
+    /// is needed: for cluster roles, and for files of images that the caller may use.
     pub(in crate::api) fn receipt(&self, file: Digest) -> Option<Digest> {
         let (Some(_), Principal::Credential(caller)) = (self.own_project(), &self.caller.principal)
         else {
@@ -46,8 +46,8 @@ impl Visible {
             return None;
         }
         let name = Digest::of(&[caller.to_string().as_bytes(), file.as_bytes()]);
-        // Receipts are stored among files named by SHA-256. Inverting the bits prevents uploading a file that has this
-        // name.
+        // Receipts are stored among files named by SHA-256. Inverting the bits prevents a caller from forging a receipt
+        // by uploading a file with this hash.
         Some(Digest::from_bytes(name.as_bytes().map(|byte| !byte)))
     }
 

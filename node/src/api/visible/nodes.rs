@@ -15,7 +15,7 @@ impl Visible {
         self.state().cluster.as_ref()
     }
 
-    /// The hash of the history up to here.
+    /// The hash chain over the applied history, up to this view's revision.
     pub(in crate::api) fn history_hash(&self) -> Digest {
         self.view.chain()
     }

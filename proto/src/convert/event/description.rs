@@ -150,7 +150,8 @@ pub(super) fn verb(event: &Event, change: &Change) -> &'static str {
     }
 }
 
-/// Whether the event created the provider: its zones come with it, and never later.
+/// Whether the event created the provider. Its zones, stored as hosts, are written in the same event and never together
+/// with it later.
 fn has_zones_of(event: &Event, row: &Provider) -> bool {
     event.changes.iter().any(|change| {
         let Change::Host(Row::Put(host)) = change else { return false };

@@ -45,7 +45,7 @@ pub(super) async fn delete(
         return Err(errors::status(Code::FailedPrecondition, &message, "ORPHAN_RUNS"));
     }
     match vm.parse::<VmId>() {
-        // The instance is still in place under its VM's id, so release it.
+        // An orphan whose id is its VM's id is still a regular instance for the driver, so release it like one.
         Ok(vm) if id == vm.to_string() => {
             let fence = call_driver(host.driver.observe(vm)).await?.fence;
             call_driver(host.driver.release(vm, fence)).await?;

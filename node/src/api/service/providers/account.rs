@@ -21,14 +21,14 @@ const TIMEOUT: Duration = Duration::from_secs(15);
 /// The parameters for opening a cloud account.
 pub(super) struct Access<'a> {
     pub(super) kind: Kind,
-    /// This cluster, which must not rent from itself.
+    /// This cluster's id. A provider can be a NovaCron cluster, and a cluster must not rent from itself.
     pub(super) cluster: ClusterId,
     /// The credentials file, in the vendor's format.
     pub(super) file: &'a [u8],
     pub(super) profile: &'a str,
-    /// Empty for the one that the file names, or the vendor's own.
+    /// The cloud's API endpoint. Empty: the one in the credentials file, or else the vendor's default.
     pub(super) endpoint: &'a str,
-    /// Empty for the region that the file names.
+    /// Empty: the region in the credentials file.
     pub(super) regions: BTreeSet<String>,
 }
 

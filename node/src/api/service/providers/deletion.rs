@@ -16,8 +16,8 @@ use crate::{
 };
 
 impl Api {
-    /// Refuses while the cloud lists machines of this cluster. Returns whether machines that are not released are
-    /// abandoned.
+    /// Refuses the deletion while the cloud lists machines of this cluster. Returns whether to abandon unreleased
+    /// machines, which leaves them at the cloud.
     pub(super) async fn check_deletion(
         &self,
         request: &v1::DeleteProviderRequest,
@@ -32,7 +32,8 @@ impl Api {
             Some(true) => None,
             Some(false) | None => self.remaining_machines(state, row).await,
         };
-        // Clients that do not know the field can still delete a provider whose account is closed.
+        // Older clients do not send `abandon`. For them, abandon if the machines cannot be listed, so that they can
+        // still delete a provider whose account is closed.
         if request.abandon.unwrap_or(remaining.is_none()) {
             for vm in state.unreleased_at(row.id) {
                 tracing::warn!(provider = %row.name, vm, "asked to abandon the machine of a VM; delete it in the cloud's console");
@@ -51,8 +52,8 @@ impl Api {
         Err(errors::rejected(Rejected::new(Reason::ProviderInUse, message)))
     }
 
-    /// Counts this cluster's machines at the cloud. `None` if the cloud does not respond, or if the provider is on
-    /// hold: they may be another cluster's then.
+    /// Counts this cluster's machines at the cloud. `None` if the cloud does not respond, or if the provider is on hold
+    /// after a restore or recovery: another copy of the cluster may own the machines then.
     async fn remaining_machines(&self, state: &State, row: &Provider) -> Option<usize> {
         if row.is_on_hold(state) {
             return None;

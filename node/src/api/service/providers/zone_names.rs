@@ -1,4 +1,4 @@
-//! Host names for the zones of providers, such as `aws-eu-central-1a`.
+//! Each zone of a provider is stored as a host. This module names those hosts, such as `aws-eu-central-1a`.
 
 use std::collections::BTreeSet;
 

@@ -57,7 +57,7 @@ impl Api {
 
     async fn adopt_here(&self, local: &LocalHost, request: Request<v1::AdoptVmRequest>) -> Reply {
         let message = request.get_ref();
-        // A retry would no longer find the domain among the foreign ones.
+        // Check for a retry first: once adopted, the libvirt domain is no longer among the foreign ones.
         if let Some(outcome) = self.previous_response(message).await? {
             return Ok(outcome);
         }
