@@ -1,12 +1,13 @@
-//! Planned absence: before a node stops, it extends its hosts' leases. If its machine is shutting down, it also shuts
-//! their guests down.
+//! Planned absence (maintenance): before a node stops, it extends its hosts' leases, so that their VMs do not fail
+//! over. If its machine is shutting down, it also shuts their guests down.
 //!
 //! ```text
 //! actors stopped ─▶ Away is committed ─▶ guards get the new deadline ─▶ guests shut down (machine only) ─▶ node exits
 //! ```
 //!
-//! This order prevents an early failover: the lease is extended before the guard lets guests run for longer. If a step
-//! fails, the guests keep their previous deadline.
+//! A guard is the process that kills a host's guests when its lease expires. The lease is extended first, so that the
+//! cluster cannot fail a VM over while the guard still lets it run. If a step fails, the guests keep their previous
+//! deadline.
 
 use std::{sync::Arc, time::Duration};
 

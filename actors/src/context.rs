@@ -21,7 +21,7 @@ pub use zones::{Clouds, LeaseRemaining, Zones};
 pub struct NodeContext {
     /// The cluster's state.
     pub store: Store,
-    /// The machines that this node drives.
+    /// The hypervisors that this node drives. Provider zones, which are hosts too, are in `zones`.
     pub hosts: Vec<Arc<LocalHost>>,
     /// Creates the drivers of zones. Without it this node drives no zone.
     pub clouds: Option<Arc<dyn Clouds>>,
@@ -54,7 +54,7 @@ impl NodeContext {
     }
 }
 
-/// A program that cuts the power of a host. It exits with 0 only after it has read it back as off.
+/// A program that cuts the power of a host. It exits with 0 only after it has verified that the power is off.
 #[derive(Clone, Debug)]
 pub struct FencingAgent {
     /// The host.

@@ -26,7 +26,7 @@ use tokio::io::AsyncWriteExt;
 
 use crate::disk;
 
-/// Longest wait for a file, after which the instance's next action is re-evaluated.
+/// Longest wait for a download. After it the download continues in the background, and the caller retries.
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a file is kept that no image uses. Its image may be about to be created.
 const UNUSED_AFTER: Duration = Duration::from_secs(3_600);
@@ -38,7 +38,7 @@ pub struct ImageFiles {
     directory: PathBuf,
     /// One lock per file, so that it is fetched only once.
     locks: Mutex<HashMap<Digest, Arc<tokio::sync::Mutex<()>>>>,
-    /// Bytes that were announced and are not yet written.
+    /// Disk space reserved for the unwritten parts of all incoming files.
     expected: Arc<AtomicU64>,
 }
 
@@ -92,7 +92,7 @@ impl ImageFiles {
     /// Returns the size of an image's disk, MiB, if it is not recorded yet and the file is on this node.
     pub(crate) fn measure(&self, image: &Image) -> Option<u32> {
         let disk = image.disk().filter(|_| image.disk_mib == 0)?;
-        // An invalid disk predates this check. Its VMs report the error.
+        // An invalid disk was uploaded before uploads were checked. Its VMs report the error.
         content::check(disk.part, &self.head(disk.sha256)?, disk.size_bytes).ok()
     }
 

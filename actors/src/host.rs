@@ -1,7 +1,8 @@
-//! The actor of one host, a machine or a provider's zone: acquires its lease and reconciles its instances.
+//! The actor of one host, a hypervisor or a provider's zone: acquires its lease and reconciles its instances. An
+//! instance is what exists of a VM on one host.
 //!
 //! Each pass checks the instances that changed since the last one. All are checked at the start, after missed events,
-//! and periodically. Only `next_action` decides what to do.
+//! and in periodic sweeps. Only `State::next_action` decides what to do.
 
 mod act;
 mod claim;
@@ -86,7 +87,7 @@ pub(crate) struct HostState {
     /// Instances to recheck, by time.
     due: BTreeSet<(Instant, InstanceId)>,
     waits: TimedWaits,
-    /// Instances to check as soon as fewer than `parallel` actions are running.
+    /// Instances to check as soon as the limit of concurrent actions allows.
     ready: WorkQueue,
     /// The grace periods of guests that were asked to shut down.
     shutdown_grace: ShutdownGrace,
@@ -251,8 +252,8 @@ impl HostState {
                 continue;
             };
             let waited_ms = self.waits.end(id, state.now_ms);
-            // Only log entries reveal a duplicate guest. Without them, as on a partitioned node, waiting proves
-            // nothing.
+            // A local timer may end a wait early, but not one for a guest that may still run on another host. Only log
+            // entries reveal such a duplicate, so a partitioned node must not stop waiting by its own clock.
             later.now_ms = if state.may_run_elsewhere(instance) { state.now_ms } else { waited_ms };
             let action = self.shutdown_grace.escalate(id, later.next_action(instance));
             match action {

@@ -1,5 +1,6 @@
-//! The leader's duties that must never wait for a task: it advances lease time, changes the membership, fences hosts
-//! and places VMs. Its inputs are in the state, so the next leader continues where this one stopped.
+//! The leader's duties that must never wait for a periodic task: it advances lease time (the cluster's replicated
+//! clock), changes the membership, fences hosts and places VMs. Its inputs are in the state, so the next leader
+//! continues where this one stopped.
 
 mod fencing;
 pub mod membership;

@@ -41,8 +41,9 @@ pub trait PeriodicTask: Default + Send + Sync + 'static {
 pub enum RunsOn {
     /// Every node, with or without a quorum.
     EveryNode,
-    /// The leader, right after it has committed a tick: `store.view()` is then as fresh as a linearizable read. Ticks
-    /// are one second apart. The task is dropped when the node stops leading, and recreated for each term.
+    /// The leader, right after it has committed a tick, the entry that advances the cluster's clock once a second.
+    /// `store.view()` is then as fresh as a linearizable read. The task is dropped when the node stops leading, and
+    /// recreated for each term.
     Leader,
 }
 
@@ -51,7 +52,7 @@ pub(crate) type Ticks = watch::Sender<Option<u64>>;
 
 type Started = BoxFuture<'static, Result<ActorCell, String>>;
 
-/// A [`PeriodicTask`] as an entry of a list.
+/// A type-erased [`PeriodicTask`], for lists of tasks.
 #[derive(Clone, Copy)]
 pub struct Task {
     /// See [`PeriodicTask::NAME`].

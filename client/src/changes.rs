@@ -1,4 +1,4 @@
-//! Many changes over one stream.
+//! Sends many mutating requests (changes) over one gRPC stream.
 
 use std::{
     collections::HashMap,
@@ -22,7 +22,7 @@ use tonic::{Code, Status, Streaming};
 
 use crate::{Client, Error, error::is_retryable, retry_delays};
 
-/// Most changes queued for sending; equal to the number that a node decides concurrently.
+/// Most changes queued for sending; equal to the number that a node processes concurrently.
 const WINDOW: usize = 256;
 /// Largest message that a node accepts, bytes.
 const MESSAGE_BYTES_MAX: usize = 1 << 20;
@@ -57,7 +57,8 @@ impl Client {
 }
 
 impl ChangeStream {
-    /// Sends a change and waits until it is decided. The change must carry a mutation from [`Client::mutation`].
+    /// Sends a change and waits until the cluster has accepted or refused it. The change must carry a request id from
+    /// [`Client::mutation`].
     ///
     /// # Errors
     /// As [`Client::call`].

@@ -267,7 +267,7 @@ impl Client {
         }
     }
 
-    /// Watches events after `since_revision`, over reconnects and from node to node.
+    /// Watches events after `since_revision`. The watch reconnects when needed, to any node.
     #[must_use]
     pub fn watch(&self, watch: v1::WatchRequest) -> Watch {
         Watch::new(self.clone(), watch)

@@ -20,8 +20,8 @@ impl Guests {
         Guests(instances)
     }
 
-    /// Sends SIGKILL to the host's guests and returns the killed processes. Spared guests are killed only if `all` is
-    /// set.
+    /// Sends SIGKILL to the host's guests and returns the killed processes. Spared guests, whose VMs never fail over,
+    /// are killed only on request.
     pub(crate) fn kill(&self, all: bool) -> Vec<KilledProcess> {
         pids().filter_map(|pid| self.kill_if(pid, |guest| all || !guest.spared)).collect()
     }
@@ -106,7 +106,7 @@ fn bound_in(table: &[u8], directory: &Path) -> Vec<String> {
 struct Guest {
     /// Its VM's id.
     id: String,
-    /// Whether it is spared when the lease expires.
+    /// Whether it keeps running when the lease expires, because its VM never fails over.
     spared: bool,
 }
 

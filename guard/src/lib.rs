@@ -1,8 +1,8 @@
 //! The protocol between a host's guard and its node and driver: one request line and one response line, over a Unix
-//! socket.
+//! socket. The guard is the process that kills the host's guests when its lease expires (self-fencing).
 //!
-//! The node reports each renewal of the host's lease. The driver asks for permission before it lets a guest run.
-//! Calls block for [`TIMEOUT`] at most.
+//! The node reports each renewal of the host's lease. The driver asks for permission before it lets a guest run. Calls
+//! block for [`TIMEOUT`] at most.
 
 mod injected_bug;
 mod request;
@@ -23,8 +23,8 @@ pub const TIMEOUT: Duration = Duration::from_secs(1);
 /// The SMBIOS manufacturer of every NovaCron guest. It appears in QEMU's arguments.
 pub const MANUFACTURER: &str = "NovaCron";
 
-/// The SMBIOS family of guests that are spared when the lease expires. It is in QEMU's arguments, so it cannot change
-/// while the guest runs.
+/// The SMBIOS family of guests that keep running when the lease expires, because their VMs never fail over. It is in
+/// QEMU's arguments, so it cannot change while the guest runs.
 pub const SPARED_FAMILY: &str = "failover-stay";
 
 /// Why a guard did not do what it was asked.

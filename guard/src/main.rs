@@ -1,8 +1,9 @@
-//! The guard of one host: kills the host's guests when the host cannot renew its lease.
+//! The guard of one host: kills the host's guests when the host cannot renew its lease, so that the cluster can safely
+//! start them elsewhere.
 //!
-//! No other process can: a stopped node fences nothing, and libvirt keeps guests running without node or driver. The
-//! guard is a child of neither and uses no network and no libvirt. Once it has a deadline, it enforces it without any
-//! other process.
+//! No other process can do that: the node may have stopped, and libvirt keeps guests running without node or driver.
+//! The guard is a child of neither and uses no network and no libvirt. Once it has a deadline, it enforces it without
+//! any other process.
 
 mod guests;
 mod record;

@@ -1,17 +1,18 @@
-//! Requests to the guard, and the calculation of its deadline from a lease.
+//! Requests to the guard, and the calculation of the deadline at which it kills the guests of a host whose lease
+//! expires.
 
 use std::{fmt, str::FromStr, sync::OnceLock, time::Duration};
 
 use rustix::time::{ClockId, clock_gettime};
 
-/// A renewal of a host's lease that the cluster has decided.
+/// A renewal of a host's lease that the cluster has committed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Renewal {
-    /// The lease's fence: a later grant has a higher one.
+    /// The lease's fencing token: a later grant has a higher one.
     pub lease: u64,
     /// When the node requested the renewal, by [`since_boot`]. Read before anything was sent.
     pub requested_at: Duration,
-    /// How long the lease lasts from when the cluster decided.
+    /// How long the lease lasts from when the leader accepted the renewal.
     pub ttl: Duration,
 }
 

@@ -1,4 +1,4 @@
-//! Runs the guard as a process, with dummy guests.
+//! Runs the guard, which kills a host's guests when its lease expires, as a real process with dummy guests.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use std::{
@@ -196,7 +196,7 @@ fn dismissed_guard_kills_no_guests() {
     await_exit(&mut guest);
 }
 
-/// A node announces its absence with a longer renewal. Shorter renewals, from before or after it, do not shorten the
+/// Before a planned stop, a node sends a longer renewal. Shorter renewals, from before or after it, do not shorten the
 /// deadline.
 #[test]
 fn extended_lease_is_not_shortened_by_renewals() {

@@ -37,13 +37,13 @@ pub struct Placement {
     pub unplaceable: BTreeMap<VmId, Arc<str>>,
 }
 
-/// A host, with the capacity used on it including this plan's placements.
+/// A host, with the capacity used on it including this plan's placements. Cloud providers' zones are hosts too.
 struct Candidate<'a> {
     host: &'a Host,
     used: Capacity,
     /// The capacity of this plan's placements here that can fail over.
     movable: Capacity,
-    /// Whether its node has announced an absence.
+    /// Whether its node was stopped for maintenance and is due back.
     is_away: bool,
     /// Whether its node has stopped renewing the lease.
     misses_renewals: bool,
@@ -89,7 +89,7 @@ struct PlacementRequest<'a> {
     affinity: Affinity,
     /// Whether it fails over when its host is lost.
     movable: bool,
-    /// The failover reserve that the placement must keep, if any.
+    /// The failover reserve that the placement must keep, if any: spare capacity for the VMs of a lost host.
     reserve: Option<FailoverReserve>,
 }
 
@@ -143,7 +143,7 @@ impl<'a> PlacementRequest<'a> {
     }
 }
 
-/// The size and pinned host of an ordinary VM. VMs with equal values fit on the same hosts.
+/// The size and pinned host of a VM without other constraints. VMs with equal values fit on the same hosts.
 type PlacementClass<'a> = (Capacity, Option<&'a Name>);
 
 /// Plans hosts for the VMs that have no instance, until `limit` are placed or their affinity rules cover

@@ -187,7 +187,7 @@ fn apply(state: &mut State, principal: Principal, command: Command) {
     *state = applied.state;
 }
 
-/// Compares the plan with `expected`, and checks that `decide` accepts every placement.
+/// Compares the plan with `expected`, and checks that the state machine accepts every placement.
 fn check(hosts: &[&str], vms: &[&str], expected: &[&str]) {
     let mut state = build_state(hosts, vms);
     let plan = place(&state, 1000);
@@ -310,7 +310,7 @@ fn check_rules(hosts: &[&str], vms: &[&str], expected: &[&str]) {
         apply(&mut state, Principal::Node(1), command);
     }
     assert_eq!(state.instances.len(), plan.placed.len(), "decide accepts what the planner plans");
-    // `decide` must also refuse every host for a VM that the planner could not place.
+    // The state machine must also refuse every host for a VM that the planner could not place.
     for vm in state.vms.values().filter(|vm| state.instance_of(vm.id).is_none()) {
         for host in state.hosts.values() {
             let place = Place { vm: vm.id, instance: id(9_999), host: host.id };
@@ -355,7 +355,7 @@ fn check_reserve(hosts: &[&str], vms: &[&str], expected: &[&str]) {
 }
 
 #[test]
-fn room_is_kept_for_a_lost_host() {
+fn failover_reserve_is_kept_free() {
     // With two hosts of 1,000 MiB, the failover VMs of each must fit into the free memory of the other.
     let full = "no host of 2 can run it: 2 with no free capacity beyond the failover reserve";
     check_reserve(&["8/1000", "8/1000"], &["500!", "500!", "100!"], &["h1", "h2", full]);
@@ -430,7 +430,7 @@ fn check_target(hosts: &[&str], expected: &str) {
 }
 
 #[test]
-fn a_vm_moves_between_hosts_of_one_driver() {
+fn vm_migrates_only_between_hosts_with_the_same_driver() {
     check_target(&["4/1000", "9/9000:libvirt", "1/500"], "h3");
     check_target(
         &["4/1000", "9/9000:libvirt"],
@@ -609,7 +609,7 @@ fn check_failover_in(
 
 /// VMs with affinity to each other fail over together.
 #[test]
-fn a_group_is_not_held_by_its_lost_host() {
+fn affinity_to_vms_on_a_lost_host_does_not_block_failover() {
     let mut state = build_state(&["8/8000", "8/8000", "8/8000"], &["1/100", "1/100"]);
     let ids: Vec<_> = state.vms.keys().copied().collect();
     let (node, admin) = (Principal::Node(1), Principal::Credential(id(1)));
@@ -666,7 +666,7 @@ fn failovers() {
 }
 
 #[test]
-fn projects_take_turns_to_leave_a_lost_host() {
+fn failovers_alternate_between_projects() {
     let large_hosts = &["9/9000", "9/9000"];
     // Priority applies within a project.
     let vms = &["red:100", "red:100", "red:100", "blue:10", "blue:20"];

@@ -41,7 +41,7 @@ impl LogPosition {
     }
 }
 
-/// A node's last acknowledged progress, and the id of the process that acknowledged it.
+/// A node's last acknowledged progress. `run` is the random id of the process that acknowledged it, new at each start.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Ack {

@@ -1,4 +1,5 @@
-//! Lease time: the state's lease time when the leader took over, plus the time elapsed on the leader since then.
+//! Lease time, the cluster's replicated clock: the state's lease time when the leader took over, plus the time elapsed
+//! on the leader since then.
 //!
 //! Elapsed time comes from the boot clock, which runs during suspend and cannot be set. Leases never use the wall
 //! clock.
@@ -27,8 +28,8 @@ impl LeaseClock {
     }
 
     /// Returns the lease time, ms, for a proposal by this node as leader of `term`. `now_ms` is the lease time of its
-    /// state, which must include an entry of its own from that term. Two leaders' segments cannot overlap: the later
-    /// leader starts its own only after applying all committed entries of the earlier one.
+    /// state, which must include an entry of its own from that term. Two leaders' ranges of lease time cannot overlap:
+    /// the later leader starts counting only after applying all committed entries of the earlier one.
     pub(crate) fn stamp(&self, term: u64, now_ms: u64) -> u64 {
         let mut segment = self.segment.lock().unwrap_or_else(PoisonError::into_inner);
         let running = if InjectedBug::WallClockLeases.is_active() {

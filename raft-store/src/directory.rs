@@ -27,11 +27,11 @@ pub(crate) struct Marker {
     pub(crate) begun: bool,
     /// How often the directory was opened: peers refuse an older process of the same node.
     pub(crate) boots: u64,
-    /// Seed of the log's frame checksums. Releases before protocol 5 cannot read such frames, and refuse a marker with
-    /// this field.
+    /// The seal: a random seed of the log's frame checksums. Releases before cluster protocol 5 cannot read such
+    /// frames, and refuse a marker with this field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) seal: Option<NonZeroU32>,
-    /// Identity of the marker file when it was written. Set once the log is sealed.
+    /// Identity of the marker file when it was written, which reveals a copied directory. Set once there is a `seal`.
     #[serde(rename = "place", default, skip_serializing_if = "Option::is_none")]
     identity: Option<FileIdentity>,
     #[serde(rename = "trust", default, skip_serializing_if = "Integrity::is_complete")]
@@ -233,7 +233,7 @@ fn sync(directory: &Path) -> Result<(), DamageError> {
 mod tests {
     use super::*;
 
-    /// The fields that a5b2af1b wrote to the marker of a new node, without the map's header.
+    /// The fields that commit a5b2af1b wrote to the marker of a new node, without the MessagePack map header.
     const RELEASED: &[u8] = b"\xa5store\xc4\x10\x01\xa2\xb0\"YFu}\x8f\x98\xf2\xb5G\x0f\xa4w\
         \xa5begun\xc3\xa5boots\x01\xa4seal\xce\x850d\xd4\
         \xa5place\x82\xa5inode\xce\x00\x9b\t\x19\xa7made_ns\xcf\x18\xf4\xac\x18,\x18\xc9\xb1";

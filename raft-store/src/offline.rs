@@ -110,7 +110,8 @@ impl OfflineDirectory {
         let written = self.wal.write_durably(records).await;
         written.map_err(DamageError::io(&self.directory.log()))?;
         self.wal.close();
-        // Peers that know of later acknowledgements are in the old epoch, and are refused.
+        // A suspicion of lost data no longer matters: peers that know of later acknowledgements are in the old epoch,
+        // and are refused.
         self.directory.update_marker(|marker| marker.integrity = Integrity::Complete)?;
         Ok(state)
     }

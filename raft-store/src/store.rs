@@ -143,7 +143,7 @@ impl Store {
         Ok(store)
     }
 
-    /// Starts Raft in `environment`, without listening for peers yet.
+    /// Starts Raft in `environment`, without listening for peers yet. Shared by real and simulated stores.
     pub(crate) async fn assemble(
         options: Options,
         directory: Directory,

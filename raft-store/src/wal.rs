@@ -73,7 +73,7 @@ impl Record {
     }
 }
 
-/// The marker's information about a log, needed to open it.
+/// Information from the data directory's marker file that is needed to open the log.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct LogInfo {
     /// Whether the log has been written to. If so, a missing log is an error, not a new log.
@@ -117,7 +117,7 @@ pub(crate) trait Journal: Send + Sync {
     /// Defers `record` until the next write. A later record of the same kind replaces it.
     fn write_deferred(&self, record: Record);
 
-    /// Seals all frames from now on. Releases before protocol 5 cannot read them.
+    /// Seeds the checksums of all further frames with `seal`. Releases before cluster protocol 5 cannot read them.
     fn seal(&self, seal: NonZeroU32);
 
     /// Returns the duration of the slowest sync since the last call, ms.

@@ -77,7 +77,7 @@ pub struct CounterUse;
 /// See [`Histogram`].
 #[derive(Clone, Copy, Debug)]
 pub struct HistogramUse;
-/// See [`Level`].
+/// See [`UpDownCounter`].
 #[derive(Clone, Copy, Debug)]
 pub struct UpDownUse;
 /// See [`Gauge`].
@@ -169,7 +169,7 @@ impl<const LABELS: usize> UpDownCounter<LABELS> {
     }
 }
 
-/// One series of a [`Level`].
+/// One series of an [`UpDownCounter`].
 #[derive(Clone)]
 pub struct UpDownSeries(metrics::Gauge);
 
@@ -182,7 +182,7 @@ impl UpDownSeries {
     }
 }
 
-/// Decrements its [`Level`] when dropped.
+/// Decrements its [`UpDownCounter`] when dropped.
 pub struct CountGuard(metrics::Gauge);
 
 impl Drop for CountGuard {

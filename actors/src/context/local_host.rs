@@ -1,4 +1,4 @@
-//! A host that this node drives, with its driver and its guard.
+//! A host that this node drives, with its driver and its guard, the process that kills guests when the lease expires.
 
 use std::{
     path::PathBuf,
@@ -19,13 +19,13 @@ use drivers::{Driver, Guard};
 use guard::since_boot;
 use tokio::time::Instant;
 
-/// A machine or a zone that this node drives.
+/// A host that this node drives: a hypervisor, or a cloud provider's zone.
 pub struct LocalHost {
     /// The id, which is stored on the host.
     pub id: HostId,
     /// Unique in the cluster.
     pub name: Name,
-    /// The current boot.
+    /// The id of the machine's current boot. For a zone, a new id for each driver.
     pub boot: BootId,
     /// Capacity reserved for the machine itself.
     pub reserved: Capacity,

@@ -1,4 +1,5 @@
-//! The provider zones that this node drives, and the trait that creates their drivers.
+//! The provider zones that this node drives, and the trait that creates their drivers. A zone is stored as a host, and
+//! a node must hold its lease to drive it.
 
 use std::{
     collections::BTreeMap,
@@ -24,7 +25,8 @@ pub type LeaseRemaining = Arc<dyn Fn() -> Duration + Send + Sync>;
 
 /// Creates the drivers of cloud zones, and checks credentials.
 pub trait Clouds: Send + Sync {
-    /// Creates the driver of a zone. The driver makes no changes once too little of the lease is `remaining`.
+    /// Creates the driver of a zone. The driver stops making changes when `remaining` says that the lease is about to
+    /// expire.
     ///
     /// # Errors
     /// A message for users, if the driver cannot be created.

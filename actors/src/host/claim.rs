@@ -65,7 +65,7 @@ impl Claim {
         self.back_off(error.to_string(), decided, basis)
     }
 
-    /// Delays the next claim, with backoff if the failure was `decided`. Returns whether the reason is new.
+    /// Delays the next claim, with backoff if it was rejected, not just unanswered. Returns whether the reason is new.
     fn back_off(&mut self, reason: String, decided: bool, basis: ClaimBasis) -> bool {
         let (delay, next) = match decided {
             true => (self.delay, (self.delay * 2).min(RETRY_DELAY_MAX)),
@@ -160,7 +160,7 @@ impl HostState {
             foreign: inventory.foreign,
         };
         self.regrant = Some(Regrant::new(grant.clone()));
-        // The node was restarted before its lease expired.
+        // This node still holds the lease: it was restarted before the lease expired.
         if held {
             return true;
         }

@@ -1,4 +1,5 @@
-//! Passes lease renewals to a host's guard, and reports to the cluster whether the host has a working guard.
+//! Passes lease renewals to a host's guard, the process that kills its guests when the lease expires. Reports to the
+//! cluster whether the host has a working guard.
 
 use std::{sync::Arc, time::Duration};
 
@@ -77,7 +78,8 @@ pub(crate) async fn forward_renewal(
     };
     local
         .set_guard_deadline((fencing != Fencing::None).then(|| guard::deadline(requested_at, ttl)));
-    // A guard that is configured must confirm the new deadline before the absence ends.
+    // An absence is a lease extension for a node's planned stop. Reporting the fencing level ends it. With a guard, it
+    // must not end before the guard has confirmed the shorter deadline.
     let ends_absence = local.guard.is_none() && state.has_inherited_absence(host);
     if fencing != host.fencing() || ends_absence {
         let command = HostCommand::Fencing { host: host.id, fence: lease, fencing };
@@ -85,7 +87,7 @@ pub(crate) async fn forward_renewal(
             tracing::warn!(host = %local.name, %error, "cannot report the state of the host's guard to the cluster; retrying");
         }
     } else if let Some(former) = &local.former_guard {
-        // The cluster has the fencing level without the former guard, so it no longer relies on it.
+        // The recorded fencing level no longer depends on the former guard, so it can be dismissed.
         former.dismiss(lease).await;
     }
 }

@@ -1,5 +1,5 @@
-//! Runs one action on an instance, observes the result and reports it. A driver's response proves nothing, so reports
-//! always contain the observed state.
+//! Runs one action on an instance, observes the result and reports it. A driver call may fail yet take effect, or
+//! succeed without one, so reports always contain the observed state.
 
 mod actor;
 

@@ -62,7 +62,7 @@ impl Task {
         add_machine(self.driver(), &self.context.store.view().state, &self.row, report)
     }
 
-    /// Returns the cause of a provider's refusal. Protocol 5 has no field for it.
+    /// Returns the cause of a provider's refusal. `None` up to cluster protocol 5, whose reports have no field for it.
     pub(super) fn shortage(&self, refusal: &DriverError) -> Option<Shortage> {
         let market = self
             .driver()

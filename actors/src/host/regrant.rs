@@ -1,5 +1,5 @@
-//! Replaces the lease that a restarted node still holds, if the host's configuration has changed or its absence is to
-//! end. Both take a new grant.
+//! Replaces the lease that a restarted node still holds. A new grant is needed to apply a changed host configuration,
+//! and to end an absence: the lease extension for a planned stop.
 
 use domain::{
     Feature, State,
@@ -49,8 +49,8 @@ impl HostState {
         if !state.hosts.get(&grant.host).is_some_and(|host| is_needed(state, host, &grant)) {
             return true;
         }
-        // Only a grant with a later lease time than the absence ends it. After a restart of the leader, lease time
-        // advances with the next tick or renewal.
+        // Only a grant with a later lease time (the cluster's clock) than the absence ends it. After a restart of the
+        // leader, that clock advances with the next tick or renewal.
         let absence = state.leases.get(&grant.host).and_then(|lease| lease.absence);
         if absence.is_some_and(|absence| absence.since_ms >= state.now_ms) {
             self.regrant = Some(Regrant { grant, attempts_left });

@@ -1,5 +1,5 @@
-//! Runs one action on a rented machine. Requests count against the provider's rate limits, so each is made only once.
-//! Transient errors are waited out and never fail the VM.
+//! Runs one action on a rented machine (a cloud instance). Requests count against the provider's rate limits, so each
+//! is made only once. Transient errors are waited out and never fail the VM.
 
 use domain::{
     id::OperationId,
@@ -59,8 +59,8 @@ const fn is_refusal(kind: ErrorKind) -> bool {
     matches!(kind, ErrorKind::Capacity | ErrorKind::Quota)
 }
 
-/// Converts an error into a report's failure. Only providers set `refused`. A host with a full disk does not: it also
-/// reports under protocol 4, which lacks the field.
+/// Converts an error into a report's failure. Only providers set `refused`. A hypervisor with a full disk must not: it
+/// may report under cluster protocol 4, which lacks the field.
 pub(super) fn to_failure(error: &DriverError, is_rented: bool) -> Failure {
     Failure {
         permanent: error.kind.is_permanent(),

@@ -181,7 +181,8 @@ pub(super) fn difference(row: &Instance, seen: Option<&Observation>) -> Option<R
         return None;
     }
     let observed = seen.map_or(Observed::Absent, |seen| seen.observed);
-    // After a restore, the row is trusted only once the guest has been reported.
+    // A row that was restored from a backup is trusted only after a report, so report a running guest even if nothing
+    // differs.
     let confirms = row.inherited && observed == Observed::Running;
     let same = row.phase.next(observed) == row.phase
         && !confirms

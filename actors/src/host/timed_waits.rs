@@ -1,6 +1,6 @@
-//! Instances that wait until some lease time. Lease time advances only with log entries, which may be a second apart in
-//! an idle cluster. So a local timer ends the wait, and the instance is evaluated as if that lease time had been
-//! reached.
+//! Instances that wait until some lease time, the cluster's replicated clock. It advances only with log entries, which
+//! may be a second apart in an idle cluster. So a local timer ends the wait, and the instance is evaluated as if that
+//! lease time had been reached.
 
 use std::{collections::BTreeMap, time::Duration};
 

@@ -72,8 +72,7 @@ fn deleted_vm<'a>(state: &'a State, files: &Files) -> Option<&'a Arc<Vm>> {
     state.vms.get(&vm).filter(|row| row.deleting && is_released)
 }
 
-/// Removes one copy. With `discards`, it uses the only call that a driver without volumes has, which removes all copies
-/// of a VM in a pool.
+/// Removes one copy of a disk. A driver without volumes can only `discard`, which removes all copies of a VM in a pool.
 async fn remove(
     driver: Arc<dyn Driver>,
     files: Files,

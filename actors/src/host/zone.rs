@@ -1,5 +1,5 @@
-//! The parts of a sweep that are specific to a provider's zone. Listings may be stale or truncated, so a machine's
-//! absence from one proves nothing. A machine without a VM costs money until it is deleted.
+//! The parts of a sweep that apply only if the host is a cloud provider's zone. Listings may be stale or truncated, so
+//! a machine's absence from one proves nothing. A machine without a VM costs money until it is deleted.
 
 use std::{
     collections::BTreeMap,
@@ -32,7 +32,7 @@ enum GcDecision {
     Keep,
 }
 
-/// [`UNWANTED_FOR`], or what a test sets in `NOVACRON_TEST_UNWANTED_S`, which a release ignores.
+/// Returns [`UNWANTED_FOR`]. In debug builds, tests can override it with `NOVACRON_TEST_UNWANTED_S`.
 fn unwanted_for() -> Duration {
     static SECONDS: OnceLock<Option<u64>> = OnceLock::new();
     let from_env = || std::env::var("NOVACRON_TEST_UNWANTED_S").ok()?.parse().ok();
@@ -40,7 +40,7 @@ fn unwanted_for() -> Duration {
     from_env.map_or(UNWANTED_FOR, Duration::from_secs)
 }
 
-/// Decides about a machine that was rented in the epoch `rented`, and has had no VM for `found_for`.
+/// Decides whether to delete a machine without a VM, by the epoch of its rental and how long it has been orphaned.
 fn gc_decision(rented: u16, now: u16, found_for: Duration) -> GcDecision {
     if rented != now {
         GcDecision::Keep
@@ -204,7 +204,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_long_unwanted_machines_of_this_epoch_are_deleted() {
+    fn only_old_orphans_of_the_current_epoch_are_deleted() {
         let (short, long) = (UNWANTED_FOR - Duration::from_secs(1), UNWANTED_FOR);
         for (rented, now, found_for, expected) in [
             (2, 2, Duration::ZERO, GcDecision::Wait),

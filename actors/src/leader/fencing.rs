@@ -82,8 +82,8 @@ fn retry_delay(retries: u32) -> Duration {
     (RETRY_MIN * 2_u32.saturating_pow(retries.min(8))).min(RETRY_MAX)
 }
 
-/// Whether a host is unreachable and a VM is waiting to fail over from it. A host with an announced absence is waited
-/// for. A host without a lease in this epoch is left to admins.
+/// Whether a host is unreachable and a VM is waiting to fail over from it. False if its node announced a planned stop,
+/// or if it has had no lease in this epoch, in which case an admin must decide.
 fn is_due(state: &State, host: &Host) -> bool {
     let unreachable = match (host.status, state.leases.get(&host.id)) {
         (Status::Lost, _) => true,

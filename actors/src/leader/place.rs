@@ -56,7 +56,7 @@ impl Placer {
     /// Returns the least time between two passes, so that changes are batched. The first change is handled at once.
     /// Each placement, and each report that follows it, delays the writes that clients wait for.
     pub(super) fn min_interval(&self) -> Duration {
-        /// More than this arrive between two passes only from clients that do not wait for their VMs.
+        /// Larger batches come only from bulk clients, which do not wait for each VM, so more delay does no harm.
         const FEW: usize = 16;
         match self.placed {
             // A full batch means that more VMs are waiting.
@@ -82,8 +82,8 @@ impl Placer {
     }
 }
 
-/// Returns a copy of the state in which machines are marked lost if this leader cannot reach their node. Their leases
-/// show that only later, since lease time does not advance during an election.
+/// Returns a copy of the state in which hypervisors are marked lost if this leader cannot reach their node. Their
+/// leases expire only later, since the cluster's clock does not advance during an election.
 fn for_planning(store: &Store) -> State {
     const UNREACHABLE_MS: u64 = 2_000;
     let (view, followers) = (store.view(), store.status().followers);
@@ -102,7 +102,7 @@ fn for_planning(store: &Store) -> State {
 }
 
 /// Returns the delay before the next plan, given the last one's duration and its numbers of placed and unplaceable VMs.
-/// Unplaceable VMs get about a tenth of the time. At most 1 s.
+/// It limits replanning of unplaceable VMs to about a tenth of the time, and is at most 1 s.
 fn delay_after(took: Duration, (placed, unplaceable): (usize, usize)) -> Duration {
     const TIMES: f64 = 9.0;
     const LONGEST: Duration = Duration::from_secs(1);

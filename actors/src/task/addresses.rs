@@ -35,7 +35,7 @@ impl PeriodicTask for Addresses {
 
     async fn run(&mut self, context: &NodeContext) {
         let state = context.store.view().state.clone();
-        // Older releases would stop at this command.
+        // Nodes of older releases cannot apply this command, and would stop.
         if !state.has(Feature::GuestAddresses) {
             return;
         }

@@ -1,4 +1,4 @@
-//! Creates and deletes canaries. The state says which host is next.
+//! Creates and deletes canaries: test VMs that check one host after another. The state says which host is next.
 
 use std::time::Duration;
 

@@ -1,5 +1,5 @@
-//! Renews the leases of all of this node's hosts and zones in one entry per second, and passes the renewals to the
-//! guards.
+//! Renews the leases of all of this node's hosts and zones in one log entry per second. Passes the renewals to the
+//! hosts' guards, which kill the guests when a lease expires.
 
 use std::{sync::Arc, time::Duration};
 

@@ -1,6 +1,7 @@
-//! Closes a provider whose cloud keeps refusing its credentials, and reopens it when the cloud accepts them again.
+//! Closes a provider (stops using it) if its cloud keeps refusing its credentials, and reopens it when the cloud
+//! accepts them again.
 //!
-//! Clouds refuse good credentials for moments: while a service restarts, or until a new secret has spread. So a refused
+//! Clouds briefly refuse valid credentials while a service restarts, or until a new secret has propagated. So a refused
 //! request only starts a series of checks, and the first check that succeeds ends it.
 
 use std::{
@@ -33,7 +34,7 @@ const INTERVAL: (Duration, Duration) = (Duration::from_secs(30), Duration::from_
 /// A refused request counts for this long. The node that drives a zone lists its machines at least once a minute.
 const RECENT: Duration = Duration::from_secs(90);
 
-/// [`GRACE`], or what a test sets in `NOVACRON_TEST_REFUSED_S`, which a release ignores.
+/// Returns [`GRACE`]. In debug builds, tests can override it with `NOVACRON_TEST_REFUSED_S`.
 fn grace() -> Duration {
     static SECONDS: OnceLock<Option<u64>> = OnceLock::new();
     let set = || std::env::var("NOVACRON_TEST_REFUSED_S").ok()?.parse().ok();
@@ -76,7 +77,7 @@ impl Series {
 pub(super) struct CredentialChecks {
     /// Each series with the last version of its provider's row.
     series: BTreeMap<ProviderId, (Arc<Provider>, Series)>,
-    /// Checks that are under way. Each returns whether the credentials were accepted.
+    /// Checks in flight. Each returns whether the credentials were accepted.
     running: TaskSet<ProviderId, bool>,
 }
 
@@ -103,12 +104,14 @@ impl CredentialChecks {
                 refusals.remove(&id);
                 continue;
             }
-            // Without recent refusals another node has taken the zones over: the cloud may refuse only this one.
+            // No recent refusals mean that another node has taken over the zones. Stop checking: the cloud may refuse
+            // only this node.
             let is_refused_here = refusals.contains_key(&id);
             if !is_closed && !is_refused_here {
                 continue;
             }
-            // The node that closed the provider may fail. So all other nodes check too, together as often as one.
+            // The node that closed the provider may fail, so all other nodes check too. Their intervals are multiplied
+            // by the number of nodes, which keeps the total rate that of one node.
             let nodes = u32::try_from(state.nodes.len()).unwrap_or(u32::MAX).max(1);
             let slowdown = if is_refused_here { 1 } else { nodes };
             let mut series = series.map_or_else(|| Series::new(slowdown), |(_, series)| series);

@@ -45,7 +45,7 @@ fn ready(candidate: &Candidate, _: &PlacementRequest) -> Option<String> {
         Status::Unattended => None,
         Status::Ready if candidate.is_away => Some("away for maintenance".to_owned()),
         Status::Ready => {
-            // VMs in a zone wait for whichever node takes it over.
+            // A provider's zone stays usable: another node takes it over, and its VMs wait for that.
             let is_machine = candidate.host.machine().is_some();
             (is_machine && candidate.misses_renewals).then(|| "unreachable".to_owned())
         }

@@ -9,7 +9,8 @@ use super::{Candidate, PlacementRequest};
 /// A host's score. The highest is chosen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Score {
-    /// A zone, by its price. It ranks below every machine, because the cluster's own machines cost nothing extra.
+    /// A cloud provider's zone, by its price. It ranks below every machine, because the cluster's own machines cost
+    /// nothing extra.
     Price(Reverse<u64>),
     /// A machine, by its free share, in parts per million.
     FreeShare(u64),

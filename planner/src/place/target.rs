@@ -128,7 +128,7 @@ pub fn next_evacuations(state: &State, limit: usize) -> Vec<VmId> {
         .collect()
 }
 
-/// Returns the best host that passes all filters and `also`.
+/// Returns the best host that passes all filters and the caller's extra one.
 pub(super) fn best(
     hosts: &[Candidate],
     request: &PlacementRequest,
@@ -143,6 +143,6 @@ pub(super) fn best(
             .max_by_key(|(index, host)| (score::score(host, request), std::cmp::Reverse(*index)))
             .map(|(index, _)| index)
     };
-    // Consider zones only if none of the cluster's own machines fits.
+    // Consider cloud providers' zones only if none of the cluster's own machines fits.
     pick(false).or_else(|| pick(true))
 }

@@ -1,4 +1,5 @@
-//! Decides when the copy is written.
+//! Decides when the on-disk copy of the state (in sled) is written. Writes are batched, but an incremental write needs
+//! the entries' events, which the state keeps only in a bounded ring buffer.
 
 use std::time::{Duration, Instant};
 

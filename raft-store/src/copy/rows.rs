@@ -1,4 +1,4 @@
-//! Keys and values of the copy. Each value is preceded by a checksum over key and value.
+//! Keys and values of the on-disk copy of the state in sled. Each value is preceded by a checksum over key and value.
 
 use domain::{Revision, codec, event::RowKey, id::Digest};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
@@ -67,7 +67,7 @@ fn checked<'a>(key: &[u8], sealed: &'a [u8]) -> Result<&'a [u8], String> {
     Ok(value)
 }
 
-/// Like `seal`, with compression. For repetitive values that are rarely read.
+/// Compresses and checksums values. For repetitive values that are rarely read.
 pub(super) struct Packer(zstd::bulk::Compressor<'static>);
 
 impl Packer {

@@ -1,4 +1,4 @@
-//! The thread that writes the copy.
+//! The thread that keeps the on-disk copy of the state in sled up to date.
 
 use std::{
     collections::BTreeMap,

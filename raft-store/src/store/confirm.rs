@@ -40,7 +40,7 @@ const PEER_QUEUE_MAX: usize = 8;
 /// Handle of the task that confirms leadership.
 pub(crate) struct LeadershipCheck(mpsc::Sender<Check>);
 
-/// A request to check that `ballot` is still the vote of a majority of each voter set.
+/// A request to check that `ballot` (the leader's Raft vote) is still the vote of a majority of each voter set.
 struct Check {
     ballot: Ballot,
     voter_sets: BTreeSet<BTreeSet<NodeId>>,

@@ -39,7 +39,8 @@ pub enum ProposeError {
 /// Earlier attempts of a proposal whose outcome is unknown.
 struct UnknownAttempts {
     cause: String,
-    /// The newest leader to which an attempt was pinned. `None` if any leader may still append one.
+    /// The newest leader to which an attempt was pinned, meaning that no other leader may append it. `None` if any
+    /// leader may still append one.
     only_by: Option<Ballot>,
 }
 
@@ -247,9 +248,9 @@ impl Core {
         }
     }
 
-    /// Returns this leader's ballot, lease time and wall time. `None` unless this node is the leader and has applied an
-    /// entry of its own. The term alone does not show that: in openraft, another node may have led earlier in the same
-    /// term.
+    /// Returns this leader's ballot, lease time (the cluster's clock) and wall time. `None` unless this node is the
+    /// leader and has applied an entry of its own. The term alone does not show that: in openraft, another node may
+    /// have led earlier in the same term.
     fn stamp(&self) -> Option<(Ballot, u64, u64)> {
         let term = self.leading_term()?;
         let view = self.views.borrow().clone();

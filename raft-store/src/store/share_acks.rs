@@ -55,8 +55,9 @@ pub(super) async fn run(
 }
 
 impl Core {
-    /// Seals the log once the protocol rules out older releases. The seal is first written to the marker, which those
-    /// releases then refuse.
+    /// Seals the log, that is, starts seeding its frame checksums with a random number, once the cluster's protocol
+    /// rules out releases that cannot read such frames. The seal is first written to the directory's marker file, which
+    /// those releases then refuse.
     pub(super) async fn seal(
         self: Arc<Core>,
         directory: Weak<Directory>,

@@ -9,7 +9,7 @@ use crate::{
     wal::{Index, Journal, LogInfo, Record, Wal, WalOptions},
 };
 
-/// A log in the current format.
+/// A log in the current format, whose frame checksums are seeded with a random number, the seal.
 const SEALED: LogInfo = LogInfo { begun: false, seal: NonZeroU32::new(0x0009_1ce5) };
 /// A log in the format before protocol 5.
 const PLAIN: LogInfo = LogInfo { begun: false, seal: None };
@@ -197,7 +197,7 @@ async fn flip_bits(log_info: LogInfo, step: usize) {
 }
 
 #[tokio::test]
-async fn a_flipped_bit_is_never_served() {
+async fn corrupted_entry_is_never_returned() {
     flip_bits(SEALED, 3).await;
     flip_bits(PLAIN, 11).await;
 }

@@ -42,7 +42,7 @@ fn node_stops_at_the_entry_that_starts_a_newer_protocol() {
     }
     assert!(has_remedy(&take(&mut ViewBuilder::of(View::default()), 1, &created)));
 
-    // A refused raise changes nothing and does not stop the node.
+    // A refused command to raise the protocol changes nothing and does not stop the node.
     let raise = by_node(Command::Cluster(ClusterCommand::Raise { to: NEWER }));
     let mut after = ViewBuilder::of(view(3));
     let refused = take(&mut after, 4, &raise).unwrap();

@@ -23,7 +23,7 @@ fn a_snapshot_is_read_as_it_was_written() {
 }
 
 #[test]
-fn the_newest_two_are_kept() {
+fn only_the_newest_two_snapshots_are_kept() {
     let directory = tempfile::tempdir().unwrap();
     for count in [10, 20, 30] {
         write(directory.path(), header(count), &view(count).state).unwrap();

@@ -14,7 +14,7 @@ use tokio::{
 const DELAY: Duration = Duration::from_millis(5);
 
 /// Drops notices (requests that only carry the commit index) if another request follows soon enough. A notice is sent
-/// at once when `awaited` signals that a caller on the follower is waiting for it.
+/// at once when the `Notify` signals that a caller on the follower is waiting for it.
 pub(super) fn with_entries<T>(
     requests: impl Stream<Item = T> + Unpin,
     is_notice: fn(&T) -> bool,

@@ -8,8 +8,8 @@
 //! The sequence number and the previous frame's checksum distinguish a current frame from a stale one in a reused file.
 //! Numbers are little-endian.
 //!
-//! Each checksum is seeded with the log's seal, a random number in the directory's marker. So text that clients put
-//! into entries cannot pass for a frame.
+//! The checksum of a sealed frame is seeded with the log's seal, a random number in the data directory's marker file.
+//! So text that clients put into entries cannot pass for a frame.
 
 use std::num::NonZeroU32;
 

@@ -1,4 +1,4 @@
-//! Reads the log at startup.
+//! Reads the write-ahead log at startup. See `frame.rs` for frames and their seal, the seed of their checksums.
 
 use std::{num::NonZeroU32, path::Path};
 

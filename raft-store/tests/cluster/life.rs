@@ -71,7 +71,7 @@ async fn reading_the_status_does_not_block_raft() {
 
 /// The same request, sent many times to all nodes at once, has one effect and gets equal responses.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_repeated_request_has_one_effect() {
+async fn retried_request_is_applied_once() {
     let cluster = Cluster::of(3, Timing::relaxed()).await;
     let mut calls = tokio::task::JoinSet::new();
     for _ in 0..10 {
@@ -115,7 +115,7 @@ async fn restarted_nodes_keep_all_data() {
 
 /// A node gets a snapshot if it joins after the log was purged, or was down for too long.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_late_node_gets_a_snapshot() {
+async fn node_that_joins_late_gets_a_snapshot() {
     let timing = Timing { snapshot_entries: 100, kept_entries: 20, ..Timing::relaxed() };
     let mut cluster = Cluster::of(3, timing).await;
     let away = *cluster.running.keys().last().unwrap();
@@ -180,7 +180,7 @@ async fn await_purged(cluster: &Cluster, beyond: u64) -> Option<u64> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn three_to_five_to_three_under_load() {
+async fn cluster_grows_to_five_and_shrinks_to_three_under_load() {
     let mut cluster = Cluster::of(3, Timing::relaxed()).await;
     let (stop, mut stopped) = tokio::sync::watch::channel(false);
     let store = cluster.leader().await;
