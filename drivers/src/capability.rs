@@ -34,13 +34,12 @@ pub trait Console: Send + Sync {
 #[async_trait]
 pub trait Reconfigure: Send + Sync {
     /// Reconciles disks and NICs with `launch`, whether the guest runs or not: takes snapshots, rolls back, attaches,
-    /// detaches and grows disks, and hotplugs NICs. When all is done, [`Observation::changes`] equals
-    /// `order.disks.changes`. Layers that no snapshot needs are merged later, in the background.
+    /// detaches and grows disks, and hotplugs NICs. When all is done, the instance's
+    /// [`Observation`](crate::Observation) reports `launch.disks.changes` as its number of applied changes. Layers that
+    /// no snapshot needs are merged later, in the background.
     ///
     /// If the guest does not release a disk, it keeps the disk and the error is transient. A rollback needs a stopped
     /// guest.
-    ///
-    /// [`Observation::changes`]: crate::Observation::changes
     async fn reconfigure(&self, launch: &LaunchSpec) -> Result<(), DriverError>;
 
     /// Deletes an unused copy of a volume or of a VM's own disks. Succeeds if the copy is already missing. Fails with a
@@ -51,9 +50,9 @@ pub trait Reconfigure: Send + Sync {
     /// complete, durable and current. The copy is cancelled if it is no longer polled.
     ///
     /// `launch` belongs to the VM that has the disks, whose guest may keep writing to them. Once the copy is in sync,
-    /// the progress shows no remaining bytes until `task.pivots` is set. Then the guest pivots to the copy. After
-    /// a crash of any process at any moment, the next start finds all the guest's writes: until a `LaunchSpec` names
-    /// the copy as current, it lists it in [`pivot_target`](domain::disk::Disks::pivot_target).
+    /// the progress shows no remaining bytes until `task.may_pivot` is set. Then the guest pivots to the copy. After a
+    /// crash of any process at any moment, the next start finds all the guest's writes: until a `LaunchSpec` names the
+    /// copy as current, it lists it in [`pivot_target`](domain::disk::Disks::pivot_target).
     async fn copy_volume(
         &self,
         task: &CopyTask,
@@ -74,7 +73,8 @@ pub trait Screen: Send + Sync {
     async fn screenshot(&self, vm: VmId) -> Result<Vec<u8>, DriverError>;
 }
 
-/// Rents machines, and knows what they cost.
+/// Prices and rented machines of a cloud provider's zone. The cluster treats a zone as a host on which each VM has its
+/// own rented machine.
 #[async_trait]
 pub trait Market: Send + Sync {
     /// Returns the machine types of the zone's region with their prices, and the date of the prices in Unix
@@ -93,17 +93,17 @@ pub trait Market: Send + Sync {
     /// A message for users about the last observation: why the provider stopped the machine, or refused its new type.
     fn status_message(&self, vm: VmId) -> Option<String>;
 
-    /// The cause of this refusal, if it is not the machine type.
+    /// Classifies a refused rental. `None` if the machine type is the cause.
     fn shortage(&self, refusal: &DriverError) -> Option<Shortage>;
 
     /// Reboots a machine in place, and asks the guest first where the provider can.
     async fn reboot_gracefully(&self, vm: VmId, fence: Fence) -> Result<(), DriverError>;
 }
 
-/// A machine according to the cluster's state.
+/// A rented machine that should exist according to the cluster's state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExpectedMachine {
-    /// The log entry that is part of the machine's key.
+    /// The log entry at which the rental began. It is part of the key that identifies the machine at the provider.
     pub since: Fence,
     /// The provider's id, once a driver has reported it.
     pub id: Option<String>,

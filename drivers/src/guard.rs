@@ -1,4 +1,4 @@
-//! Client of the guard, which ends a host's guests when the host cannot renew its lease.
+//! Client of the guard: the process that kills a host's guests when the host cannot renew its lease (self-fencing).
 
 use std::path::PathBuf;
 
@@ -10,7 +10,7 @@ use crate::{DriverError, ErrorKind};
 /// A host's guard. It is separate from the driver, because it must work when the driver does not.
 #[async_trait]
 pub trait Guard: Send + Sync + 'static {
-    /// Allows guests to run until the deadline of a lease renewal, and ends them then. Returns the level of
+    /// Passes on a lease renewal: guests may run until its deadline, and are killed then. Returns the level of
     /// protection that the guard guarantees under this lease.
     async fn hold(&self, warrant: Renewal) -> Result<Level, DriverError>;
 

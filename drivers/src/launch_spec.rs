@@ -23,9 +23,10 @@ use crate::{DriverError, ErrorKind};
 pub struct LaunchSpec {
     /// The VM's id, which also identifies its instance. A host has at most one instance of a VM.
     pub vm: VmId,
-    /// The fence of this call.
+    /// The fencing token of this call. The driver refuses the call if it has seen a higher one for the instance.
     pub fence: Fence,
-    /// The fence of the host's lease under which the call was decided. A call that outlasts the lease starts nothing.
+    /// Identifies the host lease under which the node decided on this call. If that lease has expired or been replaced
+    /// by the time the call runs, the host's guard refuses to let the guest start.
     pub lease: Fence,
     /// The VM's project, shown to admins on the hypervisor.
     pub project: Name,
@@ -65,7 +66,7 @@ impl LaunchSpec {
         given.unwrap_or_else(|| Mac::legacy(self.vm, nic))
     }
 
-    /// Finds the image's file for one of these parts, if it has one.
+    /// Finds the path of the image's file of one of these kinds, if it has one.
     ///
     /// # Errors
     /// If the file is missing on this host.

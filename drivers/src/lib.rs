@@ -1,7 +1,10 @@
 //! Driver traits, the host simulator, and the conformance suite that every driver passes.
 //!
-//! A driver executes; it never decides. Each call carries a fence. The driver durably stores the highest fence for each
-//! instance and refuses lower ones, so that a stale owner cannot change anything.
+//! A driver only executes the node's decisions. It manages *instances*: what exists of a VM on one host. Each call
+//! carries a fence (a fencing token). The driver durably stores the highest fence for each instance and refuses lower
+//! ones, so that a stale owner cannot change anything.
+//!
+//! The *guard* is a separate process that kills the host's guests when the host's lease expires.
 
 mod adoption;
 mod capability;
@@ -153,27 +156,27 @@ pub trait Driver: Send + Sync + 'static {
         Err(DriverError::new(ErrorKind::Permanent, message))
     }
 
-    /// Moves instances, if this driver can.
+    /// Returns the interface for migration, or an error if the driver lacks it.
     fn migration(&self) -> Result<&dyn Migration, DriverError> {
         Err(unsupported(Capability::Migrate))
     }
 
-    /// Pauses guests, if this driver can.
+    /// Returns the interface for pausing guests, or an error if the driver lacks it.
     fn pausing(&self) -> Result<&dyn Pause, DriverError> {
         Err(unsupported(Capability::Pause))
     }
 
-    /// Gives access to serial consoles, if this driver can.
+    /// Returns the interface for serial consoles, or an error if the driver lacks it.
     fn console(&self) -> Result<&dyn Console, DriverError> {
         Err(unsupported(Capability::Console))
     }
 
-    /// Changes the disks and NICs of instances, if this driver can.
+    /// Returns the interface for changing disks and NICs, or an error if the driver lacks it.
     fn reconfiguring(&self) -> Result<&dyn Reconfigure, DriverError> {
         Err(unsupported(Capability::Disks))
     }
 
-    /// Shows the screens of guests, if this driver can.
+    /// Returns the interface for guests' screens, or an error if the driver lacks it.
     fn screen(&self) -> Result<&dyn Screen, DriverError> {
         Err(unsupported(Capability::Screen))
     }

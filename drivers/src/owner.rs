@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn owner_file_keeps_its_released_bytes() {
+    fn owner_file_format_is_unchanged_since_the_last_release() {
         let directory = tempfile::tempdir().unwrap();
         write(directory.path(), &Owner { cluster: id(1), host: id(2) }).unwrap();
         let released = r#"{"cluster":"00000000-0000-0000-0000-000000000001","host":"00000000-0000-0000-0000-000000000002"}"#;

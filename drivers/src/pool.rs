@@ -64,7 +64,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_directory_is_a_pool_once_it_was_made_one() {
+    fn pool_id_is_created_once_and_read_back() {
         let directory = tempfile::tempdir().unwrap();
         assert_eq!(identity(directory.path()).unwrap_err().kind(), ErrorKind::NotFound);
         let id = create(directory.path()).unwrap();

@@ -28,10 +28,10 @@ use tonic::Status;
 
 use crate::{DriverError, ErrorKind, Halt, LaunchSpec, Observation, OutgoingMigration};
 
-/// The version this program speaks.
+/// The version of the driver protocol. Node and driver must have the same one.
 pub const PROTOCOL: u32 = 5;
 
-/// The metadata that carries the kind of a failure.
+/// The gRPC metadata key that carries the `ErrorKind` of a failure.
 const KIND: &str = "novacron-kind";
 
 fn status(error: &DriverError) -> Status {
@@ -113,7 +113,8 @@ fn read_disks(order: &pb::Order) -> Result<Disks, DriverError> {
     Ok(disks)
 }
 
-/// Encodes an `Order`. Clears the fields that no driver needs, because an older driver rejects unknown fields.
+/// Encodes a `LaunchSpec`, which the protocol calls `Order`. Clears the fields that no driver needs, because an older
+/// driver rejects unknown fields.
 fn write_order(order: &LaunchSpec) -> pb::Order {
     let spec = VmSpec {
         labels: Labels::new(),
@@ -262,7 +263,7 @@ mod tests {
 
     /// An older driver must still accept VMs with newer labels and images.
     #[test]
-    fn an_order_has_nothing_that_only_newer_drivers_read() {
+    fn encoded_launch_spec_omits_fields_that_older_drivers_reject() {
         let name = Name::new("web").unwrap();
         let mut spec = VmSpec::new(name.clone(), 1, 64);
         let order = |spec: &VmSpec, disk_mib| LaunchSpec {

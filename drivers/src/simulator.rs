@@ -271,7 +271,8 @@ impl Simulator {
     }
 }
 
-/// A panic in another thread leaves the simulated world consistent: effects are single assignments.
+/// Locks a mutex and ignores poisoning. A panic in another thread leaves the host's state consistent, because effects
+/// are single assignments.
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -76,7 +76,7 @@ async fn conforms() {
 }
 
 #[tokio::test]
-async fn moves_guests() {
+async fn migration_suite_passes_in_process() {
     let fixture = || {
         let driver = simulator(Options::default());
         Simulated { driver, next: AtomicU64::new(1) }
@@ -103,7 +103,7 @@ fn recorded(directory: &Path, order: &LaunchSpec) -> (Vec<(bool, Option<u64>)>, 
 
 /// Instances survive a driver restart. A power loss ends guests, but fences survive it.
 #[tokio::test]
-async fn keeps_its_instances() {
+async fn instances_survive_a_restart_and_fences_a_power_loss() {
     let directory = tempfile::tempdir().unwrap();
     let order = launch_spec(1, Fence::from_u64(5));
     let driver = persistent_host(directory.path()).await;
@@ -149,7 +149,7 @@ fn ended_ns(directory: &Path, order: &LaunchSpec) -> u128 {
 
 /// Guests end exactly at the guard's deadline, even while no driver runs.
 #[tokio::test]
-async fn is_guarded_while_its_driver_is_gone() {
+async fn guest_ends_at_the_guard_deadline_without_a_driver() {
     let directory = tempfile::tempdir().unwrap();
     let (driver, order, until) = guarded(directory.path()).await;
     drop(driver);
@@ -163,7 +163,7 @@ async fn is_guarded_while_its_driver_is_gone() {
 
 /// Guests end at the deadline even if a power loss follows before any driver has noticed.
 #[tokio::test]
-async fn is_guarded_before_its_power_fails() {
+async fn guard_deadline_applies_before_a_later_power_loss() {
     let directory = tempfile::tempdir().unwrap();
     let (driver, order, until) = guarded(directory.path()).await;
     drop(driver);
@@ -174,7 +174,7 @@ async fn is_guarded_before_its_power_fails() {
 
 /// The migration suite between two hosts that are connected only by TCP.
 #[tokio::test]
-async fn moves_guests_between_processes() {
+async fn migration_suite_passes_over_tcp() {
     let directories = [tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap()];
     let fixture = async |directory: &tempfile::TempDir| Simulated {
         driver: persistent_host(directory.path()).await,
@@ -203,7 +203,7 @@ impl Links for Node {
 
 /// The migration suite between hosts of two nodes. A missing target gives a clear error.
 #[tokio::test]
-async fn moves_guests_between_nodes() {
+async fn migration_suite_passes_between_nodes() {
     let node = Arc::new(Node::default());
     let host = |boot: u64| {
         let options = Options { links: Some(node.clone()), ..Options::default() };
@@ -279,7 +279,7 @@ async fn conforms_over_the_driver_protocol() {
 
 /// Every kind of failure can be injected. Only an ambiguous one takes effect.
 #[tokio::test]
-async fn fails_on_demand() {
+async fn every_error_kind_can_be_injected() {
     for kind in ErrorKind::ALL {
         let driver =
             simulator(Options { latency_ms_min: 0, latency_ms_max: 0, ..Options::default() });

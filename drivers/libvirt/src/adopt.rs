@@ -70,7 +70,7 @@ impl CallContext {
         }
     }
 
-    /// The domain of an instance, if libvirt knows it.
+    /// Looks up an instance's domain. `None` if the domain is missing or foreign.
     pub(crate) fn find(&self, id: VmId) -> Result<Option<Domain>, DriverError> {
         Ok(self.find_any(id)?.filter(|domain| self.is_ours(id, domain)))
     }
@@ -81,18 +81,18 @@ impl CallContext {
             Ok(Some(record)) if record.foreign => false,
             Ok(Some(record)) if !record.released => true,
             Ok(_) => VmMetadata::of(domain).is_some(),
-            // A record exists, but cannot be read.
+            // A record exists but cannot be read, so the driver has handled this id before.
             Err(_) => true,
         }
     }
 
-    /// Claims a foreign domain. If the directory already exists it may hold disks, so the record is not blank.
+    /// Claims a foreign domain. The record is `blank` (disks unwritten) only if the instance has no directory yet.
     fn claim_foreign(&self, id: VmId, fence: Fence) -> Result<Record, DriverError> {
         self.records.claim_foreign(id, fence, !self.directory(id).exists())
     }
 
-    /// Claims an instance in order to end it. If nothing was ever created for it, a domain with its id was only about
-    /// to be adopted, and stays foreign.
+    /// Raises the fence of an instance that is about to be released. If nothing was ever created for it, a domain with
+    /// its id was only about to be adopted, and stays foreign.
     pub(crate) fn claim_to_end(&self, id: VmId, fence: Fence) -> Result<Record, DriverError> {
         if !self.records.has(id) && self.find(id)?.is_none() {
             return self.claim_foreign(id, fence);
@@ -353,7 +353,7 @@ mod tests {
     }
 
     #[test]
-    fn a_late_call_adopts_nothing() {
+    fn adoption_under_a_stale_fence_is_refused() {
         let directory = tempfile::tempdir().unwrap();
         let (id, records) =
             (VmId::from_untyped_uuid(uuid::Uuid::nil()), Records::open(directory.path()).unwrap());
@@ -370,7 +370,7 @@ mod tests {
     }
 
     #[test]
-    fn a_disk_has_two_names_until_its_vm_is_deleted() {
+    fn linked_disk_remembers_its_original_path() {
         let directory = tempfile::tempdir().unwrap();
         let [old, new] = ["web.qcow2", "root.qcow2"].map(|name| directory.path().join(name));
         disk(&old, false);

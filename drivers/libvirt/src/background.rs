@@ -59,7 +59,8 @@ impl BackgroundTasks {
             return;
         }
         match next {
-            // The VM keeps its position, so that work in progress finishes before more starts.
+            // The VM keeps its old due time and so stays ahead in the queue: work in progress finishes before more
+            // starts.
             Recheck::Soon => {}
             Recheck::Later => drop(tasks.insert(vm, checked_at + RECHECK_DELAY)),
             Recheck::Never => drop(tasks.remove(&vm)),
@@ -129,7 +130,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn work_in_progress_keeps_its_position() {
+    fn vm_with_work_in_progress_stays_first_in_the_queue() {
         let (tasks, now) = (BackgroundTasks::default(), Instant::now());
         let vms: Vec<VmId> = (0..6).map(VmId::from_u128).collect();
         vms.iter().for_each(|vm| tasks.add(*vm));

@@ -1,4 +1,6 @@
-//! The disks of an instance, on its host or in a pool.
+//! Creates the disk files of an instance, on its host or in a pool (a directory that several hosts share).
+//!
+//! A VM's *own* disks are its root disk and the data disks in its spec, as opposed to attached volumes.
 
 mod clone;
 pub(crate) mod commit;
@@ -38,8 +40,9 @@ use layer::Disk;
 /// Name of the hard link to the image file that backs the first disk.
 const BASE: &str = "base";
 
-/// Creates missing disks: an overlay on the image, then the empty disks. For an incoming guest whose disks were once in
-/// a pool, the first disk is created empty too, because it no longer has a backing file.
+/// Creates missing disks on the host: an overlay on the image, then the empty data disks. `offline` is false for a
+/// running or incoming guest. For an incoming guest whose disks were once in a pool, the root disk is created empty
+/// too, because it no longer has a backing file.
 pub(crate) fn ensure(
     launch: &LaunchSpec,
     directory: &Path,
@@ -110,7 +113,7 @@ pub(crate) fn ensure_in_pool(
     ensure_data_disks(launch, directory)
 }
 
-/// The instance's own disks in a directory: the root disk, if any, then the empty disks.
+/// The instance's own disks in a directory: the root disk, if any, then the data disks.
 pub(crate) fn own_disks(launch: &LaunchSpec, directory: &Path) -> Vec<Disk> {
     let root_disk = has_root(launch).then(|| root_disk(directory));
     root_disk.into_iter().chain(data_disks(launch, directory)).map(Disk::own).collect()

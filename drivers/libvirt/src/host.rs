@@ -55,7 +55,7 @@ pub(crate) struct Host {
     pub(crate) virt_type: String,
     /// The URI at which other hosts reach this host's libvirt.
     pub(crate) migration_address: Option<String>,
-    /// Where the host's guard listens, if it has one.
+    /// The socket of the host's guard, if any: the process that kills guests when the host's lease expires.
     pub(crate) guard: Option<PathBuf>,
     pub(crate) pools: Pools,
     pub(crate) connections: Connections,
@@ -75,7 +75,7 @@ pub(crate) struct Host {
     pub(crate) networks: Mutex<()>,
     /// Outgoing migrations that this process started.
     migrations: Mutex<HashMap<VmId, Arc<MigrationJob>>>,
-    /// Background tasks.
+    /// The queue of VMs with layers to merge or a guest to resume.
     pub(crate) background: BackgroundTasks,
     /// Layer merges of stopped guests.
     pub(crate) commits: Mutex<HashMap<VmId, Arc<Commit>>>,
@@ -155,8 +155,8 @@ impl Host {
         Ok(())
     }
 
-    /// Asks the guard whether a guest may run under this lease. Call it while the guest exists and is paused, so
-    /// that the guard can find the guest from then on.
+    /// Asks the guard whether a guest may run under this host lease. Call it while the guest exists and is paused, so
+    /// that the guard can find and kill it if the lease expires.
     pub(crate) fn admit(&self, id: VmId, lease: Fence) -> Result<(), DriverError> {
         let Some(guard) = &self.guard else { return Ok(()) };
         if guard::InjectedBug::IgnoresFence.is_active() {

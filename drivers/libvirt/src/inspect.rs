@@ -27,7 +27,8 @@ fn still_running() -> DriverError {
 }
 
 impl CallContext {
-    /// Observes an instance, and ends a leftover QEMU. Runs under the instance's lock.
+    /// Observes an instance, and ends a leftover QEMU: one whose guest has crashed, or that was started only to send a
+    /// stopped instance's disks. Runs under the instance's lock.
     pub(crate) fn inspect(&self, id: VmId, record: &mut Record) -> Result<Observed, DriverError> {
         self.inspect_details(id, record).map(|state| state.observed)
     }

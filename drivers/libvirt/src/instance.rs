@@ -251,7 +251,8 @@ impl CallContext {
             // The guest stays paused. The next observation shows why.
             Observed::Paused if self.waits_for_space(id, &domain, &state)? => Ok(()),
             Observed::Paused | Observed::Arrived => {
-                // The guard does not know an adopted guest before its next start, and never ends it.
+                // The guard (which kills guests when the host's lease expires) does not know an adopted guest before
+                // its next start, so there is nothing to ask it.
                 if !record.runs_as_adopted() {
                     self.admit(id, lease)?;
                 }

@@ -108,7 +108,7 @@ fn run(options: Options) -> Result<()> {
         .enable_all()
         .build()?;
     let cleanup_host = LibvirtHost::clone(&host);
-    // An earlier driver process may have died before it removed them.
+    // Remove unused project networks: an earlier driver process may have died before it did.
     runtime.spawn(async move {
         cleanup_host
             .blocking(|ctx| {

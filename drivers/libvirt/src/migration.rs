@@ -44,7 +44,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const ABORT_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long the source's QEMU may take to exit after a migration.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long a call from a dead driver process may take to appear as a job.
+/// How long a migration that a dead driver process requested may take to appear as a libvirt job.
 const LATE_CALL_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// An outgoing migration that this process started.

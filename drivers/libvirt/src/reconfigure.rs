@@ -28,8 +28,8 @@ impl CallContext {
     fn reconfigure(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
         let conflict = |message: &str| Err(DriverError::new(ErrorKind::Conflict, message));
         let mut record = self.records.claim(launch.vm, launch.fence)?;
-        // A detached volume may go to another VM although this call fails. Its layers must not be merged for this VM
-        // then.
+        // Stop merging layers first. Even if this call fails, a volume that it detaches may go to another VM, and must
+        // then not be merged for this one.
         if record.stacks.take().is_some() {
             self.records.write(launch.vm, &record)?;
         }
@@ -186,7 +186,7 @@ impl CallContext {
     }
 }
 
-/// Whether a definition has all wanted disks and no other volume, which another VM may be using by now.
+/// Whether a definition has all desired disks and no other volume, which another VM may be using by now.
 fn has(attached: &[live::AttachedDisk], desired: &[DesiredDisk]) -> bool {
     let is_wanted = |disk: &live::AttachedDisk| {
         let first = layer::split_path(&disk.file).0;
@@ -223,7 +223,7 @@ mod tests {
     use crate::disk::layer::Disk;
 
     #[test]
-    fn a_definition_has_all_disks_that_are_wanted_and_no_other_volume() {
+    fn definition_matches_only_with_all_desired_disks_and_no_other_volume() {
         let (root, data) = ("/vm/root.qcow2", "/state/volumes/1/disk.qcow2");
         let check = |attached: &[&str], desired: &[&str], expected: bool| {
             let attached = attached.iter().zip(volume::targets()).map(|(file, target)| {

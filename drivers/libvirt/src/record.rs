@@ -1,5 +1,5 @@
-//! The durable record of each instance, above all the highest fence seen. It outlives the instance for a while, so that
-//! a delayed call cannot recreate a released instance.
+//! The durable record of each instance, above all the highest fence (fencing token) seen. It outlives the instance for
+//! a while, so that a delayed call cannot recreate a released instance.
 
 use std::{
     collections::{BTreeSet, HashMap},
@@ -77,11 +77,11 @@ pub(crate) struct Record {
     pub(crate) held: Option<Held>,
 }
 
-/// Disks, and the layers that must not be merged.
+/// Input of the background merge: the VM's disks, and the layers that must not be merged.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Stacks {
-    /// The layers with which snapshots begin.
+    /// The layer that each snapshot added on top. The layers below it hold the snapshot's content.
     pub(crate) kept: Vec<Layer>,
     pub(crate) disks: Vec<Disk>,
 }
@@ -103,7 +103,7 @@ pub(crate) enum Held {
 }
 
 impl Held {
-    /// Whether the guest is paused only for the driver's own purposes.
+    /// Whether the driver paused the guest and will resume it, so that it is still reported as running.
     pub(crate) const fn is_transient_pause(&self) -> bool {
         match self {
             Held::MergePivot(_) => true,
@@ -274,8 +274,8 @@ impl Records {
 /// removed, but it cannot start one.
 const RETENTION: Duration = Duration::from_secs(3_600);
 
-/// Records without an instance, as of the last round. Age is measured by this process's clock; modification times are
-/// only compared for equality.
+/// Tracks records without an instance from one sweep to the next. Age is measured by this process's clock; modification
+/// times are only compared for equality.
 #[derive(Default)]
 pub(crate) struct IdleRecords {
     since: Option<Instant>,
@@ -283,7 +283,7 @@ pub(crate) struct IdleRecords {
 }
 
 impl IdleRecords {
-    /// Returns the records to delete: without an instance, and unchanged since the last round, at least `RETENTION`
+    /// Returns the records to delete: without an instance, and unchanged since the last sweep, at least `RETENTION`
     /// ago.
     pub(crate) fn sweep(&mut self, records: &Records, existing: &BTreeSet<VmId>) -> Vec<VmId> {
         if self.since.is_some_and(|since| since.elapsed() < RETENTION) {

@@ -76,7 +76,7 @@ async fn moves(from: &dyn Fixture, to: &dyn Fixture) -> Result<(), String> {
     await_instance(to, vm, |seen| seen == Observed::Arrived).await?;
     ok(to.driver().resume(vm, fence(4), domain::Fence::ZERO).await)?;
     await_instance(to, vm, |seen| seen == Observed::Running).await?;
-    // The source stays migrated. Its disks can be prepared again, as an instance that never ran.
+    // The source must still report the guest as migrated. Only `prepare` would turn it into an instance that never ran.
     let seen = ok(from.driver().observe(vm).await)?.observed;
     if seen != Observed::Stopped(Ended::Migrated) {
         return Err(format!("the source is {seen:?} afterwards"));

@@ -14,7 +14,7 @@ use uuid::Uuid;
 
 use crate::LaunchSpec;
 
-/// An order for VM number `n`, which has an image without files and no disks.
+/// A `LaunchSpec` for VM number `n`, which has an image without files and no disks.
 ///
 /// # Panics
 /// Never: the names are valid.

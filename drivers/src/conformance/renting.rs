@@ -9,7 +9,7 @@ use tokio::time::Instant;
 use super::{CaseFuture, Failure, Fixture, await_instance, fence, ok, run};
 use crate::{Driver, DriverError, ErrorKind, Foreign, LaunchSpec};
 
-/// A zone under test, and other drivers that use the same account.
+/// A cloud provider's zone under test, which the cluster treats as a host, and other drivers that use the same account.
 #[async_trait]
 pub trait Renting: Fixture {
     /// The zone's driver on another node, without any cached state.
@@ -110,7 +110,7 @@ async fn rented_once(fixture: &dyn Renting, requests: u64) -> Result<(), String>
     for _ in 0..requests {
         ok(prepare_with_retry(&*fixture.another_node(), &launch, fixture.timeout()).await)?;
     }
-    // The zone was taken over since the VM was placed there.
+    // A newer lease: another node has taken over the zone since the VM was placed there.
     let launch = LaunchSpec { lease: fence(1 + requests), ..launch };
     ok(prepare_with_retry(driver, &launch, fixture.timeout()).await)?;
     await_billed(fixture, before + 1).await?;

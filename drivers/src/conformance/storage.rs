@@ -13,7 +13,7 @@ use newtype_uuid::{GenericUuid, TypedUuid, TypedUuidKind};
 use super::{Fixture, await_instance, expect_error, fence, is_cloud, ok};
 use crate::{ErrorKind, LaunchSpec, Orphan, Owner, Ownership, ReleaseRequest};
 
-/// An order for an instance with a disk of its own.
+/// A `LaunchSpec` for an instance with one data disk.
 fn with_disk(fixture: &dyn Fixture) -> LaunchSpec {
     let launch = fixture.launch_spec(fence(1));
     let spec = VmSpec { disks: vec![Disk { size_mib: 1 }], ..VmSpec::clone(&launch.spec) };
@@ -25,7 +25,7 @@ fn release_request(launch: &LaunchSpec) -> ReleaseRequest {
     ReleaseRequest { vm: launch.vm, project, name, reason: "a test".to_owned() }
 }
 
-/// The orphans that a VM has left.
+/// The orphaned disks that belonged to a VM.
 async fn orphans_of(
     fixture: &dyn Fixture,
     vm: VmId,
@@ -99,7 +99,7 @@ pub(super) async fn orphaned(fixture: &dyn Fixture) -> Result<(), String> {
         if orphans.len() != usize::from(started) {
             return Err(format!("started: {started}, unexpected orphans: {orphans:?}"));
         }
-        // The VM may come back, and leave again.
+        // The VM may be placed on this host again, and be orphaned a second time.
         let again = placed_again(&launch);
         ok(driver.prepare(&again).await)?;
         ok(driver.start(&again).await)?;

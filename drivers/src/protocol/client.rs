@@ -1,4 +1,4 @@
-//! The node's side.
+//! The gRPC client of the driver protocol, used by the node.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -69,7 +69,7 @@ pub(super) fn write_machine(launch: &LaunchSpec) -> pb::Machine {
     }
 }
 
-/// Finds the image's file for one of these parts. The path is empty if no call has needed the file yet.
+/// Finds the image's file of one of these kinds. The path is empty if no call has needed the file yet.
 fn file(launch: &LaunchSpec, wanted: &[FileKind]) -> Option<(String, FileKind)> {
     let file = launch.image.files.iter().find(|file| wanted.contains(&file.part))?;
     let path = launch.files.get(&file.sha256);

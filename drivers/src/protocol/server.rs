@@ -1,4 +1,4 @@
-//! The driver's side.
+//! The gRPC server of the driver protocol, run by the driver's process.
 
 use std::{os::unix::fs::PermissionsExt, path::Path, pin::Pin, sync::Arc};
 

@@ -1,4 +1,4 @@
-//! Failures on demand.
+//! Fault injection: failures that a test plans for specific calls.
 
 use std::collections::VecDeque;
 
@@ -25,7 +25,7 @@ pub enum Call {
     Resume,
     /// See [`crate::Driver::release`].
     Release,
-    /// See [`crate::Driver::set_aside`].
+    /// See [`crate::Driver::release_keep_disks`].
     SetAside,
     /// See [`crate::Driver::discard`].
     Discard,

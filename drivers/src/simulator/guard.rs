@@ -1,5 +1,5 @@
-//! The guard of a simulated host. Guests are ended lazily, on the first access after the deadline, which callers cannot
-//! tell from ending them on time.
+//! The guard of a simulated host: it kills guests when the host's lease expires. Guests are ended lazily, on the first
+//! access after the deadline, which callers cannot tell from ending them on time.
 
 use std::time::Duration;
 
@@ -65,7 +65,7 @@ impl HostState {
         }
     }
 
-    /// Whether a guest may begin to run under this lease. Without a guard it may.
+    /// Fails unless a guest may begin to run under this lease. Always succeeds on a host without a guard.
     pub(super) fn admit(&self, lease: Fence) -> Result<(), DriverError> {
         match self.held {
             Some(held)

@@ -1,4 +1,4 @@
-//! `SplitMix64`: eight lines that give the same numbers in every release, which no library promises.
+//! `SplitMix64`. Written out here so that a seed gives the same numbers in every release, which no library guarantees.
 
 #[derive(Debug)]
 pub(super) struct Random(u64);

@@ -21,7 +21,7 @@ use tokio::sync::broadcast;
 use super::{guard::GuardLease, migration::MigrationJob, record::Records};
 use crate::{DriverError, ErrorKind, LaunchSpec, Orphan};
 
-/// An instance.
+/// A simulated instance: the counterpart of a libvirt domain.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Domain {
     #[serde(rename = "body")]
@@ -38,7 +38,7 @@ pub(super) struct Domain {
     pub(super) failover: Failover,
     #[serde(default)]
     pub(super) has_network: bool,
-    /// For this field and `frozen`, see [`Observation`](crate::Observation).
+    /// This field and the next have the same meaning as in [`Observation`](crate::Observation).
     #[serde(default)]
     pub(super) changes: u32,
     #[serde(default)]
@@ -112,7 +112,7 @@ pub(super) struct HostState {
     /// The foreign guest, if any.
     pub(super) foreign: Option<VmId>,
     pub(super) migrations: BTreeMap<VmId, Arc<MigrationJob>>,
-    /// `None` without a guard.
+    /// The lease and deadline of the guard, which kills guests when the lease expires. `None` without a guard.
     pub(super) held: Option<GuardLease>,
     /// Announces guests that the guard ends.
     pub(super) changes: Option<broadcast::Sender<VmId>>,

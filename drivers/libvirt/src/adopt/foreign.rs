@@ -63,7 +63,7 @@ struct Converter<'a, 'b> {
     adoptable: Adoptable,
 }
 
-/// Reads a domain's definition, as libvirt writes it.
+/// Converts a domain's XML, as libvirt writes it, into the VM that it would become.
 pub(crate) fn read(
     definition: &str,
     vm: VmId,

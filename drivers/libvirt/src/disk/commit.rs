@@ -1,5 +1,5 @@
-//! Merges the layers of a stopped guest with `qemu-img commit`. A start may kill that process at any time. This is safe
-//! because the upper layer still hides everything that was written to the lower one.
+//! Merges the qcow2 layers of a stopped guest with `qemu-img commit`. Starting the guest may kill that process at any
+//! time. This is safe because the upper layer still hides everything that was written to the lower one.
 
 use std::{
     os::unix::process::CommandExt,

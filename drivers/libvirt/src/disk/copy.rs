@@ -42,10 +42,10 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(120);
 /// Bytes per read and write.
 const CHUNK: usize = 4 << 20;
 
-/// The owner of the disks, and the number of the copy.
+/// Identifies a copy job: the VM or volume that owns the disks, and the copy number of the destination.
 pub(crate) type CopyKey = (DiskOwner, u64);
 
-/// The guest's state when a copy started. If it differs later, the guest may have written more.
+/// The guest's state when a copy started. If it differs later, the guest may have written more, so the copy is stale.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct GuestState {
     pub(crate) is_running: bool,
@@ -236,7 +236,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_copy_has_the_same_content_and_the_same_holes() {
+    fn copy_preserves_content_and_holes() {
         let directory = tempfile::tempdir().unwrap();
         let (from, to) = (directory.path().join("a"), directory.path().join("b"));
         let file = File::create(&from).unwrap();

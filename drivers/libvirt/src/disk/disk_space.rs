@@ -59,7 +59,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_system_has_a_size() {
+    fn size_and_free_space_are_read() {
         let directory = tempfile::tempdir().unwrap();
         let space = file_system_space(directory.path()).unwrap();
         assert!(space.size_mib > 0 && space.free_mib <= space.size_mib, "{space:?}");

@@ -19,9 +19,11 @@ use crate::{disk::qcow2, libvirt::error::io};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Disk {
-    /// The disk's original file, such as `root.qcow2`. Layer 4 is then `root.4.qcow2` in the same directory.
+    /// The file of the disk's first (lowest) layer, such as `root.qcow2`. Layer 4 is then `root.4.qcow2` in the same
+    /// directory.
     pub(crate) first: PathBuf,
-    /// The VM's snapshots after this layer include the disk.
+    /// The disk is in every snapshot of the VM with a higher layer number than this. `Layer::FIRST` for a VM's own
+    /// disks.
     pub(crate) since: Layer,
     /// Layers of older snapshots that also include the disk, possibly snapshots of other VMs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -46,7 +48,7 @@ pub(crate) fn split_path(file: &Path) -> (PathBuf, Layer) {
 }
 
 impl Disk {
-    /// A disk that the VM was created with.
+    /// A disk that the VM was created with, and that is therefore in all its snapshots.
     pub(crate) fn own(first: PathBuf) -> Disk {
         Disk { first, since: Layer::FIRST, earlier: Vec::new() }
     }
@@ -75,7 +77,8 @@ impl Disk {
         snapshot > self.since || self.earlier.contains(&snapshot)
     }
 
-    /// The layers that must not be merged, given those of the VM's snapshots.
+    /// The layers of this disk that snapshots need, and that must not be merged. `snapshots` has the layer of each
+    /// snapshot of the VM.
     pub(crate) fn kept(&self, snapshots: &[Layer]) -> Vec<Layer> {
         let newer = snapshots.iter().filter(|layer| **layer > self.since);
         self.earlier.iter().chain(newer).copied().collect()
@@ -183,7 +186,8 @@ impl Stack {
         self.0.iter().filter(move |(_, below)| **below == Some(layer)).map(|(above, _)| *above)
     }
 
-    /// Lists the possible cleanup steps. Never merges into a layer that is shared with another disk.
+    /// Lists the possible cleanup steps. Keeps the snapshots' layers in `kept`, and never merges into a layer that is
+    /// shared with another disk.
     pub(crate) fn cleanup_steps(
         &self,
         kept: &[Layer],

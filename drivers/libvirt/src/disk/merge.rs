@@ -49,7 +49,8 @@ impl CallContext {
             return Ok(Recheck::Later);
         }
         let Some(stacks) = record.stacks.clone() else { return Ok(Recheck::Never) };
-        // Merging needs the disk paths of the driver's own definition, which an adopted guest does not have yet.
+        // Merging has to wait during a migration. It also needs the disk paths of the driver's own definition, which an
+        // adopted guest does not have until its next start.
         if record.sending || record.receiving || record.runs_as_adopted() {
             return Ok(Recheck::Later);
         }

@@ -110,7 +110,7 @@ impl CallContext {
         };
         let volumes = launch.disks.volumes.iter().zip(volume::targets()).map(device);
         let written = own.iter().map(Disk::top_file).collect::<Result<Vec<_>, _>>()?;
-        // The definition treats all disks as being where the log says they are, but one may already have moved.
+        // The definition assumes that all disks are where the cluster's state says, but one may already have moved.
         let is_qemu_owned = |file: &&PathBuf| launch.spec.pool.is_some() || self.is_pooled(file);
         written.iter().filter(is_qemu_owned).try_for_each(|file| self.chown_to_qemu(file))?;
         Ok((written, volumes.collect::<Result<_, DriverError>>()?))
@@ -169,7 +169,8 @@ impl CallContext {
         self.chown_if_pooled(&file)
     }
 
-    /// Records which disks have layers that may be merged, now or later.
+    /// Stores in `record` which disks have layers that may be merged, now or later, and schedules the background merge.
+    /// The caller writes the record.
     pub(crate) fn record_stacks(
         &self,
         launch: &LaunchSpec,

@@ -47,15 +47,16 @@ pub(crate) struct Repair {
 }
 
 impl CallContext {
-    /// Makes libvirt and QEMU agree on the layers of an active guest. Must precede whatever acts on libvirt's list of
-    /// them.
+    /// Makes libvirt and QEMU agree on the layers of an active guest. Call it before relying on libvirt's list of
+    /// layers.
     pub(crate) fn repair_layers(
         &self,
         vm: VmId,
         record: &mut Record,
         domain: &Domain,
     ) -> Result<(), DriverError> {
-        // libvirt knows an adopted guest's disks by their old names, beside which there are no layers.
+        // libvirt lists an adopted guest's disks by their original paths. Their layers are in another directory, so
+        // `has_higher_layers` would miss them.
         if !record.runs_as_adopted() && !has_higher_layers(&live::disks(domain)?)? {
             return Ok(());
         }
@@ -64,7 +65,7 @@ impl CallContext {
         if files.is_empty() {
             return Ok(());
         }
-        // A guest that is still frozen must keep that entry in its record.
+        // Do not overwrite `held`: it records that the guest is still frozen and must be thawed.
         if record.held.is_none() {
             tracing::warn!(%vm, ?files, "libvirt has lost track of a snapshot; repeating it");
             let resumes = !observe::is_paused(domain).map_err(|error| self.failed(&error))?;

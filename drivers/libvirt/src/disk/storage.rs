@@ -122,7 +122,7 @@ impl CallContext {
         Ok(orphans)
     }
 
-    /// Describes an instance that is not placed on this host but has not been removed.
+    /// Describes, as an orphan, an instance that still exists here although its VM is not placed on this host.
     fn stray(&self, vm: VmId, observed: Observed) -> Result<Orphan, DriverError> {
         let running = match observed {
             Observed::Running | Observed::Paused | Observed::Incoming | Observed::Arrived => true,

@@ -221,7 +221,8 @@ impl CallContext {
     }
 }
 
-/// Removes a directory of disks. Fails if a guest has one open, which a restored cluster may not know.
+/// Removes a directory of disks. Fails if a guest has one open: a cluster that was restored from a backup may not know
+/// that the disk is in use.
 fn remove_directory(directory: &Path) -> Result<(), DriverError> {
     let files = match std::fs::read_dir(directory) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(()),
@@ -271,7 +272,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_volume_is_a_disk_with_a_serial_number() {
+    fn volume_xml_has_a_serial_number() {
         let id: VolumeId = "0199aabb-ccdd-7eef-8011-223344556677".parse().unwrap();
         let source = Source::new("/pool/disk.4.qcow2".into(), true);
         let device = Device::new(serial(id), targets().nth(1).unwrap(), source, true);

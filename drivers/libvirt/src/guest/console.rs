@@ -77,7 +77,8 @@ struct LogFile {
     length: u64,
 }
 
-/// The offsets of the newest file at the last read.
+/// The log offsets at which the newest file began and ended at the last read. Saved to disk, so that offsets stay
+/// stable when old files are deleted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Offsets {
     newest: FileId,

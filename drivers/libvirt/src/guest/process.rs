@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn a_process_has_files_open() {
+    fn open_files_of_a_process_are_detected() {
         let directory = tempfile::tempdir().unwrap();
         let [open, other] = ["a", "b"].map(|name| directory.path().join(name));
         std::fs::write(&other, "").unwrap();
@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn a_process_is_ended() {
+    fn terminate_ends_only_the_matching_process() {
         let (mut child, process) = child("exec sleep 60");
         // Another process with the same pid is not signalled.
         Process { began: process.began + 1, ..process }.kill();

@@ -9,8 +9,8 @@ use drivers::{DriverError, LaunchSpec};
 
 use crate::{disk, libvirt::error::io};
 
-/// Creates the seed, once in the instance's life. A VM that began without a seed never gets one, because cloud-init
-/// would treat the guest as new.
+/// Creates the seed if it is missing. A VM that was created without a seed never gets one, because cloud-init would
+/// treat the guest as new.
 pub(crate) fn ensure(
     launch: &LaunchSpec,
     directory: &Path,

@@ -77,7 +77,8 @@ struct Amount {
     amount: u32,
 }
 
-/// SMBIOS data. The family marks a guest that the host's guard must spare; the guard finds it in QEMU's arguments.
+/// SMBIOS data. The guard, the process that kills guests when the host's lease expires, reads the family from QEMU's
+/// arguments. It marks a guest that does not fail over, and so must be spared.
 #[derive(Serialize)]
 struct Sysinfo {
     #[serde(rename = "@type")]

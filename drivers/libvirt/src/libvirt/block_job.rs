@@ -42,7 +42,7 @@ pub(crate) fn merge_job(domain: &Domain, disk: &str) -> Result<Option<Job>, Driv
     let kind = u32::try_from(job.type_).unwrap_or(sys::VIR_DOMAIN_BLOCK_JOB_TYPE_UNKNOWN);
     let is_active = kind == sys::VIR_DOMAIN_BLOCK_JOB_TYPE_ACTIVE_COMMIT;
     let is_merge = is_active || kind == sys::VIR_DOMAIN_BLOCK_JOB_TYPE_COMMIT;
-    // libvirt makes them equal only when QEMU reports the job as ready.
+    // libvirt makes `cur` equal to `end` only when QEMU reports the job as ready.
     let is_in_sync = job.cur == job.end && job.end > 0;
     Ok(is_merge.then_some(Job { is_active, is_in_sync }))
 }

@@ -104,7 +104,7 @@ pub(crate) struct Mirror {
 }
 
 impl LiveMirror {
-    /// Merges also have a `<mirror>` element, with another `job`.
+    /// `None` unless the job is a block copy. Merges also have a `<mirror>` element, with another `job`.
     fn copy(self) -> Option<Mirror> {
         let file = self.source?.file.filter(|_| self.job.as_deref() == Some("copy"))?;
         Some(Mirror { file, is_ready: self.ready.as_deref() == Some("yes") })
@@ -185,7 +185,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_guests_devices_are_read() {
+    fn disks_and_nics_are_parsed_from_live_xml() {
         let live = "<domain type='qemu' id='1'><devices>\
             <disk type='file' device='disk'><driver name='qemu' type='qcow2'/>\
             <source file='/vm/root.4.qcow2' index='4'/><backingStore type='file' index='2'><format type='qcow2'/>\

@@ -40,7 +40,7 @@ fn read(state: u32, reason: u32, record: &Record) -> DomainState {
             sys::VIR_DOMAIN_PAUSED_USER => Observed::Arrived,
             _ => Observed::Incoming,
         },
-        // The driver has paused it briefly for its own purposes.
+        // The driver has paused the guest briefly, as for a pivot, and will resume it. Hide that from the node.
         sys::VIR_DOMAIN_PAUSED if record.held.as_ref().is_some_and(Held::is_transient_pause) => {
             Observed::Running
         }
@@ -80,8 +80,8 @@ fn ended(reason: u32, record: &Record) -> Observed {
         sys::VIR_DOMAIN_SHUTOFF_CRASHED | sys::VIR_DOMAIN_SHUTOFF_FAILED => {
             Observed::Stopped(Ended::Crashed)
         }
-        // libvirtd forgets reasons when it restarts. An end that was observed in time is in the record. Any other may
-        // not have been clean.
+        // libvirtd forgets shutoff reasons when it restarts. If the driver had seen the reason, the record would have
+        // it. So assume a crash.
         _ => Observed::Stopped(Ended::Crashed),
     }
 }
@@ -108,7 +108,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn states_are_read_with_their_reasons() {
+    fn libvirt_state_and_reason_map_to_observed_state() {
         let started = Record { starts: 1, ..Record::default() };
         let incoming = Record { receiving: true, ..started.clone() };
         let recorded = Record { ended: Some(Ended::Killed), ..started.clone() };

@@ -141,7 +141,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_project_has_a_network_of_its_own() {
+    fn project_network_gets_its_own_subnet() {
         let xml = definition("novacron-nat-web", &[]).unwrap();
         assert_eq!(
             xml,

@@ -100,9 +100,9 @@ Id 52:
         assert!(here.contains(&subnet("127.0.0.1/32")), "{here:?}");
     }
 
-    /// The first choice never changes: hosts of two releases must agree.
+    /// The subnet derived from a project's name must never change: hosts that run different releases must agree on it.
     #[test]
-    fn a_project_has_a_subnet_that_is_free() {
+    fn project_subnet_avoids_taken_subnets() {
         let rows: [(&[&str], Option<&str>); 7] = [
             (&[], Some("10.203.94.0/24")),
             (&["0.0.0.0/0", "10.0.0.0/8", "10.192.0.0/10"], Some("10.203.94.0/24")),

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::*;
 
 #[test]
-fn a_fence_only_rises_and_outlives_a_restart() {
+fn fence_only_rises_and_survives_a_restart() {
     let directory = tempfile::tempdir().unwrap();
     let id = VmId::from_u128(7);
     let fence = |index| Fence::new(1, index);
@@ -93,7 +93,7 @@ fn the_first_release_reads_the_record_of_an_instance_that_was_started() {
 }
 
 #[test]
-fn a_record_is_forgotten_when_no_late_call_can_come() {
+fn idle_record_is_deleted_after_the_retention_period() {
     // An instance's actor makes five attempts, each a call and an observation, based on state read under a lease.
     const ATTEMPTS: u64 = 5;
     const LEASE_MS_MAX: u64 = 120_000;

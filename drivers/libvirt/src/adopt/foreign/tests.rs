@@ -33,7 +33,7 @@ fn disk(file: &str, target: &str, more: &str) -> String {
 }
 
 #[test]
-fn a_plain_domain_is_a_vm_and_loses_nothing() {
+fn supported_domain_converts_without_lost_settings() {
     let devices = [
         "<emulator>/usr/bin/qemu-system-x86_64</emulator>".to_owned(),
         disk("/a/data.qcow2", "vda", ""),

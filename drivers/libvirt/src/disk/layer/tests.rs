@@ -205,7 +205,7 @@ impl Model {
 }
 
 #[test]
-fn nothing_is_lost_whatever_is_interrupted() {
+fn interrupted_operations_lose_no_writes_or_snapshots() {
     for seed in 0..300 {
         let mut model = Model::new(seed);
         for step in 0..200 {
@@ -281,7 +281,7 @@ fn file_name_gives_disk_and_layer() {
 }
 
 #[test]
-fn a_disk_is_read_from_its_files() {
+fn layer_stack_is_read_from_qcow2_headers() {
     let directory = tempfile::tempdir().unwrap();
     let disk = Disk::own(directory.path().join("root.qcow2"));
     assert_eq!(disk.top_file().unwrap_err().kind, ErrorKind::Permanent);

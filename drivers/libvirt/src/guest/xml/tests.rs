@@ -36,7 +36,7 @@ fn definition(change: fn(&mut VmSpec, &mut InstanceFiles)) -> String {
 }
 
 #[test]
-fn a_definition_has_what_the_spec_asks_for() {
+fn domain_xml_matches_the_spec() {
     type Change = fn(&mut VmSpec, &mut InstanceFiles);
     let uefi: Change = |spec, files| {
         spec.firmware = Firmware::Uefi;
@@ -110,7 +110,7 @@ fn a_definition_has_what_the_spec_asks_for() {
 
 /// Every guest has the same number of spare ports. Each hotplugged device takes one.
 #[test]
-fn ports_are_free() {
+fn every_guest_has_twelve_spare_pcie_ports() {
     type Change = fn(&mut VmSpec, &mut InstanceFiles);
     // Ports in use: two disks, two NICs, the agent's channel and the balloon.
     let cases: [(Change, usize); 4] = [
