@@ -1,4 +1,5 @@
-//! The baseline guest: a copy of a NovaCron VM's definition, managed with `virsh` on the same host.
+//! The baseline guest: a copy of the libvirt definition of a NovaCron VM (the "model"), managed with `virsh` on the
+//! same host.
 
 use std::{
     fs::Permissions,
@@ -24,7 +25,7 @@ pub(crate) struct BaselineGuest {
     pub(crate) id: String,
     definition: PathBuf,
     console: PathBuf,
-    /// Prefix of its files' paths.
+    /// Prefix of its files' paths, such as that of its console log.
     files: String,
 }
 

@@ -1,4 +1,4 @@
-//! Compares builds of NovaCron by turns, with the loads of rows 1, 3, 4, 5, 8 and 13.
+//! Compares builds of NovaCron in alternating runs, with the loads of rows 1, 3, 4, 5, 8 and 13 of docs/benchmarks.md.
 
 use std::{
     path::{Path, PathBuf},
@@ -50,7 +50,7 @@ impl Table {
     }
 }
 
-/// Measures each build `rounds` times. A build is a directory with the programs.
+/// Measures each build `config.rounds` times. A build is a directory with NovaCron's executables.
 pub(crate) async fn compare(builds: &[PathBuf], config: &RunConfig, with_idle: bool) -> Result<()> {
     let mut table = Table::default();
     // Each round begins with another build, so that none profits from its position.

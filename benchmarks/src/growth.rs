@@ -106,7 +106,7 @@ their median, with the lowest and the highest value.
     has_baselines: false,
 };
 
-/// Measures the selected rows.
+/// Measures the selected series. `wanted` says whether any of the given row numbers is selected.
 pub(crate) async fn measure(
     config: &GrowthConfig,
     wanted: impl Fn(&[u8]) -> bool,

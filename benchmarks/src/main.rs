@@ -1,4 +1,5 @@
-//! Benchmarks against etcd, `virsh` and a plain file. Each baseline is measured in the same run on the same machine.
+//! Benchmarks against etcd, `virsh` and a plain file. Each baseline is measured in the same run on the same machine. A
+//! "row" is one numbered benchmark of docs/benchmarks.md.
 #![allow(
     clippy::print_stdout,
     clippy::print_stderr,
@@ -98,7 +99,7 @@ async fn main() -> ExitCode {
         Ok(terminate) => terminate,
         Err(error) => return failed(&error.into()),
     };
-    // A signal drops the measurement, which stops the processes that it started.
+    // A signal drops the measuring future, which stops the processes that it started.
     let measured = tokio::select! {
         measured = measure(&cli) => measured,
         _ = tokio::signal::ctrl_c() => Err(anyhow!("interrupted")),

@@ -18,7 +18,7 @@ use crate::results::{Measurement, Results, format_values};
 pub(crate) struct Layout {
     /// The text before the tables.
     pub(crate) head: &'static str,
-    /// The rows' numbers and titles.
+    /// The number and title of each row. A row is one benchmark, with its own section and table.
     pub(crate) rows: &'static [(u8, &'static str)],
     /// By row: the bottlenecks that profiles showed where a target is missed.
     pub(crate) bottlenecks: &'static [(u8, &'static str)],

@@ -260,7 +260,7 @@ mod tests {
             bearer: text("b"),
             project: None,
         };
-        // A credential that may not list nodes gets none, which changes nothing.
+        // A credential that may not list nodes gets an empty list, which leaves the file unchanged.
         for (named, expected) in [(nodes(3), Some(3)), (nodes(1), None), (Vec::new(), None)] {
             let _ = std::fs::remove_file(&file);
             update_endpoints(&file, access.clone(), named).unwrap();

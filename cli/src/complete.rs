@@ -26,7 +26,7 @@ mod tests {
     "#;
 
     #[test]
-    fn names_are_completed_where_names_belong() {
+    fn names_are_completed_only_for_name_arguments() {
         let check = |line: &str, expected: &str| {
             let typed = Command::new("bash")
                 .env("SCRIPT", super::name_completion("bash"))

@@ -15,7 +15,7 @@ pub struct Confirm {
 }
 
 impl Confirm {
-    /// Whether the user is asked.
+    /// Whether `ask` prompts: on a terminal, without `--yes`.
     pub(crate) fn asks(self) -> bool {
         !self.yes && std::io::stdin().is_terminal() && std::io::stderr().is_terminal()
     }
@@ -49,7 +49,7 @@ fn is_yes(answer: &str) -> bool {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn only_a_yes_is_a_yes() {
+    fn only_y_and_yes_confirm() {
         for (answer, expected) in [
             ("y\n", true),
             ("YES\r\n", true),

@@ -273,7 +273,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_line_has_a_bar_for_each_time_and_gaps() {
+    fn sparkline_has_gaps_where_samples_are_missing() {
         let sample = |at: u64, cpus: f32| v1::Sample { at, cpus, ..Default::default() };
         // A bar for every ten seconds: a ramp, a gap of ten bars, then half height.
         let rising = (1..=15_u16).map(|n| sample(u64::from(n) * 10, f32::from(n)));
@@ -291,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn times_have_units() {
+    fn since_takes_units_and_refuses_zero() {
         for (text, expected) in
             [("90", Some(90)), ("90s", Some(90)), ("6h", Some(21_600)), ("7d", Some(604_800))]
         {

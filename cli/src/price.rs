@@ -1,4 +1,5 @@
-//! Prices of rented machines: `0.10/h`, or `72/month`. They are integers, so that limits are exact.
+//! Prices of rented machines: `0.10/h`, or `72/month`. They are stored as whole millionths of the currency per hour, so
+//! that limits are exact.
 
 use domain::rental::per_hour;
 use serde_json::Value;
@@ -69,7 +70,7 @@ pub(crate) fn at(row: &Value, path: &str) -> String {
     }
 }
 
-/// Formats the savings of a row's spot machine over an ordinary one; `-` if there are none or they are unknown.
+/// Formats the savings of a row's spot machine over an on-demand one; `-` if there are none or they are unknown.
 pub(crate) fn spot_savings(row: &Value) -> String {
     let price = |path| number(row, path).parse::<u64>().unwrap_or(0);
     let ordinary = price("rental.ordinaryPriceMicrosPerHour");

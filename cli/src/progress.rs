@@ -114,7 +114,8 @@ fn failed(what: &str, ended: &v1::Operation) -> String {
 }
 
 impl Session {
-    /// Waits for the outcome's operation and prints the result. With `--async`, prints the operation instead.
+    /// Waits for the outcome's operation and prints the result. With `--async`, prints the operation instead. `what` is
+    /// the success message, with its verb last: `volume data created`.
     pub(crate) async fn finish(&self, what: &str, outcome: Option<v1::Outcome>) -> Result<()> {
         let outcome = outcome.unwrap_or_default();
         let result = serde_json::to_value(&outcome)?;
@@ -258,7 +259,8 @@ fn status_text(last: &v1::Operation) -> &str {
     }
 }
 
-/// Returns the error for an expired timeout. A queued operation with a message is unplaceable, and counts as stuck.
+/// Returns the error for an expired timeout. A queued operation that is not ready and has a message waits for a host
+/// that can take its VM, and counts as stuck.
 fn timeout_error(what: &str, operation: &str, last: &v1::Operation) -> Exit {
     let text = still_running(what, status_text(last), operation);
     if last.status == "queued" && !last.ready && !last.message.is_empty() {

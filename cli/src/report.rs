@@ -83,7 +83,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_failure_is_an_object() {
+    fn errors_become_json_with_reason_and_exit_code() {
         let check = |error: Error, reason: &str, message: &str, code: u8| {
             let expected = json!({
                 "reason": reason, "message": message, "fieldViolations": [], "exitCode": code,

@@ -58,7 +58,8 @@ impl Source {
     pub(crate) async fn get(self, sum: Option<Checksum>) -> Result<LocalFile> {
         let download =
             if is_url(&self.from) { Some(download::to_file(&self.from).await?) } else { None };
-        // Ctrl-C drops this. The blocking task then stops, and deletes its temporary files.
+        // Ctrl-C drops this future, and with it `caller`. The blocking task notices that through `alive`, stops, and
+        // deletes its temporary files.
         let caller = Arc::new(());
         let alive = Arc::downgrade(&caller);
         let local =

@@ -37,7 +37,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_is_read_as_editors_save_it() {
+    fn utf16_and_byte_order_marks_are_decoded() {
         let utf16 = |unit: fn(u16) -> [u8; 2]| {
             let text = "\u{feff}kind: vm\r\n# ü 😀";
             text.encode_utf16().flat_map(unit).collect::<Vec<u8>>()

@@ -82,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn a_length_of_time_has_a_unit_or_is_in_seconds() {
+    fn durations_take_a_unit_or_default_to_seconds() {
         let check = |text: &str, expected: Option<u32>| {
             assert_eq!(seconds(text).ok(), expected, "{text:?}");
         };

@@ -1,4 +1,4 @@
-//! Row 12: the log alone, compared with writing and syncing a plain file.
+//! Row 12: the Raft log alone, compared with writing and syncing a plain file.
 
 use std::{fs::File, os::unix::fs::FileExt, path::Path, time::Instant};
 

@@ -51,7 +51,7 @@ pub(crate) async fn measure(
     hosts.measure_migrations(config.guests, &model, results).await
 }
 
-/// Hosts that run both NovaCron's VMs and a foreign VM.
+/// Hosts that run both NovaCron's VMs and the baseline guest, which `virsh` manages.
 struct SharedHosts {
     cluster: Cluster,
     client: Client,

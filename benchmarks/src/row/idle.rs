@@ -12,7 +12,8 @@ use crate::{
     test_bed::{RunConfig, TestBed},
 };
 
-/// Time for background work to end after a load. The copy in sled waits a minute before it writes.
+/// Time for background work to end after a load. A node waits a minute before it writes its copy of the state to sled,
+/// its embedded database.
 pub(crate) const SETTLE_TIME: Duration = Duration::from_secs(90);
 
 /// Initial timeout of a read attempt after a restart.
@@ -54,7 +55,7 @@ pub(crate) async fn measure(bed: &mut TestBed, results: &mut Results) -> Result<
     restart(bed, results, &case).await
 }
 
-/// Measures the same with running VMs, whose usage their nodes sample every 10 s.
+/// Measures idle usage with running VMs, whose usage their nodes sample every 10 s.
 pub(crate) async fn measure_running(
     ours: &NovaCron,
     config: &RunConfig,

@@ -1,4 +1,4 @@
-//! Row 7: the throughput of the planner alone.
+//! Row 7: the throughput of the planner, which chooses hosts for VMs, without a cluster.
 
 use std::{sync::Arc, time::Instant};
 

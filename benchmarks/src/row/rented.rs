@@ -1,5 +1,5 @@
-//! Row 16: rented machines. Measures starts and stops on the cluster's own hosts and at a healthy provider while
-//! another provider is failing, and the cost of sweeping a zone.
+//! Row 16: machines rented at cloud providers. Measures starts and stops on the cluster's own hosts and at a healthy
+//! provider while another provider is failing, and the cost of checking all machines of a zone (a sweep).
 
 mod openstack;
 mod sweep;
@@ -37,9 +37,10 @@ const HEALTHY: &str = "well";
 const FAILING: &str = "sick";
 /// VMs on the cluster's own hosts, and operations on them per second.
 const OWN: (usize, u32) = (16, 40);
-/// VMs and operations per second at the healthy provider. A cloud gets at most ten requests a second.
+/// VMs and operations per second at the healthy provider. The rate is low, since the driver sends a cloud at most ten
+/// requests a second.
 const RENTED: (usize, u32) = (4, 1);
-/// VMs at the failing provider: more than there are workers.
+/// VMs at the failing provider: more than there are operation workers, so that their calls could block all of them.
 const WAITING: usize = 16;
 /// Price limits per machine and in total, millionths of a US dollar per hour.
 const PRICES: (u64, u64) = (1_000, 1_000_000);

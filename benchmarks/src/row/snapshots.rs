@@ -1,4 +1,4 @@
-//! Row 8: write latency while every node builds snapshots continuously, compared with a cluster that builds none.
+//! Row 8: write latency while every node builds Raft snapshots continuously, compared with a cluster that builds none.
 
 use std::path::Path;
 

@@ -101,7 +101,7 @@ struct WatchStats {
     lost: u64,
 }
 
-/// A watcher.
+/// An open watch on NovaCron or etcd.
 #[async_trait]
 trait Watcher: Send {
     /// Waits for events, and returns the request times of their writes, µs since the row began. Skips other events.

@@ -44,7 +44,7 @@ fn write(base: &Path, server_name: &str, nodes: &[String]) -> Result<()> {
     let Some(file) = file(base, server_name) else { return Ok(()) };
     let directory = base.join("nodes");
     std::fs::DirBuilder::new().recursive(true).mode(0o700).create(&directory)?;
-    // Only the owner can read a temporary file.
+    // `NamedTempFile` has mode 0600, so only the owner can read the cache.
     let mut part = tempfile::NamedTempFile::new_in(&directory)?;
     part.write_all(&serde_json::to_vec(nodes)?)?;
     part.persist(file)?;

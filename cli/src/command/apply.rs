@@ -124,7 +124,7 @@ pub(crate) async fn run(session: &Session, apply: Apply) -> Result<()> {
     let refused: Vec<String> = refused
         .map(|(desired, row)| format!("VM {}: {}", desired.name, plain(&row.message)))
         .collect();
-    // A single VM is sent anyway, so that the user gets the cluster's own error.
+    // A single refused VM is sent anyway, so that the user gets the cluster's own error.
     if !refused.is_empty() && planned.len() > 1 {
         let (count, all) = (refused.len(), planned.len());
         let refused = refused.join("\n       ");

@@ -193,7 +193,7 @@ pub(crate) async fn stale_view(session: &Session) -> Result<v1::Cluster> {
     Ok(call!(session, ClustersClient<_>, get_cluster, request).await?)
 }
 
-/// Returns a message for each host that a node has in its configuration but does not drive.
+/// Returns a message for each host that is in a node's configuration, but that the node has not taken over.
 pub(crate) fn undriven_hosts(cluster: &v1::Cluster) -> Vec<String> {
     let mut hosts = Vec::new();
     for node in &cluster.nodes {
@@ -238,8 +238,9 @@ fn reachability(cluster: &v1::Cluster, node: &v1::Node) -> String {
     }
 }
 
-/// Shows the status without a quorum: one node's view, which nodes are reachable, and how long until the guard ends
-/// that node's guests.
+/// Shows the status without a quorum: one node's view, which nodes are reachable, and how long that node's guests keep
+/// running. Without a quorum, host leases cannot be renewed, and each host's guard process then kills the guests that
+/// may fail over.
 async fn status_without_quorum(session: &Session, stale_view: &v1::Cluster) -> Result<()> {
     const TIMEOUT: Duration = Duration::from_secs(2);
     if matches!(session.output.format, Format::Table | Format::Wide) {
@@ -279,7 +280,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_dead_node_is_named() {
+    fn reachability_is_described_from_the_leaders_view() {
         let node = |role: &str, silent_ms| v1::Node {
             role: role.to_owned(),
             silent_ms,

@@ -77,7 +77,7 @@ impl EventFilter {
         }
     }
 
-    /// Whether a change matches the filter. The cluster filters a watch by author only.
+    /// Whether a change matches the filter. Kind and name are checked here; the watch request filters only by author.
     fn matches(&self, change: &v1::Change) -> bool {
         let kinds = self.kinds();
         let name = self.selector.as_ref().map(|(_, name)| name);
@@ -156,7 +156,8 @@ fn show(
     output.rows(&rows, COLUMNS)
 }
 
-/// Adds the current epoch, in the high bits, to a revision as lists show it.
+/// Adds the current epoch to a revision as tables show it. The API's revisions carry the epoch, which rises with each
+/// restore or recovery, in their high 16 bits.
 async fn with_current_epoch(session: &Session, revision: u64) -> Result<u64> {
     if revision == 0 || revision > description::REVISION_MAX {
         return Ok(revision);
@@ -177,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn events_are_selected() {
+    fn events_are_filtered_by_object_and_kind() {
         let change = |kind: &str, name: &str| v1::Change {
             kind: kind.to_owned(),
             name: name.to_owned(),

@@ -178,7 +178,7 @@ const DRAIN_COLUMNS: &[Column] = &[
     column("REASON", |row| at(row, "reason")),
 ];
 
-/// Returns the host's status or, while its node is away, the time that is left.
+/// Returns the host's status or, while its node is stopped for maintenance ("away"), the time until it is due back.
 fn status(row: &serde_json::Value) -> String {
     match at(row, "awayMs").parse::<u64>() {
         Ok(away_ms) if away_ms > 0 => format!("away, {} s left", away_ms.div_ceil(1_000)),
@@ -194,7 +194,7 @@ fn fencing(row: &serde_json::Value) -> String {
     }
 }
 
-/// Returns the usage in percent; `-` for a provider's zone, which has no capacity.
+/// Returns the usage in percent; `-` for a provider's zone, which is stored as a host without capacity.
 fn usage_percent(row: &serde_json::Value, used: &str, whole: &str) -> String {
     let amount = |path: &str| number(row, path).parse::<u64>().unwrap_or(0);
     let percent = (amount(used) * 100).checked_div(amount(whole));

@@ -150,7 +150,7 @@ async fn request(session: &Session, held: &HeldLock) -> Result<v1::HeldLockReque
     })
 }
 
-/// Waits until the lock is acquired, and returns its fence.
+/// Waits until the lock is acquired, and returns its fencing token.
 async fn acquire(session: &Session, options: &LockRequest) -> Result<u64> {
     let owner = match options.owner.as_str() {
         "" => format!(
@@ -189,7 +189,8 @@ async fn run_with_lock(
 ) -> Result<()> {
     let fence = acquire(session, &options).await?;
     let held = HeldLock { name: options.name.clone(), fence, project: options.project.clone() };
-    // The lock was granted at an unknown time during the wait. Renew it, and count from before that request.
+    // The lock was granted at an unknown time during the wait, so its expiry is unknown. Renew it, and count the TTL
+    // from before that request.
     let mut granted = Instant::now();
     renew(session, &held).await?;
     let (program, arguments) = command.split_first().context("there is no command")?;

@@ -243,7 +243,7 @@ impl Session {
     }
 }
 
-/// Fails unless, in this protocol, all nodes know that credentials and images may belong to a project.
+/// Fails if the cluster's protocol version is too old for credentials and images that belong to a project.
 fn check_protocol(protocol: u32) -> Result<(), Exit> {
     const SINCE: u32 = 5;
     if protocol >= SINCE {

@@ -12,7 +12,7 @@ use crate::{
 pub(super) struct Field {
     /// Its name in the API's JSON.
     name: &'static str,
-    /// The name of its option in `vm create`; empty if that is the same.
+    /// Its alias, the name of its option in `vm create`; empty if that is the same as `name`.
     short: &'static str,
     kind: Kind,
     example: &'static str,
@@ -344,7 +344,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_can_have_every_field_of_the_api() {
+    fn manifest_fields_match_the_api() {
         check::<v1::VmSpec>(SPEC);
         check::<v1::Disk>(DISK);
         check::<v1::Nic>(NIC);

@@ -154,7 +154,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sums_are_found_as_they_are_published() {
+    fn checksums_are_found_in_each_published_format() {
         let (a, b, long) = ("a1".repeat(32), "b2".repeat(32), "c3".repeat(64));
         let table = [
             // A checksum that is bare, has its algorithm, is in a line, or is for a renamed file.

@@ -27,6 +27,7 @@ const fields = (rule: AlertRule): FieldSpec[] => [
   { name: "summary", label: t.summary, hint: t.summaryHint, value: rule.summary },
 ];
 
+/** Opens the dialog to edit a rule, or to create one if none is given. */
 export function setRule(rule: AlertRule = {}): void {
   openDialog(
     <ActionDialog
@@ -71,4 +72,5 @@ export function deleteRule({ name = "" }: AlertRule): void {
   );
 }
 
+/** Ends a silence at once, without confirmation. */
 export const deleteSilence = ({ name }: Silence) => void change("DELETE", urlPath`/v1/silences/${name}`).then(() => showNotice(t.silenceEnded(name ?? "")), (error: Error) => showNotice(error.message));

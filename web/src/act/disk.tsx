@@ -71,6 +71,7 @@ export function detach(volume: Volume): void {
   );
 }
 
+/** Opens the dialog to resize a volume. */
 export function grow(volume: Volume): void {
   const { name = "", project } = volume;
   const fields = ({ sizeMib }: Volume): FieldSpec[] => [{ name: "size", label: t.size, kind: "size", required: true, value: sizeInput(sizeMib), path: "sizeMib" }];
@@ -117,6 +118,7 @@ export function takeSnapshot(vm: Vm): void {
   );
 }
 
+/** Opens the dialog to return a VM's disks to a snapshot. */
 export function rollBack({ vm = "", name = "", project = "", skippedVolumes = [] }: Snapshot): void {
   openDialog(
     <ActionDialog

@@ -70,6 +70,7 @@ function Drain({ host }: { host: Host }) {
   );
 }
 
+/** Opens the dialog in which an admin confirms that a lost host is powered off, so that its VMs can fail over. */
 export function confirmDead(host: Host): void {
   const name = host.name ?? "";
   openDialog(

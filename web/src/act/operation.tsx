@@ -22,6 +22,7 @@ export async function retry(...operations: Operation[]): Promise<void> {
   }
 }
 
+/** Resumes a stuck operation at the step where it stopped. `retry` starts from the first step. */
 export const resume = (operation: Operation) => void send("resume", operation).then(() => showNotice(t.retried), (error: Error) => showNotice(error.message));
 
 export function cancel(operation: Operation): void {
@@ -32,6 +33,7 @@ export function cancel(operation: Operation): void {
   );
 }
 
+/** Opens the dialog to give up a stuck operation. */
 export function abandon(operation: Operation): void {
   openDialog(
     <ActionDialog title={t.abandonTitle(operationName(operation))} verb={t.abandon} danger command={() => novacron("operation abandon", [operation.id])} run={() => send("abandon", operation)}>

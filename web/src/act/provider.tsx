@@ -15,7 +15,7 @@ import { setPriceCurrency } from "../ui/units";
 const t = text.providers;
 const path = (provider: Provider) => urlPath`/v1/providers/${provider.name}`;
 const micros = (dollars = "") => String(Math.round(Number(dollars) * 1e6));
-/** Bytes are sent as base64. */
+/** Encodes text as base64, which the API's JSON uses for bytes. */
 const bytes = (typed = "") => btoa(String.fromCharCode(...new TextEncoder().encode(typed)));
 const dollars = (micros = "0") => String(Number(micros) / 1e6);
 
@@ -93,6 +93,7 @@ export function changeProvider(provider: Provider): void {
   );
 }
 
+/** Opens the dialog to correct all of a provider's list prices by a percentage. */
 export function adjustPrices(provider: Provider): void {
   openDialog(
     <ActionDialog
@@ -105,6 +106,7 @@ export function adjustPrices(provider: Provider): void {
   );
 }
 
+/** Opens the dialog for the cluster's currency and the price of a US dollar in it. */
 export function setCurrency({ code, dollarMicros }: Currency): void {
   openDialog(
     <ActionDialog
@@ -125,6 +127,7 @@ export function setCurrency({ code, dollarMicros }: Currency): void {
   );
 }
 
+/** Opens the dialog to override one machine type's price. An empty price restores the list price. */
 export function setPrice(provider: string, { region = "", machine = "", priceMicrosPerHour }: Offer): void {
   openDialog(
     <ActionDialog
@@ -137,6 +140,7 @@ export function setPrice(provider: string, { region = "", machine = "", priceMic
   );
 }
 
+/** Opens the dialog to set an image's id in one of the provider's regions. */
 export function mapImage(provider: Provider): void {
   openDialog(
     <ActionDialog
@@ -153,6 +157,7 @@ export function mapImage(provider: Provider): void {
   );
 }
 
+/** Opens the dialog to confirm, after a restore or recovery, that no other cluster uses the account. */
 export function confirmProvider(provider: Provider): void {
   const name = provider.name ?? "";
   openDialog(

@@ -39,6 +39,7 @@ export function supports(vm: Vm, capability: string): boolean {
   return host ? (host.capabilities ?? []).includes(capability) : !vm.rental;
 }
 
+/** Whether the VM's phase and its host's capabilities allow the action. */
 export function isAvailable(action: VmAction, vm: Vm): boolean {
   const needed = REQUIRED_CAPABILITY[action];
   return ALLOWED_PHASES[action].includes(vm.phase) && (!needed || supports(vm, needed));

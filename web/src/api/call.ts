@@ -49,6 +49,7 @@ const UI_HEADER = { "x-novacron-ui": "1" };
 
 type Method = "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
 
+/** Reads JSON, with the retries of `send`. */
 export async function get<T>(path: string, signal?: AbortSignal): Promise<T> {
   return (await (await send("GET", path, undefined, signal)).json()) as T;
 }
@@ -86,6 +87,7 @@ export async function stream(path: string, signal: AbortSignal): Promise<Readabl
   return response.body;
 }
 
+/** Sends a request. Retries transient failures, and waits for a new sign-in after a 401. Throws an `ApiError`. */
 export async function send(method: Method, path: string, body?: object, signal?: AbortSignal): Promise<Response> {
   for (let attempt = 0; ; attempt++) {
     const response = await (method === "GET" ? read(path, signal) : fetchOnce(method, path, body, signal)).catch((error: unknown) => {

@@ -4,6 +4,7 @@ import type { ConsoleLog } from "../api/schema";
 
 const BYTES_MAX = 1024 * 1024;
 
+/** A reader that remembers its offset in the log. `vm` is the VM's path in the API. */
 export class Log {
   private offset = "0";
   private last: Promise<unknown> = Promise.resolve();

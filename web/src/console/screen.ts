@@ -4,6 +4,7 @@ import { type Guest, type GuestOptions, isEscapeKey } from "./guest";
 
 const CONTROL = 0xffe3;
 
+/** Shows the screen in `target` once a socket is attached. */
 export function open({ target, signal, leave }: GuestOptions): Guest {
   let screen: RFB | undefined;
   let fits = true;

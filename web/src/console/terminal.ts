@@ -10,6 +10,7 @@ const POLL_INTERVAL_MS = 2000;
 const [COLUMNS, ROWS] = [80, 24];
 const CHUNK_BYTES = 32 * 1024;
 
+/** Creates the terminal in `target`. It shows the console's log until a socket is attached. */
 export function open({ target, vm, signal, leave }: GuestOptions): Guest {
   const style = getComputedStyle(target);
   const terminal = new Terminal({

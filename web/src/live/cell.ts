@@ -3,6 +3,7 @@ import { useEffect, useState } from "preact/hooks";
 
 type Listener = () => void;
 
+/** The base class of everything that notifies listeners of changes. */
 export class Source {
   private listeners = new Set<Listener>();
 
@@ -16,6 +17,7 @@ export class Source {
   }
 }
 
+/** One observable value. */
 export class Cell<T> extends Source {
   constructor(private value: T) {
     super();
@@ -43,6 +45,7 @@ export function useSources(...sources: Source[]): void {
   }, sources);
 }
 
+/** Returns the cell's value, and rerenders the component when it changes. */
 export function useCell<T>(cell: Cell<T>): T {
   useSources(cell);
   return cell.get();

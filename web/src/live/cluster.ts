@@ -26,6 +26,7 @@ const ENDED_MAX = 1000;
 const RETRY_DELAY_MS = 2000;
 
 let named: { of: Host[]; byName: Map<string, Host> } = { of: [], byName: new Map() };
+/** Finds a cached host by name. The index is rebuilt when the hosts change. */
 export function hostNamed(name = ""): Host | undefined {
   const all = hosts.list();
   if (named.of !== all) named = { of: all, byName: new Map(all.map((host) => [host.name ?? "", host])) };
@@ -34,12 +35,14 @@ export function hostNamed(name = ""): Host | undefined {
 
 /** A change counter for each kind of object. Pages refetch when it changes. */
 const changes = new Map<string, Cell<number>>();
+/** Returns the counter that rises with each change to an object of this kind. */
 export function changesOf(kind: string): Cell<number> {
   const known = changes.get(kind) ?? new Cell(0);
   changes.set(kind, known);
   return known;
 }
 
+/** Starts polling the cluster's status, and filling the cache from lists and events. */
 export function start(): void {
   void monitorCluster();
   void follow();
@@ -107,7 +110,7 @@ async function list<T extends { etag?: string }>(rows: Rows<T>, path: string, na
 function applyEvent(event: Event): void {
   for (const change of event.changes ?? []) {
     store(change);
-    // A migration's leftovers are freed when its operation ends.
+    // Finished operations count too: capacity that a migration held is freed when it ends.
     outdated ||= change.kind === "vm" || change.kind === "volume" || Boolean(change.operation?.done);
     const kind = changesOf(change.kind ?? "");
     kind.set(kind.get() + 1);

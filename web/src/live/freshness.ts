@@ -19,7 +19,7 @@ const FAST_POLL_INTERVAL_MS = 1000;
 const QUORUM_TIMEOUT_MS = 3000;
 const NODE_TIMEOUT_MS = 4000;
 const STALE = "freshness.stale=true";
-/** Data older than this is shown as outdated. Bookmarks arrive every 5 s. */
+/** Data older than this is shown as outdated. The event stream's keep-alive bookmarks arrive every 5 s. */
 const OUTDATED_MS = 12_000;
 
 /** Key of the last confirmation time in the tab's storage, so that a reload does not reset it. */

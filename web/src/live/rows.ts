@@ -75,6 +75,7 @@ export class Rows<T extends Row> extends Source {
   }
 }
 
+/** Returns all rows, and rerenders the component when they change. */
 export function useRows<T extends Row>(rows: Rows<T>): T[] {
   useSources(rows);
   return rows.list();

@@ -7,6 +7,7 @@ import { navigate } from "./route";
 /** How long `g` waits for the key of a page. */
 const WAIT_MS = 1500;
 
+/** Installs the global shortcuts. `palette` and `help` create the dialogs for Ctrl K and `?`. */
 export function listenForKeys(palette: () => preact.VNode, help: () => preact.VNode): void {
   let prefixPressedAt = 0;
   addEventListener("keydown", (event) => {

@@ -88,6 +88,7 @@ export function Palette() {
   );
 }
 
+/** The dialog that lists the keyboard shortcuts. */
 export function Help() {
   return (
     <Dialog title={text.keys.title} onClose={closeDialog}>

@@ -19,6 +19,7 @@ export function urlPath(strings: TemplateStringsArray, ...names: (string | undef
   return strings.reduce((path, part, index) => path + encodeURIComponent(names[index - 1] ?? "") + part);
 }
 
+/** Opens another page without reloading the document, and adds a history entry. */
 export function navigate(address: string): void {
   scrolled.set(key(), scroller()?.scrollTop ?? 0);
   history.pushState({ key: String(Date.now()) }, "", address);
@@ -46,6 +47,7 @@ export function setQuery(values: Record<string, string>): void {
   route.set(read());
 }
 
+/** Returns a parameter of the URL's query; empty if it is absent. */
 export function useQuery(name: string): string {
   return useCell(route).query.get(name) ?? "";
 }

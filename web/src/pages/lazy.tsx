@@ -33,6 +33,7 @@ const Failed = () => (
   </Heading>
 );
 
+/** Returns a component that loads the bundle of `more.ts` when first shown, and then renders the named page. */
 export const lazy = (name: keyof LazyPages) =>
   function Later(props: PageProps) {
     const Page = useCell(loaded)?.[name];

@@ -1,6 +1,7 @@
 // Numbers in texts, written as in the reader's language.
 export const n = new Intl.NumberFormat().format;
 
+/** `1 VM`, `1,200 VMs`. */
 export const vms = (count: number) => (count === 1 ? "1 VM" : `${n(count)} VMs`);
 
 /** `n1`, `n1 and n2`, `n1, n2 and n3`. */

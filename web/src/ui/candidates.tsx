@@ -33,6 +33,7 @@ function explainReason(reason: string, host?: Host): string {
   return reason;
 }
 
+/** The table of hosts for a placement. `chosen` is the host that the cluster would pick. */
 export function Candidates({ hosts, chosen }: Props) {
   const zones = zonesOf(useRows(allHosts));
   if (!hosts.length) return null;

@@ -9,7 +9,7 @@ type Option = string | number | boolean | string[] | null | undefined;
 /** Quotes a value for the shell. An empty value becomes the placeholder `NAME`. */
 const shellQuote = (value = "") => (!value ? "NAME" : /^[\w@%+=:,./-]+$/.test(value) ? value : `'${value.replaceAll("'", `'\\''`)}'`);
 
-/** Writes a command; options that are empty, false or absent are left out. */
+/** Builds a `novacron` command line for display; options that are empty, false or absent are left out. */
 export function novacron(verb: string, names: (string | undefined)[] = [], options: Record<string, Option> = {}): string {
   const parts = ["novacron", verb, ...names.map(shellQuote)];
   for (const [option, value] of Object.entries(options)) {
@@ -30,7 +30,7 @@ export const inProject = (project?: string) => (project === "default" ? undefine
 /** Adds `-A` to a list command, unless the credential is limited to one project. */
 export const allProjects = (list: string) => (session.get()?.project ? list : `${list} -A`);
 
-/** A command, or with `plain` another line to be copied. */
+/** Shows a CLI command with a copy button. `plain` is for a line that is not a command. */
 export function Command({ line, plain }: { line: string; plain?: boolean }) {
   const [copied, setCopied] = useState(false);
   const copy = async () => {

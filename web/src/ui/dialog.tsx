@@ -8,6 +8,7 @@ const shown = new Cell<ComponentChildren>(null);
 
 export const openDialog = (dialog: ComponentChildren) => shown.set(dialog);
 export const closeDialog = () => shown.set(null);
+/** Renders the dialog that `openDialog` has opened, if any. */
 export const Dialogs = () => <>{useCell(shown)}</>;
 
 interface Props {

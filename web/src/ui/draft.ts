@@ -16,6 +16,7 @@ const stored = (key: string): Values => JSON.parse(sessionStorage.getItem(key) ?
 /** The current values of all fields: the edited value, or else the initial one. */
 export const filled = (fields: FieldSpec[], typed: Values): Values => ({ ...Object.fromEntries(fields.map(({ name, value = "" }) => [name, value])), ...typed });
 
+/** Keeps a form's edits in the tab's storage. Secrets and files stay in memory only. */
 export function useDraft(form: string): Draft {
   // Forms of different objects may have the same title, so the key includes the URL.
   const [key] = useState(() => `draft:${location.pathname}${location.search} ${form}`);

@@ -11,8 +11,10 @@ export function errorMessage(error: unknown, shownFields: string[] = []): string
   return formatMessage(Object.keys(error.fields).length ? left.map(([field, what]) => `${field} ${what}`).join("; ") : error.message);
 }
 
+/** Whether the field that an API error names belongs to the form field with this path. */
 export const matches = (field: string, path: string) => field === path || field.endsWith(`.${path}`) || field.startsWith(`${path}.`);
 
+/** Returns the validation message for one form field, if the error has one. */
 export function fieldError(error: unknown, path: string): string | undefined {
   if (!(error instanceof ApiError)) return undefined;
   return Object.entries(error.fields).find(([field]) => matches(field, path))?.[1];

@@ -53,6 +53,7 @@ interface State<T> {
   error?: unknown;
 }
 
+/** Fetches `path` from the API, or nothing if it is undefined. The last value stays after a transient error. */
 export function useFetch<T>(path: string | undefined, { kinds = [], minIntervalMs = MIN_INTERVAL_MS, pollMs = 0, showsError = false }: FetchOptions = {}): FetchResult<T> {
   const [state, setState] = useState<State<T>>({});
   const [generation, setGeneration] = useState(0);

@@ -21,6 +21,7 @@ function capitalise(text: string): string {
   return word && !isName(word) ? word.charAt(0).toUpperCase() + text.slice(1) : text;
 }
 
+/** Rewrites a message of the cluster for display: form labels for field names, and a capital first letter. */
 export const formatMessage = (message = "") => capitalise(FIELDS.reduce((words, [what, word]) => words.replace(what, word), message));
 
 /** Formats a field's validation error, with readable bounds. */

@@ -12,7 +12,7 @@ const t = text.freshness;
 /** `As of 14:03, 40s ago`; empty if unknown. */
 export const age = (at: number) => (at ? t.at(clockTime(at), ago(new Date(at).toISOString())) : "");
 
-/** Why nothing can be changed now. */
+/** Returns why nothing can be changed now: no node responds, or there is no majority. Otherwise `undefined`. */
 export function useBlocker(): string | undefined {
   useSources(freshness, cluster);
   if (freshness.get() === "silent") return t.silent;
@@ -27,6 +27,7 @@ function outdatedReason(blocker?: string): [why: string, at: number] | undefined
   return first && [`${t.unread} ${errorMessage(first.error)}`, first.at ?? 0];
 }
 
+/** The warning that the page's data is outdated, with its age. Renders nothing while the data is current. */
 export function Outdated() {
   const blocker = useBlocker();
   useSources(failures, now);

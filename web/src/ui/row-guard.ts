@@ -11,7 +11,10 @@ interface Slot {
   since: number;
 }
 
-/** Takes the visible rows' ids and a key for scroll position, order and filter. Moves that the user caused block no clicks. */
+/**
+ * Returns the event handlers for a table's body. `ids` are the visible rows; `view` is a key for scroll position, order
+ * and filter. Moves that the user caused, by changing `view`, block no clicks.
+ */
 export function useRowGuard(ids: string[], view: string) {
   const slots = useRef<Slot[]>([]);
   const before = useRef(view);

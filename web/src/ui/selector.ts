@@ -31,7 +31,7 @@ function matchesTerm(row: Row, term: string): boolean {
   return sign === ":" ? text.includes(value) : (text === value) === (sign === "=");
 }
 
-/** The terms for each part; `undefined` for a part that cannot be translated. */
+/** Translates each part of a filter to the API's terms; `undefined` for a part that cannot be translated. */
 export const terms = (parts: Term[], names: Names) => parts.map((part) => term(part, names)?.split(" AND "));
 
 /** The selector that picks exactly `shown` from `all`. Empty if there is no filter; `undefined` if no selector fits. */

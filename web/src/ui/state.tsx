@@ -86,6 +86,7 @@ const SHAPES: Record<Shape, preact.JSX.Element> = {
   lock: <path d="M2.5 5.5h7v5h-7zM4 5.5V4a2 2 0 0 1 4 0v1.5" />,
 };
 
+/** Returns a state's colour and shape; neutral ones for an unknown state. */
 export const appearance = (state: string): Appearance => (API_STATES as Record<string, Appearance>)[state] ?? OTHER_STATES[state] ?? ["still", "ring"];
 
 /** The icon alone, for use next to the state's text. */
@@ -98,6 +99,7 @@ export function StateIcon({ state }: { state: string }) {
   );
 }
 
+/** A state's icon and label. `word` replaces the label. */
 export function State({ state, word }: { state?: string; word?: string }) {
   if (!state) return null;
   return (

@@ -11,6 +11,7 @@ const relative = new Intl.RelativeTimeFormat(undefined, { style: "narrow", numer
 const exact = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "medium" });
 const clock = new Intl.DateTimeFormat(undefined, { month: "short", day: "numeric", hour: "2-digit", minute: "2-digit", second: "2-digit" });
 
+/** The current time, Unix ms. It ticks every 5 s, so that relative times are rerendered. */
 export const now = new Cell(Date.now());
 setInterval(() => now.set(Date.now()), 5000);
 /** Whether times are shown as absolute instead of relative. The key `t` toggles it. */
@@ -19,6 +20,7 @@ export const showExactTimes = new Cell(false);
 /** Tolerated clock skew, so that a recent event is not shown as in the future. */
 const SKEW_S = 10;
 
+/** Formats a timestamp relative to now: `5m ago`, or `in 2h` for a future one. */
 export function ago(at: string): string {
   const apart = Math.round((Date.parse(at) - Date.now()) / 1000);
   const seconds = apart >= 0 && apart < SKEW_S ? -0 : apart;

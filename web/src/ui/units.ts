@@ -12,15 +12,19 @@ function prices(currency?: string) {
   };
 }
 let price = prices();
+/** Sets the currency that `perHour` and `perMonth` show. */
 export const setPriceCurrency = (currency?: string) => void (price = prices(currency));
 
 const SIZES = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
 export const HOURS_PER_MONTH = 730;
 
+/** Formats a number with thousands separators. The API sends 64-bit numbers as strings. */
 export const count = (value: number | string = 0) => plain.format(Number(value));
+/** Formats a number with at most one decimal. */
 export const decimal = (value: number) => short.format(value);
 export const percent = (part: number, whole: number) => share.format(whole ? part / whole : 0);
 
+/** Formats a number of bytes with a binary unit: `1.5 GiB`. */
 export function bytes(value: number | string = 0): string {
   let size = Number(value);
   let unit = 0;
@@ -29,8 +33,11 @@ export function bytes(value: number | string = 0): string {
   return `${short.format(size)} ${SIZES[unit]}`;
 }
 
+/** Like `bytes`, for a number of MiB. */
 export const mib = (value: number | string = 0) => bytes(Number(value) * 1024 * 1024);
+/** Formats an hourly price that is given in millionths of the currency. */
 export const perHour = (micros: number | string = 0) => `${price.hour.format(Number(micros) / 1e6)}/h`;
+/** Formats the monthly cost of an hourly price that is given in millionths. */
 export const perMonth = (micros: number | string = 0) => price.month.format((Number(micros) / 1e6) * HOURS_PER_MONTH);
 
 /** Formats a size for an input field. */

@@ -99,7 +99,7 @@ fn zone(state: &State) -> Result<ZoneDriver> {
     Ok(ZoneDriver::new(region, ZONE.to_owned(), cluster, lease_left))
 }
 
-/// Returns a state with `vms` VMs just placed in the zone.
+/// Returns a state with `vms` VMs just placed in a provider's zone. The state stores that zone as host 1.
 fn rent(vms: u64) -> Result<State> {
     let (admin, node) = (Principal::Credential(id(1)), Principal::Node(1));
     let mut state = build_state(0, 0)?;

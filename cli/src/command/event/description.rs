@@ -3,7 +3,7 @@
 use client::v1;
 use serde_json::{Value, json};
 
-/// The mask for a revision without the epoch, which is in the high 16 bits.
+/// Masks out a revision's high 16 bits. They hold the epoch, which rises with each restore or recovery.
 pub(super) const REVISION_MAX: u64 = 0xffff_ffff_ffff;
 
 /// Returns the kind and name to show for a change. An operation is shown under its VM or host.

@@ -13,8 +13,8 @@ const METRICS_ADDRESS: &str = "metrics-address";
 /// Keys of a `#cloud-config` that identify the guest.
 const USER_DATA_KEYS: [&str; 3] = ["hostname", "fqdn", "ssh_keys"];
 
-/// Returns the spec that a clone starts from: the origin's, without its addresses. An empty network configuration means
-/// DHCP.
+/// Returns the spec that a clone starts from: the original VM's, without its addresses. An empty network configuration
+/// means DHCP.
 pub(super) fn for_clone(origin: &v1::VmSpec) -> v1::VmSpec {
     let mut spec = origin.clone();
     if !fixed_addresses(&spec.network_config).is_empty() {
@@ -24,7 +24,7 @@ pub(super) fn for_clone(origin: &v1::VmSpec) -> v1::VmSpec {
     spec
 }
 
-/// Prints what the clone does not take from its origin, and what it still shares with it.
+/// Prints what the clone does not inherit from the original VM, and which identifying settings they still share.
 pub(super) fn explain_clone(vm: &str, origin: &v1::VmSpec, clone: &v1::VmSpec) {
     let addresses = fixed_addresses(&origin.network_config);
     if !addresses.is_empty() && clone.network_config.is_empty() {

@@ -1,5 +1,5 @@
-//! `vm import`: creates a VM from the files of another system. The configuration becomes the spec, and the boot disk an
-//! image.
+//! `vm import`: creates a VM from the files of Proxmox VE, VMware or VirtualBox. The configuration becomes the spec,
+//! and the boot disk an image.
 
 mod machine;
 mod ovf;

@@ -46,7 +46,7 @@ pub(super) async fn explain(
     if !response.message.is_empty() {
         eprintln!("{}", plain(&response.message));
     }
-    // A VM that has a host needs no choice.
+    // Name the best host only for a VM that has none yet.
     if !response.hosts.iter().any(|host| host.here)
         && let Some(choice) = choice(&response.hosts)
     {

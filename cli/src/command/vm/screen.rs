@@ -160,7 +160,7 @@ async fn serve(
                 }
             }
         }
-        // A viewer may continue in the background.
+        // The viewer's process may exit and leave a background process connected, so also wait for the connections.
         if is_closed && has_connected && connections.is_empty() {
             return Ok(());
         }

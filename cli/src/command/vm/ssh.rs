@@ -67,7 +67,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_guest_is_reached_at_its_best_address() {
+    fn ipv4_is_preferred_and_link_local_is_skipped() {
         let check = |phase: &str, addresses: &[&str], expected: Result<&str, &str>| {
             let vm = v1::Vm {
                 name: "web".to_owned(),

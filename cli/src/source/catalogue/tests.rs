@@ -186,7 +186,7 @@ async fn mirror_without_tls_is_refused() {
 }
 
 #[test]
-fn the_catalogue_is_sound_and_documented() {
+fn catalogue_entries_are_valid_and_documented() {
     let written = include_str!("../../../../docs/images.md");
     let images = all(&Mirrors::default()).unwrap();
     let mut page = "| name | SSH user | URL |\n|---|---|---|\n".to_owned();

@@ -16,7 +16,7 @@ fn source(path: &Path, shrink: bool) -> Source {
 }
 
 #[test]
-fn a_disk_is_the_same_in_qcow2() {
+fn conversion_to_qcow2_keeps_the_content() {
     let folder = tempfile::tempdir().unwrap();
     let path = |name: &str| folder.path().join(name);
     if !qemu_img::is_installed() {

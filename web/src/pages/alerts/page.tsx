@@ -67,7 +67,7 @@ const ALERTS: Column<Alert>[] = [
   },
 ];
 
-/** The states "acknowledged" and "silenced" exist only in the dashboard. */
+/** The API's name for each filter field. The states "acknowledged" and "silenced" exist only in the dashboard. */
 const NAMES: Names = { state: "state", severity: "severity", rule: "rule" };
 
 export function Alerts() {

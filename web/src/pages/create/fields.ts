@@ -23,6 +23,7 @@ export interface FormOptions {
 const named = (rows: { name?: string }[]) => rows.map(({ name = "" }): [string, string] => [name, name]);
 const any: [string, string] = ["", text.create.any];
 
+/** Returns the form's fields in their groups. The dialog to change a VM uses them too. */
 export function groups({ projects, images, hosts, providers, project, image }: FormOptions): Group[] {
   const pools = [...new Set(hosts.flatMap((host) => host.pools ?? []))].sort();
   return [

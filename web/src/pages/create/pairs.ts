@@ -4,6 +4,7 @@ export const toLines = (pairs: Record<string, string> = {}) =>
     .map(([key, value]) => `${key}=${value}`)
     .join("\n");
 
+/** Parses `KEY=VALUE` pairs that are separated by newlines or commas. */
 export function fromLines(typed = ""): Record<string, string> {
   const lines = typed.split(/[\n,]/).filter((line) => line.trim());
   return Object.fromEntries(

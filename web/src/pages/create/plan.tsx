@@ -27,6 +27,7 @@ function toPlan(vm?: PlannedVm & { violations?: Violation[] }): Plan {
   return vm?.violations?.length ? { error: new ApiError(400, vm.message ?? "", [{ fieldViolations: vm.violations }]) } : { vm };
 }
 
+/** Asks the cluster, debounced, where the form's VM would be placed. Nothing is created. */
 export function usePlan(values: Values): Plan {
   const [plan, setPlan] = useState<Plan>({});
   const wanted = JSON.stringify({ vms: [{ name: values.name || "new", project: values.project, spec: toSpec(values) }] });
@@ -47,6 +48,7 @@ export function usePlan(values: Values): Plan {
   return plan;
 }
 
+/** Shows the placement preview. `rents` says whether the VM may run on a rented machine. */
 export function PlanPanel({ plan: { vm, error }, image, rents }: { plan: Plan; image?: string; rents: boolean }) {
   const hosts = useCandidates(vm?.hosts ?? [], rents);
   return (

@@ -7,10 +7,10 @@ export function load(host: Host): number {
   return Math.max(share(host.usedCpuMillicores, host.cpuMillicores), share(host.usedMemoryMib, host.memoryMib));
 }
 
-/** Whether the host is a provider's zone, which has no capacity of its own. */
+/** Whether the host stands for a cloud provider's zone. Zones are stored as hosts without capacity. */
 export const isZone = (host: Host) => !Number(host.cpuMillicores ?? 0) && host.status !== "lost";
 
-/** Whether the host is lost and may still run guests. A guard ends only those that may fail over. */
+/** Whether the host is lost and may still run guests. Its guard (self-fencing) kills only guests that may fail over. */
 export const isUnfenced = ({ status, ended }: Host) => status === "lost" && ended !== "agent" && ended !== "person";
 
 /** The displayed state. In order of precedence: lost, away, cordoned or drained, ready. */

@@ -13,6 +13,7 @@ export const operationState = ({ status }: Operation) => (status === "running" ?
 /** The operation's kind and subject. */
 export const operationName = ({ kind, vm, host, volume }: Operation) => [text.kinds[kind] ?? kind, vm || host || volume].filter(Boolean).join(" ");
 
+/** The operation's VM or host, as a link if the user may open it. */
 export function Subject({ operation }: { operation: Operation }) {
   if (operation.vm) return <a href={urlPath`/vms/${operation.project}/${operation.vm}`}>{operation.vm}</a>;
   return operation.host ? <HostName name={operation.host} /> : null;

@@ -15,6 +15,7 @@ interface UnreachableNode {
 
 const about = ({ node, since }: UnreachableNode) => t.about(node.name, node.apiAddress, since ? clockTime(since) : "");
 
+/** Returns the advice: which voters to start, and how to recover if they are lost for good. */
 export function majorityProblems(cluster: Cluster | undefined, unreachable: UnreachableNode[]): Problem[] {
   const voters = (cluster?.nodes ?? []).filter(({ role }) => role === "leader" || role === "voter");
   const lost = unreachable.filter(({ node }) => voters.includes(node));

@@ -51,6 +51,7 @@ export function unreachableNodes(cluster?: Cluster): Node[] {
   return (cluster.nodes ?? []).filter((node) => follows(node) && !(Number(node.silentMs ?? Infinity) <= UNREACHABLE_MS));
 }
 
+/** Returns all problems, the critical ones first. Alerts that another problem covers are omitted. */
 export function problems(state: ClusterState): Problem[] {
   const stuck = state.operations.filter(({ status }) => status === "stuck");
   const guests = vmProblems(state.vms, stuck);

@@ -16,6 +16,7 @@ const t = text.overview;
 /** Display order, from running to not running. */
 const ORDER = ["running", "creating", "starting", "migrating", "restarting", "pausing", "paused", "stopping", "stopped", "deleting", "pending", "failed", "unknown"];
 
+/** The number of VMs in each phase, as a stacked bar and as links. */
 export function Phases({ vms }: { vms: Vm[] }) {
   const counts = new Map<string, number>();
   for (const { phase = "" } of vms) counts.set(phase, (counts.get(phase) ?? 0) + 1);
@@ -79,6 +80,7 @@ export function Capacity({ hosts, providers }: { hosts: Host[]; providers: Provi
 /** Hosts up to this number have their names on the map. */
 const NAMED_MAX = 24;
 
+/** A tile for each host, with its state and load. */
 export function HostMap({ hosts }: { hosts: Host[] }) {
   const sorted = [...hosts].sort((a, b) => ((a.name ?? "") < (b.name ?? "") ? -1 : 1));
   const named = hosts.length <= NAMED_MAX;

@@ -103,4 +103,5 @@ function Loading({ project }: { project: Project }) {
   return <Limits project={project} providers={[...new Set([...(value?.providers ?? []).map(({ name = "" }) => name), ...offered])]} />;
 }
 
+/** Opens the dialog for the project's quota, and for the bridges, pools and providers that it may use. */
 export const changeLimits = (project: Project) => openDialog(<Loading project={project} />);

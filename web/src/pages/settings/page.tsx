@@ -35,7 +35,7 @@ export function Settings({ names: [part = "settings"] }: PageProps) {
   );
 }
 
-/** Times are set in milliseconds. */
+/** Formats a setting's value. Settings whose names end in `-ms` are durations. */
 const readable = ({ name = "", value = "0" }: Setting) => (name.endsWith("-ms") ? formatDuration(Number(value)) : count(value));
 
 const changed = ({ value = "0", defaultValue = "0" }: Setting) => value !== defaultValue;

@@ -120,4 +120,5 @@ function Change({ vm }: { vm: Vm }) {
   return <ActionDialog title={text.vm.changeTitle(vm.name ?? "")} verb={text.form.save} fields={first?.fields} groups={more} command={(values) => command(vm, values)} run={save} />;
 }
 
+/** Opens the dialog to change the VM's spec. */
 export const change = (vm: Vm) => openDialog(<Change vm={vm} />);

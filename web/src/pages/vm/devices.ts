@@ -13,4 +13,5 @@ export const deviceFields = ({ firmware, tpm, diskBus }: Partial<Devices> = {}):
   { name: "tpm", label: t.tpm, kind: "check", value: tpm ? "true" : "" },
 ];
 
+/** Converts the values of `deviceFields` to their part of a spec. */
 export const toDevices = ({ firmware, diskBus, tpm }: Values) => ({ firmware, diskBus, tpm: tpm === "true" }) as Devices;

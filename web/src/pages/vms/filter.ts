@@ -28,6 +28,7 @@ function matcher(values: string[]): (value: string) => boolean {
 
 const escaped = (text: string) => text.replace(/[.*+?^${}()|[\]\\]/g, "\\$&");
 
+/** Splits a typed filter into its terms. */
 export function parse(filter: string): Term[] {
   return filter
     .split(/\s+/)

@@ -1,4 +1,4 @@
-//! A VM of another system as a spec, and what became of each of its settings.
+//! The result of parsing another hypervisor's VM configuration: a spec, and how each setting was imported.
 
 use client::v1;
 use domain::name::Name;
@@ -49,12 +49,12 @@ pub(super) enum Device {
 }
 
 impl Machine {
-    /// Records a setting that was taken over.
+    /// Records a setting that was imported. `becomes` describes its equivalent in the new VM.
     pub(super) fn record_imported(&mut self, key: &str, value: &str, becomes: impl Into<String>) {
         self.note(key, value, true, becomes.into());
     }
 
-    /// Records a setting that was not taken over, with the reason or a remedy.
+    /// Records a setting that was not imported, with the reason or a remedy.
     pub(super) fn record_skipped(&mut self, key: &str, value: &str, reason: impl Into<String>) {
         self.note(key, value, false, reason.into());
     }
@@ -87,7 +87,7 @@ impl Machine {
         self.record_imported(key, value, becomes);
     }
 
-    /// Takes over the VM's name, made valid if necessary.
+    /// Imports the VM's name, made valid if necessary.
     pub(super) fn import_name(&mut self, key: &str, given: &str) {
         self.name = sanitize_name(given);
         let becomes = match self.name == given {

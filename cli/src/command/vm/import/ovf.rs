@@ -76,7 +76,8 @@ fn key(item: Node<'_, '_>) -> String {
     names.next().map_or_else(|| format!("device {}", text(item, "ResourceType")), str::to_owned)
 }
 
-/// Takes over a device if possible. The resource types are those of DMTF's CIM.
+/// Imports a device if possible. The resource types are those of DMTF's CIM: 3 is CPUs, 4 memory, 10 a NIC, 15 and 16
+/// CD and DVD drives, 17 a disk.
 fn import_item(
     machine: &mut Machine,
     root: Node<'_, '_>,
@@ -187,7 +188,7 @@ fn is_ide_or_sata(items: &[Node<'_, '_>], disk: &str) -> bool {
     parent.is_some_and(|parent| ["5", "20"].contains(&text(*parent, "ResourceType")))
 }
 
-/// Takes over firmware and TPM. VMware and VirtualBox use different elements for them.
+/// Imports firmware and TPM. VMware and VirtualBox use different elements for them.
 fn import_firmware(machine: &mut Machine, system: Node<'_, '_>) {
     let config = |key: &str| {
         let found = all(system, "Config").find(|config| attribute(*config, "key") == Some(key));

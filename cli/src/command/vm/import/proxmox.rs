@@ -5,7 +5,7 @@ use percent_encoding::percent_decode_str;
 
 use super::machine::{Device, Disk, Machine};
 
-/// Settings to ignore: every VM here has them, or does not need them.
+/// Settings to ignore: every NovaCron VM has an equivalent, or does not need one.
 const IGNORED: &[&str] = &[
     "acpi",
     "agent",
@@ -30,7 +30,7 @@ const IGNORED: &[&str] = &[
     "vmgenid",
 ];
 
-/// Remedies for settings that cannot be taken over.
+/// Remedies for settings that cannot be imported.
 const REMEDIES: &[(&str, &str)] = &[
     ("balloon", "the VM always has all of its memory"),
     ("cicustom", CLOUD_INIT),
@@ -56,7 +56,7 @@ const REMEDIES: &[(&str, &str)] = &[
 const CLOUD_INIT: &str = "use --user-data and --network-config for cloud-init";
 /// The key of cloud-init's password, whose value is never shown.
 const SECRET: &str = "cipassword";
-/// In Proxmox VE's boot order.
+/// The disk buses, in Proxmox VE's boot order.
 const BUSES: [&str; 4] = ["ide", "scsi", "virtio", "sata"];
 
 /// A parsed file: the current settings in their order, and everything else in it.
@@ -192,7 +192,7 @@ pub(super) fn read(text: &str, id: &str) -> Result<Machine, String> {
     Ok(machine)
 }
 
-/// Takes over one setting if possible.
+/// Imports one setting if possible.
 fn import_setting(machine: &mut Machine, config: &Config<'_>, key: &str, value: &str) {
     let (vcpus, memory) = (machine.spec.vcpus, machine.spec.memory_mib);
     match key.trim_end_matches(|letter: char| letter.is_ascii_digit()) {
@@ -274,7 +274,8 @@ fn import_nic(machine: &mut Machine, key: &str, value: &str) {
             machine.add_nic("nat".to_owned());
             machine.record_imported(key, value, "a NIC on nat, with a new MAC address");
         }
-        // On the untagged bridge, the NIC would be in a different network than before.
+        // A NIC with a VLAN tag or an invalid bridge name goes on NAT: on the untagged bridge, it would be in a
+        // different network than before.
         (Some(bridge), tag) => {
             machine.add_nic("nat".to_owned());
             let network =

@@ -13,7 +13,7 @@ struct Flags {
 }
 
 #[test]
-fn the_boot_disk_is_found_and_nothing_is_left_behind_silently() {
+fn boot_disk_is_found_and_skipping_disks_needs_a_flag() {
     let folder = tempfile::tempdir().unwrap();
     let path = |name: &str| folder.path().join(name).display().to_string();
     let one = "name: web\nscsi0: local:100/vm-100-disk-0.qcow2,size=1G\n";

@@ -90,7 +90,7 @@ const VIRTUALBOX: &str = r#"<?xml version="1.0"?>
 </Envelope>"#;
 
 #[test]
-fn a_vm_is_read_as_it_was_exported() {
+fn exported_files_become_specs_and_disks() {
     type Case =
         (&'static str, &'static str, (u32, u32), &'static [&'static str], &'static [&'static str]);
     let table: [Case; 2] = [

@@ -82,7 +82,7 @@ what is this
 ";
 
 #[test]
-fn a_vm_is_read_as_it_was_written() {
+fn configurations_become_specs_and_disks() {
     let table = [
         Case {
             text: LINUX,
@@ -144,7 +144,7 @@ fn a_vm_is_read_as_it_was_written() {
 }
 
 #[test]
-fn a_description_is_decoded_and_a_disk_has_the_names_of_its_files() {
+fn description_and_disk_file_names_are_parsed() {
     let machine = read(LINUX, "100").unwrap();
     let description = machine.settings.iter().find(|setting| setting.key == "description");
     assert_eq!(description.unwrap().value, "Web server: *production*\ncall +49 30 1234 first");
