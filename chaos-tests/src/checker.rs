@@ -1,4 +1,5 @@
-//! The checkers. They need only the history, so a saved one can be checked again.
+//! Checkers that verify invariants of a history, the log of all client operations. They need no cluster, so a saved
+//! history can be checked again.
 
 mod backups;
 pub(crate) mod instances;
@@ -23,7 +24,7 @@ use crate::history::Event;
 /// A violated invariant.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Violation {
-    /// The workload.
+    /// The workload or check that found it. Histories call this the model.
     pub model: &'static str,
     /// The affected key, lock or watcher.
     pub key: String,
@@ -49,23 +50,23 @@ pub struct CheckResult {
 pub struct CheckCounts {
     /// Registers checked for linearizability.
     pub keys: usize,
-    /// Successful lists of all registers.
+    /// Successful list requests that scanned all registers.
     pub listed: usize,
-    /// Repeated requests that got a response.
+    /// Requests that were sent again with the same request id, and got a response.
     pub repeated: usize,
     /// Repeated requests that were refused because their id had expired.
     #[serde(rename = "forgotten")]
     pub expired: usize,
     /// Grants of locks.
     pub grants: usize,
-    /// Refused acquisitions that name a holder whose grant was acknowledged.
+    /// Refused lock acquisitions that name a holder whose grant was acknowledged.
     pub refusals: usize,
     /// VMs with a known expected state that were checked at the end.
     #[serde(rename = "lives")]
     pub lifecycles: usize,
     /// Intervals in which a host ran a guest.
     pub executions: usize,
-    /// Those intervals that belong to real guests.
+    /// Those intervals that belong to QEMU guests, not simulated ones.
     pub real: usize,
     /// VMs with real guests that were checked at the end.
     #[serde(rename = "real_lives")]

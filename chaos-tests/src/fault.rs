@@ -136,11 +136,11 @@ pub(crate) struct FaultContext {
     /// Whether the next fault should target the leader.
     pub targets_leader: bool,
     clients: Vec<Client>,
-    /// The nodes that an active fault has reserved.
+    /// The nodes that are victims of an active fault. Other faults leave them alone, and they may exit.
     reserved: BTreeSet<usize>,
     /// Whether the extra node still has to be removed.
     extra_node_remains: bool,
-    /// Violations that nodes committed while a fault had reserved them.
+    /// Violations by nodes that a fault had reserved, each with the node's number.
     violations: Vec<(usize, String)>,
 }
 
@@ -212,7 +212,7 @@ impl FaultContext {
         Ok(ended)
     }
 
-    /// Finishes the cleanup that a fault has left.
+    /// Retries cleanup that failed when a fault was healed: the removal of the extra node.
     ///
     /// # Errors
     /// If the cleanup cannot succeed.

@@ -92,7 +92,7 @@ impl FinalChecks {
         await_agreement(ctx).await
     }
 
-    /// Reports hosts that their node does not drive: operations on them never end.
+    /// Reports hosts that their node has refused to take over: operations on them never end.
     async fn report_refused_hosts(&mut self, ctx: &FaultContext) {
         let views = ctx.views().await;
         let Some(newest) = views.into_iter().flatten().max_by_key(|view| view.revision) else {
@@ -128,7 +128,7 @@ impl FinalChecks {
     pub(crate) fn check_logs(&mut self, ctx: &FaultContext) {
         for node in 0..=ctx.cluster.extra_node().0 {
             let log = ctx.cluster.log(node);
-            // sled's threads tolerate panics: the copy of the state is rebuilt.
+            // Panics of sled's threads are harmless: sled only holds a copy of the state, which is rebuilt.
             let panicked = |(line, next): &(&str, &str)| {
                 let thread =
                     line.strip_prefix("thread '").filter(|rest| rest.contains("panicked at"));

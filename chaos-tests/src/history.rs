@@ -105,7 +105,7 @@ impl History {
         (self.now_ns)()
     }
 
-    /// Returns a new process.
+    /// Returns a new logical client, which Jepsen calls a process.
     pub(crate) fn process(self: &Arc<History>, model: &'static str) -> Process {
         Process { history: self.clone(), model, number: self.next_process() }
     }
@@ -247,8 +247,8 @@ impl Drop for Call<'_> {
     }
 }
 
-/// Whether a refusal is definite, even after an earlier attempt without a response. The state machine looks up the
-/// request id first, and these conditions are permanent.
+/// Whether a refusal proves that the request never took effect, even if an earlier attempt got no response. The state
+/// machine looks up the request id first, and these conditions are permanent.
 fn is_definite(error: &client::Error) -> bool {
     matches!(
         error.reason().as_str(),

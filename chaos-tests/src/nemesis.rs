@@ -1,4 +1,5 @@
-//! The nemesis: injects faults of every kind, one at a time in each lane, with all lanes in parallel.
+//! The nemesis, Jepsen's term for the fault injector. Faults are grouped in lanes, such as network or node. Each lane
+//! has one fault at a time, and all lanes run in parallel.
 
 use std::{collections::BTreeSet, time::Duration};
 
@@ -15,7 +16,7 @@ use crate::{
 const FAULT_MS: std::ops::Range<u64> = 2_000..7_000;
 const LONG_MS: std::ops::Range<u64> = 12_000..20_000;
 const QUIET_MS: std::ops::Range<u64> = 1_000..5_000;
-/// How many times a favoured kind occurs in a round.
+/// How many times a favoured kind occurs in a round, a shuffled pass over a lane's kinds.
 const FAVOURED_WEIGHT: usize = 4;
 /// The interval for polling the leader.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -122,7 +123,7 @@ impl Schedule {
         Duration::from_millis(self.random.u64(ms))
     }
 
-    /// Draws the next fault. The kinds in `missing` come first in a round.
+    /// Draws the next fault. Kinds that have not yet provably affected the leader come first in a round.
     fn draw(&mut self, missing: &[&str]) -> NextFault {
         if let Some(drawn) = self.drawn.take() {
             return drawn;

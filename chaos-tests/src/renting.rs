@@ -47,7 +47,7 @@ pub struct RentingResult {
     plan: RentingPlan,
     /// The number of VMs created.
     created: usize,
-    /// How often a node that rents was killed.
+    /// How often a node that manages rented machines was killed.
     kills: usize,
     /// Planned faults that never occurred.
     not_injected: Vec<String>,
@@ -65,9 +65,9 @@ const REGIONS_EACH: (usize, usize) = (1, 2);
 const VMS_FOR_ALL_FAULTS: usize = 100;
 /// With an injected bug, each region drops this many responses at the start.
 const LOST_RESPONSES: usize = 8;
-/// The period over which VMs are created: a base, and an extra for each VM.
+/// The period over which VMs are created, ms: a fixed part, and a part for each VM.
 const TIME_MS: (u64, u64) = (20_000, 250);
-/// With enough workers, only the cloud limits how fast VMs are created.
+/// The setting for the number of workers. With enough of them, only the cloud limits how fast VMs are created.
 const WORKERS: &str = "vm-operations-workers";
 const WORKERS_MAX: u64 = 1_000;
 /// A machine type that each region has.
@@ -211,7 +211,7 @@ async fn add_providers(
     Ok(())
 }
 
-/// Returns once an order has got a second machine.
+/// Returns once a second machine has been rented for the same order.
 async fn await_duplicate(cloud: &SimulatedCloud) {
     while cloud.duplicates() == 0 {
         tokio::time::sleep(POLL_INTERVAL).await;

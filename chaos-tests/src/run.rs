@@ -40,7 +40,7 @@ pub struct Plan {
     pub out: PathBuf,
 }
 
-/// The hosts' lease TTL is the shortest possible, so that hosts get lost.
+/// The setting for the hosts' lease TTL. Runs use the shortest possible, so that leases expire during faults.
 const LEASE: &str = "host-lease-ttl-ms";
 const LEASE_MS: u64 = 10_000;
 /// Runs longer than this take fewer snapshots. Their state grows large, and frequent snapshots would keep two CPUs
@@ -143,7 +143,8 @@ pub async fn run(plan: &Plan, report: impl Fn(&str) + Sync) -> Result<Summary> {
         checks.check_recovery(&mut ctx, &mut clients).await;
         checks.check_logs(&ctx);
     }
-    // Read the records before the restore, which loses nodes for good and makes guards end guests.
+    // Read the records before the restore. It removes nodes for good, so their leases expire and the guards kill
+    // guests.
     if let Err(error) = record_instances(&hosts, &history) {
         checks.add_violation("hosts", format!("cannot read their records: {error:#}"));
     }
@@ -247,7 +248,7 @@ pub fn is_detected(bug: InjectedBug, violations: &[Violation]) -> bool {
         | InjectedBug::UnsyncedFence => &[instances::MODEL],
         InjectedBug::Nothing => &[],
     };
-    // A node that was killed by a signal has detected nothing.
+    // A node that exits by itself may have detected the bug. One that was killed by a signal has not.
     let counts = |it: &Violation| it.model != PROCESS || it.message.contains("exit status");
     violations.iter().any(|violation| models.contains(&violation.model) && counts(violation))
 }

@@ -90,8 +90,8 @@ impl SimulationResult {
 const TICK: Duration = Duration::from_millis(1);
 /// How long the cluster may take to recover.
 const RECOVERY_TIMEOUT: Duration = Duration::from_secs(60);
-/// How long all machines are suspended at the end, so that all request ids expire, even though lease time stops while
-/// there is no leader.
+/// How long all machines are suspended at the end, so that all request ids expire. It is twice their lifetime, which
+/// counts in lease time: the cluster's own clock, which stops while there is no leader.
 const SUSPEND_TIME: Duration = Duration::from_millis(2 * REQUEST_WINDOW_MS);
 /// The interval for checking the nodes' invariants, in simulated time.
 const CHECK_INTERVAL: Duration = Duration::from_millis(10);

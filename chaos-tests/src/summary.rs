@@ -46,7 +46,7 @@ pub struct FaultStats {
     pub times: usize,
     /// How often there was evidence that it took effect.
     pub proven: usize,
-    /// How many of the proven ones affected the leader.
+    /// How many injections with evidence affected the leader.
     pub leader: usize,
     /// An example of the evidence.
     pub proof: String,
@@ -231,7 +231,7 @@ impl Summary {
         }
         inconclusive_reasons
             .extend(self.checked.missing().map(|what| format!("no {what} were checked")));
-        // In a run this long, half of the kept requests are old enough to have expired.
+        // In a run this long, half of the requests saved for repeating are old enough to have expired.
         if self.fault_time_s > 2 * REQUEST_WINDOW_MS / 1_000 && self.checked.expired == 0 {
             inconclusive_reasons
                 .push("no request was repeated after its id had expired".to_owned());

@@ -60,8 +60,8 @@ fn processes_of(lab: &Path) -> Vec<Pid> {
     ours.filter_map(Pid::from_raw).collect()
 }
 
-/// Whether a line of a process's mountinfo shows that it is in the namespace of one of the lab's hypervisors. The lab's
-/// disks prove nothing, since every process sees them.
+/// Whether a line of a process's mountinfo shows that it is in the namespace of one of the lab's hypervisors. Mounts of
+/// the lab's disks do not count, since every process sees them.
 fn is_hypervisor_of(mount: &str, lab: &Path) -> bool {
     let mut fields = mount.split(' ').skip(3);
     let (source, target) = (fields.next().unwrap_or_default(), fields.next().unwrap_or_default());

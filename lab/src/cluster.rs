@@ -42,7 +42,7 @@ pub struct Cluster {
     // Dropped before the network, in which they run.
     pub(crate) nodes: Vec<Node>,
     pub(crate) network: Option<Network>,
-    /// The access for clients on this machine.
+    /// The endpoints and credential for clients on this machine.
     pub access: Access,
     // Dropped last: the files are needed to find and stop the processes.
     pub(crate) root: Root,

@@ -75,7 +75,8 @@ impl Disk {
         Ok(())
     }
 
-    /// Waits until the kernel has detached the loop device. An earlier mount would still see the cached file system.
+    /// Waits until the kernel has detached the loop device. Mounting before that would still show the cached file
+    /// system.
     fn await_detached(&self) -> Result<()> {
         let begun = Instant::now();
         while self.is_attached()? {

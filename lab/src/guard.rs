@@ -1,4 +1,5 @@
-//! Starts a host's guard, and gives guard, node and driver the host's own boot id.
+//! Starts a host's guard, the process that kills guests when the host's lease expires. Also gives guard, node and
+//! driver the host's own boot id.
 
 use std::{
     path::{Path, PathBuf},

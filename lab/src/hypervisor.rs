@@ -44,8 +44,8 @@ const PKI: &str = "/etc/libvirt/pki";
 /// While this file exists in the hypervisor's directory, a killed libvirtd is not restarted.
 const STOPPED: &str = "stopped";
 
-/// libvirtd's network hook. It blocks the start of a network while `HOLD` exists, and then creates `HELD`. Nothing else
-/// in libvirtd is blocked.
+/// libvirtd's network hook. It blocks the start of a network while `HOLD` exists, and creates `HELD` to show that it
+/// does. Nothing else in libvirtd is blocked.
 const HOOK: &str = "etc/hooks/network";
 const HOLD: &str = "etc/hold";
 const HELD: &str = "etc/held";
@@ -74,7 +74,7 @@ pub(crate) const LIBVIRT_DRIVER: &str = "novacron-driver-libvirt";
 pub(crate) fn write_driver(directory: &Path, programs: &Path) -> Result<PathBuf> {
     let program = programs.join(LIBVIRT_DRIVER).display().to_string().replace('\'', r"'\''");
     let script = format!("#!/bin/sh\nunset LD_PRELOAD\nexec '{program}' \"$@\"\n");
-    // A power cut finds a host's processes by this name.
+    // The simulated power cut finds the processes to kill by this name.
     let driver = directory.join("novacron-driver");
     std::fs::write(&driver, script)?;
     std::fs::set_permissions(&driver, Permissions::from_mode(0o755))?;

@@ -1,4 +1,4 @@
-//! A node: its process, and what belongs to its host.
+//! A node of a lab: its process, and its host's hypervisor, disk, driver and guard.
 
 use std::{
     ffi::OsStr,
@@ -25,8 +25,8 @@ use crate::{
 
 /// The seconds before an unwanted rented machine is deleted; ten minutes outside of tests.
 const UNWANTED_S: &str = "60";
-/// The seconds of refused credentials before a provider is closed; five minutes outside of tests. Drivers cache a
-/// refused login for one minute.
+/// The seconds for which a provider may refuse its credentials before it is closed to new VMs; five minutes outside of
+/// tests. Drivers cache a refused login for one minute.
 const REFUSED_S: &str = "90";
 
 pub(crate) struct Node {

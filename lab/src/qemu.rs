@@ -46,7 +46,7 @@ fi
 exec "@REAL@" -trace vm_state_notify -D "@RECORDS@/$vm.$$.$(date +%s%N)" "$@"
 "#;
 
-/// The size of a guest's ledger, enough for more ticks than any test needs.
+/// The size of a guest's ledger, the extra disk to which it writes a running counter. Enough for any test.
 const LEDGER_BYTES: u64 = 32 << 20;
 
 /// Installs the wrapper for the libvirtd in `directory`. Guests' ledgers are stored in `ledgers`.

@@ -42,8 +42,8 @@ impl Root {
     }
 }
 
-/// Starts a helper that cleans up after this process has exited. It has its own process group, since a run is killed by
-/// its group.
+/// Starts a helper that cleans up after this process has exited. It has its own process group, so that it survives when
+/// a test run's whole group is killed.
 fn spawn_cleaner(programs: &Path) -> Result<ChildStdin> {
     const WAIT: &str = r#"cat >/dev/null; exec "$0" --down"#;
     let mut cleaner = Command::new("sh")

@@ -157,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn messages_are_known_by_their_headers() {
+    fn messages_are_identified_by_their_headers() {
         let header = |program: u32, procedure: u32, kind: u32| {
             let words = [28, program, 1, procedure, kind, 7, 0];
             let bytes: Vec<u8> = words.into_iter().flat_map(u32::to_be_bytes).collect();

@@ -17,10 +17,10 @@ use tokio::{net::TcpListener, task::JoinHandle};
 /// The share of requests that get a random fault.
 const FAULTS_PERCENT: u8 = 16;
 
-/// A provider with those behaviours of a real vendor that can cause duplicate or leaked machines.
+/// A simulated provider. It imitates those behaviours of a real vendor that can cause duplicate or leaked machines.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Vendor {
-    /// Its name, and that of the provider.
+    /// The vendor's name, which is also the provider's name in the cluster.
     pub name: &'static str,
     /// Whether it supports idempotency keys. Otherwise a repeated request rents a second machine.
     idempotent: bool,
@@ -108,7 +108,7 @@ impl SimulatedCloud {
         format!("{}{prefix}", self.url)
     }
 
-    /// Makes each region drop its responses to `count` changes, before any other fault.
+    /// Makes each region drop its responses to `count` mutating requests, before any other fault.
     pub fn lose_responses(&self, count: usize) {
         for region in self.regions.values() {
             (0..count).for_each(|_| region.inject(Fault::LoseResponse));
@@ -116,7 +116,7 @@ impl SimulatedCloud {
     }
 
     /// Schedules every fault in each region, each in a different order, plus random ones. Every region drops its first
-    /// response to a change.
+    /// response to a mutating request.
     pub fn schedule_faults(&self, seed: u64) {
         for (region, number) in self.regions.values().zip(1_u8..) {
             let [first, mut others @ ..] = Fault::ALL;

@@ -1,5 +1,5 @@
 //! Checks the hosts' execution records: no VM runs twice at a time or without a request; no host acts under a lower
-//! fence than it has seen; and at the end, exactly the VMs reported as running do run.
+//! fence (fencing token) than it has seen; and at the end, exactly the VMs reported as running do run.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,7 +20,7 @@ pub(crate) const MODEL: &str = "body";
 pub(crate) struct Instance {
     host: String,
     executions: Vec<Execution>,
-    /// The fences of the calls, in order. `None` for a real guest, whose fences are not recorded.
+    /// The fences of the driver's calls, in order. `None` for a QEMU guest, whose fences are not recorded.
     fences: Option<Vec<u64>>,
 }
 

@@ -1,5 +1,5 @@
-//! Checks locks: fences are unique and increase; during a grant, no other client holds the lock or writes with a later
-//! fence; and no refusal names a holder that had already lost the lock.
+//! Checks locks: fences (fencing tokens) are unique and increase; during a grant, no other client holds the lock or
+//! writes with a later fence; and no refusal names a holder that had already lost the lock.
 
 use std::{cmp::Reverse, collections::BTreeMap};
 
@@ -129,7 +129,7 @@ fn check_writes(lock: &str, rows: &[Operation], grants: &[Grant], result: &mut C
 
 /// Checks the holder that each refusal names. It is certainly wrong if, before the refused request was invoked, that
 /// holder had released the lock or been fenced, or a later fence had been granted. An elapsed TTL proves nothing: it
-/// counts in lease time, which stops while there is no leader.
+/// counts in lease time, the cluster's own clock, which stops while there is no leader.
 fn check_refusals(lock: &str, rows: &[Operation], grants: &[Grant], result: &mut CheckResult) {
     let mut latest_first: Vec<&Grant> = grants.iter().collect();
     latest_first.sort_unstable_by_key(|grant| Reverse(grant.fence));

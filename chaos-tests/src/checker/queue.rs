@@ -1,4 +1,4 @@
-//! Checks operations: each acknowledged one exists exactly once, and all have ended.
+//! Checks the cluster's long-running operations: each acknowledged one exists exactly once, and all have ended.
 
 use std::collections::BTreeMap;
 

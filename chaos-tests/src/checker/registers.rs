@@ -196,7 +196,7 @@ fn check_etags(key: &str, operations: &[Operation], result: &mut CheckResult) {
 }
 
 /// Checks that a repeated request id does not take effect again. It gets the first response or, only after the request
-/// window, is refused as too old.
+/// window (the time for which the cluster remembers request ids), is refused as too old.
 pub(super) fn check_repeats(
     model: &'static str,
     key: &str,
@@ -226,9 +226,9 @@ pub(super) fn check_repeats(
     }
 }
 
-/// Whether the request that wrote `etag` may have expired by `at_ns`. The window counts in lease time, which is never
-/// faster than real time, so no margin is needed. A flood of requests can shorten the window, but no run sends nearly
-/// enough.
+/// Whether the request that wrote `etag` may have expired by `at_ns`. The window counts in lease time, the cluster's
+/// own clock, which is never faster than real time, so no margin is needed. A flood of requests can shorten the window,
+/// but no run sends nearly enough.
 fn may_have_expired(etag: u64, at_ns: u64, operations: &[Operation]) -> bool {
     let acknowledged = |row: &&Operation| matches!(&row.end, End::Ok(_, acknowledged) if number(acknowledged, "etag") == etag);
     let sent_ns = operations.iter().filter(acknowledged).map(|row| row.invoked_ns).min();

@@ -1,4 +1,5 @@
-//! Checks rented machines: at rest, exactly one is billed for each VM and no others. No order ever had two machines.
+//! Checks rented machines. Once the cluster has converged, exactly one is billed for each VM and no others. No order,
+//! the request for one machine, ever got two.
 
 use std::collections::BTreeMap;
 

@@ -448,7 +448,7 @@ fn watches() {
 
 /// With many concurrent writes to one key, the search still ends and finds the one wrong read.
 #[test]
-fn a_long_history_is_decided() {
+fn search_ends_on_a_long_concurrent_history() {
     let mut lines = String::new();
     for turn in 0..60 {
         for process in 0..8 {
@@ -580,7 +580,7 @@ fn lists() {
 }
 
 #[test]
-fn lives() {
+fn vm_lifecycles() {
     let made = r#"1 invoke life create v0 {"runs":true}
                   1 ok life create v0 {"id":"a","etag":11}
                   "#;

@@ -85,7 +85,7 @@ async fn watch_offset(client: Client, max_offset_s: Arc<AtomicU64>) {
     let mut before = None;
     loop {
         if let Ok((revision, offset_s)) = newest(&client).await {
-            // Count only new entries: an old one may just mean that there is no leader.
+            // Count only new entries: an old timestamp may just mean that there is no leader.
             if before.is_some_and(|before| revision > before) {
                 max_offset_s.fetch_max(offset_s, Ordering::Relaxed);
             }

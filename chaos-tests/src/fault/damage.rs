@@ -10,7 +10,7 @@ use super::{Evidence, Fault, FaultContext};
 /// The exit code of a node with corrupt data.
 const DAMAGED: i32 = 3;
 
-/// Flips one bit of synced data.
+/// Flips one bit of fsynced data in the Raft log.
 #[derive(Default)]
 pub(super) struct FlippedBit {
     victim: Option<(usize, BitFlip)>,

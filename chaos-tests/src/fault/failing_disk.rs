@@ -1,4 +1,4 @@
-//! Makes a node's syncs fail. The node stops, since it cannot acknowledge anything.
+//! Makes a node's fsync calls fail. The node exits, since it cannot acknowledge anything.
 
 use anyhow::{Context, Result};
 use async_trait::async_trait;

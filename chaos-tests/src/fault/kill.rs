@@ -1,4 +1,5 @@
-//! Kills a node's process. Half of the time it restarts at once, before its peers notice, and is killed again later.
+//! Kills a node's process. Half of the time it is restarted at once, before its peers notice. Healing kills and
+//! restarts it in either case.
 
 use std::os::unix::process::ExitStatusExt;
 

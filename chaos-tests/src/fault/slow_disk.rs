@@ -1,4 +1,4 @@
-//! Delays every sync of a node.
+//! Delays every fsync of a node.
 
 use std::time::Duration;
 

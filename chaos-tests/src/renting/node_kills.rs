@@ -16,17 +16,17 @@ use crate::workload::think;
 const DOWNTIMES: [Duration; 2] = [Duration::from_secs(30), Duration::from_secs(1)];
 /// The delay before the first kill, so that VMs are being created by then.
 const FIRST_KILL_DELAY: Duration = Duration::from_secs(5);
-/// The time from a restart to the next kill, once each provider has lost a node. A new driver waits a minute for
-/// machines that may still appear, and some kills should interrupt that.
+/// The time from a restart to the next kill, once a node has been killed for each provider. A new driver waits a minute
+/// for machines that may still appear, and some kills should interrupt that.
 const QUIET_MS: std::ops::Range<u64> = 10_000..60_000;
 
 /// The schedule of kills.
 pub(super) struct NodeKills {
     random: fastrand::Rng,
-    /// Whether every provider must lose a node that rents there.
+    /// Whether a node that rents there must be killed for every provider.
     needs_all: bool,
     pub(super) count: usize,
-    /// The providers that have lost one.
+    /// The providers for which that has happened.
     affected: BTreeSet<&'static str>,
 }
 
@@ -36,13 +36,13 @@ impl NodeKills {
         NodeKills { random, needs_all, count: 0, affected: BTreeSet::new() }
     }
 
-    /// Returns the providers that still have to lose a node.
+    /// Returns the providers for which a node still has to be killed.
     pub(super) fn pending(&self) -> impl Iterator<Item = &'static str> {
         let all = VENDORS.iter().filter(|_| self.needs_all).map(|vendor| vendor.name);
         all.filter(|vendor| !self.affected.contains(vendor))
     }
 
-    /// Kills and restarts nodes until the workload is over and every provider has lost one.
+    /// Kills and restarts nodes until the workload is over and no provider is pending.
     pub(super) async fn run(
         &mut self,
         cluster: &mut Cluster,
@@ -86,7 +86,7 @@ impl NodeKills {
     }
 }
 
-/// Returns the host name of a region's first zone.
+/// Returns the host name of a region's first zone. The cluster stores each zone of a provider as a host.
 fn zone(region: &VendorRegion) -> String {
     format!("{}-{}a", region.vendor, region.name)
 }

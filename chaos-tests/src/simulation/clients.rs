@@ -286,7 +286,7 @@ fn lock_key(lock: &str) -> LockKey {
     (Name::default_project(), name(lock))
 }
 
-/// Reads a register's value and etag from a view.
+/// Reads a register's value and etag from a view. A register is stored as a label of a migration policy.
 fn register_value(view: &View, key: &str) -> Value {
     let row = view.state.migration_policies.get(&name(key));
     let value = row.and_then(|row| row.labels.get(&name("value").into())?.parse::<u64>().ok());

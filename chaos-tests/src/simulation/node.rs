@@ -77,7 +77,7 @@ fn address(machine: Machine) -> String {
     format!("{}:{PORT}", host(machine))
 }
 
-/// An action that the nemesis requests from a node.
+/// An action that the fault schedule requests from a node.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum NodeAction {
     Snapshot,
@@ -102,7 +102,7 @@ pub(super) struct Node {
     pub(super) disk: Arc<Disk>,
     /// `None` while the node is down.
     pub(super) store: RefCell<Option<Store>>,
-    /// The pending request from the nemesis.
+    /// The action that the fault schedule has requested.
     pub(super) requested: RefCell<Option<NodeAction>>,
     /// The index and term of the last applied entry that was checked.
     pub(super) seen: Cell<Option<(u64, u64)>>,
@@ -160,7 +160,8 @@ pub(super) async fn run(
     anyhow::bail!("{}", store.stopped().await)
 }
 
-/// Carries out the nemesis' requests, and stands in for the leader's actors: advances lease time and sets the voters.
+/// Carries out the actions that the fault schedule requests. Also stands in for the leader's actors: advances lease
+/// time (the cluster's clock) and sets the voters.
 async fn run_leader_tasks(store: Store, node: Rc<Node>, common: Rc<Common>) {
     loop {
         tokio::time::sleep(Duration::from_millis(300)).await;

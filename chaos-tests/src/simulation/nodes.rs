@@ -25,8 +25,8 @@ pub(super) struct Nodes {
     common: Rc<Common>,
     /// The term and history hash at each log index, as first seen on any node.
     applied: RefCell<BTreeMap<u64, (u64, Digest)>>,
-    /// The leaders of each term. A node with a higher id can be elected in the same term, after which the first one can
-    /// commit nothing.
+    /// The leaders of each term. Unlike in textbook Raft, a node with a higher id can be elected in the same term,
+    /// after which the first one can commit nothing.
     leaders: RefCell<BTreeSet<(u64, NodeId)>>,
     violations: RefCell<Vec<Violation>>,
 }
@@ -106,7 +106,7 @@ impl Nodes {
         self.common.voters.replace(machines.iter().map(|machine| self.id(*machine)).collect());
     }
 
-    /// Crashes a node. With `power`, some unsynced records are lost too. Returns their number.
+    /// Crashes a node. A power cut also loses some unsynced records. Returns their number.
     pub(super) fn crash(&self, sim: &mut Sim<'static>, number: Machine, power: bool) -> usize {
         let node = &self.all[&number];
         // Release the store first, so that pending work is dropped inside the node's runtime.

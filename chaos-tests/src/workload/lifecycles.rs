@@ -23,7 +23,7 @@ use crate::history::Process;
 
 pub(crate) const MODEL: &str = "life";
 
-/// The limit on actions for a VM before it is deleted or, sometimes, left.
+/// The limit on actions for a VM. After them it is usually deleted.
 const STEPS_MAX: u8 = 6;
 /// How long a temporary refusal is retried, with the same request id.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(20);
@@ -82,7 +82,7 @@ impl HostKind {
                 let failover = if elsewhere { "rebuild" } else { "stay" }.to_owned();
                 v1::VmSpec { failover, ..vms::spec(0) }
             }
-            // No failover: the cluster gets no proof that a real host's guests have ended.
+            // No failover: these hosts have no guards, so the cluster gets no proof that their guests have ended.
             HostKind::Real => v1::VmSpec {
                 vcpus: 1,
                 memory_mib: 16,
@@ -119,8 +119,7 @@ impl Lifecycles {
         all
     }
 
-    /// Waits until all VMs are at rest, and records their final states in the history. Fails if they do not come to
-    /// rest.
+    /// Waits until all VMs are in a stable phase, and records their final states in the history. Fails on timeout.
     pub(crate) async fn read_outcomes(&self, load: &Load) -> Result<(), String> {
         let begun = Instant::now();
         let (all, result) = loop {

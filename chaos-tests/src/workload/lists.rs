@@ -18,7 +18,7 @@ use crate::history::Process;
 
 pub(crate) const MODEL: &str = "list";
 
-/// Below the limit on a VM's labels, of which the register value takes one.
+/// The length of a full list. It is below the limit on a VM's labels, one of which is the `value` label.
 const ELEMENTS_MAX: usize = 60;
 
 /// The list in use.

@@ -1,5 +1,5 @@
-//! The operation queue workload: probes hosts through the queues of two classes. Some acknowledged requests are
-//! repeated. At the end, all operations are read.
+//! The operation queue workload: starts operations that probe hosts, in two queue classes. Some acknowledged requests
+//! are repeated. At the end, all operations are read.
 
 use std::{
     sync::{

@@ -25,14 +25,14 @@ const KEPT_PERCENT: u8 = 20;
 const SPOT_PERCENT: u8 = 40;
 /// The time from creating a VM to deleting it.
 const LIFETIME_MS: std::ops::Range<u64> = 0..20_000;
-/// A VM's price limit, millionths per hour. The largest machine type costs less.
+/// A VM's price limit, millionths of a currency unit per hour. The largest machine type costs less.
 const PRICE_MAX: u64 = 1_000_000;
 /// The timeout and interval for retrying a failed request with the same request id.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(60);
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 
 /// Creates VMs round-robin across the regions, each at a random moment within `time`. Clients do not wait for machines,
-/// so requests continue while a zone changes its node.
+/// so requests continue while another node takes over a zone.
 pub(crate) fn spawn_clients(
     load: &Load,
     vms: usize,
@@ -140,7 +140,7 @@ async fn submit(
     response.is_ok()
 }
 
-/// Records the VMs for which machines are billed. Call it when the cluster is at rest.
+/// Records the VMs for which machines are billed. Call it when the cluster has converged.
 pub(crate) fn record_billed(load: &Load, cloud: &SimulatedCloud) {
     let mut process = load.history.process(MODEL);
     process.invoke("billed", "cloud", Value::Null).ok(json!(cloud.billed()));

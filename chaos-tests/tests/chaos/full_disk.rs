@@ -1,5 +1,5 @@
-//! A node's disk fills up. The cluster refuses new objects in time. A full disk stops only its own node, and no
-//! acknowledged write is lost.
+//! A node's disk fills up. The cluster refuses new objects before it is full. A full disk stops only its own node, and
+//! no acknowledged write is lost.
 
 use std::time::{Duration, Instant};
 
@@ -28,7 +28,7 @@ async fn delete_project(client: &client::Client, name: &str) -> Result<(), clien
     gone.await.map(drop)
 }
 
-/// Waits until new objects are accepted (`possible`) or refused.
+/// Waits until creating objects is allowed or, for `false`, refused with `DISK_FULL`.
 async fn await_growth(client: &client::Client, possible: bool) {
     let begun = Instant::now();
     for n in 0.. {
@@ -49,7 +49,7 @@ async fn await_growth(client: &client::Client, possible: bool) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_full_disk_stops_growth_and_then_its_node() {
+async fn filling_disk_first_blocks_creation_and_then_stops_its_node() {
     if !is_possible() {
         return;
     }
@@ -70,7 +70,7 @@ async fn a_full_disk_stops_growth_and_then_its_node() {
     tokio::time::sleep(Duration::from_secs(1)).await;
     fixture.cluster.fill_disk(victim, 100).unwrap();
     let code = fixture.cluster.await_exit(victim).await.unwrap();
-    // Not exit code 3: its data is intact.
+    // Not exit code 3, which means corrupt data.
     assert_eq!(code, Some(1), "{}", fixture.cluster.log(victim));
     fixture.cluster.kill(victim).unwrap();
     fixture.await_progress(&[victim]).await.unwrap();

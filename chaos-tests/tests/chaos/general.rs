@@ -52,8 +52,8 @@ async fn nothing_breaks_under_any_fault() {
     assert!(summary.is_good(), "seed {}: {summary}", summary.seed);
 }
 
-/// The same run detects injected bugs. This test has those that the simulator cannot detect, and missing syncs;
-/// `chaos-tests planted` has all.
+/// The same run detects injected bugs. This test has those that the simulator cannot detect, and a missing fsync.
+/// `chaos-tests planted` runs all of them.
 #[tokio::test(flavor = "multi_thread")]
 async fn injected_bugs_are_detected() {
     let bugs = [

@@ -1,5 +1,5 @@
-//! Cuts the power of nodes under full load, which loses all unsynced data. `POWER_CUTS` sets the number of cuts (4),
-//! and `SEED` the seed.
+//! Cuts the power of nodes under full load, which loses all unsynced data. `POWER_CUTS` sets the number of cuts
+//! (default 4), and `SEED` the seed.
 
 use std::time::{Duration, Instant};
 
@@ -7,7 +7,8 @@ use lab::Storage;
 
 use crate::fixture::{Fixture, NODES, is_possible};
 
-/// Then a new cluster starts, so that cuts hit clusters from one second old to after a purge of the log.
+/// A new cluster starts after this many cuts, so that they hit both brand-new clusters and those that have purged their
+/// log.
 const CUTS_PER_CLUSTER: u64 = 10;
 
 fn number(variable: &str) -> Option<u64> {

@@ -24,7 +24,8 @@ fn regression_seeds_pass() {
         assert!(output.status.success(), "{stdout}");
         with_expired += usize::from(!stdout.contains(r#""forgotten":0,"#));
     }
-    // Not in every seed: if the leader changes after the suspend, lease time does not advance.
+    // Not every seed has one: if the leader changes after the suspend, the cluster's clock (lease time) skips the
+    // suspended time.
     assert!(with_expired > 0, "no request was repeated after its id had expired");
 }
 

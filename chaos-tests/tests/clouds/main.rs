@@ -1,7 +1,7 @@
 //! Rents 200 VMs from five clouds at once, through their real drivers: `make five-clouds`.
 //!
 //! The cluster consists of real processes. Mocks on this machine replace AWS, Azure, Google, Hetzner and Proxmox VE. A
-//! proxy in front of each injects every kind of cloud fault, and gives the responses in `scene`.
+//! proxy in front of each injects every kind of cloud fault, and gives the responses in `scenario`.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "tests fail by panicking")]
 #![allow(clippy::print_stdout, reason = "this long test prints its progress")]
 

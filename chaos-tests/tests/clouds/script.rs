@@ -17,7 +17,7 @@ pub enum Action {
     Count,
 }
 
-/// A rule applies for as long as the test holds it.
+/// A rule. It applies until the test drops it.
 pub struct Rule {
     /// A request matches if its method, path and body contain all of these.
     parts: Vec<String>,

@@ -1,4 +1,5 @@
-//! The driver and guard of a simulated host, as a separate process. It takes the same options as other drivers.
+//! A simulated host as a separate process. It is both the host's driver and its guard, which kills guests when the
+//! host's lease expires. It takes the same options as other drivers.
 #![allow(clippy::print_stderr, reason = "stderr is the driver's log")]
 
 use std::{net::SocketAddr, path::PathBuf, process::ExitCode, sync::Arc, time::Duration};
@@ -45,8 +46,8 @@ struct Arguments {
     pools: Vec<String>,
 }
 
-/// Calls are slow enough to overlap with faults. Some are so slow that the calling node may have lost the host
-/// meanwhile.
+/// The latency of a normal call, long enough to overlap with faults. A few calls are so slow that the calling node may
+/// have lost the host's lease meanwhile.
 const LATENCY_MS_MAX: u64 = 50;
 const SLOW_PER_MILLE: u64 = 50;
 /// More slow calls when the bug `IgnoresFence` is injected: only a call that outlives its lease reveals it.

@@ -42,7 +42,7 @@ fn main() -> ExitCode {
     let mut code = ExitCode::SUCCESS;
     while let Ok(ended) = rustix::process::wait(WaitOptions::empty()) {
         let Some((pid, status)) = ended else { continue };
-        // If the exit cannot be recorded, the guest counts as running, which is the safe side.
+        // If the exit cannot be recorded, the guest counts as still running, which cannot hide an overlap.
         let _ = record_exit(&mut exits, pid);
         if stop_file.exists() {
             // The lab is shutting down.

@@ -44,7 +44,7 @@ impl Cluster {
         self.nodes[node].instances().join(vm)
     }
 
-    /// Returns the directory of the guests' ledgers, which is outside all hosts.
+    /// Returns the directory of the guests' [`Ledger`] files, which is outside all hosts.
     pub(crate) fn ledgers(&self) -> PathBuf {
         self.root.path().join("ledgers")
     }

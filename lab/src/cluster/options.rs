@@ -81,11 +81,11 @@ pub struct Traces {
 /// The timing and limits of nodes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Profile {
-    /// For several nodes on one busy machine.
+    /// Longer timeouts, for several nodes on one busy machine.
     #[default]
     Relaxed,
-    /// As on separate machines. Also lifts the API's rate limit, and gives simulated hosts capacity for thousands of
-    /// VMs.
+    /// The timing for separate machines. Also lifts the API's rate limit, and gives simulated hosts capacity for
+    /// thousands of VMs.
     Normal,
 }
 
@@ -95,7 +95,7 @@ pub enum Fencing {
     /// No fencing.
     #[default]
     None,
-    /// Each real host has a guard.
+    /// Each real host has a guard, a process that kills its guests when the host's lease expires.
     Guards,
     /// Guards, each with a watchdog that cuts its host's power.
     Watchdogs,

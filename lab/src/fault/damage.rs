@@ -1,4 +1,4 @@
-//! Corrupts the log of a stopped node.
+//! Corrupts the write-ahead log of a stopped node.
 
 use std::{
     fs::OpenOptions,

@@ -1,4 +1,5 @@
-//! Faults of a node's host: power cuts, and a killed or paused guard.
+//! Faults of a node's host: power cuts, and a killed or paused guard. The guard is the process that kills guests when
+//! the host's lease expires.
 
 use anyhow::{Context, Result};
 use rustix::process::{Pid, Signal, kill_process};

@@ -1,4 +1,4 @@
-//! Makes a process's syncs fail or take longer, with strace's fault injection.
+//! Makes a process's fsync calls fail or take longer, with strace's fault injection.
 
 use std::{
     path::{Path, PathBuf},

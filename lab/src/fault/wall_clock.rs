@@ -1,4 +1,4 @@
-//! Moves the wall clock of a running node with libfaketime. The clock for leases is not affected.
+//! Moves the wall clock of a running node with libfaketime. The monotonic clock, which leases use, is not affected.
 
 use std::path::{Path, PathBuf};
 

@@ -1,5 +1,6 @@
-//! The ticks that a guest wrote to an unlocked disk that all hosts share. A guest writes each tick to the first free
-//! slot. So a duplicate guest leaves the same tick twice, wherever it runs and even if its console is lost.
+//! Detects duplicate guests from the inside. A test guest counts up, and writes each count (a tick) to the first free
+//! slot of its ledger, an unlocked disk that all hosts share. So a duplicate guest leaves the same tick twice, wherever
+//! it runs and even if its console is lost.
 
 use std::{fs::File, io::Read, path::Path};
 
@@ -77,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn two_instances_are_noticed() {
+    fn duplicate_guests_are_detected() {
         let rows: &[(&str, &[&str], bool)] = &[
             ("nothing", &[], true),
             ("one boot", &["a 1", "a 2", "a 3"], true),

@@ -1,4 +1,5 @@
-//! Checks the numbered ticks that guests write to their consoles.
+//! Checks the ticks of test guests: consecutive numbers that they print on their consoles. A gap or repeat reveals a
+//! lost or duplicate guest.
 
 use std::{
     fmt,
@@ -37,7 +38,7 @@ impl Consoles {
         })
     }
 
-    /// Splits each file's ticks into runs at each boot. Only a migrated guest begins a run without a boot.
+    /// Splits each file's ticks into sequences at each boot. Only a migrated guest begins a sequence without a boot.
     fn runs(&mut self) -> Vec<Run> {
         let mut runs = Vec::new();
         for (path, text) in self.texts() {
@@ -49,8 +50,8 @@ impl Consoles {
         runs
     }
 
-    /// Returns the number of migrations. Fails unless each run counts without gaps or repeats, and each run after a
-    /// migration continues exactly where another one ended.
+    /// Returns the number of migrations. Fails unless each sequence counts without gaps or repeats, and each sequence
+    /// after a migration continues exactly where another one ended.
     pub fn migrations(&mut self) -> Result<usize, String> {
         let runs = self.runs();
         for run in &runs {
@@ -84,7 +85,7 @@ impl Consoles {
         self.texts().map(|(_, text)| text.matches(words).count()).sum()
     }
 
-    /// Returns the rest of each complete line that begins with `word` and ends with a full stop.
+    /// Returns the rest of each complete line that begins with this prefix and ends with a full stop.
     pub fn lines_after(&mut self, word: &str) -> Vec<String> {
         let texts: Vec<String> = self.texts().map(|(_, text)| without_kernel(&text)).collect();
         let lines = texts.iter().flat_map(|text| text.lines());
@@ -154,7 +155,7 @@ impl Run {
         Run { path, migrated, head: head.to_owned(), ticks, tail: tail.to_owned() }
     }
 
-    /// Whether this run continues where another one ended. A migration can split a line.
+    /// Whether this sequence continues where another one ended. A migration can split a line.
     fn follows(&self, other: &Run) -> bool {
         let (Some(first), Some(last)) = (self.ticks.first(), other.ticks.last()) else {
             return false;

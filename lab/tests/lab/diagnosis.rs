@@ -1,4 +1,4 @@
-//! Diagnoses why a guest has stopped ticking.
+//! Diagnoses why a test guest has stopped printing its ticks, the running counter on its console.
 
 use std::time::{Duration, Instant};
 
@@ -15,9 +15,9 @@ use crate::{
 const TIMEOUT: Duration = Duration::from_secs(30);
 
 impl TickingGuest {
-    /// Returns the evidence that QEMU corrupted this stalled guest: a message from its kernel, or the exclusion of all
-    /// other causes. For that, the guest must have been in another QEMU, be in exactly one now, never have run twice,
-    /// and have no pending disk I/O. And its kernel must respond while its processes hang.
+    /// Returns the evidence that QEMU corrupted this stalled guest in a migration: a message from its kernel, or the
+    /// exclusion of all other causes. For that, the guest must have been in another QEMU, be in exactly one now, never
+    /// have run twice, and have no pending disk I/O. And its kernel must respond while its processes hang.
     ///
     /// # Errors
     /// If another cause is possible, with that cause.

@@ -308,7 +308,7 @@ async fn libvirt_rollbacks_and_clones_have_the_snapshots_data() {
     driver.release(vm, fence).await.unwrap();
 }
 
-/// Returns an order whose guest counts its boots on its disk.
+/// Returns a launch spec whose guest counts its boots on its disk.
 fn counting(order: LaunchSpec, size_mib: u32) -> LaunchSpec {
     let cmdline = "g.noshell=1 g.count=1".to_owned();
     let disks = vec![Disk { size_mib }];
@@ -366,7 +366,7 @@ async fn libvirt_clones_a_snapshot_taken_during_a_merge() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn libvirt_moves_guests() {
+async fn libvirt_conforms_in_migrations() {
     if !can_run("the libvirt driver's conformance in migrations") {
         return;
     }

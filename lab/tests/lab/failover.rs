@@ -1,5 +1,6 @@
-//! Hosts are lost in every way. VMs with failover then run elsewhere, those with `stay` keep running where possible,
-//! and no VM ever runs twice.
+//! Hosts fail in various ways. VMs with failover then run elsewhere, those with the policy `stay` keep running where
+//! possible, and no VM ever runs twice. A host is fenced by its guard (the process that kills guests when the lease
+//! expires), by a watchdog, or by a fencing agent.
 
 use std::{
     path::PathBuf,
@@ -187,8 +188,8 @@ const FAILURES_WITH_WATCHDOGS: &[HostFailure] =
 const FAILURES_WITH_AGENTS: &[HostFailure] =
     &[HostFailure::Cut, HostFailure::GuardPaused, HostFailure::Power];
 
-/// Loses one host and brings it back. Returns the downtime of `web`. An agent always powers the host off; a watchdog
-/// does only if the guard was paused.
+/// Makes one host fail, and brings it back. Returns the downtime of `web`. A fencing agent always powers the host off;
+/// a watchdog does only if the guard was paused.
 async fn lose_host(
     cluster: &mut Cluster,
     failure: HostFailure,
@@ -392,7 +393,7 @@ async fn host_with_a_slow_clock_fails_over_without_duplicate_guests() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_agent_is_faster_than_a_lease() {
+async fn fencing_agent_fences_a_host_before_its_guard_does() {
     lose_hosts(Fencing::GuardsAndAgents, FAILURES_WITH_AGENTS).await;
 }
 
@@ -404,7 +405,7 @@ async fn watchdog_fences_a_host_whose_guard_is_paused() {
     lose_hosts(Fencing::Watchdogs, FAILURES_WITH_WATCHDOGS).await;
 }
 
-/// A node is down for an upgrade, for longer than the lease and the agents' delay.
+/// A node is down for an upgrade, for longer than the lease and the fencing agents' delay.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_planned_upgrade_costs_no_guest() {
     const DOWNTIME: Duration = Duration::from_secs(30);

@@ -27,8 +27,8 @@ async fn runs_twice(cluster: &Cluster, guest: &mut TickingGuest, timeout: Durati
     true
 }
 
-/// With this bug, a migrated guest resumes without a request. It runs before the switch is in the log and, if the
-/// source never learns that it has arrived, concurrently with the source.
+/// With this bug, a migrated guest resumes without a request. It runs before the switch to the target host is in the
+/// Raft log and, if the source never learns that it has arrived, concurrently with the source.
 #[tokio::test(flavor = "multi_thread")]
 async fn guest_that_resumes_before_the_switch_is_detected() {
     if !can_run("a guest that resumes before the switch") {
@@ -115,9 +115,9 @@ struct LateCall {
     unblocked_us: u64,
 }
 
-/// Makes a driver start a guest that has failed over by then. The call blocks in libvirt before its QEMU exists, which
-/// a guard would kill. It continues only when the host has a lease again, so that no guard interferes. The driver
-/// completes the call even though its caller is gone.
+/// Makes a driver start a guest that has failed over by then. The call blocks in libvirt before its QEMU exists, since
+/// the host's guard would kill that when the lease expires. It continues only when the host has a lease again. The
+/// driver completes the call even though its caller is gone.
 async fn call_late(cluster: &Cluster) -> LateCall {
     const NAME: &str = "web";
     let client = cluster.client().unwrap();

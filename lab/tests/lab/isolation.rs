@@ -84,7 +84,7 @@ impl Libvirt {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_isolated_project_is_reached_by_its_own_guests_alone() {
+async fn isolated_project_is_reachable_only_from_its_own_guests() {
     if !can_run("networks of isolated projects") {
         return;
     }

@@ -1,5 +1,5 @@
-//! Real guests migrate between real hypervisors without losing a tick. Paused and stopped VMs migrate too, and do not
-//! run meanwhile.
+//! Real guests migrate between real hypervisors without losing a tick of the counter that they print. Paused and
+//! stopped VMs migrate too, and do not run meanwhile.
 
 use std::time::Instant;
 

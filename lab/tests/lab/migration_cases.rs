@@ -48,8 +48,8 @@ const FAULTS: [Fault; 11] = [
 pub enum When {
     /// This many milliseconds after a step has begun.
     Step(&'static str, u64),
-    /// Just before the switch: the target has reported the guest's arrival, but the proxy delays that reply to the
-    /// source.
+    /// Just before the VM is switched to the target host: the target has reported the guest's arrival, but the proxy
+    /// delays that reply to the source.
     Switch,
     /// When the targeted message passes.
     Message,

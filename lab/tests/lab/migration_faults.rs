@@ -298,7 +298,7 @@ async fn run_segment(cases: &[Case], tally: Tally) -> (usize, Tally) {
 /// Injects faults at every moment of a migration. `MIGRATION_FAULTS=N` sets the number of cases, `SEED` their order,
 /// and `MIGRATION_ONLY=Link` selects them by name.
 #[tokio::test(flavor = "multi_thread")]
-async fn whatever_dies_one_guest_is_left() {
+async fn exactly_one_guest_is_left_after_any_fault() {
     if !can_run("faults in migrations of real guests") {
         return;
     }

@@ -131,7 +131,7 @@ async fn vms_that_were_migrated_after_the_backup_survive_a_restore() {
         run(&cluster, node, join.trim().strip_prefix("novacron ").unwrap());
         cluster.run(node).unwrap();
     }
-    // The backup wants both running. `db` starts when all hosts have been back for 30 s.
+    // In the backup both should run. `db` starts only when all hosts have been back for 30 s.
     let list = ["vm", "list", "-o", "csv", "--columns", "name,phase,host"];
     await_output(&cluster, &list, "db,running,h2\nweb,running,h2").await;
     assert!(cluster.guests(1).contains(&guests[0]), "the guest of web was ended");

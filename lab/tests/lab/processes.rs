@@ -40,7 +40,8 @@ async fn any_process_may_be_killed_and_wiped() {
         get(&cluster.patient_client_of(node).unwrap(), &name).await.unwrap();
     }
 
-    // A node that has lost its disk is removed and joins with a new id. Under its old id, the loss would be detected.
+    // A node that has lost its disk is removed and joins with a new id. Under its old id, its peers would detect the
+    // lost data and it would stop.
     let lost = 2;
     let before = status(&client).await.unwrap();
     let old = before.nodes.iter().find(|node| node.name == "n3").unwrap().id;

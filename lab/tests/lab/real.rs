@@ -61,7 +61,7 @@ async fn action(client: &Client, vm: &str) -> v1::VmActionRequest {
 
 /// The whole lifecycle of a real guest, with kills of the guest, its QEMU, its driver and its node.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_real_guest_lives_and_dies() {
+async fn real_guest_goes_through_its_whole_lifecycle() {
     if let Err(reason) = is_possible() {
         assert!(std::env::var_os("REQUIRE_REAL_VMS").is_none(), "{reason}");
         println!("SKIPPED real VMs: {reason}");
@@ -182,8 +182,8 @@ async fn a_real_guest_lives_and_dies() {
     }
 }
 
-/// A guest that boots from its disk, with a seed, a second disk and two networks. Also a foreign domain, and input at
-/// the console.
+/// A guest that boots from its disk, with a cloud-init seed, a second disk and two networks. Also a foreign domain, and
+/// input at the console.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_guest_has_disks_networks_and_a_seed() {
     if let Err(reason) = is_possible() {

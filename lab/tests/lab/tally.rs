@@ -19,7 +19,7 @@ pub enum Failure {
     Stuck,
     /// The guest's kernel found its memory corrupt, or runs while its processes hang. Without KVM, QEMU sometimes
     /// misses a guest's writes during the copy, even under plain `virsh migrate`. So this is reported, but fails the
-    /// test only if it is frequent. See [`crate::ticking_guest::TickingGuest::damage`].
+    /// test only if it is frequent. See [`crate::ticking_guest::TickingGuest::diagnose`].
     Corrupted,
 }
 

@@ -65,10 +65,11 @@ pub async fn operation_of(client: &Client, operation: &str) -> Option<v1::Operat
 }
 
 /// How many guests to try. QEMU corrupts some during a migration, more often the longer the copy takes. See
-/// `Loss::Damaged`.
+/// `Failure::Corrupted`.
 pub const ATTEMPTS: usize = 5;
 
-/// A ticking guest.
+/// A guest that counts up, and writes each count (a tick) to its console and to its ledger, a disk that all hosts
+/// share.
 pub struct TickingGuest {
     pub name: String,
     pub id: String,
@@ -157,7 +158,8 @@ impl TickingGuest {
         overlaps.chain(ledger).chain(self.consoles.migrations().err()).collect()
     }
 
-    /// Returns evidence that a migration's target ran the guest before the switch was in the log, if there is any.
+    /// Returns evidence that a migration's target ran the guest before the switch to it was in the Raft log, if there
+    /// is any.
     pub fn ran_before_switch(
         &self,
         cluster: &Cluster,

@@ -1,4 +1,5 @@
-//! Tests of a guard and its watchdog, without a node.
+//! Tests of a guard and its watchdog, without a node. The guard kills guests when the host's lease expires, and the
+//! watchdog resets the host if the guard hangs.
 
 use std::{
     path::Path,
@@ -99,7 +100,8 @@ fn stopped_guard_keeps_its_watchdog_armed_only_if_guests_run() {
     guest.wait().unwrap();
 }
 
-/// If such a guard were killed, nothing would end its guests. So it must not report the level `watchdog`.
+/// This watchdog stops when its guard is killed, and then nothing would end the guests. So the guard must not report
+/// the fencing level `watchdog`.
 #[test]
 fn watchdog_without_magic_close_is_not_relied_on() {
     if !can_run("a watchdog") || !has_watchdog() {

@@ -13,7 +13,7 @@ use crate::{
 const DESCRIBE: &str = "Action=DescribeInstances&";
 /// Each machine has a reservation of its own, which begins with this.
 const RESERVATION: &str = "<reservationId>";
-/// The reason that moto gives for every stop and termination.
+/// The reason that moto, the mock of AWS, gives for every stop and termination.
 const BY_USER: &str = "Client.UserInitiatedShutdown";
 
 fn element<'a>(xml: &'a str, name: &str) -> Option<&'a str> {
@@ -25,7 +25,7 @@ fn with_element(xml: &str, name: &str, content: &str) -> String {
     xml.replace(&old, &format!("<{name}>{content}</{name}>"))
 }
 
-/// Changes how EC2 describes the first machine of a VM. The cell gets that machine's id.
+/// Changes how EC2 describes the first machine of a VM. Returns the rule, and a cell that gets that machine's id.
 fn describe(
     vm: &Vm<'_>,
     edit: impl Fn(&str) -> String + Send + Sync + 'static,

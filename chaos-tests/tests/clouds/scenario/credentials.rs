@@ -8,7 +8,7 @@ use crate::{run::Run, script::Action, vendor::Refusal};
 const ENTRA: &str = r#"{"error":"invalid_client","error_description":"AADSTS7000215: Invalid client secret provided."}"#;
 const GOOGLE: &str = r#"{"error":"invalid_grant","error_description":"Invalid JWT Signature."}"#;
 
-/// One read is refused, and so is the login after it. That must not close the provider.
+/// One read is refused, and so is the login after it. That must not close the provider to new VMs.
 pub async fn refused_once(run: &Run) {
     let table = [
         ("proxmox", "/cluster/resources", None),

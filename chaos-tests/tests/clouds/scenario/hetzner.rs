@@ -1,4 +1,4 @@
-//! A change of type that Hetzner refuses, and a forced reboot.
+//! A scenario for Hetzner: a forced reboot, and a change of the server type that it refuses.
 
 use super::Vm;
 use crate::{run::Run, script::Action};

@@ -1,4 +1,5 @@
-//! Options of templates, a node that hangs, high availability, and an edit during an adoption.
+//! Scenarios for Proxmox VE: options inherited from a template, a node that hangs, its HA manager, and an edit during
+//! an adoption.
 
 use std::time::Duration;
 

@@ -17,7 +17,7 @@ use rustix::process::Signal;
 use super::Libvirt;
 use crate::{harness::programs, ticking_guest::can_run};
 
-/// A guest that writes numbers, and its order, which stands in for the cluster's state.
+/// A guest that writes consecutive numbers to its disk, and its launch spec, which stands in for the cluster's state.
 pub(super) struct Writer {
     pub(super) libvirt: Libvirt,
     pub(super) order: LaunchSpec,
@@ -72,7 +72,7 @@ impl Writer {
         );
     }
 
-    /// The copies with odd numbers are in the pool.
+    /// Returns the location of a copy of the disks. Copies with odd numbers are in the pool.
     fn files(&self, copy: u64) -> Files {
         let pool = (copy % 2 == 1).then(|| self.libvirt.host.pool().unwrap());
         Files { owner: DiskOwner::Vm(self.order.vm), copy, pool }
@@ -110,7 +110,7 @@ impl Writer {
         self.order.disks.pivot_target = Some(self.files(self.order.disks.copy + 1));
     }
 
-    /// Pivots to the copy, and makes it the current one in the order.
+    /// Pivots to the copy, and makes it the current one in the launch spec.
     pub(super) async fn pivot(&mut self) {
         self.until(true, |progress| progress.is_none()).await;
         let (from, to) = (self.files(self.order.disks.copy), self.files(self.order.disks.copy + 1));

@@ -1,5 +1,5 @@
-//! libvirtd dies in the middle of a snapshot or a merge, and QEMU is left with other layers than libvirt lists. The
-//! guest loses no flushed write.
+//! libvirtd dies in the middle of a snapshot or a merge, and QEMU is left with other qcow2 layers than libvirt lists.
+//! The guest loses no flushed write.
 
 use std::{
     path::{Path, PathBuf},
@@ -19,7 +19,8 @@ fn layer(entry: u64) -> Layer {
 }
 
 impl Writer {
-    /// Keeps the snapshots of these entries. Retries as a node does, but not after a permanent error.
+    /// Keeps only the snapshots that these log entries requested. Retries as a node does, but not after a permanent
+    /// error.
     async fn keep_snapshots(&self, entries: &[u64]) {
         let (mut order, begun) = (self.order.clone(), Instant::now());
         order.disks.kept = entries.iter().copied().map(layer).collect();
@@ -77,7 +78,7 @@ impl Writer {
         }
     }
 
-    /// Edits the record as if a driver had died while it held the guest.
+    /// Edits the driver's record as if the driver had died while it kept the guest paused, and restarts the driver.
     fn hold(&self, held: Value) {
         let path = self.libvirt.host.record(&self.order.vm.to_string());
         let mut record: Value = serde_json::from_slice(&std::fs::read(&path).unwrap()).unwrap();
@@ -86,7 +87,7 @@ impl Writer {
         self.libvirt.host.restart_driver().unwrap();
     }
 
-    /// Takes a snapshot that libvirt forgets.
+    /// Takes a snapshot, and kills libvirtd before it has saved that.
     async fn lose_snapshot(&self, entries: &[u64]) {
         self.libvirt.host.kill_libvirtd_unsaved(self.keep_snapshots(entries)).await.unwrap();
     }
