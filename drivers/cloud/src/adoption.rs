@@ -1,4 +1,5 @@
-//! Adoption of machines that the cluster did not create. Only the tags that hold the key are changed.
+//! Adoption: turning a machine that the cluster did not create into one of its VMs. Only the machine's tags change, to
+//! hold the VM's [`Key`].
 
 use async_trait::async_trait;
 use domain::id::{Digest, VmId};
@@ -11,7 +12,7 @@ use crate::Key;
 /// A cloud's support for adoption.
 #[async_trait]
 pub trait Adoption: Send + Sync {
-    /// Reads the properties of a machine that its VM needs.
+    /// Reads the properties of a machine that are needed to describe it as a VM.
     async fn inspect(&self, id: &str) -> Result<AdoptionInfo, DriverError>;
 
     /// Adds the key's tags to a machine, and changes nothing else. Refuses a machine that has another key: see
@@ -19,7 +20,7 @@ pub trait Adoption: Send + Sync {
     async fn tag_machine(&self, id: &str, key: &Key) -> Result<(), DriverError>;
 }
 
-/// The properties of a machine that its VM needs.
+/// The properties of a machine that are needed to describe it as a VM.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AdoptionInfo {
     /// Boot disk size, MiB. 0: the cloud does not report it.
@@ -32,7 +33,7 @@ pub struct AdoptionInfo {
     pub obstacles: Vec<String>,
 }
 
-/// The UUID bits that identify the machine: those before the variant, without the version.
+/// The bits of an adopted VM's UUID that hold the hash of its machine's id: the upper 64, except for the version.
 const MACHINE_HASH_MASK: u128 = 0xffff_ffff_ffff_0fff << 64;
 
 fn digest(machine: &str) -> u128 {
@@ -48,7 +49,7 @@ pub(crate) fn new_adopted_id(machine: &str) -> VmId {
     VmId::from_untyped_uuid(Builder::from_custom_bytes(bytes).into_uuid())
 }
 
-/// Whether the VM was adopted. Other VM ids have another UUID version.
+/// Whether the VM was adopted. Only adopted VMs have a version 8 (custom) UUID.
 pub(crate) fn is_adopted(vm: VmId) -> bool {
     vm.into_untyped_uuid().get_version_num() == 8
 }

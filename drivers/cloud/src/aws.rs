@@ -43,7 +43,7 @@ use crate::{
 /// Limit on the pages of one listing, against endless pagination.
 const PAGES_MAX: usize = 1_000;
 
-/// The least delay between launches while AWS verifies the account.
+/// The minimum delay between launches while AWS verifies the account.
 const VERIFICATION_DELAY: Duration = Duration::from_secs(120);
 
 /// One region of an account.

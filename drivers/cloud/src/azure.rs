@@ -76,7 +76,8 @@ struct Azure {
     session: Session,
     credentials: Credentials,
     region: String,
-    /// The subnet for new machines. Cached so that creation is not delayed until the lease expires.
+    /// The subnet for new machines. Cached, since a create request must be sent before this node's lease on the zone
+    /// expires.
     subnet: Mutex<Option<String>>,
     /// Fetched on first use.
     known_zones: OnceCell<Vec<String>>,

@@ -73,13 +73,13 @@ fn id<K: TypedUuidKind>() -> TypedUuid<K> {
     TypedUuid::from_untyped_uuid(uuid::Uuid::now_v7())
 }
 
-/// Creates a driver with an empty cache and a lease that never expires.
+/// Creates a driver with an empty cache. Its lease on the zone never expires.
 fn new_driver(cloud: &Arc<dyn Cloud>, zone: &str, cluster: ClusterId) -> ZoneDriver {
     let region = Arc::new(RentedRegion::new(cloud.clone()));
     ZoneDriver::new(region, zone.to_owned(), cluster, Arc::new(|| Duration::MAX))
 }
 
-/// Builds an order for a new VM that was placed by log entry `fence`.
+/// Builds the launch spec for a new VM that was placed by log entry `fence`.
 fn order(fence: Fence, (machine, image): (&str, &str), spot: Option<Spot>) -> LaunchSpec {
     let name = |text: &str| Name::new(text).expect("the literal is a name");
     let rental = Rental {

@@ -15,7 +15,7 @@ impl Secret {
         Secret(text.into())
     }
 
-    /// Returns the text, for a request to the cloud or for sealing.
+    /// Returns the text, for a request to the cloud or to encrypt it for storage.
     #[must_use]
     pub fn reveal(&self) -> &str {
         &self.0
@@ -40,7 +40,7 @@ pub struct Credentials {
 }
 
 impl Credentials {
-    /// Serializes the fields for sealing. Endpoint and region are stored separately, unsealed.
+    /// Serializes the fields, to be stored encrypted. Endpoint and region are stored separately, in clear text.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         let fields =

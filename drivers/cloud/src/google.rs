@@ -104,7 +104,7 @@ impl Google {
     async fn insert(&self, image: &str, call: &Call) -> Result<Operation, DriverError> {
         match self.session.send(call).await {
             Err(error) if matches!(error.kind, ErrorKind::NotFound | ErrorKind::Permanent) => {
-                // A family may have a larger image now.
+                // Drop the cached size: an image family may have a larger image now.
                 self.images.lock().await.remove(image);
                 Err(DriverError::new(ErrorKind::Permanent, error.message))
             }
@@ -192,7 +192,8 @@ impl Cloud for Google {
         let id = response::instance_path(&wanted.zone, &request::name(wanted));
         self.machine(&id).await.map_err(|error| {
             if is_done && error.kind == ErrorKind::NotFound {
-                // The request id's machine was deleted, so the VM needs a new key.
+                // This request id's machine was deleted. `Capacity` makes the cluster place the VM again, under a new
+                // key.
                 let message = format!("machine {id} has ended at the cloud");
                 return DriverError::new(ErrorKind::Capacity, message);
             }

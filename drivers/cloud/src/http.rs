@@ -33,17 +33,17 @@ pub use response::error_chain;
 pub use upload::Content;
 pub(crate) use upload::Upload;
 
-/// Covers DNS, TCP and TLS. With the rate limiter's 2 s, a change is sent within the 5 s that the zone's lease must
-/// still last, or not at all.
+/// Covers DNS, TCP and TLS. Together with the rate limiter's 2 s this makes 5 s, the time that must remain on the
+/// zone's lease. So a mutating request is sent while this node holds the lease, or not at all.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
-/// Covers the whole response.
+/// Timeout of a whole request, including the response body.
 const TIMEOUT: Duration = Duration::from_secs(30);
-/// A page of 1,000 machines has less than 10 MiB.
+/// Limit on a response body. A page of 1,000 machines has less than 10 MiB.
 const BODY_BYTES_MAX: usize = 32 << 20;
 
 /// Configures a client with a timeout and without retries, redirects or proxies.
 pub fn client_builder(timeout: Duration) -> reqwest::ClientBuilder {
-    // Fails if the same provider is already installed.
+    // Installs the crypto provider of rustls. The error only means that one is installed already.
     let _ = rustls::crypto::ring::default_provider().install_default();
     reqwest::Client::builder()
         .connect_timeout(CONNECT_TIMEOUT)
@@ -128,7 +128,7 @@ impl Http {
     }
 
     /// Sends a request once. Returns a response for statuses below 500 unless throttled, and for AWS's capacity errors;
-    /// classify it with [`Response::refusal`]. Everything else becomes an error.
+    /// classify it with [`Response::to_error`]. Everything else becomes an error.
     pub(crate) async fn send(&self, request: Request) -> Result<Response, DriverError> {
         self.send_recorded(request, None).await
     }

@@ -56,7 +56,8 @@ pub struct Account {
     pub zones: Vec<String>,
 }
 
-/// One region of an account. Implementations fetch all pages of a list, and never retry a change.
+/// The API client for one region of an account. Implementations fetch all pages of a list, and never retry a change (a
+/// request that mutates something).
 ///
 /// The error kind decides what happens next:
 /// - `Ambiguous`: the change may have happened.
@@ -83,7 +84,7 @@ pub trait Cloud: Send + Sync + 'static {
     /// Gets a machine by the cloud's id.
     async fn machine(&self, id: &str) -> Result<Machine, DriverError>;
 
-    /// Rents a machine. The request depends only on `wanted`, so a retry is identical.
+    /// Rents a machine. The API call depends only on the argument, so a retry is identical.
     async fn create(&self, wanted: &MachineRequest) -> Result<Machine, DriverError>;
 
     /// Whether `create` is idempotent by key. If not, a retry rents a second machine.

@@ -19,7 +19,7 @@ pub struct Key {
     pub cluster: ClusterId,
     /// The VM that it is for.
     pub vm: VmId,
-    /// The log entry that placed the VM in the zone.
+    /// The position of the Raft log entry that placed the VM in the zone. Placing the VM again gives it a new key.
     pub since: Fence,
 }
 
@@ -28,7 +28,7 @@ impl Key {
     pub const CLUSTER: &str = "novacron-cluster";
     /// The tag with the VM's id.
     pub const VM: &str = "novacron-vm";
-    /// The tag with the number of the log entry.
+    /// The tag with the position of that log entry: see [`Key::since`].
     pub const FENCE: &str = "novacron-fence";
 
     /// The key as tags.
@@ -56,7 +56,7 @@ impl Key {
         (is_adopted(self.vm) || is_original(&self)).then_some(self)
     }
 
-    /// The end of the name of a machine that is rented under this key.
+    /// Returns the suffix for the name of a machine that is rented under this key.
     pub(crate) fn suffix(&self) -> String {
         format!("-{}", &self.to_string()[..16])
     }
@@ -102,13 +102,14 @@ pub struct Machine {
     pub machine: String,
     /// Its state when it was read.
     pub state: State,
-    /// Why it is broken, has ended or was stopped, if the cloud says so. None if its guest shut it down.
+    /// Why it is broken, deleted or stopped, if the cloud reports a reason. None if its guest shut it down.
     pub fault: Option<Reason>,
     /// Its guest's IP addresses, public ones first.
     pub addresses: Vec<IpAddr>,
     /// Whether it is a preempted spot machine. It may cost money until it is deleted.
     pub preempted: bool,
-    /// The client token of the request that created it, where the cloud keeps one. It outlasts the tags.
+    /// The idempotency token of the request that created it, where the cloud keeps one. A deleted machine loses its
+    /// tags, but keeps this.
     pub token: Option<String>,
     /// The size of the disk that came with its type, MiB. 0: the disk is independent of the type.
     pub disk_mib: u32,
@@ -132,7 +133,7 @@ pub enum Cause {
     Quota,
     /// A user stopped or deleted the machine through the cloud's API.
     User,
-    /// Anything else, such as an unusable image or failed hardware. It says nothing about other machines.
+    /// Anything else, such as an unusable image or failed hardware. Other machines need not be affected.
     Other,
 }
 
@@ -162,7 +163,7 @@ impl Machine {
         }
     }
 
-    /// Whether it is only a leftover resource of a machine, such as a NIC.
+    /// Whether this is not a machine, but a resource that one left behind, such as a NIC or a disk.
     #[must_use]
     pub fn is_leftover(&self) -> bool {
         self.state == State::Broken && self.machine.is_empty()

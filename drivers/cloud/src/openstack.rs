@@ -57,7 +57,8 @@ struct OpenStack {
     session: Session,
     /// Name or id of the network for new machines; empty for the project's only one.
     network: String,
-    /// By machine type. Cached so that creation is not delayed until the lease expires.
+    /// Launch parameters by machine type. Cached, since a create request must be sent before this node's lease on the
+    /// zone expires.
     params: Mutex<BTreeMap<String, LaunchParams>>,
     /// The volume size that each image needs, GiB. Cached for the same reason.
     volumes: Mutex<BTreeMap<String, u32>>,
@@ -212,7 +213,7 @@ impl Cloud for OpenStack {
     async fn machines(&self) -> Result<Vec<Machine>, DriverError> {
         let path = "/servers/detail";
         let servers = self.session.list("list-servers", path, |server: &Server| &server.id).await?;
-        // Before duplicates are dropped: one of them may say that the server's cell is down.
+        // Convert before dropping duplicates: only one of them may show that the server's cell is down.
         let machines: Vec<_> =
             servers.into_iter().map(Server::machine).collect::<Result<_, _>>()?;
         let mut seen = HashSet::new();
@@ -241,7 +242,7 @@ impl Cloud for OpenStack {
         };
         let response = self.session.send(&call).await;
         if response.as_ref().is_err_and(|error| error.kind == ErrorKind::Permanent) {
-            // An operator may have recreated the flavor or the network.
+            // Drop the cached ids: an operator may have recreated the flavor or the network.
             self.params.lock().await.remove(&wanted.machine);
         }
         let response = response.map_err(network::explain)?;

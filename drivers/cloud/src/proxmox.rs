@@ -1,6 +1,6 @@
 //! Proxmox VE: a cluster is a region, its nodes are the zones, and VMs cloned from templates are the machines.
 //!
-//! A VM's number derives from its key and is unique in the cluster, so creation is idempotent.
+//! A VM's number (its VMID) derives from its key and is unique in the cluster, so creation is idempotent.
 
 mod access;
 mod adoption;
@@ -48,7 +48,7 @@ use crate::{
 
 pub(crate) use access::read;
 
-/// How long one step may take.
+/// Timeout for one Proxmox VE task, such as a start.
 const STEP_TIMEOUT: Duration = Duration::from_secs(40);
 /// How long Proxmox VE waits for a guest to shut down. The VM is locked meanwhile, and the guest continues shutting
 /// down afterwards.
@@ -138,8 +138,8 @@ impl Proxmox {
         self.session.get("get-vm-config", &format!("{}/config", path(node, vmid))).await
     }
 
-    /// The VMs of a node; none if it does not respond. A node is online as long as corosync sees it, whatever its API
-    /// does.
+    /// Lists the VMs of a node; empty if it does not respond. A node counts as online while corosync sees it, even if
+    /// its API hangs.
     async fn guests_on(&self, node: &str) -> Result<Vec<Guest>, DriverError> {
         let path = format!("/nodes/{}/qemu", encode(node));
         let timed_out = |_| Err(DriverError::new(ErrorKind::Transient, "no response"));

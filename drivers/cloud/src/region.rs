@@ -16,7 +16,8 @@ use crate::{Cloud, Machine, State};
 
 /// Lifetime of a cached listing while machines in the region are changing.
 const BUSY_TTL: Duration = Duration::from_secs(10);
-/// Lifetime of a cached listing otherwise. Also how long the region counts as busy after a change by this node.
+/// Lifetime of a cached listing while no machine is changing. Also how long the region counts as busy after a change by
+/// this node.
 const IDLE_TTL: Duration = Duration::from_secs(60);
 
 /// A region in which machines are rented.
@@ -28,7 +29,7 @@ pub struct RentedRegion {
     responses: AtomicU64,
 }
 
-/// The changes made by this node.
+/// Counts this node's mutating requests. A listing that began before the last one is stale.
 #[derive(Clone, Copy, Default)]
 struct Changes {
     count: u64,

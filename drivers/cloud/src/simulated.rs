@@ -36,7 +36,7 @@ pub struct Simulated {
 /// The simulated clouds of this process, by endpoint and region.
 static OPENED: Mutex<BTreeMap<(String, String), Arc<Simulated>>> = Mutex::new(BTreeMap::new());
 
-/// A panic in another thread leaves a simulated cloud consistent: effects are single assignments.
+/// Locks a mutex and ignores poisoning. That is safe because each change is a single assignment.
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
@@ -86,7 +86,7 @@ impl Simulated {
         lock(&self.world).listing_delay = by;
     }
 
-    /// Makes listings empty, or complete again. Each machine can still be asked for by its id.
+    /// Makes listings empty, or complete again. Each machine can still be fetched by its id.
     pub fn hide_machines(&self, hides: bool) {
         lock(&self.world).hides_machines = hides;
     }

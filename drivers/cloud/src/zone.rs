@@ -1,4 +1,4 @@
-//! Presents a provider's zone as a host. Each instance is a machine that is rented exactly once.
+//! Presents a provider's zone to the cluster as a host. Each VM on it has one machine, which is rented exactly once.
 
 mod adopt;
 mod cache;
@@ -37,7 +37,8 @@ use crate::{Cloud, Machine, RentedRegion, State};
 use cache::{Cache, MachineStatus};
 use lookup::Lookup;
 
-/// The driver of a zone. The module `cache` explains what it caches.
+/// The driver of a zone. One node at a time drives a zone: the one that holds its lease. The module `cache` explains
+/// what the driver caches.
 ///
 /// Each driver needs a new lease. A second driver under the same lease would not know of the first one's unanswered
 /// requests, and would assume that they were never sent.
@@ -61,7 +62,7 @@ impl ZoneDriver {
         cluster: ClusterId,
         lease_left: Arc<dyn Fn() -> Duration + Send + Sync>,
     ) -> ZoneDriver {
-        // Another node may have rented something since the region was listed.
+        // Invalidate the cached listing: another node may have rented something since.
         drop(region.change());
         let (cache, changes) = (Cache::default(), broadcast::Sender::new(1));
         ZoneDriver { region, zone, cluster, lease_left, cache, changes }
@@ -82,8 +83,8 @@ impl ZoneDriver {
 
 #[async_trait]
 impl Driver for ZoneDriver {
-    /// A zone has no capacity, since the provider's row limits what is rented. Its boot id is constant, since no reboot
-    /// ends its guests.
+    /// A zone reports no capacity, since the provider's limits in the cluster's state bound what is rented. Its boot id
+    /// is constant, since a zone never reboots.
     async fn inventory(&self) -> Result<Inventory, DriverError> {
         let foreign = u32::try_from(self.foreign_machines().await?.len()).unwrap_or(u32::MAX);
         Ok(Inventory {
@@ -166,7 +167,7 @@ impl Driver for ZoneDriver {
         self.delete_orphan_machines(id).await
     }
 
-    /// Does nothing: each machine's tags name its owner.
+    /// Does nothing. A hypervisor records which cluster owns its disks; here each machine's tags do that.
     async fn set_owner(&self, _: &Owner) -> Result<(), DriverError> {
         Ok(())
     }

@@ -1,4 +1,4 @@
-//! Tests the EC2 driver against moto: `make clouds`, or
+//! Tests the EC2 driver against moto, a mock of AWS: `make clouds`, or
 //! `scripts/clouds --aws cargo test -p novacron-driver-cloud --test aws`.
 //!
 //! The script sets `CLOUDS_AWS` to moto's URL and `CLOUDS_PYTHON` to a Python with boto3. The tests use boto3 to read
@@ -79,7 +79,8 @@ async fn ours(cloud: &dyn Cloud, key: &Key) -> Vec<Machine> {
     machines.filter(|of| of.key.as_ref() == Some(key) && of.state != State::Ended).collect()
 }
 
-/// Queries moto directly: the proxy runs in this process, which blocks while it waits.
+/// Prints a machine with boto3. It queries moto directly, since the proxy runs on this thread, which is blocked
+/// meanwhile.
 fn read_back(id: &str) -> String {
     boto3(READ_BACK, &[REGION, id])
 }
@@ -106,8 +107,8 @@ async fn open(region: &str) -> Option<Arc<dyn Cloud>> {
 }
 
 #[tokio::test]
-async fn a_zone_conforms() {
-    // The other test rents machines in its own region meanwhile.
+async fn zone_passes_the_conformance_suite() {
+    // Use a separate region, since the other test rents machines concurrently.
     let Some(cloud) = open("eu-west-1").await else { return };
     boto3(CREATE_SCRIPT, &["eu-west-1", IMAGE]);
     let terms = Params {
@@ -134,7 +135,7 @@ async fn machine_is_rented_once_and_deleted() {
     assert_eq!((offer.price_micros_per_hour, offer.spot_price_micros_per_hour), (103_500, 10));
     assert!(offers.len() > 20 && offers.is_sorted(), "{offers:?}");
 
-    // More than a page. They have disks as large as the image's.
+    // Create more machines than fit on one page. Their disks have the image's size.
     let plain = |since| MachineRequest { disk_mib: 0, ..wanted(since) };
     let others: Vec<MachineRequest> = (1..8).map(plain).collect();
     for other in &others {
@@ -180,7 +181,7 @@ async fn machine_is_rented_once_and_deleted() {
     assert_eq!(cloud.machine(id).await.unwrap().state, State::Ended);
     assert_eq!(cloud.create(&wanted).await.unwrap_err().kind, ErrorKind::Capacity);
     for other in &others {
-        // By key alone, as after a lost response.
+        // Delete by key alone, as after a lost create response.
         cloud.delete(&other.key, None).await.unwrap();
         assert_eq!(ours(&*cloud, &other.key).await, []);
     }

@@ -141,7 +141,7 @@ async fn rents_a_machine_once_and_ends_it(url: &str) {
     assert_eq!(offer.spot_price_micros_per_hour, 21_630);
 
     let wanted = wanted(SIZE);
-    // The first request creates the network, which may exceed the change's deadline.
+    // The first request also creates the network, which may take longer than the driver lets a create request wait.
     let made = match cloud.create(&wanted).await {
         Err(error) if error.kind == ErrorKind::Transient => cloud.create(&wanted).await,
         made => made,
@@ -174,7 +174,7 @@ async fn rents_a_machine_once_and_ends_it(url: &str) {
     cloud.start(&id).await.unwrap();
     let machine = wait_for(&*cloud, &id, Some(State::Running)).await.unwrap();
     assert_eq!(machine.machine, "Standard_E2as_v5");
-    // By key alone, as after a lost response.
+    // Delete by key alone, as after a lost create response.
     cloud.delete(&key, None).await.unwrap();
     wait_for(&*cloud, &id, None).await;
     assert_eq!(ours(&*cloud, &key).await, []);

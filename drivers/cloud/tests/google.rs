@@ -109,8 +109,8 @@ fn googles_own_client_accepts_the_mock() {
 }
 
 #[tokio::test]
-async fn a_zone_conforms() {
-    // The other tests rent machines in regions of their own meanwhile.
+async fn zone_passes_the_conformance_suite() {
+    // Use a separate region, since the other tests rent machines concurrently.
     let Some(cloud) = open("europe-west4") else { return };
     client(&["copy", "europe-west4-a", "legacy"]);
     let terms = Params {
@@ -138,7 +138,7 @@ async fn machine_is_rented_once_and_deleted() {
     assert_eq!((offer.price_micros_per_hour, offer.spot_price_micros_per_hour), (21_584, 6_000));
     assert!(offers.len() > 3, "not all pages of {offers:?}");
 
-    // More than a page. They have disks as large as the image's.
+    // Create more machines than fit on one page. Their disks have the image's size.
     let plain = |since| MachineRequest { disk_mib: 0, ..wanted(since, "e2-small") };
     let others: Vec<MachineRequest> = (1..5).map(plain).collect();
     for other in &others {

@@ -1,4 +1,4 @@
-//! Tests the Hetzner Cloud driver against cloudalone: `make clouds`, or
+//! Tests the Hetzner Cloud driver against cloudalone, an emulator of its API: `make clouds`, or
 //! `scripts/clouds --hetzner cargo test -p novacron-driver-cloud --test hetzner`.
 //!
 //! The script sets `CLOUDS_HETZNER` to cloudalone's URL and `CLOUDS_PYTHON` to a Python with hcloud, Hetzner's client.
@@ -116,7 +116,7 @@ impl Test {
 }
 
 #[tokio::test]
-async fn a_zone_conforms() {
+async fn zone_passes_the_conformance_suite() {
     let Some(test) = start().await else { return };
     let terms = Params {
         zone: ZONE,
@@ -142,7 +142,7 @@ async fn machine_is_rented_once_and_deleted() {
     assert_eq!((offer.vcpus, offer.memory_mib, offer.shared, offer.arm), (1, 2048, true, false));
     assert_eq!(offer.price_micros_per_hour, 11_133);
 
-    // More than a page.
+    // Create more machines than fit on one page.
     let others: Vec<MachineRequest> = (1..8).map(wanted).collect();
     for other in &others {
         cloud.create(other).await.unwrap();

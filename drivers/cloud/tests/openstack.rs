@@ -111,7 +111,8 @@ async fn account() -> Option<Account> {
     Some(account)
 }
 
-/// Rents a machine, with one retry: the lookups before the first one may exceed the change's deadline.
+/// Rents a machine, with one retry: the uncached lookups of the first attempt may take longer than the driver lets a
+/// create request wait.
 async fn rent(cloud: &dyn Cloud, wanted: &MachineRequest) -> Result<Machine, DriverError> {
     match cloud.create(wanted).await {
         Err(error) if error.kind == ErrorKind::Transient => cloud.create(wanted).await,
@@ -186,7 +187,7 @@ async fn machine_is_rented_changed_and_deleted() {
         "while it is in vm_state stopped",
     );
 
-    // The first request changes the type, the second confirms it. It is a conflict while nova is busy with that.
+    // The first request changes the type, the second confirms it. nova returns a conflict while it is still resizing.
     let mut asked = 0;
     while asked < 2 {
         match cloud.resize(&made.id, "large").await {
@@ -215,7 +216,7 @@ async fn machine_is_rented_changed_and_deleted() {
     assert_eq!(account.client("len(list(cloud.network.ports()))"), 0);
 }
 
-/// Otherwise it would count as foreign, and be rented again.
+/// A machine without its key would count as foreign, and its VM would get a second one.
 #[tokio::test]
 async fn a_machine_is_never_listed_without_its_key() {
     let Some(account) = account().await else { return };
@@ -245,7 +246,7 @@ async fn a_machine_is_never_listed_without_its_key() {
 }
 
 #[tokio::test]
-async fn a_zone_conforms() {
+async fn zone_passes_the_conformance_suite() {
     let Some(account) = account().await else { return };
     let image = account.image.as_str();
     let timeout = Duration::from_secs(120);
@@ -325,7 +326,7 @@ async fn a_disk_is_uploaded_once_and_boots() {
 }
 
 #[tokio::test]
-async fn several_networks_need_a_default() {
+async fn project_with_several_networks_needs_a_default_one() {
     let Some(account) = account().await else { return };
     let network = "cloud.network.create_network(name='two').id";
     let subnet = format!(
@@ -351,7 +352,7 @@ async fn several_networks_need_a_default() {
 }
 
 #[tokio::test]
-async fn wrong_credentials_are_named() {
+async fn login_errors_name_the_wrong_setting() {
     let Some(account) = account().await else { return };
     let open = |edit: fn(String) -> String, region| open(&account.directory, edit, region);
     for (edit, region, kind, message) in [

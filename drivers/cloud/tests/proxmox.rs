@@ -1,4 +1,4 @@
-//! Tests the Proxmox VE driver against fakepve: `make clouds`, or
+//! Tests the Proxmox VE driver against fakepve, a mock of its API: `make clouds`, or
 //! `scripts/clouds --proxmox cargo test -p novacron-driver-cloud --test proxmox`.
 //!
 //! The script sets `CLOUDS_PROXMOX` to fakepve's URL, `CLOUDS_PROXMOX_CERTIFICATE` to its certificate file, and
@@ -128,7 +128,7 @@ async fn machines_are_rented_once_and_deleted() {
         timeout: Duration::from_secs(30),
     };
     conformance::run(open(&pve.url, TOKEN), terms).await.unwrap();
-    // After the suite, which counts all machines.
+    // These run after the conformance suite, not beside it, because it counts all machines.
     rents_one(&pve).await;
     rents_one_of_an_uploaded_disk(&pve).await;
 }
@@ -164,7 +164,7 @@ async fn rents_one(pve: &Pve) {
     let wanted = wanted(8);
     pve.loses.store(true, Ordering::Relaxed);
     assert_eq!(cloud.create(&wanted).await.unwrap_err().kind, ErrorKind::Ambiguous);
-    // The VM was only cloned, so it is not listed as ours.
+    // The VM is cloned but not tagged yet, so it is not listed with its key.
     assert_eq!(ours(&*cloud, &wanted.key).await, []);
     let made = create_with_retry(&*cloud, &wanted).await;
     assert_eq!(cloud.create(&wanted).await.unwrap().id, made.id);

@@ -43,7 +43,7 @@ const CODES: [(&str, ErrorKind); 34] = [
     ("IncorrectState", ErrorKind::Conflict),
     // A request with other parameters created a machine under this key. A lookup will find it.
     ("IdempotentParameterMismatch", ErrorKind::Ambiguous),
-    // The key's machine was terminated, so the VM needs a new key.
+    // The key's machine was terminated. `Capacity` makes the cluster place the VM again, under a new key.
     ("IdempotentInstanceTerminated", ErrorKind::Capacity),
     ("InvalidInstanceID.NotFound", ErrorKind::NotFound),
     ("OptInRequired", ErrorKind::Permanent),

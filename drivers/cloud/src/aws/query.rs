@@ -218,7 +218,7 @@ pub(super) fn set_type(id: &str, machine: &str) -> Query {
     query.with("InstanceType.Value", machine)
 }
 
-/// See [`is_burstable`].
+/// Sets standard CPU credits, which cost nothing extra: see [`is_burstable`].
 pub(super) fn set_credits(id: &str) -> Query {
     Query::change("ModifyInstanceCreditSpecification")
         .with("InstanceCreditSpecification.1.InstanceId", id)

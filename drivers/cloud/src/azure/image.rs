@@ -26,7 +26,7 @@ use crate::{Images, Secret, http::Content, part};
 
 /// Azure's limit for one write.
 const PART_BYTES: u64 = 4 << 20;
-/// The boot sector, and the BIOS boot code at its start.
+/// Size of the boot sector, and of the BIOS boot code at its start.
 const SECTOR_BYTES: u64 = 512;
 const CODE_BYTES: usize = 440;
 /// Timeout for creating a disk or an image.

@@ -57,7 +57,7 @@ pub(super) fn issued(response: &Response) -> Result<(Duration, Secret), DriverEr
     if response.status >= 300 {
         let refusal: ErrorResponse = serde_json::from_slice(&response.body).unwrap_or_default();
         if response.status == 404 && refusal.error_description.is_empty() {
-            // Entra ID has not looked at the credentials.
+            // This 404 is not from Entra ID, so the credentials were not checked.
             return Err(response.to_error(false, &[], "", ""));
         }
         // Further lines hold ids for Microsoft's support.

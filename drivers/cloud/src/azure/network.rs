@@ -10,7 +10,7 @@ use super::{
     session::{Call, Session},
 };
 
-/// The only subnet of our own networks.
+/// The only subnet in the networks that the driver creates.
 const NAME: &str = "default";
 const ADDRESSES: &str = "10.0.0.0/16";
 

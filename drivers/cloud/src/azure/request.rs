@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use super::{machine::ZONE, spot};
 use crate::{Key, MachineRequest};
 
-/// The user whom Azure creates. cloud-init gives it the SSH keys that are in the user data.
+/// The admin account that Azure creates in the guest. cloud-init gives it the SSH keys that are in the user data.
 const USER: &str = "azureuser";
 /// The network API version with which Azure creates the NIC.
 const NIC_API_VERSION: &str = "2022-11-01";

@@ -13,8 +13,8 @@ fn to_message(error: DriverError) -> String {
     error.to_string()
 }
 
-/// Adopts and deletes the foreign machine of the terms. Without one, checks that the driver refuses adoption exactly if
-/// it lacks the capability.
+/// Adopts and deletes the foreign machine that the suite's parameters name. Without one, checks that the driver refuses
+/// adoption if and only if it lacks the capability.
 pub(super) async fn check_adoption(zone: &Zone<'_>) -> Result<(), String> {
     let driver = &zone.driver;
     let lacks = driver.lacks().await.map_err(to_message)?.contains(&Capability::Adopt);

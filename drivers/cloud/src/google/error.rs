@@ -66,7 +66,7 @@ fn explain(
     response: &Response,
     ApiError { code, message }: &ApiError,
 ) -> DriverError {
-    // A new series is not in every zone of a region.
+    // Another zone may work: a new machine series is not in every zone of a region.
     if message.contains("Machine type with name") {
         return DriverError::new(ErrorKind::Capacity, message.clone());
     }

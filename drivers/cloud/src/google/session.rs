@@ -23,7 +23,8 @@ const ENDPOINT: &str = "https://compute.googleapis.com";
 const VERSION: &str = "/compute/v1";
 /// The most pages that a list may have. Google gives 500 machines at once.
 const PAGES_MAX: usize = 1000;
-/// Longer than at other clouds: creating a machine may take two requests, and the second waits for the first.
+/// How long a mutating request may wait for its token and lookups. Longer than at other clouds: creating a machine may
+/// take two requests, and the second waits for the first.
 const CHANGE_DELAY_MAX: Duration = Duration::from_secs(3);
 /// How long to wait for the end of an operation. The whole change may take 45 s.
 const OPERATION_TIMEOUT: Duration = Duration::from_secs(30);

@@ -106,7 +106,7 @@ impl Server {
     fn state(&self) -> State {
         match self.status.as_str() {
             "running" => State::Running,
-            // While it is locked it is about to start, or to get another type.
+            // A locked server that is off is being started or resized.
             "off" if !self.locked => State::Stopped,
             _ => State::Changing,
         }
@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_is_a_machine() {
+    fn server_converts_to_a_machine() {
         let machine = server("running", false).machine();
         assert_eq!(machine.key.unwrap().since.as_u64(), 7);
         let addresses: Vec<_> = machine.addresses.iter().map(ToString::to_string).collect();

@@ -16,7 +16,7 @@ use crate::Kind;
 const FAILURES_MAX: u32 = 5;
 /// Interval between trial requests.
 const TRIAL_INTERVAL: Duration = Duration::from_secs(30);
-/// A delete may be the trial this much earlier, because it saves money.
+/// A delete request may be sent as the trial this much earlier than others, because deleting saves money.
 const HEAD_START: Duration = Duration::from_secs(5);
 
 /// Open while the cloud is unreachable.

@@ -22,7 +22,8 @@ const GROWTH: f64 = 1.1;
 /// Delay after throttling without `Retry-After`, and the longest delay.
 const THROTTLE_DELAY: Duration = Duration::from_secs(1);
 const THROTTLE_DELAY_MAX: Duration = Duration::from_secs(600);
-/// Timeouts for getting a permit. A change must be sent while the zone's lease lasts: see [`super::Http`].
+/// Timeouts for getting a permit. A mutating request waits less, since it must be sent before this node's lease on the
+/// zone expires.
 const WAIT_MAX: Duration = Duration::from_secs(10);
 const WAIT_MAX_TO_CHANGE: Duration = Duration::from_secs(2);
 

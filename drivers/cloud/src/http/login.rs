@@ -13,8 +13,8 @@ use super::{Http, Request, Response};
 const RENEWAL_MARGIN: Duration = Duration::from_secs(300);
 /// Refused credentials are not tried again for this long: some clouds lock a user after repeated failures.
 const REFUSAL_TTL: Duration = Duration::from_secs(60);
-/// The longest that a change may wait for a token and for other lookups, since the caller's lease may expire. Their
-/// results are cached, so the next attempt is faster.
+/// The longest that a mutating request may wait for a token and for other lookups, since this node's lease on the zone
+/// may expire meanwhile. Their results are cached, so the next attempt is faster.
 pub(crate) const CHANGE_DELAY_MAX: Duration = Duration::from_secs(1);
 
 type Outcome<T> = Result<Arc<T>, DriverError>;
@@ -44,7 +44,7 @@ impl<T> Login<T> {
                 (lifetime - RENEWAL_MARGIN.min(lifetime / 2), Ok(Arc::new(token)))
             }
             Err(error) if error.kind == ErrorKind::Auth => (REFUSAL_TTL, Err(error)),
-            // The caller would conclude that its machine is missing.
+            // Do not pass on `NotFound`: the caller would conclude that its machine is missing.
             Err(error) if error.kind == ErrorKind::NotFound => {
                 return Err(DriverError::new(ErrorKind::Transient, error.message));
             }

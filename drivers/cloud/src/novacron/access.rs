@@ -44,8 +44,7 @@ fn missing(field: &str) -> InputError {
     InputError(format!("the access file has no {field}; {REMEDY}"))
 }
 
-/// A client of the cluster. `endpoint` replaces the file's addresses: `host:port`, or several with a comma between
-/// them.
+/// Creates a client for the cluster. `endpoint` replaces the file's addresses: a comma-separated list of `host:port`.
 pub(super) fn connect(credentials: &Credentials, endpoint: &str) -> Result<Client, DriverError> {
     let endpoints = if endpoint.is_empty() { credentials.field("endpoints") } else { endpoint };
     let endpoints = endpoints.split(',').map(|address| {

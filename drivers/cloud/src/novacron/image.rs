@@ -97,7 +97,7 @@ impl Peer {
         let request = v1::GetImageRequest { image: name, freshness: None, project };
         match images!(self, get_image, request) {
             Ok(found) => Ok(found.id == image.id),
-            // It is another project's.
+            // The image belongs to another project.
             Err(error) if error.reason() == "NOT_FOUND" => Ok(false),
             Err(error) => Err(self.classify(error, CallKind::Read).await),
         }

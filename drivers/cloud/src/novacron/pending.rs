@@ -21,7 +21,8 @@ impl PendingVms {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Whether the VM has been without a host for too long, and the cluster says why.
+    /// Whether the VM has been without a host for too long. Time counts only while the other cluster reports why it
+    /// cannot place the VM.
     pub(super) fn has_timed_out(&self, vm: &v1::Vm) -> bool {
         let mut since = self.since();
         if vm.phase != "pending" || vm.message.is_empty() {

@@ -18,7 +18,7 @@ pub(super) fn spec(wanted: &MachineRequest) -> Result<v1::VmSpec, DriverError> {
         Err(error) => (String::new(), error.into_bytes()),
     };
     let tags = wanted.key.tags().map(|(tag, value)| (tag.to_owned(), value));
-    // The key's tags take priority over the VM's last labels.
+    // If there are too many labels, drop the VM's last ones to make room for the key.
     let labels = wanted.labels.clone().into_iter().take(LABELS_MAX - tags.len());
     Ok(v1::VmSpec {
         vcpus: size.vcpus,

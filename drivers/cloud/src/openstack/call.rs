@@ -59,11 +59,11 @@ impl Session {
         response::parse(&self.send(&call).await?, false)
     }
 
-    /// Asks nova for all pages of a list.
+    /// Fetches all pages of a nova list.
     ///
-    /// nova names the servers of a cell that is down only if the request has no parameter, not even `limit` or
-    /// `marker`. Other pages silently lack them. So a list of several pages ends with the first one again, in case a
-    /// cell failed meanwhile, and may have items twice.
+    /// nova reports the servers of a cell that is down only if the request has no parameter, not even `limit` or
+    /// `marker`. Other pages silently omit them. So after several pages the first one is fetched again, in case a cell
+    /// failed meanwhile, and the result may have duplicates.
     pub(super) async fn list<T: DeserializeOwned>(
         &self,
         name: &'static str,
@@ -82,7 +82,7 @@ impl Session {
             if number == 0 {
                 return Ok(all);
             }
-            // In front, since the newest come first.
+            // Prepend it, since nova lists the newest first.
             let mut first_page: Page<T> = self.get(name, Service::Compute, path).await?;
             first_page.items.extend(all);
             return Ok(first_page.items);

@@ -25,7 +25,8 @@ pub(super) struct Flavor {
 impl Flavor {
     /// Returns the offer, unless the flavor is disabled.
     pub(super) fn offer(&self) -> Option<Offer> {
-        // Operators say it as `trait:COMPUTE_ARCH_AARCH64=required` or `capabilities:cpu_info:arch=aarch64`.
+        // Operators mark ARM flavors with `trait:COMPUTE_ARCH_AARCH64=required` or
+        // `capabilities:cpu_info:arch=aarch64`.
         let arm = self.extra_specs.iter().any(|(name, value)| {
             (name.ends_with("ARCH_AARCH64") && value == "required") || value.ends_with("aarch64")
         });

@@ -41,7 +41,7 @@ pub(super) async fn choose(session: &Session, wanted: &str) -> Result<Value, Dri
     Err(DriverError::new(ErrorKind::Permanent, message))
 }
 
-/// Adds the remedy where nova would have to choose.
+/// Adds the remedy to nova's error for a project with several networks.
 pub(super) fn explain(error: DriverError) -> DriverError {
     if error.message.contains("Multiple possible networks") {
         return DriverError::new(error.kind, format!("the project has several networks; {REMEDY}"));

@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_is_a_machine() {
+    fn server_converts_to_a_machine() {
         let machine = machine(&json!({})).unwrap();
         let key = machine.key.unwrap().tags().map(|(_, value)| value);
         let id = |last| format!("0197f6a0-0000-7000-8000-00000000000{last}");

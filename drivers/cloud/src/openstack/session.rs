@@ -14,8 +14,8 @@ use crate::{
     http::{CHANGE_DELAY_MAX, Http, Login, Request, Response, Upload},
 };
 
-/// The version of nova's API that all releases since 2020 have. Since 2.69 a listing says when some of nova's databases
-/// cannot be reached.
+/// The API microversion that all nova releases since 2020 support. Since 2.69 a listing shows when a cell's database is
+/// unreachable.
 const COMPUTE_VERSION: &str = "compute 2.79";
 
 /// A client that renews its token as needed.
@@ -35,7 +35,7 @@ pub(super) struct Token {
     pub(super) project: String,
     compute: String,
     network: String,
-    /// Not every cloud lets its customers reach glance.
+    /// glance's URL, or the error if the catalogue lacks it: not every cloud exposes glance to its customers.
     image: Result<String, DriverError>,
 }
 

@@ -103,7 +103,7 @@ impl Proxmox {
         until: Instant,
     ) -> Result<(), DriverError> {
         if !index.nodes().any(|node| node.node == wanted.zone && node.status == "online") {
-            // The VM is placed on another node then.
+            // `Capacity` makes the cluster place the VM on another node.
             let message = format!("Proxmox VE's node {} is off", wanted.zone);
             return Err(DriverError::new(ErrorKind::Capacity, message));
         }

@@ -20,7 +20,7 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(25);
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 impl Proxmox {
-    /// Deletes the VM with this key. Another VM that has the number stays.
+    /// Deletes the VM with this key. A VM with the same VMID but without the key is not touched.
     pub(super) async fn destroy(&self, key: &Key, id: Option<&str>) -> Result<(), DriverError> {
         let id = id.map_or_else(|| vmid_of(key).to_string(), str::to_owned);
         let guest = match self.find(&id).await {
@@ -45,8 +45,8 @@ impl Proxmox {
         self.session.finish(change, Instant::now() + STEP_TIMEOUT).await
     }
 
-    /// Refuses a protected VM before it is stopped. An unfinished clone has its protection from the template, and loses
-    /// it.
+    /// Refuses to delete a protected VM, before it is stopped. An unfinished clone has only inherited the protection
+    /// from its template, so there it is removed.
     async fn check_unprotected(
         &self,
         path: &str,

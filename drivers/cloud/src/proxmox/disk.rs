@@ -73,7 +73,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_disk_of_the_system_is_found() {
+    fn boot_disk_is_found() {
         for (config, expected) in [
             (
                 json!({ "boot": "order=ide2;scsi1", "scsi0": "a:b,size=9G", "scsi1": "a:c,size=3G", "ide2": "a:cloudinit,media=cdrom" }),

@@ -93,7 +93,7 @@ pub(super) fn read_key(text: &str) -> Option<Key> {
     Key::read(|name| words(text).find_map(|word| word.strip_prefix(name)?.strip_prefix('.')))
 }
 
-/// The lowest number of our VMs. Proxmox VE and its users choose smaller ones.
+/// The lowest VMID that the driver uses. Proxmox VE and its users choose smaller ones.
 const FIRST_VMID: u64 = 100_000_000;
 /// The size of our range. Proxmox VE's highest number is 999,999,999.
 const VMID_COUNT: u64 = 900_000_000;
@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn each_key_has_a_number_of_its_own() {
+    fn different_keys_get_different_vmids() {
         let numbers: std::collections::BTreeSet<u64> =
             (1..100).map(|it| vmid_of(&key(it))).collect();
         assert_eq!(numbers.len(), 99);
@@ -191,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn a_vm_is_a_machine() {
+    fn vm_converts_to_a_machine() {
         for (status, lock, expected) in [
             ("running", "", State::Running),
             ("running", "backup", State::Running),

@@ -56,7 +56,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_nodes_own_template_comes_first() {
+    fn template_on_the_target_node_is_preferred() {
         let template = |vmid: u64, name: &str, node: &str, template: u64| json!({ "type": "qemu", "vmid": vmid, "name": name, "node": node, "template": template });
         let all = json!([
             template(9001, "debian-12", "pve1", 1),

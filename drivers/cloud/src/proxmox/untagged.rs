@@ -1,5 +1,5 @@
-//! Tracks untagged VMs with a number in our range. They are being created, or their creation was abandoned after a
-//! crash.
+//! Tracks untagged VMs with a VMID in the driver's range. Tagging is the last step of creation, so they are still being
+//! created, or were abandoned after a crash.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -9,7 +9,7 @@ use std::{
 
 use tokio::time::Instant;
 
-/// A VM counts as abandoned after this long without a request. An active caller retries more often.
+/// A VM counts as abandoned after this long without a create request. An active caller retries more often.
 pub(super) const ABANDON_AFTER: Duration = Duration::from_secs(600);
 /// A gap between listings that resets the timers, since another node may have driven the region meanwhile. The active
 /// driver lists more often.

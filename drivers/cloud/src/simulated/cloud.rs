@@ -15,7 +15,8 @@ use super::{
 };
 use crate::{Account, Adoption, Cause, Cloud, Key, Machine, MachineRequest, Reason, State};
 
-/// The machine types: name, virtual CPUs, memory in MiB, millionths an hour, whether the CPUs are shared.
+/// The machine types: name, virtual CPUs, memory in MiB, price in millionths of a US dollar an hour, whether the CPUs
+/// are shared.
 const TYPES: [(&str, u32, u32, u64, bool); 5] = [
     ("shared-1", 1, 1_024, 5_000, true),
     ("small-1", 1, 2_048, 12_000, false),
@@ -52,7 +53,7 @@ impl Simulated {
         match world.fault(request) {
             Some(Fault::Refuse(kind)) => Err(refusal(kind)),
             Some(Fault::LoseResponse) => {
-                // A refusal is lost with the response too.
+                // The client does not learn of an error either.
                 let _ = effect(&mut world);
                 Err(lost())
             }

@@ -85,7 +85,7 @@ impl From<&MachineRequest> for CreateRequest {
 }
 
 impl CreateRequest {
-    /// None without a key.
+    /// Converts it back. None if its tags hold no key.
     pub(super) fn wanted(self) -> Option<MachineRequest> {
         Some(MachineRequest {
             key: key(&self.tags)?,

@@ -21,8 +21,7 @@ use crate::{
     size::Size,
 };
 
-/// Delay before reading the tags back: another cluster may have read the machine before we tagged it, and overwrite
-/// them.
+/// Delay before reading the tags back. Another cluster that adopts the machine concurrently may still overwrite them.
 const READ_BACK_DELAY: Duration = Duration::from_secs(5);
 
 fn permanent(message: String) -> DriverError {
@@ -105,7 +104,7 @@ impl ZoneDriver {
         Ok((Size { vcpus: offer.vcpus, memory_mib: offer.memory_mib }, offer.shared))
     }
 
-    /// Tags the machine that an order adopts, unless it is tagged already. Its state does not change.
+    /// Tags the machine that the VM adopts, unless it is tagged already. Its power state does not change.
     pub(super) async fn adopt_machine(
         &self,
         order: &LaunchSpec,

@@ -33,11 +33,11 @@ const ENTRY_TTL: Duration = Duration::from_secs(600);
 /// Whether a VM's machine is known to exist.
 #[derive(Clone, Debug)]
 pub(super) enum MachineStatus {
-    /// It may have been requested. Holds the time of the first listing that lacked it.
+    /// Unknown: a create request may have been sent. Holds the time of the first listing that lacked the machine.
     Unconfirmed(Option<Instant>),
     /// It exists: the cloud's id, and when it was learned.
     Exists(String, Instant),
-    /// It certainly does not exist. With an error, none can be created under this key, for that reason.
+    /// It certainly does not exist. The error, if any, says why no machine can be created under this key.
     Absent(Option<DriverError>),
 }
 
@@ -52,16 +52,16 @@ pub(super) enum Disposal {
 #[derive(Clone, Debug)]
 pub(super) struct VmEntry {
     pub(super) fence: Fence,
-    /// The fence under which its machine was released or set aside last.
+    /// The fence under which its machine was last released or orphaned.
     given_up: Option<Fence>,
-    /// The log entry in its machine's key.
+    /// [`Key::since`] of its current machine: the log entry that placed the VM here.
     pub(super) since: Option<Fence>,
     pub(super) status: MachineStatus,
     /// Whether its machine was preempted.
     pub(super) preempted: bool,
-    /// Machines with this log entry in their key, or an older one, are kept as orphans.
+    /// Machines whose [`Key::since`] is at most this are kept as orphans.
     pub(super) orphaned: Option<Fence>,
-    /// Machines with this log entry in their key must be deleted.
+    /// Machines whose [`Key::since`] equals this were released, and must be deleted if they still appear.
     pub(super) released: Option<Fence>,
     /// Its machine as it was observed last.
     pub(super) record: Option<MachineRecord>,
@@ -79,18 +79,18 @@ pub(super) struct Guest {
     pub(super) up: bool,
     /// The kind and time of the last stop request.
     pub(super) stop_request: Option<(Ended, Instant)>,
-    /// Why the cloud stopped its machine, if this driver did not ask for that.
+    /// Why the cloud stopped its machine, if this driver did not request the stop.
     pub(super) stop_reason: Option<String>,
-    /// Why it was started on its old machine type.
+    /// Why the cloud refused a resize, so that the guest was started on its old machine type.
     pub(super) resize_refusal: Option<String>,
     /// Failed attempts to resize its machine since its last start: how many, and the last error.
     pub(super) resize_failures: Option<(u32, DriverError)>,
-    /// The delay after the cloud had no capacity to start it.
+    /// The backoff after a start failed for lack of capacity or quota.
     pub(super) delay: Option<Delay>,
 }
 
 impl Guest {
-    /// Takes the generation and reboot count from an order.
+    /// Copies the spec's generation and the reboot count from a launch spec.
     pub(super) fn sync_with(&mut self, order: &LaunchSpec) {
         self.generation = Some(order.generation);
         self.reboots = self.reboots.max(order.reboots);
@@ -123,7 +123,7 @@ impl Guest {
             self.stop_request = None;
         }
         self.up = up;
-        // Most clouds do not say how a guest has ended.
+        // Most clouds do not report why a guest stopped, so assume the last stop request, or else a clean shutdown.
         let ended = self.stop_request.map_or(Ended::Shutdown, |(how, _)| how);
         Some(match state {
             State::Running | State::Changing => Observed::Running,
@@ -156,7 +156,7 @@ pub(super) struct Cache(Mutex<Entries>);
 
 #[derive(Default)]
 struct Entries {
-    /// The newest lease seen in an order.
+    /// The zone's newest lease seen in a launch spec.
     lease: Fence,
     all: BTreeMap<VmId, VmEntry>,
     /// The machines recorded in the cluster's state.
@@ -176,7 +176,7 @@ impl Cache {
         action(entry)
     }
 
-    /// Raises the VM's fence, or fails if `fence` is stale.
+    /// Raises the VM's fence (its fencing token), or fails if `fence` is stale.
     pub(super) fn raise_fence(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
         self.with_entry(vm, |entry| {
             if fence < entry.fence {
@@ -188,15 +188,15 @@ impl Cache {
         })
     }
 
-    /// Records that the VM's machine is being given up. No machine is created under this fence afterwards.
+    /// Records that the VM's machine is being released or orphaned. No machine is created under this fence afterwards.
     pub(super) fn mark_given_up(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
         self.raise_fence(vm, fence)?;
         self.with_entry(vm, |entry| entry.given_up = Some(fence));
         Ok(())
     }
 
-    /// Checks an order's fence, and resets the VM's entry if its key has changed. Returns whether the zone's lease is
-    /// new, in which case other nodes may have made changes.
+    /// Checks a launch spec's fence, and resets the VM's entry if its key has changed. Returns whether the zone's lease
+    /// is new, in which case other nodes may have made changes.
     pub(super) fn check_order(
         &self,
         order: &LaunchSpec,
@@ -271,7 +271,7 @@ impl Cache {
         entry.orphaned.filter(|orphaned| key.since <= *orphaned).map(|_| Disposal::Orphaned)
     }
 
-    /// Records a listed machine that was believed not to exist, unless it was released or set aside.
+    /// Records a listed machine that was believed not to exist, unless it was released or orphaned.
     pub(super) fn record_found(&self, key: &Key, machine: &Machine, at: Instant) {
         if self.disposal(key).is_some() {
             return;

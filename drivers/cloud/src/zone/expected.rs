@@ -1,5 +1,5 @@
-//! Finds a VM's machine that a listing lacks. Listings can be incomplete without saying so, and ended machines lose
-//! their tags.
+//! Finds a VM's machine that a listing lacks. Listings can be silently incomplete, and deleted machines lose their
+//! tags.
 
 use domain::id::VmId;
 use drivers::{DriverError, ErrorKind};
@@ -8,7 +8,8 @@ use super::{ZoneDriver, cache::MachineStatus, lookup::Lookup};
 use crate::{Machine, region::Listing};
 
 impl ZoneDriver {
-    /// Looks for the machine that the VM should have, by its id or its client token. None: the listing decides.
+    /// Looks for the machine that the VM should have, by its id or its client token. With `None`, the caller searches
+    /// the listing by key.
     pub(super) async fn find_expected(
         &self,
         listing: &Listing,

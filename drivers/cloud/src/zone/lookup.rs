@@ -34,7 +34,7 @@ pub(super) enum Lookup {
     Found(Machine),
     /// It was not found, but may still appear.
     Unconfirmed,
-    /// It does not exist. With an error, none can be created under its key, for that reason.
+    /// It does not exist. The error, if any, says why no machine can be created under its key.
     Absent(Option<DriverError>),
 }
 
@@ -89,8 +89,8 @@ impl ZoneDriver {
         };
         let all: Vec<_> = listing.for_vm(self.cluster, vm).iter().filter(fits).collect();
         let newest = all.iter().filter_map(|machine| machine.key).max();
-        // Of machines with one key, the oldest is the VM's. Drivers look before they rent, so the others were never
-        // used.
+        // Of machines with one key, the oldest is the VM's. Drivers look a machine up before they rent one, so the
+        // others were never used.
         let all = all.into_iter().filter(|machine| machine.key == newest);
         let found = all.min_by_key(|machine| (machine.is_lost(), machine.is_leftover()));
         self.cache.with_entry(vm, |entry| {
@@ -169,7 +169,7 @@ impl ZoneDriver {
     fn observation(&self, vm: VmId, machine: Option<&Machine>) -> Result<Observation, DriverError> {
         let graceful_reboot = self.cloud().has_graceful_reboot();
         self.cache.with_entry(vm, |entry| {
-            // A leftover has no type, nor has a machine in the middle of a resize.
+            // The machine type is empty for a leftover resource, and in the middle of a resize.
             let typed = machine.filter(|it| !it.machine.is_empty());
             if let (Some(it), Some(since)) = (typed, entry.since) {
                 let (id, machine, disk_mib) = (it.id.clone(), it.machine.clone(), it.disk_mib);
@@ -313,8 +313,9 @@ fn id_of_orphan(key: &Key, machine: &Machine) -> String {
 }
 
 impl VmEntry {
-    /// Records that the VM's machine has ended. Clouds rent no other one under its key, so the VM is placed again,
-    /// unless the machine failed for a reason of its own.
+    /// Records that the VM's machine was deleted or preempted. Clouds create no second machine under one key, so the
+    /// error is `Capacity`, which makes the cluster place the VM again under a new key. A machine that failed for a
+    /// reason of its own gets its launch error instead.
     pub(super) fn mark_ended(&mut self, id: &str, machine: Option<&Machine>) -> Lookup {
         let has_failed =
             |it: &&Machine| it.fault.as_ref().is_some_and(|it| it.cause != Cause::User);

@@ -16,13 +16,14 @@ use crate::{
     Cause, Key, Machine, MachineRequest, State, adoption::is_adopted, region::ChangeGuard,
 };
 
-/// Timeout of a change. Shorter than the time for which an unlisted machine is looked for.
+/// Timeout of a mutating request. Shorter than `LISTING_LAG_MAX`, after which an unlisted machine counts as absent.
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(45);
 /// Timeout for a machine to reach the expected state. The caller retries later.
 const STATE_TIMEOUT: Duration = Duration::from_secs(60);
 /// Initial and maximum interval for polling a machine.
 const POLL_INTERVAL: (Duration, Duration) = (Duration::from_millis(250), Duration::from_secs(5));
-/// The lease time that must remain for a change. With less, another node may drive the zone when the request arrives.
+/// The time that must remain on the zone's lease to send a mutating request. With less, another node may drive the zone
+/// when the request arrives.
 const LEASE_LEFT_MIN: Duration = Duration::from_secs(5);
 
 pub(super) fn rental(order: &LaunchSpec) -> Result<&Rental, DriverError> {
@@ -51,10 +52,10 @@ fn reason(machine: &Machine) -> &str {
     machine.fault.as_ref().map_or("the cloud gives no reason", |reason| &reason.message)
 }
 
-/// The error for a machine that the cloud accepted and could not launch. Only a lack of capacity or quota affects other
-/// VMs.
+/// Builds the error for a machine that the cloud accepted and could not launch. Only a lack of capacity or quota
+/// affects other VMs.
 pub(super) fn launch_error(machine: &Machine) -> DriverError {
-    // The VM needs another key, and gets one by being placed again.
+    // The VM needs a new key. `Capacity` makes the cluster place it again, which gives it one.
     let is_gone = machine.is_leftover() || machine.preempted;
     let kind = match machine.fault.as_ref().map(|reason| reason.cause) {
         _ if is_gone => ErrorKind::Capacity,
@@ -68,7 +69,7 @@ pub(super) fn launch_error(machine: &Machine) -> DriverError {
 }
 
 impl ZoneDriver {
-    /// Rents a machine for the order's VM, unless it has one.
+    /// Rents a machine for the VM, unless it has one.
     pub(super) async fn rent(&self, order: &LaunchSpec) -> Result<(), DriverError> {
         let rental = rental(order)?;
         self.check_order(order, rental)?;
@@ -112,7 +113,7 @@ impl ZoneDriver {
         rental: &Rental,
     ) -> Result<(), DriverError> {
         if self.cache.check_order(order, rental.since)? {
-            // A listing from an earlier lease may lack another node's changes.
+            // Invalidate the cached listing: it is from an earlier lease, and may lack another node's changes.
             drop(self.region.change());
         }
         Ok(())
@@ -193,7 +194,7 @@ impl ZoneDriver {
             return Err(DriverError::new(kind, message));
         }
         self.cache.with_entry(order.vm, |entry| {
-            // An earlier listing may have shown the machine. This key gets no other.
+            // An earlier listing may have shown the machine as existing. Record that this key has none, and never will.
             if entry.since == Some(rental.since)
                 && matches!(entry.status, MachineStatus::Exists(..))
             {
@@ -294,7 +295,7 @@ impl ZoneDriver {
         }
     }
 
-    /// Returns the guard for a change, or fails if the zone's lease is about to expire.
+    /// Returns the guard to hold during a mutating request, or fails if the zone's lease is about to expire.
     pub(super) fn change(&self) -> Result<ChangeGuard<'_>, DriverError> {
         if (self.lease_left)() >= LEASE_LEFT_MIN {
             return Ok(self.region.change());
@@ -303,7 +304,8 @@ impl ZoneDriver {
         Err(DriverError::new(ErrorKind::Transient, message))
     }
 
-    /// Awaits a change. A timeout becomes `Ambiguous`.
+    /// Awaits a mutating request, then drops its guard, which invalidates the cached listing. A timeout becomes
+    /// `Ambiguous`.
     pub(super) async fn change_result<T>(
         &self,
         _change: ChangeGuard<'_>,

@@ -17,7 +17,7 @@ use super::{
 use crate::{Machine, State};
 
 impl ZoneDriver {
-    /// Asks a guest to shut down, or cuts its power and waits until it has stopped.
+    /// Requests a graceful shutdown, or for `Ended::Killed` powers the machine off and waits until it has stopped.
     pub(super) async fn stop(&self, vm: VmId, how: Ended) -> Result<(), DriverError> {
         /// Interval at which a shutdown request is repeated.
         const RESEND_INTERVAL: Duration = Duration::from_secs(10);

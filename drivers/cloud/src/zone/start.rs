@@ -1,5 +1,5 @@
-//! Starts a stopped machine, with the type that its VM wants. If the cloud refuses that type, the guest starts on the
-//! old one.
+//! Starts a stopped machine, after resizing it to the machine type that its VM needs. If the cloud refuses that type,
+//! the guest starts on the old one.
 
 use std::time::Duration;
 
@@ -14,13 +14,13 @@ use crate::{Machine, State};
 const RESIZE_ATTEMPTS: u32 = 3;
 /// How long a cloud may show the old type after it has accepted a resize.
 const STALE_TYPE: Duration = Duration::from_secs(5);
-/// The first delay after the cloud had no capacity for a start. It doubles three times.
+/// The first backoff after the cloud had no capacity for a start. It doubles up to three times.
 const DELAY: Duration = Duration::from_secs(60);
 
-/// The delay before the next attempt to start a machine.
+/// The backoff before the next attempt to start a machine.
 #[derive(Clone, Debug)]
 pub(super) struct Delay {
-    /// The wanted type. A start with another one is not delayed.
+    /// The machine type that was refused. A start with another type is not delayed.
     machine: String,
     refusals: u32,
     until: Instant,
@@ -86,7 +86,8 @@ impl ZoneDriver {
         }
     }
 
-    /// Sends the start. With a `resize_refusal` the guest does not get the order's spec, so the change stays pending.
+    /// Sends the start request. With a `resize_refusal` the guest does not get the new spec, so its generation is not
+    /// reported and the update stays pending.
     async fn power_on(
         &self,
         order: &LaunchSpec,
@@ -119,7 +120,7 @@ impl ZoneDriver {
         machine: &Machine,
         wanted: &str,
     ) -> Result<Option<DriverError>, DriverError> {
-        // Without a type it waits for the confirmation of a resize, and cannot start.
+        // A machine that shows no type has an unconfirmed resize (OpenStack), and cannot start.
         let can_start = !machine.machine.is_empty();
         let failures = self.cache.with_entry(vm, |entry| entry.guest.resize_failures.clone());
         let attempts = match failures {

@@ -114,7 +114,7 @@ fn parameter(body: &str, name: &str) -> Option<String> {
     parameters.find(|(of, _)| *of == name).map(|(_, value)| value.to_owned())
 }
 
-/// The text of the first element of that name.
+/// Returns the text of the first XML element with this name.
 fn element(reply: &str, name: &str) -> Option<String> {
     let (_, rest) = reply.split_once(&format!("<{name}>"))?;
     rest.split_once('<').map(|(text, _)| text.to_owned())

@@ -1,5 +1,5 @@
-//! A proxy in front of cloudalone that adds Hetzner behaviour which cloudalone lacks: labels, separately billed
-//! addresses, prices, resizing, placement groups, and pagination.
+//! A proxy in front of cloudalone, an emulator of Hetzner's API. It adds behaviour which cloudalone lacks: labels,
+//! separately billed addresses, prices, resizing, placement groups, and pagination.
 
 use std::{
     collections::BTreeMap,
@@ -14,10 +14,10 @@ use axum::{
 };
 use serde_json::{Value, json};
 
-/// Items on a page.
+/// A small page size, so that the tests exercise pagination.
 const PAGE: &str = "per_page=5";
 
-/// A project whose servers are at cloudalone.
+/// A Hetzner project: the proxy, with its servers stored in cloudalone.
 pub struct Project {
     upstream: String,
     pub url: String,

@@ -1,5 +1,5 @@
-//! A proxy in front of fakepve that adds Proxmox VE behaviour which fakepve lacks: API tokens, a cluster CA, a stale
-//! cluster-wide list, disk import, size limits from `vcpus` and `balloon`, and lost responses.
+//! A proxy in front of fakepve, a mock of Proxmox VE's API. It adds behaviour which fakepve lacks: API tokens, a
+//! cluster CA, a stale cluster-wide list, disk import, size limits from `vcpus` and `balloon`, and lost responses.
 
 use std::{
     collections::BTreeMap,
@@ -20,7 +20,7 @@ use serde_json::{Value, json};
 /// The only valid API token.
 pub const TOKEN: &str = "novacron@pve!rent=01234567-89ab-cdef-0123-456789abcdef";
 
-/// A cluster with that token.
+/// The proxy, which acts as a Proxmox VE cluster that accepts [`TOKEN`].
 pub struct Pve {
     /// The proxy's URL.
     pub url: String,
@@ -28,7 +28,7 @@ pub struct Pve {
     pub loses: AtomicBool,
     /// Uploaded files and their sizes, bytes.
     files: Mutex<BTreeMap<String, usize>>,
-    /// The option `vcpus` of the VMs that have it, by number. It is read when a VM's options are set.
+    /// The `vcpus` option of each VM that has it, by VMID. Updated whenever a VM's options are set.
     vcpus: Mutex<BTreeMap<u64, Value>>,
     upstream: String,
     client: reqwest::Client,

@@ -18,7 +18,7 @@ fn region_with_foreign() -> (Arc<Simulated>, ZoneDriver) {
     (cloud, driver)
 }
 
-/// Builds the order for an accepted adoption.
+/// Builds the launch spec that the cluster sends once it has accepted the adoption.
 async fn adoption(driver: &ZoneDriver, since: u64) -> LaunchSpec {
     let found = driver.adoptable(ID).await.unwrap();
     assert_eq!((found.obstacles.len(), found.spec.vcpus), (0, 2), "{found:?}");
@@ -66,7 +66,7 @@ async fn machine_keeps_running_through_any_fault_during_adoption() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_machine_that_was_not_adopted_yet_outlives_its_vm() {
+async fn deleting_a_vm_before_its_machine_is_tagged_keeps_the_machine() {
     let (cloud, driver) = region_with_foreign();
     let order = adoption(&driver, 2).await;
     release(&driver, order.vm, order.fence).await.unwrap();

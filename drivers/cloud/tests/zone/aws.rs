@@ -1,4 +1,4 @@
-//! How a zone reacts to the responses that EC2 documents.
+//! Tests how the zone driver handles the responses that EC2 documents.
 
 use cloud::Kind;
 use domain::{
@@ -16,7 +16,7 @@ fn web() -> LaunchSpec {
     order(1, 2, 1)
 }
 
-/// The machine of [`web`].
+/// Builds EC2's XML for the test VM's machine.
 fn instance(machine: &str, state: &str, reason: &str, has_tags: bool) -> String {
     let key = key(&web());
     let tags = key
@@ -96,7 +96,7 @@ async fn launches_are_delayed_while_aws_verifies_the_account() {
 }
 
 #[tokio::test]
-async fn a_failed_launch_is_a_refusal_only_for_lack_of_capacity() {
+async fn failed_launch_is_permanent_unless_capacity_was_lacking() {
     for (reason, kind) in [
         ("Server.InsufficientInstanceCapacity", ErrorKind::Capacity),
         ("Server.SpotInstanceTermination", ErrorKind::Capacity),
@@ -119,7 +119,7 @@ async fn a_failed_launch_is_a_refusal_only_for_lack_of_capacity() {
 }
 
 #[tokio::test]
-async fn a_stop_by_aws_is_not_taken_for_the_guests_shutdown() {
+async fn stop_by_aws_is_not_reported_as_a_guest_shutdown() {
     for (reason, ended) in [
         ("Server.ScheduledStop", Ended::Crashed),
         ("Client.UserInitiatedShutdown", Ended::Killed),

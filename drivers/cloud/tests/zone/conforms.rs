@@ -1,4 +1,4 @@
-//! A zone passes the conformance suite for hosts, and rents no unwanted machines.
+//! Tests that the zone driver passes the conformance suite for hosts, and rents no unwanted machines.
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
@@ -16,7 +16,7 @@ use drivers::{Driver, ErrorKind, LaunchSpec, Market};
 use super::node::{ZONE, driver, foreign_machine, order, region, release, rent};
 
 #[tokio::test(start_paused = true)]
-async fn a_zone_conforms() {
+async fn zone_passes_the_conformance_suite() {
     for keeps in [true, false] {
         let cloud = region();
         cloud.set_idempotent(keeps);
@@ -34,7 +34,7 @@ async fn a_zone_conforms() {
     }
 }
 
-/// Another node may have requested its machine a moment ago.
+/// The driver waits because another node may have just requested the VM's machine, and listings lag.
 #[tokio::test(start_paused = true)]
 async fn unknown_vm_is_absent_after_a_minute() {
     let (driver, vm) = (driver(&region()), order(1, 2, 1).vm);
@@ -68,7 +68,7 @@ async fn a_machine_gets_its_new_type_when_it_is_started() {
     assert_eq!(log, b"GUEST-UP");
 }
 
-/// A new driver sees the same, since the cloud reports the reason.
+/// A new driver with an empty cache sees the same, since the cloud reports the reason.
 #[tokio::test(start_paused = true)]
 async fn preempted_machine_is_distinguished_from_a_deleted_one() {
     for taken in [true, false] {
@@ -93,7 +93,7 @@ async fn preempted_machine_is_distinguished_from_a_deleted_one() {
     }
 }
 
-/// This happens after a restore, if the VM came to the zone after the backup.
+/// A machine is orphaned when the cluster is restored from a backup that predates its VM's placement in the zone.
 #[tokio::test(start_paused = true)]
 async fn guest_of_an_orphaned_machine_can_be_shut_down() {
     let (cloud, old) = (region(), order(1, 2, 1));
@@ -103,7 +103,7 @@ async fn guest_of_an_orphaned_machine_can_be_shut_down() {
     tokio::time::sleep(Duration::from_secs(60)).await;
     let orphans = restored.orphans(&BTreeSet::new()).await.unwrap();
     assert_eq!(orphans.iter().map(|orphan| orphan.running).collect::<Vec<_>>(), [false]);
-    // If its VM returns, it gets a new machine.
+    // If the VM is placed in the zone again, it gets a new machine.
     let fence = Fence::new(2, 10);
     let rental = Rental { since: fence, ..Rental::clone(old.rental.as_ref().unwrap()) };
     let order = LaunchSpec { fence, lease: fence, rental: Some(Arc::new(rental)), ..old };

@@ -19,7 +19,7 @@ struct Scenario {
 }
 
 #[tokio::test(start_paused = true)]
-async fn one_machine_is_rented() {
+async fn exactly_one_machine_is_rented_despite_faults_and_takeovers() {
     use Fault::{FailPage, LoseResponse, Refuse, TruncateListing};
     let scenario = |name, faults, late, taken_over| Scenario { name, faults, late, taken_over };
     let stories = [
@@ -108,7 +108,7 @@ async fn leftover_is_not_mistaken_for_the_next_machine() {
     assert_eq!(cloud.billed(), []);
 }
 
-/// Clouds list machines, NICs and disks separately, and one list may lag behind another.
+/// Clouds list machines, NICs and disks separately, so a NIC may be listed before its machine.
 #[tokio::test(start_paused = true)]
 async fn nic_of_an_unlisted_machine_is_not_mistaken_for_the_machine() {
     let cloud = region();
@@ -152,7 +152,7 @@ async fn every_refusal_keeps_its_kind_and_leaves_no_machine() {
                 assert_eq!(seen.unwrap_err().kind, ErrorKind::Ambiguous, "{fault:?}");
                 again.unwrap();
             }
-            // The VM must be placed again, under another key.
+            // The driver does not retry a refused key: the cluster must place the VM again, which gives a new key.
             ErrorKind::Capacity | ErrorKind::Quota => {
                 assert_eq!(seen.unwrap().observed, Observed::Absent, "{fault:?}");
                 assert_eq!(again.unwrap_err().kind, kind, "{fault:?}");
@@ -303,7 +303,7 @@ async fn leftovers_of_a_machine_that_fails_late_are_deleted() {
     }
 }
 
-/// Its disks hold the only copy of the guest's data.
+/// The machine's disks hold the only copy of the guest's data.
 #[tokio::test(start_paused = true)]
 async fn a_machine_that_breaks_after_it_ran_is_kept() {
     let cloud = region();
@@ -319,9 +319,9 @@ async fn a_machine_that_breaks_after_it_ran_is_kept() {
     assert_eq!(cloud.billed().len(), 1);
 }
 
-/// Only the first has the guest's data, however the ids sort.
+/// Only the older machine has the guest's data, however the ids sort.
 #[tokio::test(start_paused = true)]
-async fn of_two_machines_with_one_key_the_first_is_kept() {
+async fn older_of_two_machines_with_one_key_is_kept() {
     for (id, is_new) in [("m-99", true), ("m-0", true), ("m-99", false), ("m-0", false)] {
         let cloud = region();
         cloud.set_idempotent(false);
@@ -338,7 +338,7 @@ async fn of_two_machines_with_one_key_the_first_is_kept() {
     }
 }
 
-/// A cloud's operator may move it. It stays its VM's machine, for new drivers too.
+/// A cloud's operator may move a machine. It still belongs to its VM, also for a driver with an empty cache.
 #[tokio::test(start_paused = true)]
 async fn a_machine_that_was_moved_to_another_zone_is_kept() {
     const OTHER: &str = "x-1b";

@@ -9,7 +9,7 @@ use drivers::{Driver, ErrorKind};
 
 use super::node::{driver, fence, id, order, region};
 
-/// `SplitMix64`.
+/// A `SplitMix64` random number generator.
 struct Random(u64);
 
 impl Random {
@@ -87,8 +87,8 @@ impl History {
         tokio::time::sleep(Duration::from_secs(pause)).await;
     }
 
-    /// Deletes orphans, as the host's actor does. A silently truncated listing can cause them: a VM is placed again
-    /// although its machine exists.
+    /// Deletes orphans, as the node's actor for a host does. A silently truncated listing can cause them: a VM is
+    /// placed again although its machine exists.
     async fn delete_orphans(&self) {
         let placed = self.vms.keys().map(|vm| id(*vm)).collect();
         for orphan in self.node.orphans(&placed).await.unwrap_or_default() {

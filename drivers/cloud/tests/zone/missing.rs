@@ -1,4 +1,4 @@
-//! A machine that listings lack is missing only if the cloud also says so when asked for its id.
+//! A machine that listings omit counts as missing only if a request by its id does not find it either.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ async fn final_observation(node: &ZoneDriver, vm: VmId) -> Observed {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_new_driver_asks_for_the_recorded_id() {
+async fn new_driver_fetches_an_unlisted_machine_by_its_recorded_id() {
     for (case, expected) in [
         ("it runs", Observed::Running),
         ("it has ended", Observed::Absent),
@@ -45,7 +45,7 @@ async fn a_new_driver_asks_for_the_recorded_id() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_machine_that_turns_up_is_observed_again() {
+async fn machine_that_reappears_in_listings_is_observed_again() {
     let (cloud, order) = (region(), order(1, 2, 1));
     rent(&driver(&cloud), &order).await.unwrap();
     let node = driver(&cloud);

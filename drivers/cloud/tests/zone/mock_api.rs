@@ -49,7 +49,7 @@ impl MockApi {
         MockApi { cloud: cloud::open(kind, &credentials, &url, "us-east-1").unwrap(), requests }
     }
 
-    /// A new driver, as after a takeover.
+    /// Creates a driver with an empty cache, as when another node takes over the zone.
     pub fn driver(&self) -> ZoneDriver {
         driver_of(ZONE, &Arc::new(RentedRegion::new(self.cloud.clone())), 20)
     }

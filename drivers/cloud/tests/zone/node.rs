@@ -1,4 +1,4 @@
-//! Test helpers that drive a zone and retry failures, as the host's actor does.
+//! Test helpers that call a zone driver and retry failures, as a node does.
 
 use std::{sync::Arc, time::Duration};
 
@@ -17,12 +17,12 @@ pub fn fence(index: u64) -> Fence {
     Fence::new(1, index)
 }
 
-/// A region of its own for each test.
+/// Creates a simulated region that no other test shares.
 pub fn region() -> Arc<Simulated> {
     Arc::new(Simulated::new("test", "x-1"))
 }
 
-/// Creates a driver for `ZONE`, whose lease always has 20 s left.
+/// Creates a driver for `ZONE`. Its lease on the zone always has 20 s left.
 pub fn driver(cloud: &Arc<Simulated>) -> ZoneDriver {
     driver_of(ZONE, &Arc::new(RentedRegion::new(cloud.clone())), 20)
 }
@@ -32,7 +32,8 @@ pub fn driver_of(zone: &str, region: &Arc<RentedRegion>, left: u64) -> ZoneDrive
     ZoneDriver::new(region.clone(), zone.to_owned(), id(1), left)
 }
 
-/// Builds an order for a VM placed by log entry `since`, under the lease of entry `lease`.
+/// Builds the launch spec for VM number `vm`. `since` is the Raft log index at which the VM was placed, and `lease` the
+/// one at which the node got the zone's lease (0: none).
 pub fn order(vm: u64, since: u64, lease: u64) -> LaunchSpec {
     let name = |text: &str| Name::new(text).unwrap();
     let rental = Rental {
@@ -53,7 +54,7 @@ pub fn order(vm: u64, since: u64, lease: u64) -> LaunchSpec {
     }
 }
 
-/// The same order after the VM was resized to this machine type.
+/// Returns the launch spec after the VM was resized to this machine type.
 pub fn resized(order: &LaunchSpec, machine: &str) -> LaunchSpec {
     let rental = Rental::clone(order.rental.as_ref().unwrap());
     let rental = Some(Arc::new(Rental { machine: machine.to_owned(), ..rental }));

@@ -1,4 +1,4 @@
-//! How a zone reacts to the responses that nova documents.
+//! Tests how the zone driver handles the responses that nova documents.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use super::{
     node::{ZONE, order, resized},
 };
 
-/// A nova whose responses about servers come from `respond`.
+/// Starts a mock nova whose responses about servers come from `respond`.
 async fn nova(
     respond: impl Fn(&str, &[String]) -> Value + Clone + Send + Sync + 'static,
 ) -> MockApi {
@@ -35,7 +35,7 @@ async fn nova(
     .await
 }
 
-/// The server of `order(1, 2, _)`, both alone and as a list.
+/// Builds a response with the test VM's server, both alone and as a list.
 fn server(status: &str, fault: &str) -> Value {
     let metadata: BTreeMap<_, _> = key(&order(1, 2, 1)).tags().into();
     let server = json!({
@@ -71,7 +71,7 @@ async fn a_listing_fails_while_a_cell_is_down() {
 }
 
 #[tokio::test]
-async fn a_failed_build_is_a_refusal_only_for_lack_of_capacity_or_quota() {
+async fn failed_build_is_permanent_unless_capacity_or_quota_was_lacking() {
     for (fault, kind) in [
         ("No valid host was found. There are not enough hosts available.", ErrorKind::Capacity),
         ("Build of instance 1 aborted: VolumeSizeExceedsAvailableQuota", ErrorKind::Quota),
@@ -97,7 +97,7 @@ async fn a_server_starts_with_its_old_flavor_if_nova_undoes_the_resize() {
     node.start(&resized(&order, "tiny")).await.unwrap();
     assert_eq!(node.observe(order.vm).await.unwrap().observed, Observed::Running);
     assert!(node.status_message(order.vm).unwrap().contains("undid it"));
-    // With these sizes the state machine avoids such a flavor.
+    // The flavor's disk is smaller than the server's. From these sizes the state machine knows to avoid it.
     assert_eq!(node.machine(order.vm).unwrap().disk_mib, 20 << 10);
     assert_eq!(nova.cloud.offers().await.unwrap()[0].disk_mib, 10 << 10);
 }

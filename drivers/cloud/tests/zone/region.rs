@@ -42,7 +42,7 @@ async fn failed_listing_is_not_cached() {
 }
 
 #[tokio::test]
-async fn a_simulated_region_is_known_by_its_endpoint() {
+async fn simulated_regions_are_shared_by_endpoint_and_name() {
     let account = async |endpoint| Simulated::at(endpoint, "x-1").account().await.unwrap().id;
     assert!(Arc::ptr_eq(&Simulated::at("sim://1", "x-1"), &Simulated::at("sim://1", "x-1")));
     assert!(!Arc::ptr_eq(&Simulated::at("sim://1", "x-1"), &Simulated::at("sim://1", "x-2")));

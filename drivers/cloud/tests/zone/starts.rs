@@ -1,4 +1,4 @@
-//! A resize that fails does not keep a guest down.
+//! Tests that a guest still starts if its resize fails.
 
 use domain::instance::Observed;
 use drivers::{Driver, ErrorKind, Market};

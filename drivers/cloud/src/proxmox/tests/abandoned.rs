@@ -1,4 +1,4 @@
-//! Tests of abandoned clones, and of the disks that are deleted with a VM.
+//! Tests of clones whose creation was abandoned, and of which disks are deleted with a VM.
 
 use super::*;
 use crate::{
@@ -11,14 +11,14 @@ use crate::{
 
 /// Cloning a large template can take longer than `ABANDON_AFTER`, but the caller keeps retrying meanwhile.
 #[tokio::test]
-async fn untagged_vm_is_abandoned_only_if_it_is_not_requested() {
+async fn untagged_vm_is_abandoned_only_if_create_is_not_retried() {
     let vmid = vmid_of(&key(7));
     let config = format!("/nodes/pve1/qemu/{vmid}/config");
     let (begun, done) = (initial_notes(&wanted()), notes(&wanted()));
     for (notes, is_wanted, expected) in [
         (&begun, true, (None, "1x1024", State::Stopped)),
         (&begun, false, (Some(key(7)), "", State::Broken)),
-        // A user has removed its tags.
+        // The VM is finished, but a user has removed its tags.
         (&done, false, (Some(key(7)), "1x1024", State::Stopped)),
     ] {
         let copy = json!({
@@ -43,7 +43,7 @@ async fn untagged_vm_is_abandoned_only_if_it_is_not_requested() {
     }
 }
 
-/// A VM of another cluster may have the same number as an adopted one, and disks on the same storage.
+/// A VM of another Proxmox VE cluster may have the same VMID as an adopted one, and disks on the same storage.
 #[tokio::test]
 async fn deleting_an_adopted_vm_keeps_unreferenced_disks() {
     let (rented, adopted) = (key(7), Key { vm: new_adopted_id("100"), ..key(7) });

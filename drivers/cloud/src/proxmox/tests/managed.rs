@@ -1,4 +1,4 @@
-//! Options that a clone inherits, VMs under HA, and nodes that hang.
+//! Tests of options that a clone inherits, VMs under Proxmox VE's HA manager, and nodes that hang.
 
 use super::*;
 use crate::proxmox::guest::{initial_notes, notes};
@@ -7,7 +7,7 @@ fn config_path() -> String {
     format!("/nodes/pve1/qemu/{}/config", vmid_of(&key(7)))
 }
 
-/// The fields of each request that has set options.
+/// Returns the form fields of each request that updated the VM's configuration.
 fn options_set(mock: &MockApi) -> Vec<BTreeMap<String, String>> {
     let requests = mock.requests.lock().unwrap();
     let puts =
@@ -21,7 +21,7 @@ async fn inherited_options_do_not_override_size_or_deletion() {
         ("vcpus", json!(2), "delete", Some("vcpus")),
         ("balloon", json!(2048), "balloon", Some("0")),
         ("balloon", json!("2048"), "balloon", Some("0")),
-        // Without a minimum the balloon device only reports statistics, and stays.
+        // Without a minimum memory the balloon device only reports statistics, so it is not disabled.
         ("cores", json!(4), "balloon", None),
         ("cores", json!(4), "delete", None),
     ] {
@@ -42,7 +42,7 @@ async fn inherited_options_do_not_override_size_or_deletion() {
 }
 
 #[tokio::test]
-async fn only_an_unfinished_clone_loses_its_protection() {
+async fn delete_removes_protection_only_from_an_unfinished_clone() {
     let vm = json!([{ "type": "qemu", "vmid": vmid_of(&key(7)), "node": "pve1" }]);
     for (notes, is_deleted) in [(initial_notes(&wanted()), true), (notes(&wanted()), false)] {
         let config = json!({ "description": notes, "protection": 1 });

@@ -1,4 +1,4 @@
-//! Templates that are made from uploaded disks.
+//! Tests of turning an uploaded disk into templates.
 
 use super::*;
 
