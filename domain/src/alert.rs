@@ -61,7 +61,7 @@ pub struct Alert {
     pub severity: Severity,
     /// The signal's value when the alert last became pending or firing. `None` if the signal was absent.
     pub value: Option<i64>,
-    /// Lease time of its last change of state, milliseconds.
+    /// Lease time (the cluster's clock) of its last change of state, milliseconds.
     pub since_ms: u64,
     /// When the rule's condition became true: wall time, Unix milliseconds.
     pub began_wall_ms: u64,

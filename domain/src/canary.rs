@@ -29,7 +29,7 @@ use crate::{
 pub struct Canary {
     /// The canary VM, while it exists.
     pub vm: Option<VmId>,
-    /// When the latest canary began: lease time, milliseconds.
+    /// When the latest canary began: lease time (the cluster's clock), milliseconds.
     pub begun_ms: u64,
     /// Whether its guest has run.
     #[serde(default)]
@@ -88,8 +88,8 @@ pub fn name() -> Name {
     Name::new("canary").expect("the literal is a name")
 }
 
-/// The canaries of one driver. Hosts whose last canary failed are scheduled separately, so a broken host delays no
-/// other, and a repair is noticed soon.
+/// The canary schedule of the hosts that use one driver. Hosts whose last canary failed are scheduled separately, so a
+/// broken host delays no other, and a repair is noticed soon.
 #[derive(Default)]
 struct DriverCanaries {
     /// A canary is in progress on a host without failures.
@@ -147,7 +147,7 @@ impl State {
             } else {
                 !lanes.in_progress && lanes.begun_ms.is_none_or(interval_passed)
             };
-            // Skip zones, where each canary would rent a machine.
+            // Skip providers' zones, which are stored as hosts: each canary there would rent a machine.
             let is_eligible = host.machine().is_some()
                 && canary.vm.is_none()
                 && host.is_reachable()
@@ -198,7 +198,7 @@ fn next_step(state: &State, host: HostId) -> Option<CanaryStep> {
 
 impl ResourceCommand for CanaryCommand {
     fn facts(&self) -> Facts {
-        // No growth: a canary deletes what it creates.
+        // Not marked with `grows`, which would refuse it while a disk is full: a canary deletes what it creates.
         Facts::NODE
     }
 

@@ -1,4 +1,5 @@
-//! Cluster-wide commands: creation, ticks and protocol upgrades.
+//! Cluster-wide commands: creation, protocol upgrades, and ticks. The leader proposes a tick periodically, because the
+//! state machine has no timers.
 
 use serde::{Deserialize, Serialize};
 

@@ -125,7 +125,8 @@ impl ResourceCommand for CredentialCommand {
                 Facts::ADMIN.grows().needs_if(*scope != Scope::Cluster, Feature::Tenants)
             }
             CredentialCommand::Revoke { .. } => Facts::ADMIN,
-            // No growth: users must sign in to see what fills a disk.
+            // Not marked with `grows`, which would refuse them while a disk is full: users must sign in to see what
+            // fills it.
             CredentialCommand::SignIn(_) | CredentialCommand::Emergency(_) => {
                 Facts::NODE.needs(Feature::SignIn)
             }
@@ -198,7 +199,7 @@ fn create(draft: &mut Draft, new: Credential) -> Result<(), Rejected> {
         return Err(Rejected::name_taken(Credential::KIND, &new.name));
     }
     sweep(draft);
-    // Root on a node needs emergency access when nothing else works.
+    // Emergency access is exempt from the limit, because it must work when nothing else does.
     if new.emergency.is_none() {
         let project = new.scope.project();
         project::check_row_limit::<Credential>(

@@ -1,5 +1,5 @@
-//! The data key, which seals secrets. The state holds it only wrapped, so the log or a backup alone reveals no secret:
-//! see [`Sealed`].
+//! The data key, which seals (encrypts) secrets. The state holds it only wrapped, that is, encrypted with other keys.
+//! So the log or a backup alone reveals no secret: see [`Sealed`].
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -104,7 +104,7 @@ impl State {
 
 impl ResourceCommand for DataKeyCommand {
     fn facts(&self) -> Facts {
-        // No growth: a stolen key must be replaceable while a disk is full.
+        // Not marked with `grows`: a stolen key must be replaceable while a disk is full.
         Facts::ADMIN
     }
 

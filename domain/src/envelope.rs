@@ -16,7 +16,8 @@ use crate::{
 pub struct Request {
     /// The key.
     pub id: RequestId,
-    /// The digest of the client's message. The command would not do, because each attempt generates new ids for it.
+    /// The digest of the client's message, which tells a retry from a reused key. A digest of the command would differ,
+    /// because each attempt generates new ids for it.
     pub digest: Digest,
     /// The newest revision that the client had seen before it generated the key.
     pub since: Option<Revision>,
@@ -26,7 +27,8 @@ pub struct Request {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Envelope {
-    /// Lease time, stamped by the leader that proposes, milliseconds.
+    /// The time on the cluster's clock, milliseconds, stamped by the leader that proposes; see
+    /// [`State::now_ms`](crate::State::now_ms).
     pub at_ms: u64,
     /// Wall time, stamped by the same leader, Unix milliseconds. For display and expiry dates, never for leases.
     pub wall_ms: u64,

@@ -25,7 +25,7 @@ use crate::{
 pub struct Event {
     /// The entry's revision.
     pub revision: Revision,
-    /// Lease time of the entry, milliseconds.
+    /// Lease time (the cluster's clock) of the entry, milliseconds.
     pub at_ms: u64,
     /// Wall time of the entry, Unix milliseconds.
     pub wall_ms: u64,
@@ -108,7 +108,7 @@ impl Change {
     }
 }
 
-/// The newest events, the same on every node.
+/// A bounded buffer of the newest events, the same on every node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct EventRing {
     events: Vector<Arc<Event>>,

@@ -2,7 +2,7 @@
 //!
 //! During an upgrade, nodes of two releases apply the same entries. So the bytes contain only the fields that are set,
 //! each with its name, and enum variants have their names too: a field or variant that only the newer release has
-//! changes nothing until it is used. [`released`] has the format of protocol 5, which was made differently.
+//! changes nothing until it is used. Protocol 5 used positions instead of names; [`released`] has its layout.
 
 mod released;
 
@@ -374,7 +374,7 @@ mod tests {
         }
     }
 
-    /// A new resource is inserted in the middle of `nouns!`, in the order of snapshots.
+    /// A later release may insert a resource in the middle of `resources!`, which is in the order of snapshots.
     #[test]
     fn variants_of_a_later_release_change_no_other_variant() {
         #[allow(dead_code, reason = "only the later release uses it")]

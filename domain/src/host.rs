@@ -78,13 +78,13 @@ pub struct Host {
     pub name: Name,
     /// The node that drives it.
     pub node: NodeId,
-    /// The driver's kind: `libvirt` or `simulator`.
+    /// The driver's kind, such as `libvirt` or `simulator`. For a zone, the provider's kind.
     pub driver: Name,
     /// The capabilities that its driver lacks.
     pub lacks: BTreeSet<Capability>,
     /// Whether a node drives it.
     pub status: Status,
-    /// The fence of the lease.
+    /// The fencing token of its latest lease.
     pub fence: Fence,
     /// Open, cordoned or draining.
     pub schedule: Schedule,
@@ -92,7 +92,7 @@ pub struct Host {
     pub labels: Labels,
     /// The drain operation, while one is in progress.
     pub drain: Option<OperationId>,
-    /// When the lease was granted: lease time, milliseconds.
+    /// When the lease was granted: lease time (the cluster's clock), milliseconds.
     pub granted_ms: u64,
     /// Machine or zone.
     pub kind: Kind,

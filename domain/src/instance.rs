@@ -204,11 +204,12 @@ pub struct Instance {
     /// The latest failure, until it is cleared.
     #[serde(default)]
     pub failure: Option<String>,
-    /// Whether the host's guard ends the guest when the lease expires, whichever spec the guest was last started with.
+    /// Whether the guard (the host's self-fencing process) kills the guest when the lease expires, whichever spec the
+    /// guest was last started with.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub guarded: bool,
-    /// Whether it is from an earlier epoch and has not been seen running since. If so, the VM may have changed or moved
-    /// in the lost part of the log.
+    /// Whether the row is from before a recovery or restore, and its guest has not been seen running since. If so, the
+    /// VM may have changed or moved in the lost part of the log.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub inherited: bool,
     /// Whether its disks are kept as orphaned disks when it is removed, because its VM failed over without them.
@@ -220,8 +221,8 @@ pub struct Instance {
     /// The known IP addresses of the running or paused guest.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub addresses: Vec<IpAddr>,
-    /// In a zone, its rented machine: the current one, or the one for its next start. `None` in a zone only once it is
-    /// certain that no machine exists.
+    /// Its rented machine, if its host is a provider's zone: the current one, or the one for its next start. `None` in
+    /// a zone only once it is certain that no machine exists.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rental: Option<Arc<Rental>>,
     /// The rental of a machine that was reported missing. It is restored if the machine reappears. Since protocol 6.

@@ -62,7 +62,7 @@ pub(crate) fn has_all(labels: &Labels, wanted: &Labels) -> bool {
     wanted.iter().all(|(key, value)| labels.get(key) == Some(value))
 }
 
-/// The feature that these keys need, if one of them is not a name.
+/// The protocol feature that these keys need, if one of them is not a valid [`Name`].
 pub(crate) fn feature<'a>(keys: impl IntoIterator<Item = &'a LabelKey>) -> Option<Feature> {
     keys.into_iter().any(|key| Name::new(key.as_str()).is_err()).then_some(Feature::LabelKeys)
 }
@@ -72,7 +72,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn keys_of_other_tools_pass() {
+    fn kubernetes_style_keys_are_accepted() {
         // Each key with the oldest protocol that accepts it.
         let good = [
             ("tier", 4),

@@ -5,6 +5,14 @@
 //!
 //! A command's path: [`envelope::Envelope`] → [`Applier`] → check for a repeated request → authorization → the
 //! resource's handler on a [`Draft`] → the next [`State`], an [`event::Event`] and a response.
+//!
+//! Terms that are used throughout (docs/glossary.md has the others):
+//!
+//! - An *entry* is a Raft log entry, and a *row* is a stored object, such as a VM.
+//! - *Lease time* is the cluster's clock: see [`State::now_ms`]. Fields with `wall_ms` in their name hold Unix time
+//!   instead.
+//! - A *tick* is the leader's periodic command that lets leases and deadlines expire.
+//! - A provider's zone is stored as a [`host::Host`], like the cluster's own machines.
 
 // These resources make up the cluster, and say who may use it.
 pub mod cluster;

@@ -97,7 +97,7 @@ pub const ALERTS_MAX: usize = 10_000;
 pub const SILENCES_MAX: usize = 1_000;
 /// Longest silence, milliseconds.
 pub const SILENCE_MS_MAX: u64 = 365 * 86_400_000;
-/// Time between two evaluations of the alert rules, milliseconds of lease time.
+/// Time between two evaluations of the alert rules, milliseconds of lease time (the cluster's clock).
 pub const ALERT_EVALUATION_INTERVAL_MS: u64 = 5_000;
 /// Longest time that a condition can be required to hold before its alert fires, milliseconds.
 pub const ALERT_FOR_MS_MAX: u64 = 7 * 86_400_000;

@@ -26,7 +26,7 @@ use crate::{
     table::{Resource, shift},
 };
 
-/// The holder of a lock. Times are lease time, milliseconds.
+/// The holder of a lock. Times are lease time (the cluster's clock), milliseconds.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Holder {

@@ -8,7 +8,7 @@
 //!
 //! So whatever partitions the hosts, one of them has the VM's guest, and the log says which.
 //!
-//! This code runs after the command's handler (see [`follow`](crate::follow)), because it writes the rows of the VM,
+//! This code runs after the command's handler (see `reconcile.rs`), because it writes the rows of the VM,
 //! its instances and its operation together. `instance/pair.rs` records the hosts' reports about the instances.
 
 mod migrate_back;
@@ -277,7 +277,7 @@ fn update(draft: &mut Draft, vm: VmId, change: impl FnOnce(&mut Migration)) {
     draft.put(Operation { migration: Some(Box::new(migration)), ..operation });
 }
 
-/// The deadline of a migration that begins now: lease time, milliseconds.
+/// The deadline of a migration that begins now: lease time (the cluster's clock), milliseconds.
 fn deadline_ms(draft: &Draft, vm: &Vm, options: &MigrationOptions) -> u64 {
     let state = draft.state();
     let allocated = vm.needs();

@@ -112,7 +112,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_safe_alphabet_passes() {
+    fn only_lowercase_digits_and_hyphens_are_accepted() {
         for good in ["a", "web-1", "0", &"x".repeat(63)] {
             assert_eq!(Name::new(good).unwrap().as_str(), good);
         }

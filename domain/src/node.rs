@@ -64,7 +64,7 @@ pub struct Condition {
     pub slowest_sync_ms: u32,
     /// Wall time at which its certificate expires, Unix milliseconds.
     pub certificate_until_wall_ms: u64,
-    /// Lease time of the report, milliseconds.
+    /// Lease time (the cluster's clock) of the report, milliseconds.
     pub at_ms: u64,
     /// Its own clock at the time of the report, Unix milliseconds. Since protocol 5.
     #[serde(default, skip_serializing_if = "crate::state::is_zero")]

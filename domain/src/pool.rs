@@ -22,7 +22,7 @@ use crate::{
 pub(crate) enum Account {
     /// A known pool.
     Id(PoolId),
-    /// The pool with this name on the owner's first host, which is not known yet.
+    /// A pool that is known only by name. Its id is known once the VM or volume has a host.
     Named(Name),
 }
 

@@ -101,7 +101,7 @@ features! {
         RenewalResponses,
         /// VMs can run on machines that are rented in the zones of providers.
         Renting,
-        /// A VM on an overbooked host may keep or reduce its size.
+        /// A VM on an overcommitted host may keep or reduce its size.
         ResizeOnFullHost,
         /// A guest that its hypervisor has halted is resumed.
         ResumeHalted,

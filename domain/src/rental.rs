@@ -1,4 +1,4 @@
-//! Renting: which machine a VM gets in a zone, and the spending limits.
+//! Renting: which machine a VM gets in a provider's zone, and the spending limits.
 //!
 //! Renting is opt-in at three levels: the VM's price cap, the project's allowance at the provider, and the provider's
 //! overall limit. The log entry that places a VM in a zone chooses the machine and checks all three. So any node can
@@ -50,7 +50,7 @@ pub struct Rental {
     pub provider: ProviderId,
     /// The project that it is for.
     pub project: Name,
-    /// The log entry that rented it. With the VM's id it forms the idempotency key; see [`Rental::key`].
+    /// The revision of the log entry that rented it. With the VM's id it forms the idempotency key for the provider.
     pub since: Fence,
     /// Its type, as the provider names it.
     pub machine: String,

@@ -28,7 +28,7 @@ pub struct CompletedRequest {
     pub digest: Digest,
     /// The log entry.
     pub index: u64,
-    /// Lease time of the entry, milliseconds.
+    /// Lease time (the cluster's clock) of the entry, milliseconds.
     pub at_ms: u64,
     /// The response, which a retry gets too.
     pub outcome: Outcome,
@@ -63,7 +63,7 @@ impl Requests {
         self.by_key.len()
     }
 
-    /// Whether none is.
+    /// Whether no request is remembered.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.by_key.is_empty()

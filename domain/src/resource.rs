@@ -29,7 +29,7 @@ use crate::{
 pub trait Registered: Resource {
     /// Returns the resource's table.
     fn table(tables: &Tables) -> &Table<Self>;
-    /// Returns the table for a change. The caller keeps the indexes.
+    /// Returns the table for writing. The caller must update the indexes.
     fn table_mut(tables: &mut Tables) -> &mut Table<Self>;
     /// Records the entry that changed the row last.
     fn set_revision(&mut self, revision: Revision);
@@ -41,7 +41,7 @@ pub trait Registered: Resource {
 
 /// The commands of one resource. Its command enum implements this.
 pub(crate) trait ResourceCommand {
-    /// Returns the access, growth and features of the command.
+    /// Returns the access that the command needs, whether it adds data, and its oldest protocol.
     fn facts(&self) -> Facts;
     /// Returns the command's target, for authors who have a role in one project only. They may not touch the cluster.
     fn scope(&self, _: &State) -> CommandScope {

@@ -124,7 +124,8 @@ impl State {
 
 impl ResourceCommand for SessionCommand {
     fn facts(&self) -> Facts {
-        // No growth: users must sign in to see what fills a disk.
+        // Not marked with `grows`, which would refuse them while a disk is full: users must sign in to see what fills
+        // it.
         Facts::VIEWER
     }
 

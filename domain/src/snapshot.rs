@@ -55,7 +55,8 @@ pub struct Snapshot {
     /// 6.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub volumes: Vec<(VolumeId, Name)>,
-    /// Lease time at which it is deleted, milliseconds; 0 for never. Applies only once the snapshot is taken.
+    /// Lease time (the cluster's clock) at which it is deleted, milliseconds; 0 for never. Applies only once the
+    /// snapshot is taken.
     #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub until_ms: u64,
     /// Wall time at which it was asked for, Unix milliseconds.

@@ -34,11 +34,13 @@ pub struct State {
     pub epoch: u16,
     /// The index of the last applied log entry.
     pub index: u64,
-    /// Lease time, milliseconds.
+    /// Lease time, milliseconds: the cluster's clock for leases, deadlines and delays. The leader stamps it on each log
+    /// entry. It never goes back, and it stops while there is no leader.
     pub now_ms: u64,
-    /// The hash of all entries so far, each with its effect.
+    /// A chained hash of all log entries so far, each with its effect. Nodes compare it to detect that their states
+    /// have diverged.
     pub chain: Digest,
-    /// The chain as it was at the last tick.
+    /// The value of `chain` at the last tick, the leader's periodic command.
     pub last_tick_hash: HistoryHash,
     /// The protocol version that is in force.
     pub protocol_version: u32,
@@ -49,7 +51,8 @@ pub struct State {
 
     /// Leases of hosts; see [`crate::host::Lease`] for why they are not rows.
     pub leases: OrdMap<HostId, Lease>,
-    /// The classes whose workers have grown. Not rows either, since they change with every burst of operations.
+    /// The operation classes whose number of workers was scaled up. Not rows either, since they change with every burst
+    /// of operations.
     pub scaled_workers: OrdMap<Class, ScaledWorkers>,
     /// Each node's last health report.
     pub conditions: OrdMap<NodeId, Condition>,

@@ -91,7 +91,7 @@ pub enum Desired {
 pub struct Restarts {
     /// Restarts in a row.
     pub count: u32,
-    /// Lease time before which the guest is not started again, milliseconds.
+    /// Lease time (the cluster's clock) before which the guest is not started again, milliseconds.
     pub not_before_ms: u64,
     /// Lease time of the last start, milliseconds.
     pub started_ms: u64,
@@ -148,7 +148,7 @@ pub struct Vm {
     /// shorten it.
     #[serde(default)]
     pub stopping_since_ms: u64,
-    /// The host from which it was drained.
+    /// The host from which it was drained, and to which restoring that host migrates it back.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub home: Option<HostId>,
     /// Until this lease time, milliseconds, a guest shutdown is attributed to a cancelled stop or to its host's

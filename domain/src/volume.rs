@@ -111,12 +111,12 @@ impl Volume {
         self.pool.clone().zip(self.place?.pool())
     }
 
-    /// Its size, to compare with what hosts have.
+    /// Its size as a `Capacity`, to compare with a host's.
     fn size(&self) -> Capacity {
         Capacity { disk_mib: self.size_mib.into(), ..Capacity::default() }
     }
 
-    /// Why a host cannot access it, worded to follow a count of hosts.
+    /// Returns why a host cannot access it, as a phrase for a placement summary such as "3 without volume data".
     pub(crate) fn missing_on(&self, host: &Host) -> Option<String> {
         let location = self.location();
         let mut locations = location.iter().chain(self.copies.pivot_location());

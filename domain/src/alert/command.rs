@@ -63,7 +63,7 @@ pub enum AlertCommand {
         /// See the signal [`Signal::LosableVoters`](super::Signal::LosableVoters).
         #[serde(rename = "losable")]
         failure_tolerance: u32,
-        /// See [`Voters::needed`](super::Voters::needed).
+        /// See [`VoterHealth::needed`](super::VoterHealth::needed).
         #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
         needed: BTreeSet<NodeId>,
     },
@@ -80,7 +80,8 @@ impl ResourceCommand for AlertCommand {
             AlertCommand::Acknowledge { .. }
             | AlertCommand::SetSilence(_)
             | AlertCommand::DeleteSilence { .. } => Facts::OPERATOR,
-            // No growth: alerts about a full disk must be sent.
+            // Not marked with `grows`, which would refuse them while a disk is full: alerts about a full disk must be
+            // sent.
             AlertCommand::Notify { .. } | AlertCommand::Notified { .. } => Facts::NODE,
             AlertCommand::Voters { needed, .. } => {
                 Facts::NODE.needs_if(!needed.is_empty(), Feature::NeededVoters)

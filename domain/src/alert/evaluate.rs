@@ -1,4 +1,4 @@
-//! Evaluates all alert rules from time to time.
+//! Evaluates all alert rules, at intervals of `ALERT_EVALUATION_INTERVAL_MS`.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -9,7 +9,7 @@ use super::{
 };
 use crate::{Draft, Feature, Revision, State, limit, name::Name};
 
-/// Recent samples of a signal, oldest first: lease time in milliseconds, and value.
+/// Recent samples of a signal, oldest first: lease time (the cluster's clock) in milliseconds, and value.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Trend(Vec<(u64, i64)>);
 

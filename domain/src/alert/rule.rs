@@ -25,7 +25,7 @@ pub struct Rule {
     pub signal: Signal,
     /// The condition that raises an alert.
     pub test: RuleCondition,
-    /// How long the condition must hold before the alert fires, milliseconds of lease time.
+    /// How long the condition must hold before the alert fires, milliseconds of lease time (the cluster's clock).
     pub for_ms: u64,
     /// Selects the VMs of this project. `None`: all projects.
     #[serde(default, skip_serializing_if = "Option::is_none")]

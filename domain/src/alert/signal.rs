@@ -50,7 +50,7 @@ pub enum Signal {
     ProviderRefused,
     /// Whether a provider is on hold since the cluster was recovered or restored.
     ProviderOnHold,
-    /// Whether no node drives a zone.
+    /// Whether a provider's zone is unmanaged: no node holds its lease.
     ZoneUnattended,
     /// Use of a storage pool, percent.
     PoolUsedPercent,
@@ -74,7 +74,7 @@ pub struct Definition {
     pub applies_to_vms: bool,
     /// Whether rules may name labels.
     pub has_labels: bool,
-    /// Whether it is an amount that may rise.
+    /// Whether rules may use the condition `Rises`. False for a signal that is only 0 or 1.
     pub can_rise: bool,
 }
 
@@ -261,7 +261,7 @@ pub(super) fn sample(state: &State, rule: &Rule, wall_ms: u64) -> Vec<Sample> {
             vms.map(|vm| (Subject::Vm(vm.id), i64::from(runs(vm) != is_down))).collect()
         }
         Signal::HostUp => {
-            // Zones are never lost: they have a signal of their own.
+            // Providers' zones are stored as hosts too, but are never lost. They have a signal of their own.
             let is_own =
                 |host: &&Arc<Host>| host.zone().is_none() && has_all(&host.labels, &rule.labels);
             let hosts = state.hosts.values().filter(is_own);
@@ -302,7 +302,7 @@ pub(super) fn sample(state: &State, rule: &Rule, wall_ms: u64) -> Vec<Sample> {
         }),
         Signal::ClockSkewMs => nodes(&|condition| condition.clock_skew_ms.saturating_abs()),
         Signal::CanaryFailures => {
-            // Old results say nothing about a host that gets no more canaries.
+            // Skip hosts that get no more canaries: their results are stale.
             let known = state.canaries.iter().filter(|(host, _)| {
                 let host = state.hosts.get(*host);
                 state.has_canaries() && host.is_some_and(|it| it.schedule == Schedule::Open)

@@ -1,5 +1,5 @@
-//! The desired state of a VM's disks apart from its spec: snapshots, volumes and a rollback. Drivers receive it with
-//! each order.
+//! The desired state of a VM's disks apart from its spec: snapshots, volumes and a rollback. Drivers receive it
+//! together with the spec.
 
 use std::sync::Arc;
 

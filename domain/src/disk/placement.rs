@@ -5,7 +5,8 @@
 
 use crate::{Draft, State, host::Host, id::VmId, vm::Vm};
 
-/// Returns why a host cannot access the VM's own disks, worded to follow a count of hosts.
+/// Returns why a host cannot access the VM's own disks, as a phrase for a placement summary such as "3 without pool
+/// fast".
 #[must_use]
 pub fn missing_pool(vm: &Vm, host: &Host) -> Option<String> {
     if vm.copies.pivot_location().is_some_and(|location| !location.is_accessible_from(host)) {
@@ -25,8 +26,8 @@ pub(super) fn lacks_pool(vm: &Vm, host: &Host) -> Option<String> {
     }
 }
 
-/// Returns why a host cannot access the VM's volumes or the snapshot that it is cloned from, worded to follow a count
-/// of hosts.
+/// Returns why a host cannot access the VM's volumes or the snapshot that it is cloned from, as a phrase for a
+/// placement summary such as "3 without volume data".
 #[must_use]
 pub fn missing_disks(state: &State, vm: &Vm, host: &Host) -> Option<String> {
     let origin = vm.origin.filter(|_| !vm.cloned && vm.pool.is_none());

@@ -81,7 +81,7 @@ pub(crate) fn place_cleanup_instance(draft: &mut Draft, id: VmId, last: Option<H
     draft.put(instance);
 }
 
-/// Moves those instances off unreachable hosts, and rechecks the VMs that have none.
+/// Moves the cleanup instances, which only remove disks, off unreachable hosts, and rechecks the VMs that have none.
 pub(crate) fn recheck_cleanups(draft: &mut Draft) {
     if draft.state().has(Feature::UnifiedRemoval) {
         return;

@@ -39,7 +39,8 @@ pub(crate) fn reconcile(draft: &mut Draft, id: VmId) {
     let state = draft.state();
     let Some(vm) = state.vms.get(&id).filter(|vm| vm.has_disk_changes()).cloned() else { return };
     let instance = state.instance_of(id).cloned();
-    // A powered-off host holds no disk open, and cannot report that itself.
+    // Evidence stronger than `Guard` means that the host is powered off. It then holds no disk open, and cannot report
+    // that itself.
     let host = instance.as_ref().and_then(|instance| state.hosts.get(&instance.host));
     let is_off = host.is_some_and(|host| host.ended() > Some(Evidence::Guard));
     let released = match &instance {

@@ -101,7 +101,8 @@ fn reallocate(draft: &mut Draft, owner: DiskOwner) {
     }
 }
 
-/// Sends the new locations to the host of the VM that uses the disks, and fences orders that name the old ones.
+/// Sends the new locations to the host of the VM that uses the disks. The instance gets a new fence, so that delayed
+/// driver calls with the old locations are refused.
 fn notify_host(draft: &mut Draft, row: &dyn OwnsDisks) {
     if let Some(vm) = row.used_by() {
         draft.add_effect(Effect::Reconfigure(vm, None));

@@ -82,7 +82,8 @@ impl Host {
     }
 }
 
-/// Why a VM cannot move from one host to another, worded to follow a count of hosts.
+/// Returns why a VM cannot migrate from one host to another, as a phrase for a placement summary such as "3 unable to
+/// migrate VMs".
 #[must_use]
 pub fn missing_migration(from: &Host, to: &Host) -> Option<String> {
     if from.driver != to.driver {

@@ -23,13 +23,13 @@ pub enum HostCommand {
     Grant(Box<Grant>),
     /// Renews the leases of these hosts. The fences prove that the node still holds them.
     Renew(Vec<(HostId, Fence)>),
-    /// Announces that the node of these hosts is about to stop and will return. Until then, missing renewals do not
-    /// make the hosts lost.
+    /// Announces an absence: the node of these hosts is about to stop and will return. Until then, missing renewals do
+    /// not make the hosts lost.
     Away {
         /// The hosts, with the fences of their leases.
         hosts: Vec<(HostId, Fence)>,
-        /// The longest absence, milliseconds. The leases are extended by this much, and no guard was given a later
-        /// deadline.
+        /// The longest absence, milliseconds. The leases are extended by this much. No guard (the process that ends
+        /// guests when a lease expires) was given a later deadline.
         for_ms: u64,
         /// Whether their machine is shutting down, and their guests with it.
         #[serde(default)]
@@ -76,7 +76,7 @@ pub enum HostCommand {
         host: HostId,
         /// The lease's fence.
         fence: Fence,
-        /// Only the file systems whose usage has changed by at least a step.
+        /// Only the file systems whose size has changed, or whose free space has changed by at least 2 % of it.
         space: DiskUsage,
     },
     /// The lease holder's report of the CPU models that a host offers to guests.

@@ -93,8 +93,8 @@ fn grant_lease(draft: &mut Draft, grant: Grant) -> Result<(), Rejected> {
         return Err(Rejected::name_taken("a host named", &grant.name));
     }
     if old.is_none() {
-        // A grant without capacity is for a zone. A zone that was deleted with its provider must not be recreated as a
-        // machine.
+        // A grant without capacity is for a provider's zone, which is stored as a host. A zone that was deleted with
+        // its provider must not be recreated as a machine.
         if state.has(Feature::Renting) && grant.capacity == Capacity::default() {
             return Err(Rejected::not_found(Host::KIND, grant.host));
         }

@@ -1,8 +1,8 @@
 //! Fencing: decides whether the guests of an unreachable host are known to have ended.
 //!
 //! Being unreachable proves nothing, because a partitioned host keeps running. Only [`Evidence`] proves that guests
-//! have ended, and its kinds differ in scope: a guard ends only the guests that may fail over, while a powered-off
-//! machine runs no guests at all.
+//! have ended, and its kinds differ in scope. The guard, a process on the host that kills guests when the lease is not
+//! renewed, ends only the guests that may fail over. A powered-off machine runs no guests at all.
 
 use serde::{Deserialize, Serialize};
 
@@ -49,7 +49,8 @@ impl Fencing {
     }
 }
 
-/// Proof that guests of a lost host have ended.
+/// Proof that guests of a lost host have ended, weakest first. Code relies on the order: anything above `Guard` means
+/// that the machine is powered off.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[derive(strum::IntoStaticStr)]

@@ -1,4 +1,5 @@
-//! Host leases. While a node holds a host's lease, no other node acts on the host's instances.
+//! Host leases. While a node holds a host's lease, no other node acts on the host's instances. The guard, a process on
+//! the host, kills the guests that may fail over before the lease expires.
 //!
 //! Leases are stored outside the host rows, so that the renewal every second neither writes a row nor wakes a watcher.
 //!
@@ -23,7 +24,7 @@ use crate::{
     rejected::{Reason, Rejected, Violation},
 };
 
-/// A node's time-limited ownership of a host. Times are lease time, milliseconds.
+/// A node's time-limited ownership of a host. Times are lease time (the cluster's clock), milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Lease {
@@ -190,7 +191,7 @@ fn extend(
             }
         }
     }
-    // The response is part of the history that nodes compare, and protocol 4 has none.
+    // The response is part of the history hash that nodes compare, so under protocol 4 it must stay empty.
     if !others.is_empty() && draft.state().has(Feature::RenewalResponses) {
         draft.reply_object(NOT_EXTENDED, others);
     }

@@ -1,4 +1,5 @@
-//! The fields of a host that is one of the cluster's own machines. Zones have none of them.
+//! The fields of a host that is one of the cluster's own machines. Providers' zones, which are stored as hosts too,
+//! have none of them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -93,7 +94,7 @@ impl Host {
         self.machine().and_then(|machine| machine.ended)
     }
 
-    /// Whether it is marked as overbooked; see [`Machine::overcommitted`].
+    /// Whether it is marked as overcommitted; see [`Machine::overcommitted`].
     #[must_use]
     pub fn overcommitted(&self) -> bool {
         self.machine().is_some_and(|machine| machine.overcommitted)

@@ -1,8 +1,8 @@
 //! The status of a host, and the consequences of an expired lease.
 //!
-//! | | a machine | a zone |
+//! | | a machine | a provider's zone, stored as a host |
 //! |---|---|---|
-//! | becomes | lost | unattended |
+//! | becomes | `Lost` | `Unattended` |
 //! | its guests | may still run, until there is [`Evidence`](super::Evidence) | keep running: they never ran on the node |
 //! | its VMs | are unknown; may fail over | keep their last observed state |
 //! | new VMs | are not placed there | may be placed there, and wait |

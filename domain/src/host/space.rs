@@ -1,7 +1,8 @@
 //! The usage of the file systems that hold disks, as hosts report it.
 //!
-//! A host reports only changes of at least one step, so an idle cluster writes nothing to the log. Many hosts see the
-//! same pool. The latest report counts, and the other hosts do not report while they see the same usage.
+//! A host reports only changes of at least one step, 2 % of the size, so an idle cluster writes nothing to the log.
+//! Many hosts see the same pool. The latest report counts, and the other hosts do not report while they see the same
+//! usage.
 
 use std::{collections::BTreeMap, sync::Arc};
 

@@ -1,4 +1,5 @@
-//! The fields of a host that is a provider's zone, in which machines are rented.
+//! Providers' zones, in which machines are rented. A zone is stored as a [`Host`], so placement, leases and drivers
+//! treat it like one of the cluster's own machines.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -31,7 +32,7 @@ pub struct Zone {
     /// The number of foreign machines that its driver found. The cluster never touches them.
     #[serde(default)]
     pub foreign: u32,
-    /// The machine types that the provider recently refused.
+    /// The back-offs of the machine types that the provider recently refused. Placement skips these types.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub closed: BTreeMap<String, Backoff>,
 }
@@ -40,7 +41,7 @@ pub struct Zone {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Backoff {
-    /// Earliest retry: lease time, milliseconds.
+    /// Earliest retry: lease time (the cluster's clock), milliseconds.
     pub until_ms: u64,
     /// The number of consecutive refusals.
     pub times: u32,
@@ -49,7 +50,7 @@ pub struct Backoff {
     pub why: String,
 }
 
-/// The key in [`Zone::closed`] that closes every machine type.
+/// The key in [`Zone::closed`] whose back-off applies to every machine type.
 const ALL_TYPES: &str = "all types";
 
 /// The cause of a provider's refusal, if it is not the machine type. Since protocol 6.
@@ -79,7 +80,7 @@ impl Zone {
         entries.any(|closed| now_ms < closed.until_ms)
     }
 
-    /// The provider's reason for the machine type that stays closed longest, if one is closed.
+    /// The provider's reason for the back-off that ends last, if any is in effect.
     #[must_use]
     pub fn refusal(&self, now_ms: u64) -> Option<&str> {
         let closed = self.closed.values().filter(|it| now_ms < it.until_ms && !it.why.is_empty());
@@ -161,7 +162,7 @@ pub(crate) fn remove_zones(draft: &mut Draft, zones: Vec<HostId>) {
     }
 }
 
-/// Closes a machine type that the provider refused, with exponential back-off.
+/// Starts or lengthens the exponential back-off of a machine type that the provider refused.
 pub(crate) fn back_off(draft: &mut Draft, id: HostId, refusal: Refusal) {
     let Some(host) = draft.state().hosts.get(&id) else { return };
     let (mut host, now_ms) = (Host::clone(host), draft.state().now_ms);
@@ -185,7 +186,7 @@ pub(crate) fn back_off(draft: &mut Draft, id: HostId, refusal: Refusal) {
     draft.put(host);
 }
 
-/// Opens all machine types in a provider's zones.
+/// Ends the back-offs of all machine types in a provider's zones.
 pub(crate) fn clear_backoffs(draft: &mut Draft, provider: ProviderId) {
     if !draft.state().has(Feature::ReopenZones) {
         return;

@@ -1,8 +1,8 @@
 //! The size of an image's disk. It is allocated on the host for each VM that does not set a root disk size.
 //!
 //! Images of protocol 4 have no size, so a node that has the file measures it. The image's VMs already have their disks
-//! by then, so the size is allocated on their current hosts even if that overbooks them. Existing VMs can still run and
-//! restart, but an overbooked host gets no new ones.
+//! by then, so the size is allocated on their current hosts even if that overcommits them. Existing VMs can still run
+//! and restart, but an overcommitted host gets no new ones.
 
 use std::sync::Arc;
 

@@ -15,7 +15,7 @@ use crate::{
 pub enum Action {
     /// Nothing to do.
     Idle,
-    /// Nothing to do before this lease time, milliseconds.
+    /// Nothing to do before this lease time (the cluster's clock), milliseconds.
     Wait(u64),
     /// Create the instance's disks and definition.
     Prepare,
@@ -248,7 +248,7 @@ fn stopping_since_ms(vm: &Vm) -> u64 {
     vm.desired_since_ms.max(vm.stopping_since_ms)
 }
 
-/// Whether a failover under protocol 4, which did not set `keeps`, left this instance behind. The instances that a
+/// Whether a failover under protocol 4, which did not set `keep_disks`, left this instance behind. The instances that a
 /// migration leaves have other phases.
 fn was_left_behind(vm: &Vm, instance: &Instance) -> bool {
     instance.role == Role::Retiring

@@ -11,8 +11,8 @@ use crate::{
     reconcile::Effect,
 };
 
-/// Handles a report about an instance that is, or was, one of a pair. Returns false if the report needs the ordinary
-/// handling.
+/// Handles a report about the source or target of a migration, current or past. Returns false if the report needs the
+/// normal handling in `report.rs`.
 pub(super) fn record(draft: &mut Draft, old: &Instance, report: &Report) -> bool {
     match old.role {
         Role::Incoming => record_target(draft, old, report),

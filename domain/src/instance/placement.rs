@@ -124,7 +124,8 @@ pub(crate) fn adopt(draft: &mut Draft, row: Place, rental: Option<Arc<Rental>>) 
 }
 
 /// Allocates host capacity for the spec of a VM's next start. If the VM may no longer fail over, also clears `guarded`
-/// at once: the host may have restarted the guest unguarded without having reported it yet.
+/// at once: the host may have restarted the guest outside its guard (the self-fencing process) without having reported
+/// it yet.
 pub(crate) fn allocate(draft: &mut Draft, id: VmId) {
     let state = draft.state();
     let (Some(vm), Some(instance)) = (state.vms.get(&id), state.instance_of(id)) else { return };
@@ -135,7 +136,7 @@ pub(crate) fn allocate(draft: &mut Draft, id: VmId) {
     let rental = next_rental(state, vm, instance).unwrap_or_else(|_| instance.rental.clone());
     let mut instance = Instance { allocated, guarded, rental, ..Instance::clone(instance) };
     if instance.machine.is_some() && instance.phase == Phase::Running {
-        // The message was about the size that the provider refused.
+        // Clear the failure: it was about the previous size, which the provider refused.
         instance.failure = None;
     }
     draft.put(instance);

@@ -10,7 +10,8 @@ pub(crate) enum Proof {
     Absent,
     /// No driver has created it.
     NeverCreated,
-    /// The instance's host is lost. If the host returns, it finds the instance as a stray.
+    /// The instance's host is lost. If the host returns, it finds the instance as a stray: one that the state does not
+    /// place there.
     HostLost,
     /// The VM's guest was found on another host.
     FoundElsewhere,
@@ -18,7 +19,8 @@ pub(crate) enum Proof {
     ProviderDeleted,
 }
 
-/// Deletes the row. A rented machine costs money until it is released, so only its driver or an admin can end its row.
+/// Deletes the row. A rented machine costs money until it is released, so its row may be deleted only after its
+/// driver's report or by an admin.
 pub(crate) fn remove(draft: &mut Draft, id: InstanceId, proof: Proof) {
     debug_assert!(
         matches!(proof, Proof::Absent | Proof::ProviderDeleted)

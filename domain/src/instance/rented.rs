@@ -81,7 +81,8 @@ pub(super) fn handle_missing_machine(
     true
 }
 
-/// Stops counting a machine that is missing. The next start chooses a new machine, if that is still allowed.
+/// Removes the rental of a missing machine, so that it no longer counts against spending limits. The next start chooses
+/// a new machine, if that is still allowed.
 pub(super) fn mark_machine_missing(state: &State, instance: &mut Instance) {
     let rental = instance.rental.take();
     if state.has(Feature::MachineRecords) {
@@ -168,7 +169,7 @@ pub(crate) fn ensure_stoppable(state: &State, vm: &Vm) -> Result<(), Rejected> {
 /// VM's size or `rent` has changed.
 ///
 /// # Errors
-/// If no machine is suitable. The message is worded to follow a count of hosts.
+/// If no machine is suitable. The message is a phrase for a placement summary: "3 without known prices".
 pub(crate) fn next_rental(
     state: &State,
     vm: &Vm,

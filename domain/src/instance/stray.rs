@@ -16,7 +16,7 @@ use crate::{
 /// A host's action on a stray.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StrayAction {
-    /// Leave it is: it may be all that is left of its VM.
+    /// Leave it as it is: it may be all that is left of its VM.
     Keep,
     /// Propose [`StrayReport`], which makes it the VM's instance.
     Claim,
@@ -128,7 +128,7 @@ pub(super) fn claim(draft: &mut Draft, node: NodeId, report: StrayReport) {
         starts: report.starts,
         ended: None,
         failure: None,
-        // The host's next report shows whether its guard knows the guest.
+        // The host's next report shows whether its guard (the self-fencing process) covers the guest.
         guarded: false,
         addresses: Vec::new(),
         ..Instance::clone(&old)

@@ -2,7 +2,7 @@
 //!
 //! This needs no evidence that a guest has ended. A node starts a guest only when the log has its instance as prepared.
 //! If the row has not changed since the placement, no node has seen that, and once the row is deleted none will. The
-//! host may still create the disks; it sets them aside when it returns.
+//! host may still create the disks; it keeps them as orphaned disks when it returns.
 
 use super::{Instance, Phase, Proof, Role};
 use crate::{Draft, Feature, State, id::HostId, operation::Kind};
@@ -10,7 +10,7 @@ use crate::{Draft, Feature, State, id::HostId, operation::Kind};
 /// Deletes the instances on a lost machine that have never run and can be created elsewhere.
 pub(crate) fn withdraw_unprepared(draft: &mut Draft, host: HostId) {
     let state = draft.state();
-    // In a zone, the first call to the provider starts the machine.
+    // Skip providers' zones: there the first call to the provider already starts the machine.
     if !state.has(Feature::WithdrawUnprepared)
         || state.hosts.get(&host).is_none_or(|host| host.machine().is_none())
     {

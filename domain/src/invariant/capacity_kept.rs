@@ -1,5 +1,5 @@
 //! A host's allocated capacity is the sum over its instances and volumes. Each instance's allocation covers its spec.
-//! No host is overbooked, unless it is marked as having shrunk since the allocation.
+//! No host is overcommitted, unless it is marked so, for example because it returned with less capacity.
 
 use std::collections::BTreeMap;
 

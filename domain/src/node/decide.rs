@@ -14,7 +14,7 @@ use crate::{
     token,
 };
 
-/// Maximum number of undriven hosts recorded for one node.
+/// Maximum number of hosts recorded for one node as configured but refused.
 const REFUSED_HOSTS_MAX: usize = 16;
 /// Maximum length of the reason recorded for each of them.
 const REASON_BYTES_MAX: usize = 512;
@@ -138,7 +138,7 @@ fn remove(draft: &mut Draft, id: NodeId) -> Result<(), Rejected> {
     if state.nodes.len() == 1 {
         return Err(Rejected::new(Reason::LastVoter, "the last node cannot be removed"));
     }
-    // Another node takes over the zones that it drives.
+    // Providers' zones, which are stored as hosts, do not block the removal: another node takes them over.
     let hosts = state.hosts.values().filter(|host| host.node == id && host.zone().is_none());
     let hosts: Vec<_> = hosts.map(|host| host.id).collect();
     let instances: usize = hosts.iter().map(|host| state.instances_on(*host).count()).sum();

@@ -32,13 +32,13 @@ use crate::{
     vm::Vm,
 };
 
-/// The workers of a class that has grown beyond its minimum.
+/// The number of workers of a class that was scaled up beyond its minimum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ScaledWorkers {
-    /// How many there are.
+    /// The current number of workers.
     pub workers: u64,
-    /// Next check for shrinking: lease time, milliseconds.
+    /// Next check for shrinking: lease time (the cluster's clock), milliseconds.
     #[serde(rename = "look_ms")]
     pub recheck_ms: u64,
 }
@@ -297,7 +297,7 @@ pub(crate) fn update_readiness(draft: &mut Draft, vm: VmId) {
     let secondary = operation.kind == Kind::Delete && is_reachable(state.secondary_of(vm));
     let instance = state.instance_of(vm);
     let ready = secondary || is_reachable(instance);
-    // Even if the machine has ended: the call still goes to the provider.
+    // Decide by the host, not the rental: even if the machine has ended, the call still goes to the provider.
     let host = instance.and_then(|instance| state.hosts.get(&instance.host));
     let rented = host.is_some_and(|host| host.zone().is_some());
     let mut next = Operation { ready, rented, ..Operation::clone(&operation) };

@@ -39,7 +39,7 @@ impl Offers {
     }
 }
 
-/// The offers of `project` that restrict the command's author. `None`: unrestricted.
+/// The infrastructure that is offered to `project`, if the command's author is restricted to it. `None`: unrestricted.
 pub(crate) fn offers<'a>(draft: &'a Draft, project: &Name) -> Result<Option<&'a Offers>, Rejected> {
     let state = draft.state();
     let row = state.projects.get(project);

@@ -24,7 +24,7 @@ use crate::{
 /// A change that a handler requests in other rows, with the data needed to apply it.
 #[derive(Clone, Debug)]
 pub(crate) enum Effect {
-    /// Lease time has passed.
+    /// The leader's periodic tick: leases and deadlines may have expired.
     Tick,
     /// Protocol 6 has come into force.
     UpgradeDisks,

@@ -1,4 +1,4 @@
-//! The machine that a VM gets in a zone.
+//! Chooses the machine type for a VM in a provider's zone. The zone is stored as a host.
 
 use super::{Allowance, Rent, Rental, Spend, Spot, backoff_key, per_hour};
 use crate::{
@@ -18,7 +18,7 @@ struct Constraints<'a> {
     provider: &'a Provider,
     currency: &'a Currency,
     allowance: Allowance,
-    /// Current spending at the provider by the project, and below in total, without this VM.
+    /// The project's current spending at the provider, without this VM. The next field has the same for all projects.
     project: Spend,
     all: Spend,
     /// The minimum disk size of a type, MiB: the disk of the VM's machine cannot shrink.
@@ -30,7 +30,7 @@ impl State {
     /// The machine that `vm` would get in a zone: the cheapest that is large enough and allowed.
     ///
     /// # Errors
-    /// If there is none. The reason is worded to follow a count of hosts, as in "3 without known prices".
+    /// If there is none. The reason is a phrase for a placement summary, such as "3 without known prices".
     pub fn rental(&self, vm: &Vm, host: &Host) -> Result<Rental, String> {
         let zone = host.zone().ok_or("not rented")?;
         let rent = vm.spec.rent.as_ref();

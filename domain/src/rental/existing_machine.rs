@@ -34,7 +34,7 @@ impl State {
     /// Builds the rental for an existing machine that `vm` adopts. The usual spending limits apply.
     ///
     /// # Errors
-    /// If the VM may not have the machine. The reason is worded to follow a count of hosts.
+    /// If the VM may not have the machine. The reason is a phrase for a placement summary: "3 without known prices".
     pub(crate) fn rental_for_adoption(
         &self,
         vm: &Vm,

@@ -9,9 +9,10 @@ use crate::{Fence, State, host::Host, instance::Instance, vm::Vm};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct MachineRecord {
-    /// The provider's id. A driver asks for it before it reports the machine as missing: listings can be incomplete.
+    /// The provider's id for the machine. A driver looks it up before it reports the machine as missing, because
+    /// listings can be incomplete.
     pub id: String,
-    /// The entry in the machine's key, as in [`Rental::since`].
+    /// The revision in the machine's idempotency key, as in [`Rental::since`].
     pub since: Fence,
     /// The machine's current type. It differs from [`Rental::machine`] while a resize is pending.
     pub machine: String,

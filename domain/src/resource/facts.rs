@@ -1,4 +1,5 @@
-//! The facts that are checked before a command is proposed or decided.
+//! A command's metadata: the access that it needs, whether it adds data, and its oldest protocol. It is checked before
+//! the command is proposed or decided.
 
 use crate::{
     Feature,
@@ -11,7 +12,8 @@ use crate::{
 pub(crate) struct Facts {
     /// The right that the author needs.
     pub(crate) access: Access,
-    /// Whether the command is refused while a disk is full. Deletions, reports and time always pass.
+    /// Whether the command adds data, and so is refused while a node's data disk is full. Deletions, reports and ticks
+    /// always pass.
     pub(crate) grows: bool,
     /// The oldest protocol that knows the command and each of its fields.
     pub(crate) protocol: u32,

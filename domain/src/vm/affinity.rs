@@ -149,7 +149,8 @@ impl Affinity {
         self.forbidden.is_empty() && self.near.is_none()
     }
 
-    /// Why the VM may not be on a host, worded to follow a count of hosts.
+    /// Returns why the VM may not be on a host, as a phrase for a placement summary such as "3 excluded by affinity to
+    /// …".
     #[must_use]
     pub fn refusal(&self, host: &Host) -> Option<String> {
         if let Some((domain, other)) = self.forbidden.iter().find(|(domain, _)| domain.has(host)) {
@@ -194,7 +195,7 @@ fn locations<'a>(
     found
 }
 
-/// Why a host lacks a label that a VM requires, worded to follow a count of hosts.
+/// Returns the label that a host lacks, as a phrase for a placement summary such as "3 without label rack=a".
 #[must_use]
 pub fn missing_label(rules: &PlacementRules, host: &Host) -> Option<String> {
     let wanted = rules.host_labels.iter();

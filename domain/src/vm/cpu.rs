@@ -33,8 +33,8 @@ impl Cpus {
     }
 }
 
-/// Why a host lacks the CPU or other hardware for this spec, worded to follow a count of hosts. `from` is the source
-/// host if the guest is migrated with its memory.
+/// Returns the CPU or other hardware that a host lacks for this spec, as a phrase for a placement summary such as "3
+/// without CPU x86-64-v3". `from` is the source host if the guest is migrated with its memory.
 #[must_use]
 pub fn missing_cpu(spec: &VmSpec, from: Option<&Host>, host: &Host) -> Option<String> {
     if let Some(reason) = missing_hardware(spec, host) {

@@ -171,7 +171,7 @@ pub(crate) fn existing(draft: &Draft, id: VmId, etag: Option<Revision>) -> Resul
     Ok(Vm::clone(vm))
 }
 
-/// Refuses while an operation is under way.
+/// Refuses while the VM has an unfinished operation.
 pub(crate) fn ensure_idle(vm: &Vm) -> Result<(), Rejected> {
     let Some(operation) = vm.operation else { return Ok(()) };
     let message =

@@ -1,7 +1,7 @@
 //! The deletion of a VM. Its row stays until no instance and none of its disk files are left.
 //!
 //! ```text
-//!  may_delete ─► deleting ─► instances released ─► files in pools removed ─► row deleted, with its snapshots
+//!  ensure_deletable ─► deleting ─► instances released ─► files in pools removed ─► row deleted, with its snapshots
 //! ```
 
 use std::sync::Arc;
@@ -73,7 +73,7 @@ pub(crate) fn continue_deletion(draft: &mut Draft, id: VmId) {
     operation::vm_deleted(draft, id, vm.operation);
 }
 
-/// Forgets the instances on machines that are powered off. No node can release them.
+/// Deletes the rows of instances on machines that are known to be powered off, because no node can release them.
 fn forget_powered_off(draft: &mut Draft, id: VmId) {
     let state = draft.state();
     let is_off = |instance: &&Arc<Instance>| {

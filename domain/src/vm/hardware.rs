@@ -46,7 +46,8 @@ pub(super) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 
-/// Why a host lacks the firmware or TPM for this spec, worded to follow a count of hosts.
+/// Returns the firmware or TPM that a host lacks for this spec, as a phrase for a placement summary such as "3 without
+/// UEFI firmware".
 pub(super) fn missing_hardware(spec: &VmSpec, host: &Host) -> Option<String> {
     let needs = [
         (spec.firmware != Firmware::Bios, Capability::Uefi, "without UEFI firmware (package ovmf)"),

@@ -37,7 +37,8 @@ pub const FIELDS: &[(&str, TakesEffect, Differs)] = &[
     ("user_data", TakesEffect::Never, |a, b| a.user_data != b.user_data),
     ("network_config", TakesEffect::Never, |a, b| a.network_config != b.network_config),
     ("run_policy", TakesEffect::Live, |a, b| a.run_policy != b.run_policy),
-    // The guard keeps the failover mode with which the guest was started.
+    // The host's guard, which kills guests when the lease expires, keeps the failover mode with which the guest was
+    // started.
     ("failover", TakesEffect::NextStart, |a, b| a.failover != b.failover),
     ("failover_priority", TakesEffect::Live, |a, b| a.failover_priority != b.failover_priority),
     ("failover_after", TakesEffect::Live, |a, b| a.failover_after != b.failover_after),
