@@ -4,7 +4,7 @@
 use crate::{State, limit};
 
 impl State {
-    /// The wall time for an entry at `at_ms` on the cluster's clock (lease time), given the leader's own clock `own_ms`.
+    /// The wall time for an entry at `at_ms` on the cluster's clock, given the leader's own clock `own_ms`.
     #[must_use]
     pub fn wall_ms(&self, at_ms: u64, own_ms: u64) -> u64 {
         let conditions = self.nodes.keys().filter_map(|node| self.condition_of(*node));
