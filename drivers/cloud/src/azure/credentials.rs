@@ -112,7 +112,7 @@ mod tests {
         check(r#"{"appId": "hidden", "tenant": "t"}"#, "", "password is missing");
         let with =
             |field: &str| format!(r#"{{"appId": "a", "password": "p", "tenant": "t", {field}}}"#);
-        check(&with(r#""resourceGroup": "hidden?""#), "", "resourceGroup has characters");
+        check(&with(r#""resourceGroup": "hidden?""#), "", "resourceGroup has invalid characters");
         check(&with(r#""subnetId": "hidden""#), "", "subnetId must be the whole id");
     }
 }

@@ -78,7 +78,7 @@ mod tests {
         check(json!({ "universe_domain": null }), Ok("shop-1"));
         check(json!({ "universe_domain": "hunter2.example" }), Err("universe_domain must be"));
         check(json!({ "type": "authorized_user" }), Err("JSON key for a service account"));
-        check(json!({ "project_id": "../hunter2" }), Err("project_id has characters"));
+        check(json!({ "project_id": "../hunter2" }), Err("project_id has invalid characters"));
         check(json!({ "client_email": null }), Err("client_email is missing"));
         check(json!({ "private_key": "hunter2" }), Err("private_key is damaged"));
         for other in ["", "hunter2", "[\"hunter2\"]"] {
