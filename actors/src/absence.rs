@@ -16,12 +16,12 @@ use domain::{
     envelope::Command,
     host::{HostCommand, is_extended},
     id::{HostId, VmId},
-    instance::Observed,
+    instance::ObservedState,
     limit,
     setting::Key,
 };
 use drivers::DriverError;
-use guard::{Renewal, deadline, lease_for, since_boot};
+use guard::{Renewal, deadline, since_boot, ttl_for};
 use raft_store::Store;
 use tokio::{sync::Semaphore, task::JoinSet, time::Instant};
 
@@ -60,12 +60,12 @@ const SHUTDOWN_INTERVAL: Duration = Duration::from_secs(1);
 /// Announces the absence, and shuts guests down if the machine does. Call it after the actors have stopped: nothing
 /// else on this node may renew a lease or act on a guest meanwhile.
 pub async fn announce_absence(store: &Store, hosts: &[Arc<LocalHost>], reason: StopReason) {
-    let held = host_guard::renewable(store, hosts);
-    for rows in held.chunks(limit::BATCH_MAX) {
-        announce(store, rows, reason).await;
+    let held_leases = host_guard::renewable_leases(store, hosts);
+    for leases in held_leases.chunks(limit::BATCH_MAX) {
+        announce(store, leases, reason).await;
     }
     if reason == StopReason::Machine {
-        let shutdowns = held.iter().map(|(local, (_, lease))| {
+        let shutdowns = held_leases.iter().map(|(local, (_, lease))| {
             let (local, lease, view) = (local.clone(), *lease, store.view());
             async move { shut_down(&view.state, &local, lease).await }
         });
@@ -73,7 +73,7 @@ pub async fn announce_absence(store: &Store, hosts: &[Arc<LocalHost>], reason: S
     }
 }
 
-async fn announce(store: &Store, rows: &[(Arc<LocalHost>, (HostId, Fence))], reason: StopReason) {
+async fn announce(store: &Store, leases: &[(Arc<LocalHost>, (HostId, Fence))], reason: StopReason) {
     let (has_absences, duration) = {
         let state = &store.view().state;
         (
@@ -81,9 +81,9 @@ async fn announce(store: &Store, rows: &[(Arc<LocalHost>, (HostId, Fence))], rea
             Duration::from_millis(state.setting(reason.absence_setting())),
         )
     };
-    let ttl = lease_for(duration);
+    let ttl = ttl_for(duration);
     let away = HostCommand::Away {
-        hosts: rows.iter().map(|(_, row)| *row).collect(),
+        hosts: leases.iter().map(|(_, row)| *row).collect(),
         for_ms: u64::try_from(ttl.as_millis()).unwrap_or(u64::MAX),
         with_guests: reason == StopReason::Machine,
     };
@@ -99,7 +99,7 @@ async fn announce(store: &Store, rows: &[(Arc<LocalHost>, (HostId, Fence))], rea
         false => Err("the cluster's protocol does not support absences".to_owned()),
     };
     let mut tasks = JoinSet::new();
-    for (local, (host, lease)) in rows {
+    for (local, (host, lease)) in leases {
         let is_extended = match &result {
             Ok(outcome) if is_extended(outcome, *host) => Ok(()),
             Ok(_) => Err("this node does not hold the lease".to_owned()),
@@ -117,7 +117,7 @@ async fn announce(store: &Store, rows: &[(Arc<LocalHost>, (HostId, Fence))], rea
                     let for_s = duration.as_secs();
                     tracing::info!(host = %local.name, for_s, "the host's lease was extended for the time this node is stopped");
                 }
-                Err(reason) => warn(&local, &reason),
+                Err(reason) => warn_not_extended(&local, &reason),
             }
         });
     }
@@ -128,7 +128,7 @@ async fn send_to_guard(local: &LocalHost, renewal: Renewal) -> Result<(), String
     let Some(guard) = &local.guard else { return Ok(()) };
     let mut failure = String::new();
     for _ in 0..ATTEMPTS {
-        match guard.hold(renewal).await {
+        match guard.renew(renewal).await {
             Ok(_) => {
                 local.set_guard_deadline(Some(deadline(renewal.requested_at, renewal.ttl)));
                 return Ok(());
@@ -140,7 +140,7 @@ async fn send_to_guard(local: &LocalHost, renewal: Renewal) -> Result<(), String
 }
 
 /// Warns that a host's lease was not extended, with the time left until its guard ends the guests.
-fn warn(local: &LocalHost, reason: &str) {
+fn warn_not_extended(local: &LocalHost, reason: &str) {
     match local.guard_time_left() {
         Some(left) => tracing::warn!(
             host = %local.name, why = reason, left_s = left.as_secs(),
@@ -210,15 +210,15 @@ impl Guest {
     async fn request_shutdown(&self) -> Result<bool, DriverError> {
         let (driver, vm, fence) = (&self.local.driver, self.vm, self.fence);
         match with_timeout(driver.observe(vm)).await?.observed {
-            Observed::Running => with_timeout(driver.shutdown(vm, fence)).await?,
+            ObservedState::Running => with_timeout(driver.shutdown(vm, fence)).await?,
             // A paused guest cannot react. Resume it so that it can shut down cleanly.
-            Observed::Paused => with_timeout(driver.resume(vm, fence, self.lease)).await?,
+            ObservedState::Paused => with_timeout(driver.resume(vm, fence, self.lease)).await?,
             // A guest that is migrating in must not run before the switch is committed.
-            Observed::Absent
-            | Observed::Ready
-            | Observed::Stopped(_)
-            | Observed::Incoming
-            | Observed::Arrived => {
+            ObservedState::Absent
+            | ObservedState::Ready
+            | ObservedState::Stopped(_)
+            | ObservedState::Incoming
+            | ObservedState::Arrived => {
                 return Ok(true);
             }
         }

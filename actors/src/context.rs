@@ -14,7 +14,7 @@ use raft_store::Store;
 
 use crate::{files::ImageFiles, monitor::Monitor};
 pub use local_host::{FormerGuard, LocalHost};
-pub(crate) use zones::Refusals;
+pub(crate) use zones::AuthFailures;
 pub use zones::{Clouds, LeaseRemaining, Zones};
 
 /// The store, hosts and configuration of one node.
@@ -28,9 +28,9 @@ pub struct NodeContext {
     /// The zones that this node drives.
     pub zones: Zones,
     /// Fencing agents for the hosts of any node.
-    pub agents: Arc<[FencingAgent]>,
+    pub fencing_agents: Arc<[FencingAgent]>,
     /// The receivers that this node notifies while it leads.
-    pub receivers: Arc<[Receiver]>,
+    pub receivers: Arc<[AlertReceiver]>,
     /// Returns the expiry of this node's certificate, Unix milliseconds. 0: unreadable.
     pub certificate_until_wall_ms: Arc<dyn Fn() -> u64 + Send + Sync>,
     /// The usage history of this node's hosts and their VMs.
@@ -44,7 +44,7 @@ pub struct NodeContext {
     /// The address that this node advertises to clients.
     pub api_address: String,
     /// The limit of concurrent actions on the instances of one host.
-    pub parallel: usize,
+    pub max_parallel_actions: usize,
 }
 
 impl NodeContext {
@@ -69,7 +69,7 @@ pub struct FencingAgent {
 
 /// A receiver of notifications about alerts.
 #[derive(Clone)]
-pub struct Receiver {
+pub struct AlertReceiver {
     /// Unique among the receivers in `cluster.toml`.
     pub name: Name,
     /// The format that it accepts.
@@ -77,9 +77,9 @@ pub struct Receiver {
     /// The base URL of an Alertmanager, or the full URL of a webhook.
     pub url: String,
     /// A token for the `Authorization` header.
-    pub bearer: Option<String>,
+    pub bearer_token: Option<String>,
     /// Trusted certificates, PEM. Default: those of the machine.
-    pub authority: Option<String>,
+    pub ca_pem: Option<String>,
     /// Alerts below this severity are not sent.
     pub min_severity: Severity,
 }

@@ -27,11 +27,11 @@ use tokio::io::AsyncWriteExt;
 use crate::disk;
 
 /// Longest wait for a download. After it the download continues in the background, and the caller retries.
-const TIMEOUT: Duration = Duration::from_secs(10);
+const FETCH_WAIT: Duration = Duration::from_secs(10);
 /// How long a file is kept that no image uses. Its image may be about to be created.
 const UNUSED_AFTER: Duration = Duration::from_secs(3_600);
 /// Extension of an incomplete file.
-const PARTIAL: &str = "tmp";
+const PARTIAL_EXTENSION: &str = "tmp";
 
 /// The image files on one node.
 pub struct ImageFiles {
@@ -39,7 +39,7 @@ pub struct ImageFiles {
     /// One lock per file, so that it is fetched only once.
     locks: Mutex<HashMap<Digest, Arc<tokio::sync::Mutex<()>>>>,
     /// Disk space reserved for the unwritten parts of all incoming files.
-    expected: Arc<AtomicU64>,
+    reserved_bytes: Arc<AtomicU64>,
 }
 
 impl ImageFiles {
@@ -51,12 +51,12 @@ impl ImageFiles {
         std::fs::create_dir_all(directory)?;
         for entry in std::fs::read_dir(directory)? {
             let path = entry?.path();
-            if path.extension().is_some_and(|extension| extension == PARTIAL) {
+            if path.extension().is_some_and(|extension| extension == PARTIAL_EXTENSION) {
                 std::fs::remove_file(path)?;
             }
         }
         let directory = directory.canonicalize()?;
-        Ok(ImageFiles { directory, locks: Mutex::default(), expected: Arc::default() })
+        Ok(ImageFiles { directory, locks: Mutex::default(), reserved_bytes: Arc::default() })
     }
 
     /// Returns a file's path if it exists, and touches it so that it is kept until its image is created.
@@ -86,14 +86,14 @@ impl ImageFiles {
     /// If it cannot be written.
     pub fn create_marker(&self, name: Digest) -> Result<(), DriverError> {
         let written = std::fs::File::create(self.directory.join(name.to_string()));
-        written.map(drop).map_err(|error| io(&error))
+        written.map(drop).map_err(|error| io_error(&error))
     }
 
     /// Returns the size of an image's disk, MiB, if it is not recorded yet and the file is on this node.
-    pub(crate) fn measure(&self, image: &Image) -> Option<u32> {
+    pub(crate) fn measure_disk_mib(&self, image: &Image) -> Option<u32> {
         let disk = image.disk().filter(|_| image.disk_mib == 0)?;
         // An invalid disk was uploaded before uploads were checked. Its VMs report the error.
-        content::check(disk.part, &self.head(disk.sha256)?, disk.size_bytes).ok()
+        content::check(disk.kind, &self.head(disk.sha256)?, disk.size_bytes).ok()
     }
 
     /// Starts writing a file. `file` is its expected SHA-256, if known.
@@ -105,23 +105,25 @@ impl ImageFiles {
         full_percent: u64,
         file: Option<Digest>,
         size_bytes: u64,
-    ) -> Result<Incoming, DriverError> {
+    ) -> Result<IncomingFile, DriverError> {
         let percent_max = u8::try_from(full_percent).unwrap_or(100);
-        let expected = self.expected.fetch_add(size_bytes, Ordering::SeqCst) + size_bytes;
-        let left = Reservation { bytes: size_bytes, expected: self.expected.clone() };
-        if !disk::has_free_space(&self.directory, expected, percent_max) {
+        let reserved_bytes =
+            self.reserved_bytes.fetch_add(size_bytes, Ordering::SeqCst) + size_bytes;
+        let remaining =
+            Reservation { bytes: size_bytes, reserved_bytes: self.reserved_bytes.clone() };
+        if !disk::has_free_space(&self.directory, reserved_bytes, percent_max) {
             let message = format!(
                 "another {size_bytes} bytes would fill the node's disk beyond {percent_max} %; delete \
                  images or VMs, or enlarge the disk"
             );
             return Err(DriverError::new(ErrorKind::Capacity, message));
         }
-        let name = format!("{}.{PARTIAL}", uuid::Uuid::new_v4().simple());
-        let partial = Partial(self.directory.join(name));
-        let writer = tokio::fs::File::create(&partial.0).await.map_err(|error| io(&error))?;
+        let name = format!("{}.{PARTIAL_EXTENSION}", uuid::Uuid::new_v4().simple());
+        let partial = PartialFile(self.directory.join(name));
+        let writer = tokio::fs::File::create(&partial.0).await.map_err(|error| io_error(&error))?;
         let directory = self.directory.clone();
-        let (hasher, unsynced) = (Default::default(), 0);
-        Ok(Incoming { file, left, directory, partial, writer, hasher, unsynced })
+        let (hasher, unsynced_bytes) = (Default::default(), 0);
+        Ok(IncomingFile { file, remaining, directory, partial, writer, hasher, unsynced_bytes })
     }
 
     /// Returns the paths of an image's files; `None` if any is missing.
@@ -147,7 +149,7 @@ impl ImageFiles {
             };
             let fetch_lock = self.fetch_lock(file.sha256).lock_owned();
             let fetch_lock =
-                tokio::time::timeout(TIMEOUT, fetch_lock).await.map_err(in_progress)?;
+                tokio::time::timeout(FETCH_WAIT, fetch_lock).await.map_err(in_progress)?;
             let (files, store) = (self.clone(), store.clone());
             let (image, file) = (image.clone(), file.clone());
             let fetching = tokio::spawn(async move {
@@ -157,7 +159,7 @@ impl ImageFiles {
                     None => files.fetch(&store, &image, &file).await,
                 }
             });
-            let fetched = tokio::time::timeout(TIMEOUT, fetching).await.map_err(in_progress)?;
+            let fetched = tokio::time::timeout(FETCH_WAIT, fetching).await.map_err(in_progress)?;
             fetched.map_err(|error| {
                 DriverError::new(ErrorKind::Transient, format!("the copy was interrupted: {error}"))
             })??;
@@ -194,7 +196,7 @@ impl ImageFiles {
             match copy(store, holder, file, &mut incoming).await {
                 Ok(()) => match incoming.finish().await {
                     Ok(_) => {
-                        tracing::info!(image = %image.name, part = file.part.as_str(), from = name, "copied an image file from another node");
+                        tracing::info!(image = %image.name, part = file.kind.as_str(), from = name, "copied an image file from another node");
                         return Ok(());
                     }
                     Err(error) => errors.push(format!("{name}: {}", error.message)),
@@ -203,7 +205,7 @@ impl ImageFiles {
             }
         }
         let message = match errors.as_slice() {
-            [] => format!("no node holds the {} of image {}", file.part.as_str(), image.name),
+            [] => format!("no node holds the {} of image {}", file.kind.as_str(), image.name),
             errors => format!("image {} cannot be fetched: {}", image.name, errors.join("; ")),
         };
         Err(DriverError::new(ErrorKind::Transient, message))
@@ -244,7 +246,7 @@ async fn copy(
     store: &Store,
     holder: domain::id::NodeId,
     file: &File,
-    incoming: &mut Incoming,
+    incoming: &mut IncomingFile,
 ) -> Result<(), String> {
     let fetch = store.fetch(holder, file.sha256).await?;
     let mut fetch = fetch.ok_or("it has no copy")?;
@@ -254,52 +256,52 @@ async fn copy(
     Ok(())
 }
 
-/// A file being written. It is deleted if this is dropped before [`Incoming::finish`].
-pub struct Incoming {
+/// A file being written. It is deleted if this is dropped before [`IncomingFile::finish`].
+pub struct IncomingFile {
     /// The expected SHA-256; `None` if it is not known in advance.
     file: Option<Digest>,
-    left: Reservation,
+    remaining: Reservation,
     directory: PathBuf,
-    partial: Partial,
+    partial: PartialFile,
     writer: tokio::fs::File,
     hasher: sha2::Sha256,
     /// Bytes written since the last sync.
-    unsynced: u64,
+    unsynced_bytes: u64,
 }
 
 /// The bytes of a file that are still to come. Disk space is reserved for them.
 struct Reservation {
     bytes: u64,
-    expected: Arc<AtomicU64>,
+    reserved_bytes: Arc<AtomicU64>,
 }
 
 impl Reservation {
     fn take(&mut self, bytes: u64) -> Option<()> {
         self.bytes = self.bytes.checked_sub(bytes)?;
-        self.expected.fetch_sub(bytes, Ordering::SeqCst);
+        self.reserved_bytes.fetch_sub(bytes, Ordering::SeqCst);
         Some(())
     }
 }
 
 impl Drop for Reservation {
     fn drop(&mut self) {
-        self.expected.fetch_sub(self.bytes, Ordering::SeqCst);
+        self.reserved_bytes.fetch_sub(self.bytes, Ordering::SeqCst);
     }
 }
 
-struct Partial(PathBuf);
+struct PartialFile(PathBuf);
 
-impl Drop for Partial {
+impl Drop for PartialFile {
     fn drop(&mut self) {
         let _ = std::fs::remove_file(&self.0);
     }
 }
 
-impl Incoming {
+impl IncomingFile {
     /// Bytes that are still to come.
     #[must_use]
-    pub const fn left(&self) -> u64 {
-        self.left.bytes
+    pub const fn remaining(&self) -> u64 {
+        self.remaining.bytes
     }
 
     /// Appends a chunk.
@@ -310,13 +312,13 @@ impl Incoming {
         // Sync as data arrives, so that the final sync does not take minutes.
         const SYNC_BYTES: u64 = 64 << 20;
         let count = chunk.len() as u64;
-        self.left.take(count).ok_or_else(|| invalid_file("is longer than announced"))?;
+        self.remaining.take(count).ok_or_else(|| invalid_file("is longer than announced"))?;
         self.hasher.update(chunk);
-        self.writer.write_all(chunk).await.map_err(|error| io(&error))?;
-        self.unsynced += count;
-        if self.unsynced > SYNC_BYTES {
-            self.unsynced = 0;
-            self.writer.sync_data().await.map_err(|error| io(&error))?;
+        self.writer.write_all(chunk).await.map_err(|error| io_error(&error))?;
+        self.unsynced_bytes += count;
+        if self.unsynced_bytes > SYNC_BYTES {
+            self.unsynced_bytes = 0;
+            self.writer.sync_data().await.map_err(|error| io_error(&error))?;
         }
         Ok(())
     }
@@ -326,8 +328,8 @@ impl Incoming {
     /// # Errors
     /// [`ErrorKind::Permanent`] if its size or hash is not as announced.
     pub async fn finish(mut self) -> Result<Digest, DriverError> {
-        if self.left.bytes > 0 {
-            return Err(invalid_file(&format!("ends {} bytes too early", self.left.bytes)));
+        if self.remaining.bytes > 0 {
+            return Err(invalid_file(&format!("ends {} bytes too early", self.remaining.bytes)));
         }
         let found = Digest::from_bytes(self.hasher.finalize().into());
         if let Some(file) = self.file.filter(|file| *file != found) {
@@ -338,11 +340,12 @@ impl Incoming {
         if touch(&path).is_ok() {
             return Ok(found);
         }
-        self.writer.flush().await.map_err(|error| io(&error))?;
-        self.writer.sync_all().await.map_err(|error| io(&error))?;
-        tokio::fs::rename(&self.partial.0, &path).await.map_err(|error| io(&error))?;
-        let directory = tokio::fs::File::open(&self.directory).await.map_err(|error| io(&error))?;
-        directory.sync_all().await.map_err(|error| io(&error))?;
+        self.writer.flush().await.map_err(|error| io_error(&error))?;
+        self.writer.sync_all().await.map_err(|error| io_error(&error))?;
+        tokio::fs::rename(&self.partial.0, &path).await.map_err(|error| io_error(&error))?;
+        let directory =
+            tokio::fs::File::open(&self.directory).await.map_err(|error| io_error(&error))?;
+        directory.sync_all().await.map_err(|error| io_error(&error))?;
         Ok(found)
     }
 }
@@ -351,6 +354,6 @@ fn invalid_file(what: &str) -> DriverError {
     DriverError::new(ErrorKind::Permanent, format!("the file {what}"))
 }
 
-fn io(error: &std::io::Error) -> DriverError {
+fn io_error(error: &std::io::Error) -> DriverError {
     DriverError::new(ErrorKind::Transient, format!("cannot access the node's image files: {error}"))
 }

@@ -45,11 +45,11 @@ use crate::{
     injected_panic,
     metrics::{self, Wake},
     reporter::Reporter,
-    supervision::{self, ended},
+    supervision::{self, child_exit},
 };
 use claim::Claim;
 pub(crate) use instance::with_timeout;
-use instance::{HostContext, InstanceActor, Task};
+use instance::{HostContext, InstanceActor, InstanceTask};
 use probe::{Probe, ProbeActor};
 use shutdown_grace::ShutdownGrace;
 use timed_waits::TimedWaits;
@@ -57,15 +57,15 @@ use volumes::VolumeTasks;
 use work_queue::WorkQueue;
 
 /// Polling interval for work whose completion sends no event.
-const INTERVAL: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// Least time between two passes. The first of many changes is handled at once, the rest as a batch.
-const MIN_INTERVAL: Duration = Duration::from_millis(25);
+const MIN_PASS_INTERVAL: Duration = Duration::from_millis(25);
 /// Interval between comparisons of all the driver's instances with the state.
 const SWEEP_INTERVAL: Duration = Duration::from_secs(10);
 /// Delay after an action has failed repeatedly.
 const RETRY_DELAY: Duration = Duration::from_secs(10);
 /// Delay after a provider has permanently refused to release a machine. An admin must act first.
-const RETRY_BLOCKED: Duration = Duration::from_secs(60);
+const BLOCKED_RETRY_DELAY: Duration = Duration::from_secs(60);
 /// Interval between shutdown requests to a guest.
 const SHUTDOWN_INTERVAL: Duration = Duration::from_secs(1);
 /// Polling interval for a machine that a provider is creating, changing or deleting.
@@ -81,35 +81,35 @@ pub(crate) struct HostActor {
 
 pub(crate) struct HostState {
     context: HostContext,
-    parallel: usize,
+    max_parallel: usize,
     /// The revision of the last pass. `None`: the next pass checks all instances.
-    seen: Option<Revision>,
+    last_revision: Option<Revision>,
     /// Instances to recheck, by time.
-    due: BTreeSet<(Instant, InstanceId)>,
+    recheck_at: BTreeSet<(Instant, InstanceId)>,
     waits: TimedWaits,
     /// Instances to check as soon as the limit of concurrent actions allows.
     ready: WorkQueue,
     /// The grace periods of guests that were asked to shut down.
     shutdown_grace: ShutdownGrace,
-    running: BTreeMap<InstanceId, ActorId>,
+    running_actions: BTreeMap<InstanceId, ActorId>,
     /// Running probes. `probed_at` has the time at which each was last started.
     probes: BTreeMap<OperationId, ActorId>,
     probed_at: BTreeMap<OperationId, Instant>,
-    changes: tokio::sync::broadcast::Receiver<VmId>,
-    stops: watch::Receiver<bool>,
+    driver_changes: tokio::sync::broadcast::Receiver<VmId>,
+    stopping: watch::Receiver<bool>,
     next_sweep: Instant,
     next_driver_check: Instant,
     /// Earliest time for the next report of disk usage.
     next_space_report: Instant,
     /// Whether this actor has verified that the disks on the host belong to it.
-    owned: bool,
+    owner_verified: bool,
     /// Number of orphans left untouched by the last sweep. An increase is logged.
     orphans_kept: usize,
     volumes: VolumeTasks,
     /// Rented machines without a VM, by orphan id, and since when every sweep has found them.
-    unwanted: BTreeMap<String, Instant>,
+    orphaned_since: BTreeMap<String, Instant>,
     /// Machines from before a restore that were seen stopped. Users may restart them; they are not shut down again.
-    ended: BTreeSet<String>,
+    stopped_orphans: BTreeSet<String>,
     claim: Claim,
     regrant: Option<regrant::Regrant>,
 }
@@ -121,33 +121,33 @@ impl HostActor {
         host: Arc<LocalHost>,
         provider: Option<Arc<Provider>>,
         reporter: Reporter,
-        stops: watch::Receiver<bool>,
+        stopping: watch::Receiver<bool>,
         supervisor: ActorCell,
     ) -> Result<ActorCell, String> {
-        let changes = host.driver.changes();
+        let driver_changes = host.driver.changes();
         let (store, images) = (context.store.clone(), context.images.clone());
-        let refusals = context.zones.refusals.clone();
+        let auth_failures = context.zones.auth_failures.clone();
         let state = HostState {
-            context: HostContext { store, host, reporter, images, provider, refusals },
-            changes,
-            stops,
-            parallel: context.parallel,
-            seen: None,
-            due: BTreeSet::new(),
+            context: HostContext { store, host, reporter, images, provider, auth_failures },
+            driver_changes,
+            stopping,
+            max_parallel: context.max_parallel_actions,
+            last_revision: None,
+            recheck_at: BTreeSet::new(),
             waits: TimedWaits::default(),
             ready: WorkQueue::default(),
             shutdown_grace: ShutdownGrace::default(),
-            running: BTreeMap::new(),
+            running_actions: BTreeMap::new(),
             probes: BTreeMap::new(),
             probed_at: BTreeMap::new(),
             next_sweep: Instant::now(),
             next_driver_check: Instant::now(),
             next_space_report: Instant::now(),
-            owned: false,
+            owner_verified: false,
             orphans_kept: 0,
             volumes: VolumeTasks::default(),
-            unwanted: BTreeMap::new(),
-            ended: BTreeSet::new(),
+            orphaned_since: BTreeMap::new(),
+            stopped_orphans: BTreeSet::new(),
             claim: Claim::default(),
             regrant: None,
         };
@@ -182,14 +182,14 @@ impl Actor for HostActor {
         injected_panic::may_panic();
         let mut views = state.context.store.views();
         let mut view = views.borrow().clone();
-        let seen = view.change_marker();
-        let mut may_act = state.hold_lease(&view.state).await;
-        if may_act && state.seen.is_none() {
+        let marker = view.change_marker();
+        let mut may_act = state.ensure_lease(&view.state).await;
+        if may_act && state.last_revision.is_none() {
             // After a restart this node's state may be stale, with a desired state that is long obsolete.
             match state.context.store.read(Consistency::Linearizable).await {
                 Ok(newest) => {
-                    may_act =
-                        state.hold_lease(&newest.state).await && state.regrant(&newest.state).await;
+                    may_act = state.ensure_lease(&newest.state).await
+                        && state.regrant(&newest.state).await;
                     view = newest;
                 }
                 Err(error) => {
@@ -208,15 +208,15 @@ impl Actor for HostActor {
         }
         let wake = state.next_wake(may_act);
         let changed = tokio::select! {
-            _ = tokio::time::timeout_at(wake, views.wait_for(|view| view.change_marker() != seen)) => None,
-            changed = state.changes.recv() => Some(changed),
+            _ = tokio::time::timeout_at(wake, views.wait_for(|view| view.change_marker() != marker)) => None,
+            changed = state.driver_changes.recv() => Some(changed),
             // Return, so that the actor can handle its stop message.
-            _ = state.stops.wait_for(|stops| *stops) => None,
+            _ = state.stopping.wait_for(|stopping| *stopping) => None,
         };
         if let Some(changed) = changed {
             state.on_driver_change(&changed);
         }
-        tokio::time::sleep_until(started + MIN_INTERVAL).await;
+        tokio::time::sleep_until(started + MIN_PASS_INTERVAL).await;
         me.cast(Wake::now())?;
         Ok(())
     }
@@ -227,11 +227,11 @@ impl Actor for HostActor {
         event: SupervisionEvent,
         state: &mut HostState,
     ) -> Result<(), ActorProcessingErr> {
-        let Some((child, failed)) = ended(event) else { return Ok(()) };
+        let Some((child, failed)) = child_exit(event) else { return Ok(()) };
         state.probes.retain(|_, probe| *probe != child.get_id());
-        let done = state.running.iter().find(|(_, id)| **id == child.get_id());
+        let done = state.running_actions.iter().find(|(_, id)| **id == child.get_id());
         let Some(instance) = done.map(|(instance, _)| *instance) else { return Ok(()) };
-        state.running.remove(&instance);
+        state.running_actions.remove(&instance);
         state.reschedule(instance, failed.as_deref());
         Ok(())
     }
@@ -240,10 +240,10 @@ impl Actor for HostActor {
 impl HostState {
     /// Starts actions on the instances that need one, up to the `parallel` limit.
     async fn dispatch(&mut self, me: &ActorRef<Wake>, state: &State) {
-        let mut later = state.clone();
-        while self.running.len() < self.parallel {
+        let mut state_after_wait = state.clone();
+        while self.running_actions.len() < self.max_parallel {
             let Some(id) = self.ready.pop() else { break };
-            if self.running.contains_key(&id) {
+            if self.running_actions.contains_key(&id) {
                 continue;
             }
             let Some(instance) = state.instances.get(&id) else {
@@ -251,15 +251,17 @@ impl HostState {
                 self.waits.end(id, state.now_ms);
                 continue;
             };
-            let waited_ms = self.waits.end(id, state.now_ms);
+            let lease_time_ms = self.waits.end(id, state.now_ms);
             // A local timer may end a wait early, but not one for a guest that may still run on another host. Only log
             // entries reveal such a duplicate, so a partitioned node must not stop waiting by its own clock.
-            later.now_ms = if state.may_run_elsewhere(instance) { state.now_ms } else { waited_ms };
-            let action = self.shutdown_grace.escalate(id, later.next_action(instance));
+            state_after_wait.now_ms =
+                if state.may_run_elsewhere(instance) { state.now_ms } else { lease_time_ms };
+            let action = self.shutdown_grace.escalate(id, state_after_wait.next_action(instance));
             match action {
                 Action::Idle => continue,
                 Action::Wait(until_ms) => {
-                    self.due.insert((self.waits.begin(id, later.now_ms, until_ms), id));
+                    self.recheck_at
+                        .insert((self.waits.begin(id, state_after_wait.now_ms, until_ms), id));
                     continue;
                 }
                 Action::Prepare
@@ -290,12 +292,12 @@ impl HostState {
         instance: &Instance,
         action: Option<Action>,
     ) {
-        let Some(task) = Task::new(&self.context, state, instance, action) else { return };
+        let Some(task) = InstanceTask::new(&self.context, state, instance, action) else { return };
         match Actor::spawn_linked(None, InstanceActor::new(), Box::new(task), me.get_cell()).await {
-            Ok((actor, _)) => drop(self.running.insert(instance.id, actor.get_id())),
+            Ok((actor, _)) => drop(self.running_actions.insert(instance.id, actor.get_id())),
             Err(error) => {
                 tracing::warn!(instance = %instance.id, %error, "cannot start an action on an instance; retrying");
-                self.due.insert((Instant::now() + RETRY_DELAY, instance.id));
+                self.recheck_at.insert((Instant::now() + RETRY_DELAY, instance.id));
             }
         }
     }
@@ -303,7 +305,7 @@ impl HostState {
     /// Starts the probes that operations are waiting for, and repeats them while they wait.
     async fn start_probes(&mut self, me: &ActorRef<Wake>, state: &State) {
         let wanted: Vec<_> =
-            state.running_probes(self.context.host.id).take(self.parallel).collect();
+            state.running_probes(self.context.host.id).take(self.max_parallel).collect();
         self.probed_at.retain(|operation, _| wanted.contains(operation));
         for operation in wanted {
             let too_soon =

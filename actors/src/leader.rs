@@ -19,8 +19,8 @@ use crate::{
     periodic::Ticks,
     stepper::Stepper,
 };
-use fencing::Fencers;
-use membership::Observer;
+use fencing::FencingRunner;
+use membership::MembershipManager;
 use place::Placer;
 
 /// Interval between ticks.
@@ -36,8 +36,8 @@ pub(crate) struct Leader {
 /// State that is dropped when this node stops leading.
 #[derive(Default)]
 struct Duties {
-    observer: Observer,
-    fencers: Fencers,
+    observer: MembershipManager,
+    fencers: FencingRunner,
     placer: Placer,
 }
 
@@ -58,18 +58,18 @@ impl Stepper for Leader {
         let mut views = store.views();
         let seen = views.borrow().change_marker();
         let mut wake = begun + INTERVAL;
-        if store.status().leads {
+        if store.status().is_leader {
             let is_tick_due = begun >= *next_tick;
             if is_tick_due {
                 *next_tick = begun + until_next_interval(INTERVAL, wall_ms());
                 if let Some(term) = tick(store).await {
                     ticks.send_replace(Some(term));
                 }
-                duties.observer.act(store).await;
-                duties.fencers.act(context);
+                duties.observer.reconcile(store).await;
+                duties.fencers.start_due_agents(context);
             }
-            let again = duties.placer.act(store, is_tick_due).await;
-            wake = again.map_or(*next_tick, |again| again.min(*next_tick));
+            let retry_at = duties.placer.run_pass(store, is_tick_due).await;
+            wake = retry_at.map_or(*next_tick, |retry_at| retry_at.min(*next_tick));
         } else {
             ticks.send_if_modified(|term| term.take().is_some());
             *duties = Duties::default();
@@ -84,11 +84,11 @@ impl Stepper for Leader {
 
 /// Advances lease time. Returns the term if this node, as the leader, has committed and applied the tick.
 async fn tick(store: &Store) -> Option<u64> {
-    let mark = store.view().state.last_tick_hash;
-    let ticked = store.propose_as_node(Command::Cluster(ClusterCommand::Tick(mark))).await;
+    let last_hash = store.view().state.last_tick_hash;
+    let ticked = store.propose_as_node(Command::Cluster(ClusterCommand::Tick(last_hash))).await;
     let outcome =
         ticked.inspect_err(|error| tracing::debug!(%error, "cannot advance lease time")).ok()?;
     // A node that has just lost the leadership forwards its tick to the new leader.
-    let applied = store.read(Consistency::AtLeast(outcome.revision)).await.ok()?.at?;
+    let applied = store.read(Consistency::AtLeast(outcome.revision)).await.ok()?.last_applied?;
     (applied.node == store.node()).then_some(applied.term)
 }

@@ -35,14 +35,14 @@ mod zones;
 
 pub use absence::{StopReason, announce_absence};
 pub use context::{
-    Clouds, FencingAgent, FormerGuard, LeaseRemaining, LocalHost, NodeContext, Receiver,
+    AlertReceiver, Clouds, FencingAgent, FormerGuard, LeaseRemaining, LocalHost, NodeContext,
     ReceiverKind, Zones,
 };
-pub use disk::{Disk, used_percent};
-pub use files::{ImageFiles, Incoming};
+pub use disk::{FsUsage, used_percent};
+pub use files::{ImageFiles, IncomingFile};
 pub use leader::membership;
 pub use monitor::{Monitor, SeriesSubject};
-pub use periodic::{PeriodicTask, RunsOn, Task};
+pub use periodic::{PeriodicTask, RunsOn, TaskEntry};
 pub use root::ActorSystem;
 pub use series::{Sample, Step};
 pub use tasks::TASKS;

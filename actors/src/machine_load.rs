@@ -11,10 +11,10 @@ pub(crate) fn usage() -> Option<Usage> {
     let usage = Usage {
         cpu_ns: cpu_ticks(&read("/proc/stat")?)? * (1_000_000_000 / ticks_per_second.max(1)),
         memory_mib: memory_mib(&read("/proc/meminfo")?)?,
-        ..disks(&read("/proc/diskstats").unwrap_or_default(), is_hardware("/sys/block"))
+        ..parse_disk_usage(&read("/proc/diskstats").unwrap_or_default(), is_hardware("/sys/block"))
     };
     let dev = read("/proc/net/dev").unwrap_or_default();
-    let (received, sent) = network(&dev, is_hardware("/sys/class/net"));
+    let (received, sent) = parse_network_bytes(&dev, is_hardware("/sys/class/net"));
     Some(Usage { network_received_bytes: received, network_sent_bytes: sent, ..usage })
 }
 
@@ -43,7 +43,7 @@ fn memory_mib(meminfo: &str) -> Option<u64> {
 }
 
 /// Sums the bytes read and written by whole physical disks.
-fn disks(diskstats: &str, is_hardware: impl Fn(&str) -> bool) -> Usage {
+fn parse_disk_usage(diskstats: &str, is_hardware: impl Fn(&str) -> bool) -> Usage {
     const SECTOR_BYTES: u64 = 512;
     let mut usage = Usage::default();
     for line in diskstats.lines() {
@@ -58,7 +58,7 @@ fn disks(diskstats: &str, is_hardware: impl Fn(&str) -> bool) -> Usage {
 }
 
 /// Sums the bytes received and sent by physical NICs.
-fn network(dev: &str, is_hardware: impl Fn(&str) -> bool) -> (u64, u64) {
+fn parse_network_bytes(dev: &str, is_hardware: impl Fn(&str) -> bool) -> (u64, u64) {
     let mut sum = (0, 0);
     for line in dev.lines() {
         let Some((name, counts)) = line.split_once(':') else { continue };
@@ -86,9 +86,12 @@ mod tests {
         let header = "Inter-|   Receive      |  Transmit\n face |bytes packets|bytes\n";
         let nics =
             "    lo: 7 1 0 0 0 0 0 0 7 1 0 0 0 0 0 0\n  eth0: 100 1 0 0 0 0 0 0 40 1 0 0 0 0 0 0\n";
-        assert_eq!(network(&format!("{header}{nics}"), |name| name == "eth0"), (100, 40));
+        assert_eq!(
+            parse_network_bytes(&format!("{header}{nics}"), |name| name == "eth0"),
+            (100, 40)
+        );
         let stats = "8 0 vda 1 0 10 0 1 0 4 0 0 0 0\n8 1 vda1 1 0 9 0 1 0 3 0 0 0 0\n230 0 zd0 1 0 7 0 1 0 7 0";
-        let read = disks(stats, |name| name == "vda");
+        let read = parse_disk_usage(stats, |name| name == "vda");
         assert_eq!((read.disk_read_bytes, read.disk_written_bytes), (5_120, 2_048));
         let counted = usage().unwrap();
         assert!(counted.cpu_ns > 0 && counted.memory_mib > 0, "{counted:?}");

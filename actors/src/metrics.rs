@@ -41,13 +41,13 @@ pub(crate) static OPERATIONS: Counter<3> = Counter::new(
         Label { name: "status", values: "`done`, `rolled_back`, `stuck`" },
     ],
 );
-pub(crate) static MIGRATION: Histogram<2> = Histogram::new(
+pub(crate) static MIGRATION_DURATION: Histogram<2> = Histogram::new(
     "migration_duration_seconds",
     "Duration of successful migrations, from the request to the end. Counted by the leader.",
     PROVIDERS,
     &[0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0, 20.0, 30.0, 60.0, 120.0, 300.0, 600.0, 1800.0, 3600.0],
 );
-pub(crate) static STEP: Histogram<2> = Histogram::new(
+pub(crate) static STEP_DURATION: Histogram<2> = Histogram::new(
     "novacron_operation_step_duration_seconds",
     "Duration of completed steps of operations. Counted by the leader.",
     [
@@ -56,14 +56,14 @@ pub(crate) static STEP: Histogram<2> = Histogram::new(
     ],
     SECONDS,
 );
-pub(crate) static QUEUED: Histogram<1> = Histogram::new(
+pub(crate) static QUEUE_WAIT: Histogram<1> = Histogram::new(
     "novacron_operation_wait_seconds",
     "How long operations waited for a worker. Counted by the leader.",
     [Label { name: "class", values: "the operation's class; there are four" }],
     SECONDS,
 );
 
-pub(crate) static CANARY: Histogram<2> = Histogram::new(
+pub(crate) static CANARY_DURATION: Histogram<2> = Histogram::new(
     "novacron_canary_duration_seconds",
     "Time from the request to create or delete a canary until it ran or was deleted. Counted by the leader.",
     [
@@ -79,10 +79,10 @@ pub static INVENTORY: &[MetricDesc] = &[
     FAILURES.desc(),
     MAILBOX_AGE.desc(),
     OPERATIONS.desc(),
-    MIGRATION.desc(),
-    STEP.desc(),
-    QUEUED.desc(),
-    CANARY.desc(),
+    MIGRATION_DURATION.desc(),
+    STEP_DURATION.desc(),
+    QUEUE_WAIT.desc(),
+    CANARY_DURATION.desc(),
 ];
 
 /// Counts an actor of this kind as running until the result is dropped.
@@ -91,7 +91,7 @@ pub(crate) fn count_running(actor: &'static str) -> CountGuard {
 }
 
 /// Counts a failure of an actor of this kind.
-pub(crate) fn failed(actor: &'static str) {
+pub(crate) fn count_failure(actor: &'static str) {
     FAILURES.of([actor]).increment(1);
 }
 

@@ -23,7 +23,7 @@ pub enum SeriesSubject {
 }
 
 impl SeriesSubject {
-    fn file(self) -> String {
+    fn file_name(self) -> String {
         match self {
             SeriesSubject::Vm(id) => format!("vm-{id}"),
             SeriesSubject::Host(id) => format!("host-{id}"),
@@ -33,40 +33,40 @@ impl SeriesSubject {
 
 /// Most files written per run, which bounds the disk load regardless of the number of VMs. Other samples wait in
 /// memory.
-const WRITTEN_MAX: usize = 128;
+const FILES_PER_BATCH: usize = 128;
 /// Most buffered samples per file: one hour.
-const WAITING_MAX: usize = 360;
+const BUFFERED_MAX: usize = 360;
 
 /// The usage history of a node's hosts and their VMs.
 pub struct Monitor {
     pub(crate) directory: PathBuf,
-    memory: Mutex<Memory>,
+    buffers: Mutex<Buffers>,
 }
 
 #[derive(Default)]
-struct Memory {
+struct Buffers {
     newest: BTreeMap<SeriesSubject, (u64, Sample)>,
     /// Unwritten samples, oldest first. An empty list means that the subject is no longer measured and its file must be
     /// closed.
-    waiting: BTreeMap<SeriesSubject, Vec<(u64, Sample)>>,
+    unwritten: BTreeMap<SeriesSubject, Vec<(u64, Sample)>>,
     /// Time of the last sample in each file, Unix seconds.
-    written: BTreeMap<SeriesSubject, u64>,
+    last_written_s: BTreeMap<SeriesSubject, u64>,
     /// The subject written last. The next run continues after it.
     cursor: Option<SeriesSubject>,
 }
 
-impl Memory {
+impl Buffers {
     /// Records that `samples` were written. An empty list means that the file was closed.
     fn mark_written(&mut self, subject: SeriesSubject, samples: &[(u64, Sample)]) {
-        if let Some(waiting) = self.waiting.get_mut(&subject) {
-            waiting.retain(|(at_s, _)| samples.iter().all(|(written_s, _)| written_s != at_s));
-            if waiting.is_empty() {
-                self.waiting.remove(&subject);
+        if let Some(unwritten) = self.unwritten.get_mut(&subject) {
+            unwritten.retain(|(at_s, _)| samples.iter().all(|(written_s, _)| written_s != at_s));
+            if unwritten.is_empty() {
+                self.unwritten.remove(&subject);
             }
         }
         match samples.last() {
-            Some((at_s, _)) => self.written.insert(subject, *at_s),
-            None => self.written.remove(&subject),
+            Some((at_s, _)) => self.last_written_s.insert(subject, *at_s),
+            None => self.last_written_s.remove(&subject),
         };
     }
 }
@@ -79,16 +79,16 @@ impl Monitor {
     pub fn open(data: &Path) -> io::Result<Monitor> {
         let directory = data.join("series");
         std::fs::create_dir_all(&directory)?;
-        Ok(Monitor { directory, memory: Mutex::default() })
+        Ok(Monitor { directory, buffers: Mutex::default() })
     }
 
     /// Returns each subject's newest sample with its time, Unix seconds, if it is at most 30 s old.
     #[must_use]
     pub fn newest(&self) -> BTreeMap<SeriesSubject, (u64, Sample)> {
-        const OLD_S: u64 = 30;
+        const MAX_AGE_S: u64 = 30;
         let now_s = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
-        let memory = self.memory();
-        let fresh = memory.newest.iter().filter(|(_, (at_s, _))| at_s + OLD_S >= now_s);
+        let buffers = self.buffers();
+        let fresh = buffers.newest.iter().filter(|(_, (at_s, _))| at_s + MAX_AGE_S >= now_s);
         fresh.map(|(subject, newest)| (*subject, *newest)).collect()
     }
 
@@ -103,17 +103,18 @@ impl Monitor {
         from_s: u64,
         to_s: u64,
     ) -> io::Result<Vec<(u64, Sample)>> {
-        let each_s = step.seconds();
-        let mut read = Series::at(self.directory.join(subject.file())).read(step, from_s, to_s)?;
-        let from_s = read.last().map_or(from_s, |(at_s, _)| at_s + each_s);
+        let step_s = step.seconds();
+        let mut read =
+            Series::at(self.directory.join(subject.file_name())).read(step, from_s, to_s)?;
+        let from_s = read.last().map_or(from_s, |(at_s, _)| at_s + step_s);
         // Newer samples are not in this step's slots yet.
         if let Some(finer) = step.finer() {
             read.extend(series::means(step, &self.read(subject, finer, from_s, to_s)?));
         } else {
-            let memory = self.memory();
-            let waiting = memory.waiting.get(&subject).into_iter().flatten();
-            let waiting = waiting.map(|(at_s, sample)| (at_s / each_s * each_s, *sample));
-            read.extend(waiting.filter(|(at_s, _)| (from_s..=to_s).contains(at_s)));
+            let buffers = self.buffers();
+            let unwritten = buffers.unwritten.get(&subject).into_iter().flatten();
+            let unwritten = unwritten.map(|(at_s, sample)| (at_s / step_s * step_s, *sample));
+            read.extend(unwritten.filter(|(at_s, _)| (from_s..=to_s).contains(at_s)));
         }
         Ok(read)
     }
@@ -123,47 +124,47 @@ impl Monitor {
         while self.write_batch() > 0 {}
     }
 
-    fn memory(&self) -> MutexGuard<'_, Memory> {
-        self.memory.lock().unwrap_or_else(PoisonError::into_inner)
+    fn buffers(&self) -> MutexGuard<'_, Buffers> {
+        self.buffers.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Writes the next batch of files, and returns the number written before any failure.
     pub(crate) fn write_batch(&self) -> usize {
         let next: Vec<_> = {
-            let mut memory = self.memory();
-            let after = match memory.cursor {
+            let mut buffers = self.buffers();
+            let after = match buffers.cursor {
                 Some(last) => (Bound::Excluded(last), Bound::Unbounded),
                 None => (Bound::Unbounded, Bound::Unbounded),
             };
-            let mut next: Vec<SeriesSubject> = memory
-                .waiting
+            let mut next: Vec<SeriesSubject> = buffers
+                .unwritten
                 .range(after)
                 .map(|(subject, _)| *subject)
-                .take(WRITTEN_MAX)
+                .take(FILES_PER_BATCH)
                 .collect();
-            if next.len() < WRITTEN_MAX {
-                let others = memory.waiting.keys().filter(|subject| !next.contains(subject));
-                let others: Vec<_> = others.copied().take(WRITTEN_MAX - next.len()).collect();
+            if next.len() < FILES_PER_BATCH {
+                let others = buffers.unwritten.keys().filter(|subject| !next.contains(subject));
+                let others: Vec<_> = others.copied().take(FILES_PER_BATCH - next.len()).collect();
                 next.extend(others);
             }
-            memory.cursor = next.last().copied();
+            buffers.cursor = next.last().copied();
             // Keep the samples buffered until they are written, so that a concurrent reader finds them in one place or
             // the other.
             let pending_of = |subject: SeriesSubject| {
-                let samples = memory.waiting.get(&subject).cloned().unwrap_or_default();
-                (subject, memory.written.get(&subject).copied(), samples)
+                let samples = buffers.unwritten.get(&subject).cloned().unwrap_or_default();
+                (subject, buffers.last_written_s.get(&subject).copied(), samples)
             };
             next.into_iter().map(pending_of).collect()
         };
         let (mut written, mut failed) = (0, None);
         for (subject, last_s, samples) in &next {
-            let series = Series::at(self.directory.join(subject.file()));
+            let series = Series::at(self.directory.join(subject.file_name()));
             let done = match samples.last() {
                 Some(_) => series.write(samples, *last_s),
                 None => series.close(*last_s),
             };
             match done {
-                Ok(()) => self.memory().mark_written(*subject, samples),
+                Ok(()) => self.buffers().mark_written(*subject, samples),
                 Err(error) => failed = Some(error),
             }
             written += usize::from(failed.is_none());
@@ -175,21 +176,21 @@ impl Monitor {
     }
 
     pub(crate) fn record(&self, at_s: u64, samples: BTreeMap<SeriesSubject, Sample>) {
-        let mut memory = self.memory();
+        let mut buffers = self.buffers();
         for (subject, sample) in &samples {
-            let waiting = memory.waiting.entry(*subject).or_default();
-            waiting.push((at_s, *sample));
+            let unwritten = buffers.unwritten.entry(*subject).or_default();
+            unwritten.push((at_s, *sample));
             // If writes keep failing, buffer no more than the file's finest step holds.
-            if waiting.len() > WAITING_MAX {
-                waiting.remove(0);
+            if unwritten.len() > BUFFERED_MAX {
+                unwritten.remove(0);
             }
         }
-        let gone = memory.written.keys().filter(|subject| !samples.contains_key(subject));
+        let gone = buffers.last_written_s.keys().filter(|subject| !samples.contains_key(subject));
         let gone: Vec<SeriesSubject> = gone.copied().collect();
         for subject in gone {
-            memory.waiting.entry(subject).or_default();
+            buffers.unwritten.entry(subject).or_default();
         }
-        memory.newest =
+        buffers.newest =
             samples.into_iter().map(|(subject, sample)| (subject, (at_s, sample))).collect();
     }
 }
@@ -224,7 +225,7 @@ mod tests {
             let samples = (0..VMS).map(|number| (vm(number), Sample::default()));
             // 3 s into the 10 s slot.
             monitor.record(BEGIN + 10 * turn + 3, samples.collect());
-            assert_eq!(monitor.write_batch(), WRITTEN_MAX);
+            assert_eq!(monitor.write_batch(), FILES_PER_BATCH);
             assert_eq!(files(), expected, "after turn {turn}");
             check(&monitor, turn + 1);
         }
@@ -261,7 +262,7 @@ mod tests {
         monitor.record(BEGIN + 70, BTreeMap::new());
         monitor.write_batch();
         check_steps("when it has ended");
-        let series = Series::at(data.path().join("series").join(vm(0).file()));
+        let series = Series::at(data.path().join("series").join(vm(0).file_name()));
         assert_eq!(
             series.read(Step::Minutes10, BEGIN, BEGIN + 600).unwrap(),
             [(BEGIN, cpus(3.75))]

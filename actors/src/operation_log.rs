@@ -23,7 +23,7 @@ const MIN_INTERVAL: Duration = Duration::from_millis(50);
 pub(crate) struct OperationLog {
     store: Store,
     /// The view up to which events have been processed.
-    read: Arc<View>,
+    last_view: Arc<View>,
     /// The logged state of each unfinished operation. `None` while another node is logging.
     logged: Option<BTreeMap<OperationId, LoggedState>>,
 }
@@ -44,7 +44,7 @@ impl Stepper for OperationLog {
         let mut views = self.store.views();
         let view = views.borrow_and_update().clone();
         let seen = view.change_marker();
-        self.follow(view);
+        self.log_events_up_to(view);
         let _ = views.wait_for(|view| view.change_marker() != seen).await;
         Ok(MIN_INTERVAL)
     }
@@ -64,31 +64,31 @@ fn unfinished(state: &State) -> BTreeMap<OperationId, LoggedState> {
 
 /// Returns the driver kind of a VM's current host.
 fn provider(state: &State, vm: VmId) -> Option<Name> {
-    driver(state, state.instance_of(vm)?.host)
+    host_driver(state, state.instance_of(vm)?.host)
 }
 
-fn driver(state: &State, host: HostId) -> Option<Name> {
+fn host_driver(state: &State, host: HostId) -> Option<Name> {
     Some(state.hosts.get(&host)?.driver.clone())
 }
 
 impl OperationLog {
     pub(crate) fn new(store: Store) -> OperationLog {
-        OperationLog { read: store.view(), store, logged: None }
+        OperationLog { last_view: store.view(), store, logged: None }
     }
 
-    fn follow(&mut self, view: Arc<View>) {
-        let (from, upto): (Revision, Revision) = (self.read.revision(), view.revision());
+    fn log_events_up_to(&mut self, view: Arc<View>) {
+        let (from, upto): (Revision, Revision) = (self.last_view.revision(), view.revision());
         if from == upto {
             return;
         }
         // Use the last entry's leader, not the current one: a former leader must still log its own entries.
         let me = self.store.node();
-        if view.at.is_none_or(|at| at.node != me) {
+        if view.last_applied.is_none_or(|at| at.node != me) {
             self.logged = None;
-            self.read = view;
+            self.last_view = view;
             return;
         }
-        let mut logged = self.logged.take().unwrap_or_else(|| unfinished(&self.read.state));
+        let mut logged = self.logged.take().unwrap_or_else(|| unfinished(&self.last_view.state));
         match view.state.events.after(from) {
             Ok(events) if from.epoch() == upto.epoch() => {
                 // Hosts of the instances created since the last pass.
@@ -106,8 +106,8 @@ impl OperationLog {
                             status: Status::Queued,
                             steps: 0,
                             source: operation.vm().and_then(|vm| {
-                                let known = provider(&self.read.state, vm);
-                                known.or_else(|| driver(&view.state, *instances.get(&vm)?))
+                                let known = provider(&self.last_view.state, vm);
+                                known.or_else(|| host_driver(&view.state, *instances.get(&vm)?))
                             }),
                         });
                         let now = log_change(&view.state, operation, before);
@@ -126,7 +126,7 @@ impl OperationLog {
             Ok(_) | Err(_) => logged = unfinished(&view.state),
         }
         self.logged = Some(logged);
-        self.read = view;
+        self.last_view = view;
     }
 }
 
@@ -135,28 +135,28 @@ fn log_change(state: &State, operation: &Operation, logged: LoggedState) -> Logg
     let (status, steps) = (operation.status, operation.steps.len());
     let now = LoggedState { status, steps, source: logged.source.clone() };
     if now != logged {
-        count(state, operation, &logged);
+        record_metrics(state, operation, &logged);
         log_line(state, operation, &logged);
         // A stuck operation was traced when it got stuck, so skip it when it is abandoned.
         if operation.status.is_final() && logged.status != Status::Stuck {
-            trace(state, operation, &logged);
+            emit_spans(state, operation, &logged);
         }
     }
     now
 }
 
-fn between(from_ms: u64, to_ms: u64) -> f64 {
+fn seconds_between(from_ms: u64, to_ms: u64) -> f64 {
     Duration::from_millis(to_ms.saturating_sub(from_ms)).as_secs_f64()
 }
 
-fn count(state: &State, operation: &Operation, logged: &LoggedState) {
+fn record_metrics(state: &State, operation: &Operation, logged: &LoggedState) {
     let kind = operation.kind.definition().name;
     if logged.status == Status::Queued
         && operation.status == Status::Running
         && let Some((_, begun_ms)) = operation.steps.last()
     {
-        let waited = between(operation.created_wall_ms, *begun_ms);
-        metrics::QUEUED.of([operation.class.as_str()]).record(waited);
+        let waited = seconds_between(operation.created_wall_ms, *begun_ms);
+        metrics::QUEUE_WAIT.of([operation.class.as_str()]).record(waited);
     }
     let ends = operation.status.is_final();
     let after = operation.steps.iter().skip(1).map(|(_, begun_ms)| *begun_ms);
@@ -164,7 +164,9 @@ fn count(state: &State, operation: &Operation, logged: &LoggedState) {
     // Earlier steps were counted when their successors began.
     let steps = operation.steps.iter().zip(after).skip(logged.steps.saturating_sub(1));
     for ((step, begun_ms), ended_ms) in steps {
-        metrics::STEP.of([kind, step.as_str()]).record(between(*begun_ms, ended_ms));
+        metrics::STEP_DURATION
+            .of([kind, step.as_str()])
+            .record(seconds_between(*begun_ms, ended_ms));
     }
     if !ends {
         return;
@@ -172,26 +174,26 @@ fn count(state: &State, operation: &Operation, logged: &LoggedState) {
     let (class, status) = (operation.class.as_str(), operation.status.as_str());
     metrics::OPERATIONS.of([class, kind, status]).increment(1);
     if let Subject::Vm { id, project, .. } = &operation.subject
-        && *project == domain::canary::name()
+        && *project == domain::canary::canary_name()
         && operation.status == Status::Done
         // A created canary has a host by now. A deleted one has none, so use its original host.
         && let Some(provider) = provider(state, *id).or_else(|| logged.source.clone())
     {
-        let took = between(operation.created_wall_ms, operation.ended_wall_ms);
-        metrics::CANARY.of([provider.to_string(), kind.to_owned()]).record(took);
+        let took = seconds_between(operation.created_wall_ms, operation.ended_wall_ms);
+        metrics::CANARY_DURATION.of([provider.to_string(), kind.to_owned()]).record(took);
     }
     if operation.kind == Kind::Migrate
         && operation.status == Status::Done
         && let (Some(source), Some(vm)) = (&logged.source, operation.vm())
         && let Some(target) = provider(state, vm)
     {
-        let took = between(operation.created_wall_ms, operation.ended_wall_ms);
-        metrics::MIGRATION.of([source.to_string(), target.to_string()]).record(took);
+        let took = seconds_between(operation.created_wall_ms, operation.ended_wall_ms);
+        metrics::MIGRATION_DURATION.of([source.to_string(), target.to_string()]).record(took);
     }
 }
 
 /// Returns the driver kinds of the VM's source host, if it is leaving or has left, and of its current host.
-fn route(
+fn source_and_target(
     state: &State,
     operation: &Operation,
     logged: &LoggedState,
@@ -202,7 +204,7 @@ fn route(
 }
 
 /// Emits the spans of a finished operation and of its steps.
-fn trace(state: &State, operation: &Operation, logged: &LoggedState) {
+fn emit_spans(state: &State, operation: &Operation, logged: &LoggedState) {
     let kind = operation.kind.definition().name;
     let parent = operation.trace.map_or(0, |parent| parent.span);
     let context = operation.span_context();
@@ -214,7 +216,7 @@ fn trace(state: &State, operation: &Operation, logged: &LoggedState) {
         value.into_iter().for_each(|value| span.set_attribute(name, value))
     };
     set("novacron.vm_id", operation.vm().map(|vm| vm.to_string()));
-    let (source, target) = route(state, operation, logged);
+    let (source, target) = source_and_target(state, operation, logged);
     set("novacron.source_provider", source.map(|name| name.to_string()));
     set("novacron.dest_provider", target.map(|name| name.to_string()));
     match operation.status {
@@ -224,7 +226,8 @@ fn trace(state: &State, operation: &Operation, logged: &LoggedState) {
     let ends = operation.steps.iter().skip(1).map(|(_, begun_ms)| *begun_ms);
     let ends = ends.chain([operation.ended_wall_ms]);
     for (number, ((step, begun_ms), ended_ms)) in operation.steps.iter().zip(ends).enumerate() {
-        let step = Span::at(context.step(number), context.span, format!("step {}", step.as_str()));
+        let step =
+            Span::at(context.step_context(number), context.span, format!("step {}", step.as_str()));
         drop(step.map(|step| step.between(*begun_ms, ended_ms)));
     }
 }
@@ -236,7 +239,7 @@ fn log_line(state: &State, operation: &Operation, logged: &LoggedState) {
         (false, Some((_, begun_ms))) => *begun_ms,
         (false, None) => operation.created_wall_ms,
     };
-    let (source, target) = route(state, operation, logged);
+    let (source, target) = source_and_target(state, operation, logged);
     let message = Some(operation.message.as_str()).filter(|message| !message.is_empty());
     let failed = matches!(operation.status, Status::Stuck | Status::RolledBack);
     macro_rules! line {

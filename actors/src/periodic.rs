@@ -50,11 +50,11 @@ pub enum RunsOn {
 /// The leader actor sends its term after each committed tick, and `None` when this node stops leading.
 pub(crate) type Ticks = watch::Sender<Option<u64>>;
 
-type Started = BoxFuture<'static, Result<ActorCell, String>>;
+type StartFuture = BoxFuture<'static, Result<ActorCell, String>>;
 
 /// A type-erased [`PeriodicTask`], for lists of tasks.
 #[derive(Clone, Copy)]
-pub struct Task {
+pub struct TaskEntry {
     /// See [`PeriodicTask::NAME`].
     pub name: &'static str,
     /// See [`PeriodicTask::EVERY`].
@@ -62,16 +62,16 @@ pub struct Task {
     /// See [`PeriodicTask::ON`].
     pub on: RunsOn,
     pub(crate) stops_gracefully: bool,
-    pub(crate) start: fn(Arc<NodeContext>, &Ticks, ActorCell) -> Started,
+    pub(crate) start: fn(Arc<NodeContext>, &Ticks, ActorCell) -> StartFuture,
 }
 
-impl Task {
+impl TaskEntry {
     /// Returns the entry for `T`.
     #[must_use]
-    pub const fn of<T: PeriodicTask>() -> Task {
+    pub const fn of<T: PeriodicTask>() -> TaskEntry {
         // An actor that waits for a tick does not see a request to stop.
         const { assert!(!(T::STOPS_GRACEFULLY && matches!(T::ON, RunsOn::Leader))) };
-        Task {
+        TaskEntry {
             name: T::NAME,
             every: T::EVERY,
             on: T::ON,

@@ -18,32 +18,32 @@ use tokio::{
 use crate::{injected_panic, stepper::Stepper};
 
 /// Capacity of the queue. Callers wait when it is full.
-const QUEUE: usize = 4 * limit::BATCH_MAX;
+const QUEUE_CAPACITY: usize = 4 * limit::BATCH_MAX;
 /// Least time between two entries, so that reports are batched. Each entry delays the writes that clients wait for.
 const MIN_INTERVAL: Duration = Duration::from_millis(30);
 
 type Reply = oneshot::Sender<Result<Revision, ProposeError>>;
-type Queued = (Report, Reply);
+type QueuedReport = (Report, Reply);
 
 /// The queue of reports. It survives restarts of the actor that proposes them.
 #[derive(Clone)]
 pub(crate) struct Reporter {
     store: Store,
-    queue: mpsc::Sender<Queued>,
-    queued: Arc<Mutex<mpsc::Receiver<Queued>>>,
+    sender: mpsc::Sender<QueuedReport>,
+    receiver: Arc<Mutex<mpsc::Receiver<QueuedReport>>>,
 }
 
 impl Reporter {
     pub(crate) fn new(store: Store) -> Reporter {
-        let (queue, queued) = mpsc::channel(QUEUE);
-        Reporter { store, queue, queued: Arc::new(Mutex::new(queued)) }
+        let (sender, receiver) = mpsc::channel(QUEUE_CAPACITY);
+        Reporter { store, sender, receiver: Arc::new(Mutex::new(receiver)) }
     }
 
     /// Queues a report and waits until it is committed. Returns the revision that includes it.
     pub(crate) async fn report(&self, report: Report) -> Result<Revision, ProposeError> {
         let gone = || ProposeError::Unknown("the reporter has stopped".to_owned());
         let (reply, result) = oneshot::channel();
-        self.queue.send((report, reply)).await.map_err(|_| gone())?;
+        self.sender.send((report, reply)).await.map_err(|_| gone())?;
         result.await.map_err(|_| gone())?
     }
 }
@@ -54,8 +54,8 @@ impl Stepper for Reporter {
     async fn step(&mut self) -> Result<Duration, ActorProcessingErr> {
         let mut batch = Vec::new();
         {
-            let mut queued = self.queued.lock().await;
-            queued.recv_many(&mut batch, limit::BATCH_MAX).await;
+            let mut receiver = self.receiver.lock().await;
+            receiver.recv_many(&mut batch, limit::BATCH_MAX).await;
         }
         if !batch.is_empty() {
             injected_panic::may_panic();

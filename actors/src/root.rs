@@ -12,10 +12,10 @@ use crate::{
     leader::Leader,
     metrics,
     operation_log::OperationLog,
-    periodic::{Task, Ticks},
+    periodic::{TaskEntry, Ticks},
     reporter::Reporter,
     stepper::Stepper,
-    supervision::{Failures, ended},
+    supervision::{Failures, child_exit},
     tasks::TASKS,
     zones::{self, ZoneSupervisor},
 };
@@ -53,7 +53,7 @@ impl ActorSystem {
     }
 
     /// Starts a task that is not in [`TASKS`]. For tests.
-    pub fn add(&self, task: Task) {
+    pub fn add(&self, task: TaskEntry) {
         let _ = self.root.cast(Message::Add(task));
     }
 }
@@ -71,7 +71,7 @@ fn children(context: &NodeContext) -> Vec<Child> {
             ZoneSupervisor::start(
                 arguments.context,
                 arguments.reporter,
-                arguments.stops.subscribe(),
+                arguments.stopping.subscribe(),
                 arguments.root,
             )
         });
@@ -80,13 +80,13 @@ fn children(context: &NodeContext) -> Vec<Child> {
     for host in context.hosts.iter().cloned() {
         let name = format!("host-{}", host.name);
         let child = Child::new(host::NAME, move |arguments| {
-            let stops = arguments.stops.subscribe();
+            let stopping = arguments.stopping.subscribe();
             HostActor::start(
                 arguments.context,
                 host.clone(),
                 None,
                 arguments.reporter,
-                stops,
+                stopping,
                 arguments.root,
             )
         });
@@ -103,7 +103,7 @@ struct Arguments {
     reporter: Reporter,
     ticks: Ticks,
     /// Becomes true when the node stops.
-    stops: watch::Sender<bool>,
+    stopping: watch::Sender<bool>,
 }
 
 type Start = dyn Fn(Arguments) -> BoxFuture<'static, Result<ActorCell, String>> + Send;
@@ -135,7 +135,7 @@ impl Child {
         Child::new(S::NAME, move |arguments| new(arguments.clone()).start(arguments.root))
     }
 
-    fn task(task: Task) -> Child {
+    fn task(task: TaskEntry) -> Child {
         let start = move |arguments: Arguments| {
             (task.start)(arguments.context, &arguments.ticks, arguments.root)
         };
@@ -143,8 +143,8 @@ impl Child {
     }
 
     /// Records a failure, and returns the delay before the restart.
-    fn failed(&mut self, reason: &str) -> Duration {
-        metrics::failed(self.kind);
+    fn record_failure(&mut self, reason: &str) -> Duration {
+        metrics::count_failure(self.kind);
         self.actor = None;
         let delay = self.failures.record();
         tracing::warn!(
@@ -160,7 +160,7 @@ impl Child {
 enum Message {
     /// Starts the child with this index.
     Start(usize),
-    Add(Task),
+    Add(TaskEntry),
     Names(RpcReplyPort<Vec<String>>),
     Kill(String, RpcReplyPort<bool>),
 }
@@ -187,8 +187,11 @@ impl Actor for Root {
             me.cast(Message::Start(index))?;
         }
         let reporter = Reporter::new(context.store.clone());
-        let (root, ticks, stops) = (me.get_cell(), Ticks::new(None), watch::Sender::new(false));
-        Ok(RootState { arguments: Arguments { root, context, reporter, ticks, stops }, children })
+        let (root, ticks, stopping) = (me.get_cell(), Ticks::new(None), watch::Sender::new(false));
+        Ok(RootState {
+            arguments: Arguments { root, context, reporter, ticks, stopping },
+            children,
+        })
     }
 
     async fn handle(
@@ -204,7 +207,9 @@ impl Actor for Root {
                 match started.await {
                     Ok(actor) => child.actor = Some(actor),
                     Err(reason) => {
-                        drop(me.send_after(child.failed(&reason), move || Message::Start(index)))
+                        drop(me.send_after(child.record_failure(&reason), move || {
+                            Message::Start(index)
+                        }))
                     }
                 }
             }
@@ -231,10 +236,11 @@ impl Actor for Root {
         event: SupervisionEvent,
         state: &mut RootState,
     ) -> Result<(), ActorProcessingErr> {
-        let Some((actor, reason)) = ended(event) else { return Ok(()) };
+        let Some((actor, reason)) = child_exit(event) else { return Ok(()) };
         let index = state.children.iter().position(|child| child.actor.as_ref() == Some(&actor));
         if let Some(index) = index {
-            let delay = state.children[index].failed(reason.as_deref().unwrap_or("it ended"));
+            let delay =
+                state.children[index].record_failure(reason.as_deref().unwrap_or("it ended"));
             me.send_after(delay, move || Message::Start(index));
         }
         Ok(())
@@ -246,7 +252,7 @@ impl Actor for Root {
         state: &mut RootState,
     ) -> Result<(), ActorProcessingErr> {
         const TIMEOUT: Option<Duration> = Some(Duration::from_secs(5));
-        state.arguments.stops.send_replace(true);
+        state.arguments.stopping.send_replace(true);
         let running = state
             .children
             .drain(..)

@@ -28,9 +28,9 @@ pub struct Sample {
     /// Written to disks, bytes/s.
     pub disk_written: f32,
     /// Received over NICs, bytes/s.
-    pub received: f32,
+    pub network_received: f32,
     /// Sent over NICs, bytes/s.
-    pub sent: f32,
+    pub network_sent: f32,
 }
 
 /// The resolution of a series.
@@ -86,35 +86,36 @@ impl Step {
     }
 
     /// Returns the file offset of its slots.
-    const fn begin(self) -> u64 {
+    const fn start_offset(self) -> u64 {
         match self {
             Step::Seconds10 => HEADER_BYTES,
-            Step::Minute => Step::Seconds10.begin() + Step::Seconds10.slots() * SLOT_BYTES,
-            Step::Minutes10 => Step::Minute.begin() + Step::Minute.slots() * SLOT_BYTES,
+            Step::Minute => Step::Seconds10.start_offset() + Step::Seconds10.slots() * SLOT_BYTES,
+            Step::Minutes10 => Step::Minute.start_offset() + Step::Minute.slots() * SLOT_BYTES,
         }
     }
 
     fn offset(self, number: u64) -> u64 {
-        self.begin() + number % self.slots() * SLOT_BYTES
+        self.start_offset() + number % self.slots() * SLOT_BYTES
     }
 }
 
 const MAGIC: &[u8; 16] = b"novacron-series1";
 const HEADER_BYTES: u64 = 32;
-const SLOT: usize = 32;
-const SLOT_BYTES: u64 = SLOT as u64;
+const SLOT_LEN: usize = 32;
+const SLOT_BYTES: u64 = SLOT_LEN as u64;
 /// Size of every file.
-const FILE_BYTES: u64 = Step::Minutes10.begin() + Step::Minutes10.slots() * SLOT_BYTES;
+const FILE_BYTES: u64 = Step::Minutes10.start_offset() + Step::Minutes10.slots() * SLOT_BYTES;
 
 impl Sample {
     fn values(self) -> [f32; 6] {
-        let Sample { cpus, memory_bytes, disk_read, disk_written, received, sent } = self;
-        [cpus, memory_bytes, disk_read, disk_written, received, sent]
+        let Sample { cpus, memory_bytes, disk_read, disk_written, network_received, network_sent } =
+            self;
+        [cpus, memory_bytes, disk_read, disk_written, network_received, network_sent]
     }
 
-    fn of(values: [f32; 6]) -> Sample {
-        let [cpus, memory_bytes, disk_read, disk_written, received, sent] = values;
-        Sample { cpus, memory_bytes, disk_read, disk_written, received, sent }
+    fn from_values(values: [f32; 6]) -> Sample {
+        let [cpus, memory_bytes, disk_read, disk_written, network_received, network_sent] = values;
+        Sample { cpus, memory_bytes, disk_read, disk_written, network_received, network_sent }
     }
 
     /// Returns the mean; `None` for no samples.
@@ -124,7 +125,8 @@ impl Sample {
             sum.iter_mut().zip(sample.values()).for_each(|(sum, value)| *sum += value);
             sum
         });
-        (!samples.is_empty()).then(|| Sample::of(sum.map(|sum| sum / samples.len() as f32)))
+        (!samples.is_empty())
+            .then(|| Sample::from_values(sum.map(|sum| sum / samples.len() as f32)))
     }
 
     /// Adds two samples, field by field.
@@ -132,7 +134,7 @@ impl Sample {
     pub fn plus(self, other: Sample) -> Sample {
         let mut sum = self.values();
         sum.iter_mut().zip(other.values()).for_each(|(sum, value)| *sum += value);
-        Sample::of(sum)
+        Sample::from_values(sum)
     }
 }
 
@@ -157,11 +159,11 @@ impl Series {
         let file = self.open()?;
         let mut last_s = match last_s {
             Some(last_s) => Some(last_s),
-            None => newest(&file)?,
+            None => newest_sample_time(&file)?,
         };
         for (at_s, sample) in samples {
             end(&file, last_s, *at_s)?;
-            put(&file, Step::Seconds10, at_s / Step::Seconds10.seconds(), *sample)?;
+            write_slot(&file, Step::Seconds10, at_s / Step::Seconds10.seconds(), *sample)?;
             last_s = Some(*at_s);
         }
         Ok(())
@@ -214,11 +216,11 @@ fn end(file: &File, last_s: Option<u64>, at_s: u64) -> io::Result<()> {
         if ended >= at_s / coarse.seconds() {
             break;
         }
-        let each = coarse.seconds() / fine.seconds();
-        let parts = slots(file, fine, ended * each, each)?;
+        let slots_per_mean = coarse.seconds() / fine.seconds();
+        let parts = slots(file, fine, ended * slots_per_mean, slots_per_mean)?;
         let parts: Vec<Sample> = parts.into_iter().map(|(_, sample)| sample).collect();
         if let Some(mean) = Sample::mean(&parts) {
-            put(file, coarse, ended, mean)?;
+            write_slot(file, coarse, ended, mean)?;
         }
     }
     Ok(())
@@ -243,8 +245,8 @@ fn is_valid(file: &File) -> bool {
         && magic == *MAGIC
 }
 
-fn put(file: &File, step: Step, number: u64, sample: Sample) -> io::Result<()> {
-    let mut slot = [0; SLOT];
+fn write_slot(file: &File, step: Step, number: u64, sample: Sample) -> io::Result<()> {
+    let mut slot = [0; SLOT_LEN];
     slot[..8].copy_from_slice(&number.to_le_bytes());
     for (at, value) in slot[8..].chunks_exact_mut(4).zip(sample.values()) {
         at.copy_from_slice(&value.to_le_bytes());
@@ -257,30 +259,30 @@ fn slots(file: &File, step: Step, first: u64, count: u64) -> io::Result<Vec<(u64
     let mut found = Vec::new();
     let (mut number, end) = (first, first + count.min(step.slots()));
     while number < end {
-        let row = (step.slots() - number % step.slots()).min(end - number);
-        let mut bytes = vec![0; usize::try_from(row * SLOT_BYTES).unwrap_or(0)];
+        let run_length = (step.slots() - number % step.slots()).min(end - number);
+        let mut bytes = vec![0; usize::try_from(run_length * SLOT_BYTES).unwrap_or(0)];
         file.read_exact_at(&mut bytes, step.offset(number))?;
-        for (number, slot) in (number..).zip(bytes.chunks_exact(SLOT)) {
+        for (number, slot) in (number..).zip(bytes.chunks_exact(SLOT_LEN)) {
             let (head, rest) = slot.split_at(8);
             if head == number.to_le_bytes() {
                 let mut values = [0.0; 6];
                 for (value, bytes) in values.iter_mut().zip(rest.chunks_exact(4)) {
                     *value = f32::from_le_bytes([bytes[0], bytes[1], bytes[2], bytes[3]]);
                 }
-                found.push((number, Sample::of(values)));
+                found.push((number, Sample::from_values(values)));
             }
         }
-        number += row;
+        number += run_length;
     }
     Ok(found)
 }
 
 /// Returns the time of the newest 10 s sample.
-fn newest(file: &File) -> io::Result<Option<u64>> {
+fn newest_sample_time(file: &File) -> io::Result<Option<u64>> {
     let step = Step::Seconds10;
     let mut bytes = vec![0; usize::try_from(step.slots() * SLOT_BYTES).unwrap_or(0)];
-    file.read_exact_at(&mut bytes, step.begin())?;
-    let numbers = bytes.chunks_exact(SLOT).filter_map(|slot| {
+    file.read_exact_at(&mut bytes, step.start_offset())?;
+    let numbers = bytes.chunks_exact(SLOT_LEN).filter_map(|slot| {
         slot.first_chunk().map(|number| u64::from_le_bytes(*number)).filter(|number| *number > 0)
     });
     Ok(numbers.max().map(|number| number * step.seconds()))
@@ -293,9 +295,9 @@ fn newest(file: &File) -> io::Result<Option<u64>> {
 pub fn sweep(directory: &Path, is_wanted: impl Fn(&str) -> bool) -> io::Result<()> {
     for entry in std::fs::read_dir(directory)? {
         let entry = entry?;
-        let reach_s = Step::Minutes10.seconds() * Step::Minutes10.slots();
+        let retention_s = Step::Minutes10.seconds() * Step::Minutes10.slots();
         let age = entry.metadata()?.modified()?.elapsed().unwrap_or_default();
-        let is_old = age.as_secs() > reach_s;
+        let is_old = age.as_secs() > retention_s;
         if is_old || !entry.file_name().to_str().is_some_and(&is_wanted) {
             std::fs::remove_file(entry.path())?;
         }

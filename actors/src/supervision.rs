@@ -40,7 +40,7 @@ pub(crate) async fn spawn<A: Actor>(
 }
 
 /// Returns the child and its exit reason, if the event says that a child has ended.
-pub(crate) fn ended(event: SupervisionEvent) -> Option<(ActorCell, Option<String>)> {
+pub(crate) fn child_exit(event: SupervisionEvent) -> Option<(ActorCell, Option<String>)> {
     match event {
         SupervisionEvent::ActorFailed(child, error) => Some((child, Some(error.to_string()))),
         SupervisionEvent::ActorTerminated(child, _, reason) => Some((child, reason)),

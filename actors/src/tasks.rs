@@ -17,9 +17,9 @@ mod task {
     mod offers;
     mod protocol;
 
-    use crate::periodic::Task;
+    use crate::periodic::TaskEntry;
 
     /// All periodic tasks. `build.rs` generates one entry for each module above, such as
     /// `Task::of::<alerts::Alerts>()`.
-    pub const TASKS: &[Task] = &include!(concat!(env!("OUT_DIR"), "/tasks.rs"));
+    pub const TASKS: &[TaskEntry] = &include!(concat!(env!("OUT_DIR"), "/tasks.rs"));
 }

@@ -18,7 +18,7 @@ use crate::{
     injected_panic,
     metrics::{self, Wake},
     reporter::Reporter,
-    supervision::{self, Failures, ended},
+    supervision::{self, Failures, child_exit},
 };
 use assignment::{ZoneRole, role};
 use credentials::CredentialChecks;
@@ -42,10 +42,10 @@ struct Child {
 pub(crate) struct ZonesState {
     context: Arc<NodeContext>,
     reporter: Reporter,
-    stops: watch::Receiver<bool>,
+    stopping: watch::Receiver<bool>,
     children: BTreeMap<HostId, Child>,
     /// Since when each zone has had no node driving it.
-    unattended: BTreeMap<HostId, Instant>,
+    undriven_since: BTreeMap<HostId, Instant>,
     /// By zone: its recent failures, and the time of the next attempt.
     failures: BTreeMap<HostId, (Failures, Instant)>,
     checks: CredentialChecks,
@@ -55,15 +55,15 @@ impl ZoneSupervisor {
     pub(crate) async fn start(
         context: Arc<NodeContext>,
         reporter: Reporter,
-        stops: watch::Receiver<bool>,
+        stopping: watch::Receiver<bool>,
         supervisor: ActorCell,
     ) -> Result<ActorCell, String> {
         let state = ZonesState {
             context,
             reporter,
-            stops,
+            stopping,
             children: BTreeMap::new(),
-            unattended: BTreeMap::new(),
+            undriven_since: BTreeMap::new(),
             failures: BTreeMap::new(),
             checks: CredentialChecks::default(),
         };
@@ -109,13 +109,13 @@ impl Actor for ZoneSupervisor {
         event: SupervisionEvent,
         state: &mut ZonesState,
     ) -> Result<(), ActorProcessingErr> {
-        let Some((child, reason)) = ended(event) else { return Ok(()) };
+        let Some((child, reason)) = child_exit(event) else { return Ok(()) };
         let reason = reason.unwrap_or_else(|| "it ended".to_owned());
         let known = state.children.iter().find(|(_, known)| known.actor.get_id() == child.get_id());
         if let Some(zone) = known.map(|(zone, _)| *zone) {
             state.children.remove(&zone);
-            metrics::failed(host::NAME);
-            state.failed(zone, &reason);
+            metrics::count_failure(host::NAME);
+            state.record_failure(zone, &reason);
         }
         Ok(())
     }
@@ -141,19 +141,20 @@ impl ZonesState {
         let (context, view) = (self.context.clone(), self.context.store.view());
         let Some(clouds) = &context.clouds else { return };
         let (state, node) = (&view.state, context.store.node());
-        self.checks.run(&context.store, &**clouds, state, &context.zones.refusals).await;
+        self.checks.run(&context.store, &**clouds, state, &context.zones.auth_failures).await;
         let mut wanted = BTreeMap::new();
         for host in state.hosts.values() {
             let is_wanted = match role(state, host, node) {
                 ZoneRole::Drives => {
-                    self.unattended.remove(&host.id);
+                    self.undriven_since.remove(&host.id);
                     true
                 }
                 ZoneRole::Standby(delay) => {
-                    self.unattended.entry(host.id).or_insert_with(Instant::now).elapsed() >= delay
+                    self.undriven_since.entry(host.id).or_insert_with(Instant::now).elapsed()
+                        >= delay
                 }
                 ZoneRole::None => {
-                    self.unattended.remove(&host.id);
+                    self.undriven_since.remove(&host.id);
                     false
                 }
             };
@@ -162,7 +163,7 @@ impl ZonesState {
                 wanted.insert(host.id, (host, provider));
             }
         }
-        self.unattended.retain(|zone, _| state.hosts.contains_key(zone));
+        self.undriven_since.retain(|zone, _| state.hosts.contains_key(zone));
         self.failures.retain(|zone, _| wanted.contains_key(zone));
         self.kill_others(|zone, child| {
             let provider = wanted.get(zone).map(|(_, provider)| provider);
@@ -182,7 +183,7 @@ impl ZonesState {
                 Err(reason) => Err(reason),
             };
             if let Err(reason) = started {
-                self.failed(zone, &reason);
+                self.record_failure(zone, &reason);
             }
         }
     }
@@ -194,8 +195,9 @@ impl ZonesState {
         provider: Arc<Provider>,
     ) -> Result<(), String> {
         let (context, zone, row) = (self.context.clone(), local.id, Some(provider.clone()));
-        let (reporter, stops) = (self.reporter.clone(), self.stops.clone());
-        let actor = HostActor::start(context, local, row, reporter, stops, me.get_cell()).await?;
+        let (reporter, stopping) = (self.reporter.clone(), self.stopping.clone());
+        let actor =
+            HostActor::start(context, local, row, reporter, stopping, me.get_cell()).await?;
         self.children.insert(zone, Child { actor, provider });
         Ok(())
     }
@@ -211,7 +213,7 @@ impl ZonesState {
         future::join_all(ending).await;
     }
 
-    fn failed(&mut self, zone: HostId, reason: &str) {
+    fn record_failure(&mut self, zone: HostId, reason: &str) {
         let (failures, until) =
             self.failures.entry(zone).or_insert_with(|| (Failures::default(), Instant::now()));
         let delay = failures.record();

@@ -26,12 +26,12 @@ pub(crate) struct BaselineGuest {
     definition: PathBuf,
     console: PathBuf,
     /// Prefix of its files' paths, such as that of its console log.
-    files: String,
+    path_prefix: String,
 }
 
 impl BaselineGuest {
     /// Copies the definition of the VM with the id `model`. Its files are next to that VM's directory.
-    pub(crate) fn of(cluster: &Cluster, host: usize, model: &str) -> Result<BaselineGuest> {
+    pub(crate) fn from_model(cluster: &Cluster, host: usize, model: &str) -> Result<BaselineGuest> {
         let id = Uuid::new_v4().to_string();
         let text = cluster.virsh(host, &["dumpxml", "--migratable", model])?;
         let between = |before: &str, after: &str| text.split(before).nth(1)?.split(after).next();
@@ -39,23 +39,23 @@ impl BaselineGuest {
         let console = between("<log file='", "'").context("the model has no console")?;
         let (instances, _) =
             console.split_once(model).context("the model's console is not in its directory")?;
-        let files = format!("{instances}{id}-");
+        let path_prefix = format!("{instances}{id}-");
         // QEMU creates the screen's socket itself, so it needs a writable directory.
-        let screen = format!("{files}qemu");
+        let screen = format!("{path_prefix}qemu");
         std::fs::create_dir(&screen)?;
         std::fs::set_permissions(&screen, Permissions::from_mode(0o777))?;
         let named = |name: &str| format!("<name>{name}</name>");
-        let relocate = |text: &str| text.replace(&format!("{instances}{model}/"), &files);
+        let relocate = |text: &str| text.replace(&format!("{instances}{model}/"), &path_prefix);
         let definition = cluster.access_file().with_file_name(format!("{id}.xml"));
         let new_text =
             relocate(&text.replace(&named(name), &named(DOMAIN_NAME))).replace(model, &id);
         std::fs::write(&definition, new_text)?;
-        Ok(BaselineGuest { id, definition, console: PathBuf::from(relocate(console)), files })
+        Ok(BaselineGuest { id, definition, console: PathBuf::from(relocate(console)), path_prefix })
     }
 
     /// Returns the path of its counterpart to the model's file `name`.
     pub(crate) fn file(&self, name: &str) -> String {
-        format!("{}{name}", self.files)
+        format!("{}{name}", self.path_prefix)
     }
 
     /// Defines and starts the guest, and waits until it is up. Returns the time taken, seconds.

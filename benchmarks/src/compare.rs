@@ -16,7 +16,7 @@ use crate::{
         idle::{IdleUsage, SETTLE_TIME},
         lists, mixed,
         reads::{GetLock, KEY},
-        writes::{self, Lock, Writer},
+        writes::{self, LockToggle, Writer},
     },
     test_bed::RunConfig,
 };
@@ -57,8 +57,8 @@ pub(crate) async fn compare(builds: &[PathBuf], config: &RunConfig, with_idle: b
     let order = |round| builds.iter().enumerate().cycle().skip(round).take(builds.len());
     let runs = || (0..config.rounds).flat_map(order);
     for (build, programs) in runs() {
-        let ours = with_vms(programs, config).await?;
-        for (name, value) in loads(&ours, config).await? {
+        let ours = start_with_vms(programs, config).await?;
+        for (name, value) in run_loads(&ours, config).await? {
             table.add(name, build, [value]);
         }
         ours.shut_down().await?;
@@ -67,11 +67,12 @@ pub(crate) async fn compare(builds: &[PathBuf], config: &RunConfig, with_idle: b
         // Idle clusters hardly disturb each other, so all rounds run at once.
         let mut clusters = Vec::new();
         for (build, programs) in runs() {
-            let ours = with_vms(programs, config).await?;
+            let ours = start_with_vms(programs, config).await?;
             clusters.push((build, ours.pids()?, ours));
         }
-        tokio::time::sleep(SETTLE_TIME.min(config.idle * 2)).await;
-        let watches = clusters.iter().map(|(_, pids, _)| IdleUsage::watch(pids, config.idle));
+        tokio::time::sleep(SETTLE_TIME.min(config.idle_duration * 2)).await;
+        let watches =
+            clusters.iter().map(|(_, pids, _)| IdleUsage::measure(pids, config.idle_duration));
         for ((build, ..), idle) in clusters.iter().zip(try_join_all(watches).await?) {
             table.add("idle: % of a core, busiest node".into(), *build, idle.busiest_percent());
             table.add("idle: MiB, largest node".into(), *build, idle.memory_mib());
@@ -81,29 +82,30 @@ pub(crate) async fn compare(builds: &[PathBuf], config: &RunConfig, with_idle: b
     Ok(())
 }
 
-async fn with_vms(programs: &Path, config: &RunConfig) -> Result<NovaCron> {
+async fn start_with_vms(programs: &Path, config: &RunConfig) -> Result<NovaCron> {
     let ours = NovaCron::start(std::path::absolute(programs)?).await?;
-    lists::create_vms(&ours.many_clients(lists::WRITERS).await?, 0..config.vms, true).await?;
+    lists::create_vms(&ours.pooled_clients(lists::WRITERS).await?, 0..config.vms, true).await?;
     ours.wait_until_idle(lists::TIMEOUT).await?;
     Ok(ours)
 }
 
 /// Runs each load once. Creating VMs comes last, because it leaves work behind.
-async fn loads(ours: &NovaCron, config: &RunConfig) -> Result<Vec<(String, f64)>> {
-    let duration = config.duration.divided(2);
+async fn run_loads(ours: &NovaCron, config: &RunConfig) -> Result<Vec<(String, f64)>> {
+    let duration = config.duration.divided_by(2);
     // The list's filter needs the labels that the mixed load changes.
-    let (_, whole) = lists::list_times(ours, config.vms, 3).await?;
+    let (_, full_list_ms) = lists::list_times(ours, config.vms, 3).await?;
     let workers = mixed::workers(ours, config.vms).await?;
     let stats =
-        run_fixed_rate(workers, mixed::PER_S, config.mixed.min(Duration::from_secs(8))).await?;
+        run_fixed_rate(workers, mixed::PER_S, config.mixed_duration.min(Duration::from_secs(8)))
+            .await?;
     let case = format!("{} requests a second", mixed::PER_S);
     let mut figures =
         vec![(format!("{case}: µs"), stats.cpu_us), (format!("{case}: p95, ms"), stats.p95_ms)];
-    figures.extend(median(&whole).map(|ms| ("list of all VMs: ms".to_owned(), ms)));
-    Lock::named(Writer::unary(ours.clients(1).await?.remove(0)), KEY).request().await?;
+    figures.extend(median(&full_list_ms).map(|ms| ("list of all VMs: ms".to_owned(), ms)));
+    LockToggle::named(Writer::unary(ours.clients(1).await?.remove(0)), KEY).request().await?;
     for kind in ["stale read", "read", "lock", "label", "create"] {
         for count in &config.clients {
-            let clients = ours.many_clients(*count).await?.into_iter();
+            let clients = ours.pooled_clients(*count).await?.into_iter();
             let workers: LoadClients = if kind.ends_with("read") {
                 clients.map(|client| Box::new(GetLock::new(client, kind != "read")) as _).collect()
             } else {

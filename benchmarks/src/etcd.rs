@@ -32,7 +32,7 @@ pub(crate) struct Etcd {
 struct Member {
     command: Command,
     process: Child,
-    client: String,
+    client_url: String,
 }
 
 impl Drop for Member {
@@ -59,8 +59,8 @@ impl Etcd {
             .map(|(member, (_, peer))| format!("m{member}=https://127.0.0.1:{peer}"))
             .collect();
         let mut members = Vec::new();
-        for (member, (client, peer)) in ports.iter().enumerate() {
-            let client = format!("https://127.0.0.1:{client}");
+        for (member, (client_url, peer)) in ports.iter().enumerate() {
+            let client_url = format!("https://127.0.0.1:{client_url}");
             let peer = format!("https://127.0.0.1:{peer}");
             let data = directory.path().join(format!("m{member}"));
             let log = std::fs::File::create(directory.path().join(format!("m{member}.log")))?;
@@ -69,7 +69,7 @@ impl Etcd {
                 .args(["--name", &format!("m{member}"), "--data-dir"])
                 .arg(&data)
                 .args(["--initial-cluster", &peers.join(",")])
-                .args(["--listen-client-urls", &client, "--advertise-client-urls", &client])
+                .args(["--listen-client-urls", &client_url, "--advertise-client-urls", &client_url])
                 .args(["--listen-peer-urls", &peer, "--initial-advertise-peer-urls", &peer])
                 .args(["--quota-backend-bytes", "8589934592", "--log-level", "error"])
                 .args(tls.arguments())
@@ -78,7 +78,7 @@ impl Etcd {
                 .stderr(log);
             let process =
                 command.spawn().context("etcd does not start; `make bench` installs it")?;
-            members.push(Member { command, process, client });
+            members.push(Member { command, process, client_url });
         }
         let etcd = Etcd { members, tls: tls.client()?, _directory: directory };
         etcd.await_ready().await?;
@@ -161,7 +161,7 @@ impl Etcd {
     }
 
     pub(crate) fn channel(&self, member: usize) -> Result<Channel> {
-        let endpoint = Endpoint::from_shared(self.members[member].client.clone())?;
+        let endpoint = Endpoint::from_shared(self.members[member].client_url.clone())?;
         Ok(endpoint.tls_config(self.tls.clone())?.tcp_nodelay(true).connect_lazy())
     }
 }

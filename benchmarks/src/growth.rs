@@ -13,10 +13,10 @@ use crate::{
     results::{Results, Target},
     row::{
         failover::kill_leader,
-        idle::{IdleUsage, SETTLE_TIME, restarts},
+        idle::{IdleUsage, SETTLE_TIME, restart_times},
         lists::{self, TIMEOUT, WRITERS, create_vms},
         reads::{GetLock, KEY},
-        writes::{Label, Lock, Writer, create},
+        writes::{LabelUpdater, LockToggle, Writer, create},
     },
 };
 
@@ -115,19 +115,19 @@ pub(crate) async fn measure(
 ) -> Result<()> {
     if wanted(&[WITH_NODES]) {
         for nodes in &config.nodes {
-            with_nodes(*nodes, config, programs, results).await?;
+            measure_node_count(*nodes, config, programs, results).await?;
         }
     }
     if wanted(&[WITH_VMS]) {
-        with_vms(config, programs, results).await?;
+        measure_vm_counts(config, programs, results).await?;
     }
     if wanted(&[WITH_LATENCY]) {
-        with_latency(config, programs, results).await?;
+        measure_latency(config, programs, results).await?;
     }
     Ok(())
 }
 
-async fn with_nodes(
+async fn measure_node_count(
     nodes: usize,
     config: &GrowthConfig,
     programs: &Path,
@@ -138,18 +138,18 @@ async fn with_nodes(
         settings: vec![("voters-max", nodes as u64)],
         ..NovaCron::options(nodes, Hosts::Simulated, programs.to_owned())
     };
-    let mut ours = NovaCron::with_options(options).await?;
+    let mut ours = NovaCron::start_with_options(options).await?;
     let case = |what: &str| format!("{nodes} nodes, {what}, {} clients", config.clients);
     let locks = async |round| locks(&ours, "nodes", config.clients, round).await;
-    let stats = load(config, locks).await?;
+    let stats = run_rounds(config, locks).await?;
     record(results, WITH_NODES, &case("locks"), &stats);
     let writer = Writer::unary(ours.clients(1).await?.remove(0));
-    Lock::named(writer, KEY).request().await?;
+    LockToggle::named(writer, KEY).request().await?;
     let reads = async |_| {
-        let clients = ours.many_clients(config.clients).await?.into_iter();
+        let clients = ours.pooled_clients(config.clients).await?.into_iter();
         Ok(clients.map(|client| Box::new(GetLock::new(client, false)) as _).collect())
     };
-    let stats = load(config, reads).await?;
+    let stats = run_rounds(config, reads).await?;
     record(results, WITH_NODES, &case("linearizable reads"), &stats);
     let mut took = Vec::new();
     for kill in 0..config.rounds {
@@ -160,26 +160,32 @@ async fn with_nodes(
     Ok(())
 }
 
-async fn with_vms(config: &GrowthConfig, programs: &Path, results: &mut Results) -> Result<()> {
+async fn measure_vm_counts(
+    config: &GrowthConfig,
+    programs: &Path,
+    results: &mut Results,
+) -> Result<()> {
     let options = NovaCron::options(NODES, Hosts::Simulated, programs.to_owned());
-    let mut ours = NovaCron::with_options(options).await?;
+    let mut ours = NovaCron::start_with_options(options).await?;
     // The VMs whose labels are changed count towards the total.
     let label = |number: usize| format!("label-{number}");
-    for (number, client) in ours.many_clients(config.clients).await?.into_iter().enumerate() {
+    for (number, client) in ours.pooled_clients(config.clients).await?.into_iter().enumerate() {
         create(&Writer::unary(client), &label(number), true).await?;
     }
-    let mut made = 0;
+    let mut created = 0;
     for vms in config.vms.iter().copied() {
-        let listed = vms - config.clients;
-        create_vms(&ours.many_clients(WRITERS).await?, made..listed, true).await?;
-        made = listed;
+        let list_vm_count = vms - config.clients;
+        create_vms(&ours.pooled_clients(WRITERS).await?, created..list_vm_count, true).await?;
+        created = list_vm_count;
         ours.wait_until_idle(TIMEOUT).await?;
         let labels = async |_| {
-            let writers = ours.many_clients(config.clients).await?.into_iter().map(Writer::unary);
-            let worker = |(number, writer)| Box::new(Label::of(writer, label(number))) as _;
+            let writers = ours.pooled_clients(config.clients).await?.into_iter().map(Writer::unary);
+            let worker = |(number, writer)| {
+                Box::new(LabelUpdater::for_existing_vm(writer, label(number))) as _
+            };
             Ok(writers.enumerate().map(worker).collect())
         };
-        let stats = load(config, labels).await?;
+        let stats = run_rounds(config, labels).await?;
         record(
             results,
             WITH_VMS,
@@ -187,62 +193,67 @@ async fn with_vms(config: &GrowthConfig, programs: &Path, results: &mut Results)
             &stats,
         );
         let case = format!("{vms} VMs");
-        let (p95, whole) = lists::list_times(&ours, listed, config.rounds).await?;
+        let (p95, full_list_ms) = lists::list_times(&ours, list_vm_count, config.rounds).await?;
         results.add(WITH_VMS, &case, "ms, p95 of the first page", vec![p95], Target::None);
-        results.add(WITH_VMS, &case, "ms for the whole list", whole, Target::None);
+        results.add(WITH_VMS, &case, "ms for the whole list", full_list_ms, Target::None);
         tokio::time::sleep(SETTLE_TIME.min(config.idle * 3)).await;
-        let idle = IdleUsage::watch(&ours.pids()?, config.idle).await?;
+        let idle = IdleUsage::measure(&ours.pids()?, config.idle).await?;
         let (cpu, memory) = (idle.busiest_percent(), idle.memory_mib());
         results.add(WITH_VMS, &case, "% of a core, nothing is asked", cpu, Target::None);
         results.add(WITH_VMS, &case, "MiB of memory, the largest node", memory, Target::None);
-        let took = restarts(&mut ours, config.rounds).await?;
+        let took = restart_times(&mut ours, config.rounds).await?;
         results.add(WITH_VMS, &case, "s from a start to an answered read", took, Target::None);
     }
     Ok(())
 }
 
-async fn with_latency(config: &GrowthConfig, programs: &Path, results: &mut Results) -> Result<()> {
+async fn measure_latency(
+    config: &GrowthConfig,
+    programs: &Path,
+    results: &mut Results,
+) -> Result<()> {
     if let Err(why) = lab::bridges_are_possible().and_then(|()| lab::late_packets_are_possible()) {
         println!("SKIPPED: network latency: {why}");
         return Ok(());
     }
     let options = NovaCron::options(NODES, Hosts::Bridged, programs.to_owned());
-    let ours = NovaCron::with_options(options).await?;
+    let ours = NovaCron::start_with_options(options).await?;
     for max_delay in &config.delays {
-        let late = (0..NODES).filter(|_| !max_delay.is_zero());
-        let late = late.map(|node| ours.cluster.delay_packets(node, *max_delay));
-        let late = late.collect::<Result<Vec<_>>>()?;
-        let before = term(&ours).await?;
+        let delayed = (0..NODES).filter(|_| !max_delay.is_zero());
+        let delayed = delayed.map(|node| ours.cluster.delay_packets(node, *max_delay));
+        let delayed = delayed.collect::<Result<Vec<_>>>()?;
+        let before = raft_term(&ours).await?;
         for clients in [1, config.clients] {
             let max_ms = max_delay.as_millis();
             let prefix = format!("late-{max_ms}");
             let locks = async |round| locks(&ours, &prefix, clients, round).await;
             let case = format!("up to {max_ms} ms late, locks, {clients} clients");
-            record(results, WITH_LATENCY, &case, &load(config, locks).await?);
+            record(results, WITH_LATENCY, &case, &run_rounds(config, locks).await?);
         }
-        let elections = (term(&ours).await? - before) as f64;
+        let elections = (raft_term(&ours).await? - before) as f64;
         let case = format!("up to {} ms late", max_delay.as_millis());
         results.add(WITH_LATENCY, &case, "terms meanwhile", vec![elections], Target::None);
-        late.into_iter().try_for_each(|late| late.end().map(drop))?;
+        delayed.into_iter().try_for_each(|delayed| delayed.end().map(drop))?;
         ours.cluster.await_voters(NODES).await?;
     }
     Ok(())
 }
 
-async fn term(ours: &NovaCron) -> Result<u64> {
+async fn raft_term(ours: &NovaCron) -> Result<u64> {
     Ok(lab::status(&ours.cluster.client()?).await?.term)
 }
 
 /// Returns clients that each acquire and release their own lock.
 async fn locks(ours: &NovaCron, prefix: &str, clients: usize, round: usize) -> Result<LoadClients> {
-    let writers = ours.many_clients(clients).await?.into_iter().map(Writer::unary);
-    let lock =
-        |(number, writer)| Lock::named(writer, &format!("{prefix}-{clients}-{round}-{number}"));
+    let writers = ours.pooled_clients(clients).await?.into_iter().map(Writer::unary);
+    let lock = |(number, writer)| {
+        LockToggle::named(writer, &format!("{prefix}-{clients}-{round}-{number}"))
+    };
     Ok(writers.enumerate().map(|numbered| Box::new(lock(numbered)) as _).collect())
 }
 
 /// Runs the same load in each round.
-async fn load(
+async fn run_rounds(
     config: &GrowthConfig,
     workers: impl AsyncFn(usize) -> Result<LoadClients>,
 ) -> Result<Vec<LoadStats>> {

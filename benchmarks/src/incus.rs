@@ -38,8 +38,9 @@ impl Drop for Member {
 
 impl Incus {
     /// Returns the reason if Incus cannot run here.
-    pub(crate) fn missing() -> Option<&'static str> {
-        match (root().join("usr/libexec/incus/incusd").exists(), rustix::process::geteuid()) {
+    pub(crate) fn unavailable_reason() -> Option<&'static str> {
+        match (debian_root().join("usr/libexec/incus/incusd").exists(), rustix::process::geteuid())
+        {
             (false, _) => Some("target/peers has no Incus; `scripts/peers` makes it"),
             (true, user) if !user.is_root() => Some("Incus needs root"),
             (true, _) => None,
@@ -58,12 +59,13 @@ impl Incus {
             let address = &member.address;
             match members.first() {
                 None => {
-                    member.incus(&["admin", "init", "--preseed"], &first(address))?;
+                    member.incus(&["admin", "init", "--preseed"], &first_preseed(address))?;
                     member.incus(&["cluster", "enable", "m1"], "")?;
                 }
-                Some(first) => {
-                    let first: &Member = first;
-                    let output = first.incus(&["cluster", "add", &format!("m{number}")], "")?;
+                Some(first_member) => {
+                    let first_member: &Member = first_member;
+                    let output =
+                        first_member.incus(&["cluster", "add", &format!("m{number}")], "")?;
                     let token = output.lines().last().context("Incus gave no token")?;
                     let preseed = format!(
                         "cluster: {{enabled: true, server_name: m{number}, server_address: \"{address}\", cluster_token: {token}}}"
@@ -89,11 +91,11 @@ impl Incus {
     }
 }
 
-fn root() -> PathBuf {
+fn debian_root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../target/peers/incus")
 }
 
-fn first(address: &str) -> String {
+fn first_preseed(address: &str) -> String {
     format!(
         "config: {{core.https_address: \"{address}\"}}\n\
          storage_pools: [{{name: default, driver: dir}}]\n\
@@ -120,7 +122,7 @@ impl Member {
         let process = Command::new("unshare")
             .args(["--mount", "--propagation", "private", "bash", "-c"])
             .args([include_str!("incus/member.sh"), "member"])
-            .args([&root().canonicalize()?, &data])
+            .args([&debian_root().canonicalize()?, &data])
             .stdin(Stdio::null())
             .stdout(log.try_clone()?)
             .stderr(log)

@@ -27,7 +27,7 @@ pub(crate) struct LoadDuration {
 
 impl LoadDuration {
     /// Divides both periods.
-    pub(crate) fn divided(self, by: u32) -> LoadDuration {
+    pub(crate) fn divided_by(self, by: u32) -> LoadDuration {
         LoadDuration { warm_up: self.warm_up / by, measured: self.measured / by }
     }
 }
@@ -74,15 +74,15 @@ pub(crate) async fn run_closed_loop(
 ) -> Result<LoadStats> {
     let begin = Instant::now() + duration.warm_up;
     let end = begin + duration.measured;
-    let mut all = tokio::task::JoinSet::new();
+    let mut tasks = tokio::task::JoinSet::new();
     for mut client in clients {
-        all.spawn(async move {
-            let (mut times, mut total) = (histogram()?, 0);
+        tasks.spawn(async move {
+            let (mut latencies, mut total) = (histogram()?, 0);
             loop {
                 let sent_at = Instant::now();
                 // Each client measures at least one request, however slow the machine is.
-                if sent_at >= end && !times.is_empty() {
-                    return anyhow::Ok((times, total));
+                if sent_at >= end && !latencies.is_empty() {
+                    return anyhow::Ok((latencies, total));
                 }
                 let response = tokio::time::timeout(TIMEOUT, client.request()).await;
                 response.context("a request timed out after a minute")??;
@@ -90,12 +90,12 @@ pub(crate) async fn run_closed_loop(
                 // Select by start time, so that a stall across the end is included.
                 if sent_at >= begin {
                     let took = sent_at.elapsed().as_micros();
-                    times.saturating_record(u64::try_from(took).unwrap_or(TIMEOUT_US).max(1));
+                    latencies.saturating_record(u64::try_from(took).unwrap_or(TIMEOUT_US).max(1));
                 }
             }
         });
     }
-    stats(all, begin, duration.measured).await
+    stats(tasks, begin, duration.measured).await
 }
 
 /// Sends `per_s` requests a second, round-robin over the clients. Latency counts from the scheduled time, so it
@@ -111,53 +111,53 @@ pub(crate) async fn run_fixed_rate(
     let begin = tokio::time::Instant::now();
     let interval = Duration::from_secs(1) / per_s;
     let period = interval * u32::try_from(clients.len())?;
-    let mut all = tokio::task::JoinSet::new();
+    let mut tasks = tokio::task::JoinSet::new();
     for (number, mut client) in clients.into_iter().enumerate() {
         let mut due = begin + interval * u32::try_from(number)?;
-        all.spawn(async move {
-            let mut times = histogram()?;
+        tasks.spawn(async move {
+            let mut latencies = histogram()?;
             // Give up after twice the duration. The result then shows that the rate was not sustained.
             while due < begin + duration && tokio::time::Instant::now() < begin + 2 * duration {
                 tokio::time::sleep_until(due).await;
                 let response = tokio::time::timeout(TIMEOUT, client.request()).await;
                 response.context("a request timed out after a minute")??;
                 let took = due.elapsed().as_micros();
-                times.saturating_record(u64::try_from(took).unwrap_or(TIMEOUT_US).max(1));
+                latencies.saturating_record(u64::try_from(took).unwrap_or(TIMEOUT_US).max(1));
                 due += period;
             }
-            let total = times.len();
-            anyhow::Ok((times, total))
+            let total = latencies.len();
+            anyhow::Ok((latencies, total))
         });
     }
-    let stats = stats(all, begin.into_std(), duration).await?;
+    let stats = stats(tasks, begin.into_std(), duration).await?;
     // Overrunning the duration lowers the rate.
     let took = begin.elapsed().max(duration);
     Ok(LoadStats { per_s: stats.measured as f64 / took.as_secs_f64(), ..stats })
 }
 
 async fn stats(
-    mut all: tokio::task::JoinSet<Result<(Histogram<u64>, u64)>>,
+    mut tasks: tokio::task::JoinSet<Result<(Histogram<u64>, u64)>>,
     begin: Instant,
     duration: Duration,
 ) -> Result<LoadStats> {
     tokio::time::sleep_until(begin.into()).await;
     let before = busy_seconds()?;
-    let (mut times, mut total) = (histogram()?, 0);
-    while let Some(joined) = all.join_next().await {
+    let (mut latencies, mut total) = (histogram()?, 0);
+    while let Some(joined) = tasks.join_next().await {
         let (client_times, client_total) = joined.context("a client panicked")??;
-        times.add(client_times)?;
+        latencies.add(client_times)?;
         total += client_total;
     }
     let busy_seconds = busy_seconds()? - before;
-    let millis = |quantile| times.value_at_quantile(quantile) as f64 / 1_000.0;
+    let millis = |quantile| latencies.value_at_quantile(quantile) as f64 / 1_000.0;
     Ok(LoadStats {
-        per_s: times.len() as f64 / duration.as_secs_f64(),
+        per_s: latencies.len() as f64 / duration.as_secs_f64(),
         p50_ms: millis(0.5),
         p95_ms: millis(0.95),
         p99_ms: millis(0.99),
-        measured: times.len(),
+        measured: latencies.len(),
         total,
-        cpu_us: busy_seconds / times.len() as f64 * 1e6,
+        cpu_us: busy_seconds / latencies.len() as f64 * 1e6,
     })
 }
 

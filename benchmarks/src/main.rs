@@ -97,7 +97,7 @@ async fn main() -> ExitCode {
     let cli = Cli::parse();
     let mut terminate = match signal(SignalKind::terminate()) {
         Ok(terminate) => terminate,
-        Err(error) => return failed(&error.into()),
+        Err(error) => return print_failure(&error.into()),
     };
     // A signal drops the measuring future, which stops the processes that it started.
     let measured = tokio::select! {
@@ -105,10 +105,10 @@ async fn main() -> ExitCode {
         _ = tokio::signal::ctrl_c() => Err(anyhow!("interrupted")),
         _ = terminate.recv() => Err(anyhow!("terminated")),
     };
-    measured.map_or_else(|error| failed(&error), |()| ExitCode::SUCCESS)
+    measured.map_or_else(|error| print_failure(&error), |()| ExitCode::SUCCESS)
 }
 
-fn failed(error: &anyhow::Error) -> ExitCode {
+fn print_failure(error: &anyhow::Error) -> ExitCode {
     eprintln!("benchmarks: {error:#}");
     ExitCode::FAILURE
 }
@@ -196,7 +196,7 @@ async fn rows(cli: &Cli, programs: PathBuf, results: &mut Results) -> Result<()>
         writes::measure_streams(&mut bed, results).await?;
     }
     if wanted(&[15]) {
-        match Incus::missing() {
+        match Incus::unavailable_reason() {
             Some(reason) => eprintln!("skipping row 15: {reason}"),
             None => control::measure(&programs, &config, results).await?,
         }

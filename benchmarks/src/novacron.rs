@@ -36,33 +36,36 @@ impl NovaCron {
     /// # Errors
     /// If it does not start.
     pub(crate) async fn start(programs: PathBuf) -> Result<NovaCron> {
-        NovaCron::with_hosts(programs, 1).await
+        NovaCron::start_with_hosts(programs, 1).await
     }
 
     /// Like `start`, with tracing at the default sampling rate.
     ///
     /// # Errors
     /// If it does not start.
-    pub(crate) async fn traced(programs: PathBuf, collector: SocketAddr) -> Result<NovaCron> {
-        NovaCron::with(programs, 1, Some(Traces { collector, percent: None })).await
+    pub(crate) async fn start_traced(programs: PathBuf, collector: SocketAddr) -> Result<NovaCron> {
+        NovaCron::start_with(programs, 1, Some(Traces { collector, percent: None })).await
     }
 
     /// Like `start`, with `hosts_per_node` simulated hosts per node.
     ///
     /// # Errors
     /// If it does not start.
-    pub(crate) async fn with_hosts(programs: PathBuf, hosts_per_node: usize) -> Result<NovaCron> {
-        NovaCron::with(programs, hosts_per_node, None).await
+    pub(crate) async fn start_with_hosts(
+        programs: PathBuf,
+        hosts_per_node: usize,
+    ) -> Result<NovaCron> {
+        NovaCron::start_with(programs, hosts_per_node, None).await
     }
 
-    async fn with(
+    async fn start_with(
         programs: PathBuf,
         hosts_per_node: usize,
         traces: Option<Traces>,
     ) -> Result<NovaCron> {
         let more_hosts = hosts_per_node.saturating_sub(1);
         let options = NovaCron::options(NODES, Hosts::Simulated, programs);
-        NovaCron::with_options(ClusterOptions { more_hosts, traces, ..options }).await
+        NovaCron::start_with_options(ClusterOptions { more_hosts, traces, ..options }).await
     }
 
     /// Returns cluster options with the production timing.
@@ -74,7 +77,7 @@ impl NovaCron {
     ///
     /// # Errors
     /// If it does not start.
-    pub(crate) async fn with_options(options: ClusterOptions) -> Result<NovaCron> {
+    pub(crate) async fn start_with_options(options: ClusterOptions) -> Result<NovaCron> {
         let nodes = options.nodes;
         let cluster = Cluster::start(options, |_| ()).await?;
         cluster.await_voters(nodes).await?;
@@ -87,7 +90,7 @@ impl NovaCron {
     async fn create_image(&self) -> Result<()> {
         let client = self.cluster.client()?;
         let request = v1::CreateImageRequest {
-            mutation: client.mutation().await?,
+            mutation: client.new_mutation().await?,
             name: IMAGE.to_owned(),
             ..Default::default()
         };
@@ -189,7 +192,7 @@ impl NovaCron {
     ///
     /// # Errors
     /// If there is no leader.
-    pub(crate) async fn many_clients(&self, count: usize) -> Result<Vec<Client>> {
+    pub(crate) async fn pooled_clients(&self, count: usize) -> Result<Vec<Client>> {
         let connections = self.clients(count.div_ceil(CLIENTS_PER_CONNECTION)).await?;
         Ok(connections.into_iter().cycle().take(count).collect())
     }

@@ -12,7 +12,7 @@ pub(crate) struct Results {
 
 impl Results {
     /// Records a result with that of a baseline.
-    pub(crate) fn compare(
+    pub(crate) fn add_with_baseline(
         &mut self,
         row: u8,
         case: &str,
@@ -35,7 +35,7 @@ impl Results {
         ours: Vec<f64>,
         target: Target,
     ) {
-        self.compare(row, case, unit, (ours, Vec::new()), "", target);
+        self.add_with_baseline(row, case, unit, (ours, Vec::new()), "", target);
     }
 
     fn push(&mut self, figure: Measurement) {
@@ -126,7 +126,7 @@ pub(crate) fn format_values(figures: &[f64]) -> String {
 fn format_value(figure: f64) -> String {
     match figure.abs() {
         large if large >= 100.0 => format!("{figure:.0}"),
-        middling if middling >= 10.0 => format!("{figure:.1}"),
+        medium if medium >= 10.0 => format!("{figure:.1}"),
         _ => format!("{figure:.2}"),
     }
 }

@@ -27,15 +27,15 @@ pub(crate) struct RunConfig {
     /// Divisor for the numbers of hosts and VMs in the placement benchmarks.
     pub(crate) scale_divisor: u64,
     /// Number of times that the leader is killed.
-    pub(crate) kills: usize,
+    pub(crate) leader_kills: usize,
     /// Duration of the idle measurement.
-    pub(crate) idle: Duration,
+    pub(crate) idle_duration: Duration,
     /// Duration of the fixed-rate load of reads and writes.
-    pub(crate) mixed: Duration,
+    pub(crate) mixed_duration: Duration,
     /// Number of watchers.
     pub(crate) watchers: usize,
     /// Repetitions with real guests, such as boots and migrations.
-    pub(crate) guests: usize,
+    pub(crate) guest_rounds: usize,
     /// Delay before a measurement, so that earlier activity ends: an election after a pause, or a guest's shutdown.
     pub(crate) settle_time: Duration,
 }
@@ -50,11 +50,11 @@ impl RunConfig {
             clients,
             vms: 10_000,
             scale_divisor: 1,
-            kills: 20,
-            idle: Duration::from_secs(60),
-            mixed: Duration::from_secs(300),
+            leader_kills: 20,
+            idle_duration: Duration::from_secs(60),
+            mixed_duration: Duration::from_secs(300),
             watchers: 1_000,
-            guests: 12,
+            guest_rounds: 12,
             settle_time: Duration::from_secs(2),
         }
     }
@@ -68,11 +68,11 @@ impl RunConfig {
             clients: vec![2],
             vms: 50,
             scale_divisor: 100,
-            kills: 1,
-            idle: Duration::from_secs(1),
-            mixed: Duration::from_secs(1),
+            leader_kills: 1,
+            idle_duration: Duration::from_secs(1),
+            mixed_duration: Duration::from_secs(1),
             watchers: 10,
-            guests: 1,
+            guest_rounds: 1,
             settle_time: Duration::from_millis(300),
         }
     }
@@ -90,7 +90,7 @@ pub(crate) struct PairedStats {
     ours: Vec<LoadStats>,
     etcd: Vec<LoadStats>,
     /// Bytes of NovaCron's log per request, including the entries that follow from it.
-    logged: Vec<u64>,
+    log_bytes_per_request: Vec<u64>,
 }
 
 impl TestBed {
@@ -101,7 +101,7 @@ impl TestBed {
 
     /// Returns `count` NovaCron clients, which share connections.
     pub(crate) async fn clients(&self, count: usize) -> Result<Vec<Client>> {
-        self.ours.many_clients(count).await
+        self.ours.pooled_clients(count).await
     }
 
     /// Returns `count` etcd channels, which share connections.
@@ -112,12 +112,13 @@ impl TestBed {
 
     /// Loads both clusters alternately in each round. The other cluster is suspended, so that its background work does
     /// not interfere. `ours` gets the round's number; `etcd` gets NovaCron's log bytes per request.
-    pub(crate) async fn drive_both(
+    pub(crate) async fn run_on_both(
         &self,
         ours: impl AsyncFn(usize) -> Result<LoadClients>,
         etcd: impl AsyncFn(usize) -> Result<LoadClients>,
     ) -> Result<PairedStats> {
-        let mut both = PairedStats { ours: Vec::new(), etcd: Vec::new(), logged: Vec::new() };
+        let mut both =
+            PairedStats { ours: Vec::new(), etcd: Vec::new(), log_bytes_per_request: Vec::new() };
         for round in 0..self.config.rounds {
             self.etcd.pause()?;
             let workers = ours(round).await?;
@@ -125,7 +126,7 @@ impl TestBed {
             let stats = run_closed_loop(workers, self.config.duration).await?;
             let logged = (self.ours.logged_bytes().await? - before) / stats.total;
             both.ours.push(stats);
-            both.logged.push(logged);
+            both.log_bytes_per_request.push(logged);
             self.ours.pause()?;
             self.etcd.resume(self.config.settle_time).await?;
             let workers = etcd(usize::try_from(logged)?).await?;
@@ -137,28 +138,35 @@ impl TestBed {
 }
 
 impl PairedStats {
-    /// Records throughput, latency and CPU time. The target throughput is `times` that of etcd.
-    pub(crate) fn write(
+    /// Records throughput, latency and CPU time. The target throughput is `target_ratio` that of etcd.
+    pub(crate) fn record(
         &self,
         results: &mut Results,
         row: u8,
         case: &str,
-        times: f64,
+        target_ratio: f64,
     ) -> Result<()> {
         ensure!(self.ours.len() == self.etcd.len(), "a round is missing");
         let all = |figure: fn(&LoadStats) -> f64| {
             (self.ours.iter().map(figure).collect(), self.etcd.iter().map(figure).collect())
         };
-        results.compare(
+        results.add_with_baseline(
             row,
             case,
             "per s",
             all(|stats| stats.per_s),
             "etcd",
-            Target::TimesAtLeast(times),
+            Target::TimesAtLeast(target_ratio),
         );
-        results.compare(row, case, "ms, p50", all(|stats| stats.p50_ms), "etcd", Target::None);
-        results.compare(
+        results.add_with_baseline(
+            row,
+            case,
+            "ms, p50",
+            all(|stats| stats.p50_ms),
+            "etcd",
+            Target::None,
+        );
+        results.add_with_baseline(
             row,
             case,
             "ms, p99",
@@ -167,21 +175,29 @@ impl PairedStats {
             Target::TimesAtMost(1.0),
         );
         let cpu_us = all(|stats| stats.cpu_us);
-        results.compare(row, case, "µs of processors for each", cpu_us, "etcd", Target::None);
+        results.add_with_baseline(
+            row,
+            case,
+            "µs of processors for each",
+            cpu_us,
+            "etcd",
+            Target::None,
+        );
         Ok(())
     }
 
-    /// Like `write`, and records the log bytes per write, which is also the size of etcd's values.
-    pub(crate) fn write_changes(
+    /// Like `record`, and records the log bytes per write, which is also the size of etcd's values.
+    pub(crate) fn record_with_log_bytes(
         &self,
         results: &mut Results,
         row: u8,
         case: &str,
-        times: f64,
+        target_ratio: f64,
     ) -> Result<()> {
-        self.write(results, row, case, times)?;
-        let logged = self.logged.iter().map(|bytes| *bytes as f64).collect();
-        results.add(row, case, "bytes of the log for each", logged, Target::None);
+        self.record(results, row, case, target_ratio)?;
+        let log_bytes_per_request =
+            self.log_bytes_per_request.iter().map(|bytes| *bytes as f64).collect();
+        results.add(row, case, "bytes of the log for each", log_bytes_per_request, Target::None);
         Ok(())
     }
 }

@@ -51,12 +51,14 @@ pub struct CheckCounts {
     /// Registers checked for linearizability.
     pub keys: usize,
     /// Successful list requests that scanned all registers.
-    pub listed: usize,
+    #[serde(rename = "listed")]
+    pub register_scans: usize,
     /// Requests that were sent again with the same request id, and got a response.
-    pub repeated: usize,
+    #[serde(rename = "repeated")]
+    pub repeated_requests: usize,
     /// Repeated requests that were refused because their id had expired.
     #[serde(rename = "forgotten")]
-    pub expired: usize,
+    pub expired_repeats: usize,
     /// Grants of locks.
     pub grants: usize,
     /// Refused lock acquisitions that name a holder whose grant was acknowledged.
@@ -65,50 +67,65 @@ pub struct CheckCounts {
     #[serde(rename = "lives")]
     pub lifecycles: usize,
     /// Intervals in which a host ran a guest.
-    pub executions: usize,
+    #[serde(rename = "executions")]
+    pub run_intervals: usize,
     /// Those intervals that belong to QEMU guests, not simulated ones.
-    pub real: usize,
+    #[serde(rename = "real")]
+    pub real_run_intervals: usize,
     /// VMs with real guests that were checked at the end.
     #[serde(rename = "real_lives")]
     pub real_lifecycles: usize,
     /// VMs that ran on more than one host.
-    pub moved: usize,
+    #[serde(rename = "moved")]
+    pub multi_host_vms: usize,
     /// Elements that were appended to lists.
-    pub appended: usize,
+    #[serde(rename = "appended")]
+    pub list_appends: usize,
     /// Operations that were checked at the end.
     pub operations: usize,
     /// Successful backups.
     pub backups: usize,
     /// Registers that were read after a restore from a backup.
-    pub restored: usize,
+    #[serde(rename = "restored")]
+    pub restored_registers: usize,
     /// Events that watchers received.
-    pub watched: usize,
+    #[serde(rename = "watched")]
+    pub watch_events: usize,
 }
 
 impl CheckCounts {
     /// Returns the names of the required counts that are 0.
-    pub(crate) fn missing(&self) -> impl Iterator<Item = &'static str> {
+    pub(crate) fn zero_counts(&self) -> impl Iterator<Item = &'static str> {
         let CheckCounts {
-            keys, grants, lifecycles, executions, real, real_lifecycles, moved, ..
+            keys,
+            grants,
+            lifecycles,
+            run_intervals,
+            real_run_intervals,
+            real_lifecycles,
+            multi_host_vms,
+            ..
         } = *self;
-        let CheckCounts { appended, operations, backups, restored, watched, .. } = *self;
-        let CheckCounts { listed, repeated, refusals, .. } = *self;
+        let CheckCounts {
+            list_appends, operations, backups, restored_registers, watch_events, ..
+        } = *self;
+        let CheckCounts { register_scans, repeated_requests, refusals, .. } = *self;
         let all = [
             (keys, "registers"),
-            (listed, "lists of registers"),
-            (repeated, "repeated requests"),
-            (appended, "elements of lists"),
+            (register_scans, "lists of registers"),
+            (repeated_requests, "repeated requests"),
+            (list_appends, "elements of lists"),
             (grants, "grants of locks"),
             (refusals, "refusals of locks"),
             (lifecycles, "VMs"),
-            (executions, "executions"),
-            (real, "executions of real guests"),
+            (run_intervals, "executions"),
+            (real_run_intervals, "executions of real guests"),
             (real_lifecycles, "VMs with real guests at the end"),
-            (moved, "VMs on several hosts"),
+            (multi_host_vms, "VMs on several hosts"),
             (operations, "operations"),
             (backups, "backups"),
-            (restored, "restored registers"),
-            (watched, "events"),
+            (restored_registers, "restored registers"),
+            (watch_events, "events"),
         ];
         all.into_iter().filter(|(count, _)| *count == 0).map(|(_, name)| name)
     }
@@ -117,20 +134,41 @@ impl CheckCounts {
 impl fmt::Display for CheckCounts {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let CheckCounts {
-            keys, grants, lifecycles, executions, real, real_lifecycles, moved, ..
+            keys,
+            grants,
+            lifecycles,
+            run_intervals,
+            real_run_intervals,
+            real_lifecycles,
+            multi_host_vms,
+            ..
         } = self;
-        let CheckCounts { appended, operations, backups, restored, watched, .. } = self;
-        let CheckCounts { listed, repeated, expired, refusals, .. } = self;
-        writeln!(f, "{keys} registers, listed {listed} times, {appended} appended to lists")?;
-        writeln!(f, "{repeated} requests repeated, {expired} of them after their id had expired")?;
+        let CheckCounts {
+            list_appends, operations, backups, restored_registers, watch_events, ..
+        } = self;
+        let CheckCounts { register_scans, repeated_requests, expired_repeats, refusals, .. } = self;
+        writeln!(
+            f,
+            "{keys} registers, listed {register_scans} times, {list_appends} appended to lists"
+        )?;
+        writeln!(
+            f,
+            "{repeated_requests} requests repeated, {expired_repeats} of them after their id had expired"
+        )?;
         writeln!(f, "{grants} grants of locks, {refusals} refusals")?;
         writeln!(
             f,
-            "{lifecycles} VMs, executed {executions} times, {moved} of them on several hosts"
+            "{lifecycles} VMs, executed {run_intervals} times, {multi_host_vms} of them on several hosts"
         )?;
-        writeln!(f, "{real} executions on real hosts, {real_lifecycles} VMs there at the end")?;
-        write!(f, "{operations} operations, {backups} backups, {restored} registers restored, ")?;
-        write!(f, "{watched} events sent to watchers")
+        writeln!(
+            f,
+            "{real_run_intervals} executions on real hosts, {real_lifecycles} VMs there at the end"
+        )?;
+        write!(
+            f,
+            "{operations} operations, {backups} backups, {restored_registers} registers restored, "
+        )?;
+        write!(f, "{watch_events} events sent to watchers")
     }
 }
 
@@ -156,6 +194,6 @@ pub(crate) fn check_history(events: &[Event]) -> CheckResult {
 }
 
 /// Returns a numeric field of a request or response; 0 if it is missing.
-fn number(value: &Value, field: &str) -> u64 {
+fn u64_field(value: &Value, field: &str) -> u64 {
     value[field].as_u64().unwrap_or_default()
 }

@@ -61,7 +61,7 @@ impl Counters {
     /// If a request fails.
     pub async fn create(client: &Client, count: usize) -> Result<Counters, Error> {
         let image = v1::CreateImageRequest {
-            mutation: client.mutation().await?,
+            mutation: client.new_mutation().await?,
             name: IMAGE.to_owned(),
             ..Default::default()
         };
@@ -73,7 +73,7 @@ impl Counters {
         for number in 0..count {
             let vm = format!("counter-{number}");
             let request = v1::CreateVmRequest {
-                mutation: client.mutation().await?,
+                mutation: client.new_mutation().await?,
                 name: vm.clone(),
                 spec: Some(spec(0)),
                 stopped: true,
@@ -91,7 +91,7 @@ impl Counters {
 
     /// Increments all counters concurrently until the result is dropped.
     #[must_use]
-    pub fn write(&self, client: &Client) -> Writers {
+    pub fn spawn_writers(&self, client: &Client) -> Writers {
         let mut writers = JoinSet::new();
         for counter in &self.0 {
             writers.spawn(count_up(client.clone(), counter.clone()));
@@ -153,7 +153,7 @@ fn spec(value: u64) -> v1::VmSpec {
 
 async fn count_up(client: Client, counter: Arc<Counter>) {
     loop {
-        let Ok(mutation) = client.mutation().await else { continue };
+        let Ok(mutation) = client.new_mutation().await else { continue };
         let value = counter.attempted.load(Ordering::SeqCst) + 1;
         counter.attempted.store(value, Ordering::SeqCst);
         let request = v1::UpdateVmRequest {

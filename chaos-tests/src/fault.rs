@@ -76,7 +76,7 @@ impl Lane {
 }
 
 /// A kind of fault.
-pub(crate) struct Kind {
+pub(crate) struct FaultKind {
     pub name: &'static str,
     pub lane: Lane,
     /// Whether it always gets a long duration.
@@ -85,7 +85,7 @@ pub(crate) struct Kind {
 }
 
 /// All kinds of faults.
-pub(crate) const KINDS: [Kind; 32] = [
+pub(crate) const KINDS: [FaultKind; 32] = [
     kind("leader-alone", Lane::Network, || partition::make(Shape::LeaderIsolated)),
     kind("leader-deaf", Lane::Network, || partition::make(Shape::LeaderCannotReceive)),
     kind("leader-mute", Lane::Network, || partition::make(Shape::LeaderCannotSend)),
@@ -112,18 +112,21 @@ pub(crate) const KINDS: [Kind; 32] = [
         Box::new(limits::Limits::new(Limit::Memory(256 << 10)))
     }),
     kind("frozen", Lane::Resources, || Box::new(limits::Limits::new(Limit::Frozen))),
-    kind("guests-crash", Lane::Resources, || Box::new(crash::Crash::default())),
+    kind("guests-crash", Lane::Resources, || Box::new(crash::GuestCrash::default())),
     kind("libvirtd-killed", Lane::Resources, || Box::new(libvirtd::LibvirtdKilled::default())),
     kind("qemus-killed", Lane::Resources, || Box::new(qemu::QemusKilled::default())),
     kind("actors-panic", Lane::Resources, || Box::new(panics::Panics::default())),
     kind("clock-jump", Lane::Control, || Box::<clock::ClockJump>::default()),
-    kind("fewer-voters", Lane::Control, || Box::new(voters::Voters::default())),
+    kind("fewer-voters", Lane::Control, || Box::new(voters::FewerVoters::default())),
     kind("restart", Lane::Control, || Box::new(restart::Restart::default())),
-    Kind { is_long: true, ..kind("one-more", Lane::Control, || Box::new(extra_node::ExtraNode)) },
+    FaultKind {
+        is_long: true,
+        ..kind("one-more", Lane::Control, || Box::new(extra_node::ExtraNode))
+    },
 ];
 
-const fn kind(name: &'static str, lane: Lane, make: fn() -> Box<dyn Fault>) -> Kind {
-    Kind { name, lane, is_long: false, make }
+const fn kind(name: &'static str, lane: Lane, make: fn() -> Box<dyn Fault>) -> FaultKind {
+    FaultKind { name, lane, is_long: false, make }
 }
 
 /// The cluster, and the state that faults share.
@@ -208,7 +211,7 @@ impl FaultContext {
         self.await_exit(node).await;
         let ended = self.cluster.kill(node)?;
         self.cluster.upgrade_binary(node);
-        self.cluster.run(node)?;
+        self.cluster.start_node(node)?;
         Ok(ended)
     }
 
@@ -233,7 +236,7 @@ impl FaultContext {
     }
 
     /// Picks a node that no fault has reserved. If the target is the leader, returns `None` while that is reserved.
-    fn pick(&mut self) -> Option<usize> {
+    fn pick_victim(&mut self) -> Option<usize> {
         let free_nodes = self.free_nodes();
         match self.leader.filter(|_| self.targets_leader) {
             Some(leader) => Some(leader).filter(|leader| free_nodes.contains(leader)),
@@ -242,8 +245,8 @@ impl FaultContext {
     }
 
     /// Picks a node and reserves it.
-    fn reserve(&mut self) -> Option<usize> {
-        let victim = self.pick()?;
+    fn reserve_victim(&mut self) -> Option<usize> {
+        let victim = self.pick_victim()?;
         self.reserved.insert(victim);
         Some(victim)
     }
@@ -251,9 +254,9 @@ impl FaultContext {
     /// Reserves a node. Unless the target is the leader, prefers one that runs the previous version.
     fn reserve_for_restart(&mut self) -> Option<usize> {
         let mut old = self.free_nodes();
-        old.retain(|node| self.cluster.is_previous(*node));
+        old.retain(|node| self.cluster.runs_old_version(*node));
         if self.targets_leader || old.is_empty() {
-            return self.reserve();
+            return self.reserve_victim();
         }
         let victim = self.random.choice(old)?;
         self.reserved.insert(victim);
@@ -284,7 +287,7 @@ impl FaultContext {
             if let Some(status) = self.cluster.exit_status(node) {
                 all.push((node, format!("it exited by itself: {status}")));
                 self.cluster.kill(node)?;
-                self.cluster.run(node)?;
+                self.cluster.start_node(node)?;
             }
         }
         Ok(all)

@@ -25,7 +25,7 @@ use crate::{
 pub(crate) const FINAL_CHECKS: &str = "afterwards";
 
 /// The setting that limits the number of voters.
-pub(crate) const VOTERS: &str = "voters-max";
+pub(crate) const VOTERS_SETTING: &str = "voters-max";
 
 /// Returns the voter limit for a cluster of `nodes`: all of them and the extra node, up to the setting's maximum.
 pub(crate) fn voters_max(nodes: usize) -> u64 {
@@ -65,11 +65,11 @@ impl FinalChecks {
         }
         // The extra node cannot be removed until the leader can reach the nodes that have returned.
         let begun = Instant::now();
-        while !extra_node::remove(ctx, &load.patient).await? {
+        while !extra_node::remove(ctx, &load.long_wait_client).await? {
             ensure!(begun.elapsed() < RECOVERY_TIMEOUT, "the extra node cannot be removed");
             tokio::time::sleep(Duration::from_millis(200)).await;
         }
-        set_setting(&load.patient, VOTERS, voters_max(ctx.nodes()))
+        set_setting(&load.long_wait_client, VOTERS_SETTING, voters_max(ctx.nodes()))
             .await
             .context("cannot change a setting")?;
         self.upgrade(ctx).await?;
@@ -84,16 +84,16 @@ impl FinalChecks {
                 self.add_violation(&register, format!("n{} did not respond", node + 1));
             }
         }
-        queue::read_outcomes(load).await.context("operations cannot be listed")?;
-        if let Err(unstable) = lifecycles.read_outcomes(load).await {
+        queue::record_final_states(load).await.context("operations cannot be listed")?;
+        if let Err(unstable) = lifecycles.record_final_states(load).await {
             self.add_violation("life", unstable);
-            self.report_refused_hosts(ctx).await;
+            self.report_undriven_hosts(ctx).await;
         }
         await_agreement(ctx).await
     }
 
     /// Reports hosts that their node has refused to take over: operations on them never end.
-    async fn report_refused_hosts(&mut self, ctx: &FaultContext) {
+    async fn report_undriven_hosts(&mut self, ctx: &FaultContext) {
         let views = ctx.views().await;
         let Some(newest) = views.into_iter().flatten().max_by_key(|view| view.revision) else {
             return;
@@ -106,7 +106,7 @@ impl FinalChecks {
     /// Upgrades the nodes that still run the previous version, and waits until the protocol is raised.
     async fn upgrade(&mut self, ctx: &mut FaultContext) -> Result<()> {
         for node in 0..ctx.nodes() {
-            if ctx.cluster.is_previous(node) {
+            if ctx.cluster.runs_old_version(node) {
                 ctx.restart(node).await?;
                 ctx.cluster.await_ready(node).await?;
             }
@@ -146,7 +146,7 @@ impl FinalChecks {
         let restored = async {
             let backup = clients.backups.last().context("there is no backup")?;
             let client = ctx.cluster.restore_backup(0, &backup).await?;
-            backups::read_outcomes(&clients.load, &clients.registers, &backup, &client).await;
+            backups::record_restored(&clients.load, &clients.registers, &backup, &client).await;
             anyhow::Ok(())
         };
         if let Err(error) = restored.await {
@@ -172,7 +172,7 @@ pub(crate) fn record_instances(
 
 pub(crate) async fn set_setting(client: &Client, setting: &str, value: u64) -> Result<()> {
     let (setting, value) = (setting.to_owned(), Some(value));
-    let request = v1::SetSettingRequest { mutation: client.mutation().await?, setting, value };
+    let request = v1::SetSettingRequest { mutation: client.new_mutation().await?, setting, value };
     let call = client.call(request, async |channel, request| {
         SettingsClient::new(channel).set_setting(request).await
     });

@@ -34,7 +34,7 @@ pub(crate) const TOO_OLD: &str = "REQUEST_TOO_OLD";
 /// The type of an event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum Kind {
+pub(crate) enum EventKind {
     Invoke,
     Ok,
     Fail,
@@ -49,7 +49,7 @@ pub(crate) struct Event {
     pub time_ns: u64,
     pub process: u64,
     #[serde(rename = "type")]
-    pub kind: Kind,
+    pub kind: EventKind,
     pub model: String,
     pub f: String,
     pub key: String,
@@ -70,7 +70,7 @@ struct Lines {
     out: Box<dyn Write + Send>,
     events: Vec<Event>,
     /// The first write error. If there is one, the file is incomplete.
-    failed: Option<io::Error>,
+    write_error: Option<io::Error>,
 }
 
 impl History {
@@ -86,7 +86,7 @@ impl History {
         out: impl Write + Send + 'static,
         now_ns: impl Fn() -> u64 + Send + Sync + 'static,
     ) -> Arc<History> {
-        let lines = Lines { out: Box::new(out), events: Vec::new(), failed: None };
+        let lines = Lines { out: Box::new(out), events: Vec::new(), write_error: None };
         Arc::new(History {
             now_ns: Box::new(now_ns),
             processes: AtomicU64::new(0),
@@ -121,7 +121,7 @@ impl History {
     /// If any line could not be written.
     pub(crate) fn flush(&self) -> io::Result<()> {
         let mut lines = self.lines();
-        match lines.failed.take() {
+        match lines.write_error.take() {
             Some(error) => Err(error),
             None => lines.out.flush(),
         }
@@ -142,7 +142,7 @@ impl History {
         event.index = lines.events.len() as u64;
         let written = serde_json::to_writer(&mut lines.out, &event).map_err(io::Error::from);
         if let Err(error) = written.and_then(|()| lines.out.write_all(b"\n")) {
-            lines.failed.get_or_insert(error);
+            lines.write_error.get_or_insert(error);
         }
         lines.events.push(event);
     }
@@ -159,7 +159,7 @@ impl Process {
     /// Records an invocation. Call it before sending the request.
     pub(crate) fn invoke(&mut self, f: &'static str, key: &str, value: Value) -> Call<'_> {
         let call = Call { process: self, f, key: key.to_owned(), completed: false };
-        call.record(Kind::Invoke, value, None);
+        call.record(EventKind::Invoke, value, None);
         call
     }
 }
@@ -177,13 +177,13 @@ impl Call<'_> {
     /// Records that it took effect.
     pub(crate) fn ok(mut self, value: Value) {
         self.completed = true;
-        self.record(Kind::Ok, value, None);
+        self.record(EventKind::Ok, value, None);
     }
 
     /// Records that it did not take effect, and never will.
     pub(crate) fn fail(mut self, reason: String) {
         self.completed = true;
-        self.record(Kind::Fail, Value::Null, Some(reason));
+        self.record(EventKind::Fail, Value::Null, Some(reason));
     }
 
     /// Records the result of a read. Any error is a `fail`, since a read has no effect.
@@ -215,16 +215,16 @@ impl Call<'_> {
 
     /// Records it as indeterminate.
     pub(crate) fn info(mut self, reason: String) {
-        self.unknown(Some(reason));
+        self.record_unknown(Some(reason));
     }
 
-    fn unknown(&mut self, reason: Option<String>) {
+    fn record_unknown(&mut self, reason: Option<String>) {
         self.completed = true;
-        self.record(Kind::Info, Value::Null, reason);
+        self.record(EventKind::Info, Value::Null, reason);
         self.process.number = self.process.history.next_process();
     }
 
-    fn record(&self, kind: Kind, value: Value, error: Option<String>) {
+    fn record(&self, kind: EventKind, value: Value, error: Option<String>) {
         self.process.history.record(Event {
             index: 0,
             time_ns: 0,
@@ -242,7 +242,7 @@ impl Call<'_> {
 impl Drop for Call<'_> {
     fn drop(&mut self) {
         if !self.completed {
-            self.unknown(None);
+            self.record_unknown(None);
         }
     }
 }
@@ -264,7 +264,7 @@ fn reason_or_message(error: &client::Error) -> String {
 
 /// The completion of an operation.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) enum End {
+pub(crate) enum Completion {
     /// The time in ns and the result.
     Ok(u64, Value),
     /// The time in ns and the error.
@@ -280,7 +280,7 @@ pub(crate) struct Operation {
     pub key: String,
     pub arguments: Value,
     pub invoked_ns: u64,
-    pub end: End,
+    pub end: Completion,
 }
 
 /// Returns a workload's operations in order of invocation. Those without a completion are indeterminate.
@@ -289,20 +289,22 @@ pub(crate) fn operations(events: &[Event], model: &str) -> Vec<Operation> {
     let mut open = std::collections::BTreeMap::new();
     for event in events.iter().filter(|event| event.model == model) {
         let end = match event.kind {
-            Kind::Invoke => {
+            EventKind::Invoke => {
                 open.insert(event.process, all.len());
                 all.push(Operation {
                     f: event.f.clone(),
                     key: event.key.clone(),
                     arguments: event.value.clone(),
                     invoked_ns: event.time_ns,
-                    end: End::Unknown,
+                    end: Completion::Unknown,
                 });
                 continue;
             }
-            Kind::Ok => End::Ok(event.time_ns, event.value.clone()),
-            Kind::Fail => End::Fail(event.time_ns, event.error.clone().unwrap_or_default()),
-            Kind::Info => End::Unknown,
+            EventKind::Ok => Completion::Ok(event.time_ns, event.value.clone()),
+            EventKind::Fail => {
+                Completion::Fail(event.time_ns, event.error.clone().unwrap_or_default())
+            }
+            EventKind::Info => Completion::Unknown,
         };
         if let Some(at) = open.remove(&event.process) {
             all[at].end = end;

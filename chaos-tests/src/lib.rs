@@ -25,4 +25,4 @@ pub use renting::{RentingPlan, RentingResult, rent};
 pub use run::{Plan, check_file, is_detected, is_possible, run};
 pub use simulation::{SimulationPlan, SimulationResult, simulate};
 pub use soak::Soak;
-pub use summary::{Counts, FaultStats, Summary};
+pub use summary::{FaultStats, OperationCounts, Summary};

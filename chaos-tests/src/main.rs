@@ -156,7 +156,7 @@ fn bug(text: &str) -> Result<InjectedBug, String> {
     let all = || {
         [InjectedBug::Nothing]
             .into_iter()
-            .chain(InjectedBug::NODE)
+            .chain(InjectedBug::FOUND_BY_CLIENTS)
             .chain([InjectedBug::RestoresLeader, InjectedBug::RetryWithoutLooking])
     };
     let known: Vec<String> = all().map(|bug| bug.to_string()).collect();
@@ -184,7 +184,7 @@ async fn execute(command: Command) -> Result<ExitCode> {
         Command::Replay { seed, options } => run_once(seed, options).await,
         Command::Planted(Planted { seconds, out }) => {
             let mut code = ExitCode::SUCCESS;
-            for bug in InjectedBug::NODE {
+            for bug in InjectedBug::FOUND_BY_CLIENTS {
                 println!("{bug}");
                 let options = Options { nodes: 5, seconds, previous: None, bug, out: out.clone() };
                 if run_once(fastrand::u64(..), options).await? != ExitCode::SUCCESS {
@@ -233,7 +233,7 @@ fn simulate_in_child(args: &Simulate) -> Result<ExitCode> {
         // With stopped clocks, the child would always draw the same seed.
         child.args(["--seed", &fastrand::u64(..1 << 48).to_string()]);
     }
-    match lab::stopped_clocks() {
+    match lab::frozen_clock_env() {
         Ok(stopped) => drop(child.envs(stopped)),
         Err(reason) => eprintln!("a seed may not repeat exactly: {reason}"),
     }
@@ -263,15 +263,15 @@ fn simulation_detects(bug: InjectedBug) -> Result<bool> {
 
 /// Simulates every seed, on as many threads as there are processors.
 fn simulate_all(args: &Simulate) -> Result<ExitCode> {
-    let stops = args.stop_at_first || args.bug != InjectedBug::Nothing;
+    let stop_early = args.stop_at_first || args.bug != InjectedBug::Nothing;
     let first = args.seed.unwrap_or_else(|| fastrand::u64(..1 << 48));
     let next = AtomicU64::new(first);
-    let bad = AtomicU64::new(0);
+    let failures = AtomicU64::new(0);
     let threads = std::thread::available_parallelism()?.get();
     let work = || -> Result<()> {
         loop {
             let seed = next.fetch_add(1, Ordering::Relaxed);
-            let found = stops && bad.load(Ordering::Relaxed) > 0;
+            let found = stop_early && failures.load(Ordering::Relaxed) > 0;
             if seed >= first + args.count || found {
                 return Ok(());
             }
@@ -289,7 +289,7 @@ fn simulate_all(args: &Simulate) -> Result<ExitCode> {
                 !is_detected(args.bug, &simulated.violations)
             };
             if !passed {
-                bad.fetch_add(1, Ordering::Relaxed);
+                failures.fetch_add(1, Ordering::Relaxed);
             }
         }
     };
@@ -299,9 +299,9 @@ fn simulate_all(args: &Simulate) -> Result<ExitCode> {
             worker.join().map_err(|_| anyhow::anyhow!("a simulation panicked"))?
         })
     })?;
-    let bad = bad.into_inner();
-    println!("{bad} of {} seeds failed", next.into_inner().min(first + args.count) - first);
-    Ok(if bad == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+    let failures = failures.into_inner();
+    println!("{failures} of {} seeds failed", next.into_inner().min(first + args.count) - first);
+    Ok(if failures == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
 /// Runs a soak test. Stops at the first run that fails.

@@ -8,14 +8,14 @@ use serde::Serialize;
 use tokio::time::Instant;
 
 use crate::{
-    fault::{Fault, FaultContext, KINDS, Kind, Lane},
+    fault::{Fault, FaultContext, FaultKind, KINDS, Lane},
     history::History,
 };
 
 /// The durations of a fault, of a long fault, and of the pause after one, ms.
 const FAULT_MS: std::ops::Range<u64> = 2_000..7_000;
 const LONG_MS: std::ops::Range<u64> = 12_000..20_000;
-const QUIET_MS: std::ops::Range<u64> = 1_000..5_000;
+const PAUSE_MS: std::ops::Range<u64> = 1_000..5_000;
 /// How many times a favoured kind occurs in a round, a shuffled pass over a lane's kinds.
 const FAVOURED_WEIGHT: usize = 4;
 /// The interval for polling the leader.
@@ -78,7 +78,7 @@ pub(crate) struct FaultLog {
 
 impl FaultLog {
     /// Returns the kinds that have not yet provably affected the leader.
-    pub(crate) fn missing(&self) -> Vec<&'static str> {
+    pub(crate) fn unproven_kinds(&self) -> Vec<&'static str> {
         let hit = |kind: &str| {
             let mut injections = self.injections.iter().filter(|injection| injection.kind == kind);
             injections.any(|injection| injection.leader && injection.evidence.is_some())
@@ -90,19 +90,19 @@ impl FaultLog {
 /// The schedule of one lane.
 struct Schedule {
     /// The kinds that are left in this round.
-    round: Vec<&'static Kind>,
+    round: Vec<&'static FaultKind>,
     lane: Lane,
     bias: FaultBias,
     random: fastrand::Rng,
     next: Instant,
     /// The next fault, if it could not be injected yet.
-    drawn: Option<NextFault>,
+    deferred: Option<NextFault>,
     active: Option<(Box<dyn Fault>, InjectedFault)>,
 }
 
 /// A lane's next fault. It is drawn once, however long it waits for a target.
 struct NextFault {
-    kind: &'static Kind,
+    kind: &'static FaultKind,
     at_leader: bool,
     /// The random numbers for the fault itself.
     random: fastrand::Rng,
@@ -113,9 +113,10 @@ impl Schedule {
     fn new(lane: Lane, seed: u64, bias: FaultBias) -> Schedule {
         // Each lane has its own generator, so that its draws do not depend on the other lanes.
         let random = fastrand::Rng::with_seed(seed ^ (lane as u64 + 1));
-        let (next, drawn, active) = (Instant::now(), None, None);
-        let mut schedule = Schedule { round: Vec::new(), lane, bias, random, next, drawn, active };
-        schedule.next = Instant::now() + schedule.duration(QUIET_MS);
+        let (next, deferred, active) = (Instant::now(), None, None);
+        let mut schedule =
+            Schedule { round: Vec::new(), lane, bias, random, next, deferred, active };
+        schedule.next = Instant::now() + schedule.duration(PAUSE_MS);
         schedule
     }
 
@@ -124,23 +125,24 @@ impl Schedule {
     }
 
     /// Draws the next fault. Kinds that have not yet provably affected the leader come first in a round.
-    fn draw(&mut self, missing: &[&str]) -> NextFault {
-        if let Some(drawn) = self.drawn.take() {
-            return drawn;
+    fn draw(&mut self, unproven_kinds: &[&str]) -> NextFault {
+        if let Some(deferred) = self.deferred.take() {
+            return deferred;
         }
         if self.round.is_empty() {
-            let favoured = |kind: &Kind| self.bias.favoured.contains(&kind.name);
-            let times = |kind: &Kind| if favoured(kind) { FAVOURED_WEIGHT } else { 1 };
+            let favoured = |kind: &FaultKind| self.bias.favoured.contains(&kind.name);
+            let times = |kind: &FaultKind| if favoured(kind) { FAVOURED_WEIGHT } else { 1 };
             let in_lane = KINDS.iter().filter(|kind| kind.lane == self.lane);
             self.round = in_lane.flat_map(|kind| std::iter::repeat_n(kind, times(kind))).collect();
             self.random.shuffle(&mut self.round);
             // Kinds are popped from the end.
-            self.round.sort_by_key(|kind| missing.contains(&kind.name) || favoured(kind));
+            self.round.sort_by_key(|kind| unproven_kinds.contains(&kind.name) || favoured(kind));
         }
         let kind = self.round.pop().expect("every lane has kinds");
-        let at_leader = self.random.bool() || missing.contains(&kind.name);
+        let at_leader = self.random.bool() || unproven_kinds.contains(&kind.name);
         // Kinds without evidence are less often long, so that they are retried sooner.
-        let one_in = self.bias.long_one_in * if missing.contains(&kind.name) { 2 } else { 1 };
+        let one_in =
+            self.bias.long_one_in * if unproven_kinds.contains(&kind.name) { 2 } else { 1 };
         let is_long = self.random.u8(..one_in) == 0 || kind.is_long;
         let duration = self.duration(if is_long { LONG_MS } else { FAULT_MS });
         let random = self.random.fork();
@@ -157,17 +159,17 @@ pub(crate) struct Nemesis<'a> {
 }
 
 impl Nemesis<'_> {
-    /// Injects faults until `is_enough`, then heals all.
+    /// Injects faults until `should_stop`, then heals all.
     ///
     /// # Errors
     /// If a fault cannot be injected or healed, which invalidates the run.
     pub(crate) async fn run(
         &mut self,
-        mut is_enough: impl FnMut(&FaultLog) -> bool,
+        mut should_stop: impl FnMut(&FaultLog) -> bool,
     ) -> Result<FaultLog> {
         let mut log = FaultLog::default();
         let mut schedules = Lane::ALL.map(|lane| Schedule::new(lane, self.seed, self.bias));
-        while !is_enough(&log) {
+        while !should_stop(&log) {
             self.ctx.clean_up().await?;
             self.record_leader(&mut log).await?;
             for schedule in &mut schedules {
@@ -201,7 +203,7 @@ impl Nemesis<'_> {
     }
 
     async fn inject(&mut self, schedule: &mut Schedule, log: &mut FaultLog) -> Result<()> {
-        let next = schedule.draw(&log.missing());
+        let next = schedule.draw(&log.unproven_kinds());
         // The leader may have changed since the last poll.
         self.record_leader(log).await?;
         let (kind, duration) = (next.kind, next.duration);
@@ -216,14 +218,14 @@ impl Nemesis<'_> {
         };
         if nodes.is_empty() {
             // Retry when a target is available.
-            schedule.drawn = Some(next);
+            schedule.deferred = Some(next);
             schedule.next = Instant::now() + POLL_INTERVAL;
             return Ok(());
         }
         let leader = self.ctx.leader.is_some_and(|leader| nodes.contains(&leader));
-        let named: Vec<String> = nodes.iter().map(|node| format!("n{}", node + 1)).collect();
+        let names: Vec<String> = nodes.iter().map(|node| format!("n{}", node + 1)).collect();
         let at_leader = if leader { ", including the leader" } else { "" };
-        (self.report)(&format!("{} at {}{at_leader}", kind.name, named.join(" ")));
+        (self.report)(&format!("{} at {}{at_leader}", kind.name, names.join(" ")));
         let injection = InjectedFault {
             kind: kind.name,
             begun_ns,
@@ -247,7 +249,7 @@ impl Nemesis<'_> {
         }
         injection.ended_ns = self.history.now_ns();
         log.injections.push(injection);
-        schedule.next = Instant::now() + schedule.duration(QUIET_MS);
+        schedule.next = Instant::now() + schedule.duration(PAUSE_MS);
         Ok(())
     }
 }

@@ -3,16 +3,16 @@
 use std::fmt::Write;
 
 use crate::{
-    history::{End, Event, operations},
+    history::{Completion, Event, operations},
     nemesis::FaultLog,
     summary::Summary,
     workload::{locks, registers},
 };
 
 const WIDTH: f64 = 1_200.0;
-const ROW: usize = 18;
+const ROW_HEIGHT: usize = 18;
 /// The width of the column of labels.
-const LEFT: f64 = 140.0;
+const LABEL_WIDTH: f64 = 140.0;
 
 /// Returns the page.
 pub(crate) fn render(summary: &Summary, log: &FaultLog, events: &[Event]) -> String {
@@ -30,21 +30,21 @@ pub(crate) fn render(summary: &Summary, log: &FaultLog, events: &[Event]) -> Str
          <h1>Chaos run {seed}: <span class=\"{result}\">{result}</span></h1>",
         seed = summary.seed,
     );
-    page += &timeline(summary, log, events);
+    page += &render_timeline(summary, log, events);
     let _ = write!(page, "<pre>{}</pre></html>", escape(&summary.to_string()));
     page
 }
 
 /// Draws the faults, the leaders, and the operations per second.
-fn timeline(summary: &Summary, log: &FaultLog, events: &[Event]) -> String {
+fn render_timeline(summary: &Summary, log: &FaultLog, events: &[Event]) -> String {
     let end_ns = events.last().map_or(1, |event| event.time_ns.max(1));
-    let x = |at_ns: u64| LEFT + (WIDTH - LEFT) * at_ns as f64 / end_ns as f64;
+    let x = |at_ns: u64| LABEL_WIDTH + (WIDTH - LABEL_WIDTH) * at_ns as f64 / end_ns as f64;
     let kinds: Vec<&str> = summary.faults.keys().copied().collect();
-    let height = (kinds.len() + 1) * ROW + 120;
+    let height = (kinds.len() + 1) * ROW_HEIGHT + 120;
     let mut svg =
         format!("<svg viewBox=\"0 0 {WIDTH} {height}\" role=\"img\" aria-label=\"timeline\">");
     for (row, kind) in kinds.iter().enumerate() {
-        let y = row * ROW;
+        let y = row * ROW_HEIGHT;
         let _ = write!(svg, "<text x=\"0\" y=\"{}\">{kind}</text>", y + 13);
         for fault in log.injections.iter().filter(|fault| fault.kind == *kind) {
             let (from, to) = (x(fault.begun_ns), x(fault.ended_ns));
@@ -62,7 +62,7 @@ fn timeline(summary: &Summary, log: &FaultLog, events: &[Event]) -> String {
             );
         }
     }
-    let y = kinds.len() * ROW;
+    let y = kinds.len() * ROW_HEIGHT;
     let _ = write!(svg, "<text x=\"0\" y=\"{}\">leader</text>", y + 13);
     for (at, term) in log.leader_terms.iter().enumerate() {
         let until = log.leader_terms.get(at + 1).map_or(end_ns, |next| next.since_ns);
@@ -78,20 +78,20 @@ fn timeline(summary: &Summary, log: &FaultLog, events: &[Event]) -> String {
             term.term,
         );
     }
-    svg += &bars(events, end_ns, y + ROW, &x);
+    svg += &render_bars(events, end_ns, y + ROW_HEIGHT, &x);
     svg + "</svg>"
 }
 
 /// Draws the completed and the indeterminate operations of each second.
-fn bars(events: &[Event], end_ns: u64, top: usize, x: &impl Fn(u64) -> f64) -> String {
+fn render_bars(events: &[Event], end_ns: u64, top: usize, x: &impl Fn(u64) -> f64) -> String {
     const SECOND_NS: u64 = 1_000_000_000;
     const HEIGHT: f64 = 90.0;
     let seconds = usize::try_from(end_ns / SECOND_NS + 1).unwrap_or(1);
     let (mut done, mut unknown) = (vec![0_usize; seconds], vec![0_usize; seconds]);
     for row in [registers::MODEL, locks::MODEL].iter().flat_map(|model| operations(events, model)) {
         let (counts, at_ns) = match row.end {
-            End::Ok(at, _) | End::Fail(at, _) => (&mut done, at),
-            End::Unknown => (&mut unknown, row.invoked_ns),
+            Completion::Ok(at, _) | Completion::Fail(at, _) => (&mut done, at),
+            Completion::Unknown => (&mut unknown, row.invoked_ns),
         };
         if let Some(count) =
             usize::try_from(at_ns / SECOND_NS).ok().and_then(|at| counts.get_mut(at))

@@ -19,7 +19,7 @@ use lab::{Cluster, ClusterOptions, Hosts, InjectedBug, SimulatedCloud, VENDORS};
 use self::node_kills::NodeKills;
 use crate::{
     checker::{CheckResult, Violation, check_history, rentals::existing_vms},
-    history::{End, History, Operation, operations},
+    history::{Completion, History, Operation, operations},
     workload::{
         Load,
         rentals::{self, IMAGE, MODEL},
@@ -60,7 +60,7 @@ pub struct RentingResult {
 const NODES: usize = 3;
 /// A node sends at most ten requests a second to a region, so many VMs need several regions.
 const VMS_PER_REGION: usize = 20;
-const REGIONS_EACH: (usize, usize) = (1, 2);
+const REGION_LIMITS: (usize, usize) = (1, 2);
 /// A run with fewer VMs need not inject every fault at every provider.
 const VMS_FOR_ALL_FAULTS: usize = 100;
 /// With an injected bug, each region drops this many responses at the start.
@@ -68,10 +68,10 @@ const LOST_RESPONSES: usize = 8;
 /// The period over which VMs are created, ms: a fixed part, and a part for each VM.
 const TIME_MS: (u64, u64) = (20_000, 250);
 /// The setting for the number of workers. With enough of them, only the cloud limits how fast VMs are created.
-const WORKERS: &str = "vm-operations-workers";
+const WORKERS_SETTING: &str = "vm-operations-workers";
 const WORKERS_MAX: u64 = 1_000;
 /// A machine type that each region has.
-const MACHINE: &str = "small-1";
+const MACHINE_TYPE: &str = "small-1";
 /// How long the cluster may take to converge. Drivers wait a minute for a machine that may still appear, and in tests
 /// delete an unwanted machine after another minute.
 const CONVERGE_TIMEOUT: Duration = Duration::from_secs(300);
@@ -91,12 +91,12 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(15);
 pub async fn rent(plan: &RentingPlan, report: impl Fn(&str) + Sync) -> Result<RentingResult> {
     std::fs::create_dir_all(&plan.out)?;
     let each = plan.vms / VMS_PER_REGION / VENDORS.len();
-    let each = each.clamp(REGIONS_EACH.0, REGIONS_EACH.1);
+    let each = each.clamp(REGION_LIMITS.0, REGION_LIMITS.1);
     let regions: Vec<_> = VENDORS.iter().flat_map(|vendor| vendor.regions(each)).collect();
     let cloud = SimulatedCloud::start(each).await?;
     let options = ClusterOptions {
         bug: plan.bug,
-        settings: vec![(WORKERS, WORKERS_MAX)],
+        settings: vec![(WORKERS_SETTING, WORKERS_MAX)],
         ..ClusterOptions::new(NODES, Hosts::Simulated, plan.programs.clone())
     };
     let mut cluster = Cluster::start(options, |step| report(step)).await?;
@@ -143,7 +143,7 @@ pub async fn rent(plan: &RentingPlan, report: impl Fn(&str) + Sync) -> Result<Re
         report("all faults are stopped");
         for node in 0..NODES {
             if cluster.process_state(node).is_none() {
-                cluster.run(node)?;
+                cluster.start_node(node)?;
             }
             cluster.await_ready(node).await?;
         }
@@ -170,11 +170,11 @@ pub async fn rent(plan: &RentingPlan, report: impl Fn(&str) + Sync) -> Result<Re
     Ok(RentingResult { plan: plan.clone(), created, kills, not_injected, violations, undecided })
 }
 
-/// Adds the providers, with `each` regions each, and waits until all regions have prices.
+/// Adds the providers, with `regions_each` regions each, and waits until all regions have prices.
 async fn add_providers(
     cluster: &Cluster,
     cloud: &SimulatedCloud,
-    each: usize,
+    regions_each: usize,
     out: &Path,
 ) -> Result<()> {
     let credentials = out.canonicalize()?.join("credentials");
@@ -183,7 +183,7 @@ async fn add_providers(
     cluster.novacron(0, &["secret", "init"])?;
     cluster.novacron(0, &["image", "create", IMAGE])?;
     for vendor in &VENDORS {
-        let (endpoint, regions) = (cloud.endpoint(vendor), vendor.regions(each));
+        let (endpoint, regions) = (cloud.endpoint(vendor), vendor.regions(regions_each));
         let regions: Vec<String> = regions.map(|region| region.name).collect();
         let mut create = vec!["provider", "create", vendor.name, "--kind", "simulator"];
         create.extend(["--endpoint", &endpoint, "--credentials", credentials]);
@@ -197,8 +197,11 @@ async fn add_providers(
     cluster.novacron(0, &update)?;
     let begun = Instant::now();
     for vendor in &VENDORS {
-        while cluster.novacron(0, &["provider", "offers", vendor.name])?.matches(MACHINE).count()
-            < each
+        while cluster
+            .novacron(0, &["provider", "offers", vendor.name])?
+            .matches(MACHINE_TYPE)
+            .count()
+            < regions_each
         {
             ensure!(
                 begun.elapsed() < PRICES_TIMEOUT,
@@ -229,7 +232,7 @@ async fn preempt_periodically(cloud: &SimulatedCloud, seed: u64, count: &AtomicU
 
 /// Counts the successful operations with the function `f`.
 fn count(rows: &[Operation], f: &str) -> usize {
-    rows.iter().filter(|row| row.f == f && matches!(row.end, End::Ok(..))).count()
+    rows.iter().filter(|row| row.f == f && matches!(row.end, Completion::Ok(..))).count()
 }
 
 /// Reports progress at intervals, forever.
@@ -239,7 +242,7 @@ async fn report_progress(load: &Load, cloud: &SimulatedCloud, report: &(dyn Fn(&
         tokio::time::sleep(PROGRESS_INTERVAL).await;
         let rows = operations(&load.history.events(), MODEL);
         let (created, deleted) = (count(&rows, "create"), count(&rows, "delete"));
-        let (elapsed, billed) = (begun.elapsed(), cloud.billed().len());
+        let (elapsed, billed) = (begun.elapsed(), cloud.billed_vms().len());
         report(&format!(
             "{elapsed:.0?}: {created} VMs created, {deleted} deleted, {billed} machines billed"
         ));
@@ -251,7 +254,7 @@ async fn await_billing(load: &Load, cloud: &SimulatedCloud, report: &(dyn Fn(&st
     let vms = existing_vms(&operations(&load.history.events(), MODEL));
     let (wanted, begun): (Vec<String>, _) = (vms.into_keys().collect(), Instant::now());
     let converged = async {
-        while cloud.billed() != wanted {
+        while cloud.billed_vms() != wanted {
             tokio::time::sleep(POLL_INTERVAL).await;
         }
     };

@@ -12,12 +12,14 @@ use crate::{
     checker::{CheckResult, Violation, check_history, instances, instances::Instance},
     clients::Clients,
     fault::FaultContext,
-    final_checks::{FINAL_CHECKS, FinalChecks, VOTERS, record_instances, voters_max},
+    final_checks::{FINAL_CHECKS, FinalChecks, VOTERS_SETTING, record_instances, voters_max},
     history::History,
     nemesis::{FaultBias, FaultLog, Nemesis},
     page,
     summary::Summary,
-    workload::{GUEST, HostKind, lifecycles, lists, locks, queue, registers, rentals, watches},
+    workload::{
+        GUEST_IMAGE, HostKind, lifecycles, lists, locks, queue, registers, rentals, watches,
+    },
 };
 
 /// The parameters of a run.
@@ -41,7 +43,7 @@ pub struct Plan {
 }
 
 /// The setting for the hosts' lease TTL. Runs use the shortest possible, so that leases expire during faults.
-const LEASE: &str = "host-lease-ttl-ms";
+const LEASE_SETTING: &str = "host-lease-ttl-ms";
 const LEASE_MS: u64 = 10_000;
 /// Runs longer than this take fewer snapshots. Their state grows large, and frequent snapshots would keep two CPUs
 /// busy.
@@ -99,8 +101,8 @@ pub async fn run(plan: &Plan, report: impl Fn(&str) + Sync) -> Result<Summary> {
         storage: Storage::Disk,
         bug: plan.bug,
         movable_clocks: true,
-        settings: vec![(LEASE, LEASE_MS), (VOTERS, voters_max(plan.nodes))],
-        previous: plan.previous.clone(),
+        settings: vec![(LEASE_SETTING, LEASE_MS), (VOTERS_SETTING, voters_max(plan.nodes))],
+        previous_binary: plan.previous.clone(),
         extra_node: true,
         snapshot_entries: (plan.fault_time > LONG_RUN).then_some(SNAPSHOT_ENTRIES),
         with_hypervisors: true,
@@ -116,21 +118,21 @@ pub async fn run(plan: &Plan, report: impl Fn(&str) + Sync) -> Result<Summary> {
     let hosts = cluster.host_records();
     let mut ctx = FaultContext::new(cluster)?;
     let begun = Instant::now();
-    let mut checked = Instant::now();
-    let (seed, leaning) = (plan.seed, bias(plan));
+    let mut last_check = Instant::now();
+    let (seed, fault_bias) = (plan.seed, bias(plan));
     let mut nemesis =
-        Nemesis { seed, bias: leaning, ctx: &mut ctx, history: &history, report: &report };
+        Nemesis { seed, bias: fault_bias, ctx: &mut ctx, history: &history, report: &report };
     let mut detected = None;
     let log = nemesis.run(|log| {
-        if plan.bug != InjectedBug::Nothing && checked.elapsed() > CHECK_INTERVAL {
-            checked = Instant::now();
+        if plan.bug != InjectedBug::Nothing && last_check.elapsed() > CHECK_INTERVAL {
+            last_check = Instant::now();
             let found = violations_so_far(&history, log, &hosts);
             detected = is_detected(plan.bug, &found).then(|| begun.elapsed());
         }
-        let over = begun.elapsed() > plan.fault_time;
+        let time_is_up = begun.elapsed() > plan.fault_time;
         // Continue until every kind of fault has evidence, but not forever.
-        let proven = log.missing().is_empty() || begun.elapsed() > plan.fault_time * 10;
-        detected.is_some() || (over && (proven || plan.bug != InjectedBug::Nothing))
+        let proven = log.unproven_kinds().is_empty() || begun.elapsed() > plan.fault_time * 10;
+        detected.is_some() || (time_is_up && (proven || plan.bug != InjectedBug::Nothing))
     });
     let log = log.await?;
     let healed_ns = history.now_ns();
@@ -159,7 +161,7 @@ pub async fn run(plan: &Plan, report: impl Fn(&str) + Sync) -> Result<Summary> {
     result.violations.append(&mut checks.violations);
     let mut summary = Summary::new(plan, &events, &log, healed_ns, result);
     if summary.violations.is_empty() {
-        clients.backups.remove();
+        clients.backups.remove_last();
     } else {
         summary.detected_s = Some(detected.unwrap_or_else(|| begun.elapsed()).as_secs());
         save_logs(&ctx, &plan.out)?;
@@ -195,7 +197,7 @@ fn import_guest(cluster: &Cluster, out: &Path) -> Result<()> {
     let kernel = out.canonicalize()?.join("idle-kernel");
     std::fs::write(&kernel, lab::idle_kernel())?;
     let kernel = kernel.to_str().context("the path is not UTF-8")?;
-    cluster.novacron(0, &["image", "create", GUEST, "--kernel", kernel]).map(drop)
+    cluster.novacron(0, &["image", "create", GUEST_IMAGE, "--kernel", kernel]).map(drop)
 }
 
 /// Checks a saved history.
@@ -249,8 +251,8 @@ pub fn is_detected(bug: InjectedBug, violations: &[Violation]) -> bool {
         InjectedBug::Nothing => &[],
     };
     // A node that exits by itself may have detected the bug. One that was killed by a signal has not.
-    let counts = |it: &Violation| it.model != PROCESS || it.message.contains("exit status");
-    violations.iter().any(|violation| models.contains(&violation.model) && counts(violation))
+    let is_detection = |it: &Violation| it.model != PROCESS || it.message.contains("exit status");
+    violations.iter().any(|violation| models.contains(&violation.model) && is_detection(violation))
 }
 
 /// Returns the kinds of faults that were active at a time.

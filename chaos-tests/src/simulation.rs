@@ -30,7 +30,7 @@ use turmoil::Sim;
 
 use crate::{
     checker::{Violation, check_history},
-    history::{History, Kind},
+    history::{EventKind, History},
 };
 use fault_schedule::FaultSchedule;
 use node::set_suspended;
@@ -122,8 +122,8 @@ pub fn simulate(plan: &SimulationPlan) -> Result<SimulationResult> {
     set_suspended(Duration::ZERO);
     let nodes = Nodes::new(plan.nodes, home.path(), history.clone());
     nodes.add_to(&mut sim);
-    let (checked, suspended) = (Duration::ZERO, Duration::ZERO);
-    let mut run = Run { sim, now_ns, trace, history, nodes, checked, suspended };
+    let (last_check, suspended) = (Duration::ZERO, Duration::ZERO);
+    let mut run = Run { sim, now_ns, trace, history, nodes, last_check, suspended };
     let mut schedule = FaultSchedule::new(plan.nodes);
     let ended = run.run_phases(&mut schedule, plan.fault_time);
     let mut violations = run.nodes.violations();
@@ -143,7 +143,7 @@ struct Run {
     trace: Rc<Trace>,
     history: Arc<History>,
     nodes: Nodes,
-    checked: Duration,
+    last_check: Duration,
     /// The total time for which all machines were suspended.
     suspended: Duration,
 }
@@ -161,8 +161,8 @@ impl Run {
         self.run_until(RECOVERY_TIMEOUT, "recover", |nodes| nodes.all_are_up())?;
         self.suspend();
         // Before they stop, clients repeat their earliest requests.
-        self.nodes.stop();
-        self.run_until(RECOVERY_TIMEOUT, "agree", |nodes| nodes.agree())
+        self.nodes.stop_clients();
+        self.run_until(RECOVERY_TIMEOUT, "agree", |nodes| nodes.have_converged())
     }
 
     fn suspend(&mut self) {
@@ -181,8 +181,8 @@ impl Run {
         let step = catch_unwind(AssertUnwindSafe(|| self.sim.step()));
         let step = step.map_err(|_| anyhow!("a node panicked"))?;
         step.map_err(|error| anyhow!("a node exited: {error}"))?;
-        if now >= self.checked + CHECK_INTERVAL {
-            self.checked = now;
+        if now >= self.last_check + CHECK_INTERVAL {
+            self.last_check = now;
             self.nodes.check_invariants(&self.trace);
         }
         Ok(())
@@ -216,18 +216,19 @@ impl Run {
         for event in &events {
             self.trace.record(&serde_json::to_string(event).unwrap_or_default());
         }
-        let count = |kind: Kind| events.iter().filter(|event| event.kind == kind).count() as u64;
+        let count =
+            |kind: EventKind| events.iter().filter(|event| event.kind == kind).count() as u64;
         let result = check_history(&events);
         violations.extend(result.violations);
-        let (traced, digest) = self.trace.end();
+        let (event_count, digest) = self.trace.end();
         SimulationResult {
             seed,
-            events: traced,
+            events: event_count,
             trace_sha256: digest.to_string(),
-            done: count(Kind::Ok),
-            refused: count(Kind::Fail),
-            unknown: count(Kind::Info),
-            expired: result.counts.expired,
+            done: count(EventKind::Ok),
+            refused: count(EventKind::Fail),
+            unknown: count(EventKind::Info),
+            expired: result.counts.expired_repeats,
             elections: self.nodes.elections(),
             faults: schedule.injected(),
             violations,
@@ -245,10 +246,10 @@ thread_local! {
 
 #[allow(clippy::print_stderr, reason = "panics are reported on stderr")]
 fn record_panics(seed: u64) {
-    static WATCHED: Once = Once::new();
+    static INSTALL_HOOK: Once = Once::new();
     SEED.set(seed);
     PANICS.take();
-    WATCHED.call_once(|| {
+    INSTALL_HOOK.call_once(|| {
         let before = std::panic::take_hook();
         std::panic::set_hook(Box::new(move |panic| {
             PANICS.with_borrow_mut(|panics| panics.push(panic.to_string()));

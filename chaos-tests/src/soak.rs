@@ -56,7 +56,7 @@ impl Soak {
     /// # Errors
     /// If the file cannot be written.
     pub fn add(&mut self, summary: &Summary, directory: &Path) -> io::Result<()> {
-        let (faults, outside) = (summary.in_faults, summary.outside);
+        let (faults, outside) = (summary.in_faults, summary.outside_faults);
         self.segments.push(Segment {
             seed: summary.seed,
             nodes: summary.nodes,

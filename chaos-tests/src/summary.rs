@@ -8,7 +8,7 @@ use serde::Serialize;
 use crate::{
     checker::{CheckCounts, CheckResult, Violation},
     fault::KINDS,
-    history::{End, Event, operations},
+    history::{Completion, Event, operations},
     nemesis::{FaultLog, InjectedFault, LeaderTerm},
     run::{Plan, active_faults},
     workload::{backups, lifecycles, lists, locks, queue, registers, watches},
@@ -16,7 +16,7 @@ use crate::{
 
 /// Numbers of operations by their completion.
 #[derive(Clone, Copy, Debug, Default, Serialize)]
-pub struct Counts {
+pub struct OperationCounts {
     /// Operations that took effect.
     pub ok: usize,
     /// Operations that definitely failed.
@@ -25,12 +25,12 @@ pub struct Counts {
     pub unknown: usize,
 }
 
-impl Counts {
-    fn add(&mut self, end: &End) {
+impl OperationCounts {
+    fn add(&mut self, end: &Completion) {
         match end {
-            End::Ok(..) => self.ok += 1,
-            End::Fail(..) => self.fail += 1,
-            End::Unknown => self.unknown += 1,
+            Completion::Ok(..) => self.ok += 1,
+            Completion::Fail(..) => self.fail += 1,
+            Completion::Unknown => self.unknown += 1,
         }
     }
 
@@ -77,9 +77,10 @@ pub struct Summary {
     #[serde(flatten)]
     pub checked: CheckCounts,
     /// Operations during faults.
-    pub in_faults: Counts,
+    pub in_faults: OperationCounts,
     /// Operations at other times.
-    pub outside: Counts,
+    #[serde(rename = "outside")]
+    pub outside_faults: OperationCounts,
     /// Statistics by kind of fault.
     pub faults: BTreeMap<&'static str, FaultStats>,
     /// Successful operations during faults, by workload and then by kind of fault.
@@ -129,7 +130,8 @@ impl Summary {
         healed_ns: u64,
         result: CheckResult,
     ) -> Summary {
-        let (mut in_faults, mut outside) = (Counts::default(), Counts::default());
+        let (mut in_faults, mut outside_faults) =
+            (OperationCounts::default(), OperationCounts::default());
         let mut coverage: BTreeMap<&str, BTreeMap<&str, usize>> = BTreeMap::new();
         let mut changes = Vec::new();
         let first_ns = log.injections.first().map_or(healed_ns, |fault| fault.begun_ns);
@@ -138,15 +140,15 @@ impl Summary {
         for model in MODELS {
             for row in operations(events, model) {
                 let at_ns = match &row.end {
-                    End::Ok(at, _) | End::Fail(at, _) => *at,
-                    End::Unknown => row.invoked_ns,
+                    Completion::Ok(at, _) | Completion::Fail(at, _) => *at,
+                    Completion::Unknown => row.invoked_ns,
                 };
                 let kinds: Vec<&str> = active_faults(log, at_ns).collect();
-                let counts = if kinds.is_empty() { &mut outside } else { &mut in_faults };
+                let counts = if kinds.is_empty() { &mut outside_faults } else { &mut in_faults };
                 if model != watches::MODEL {
                     counts.add(&row.end);
                 }
-                if !matches!(row.end, End::Ok(..)) {
+                if !matches!(row.end, Completion::Ok(..)) {
                     continue;
                 }
                 for kind in kinds {
@@ -202,7 +204,7 @@ impl Summary {
             undecided: result.undecided,
             checked: result.counts,
             in_faults,
-            outside,
+            outside_faults,
             faults,
             coverage,
             availability_percent: served as f64 * 100.0 / seconds.max(1) as f64,
@@ -230,14 +232,14 @@ impl Summary {
             }
         }
         inconclusive_reasons
-            .extend(self.checked.missing().map(|what| format!("no {what} were checked")));
+            .extend(self.checked.zero_counts().map(|what| format!("no {what} were checked")));
         // In a run this long, half of the requests saved for repeating are old enough to have expired.
-        if self.fault_time_s > 2 * REQUEST_WINDOW_MS / 1_000 && self.checked.expired == 0 {
+        if self.fault_time_s > 2 * REQUEST_WINDOW_MS / 1_000 && self.checked.expired_repeats == 0 {
             inconclusive_reasons
                 .push("no request was repeated after its id had expired".to_owned());
         }
-        let all = self.in_faults.total() + self.outside.total();
-        let unknown = self.in_faults.unknown + self.outside.unknown;
+        let all = self.in_faults.total() + self.outside_faults.total();
+        let unknown = self.in_faults.unknown + self.outside_faults.unknown;
         if unknown * 100 > all * UNKNOWN_PERCENT_MAX {
             inconclusive_reasons.push(format!("{unknown} of {all} operations are indeterminate"));
         }
@@ -265,7 +267,7 @@ fn percentile(sorted: &[u64], percent: usize) -> u64 {
 
 impl fmt::Display for Summary {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Summary { seed, nodes, fault_time_s, in_faults, outside, checked, .. } = self;
+        let Summary { seed, nodes, fault_time_s, in_faults, outside_faults, checked, .. } = self;
         writeln!(f, "seed {seed}, {nodes} nodes, {fault_time_s} s")?;
         writeln!(
             f,
@@ -280,10 +282,10 @@ impl fmt::Display for Summary {
                 "{kind:<18}{times:>7}{proven:>8}{leader:>8}{recovery_p50_ms:>10}{recovery_max_ms:>10}  {proof}"
             )?;
         }
-        let row = |name: &str, Counts { ok, fail, unknown }: &Counts| {
+        let row = |name: &str, OperationCounts { ok, fail, unknown }: &OperationCounts| {
             format!("{name}: {ok} done, {fail} refused, {unknown} unknown")
         };
-        writeln!(f, "{}; {}", row("in faults", in_faults), row("outside", outside))?;
+        writeln!(f, "{}; {}", row("in faults", in_faults), row("outside", outside_faults))?;
         writeln!(f, "{checked}")?;
         writeln!(
             f,

@@ -25,9 +25,9 @@ use lab::Cluster;
 use crate::history::History;
 
 /// The image for real guests.
-pub(crate) const GUEST: &str = "idle";
+pub(crate) const GUEST_IMAGE: &str = "idle";
 /// The host label for the kind of host.
-const KIND: &str = "kind";
+const KIND_LABEL: &str = "kind";
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum HostKind {
@@ -47,7 +47,7 @@ impl HostKind {
 
     /// Returns placement rules that allow only this kind of host.
     pub(crate) fn placement(self) -> v1::PlacementRules {
-        let host_labels = [(KIND.to_owned(), self.name().to_owned())].into();
+        let host_labels = [(KIND_LABEL.to_owned(), self.name().to_owned())].into();
         v1::PlacementRules { host_labels, ..Default::default() }
     }
 
@@ -57,7 +57,7 @@ impl HostKind {
         for (letter, kind) in [('h', HostKind::Simulated), ('r', HostKind::Real)] {
             for number in 1..=nodes {
                 let (host, label) =
-                    (format!("{letter}{number}"), format!("{KIND}={}", kind.name()));
+                    (format!("{letter}{number}"), format!("{KIND_LABEL}={}", kind.name()));
                 while let Err(reason) = cluster.novacron(0, &["host", "label", &host, &label]) {
                     ensure!(begun.elapsed() < LONG_DEADLINE, "{reason:#}");
                     tokio::time::sleep(Duration::from_millis(200)).await;
@@ -80,10 +80,10 @@ const LONG_DEADLINE: Duration = Duration::from_secs(30);
 pub(crate) struct Load {
     pub history: Arc<History>,
     nodes: Arc<Vec<Client>>,
-    failover: Arc<Vec<Client>>,
+    failover_clients: Arc<Vec<Client>>,
     /// Shared change streams, each with its client.
     streams: Arc<Vec<(Client, ChangeStream)>>,
-    pub patient: Client,
+    pub long_wait_client: Client,
     stopped: Arc<AtomicBool>,
 }
 
@@ -100,14 +100,14 @@ impl Load {
             .clone()
             .map(|node| cluster.client_with(vec![endpoints[node].clone()], ONE_NODE_DEADLINE));
         let pick = all.map(|node| cluster.client_with(rotated(node), ANY_NODE_DEADLINE));
-        let failover: Vec<Client> = pick.collect::<Result<_>>()?;
-        let streams = failover.iter().map(|client| (client.clone(), client.changes()));
+        let failover_clients: Vec<Client> = pick.collect::<Result<_>>()?;
+        let streams = failover_clients.iter().map(|client| (client.clone(), client.changes()));
         Ok(Load {
             history,
             nodes: Arc::new(one.collect::<Result<_>>()?),
             streams: Arc::new(streams.collect()),
-            failover: Arc::new(failover),
-            patient: cluster.client_with(endpoints.clone(), LONG_DEADLINE)?,
+            failover_clients: Arc::new(failover_clients),
+            long_wait_client: cluster.client_with(endpoints.clone(), LONG_DEADLINE)?,
             stopped: Arc::default(),
         })
     }
@@ -142,7 +142,7 @@ impl Load {
 
     fn pick(&self, random: &mut fastrand::Rng, one_node_percent: u8) -> &Client {
         let single_node = random.u8(..100) < one_node_percent;
-        let from = if single_node { &self.nodes } else { &self.failover };
+        let from = if single_node { &self.nodes } else { &self.failover_clients };
         &from[random.usize(..from.len())]
     }
 
@@ -150,7 +150,7 @@ impl Load {
         self.stopped.store(true, Ordering::Relaxed);
     }
 
-    pub(crate) fn is_over(&self) -> bool {
+    pub(crate) fn is_stopped(&self) -> bool {
         self.stopped.load(Ordering::Relaxed)
     }
 }

@@ -48,22 +48,22 @@ impl Access {
 }
 
 /// An access file under a temporary name. It is renamed once it is complete.
-pub struct NewAccess {
+pub struct NewAccessFile {
     path: PathBuf,
     file: NamedTempFile,
 }
 
-impl NewAccess {
+impl NewAccessFile {
     /// Checks that the file can be written, before its secret is created. Only the owner can read it.
     ///
     /// # Errors
     /// If the file exists or cannot be written.
-    pub fn prepare(path: PathBuf) -> Result<NewAccess> {
+    pub fn prepare(path: PathBuf) -> Result<NewAccessFile> {
         ensure!(!path.exists(), "{} exists already; choose another name", path.display());
         let directory = path.parent().filter(|parent| !parent.as_os_str().is_empty());
         let file = NamedTempFile::new_in(directory.unwrap_or(Path::new(".")));
         let file = file.with_context(|| format!("cannot write {}", path.display()))?;
-        Ok(NewAccess { path, file })
+        Ok(NewAccessFile { path, file })
     }
 
     /// Writes the file and returns its path.
@@ -122,12 +122,12 @@ impl AccessOptions {
     pub(crate) fn client(&self) -> Result<Client> {
         let access = self.read()?;
         let mut endpoints = access.endpoints;
-        let named = known_nodes::nodes(&access.server_name).into_iter();
-        let others: Vec<String> = named.filter(|node| !endpoints.contains(node)).collect();
+        let cached = known_nodes::nodes(&access.server_name).into_iter();
+        let others: Vec<String> = cached.filter(|node| !endpoints.contains(node)).collect();
         endpoints.extend(others);
         let options = Options {
             endpoints,
-            authority: access.authority,
+            ca_pem: access.authority,
             server_name: access.server_name,
             bearer: access.bearer,
             deadline: DEADLINE,
@@ -140,9 +140,9 @@ impl AccessOptions {
     fn path(&self) -> Result<PathBuf> {
         Ok(match (&self.access, &self.context) {
             (Some(path), _) => path.clone(),
-            (None, Some(name)) => contexts()?.join(format!("{name}.json")),
-            (None, None) => match current()? {
-                Some(name) => contexts()?.join(format!("{name}.json")),
+            (None, Some(name)) => contexts_dir()?.join(format!("{name}.json")),
+            (None, None) => match current_context()? {
+                Some(name) => contexts_dir()?.join(format!("{name}.json")),
                 // Only if this user can read it.
                 None if std::fs::File::open(Access::SYSTEM).is_ok() => Access::SYSTEM.into(),
                 None => bail!(
@@ -159,7 +159,8 @@ impl AccessOptions {
         let path = self.path()?;
         let access = Access { bearer: bearer.to_owned(), project, ..self.read()? };
         // Only the owner can read the new file, even if others could read the one without a credential.
-        let temporary = temporary(&path, &access).and_then(|part| Ok(part.persist(&path)?));
+        let temporary =
+            temporary(&path, &access).and_then(|temp_file| Ok(temp_file.persist(&path)?));
         temporary.with_context(|| format!("cannot write {}", path.display()))?;
         Ok(())
     }
@@ -194,27 +195,27 @@ fn update_endpoints(file: &Path, access: Access, nodes: Vec<String>) -> Result<(
     if nodes.is_empty() || access.endpoints == nodes {
         return Ok(());
     }
-    let part = temporary(file, &Access { endpoints: nodes, ..access })?;
+    let temp_file = temporary(file, &Access { endpoints: nodes, ..access })?;
     // Keep the file's owner, group and mode.
     if let Ok(old) = std::fs::metadata(file) {
-        std::os::unix::fs::fchown(part.as_file(), Some(old.uid()), Some(old.gid()))?;
-        part.as_file().set_permissions(old.permissions())?;
+        std::os::unix::fs::fchown(temp_file.as_file(), Some(old.uid()), Some(old.gid()))?;
+        temp_file.as_file().set_permissions(old.permissions())?;
     }
-    part.persist(file)?;
+    temp_file.persist(file)?;
     Ok(())
 }
 
 /// Writes and syncs a temporary file that can be renamed to `file`.
 fn temporary(file: &Path, access: &Access) -> Result<NamedTempFile> {
-    let mut part =
+    let mut temp_file =
         NamedTempFile::new_in(file.parent().context("the path has no parent directory")?)?;
-    part.write_all(serde_json::to_string_pretty(access)?.as_bytes())?;
-    part.as_file().sync_all()?;
-    Ok(part)
+    temp_file.write_all(serde_json::to_string_pretty(access)?.as_bytes())?;
+    temp_file.as_file().sync_all()?;
+    Ok(temp_file)
 }
 
 /// Returns the directory of contexts.
-pub(crate) fn contexts() -> Result<PathBuf> {
+pub(crate) fn contexts_dir() -> Result<PathBuf> {
     Ok(base()?.join("contexts"))
 }
 
@@ -228,12 +229,12 @@ pub(crate) fn base() -> Result<PathBuf> {
 }
 
 /// The name of the current context, if one is chosen.
-fn current() -> Result<Option<String>> {
-    current_in(&contexts()?)
+fn current_context() -> Result<Option<String>> {
+    current_context_in(&contexts_dir()?)
 }
 
-pub(crate) fn current_in(contexts: &Path) -> Result<Option<String>> {
-    match std::fs::read_to_string(contexts.join("current")) {
+pub(crate) fn current_context_in(contexts_dir: &Path) -> Result<Option<String>> {
+    match std::fs::read_to_string(contexts_dir.join("current")) {
         Ok(name) => Ok(Some(name.trim().to_owned())),
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(None),
         Err(error) => Err(error).context("cannot read the current context"),
@@ -287,7 +288,7 @@ mod tests {
             bearer: "mine".to_owned(),
             project: None,
         };
-        let temporary = NewAccess::prepare(path.clone())
+        let temporary = NewAccessFile::prepare(path.clone())
             .unwrap()
             .write(&access.with_bearer("hers", Some("red".to_owned())));
         let read: Access =
@@ -295,8 +296,8 @@ mod tests {
         assert_eq!((read.bearer.as_str(), read.endpoints.len()), ("hers", 1));
         assert_eq!(read.project.as_deref(), Some("red"));
         assert_eq!(std::fs::metadata(&path).unwrap().permissions().mode() & 0o777, 0o600);
-        assert!(NewAccess::prepare(path).is_err());
-        assert!(NewAccess::prepare(directory.path().join("none/alice.json")).is_err());
+        assert!(NewAccessFile::prepare(path).is_err());
+        assert!(NewAccessFile::prepare(directory.path().join("none/alice.json")).is_err());
         assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), 1);
     }
 }

@@ -141,7 +141,7 @@ impl Command {
             return Some(catalogue::show(output, mirrors));
         }
         let Command::Vm(vm::Verb::Import(import)) = self else { return None };
-        import.dry_run.then(|| vm::import::show(import, output))
+        import.dry_run.then(|| vm::import::show_dry_run(import, output))
     }
 
     /// Whether the command accepts several objects, so that its output is a list.

@@ -16,7 +16,7 @@ mod tests {
     use std::process::Command;
 
     /// Runs bash completion against a fake cluster that has `NOUN-1` and `NOUN-2`.
-    const TYPED: &str = r#"
+    const HARNESS: &str = r#"
         novacron() { [[ "$*" == "$1 list -o name --stale --timeout 2" ]] && printf '%s-1\n%s-2\n' "$1" "$1"; }
         _novacron() { COMPREPLY=(static); }
         source /dev/stdin <<<"$SCRIPT"
@@ -30,7 +30,7 @@ mod tests {
         let check = |line: &str, expected: &str| {
             let typed = Command::new("bash")
                 .env("SCRIPT", super::name_completion("bash"))
-                .args(["--norc", "-c", TYPED, "bash"])
+                .args(["--norc", "-c", HARNESS, "bash"])
                 .args(line.split(' '))
                 .output()
                 .unwrap();

@@ -16,13 +16,13 @@ pub struct Confirm {
 
 impl Confirm {
     /// Whether `ask` prompts: on a terminal, without `--yes`.
-    pub(crate) fn asks(self) -> bool {
+    pub(crate) fn is_interactive(self) -> bool {
         !self.yes && std::io::stdin().is_terminal() && std::io::stderr().is_terminal()
     }
 
     /// Fails if the user is asked and does not agree.
     pub(crate) async fn ask(self, question: &str) -> Result<()> {
-        ensure!(!self.asks() || prompt(question).await?, "nothing was deleted");
+        ensure!(!self.is_interactive() || prompt(question).await?, "nothing was deleted");
         Ok(())
     }
 }

@@ -4,7 +4,7 @@ use anyhow::Result;
 use serde::Serialize;
 
 use crate::{
-    Common,
+    GlobalOptions,
     output::{Column, at, column, lines},
 };
 
@@ -79,7 +79,7 @@ const COLUMNS: &[Column] = &[
 ///
 /// # Errors
 /// If any check failed.
-pub fn report(findings: &[Finding], common: &Common) -> Result<()> {
+pub fn report(findings: &[Finding], common: &GlobalOptions) -> Result<()> {
     common.output.rows(findings, COLUMNS)?;
     let bad = findings.iter().filter(|finding| finding.verdict == CheckStatus::Bad).count();
     match bad {

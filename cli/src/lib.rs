@@ -24,7 +24,7 @@ mod spec;
 mod text;
 mod when;
 
-pub use access::{Access, AccessOptions, NewAccess};
+pub use access::{Access, AccessOptions, NewAccessFile};
 pub use command::{Command, TOPICS};
 pub use complete::name_completion;
 pub use exit::{Exit, exit_code, is_reported};
@@ -45,11 +45,11 @@ use client::Client;
 use serde_json::Value;
 
 use output::Output;
-use progress::Pending;
+use progress::PendingOperations;
 
 /// The options of every operator command.
 #[derive(Clone, Debug, Args)]
-pub struct Common {
+pub struct GlobalOptions {
     #[command(flatten)]
     output: Output,
     #[command(flatten)]
@@ -65,7 +65,7 @@ pub struct Common {
     no_wait: bool,
 }
 
-impl Common {
+impl GlobalOptions {
     /// Returns a client for the selected cluster.
     ///
     /// # Errors
@@ -78,12 +78,12 @@ impl Common {
     ///
     /// # Errors
     /// If no cluster is selected, or the address cannot be resolved.
-    pub async fn get(&self, address: &str, path: &str) -> Result<reqwest::RequestBuilder> {
+    pub async fn http_get(&self, address: &str, path: &str) -> Result<reqwest::RequestBuilder> {
         scrape::get(&self.access, address, path).await
     }
 
     /// Scrapes every node. Returns each one's address with its metrics or the error.
-    pub async fn metrics(&self, client: &Client) -> Vec<(String, Result<String>)> {
+    pub async fn scrape_metrics(&self, client: &Client) -> Vec<(String, Result<String>)> {
         let response =
             client.call(client::v1::GetClusterRequest::default(), async |channel, request| {
                 client::v1::clusters_client::ClustersClient::new(channel).get_cluster(request).await
@@ -121,7 +121,7 @@ struct Session {
     no_wait: bool,
     stale: bool,
     /// The operations that would continue if the command ended now.
-    pending: Pending,
+    pending: PendingOperations,
     /// The JSON that the command prints when it ends.
     results: Mutex<Vec<Value>>,
 }
@@ -141,24 +141,24 @@ impl Session {
 ///
 /// # Errors
 /// If the command fails. [`exit_code`] maps the error to an exit code.
-pub async fn run(command: Command, common: Common) -> Result<()> {
+pub async fn run(command: Command, common: GlobalOptions) -> Result<()> {
     let is_structured = common.output.is_structured();
     let Err(error) = execute(command, common).await else { return Ok(()) };
     match error.downcast_ref::<Exit>() {
         // No operation continues, so there is nothing to print.
         Some(Exit::Interrupted(message)) if message.is_empty() => {}
-        _ if is_structured => eprintln!("{}", report::failure(&error)),
+        _ if is_structured => eprintln!("{}", report::error_json(&error)),
         Some(Exit::Interrupted(message)) => eprintln!("\n{message}"),
         _ => return Err(error),
     }
     Err(Exit::Reported(exit_code(&error)).into())
 }
 
-async fn execute(command: Command, common: Common) -> Result<()> {
+async fn execute(command: Command, common: GlobalOptions) -> Result<()> {
     // Disks are unpacked and converted in temporary files, and on Debian 13 /tmp is a tmpfs.
-    let large = std::path::Path::new("/var/tmp");
-    if std::env::var_os("TMPDIR").is_none() && large.is_dir() {
-        let _ = tempfile::env::override_temp_dir(large);
+    let var_tmp = std::path::Path::new("/var/tmp");
+    if std::env::var_os("TMPDIR").is_none() && var_tmp.is_dir() {
+        let _ = tempfile::env::override_temp_dir(var_tmp);
     }
     if let Some(done) = command.run_offline(&common.output) {
         return done;
@@ -173,7 +173,7 @@ async fn execute(command: Command, common: Common) -> Result<()> {
         timeout,
         stale: common.stale,
         no_wait: common.no_wait,
-        pending: Pending::default(),
+        pending: PendingOperations::default(),
         results: Mutex::default(),
     };
     if session.stale {

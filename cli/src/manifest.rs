@@ -48,28 +48,28 @@ pub(crate) fn read(file: &Path, project: &str) -> Result<Vec<VmManifest>> {
 fn parse(bytes: &[u8], project: &str) -> Result<Vec<VmManifest>, String> {
     let text = decode(bytes).ok_or(NOT_TEXT)?;
     let mut problems = Problems::default();
-    let mut all = Vec::new();
+    let mut vms = Vec::new();
     match tree::documents(&text) {
-        Ok(documents) => all = wanted(&documents, project, &mut problems),
+        Ok(documents) => vms = wanted(&documents, project, &mut problems),
         Err(error) => problems.found.push(error),
     }
     // YAML's own errors about an unusual space are misleading.
-    let space = space::find(&text);
+    let space = space::find_unusual(&text);
     let space = space.filter(|space| problems.found.iter().any(|it| it.line >= space.line));
     if let Some(space) = space {
         problems.found = vec![space];
     }
     match problems.found.as_slice() {
-        [] if all.is_empty() => {
+        [] if vms.is_empty() => {
             Err("the file contains no VM; a VM begins with `kind: vm` and `name: …`".to_owned())
         }
-        [] => Ok(all),
+        [] => Ok(vms),
         [only] => Err(only.to_string()),
         found => {
             /// More errors would scroll the first ones off the screen.
-            const SHOWN: usize = 20;
+            const ERRORS_MAX: usize = 20;
             let mut text = format!("{} errors", found.len());
-            for error in found.iter().take(SHOWN) {
+            for error in found.iter().take(ERRORS_MAX) {
                 text.push_str(&format!("\n  {error}"));
             }
             Err(text)
@@ -88,9 +88,9 @@ fn wanted(documents: &[Node], project: &str, problems: &mut Problems) -> Vec<VmM
             tree::Value::Text(_) | tree::Value::Fields(_) => slice::from_ref(document),
         };
         for vm in vms {
-            let at = format!("vms[{count}]");
+            let path = format!("vms[{count}]");
             count += 1;
-            let Some(mut wanted) = VmManifest::of(vm, &at, problems) else { continue };
+            let Some(mut wanted) = VmManifest::parse(vm, &path, problems) else { continue };
             if wanted.project.is_empty() {
                 project.clone_into(&mut wanted.project);
             }
@@ -99,7 +99,7 @@ fn wanted(documents: &[Node], project: &str, problems: &mut Problems) -> Vec<VmM
                 let problem = format!(
                     "VM {name} of project {project} appears twice, first in line {line}; remove one"
                 );
-                problems.add(vm.line, &at, problem);
+                problems.add(vm.line, &path, problem);
             }
             all.push(wanted);
         }
@@ -108,17 +108,17 @@ fn wanted(documents: &[Node], project: &str, problems: &mut Problems) -> Vec<VmM
 }
 
 impl VmManifest {
-    fn of(vm: &Node, at: &str, problems: &mut Problems) -> Option<VmManifest> {
+    fn parse(vm: &Node, path: &str, problems: &mut Problems) -> Option<VmManifest> {
         if vm.field("kind").is_none() && vm.field("etag").is_some() {
             problems.add(
                 vm.line,
-                at,
+                path,
                 "this is the output of `-o yaml` or `-o json`; use that of `vm get NAME -o manifest`",
             );
             return None;
         }
         let before = problems.found.len();
-        let mut fields = field::read(field::MANIFEST, vm, at, problems);
+        let mut fields = field::read(field::MANIFEST, vm, path, problems);
         if problems.found.len() > before {
             return None;
         }
@@ -134,7 +134,7 @@ impl VmManifest {
             (!matches!(spec, Some(Value::Object(_))), "spec", "add one, as in `spec: {image: …}`"),
         ];
         for (_, field, remedy) in missing.iter().filter(|(missing, ..)| *missing) {
-            problems.add(vm.line, &format!("{at}.{field}"), format!("is missing; {remedy}"));
+            problems.add(vm.line, &format!("{path}.{field}"), format!("is missing; {remedy}"));
         }
         let Some(Value::Object(fields)) = spec else { return None };
         if let Some(Value::String(data)) = fields.get("userData") {
@@ -144,7 +144,7 @@ impl VmManifest {
                 Err(error) => {
                     let line = vm.field("spec").and_then(|spec| spec.field("userData"));
                     let line = line.map_or(vm.line, |data| data.line);
-                    problems.add(line, &format!("{at}.spec.userData"), format!("in its {error}"));
+                    problems.add(line, &format!("{path}.spec.userData"), format!("in its {error}"));
                 }
             }
         }

@@ -14,7 +14,7 @@ use crate::{
 
 /// Sort order and row limit of `vm top` and `host top`.
 #[derive(Args, Clone, Debug)]
-pub struct Order {
+pub struct TopOptions {
     /// Sort by this, the highest first.
     #[arg(long, value_enum, default_value_t = By::Cpu)]
     by: By,
@@ -42,7 +42,7 @@ enum By {
 
 /// The time range and resolution of metrics.
 #[derive(Args, Clone, Debug)]
-pub struct Window {
+pub struct TimeRange {
     /// How far back: seconds, or with a unit as in 6h.
     #[arg(long, value_name = "TIME", default_value = "1h", value_parser = seconds)]
     since: u32,
@@ -57,19 +57,27 @@ fn seconds(text: &str) -> Result<u32, String> {
 }
 
 /// A metric and its formatting.
-struct Measure {
+struct Metric {
     name: &'static str,
-    of: fn(&v1::Sample) -> f32,
-    shown: fn(f32) -> String,
+    value: fn(&v1::Sample) -> f32,
+    format: fn(f32) -> String,
 }
 
-const MEASURES: [Measure; 6] = [
-    Measure { name: "CPUS", of: |sample| sample.cpus, shown: |cpus| format!("{cpus:.2}") },
-    Measure { name: "MEMORY", of: |sample| sample.memory_bytes, shown: bytes },
-    Measure { name: "READ", of: |sample| sample.disk_read_bytes_per_second, shown: rate },
-    Measure { name: "WRITTEN", of: |sample| sample.disk_written_bytes_per_second, shown: rate },
-    Measure { name: "RECEIVED", of: |sample| sample.received_bytes_per_second, shown: rate },
-    Measure { name: "SENT", of: |sample| sample.sent_bytes_per_second, shown: rate },
+const METRICS: [Metric; 6] = [
+    Metric { name: "CPUS", value: |sample| sample.cpus, format: |cpus| format!("{cpus:.2}") },
+    Metric { name: "MEMORY", value: |sample| sample.memory_bytes, format: bytes },
+    Metric { name: "READ", value: |sample| sample.disk_read_bytes_per_second, format: format_rate },
+    Metric {
+        name: "WRITTEN",
+        value: |sample| sample.disk_written_bytes_per_second,
+        format: format_rate,
+    },
+    Metric {
+        name: "RECEIVED",
+        value: |sample| sample.received_bytes_per_second,
+        format: format_rate,
+    },
+    Metric { name: "SENT", value: |sample| sample.sent_bytes_per_second, format: format_rate },
 ];
 
 #[expect(
@@ -81,7 +89,7 @@ fn bytes(amount: f32) -> String {
     indicatif::BinaryBytes(amount as u64).to_string()
 }
 
-fn rate(amount: f32) -> String {
+fn format_rate(amount: f32) -> String {
     format!("{}/s", bytes(amount))
 }
 
@@ -109,8 +117,8 @@ const HOST_COLUMNS: &[Column] = &[
 
 fn amount(row: &Value, measure: usize) -> String {
     let sample: v1::Sample = serde_json::from_value(row["sample"].clone()).unwrap_or_default();
-    let Measure { of, shown, .. } = &MEASURES[measure];
-    shown(of(&sample))
+    let Metric { value, format, .. } = &METRICS[measure];
+    format(value(&sample))
 }
 
 const SERIES_COLUMNS: &[Column] = &[
@@ -127,14 +135,14 @@ const STALE: Option<v1::Freshness> =
     Some(v1::Freshness { min_revision: 0, max_age_ms: 0, stale: true });
 
 /// Shows the current usage of VMs.
-pub(crate) async fn top_vms(session: &Session, project: &str, top: &Order) -> Result<()> {
+pub(crate) async fn top_vms(session: &Session, project: &str, top: &TopOptions) -> Result<()> {
     let request = v1::ListUseRequest { project: project.to_owned(), freshness: STALE };
     let response = call!(session, MonitoringClient<_>, list_vm_use, request).await?;
     show_top(session, response, top, VM_COLUMNS)
 }
 
 /// Shows the current usage of hosts.
-pub(crate) async fn top_hosts(session: &Session, top: &Order) -> Result<()> {
+pub(crate) async fn top_hosts(session: &Session, top: &TopOptions) -> Result<()> {
     let request = v1::ListUseRequest { freshness: STALE, ..Default::default() };
     let response = call!(session, MonitoringClient<_>, list_host_use, request).await?;
     show_top(session, response, top, HOST_COLUMNS)
@@ -143,7 +151,7 @@ pub(crate) async fn top_hosts(session: &Session, top: &Order) -> Result<()> {
 fn show_top(
     session: &Session,
     response: v1::ListUseResponse,
-    top: &Order,
+    top: &TopOptions,
     columns: &[Column],
 ) -> Result<()> {
     let measure = match top.by {
@@ -154,7 +162,7 @@ fn show_top(
         By::Received => 4,
         By::Sent => 5,
     };
-    let amount = |row: &v1::Use| row.sample.as_ref().map_or(0.0, MEASURES[measure].of);
+    let amount = |row: &v1::Use| row.sample.as_ref().map_or(0.0, METRICS[measure].value);
     let mut rows = response.uses;
     rows.sort_by(|one, other| amount(other).total_cmp(&amount(one)));
     /// The default limit for a table.
@@ -166,14 +174,14 @@ fn show_top(
 }
 
 /// Shows a VM's usage over time.
-pub(crate) async fn of_vm(
+pub(crate) async fn show_vm(
     session: &Session,
     project: Project,
     vm: String,
-    window: &Window,
+    window: &TimeRange,
 ) -> Result<()> {
     let request = v1::GetVmMetricsRequest {
-        project: project.of(session),
+        project: project.resolve(session),
         vm,
         since_seconds: window.since,
         step_seconds: window.step,
@@ -184,7 +192,7 @@ pub(crate) async fn of_vm(
 }
 
 /// Shows a host's usage over time.
-pub(crate) async fn of_host(session: &Session, host: String, window: &Window) -> Result<()> {
+pub(crate) async fn show_host(session: &Session, host: String, window: &TimeRange) -> Result<()> {
     let request = v1::GetHostMetricsRequest {
         host,
         since_seconds: window.since,
@@ -200,29 +208,30 @@ fn show_series(session: &Session, series: &v1::Series, since_s: u32) -> Result<(
         return session.output.row(series, SERIES_COLUMNS);
     }
     warn_unreachable(&series.silent);
-    let rows = if series.samples.is_empty() { Vec::new() } else { lines(series, since_s) };
+    let rows = if series.samples.is_empty() { Vec::new() } else { series_rows(series, since_s) };
     session.output.rows(&rows, SERIES_COLUMNS)
 }
 
 /// Returns a row for each metric.
 #[expect(clippy::cast_precision_loss, reason = "the number of samples is small")]
-fn lines(series: &v1::Series, since_s: u32) -> Vec<Value> {
+fn series_rows(series: &v1::Series, since_s: u32) -> Vec<Value> {
     /// The longest delay of a sample after the end of its interval.
-    const LATE_S: u64 = 30;
-    let new_s = series.until.saturating_sub(u64::from(series.step_seconds) + LATE_S);
-    let is_new = |sample: &v1::Sample| sample.at >= new_s;
-    let rows = MEASURES.iter().map(|Measure { name, of, shown }| {
-        let values: Vec<f32> = series.samples.iter().map(of).collect();
+    const SAMPLE_DELAY_MAX_S: u64 = 30;
+    let recent_since_s =
+        series.until.saturating_sub(u64::from(series.step_seconds) + SAMPLE_DELAY_MAX_S);
+    let is_recent = |sample: &v1::Sample| sample.at >= recent_since_s;
+    let rows = METRICS.iter().map(|Metric { name, value, format }| {
+        let values: Vec<f32> = series.samples.iter().map(value).collect();
         let least = values.iter().copied().fold(f32::INFINITY, f32::min);
         let most = values.iter().copied().fold(0.0, f32::max);
         let mean = values.iter().sum::<f32>() / values.len() as f32;
         serde_json::json!({
             "name": name,
-            "line": sparkline(series, *of, since_s),
-            "least": shown(least),
-            "mean": shown(mean),
-            "most": shown(most),
-            "last": series.samples.last().filter(|it| is_new(it)).map(|it| shown(of(it))),
+            "line": sparkline(series, *value, since_s),
+            "least": format(least),
+            "mean": format(mean),
+            "most": format(most),
+            "last": series.samples.last().filter(|it| is_recent(it)).map(|it| format(value(it))),
         })
     });
     rows.collect()
@@ -244,13 +253,13 @@ fn sparkline(series: &v1::Series, of: fn(&v1::Sample) -> f32, since_s: u32) -> S
     let step_s = u64::from(series.step_seconds).max(1);
     let since_s = u64::from(since_s);
     // Each bar covers a whole number of steps.
-    let each_s = since_s.div_ceil(WIDTH).next_multiple_of(step_s);
+    let bar_s = since_s.div_ceil(WIDTH).next_multiple_of(step_s);
     // The newest sample may not have arrived yet.
     let end_s = series.until.saturating_sub(step_s);
     let most = samples.iter().map(of).fold(0.0, f32::max);
     let bar = |back: u64| {
-        let upto_s = end_s.saturating_sub(back * each_s);
-        let within = samples.iter().filter(|it| it.at <= upto_s && it.at + each_s > upto_s);
+        let upto_s = end_s.saturating_sub(back * bar_s);
+        let within = samples.iter().filter(|it| it.at <= upto_s && it.at + bar_s > upto_s);
         let values: Vec<f32> = within.map(of).collect();
         if values.is_empty() {
             return ' ';
@@ -259,7 +268,7 @@ fn sparkline(series: &v1::Series, of: fn(&v1::Sample) -> f32, since_s: u32) -> S
         let height = if most > 0.0 { mean / most * 7.0 } else { 0.0 };
         BARS[(height.round() as usize).min(7)]
     };
-    (0..since_s.div_ceil(each_s).min(WIDTH)).rev().map(bar).collect()
+    (0..since_s.div_ceil(bar_s).min(WIDTH)).rev().map(bar).collect()
 }
 
 fn warn_unreachable(nodes: &[String]) {

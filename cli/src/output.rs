@@ -137,7 +137,7 @@ impl Output {
             Format::Table | Format::Wide if values.is_empty() => eprintln!("nothing found"),
             Format::Json => println!("{}", serde_json::to_string_pretty(&values)?),
             Format::Yaml => print!("{}", serde_saphyr::to_string(&values)?),
-            Format::Manifest => return Err(no_manifest()),
+            Format::Manifest => return Err(no_manifest_error()),
             Format::Table | Format::Wide | Format::Ndjson | Format::Csv | Format::Name => {
                 self.lines(&values, columns)?;
             }
@@ -151,7 +151,7 @@ impl Output {
         match self.format {
             Format::Json => println!("{}", serde_json::to_string_pretty(&value)?),
             Format::Yaml => print!("{}", serde_saphyr::to_string(&value)?),
-            Format::Manifest => return Err(no_manifest()),
+            Format::Manifest => return Err(no_manifest_error()),
             Format::Table | Format::Wide | Format::Ndjson | Format::Csv | Format::Name => {
                 self.lines(&[value], columns)?;
             }
@@ -230,7 +230,7 @@ fn escape_formula(cell: String) -> String {
     }
 }
 
-fn no_manifest() -> anyhow::Error {
+fn no_manifest_error() -> anyhow::Error {
     let text = "only VMs have a manifest: use `vm get NAME -o manifest` or `vm list -o manifest`";
     Exit::Usage(text.to_owned()).into()
 }

@@ -1,7 +1,7 @@
 //! Prices of rented machines: `0.10/h`, or `72/month`. They are stored as whole millionths of the currency per hour, so
 //! that limits are exact.
 
-use domain::rental::per_hour;
+use domain::rental::format_per_hour;
 use serde_json::Value;
 
 use crate::output::number;
@@ -12,7 +12,7 @@ const MONTH_HOURS: u64 = 730;
 /// Parses a price in the cluster's currency. Returns millionths per hour, more than 0.
 pub(crate) fn parse(text: &str) -> Result<u64, String> {
     let message = "use an amount per hour or month, such as 0.10/h or 72/month";
-    read(text).filter(|micros| *micros > 0).ok_or_else(|| message.to_owned())
+    parse_per_hour(text).filter(|micros| *micros > 0).ok_or_else(|| message.to_owned())
 }
 
 /// Like [`parse`], but returns 0 for `none`.
@@ -25,35 +25,35 @@ pub(crate) fn parse_or_none(text: &str) -> Result<u64, String> {
 
 /// Parses the price of a US dollar. Returns millionths.
 pub(crate) fn parse_rate(text: &str) -> Result<u64, String> {
-    amount(text).ok_or_else(|| "use an amount such as 0.92".to_owned())
+    parse_micros(text).ok_or_else(|| "use an amount such as 0.92".to_owned())
 }
 
-fn read(text: &str) -> Option<u64> {
+fn parse_per_hour(text: &str) -> Option<u64> {
     let (text, unit) = text.split_once('/').unwrap_or((text, "h"));
     let hours = match unit.trim() {
         "h" | "hour" => 1,
         "month" => MONTH_HOURS,
         _ => return None,
     };
-    Some(amount(text)? / hours)
+    Some(parse_micros(text)? / hours)
 }
 
 /// Parses an amount with up to six decimals. Returns millionths.
-fn amount(text: &str) -> Option<u64> {
-    let (whole, part) = text.trim().split_once('.').unwrap_or((text.trim(), "0"));
+fn parse_micros(text: &str) -> Option<u64> {
+    let (whole, fraction) = text.trim().split_once('.').unwrap_or((text.trim(), "0"));
     // `str::parse` would accept a sign.
     let is_number = |text: &str| !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit());
-    if !is_number(whole) || !is_number(part) || part.len() > 6 {
+    if !is_number(whole) || !is_number(fraction) || fraction.len() > 6 {
         return None;
     }
     let whole: u64 = whole.parse().ok()?;
-    let part: u64 = format!("{part:0<6}").parse().ok()?;
-    whole.checked_mul(1_000_000)?.checked_add(part)
+    let fraction: u64 = format!("{fraction:0<6}").parse().ok()?;
+    whole.checked_mul(1_000_000)?.checked_add(fraction)
 }
 
 /// Formats a price per hour and per month: `0.1008/h (73.58/month)`.
 pub(crate) fn per_hour_and_month(micros: u64) -> String {
-    format!("{} ({}/month)", per_hour(micros), per_month(micros))
+    format!("{} ({}/month)", format_per_hour(micros), per_month(micros))
 }
 
 /// Formats the price per month, rounded to cents.
@@ -63,20 +63,20 @@ pub(crate) fn per_month(micros: u64) -> String {
 }
 
 /// Formats the price at a path of a row; `-` for none.
-pub(crate) fn at(row: &Value, path: &str) -> String {
+pub(crate) fn format_at(row: &Value, path: &str) -> String {
     match number(row, path).parse() {
         Ok(0) | Err(_) => "-".to_owned(),
-        Ok(micros) => per_hour(micros),
+        Ok(micros) => format_per_hour(micros),
     }
 }
 
 /// Formats the savings of a row's spot machine over an on-demand one; `-` if there are none or they are unknown.
 pub(crate) fn spot_savings(row: &Value) -> String {
     let price = |path| number(row, path).parse::<u64>().unwrap_or(0);
-    let ordinary = price("rental.ordinaryPriceMicrosPerHour");
-    match ordinary.checked_sub(price("rental.priceMicrosPerHour")) {
+    let on_demand = price("rental.ordinaryPriceMicrosPerHour");
+    match on_demand.checked_sub(price("rental.priceMicrosPerHour")) {
         Some(0) | None => "-".to_owned(),
-        Some(micros) => per_hour(micros),
+        Some(micros) => format_per_hour(micros),
     }
 }
 

@@ -15,11 +15,11 @@ use serde_json::Value;
 use crate::{Session, exit::Exit, output::plain};
 
 /// The progress bar of a transfer.
-pub(crate) struct Transfer(ProgressBar);
+pub(crate) struct TransferBar(ProgressBar);
 
-impl Transfer {
+impl TransferBar {
     /// Shows the bar. `bytes` is the total, if it is known.
-    pub(crate) fn start(what: &str, bytes: Option<u64>) -> Transfer {
+    pub(crate) fn start(what: &str, bytes: Option<u64>) -> TransferBar {
         const KNOWN: &str = "{msg} {bar:30} {bytes} of {total_bytes}, {bytes_per_sec}, {eta}";
         const UNKNOWN: &str = "{msg} {bytes}, {bytes_per_sec}";
         let bar = bytes.map_or_else(ProgressBar::no_length, ProgressBar::new);
@@ -28,7 +28,7 @@ impl Transfer {
             bar.set_style(style);
         }
         bar.set_message(what.to_owned());
-        Transfer(bar)
+        TransferBar(bar)
     }
 
     pub(crate) fn advance(&self, bytes: u64) {
@@ -36,7 +36,7 @@ impl Transfer {
     }
 }
 
-impl Drop for Transfer {
+impl Drop for TransferBar {
     fn drop(&mut self) {
         self.0.finish_and_clear();
     }
@@ -44,9 +44,9 @@ impl Drop for Transfer {
 
 /// This command's unfinished operations: a message for each, by id.
 #[derive(Default)]
-pub(crate) struct Pending(Mutex<BTreeMap<String, String>>);
+pub(crate) struct PendingOperations(Mutex<BTreeMap<String, String>>);
 
-impl Pending {
+impl PendingOperations {
     fn lines(&self) -> MutexGuard<'_, BTreeMap<String, String>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -81,7 +81,7 @@ fn split_verb(what: &str) -> (&str, &str) {
 }
 
 /// Returns the message for an operation that continues after the command has ended.
-pub(crate) fn still_running(what: &str, status_text: &str, operation: &str) -> String {
+pub(crate) fn still_running_text(what: &str, status_text: &str, operation: &str) -> String {
     let (object, done) = split_verb(what);
     format!(
         "{object} is not {done} yet: {status_text}\nThe operation continues: `novacron operation wait {operation}` follows \
@@ -90,7 +90,7 @@ pub(crate) fn still_running(what: &str, status_text: &str, operation: &str) -> S
 }
 
 /// Returns the message for an operation that was rolled back or is stuck.
-fn failed(what: &str, ended: &v1::Operation) -> String {
+fn failure_text(what: &str, ended: &v1::Operation) -> String {
     let (object, done) = split_verb(what);
     let status_text = match ended.message.as_str() {
         "" => ended.status.replace('_', " "),
@@ -142,7 +142,7 @@ impl Session {
     ) -> Result<()> {
         self.client.record_revision(outcome.revision);
         if self.no_wait && !outcome.operation.is_empty() {
-            return self.accepted(&outcome.operation, result);
+            return self.print_accepted(&outcome.operation, result);
         }
         result["status"] = "done".into();
         if outcome.operation.is_empty() {
@@ -160,7 +160,7 @@ impl Session {
     }
 
     /// Prints the operation for `--async`.
-    pub(crate) fn accepted(&self, operation: &str, result: impl Serialize) -> Result<()> {
+    pub(crate) fn print_accepted(&self, operation: &str, result: impl Serialize) -> Result<()> {
         if self.output.is_structured() {
             return self.report("", result);
         }
@@ -186,12 +186,12 @@ impl Session {
         let bar = ProgressBar::new_spinner();
         bar.enable_steady_tick(Duration::from_millis(100));
         let mut last = v1::Operation::default();
-        self.pending.add(operation, still_running(what, "accepted", operation));
+        self.pending.add(operation, still_running_text(what, "accepted", operation));
         let ended = self.client.wait(operation, self.timeout, |current| {
-            bar.set_message(format!("{}: {}", split_verb(what).0, stage(current)));
+            bar.set_message(format!("{}: {}", split_verb(what).0, progress_text(current)));
             last = current.clone();
             last.message = plain(&last.message);
-            self.pending.add(operation, still_running(what, status_text(&last), operation));
+            self.pending.add(operation, still_running_text(what, status_text(&last), operation));
         });
         // A call to unreachable nodes would outlast the timeout.
         let ended = tokio::time::timeout(self.timeout.saturating_add(GRACE), ended)
@@ -205,7 +205,7 @@ impl Session {
             }
             Err(error @ Error::Unreachable(_)) => {
                 if !self.output.is_structured() {
-                    eprintln!("{}", still_running(what, status_text(&last), operation));
+                    eprintln!("{}", still_running_text(what, status_text(&last), operation));
                 }
                 return Err(error.into());
             }
@@ -220,13 +220,13 @@ impl Session {
                 let text = format!("{what} in {:.1} s{note}", started.elapsed().as_secs_f64());
                 Ok((text, ended))
             }
-            _ => Err(Exit::Stuck(failed(what, &ended)).into()),
+            _ => Err(Exit::Stuck(failure_text(what, &ended)).into()),
         }
     }
 }
 
 /// Describes an operation's progress in one line.
-fn stage(current: &v1::Operation) -> String {
+fn progress_text(current: &v1::Operation) -> String {
     let mut text = current.status.clone();
     if !current.step.is_empty() && current.status == "running" {
         text = current.step.clone();
@@ -262,7 +262,7 @@ fn status_text(last: &v1::Operation) -> &str {
 /// Returns the error for an expired timeout. A queued operation that is not ready and has a message waits for a host
 /// that can take its VM, and counts as stuck.
 fn timeout_error(what: &str, operation: &str, last: &v1::Operation) -> Exit {
-    let text = still_running(what, status_text(last), operation);
+    let text = still_running_text(what, status_text(last), operation);
     if last.status == "queued" && !last.ready && !last.message.is_empty() {
         Exit::Stuck(text)
     } else {
@@ -279,7 +279,7 @@ mod tests {
         let check = |status: &str, message: &str, expected: &str| {
             let [id, status, message] = ["7", status, message].map(str::to_owned);
             let ended = v1::Operation { id, status, message, ..Default::default() };
-            assert_eq!(failed("VM web created", &ended), expected);
+            assert_eq!(failure_text("VM web created", &ended), expected);
         };
         check("rolled_back", "cancelled", "VM web was not created: cancelled");
         check("rolled_back", "", "VM web was not created: rolled back");
@@ -290,14 +290,15 @@ mod tests {
              `novacron operation abandon 7` gives it up",
         );
         let (kind, status) = ("delete".to_owned(), "stuck".to_owned());
-        let text = failed("VM web deleted", &v1::Operation { kind, status, ..Default::default() });
+        let text =
+            failure_text("VM web deleted", &v1::Operation { kind, status, ..Default::default() });
         assert!(text.contains("retry") && !text.contains("abandon"), "{text}");
     }
 
     #[test]
     fn at_most_ten_pending_operations_are_listed() {
         let check = |operations: usize, expected: usize| {
-            let pending = Pending::default();
+            let pending = PendingOperations::default();
             for number in 0..operations {
                 let id = format!("id-{number:02}");
                 pending.add(&id, format!("VM {number}: `novacron operation cancel {id}`"));

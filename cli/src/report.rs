@@ -41,7 +41,7 @@ impl Session {
 }
 
 /// Returns an error as JSON. Its fields are stable.
-pub(crate) fn failure(error: &Error) -> Value {
+pub(crate) fn error_json(error: &Error) -> Value {
     let refused = error.downcast_ref::<client::Error>();
     let violations = refused.map(client::Error::violations).unwrap_or_default();
     let violations = violations.into_iter();
@@ -73,7 +73,9 @@ fn reason(error: &Error, refused: Option<&client::Error>) -> String {
         (None, Some(refused)) if !refused.reason().is_empty() => return refused.reason(),
         (None, Some(client::Error::Unreachable(_))) => "UNREACHABLE",
         (None, Some(client::Error::Timeout(_))) => "TIMEOUT",
-        (None, Some(client::Error::Refused(_) | client::Error::Options(_)) | None) => "FAILED",
+        (None, Some(client::Error::Refused(_) | client::Error::InvalidOption(_)) | None) => {
+            "FAILED"
+        }
     };
     own.to_owned()
 }
@@ -88,7 +90,7 @@ mod tests {
             let expected = json!({
                 "reason": reason, "message": message, "fieldViolations": [], "exitCode": code,
             });
-            assert_eq!(failure(&error), expected);
+            assert_eq!(error_json(&error), expected);
         };
         check(
             anyhow::anyhow!("no such file").context("cannot read x"),
@@ -100,7 +102,7 @@ mod tests {
         check(Exit::NotFound("none".to_owned()).into(), "NOT_FOUND", "none", 4);
         check(Exit::Timeout("not yet".to_owned()).into(), "TIMEOUT", "not yet", 7);
         check(Exit::Interrupted("not yet".to_owned()).into(), "INTERRUPTED", "not yet", 130);
-        let options = client::Error::Options("there is no endpoint to ask".to_owned());
+        let options = client::Error::InvalidOption("there is no endpoint to ask".to_owned());
         check(options.into(), "FAILED", "there is no endpoint to ask", 1);
     }
 }

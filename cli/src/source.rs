@@ -21,8 +21,8 @@ use domain::image::{
 };
 use tempfile::NamedTempFile;
 
-use crate::progress::Transfer;
-use checksum::{Checksum, ChecksumMismatch, Hashers, Kind, file_name};
+use crate::progress::TransferBar;
+use checksum::{Algorithm, Checksum, ChecksumMismatch, Hashers, file_name};
 
 /// The source of one file of an image.
 pub(crate) struct Source {
@@ -55,7 +55,7 @@ impl Source {
     }
 
     /// Downloads the file if necessary, verifies its checksum, unpacks it, and checks its format.
-    pub(crate) async fn get(self, sum: Option<Checksum>) -> Result<LocalFile> {
+    pub(crate) async fn fetch(self, sum: Option<Checksum>) -> Result<LocalFile> {
         let download =
             if is_url(&self.from) { Some(download::to_file(&self.from).await?) } else { None };
         // Ctrl-C drops this future, and with it `caller`. The blocking task notices that through `alive`, stops, and
@@ -63,12 +63,12 @@ impl Source {
         let caller = Arc::new(());
         let alive = Arc::downgrade(&caller);
         let local =
-            tokio::task::spawn_blocking(move || self.inspect(download, sum, &alive)).await?;
+            tokio::task::spawn_blocking(move || self.prepare(download, sum, &alive)).await?;
         drop(caller);
         local
     }
 
-    fn inspect(
+    fn prepare(
         self,
         mut temporary: Option<NamedTempFile>,
         sum: Option<Checksum>,
@@ -83,22 +83,22 @@ impl Source {
         let head = head(&mut file).with_context(unreadable)?;
         let mut hashers = None;
         if let Some(sum) = sum {
-            let found =
-                hash(&mut file, sum.kind == Kind::Sha512, alive).with_context(unreadable)?;
+            let found = hash(&mut file, sum.algorithm == Algorithm::Sha512, alive)
+                .with_context(unreadable)?;
             sum.verify(&found).map_err(|reason| ChecksumMismatch(format!("{from} {reason}")))?;
             file.rewind().with_context(unreadable)?;
             hashers = Some(found);
         }
         let is_disk = !matches!(self.part, Some(FileKind::Kernel | FileKind::Initrd));
-        if let (Content::Compressed(packing), true) = (Content::of(&head), is_disk) {
-            let transfer = Transfer::start(&format!("unpacking {from}"), None);
+        if let (Content::Compressed(compression), true) = (Content::of(&head), is_disk) {
+            let transfer = TransferBar::start(&format!("unpacking {from}"), None);
             let mut unpacked = NamedTempFile::new().context("cannot create a temporary file")?;
             let to = unpacked.as_file_mut();
             let advance = |more| {
                 transfer.advance(more);
                 check_cancelled(alive)
             };
-            let unpacking = crate::source::unpack::unpack(packing, file, to, advance);
+            let unpacking = crate::source::unpack::unpack(compression, file, to, advance);
             hashers = Some(unpacking.with_context(|| {
                 format!(
                     "cannot unpack {from}; check that it is complete and that TMPDIR has free space"
@@ -120,7 +120,7 @@ impl Source {
             Some(hashers) => hashers,
             None => hash(&mut file, false, alive).with_context(unreadable)?,
         };
-        let part = self.part.map_or_else(|| Content::of(&head).disk(), Ok);
+        let part = self.part.map_or_else(|| Content::of(&head).disk_format(), Ok);
         let checked =
             part.and_then(|part| content::check(part, &head, hashers.size_bytes).map(|_| part));
         let part = match checked {

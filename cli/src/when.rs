@@ -5,7 +5,7 @@ use jiff::{Timestamp, ZonedDateTime, civil::DateTime};
 /// Parses a duration into seconds: `90`, `90s`, `10m`, `6h`, `7d` or `2w`.
 pub(crate) fn seconds(text: &str) -> Result<u32, String> {
     let unit = text.chars().last().unwrap_or_default();
-    let each = match unit {
+    let unit_seconds = match unit {
         's' => 1,
         'm' => 60,
         'h' => 3_600,
@@ -14,7 +14,7 @@ pub(crate) fn seconds(text: &str) -> Result<u32, String> {
         _ => return text.parse().map_err(|_| USAGE.to_owned()),
     };
     let number = text.strip_suffix(unit).and_then(|number| number.parse::<u32>().ok());
-    number.and_then(|number| number.checked_mul(each)).ok_or_else(|| USAGE.to_owned())
+    number.and_then(|number| number.checked_mul(unit_seconds)).ok_or_else(|| USAGE.to_owned())
 }
 
 const USAGE: &str = "use a time such as 90s, 6h or 7d";

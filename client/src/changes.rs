@@ -40,13 +40,13 @@ pub struct ChangeStream {
 struct OpenStream {
     /// Index of the node that the stream goes to.
     node_index: usize,
-    ids: Arc<AtomicU64>,
+    next_id: Arc<AtomicU64>,
     sender: mpsc::Sender<v1::MakeChangesRequest>,
-    waiting: Waiting,
+    pending: PendingReplies,
 }
 
 /// Callers waiting for a response, by message id. `None` once the stream has ended.
-type Waiting = Arc<Mutex<Option<HashMap<u64, oneshot::Sender<Result<Answer, Status>>>>>>;
+type PendingReplies = Arc<Mutex<Option<HashMap<u64, oneshot::Sender<Result<Answer, Status>>>>>>;
 
 impl Client {
     /// Creates a stream for changes. It connects on first use.
@@ -95,10 +95,10 @@ impl ChangeStream {
             return open.clone();
         }
         let (sender, receiver) = mpsc::channel(WINDOW);
-        let waiting: Waiting = Arc::new(Mutex::new(Some(HashMap::new())));
+        let pending: PendingReplies = Arc::new(Mutex::new(Some(HashMap::new())));
         let node_index = self.client.nodes.current();
         let opened =
-            OpenStream { node_index, ids: Arc::default(), sender, waiting: waiting.clone() };
+            OpenStream { node_index, next_id: Arc::default(), sender, pending: pending.clone() };
         let requests = stream::unfold(receiver, async |mut receiver| {
             let next = receiver.recv().await?;
             Some((next, receiver))
@@ -107,10 +107,10 @@ impl ChangeStream {
             (self.client.nodes.get(node_index).channel, self.client.stream_request(requests));
         tokio::spawn(async move {
             let ended = match ChangesClient::new(channel).make_changes(request).await {
-                Ok(responses) => receive_responses(responses.into_inner(), &waiting).await,
+                Ok(responses) => receive_responses(responses.into_inner(), &pending).await,
                 Err(refused) => refused,
             };
-            for (_, reply) in lock(&waiting).take().into_iter().flatten() {
+            for (_, reply) in lock(&pending).take().into_iter().flatten() {
                 let _ = reply.send(Err(ended.clone()));
             }
         });
@@ -130,7 +130,7 @@ impl ChangeStream {
 impl OpenStream {
     async fn send(&self, change: Change) -> Result<Answer, Status> {
         let broken = || Status::unavailable("the stream of changes broke");
-        let id = self.ids.fetch_add(1, Ordering::Relaxed);
+        let id = self.next_id.fetch_add(1, Ordering::Relaxed);
         let request = v1::MakeChangesRequest { id, change: Some(change) };
         let bytes = request.encoded_len();
         if bytes > MESSAGE_BYTES_MAX {
@@ -139,7 +139,7 @@ impl OpenStream {
         }
         let permit = self.sender.reserve().await.map_err(|_| broken())?;
         let (reply, answer) = oneshot::channel();
-        lock(&self.waiting).as_mut().ok_or_else(broken)?.insert(id, reply);
+        lock(&self.pending).as_mut().ok_or_else(broken)?.insert(id, reply);
         permit.send(request);
         answer.await.unwrap_or_else(|_| Err(broken()))
     }
@@ -148,7 +148,7 @@ impl OpenStream {
 /// Delivers responses to the waiting callers, and returns the status that ended the stream.
 async fn receive_responses(
     mut responses: Streaming<v1::MakeChangesResponse>,
-    waiting: &Waiting,
+    pending: &PendingReplies,
 ) -> Status {
     loop {
         let v1::MakeChangesResponse { id, answer } = match responses.message().await {
@@ -157,7 +157,7 @@ async fn receive_responses(
             // After any stream error, the outcome of pending changes is unknown.
             Err(status) => return Status::unavailable(status.message().to_owned()),
         };
-        let reply = lock(waiting).as_mut().and_then(|waiting| waiting.remove(&id));
+        let reply = lock(pending).as_mut().and_then(|pending| pending.remove(&id));
         if let (Some(reply), Some(answer)) = (reply, answer) {
             // The caller may have stopped waiting.
             let _ = reply.send(Ok(answer));

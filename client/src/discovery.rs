@@ -20,7 +20,7 @@ pub struct Discovery {
 }
 
 /// Time to wait for a node before the next one is asked too.
-const HEAD_START: Duration = Duration::from_millis(500);
+const HEDGE_DELAY: Duration = Duration::from_millis(500);
 /// Delay between two rounds if no node accepts a connection.
 const RETRY_DELAY: Duration = Duration::from_millis(200);
 
@@ -36,13 +36,13 @@ impl Client {
     pub async fn discover(&self, time_limit: Duration) -> Result<Discovery, Error> {
         let count = self.nodes.count();
         let mut deadline = Instant::now() + time_limit;
-        let (mut probed, mut next_at) = (0, Instant::now());
-        let mut open = FuturesUnordered::new();
+        let (mut probes_started, mut next_at) = (0, Instant::now());
+        let mut in_flight = FuturesUnordered::new();
         let mut failed = BTreeMap::new();
         let mut found = None;
         loop {
             tokio::select! {
-                Some(result) = open.next(), if !open.is_empty() => {
+                Some(result) = in_flight.next(), if !in_flight.is_empty() => {
                     let (index, result): ProbeResult = result;
                     next_at = Instant::now();
                     match result {
@@ -55,23 +55,23 @@ impl Client {
                                 break;
                             }
                             // Another node may know a leader, but wait for it only briefly.
-                            deadline = deadline.min(Instant::now() + 2 * HEAD_START);
+                            deadline = deadline.min(Instant::now() + 2 * HEDGE_DELAY);
                         }
                         Err(status) => drop(failed.insert(index, status)),
                     }
                 }
-                () = sleep_until(next_at), if probed < count => {
-                    open.push(self.probe(probed, time_limit));
-                    probed += 1;
-                    next_at = Instant::now() + HEAD_START;
+                () = sleep_until(next_at), if probes_started < count => {
+                    in_flight.push(self.probe(probes_started, time_limit));
+                    probes_started += 1;
+                    next_at = Instant::now() + HEDGE_DELAY;
                 }
                 () = sleep_until(deadline) => break,
             }
-            if open.is_empty() && probed == count {
+            if in_flight.is_empty() && probes_started == count {
                 if found.is_some() {
                     break;
                 }
-                (probed, next_at) = (0, Instant::now() + RETRY_DELAY);
+                (probes_started, next_at) = (0, Instant::now() + RETRY_DELAY);
             }
         }
         let Some((index, discovery)) = found else {
@@ -85,7 +85,7 @@ impl Client {
             return Err(error::all_unreachable(errors.collect()));
         };
         self.nodes.learn(&discovery.nodes);
-        self.nodes.choose(index);
+        self.nodes.set_current(index);
         Ok(discovery)
     }
 

@@ -10,7 +10,7 @@ use tonic_types::StatusExt;
 pub enum Error {
     /// An option cannot be used.
     #[error("{0}")]
-    Options(String),
+    InvalidOption(String),
     /// The cluster refused.
     #[error("{}", .0.message())]
     Refused(Box<Status>),
@@ -31,7 +31,7 @@ impl Error {
             Error::Refused(status) | Error::Unreachable(status) => {
                 status.get_details_error_info().map(|info| info.reason).unwrap_or_default()
             }
-            Error::Options(_) | Error::Timeout(_) => String::new(),
+            Error::InvalidOption(_) | Error::Timeout(_) => String::new(),
         }
     }
 
@@ -49,7 +49,7 @@ impl Error {
     pub fn code(&self) -> Option<Code> {
         match self {
             Error::Refused(status) => Some(status.code()),
-            Error::Options(_) | Error::Unreachable(_) | Error::Timeout(_) => None,
+            Error::InvalidOption(_) | Error::Unreachable(_) | Error::Timeout(_) => None,
         }
     }
 }

@@ -43,7 +43,7 @@ pub struct Options {
     /// `host:port` of some nodes' API.
     pub endpoints: Vec<String>,
     /// The cluster's certificate authority, PEM.
-    pub authority: String,
+    pub ca_pem: String,
     /// The name that nodes' certificates carry: `CLUSTER-ID.novacron`.
     pub server_name: String,
     /// The bearer credential; empty for the few calls that need none.
@@ -60,13 +60,13 @@ pub struct Client {
     nodes: Arc<Nodes>,
     bearer: Option<MetadataValue<Ascii>>,
     traceparent: Option<MetadataValue<Ascii>>,
-    seen: Arc<Mutex<Seen>>,
+    seen: Arc<Mutex<SeenRevision>>,
     deadline: Duration,
 }
 
 /// The newest revision seen in a response, and when it was seen.
 #[derive(Clone, Copy, Default)]
-struct Seen {
+struct SeenRevision {
     revision: u64,
     at: Option<Instant>,
 }
@@ -88,7 +88,7 @@ fn retry_delays() -> impl Iterator<Item = Duration> {
 }
 
 fn invalid_option(what: &str, error: &dyn std::fmt::Display) -> Error {
-    Error::Options(format!("{what}: {error}"))
+    Error::InvalidOption(format!("{what}: {error}"))
 }
 
 impl Client {
@@ -97,7 +97,7 @@ impl Client {
     /// # Errors
     /// [`Error::Options`] when an option cannot be used.
     pub fn new(options: Options) -> Result<Client, Error> {
-        let nodes = Nodes::new(&options.endpoints, &options.authority, &options.server_name)?;
+        let nodes = Nodes::new(&options.endpoints, &options.ca_pem, &options.server_name)?;
         Client {
             nodes: Arc::new(nodes),
             bearer: None,
@@ -150,7 +150,7 @@ impl Client {
     ///
     /// # Errors
     /// As [`Client::call`].
-    pub async fn mutation(&self) -> Result<Option<v1::Mutation>, Error> {
+    pub async fn new_mutation(&self) -> Result<Option<v1::Mutation>, Error> {
         let since_revision = match self.recent_revision() {
             Some(revision) => revision,
             None => self.fetch_revision().await?,
@@ -163,7 +163,7 @@ impl Client {
     pub fn record_revision(&self, revision: u64) {
         let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
         if revision >= seen.revision {
-            *seen = Seen { revision, at: Some(Instant::now()) };
+            *seen = SeenRevision { revision, at: Some(Instant::now()) };
         }
     }
 

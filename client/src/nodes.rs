@@ -33,14 +33,14 @@ pub(crate) struct Nodes {
 impl Nodes {
     pub(crate) fn new(
         addresses: &[String],
-        authority: &str,
+        ca_pem: &str,
         server_name: &str,
     ) -> Result<Nodes, Error> {
         if addresses.is_empty() {
-            return Err(Error::Options("no endpoint is configured".to_owned()));
+            return Err(Error::InvalidOption("no endpoint is configured".to_owned()));
         }
         let tls = ClientTlsConfig::new()
-            .ca_certificate(Certificate::from_pem(authority))
+            .ca_certificate(Certificate::from_pem(ca_pem))
             .domain_name(server_name)
             .timeout(Duration::from_secs(5));
         let all = addresses.iter().map(|address| node(address, &tls)).collect::<Result<_, _>>()?;
@@ -79,7 +79,7 @@ impl Nodes {
     }
 
     /// Makes this node the current one.
-    pub(crate) fn choose(&self, index: usize) {
+    pub(crate) fn set_current(&self, index: usize) {
         self.current.store(index, Ordering::Relaxed);
     }
 

@@ -37,7 +37,7 @@ impl Client {
         mut progress: impl FnMut(u64),
     ) -> Result<String, Error> {
         if files.is_empty() {
-            return Err(Error::Options("there is no file to upload".to_owned()));
+            return Err(Error::InvalidOption("there is no file to upload".to_owned()));
         }
         let mut errors = BTreeMap::new();
         let first = self.nodes.current();
@@ -71,10 +71,10 @@ impl Client {
         file: &Upload,
         progress: &mut impl FnMut(u64),
     ) -> Result<String, Status> {
-        let open = tokio::fs::File::open(&file.path).await;
-        let open = open.map_err(|error| unreadable(file, &error))?;
-        let (sent, mut taken) = watch::channel(0);
-        let request = self.stream_request(chunks(file, open, sent));
+        let reader = tokio::fs::File::open(&file.path).await;
+        let reader = reader.map_err(|error| unreadable(file, &error))?;
+        let (sent, mut sent_bytes) = watch::channel(0);
+        let request = self.stream_request(chunks(file, reader, sent));
         let mut client = UploadsClient::new(channel);
         let response = client.upload_image_file(request);
         tokio::pin!(response);
@@ -82,9 +82,9 @@ impl Client {
         loop {
             tokio::select! {
                 response = &mut response => return Ok(response?.into_inner().node),
-                more = tokio::time::timeout(IDLE_TIMEOUT, taken.changed()) => match more {
+                more = tokio::time::timeout(IDLE_TIMEOUT, sent_bytes.changed()) => match more {
                     Ok(Ok(())) => {
-                        let now = *taken.borrow_and_update();
+                        let now = *sent_bytes.borrow_and_update();
                         progress(now - reported);
                         reported = now;
                     }
@@ -111,7 +111,7 @@ fn unreadable(file: &Upload, error: &std::io::Error) -> Status {
 /// Yields a header with digest and size, then the data. A read error ends the stream early, which the node detects.
 fn chunks(
     file: &Upload,
-    open: tokio::fs::File,
+    reader: tokio::fs::File,
     sent: watch::Sender<u64>,
 ) -> impl Stream<Item = v1::UploadImageFileRequest> + use<> {
     let first = v1::UploadImageFileRequest {
@@ -119,15 +119,15 @@ fn chunks(
         size_bytes: file.size_bytes,
         data: Vec::new(),
     };
-    stream::unfold((Some(first), open, sent), async |(first, mut open, sent)| {
+    stream::unfold((Some(first), reader, sent), async |(first, mut reader, sent)| {
         if let Some(first) = first {
-            return Some((first, (None, open, sent)));
+            return Some((first, (None, reader, sent)));
         }
         let mut data = vec![0; CHUNK_BYTES];
-        let count = open.read(&mut data).await.ok().filter(|count| *count > 0)?;
+        let count = reader.read(&mut data).await.ok().filter(|count| *count > 0)?;
         data.truncate(count);
         sent.send_modify(|sent| *sent += count as u64);
         let message = v1::UploadImageFileRequest { data, ..Default::default() };
-        Some((message, (None, open, sent)))
+        Some((message, (None, reader, sent)))
     })
 }

@@ -22,7 +22,7 @@ use novacron_domain::{
     envelope::Command,
     event::Change,
     host::{Capacity, Grant, HostCommand},
-    instance::{InstanceCommand, Place},
+    instance::{InstanceCommand, PlacementProposal},
     limit::BATCH_MAX,
     table::Row,
     vm::VmCommand,
@@ -39,7 +39,7 @@ const TICK_BUDGET: Duration = Duration::from_millis(200);
 
 /// Builds a command that places `count` VMs, starting with number `first`.
 fn place(first: u128, count: usize) -> Command {
-    let place = |n| Place { vm: id(n), instance: id(n), host: id(1 + n % HOSTS) };
+    let place = |n| PlacementProposal { vm: id(n), instance: id(n), host: id(1 + n % HOSTS) };
     Command::Instance(InstanceCommand::Place((first..).take(count).map(place).collect()))
 }
 
@@ -76,7 +76,7 @@ fn cluster(vms: u128) -> State {
     apply(Command::Volume(create));
     let template = &applier.state().volumes[&volume];
     let deleted = (100..100 + vms).map(|n| {
-        let (pool, place) = (Some(name("unmounted")), Some(disk::Place::Pool(id(99))));
+        let (pool, place) = (Some(name("unmounted")), Some(disk::DiskPlace::Pool(id(99))));
         let row = Volume { id: id(n), pool, place, deleting: true, ..Volume::clone(template) };
         Change::Volume(Row::Put(Arc::new(row)))
     });

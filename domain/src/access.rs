@@ -40,7 +40,7 @@ pub(crate) fn authorize(
         }
     }
     if facts.grows
-        && let Some(node) = state.full_disk()
+        && let Some(node) = state.node_with_full_disk()
     {
         let message = format!(
             "the data disk of node {} is {} % full; free space on it, or delete objects",

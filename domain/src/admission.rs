@@ -28,8 +28,8 @@ pub(crate) fn admit(
     old: Option<&Vm>,
 ) -> Result<ImageId, Rejected> {
     let mut violations = Vec::new();
-    bounds::check(spec, &mut violations);
-    bounds::check_texts(state, spec, &mut violations);
+    bounds::check_ranges(spec, &mut violations);
+    bounds::check_limits_and_conflicts(state, spec, &mut violations);
     hardware::check(spec, &mut violations);
     let old_spec = old.map(|vm| &*vm.spec);
     violations.extend(reference::check(state, project, offers, spec, old_spec));
@@ -44,6 +44,6 @@ pub(crate) fn admit(
             image::check_size(image, spec, &mut violations);
         }
     }
-    Rejected::unless_empty(violations)?;
+    Rejected::check_violations(violations)?;
     image.map(|image| image.id).ok_or_else(|| Rejected::not_found("image", &spec.image))
 }

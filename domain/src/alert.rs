@@ -214,12 +214,12 @@ impl Alert {
     /// passed, and no silence applies.
     #[must_use]
     pub fn needs_notification(&self, state: &State, wall_ms: u64) -> bool {
-        let differs = match self.state {
+        let is_outdated = match self.state {
             AlertState::Pending => false,
             AlertState::Firing => self.notified != NotifiedState::Firing,
             AlertState::Resolved => self.notified != NotifiedState::Nothing,
         };
-        differs
+        is_outdated
             && self.notification.is_none()
             && self.notify_not_before_ms <= state.now_ms
             && state.silence_of(self, wall_ms).is_none()
@@ -227,12 +227,14 @@ impl Alert {
 
     /// Whether the alert has been resolved for long enough to be deleted.
     fn is_expired(&self, now_ms: u64) -> bool {
-        let kept_ms = match self.notified {
-            NotifiedState::Nothing => limit::ALERT_KEPT_MS,
-            NotifiedState::Uncertain | NotifiedState::Firing => limit::ALERT_UNNOTIFIED_KEPT_MS,
+        let retention_ms = match self.notified {
+            NotifiedState::Nothing => limit::ALERT_RETENTION_MS,
+            NotifiedState::Uncertain | NotifiedState::Firing => {
+                limit::ALERT_UNNOTIFIED_RETENTION_MS
+            }
         };
         self.state == AlertState::Resolved
             && self.notification.is_none()
-            && self.since_ms + kept_ms <= now_ms
+            && self.since_ms + retention_ms <= now_ms
     }
 }

@@ -41,9 +41,9 @@ impl State {
 pub struct Applier {
     state: State,
     /// A checkpoint. If a command is refused after it has changed the state, the state is rebuilt from this and
-    /// `since`.
+    /// `since_checkpoint`.
     checkpoint: State,
-    since: Vec<(u64, Envelope)>,
+    since_checkpoint: Vec<(u64, Envelope)>,
 }
 
 /// Entries between checkpoints: at most this many are kept in memory and replayed.
@@ -53,7 +53,7 @@ impl Applier {
     /// Creates an applier that starts from `state`.
     #[must_use]
     pub fn new(state: State) -> Applier {
-        Applier { checkpoint: state.clone(), state, since: Vec::new() }
+        Applier { checkpoint: state.clone(), state, since_checkpoint: Vec::new() }
     }
 
     /// The state after the newest entry.
@@ -84,8 +84,8 @@ impl Applier {
         let chain = self.state.chain;
         let reply = match apply_entry(&mut self.state, index, &envelope) {
             Ok(reply) => {
-                self.since.push((index, envelope));
-                if self.since.len() >= CHECKPOINT_INTERVAL {
+                self.since_checkpoint.push((index, envelope));
+                if self.since_checkpoint.len() >= CHECKPOINT_INTERVAL {
                     self.take_checkpoint();
                 }
                 return reply;
@@ -101,13 +101,13 @@ impl Applier {
 
     fn take_checkpoint(&mut self) {
         self.checkpoint = self.state.clone();
-        self.since.clear();
+        self.since_checkpoint.clear();
     }
 
     /// Rebuilds the state from the checkpoint, and asserts that its history has the hash `chain`.
     fn replay(&mut self, chain: Digest) {
         self.state = self.checkpoint.clone();
-        for (index, envelope) in &self.since {
+        for (index, envelope) in &self.since_checkpoint {
             let replayed = apply_entry(&mut self.state, *index, envelope);
             assert!(replayed.is_ok(), "entry {index} has a different result on replay");
         }
@@ -133,8 +133,8 @@ fn apply_entry(
 ) -> Result<Result<Outcome, Rejected>, PartiallyApplied> {
     advance_index_and_time(state, index, envelope.at_ms);
     let draft = Draft::new(std::mem::take(state), envelope.principal.clone(), envelope.wall_ms);
-    let mut draft = draft.traced(envelope.trace);
-    let decision = catch_unwind(AssertUnwindSafe(|| decision(&mut draft, envelope)));
+    let mut draft = draft.with_trace(envelope.trace);
+    let decision = catch_unwind(AssertUnwindSafe(|| decide_entry(&mut draft, envelope)));
     let bug =
         "NovaCron failed while deciding about the request; nothing was changed; please report it";
     let decision = decision.unwrap_or_else(|_| Err(Rejected::new(Reason::Bug, bug)));
@@ -157,7 +157,7 @@ enum Decision {
 
 /// Checks for a repeated request, then authorizes, then runs the handler. In this order a retry does not fail on an
 /// etag that its own first attempt has changed.
-fn decision(draft: &mut Draft, envelope: &Envelope) -> Result<Decision, Rejected> {
+fn decide_entry(draft: &mut Draft, envelope: &Envelope) -> Result<Decision, Rejected> {
     if let Some(request) = &envelope.request
         && let Some(outcome) = draft.state().earlier_response(&envelope.principal, request)?
     {
@@ -171,7 +171,7 @@ fn decision(draft: &mut Draft, envelope: &Envelope) -> Result<Decision, Rejected
 }
 
 fn accept(state: &mut State, mut draft: Draft, envelope: &Envelope) -> Outcome {
-    let projects = draft.take_projects();
+    let projects = draft.take_removed_row_projects();
     let (after, changes, outcome) = draft.finish();
     *state = after;
     let event = (!changes.is_empty() || envelope.request.is_some()).then(|| {
@@ -187,7 +187,7 @@ fn accept(state: &mut State, mut draft: Draft, envelope: &Envelope) -> Outcome {
         })
     });
     if let Some(request) = &envelope.request {
-        state.requests.restore(CompletedRequest {
+        state.requests.insert(CompletedRequest {
             principal: envelope.principal.clone(),
             id: request.id,
             digest: request.digest,
@@ -231,5 +231,5 @@ fn next_hash(state: &State, effect: &[u8]) -> Digest {
     let parts: [&[u8]; 4] = [state.chain.as_bytes(), &index, &now, effect];
     // The hash only detects accidental divergence between nodes. It is not a defence against attackers, so a fast one
     // is enough.
-    Digest::quick(&parts)
+    Digest::fast_hash(&parts)
 }

@@ -61,9 +61,9 @@ impl Canary {
         self.vm.is_some() && self.failure.is_none()
     }
 
-    fn failed(self, reason: &str) -> Canary {
+    fn with_failure(self, reason: &str) -> Canary {
         let failures = self.failures.saturating_add(1);
-        Canary { failure: Some(limit::clip(reason)), failures, ..self }
+        Canary { failure: Some(limit::truncate(reason)), failures, ..self }
     }
 }
 
@@ -84,7 +84,7 @@ enum CanaryStep {
 
 /// The name of the canaries' project, and of their image.
 #[must_use]
-pub fn name() -> Name {
+pub fn canary_name() -> Name {
     Name::new("canary").expect("the literal is a name")
 }
 
@@ -105,17 +105,17 @@ impl State {
     #[must_use]
     pub fn host_with_canary_due(&self) -> Option<HostId> {
         let in_flight = self.canaries.keys().find(|host| next_step(self, **host).is_some());
-        in_flight.copied().or_else(|| self.next_canary())
+        in_flight.copied().or_else(|| self.next_canary_host())
     }
 
     /// Whether canaries are enabled: the interval is set and their image exists.
     #[must_use]
     pub fn has_canaries(&self) -> bool {
-        self.setting(Key::CanaryIntervalMs) > 0 && self.image_named(&name()).is_some()
+        self.setting(Key::CanaryIntervalMs) > 0 && self.image_named(&canary_name()).is_some()
     }
 
     /// Returns the host for the next canary: among those that are due, the one whose last canary is oldest.
-    fn next_canary(&self) -> Option<HostId> {
+    fn next_canary_host(&self) -> Option<HostId> {
         if !self.has_canaries() {
             return None;
         }
@@ -135,13 +135,13 @@ impl State {
         let interval_passed = |begun_ms: u64| begun_ms + interval_ms <= self.now_ms;
         // Skip a full host: a canary that does not fit would not show a fault.
         let has_capacity = |host: &Host| {
-            let free = host.allocatable().minus(self.used_on(host.id));
+            let free = host.allocatable().minus(self.allocated_on(host.id));
             free.cpu_millicores >= 1_000 && free.memory_mib >= memory_mib
         };
-        let none = (Canary::default(), DriverCanaries::default());
+        let defaults = (Canary::default(), DriverCanaries::default());
         let due = self.hosts.values().filter_map(|host| {
-            let canary = self.canaries.get(&host.id).unwrap_or(&none.0);
-            let lanes = lanes.get(&host.driver).unwrap_or(&none.1);
+            let canary = self.canaries.get(&host.id).unwrap_or(&defaults.0);
+            let lanes = lanes.get(&host.driver).unwrap_or(&defaults.1);
             let is_due = if canary.failures > 0 {
                 !lanes.retry_in_progress && interval_passed(canary.begun_ms)
             } else {
@@ -163,13 +163,13 @@ fn next_step(state: &State, host: HostId) -> Option<CanaryStep> {
     let canary = state.canaries.get(&host)?;
     let Some(vm) = state.vms.get(&canary.vm?) else { return Some(CanaryStep::Finish) };
     let took_ms = state.now_ms.saturating_sub(canary.begun_ms);
-    let late = |what: &str| {
-        let seconds = limit::CANARY_MS_MAX / 1_000;
+    let timeout_message = |what: &str| {
+        let seconds = limit::CANARY_TIMEOUT_MS / 1_000;
         format!("it {what} after {seconds} s")
     };
     if vm.deleting {
-        let is_late = took_ms > 2 * limit::CANARY_MS_MAX && canary.failure.is_none();
-        return is_late.then(|| CanaryStep::RecordFailure(late("was not deleted")));
+        let is_late = took_ms > 2 * limit::CANARY_TIMEOUT_MS && canary.failure.is_none();
+        return is_late.then(|| CanaryStep::RecordFailure(timeout_message("was not deleted")));
     }
     // Its deletion was refused, so an admin has to delete it.
     if canary.failure.is_some() {
@@ -177,7 +177,7 @@ fn next_step(state: &State, host: HostId) -> Option<CanaryStep> {
     }
     let instance = state.instance_of(vm.id);
     let operation = vm.operation.and_then(|operation| state.operations.get(&operation));
-    let waits = instance.is_none() || operation.is_some_and(|it| it.status == Status::Queued);
+    let is_waiting = instance.is_none() || operation.is_some_and(|it| it.status == Status::Queued);
     match (state.phase(vm), operation) {
         (Phase::Running, None) => Some(CanaryStep::Delete),
         (Phase::Failed, _) => {
@@ -188,11 +188,11 @@ fn next_step(state: &State, host: HostId) -> Option<CanaryStep> {
         // fault.
         _ if !state.hosts.contains_key(&host) => Some(CanaryStep::GiveUp),
         (Phase::Restarting, None) if vm::is_down_with_host(state, vm) => Some(CanaryStep::GiveUp),
-        (_, None) if waits => Some(CanaryStep::GiveUp),
+        (_, None) if is_waiting => Some(CanaryStep::GiveUp),
         (_, None) => Some(CanaryStep::Fail("its guest does not run".to_owned())),
-        (_, Some(_)) if took_ms <= limit::CANARY_MS_MAX => None,
-        (_, Some(_)) if waits => Some(CanaryStep::GiveUp),
-        (_, Some(_)) => Some(CanaryStep::Fail(late("did not run"))),
+        (_, Some(_)) if took_ms <= limit::CANARY_TIMEOUT_MS => None,
+        (_, Some(_)) if is_waiting => Some(CanaryStep::GiveUp),
+        (_, Some(_)) => Some(CanaryStep::Fail(timeout_message("did not run"))),
     }
 }
 
@@ -205,7 +205,7 @@ impl ResourceCommand for CanaryCommand {
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {
         let CanaryCommand::Turn { host, vm, operation } = self;
         let state = draft.state();
-        if next_step(state, host).is_none() && state.next_canary() != Some(host) {
+        if next_step(state, host).is_none() && state.next_canary_host() != Some(host) {
             return Err(Rejected::new(Reason::Fenced, "no canary is due on this host"));
         }
         draft.add_effect(Effect::CanaryStep(host, vm, operation));
@@ -229,7 +229,7 @@ pub(crate) fn take_step(draft: &mut Draft, host: HostId, vm: VmId, operation: Op
                 Err(refused) if refused.reason.category() == Category::Exhausted => begun,
                 // The message is stored in the state. So the errors that creating or deleting a canary can return may
                 // be reworded only with a new protocol.
-                Err(refused) => begun.failed(&refused.message),
+                Err(refused) => begun.with_failure(&refused.message),
             }
         }
         CanaryStep::Delete => {
@@ -237,9 +237,9 @@ pub(crate) fn take_step(draft: &mut Draft, host: HostId, vm: VmId, operation: Op
         }
         CanaryStep::GiveUp => delete_vm(draft, &canary, canary.clone(), operation),
         CanaryStep::Fail(reason) => {
-            delete_vm(draft, &canary, canary.clone().failed(&reason), operation)
+            delete_vm(draft, &canary, canary.clone().with_failure(&reason), operation)
         }
-        CanaryStep::RecordFailure(reason) => canary.failed(&reason),
+        CanaryStep::RecordFailure(reason) => canary.with_failure(&reason),
         // A canary that a user deleted before it ran leaves the failure count unchanged.
         CanaryStep::Finish => {
             let failures = if canary.ran && canary.failure.is_none() { 0 } else { canary.failures };
@@ -250,13 +250,13 @@ pub(crate) fn take_step(draft: &mut Draft, host: HostId, vm: VmId, operation: Op
     draft.set_canary(host, is_known.then_some(canary));
 }
 
-/// Runs `what` atomically: if it fails, the draft is unchanged.
+/// Runs `action` atomically: if it fails, the draft is unchanged.
 fn atomically(
     draft: &mut Draft,
-    what: impl FnOnce(&mut Draft) -> Result<(), Rejected>,
+    action: impl FnOnce(&mut Draft) -> Result<(), Rejected>,
 ) -> Result<(), Rejected> {
     let mut attempt = draft.clone();
-    what(&mut attempt)?;
+    action(&mut attempt)?;
     *draft = attempt;
     Ok(())
 }
@@ -269,7 +269,7 @@ fn delete_vm(draft: &mut Draft, before: &Canary, after: Canary, operation: Opera
         // The limit is temporary, so leave the canary unchanged and retry.
         Err(refused) if refused.reason.category() == Category::Exhausted => before.clone(),
         Err(_) if after.failure.is_some() => after,
-        Err(refused) => after.failed(&refused.message),
+        Err(refused) => after.with_failure(&refused.message),
     }
 }
 
@@ -289,13 +289,13 @@ fn create_vm(
     let state = draft.state();
     let host = state.hosts.get(&id).ok_or_else(|| Rejected::not_found("host", id))?.name.clone();
     let memory_mib = u32::try_from(state.setting(Key::CanaryMemoryMib)).unwrap_or(u32::MAX);
-    if !state.projects.contains_key(&name()) {
-        project::create(draft, name())?;
+    if !state.projects.contains_key(&canary_name()) {
+        project::create(draft, canary_name())?;
     }
     let spec = VmSpec {
         failover_priority: 0,
         host: Some(host.clone()),
-        ..VmSpec::new(name(), 1, memory_mib)
+        ..VmSpec::new(canary_name(), 1, memory_mib)
     };
-    vm::create(draft, vm, name(), host, Arc::new(spec), true, operation)
+    vm::create(draft, vm, canary_name(), host, Arc::new(spec), true, operation)
 }

@@ -85,7 +85,7 @@ impl ClusterInit {
 
     /// Builds the first admin credential.
     #[must_use]
-    pub fn admin(&self, name: Name) -> Credential {
+    pub fn admin_credential(&self, name: Name) -> Credential {
         Credential {
             id: self.admin,
             name,
@@ -190,16 +190,17 @@ pub(crate) fn tick(draft: &mut Draft) {
 }
 
 fn raise_protocol(draft: &mut Draft, to: u32) -> Result<(), Rejected> {
-    let (current, common) = (draft.state().protocol_version, draft.state().protocol_common());
+    let (current, common) =
+        (draft.state().protocol_version, draft.state().newest_common_protocol());
     if to <= current || to > common {
         let message = format!(
             "protocol {current} is in force, and the newest that all nodes support is {common}"
         );
-        return Rejected::unless_empty(vec![Violation::new("to", message)]);
+        return Rejected::check_violations(vec![Violation::new("to", message)]);
     }
-    let had_lists = draft.state().has(Feature::SnapshotVolumes);
+    let had_volume_lists = draft.state().has(Feature::SnapshotVolumes);
     draft.raise_protocol(to);
-    if !had_lists && draft.state().has(Feature::SnapshotVolumes) {
+    if !had_volume_lists && draft.state().has(Feature::SnapshotVolumes) {
         draft.add_effect(Effect::UpgradeDisks);
     }
     Ok(())
@@ -214,7 +215,7 @@ fn create(draft: &mut Draft, init: ClusterInit) -> Result<(), Rejected> {
     draft.init_cluster(init.cluster.clone(), init.protocol_version);
     draft.put(Project::new(Name::default_project(), false));
     draft.put(init.first_node(wall_ms));
-    draft.put(init.admin(admin_name()));
+    draft.put(init.admin_credential(admin_name()));
     init.join_tokens().for_each(|token| draft.put(token));
     let rules = alert::Rule::defaults(init.protocol_version);
     rules.for_each(|rule| draft.put(rule));

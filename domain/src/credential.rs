@@ -198,7 +198,7 @@ fn create(draft: &mut Draft, new: Credential) -> Result<(), Rejected> {
     if others.any(|other| other.name == new.name && other.scope == new.scope) {
         return Err(Rejected::name_taken(Credential::KIND, &new.name));
     }
-    sweep(draft);
+    delete_expired(draft);
     // Emergency access is exempt from the limit, because it must work when nothing else does.
     if new.emergency.is_none() {
         let project = new.scope.project();
@@ -215,24 +215,24 @@ fn create(draft: &mut Draft, new: Credential) -> Result<(), Rejected> {
 }
 
 /// Deletes credentials that expired long enough ago.
-fn sweep(draft: &mut Draft) {
+fn delete_expired(draft: &mut Draft) {
     let wall_ms = draft.wall_ms();
-    let rows = draft.state().credentials.values().filter(|row| is_old(row, wall_ms));
+    let rows = draft.state().credentials.values().filter(|row| is_past_retention(row, wall_ms));
     let old: Vec<CredentialId> = rows.map(|row| row.id).collect();
     old.into_iter().for_each(|id| draft.delete::<Credential>(id));
 }
 
 /// Whether the credential expired long enough ago to be deleted. Until then events can show its name. Logins are kept
 /// for a shorter time, because there are many more of them.
-fn is_old(row: &Credential, wall_ms: u64) -> bool {
-    const KEPT_MS: u64 = 30 * 24 * 3600 * 1000;
-    let kept_ms = if row.login.is_some() { limit::LOGIN_KEPT_MS } else { KEPT_MS };
-    row.expires_wall_ms != 0 && row.expires_wall_ms.saturating_add(kept_ms) < wall_ms
+fn is_past_retention(row: &Credential, wall_ms: u64) -> bool {
+    const RETENTION_MS: u64 = 30 * 24 * 3600 * 1000;
+    let retention_ms = if row.login.is_some() { limit::LOGIN_RETENTION_MS } else { RETENTION_MS };
+    row.expires_wall_ms != 0 && row.expires_wall_ms.saturating_add(retention_ms) < wall_ms
 }
 
 /// Fails if the project has valid credentials.
 pub(crate) fn ensure_none_in_project(draft: &Draft, project: &Name) -> Result<(), Rejected> {
-    let rows = of_project(draft.state(), project);
+    let rows = credentials_in(draft.state(), project);
     let count = rows.filter(|row| row.is_valid(draft.wall_ms())).count();
     if count == 0 {
         return Ok(());
@@ -243,11 +243,14 @@ pub(crate) fn ensure_none_in_project(draft: &Draft, project: &Name) -> Result<()
 
 /// Deletes the credentials of a deleted project.
 pub(crate) fn forget_project(draft: &mut Draft, project: &Name) {
-    let ids: Vec<CredentialId> = of_project(draft.state(), project).map(|row| row.id).collect();
+    let ids: Vec<CredentialId> = credentials_in(draft.state(), project).map(|row| row.id).collect();
     ids.into_iter().for_each(|id| draft.delete::<Credential>(id));
 }
 
-fn of_project<'a>(state: &'a State, project: &Name) -> impl Iterator<Item = &'a Arc<Credential>> {
+fn credentials_in<'a>(
+    state: &'a State,
+    project: &Name,
+) -> impl Iterator<Item = &'a Arc<Credential>> {
     state.credentials.values().filter(move |row| row.scope.project() == Some(project))
 }
 

@@ -117,7 +117,7 @@ impl ResourceCommand for DataKeyCommand {
             }
             DataKeyCommand::Wrap { version, by_authority } => {
                 let key = draft.state().data_keys.get(&version);
-                let key = key.ok_or_else(|| wrong_version(draft.state()))?;
+                let key = key.ok_or_else(|| wrong_version_error(draft.state()))?;
                 let new = DataKey { by_authority, ..DataKey::clone(key) };
                 draft.reply_object(DataKey::KIND, version);
                 draft.put(new);
@@ -131,7 +131,7 @@ fn create(draft: &mut Draft, new: DataKey, resealed: Option<Resealed>) -> Result
     let state = draft.state();
     let old = state.data_key().map_or(0, |key| key.version);
     if new.version.checked_sub(1) != Some(old) {
-        return Err(wrong_version(state));
+        return Err(wrong_version_error(state));
     }
     if let Some(resealed) = resealed {
         if let Some(missed) = find_unresealed(state, &resealed, old) {
@@ -151,23 +151,23 @@ fn create(draft: &mut Draft, new: DataKey, resealed: Option<Resealed>) -> Result
 /// Names a provider or issuer whose current secret is not in `resealed`. Secrets sealed with a key older than `old`
 /// were abandoned earlier and are ignored.
 fn find_unresealed(state: &State, resealed: &Resealed, old: u32) -> Option<String> {
-    let is_missed = |secret: &Sealed, is_known: bool, revision: Revision| {
-        secret.key == old && !(is_known && revision <= resealed.seen)
+    let is_missed = |secret: &Sealed, is_resealed: bool, revision: Revision| {
+        secret.key == old && !(is_resealed && revision <= resealed.seen)
     };
     let provider = state.providers.values().find(|row| {
         is_missed(&row.credentials, resealed.providers.contains_key(&row.id), row.revision)
     });
     let issuer = state.issuers.values().find(|row| {
         let secret = row.client_secret.as_ref();
-        let is_known = resealed.issuers.contains_key(&row.name);
-        secret.is_some_and(|secret| is_missed(secret, is_known, row.revision))
+        let is_resealed = resealed.issuers.contains_key(&row.name);
+        secret.is_some_and(|secret| is_missed(secret, is_resealed, row.revision))
     });
     let provider = provider.map(|row| format!("provider {}", row.name));
     provider.or_else(|| issuer.map(|row| format!("issuer {}", row.name)))
 }
 
 /// Builds the error for a command that names the wrong key version.
-fn wrong_version(state: &State) -> Rejected {
+fn wrong_version_error(state: &State) -> Rejected {
     let message = match state.data_key() {
         Some(key) => format!(
             "the cluster has data key {} already; `novacron secret rotate` replaces it",

@@ -15,14 +15,15 @@ mod removal;
 mod work;
 
 pub use copies::{Copies, DiskMove};
-pub use desired::{AttachedVolume, CloneSource, Disks, Rollback};
-pub use files::{CopyLocation, CopyReport, DiskOwner, Files, Place};
+pub use desired::{AttachedVolume, CloneSource, DesiredDisks, Rollback};
+pub use files::{CopyLocation, CopyReport, DiskFiles, DiskOwner, DiskPlace};
 pub use layer::Layer;
+pub use placement::{disk_refusal, pool_refusal};
 pub(crate) use placement::{migration_blocker, record_created, vm_placed};
-pub use placement::{missing_disks, missing_pool};
-pub(crate) use reconcile::{reconcile, reconfigure, release_volumes};
+pub(crate) use reconcile::{reconcile, release_volumes, request_change};
 pub(crate) use relocate::{
-    assume_pivoted, begin_move, copy_progress, destination, host_lost, is_irreversible, move_ended,
+    assume_pivoted, begin_move, copy_progress, host_lost, is_irreversible, move_destination,
+    move_ended,
 };
 pub(crate) use removal::{copy_removed, files_removed, host_removed};
 pub use work::CopyTask;
@@ -81,8 +82,8 @@ impl OwnsDisks for Vm {
         Some((self.spec.pool.as_ref()?, self.pool))
     }
     fn current_location(&self, state: &State) -> Option<CopyLocation> {
-        let host = || state.instance_of(self.id).map(|instance| Place::Host(instance.host));
-        let place = self.pool.map(Place::Pool).or_else(host)?;
+        let host = || state.instance_of(self.id).map(|instance| DiskPlace::Host(instance.host));
+        let place = self.pool.map(DiskPlace::Pool).or_else(host)?;
         Some(CopyLocation { place, pool: self.spec.pool.clone(), copy: self.copies.current })
     }
     fn copies(&self) -> &Copies {
@@ -118,7 +119,7 @@ impl OwnsDisks for Volume {
         self.size_mib.into()
     }
     fn pool(&self) -> Option<(&Name, Option<PoolId>)> {
-        Some((self.pool.as_ref()?, self.place.and_then(Place::pool)))
+        Some((self.pool.as_ref()?, self.place.and_then(DiskPlace::pool)))
     }
     fn current_location(&self, _: &State) -> Option<CopyLocation> {
         self.location()
@@ -162,5 +163,5 @@ impl State {
 /// Updates the indexes of disks after a row has changed.
 pub(crate) fn reindex<R: OwnsDisks>(state: &mut State, old: Option<&R>, new: Option<&R>) {
     state.indexes.file_work.update(old, new);
-    pool::reindex(&mut state.indexes.pooled, old, new);
+    pool::reindex(&mut state.indexes.pool_allocations, old, new);
 }

@@ -15,7 +15,7 @@ use crate::{
     host::Lease,
     id::{HostId, NodeId, OperationId, VmId},
     name::Name,
-    node::Condition,
+    node::NodeCondition,
     operation::{Class, ScaledWorkers},
     principal::Principal,
     reconcile::{Effect, Recheck, RecheckQueue},
@@ -33,15 +33,15 @@ pub struct Draft {
     wall_ms: u64,
     trace: Option<Trace>,
     /// The latest version of each changed row.
-    touched: BTreeMap<RowKey, Change>,
+    changed_rows: BTreeMap<RowKey, Change>,
     /// The kinds of rows that the current handler may write. `None` outside a handler, where all may be written.
     writable: Option<&'static [&'static str]>,
     /// The effects that handlers have requested, in order.
     effects: VecDeque<Effect>,
     /// The rechecks that changed rows have queued.
     rechecks: RecheckQueue,
-    /// See [`Event::projects`](crate::event::Event::projects).
-    projects: Vec<(RowKey, Name)>,
+    /// See [`Event::removed_row_projects`](crate::event::Event::removed_row_projects).
+    removed_row_projects: Vec<(RowKey, Name)>,
     changed: bool,
     outcome: Outcome,
 }
@@ -55,18 +55,18 @@ impl Draft {
             principal,
             wall_ms,
             trace: None,
-            touched: BTreeMap::new(),
+            changed_rows: BTreeMap::new(),
             writable: None,
             effects: VecDeque::new(),
             rechecks: RecheckQueue::new(),
-            projects: Vec::new(),
+            removed_row_projects: Vec::new(),
             changed: false,
             outcome,
         }
     }
 
     /// Attaches the request's trace context.
-    pub(crate) fn traced(self, trace: Option<Trace>) -> Draft {
+    pub(crate) fn with_trace(self, trace: Option<Trace>) -> Draft {
         Draft { trace, ..self }
     }
 
@@ -77,7 +77,7 @@ impl Draft {
     }
 
     /// Returns the state for writing. All changes must go through this.
-    fn change(&mut self) -> &mut State {
+    fn state_mut(&mut self) -> &mut State {
         self.changed = true;
         &mut self.state
     }
@@ -123,26 +123,26 @@ impl Draft {
         row.set_revision(self.revision());
         let row = Arc::new(row);
         let key = row.key();
-        let old = R::table_mut(self.change()).insert(key.clone(), row.clone());
-        R::reindex(self.change(), old.as_deref(), Some(&row));
+        let old = R::table_mut(self.state_mut()).insert(key.clone(), row.clone());
+        R::reindex(self.state_mut(), old.as_deref(), Some(&row));
         R::rechecks(old.as_deref(), Some(&row), &mut self.rechecks);
-        self.touch(R::change(Row::Put(row)));
+        self.record_change(R::change(Row::Put(row)));
     }
 
     /// Removes a row, if it exists.
     pub fn delete<R: Registered>(&mut self, key: R::Key) {
         self.assert_writable::<R>();
-        let Some(old) = R::table_mut(self.change()).remove(&key) else { return };
-        R::reindex(self.change(), Some(&old), None);
+        let Some(old) = R::table_mut(self.state_mut()).remove(&key) else { return };
+        R::reindex(self.state_mut(), Some(&old), None);
         R::rechecks(Some(&old), None, &mut self.rechecks);
         let removed = R::change(Row::Delete(key));
         if self.state.has(Feature::EventProjects)
             && removed.project().is_none()
             && let Some(project) = old.project()
         {
-            self.projects.push((removed.key(), project.clone()));
+            self.removed_row_projects.push((removed.key(), project.clone()));
         }
-        self.touch(removed);
+        self.record_change(removed);
     }
 
     /// Asserts, in debug builds, that a handler writes only rows of its own resource.
@@ -162,9 +162,9 @@ impl Draft {
         handler: impl FnOnce(&mut Draft) -> T,
     ) -> T {
         self.writable = Some(writes);
-        let decided = handler(self);
+        let result = handler(self);
         self.writable = None;
-        decided
+        result
     }
 
     /// Runs `step` without the current handler's restriction on writes, then restores it.
@@ -204,21 +204,21 @@ impl Draft {
 
     /// Queues pending events for VMs whose rows do not change.
     pub(crate) fn queue_vm_events(&mut self, vms: Vec<VmId>) {
-        self.change().pending_vm_events.extend(vms);
+        self.state_mut().pending_vm_events.extend(vms);
     }
 
     /// Adds a VM's current row to this entry's event. Returns its approximate size, bytes.
     pub(crate) fn emit_vm_event(&mut self, vm: VmId) -> usize {
-        self.change().pending_vm_events.remove(&vm);
+        self.state_mut().pending_vm_events.remove(&vm);
         let Some(row) = self.state.vms.get(&vm) else { return 0 };
         let change = Change::Vm(Row::Put(row.clone()));
         let bytes = change.weight_bytes();
-        self.touch(change);
+        self.record_change(change);
         bytes
     }
 
-    fn touch(&mut self, change: Change) {
-        self.touched.insert(change.key(), change);
+    fn record_change(&mut self, change: Change) {
+        self.changed_rows.insert(change.key(), change);
     }
 
     /// Refuses when a table is full.
@@ -246,51 +246,51 @@ impl Draft {
     }
 
     pub(crate) fn grant_lease(&mut self, host: HostId, lease: Lease) {
-        self.change().leases.insert(host, lease);
+        self.state_mut().leases.insert(host, lease);
     }
 
     pub(crate) fn revoke_lease(&mut self, host: HostId) {
-        self.change().leases.remove(&host);
+        self.state_mut().leases.remove(&host);
     }
 
     pub(crate) fn set_scaled_workers(&mut self, class: Class, scaled: Option<ScaledWorkers>) {
         match scaled {
-            Some(scaled) => self.change().scaled_workers.insert(class, scaled),
-            None => self.change().scaled_workers.remove(&class),
+            Some(scaled) => self.state_mut().scaled_workers.insert(class, scaled),
+            None => self.state_mut().scaled_workers.remove(&class),
         };
     }
 
     pub(crate) fn init_cluster(&mut self, cluster: Cluster, protocol_version: u32) {
-        self.change().cluster = Some(cluster);
+        self.state_mut().cluster = Some(cluster);
         self.raise_protocol(protocol_version);
     }
 
     pub(crate) fn raise_protocol(&mut self, protocol_version: u32) {
-        let state = self.change();
+        let state = self.state_mut();
         state.protocol_version = protocol_version;
         state.protocol_since = state.index;
     }
 
-    pub(crate) fn set_condition(&mut self, node: NodeId, condition: Option<Condition>) {
+    pub(crate) fn set_condition(&mut self, node: NodeId, condition: Option<NodeCondition>) {
         match condition {
-            Some(condition) => self.change().conditions.insert(node, condition),
-            None => self.change().conditions.remove(&node),
+            Some(condition) => self.state_mut().conditions.insert(node, condition),
+            None => self.state_mut().conditions.remove(&node),
         };
     }
 
     pub(crate) fn set_canary(&mut self, host: HostId, canary: Option<Canary>) {
         match canary {
-            Some(canary) => self.change().canaries.insert(host, canary),
-            None => self.change().canaries.remove(&host),
+            Some(canary) => self.state_mut().canaries.insert(host, canary),
+            None => self.state_mut().canaries.remove(&host),
         };
     }
 
     pub(crate) fn set_voter_health(&mut self, voters: VoterHealth) {
-        self.change().voters = Some(voters);
+        self.state_mut().voters = Some(voters);
     }
 
     pub(crate) fn schedule_alert_evaluation(&mut self, next_ms: u64) {
-        self.change().next_alert_evaluation_ms = next_ms;
+        self.state_mut().next_alert_evaluation_ms = next_ms;
     }
 
     /// Replaces all trends of an alert rule.
@@ -298,24 +298,24 @@ impl Draft {
         let from = (alert_rule.clone(), Subject::Cluster);
         let old = self.state.trends.range(from..).take_while(|((of, _), _)| of == alert_rule);
         let old: Vec<_> = old.map(|(key, _)| key.clone()).collect();
-        old.iter().for_each(|key| drop(self.change().trends.remove(key)));
+        old.iter().for_each(|key| drop(self.state_mut().trends.remove(key)));
         let new = trends.into_iter().map(|(of, trend)| ((alert_rule.clone(), of), trend));
-        self.change().trends.extend(new);
+        self.state_mut().trends.extend(new);
     }
 
     /// Remembers the history's hash before this entry, for the next tick to compare.
     pub(crate) fn record_history_hash(&mut self) {
-        self.change().last_tick_hash =
+        self.state_mut().last_tick_hash =
             HistoryHash { index: self.state.index, chain: self.state.chain };
     }
 
     /// Takes the projects of the removed rows.
-    pub(crate) fn take_projects(&mut self) -> Vec<(RowKey, Name)> {
-        std::mem::take(&mut self.projects)
+    pub(crate) fn take_removed_row_projects(&mut self) -> Vec<(RowKey, Name)> {
+        std::mem::take(&mut self.removed_row_projects)
     }
 
     /// Returns the changed state, each changed row once, and the response.
     pub(crate) fn finish(self) -> (State, Vec<Change>, Outcome) {
-        (self.state, self.touched.into_values().collect(), self.outcome)
+        (self.state, self.changed_rows.into_values().collect(), self.outcome)
     }
 }

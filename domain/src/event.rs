@@ -48,8 +48,8 @@ impl Event {
     /// computed from the content, not measured.
     #[must_use]
     pub fn weight_bytes(&self) -> usize {
-        const EVENT: usize = 512;
-        EVENT + self.changes.iter().map(Change::weight_bytes).sum::<usize>()
+        const EVENT_BYTES: usize = 512;
+        EVENT_BYTES + self.changes.iter().map(Change::weight_bytes).sum::<usize>()
     }
 
     /// The project of a changed or removed row. `None` if the row belongs to the cluster.
@@ -64,8 +64,8 @@ impl Change {
     pub(crate) fn weight_bytes(&self) -> usize {
         // A current row is shared with its table; this counts its cost after it has been replaced there. Long texts
         // dominate that cost.
-        const ROW: usize = 512;
-        ROW + self.row().text_bytes()
+        const ROW_BYTES: usize = 512;
+        ROW_BYTES + self.row().text_bytes()
     }
 
     /// The row's kind; see [`Resource::KIND`](crate::table::Resource::KIND).

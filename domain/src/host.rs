@@ -27,7 +27,7 @@ mod schedule;
 mod space;
 mod zone;
 
-pub use capability::{Capability, missing_migration};
+pub use capability::{Capability, migration_refusal};
 pub use capacity::Capacity;
 pub use command::{Grant, HostCommand};
 pub use fencing::{Evidence, Fencing};
@@ -42,7 +42,7 @@ pub use schedule::Schedule;
 pub(crate) use schedule::{finish_drains, schedule_changed};
 pub use space::{DiskUsage, FileSystemUsage};
 pub use zone::{Backoff, Shortage, Zone};
-pub(crate) use zone::{Refusal, add_zones, back_off, clear_backoffs, remove_zones};
+pub(crate) use zone::{MachineRefusal, add_zones, back_off, clear_backoffs, remove_zones};
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -56,7 +56,7 @@ use crate::{
     name::Name,
     operation,
     reconcile::{Recheck, RecheckQueue},
-    table::{Resource, rename},
+    table::{Resource, replace_name},
 };
 
 /// The kind of a host, with the fields that only this kind has.
@@ -65,7 +65,7 @@ pub enum Kind {
     /// One of the cluster's own machines.
     Machine(Machine),
     /// A zone of a provider.
-    Rented(Zone),
+    Zone(Zone),
 }
 
 /// A machine or a provider's zone on which VMs can be placed.
@@ -103,17 +103,17 @@ pub struct Host {
 impl Host {
     /// The capacity available to VMs. `None` for a zone, which is limited by cost instead: see `rental`.
     #[must_use]
-    pub fn size(&self) -> Option<Capacity> {
+    pub fn machine_allocatable(&self) -> Option<Capacity> {
         match &self.kind {
             Kind::Machine(machine) => Some(machine.capacity.minus(machine.reserved)),
-            Kind::Rented(_) => None,
+            Kind::Zone(_) => None,
         }
     }
 
-    /// Like [`Host::size`], but unlimited for a zone.
+    /// Like [`Host::machine_allocatable`], but unlimited for a zone.
     #[must_use]
     pub fn allocatable(&self) -> Capacity {
-        self.size().unwrap_or(Capacity::UNLIMITED)
+        self.machine_allocatable().unwrap_or(Capacity::UNLIMITED)
     }
 }
 
@@ -144,14 +144,14 @@ impl Resource for Host {
         if old.map(pools) != new.map(pools) {
             queue.insert(Recheck::Pools);
         }
-        if new.is_some_and(|new| new.ended() > old.and_then(Host::ended)) {
-            queue.insert(Recheck::Ended(host.id));
+        if new.is_some_and(|new| new.fencing_evidence() > old.and_then(Host::fencing_evidence)) {
+            queue.insert(Recheck::GuestsEnded(host.id));
         }
     }
 
     fn reindex(state: &mut State, old: Option<&Host>, new: Option<&Host>) {
         let name = |host: &Host| (host.name.clone(), host.id);
-        rename(&mut state.indexes.host_names, old.map(name), new.map(name));
+        replace_name(&mut state.indexes.host_names, old.map(name), new.map(name));
     }
 }
 
@@ -169,8 +169,8 @@ impl State {
 
     /// The capacity that is allocated on `host`.
     #[must_use]
-    pub fn used_on(&self, host: HostId) -> Capacity {
-        self.indexes.used.of(&host)
+    pub fn allocated_on(&self, host: HostId) -> Capacity {
+        self.indexes.allocated_by_host.of(&host)
     }
 }
 
@@ -209,7 +209,7 @@ pub(crate) fn reachability_changed(draft: &mut Draft, id: HostId) {
         instance::withdraw_unprepared(draft, id);
     }
     for vm in vms {
-        draft.recheck(Recheck::Place(vm));
+        draft.recheck(Recheck::Readiness(vm));
         draft.recheck(Recheck::Vm(vm));
     }
 }

@@ -62,7 +62,7 @@ uuid_kinds! {
 /// creates the cluster is 1.
 pub type NodeId = u64;
 
-/// A 32-byte digest. It is SHA-256 everywhere except in the history's hash, which uses the faster [`Digest::quick`].
+/// A 32-byte digest. It is SHA-256 everywhere except in the history's hash, which uses the faster [`Digest::fast_hash`].
 #[derive(
     Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize,
 )]
@@ -88,12 +88,12 @@ impl Digest {
     /// Computes a fast, non-cryptographic hash: XXH3 of each part, then of those hashes together. It detects accidental
     /// differences, but an attacker can construct collisions.
     #[must_use]
-    pub fn quick(parts: &[&[u8]]) -> Digest {
-        let each = parts.iter().flat_map(|part| XxHash3_128::oneshot(part).to_be_bytes());
-        let each: Vec<u8> = each.collect();
+    pub fn fast_hash(parts: &[&[u8]]) -> Digest {
+        let part_hashes = parts.iter().flat_map(|part| XxHash3_128::oneshot(part).to_be_bytes());
+        let part_hashes: Vec<u8> = part_hashes.collect();
         let mut halves = [0; 32];
         for (seed, half) in (0..).zip(halves.chunks_exact_mut(16)) {
-            half.copy_from_slice(&XxHash3_128::oneshot_with_seed(seed, &each).to_be_bytes());
+            half.copy_from_slice(&XxHash3_128::oneshot_with_seed(seed, &part_hashes).to_be_bytes());
         }
         Digest(halves)
     }

@@ -18,7 +18,7 @@ use crate::{
     id::{Digest, ImageId, NodeId},
     limit,
     name::Name,
-    table::{Resource, rename},
+    table::{Resource, replace_name},
     variants::variants,
 };
 
@@ -43,8 +43,8 @@ variants!(FileKind: as_str, ALL);
 impl FileKind {
     /// The inverse of `as_str`.
     #[must_use]
-    pub fn named(name: &str) -> Option<FileKind> {
-        FileKind::ALL.into_iter().find(|part| part.as_str() == name)
+    pub fn from_name(name: &str) -> Option<FileKind> {
+        FileKind::ALL.into_iter().find(|kind| kind.as_str() == name)
     }
 }
 
@@ -53,7 +53,8 @@ impl FileKind {
 #[serde(deny_unknown_fields)]
 pub struct File {
     /// The file's role and format.
-    pub part: FileKind,
+    #[serde(rename = "part")]
+    pub kind: FileKind,
     /// SHA-256 of its bytes; its name in every store.
     pub sha256: Digest,
     /// Its length, bytes.
@@ -89,13 +90,13 @@ impl Image {
     /// Whether it is booted as a kernel, and so takes a command line.
     #[must_use]
     pub fn is_kernel(&self) -> bool {
-        self.files.iter().any(|file| file.part == FileKind::Kernel)
+        self.files.iter().any(|file| file.kind == FileKind::Kernel)
     }
 
     /// Its disk file, if it has one.
     #[must_use]
     pub fn disk(&self) -> Option<&File> {
-        self.files.iter().find(|file| matches!(file.part, FileKind::Qcow2 | FileKind::Raw))
+        self.files.iter().find(|file| matches!(file.kind, FileKind::Qcow2 | FileKind::Raw))
     }
 }
 
@@ -118,7 +119,7 @@ impl Resource for Image {
 
     fn reindex(state: &mut State, old: Option<&Image>, new: Option<&Image>) {
         let name = |image: &Image| ((image.project.clone(), image.name.clone()), image.id);
-        rename(&mut state.indexes.image_names, old.map(name), new.map(name));
+        replace_name(&mut state.indexes.image_names, old.map(name), new.map(name));
     }
 }
 
@@ -156,8 +157,8 @@ impl Image {
         let rank = |node: NodeId| {
             Digest::of(&[self.id.into_untyped_uuid().as_bytes(), &node.to_be_bytes()])
         };
-        let own_rank = (rank(node), node);
-        let before = members.filter(|other| (rank(*other), *other) < own_rank).count();
+        let node_rank = (rank(node), node);
+        let before = members.filter(|other| (rank(*other), *other) < node_rank).count();
         before < limit::IMAGE_COPIES
     }
 }

@@ -15,7 +15,7 @@
 //!
 //! Only a driver's observation changes an instance's phase. Transitional states such as "stopping" are derived from the
 //! phase and the VM's desired state, and are not stored. An instance on a lost host is *unknown*: its row keeps the
-//! last observed phase, and [`State::is_known`] says whether that can be relied on.
+//! last observed phase, and [`State::is_state_known`] says whether that can be relied on.
 //!
 //! A live migration creates a second instance. It is `Incoming` until one entry, the switch, makes it `Active` and the
 //! source `Retiring`. `migration` has the rules.
@@ -45,12 +45,12 @@ mod unprepared;
 pub use address::AddressReport;
 pub use command::InstanceCommand;
 pub use next_action::Action;
-pub(crate) use pair::{incoming, retire, source_has_left};
-pub use placement::Place;
-pub(crate) use placement::{adopt, allocate, refusal, retry_failed};
-pub(crate) use removal::{Proof, remove};
+pub(crate) use pair::{incoming_instance, retire, source_has_left};
+pub use placement::PlacementProposal;
+pub(crate) use placement::{adopt, allocate, placement_refusal, retry_failed};
+pub(crate) use removal::{RemovalProof, remove};
 pub(crate) use rented::{ensure_machine_exists, ensure_stoppable, next_rental};
-pub use report::{Ended, Failure, Liveness, Observed, Report};
+pub use report::{EndReason, Failure, Liveness, ObservedState, Report};
 pub(crate) use report_effects::{ReportSummary, reported};
 pub use stray::{StrayAction, StrayReport};
 pub(crate) use unprepared::withdraw_unprepared;
@@ -117,24 +117,29 @@ impl Phase {
     /// Returns the phase after a driver saw `observed`. Any phase may follow any other, because a user with a shell on
     /// the host can stop, start or remove an instance.
     #[must_use]
-    pub const fn next(self, observed: Observed) -> Phase {
+    pub const fn next(self, observed: ObservedState) -> Phase {
         match (self, observed) {
-            (Phase::Failed, Observed::Absent | Observed::Ready | Observed::Stopped(_)) => {
-                Phase::Failed
-            }
+            (
+                Phase::Failed,
+                ObservedState::Absent | ObservedState::Ready | ObservedState::Stopped(_),
+            ) => Phase::Failed,
             // A guest that migrated away leaves only its disks.
-            (_, Observed::Absent | Observed::Stopped(Ended::Migrated)) => Phase::Reserved,
+            (_, ObservedState::Absent | ObservedState::Stopped(EndReason::Migrated)) => {
+                Phase::Reserved
+            }
             // A driver cannot always distinguish an instance that never ran from one that ended long ago.
-            (Phase::Stopped, Observed::Ready) | (_, Observed::Stopped(_)) => Phase::Stopped,
-            (_, Observed::Ready | Observed::Incoming) => Phase::Ready,
+            (Phase::Stopped, ObservedState::Ready) | (_, ObservedState::Stopped(_)) => {
+                Phase::Stopped
+            }
+            (_, ObservedState::Ready | ObservedState::Incoming) => Phase::Ready,
             (
                 Phase::Reserved | Phase::Ready | Phase::Arrived | Phase::Failed,
-                Observed::Arrived,
+                ObservedState::Arrived,
             ) => Phase::Arrived,
             // The switch has happened, but the guest has not been resumed yet.
-            (_, Observed::Arrived) => Phase::Paused,
-            (_, Observed::Running) => Phase::Running,
-            (_, Observed::Paused) => Phase::Paused,
+            (_, ObservedState::Arrived) => Phase::Paused,
+            (_, ObservedState::Running) => Phase::Running,
+            (_, ObservedState::Paused) => Phase::Paused,
         }
     }
 }
@@ -200,7 +205,7 @@ pub struct Instance {
     pub frozen: Layer,
     /// How its guest last ended.
     #[serde(default)]
-    pub ended: Option<Ended>,
+    pub ended: Option<EndReason>,
     /// The latest failure, until it is cleared.
     #[serde(default)]
     pub failure: Option<String>,
@@ -266,7 +271,7 @@ impl Resource for Instance {
         queue.extend(new.or(old).map(|instance| Recheck::Vm(instance.vm)));
         let place = |instance: &Instance| (instance.role, instance.host);
         if let Some(new) = new.filter(|new| old.map(place) != Some(place(new))) {
-            queue.insert(Recheck::Place(new.vm));
+            queue.insert(Recheck::Readiness(new.vm));
         }
     }
 
@@ -278,7 +283,7 @@ impl Resource for Instance {
         let affected_vm = new.or(old).map(|instance| instance.vm).filter(|_| affected_vm);
         let allocated = affected_vm.map(|vm| (vm, project::allocation_before(state, vm, old)));
         if let Some(old) = old.filter(|_| moved) {
-            let index = by_vm(state, old.role);
+            let index = index_for_role(state, old.role);
             if index.get(&old.vm) == Some(&old.id) {
                 index.remove(&old.vm);
             }
@@ -286,17 +291,17 @@ impl Resource for Instance {
         let host = |instance: &Instance| (instance.host, instance.id);
         shift(&mut state.indexes.instances_by_host, old.map(host), new.map(host));
         if let Some(new) = new.filter(|_| moved) {
-            by_vm(state, new.role).insert(new.vm, new.id);
+            index_for_role(state, new.role).insert(new.vm, new.id);
         }
         let allocation = |instance: &Instance| (instance.host, instance.allocated);
-        state.indexes.used.shift(old.map(allocation), new.map(allocation));
+        state.indexes.allocated_by_host.shift(old.map(allocation), new.map(allocation));
         let spend = |instance: &Instance| {
             let rental = instance.rental.as_ref()?;
             Some(((rental.provider, rental.project.clone()), rental.spend()))
         };
-        state.indexes.rented.shift(old.and_then(spend), new.and_then(spend));
+        state.indexes.rental_spend.shift(old.and_then(spend), new.and_then(spend));
         let can_fail_over = |instance: &&Instance| instance.guarded;
-        state.indexes.movable.shift(
+        state.indexes.failover_demand.shift(
             old.filter(can_fail_over).map(allocation),
             new.filter(can_fail_over).map(allocation),
         );
@@ -312,7 +317,7 @@ impl Resource for Instance {
     }
 }
 
-fn by_vm(state: &mut State, role: Role) -> &mut imbl::OrdMap<VmId, InstanceId> {
+fn index_for_role(state: &mut State, role: Role) -> &mut imbl::OrdMap<VmId, InstanceId> {
     match role {
         Role::Active => &mut state.indexes.instances_by_vm,
         Role::Incoming | Role::Retiring => &mut state.indexes.secondaries_by_vm,
@@ -363,7 +368,7 @@ impl State {
 
     /// Whether the row's observed state can be relied on: its host is not lost.
     #[must_use]
-    pub fn is_known(&self, instance: &Instance) -> bool {
+    pub fn is_state_known(&self, instance: &Instance) -> bool {
         self.hosts.get(&instance.host).is_some_and(|host| host.is_guest_state_known())
     }
 

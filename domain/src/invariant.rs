@@ -13,7 +13,7 @@ use crate::State;
 /// A broken invariant.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("invariant {name} is broken: {detail}")]
-pub struct Broken {
+pub struct InvariantViolation {
     /// The invariant's name.
     pub name: &'static str,
     /// Describes the violation.
@@ -36,9 +36,9 @@ pub const ALL: &[(&str, Check)] = &[
 ///
 /// # Errors
 /// The first invariant that is broken.
-pub fn check(state: &State) -> Result<(), Broken> {
+pub fn check(state: &State) -> Result<(), InvariantViolation> {
     for (name, check) in ALL {
-        check(state).map_err(|detail| Broken { name, detail })?;
+        check(state).map_err(|detail| InvariantViolation { name, detail })?;
     }
     Ok(())
 }

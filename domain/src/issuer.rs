@@ -40,7 +40,7 @@ pub struct Issuer {
 impl Issuer {
     /// The context to which this issuer's sealed client secret is bound.
     #[must_use]
-    pub fn secret_of(name: &Name) -> String {
+    pub fn secret_context(name: &Name) -> String {
         format!("issuer {name}")
     }
 
@@ -51,13 +51,13 @@ impl Issuer {
             ("groups_claim", &self.groups_claim, 1),
             ("scopes", &self.scopes, 0),
         ];
-        let wrong = texts
+        let invalid = texts
             .into_iter()
             .filter(|(_, text, min)| !(*min..=EXTERNAL_NAME_BYTES_MAX).contains(&text.len()));
-        let violations = wrong.map(|(field, _, min)| {
+        let violations = invalid.map(|(field, _, min)| {
             Violation::new(field, format!("must have {min} to {EXTERNAL_NAME_BYTES_MAX} bytes"))
         });
-        Rejected::unless_empty(violations.collect())
+        Rejected::check_violations(violations.collect())
     }
 }
 
@@ -115,12 +115,12 @@ impl ResourceCommand for IssuerCommand {
                 put(draft, *new, None)
             }
             IssuerCommand::Update(new) => {
-                let old = existing(draft.state(), &new.name)?.clone();
-                Rejected::if_changed(Issuer::KIND, &old.name, old.revision, Some(new.revision))?;
+                let old = find_issuer(draft.state(), &new.name)?.clone();
+                Rejected::check_etag(Issuer::KIND, &old.name, old.revision, Some(new.revision))?;
                 put(draft, Issuer { url: old.url.clone(), ..*new }, old.client_secret.as_ref())
             }
             IssuerCommand::Delete { name } => {
-                existing(draft.state(), &name)?;
+                find_issuer(draft.state(), &name)?;
                 draft.delete::<Issuer>(name.clone());
                 draft.reply_object(Issuer::KIND, &name);
                 draft.add_effect(Effect::IssuerDeleted(name));
@@ -142,7 +142,7 @@ fn put(draft: &mut Draft, new: Issuer, old_secret: Option<&Sealed>) -> Result<()
 }
 
 /// Returns the issuer with this name, or a not-found error.
-pub(crate) fn existing<'a>(state: &'a State, name: &Name) -> Result<&'a Arc<Issuer>, Rejected> {
+pub(crate) fn find_issuer<'a>(state: &'a State, name: &Name) -> Result<&'a Arc<Issuer>, Rejected> {
     state.issuers.get(name).ok_or_else(|| Rejected::not_found(Issuer::KIND, name))
 }
 

@@ -63,7 +63,9 @@ pub(crate) fn has_all(labels: &Labels, wanted: &Labels) -> bool {
 }
 
 /// The protocol feature that these keys need, if one of them is not a valid [`Name`].
-pub(crate) fn feature<'a>(keys: impl IntoIterator<Item = &'a LabelKey>) -> Option<Feature> {
+pub(crate) fn required_feature<'a>(
+    keys: impl IntoIterator<Item = &'a LabelKey>,
+) -> Option<Feature> {
     keys.into_iter().any(|key| Name::new(key.as_str()).is_err()).then_some(Feature::LabelKeys)
 }
 
@@ -85,7 +87,10 @@ mod tests {
         ];
         for (text, since) in good {
             let key = LabelKey::new(text).unwrap();
-            assert_eq!((key.as_str(), feature([&key]).map_or(4, Feature::protocol)), (text, since));
+            assert_eq!(
+                (key.as_str(), required_feature([&key]).map_or(4, Feature::protocol)),
+                (text, since)
+            );
         }
         for bad in ["", "a b", "a=b", "a:b", "a!", "ä", "a\0", "a,b", &"x".repeat(318)] {
             assert!(LabelKey::new(bad).is_err(), "{bad:?}");

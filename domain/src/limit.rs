@@ -42,15 +42,15 @@ pub const VMS_MAX: usize = 200_000;
 /// Most volumes in a cluster.
 pub const VOLUMES_MAX: usize = 200_000;
 /// Volumes that one host copies to other pools at a time.
-pub const COPIES_OF_HOST_MAX: usize = 2;
+pub const COPIES_PER_HOST_MAX: usize = 2;
 /// Volumes that one VM may have.
-pub const VOLUMES_OF_VM_MAX: usize = 10;
+pub const VOLUMES_PER_VM_MAX: usize = 10;
 /// Most snapshots in a cluster.
 pub const SNAPSHOTS_MAX: usize = 200_000;
 /// Snapshots of one VM.
-pub const SNAPSHOTS_OF_VM_MAX: usize = 30;
+pub const SNAPSHOTS_PER_VM_MAX: usize = 30;
 /// How long the disks replaced by a rollback are kept, milliseconds.
-pub const REPLACED_KEPT_MS: u64 = 86_400_000;
+pub const REPLACED_DISKS_RETENTION_MS: u64 = 86_400_000;
 /// Delay before retrying the deletion of a snapshot whose VM was busy, milliseconds.
 pub const SNAPSHOT_RETRY_MS: u64 = 60_000;
 /// Most hosts in a cluster.
@@ -88,7 +88,7 @@ pub const QUOTA_BACKOFF_MS_MAX: u64 = 900_000;
 /// Nodes that keep a copy of each image, besides those whose hosts use it.
 pub const IMAGE_COPIES: usize = 2;
 /// How long a canary may take to run, and then to be deleted, milliseconds.
-pub const CANARY_MS_MAX: u64 = 300_000;
+pub const CANARY_TIMEOUT_MS: u64 = 300_000;
 /// Most alert rules.
 pub const ALERT_RULES_MAX: usize = 100;
 /// Most alerts at one time.
@@ -106,11 +106,11 @@ pub const ALERT_WITHIN_MS_MIN: u64 = 60_000;
 /// Longest period of a rule with `rises`, milliseconds.
 pub const ALERT_WITHIN_MS_MAX: u64 = 7 * 86_400_000;
 /// How long a resolved alert is kept, milliseconds.
-pub const ALERT_KEPT_MS: u64 = 3_600_000;
+pub const ALERT_RETENTION_MS: u64 = 3_600_000;
 /// How long a resolved alert is kept while a receiver has not been notified of its end, milliseconds.
-pub const ALERT_UNNOTIFIED_KEPT_MS: u64 = 7 * 86_400_000;
+pub const ALERT_UNNOTIFIED_RETENTION_MS: u64 = 7 * 86_400_000;
 /// The maximum number of alerts per rule, so that a rule that matches every VM leaves capacity for the others.
-pub const ALERTS_OF_RULE_MAX: usize = 1_000;
+pub const ALERTS_PER_RULE_MAX: usize = 1_000;
 /// How long a node's report about itself is valid, milliseconds of lease time.
 pub const CONDITION_TTL_MS: u64 = 90_000;
 /// Bytes of an alert rule's summary, and of a silence's reason.
@@ -140,25 +140,25 @@ pub const PROJECT_SHARE_PERCENT: usize = 10;
 /// Most credentials in a cluster, including revoked ones until they are deleted.
 pub const CREDENTIALS_MAX: usize = 10_000;
 /// Sessions of one credential. A new one beyond this ends the least recently used.
-pub const SESSIONS_OF_CREDENTIAL_MAX: usize = 100;
+pub const SESSIONS_PER_CREDENTIAL_MAX: usize = 100;
 /// How long a session lasts without a request, milliseconds.
 pub const SESSION_IDLE_MS: u64 = 12 * 3_600_000;
 /// Interval at which a session's use is recorded, milliseconds. A session may expire that much too early.
 pub const SESSION_RENEW_INTERVAL_MS: u64 = 3_600_000;
 /// How long a code for signing in is valid, milliseconds.
-pub const SESSION_CODE_MS: u64 = 120_000;
+pub const SESSION_CODE_TTL_MS: u64 = 120_000;
 /// Most issuers in a cluster.
 pub const ISSUERS_MAX: usize = 16;
 /// Most members: users and groups that have a role.
 pub const MEMBERS_MAX: usize = 10_000;
 /// How long a login is valid, milliseconds.
-pub const LOGIN_MS: u64 = 8 * 3_600_000;
+pub const LOGIN_TTL_MS: u64 = 8 * 3_600_000;
 /// How long a login is kept after it has ended, milliseconds.
-pub const LOGIN_KEPT_MS: u64 = 24 * 3_600_000;
+pub const LOGIN_RETENTION_MS: u64 = 24 * 3_600_000;
 /// Logins of one user, including ended ones that are still kept.
-pub const LOGINS_OF_USER_MAX: usize = 100;
+pub const LOGINS_PER_USER_MAX: usize = 100;
 /// How long emergency access lasts, milliseconds.
-pub const EMERGENCY_MS: u64 = 3_600_000;
+pub const EMERGENCY_TTL_MS: u64 = 3_600_000;
 /// Most join tokens in a cluster, including used and expired ones until they are deleted.
 pub const TOKENS_MAX: usize = 1_000;
 /// Most nodes that are members at one time.
@@ -189,7 +189,7 @@ pub const USER_DATA_BYTES_MAX: usize = 16 * 1024;
 /// Bytes of a cloud-init network configuration.
 pub const NETWORK_CONFIG_BYTES_MAX: usize = 16 * 1024;
 /// Bytes of a CPU model's name.
-pub const CPU_BYTES_MAX: usize = 64;
+pub const CPU_MODEL_BYTES_MAX: usize = 64;
 /// Bytes that can be appended to a guest's kernel command line.
 pub const CMDLINE_BYTES_MAX: usize = 1024;
 /// Problems that one error lists. They are sent in headers, whose size is limited too.
@@ -240,13 +240,13 @@ pub const RESTART_BACKOFF_RESET_MS: u64 = 10 * 60 * 1000;
 /// Cuts `text` to [`TEXT_BYTES_MAX`] at a character boundary: text from outside, such as a hypervisor's error, may be
 /// of any length.
 #[must_use]
-pub fn clip(text: &str) -> String {
-    clip_to(text, TEXT_BYTES_MAX)
+pub fn truncate(text: &str) -> String {
+    truncate_to(text, TEXT_BYTES_MAX)
 }
 
 /// Cuts `text` to `bytes_max` bytes at a character boundary.
 #[must_use]
-pub fn clip_to(text: &str, bytes_max: usize) -> String {
+pub fn truncate_to(text: &str, bytes_max: usize) -> String {
     let mut end = text.len().min(bytes_max);
     while !text.is_char_boundary(end) {
         end -= 1;

@@ -135,7 +135,7 @@ impl Resource for Lock {
 
     fn reindex(state: &mut State, old: Option<&Lock>, new: Option<&Lock>) {
         let end = |lock: &Lock| (lock.next_expiry_ms(), lock.key());
-        shift(&mut state.indexes.locks_by_end, old.map(end), new.map(end));
+        shift(&mut state.indexes.locks_by_expiry, old.map(end), new.map(end));
     }
 }
 
@@ -177,14 +177,14 @@ impl ResourceCommand for LockCommand {
                 acquire(draft, key, request, wait_ms)
             }
             LockCommand::Renew { fence, .. } => {
-                let lock = held(draft, &key, fence)?;
+                let lock = held_lock(draft, &key, fence)?;
                 let until_ms = draft.state().now_ms + lock.holder.ttl_ms;
                 draft.put(Lock { holder: Holder { until_ms, ..lock.holder.clone() }, ..lock });
                 draft.reply_object(Lock::KIND, &key.1);
                 Ok(())
             }
             LockCommand::Release { fence, .. } => {
-                let lock = held(draft, &key, fence)?;
+                let lock = held_lock(draft, &key, fence)?;
                 grant_to_next(draft, lock);
                 draft.reply_object(Lock::KIND, &key.1);
                 Ok(())
@@ -207,7 +207,7 @@ fn acquire(draft: &mut Draft, key: LockKey, request: Waiter, wait_ms: u64) -> Re
         let bounds = format!("must be 1 to {} bytes", limit::LOCK_OWNER_BYTES_MAX);
         violations.push(Violation::new("owner", bounds));
     }
-    Rejected::unless_empty(violations)?;
+    Rejected::check_violations(violations)?;
     let state = draft.state();
     if !state.projects.contains_key(&key.0) {
         return Err(Rejected::not_found("project", &key.0));
@@ -216,7 +216,7 @@ fn acquire(draft: &mut Draft, key: LockKey, request: Waiter, wait_ms: u64) -> Re
     match state.locks.get(&key).map(|lock| Lock::clone(lock)) {
         None => {
             project::check_row_limit::<Lock>(draft, Some(&key.0), "locks", limit::LOCKS_MAX)?;
-            let holder = grant(draft, request);
+            let holder = new_holder(draft, request);
             let (project, name) = key;
             draft.put(Lock {
                 project,
@@ -253,7 +253,7 @@ fn acquire(draft: &mut Draft, key: LockKey, request: Waiter, wait_ms: u64) -> Re
 }
 
 /// Returns the lock, if it is held with this fence.
-fn held(draft: &Draft, key: &LockKey, fence: Fence) -> Result<Lock, Rejected> {
+fn held_lock(draft: &Draft, key: &LockKey, fence: Fence) -> Result<Lock, Rejected> {
     let lock = draft.state().locks.get(key).filter(|lock| lock.holder.fence == fence);
     lock.map(|lock| Lock::clone(lock)).ok_or_else(|| {
         let message = format!("lock {} is no longer held with this fence; acquire it again", key.1);
@@ -261,7 +261,7 @@ fn held(draft: &Draft, key: &LockKey, fence: Fence) -> Result<Lock, Rejected> {
     })
 }
 
-fn grant(draft: &Draft, request: Waiter) -> Holder {
+fn new_holder(draft: &Draft, request: Waiter) -> Holder {
     Holder {
         ticket: request.ticket,
         owner: request.owner,
@@ -277,7 +277,7 @@ fn grant_to_next(draft: &mut Draft, mut lock: Lock) {
         return draft.delete::<Lock>(lock.key());
     }
     let next = lock.waiters.remove(0);
-    let holder = grant(draft, next);
+    let holder = new_holder(draft, next);
     draft.put(Lock { holder, ..lock });
 }
 
@@ -301,7 +301,7 @@ fn expire_one(draft: &mut Draft, key: &LockKey) {
 pub(crate) fn expire(draft: &mut Draft) {
     for _ in 0..limit::BATCH_MAX {
         let state = draft.state();
-        let Some((next_expiry_ms, key)) = state.indexes.locks_by_end.get_min().cloned() else {
+        let Some((next_expiry_ms, key)) = state.indexes.locks_by_expiry.get_min().cloned() else {
             return;
         };
         if next_expiry_ms >= state.now_ms {

@@ -131,14 +131,14 @@ impl ResourceCommand for MemberCommand {
 fn set(draft: &mut Draft, key: MemberKey, role: Role) -> Result<(), Rejected> {
     let state = draft.state();
     let (scope, issuer, identity) = &key;
-    issuer::existing(state, issuer)?;
+    issuer::find_issuer(state, issuer)?;
     if !(1..=EXTERNAL_NAME_BYTES_MAX).contains(&identity.as_str().len()) {
         let field = match identity {
             MemberIdentity::User(_) => "user",
             MemberIdentity::Group(_) => "group",
         };
         let message = format!("must have 1 to {EXTERNAL_NAME_BYTES_MAX} bytes");
-        return Rejected::unless_empty(vec![Violation::new(field, message)]);
+        return Rejected::check_violations(vec![Violation::new(field, message)]);
     }
     if let Scope::Project(project) = scope {
         project::may_have_credentials(state, project)?;
@@ -160,13 +160,13 @@ fn set(draft: &mut Draft, key: MemberKey, role: Role) -> Result<(), Rejected> {
     Ok(())
 }
 
-fn of_project<'a>(state: &'a State, project: &Name) -> impl Iterator<Item = &'a MemberKey> {
+fn members_in<'a>(state: &'a State, project: &Name) -> impl Iterator<Item = &'a MemberKey> {
     state.members.keys().filter(move |(scope, ..)| scope.project() == Some(project))
 }
 
 /// Fails if the project has members.
 pub(crate) fn ensure_none_in_project(draft: &Draft, project: &Name) -> Result<(), Rejected> {
-    let count = of_project(draft.state(), project).count();
+    let count = members_in(draft.state(), project).count();
     if count == 0 {
         return Ok(());
     }
@@ -176,7 +176,7 @@ pub(crate) fn ensure_none_in_project(draft: &Draft, project: &Name) -> Result<()
 
 /// Removes the members of a deleted project.
 pub(crate) fn forget_project(draft: &mut Draft, project: &Name) {
-    let keys: Vec<MemberKey> = of_project(draft.state(), project).cloned().collect();
+    let keys: Vec<MemberKey> = members_in(draft.state(), project).cloned().collect();
     keys.into_iter().for_each(|key| draft.delete::<Member>(key));
 }
 

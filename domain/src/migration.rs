@@ -15,12 +15,14 @@ mod migrate_back;
 mod rollback;
 
 pub(crate) use migrate_back::final_outcome;
-pub(crate) use rollback::{abandon, copy_failed, host_ended, mark_rolling_back, miss_deadline};
+pub(crate) use rollback::{
+    abandon, copy_failed, handle_missed_deadline, host_ended, mark_rolling_back,
+};
 
 use crate::{
     Draft,
     id::{HostId, VmId},
-    instance::{Ended, Instance, Liveness, Phase, Role, incoming},
+    instance::{EndReason, Instance, Liveness, Phase, Role, incoming_instance},
     limit,
     operation::{
         self, Kind, Migration, MigrationOptions, Operation, Progress, Status, Step, StepName,
@@ -41,7 +43,7 @@ pub(crate) fn prepare(draft: &mut Draft, id: VmId) {
         status: Status::Running,
         message: String::new(),
         migration: Some(Box::new(Migration { step: Step::Prepare, ..migration.clone() })),
-        deadline_ms: deadline_ms(draft, vm, &migration.terms),
+        deadline_ms: deadline_ms(draft, vm, &migration.options),
         ..Operation::clone(operation)
     };
     draft.put(next.at_step(StepName::Prepare, draft.wall_ms()));
@@ -50,7 +52,7 @@ pub(crate) fn prepare(draft: &mut Draft, id: VmId) {
 /// Records why a queued migration has no target.
 pub(crate) fn record_no_target(draft: &mut Draft, vm: VmId, reason: &str) {
     let Some((operation, _)) = draft.state().migration_of(vm) else { return };
-    let message = limit::clip(reason);
+    let message = limit::truncate(reason);
     if operation.status == Status::Queued && operation.message != message {
         let operation = Operation { message, ..Operation::clone(operation) };
         draft.put(operation);
@@ -64,9 +66,9 @@ pub(crate) fn record_progress(
     progress: Option<Progress>,
     agent: bool,
 ) {
-    update(draft, vm, |migration| {
+    update_migration(draft, vm, |migration| {
         migration.progress = progress.or(migration.progress);
-        migration.agent |= agent;
+        migration.agent_responded |= agent;
     });
 }
 
@@ -75,7 +77,7 @@ pub(crate) fn guest_validated(draft: &mut Draft, vm: VmId, liveness: Liveness) {
     match liveness {
         Liveness::Alive => {
             set_message(draft, vm, "");
-            advance(draft, vm, Step::Retire);
+            advance_to_step(draft, vm, Step::Retire);
         }
         Liveness::TimedOut => migrate_back::handle_unresponsive(draft, vm),
     }
@@ -112,12 +114,12 @@ pub(crate) fn reconcile(draft: &mut Draft, id: VmId) {
             Some(Instance { phase: Phase::Ready, endpoint: Some(_), .. }) => {
                 let fence = draft.revision();
                 draft.put(Instance { fence, failure: None, ..Instance::clone(&active) });
-                advance(draft, id, Step::Copy);
+                advance_to_step(draft, id, Step::Copy);
             }
             Some(Instance { failure: Some(reason), .. }) => {
                 rollback::start_rollback(draft, id, reason)
             }
-            Some(target) if is_lost(draft, target.host) => {
+            Some(target) if is_host_lost(draft, target.host) => {
                 rollback::start_rollback(draft, id, "the target was lost")
             }
             Some(_) => {}
@@ -140,7 +142,7 @@ pub(crate) fn reconcile(draft: &mut Draft, id: VmId) {
         }
         // A guest that should no longer be running cannot be validated.
         Step::Validate if vm.desired != Desired::Running => {
-            advance(draft, id, Step::Retire);
+            advance_to_step(draft, id, Step::Retire);
             reconcile(draft, id);
         }
         Step::Validate => {}
@@ -161,7 +163,7 @@ pub(crate) fn reconcile(draft: &mut Draft, id: VmId) {
 /// lost host is not waited for: it is removed when the host returns.
 fn final_message(draft: &Draft, secondary: Option<&Instance>, message: &str) -> Option<String> {
     let Some(secondary) = secondary else { return Some(message.to_owned()) };
-    if !is_lost(draft, secondary.host) {
+    if !is_host_lost(draft, secondary.host) {
         return None;
     }
     let host = draft.state().hosts.get(&secondary.host).map(|host| host.name.to_string());
@@ -172,12 +174,12 @@ fn final_message(draft: &Draft, secondary: Option<&Instance>, message: &str) -> 
 
 /// Handles a source whose guest has left: the guest is now on the target, or nowhere.
 fn reconcile_source_left(draft: &mut Draft, source: &Instance) {
-    let Some(target) = incoming(draft, source.vm) else {
-        return rollback::crashed(draft, source, Ended::Crashed);
+    let Some(target) = incoming_instance(draft, source.vm) else {
+        return rollback::handle_guest_ended(draft, source, EndReason::Crashed);
     };
     match target.phase {
-        Phase::Arrived if !is_lost(draft, target.host) => switch(draft, source, &target),
-        Phase::Failed => rollback::crashed(draft, source, Ended::Crashed),
+        Phase::Arrived if !is_host_lost(draft, target.host) => switch(draft, source, &target),
+        Phase::Failed => rollback::handle_guest_ended(draft, source, EndReason::Crashed),
         // The target has not been observed since the source ended, or its host is lost.
         Phase::Arrived
         | Phase::Reserved
@@ -190,7 +192,7 @@ fn reconcile_source_left(draft: &mut Draft, source: &Instance) {
 }
 
 fn reconcile_rollback(draft: &mut Draft, operation: &Operation, active: &Instance) {
-    match (incoming(draft, active.vm), active.phase) {
+    match (incoming_instance(draft, active.vm), active.phase) {
         // It is too late to roll back, and completing the migration loses nothing.
         (Some(_), Phase::Yielded) => reconcile_source_left(draft, active),
         // Wait until the source reports that it has aborted, with no send in flight.
@@ -228,9 +230,9 @@ fn switch(draft: &mut Draft, source: &Instance, target: &Instance) {
         let is_back = migration.back_to == Some(target.host);
         let (before, deadline_ms) = (migration.home, operation.deadline_ms);
         let parent = operation.parent.and_then(|parent| draft.state().operations.get(&parent));
-        let drained = parent.is_some_and(|parent| parent.kind == Kind::Drain);
+        let is_drain = parent.is_some_and(|parent| parent.kind == Kind::Drain);
         // A VM that is drained from one host after another keeps the first as its home.
-        let home = drained.then(|| vm.home.unwrap_or(source.host));
+        let home = is_drain.then(|| vm.home.unwrap_or(source.host));
         let home = if is_back { before } else { home.filter(|home| *home != target.host) };
         let operation = operation.clone();
         draft.put(Vm { home, ..Vm::clone(&vm) });
@@ -241,14 +243,14 @@ fn switch(draft: &mut Draft, source: &Instance, target: &Instance) {
         let deadline_ms = deadline_ms.max(state.now_ms + state.setting(Key::OperationDeadlineMs));
         draft.put(Operation { status, message, deadline_ms, ..Operation::clone(&operation) });
         if !is_back {
-            update(draft, source.vm, |migration| migration.home = vm.home);
+            update_migration(draft, source.vm, |migration| migration.home = vm.home);
         }
     }
     let next = if vm.desired == Desired::Running { Step::Validate } else { Step::Retire };
-    advance(draft, source.vm, next);
+    advance_to_step(draft, source.vm, next);
 }
 
-fn is_lost(draft: &Draft, host: HostId) -> bool {
+fn is_host_lost(draft: &Draft, host: HostId) -> bool {
     draft.state().hosts.get(&host).is_none_or(|host| !host.is_guest_state_known())
 }
 
@@ -261,7 +263,7 @@ fn set_message(draft: &mut Draft, vm: VmId, message: &str) {
     }
 }
 
-fn advance(draft: &mut Draft, vm: VmId, step: Step) {
+fn advance_to_step(draft: &mut Draft, vm: VmId, step: Step) {
     let wall_ms = draft.wall_ms();
     let Some((operation, migration)) = draft.state().migration_of(vm) else { return };
     debug_assert!(step > migration.step, "{:?} -> {step:?}", migration.step);
@@ -270,7 +272,7 @@ fn advance(draft: &mut Draft, vm: VmId, step: Step) {
     draft.put(operation.at_step(step.into(), wall_ms));
 }
 
-fn update(draft: &mut Draft, vm: VmId, change: impl FnOnce(&mut Migration)) {
+fn update_migration(draft: &mut Draft, vm: VmId, change: impl FnOnce(&mut Migration)) {
     let Some((operation, migration)) = draft.state().migration_of(vm) else { return };
     let (mut migration, operation) = (migration.clone(), Operation::clone(operation));
     change(&mut migration);
@@ -280,7 +282,7 @@ fn update(draft: &mut Draft, vm: VmId, change: impl FnOnce(&mut Migration)) {
 /// The deadline of a migration that begins now: lease time (the cluster's clock), milliseconds.
 fn deadline_ms(draft: &Draft, vm: &Vm, options: &MigrationOptions) -> u64 {
     let state = draft.state();
-    let allocated = vm.needs();
+    let allocated = vm.required_capacity();
     let gib = (allocated.memory_mib + allocated.disk_mib).div_ceil(1_024);
     let per_gib_ms = options.deadline_ms_per_gib;
     let per_gib_ms = per_gib_ms.unwrap_or_else(|| state.setting(Key::MigrationDeadlineMsPerGib));

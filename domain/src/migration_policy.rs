@@ -31,7 +31,8 @@ pub struct MigrationPolicy {
     /// Matches the VMs that have all these labels.
     pub labels: Labels,
     /// The parameters of their migrations.
-    pub terms: MigrationOptions,
+    #[serde(rename = "terms")]
+    pub options: MigrationOptions,
     /// The entry that changed it last.
     pub revision: Revision,
 }
@@ -48,8 +49,9 @@ pub enum MigrationPolicyCommand {
         project: Option<Name>,
         /// See [`MigrationPolicy::labels`].
         labels: Labels,
-        /// See [`MigrationPolicy::terms`].
-        terms: MigrationOptions,
+        /// See [`MigrationPolicy::options`].
+        #[serde(rename = "terms")]
+        options: MigrationOptions,
     },
     /// Deletes a policy.
     Delete {
@@ -95,8 +97,8 @@ impl State {
     /// Returns the policy that applies to the VM's migrations, if any.
     #[must_use]
     pub fn migration_policy_of(&self, vm: &Vm) -> Option<&MigrationPolicy> {
-        let apply = self.migration_policies.values().filter(|policy| policy.applies_to(vm));
-        apply.map(|policy| &**policy).max_by_key(|policy| policy.rank())
+        let matching = self.migration_policies.values().filter(|policy| policy.applies_to(vm));
+        matching.map(|policy| &**policy).max_by_key(|policy| policy.rank())
     }
 }
 
@@ -104,7 +106,7 @@ impl ResourceCommand for MigrationPolicyCommand {
     fn facts(&self) -> Facts {
         match self {
             MigrationPolicyCommand::Set { labels, .. } => {
-                Facts::ADMIN.grows().needs(label::feature(labels.keys()))
+                Facts::ADMIN.grows().needs(label::required_feature(labels.keys()))
             }
             MigrationPolicyCommand::Delete { .. } => Facts::ADMIN,
         }
@@ -113,8 +115,8 @@ impl ResourceCommand for MigrationPolicyCommand {
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {
         let state = draft.state();
         match self {
-            MigrationPolicyCommand::Set { name, project, labels, terms } => {
-                check(state, project.as_ref(), &labels, &terms)?;
+            MigrationPolicyCommand::Set { name, project, labels, options } => {
+                check(state, project.as_ref(), &labels, &options)?;
                 if !state.migration_policies.contains_key(&name) {
                     let count = state.migration_policies.len();
                     draft.ensure_below_limit(
@@ -125,7 +127,7 @@ impl ResourceCommand for MigrationPolicyCommand {
                 }
                 draft.reply_object(MigrationPolicy::KIND, &name);
                 let revision = Revision::ZERO;
-                draft.put(MigrationPolicy { name, project, labels, terms, revision });
+                draft.put(MigrationPolicy { name, project, labels, options, revision });
             }
             MigrationPolicyCommand::Delete { name } => {
                 if !state.migration_policies.contains_key(&name) {
@@ -143,16 +145,16 @@ fn check(
     state: &State,
     project: Option<&Name>,
     labels: &Labels,
-    terms: &MigrationOptions,
+    options: &MigrationOptions,
 ) -> Result<(), Rejected> {
     if let Some(project) = project.filter(|project| !state.projects.contains_key(*project)) {
         return Err(Rejected::not_found("project", project));
     }
     let mut violations = Vec::new();
     let mut within = |field: &str, value: u64, min, max| {
-        violations.extend(Violation::unless_within(field, value, min..=max));
+        violations.extend(Violation::check_range(field, value, min..=max));
     };
-    let copy = &terms.copy;
+    let copy = &options.copy;
     let max_ms = u64::from(limit::DOWNTIME_MS_MAX);
     within("policy.downtime_ms", copy.downtime_ms.into(), 1, max_ms);
     if copy.stalled_downtime_ms != 0 {
@@ -167,8 +169,8 @@ fn check(
     );
     within("policy.rounds_max", copy.rounds_max.into(), 1, limit::MIGRATION_ROUNDS_MAX.into());
     for (field, key, value) in [
-        ("policy.deadline_ms", Key::MigrationDeadlineMs, terms.deadline_ms),
-        ("policy.deadline_ms_per_gib", Key::MigrationDeadlineMsPerGib, terms.deadline_ms_per_gib),
+        ("policy.deadline_ms", Key::MigrationDeadlineMs, options.deadline_ms),
+        ("policy.deadline_ms_per_gib", Key::MigrationDeadlineMsPerGib, options.deadline_ms_per_gib),
     ] {
         let bounds = key.definition();
         if let Some(value) = value {
@@ -183,5 +185,5 @@ fn check(
             violations.push(Violation::new(&field, message));
         }
     }
-    Rejected::unless_empty(violations)
+    Rejected::check_violations(violations)
 }

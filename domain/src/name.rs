@@ -12,10 +12,10 @@ pub struct Name(SmolStr);
 
 /// The error for a string that is not a valid [`Name`].
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{}: use 1 to 63 of a-z, 0-9 and '-'", problem(.0))]
+#[error("{}: use 1 to 63 of a-z, 0-9 and '-'", describe_invalid(.0))]
 pub struct InvalidName(String);
 
-fn problem(text: &str) -> String {
+fn describe_invalid(text: &str) -> String {
     if text.is_empty() {
         "the name is empty".to_owned()
     } else {
@@ -29,10 +29,10 @@ impl Name {
     /// # Errors
     /// [`InvalidName`] unless it matches `^[a-z0-9-]{1,63}$`.
     pub fn new(text: &str) -> Result<Name, InvalidName> {
-        let fits = (1..=63).contains(&text.len())
+        let is_valid = (1..=63).contains(&text.len())
             && text.bytes().all(|b| matches!(b, b'a'..=b'z' | b'0'..=b'9' | b'-'));
         // The input may be long or hostile, so the error keeps only its beginning.
-        if fits {
+        if is_valid {
             Ok(Name(SmolStr::new(text)))
         } else {
             Err(InvalidName(text.chars().take(64).collect()))

@@ -4,7 +4,7 @@ mod clock;
 mod command;
 mod decide;
 
-pub use command::{Health, Join, NodeCommand};
+pub use command::{HealthReport, Join, NodeCommand};
 
 use std::collections::BTreeMap;
 
@@ -56,7 +56,7 @@ pub struct Node {
 /// A node's health data. It changes with every report, so it is not stored in a row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Condition {
+pub struct NodeCondition {
     /// How far its clock is ahead of the leader's, milliseconds. This includes the report's latency, so it is rounded
     /// to steps of [`limit::CLOCK_SKEW_STEP_MS`].
     pub clock_skew_ms: i64,
@@ -71,7 +71,7 @@ pub struct Condition {
     pub wall_ms: u64,
 }
 
-impl Condition {
+impl NodeCondition {
     /// Extrapolates the node's wall clock from its report to the lease time `at_ms`.
     #[must_use]
     pub fn wall_ms_at(&self, at_ms: u64) -> u64 {
@@ -79,15 +79,15 @@ impl Condition {
     }
 }
 
-/// The part of a [`Condition`] that the node measures itself.
+/// The part of a [`NodeCondition`] that the node measures itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct OwnCondition {
+pub struct ReportedCondition {
     /// Its wall clock, Unix milliseconds.
     pub wall_ms: u64,
-    /// See [`Condition::slowest_sync_ms`].
+    /// See [`NodeCondition::slowest_sync_ms`].
     pub slowest_sync_ms: u32,
-    /// See [`Condition::certificate_until_wall_ms`].
+    /// See [`NodeCondition::certificate_until_wall_ms`].
     pub certificate_until_wall_ms: u64,
 }
 
@@ -112,7 +112,7 @@ impl Resource for Node {
 impl State {
     /// The node's last reported condition, unless it is older than [`limit::CONDITION_TTL_MS`].
     #[must_use]
-    pub fn condition_of(&self, node: NodeId) -> Option<&Condition> {
+    pub fn condition_of(&self, node: NodeId) -> Option<&NodeCondition> {
         let condition = self.conditions.get(&node)?;
         (self.now_ms <= condition.at_ms + limit::CONDITION_TTL_MS).then_some(condition)
     }
@@ -132,16 +132,16 @@ impl State {
 
     /// A node whose disk is too full for the state to grow, if any.
     #[must_use]
-    pub fn full_disk(&self) -> Option<&Node> {
+    pub fn node_with_full_disk(&self) -> Option<&Node> {
         let limit = self.setting(Key::DiskFullPercent);
         // Ignore a node that has stopped reporting: the full disk may have crashed it, and it cannot report freed
         // space.
-        let counts = |node: &Node| {
+        let is_reporting = |node: &Node| {
             !self.has(Feature::FullDiskExpiry) || self.condition_of(node.id).is_some()
         };
-        let full = |node: &&std::sync::Arc<Node>| {
-            u64::from(node.disk_used_percent) >= limit && counts(node)
+        let is_full = |node: &&std::sync::Arc<Node>| {
+            u64::from(node.disk_used_percent) >= limit && is_reporting(node)
         };
-        self.nodes.values().find(full).map(|node| &**node)
+        self.nodes.values().find(is_full).map(|node| &**node)
     }
 }

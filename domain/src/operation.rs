@@ -28,14 +28,15 @@ mod volume;
 
 pub use class::Class;
 pub use command::OperationCommand;
-pub use kind::{Definition, Kind};
+pub use kind::{Kind, KindDefinition};
 pub(crate) use lifecycle::{
-    end, expire, failed, guest_ended, notified, reconcile, release_subject, vm_deleted,
+    end, expire, guest_ended, reconcile, record_failure, record_notification, release_subject,
+    vm_deleted,
 };
 pub use migration::{
     CopyOverrides, CopyPolicy, Migration, MigrationOptions, OnNoResponse, Progress, Step,
 };
-pub(crate) use open::{accept, add, occupy, open, open_notification};
+pub(crate) use open::{accept, add, occupy_vm, open, open_notification};
 pub(crate) use parent::{
     cancel_drain, finish_drain_if_empty, finish_parent, open_batch, open_drain, open_restore,
     record_refused_child, return_drained_vms,
@@ -44,7 +45,7 @@ pub(crate) use probe::{host_removed, reachability_changed};
 pub use queue::ScaledWorkers;
 pub(crate) use queue::{Queue, assign_workers, scale_down, update_readiness};
 pub use step::StepName;
-pub(crate) use volume::{copy_progress, open_move, open_move_for};
+pub(crate) use volume::{copy_progress, open_vm_disk_move, open_volume_move};
 
 use std::sync::Arc;
 
@@ -140,7 +141,8 @@ pub struct Operation {
     /// Changes only as [`Status::may_become`] allows.
     pub status: Status,
     /// The VM's previous desired state, which a cancel restores.
-    pub before: Option<Desired>,
+    #[serde(rename = "before")]
+    pub previous_desired: Option<Desired>,
     /// The reboot count that the instance must reach to complete a reboot.
     #[serde(default)]
     pub reboots: u32,
@@ -175,8 +177,8 @@ pub struct Operation {
     #[serde(default)]
     pub steps: Vec<(StepName, u64)>,
     /// The revision of the entry that accepted it.
-    #[serde(default)]
-    pub accepted: Revision,
+    #[serde(rename = "accepted", default)]
+    pub accepted_revision: Revision,
     /// Within a queue, higher priorities go first.
     #[serde(default)]
     pub priority: u8,
@@ -271,7 +273,7 @@ impl Resource for Operation {
         let Some(vm) = new.or(old).and_then(Operation::vm) else { return };
         queue.insert(Recheck::Vm(vm));
         if old.is_none_or(|old| old.status.is_final()) {
-            queue.insert(Recheck::Place(vm));
+            queue.insert(Recheck::Readiness(vm));
         }
     }
 

@@ -19,7 +19,7 @@ use crate::{
 
 /// The pool that an allocation counts against.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Account {
+pub(crate) enum AllocationKey {
     /// A known pool.
     Id(PoolId),
     /// A pool that is known only by name. Its id is known once the VM or volume has a host.
@@ -27,7 +27,7 @@ pub(crate) enum Account {
 }
 
 /// Allocated space by pool, MiB.
-pub(crate) type Allocations = Sums<Account, u64>;
+pub(crate) type Allocations = Sums<AllocationKey, u64>;
 
 /// A pool under one of its names.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -59,15 +59,15 @@ impl Vm {
 /// Counts the disks of a row that has changed: in their pool, and in the pool to which they are being moved.
 pub(crate) fn reindex<R: OwnsDisks>(allocated: &mut Allocations, old: Option<&R>, new: Option<&R>) {
     let current = |row: &R| match row.pool()? {
-        (_, Some(id)) => Some((Account::Id(id), row.size_mib())),
+        (_, Some(id)) => Some((AllocationKey::Id(id), row.size_mib())),
         (name, None) => {
-            (!row.is_deleting()).then(|| (Account::Named(name.clone()), row.size_mib()))
+            (!row.is_deleting()).then(|| (AllocationKey::Named(name.clone()), row.size_mib()))
         }
     };
     allocated.shift(old.and_then(current), new.and_then(current));
     let incoming = |row: &R| {
         let pool = row.copies().moving.as_ref()?.to.place.pool()?;
-        Some((Account::Id(pool), row.size_mib()))
+        Some((AllocationKey::Id(pool), row.size_mib()))
     };
     allocated.shift(old.and_then(incoming), new.and_then(incoming));
 }
@@ -88,7 +88,7 @@ impl State {
             let ids: BTreeSet<PoolId> = pools.keys().copied().collect();
             all.extend(pools.into_iter().map(|(id, hosts)| {
                 let usage = self.pool_usage(id);
-                let allocatable_mib = usage.map_or(0, |usage| self.overcommitted(usage.size_mib));
+                let allocatable_mib = usage.map_or(0, |usage| self.with_overcommit(usage.size_mib));
                 let allocated_mib = self.allocated_in(id, &name);
                 let same_name = ids.iter().copied().filter(|other| *other != id).collect();
                 Pool {
@@ -114,12 +114,12 @@ impl State {
 
     /// The space allocated in a pool, including allocations that only name it so far, MiB.
     fn allocated_in(&self, id: PoolId, name: &Name) -> u64 {
-        let allocated = |account| self.indexes.pooled.of(&account);
-        allocated(Account::Id(id)) + allocated(Account::Named(name.clone()))
+        let allocated = |account| self.indexes.pool_allocations.of(&account);
+        allocated(AllocationKey::Id(id)) + allocated(AllocationKey::Named(name.clone()))
     }
 
     /// Applies the overcommit setting to `mib`.
-    fn overcommitted(&self, mib: u64) -> u64 {
+    fn with_overcommit(&self, mib: u64) -> u64 {
         mib.saturating_mul(self.setting(Key::PoolOvercommitPercent)) / 100
     }
 
@@ -127,8 +127,8 @@ impl State {
     /// also limits this, since other programs may write there.
     fn available_in_pool(&self, id: PoolId, name: &Name) -> Option<u64> {
         let usage = self.pool_usage(id)?;
-        let left = self.overcommitted(usage.size_mib).saturating_sub(self.allocated_in(id, name));
-        Some(left.min(self.overcommitted(usage.free_mib)))
+        let left = self.with_overcommit(usage.size_mib).saturating_sub(self.allocated_in(id, name));
+        Some(left.min(self.with_overcommit(usage.free_mib)))
     }
 }
 
@@ -137,7 +137,7 @@ pub(crate) fn ensure_pool_capacity(
     state: &State,
     name: &Name,
     id: Option<PoolId>,
-    more_mib: u64,
+    extra_mib: u64,
 ) -> Result<(), Rejected> {
     let pools: BTreeSet<PoolId> = match id {
         Some(id) => [id].into(),
@@ -149,9 +149,9 @@ pub(crate) fn ensure_pool_capacity(
         max_mib = max_mib.max(Some(available_mib));
     }
     match max_mib {
-        Some(max_mib) if more_mib > max_mib => {
+        Some(max_mib) if extra_mib > max_mib => {
             let message = format!(
-                "pool {name} has room for {max_mib} MiB more, and this needs {more_mib} MiB; use another pool, or delete \
+                "pool {name} has room for {max_mib} MiB more, and this needs {extra_mib} MiB; use another pool, or delete \
                  disks there"
             );
             Err(Rejected::new(Reason::PoolFull, message))
@@ -166,6 +166,6 @@ pub(crate) fn ensure_pool_capacity_for_vm(state: &State, vm: &Vm) -> Result<(), 
     let old_mib = state.vms.get(&vm.id).map_or(0, |old| old.pooled_mib());
     match vm.pooled_mib().saturating_sub(old_mib) {
         0 => Ok(()),
-        more_mib => ensure_pool_capacity(state, name, vm.pool, more_mib),
+        extra_mib => ensure_pool_capacity(state, name, vm.pool, extra_mib),
     }
 }

@@ -9,7 +9,7 @@ mod usage;
 
 pub use command::ProjectCommand;
 pub use offers::Offers;
-pub(crate) use offers::{forget_provider, offers};
+pub(crate) use offers::{forget_provider, offers_for_caller};
 pub use quota::Quota;
 pub(crate) use quota::{check_operation_quota, check_vm_quota, check_volume_quota};
 pub(crate) use share::check_row_limit;
@@ -92,7 +92,7 @@ impl Resource for Project {
     }
 }
 
-fn existing<'a>(state: &'a State, name: &Name) -> Result<&'a Arc<Project>, Rejected> {
+fn find_project<'a>(state: &'a State, name: &Name) -> Result<&'a Arc<Project>, Rejected> {
     state.projects.get(name).ok_or_else(|| Rejected::not_found(Project::KIND, name))
 }
 
@@ -108,11 +108,11 @@ pub(crate) fn create(draft: &mut Draft, name: Name) -> Result<(), Rejected> {
 
 /// Refuses a credential for a project whose VMs reach those of others.
 pub(crate) fn may_have_credentials(state: &State, name: &Name) -> Result<(), Rejected> {
-    if existing(state, name)?.may_have_credentials() {
+    if find_project(state, name)?.may_have_credentials() {
         return Ok(());
     }
     let message = format!(
         "{name} shares a network with other projects; isolate it first with `novacron project update {name} --isolated true`"
     );
-    Rejected::unless_empty(vec![Violation::new("project", message)])
+    Rejected::check_violations(vec![Violation::new("project", message)])
 }

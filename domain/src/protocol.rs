@@ -173,7 +173,7 @@ impl State {
 
     /// The newest protocol version that every member said it understands.
     #[must_use]
-    pub fn protocol_common(&self) -> u32 {
+    pub fn newest_common_protocol(&self) -> u32 {
         let all = self.nodes.values().map(|node| node.protocol_max);
         all.min().unwrap_or(self.protocol_version)
     }

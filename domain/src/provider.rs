@@ -25,7 +25,7 @@ use crate::{
     rejected::{Reason, Rejected},
     rental::Spend,
     sealed::Sealed,
-    table::{Resource, rename},
+    table::{Resource, replace_name},
 };
 
 /// An account at a cloud.
@@ -72,8 +72,8 @@ impl Provider {
     #[must_use]
     pub fn image_in(&self, region: &str, image: &Image) -> Option<String> {
         let mapped = self.images.get(region).and_then(|images| images.get(&image.id));
-        let same = matches!(self.kind.as_str(), "novacron" | "simulator");
-        mapped.cloned().or_else(|| same.then(|| image.name.to_string()))
+        let uses_image_name = matches!(self.kind.as_str(), "novacron" | "simulator");
+        mapped.cloned().or_else(|| uses_image_name.then(|| image.name.to_string()))
     }
 
     /// Whether it is on hold: nothing may be done at the cloud until an admin confirms that no other cluster uses the
@@ -99,14 +99,14 @@ impl Resource for Provider {
     }
     fn text_bytes(&self) -> usize {
         let images = self.images.values().flat_map(BTreeMap::values).map(String::len);
-        let machines = self.prices.set.values().flat_map(BTreeMap::keys).map(String::len);
+        let machines = self.prices.overrides.values().flat_map(BTreeMap::keys).map(String::len);
         let (images, machines) = (images.sum::<usize>(), machines.sum::<usize>());
         self.endpoint.len() + self.credentials.bytes.len() + images + machines
     }
 
     fn reindex(state: &mut State, old: Option<&Provider>, new: Option<&Provider>) {
         let name = |row: &Provider| (row.name.clone(), row.id);
-        rename(&mut state.indexes.provider_names, old.map(name), new.map(name));
+        replace_name(&mut state.indexes.provider_names, old.map(name), new.map(name));
     }
 }
 
@@ -131,7 +131,7 @@ impl State {
 
     /// How many VMs have machines at a provider, without those that are being deleted.
     #[must_use]
-    pub fn vms_at(&self, provider: ProviderId) -> usize {
+    pub fn vm_count_at(&self, provider: ProviderId) -> usize {
         let instances = self.zones_of(provider).flat_map(|zone| self.instances_on(zone.id));
         let vms = instances.filter_map(|instance| self.vms.get(&instance.vm));
         vms.filter(|vm| !vm.deleting).count()
@@ -140,7 +140,7 @@ impl State {
     /// The VMs that are being deleted at a provider, as `PROJECT/NAME in ZONE`. Their machines may exist, or still be
     /// created.
     #[must_use]
-    pub fn unreleased_at(&self, provider: ProviderId) -> Vec<String> {
+    pub fn unreleased_vms_at(&self, provider: ProviderId) -> Vec<String> {
         let zones = self.zones_of(provider);
         let instances = zones.flat_map(|zone| self.instances_on(zone.id).map(move |it| (zone, it)));
         let named = instances.filter_map(|(zone, instance)| {
@@ -155,13 +155,13 @@ impl State {
     /// # Errors
     /// If one is not. The message names the first VMs.
     pub fn ensure_released(&self, provider: &Provider) -> Result<(), Rejected> {
-        const NAMED_MAX: usize = 5;
-        let mut vms = self.unreleased_at(provider.id);
+        const LISTED_VMS_MAX: usize = 5;
+        let mut vms = self.unreleased_vms_at(provider.id);
         if vms.is_empty() {
             return Ok(());
         }
-        if vms.len() > NAMED_MAX {
-            let more = vms.split_off(NAMED_MAX).len();
+        if vms.len() > LISTED_VMS_MAX {
+            let more = vms.split_off(LISTED_VMS_MAX).len();
             vms.push(format!("and {more} more"));
         }
         let (name, vms) = (&provider.name, vms.join(", "));

@@ -28,9 +28,9 @@ pub enum Recheck {
     /// A host became reachable or unreachable, or its lease was granted again.
     HostReachability(HostId),
     /// There is new evidence that a host's guests have ended.
-    Ended(HostId),
+    GuestsEnded(HostId),
     /// The VM got an instance on another host, or a new operation: check whether the operation can begin.
-    Place(VmId),
+    Readiness(VmId),
     /// The VM, its instances or its operation have changed.
     Vm(VmId),
     /// Hosts or pools were added or removed, so more disks may be removable.
@@ -60,9 +60,9 @@ fn run_rechecks(draft: &mut Draft) {
     for _ in 0..RECHECKS_MAX {
         match draft.next_recheck() {
             Some(Recheck::HostReachability(host)) => host::reachability_changed(draft, host),
-            Some(Recheck::Ended(host)) => host::guests_ended(draft, host),
+            Some(Recheck::GuestsEnded(host)) => host::guests_ended(draft, host),
             Some(Recheck::Pools) => disk::protocol5::recheck_cleanups(draft),
-            Some(Recheck::Place(vm)) => operation::update_readiness(draft, vm),
+            Some(Recheck::Readiness(vm)) => operation::update_readiness(draft, vm),
             Some(Recheck::Vm(vm)) => {
                 reconcile_vm(draft, vm);
                 if !draft.state().has(Feature::EagerRechecks) {

@@ -31,14 +31,15 @@ pub struct Offer {
     /// gives the actual price.
     pub price_micros_per_hour: u64,
     /// The provider's name for it: `m7i.large`.
-    pub machine: String,
+    #[serde(rename = "machine")]
+    pub machine_type: String,
     /// The number of virtual CPUs.
     pub vcpus: u32,
     /// Its memory, MiB.
     pub memory_mib: u32,
     /// Whether its CPUs are shared with other customers, and slow down under steady load.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub shared: bool,
+    #[serde(rename = "shared", default, skip_serializing_if = "std::ops::Not::not")]
+    pub shared_cpu: bool,
     /// Whether its CPUs are ARM and not x86-64.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub arm: bool,
@@ -72,6 +73,6 @@ impl Resource for Region {
         None
     }
     fn text_bytes(&self) -> usize {
-        self.offers.iter().map(|offer| size_of::<Offer>() + offer.machine.len()).sum()
+        self.offers.iter().map(|offer| size_of::<Offer>() + offer.machine_type.len()).sum()
     }
 }

@@ -212,12 +212,12 @@ impl Violation {
     /// A problem of `field`.
     #[must_use]
     pub fn new(field: impl Into<String>, message: impl Into<String>) -> Violation {
-        let clip = |text: &str| limit::clip_to(text, limit::VIOLATION_BYTES_MAX);
+        let clip = |text: &str| limit::truncate_to(text, limit::VIOLATION_BYTES_MAX);
         Violation { field: clip(&field.into()), message: clip(&message.into()) }
     }
 
     /// Returns a problem of `field` unless its value is within the range.
-    pub(crate) fn unless_within<T>(
+    pub(crate) fn check_range<T>(
         field: &str,
         value: T,
         range: RangeInclusive<T>,
@@ -272,7 +272,7 @@ impl Rejected {
     }
 
     /// Refuses if the client sent an etag that is not the row's revision.
-    pub(crate) fn if_changed(
+    pub(crate) fn check_etag(
         kind: &str,
         name: &Name,
         revision: Revision,
@@ -289,7 +289,7 @@ impl Rejected {
     ///
     /// # Errors
     /// [`Reason::Invalid`] with all of them.
-    pub fn unless_empty(mut violations: Vec<Violation>) -> Result<(), Rejected> {
+    pub fn check_violations(mut violations: Vec<Violation>) -> Result<(), Rejected> {
         let Some(first) = violations.first() else { return Ok(()) };
         let more = match violations.len() - 1 {
             0 => String::new(),

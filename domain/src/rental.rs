@@ -24,7 +24,8 @@ use crate::{
 /// Limits on the machine that is rented for a VM when the cluster's own hosts are full.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-pub struct Rent {
+#[serde(rename = "Rent")]
+pub struct RentalPolicy {
     /// The most that its machine may cost, millionths of the cluster's currency.
     pub price_max_micros_per_hour: u64,
     /// Restricts renting to this provider.
@@ -34,9 +35,11 @@ pub struct Rent {
     /// Restricts renting to this zone, as the provider names it.
     pub zone: Option<String>,
     /// Restricts renting to this machine type, as the provider names it.
-    pub machine: Option<String>,
+    #[serde(rename = "machine")]
+    pub machine_type: Option<String>,
     /// Whether its CPUs may be shared with other customers: cheaper, and slow under steady load.
-    pub shared: bool,
+    #[serde(rename = "shared")]
+    pub allow_shared_cpu: bool,
     /// Whether it is a spot machine: cheaper, but the provider can preempt it at any time.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub spot: bool,
@@ -53,7 +56,8 @@ pub struct Rental {
     /// The revision of the log entry that rented it. With the VM's id it forms the idempotency key for the provider.
     pub since: Fence,
     /// Its type, as the provider names it.
-    pub machine: String,
+    #[serde(rename = "machine")]
+    pub machine_type: String,
     /// The provider's name for the image.
     pub image: String,
     /// The number of virtual CPUs.
@@ -62,18 +66,19 @@ pub struct Rental {
     pub price_micros_per_hour: u64,
     /// The terms of a spot machine; `None` for an on-demand one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub spot: Option<Spot>,
+    pub spot: Option<SpotTerms>,
     /// After a resize: the cost of the old machine type, which applies until the VM restarts on this one.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub until_start: Option<Spend>,
+    #[serde(rename = "until_start", default, skip_serializing_if = "Option::is_none")]
+    pub spend_until_start: Option<Spend>,
 }
 
 /// The terms on which a spot machine is rented.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Spot {
+pub struct SpotTerms {
     /// The price of an on-demand machine of the same type, millionths of the cluster's currency.
-    pub ordinary_micros_per_hour: u64,
+    #[serde(rename = "ordinary_micros_per_hour")]
+    pub on_demand_micros_per_hour: u64,
     /// The provider may charge at most this, millionths of a US dollar: the price can rise while the machine is rented.
     pub dollar_max_micros_per_hour: u64,
 }
@@ -123,7 +128,7 @@ impl Rental {
     /// separately.
     #[must_use]
     pub fn backoff_key(&self) -> String {
-        backoff_key(&self.machine, self.spot.is_some())
+        backoff_key(&self.machine_type, self.spot.is_some())
     }
 
     /// The amount that counts against spending limits: the greater of its cost before and after the next start.
@@ -144,20 +149,20 @@ impl Rental {
 
     /// The cost of the machine that the VM has until its next start.
     fn current_spend(&self) -> Spend {
-        self.until_start.unwrap_or_else(|| self.next_spend())
+        self.spend_until_start.unwrap_or_else(|| self.next_spend())
     }
 
     /// Returns this rental for a VM that keeps the machine of `old` until its next start.
     pub(crate) fn replacing(self, old: &Rental) -> Rental {
-        let until_start =
+        let spend_until_start =
             Some(old.current_spend()).filter(|current_spend| *current_spend != self.next_spend());
-        Rental { until_start, ..self }
+        Rental { spend_until_start, ..self }
     }
 
     /// Clears the old machine's cost once the VM has started on the new one.
-    pub(crate) fn started(rental: Arc<Rental>) -> Arc<Rental> {
-        match rental.until_start {
-            Some(_) => Arc::new(Rental { until_start: None, ..Rental::clone(&rental) }),
+    pub(crate) fn after_start(rental: Arc<Rental>) -> Arc<Rental> {
+        match rental.spend_until_start {
+            Some(_) => Arc::new(Rental { spend_until_start: None, ..Rental::clone(&rental) }),
             None => rental,
         }
     }
@@ -175,33 +180,36 @@ impl State {
 
     /// The total rented from a provider by one project.
     #[must_use]
-    pub fn rented_for(&self, provider: ProviderId, project: &Name) -> Spend {
-        self.indexes.rented.of(&(provider, project.clone()))
+    pub fn project_spend(&self, provider: ProviderId, project: &Name) -> Spend {
+        self.indexes.rental_spend.of(&(provider, project.clone()))
     }
 
     /// The total rented from a provider by all projects.
     #[must_use]
-    pub fn rented_from(&self, provider: ProviderId) -> Spend {
+    pub fn provider_spend(&self, provider: ProviderId) -> Spend {
         let from = (provider, Name::first());
-        let projects =
-            self.indexes.rented.range(from..).take_while(|((owner, _), _)| *owner == provider);
+        let projects = self
+            .indexes
+            .rental_spend
+            .range(from..)
+            .take_while(|((owner, _), _)| *owner == provider);
         projects.fold(Spend::default(), |sum, (_, spend)| sum.plus(*spend))
     }
 }
 
-fn backoff_key(machine: &str, spot: bool) -> String {
-    if spot { format!("{machine} (spot)") } else { machine.to_owned() }
+fn backoff_key(machine_type: &str, spot: bool) -> String {
+    if spot { format!("{machine_type} (spot)") } else { machine_type.to_owned() }
 }
 
 /// Formats an hourly price: `0.0416/h`.
 #[must_use]
-pub fn per_hour(micros: u64) -> String {
-    format!("{}/h", amount(micros))
+pub fn format_per_hour(micros: u64) -> String {
+    format!("{}/h", format_micros(micros))
 }
 
 /// Formats an amount: `0.0416`.
 #[must_use]
-pub fn amount(micros: u64) -> String {
+pub fn format_micros(micros: u64) -> String {
     let (whole, rest) = (micros / 1_000_000, format!("{:06}", micros % 1_000_000));
     let rest = rest.trim_end_matches('0');
     format!("{whole}.{rest:0<2}")

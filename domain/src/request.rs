@@ -82,7 +82,7 @@ impl Requests {
         self.floor = floor;
     }
 
-    pub(crate) fn restore(&mut self, request: CompletedRequest) {
+    pub(crate) fn insert(&mut self, request: CompletedRequest) {
         self.by_key.insert(key_of(&request), request.index);
         self.by_index.insert(request.index, Arc::new(request));
     }
@@ -91,8 +91,8 @@ impl Requests {
     pub(crate) fn evict(&mut self, now_ms: u64) {
         for _ in 0..8 {
             let Some((_, oldest)) = self.by_index.get_min() else { return };
-            let old = now_ms > oldest.at_ms + limit::REQUEST_WINDOW_MS;
-            if !old && self.by_key.len() <= limit::REQUESTS_MAX {
+            let is_expired = now_ms > oldest.at_ms + limit::REQUEST_WINDOW_MS;
+            if !is_expired && self.by_key.len() <= limit::REQUESTS_MAX {
                 return;
             }
             let (index, key) = (oldest.index, key_of(oldest));
@@ -114,9 +114,9 @@ impl State {
         principal: &Principal,
         request: &Request,
     ) -> Result<Option<Outcome>, Rejected> {
-        if let Some(before) = self.requests.get(&(principal.clone(), request.id)) {
-            if before.digest == request.digest {
-                return Ok(Some(before.outcome.clone()));
+        if let Some(completed) = self.requests.get(&(principal.clone(), request.id)) {
+            if completed.digest == request.digest {
+                return Ok(Some(completed.outcome.clone()));
             }
             let message = format!(
                 "request_id {} was already used for another request; use a new one",
@@ -126,8 +126,9 @@ impl State {
         }
         let since = request.since.unwrap_or(Revision::ZERO);
         let floor = self.requests.floor;
-        let fresh = floor == 0 || (since.epoch() == self.epoch && since.index() >= floor);
-        if fresh {
+        let is_within_window =
+            floor == 0 || (since.epoch() == self.epoch && since.index() >= floor);
+        if is_within_window {
             return Ok(None);
         }
         let message = "the cluster no longer remembers whether it has executed this request; check whether the \

@@ -70,7 +70,7 @@ pub(crate) enum CommandScope {
         /// Its project; `None` if the object is missing or belongs to the cluster.
         project: Option<Name>,
         /// The refusal for a missing object, also given for one in another project.
-        missing: Rejected,
+        not_found: Rejected,
     },
 }
 
@@ -86,7 +86,7 @@ impl CommandScope {
         id: impl std::fmt::Display,
         project: Option<&Name>,
     ) -> CommandScope {
-        CommandScope::Object { project: project.cloned(), missing: Rejected::not_found(kind, id) }
+        CommandScope::Object { project: project.cloned(), not_found: Rejected::not_found(kind, id) }
     }
 }
 
@@ -110,7 +110,7 @@ impl Rights {
                 "this needs a role in the cluster; the credential has one in project {own} only"
             )),
             CommandScope::Object { project: Some(project), .. } if project == *own => Ok(()),
-            CommandScope::Object { missing, .. } => Err(missing),
+            CommandScope::Object { not_found, .. } => Err(not_found),
         }
     }
 }

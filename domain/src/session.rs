@@ -8,7 +8,8 @@ use crate::{
     Draft, Revision, State,
     id::{CredentialId, Digest},
     limit::{
-        SESSION_CODE_MS, SESSION_IDLE_MS, SESSION_RENEW_INTERVAL_MS, SESSIONS_OF_CREDENTIAL_MAX,
+        SESSION_CODE_TTL_MS, SESSION_IDLE_MS, SESSION_RENEW_INTERVAL_MS,
+        SESSIONS_PER_CREDENTIAL_MAX,
     },
     name::Name,
     principal::Principal,
@@ -144,16 +145,16 @@ impl ResourceCommand for SessionCommand {
         draft.reply_object(Session::KIND, credential);
         let wall_ms = draft.wall_ms();
         match self {
-            SessionCommand::Invite { session } => begin(draft, session, true),
+            SessionCommand::Invite { session } => create_session(draft, session, true),
             SessionCommand::Open { session, code } => {
                 if let Some(code) = code {
                     let code = (credential, code);
                     if draft.state().session(&code, true, wall_ms).is_none() {
-                        return Err(unknown_code());
+                        return Err(unknown_code_error());
                     }
                     draft.delete::<Session>(code);
                 }
-                begin(draft, session, false);
+                create_session(draft, session, false);
             }
             SessionCommand::Renew { session } => {
                 let row = draft.state().session(&session, false, wall_ms);
@@ -174,13 +175,13 @@ impl ResourceCommand for SessionCommand {
 
 /// The refusal for a code that is unknown, used or expired.
 #[must_use]
-pub fn unknown_code() -> Rejected {
+pub fn unknown_code_error() -> Rejected {
     let message = "the code was used already, or is too old; `novacron dashboard` makes a new one";
     Rejected::new(Reason::Unauthenticated, message)
 }
 
-fn begin(draft: &mut Draft, key: SessionKey, is_code: bool) {
-    sweep(draft);
+fn create_session(draft: &mut Draft, key: SessionKey, is_code: bool) {
+    delete_expired(draft);
     let of_credential = |state: &State| {
         let rows = state.sessions.range((key.0, Digest::ZERO)..);
         let rows = rows.take_while(|((owner, _), _)| *owner == key.0);
@@ -188,19 +189,19 @@ fn begin(draft: &mut Draft, key: SessionKey, is_code: bool) {
     };
     let own = of_credential(draft.state());
     // At the limit, evict the session that expires first, so that idle sessions cannot block a sign-in.
-    if own.len() >= SESSIONS_OF_CREDENTIAL_MAX
+    if own.len() >= SESSIONS_PER_CREDENTIAL_MAX
         && let Some((_, oldest)) = own.into_iter().min()
     {
         draft.delete::<Session>(oldest);
     }
     let opened_wall_ms = draft.wall_ms();
-    let ttl_ms = if is_code { SESSION_CODE_MS } else { SESSION_IDLE_MS };
+    let ttl_ms = if is_code { SESSION_CODE_TTL_MS } else { SESSION_IDLE_MS };
     let ends_wall_ms = opened_wall_ms + ttl_ms;
     draft.put(Session { key, is_code, opened_wall_ms, ends_wall_ms, revision: Revision::ZERO });
 }
 
 /// Deletes sessions that have expired, or whose credential is no longer valid.
-fn sweep(draft: &mut Draft) {
+fn delete_expired(draft: &mut Draft) {
     let (state, wall_ms) = (draft.state(), draft.wall_ms());
     let is_valid = |(credential, _): &SessionKey| {
         state.credentials.get(credential).is_some_and(|row| row.is_valid(wall_ms))

@@ -173,7 +173,10 @@ impl ResourceCommand for SettingCommand {
             SettingCommand::Set { key, value } => {
                 if !(definition.min..=definition.max).contains(&value) {
                     let message = format!("must be {} to {}", definition.min, definition.max);
-                    return Rejected::unless_empty(vec![Violation::new(definition.name, message)]);
+                    return Rejected::check_violations(vec![Violation::new(
+                        definition.name,
+                        message,
+                    )]);
                 }
                 draft.put(Setting { key, value, revision: Revision::ZERO });
             }

@@ -9,7 +9,7 @@ mod volumes;
 
 pub use command::SnapshotCommand;
 pub(crate) use decide::{expire, remove, remove_all};
-pub use volumes::Coverage;
+pub use volumes::RollbackCoverage;
 
 use std::sync::Arc;
 
@@ -96,11 +96,11 @@ impl Resource for Snapshot {
             before.iter().for_each(|layer| _ = state.indexes.kept_layers.remove(layer));
             state.indexes.kept_layers.extend(after);
         }
-        let one = |row: &Snapshot| (row.project.clone(), 1);
-        state.indexes.snapshot_counts.shift(old.map(one), new.map(one));
-        let ends = |row: &Snapshot| row.taken && row.until_ms > 0;
-        let end = |row: &Snapshot| ends(row).then(|| (row.until_ms, row.key()));
-        shift(&mut state.indexes.snapshots_by_end, old.and_then(end), new.and_then(end));
+        let count_entry = |row: &Snapshot| (row.project.clone(), 1);
+        state.indexes.snapshot_counts.shift(old.map(count_entry), new.map(count_entry));
+        let expires = |row: &Snapshot| row.taken && row.until_ms > 0;
+        let end = |row: &Snapshot| expires(row).then(|| (row.until_ms, row.key()));
+        shift(&mut state.indexes.snapshots_by_expiry, old.and_then(end), new.and_then(end));
     }
 }
 

@@ -21,7 +21,7 @@ use crate::{
     event::EventRing,
     host::Lease,
     id::{Digest, HostId, NodeId, VmId},
-    node::Condition,
+    node::NodeCondition,
     operation::{Class, ScaledWorkers},
     protocol::PROTOCOL_OLDEST,
     request::Requests,
@@ -55,7 +55,7 @@ pub struct State {
     /// of operations.
     pub scaled_workers: OrdMap<Class, ScaledWorkers>,
     /// Each node's last health report.
-    pub conditions: OrdMap<NodeId, Condition>,
+    pub conditions: OrdMap<NodeId, NodeCondition>,
     /// The results of each host's canaries.
     pub canaries: OrdMap<HostId, Canary>,
     /// The leader's last report about the voters.

@@ -3,7 +3,7 @@
 mod index;
 mod key;
 
-pub(crate) use index::{Amount, ByName, Sums, rename, shift};
+pub(crate) use index::{Amount, ByName, Sums, replace_name, shift};
 pub use key::RowId;
 
 use std::sync::Arc;

@@ -83,7 +83,7 @@ impl ResourceCommand for TokenCommand {
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {
         match self {
             TokenCommand::Create { token, secret_sha256, node, expires_wall_ms } => {
-                sweep(draft);
+                delete_expired(draft);
                 draft.ensure_below_limit(
                     "join tokens",
                     draft.state().tokens.len(),
@@ -112,20 +112,20 @@ impl ResourceCommand for TokenCommand {
 }
 
 /// Marks a token as used by a node.
-pub(crate) fn mark_used(draft: &mut Draft, id: TokenId, by: NodeId) {
+pub(crate) fn mark_used(draft: &mut Draft, id: TokenId, node: NodeId) {
     if let Some(token) = draft.state().tokens.get(&id) {
-        let token = JoinToken { used_by: Some(by), ..JoinToken::clone(token) };
+        let token = JoinToken { used_by: Some(node), ..JoinToken::clone(token) };
         draft.put(token);
     }
 }
 
 /// Deletes tokens that expired more than a day ago. Until then a failed join gets the precise reason.
-fn sweep(draft: &mut Draft) {
-    const KEPT_MS: u64 = 24 * 3600 * 1000;
+fn delete_expired(draft: &mut Draft) {
+    const RETENTION_MS: u64 = 24 * 3600 * 1000;
     let wall_ms = draft.wall_ms();
     let tokens = draft.state().tokens.values();
     let old: Vec<TokenId> = tokens
-        .filter(|t| t.expires_wall_ms.saturating_add(KEPT_MS) < wall_ms)
+        .filter(|t| t.expires_wall_ms.saturating_add(RETENTION_MS) < wall_ms)
         .map(|t| t.id)
         .collect();
     old.into_iter().for_each(|id| draft.delete::<JoinToken>(id));

@@ -47,8 +47,8 @@ impl Trace {
     #[must_use]
     pub fn parse(text: &str) -> Option<Trace> {
         let hex = |text: &str, digits: usize| {
-            let fits = text.len() == digits && text.bytes().all(|b| b.is_ascii_hexdigit());
-            fits.then(|| u128::from_str_radix(text, 16).ok()).flatten()
+            let is_valid = text.len() == digits && text.bytes().all(|b| b.is_ascii_hexdigit());
+            is_valid.then(|| u128::from_str_radix(text, 16).ok()).flatten()
         };
         let mut parts = text.split('-');
         let version = hex(parts.next()?, 2)?;
@@ -62,7 +62,7 @@ impl Trace {
 
     /// The context of an operation's step with this number, given the operation's own context.
     #[must_use]
-    pub fn step(self, number: usize) -> Trace {
+    pub fn step_context(self, number: usize) -> Trace {
         Trace { span: self.span.wrapping_add(number as u64 + 1).max(1), ..self }
     }
 }

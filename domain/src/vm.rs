@@ -29,13 +29,13 @@ mod update;
 mod user_data;
 
 pub use adopt::Adoption;
-pub(crate) use adopt::adopted;
-pub use affinity::{Affinity, PlacementRules, Scoring, missing_label};
-pub use batch::Action;
+pub(crate) use adopt::finish_adoption;
+pub use affinity::{Affinity, PlacementRules, Scoring, label_refusal};
+pub use batch::BatchAction;
 pub(crate) use batch::run_batch;
 pub use command::{SpecPatch, VmCommand};
-pub use cpu::{CPU_DEFAULT, CPU_HOST, Cpus, missing_cpu};
-pub(crate) use decide::{create, ensure_idle, ensure_no_disk_move, ensure_no_rollback, existing};
+pub use cpu::{CPU_DEFAULT, CPU_HOST, Cpus, hardware_refusal};
+pub(crate) use decide::{create, ensure_idle, ensure_no_disk_move, ensure_no_rollback, find_vm};
 pub(crate) use deletion::{continue_deletion, delete};
 pub use evacuate::ensure_migratable;
 pub(crate) use evacuate::{can_migrate, evacuate, migrate_home};
@@ -68,7 +68,7 @@ use crate::{
     name::Name,
     project,
     reconcile::{Recheck, RecheckQueue},
-    table::{Resource, rename, shift},
+    table::{Resource, replace_name, shift},
 };
 
 /// The desired power state of a VM.
@@ -210,14 +210,14 @@ impl Vm {
     /// The capacity that an instance needs on its host. Disks in a pool do not count, unless they are moving to the
     /// host.
     #[must_use]
-    pub fn needs(&self) -> Capacity {
+    pub fn required_capacity(&self) -> Capacity {
         if self.copies.is_moving_to_host() {
             let spec = Arc::new(VmSpec { pool: None, ..VmSpec::clone(&self.spec) });
-            return Vm { spec, copies: Copies::default(), ..self.clone() }.needs();
+            return Vm { spec, copies: Copies::default(), ..self.clone() }.required_capacity();
         }
         let image_mib = if self.spec.pool.is_some() { 0 } else { self.image_disk_mib };
         let disk = Capacity { disk_mib: image_mib.into(), ..Capacity::default() };
-        Capacity::of(&self.spec).plus(disk)
+        Capacity::for_spec(&self.spec).plus(disk)
     }
 }
 
@@ -257,7 +257,7 @@ impl Resource for Vm {
         }
         if old.map(name) != new.map(name) {
             let entry = |vm: &Vm| ((vm.project.clone(), vm.name.clone()), vm.id);
-            rename(&mut state.indexes.vm_names, old.map(entry), new.map(entry));
+            replace_name(&mut state.indexes.vm_names, old.map(entry), new.map(entry));
         }
         project::vm_changed(state, old, new);
         disk::reindex(state, old, new);
@@ -272,9 +272,13 @@ impl Resource for Vm {
         }
         let clones =
             |vm: &Vm| vm.origin.filter(|_| !vm.cloned).map(|origin| (origin.vm, origin.to, vm.id));
-        shift(&mut state.indexes.clones, old.and_then(clones), new.and_then(clones));
-        let clears = |vm: &Vm| (vm.deleting && vm.pool.is_some()).then_some(vm.id);
-        shift(&mut state.indexes.deleting_in_pools, old.and_then(clears), new.and_then(clears));
+        shift(&mut state.indexes.pending_clones, old.and_then(clones), new.and_then(clones));
+        let deleting_in_pool = |vm: &Vm| (vm.deleting && vm.pool.is_some()).then_some(vm.id);
+        shift(
+            &mut state.indexes.deleting_in_pools,
+            old.and_then(deleting_in_pool),
+            new.and_then(deleting_in_pool),
+        );
         state.indexes.vm_labels.update(old, new);
         // Instances update `unplaced` themselves when they are added or removed.
         if old.map(|vm| vm.deleting) == new.map(|vm| vm.deleting) {

@@ -23,12 +23,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Revision, State,
-    disk::{self, Copies, CopyLocation, Layer, Place},
+    disk::{self, Copies, CopyLocation, DiskPlace, Layer},
     host::{Capacity, Host},
     id::{HostId, PoolId, VmId, VolumeId},
     name::Name,
     project,
-    table::{Resource, rename, shift},
+    table::{Resource, replace_name, shift},
 };
 
 /// The attachment of a volume to a VM.
@@ -63,7 +63,7 @@ pub struct Volume {
     pub pool: Option<Name>,
     /// Where its files are, once it has been attached.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub place: Option<Place>,
+    pub place: Option<DiskPlace>,
     /// The copies of its files.
     #[serde(default, skip_serializing_if = "Copies::is_default")]
     pub copies: Copies,
@@ -93,7 +93,7 @@ impl Volume {
     /// The host that it is on or moving to, and the capacity that it needs there.
     pub(crate) fn host_allocation(&self) -> Option<(HostId, Capacity)> {
         let destination = self.copies.moving.as_ref().map(|moving| moving.to.place);
-        Some((self.place.into_iter().chain(destination).find_map(Place::host)?, self.size()))
+        Some((self.place.into_iter().chain(destination).find_map(DiskPlace::host)?, self.size()))
     }
 
     /// The location of the current copy, once a VM has had the volume.
@@ -107,7 +107,7 @@ impl Volume {
 
     /// The name and id of the pool that holds it, if any.
     #[must_use]
-    pub fn pool_with_identity(&self) -> Option<(Name, PoolId)> {
+    pub fn pool_with_id(&self) -> Option<(Name, PoolId)> {
         self.pool.clone().zip(self.place?.pool())
     }
 
@@ -117,11 +117,11 @@ impl Volume {
     }
 
     /// Returns why a host cannot access it, as a phrase for a placement summary such as "3 without volume data".
-    pub(crate) fn missing_on(&self, host: &Host) -> Option<String> {
+    pub(crate) fn host_refusal(&self, host: &Host) -> Option<String> {
         let location = self.location();
         let mut locations = location.iter().chain(self.copies.pivot_location());
-        let misses = locations.any(|location| !location.is_accessible_from(host));
-        misses.then(|| format!("without volume {}", self.name))
+        let is_inaccessible = locations.any(|location| !location.is_accessible_from(host));
+        is_inaccessible.then(|| format!("without volume {}", self.name))
     }
 }
 
@@ -150,13 +150,13 @@ impl Resource for Volume {
         let name = |row: &Volume| {
             (!row.deleting).then(|| ((row.project.clone(), row.name.clone()), row.id))
         };
-        rename(&mut state.indexes.volume_names, old.and_then(name), new.and_then(name));
+        replace_name(&mut state.indexes.volume_names, old.and_then(name), new.and_then(name));
         let vm = |row: &Volume| row.attached.map(|attached| (attached.vm, row.id));
         shift(&mut state.indexes.volumes_by_vm, old.and_then(vm), new.and_then(vm));
         disk::reindex(state, old, new);
         state
             .indexes
-            .used
+            .allocated_by_host
             .shift(old.and_then(Volume::host_allocation), new.and_then(Volume::host_allocation));
         project::volume_changed(state, old, new);
     }

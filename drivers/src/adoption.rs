@@ -6,7 +6,7 @@ use domain::{
 };
 
 /// Name of the image of adopted VMs. It has no files, because their disks already exist.
-pub const ADOPTED: &str = "adopted";
+pub const ADOPTED_IMAGE: &str = "adopted";
 
 /// A foreign domain, described as a VM.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,9 +22,9 @@ pub struct Adoptable {
     /// The NICs' MAC addresses, in the order of the spec.
     pub macs: Vec<Mac>,
     /// The disks' paths, in the order of the spec.
-    pub disks: Vec<String>,
+    pub disk_paths: Vec<String>,
     /// Messages that list the domain's settings which the VM would lose.
-    pub lost: Vec<String>,
+    pub lost_settings: Vec<String>,
     /// Reasons why the domain cannot be adopted, each with its remedy.
     pub obstacles: Vec<String>,
 }

@@ -6,7 +6,7 @@ use std::{collections::BTreeMap, path::PathBuf};
 use async_trait::async_trait;
 use domain::{
     Fence,
-    disk::{CopyTask, Files},
+    disk::{CopyTask, DiskFiles},
     host::{Capability, Shortage},
     id::VmId,
     operation::Progress,
@@ -44,7 +44,7 @@ pub trait Reconfigure: Send + Sync {
 
     /// Deletes an unused copy of a volume or of a VM's own disks. Succeeds if the copy is already missing. Fails with a
     /// transient error while a guest has it open, which a cluster that was restored from a backup may not know.
-    async fn remove_volume(&self, files: &Files) -> Result<(), DriverError>;
+    async fn remove_volume(&self, files: &DiskFiles) -> Result<(), DriverError>;
 
     /// Starts or continues copying a volume or a VM's own disks. Returns the progress, or `None` once the copy is
     /// complete, durable and current. The copy is cancelled if it is no longer polled.

@@ -8,7 +8,7 @@ mod storage;
 
 pub use migration::run_migration;
 pub use minimal::launch_spec;
-pub use renting::{Renting, run_renting, run_renting_spot};
+pub use renting::{RentalFixture, run_renting, run_renting_spot};
 
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ use domain::{
     Fence,
     host::Capability,
     id::VmId,
-    instance::{Ended, Observed},
+    instance::{EndReason, ObservedState},
 };
 
 use crate::{Driver, DriverError, ErrorKind, LaunchSpec};
@@ -56,16 +56,19 @@ pub struct Failure {
 pub async fn run(fixture: &dyn Fixture) -> Result<(), Failure> {
     let cases: [(&'static str, CaseFuture<'_>); 11] = [
         ("the full lifecycle", Box::pin(lifecycle(fixture))),
-        ("every call may be repeated", Box::pin(repeated(fixture))),
-        ("a lower fence is refused", Box::pin(fenced(fixture))),
+        ("every call may be repeated", Box::pin(calls_are_idempotent(fixture))),
+        ("a lower fence is refused", Box::pin(stale_fence_is_refused(fixture))),
         ("a crash is observed", Box::pin(crash_is_observed(fixture))),
-        ("calls on a missing instance", Box::pin(absent(fixture))),
+        ("calls on a missing instance", Box::pin(calls_on_missing_instance(fixture))),
         ("release from every state", Box::pin(release_in_every_state(fixture))),
         ("guests outlive their driver", Box::pin(survives_restart(fixture))),
-        ("a host has one owner", Box::pin(storage::owned(fixture))),
-        ("disks are orphaned", Box::pin(storage::orphaned(fixture))),
-        ("missing disks are not recreated", Box::pin(storage::missing(fixture))),
-        ("disks change while the guest runs", Box::pin(disks::reconfigured(fixture))),
+        ("a host has one owner", Box::pin(storage::owner_is_stored(fixture))),
+        ("disks are orphaned", Box::pin(storage::written_disks_are_orphaned(fixture))),
+        (
+            "missing disks are not recreated",
+            Box::pin(storage::missing_disks_are_not_recreated(fixture)),
+        ),
+        ("disks change while the guest runs", Box::pin(disks::disks_change_live(fixture))),
     ];
     for (case, outcome) in cases {
         outcome.await.map_err(|problem| Failure { case, problem })?;
@@ -85,8 +88,8 @@ fn is_cloud(driver: &dyn Driver) -> bool {
 }
 
 /// The expected state after `prepare`.
-fn prepared_state(driver: &dyn Driver) -> Observed {
-    if is_cloud(driver) { Observed::Running } else { Observed::Ready }
+fn prepared_state(driver: &dyn Driver) -> ObservedState {
+    if is_cloud(driver) { ObservedState::Running } else { ObservedState::Ready }
 }
 
 async fn supports(driver: &dyn Driver, capability: Capability) -> Result<bool, String> {
@@ -97,7 +100,7 @@ async fn supports(driver: &dyn Driver, capability: Capability) -> Result<bool, S
 async fn await_instance(
     fixture: &dyn Fixture,
     vm: VmId,
-    expected: impl Fn(Observed) -> bool + Send,
+    expected: impl Fn(ObservedState) -> bool + Send,
 ) -> Result<(), String> {
     let deadline = tokio::time::Instant::now() + fixture.timeout();
     loop {
@@ -124,7 +127,7 @@ async fn shut_down(fixture: &dyn Fixture, launch: &LaunchSpec) -> Result<(), Str
         }
         for _ in 0..20 {
             let seen = ok(fixture.driver().observe(launch.vm).await)?.observed;
-            if matches!(seen, Observed::Stopped(_)) {
+            if matches!(seen, ObservedState::Stopped(_)) {
                 return Ok(());
             }
             tokio::time::sleep(Duration::from_millis(100)).await;
@@ -158,49 +161,49 @@ async fn pause(driver: &dyn Driver, vm: VmId, fence: Fence) -> Result<(), Driver
 async fn lifecycle(fixture: &dyn Fixture) -> Result<(), String> {
     let driver = fixture.driver();
     let launch = fixture.launch_spec(fence(1));
-    let (id, under) = (launch.vm, launch.fence);
+    let (id, vm_fence) = (launch.vm, launch.fence);
     ok(driver.prepare(&launch).await)?;
     await_instance(fixture, id, |seen| seen == prepared_state(driver)).await?;
     ok(driver.start(&launch).await)?;
-    await_instance(fixture, id, |seen| seen == Observed::Running).await?;
+    await_instance(fixture, id, |seen| seen == ObservedState::Running).await?;
     let seen = ok(driver.observe(id).await)?;
-    if seen.generation != Some(launch.generation) || seen.fence != under {
+    if seen.generation != Some(launch.generation) || seen.fence != vm_fence {
         return Err(format!("generation or fence lost: {seen:?}"));
     }
     if supports(driver, Capability::Pause).await? {
-        ok(pause(driver, id, under).await)?;
-        await_instance(fixture, id, |seen| seen == Observed::Paused).await?;
+        ok(pause(driver, id, vm_fence).await)?;
+        await_instance(fixture, id, |seen| seen == ObservedState::Paused).await?;
     }
-    ok(driver.resume(id, under, Fence::ZERO).await)?;
-    await_instance(fixture, id, |seen| seen == Observed::Running).await?;
-    ok(driver.reboot(id, under).await)?;
-    await_instance(fixture, id, |seen| seen == Observed::Running).await?;
+    ok(driver.resume(id, vm_fence, Fence::ZERO).await)?;
+    await_instance(fixture, id, |seen| seen == ObservedState::Running).await?;
+    ok(driver.reboot(id, vm_fence).await)?;
+    await_instance(fixture, id, |seen| seen == ObservedState::Running).await?;
     if ok(driver.observe(id).await)?.reboots != 1 {
         return Err("the reboot was not counted".into());
     }
     shut_down(fixture, &launch).await?;
-    await_instance(fixture, id, |seen| seen == Observed::Stopped(Ended::Shutdown)).await?;
+    await_instance(fixture, id, |seen| seen == ObservedState::Stopped(EndReason::Shutdown)).await?;
     ok(driver.start(&launch).await)?;
-    ok(driver.kill(id, under).await)?;
-    await_instance(fixture, id, |seen| seen == Observed::Stopped(Ended::Killed)).await?;
+    ok(driver.kill(id, vm_fence).await)?;
+    await_instance(fixture, id, |seen| seen == ObservedState::Stopped(EndReason::Killed)).await?;
     if ok(driver.observe(id).await)?.starts != 2 {
         return Err("the starts were not counted".into());
     }
     if !ok(driver.observe_all().await)?.instances.iter().any(|seen| seen.vm == id) {
         return Err("observe_all misses the instance".into());
     }
-    ok(driver.release(id, under).await)?;
-    await_instance(fixture, id, |seen| seen == Observed::Absent).await?;
+    ok(driver.release(id, vm_fence).await)?;
+    await_instance(fixture, id, |seen| seen == ObservedState::Absent).await?;
     if ok(driver.observe_all().await)?.instances.iter().any(|seen| seen.vm == id) {
         return Err("observe_all shows a released instance".into());
     }
     Ok(())
 }
 
-async fn repeated(fixture: &dyn Fixture) -> Result<(), String> {
+async fn calls_are_idempotent(fixture: &dyn Fixture) -> Result<(), String> {
     let driver = fixture.driver();
     let launch = fixture.launch_spec(fence(1));
-    let (id, under) = (launch.vm, launch.fence);
+    let (id, vm_fence) = (launch.vm, launch.fence);
     for _ in 0..2 {
         ok(driver.prepare(&launch).await)?;
     }
@@ -209,22 +212,22 @@ async fn repeated(fixture: &dyn Fixture) -> Result<(), String> {
     }
     for _ in 0..2 {
         if supports(driver, Capability::Pause).await? {
-            ok(pause(driver, id, under).await)?;
+            ok(pause(driver, id, vm_fence).await)?;
         }
     }
     for _ in 0..2 {
-        ok(driver.resume(id, under, Fence::ZERO).await)?;
+        ok(driver.resume(id, vm_fence, Fence::ZERO).await)?;
     }
     for _ in 0..2 {
-        ok(driver.kill(id, under).await)?;
+        ok(driver.kill(id, vm_fence).await)?;
     }
     for _ in 0..2 {
-        ok(driver.release(id, under).await)?;
+        ok(driver.release(id, vm_fence).await)?;
     }
     Ok(())
 }
 
-async fn fenced(fixture: &dyn Fixture) -> Result<(), String> {
+async fn stale_fence_is_refused(fixture: &dyn Fixture) -> Result<(), String> {
     let driver = fixture.driver();
     let new = fixture.launch_spec(fence(9));
     let old = LaunchSpec { fence: fence(8), ..new.clone() };
@@ -263,10 +266,12 @@ async fn crash_is_observed(fixture: &dyn Fixture) -> Result<(), String> {
     fixture.crash(launch.vm).await;
     if is_cloud(driver) {
         // Providers send no events, and do not report how a guest has ended.
-        await_instance(fixture, launch.vm, |seen| matches!(seen, Observed::Stopped(_))).await?;
+        await_instance(fixture, launch.vm, |seen| matches!(seen, ObservedState::Stopped(_)))
+            .await?;
         return ok(driver.release(launch.vm, launch.fence).await);
     }
-    await_instance(fixture, launch.vm, |seen| seen == Observed::Stopped(Ended::Crashed)).await?;
+    await_instance(fixture, launch.vm, |seen| seen == ObservedState::Stopped(EndReason::Crashed))
+        .await?;
     let notified = tokio::time::timeout(fixture.timeout(), async {
         while let Ok(vm) = changes.recv().await {
             if vm == launch.vm {
@@ -281,15 +286,15 @@ async fn crash_is_observed(fixture: &dyn Fixture) -> Result<(), String> {
     ok(driver.release(launch.vm, launch.fence).await)
 }
 
-async fn absent(fixture: &dyn Fixture) -> Result<(), String> {
+async fn calls_on_missing_instance(fixture: &dyn Fixture) -> Result<(), String> {
     let driver = fixture.driver();
     let launch = fixture.launch_spec(fence(1));
     // A zone reports an unknown VM as absent only after a minute. The zone's own tests cover that.
     if !is_cloud(driver) {
-        await_instance(fixture, launch.vm, |seen| seen == Observed::Absent).await?;
+        await_instance(fixture, launch.vm, |seen| seen == ObservedState::Absent).await?;
     }
     expect_error(driver.start(&launch).await, ErrorKind::NotFound)?;
-    await_instance(fixture, launch.vm, |seen| seen == Observed::Absent).await?;
+    await_instance(fixture, launch.vm, |seen| seen == ObservedState::Absent).await?;
     if supports(driver, Capability::Pause).await? {
         expect_error(pause(driver, launch.vm, launch.fence).await, ErrorKind::NotFound)?;
     }
@@ -300,19 +305,19 @@ async fn release_in_every_state(fixture: &dyn Fixture) -> Result<(), String> {
     let driver = fixture.driver();
     for stage in 0..4 {
         let launch = fixture.launch_spec(fence(1));
-        let (id, under) = (launch.vm, launch.fence);
+        let (id, vm_fence) = (launch.vm, launch.fence);
         ok(driver.prepare(&launch).await)?;
         if stage >= 1 {
             ok(driver.start(&launch).await)?;
         }
         if stage == 2 && supports(driver, Capability::Pause).await? {
-            ok(pause(driver, id, under).await)?;
+            ok(pause(driver, id, vm_fence).await)?;
         }
         if stage == 3 {
-            ok(driver.kill(id, under).await)?;
+            ok(driver.kill(id, vm_fence).await)?;
         }
-        ok(driver.release(id, under).await)?;
-        await_instance(fixture, id, |seen| seen == Observed::Absent).await?;
+        ok(driver.release(id, vm_fence).await)?;
+        await_instance(fixture, id, |seen| seen == ObservedState::Absent).await?;
     }
     Ok(())
 }
@@ -324,16 +329,16 @@ async fn survives_restart(fixture: &dyn Fixture) -> Result<(), String> {
     let id = launch.vm;
     ok(driver.prepare(&launch).await)?;
     ok(driver.start(&launch).await)?;
-    await_instance(fixture, id, |seen| seen == Observed::Running).await?;
+    await_instance(fixture, id, |seen| seen == ObservedState::Running).await?;
     let before = ok(driver.observe(id).await)?;
     fixture.restart().await;
-    await_instance(fixture, id, |seen| seen == Observed::Running).await?;
+    await_instance(fixture, id, |seen| seen == ObservedState::Running).await?;
     let after = ok(driver.observe(id).await)?;
     if after != before {
         return Err(format!("the observation changed from {before:?} to {after:?}"));
     }
     expect_error(driver.kill(id, fence(8)).await, ErrorKind::Fenced)?;
     ok(driver.kill(id, launch.fence).await)?;
-    await_instance(fixture, id, |seen| seen == Observed::Stopped(Ended::Killed)).await?;
+    await_instance(fixture, id, |seen| seen == ObservedState::Stopped(EndReason::Killed)).await?;
     ok(driver.release(id, launch.fence).await)
 }

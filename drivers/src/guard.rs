@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use ::guard::{Level, Renewal, Request};
+use ::guard::{FencingLevel, Renewal, Request};
 use async_trait::async_trait;
 
 use crate::{DriverError, ErrorKind};
@@ -12,10 +12,10 @@ use crate::{DriverError, ErrorKind};
 pub trait Guard: Send + Sync + 'static {
     /// Passes on a lease renewal: guests may run until its deadline, and are killed then. Returns the level of
     /// protection that the guard guarantees under this lease.
-    async fn hold(&self, warrant: Renewal) -> Result<Level, DriverError>;
+    async fn renew(&self, renewal: Renewal) -> Result<FencingLevel, DriverError>;
 
     /// Ends every guest at once, including those whose failover policy is to stay.
-    async fn end(&self) -> Result<(), DriverError>;
+    async fn kill_all(&self) -> Result<(), DriverError>;
 
     /// Stops guarding and leaves the guests running. The holder of `lease` confirms that the cluster no longer relies
     /// on this guard.
@@ -55,13 +55,17 @@ impl GuardProcess {
 
 #[async_trait]
 impl Guard for GuardProcess {
-    async fn hold(&self, warrant: Renewal) -> Result<Level, DriverError> {
-        let response = self.send(Request::Hold(warrant)).await?;
+    async fn renew(&self, renewal: Renewal) -> Result<FencingLevel, DriverError> {
+        let response = self.send(Request::Hold(renewal)).await?;
         // An older guard has no watchdog and reports no level.
-        Ok(if response == Level::Watchdog.as_str() { Level::Watchdog } else { Level::Guard })
+        Ok(if response == FencingLevel::Watchdog.as_str() {
+            FencingLevel::Watchdog
+        } else {
+            FencingLevel::Guard
+        })
     }
 
-    async fn end(&self) -> Result<(), DriverError> {
+    async fn kill_all(&self) -> Result<(), DriverError> {
         self.send(Request::KillAll).await.map(drop)
     }
 

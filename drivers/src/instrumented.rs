@@ -11,7 +11,7 @@ use std::{
 use async_trait::async_trait;
 use domain::{
     Fence,
-    disk::{CopyTask, Files},
+    disk::{CopyTask, DiskFiles},
     host::{Capability, DiskUsage},
     id::{PoolId, VmId},
     instance::MigrationEndpoint,
@@ -23,7 +23,7 @@ use telemetry::trace::{self, Span};
 use tokio::sync::broadcast;
 
 use crate::{
-    Adoptable, Console, Driver, DriverError, Foreign, HostObservation, Inventory, LaunchSpec,
+    Adoptable, Console, Driver, DriverError, ForeignVm, HostObservation, Inventory, LaunchSpec,
     Market, Migration, Observation, Orphan, OutgoingMigration, Owner, Pause, Reconfigure,
     ReleaseRequest, Screen, Usage, metrics,
 };
@@ -193,7 +193,7 @@ impl Driver for InstrumentedDriver {
         self.call("addresses", self.driver.addresses(vm)).await
     }
 
-    async fn foreign(&self) -> Result<Vec<Foreign>, DriverError> {
+    async fn foreign(&self) -> Result<Vec<ForeignVm>, DriverError> {
         self.call("foreign", self.driver.foreign()).await
     }
 
@@ -236,7 +236,7 @@ impl Reconfigure for InstrumentedDriver {
         self.traced_call("reconfigure", self.driver.reconfiguring()?.reconfigure(launch)).await
     }
 
-    async fn remove_volume(&self, files: &Files) -> Result<(), DriverError> {
+    async fn remove_volume(&self, files: &DiskFiles) -> Result<(), DriverError> {
         self.traced_call("remove_volume", self.driver.reconfiguring()?.remove_volume(files)).await
     }
 

@@ -8,7 +8,7 @@ use std::{
 
 use domain::{
     Fence,
-    disk::Disks,
+    disk::DesiredDisks,
     id::{Digest, PoolId, VmId},
     image::{FileKind, Image},
     name::Name,
@@ -27,7 +27,7 @@ pub struct LaunchSpec {
     pub fence: Fence,
     /// Identifies the host lease under which the node decided on this call. If that lease has expired or been replaced
     /// by the time the call runs, the host's guard refuses to let the guest start.
-    pub lease: Fence,
+    pub lease_fence: Fence,
     /// The VM's project, shown to admins on the hypervisor.
     pub project: Name,
     /// Whether the project is isolated. If so, `nat` means the project's own network from the guest's next start.
@@ -47,15 +47,15 @@ pub struct LaunchSpec {
     /// Whether the disks were already created at their location and written to. If so, they are never recreated.
     pub disks_created: bool,
     /// The desired state of the disks beyond the spec, such as snapshots and volumes.
-    pub disks: Disks,
+    pub disks: DesiredDisks,
     /// The NICs' MAC addresses, in the order of the spec.
     pub macs: Vec<Mac>,
     /// Whether the VM gets a cloud-init seed even without user data or network config.
-    pub seeded: bool,
+    pub always_seed: bool,
     /// The rented machine, if the VM runs at a provider.
     pub rental: Option<Arc<Rental>>,
     /// Local paths of the image's files, which are read-only.
-    pub files: BTreeMap<Digest, PathBuf>,
+    pub image_paths: BTreeMap<Digest, PathBuf>,
 }
 
 impl LaunchSpec {
@@ -70,17 +70,22 @@ impl LaunchSpec {
     ///
     /// # Errors
     /// If the file is missing on this host.
-    pub fn file(&self, wanted: &[FileKind]) -> Result<Option<(&Path, FileKind)>, DriverError> {
-        let Some(file) = self.image.files.iter().find(|file| wanted.contains(&file.part)) else {
+    pub fn image_file(
+        &self,
+        wanted: &[FileKind],
+    ) -> Result<Option<(&Path, FileKind)>, DriverError> {
+        let Some(image_file) =
+            self.image.files.iter().find(|image_file| wanted.contains(&image_file.kind))
+        else {
             return Ok(None);
         };
         let missing = || {
-            let part = file.part.as_str();
+            let part = image_file.kind.as_str();
             let message =
                 format!("the {part} file of image {} is missing on this host", self.image.name);
             DriverError::new(ErrorKind::NotFound, message)
         };
-        let path = self.files.get(&file.sha256).ok_or_else(missing)?;
-        Ok(Some((path, file.part)))
+        let path = self.image_paths.get(&image_file.sha256).ok_or_else(missing)?;
+        Ok(Some((path, image_file.kind)))
     }
 }

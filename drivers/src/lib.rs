@@ -22,7 +22,7 @@ pub mod pool;
 pub mod protocol;
 pub mod simulator;
 
-pub use adoption::{ADOPTED, Adoptable};
+pub use adoption::{ADOPTED_IMAGE, Adoptable};
 pub use capability::{
     Console, ExpectedMachine, Market, Pause, Reconfigure, SCREENSHOT_BYTES_MAX, Screen,
 };
@@ -31,7 +31,9 @@ pub use guard::{Guard, GuardProcess};
 pub use instrumented::InstrumentedDriver;
 pub use launch_spec::LaunchSpec;
 pub use migration::{Migration, OutgoingMigration};
-pub use observation::{FOREIGN_MAX, Foreign, Halt, HostObservation, Inventory, Observation, Usage};
+pub use observation::{
+    FOREIGN_MAX, ForeignVm, HaltReason, HostObservation, Inventory, Observation, Usage,
+};
 pub use owner::{ORPHANS_MAX, Orphan, Owner, Ownership, ReleaseRequest};
 
 use std::{
@@ -57,7 +59,7 @@ pub trait Driver: Send + Sync + 'static {
     /// Returns the host's kind, capacity, boot id and owner.
     async fn inventory(&self) -> Result<Inventory, DriverError>;
 
-    /// Observes one instance. [`domain::instance::Observed::Absent`] guarantees that it does not exist.
+    /// Observes one instance. [`domain::instance::ObservedState::Absent`] guarantees that it does not exist.
     async fn observe(&self, vm: VmId) -> Result<Observation, DriverError>;
 
     /// Observes all instances. One that the result does not mention is guaranteed to be absent. Foreign domains are
@@ -145,7 +147,7 @@ pub trait Driver: Send + Sync + 'static {
     }
 
     /// Lists foreign domains, at most [`FOREIGN_MAX`]. The driver never changes them.
-    async fn foreign(&self) -> Result<Vec<Foreign>, DriverError> {
+    async fn foreign(&self) -> Result<Vec<ForeignVm>, DriverError> {
         Ok(Vec::new())
     }
 

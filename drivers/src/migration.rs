@@ -12,7 +12,7 @@ use crate::{DriverError, LaunchSpec};
 
 /// The capability to migrate instances.
 ///
-/// A migrated guest stays paused, and is observed as [`domain::instance::Observed::Arrived`], until
+/// A migrated guest stays paused, and is observed as [`domain::instance::ObservedState::Arrived`], until
 /// [`crate::Driver::resume`] is called. Neither host runs it on its own initiative, whichever response is lost.
 #[async_trait]
 pub trait Migration: Send + Sync {
@@ -47,7 +47,7 @@ pub struct OutgoingMigration {
     /// The fence of this call.
     pub fence: Fence,
     /// The target, as returned by [`Migration::receive`].
-    pub landing: MigrationEndpoint,
+    pub target: MigrationEndpoint,
     /// Limits on bandwidth, downtime and rounds.
     pub policy: CopyPolicy,
     /// Whether the instance is expected to be stopped. The call fails if its state differs.

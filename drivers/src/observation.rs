@@ -7,7 +7,7 @@ use domain::{
     disk::Layer,
     host::Capacity,
     id::{BootId, ClusterId, VmId},
-    instance::Observed,
+    instance::ObservedState,
     name::Name,
 };
 
@@ -21,7 +21,7 @@ pub struct Observation {
     /// The highest fence seen for it.
     pub fence: Fence,
     /// Whether the instance exists, and its guest's state.
-    pub observed: Observed,
+    pub observed: ObservedState,
     /// The generation of the spec it was started with, while that is known.
     pub generation: Option<u32>,
     /// The number of requested reboots.
@@ -29,16 +29,16 @@ pub struct Observation {
     /// The number of starts.
     pub starts: u32,
     /// The number of completed changes to disks and NICs.
-    pub changes: u32,
+    pub applied_changes: u32,
     /// The newest snapshot layer that was created with the guest's file systems frozen.
-    pub frozen: Layer,
+    pub frozen_layer: Layer,
     /// Why the guest is paused, if no call paused it.
-    pub halted: Option<Halt>,
+    pub halt_reason: Option<HaltReason>,
 }
 
 /// Why the hypervisor paused a guest on its own. Resuming helps only after the cause is fixed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Halt {
+pub enum HaltReason {
     /// A disk's file system is full.
     NoSpace,
     /// A disk cannot be read or written.
@@ -49,29 +49,30 @@ pub enum Halt {
     Crashed,
 }
 
-impl Halt {
+impl HaltReason {
     /// All variants.
-    pub const ALL: [Halt; 4] = [Halt::NoSpace, Halt::DiskError, Halt::Watchdog, Halt::Crashed];
+    pub const ALL: [HaltReason; 4] =
+        [HaltReason::NoSpace, HaltReason::DiskError, HaltReason::Watchdog, HaltReason::Crashed];
 
     /// The name in the driver protocol.
     #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
-            Halt::NoSpace => "no_space",
-            Halt::DiskError => "disk_error",
-            Halt::Watchdog => "watchdog",
-            Halt::Crashed => "crashed",
+            HaltReason::NoSpace => "no_space",
+            HaltReason::DiskError => "disk_error",
+            HaltReason::Watchdog => "watchdog",
+            HaltReason::Crashed => "crashed",
         }
     }
 }
 
-impl std::fmt::Display for Halt {
+impl std::fmt::Display for HaltReason {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str(match self {
-            Halt::NoSpace => "no space is left for its disks",
-            Halt::DiskError => "a disk cannot be read or written",
-            Halt::Watchdog => "its watchdog has paused it",
-            Halt::Crashed => "it has crashed",
+            HaltReason::NoSpace => "no space is left for its disks",
+            HaltReason::DiskError => "a disk cannot be read or written",
+            HaltReason::Watchdog => "its watchdog has paused it",
+            HaltReason::Crashed => "it has crashed",
         })
     }
 }
@@ -80,7 +81,7 @@ impl Observation {
     /// A message for users if the hypervisor paused the guest on its own.
     #[must_use]
     pub fn halt_message(&self) -> Option<String> {
-        self.halted.map(|halt| format!("the guest is paused: {halt}"))
+        self.halt_reason.map(|halt| format!("the guest is paused: {halt}"))
     }
 }
 
@@ -112,7 +113,7 @@ pub struct Usage {
 
 /// A domain that the cluster did not create.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Foreign {
+pub struct ForeignVm {
     /// Its name on the hypervisor.
     pub name: String,
     /// Its id on the hypervisor.
@@ -120,7 +121,7 @@ pub struct Foreign {
     /// Whether it runs.
     pub running: bool,
     /// The machine type, if it is a provider's machine.
-    pub machine: String,
+    pub machine_type: String,
     /// The other cluster that owns it, if its tags name one.
     pub cluster: Option<ClusterId>,
 }
@@ -136,11 +137,11 @@ pub struct Inventory {
     /// The machine's capacity. CPUs are multiplied by the overcommit ratio.
     pub capacity: Capacity,
     /// The host's current boot. A newer boot proves that the guests of earlier ones have ended.
-    pub boot: BootId,
+    pub boot_id: BootId,
     /// The number of foreign domains.
-    pub foreign: u32,
+    pub foreign_count: u32,
     /// The socket of the guard that the driver asks before a guest runs, if the guard is a separate process.
-    pub guard: Option<PathBuf>,
+    pub guard_socket: Option<PathBuf>,
     /// The owner of the host's disks.
     pub ownership: Ownership,
 }

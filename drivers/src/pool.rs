@@ -26,7 +26,7 @@ pub fn create(directory: &Path) -> Result<PoolId> {
     std::fs::remove_file(&temporary)?;
     match linked {
         Err(error) if error.kind() != ErrorKind::AlreadyExists => Err(error),
-        Ok(()) | Err(_) => identity(directory),
+        Ok(()) | Err(_) => read_id(directory),
     }
 }
 
@@ -34,7 +34,7 @@ pub fn create(directory: &Path) -> Result<PoolId> {
 ///
 /// # Errors
 /// [`ErrorKind::NotFound`] if the directory is not a pool, for example because it is not mounted.
-pub fn identity(directory: &Path) -> Result<PoolId> {
+pub fn read_id(directory: &Path) -> Result<PoolId> {
     let text = std::fs::read_to_string(directory.join(ID_FILE))?;
     let damaged = |_| Error::new(ErrorKind::InvalidData, format!("its file {ID_FILE} is damaged"));
     text.trim().parse().map_err(damaged)
@@ -42,17 +42,17 @@ pub fn identity(directory: &Path) -> Result<PoolId> {
 
 /// The directory in a pool for one copy of a VM's disks.
 #[must_use]
-pub fn directory_of(pool: &Path, vm: VmId, copy: u64) -> PathBuf {
-    pool.join("vms").join(numbered(&vm.to_string(), copy))
+pub fn vm_directory(pool: &Path, vm: VmId, copy: u64) -> PathBuf {
+    pool.join("vms").join(with_copy_number(&vm.to_string(), copy))
 }
 
 /// The directory for one copy of a volume, in a pool or in a host's directory.
 #[must_use]
-pub fn directory_of_volume(root: &Path, volume: VolumeId, copy: u64) -> PathBuf {
-    root.join("volumes").join(numbered(&volume.to_string(), copy))
+pub fn volume_directory(root: &Path, volume: VolumeId, copy: u64) -> PathBuf {
+    root.join("volumes").join(with_copy_number(&volume.to_string(), copy))
 }
 
-fn numbered(name: &str, copy: u64) -> String {
+fn with_copy_number(name: &str, copy: u64) -> String {
     match copy {
         0 => name.to_owned(),
         copy => format!("{name}.{copy}"),
@@ -66,12 +66,12 @@ mod tests {
     #[test]
     fn pool_id_is_created_once_and_read_back() {
         let directory = tempfile::tempdir().unwrap();
-        assert_eq!(identity(directory.path()).unwrap_err().kind(), ErrorKind::NotFound);
+        assert_eq!(read_id(directory.path()).unwrap_err().kind(), ErrorKind::NotFound);
         let id = create(directory.path()).unwrap();
         assert_eq!(create(directory.path()).unwrap(), id);
-        assert_eq!(identity(directory.path()).unwrap(), id);
+        assert_eq!(read_id(directory.path()).unwrap(), id);
         assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), 1);
         std::fs::write(directory.path().join(ID_FILE), "?").unwrap();
-        assert_eq!(identity(directory.path()).unwrap_err().kind(), ErrorKind::InvalidData);
+        assert_eq!(read_id(directory.path()).unwrap_err().kind(), ErrorKind::InvalidData);
     }
 }

@@ -14,10 +14,10 @@ use std::sync::Arc;
 
 use domain::{
     Fence, codec,
-    disk::{AttachedVolume, Disks, Layer},
+    disk::{AttachedVolume, DesiredDisks, Layer},
     id::{Digest, VmId},
     image::Image,
-    instance::{Ended, MigrationEndpoint, Observed},
+    instance::{EndReason, MigrationEndpoint, ObservedState},
     label::Labels,
     name::Name,
     operation::CopyPolicy,
@@ -26,18 +26,18 @@ use domain::{
 use proto::driver as pb;
 use tonic::Status;
 
-use crate::{DriverError, ErrorKind, Halt, LaunchSpec, Observation, OutgoingMigration};
+use crate::{DriverError, ErrorKind, HaltReason, LaunchSpec, Observation, OutgoingMigration};
 
 /// The version of the driver protocol. Node and driver must have the same one.
 pub const PROTOCOL: u32 = 5;
 
 /// The gRPC metadata key that carries the `ErrorKind` of a failure.
-const KIND: &str = "novacron-kind";
+const ERROR_KIND_KEY: &str = "novacron-kind";
 
 fn status(error: &DriverError) -> Status {
     let mut status = Status::unknown(error.message.clone());
     let kind = tonic::metadata::MetadataValue::from_static(error.kind.as_str());
-    status.metadata_mut().insert(KIND, kind);
+    status.metadata_mut().insert(ERROR_KIND_KEY, kind);
     status
 }
 
@@ -47,7 +47,7 @@ fn from_status(status: &Status) -> DriverError {
         let message = "the host's driver does not support this; if it is an older version, restart the node to replace it";
         return protocol_error(message);
     }
-    let kind = status.metadata().get(KIND).and_then(|kind| kind.to_str().ok());
+    let kind = status.metadata().get(ERROR_KIND_KEY).and_then(|kind| kind.to_str().ok());
     DriverError::new(parse_kind(kind.unwrap_or_default()), status.message())
 }
 
@@ -60,54 +60,54 @@ fn protocol_error(what: impl std::fmt::Display) -> DriverError {
     DriverError::new(ErrorKind::Protocol, what.to_string())
 }
 
-const fn observed_name(observed: Observed) -> &'static str {
+const fn observed_name(observed: ObservedState) -> &'static str {
     match observed {
-        Observed::Absent => "absent",
-        Observed::Ready => "ready",
-        Observed::Running => "running",
-        Observed::Paused => "paused",
-        Observed::Stopped(Ended::Shutdown) => "shutdown",
-        Observed::Stopped(Ended::Killed) => "killed",
-        Observed::Stopped(Ended::Crashed) => "crashed",
-        Observed::Stopped(Ended::Migrated) => "migrated",
-        Observed::Incoming => "incoming",
-        Observed::Arrived => "arrived",
+        ObservedState::Absent => "absent",
+        ObservedState::Ready => "ready",
+        ObservedState::Running => "running",
+        ObservedState::Paused => "paused",
+        ObservedState::Stopped(EndReason::Shutdown) => "shutdown",
+        ObservedState::Stopped(EndReason::Killed) => "killed",
+        ObservedState::Stopped(EndReason::Crashed) => "crashed",
+        ObservedState::Stopped(EndReason::Migrated) => "migrated",
+        ObservedState::Incoming => "incoming",
+        ObservedState::Arrived => "arrived",
     }
 }
 
-fn parse_observed(name: &str) -> Option<Observed> {
+fn parse_observed(name: &str) -> Option<ObservedState> {
     let all = [
-        Observed::Absent,
-        Observed::Ready,
-        Observed::Running,
-        Observed::Paused,
-        Observed::Stopped(Ended::Shutdown),
-        Observed::Stopped(Ended::Killed),
-        Observed::Stopped(Ended::Crashed),
-        Observed::Stopped(Ended::Migrated),
-        Observed::Incoming,
-        Observed::Arrived,
+        ObservedState::Absent,
+        ObservedState::Ready,
+        ObservedState::Running,
+        ObservedState::Paused,
+        ObservedState::Stopped(EndReason::Shutdown),
+        ObservedState::Stopped(EndReason::Killed),
+        ObservedState::Stopped(EndReason::Crashed),
+        ObservedState::Stopped(EndReason::Migrated),
+        ObservedState::Incoming,
+        ObservedState::Arrived,
     ];
     all.into_iter().find(|observed| observed_name(*observed) == name)
 }
 
-fn vm(text: &str) -> Result<VmId, DriverError> {
+fn parse_vm(text: &str) -> Result<VmId, DriverError> {
     text.parse().map_err(protocol_error)
 }
 
-fn write_earlier(volume: &AttachedVolume) -> Option<(String, pb::Layers)> {
-    let numbers: Vec<_> = volume.earlier.iter().map(|layer| layer.as_u64()).collect();
+fn write_earlier_layers(volume: &AttachedVolume) -> Option<(String, pb::Layers)> {
+    let numbers: Vec<_> = volume.earlier_layers.iter().map(|layer| layer.as_u64()).collect();
     (!numbers.is_empty()).then(|| (volume.volume.to_string(), pb::Layers { numbers }))
 }
 
-fn read_disks(order: &pb::Order) -> Result<Disks, DriverError> {
+fn read_disks(order: &pb::Order) -> Result<DesiredDisks, DriverError> {
     if order.disks.is_empty() {
-        return Ok(Disks::default());
+        return Ok(DesiredDisks::default());
     }
-    let mut disks: Disks = codec::decode(&order.disks).map_err(protocol_error)?;
+    let mut disks: DesiredDisks = codec::decode(&order.disks).map_err(protocol_error)?;
     for volume in &mut disks.volumes {
         if let Some(layers) = order.earlier_layers.get(&volume.volume.to_string()) {
-            volume.earlier = layers.numbers.iter().copied().map(Layer::from_u64).collect();
+            volume.earlier_layers = layers.numbers.iter().copied().map(Layer::from_u64).collect();
         }
     }
     Ok(disks)
@@ -115,72 +115,76 @@ fn read_disks(order: &pb::Order) -> Result<Disks, DriverError> {
 
 /// Encodes a `LaunchSpec`, which the protocol calls `Order`. Clears the fields that no driver needs, because an older
 /// driver rejects unknown fields.
-fn write_order(order: &LaunchSpec) -> pb::Order {
+fn write_launch(launch: &LaunchSpec) -> pb::Order {
     let spec = VmSpec {
         labels: Labels::new(),
         placement: PlacementRules::default(),
         rent: None,
-        ..VmSpec::clone(&order.spec)
+        ..VmSpec::clone(&launch.spec)
     };
-    let image = Image { disk_mib: 0, project: None, ..Image::clone(&order.image) };
+    let image = Image { disk_mib: 0, project: None, ..Image::clone(&launch.image) };
     pb::Order {
-        vm: order.vm.to_string(),
-        fence: order.fence.as_u64(),
-        project: order.project.to_string(),
-        name: order.name.to_string(),
+        vm: launch.vm.to_string(),
+        fence: launch.fence.as_u64(),
+        project: launch.project.to_string(),
+        name: launch.name.to_string(),
         spec: codec::encode(&spec).into(),
-        generation: order.generation,
-        reboots: order.reboots,
-        pool: order.pool.map(|pool| pool.to_string()).unwrap_or_default(),
-        disks_made: order.disks_created,
-        disks: if order.disks == Disks::default() {
+        generation: launch.generation,
+        reboots: launch.reboots,
+        pool: launch.pool.map(|pool| pool.to_string()).unwrap_or_default(),
+        disks_made: launch.disks_created,
+        disks: if launch.disks == DesiredDisks::default() {
             Vec::new().into()
         } else {
-            codec::encode(&order.disks).into()
+            codec::encode(&launch.disks).into()
         },
-        earlier_layers: order.disks.volumes.iter().filter_map(write_earlier).collect(),
-        lease: order.lease.as_u64(),
-        macs: order.macs.iter().map(ToString::to_string).collect(),
-        seeded: order.seeded,
-        isolated: order.isolated,
+        earlier_layers: launch.disks.volumes.iter().filter_map(write_earlier_layers).collect(),
+        lease: launch.lease_fence.as_u64(),
+        macs: launch.macs.iter().map(ToString::to_string).collect(),
+        seeded: launch.always_seed,
+        isolated: launch.isolated,
         image: codec::encode(&image).into(),
-        files: order.files.iter().map(|(file, path)| (file.to_string(), path_text(path))).collect(),
-        machine: Some(machine::write_machine(order)),
+        files: launch
+            .image_paths
+            .iter()
+            .map(|(file, path)| (file.to_string(), path_text(path)))
+            .collect(),
+        machine: Some(machine::write_machine(launch)),
     }
 }
 
-fn write_departure(departure: &OutgoingMigration) -> pb::Departure {
+fn write_outgoing(outgoing: &OutgoingMigration) -> pb::Departure {
     pb::Departure {
-        vm: departure.vm.to_string(),
-        fence: departure.fence.as_u64(),
-        address: departure.landing.address.clone(),
-        definition: departure.landing.definition.clone(),
-        bandwidth_mib_s: departure.policy.bandwidth_mib_s,
-        downtime_ms: departure.policy.downtime_ms,
-        auto_converge: departure.policy.auto_converge,
-        rounds_max: departure.policy.rounds_max,
-        connections: departure.policy.connections.into(),
-        stalled_downtime_ms: departure.policy.stalled_downtime_ms,
-        at_rest: departure.offline,
-        pooled: departure.pooled,
+        vm: outgoing.vm.to_string(),
+        fence: outgoing.fence.as_u64(),
+        address: outgoing.target.address.clone(),
+        definition: outgoing.target.definition.clone(),
+        bandwidth_mib_s: outgoing.policy.bandwidth_mib_s,
+        downtime_ms: outgoing.policy.downtime_ms,
+        auto_converge: outgoing.policy.auto_converge,
+        rounds_max: outgoing.policy.rounds_max,
+        connections: outgoing.policy.connections.into(),
+        stalled_downtime_ms: outgoing.policy.stalled_downtime_ms,
+        at_rest: outgoing.offline,
+        pooled: outgoing.pooled,
     }
 }
 
-fn read_departure(departure: pb::Departure) -> Result<OutgoingMigration, DriverError> {
+fn read_outgoing(outgoing: pb::Departure) -> Result<OutgoingMigration, DriverError> {
     Ok(OutgoingMigration {
-        vm: vm(&departure.vm)?,
-        fence: Fence::from_u64(departure.fence),
-        landing: MigrationEndpoint { address: departure.address, definition: departure.definition },
+        vm: parse_vm(&outgoing.vm)?,
+        fence: Fence::from_u64(outgoing.fence),
+        target: MigrationEndpoint { address: outgoing.address, definition: outgoing.definition },
         policy: CopyPolicy {
-            bandwidth_mib_s: departure.bandwidth_mib_s,
-            downtime_ms: departure.downtime_ms,
-            auto_converge: departure.auto_converge,
-            connections: u8::try_from(departure.connections).unwrap_or(u8::MAX),
-            rounds_max: departure.rounds_max,
-            stalled_downtime_ms: departure.stalled_downtime_ms,
+            bandwidth_mib_s: outgoing.bandwidth_mib_s,
+            downtime_ms: outgoing.downtime_ms,
+            auto_converge: outgoing.auto_converge,
+            connections: u8::try_from(outgoing.connections).unwrap_or(u8::MAX),
+            rounds_max: outgoing.rounds_max,
+            stalled_downtime_ms: outgoing.stalled_downtime_ms,
         },
-        offline: departure.at_rest,
-        pooled: departure.pooled,
+        offline: outgoing.at_rest,
+        pooled: outgoing.pooled,
     })
 }
 
@@ -188,7 +192,7 @@ fn path_text(path: &std::path::Path) -> String {
     path.to_string_lossy().into_owned()
 }
 
-fn read_order(order: &pb::Order) -> Result<LaunchSpec, DriverError> {
+fn read_launch(order: &pb::Order) -> Result<LaunchSpec, DriverError> {
     let name = |text: &str| Name::new(text).map_err(protocol_error);
     let file = |(sha256, path): (&String, &String)| {
         let digest =
@@ -196,9 +200,9 @@ fn read_order(order: &pb::Order) -> Result<LaunchSpec, DriverError> {
         Ok((digest, path.into()))
     };
     Ok(LaunchSpec {
-        vm: vm(&order.vm)?,
+        vm: parse_vm(&order.vm)?,
         fence: Fence::from_u64(order.fence),
-        lease: Fence::from_u64(order.lease),
+        lease_fence: Fence::from_u64(order.lease),
         project: name(&order.project)?,
         isolated: order.isolated,
         name: name(&order.name)?,
@@ -217,9 +221,9 @@ fn read_order(order: &pb::Order) -> Result<LaunchSpec, DriverError> {
             .iter()
             .map(|mac| mac.parse().map_err(protocol_error))
             .collect::<Result<_, _>>()?,
-        seeded: order.seeded,
+        always_seed: order.seeded,
         image: std::sync::Arc::new(codec::decode(&order.image).map_err(protocol_error)?),
-        files: order.files.iter().map(file).collect::<Result<_, DriverError>>()?,
+        image_paths: order.files.iter().map(file).collect::<Result<_, DriverError>>()?,
     })
 }
 
@@ -231,9 +235,9 @@ fn write_observation(observation: &Observation) -> pb::Observation {
         generation: observation.generation,
         reboots: observation.reboots,
         starts: observation.starts,
-        changes: observation.changes,
-        frozen: observation.frozen.as_u64(),
-        halted: observation.halted.map(Halt::as_str).unwrap_or_default().to_owned(),
+        changes: observation.applied_changes,
+        frozen: observation.frozen_layer.as_u64(),
+        halted: observation.halt_reason.map(HaltReason::as_str).unwrap_or_default().to_owned(),
     }
 }
 
@@ -241,16 +245,16 @@ fn read_observation(observation: &pb::Observation) -> Result<Observation, Driver
     let observed = parse_observed(&observation.body)
         .ok_or_else(|| protocol_error(format!("body {:?}", observation.body)))?;
     Ok(Observation {
-        vm: vm(&observation.vm)?,
+        vm: parse_vm(&observation.vm)?,
         fence: Fence::from_u64(observation.fence),
         observed,
         generation: observation.generation,
         reboots: observation.reboots,
         starts: observation.starts,
-        changes: observation.changes,
-        frozen: Layer::from_u64(observation.frozen),
+        applied_changes: observation.changes,
+        frozen_layer: Layer::from_u64(observation.frozen),
         // An unknown reason from a newer driver is dropped; the guest is still reported as paused.
-        halted: Halt::ALL.into_iter().find(|halt| halt.as_str() == observation.halted),
+        halt_reason: HaltReason::ALL.into_iter().find(|halt| halt.as_str() == observation.halted),
     })
 }
 
@@ -269,7 +273,7 @@ mod tests {
         let order = |spec: &VmSpec, disk_mib| LaunchSpec {
             vm: TypedUuid::from_untyped_uuid(uuid::Uuid::nil()),
             fence: Revision::new(1, 2),
-            lease: Revision::new(1, 2),
+            lease_fence: Revision::new(1, 2),
             project: name.clone(),
             isolated: false,
             name: name.clone(),
@@ -289,13 +293,13 @@ mod tests {
             pool: None,
             rental: None,
             disks_created: false,
-            disks: Disks::default(),
+            disks: DesiredDisks::default(),
             macs: Vec::new(),
-            seeded: false,
-            files: Default::default(),
+            always_seed: false,
+            image_paths: Default::default(),
         };
         // Older drivers skip unknown protobuf fields.
-        let write = |order: &LaunchSpec| pb::Order { machine: None, ..write_order(order) };
+        let write = |order: &LaunchSpec| pb::Order { machine: None, ..write_launch(order) };
         let plain = write(&order(&spec, 0));
         let key = LabelKey::new("app.kubernetes.io/name").unwrap();
         spec.labels.insert(key.clone(), "web".to_owned());

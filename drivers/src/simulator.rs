@@ -15,7 +15,7 @@ mod storage;
 mod world;
 
 pub use faults::{Call, Faults};
-pub use link::{Links, Wire, receive_guest};
+pub use link::{ByteStream, PeerConnector, receive_guest};
 pub use record::{Execution, Record, StateDirectories, lose_power, records};
 
 use std::{
@@ -30,7 +30,7 @@ use domain::{
     Fence,
     host::Capacity,
     id::{BootId, PoolId, VmId},
-    instance::{Ended, Observed},
+    instance::{EndReason, ObservedState},
     name::Name,
 };
 use newtype_uuid::GenericUuid;
@@ -38,7 +38,7 @@ use tokio::net::TcpListener;
 
 use crate::{DriverError, ErrorKind};
 use guard::GuardLease;
-use migration::Shared;
+use migration::SharedHost;
 use random::Random;
 use record::{LoadedState, Records};
 use world::{Domain, HostState};
@@ -55,7 +55,7 @@ pub struct Options {
     /// Most time a call takes, milliseconds.
     pub latency_ms_max: u64,
     /// Duration of a migration, milliseconds.
-    pub copy_ms: u64,
+    pub migration_ms: u64,
     /// The host's pools, by name. Disks in them behave like local ones.
     pub pools: BTreeMap<Name, PoolId>,
     /// Calls that fail, out of a thousand; the kind of failure is random too.
@@ -63,14 +63,14 @@ pub struct Options {
     /// Calls that take seconds, out of a thousand.
     pub slow_per_mille: u64,
     /// The address at which other hosts' drivers reach this one. `None` for hosts that are reached within this process
-    /// or through `links`.
+    /// or through `connector`.
     pub address: Option<String>,
     /// Connects to hosts in other processes that have no address.
-    pub links: Option<Arc<dyn Links>>,
+    pub connector: Option<Arc<dyn PeerConnector>>,
     /// The socket of an external guard process, which the driver reports in its inventory.
-    pub guard: Option<PathBuf>,
+    pub guard_socket: Option<PathBuf>,
     /// Whether a foreign guest runs on the host.
-    pub foreign: bool,
+    pub has_foreign_guest: bool,
 }
 
 /// Latency range of a slow call, milliseconds.
@@ -83,14 +83,14 @@ impl Default for Options {
             capacity: Capacity { cpu_millicores: 256_000, memory_mib: 1 << 20, disk_mib: 1 << 30 },
             latency_ms_min: 1,
             latency_ms_max: 5,
-            copy_ms: 100,
+            migration_ms: 100,
             pools: BTreeMap::new(),
             failures_per_mille: 0,
             slow_per_mille: 0,
             address: None,
-            links: None,
-            guard: None,
-            foreign: false,
+            connector: None,
+            guard_socket: None,
+            has_foreign_guest: false,
         }
     }
 }
@@ -99,17 +99,17 @@ impl Default for Options {
 pub struct Simulator {
     options: Options,
     boot: BootId,
-    shared: Arc<Shared>,
+    shared: Arc<SharedHost>,
     faults: Mutex<Faults>,
     random: Mutex<Random>,
-    booted: Instant,
+    booted_at: Instant,
 }
 
 impl Simulator {
     /// A host that has just booted.
     #[must_use]
     pub fn new(options: Options, boot: BootId) -> Simulator {
-        Simulator::with(options, boot, HostState::default())
+        Simulator::from_state(options, boot, HostState::default())
     }
 
     /// Opens a host from its records.
@@ -121,24 +121,27 @@ impl Simulator {
         boot: BootId,
         directories: StateDirectories,
     ) -> io::Result<Simulator> {
-        let LoadedState { records, domains, fences, held, orphans } = Records::open(directories)?;
+        let LoadedState { records, domains, fences, guard_lease, orphans } =
+            Records::open(directories)?;
         let records = Some(records);
         // An external guard admits no guest before it has received a lease.
-        let held = held.or_else(|| options.guard.as_ref().map(|_| GuardLease::default()));
-        let mut world =
-            HostState { domains, fences, held, orphans, records, ..HostState::default() };
-        world.expire();
-        Ok(Simulator::with(options, boot, world))
+        let guard_lease =
+            guard_lease.or_else(|| options.guard_socket.as_ref().map(|_| GuardLease::default()));
+        let mut state =
+            HostState { domains, fences, guard_lease, orphans, records, ..HostState::default() };
+        state.enforce_deadline();
+        Ok(Simulator::from_state(options, boot, state))
     }
 
-    fn with(options: Options, boot: BootId, world: HostState) -> Simulator {
+    fn from_state(options: Options, boot: BootId, state: HostState) -> Simulator {
         // The foreign guest's id differs for each boot.
-        let foreign = options.foreign.then(|| VmId::from_untyped_uuid(boot.into_untyped_uuid()));
-        let world = HostState { foreign, ..world };
+        let foreign_vm =
+            options.has_foreign_guest.then(|| VmId::from_untyped_uuid(boot.into_untyped_uuid()));
+        let state = HostState { foreign_vm, ..state };
         let random = Mutex::new(Random::new(options.seed));
-        let booted = Instant::now();
-        let shared = Shared::new(options.address.clone(), boot, world);
-        Simulator { options, boot, shared, faults: Mutex::default(), random, booted }
+        let booted_at = Instant::now();
+        let shared = SharedHost::new(options.address.clone(), boot, state);
+        Simulator { options, boot, shared, faults: Mutex::default(), random, booted_at }
     }
 
     /// Receives guests from the drivers of other hosts, until the process ends.
@@ -154,17 +157,17 @@ impl Simulator {
 
     /// Ends the guests if the guard's deadline has passed, as a real guard does on its own.
     pub fn check_deadline(&self) {
-        lock(&self.shared.world).expire();
+        lock(&self.shared.state).enforce_deadline();
     }
 
     /// Checks that a guest may begin to run under this lease.
     ///
     /// # Errors
     /// If the host's guard refuses.
-    pub fn admits(&self, lease: Fence) -> Result<(), DriverError> {
-        let mut world = lock(&self.shared.world);
-        world.expire();
-        world.admit(lease)
+    pub fn check_guard_allows(&self, lease: Fence) -> Result<(), DriverError> {
+        let mut state = lock(&self.shared.state);
+        state.enforce_deadline();
+        state.check_guard_allows(lease)
     }
 
     /// The failures that are planned; see [`Faults`].
@@ -173,31 +176,31 @@ impl Simulator {
     }
 
     /// Changes a guest's state without a call, as a crash or a shutdown from inside does.
-    pub fn force_state(&self, vm: VmId, observed: Observed) {
+    pub fn force_state(&self, vm: VmId, observed: ObservedState) {
         {
-            let mut world = lock(&self.shared.world);
-            if let Some(domain) = world.domains.get_mut(&vm) {
+            let mut state = lock(&self.shared.state);
+            if let Some(domain) = state.domains.get_mut(&vm) {
                 domain.state = observed;
             }
-            world.persist(vm, None);
+            state.persist(vm, None);
         }
         let _ = self.shared.changes.send(vm);
     }
 
     /// Crashes all running guests and returns their number.
     pub fn crash_all(&self) -> usize {
-        let mut world = lock(&self.shared.world);
-        world.expire();
-        let runs = |domain: &&Domain| domain.executes();
-        let crashed = world.domains.iter().filter(|(_, domain)| runs(domain)).map(|(vm, _)| *vm);
+        let mut state = lock(&self.shared.state);
+        state.enforce_deadline();
+        let runs = |domain: &&Domain| domain.is_executing();
+        let crashed = state.domains.iter().filter(|(_, domain)| runs(domain)).map(|(vm, _)| *vm);
         let crashed: Vec<VmId> = crashed.collect();
         for vm in &crashed {
-            if let Some(domain) = world.domains.get_mut(vm) {
-                domain.state = Observed::Stopped(Ended::Crashed);
+            if let Some(domain) = state.domains.get_mut(vm) {
+                domain.state = ObservedState::Stopped(EndReason::Crashed);
             }
-            world.persist(*vm, None);
+            state.persist(*vm, None);
         }
-        drop(world);
+        drop(state);
         crashed.iter().for_each(|vm| drop(self.shared.changes.send(*vm)));
         crashed.len()
     }
@@ -205,9 +208,9 @@ impl Simulator {
     /// Removes a domain without a call, as an admin with a shell on the host could.
     pub fn remove_domain(&self, vm: VmId) {
         {
-            let mut world = lock(&self.shared.world);
-            world.domains.remove(&vm);
-            world.persist(vm, None);
+            let mut state = lock(&self.shared.state);
+            state.domains.remove(&vm);
+            state.persist(vm, None);
         }
         let _ = self.shared.changes.send(vm);
     }
@@ -231,12 +234,12 @@ impl Simulator {
             {
                 return Err(DriverError::new(kind, format!("injected into {call:?}")));
             }
-            let mut world = lock(&shared.world);
+            let mut state = lock(&shared.state);
             // Claim before checking the deadline: writing the fence to disk may be slow.
-            world.claim(vm, fence)?;
-            world.expire();
-            let result = effect(&mut world);
-            world.persist(vm, Some(fence));
+            state.claim(vm, fence)?;
+            state.enforce_deadline();
+            let result = effect(&mut state);
+            state.persist(vm, Some(fence));
             match fault {
                 Some(kind) => {
                     Err(DriverError::new(kind, format!("the response to {call:?} was lost")))
@@ -277,6 +280,6 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-fn conflict(observed: Observed, verb: &str) -> DriverError {
+fn conflict(observed: ObservedState, verb: &str) -> DriverError {
     DriverError::new(ErrorKind::Conflict, format!("cannot {verb} an instance that is {observed:?}"))
 }

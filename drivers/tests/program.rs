@@ -34,21 +34,21 @@ fn env_or_default((name, example): (&str, &str)) -> String {
     std::env::var(name).unwrap_or_else(|_| example.to_owned())
 }
 
-struct Program {
+struct ExternalDriver {
     state: TempDir,
     process: Mutex<Child>,
     driver: RemoteDriver,
-    next: AtomicU64,
+    next_vm: AtomicU64,
 }
 
-impl Program {
+impl ExternalDriver {
     /// `None` if the driver cannot be installed.
-    fn start() -> Option<Program> {
+    fn start() -> Option<ExternalDriver> {
         let state = tempfile::tempdir().unwrap();
-        let process = Mutex::new(run(&state)?);
+        let process = Mutex::new(spawn_driver(&state)?);
         // Connect only once the driver listens, so that no change event is missed.
         let driver = RemoteDriver::new(&socket(&state));
-        Some(Program { state, process, driver, next: AtomicU64::new(1) })
+        Some(ExternalDriver { state, process, driver, next_vm: AtomicU64::new(1) })
     }
 
     fn shell(&self, command: (&str, &str), vm: VmId) {
@@ -66,7 +66,7 @@ fn socket(state: &TempDir) -> PathBuf {
 }
 
 /// Starts the driver as a node does, and waits until it listens.
-fn run(state: &TempDir) -> Option<Child> {
+fn spawn_driver(state: &TempDir) -> Option<Child> {
     let mut driver = Command::new(env_or_default(("DRIVER", EXAMPLE)));
     driver.arg("--socket").arg(socket(state)).arg("--state").arg(state.path());
     let mut driver = driver.args(["--uri", "qemu:///system"]).stdin(Stdio::null()).spawn().unwrap();
@@ -86,7 +86,7 @@ fn run(state: &TempDir) -> Option<Child> {
     Some(driver)
 }
 
-impl Drop for Program {
+impl Drop for ExternalDriver {
     fn drop(&mut self) {
         let process = self.process.get_mut().unwrap();
         let _ = process.kill();
@@ -95,13 +95,13 @@ impl Drop for Program {
 }
 
 #[async_trait]
-impl conformance::Fixture for Program {
+impl conformance::Fixture for ExternalDriver {
     fn driver(&self) -> &dyn Driver {
         &self.driver
     }
 
     fn launch_spec(&self, fence: Fence) -> LaunchSpec {
-        conformance::launch_spec(self.next.fetch_add(1, Ordering::Relaxed), fence)
+        conformance::launch_spec(self.next_vm.fetch_add(1, Ordering::Relaxed), fence)
     }
 
     async fn crash(&self, vm: VmId) {
@@ -120,13 +120,13 @@ impl conformance::Fixture for Program {
         let mut process = self.process.lock().unwrap();
         process.kill().unwrap();
         process.wait().unwrap();
-        *process = run(&self.state).unwrap();
+        *process = spawn_driver(&self.state).unwrap();
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_driver_in_another_language_conforms() {
-    let Some(program) = Program::start() else {
+    let Some(program) = ExternalDriver::start() else {
         println!("SKIPPED: the driver in Python: it cannot be installed, see above");
         return;
     };

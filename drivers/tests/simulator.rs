@@ -17,20 +17,20 @@ use domain::{
     Fence, Revision,
     host::Capability,
     id::{BootId, VmId},
-    instance::{Ended, Observed},
+    instance::{EndReason, ObservedState},
     operation::CopyPolicy,
     vm::Failover,
 };
 use guard::{Renewal, deadline, since_boot};
 use newtype_uuid::{GenericUuid, TypedUuid, TypedUuidKind};
 use novacron_drivers::{
-    Driver, ErrorKind, Guard as _, Halt, InstrumentedDriver, LaunchSpec, Migration as _,
+    Driver, ErrorKind, Guard as _, HaltReason, InstrumentedDriver, LaunchSpec, Migration as _,
     OutgoingMigration,
     conformance::{self, launch_spec},
     protocol::{self, RemoteDriver},
     simulator::{
-        Call, Execution, Links, Options, Simulator, StateDirectories, Wire, lose_power,
-        receive_guest, records,
+        ByteStream, Call, Execution, Options, PeerConnector, Simulator, StateDirectories,
+        lose_power, receive_guest, records,
     },
 };
 use tokio::net::TcpListener;
@@ -40,21 +40,21 @@ fn id<K: TypedUuidKind>(n: u64) -> TypedUuid<K> {
     TypedUuid::from_untyped_uuid(Uuid::from_u128(u128::from(n)))
 }
 
-struct Simulated {
+struct SimulatorFixture {
     driver: Simulator,
-    next: AtomicU64,
+    next_vm: AtomicU64,
 }
 
 #[async_trait]
-impl conformance::Fixture for Simulated {
+impl conformance::Fixture for SimulatorFixture {
     fn driver(&self) -> &dyn Driver {
         &self.driver
     }
     fn launch_spec(&self, fence: Fence) -> LaunchSpec {
-        launch_spec(self.next.fetch_add(1, Ordering::Relaxed), fence)
+        launch_spec(self.next_vm.fetch_add(1, Ordering::Relaxed), fence)
     }
     async fn crash(&self, vm: VmId) {
-        self.driver.force_state(vm, Observed::Stopped(Ended::Crashed));
+        self.driver.force_state(vm, ObservedState::Stopped(EndReason::Crashed));
     }
     async fn hide_disks(&self, vm: VmId, hidden: bool) {
         self.driver.hide_disks(vm, hidden);
@@ -72,31 +72,33 @@ fn simulator(options: Options) -> Simulator {
 #[tokio::test]
 async fn conforms() {
     let driver = simulator(Options::default());
-    conformance::run(&Simulated { driver, next: AtomicU64::new(1) }).await.unwrap();
+    conformance::run(&SimulatorFixture { driver, next_vm: AtomicU64::new(1) }).await.unwrap();
 }
 
 #[tokio::test]
 async fn migration_suite_passes_in_process() {
     let fixture = || {
         let driver = simulator(Options::default());
-        Simulated { driver, next: AtomicU64::new(1) }
+        SimulatorFixture { driver, next_vm: AtomicU64::new(1) }
     };
     conformance::run_migration(&fixture(), &fixture()).await.unwrap();
 }
 
 /// A host that stores its instances in files and receives guests over TCP.
 async fn persistent_host(directory: &Path) -> Simulator {
-    let places = StateDirectories { volatile: directory.join("v"), durable: directory.join("d") };
+    let directories =
+        StateDirectories { volatile: directory.join("v"), durable: directory.join("d") };
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = Some(listener.local_addr().unwrap().to_string());
-    let driver = Simulator::open(Options { address, ..Options::default() }, id(1), places).unwrap();
+    let driver =
+        Simulator::open(Options { address, ..Options::default() }, id(1), directories).unwrap();
     tokio::spawn(driver.receive_guests(listener));
     driver
 }
 
 /// A VM's executions (whether each has ended, and its fence), and the fences that the host saw.
-fn recorded(directory: &Path, order: &LaunchSpec) -> (Vec<(bool, Option<u64>)>, Vec<u64>) {
-    let record = records(&directory.join("v")).unwrap().remove(&order.vm).unwrap();
+fn recorded(directory: &Path, launch: &LaunchSpec) -> (Vec<(bool, Option<u64>)>, Vec<u64>) {
+    let record = records(&directory.join("v")).unwrap().remove(&launch.vm).unwrap();
     let summary = |it: &Execution| (it.ended_ns.is_some(), it.fence);
     (record.executions.iter().map(summary).collect(), record.fences)
 }
@@ -105,45 +107,45 @@ fn recorded(directory: &Path, order: &LaunchSpec) -> (Vec<(bool, Option<u64>)>, 
 #[tokio::test]
 async fn instances_survive_a_restart_and_fences_a_power_loss() {
     let directory = tempfile::tempdir().unwrap();
-    let order = launch_spec(1, Fence::from_u64(5));
+    let launch = launch_spec(1, Fence::from_u64(5));
     let driver = persistent_host(directory.path()).await;
-    driver.prepare(&order).await.unwrap();
-    driver.start(&order).await.unwrap();
-    assert_eq!(recorded(directory.path(), &order), (vec![(false, Some(5))], vec![5]));
+    driver.prepare(&launch).await.unwrap();
+    driver.start(&launch).await.unwrap();
+    assert_eq!(recorded(directory.path(), &launch), (vec![(false, Some(5))], vec![5]));
     drop(driver);
 
     let driver = persistent_host(directory.path()).await;
-    assert_eq!(driver.observe(order.vm).await.unwrap().observed, Observed::Running);
-    driver.kill(order.vm, Fence::from_u64(6)).await.unwrap();
-    driver.start(&LaunchSpec { fence: Fence::from_u64(6), ..order.clone() }).await.unwrap();
+    assert_eq!(driver.observe(launch.vm).await.unwrap().observed, ObservedState::Running);
+    driver.kill(launch.vm, Fence::from_u64(6)).await.unwrap();
+    driver.start(&LaunchSpec { fence: Fence::from_u64(6), ..launch.clone() }).await.unwrap();
     drop(driver);
     lose_power(&directory.path().join("v")).unwrap();
 
     let driver = persistent_host(directory.path()).await;
-    let found = driver.observe(order.vm).await.unwrap();
-    assert_eq!(found.observed, Observed::Stopped(Ended::Crashed));
-    assert_eq!(driver.start(&order).await.unwrap_err().kind, ErrorKind::Fenced);
+    let found = driver.observe(launch.vm).await.unwrap();
+    assert_eq!(found.observed, ObservedState::Stopped(EndReason::Crashed));
+    assert_eq!(driver.start(&launch).await.unwrap_err().kind, ErrorKind::Fenced);
     let ended = vec![(true, Some(5)), (true, Some(6))];
-    assert_eq!(recorded(directory.path(), &order), (ended, vec![5, 6]));
+    assert_eq!(recorded(directory.path(), &launch), (ended, vec![5, 6]));
 }
 
 /// Starts a guest under a short lease. Also returns the guard's deadline.
-async fn guarded(directory: &Path) -> (Simulator, LaunchSpec, Duration) {
-    let mut order = launch_spec(1, Fence::from_u64(5));
-    Arc::make_mut(&mut order.spec).failover = Failover::Rebuild;
-    order.lease = Fence::from_u64(4);
+async fn start_guarded_guest(directory: &Path) -> (Simulator, LaunchSpec, Duration) {
+    let mut launch = launch_spec(1, Fence::from_u64(5));
+    Arc::make_mut(&mut launch.spec).failover = Failover::Rebuild;
+    launch.lease_fence = Fence::from_u64(4);
     let driver = persistent_host(directory).await;
     let ttl = Duration::from_secs(6);
-    let warrant = Renewal { lease: 4, requested_at: since_boot(), ttl };
-    driver.hold(warrant).await.unwrap();
-    driver.prepare(&order).await.unwrap();
-    driver.start(&order).await.unwrap();
-    (driver, order, deadline(warrant.requested_at, ttl))
+    let renewal = Renewal { lease: 4, requested_at: since_boot(), ttl };
+    driver.renew(renewal).await.unwrap();
+    driver.prepare(&launch).await.unwrap();
+    driver.start(&launch).await.unwrap();
+    (driver, launch, deadline(renewal.requested_at, ttl))
 }
 
 /// When the guest's first execution ended.
-fn ended_ns(directory: &Path, order: &LaunchSpec) -> u128 {
-    let record = records(&directory.join("v")).unwrap().remove(&order.vm).unwrap();
+fn ended_ns(directory: &Path, launch: &LaunchSpec) -> u128 {
+    let record = records(&directory.join("v")).unwrap().remove(&launch.vm).unwrap();
     u128::from(record.executions[0].ended_ns.unwrap())
 }
 
@@ -151,34 +153,34 @@ fn ended_ns(directory: &Path, order: &LaunchSpec) -> u128 {
 #[tokio::test]
 async fn guest_ends_at_the_guard_deadline_without_a_driver() {
     let directory = tempfile::tempdir().unwrap();
-    let (driver, order, until) = guarded(directory.path()).await;
+    let (driver, launch, until) = start_guarded_guest(directory.path()).await;
     drop(driver);
     tokio::time::sleep(until.saturating_sub(since_boot()) + Duration::from_millis(50)).await;
-    assert_eq!(ended_ns(directory.path(), &order), until.as_nanos());
+    assert_eq!(ended_ns(directory.path(), &launch), until.as_nanos());
     let driver = persistent_host(directory.path()).await;
-    let found = driver.observe(order.vm).await.unwrap();
-    assert_eq!(found.observed, Observed::Stopped(Ended::Crashed));
-    assert_eq!(ended_ns(directory.path(), &order), until.as_nanos());
+    let found = driver.observe(launch.vm).await.unwrap();
+    assert_eq!(found.observed, ObservedState::Stopped(EndReason::Crashed));
+    assert_eq!(ended_ns(directory.path(), &launch), until.as_nanos());
 }
 
 /// Guests end at the deadline even if a power loss follows before any driver has noticed.
 #[tokio::test]
 async fn guard_deadline_applies_before_a_later_power_loss() {
     let directory = tempfile::tempdir().unwrap();
-    let (driver, order, until) = guarded(directory.path()).await;
+    let (driver, launch, until) = start_guarded_guest(directory.path()).await;
     drop(driver);
     tokio::time::sleep(until.saturating_sub(since_boot()) + Duration::from_millis(50)).await;
     lose_power(&directory.path().join("v")).unwrap();
-    assert_eq!(ended_ns(directory.path(), &order), until.as_nanos());
+    assert_eq!(ended_ns(directory.path(), &launch), until.as_nanos());
 }
 
 /// The migration suite between two hosts that are connected only by TCP.
 #[tokio::test]
 async fn migration_suite_passes_over_tcp() {
     let directories = [tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap()];
-    let fixture = async |directory: &tempfile::TempDir| Simulated {
+    let fixture = async |directory: &tempfile::TempDir| SimulatorFixture {
         driver: persistent_host(directory.path()).await,
-        next: AtomicU64::new(1),
+        next_vm: AtomicU64::new(1),
     };
     let (from, to) = (fixture(&directories[0]).await, fixture(&directories[1]).await);
     conformance::run_migration(&from, &to).await.unwrap();
@@ -186,11 +188,11 @@ async fn migration_suite_passes_over_tcp() {
 
 /// Stands in for the node that connects its simulated hosts to those of other nodes.
 #[derive(Debug, Default)]
-struct Node(AtomicU64);
+struct LoopbackConnector(AtomicU64);
 
 #[async_trait]
-impl Links for Node {
-    async fn connect(&self, boot: BootId) -> io::Result<Option<Box<dyn Wire>>> {
+impl PeerConnector for LoopbackConnector {
+    async fn connect(&self, boot: BootId) -> io::Result<Option<Box<dyn ByteStream>>> {
         if boot != id(1) {
             return Err(io::Error::other("it has restarted or no longer exists"));
         }
@@ -204,10 +206,10 @@ impl Links for Node {
 /// The migration suite between hosts of two nodes. A missing target gives a clear error.
 #[tokio::test]
 async fn migration_suite_passes_between_nodes() {
-    let node = Arc::new(Node::default());
+    let node = Arc::new(LoopbackConnector::default());
     let host = |boot: u64| {
-        let options = Options { links: Some(node.clone()), ..Options::default() };
-        Simulated { driver: Simulator::new(options, id(boot)), next: AtomicU64::new(1) }
+        let options = Options { connector: Some(node.clone()), ..Options::default() };
+        SimulatorFixture { driver: Simulator::new(options, id(boot)), next_vm: AtomicU64::new(1) }
     };
     let (from, to) = (host(1), host(1));
     conformance::run_migration(&from, &to).await.unwrap();
@@ -216,18 +218,24 @@ async fn migration_suite_passes_between_nodes() {
         (1, "the target host no longer exists"),
         (2, "cannot reach the target host: it has restarted"),
     ] {
-        let order = launch_spec(100 + boot, Fence::from_u64(1));
+        let launch = launch_spec(100 + boot, Fence::from_u64(1));
         let dropped = host(boot).driver;
-        let landing = dropped.receive(&order).await.unwrap();
+        let endpoint = dropped.receive(&launch).await.unwrap();
         drop(dropped);
-        from.driver.prepare(&order).await.unwrap();
-        from.driver.start(&order).await.unwrap();
-        let (vm, fence, policy) = (order.vm, order.fence, CopyPolicy::default());
-        let outgoing =
-            OutgoingMigration { vm, fence, landing, policy, offline: false, pooled: false };
+        from.driver.prepare(&launch).await.unwrap();
+        from.driver.start(&launch).await.unwrap();
+        let (vm, fence, policy) = (launch.vm, launch.fence, CopyPolicy::default());
+        let outgoing = OutgoingMigration {
+            vm,
+            fence,
+            target: endpoint,
+            policy,
+            offline: false,
+            pooled: false,
+        };
         let error = from.driver.send(&outgoing).await.unwrap_err();
         assert!(error.message.contains(expected), "{error}");
-        assert_eq!(from.driver.observe(vm).await.unwrap().observed, Observed::Running);
+        assert_eq!(from.driver.observe(vm).await.unwrap().observed, ObservedState::Running);
     }
 }
 
@@ -237,7 +245,7 @@ async fn conforms_over_the_driver_protocol() {
     struct Remote {
         local: Arc<Simulator>,
         remote: InstrumentedDriver,
-        next: AtomicU64,
+        next_vm: AtomicU64,
     }
     #[async_trait]
     impl conformance::Fixture for Remote {
@@ -245,10 +253,10 @@ async fn conforms_over_the_driver_protocol() {
             &self.remote
         }
         fn launch_spec(&self, fence: Fence) -> LaunchSpec {
-            launch_spec(self.next.fetch_add(1, Ordering::Relaxed), fence)
+            launch_spec(self.next_vm.fetch_add(1, Ordering::Relaxed), fence)
         }
         async fn crash(&self, vm: VmId) {
-            self.local.force_state(vm, Observed::Stopped(Ended::Crashed));
+            self.local.force_state(vm, ObservedState::Stopped(EndReason::Crashed));
         }
         async fn hide_disks(&self, vm: VmId, hidden: bool) {
             self.local.hide_disks(vm, hidden);
@@ -273,7 +281,7 @@ async fn conforms_over_the_driver_protocol() {
     assert_eq!(remote.lacks().await.unwrap(), lacks);
     // The stream of changes is opened in the background.
     tokio::time::sleep(Duration::from_millis(700)).await;
-    conformance::run(&Remote { local, remote, next: AtomicU64::new(1) }).await.unwrap();
+    conformance::run(&Remote { local, remote, next_vm: AtomicU64::new(1) }).await.unwrap();
     serving.abort();
 }
 
@@ -283,13 +291,13 @@ async fn every_error_kind_can_be_injected() {
     for kind in ErrorKind::ALL {
         let driver =
             simulator(Options { latency_ms_min: 0, latency_ms_max: 0, ..Options::default() });
-        let order = launch_spec(1, Fence::new(1, 1));
+        let launch = launch_spec(1, Fence::new(1, 1));
         driver.faults().plan(Call::Prepare, kind);
-        assert_eq!(driver.prepare(&order).await.unwrap_err().kind, kind);
+        assert_eq!(driver.prepare(&launch).await.unwrap_err().kind, kind);
         let expected =
-            if kind == ErrorKind::Ambiguous { Observed::Ready } else { Observed::Absent };
-        assert_eq!(driver.observe(order.vm).await.unwrap().observed, expected, "{kind:?}");
-        driver.prepare(&order).await.unwrap();
+            if kind == ErrorKind::Ambiguous { ObservedState::Ready } else { ObservedState::Absent };
+        assert_eq!(driver.observe(launch.vm).await.unwrap().observed, expected, "{kind:?}");
+        driver.prepare(&launch).await.unwrap();
         assert_eq!(driver.faults().remaining(), 0);
     }
 }
@@ -315,16 +323,17 @@ async fn is_deterministic() {
 #[tokio::test]
 async fn halts_guests_while_there_is_no_space() {
     let simulator = simulator(Options::default());
-    let (order, lease) = (launch_spec(1, Revision::new(1, 1)), Fence::ZERO);
-    simulator.prepare(&order).await.unwrap();
-    simulator.start(&order).await.unwrap();
-    for (full, observed, halted) in
-        [(true, Observed::Paused, Some(Halt::NoSpace)), (false, Observed::Running, None)]
-    {
+    let (launch, lease) = (launch_spec(1, Revision::new(1, 1)), Fence::ZERO);
+    simulator.prepare(&launch).await.unwrap();
+    simulator.start(&launch).await.unwrap();
+    for (full, observed, halted) in [
+        (true, ObservedState::Paused, Some(HaltReason::NoSpace)),
+        (false, ObservedState::Running, None),
+    ] {
         simulator.set_disk_full(full);
-        simulator.resume(order.vm, order.fence, lease).await.unwrap();
-        let recorded = simulator.observe(order.vm).await.unwrap();
-        assert_eq!((recorded.observed, recorded.halted), (observed, halted));
+        simulator.resume(launch.vm, launch.fence, lease).await.unwrap();
+        let recorded = simulator.observe(launch.vm).await.unwrap();
+        assert_eq!((recorded.observed, recorded.halt_reason), (observed, halted));
         let disk = simulator.space().await.unwrap().disk.unwrap();
         assert_eq!(disk.free_mib == 0, full, "{disk:?}");
     }

@@ -22,8 +22,10 @@ impl Guests {
 
     /// Sends SIGKILL to the host's guests and returns the killed processes. Spared guests, whose VMs never fail over,
     /// are killed only on request.
-    pub(crate) fn kill(&self, all: bool) -> Vec<KilledProcess> {
-        pids().filter_map(|pid| self.kill_if(pid, |guest| all || !guest.spared)).collect()
+    pub(crate) fn kill(&self, include_spared: bool) -> Vec<KilledProcess> {
+        pids()
+            .filter_map(|pid| self.kill_if(pid, |guest| include_spared || !guest.spared))
+            .collect()
     }
 
     /// Sends SIGKILL to one VM's guest.
@@ -32,23 +34,24 @@ impl Guests {
     }
 
     /// Whether [`Guests::kill`] would kill any guest.
-    pub(crate) fn has_any(&self, all: bool) -> bool {
+    pub(crate) fn has_any(&self, include_spared: bool) -> bool {
         pids().any(|pid| {
-            Guest::of(pid).is_some_and(|guest| (all || !guest.spared) && self.has(pid, &guest))
+            Guest::of(pid)
+                .is_some_and(|guest| (include_spared || !guest.spared) && self.owns(pid, &guest))
         })
     }
 
     /// Whether the guard can find this VM's guest on the host.
     pub(crate) fn has_one(&self, id: &str) -> bool {
         pids()
-            .any(|pid| Guest::of(pid).is_some_and(|guest| guest.id == id && self.has(pid, &guest)))
+            .any(|pid| Guest::of(pid).is_some_and(|guest| guest.id == id && self.owns(pid, &guest)))
     }
 
     /// Kills a process if it is a guest of this host and matches the predicate. It checks again after opening a pidfd,
     /// in case the PID was reused.
     fn kill_if(&self, pid: Pid, predicate: impl Fn(&Guest) -> bool) -> Option<KilledProcess> {
         let is_target =
-            || Guest::of(pid).is_some_and(|guest| predicate(&guest) && self.has(pid, &guest));
+            || Guest::of(pid).is_some_and(|guest| predicate(&guest) && self.owns(pid, &guest));
         if !is_target() {
             return None;
         }
@@ -59,11 +62,11 @@ impl Guests {
 
     /// Whether a guest belongs to this host: it has a file or socket open in its instance directory, at least its
     /// console. The arguments cannot identify the host, because a migrated guest must see the same machine as before.
-    fn has(&self, pid: Pid, guest: &Guest) -> bool {
+    fn owns(&self, pid: Pid, guest: &Guest) -> bool {
         let instance = self.0.join(&guest.id);
         let process = Path::new("/proc").join(pid.to_string());
         let sockets = std::fs::read(process.join("net/unix")).unwrap_or_default();
-        let ours = bound_in(&sockets, &instance);
+        let ours = sockets_bound_in(&sockets, &instance);
         let files = std::fs::read_dir(process.join("fd")).into_iter().flatten().flatten();
         files.filter_map(|file| std::fs::read_link(file.path()).ok()).any(|open| {
             open.starts_with(&instance) || ours.iter().any(|socket| open.as_os_str() == &**socket)
@@ -89,7 +92,7 @@ fn pids() -> impl Iterator<Item = Pid> {
 
 /// Returns the Unix sockets bound in a directory, as `/proc/PID/fd` names them. `table` is the content of
 /// `/proc/PID/net/unix`.
-fn bound_in(table: &[u8], directory: &Path) -> Vec<String> {
+fn sockets_bound_in(table: &[u8], directory: &Path) -> Vec<String> {
     const INODE: usize = 6;
     let rows = table.split(|byte| *byte == b'\n').filter_map(|row| {
         let mut fields = row.split(|byte| *byte == b' ').filter(|field| !field.is_empty());
@@ -113,10 +116,10 @@ struct Guest {
 impl Guest {
     fn of(pid: Pid) -> Option<Guest> {
         let arguments = std::fs::read(Path::new("/proc").join(pid.to_string()).join("cmdline"));
-        Guest::started_with(&arguments.ok()?)
+        Guest::from_cmdline(&arguments.ok()?)
     }
 
-    fn started_with(arguments: &[u8]) -> Option<Guest> {
+    fn from_cmdline(arguments: &[u8]) -> Option<Guest> {
         let after = |option: &[u8]| {
             let mut arguments = arguments.split(|byte| *byte == 0);
             arguments.by_ref().find(|argument| *argument == option)?;
@@ -156,7 +159,7 @@ mod tests {
             ("", None),
         ];
         for (text, spared) in rows {
-            let guest = Guest::started_with(&text.replace(' ', "\0").into_bytes());
+            let guest = Guest::from_cmdline(&text.replace(' ', "\0").into_bytes());
             assert_eq!(guest.map(|guest| guest.spared), spared, "{text}");
         }
     }
@@ -168,6 +171,6 @@ mod tests {
             ffff: 00000002 00000000 00010000 0001 01  22 /state/bodies/77/console.sock\n\
             ffff: 00000002 00000000 00010000 0001 01  23\n\
             ffff: 00000002 00000000 00010000 0001 01  24 @abstract\n";
-        assert_eq!(bound_in(table, Path::new("/state/bodies/7")), ["socket:[21]"]);
+        assert_eq!(sockets_bound_in(table, Path::new("/state/bodies/7")), ["socket:[21]"]);
     }
 }

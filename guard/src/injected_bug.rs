@@ -39,7 +39,7 @@ pub enum InjectedBug {
 
 impl InjectedBug {
     /// Bugs in a node or on its host that the cluster's clients can detect.
-    pub const NODE: [InjectedBug; 10] = [
+    pub const FOUND_BY_CLIENTS: [InjectedBug; 10] = [
         InjectedBug::NeverSyncs,
         InjectedBug::ReadsLocally,
         InjectedBug::ForgetsRequests,
@@ -52,7 +52,7 @@ impl InjectedBug {
         InjectedBug::IgnoresFence,
     ];
     /// Bugs in a node's store that the simulation detects.
-    pub const STORE: [InjectedBug; 5] = [
+    pub const FOUND_BY_SIMULATION: [InjectedBug; 5] = [
         InjectedBug::NeverSyncs,
         InjectedBug::ReadsLocally,
         InjectedBug::WallClockLeases,

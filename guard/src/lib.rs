@@ -8,7 +8,9 @@ mod injected_bug;
 mod request;
 
 pub use injected_bug::InjectedBug;
-pub use request::{Level, Renewal, Request, WATCHDOG, deadline, lease_for, may_pet, since_boot};
+pub use request::{
+    FencingLevel, Renewal, Request, WATCHDOG_TIMEOUT, deadline, may_pet, since_boot, ttl_for,
+};
 
 use std::{
     io::{BufRead, BufReader, Write},

@@ -24,9 +24,9 @@ use std::{
 
 use anyhow::{Context, Result, bail, ensure};
 use clap::Parser;
-use guard::{Level, Renewal, Request, TIMEOUT, deadline, may_pet, since_boot};
+use guard::{FencingLevel, Renewal, Request, TIMEOUT, deadline, may_pet, since_boot};
 use guests::{Guests, KilledProcess};
-use record::{HeldLease, Record};
+use record::{HeldLease, LeaseFile};
 use rustix::{
     mm::{MlockAllFlags, mlockall},
     process::Signal,
@@ -82,14 +82,14 @@ fn run(options: &Options) -> Result<()> {
         .with_context(|| format!("cannot create {}", options.instances.display()))?;
     let instances = options.instances.canonicalize()?;
     let guests = Guests::of(instances.clone());
-    let record = Record::open(&options.socket.with_extension("state"))?;
+    let record = LeaseFile::open(&options.socket.with_extension("state"))?;
     let held = record.read().context("cannot read the recorded lease")?;
     let (watchdog, stopping) = (OnceLock::new(), Arc::new(AtomicBool::new(false)));
     signal_hook::flag::register(Signal::TERM.as_raw(), stopping.clone())?;
     let guard = Guard { record, held: Mutex::new(held), guests, watchdog, stopping };
     std::thread::scope(|scope| {
         // Start this first: a restarted guard must enforce its deadline even if the rest fails.
-        scope.spawn(|| guard.watch());
+        scope.spawn(|| guard.enforce_deadline());
         let listener = loop {
             match guard.listen(options, &instances) {
                 Ok(listener) => break listener,
@@ -113,15 +113,15 @@ fn run(options: &Options) -> Result<()> {
 /// Replaces the socket of an earlier guard. A socket's path exists before it accepts connections, so this listens on a
 /// temporary path and then renames it.
 fn listen_at(socket: &Path) -> std::io::Result<UnixListener> {
-    let unready = socket.with_extension("new");
-    let _ = std::fs::remove_file(&unready);
-    let listener = UnixListener::bind(&unready)?;
-    std::fs::rename(&unready, socket)?;
+    let temporary = socket.with_extension("new");
+    let _ = std::fs::remove_file(&temporary);
+    let listener = UnixListener::bind(&temporary)?;
+    std::fs::rename(&temporary, socket)?;
     Ok(listener)
 }
 
 struct Guard {
-    record: Record,
+    record: LeaseFile,
     /// `None` before the first lease since boot; until then the cluster does not know of this guard.
     held: Mutex<Option<HeldLease>>,
     guests: Guests,
@@ -159,7 +159,7 @@ impl Guard {
     }
 
     /// Kills guests once the deadline has passed, and keeps scanning to catch guests that were still starting.
-    fn watch(&self) {
+    fn enforce_deadline(&self) {
         let (mut expired, mut dying) = (false, Vec::<KilledProcess>::new());
         loop {
             std::thread::sleep(POLL_INTERVAL);
@@ -233,12 +233,12 @@ impl Guard {
 
     /// Handles a request and returns the text that follows `ok`.
     fn handle(&self, request: Request) -> Result<&'static str> {
-        // Requests are handled one at a time, so a copy stays current. Holding the lock would block `watch`.
-        let now = self.held().unwrap_or_default();
+        // Requests are handled one at a time, so a copy stays current. Holding the lock would block `enforce_deadline`.
+        let current = self.held().unwrap_or_default();
         let next = match request {
             Request::Ready => return Ok(""),
             Request::MayExecute(lease, _)
-                if now.kill_all || since_boot() >= now.until || lease != now.lease =>
+                if current.kill_all || since_boot() >= current.until || lease != current.lease =>
             {
                 bail!("the host's lease has expired, or a new one was granted since")
             }
@@ -249,18 +249,18 @@ impl Guard {
                 ensure!(!self.stopping.load(Ordering::SeqCst), "the guard is stopping");
                 return Ok("");
             }
-            Request::Hold(renewal) if renewal.lease < now.lease => {
+            Request::Hold(renewal) if renewal.lease < current.lease => {
                 bail!("the host was given a new lease since")
             }
             Request::Hold(Renewal { lease, requested_at, ttl }) => {
                 let until = deadline(requested_at, ttl);
                 // Renewals of one lease may come in any order.
-                let until = if lease == now.lease { until.max(now.until) } else { until };
-                let has_watchdog = self.level(ttl) == Level::Watchdog;
+                let until = if lease == current.lease { until.max(current.until) } else { until };
+                let has_watchdog = self.level(ttl) == FencingLevel::Watchdog;
                 HeldLease { lease, until, kill_all: false, has_watchdog }
             }
-            Request::KillAll => HeldLease { kill_all: true, ..now },
-            Request::Dismiss(lease) if lease < now.lease => {
+            Request::KillAll => HeldLease { kill_all: true, ..current },
+            Request::Dismiss(lease) if lease < current.lease => {
                 bail!("the host was given a new lease since")
             }
             Request::Dismiss(_) => return self.dismiss(),
@@ -268,13 +268,15 @@ impl Guard {
         // Write the record first. Only a renewal may fail to be written: a restarted guard then kills guests earlier,
         // which is safe.
         if let Err(error) = self.record.write(next) {
-            let renews =
-                next.lease == now.lease && next.lease > 0 && !next.kill_all && !now.kill_all;
+            let renews = next.lease == current.lease
+                && next.lease > 0
+                && !next.kill_all
+                && !current.kill_all;
             ensure!(renews, "cannot record the lease: {error}");
             log(&format!("cannot record the renewed lease: {error}"));
         }
         *self.held.lock().unwrap_or_else(PoisonError::into_inner) = Some(next);
-        Ok(if next.has_watchdog { Level::Watchdog } else { Level::Guard }.as_str())
+        Ok(if next.has_watchdog { FencingLevel::Watchdog } else { FencingLevel::Guard }.as_str())
     }
 
     /// Returns to the state before the first lease since boot.
@@ -285,8 +287,8 @@ impl Guard {
         Ok("")
     }
 
-    fn level(&self, ttl: Duration) -> Level {
+    fn level(&self, ttl: Duration) -> FencingLevel {
         let watchdog = self.watchdog.get().filter(|watchdog| watchdog.survives_kill());
-        watchdog.map_or(Level::Guard, |_| Level::with_watchdog(ttl))
+        watchdog.map_or(FencingLevel::Guard, |_| FencingLevel::with_watchdog(ttl))
     }
 }

@@ -18,15 +18,15 @@ pub(crate) struct HeldLease {
 }
 
 /// The file with the lease. It is not synced: no guest survives a power loss, so the record need not either.
-pub(crate) struct Record {
+pub(crate) struct LeaseFile {
     path: PathBuf,
     boot: String,
 }
 
-impl Record {
-    pub(crate) fn open(path: &Path) -> Result<Record> {
+impl LeaseFile {
+    pub(crate) fn open(path: &Path) -> Result<LeaseFile> {
         let boot = std::fs::read_to_string("/proc/sys/kernel/random/boot_id")?;
-        Ok(Record { path: path.to_owned(), boot: boot.trim().to_owned() })
+        Ok(LeaseFile { path: path.to_owned(), boot: boot.trim().to_owned() })
     }
 
     /// Reads the record. `None` if none was written since boot.
@@ -81,7 +81,7 @@ mod tests {
     fn record_is_valid_until_reboot() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("guard.state");
-        let record = Record::open(&path).unwrap();
+        let record = LeaseFile::open(&path).unwrap();
         assert_eq!(record.read().unwrap(), None);
         let until = Duration::from_nanos(7);
         // A guard of another release reads these lines after an upgrade.
@@ -94,9 +94,9 @@ mod tests {
             record.write(held).unwrap();
             let written = std::fs::read_to_string(&path).unwrap();
             assert_eq!(written, format!("{} {line}\n", record.boot));
-            assert_eq!(Record::open(&path).unwrap().read().unwrap(), Some(held));
+            assert_eq!(LeaseFile::open(&path).unwrap().read().unwrap(), Some(held));
         }
-        let later = Record { boot: "another".into(), path: path.clone() };
+        let later = LeaseFile { boot: "another".into(), path: path.clone() };
         assert_eq!(later.read().unwrap(), None);
         record.clear().unwrap();
         record.clear().unwrap();

@@ -37,7 +37,7 @@ const DRIFT_PERCENT: u32 = 10;
 const KILL_BUDGET: Duration = Duration::from_secs(2);
 
 /// Watchdog timeout: the machine is reset this long after the guard last reset the timer.
-pub const WATCHDOG: Duration = Duration::from_secs(12);
+pub const WATCHDOG_TIMEOUT: Duration = Duration::from_secs(12);
 /// By how much a watchdog may be late: some count whole seconds.
 const WATCHDOG_ROUNDING: Duration = Duration::from_secs(1);
 /// Age that a renewal must be able to reach while the guard still resets the watchdog's timer, so that a brief delay
@@ -46,28 +46,28 @@ const RENEWAL_AGE: Duration = Duration::from_secs(3);
 
 /// The guarantee that a guard gives.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Level {
+pub enum FencingLevel {
     /// Guests are killed as long as the guard works.
     Guard,
     /// Guests end even if the guard hangs, because the watchdog resets the machine.
     Watchdog,
 }
 
-impl Level {
+impl FencingLevel {
     /// Returns the level of a guard with a watchdog, for this lease TTL. A short lease leaves no time for both a
     /// renewal and the watchdog's timeout.
     #[must_use]
-    pub fn with_watchdog(ttl: Duration) -> Level {
+    pub fn with_watchdog(ttl: Duration) -> FencingLevel {
         let until = deadline(Duration::ZERO, ttl);
-        if may_pet(until, RENEWAL_AGE) { Level::Watchdog } else { Level::Guard }
+        if may_pet(until, RENEWAL_AGE) { FencingLevel::Watchdog } else { FencingLevel::Guard }
     }
 
     /// The name in the guard's responses.
     #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
-            Level::Guard => "guard",
-            Level::Watchdog => "watchdog",
+            FencingLevel::Guard => "guard",
+            FencingLevel::Watchdog => "watchdog",
         }
     }
 }
@@ -76,7 +76,7 @@ impl Level {
 /// be reset before the cluster fails over.
 #[must_use]
 pub fn may_pet(until: Duration, now: Duration) -> bool {
-    now + WATCHDOG + WATCHDOG_ROUNDING <= until + KILL_BUDGET
+    now + WATCHDOG_TIMEOUT + WATCHDOG_ROUNDING <= until + KILL_BUDGET
 }
 
 /// Returns the time at which the guard starts to kill guests. The cluster fails over when the lease expires by the
@@ -89,7 +89,7 @@ pub fn deadline(requested_at: Duration, ttl: Duration) -> Duration {
 
 /// Returns the lease TTL that lets guests run for `time` after the renewal was requested.
 #[must_use]
-pub fn lease_for(time: Duration) -> Duration {
+pub fn ttl_for(time: Duration) -> Duration {
     let whole = (time + KILL_BUDGET) * 100 / (100 - DRIFT_PERCENT);
     // Round up: the TTL is sent in milliseconds.
     whole + Duration::from_millis(1)
@@ -161,7 +161,7 @@ mod tests {
         // A lease shorter than the margins expires at once, not in the past.
         assert_eq!(deadline(seconds(100), seconds(1)), seconds(100));
         for time in [Duration::ZERO, seconds(120), Duration::from_millis(1_234_567)] {
-            let given = deadline(seconds(100), lease_for(time));
+            let given = deadline(seconds(100), ttl_for(time));
             assert!(given >= seconds(100) + time && given < seconds(101) + time, "{given:?}");
         }
     }
@@ -174,13 +174,13 @@ mod tests {
         assert!(may_pet(until, seconds(105)));
         assert!(!may_pet(until, Duration::from_millis(105_001)));
         for (ttl_s, level) in [
-            (10, Level::Guard),
-            (17, Level::Guard),
-            (18, Level::Watchdog),
-            (20, Level::Watchdog),
-            (120, Level::Watchdog),
+            (10, FencingLevel::Guard),
+            (17, FencingLevel::Guard),
+            (18, FencingLevel::Watchdog),
+            (20, FencingLevel::Watchdog),
+            (120, FencingLevel::Watchdog),
         ] {
-            assert_eq!(Level::with_watchdog(seconds(ttl_s)), level, "{ttl_s} s");
+            assert_eq!(FencingLevel::with_watchdog(seconds(ttl_s)), level, "{ttl_s} s");
         }
     }
 
@@ -198,7 +198,10 @@ mod tests {
             assert_eq!(request.to_string(), line);
             assert_eq!(line.parse(), Ok(request));
         }
-        assert_eq!([Level::Guard, Level::Watchdog].map(Level::as_str), ["guard", "watchdog"]);
+        assert_eq!(
+            [FencingLevel::Guard, FencingLevel::Watchdog].map(FencingLevel::as_str),
+            ["guard", "watchdog"]
+        );
         for bad in ["", "hold 1 2", "hold a 2 3", "may 3", "kill", "dismiss"] {
             assert!(bad.parse::<Request>().is_err(), "{bad}");
         }

@@ -8,7 +8,7 @@ use std::{
 };
 
 use anyhow::{Context, Result, ensure};
-use guard::WATCHDOG;
+use guard::WATCHDOG_TIMEOUT;
 use rustix::{
     io::Errno,
     ioctl::{Getter, Opcode, Updater, ioctl, opcode},
@@ -39,7 +39,7 @@ impl Watchdog {
     }
 
     fn configure(&self) -> Result<()> {
-        let wanted_s = i32::try_from(WATCHDOG.as_secs())?;
+        let wanted_s = i32::try_from(WATCHDOG_TIMEOUT.as_secs())?;
         let timeout_s = set_timeout(&self.device, wanted_s).context("its timeout cannot be set")?;
         ensure!(timeout_s == wanted_s, "its timeout is {timeout_s} s instead of {wanted_s} s");
         Ok(self.pet()?)
@@ -66,15 +66,16 @@ impl Watchdog {
 const MAGIC_CLOSE: u32 = 0x0100;
 
 /// `struct watchdog_info`: options, firmware version, and a name of 32 bytes.
-type Support = [u32; 10];
+type WatchdogInfo = [u32; 10];
 
 /// Reads the device's `WDIOF_*` flags.
 #[allow(unsafe_code, reason = "the ioctl has no safe wrapper")]
 fn options(device: &File) -> Result<u32, Errno> {
-    const WDIOC_GETSUPPORT: Opcode = opcode::read::<Support>(b'W', 0);
-    // SAFETY: for this opcode the kernel writes one `struct watchdog_info`, which has the size of `Support` and may
+    const WDIOC_GETSUPPORT: Opcode = opcode::read::<WatchdogInfo>(b'W', 0);
+    // SAFETY: for this opcode the kernel writes one `struct watchdog_info`, which has the size of `WatchdogInfo` and may
     // hold any bytes.
-    let support: Support = unsafe { ioctl(device, Getter::<WDIOC_GETSUPPORT, Support>::new())? };
+    let support: WatchdogInfo =
+        unsafe { ioctl(device, Getter::<WDIOC_GETSUPPORT, WatchdogInfo>::new())? };
     Ok(support[0])
 }
 

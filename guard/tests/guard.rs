@@ -7,7 +7,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use guard::{Error, Renewal, Request, deadline, lease_for, send, since_boot};
+use guard::{Error, Renewal, Request, deadline, send, since_boot, ttl_for};
 
 struct Host {
     directory: tempfile::TempDir,
@@ -17,7 +17,7 @@ struct Host {
 impl Host {
     fn start() -> Host {
         let directory = tempfile::tempdir().unwrap();
-        let guard = run(directory.path());
+        let guard = spawn_guard(directory.path());
         Host { directory, guard }
     }
 
@@ -46,7 +46,7 @@ impl Host {
     }
 
     /// Starts a dummy guest.
-    fn guest(&self, id: &str, smbios: &str) -> Child {
+    fn start_guest(&self, id: &str, smbios: &str) -> Child {
         let instance = self.directory.path().join("bodies").join(id);
         std::fs::create_dir_all(&instance).unwrap();
         let console = instance.join("console.sock");
@@ -65,7 +65,7 @@ impl Host {
     fn restart(&mut self) {
         self.guard.kill().unwrap();
         self.guard.wait().unwrap();
-        self.guard = run(self.directory.path());
+        self.guard = spawn_guard(self.directory.path());
     }
 }
 
@@ -76,7 +76,7 @@ impl Drop for Host {
     }
 }
 
-fn run(directory: &Path) -> Child {
+fn spawn_guard(directory: &Path) -> Child {
     let socket = directory.join("guard.sock");
     let _ = std::fs::remove_file(&socket);
     let guard = Command::new(env!("CARGO_BIN_EXE_novacron-guard"))
@@ -111,27 +111,27 @@ fn is_running(child: &mut Child) -> bool {
     child.try_wait().unwrap().is_none()
 }
 
-fn may(lease: u64) -> Request {
+fn may_execute(lease: u64) -> Request {
     Request::MayExecute(lease, "b".to_owned())
 }
 
-const OURS: &str = "type=1,manufacturer=NovaCron";
-const SPARED: &str = "type=1,manufacturer=NovaCron,family=failover-stay";
+const NORMAL_SMBIOS: &str = "type=1,manufacturer=NovaCron";
+const SPARED_SMBIOS: &str = "type=1,manufacturer=NovaCron,family=failover-stay";
 const SECOND: Duration = Duration::from_secs(1);
 
 #[test]
 fn guests_are_killed_only_when_the_lease_expires() {
     let (host, other) = (Host::start(), Host::start());
     host.ask(Request::Ready).unwrap();
-    let mut guest = host.guest("a", OURS);
-    let mut spared = host.guest("b", SPARED);
-    let mut foreign = host.guest("c", "type=1,manufacturer=Somebody");
-    let mut elsewhere = other.guest("a", OURS);
+    let mut guest = host.start_guest("a", NORMAL_SMBIOS);
+    let mut spared = host.start_guest("b", SPARED_SMBIOS);
+    let mut foreign = host.start_guest("c", "type=1,manufacturer=Somebody");
+    let mut elsewhere = other.start_guest("a", NORMAL_SMBIOS);
     // Before the first lease no guest may start.
-    assert!(matches!(host.ask(may(5)), Err(Error::Refused(_))));
+    assert!(matches!(host.ask(may_execute(5)), Err(Error::Refused(_))));
     host.hold(5, 4 * SECOND);
-    host.ask(may(5)).unwrap();
-    assert!(matches!(host.ask(may(4)), Err(Error::Refused(_))));
+    host.ask(may_execute(5)).unwrap();
+    assert!(matches!(host.ask(may_execute(4)), Err(Error::Refused(_))));
     // The guard refuses a guest that it cannot find, since it could not kill it.
     assert!(matches!(host.ask(Request::MayExecute(5, "z".to_owned())), Err(Error::Refused(_))));
     std::thread::sleep(2 * SECOND);
@@ -142,14 +142,14 @@ fn guests_are_killed_only_when_the_lease_expires() {
     std::thread::sleep(5 * SECOND / 2);
     assert!(is_running(&mut guest), "ended while the lease held");
     await_exit(&mut guest);
-    assert!(matches!(host.ask(may(5)), Err(Error::Refused(_))));
+    assert!(matches!(host.ask(may_execute(5)), Err(Error::Refused(_))));
     // A guest started after the deadline is killed too, until a new lease is granted.
-    await_exit(&mut host.guest("d", OURS));
+    await_exit(&mut host.start_guest("d", NORMAL_SMBIOS));
     host.hold(6, 30 * SECOND);
-    assert!(matches!(host.ask(may(5)), Err(Error::Refused(_))));
+    assert!(matches!(host.ask(may_execute(5)), Err(Error::Refused(_))));
     let stale = Request::Hold(Renewal { lease: 5, requested_at: since_boot(), ttl: 30 * SECOND });
     assert!(matches!(host.ask(stale), Err(Error::Refused(_))));
-    let mut again = host.guest("e", OURS);
+    let mut again = host.start_guest("e", NORMAL_SMBIOS);
     std::thread::sleep(SECOND / 2);
     for kept in [&mut again, &mut spared, &mut foreign, &mut elsewhere] {
         assert!(is_running(kept), "the guard killed a guest that it must spare");
@@ -168,21 +168,21 @@ fn guests_are_killed_only_when_the_lease_expires() {
 fn restarted_guard_keeps_its_deadline() {
     let mut host = Host::start();
     host.hold(7, 60 * SECOND);
-    let mut guest = host.guest("a", OURS);
+    let mut guest = host.start_guest("a", NORMAL_SMBIOS);
     host.restart();
     host.ask(Request::MayExecute(7, "a".to_owned())).unwrap();
     assert!(is_running(&mut guest), "ended while the lease held");
     host.hold(8, SECOND);
     host.restart();
     await_exit(&mut guest);
-    assert!(matches!(host.ask(may(8)), Err(Error::Refused(_))));
+    assert!(matches!(host.ask(may_execute(8)), Err(Error::Refused(_))));
 }
 
 #[test]
 fn dismissed_guard_kills_no_guests() {
     let mut host = Host::start();
     host.hold(7, 4 * SECOND);
-    let mut guest = host.guest("a", OURS);
+    let mut guest = host.start_guest("a", NORMAL_SMBIOS);
     // The holder of an earlier lease cannot dismiss the guard.
     assert!(matches!(host.ask(Request::Dismiss(6)), Err(Error::Refused(_))));
     host.ask(Request::Dismiss(7)).unwrap();
@@ -190,7 +190,7 @@ fn dismissed_guard_kills_no_guests() {
     host.restart();
     std::thread::sleep(SECOND / 2);
     assert!(is_running(&mut guest), "a dismissed guard killed the guest");
-    assert!(matches!(host.ask(may(7)), Err(Error::Refused(_))));
+    assert!(matches!(host.ask(may_execute(7)), Err(Error::Refused(_))));
     // A renewal puts the guard back in use.
     host.hold(7, SECOND);
     await_exit(&mut guest);
@@ -202,8 +202,8 @@ fn dismissed_guard_kills_no_guests() {
 fn extended_lease_is_not_shortened_by_renewals() {
     let host = Host::start();
     host.hold(7, 3 * SECOND);
-    let mut guest = host.guest("a", OURS);
-    let ttl = lease_for(6 * SECOND);
+    let mut guest = host.start_guest("a", NORMAL_SMBIOS);
+    let ttl = ttl_for(6 * SECOND);
     host.ask(Request::Hold(Renewal { lease: 7, requested_at: since_boot(), ttl })).unwrap();
     host.hold(7, SECOND);
     std::thread::sleep(5 * SECOND);

@@ -13,7 +13,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use crate::fault::cgroup;
 
 /// The file in a lab's directory with the pid of its owner.
-pub(crate) const OWNER: &str = "lab.pid";
+pub(crate) const PID_FILE: &str = "lab.pid";
 
 /// Kills the processes of abandoned labs and removes their directories. Returns the number of processes.
 #[must_use]
@@ -39,7 +39,7 @@ pub fn sweep() -> usize {
 }
 
 fn is_abandoned(path: &Path) -> bool {
-    let Ok(owner) = std::fs::read_to_string(path.join(OWNER)) else { return false };
+    let Ok(owner) = std::fs::read_to_string(path.join(PID_FILE)) else { return false };
     !Path::new("/proc").join(owner.trim()).exists()
 }
 
@@ -50,12 +50,12 @@ fn processes_of(lab: &Path) -> Vec<Pid> {
     let ours = pids.filter(|pid| {
         let process = PathBuf::from(format!("/proc/{pid}"));
         let arguments = std::fs::read(process.join("cmdline")).unwrap_or_default();
-        let named = arguments
+        let in_arguments = arguments
             .split(|byte| *byte == 0)
             .any(|argument| mentions(OsStr::from_bytes(argument), lab));
-        let inside = std::fs::read_link(process.join("cwd")).is_ok_and(|cwd| cwd.starts_with(lab));
+        let in_cwd = std::fs::read_link(process.join("cwd")).is_ok_and(|cwd| cwd.starts_with(lab));
         let mounts = std::fs::read_to_string(process.join("mountinfo")).unwrap_or_default();
-        named || inside || mounts.lines().any(|mount| is_hypervisor_of(mount, lab))
+        in_arguments || in_cwd || mounts.lines().any(|mount| is_hypervisor_of(mount, lab))
     });
     ours.filter_map(Pid::from_raw).collect()
 }
@@ -65,10 +65,10 @@ fn processes_of(lab: &Path) -> Vec<Pid> {
 fn is_hypervisor_of(mount: &str, lab: &Path) -> bool {
     let mut fields = mount.split(' ').skip(3);
     let (source, target) = (fields.next().unwrap_or_default(), fields.next().unwrap_or_default());
-    target == "/run/libvirt" && lab.file_name().is_some_and(|name| has_part(source, name))
+    target == "/run/libvirt" && lab.file_name().is_some_and(|name| has_component(source, name))
 }
 
-fn has_part(path: &str, part: &OsStr) -> bool {
+fn has_component(path: &str, part: &OsStr) -> bool {
     Path::new(path).components().any(|component| component.as_os_str() == part)
 }
 

@@ -83,7 +83,7 @@ impl Cluster {
         let mut root = Root::create(&options.programs)?;
         if options.with_hypervisors {
             // The hypervisors must see the nodes' disks, which have the images.
-            root.share()?;
+            root.make_shared_mount()?;
         }
         let access = Access {
             endpoints: Vec::new(),
@@ -104,7 +104,7 @@ impl Cluster {
             if cluster.options.hosts == Hosts::Real || cluster.options.with_hypervisors {
                 report(&format!("hypervisor {}", number + 1));
             }
-            inside.push(cluster.add(number)?);
+            inside.push(cluster.prepare_node(number)?);
         }
         std::fs::create_dir(cluster.pool())?;
         cluster.novacron(0, &["node", "make-pool", &cluster.pool().to_string_lossy()])?;
@@ -120,7 +120,7 @@ impl Cluster {
             cluster.access.endpoints = forwarded.collect();
         }
         cluster.write(ACCESS, &cluster.access)?;
-        cluster.run(0)?;
+        cluster.start_node(0)?;
         cluster.await_ready(0).await?;
         for (setting, value) in &cluster.options.settings {
             cluster.novacron(0, &["setting", "set", setting, &value.to_string()])?;
@@ -130,11 +130,11 @@ impl Cluster {
         for (number, token) in (1..cluster.options.nodes).zip(tokens) {
             report(&format!("node {} joins", number + 1));
             cluster.novacron(number, &["join", &token])?;
-            cluster.run(number)?;
+            cluster.start_node(number)?;
             cluster.await_ready(number).await?;
         }
         if cluster.options.extra_node {
-            cluster.add(cluster.options.nodes)?;
+            cluster.prepare_node(cluster.options.nodes)?;
         }
         Ok(cluster)
     }
@@ -143,22 +143,22 @@ impl Cluster {
     ///
     /// # Errors
     /// If the hosts have their own network, or the node cannot join.
-    pub async fn grow(&mut self) -> Result<usize> {
+    pub async fn add_node(&mut self) -> Result<usize> {
         ensure!(self.network.is_none(), "cannot add a host to a bridged network");
         let number = self.nodes.len();
-        let api = self.add(number)?;
+        let api = self.prepare_node(number)?;
         self.access.endpoints.push(api.to_string());
         let stdout =
             self.novacron(0, &["token", "create", "--node", &format!("n{}", number + 1)])?;
         let token = stdout.trim().strip_prefix("novacron join ").context("there is no token")?;
         self.novacron(number, &["join", token])?;
-        self.run(number)?;
+        self.start_node(number)?;
         self.await_ready(number).await?;
         Ok(number)
     }
 
     /// Prepares a node's directory, host and configuration. Returns its API address on the hosts' network.
-    fn add(&mut self, number: usize) -> Result<SocketAddr> {
+    fn prepare_node(&mut self, number: usize) -> Result<SocketAddr> {
         let directory = self.root.path().join(format!("n{}", number + 1));
         std::fs::create_dir_all(&directory)?;
         let programs = self.options.programs.clone();
@@ -190,9 +190,9 @@ impl Cluster {
         let host_process = (hosts == Hosts::Processes)
             .then(|| HostProcess::new(&directory, &programs, Network::address(number)));
         let mut node = Node {
-            boot: real.then(|| BootId::first(&directory)).transpose()?,
-            slow: self.options.slow_clock == Some(number),
-            guarded: real && self.options.fencing != Fencing::None,
+            boot_id: real.then(|| BootId::create(&directory)).transpose()?,
+            has_slow_clock: self.options.slow_clock_host == Some(number),
+            has_guard: real && self.options.fencing != Fencing::None,
             watchdog: has_watchdog.then(|| Watchdog::create(&directory)).transpose()?,
             guard: None,
             wall_clock: self
@@ -204,7 +204,7 @@ impl Cluster {
             directory,
             programs,
             extra_node,
-            previous: self.options.previous.clone().filter(|_| !extra_node),
+            previous_binary: self.options.previous_binary.clone().filter(|_| !extra_node),
             netns,
             hypervisor,
             host_process,
@@ -212,8 +212,9 @@ impl Cluster {
             process: None,
         };
         node.create_data()?;
-        node.run_guard()?;
-        let driver = real_too.then(|| hypervisor::write_driver(&node.directory, &node.programs));
+        node.start_guard()?;
+        let driver =
+            real_too.then(|| hypervisor::write_driver_wrapper(&node.directory, &node.programs));
         let driver = driver.transpose()?;
         let config = Config {
             number,
@@ -237,7 +238,7 @@ impl Cluster {
             more_hosts: self.options.more_hosts,
             json_log: self.options.json_log,
             traces: self.options.traces,
-            guard: node.guarded.then(|| guard::socket(&node.directory)),
+            guard: node.has_guard.then(|| guard::socket(&node.directory)),
             agents: match self.options.fencing {
                 Fencing::None | Fencing::Guards | Fencing::Watchdogs => None,
                 Fencing::GuardsAndAgents => {
@@ -302,7 +303,7 @@ impl Cluster {
 
     /// Returns a command that runs a system program in a host's network namespace.
     #[must_use]
-    pub fn on_host(&self, node: usize, program: &str) -> Command {
+    pub fn host_command(&self, node: usize, program: &str) -> Command {
         let mut command = self.nodes[node].command(program);
         command.env("PATH", programs::path());
         command
@@ -341,10 +342,10 @@ impl Cluster {
     ///
     /// # Errors
     /// If it cannot be started.
-    pub fn run(&mut self, node: usize) -> Result<()> {
+    pub fn start_node(&mut self, node: usize) -> Result<()> {
         let environment = self.options.bug.environment();
-        self.nodes[node].run_host_process(environment)?;
-        self.nodes[node].run(environment)
+        self.nodes[node].start_host_process(environment)?;
+        self.nodes[node].start(environment)
     }
 
     /// Kills all nodes and restores a backup on one, as if all machines were lost. Returns a client for the new
@@ -357,13 +358,13 @@ impl Cluster {
         for node in 0..self.nodes.len() {
             self.kill(node)?;
         }
-        self.wipe(node)?;
+        self.wipe_data(node)?;
         let backup = backup.canonicalize()?;
         let backup = backup.to_str().context("the path is not UTF-8")?;
         self.novacron(node, &["init", "--restore", backup, "--access-out", FILE])?;
         let access = self.access_of(node, FILE)?;
         self.access = Access { endpoints: self.access.endpoints.clone(), ..access };
-        self.run(node)?;
+        self.start_node(node)?;
         self.await_ready(node).await?;
         self.client_with(vec![self.access.endpoints[node].clone()], READY_TIMEOUT)
     }
@@ -372,7 +373,7 @@ impl Cluster {
     ///
     /// # Errors
     /// If it cannot be emptied.
-    pub fn wipe(&self, node: usize) -> Result<()> {
+    pub fn wipe_data(&self, node: usize) -> Result<()> {
         std::fs::remove_dir_all(self.nodes[node].data())?;
         self.nodes[node].create_data()
     }

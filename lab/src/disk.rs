@@ -36,7 +36,7 @@ pub(crate) struct Disk {
     mount: PathBuf,
 }
 
-const BYTES: u64 = 1 << 30;
+const DISK_BYTES: u64 = 1 << 30;
 
 /// The timeout for the disk to become unused.
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -45,14 +45,14 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 const PROBE_FILE: &str = "witness";
 
 /// The file that fills a disk.
-const BALLAST: &str = "ballast";
+const FILLER_FILE: &str = "ballast";
 
 impl Disk {
     /// Creates a disk and mounts it on a new directory.
     pub(crate) fn create(image: &Path, mount: &Path) -> Result<Disk> {
         std::fs::create_dir_all(mount)?;
         // The image is sparse.
-        File::create(image)?.set_len(BYTES)?;
+        File::create(image)?.set_len(DISK_BYTES)?;
         run_tool(Command::new("mkfs.ext4").args(["-q", "-F", "-m", "0"]).arg(image))?;
         let disk = Disk { image: image.to_owned(), mount: mount.to_owned() };
         disk.mount()?;
@@ -100,7 +100,8 @@ impl Disk {
         let block = usage.f_frsize;
         let wanted = usage.f_blocks * percent / 100;
         let left = wanted.saturating_sub(usage.f_blocks - usage.f_bfree) * block;
-        let mut file = File::options().create(true).append(true).open(self.mount.join(BALLAST))?;
+        let mut file =
+            File::options().create(true).append(true).open(self.mount.join(FILLER_FILE))?;
         // Most of the space is only allocated, not written.
         let most = left / 16 * 15;
         rustix::fs::fallocate(&file, rustix::fs::FallocateFlags::empty(), 0, most)?;
@@ -116,7 +117,7 @@ impl Disk {
 
     /// Removes what [`Disk::fill`] wrote.
     pub(crate) fn free(&self) -> Result<()> {
-        Ok(std::fs::remove_file(self.mount.join(BALLAST))?)
+        Ok(std::fs::remove_file(self.mount.join(FILLER_FILE))?)
     }
 
     /// Blocks all writes to the disk. Returns a blocked write, as evidence.
@@ -179,7 +180,7 @@ impl BlockedWrite {
 fn write_while_possible(mut file: File) -> u64 {
     let chunk = [0xA5; 64 << 10];
     let mut written = 0;
-    while written < BYTES / 4
+    while written < DISK_BYTES / 4
         && let Ok(count) = file.write(&chunk)
     {
         written += count as u64;

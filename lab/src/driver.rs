@@ -160,12 +160,12 @@ impl DriverHost {
     /// # Errors
     /// If its id cannot be read.
     pub fn pool(&self) -> Result<(Name, PoolId)> {
-        Ok((Name::new(POOL)?, drivers::pool::identity(&self.shared.pool())?))
+        Ok((Name::new(POOL)?, drivers::pool::read_id(&self.shared.pool())?))
     }
 
     /// Returns the path of the driver's record of an instance.
     #[must_use]
-    pub fn record(&self, instance: &str) -> PathBuf {
+    pub fn record_path(&self, instance: &str) -> PathBuf {
         self.state().join("records").join(format!("{instance}.json"))
     }
 
@@ -183,12 +183,12 @@ impl DriverHost {
 
     /// The pid of the QEMU that runs an instance.
     #[must_use]
-    pub fn guest(&self, instance: &str) -> Option<i32> {
+    pub fn guest_pid(&self, instance: &str) -> Option<i32> {
         let runs = |pid: &i32| {
             let arguments = std::fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
             String::from_utf8_lossy(&arguments).contains(instance)
         };
-        self.hypervisor.guests().into_iter().find(runs)
+        self.hypervisor.guest_pids().into_iter().find(runs)
     }
 }
 

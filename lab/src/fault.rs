@@ -20,7 +20,7 @@ use anyhow::{Context, Result, ensure};
 use rustix::process::Signal;
 
 use crate::cluster::{Cluster, READY_TIMEOUT};
-use cgroup::{Limit, Limited};
+use cgroup::{Limit, LimitedProcess};
 use wall_clock::WallClock;
 
 /// The message of an injected panic. It must match `actors::injected_panic`.
@@ -64,8 +64,8 @@ impl Cluster {
     ///
     /// # Errors
     /// If the node is not running, or the cgroup cannot be set up.
-    pub fn limit(&self, node: usize, limit: Limit) -> Result<Limited> {
-        Limited::begin(self.nodes[node].pid()?, limit)
+    pub fn limit(&self, node: usize, limit: Limit) -> Result<LimitedProcess> {
+        LimitedProcess::begin(self.nodes[node].pid()?, limit)
     }
 
     /// Returns the wall clock of a node's process.

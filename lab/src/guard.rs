@@ -16,7 +16,7 @@ pub(crate) struct BootId(PathBuf);
 
 impl BootId {
     /// Creates the first boot id of the host in `directory`.
-    pub(crate) fn first(directory: &Path) -> Result<BootId> {
+    pub(crate) fn create(directory: &Path) -> Result<BootId> {
         let boot = BootId(directory.join("boot_id"));
         boot.renew()?;
         Ok(boot)

@@ -10,14 +10,14 @@ use anyhow::{Context, Result};
 use drivers::simulator;
 
 /// The port for incoming migrations.
-const GUESTS_PORT: u16 = 7300;
+const MIGRATION_PORT: u16 = 7300;
 
 pub(crate) struct HostProcess {
     program: PathBuf,
     pub(crate) state: PathBuf,
     /// On the node's disk, so that a power cut affects it too.
     durable: PathBuf,
-    guests: SocketAddr,
+    migration_address: SocketAddr,
     guard: PathBuf,
     /// The driver that the lab started. The node starts any later ones.
     process: Option<Child>,
@@ -33,7 +33,7 @@ impl HostProcess {
             program: programs.join("novacron-driver-simulator"),
             state: directory.join("d"),
             durable: directory.join("data/fences"),
-            guests: (address, GUESTS_PORT).into(),
+            migration_address: (address, MIGRATION_PORT).into(),
             guard: crate::guard::socket(directory),
             process: None,
         }
@@ -57,7 +57,7 @@ impl HostProcess {
     }
 
     fn migration_uri(&self) -> String {
-        format!("simulator:{}", self.guests)
+        format!("simulator:{}", self.migration_address)
     }
 
     /// Starts the driver as its node would. `command` runs a program on the host.
@@ -72,10 +72,10 @@ impl HostProcess {
         command.args(["--migration-uri", &self.migration_uri()]);
         command.arg("--guard").arg(&self.guard);
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log);
-        if let Some(mut before) = self.process.take() {
+        if let Some(mut previous) = self.process.take() {
             // The previous driver has exited or is exiting, or no new one would be needed.
-            before.kill()?;
-            before.wait()?;
+            previous.kill()?;
+            previous.wait()?;
         }
         self.process = Some(command.spawn().context("cannot start a host's driver")?);
         Ok(())

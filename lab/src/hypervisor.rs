@@ -42,13 +42,13 @@ pub fn is_possible() -> Result<(), String> {
 const PKI: &str = "/etc/libvirt/pki";
 
 /// While this file exists in the hypervisor's directory, a killed libvirtd is not restarted.
-const STOPPED: &str = "stopped";
+const STOP_FILE: &str = "stopped";
 
-/// libvirtd's network hook. It blocks the start of a network while `HOLD` exists, and creates `HELD` to show that it
+/// libvirtd's network hook. It blocks the start of a network while `BLOCK_FILE` exists, and creates `BLOCKED_FILE` to show that it
 /// does. Nothing else in libvirtd is blocked.
 const HOOK: &str = "etc/hooks/network";
-const HOLD: &str = "etc/hold";
-const HELD: &str = "etc/held";
+const BLOCK_FILE: &str = "etc/hold";
+const BLOCKED_FILE: &str = "etc/held";
 const HOOK_SCRIPT: &str = r#"#!/bin/sh
 [ "$2" = start ] || exit 0
 for tenth in $(seq 1200); do
@@ -59,9 +59,9 @@ done
 "#;
 
 /// The uid and gid of QEMU's user on Debian.
-pub(crate) const QEMU: u32 = 64055;
+pub(crate) const QEMU_ID: u32 = 64055;
 /// The group that may use KVM.
-const KVM: u32 = 64056;
+const KVM_GID: u32 = 64056;
 
 /// The name of the libvirt driver's binary.
 pub(crate) const LIBVIRT_DRIVER: &str = "novacron-driver-libvirt";
@@ -71,7 +71,7 @@ pub(crate) const LIBVIRT_DRIVER: &str = "novacron-driver-libvirt";
 ///
 /// # Errors
 /// If it cannot be written.
-pub(crate) fn write_driver(directory: &Path, programs: &Path) -> Result<PathBuf> {
+pub(crate) fn write_driver_wrapper(directory: &Path, programs: &Path) -> Result<PathBuf> {
     let program = programs.join(LIBVIRT_DRIVER).display().to_string().replace('\'', r"'\''");
     let script = format!("#!/bin/sh\nunset LD_PRELOAD\nexec '{program}' \"$@\"\n");
     // The simulated power cut finds the processes to kill by this name.
@@ -168,7 +168,7 @@ impl Hypervisor {
 
     /// Returns the pids of the running QEMUs, from libvirtd's pid files.
     #[must_use]
-    pub fn guests(&self) -> Vec<i32> {
+    pub fn guest_pids(&self) -> Vec<i32> {
         let mut pids = pids(&self.directory.join("run/qemu"));
         pids.retain(|pid| has_name(*pid, "qemu-system"));
         pids
@@ -193,12 +193,12 @@ impl Hypervisor {
     /// # Errors
     /// If the marker file cannot be written.
     pub(crate) fn block_networks(&self) -> Result<()> {
-        Ok(std::fs::write(self.directory.join(HOLD), "")?)
+        Ok(std::fs::write(self.directory.join(BLOCK_FILE), "")?)
     }
 
     /// Whether the start of a network has been blocked.
     pub(crate) fn network_was_blocked(&self) -> bool {
-        self.directory.join(HELD).exists()
+        self.directory.join(BLOCKED_FILE).exists()
     }
 
     /// Unblocks the start of networks.
@@ -206,19 +206,19 @@ impl Hypervisor {
     /// # Errors
     /// If it was not blocked.
     pub(crate) fn unblock_networks(&self) -> Result<()> {
-        Ok(std::fs::remove_file(self.directory.join(HOLD))?)
+        Ok(std::fs::remove_file(self.directory.join(BLOCK_FILE))?)
     }
 
     /// Kills libvirtd and all its children. The reaper then exits by itself.
     pub fn stop(&mut self) {
         const TIMEOUT: Duration = Duration::from_secs(5);
-        let _ = std::fs::write(self.directory.join(STOPPED), "");
+        let _ = std::fs::write(self.directory.join(STOP_FILE), "");
         let daemon = self.daemon();
-        let guests = self.guests();
+        let guest_pids = self.guest_pids();
         let helpers = pids(&self.directory.join("run/network"));
         let log = pid_in(&self.directory.join("run/virtlogd.pid"));
         let log = log.filter(|pid| has_name(*pid, "virtlogd"));
-        for pid in daemon.into_iter().chain(guests).chain(helpers).chain(log) {
+        for pid in daemon.into_iter().chain(guest_pids).chain(helpers).chain(log) {
             if let Some(pid) = Pid::from_raw(pid) {
                 let _ = kill_process(pid, Signal::KILL);
             }
@@ -280,8 +280,11 @@ fn write_settings(directory: &Path, address: Ipv4Addr) -> Result<()> {
     std::fs::write(directory.join("etc/qemu.conf"), qemu)?;
     // Add QEMU's user here: the package that creates it would also start the machine's own libvirtd.
     for (file, lines) in [
-        ("passwd", format!("libvirt-qemu:x:{QEMU}:{KVM}::/var/lib/libvirt:/usr/sbin/nologin\n")),
-        ("group", format!("libvirt-qemu:x:{QEMU}:libvirt-qemu\nkvm:x:{KVM}:libvirt-qemu\n")),
+        (
+            "passwd",
+            format!("libvirt-qemu:x:{QEMU_ID}:{KVM_GID}::/var/lib/libvirt:/usr/sbin/nologin\n"),
+        ),
+        ("group", format!("libvirt-qemu:x:{QEMU_ID}:libvirt-qemu\nkvm:x:{KVM_GID}:libvirt-qemu\n")),
     ] {
         let mut text = std::fs::read_to_string(Path::new("/etc").join(file))?;
         text.push_str(&lines);
@@ -290,7 +293,7 @@ fn write_settings(directory: &Path, address: Ipv4Addr) -> Result<()> {
     Ok(())
 }
 
-fn spawn(directory: &Path, name: &str, netns: &Netns, built: &Path) -> Result<Child> {
+fn spawn(directory: &Path, name: &str, netns: &Netns, programs_dir: &Path) -> Result<Child> {
     // Names and paths are passed as arguments, so the shell never parses them.
     const SCRIPT: &str = r#"
         set -e
@@ -324,11 +327,11 @@ fn spawn(directory: &Path, name: &str, netns: &Netns, built: &Path) -> Result<Ch
         .args(["--mount", "--uts", "--propagation", "slave", "sh", "-c", SCRIPT, "sh"])
         .arg(directory)
         .arg(name)
-        .arg(built.join("novacron-lab-reaper"))
-        .arg(STOPPED)
+        .arg(programs_dir.join("novacron-lab-reaper"))
+        .arg(STOP_FILE)
         .arg(qemu::exits_file(directory))
         .arg(DAEMONS)
-        .arg(KVM.to_string())
+        .arg(KVM_GID.to_string())
         .env("PATH", path)
         .stdin(Stdio::null())
         .stdout(Stdio::null())
@@ -362,7 +365,7 @@ impl Cluster {
     /// If the node has no libvirt, or `virsh` fails.
     pub fn virsh(&self, node: usize, arguments: &[&str]) -> Result<String> {
         let uri = self.libvirt_uri(node).context("it has no libvirt")?;
-        let mut command = self.on_host(node, "timeout");
+        let mut command = self.host_command(node, "timeout");
         let output = command.args(["60", "virsh", "-q", "-c", &uri]).args(arguments).output()?;
         let stderr = String::from_utf8_lossy(&output.stderr);
         ensure!(output.status.success(), "virsh {}: {stderr}", arguments.join(" "));

@@ -28,7 +28,7 @@ pub use ::guard::InjectedBug;
 pub use cleanup::sweep;
 pub use cluster::{
     COLLECTOR, Cluster,
-    clients::{begun_us, status},
+    clients::{status, step_start_us},
     free_address,
     options::{ClusterOptions, Fencing, Hosts, Profile, Storage, Traces},
 };
@@ -37,12 +37,12 @@ pub use driver::DriverHost;
 pub use drivers::simulator::Execution;
 pub use fault::{
     INJECTED_PANIC,
-    cgroup::{Limit, Limited, is_possible as limits_are_possible},
+    cgroup::{Limit, LimitedProcess, is_possible as limits_are_possible},
     damage::BitFlip,
     packet_delay::{DelayStats, PacketDelay, is_possible as late_packets_are_possible},
     proxy::Proxy,
     syncs::{SyncFault, SyncFaultInjector, is_possible as tampered_syncs_are_possible},
-    wall_clock::{WallClock, is_possible as wall_clocks_are_possible, stopped_clocks},
+    wall_clock::{WallClock, frozen_clock_env, is_possible as wall_clocks_are_possible},
 };
 pub use guest::{Guest, idle_kernel};
 pub use hypervisor::is_possible;

@@ -62,14 +62,15 @@ pub(crate) struct Netns(pub(crate) File);
 impl Netns {
     pub(crate) fn create() -> Result<Netns> {
         // `unshare` affects only its thread. That thread exits, and the open file keeps the namespace alive.
-        let made = std::thread::spawn(|| -> Result<File> {
+        let created = std::thread::spawn(|| -> Result<File> {
             #[allow(unsafe_code, reason = "the call is unsafe for other flags")]
             // SAFETY: only unsharing the table of open files is unsafe, and this flag leaves it shared.
             unsafe { unshare_unsafe(UnshareFlags::NEWNET) }.context("cannot create a namespace")?;
             Ok(File::open("/proc/thread-self/ns/net")?)
         });
-        let made = made.join().map_err(|_| anyhow!("the thread of a namespace has panicked"))?;
-        made.map(Netns)
+        let created =
+            created.join().map_err(|_| anyhow!("the thread of a namespace has panicked"))?;
+        created.map(Netns)
     }
 
     /// Returns a path at which other processes can open the namespace while this process lives.
@@ -114,7 +115,7 @@ pub(crate) struct Network {
     /// The CA for the hypervisors' certificates.
     pki: Pki,
     /// Dropping this stops the port forwarding.
-    _open: oneshot::Sender<()>,
+    _stop_forwarding: oneshot::Sender<()>,
 }
 
 impl Network {
@@ -135,7 +136,13 @@ impl Network {
             .collect::<Result<_>>()?;
         let (open, closed) = oneshot::channel();
         let forwarded = forward_ports(&bridge, hosts, port, closed)?;
-        Ok(Network { bridge, hosts: namespaces, forwarded, pki: Pki::create()?, _open: open })
+        Ok(Network {
+            bridge,
+            hosts: namespaces,
+            forwarded,
+            pki: Pki::create()?,
+            _stop_forwarding: open,
+        })
     }
 
     /// A host's address.
@@ -170,7 +177,7 @@ impl Network {
     }
 
     /// Atomically replaces the set of cut links. Each is a pair of hosts, from and to.
-    pub(crate) fn cut(&self, links: &[(usize, usize)]) -> Result<()> {
+    pub(crate) fn cut_links(&self, links: &[(usize, usize)]) -> Result<()> {
         use std::fmt::Write;
         let mut rules = "flush set bridge lab cut\n".to_owned();
         for (from, to) in links {
@@ -181,8 +188,8 @@ impl Network {
     }
 
     /// Returns how many packets were dropped on cut links so far. A partition that does not raise this had no effect.
-    pub(crate) fn dropped(&self) -> Result<u64> {
-        self.count("bridge", "dropped")
+    pub(crate) fn dropped_packets(&self) -> Result<u64> {
+        self.read_counter("bridge", "dropped")
     }
 
     /// Drops this percentage of the packets between hosts, at random.
@@ -197,7 +204,7 @@ impl Network {
     /// Ends the packet loss. Returns how many packets were lost so far.
     pub(crate) fn stop_loss(&self) -> Result<u64> {
         self.bridge.run(&["nft", "flush", "chain", "bridge", "lab", "loss"], "")?;
-        self.count("bridge", "lost")
+        self.read_counter("bridge", "lost")
     }
 
     /// Duplicates this percentage of the packets between hosts, at random.
@@ -226,7 +233,7 @@ impl Network {
             .map(|from| duplication_chain(&format!("from{from}"), &format!("p{from}")));
         let rules = DUPLICATION_TABLE.to_owned() + &chains.collect::<String>();
         self.bridge.run(&["nft", "-f", "-"], &rules)?;
-        self.count("netdev", "doubled")
+        self.read_counter("netdev", "doubled")
     }
 
     /// Delays the packets from other hosts to a host by up to `max`.
@@ -244,13 +251,14 @@ impl Network {
 
     /// Removes the bandwidth limit. Returns how often a packet had to wait.
     pub(crate) fn lift_bandwidth_limit(&self, host: usize) -> Result<u64> {
-        let seen = self.hosts[host].run(&["tc", "-s", "-j", "qdisc", "show", "dev", "eth0"], "")?;
-        let seen: serde_json::Value = serde_json::from_slice(&seen)?;
+        let stats =
+            self.hosts[host].run(&["tc", "-s", "-j", "qdisc", "show", "dev", "eth0"], "")?;
+        let stats: serde_json::Value = serde_json::from_slice(&stats)?;
         self.hosts[host].run(&["tc", "qdisc", "del", "dev", "eth0", "root"], "")?;
-        seen[0]["overlimits"].as_u64().context("the qdisc has no statistics")
+        stats[0]["overlimits"].as_u64().context("the qdisc has no statistics")
     }
 
-    fn count(&self, family: &str, counter: &str) -> Result<u64> {
+    fn read_counter(&self, family: &str, counter: &str) -> Result<u64> {
         let listed = self.bridge.run(&["nft", "-j", "list", "counters", family], "")?;
         let listed: serde_json::Value = serde_json::from_slice(&listed)?;
         let counters = listed["nftables"].as_array().context("no list of counters")?;

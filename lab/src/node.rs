@@ -24,10 +24,10 @@ use crate::{
 };
 
 /// The seconds before an unwanted rented machine is deleted; ten minutes outside of tests.
-const UNWANTED_S: &str = "60";
+const UNWANTED_MACHINE_GRACE_S: &str = "60";
 /// The seconds for which a provider may refuse its credentials before it is closed to new VMs; five minutes outside of
 /// tests. Drivers cache a refused login for one minute.
-const REFUSED_S: &str = "90";
+const REFUSED_CREDENTIALS_GRACE_S: &str = "90";
 
 pub(crate) struct Node {
     /// The directory with all the node's files.
@@ -37,7 +37,7 @@ pub(crate) struct Node {
     /// Whether this is the extra node, which joins and leaves.
     pub(crate) extra_node: bool,
     /// The binary of an earlier version, until the node is upgraded.
-    pub(crate) previous: Option<PathBuf>,
+    pub(crate) previous_binary: Option<PathBuf>,
     /// The host's own network, if it has one.
     pub(crate) netns: Option<Arc<Netns>>,
     pub(crate) hypervisor: Option<Hypervisor>,
@@ -47,13 +47,13 @@ pub(crate) struct Node {
     pub(crate) host_process: Option<HostProcess>,
     pub(crate) disk: Option<Disk>,
     /// Its host's boot id, unless it uses the machine's.
-    pub(crate) boot: Option<BootId>,
+    pub(crate) boot_id: Option<BootId>,
     /// Whether its host's clock runs 10 % slow.
-    pub(crate) slow: bool,
+    pub(crate) has_slow_clock: bool,
     /// Its process's wall clock, if that can be moved.
     pub(crate) wall_clock: Option<WallClock>,
     /// Whether its host has a guard.
-    pub(crate) guarded: bool,
+    pub(crate) has_guard: bool,
     /// Its guard's watchdog, if it has one.
     pub(crate) watchdog: Option<Watchdog>,
     pub(crate) guard: Option<Child>,
@@ -74,18 +74,18 @@ impl Node {
         }
         let data = self.data();
         std::fs::create_dir_all(&data)?;
-        std::os::unix::fs::chown(&data, None, Some(hypervisor::QEMU))?;
+        std::os::unix::fs::chown(&data, None, Some(hypervisor::QEMU_ID))?;
         Ok(std::fs::set_permissions(&data, Permissions::from_mode(0o710))?)
     }
 
     /// Returns a command that runs on the node's host.
     pub(crate) fn command(&self, program: impl AsRef<OsStr>) -> Command {
-        let mut command = match (&self.netns, &self.boot) {
-            (Some(netns), Some(boot)) => boot.command(netns, program.as_ref()),
+        let mut command = match (&self.netns, &self.boot_id) {
+            (Some(netns), Some(boot_id)) => boot_id.command(netns, program.as_ref()),
             (Some(netns), None) => netns.command(program),
             (None, _) => Command::new(program),
         };
-        if self.slow {
+        if self.has_slow_clock {
             command.env("NOVACRON_TEST_CLOCK_PERCENT", "90");
         }
         command
@@ -100,7 +100,7 @@ impl Node {
     }
 
     /// Starts its process.
-    pub(crate) fn run<'a>(
+    pub(crate) fn start<'a>(
         &mut self,
         environment: impl IntoIterator<Item = (&'a str, &'a str)>,
     ) -> Result<()> {
@@ -108,19 +108,19 @@ impl Node {
         let mut command = self.novacron();
         command.envs(self.wall_clock.iter().flat_map(WallClock::environment));
         command.env("NOVACRON_TEST_PANICS", self.panic_trigger());
-        command.env("NOVACRON_TEST_UNWANTED_S", UNWANTED_S);
-        command.env("NOVACRON_TEST_REFUSED_S", REFUSED_S);
+        command.env("NOVACRON_TEST_UNWANTED_S", UNWANTED_MACHINE_GRACE_S);
+        command.env("NOVACRON_TEST_REFUSED_S", REFUSED_CREDENTIALS_GRACE_S);
         command.arg("run").envs(environment).stdout(Stdio::null()).stderr(log);
         self.process = Some(command.spawn().context("cannot start a node")?);
         Ok(())
     }
 
     /// Starts the simulated host's driver process, if there is one and it is not running.
-    pub(crate) fn run_host_process<'a>(
+    pub(crate) fn start_host_process<'a>(
         &mut self,
         environment: impl IntoIterator<Item = (&'a str, &'a str)>,
     ) -> Result<()> {
-        if self.host_process.is_none() || self.driver().is_some() {
+        if self.host_process.is_none() || self.driver_pid().is_some() {
             return Ok(());
         }
         let mut host_process = self.host_process.take().context("no host process")?;
@@ -134,19 +134,19 @@ impl Node {
     }
 
     /// Starts its host's guard, if it has one.
-    pub(crate) fn run_guard(&mut self) -> Result<()> {
-        if self.guarded {
+    pub(crate) fn start_guard(&mut self) -> Result<()> {
+        if self.has_guard {
             let mut command = self.command(self.programs.join("novacron-guard"));
             if let Some(watchdog) = &self.watchdog {
                 command.arg("--watchdog").arg(watchdog.path());
             }
-            self.guard = Some(guard::start(command, &self.directory, &self.instances())?);
+            self.guard = Some(guard::start(command, &self.directory, &self.instances_dir())?);
         }
         Ok(())
     }
 
     /// Returns the directory of its host's instances.
-    pub(crate) fn instances(&self) -> PathBuf {
+    pub(crate) fn instances_dir(&self) -> PathBuf {
         self.directory.join("d/bodies")
     }
 
@@ -178,7 +178,7 @@ impl Node {
         process.kill()?;
         if self.wall_clock.is_some() {
             // Clean up before `wait` lets the pid be reused.
-            wall_clock::sweep(process.id());
+            wall_clock::remove_shared_memory(process.id());
         }
         Ok(Some(process.wait()?))
     }
@@ -208,17 +208,17 @@ impl Node {
     }
 
     /// The pid of its host's driver.
-    pub(crate) fn driver(&self) -> Option<Pid> {
-        self.driver_in(&self.directory.join("d"))
+    pub(crate) fn driver_pid(&self) -> Option<Pid> {
+        self.driver_pid_in(&self.directory.join("d"))
     }
 
     /// The pid of its hypervisor's driver.
-    pub(crate) fn real_driver(&self) -> Option<Pid> {
-        self.driver_in(&self.real_state)
+    pub(crate) fn real_driver_pid(&self) -> Option<Pid> {
+        self.driver_pid_in(&self.real_state)
     }
 
     /// Returns the pid of the driver that has the lock file in this state directory open.
-    fn driver_in(&self, state: &Path) -> Option<Pid> {
+    fn driver_pid_in(&self, state: &Path) -> Option<Pid> {
         let lock = state.join("lock");
         let processes = std::fs::read_dir("/proc").ok()?.flatten();
         let pids = processes.filter_map(|entry| entry.file_name().to_str()?.parse::<i32>().ok());
@@ -251,8 +251,8 @@ impl Drop for Node {
         }
         let _ = self.kill();
         let _ = self.kill_guard();
-        for driver in self.driver().into_iter().chain(self.real_driver()) {
-            let _ = kill_process(driver, Signal::KILL);
+        for driver_pid in self.driver_pid().into_iter().chain(self.real_driver_pid()) {
+            let _ = kill_process(driver_pid, Signal::KILL);
         }
         if self.host_process.is_some() {
             // The disk is busy as long as any process runs on the host.

@@ -18,28 +18,28 @@ const PROGRAMS: &[&str] = &["novacron", "novacron-driver", "novacron-guard", "qe
 /// If some have not exited after a minute.
 pub fn cut(directory: &Path) -> Result<usize> {
     const TIMEOUT: Duration = Duration::from_secs(60);
-    let (begun, mut ended) = (Instant::now(), 0);
+    let (begun, mut killed) = (Instant::now(), 0);
     loop {
-        let running = running(directory);
-        if running.is_empty() {
-            return Ok(ended);
+        let host_processes = host_processes(directory);
+        if host_processes.is_empty() {
+            return Ok(killed);
         }
-        ensure!(begun.elapsed() < TIMEOUT, "{} processes have not ended", running.len());
-        ended = ended.max(running.len());
-        for pid in running {
+        ensure!(begun.elapsed() < TIMEOUT, "{} processes have not ended", host_processes.len());
+        killed = killed.max(host_processes.len());
+        for pid in host_processes {
             let _ = kill_process(pid, Signal::KILL);
         }
         std::thread::sleep(Duration::from_millis(10));
     }
 }
 
-fn running(directory: &Path) -> Vec<Pid> {
+fn host_processes(directory: &Path) -> Vec<Pid> {
     let entries = std::fs::read_dir("/proc").into_iter().flatten().flatten();
     let pids = entries.filter_map(|entry| entry.file_name().to_str()?.parse::<i32>().ok());
-    pids.filter(|pid| is_on(*pid, directory)).filter_map(Pid::from_raw).collect()
+    pids.filter(|pid| belongs_to_host(*pid, directory)).filter_map(Pid::from_raw).collect()
 }
 
-fn is_on(pid: i32, directory: &Path) -> bool {
+fn belongs_to_host(pid: i32, directory: &Path) -> bool {
     let process = PathBuf::from(format!("/proc/{pid}"));
     let program = std::fs::read_to_string(process.join("comm")).unwrap_or_default();
     if !PROGRAMS.contains(&program.trim_end()) {

@@ -52,10 +52,10 @@ const LEDGER_BYTES: u64 = 32 << 20;
 /// Installs the wrapper for the libvirtd in `directory`. Guests' ledgers are stored in `ledgers`.
 pub(crate) fn install(directory: &Path, ledgers: &Path) -> Result<()> {
     let real = programs::find(PROGRAM).with_context(|| format!("there is no {PROGRAM}"))?;
-    for written in [&*records(directory), ledgers] {
-        std::fs::create_dir_all(written)?;
+    for shared_directory in [&*records_directory(directory), ledgers] {
+        std::fs::create_dir_all(shared_directory)?;
         // QEMU writes there as its own user.
-        std::fs::set_permissions(written, Permissions::from_mode(0o1777))?;
+        std::fs::set_permissions(shared_directory, Permissions::from_mode(0o1777))?;
     }
     let script = SCRIPT
         .replace("@REAL@", &real.display().to_string())
@@ -70,7 +70,7 @@ pub(crate) fn install(directory: &Path, ledgers: &Path) -> Result<()> {
 }
 
 /// Returns the directory with the records of a host's guests.
-pub(crate) fn records(directory: &Path) -> PathBuf {
+pub(crate) fn records_directory(directory: &Path) -> PathBuf {
     directory.join("log/witness")
 }
 

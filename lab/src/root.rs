@@ -16,7 +16,7 @@ pub(crate) struct Root {
     directory: tempfile::TempDir,
     is_shared: bool,
     /// When this pipe closes, a helper process cleans up any leftovers.
-    _alive: ChildStdin,
+    _cleaner_pipe: ChildStdin,
 }
 
 impl Root {
@@ -25,8 +25,8 @@ impl Root {
         let root = tempfile::Builder::new().prefix("nc").tempdir_in("/tmp")?;
         // QEMU's user must be able to traverse it.
         std::fs::set_permissions(root.path(), Permissions::from_mode(0o711))?;
-        std::fs::write(root.path().join(cleanup::OWNER), std::process::id().to_string())?;
-        Ok(Root { directory: root, is_shared: false, _alive: spawn_cleaner(programs)? })
+        std::fs::write(root.path().join(cleanup::PID_FILE), std::process::id().to_string())?;
+        Ok(Root { directory: root, is_shared: false, _cleaner_pipe: spawn_cleaner(programs)? })
     }
 
     pub(crate) fn path(&self) -> &Path {
@@ -34,7 +34,7 @@ impl Root {
     }
 
     /// Makes it a shared mount, so that later mounts and unmounts propagate to other mount namespaces.
-    pub(crate) fn share(&mut self) -> Result<()> {
+    pub(crate) fn make_shared_mount(&mut self) -> Result<()> {
         let path = self.path();
         disk::run_tool(Command::new("mount").arg("--bind").args([path, path]))?;
         self.is_shared = true;

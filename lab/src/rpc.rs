@@ -15,7 +15,7 @@ pub enum Procedure {
 
 /// The direction of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Side {
+pub enum Direction {
     /// From the source to the target.
     Call,
     /// From the target to the source.
@@ -28,7 +28,7 @@ pub struct Message {
     /// The procedure that it belongs to.
     pub procedure: Procedure,
     /// Whether it is the call or the reply.
-    pub side: Side,
+    pub direction: Direction,
 }
 
 /// The fault of a message.
@@ -62,12 +62,12 @@ impl Message {
     /// Identifies a message by its header; `None` for all other messages.
     #[must_use]
     pub fn identify(header: &[u8; HEADER_BYTES]) -> Option<Message> {
-        const REMOTE: u32 = 0x2000_8086;
+        const REMOTE_PROGRAM: u32 = 0x2000_8086;
         let word = |at: usize| {
             let bytes = header[4 * at..4 * at + 4].try_into();
             u32::from_be_bytes(bytes.expect("the words lie within the header"))
         };
-        if word(1) != REMOTE {
+        if word(1) != REMOTE_PROGRAM {
             return None;
         }
         // REMOTE_PROC_DOMAIN_MIGRATE_PREPARE3_PARAMS and …_FINISH3_PARAMS of remote_protocol.x.
@@ -76,12 +76,12 @@ impl Message {
             306 => Procedure::Finish,
             _ => return None,
         };
-        let side = match word(4) {
-            0 => Side::Call,
-            1 => Side::Reply,
+        let direction = match word(4) {
+            0 => Direction::Call,
+            1 => Direction::Reply,
             _ => return None,
         };
-        Some(Message { procedure, side })
+        Some(Message { procedure, direction })
     }
 }
 
@@ -96,11 +96,11 @@ impl fmt::Display for FaultInjection {
             Procedure::Prepare => "prepare",
             Procedure::Finish => "finish",
         };
-        let side = match self.message.side {
-            Side::Call => "call",
-            Side::Reply => "reply",
+        let direction = match self.message.direction {
+            Direction::Call => "call",
+            Direction::Reply => "reply",
         };
-        write!(f, " {procedure} {side}")
+        write!(f, " {procedure} {direction}")
     }
 }
 
@@ -109,7 +109,7 @@ impl FromStr for FaultInjection {
 
     fn from_str(text: &str) -> Result<FaultInjection> {
         let words: Vec<&str> = text.split_whitespace().collect();
-        let [fault, procedure, side] = words[..] else { bail!("{text:?} is malformed") };
+        let [fault, procedure, direction] = words[..] else { bail!("{text:?} is malformed") };
         let fault = match fault {
             "drop" => MessageFault::Drop,
             "hole" => MessageFault::Blackhole,
@@ -124,12 +124,12 @@ impl FromStr for FaultInjection {
             "finish" => Procedure::Finish,
             other => bail!("{other:?} is not a procedure"),
         };
-        let side = match side {
-            "call" => Side::Call,
-            "reply" => Side::Reply,
+        let direction = match direction {
+            "call" => Direction::Call,
+            "reply" => Direction::Reply,
             other => bail!("{other:?} is neither call nor reply"),
         };
-        Ok(FaultInjection { fault, message: Message { procedure, side } })
+        Ok(FaultInjection { fault, message: Message { procedure, direction } })
     }
 }
 
@@ -163,18 +163,22 @@ mod tests {
             let bytes: Vec<u8> = words.into_iter().flat_map(u32::to_be_bytes).collect();
             Message::identify(&bytes.try_into().unwrap())
         };
-        let message = |procedure, side| Some(Message { procedure, side });
-        for (program, procedure, kind, wanted) in [
-            (0x2000_8086, 303, 0, message(Procedure::Prepare, Side::Call)),
-            (0x2000_8086, 303, 1, message(Procedure::Prepare, Side::Reply)),
-            (0x2000_8086, 306, 0, message(Procedure::Finish, Side::Call)),
-            (0x2000_8086, 306, 1, message(Procedure::Finish, Side::Reply)),
+        let message = |procedure, direction| Some(Message { procedure, direction });
+        for (program, procedure, kind, expected) in [
+            (0x2000_8086, 303, 0, message(Procedure::Prepare, Direction::Call)),
+            (0x2000_8086, 303, 1, message(Procedure::Prepare, Direction::Reply)),
+            (0x2000_8086, 306, 0, message(Procedure::Finish, Direction::Call)),
+            (0x2000_8086, 306, 1, message(Procedure::Finish, Direction::Reply)),
             (0x2000_8086, 306, 2, None),
             (0x2000_8086, 305, 0, None),
             // The keepalive program.
             (0x6b65_6570, 306, 0, None),
         ] {
-            assert_eq!(header(program, procedure, kind), wanted, "{program:x} {procedure} {kind}");
+            assert_eq!(
+                header(program, procedure, kind),
+                expected,
+                "{program:x} {procedure} {kind}"
+            );
         }
     }
 }

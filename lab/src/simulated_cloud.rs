@@ -72,11 +72,11 @@ impl Vendor {
     }
 
     fn open(&self, region: &str) -> Simulated {
-        let opened = Simulated::new("lab", region);
-        opened.set_idempotent(self.idempotent);
-        opened.delay_listing(self.listing_lag);
-        opened.leave_leftovers(self.leaks_resources);
-        opened
+        let simulated = Simulated::new("lab", region);
+        simulated.set_idempotent(self.idempotent);
+        simulated.delay_listing(self.listing_lag);
+        simulated.leave_leftovers(self.leaks_resources);
+        simulated
     }
 }
 
@@ -138,10 +138,9 @@ impl SimulatedCloud {
 
     /// Preempts a random spot machine. Returns whether there was one.
     pub fn preempt(&self, random: &mut fastrand::Rng) -> bool {
-        let all = self
-            .regions
-            .values()
-            .flat_map(|region| region.spot().into_iter().map(move |machine| (region, machine)));
+        let all = self.regions.values().flat_map(|region| {
+            region.running_spot_ids().into_iter().map(move |machine| (region, machine))
+        });
         let all: Vec<_> = all.collect();
         let chosen = random.choice(&all);
         chosen.inspect(|(region, machine)| region.preempt(machine)).is_some()
@@ -154,8 +153,8 @@ impl SimulatedCloud {
 
     /// Returns the VM id of each billed machine, sorted.
     #[must_use]
-    pub fn billed(&self) -> Vec<String> {
-        let machines = self.regions.values().flat_map(Simulated::billed);
+    pub fn billed_vms(&self) -> Vec<String> {
+        let machines = self.regions.values().flat_map(Simulated::billed_machines);
         let mut vms: Vec<String> =
             machines.filter_map(|machine| Some(machine.key?.vm.to_string())).collect();
         vms.sort_unstable();
@@ -165,7 +164,7 @@ impl SimulatedCloud {
     /// Returns how many machines were rented for an order that already had one.
     #[must_use]
     pub fn duplicates(&self) -> u64 {
-        self.regions.values().map(Simulated::duplicates).sum()
+        self.regions.values().map(Simulated::duplicate_count).sum()
     }
 }
 

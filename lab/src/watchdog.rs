@@ -36,7 +36,7 @@ struct Timer {
     /// The time of the last keepalive; `None` while the timer is stopped.
     last_keepalive: Option<Instant>,
     /// Whether the last write had the magic character, so that closing stops the timer.
-    may_close: bool,
+    got_magic_close: bool,
     /// How often it has cut the host's power.
     resets: usize,
     /// Whether any close stops the timer, as on some real devices.
@@ -62,7 +62,7 @@ impl Watchdog {
     /// # Errors
     /// If it cannot be mounted.
     pub fn create(host: &Path) -> Result<Watchdog> {
-        Watchdog::with(host, Timer::default())
+        Watchdog::with_timer(host, Timer::default())
     }
 
     /// Creates a device whose timer stops on any close, even when the process that opened it dies.
@@ -70,21 +70,22 @@ impl Watchdog {
     /// # Errors
     /// As [`Watchdog::create`].
     pub fn without_magic_close(host: &Path) -> Result<Watchdog> {
-        Watchdog::with(host, Timer { stops_on_close: true, ..Timer::default() })
+        Watchdog::with_timer(host, Timer { stops_on_close: true, ..Timer::default() })
     }
 
-    fn with(host: &Path, timer: Timer) -> Result<Watchdog> {
+    fn with_timer(host: &Path, timer: Timer) -> Result<Watchdog> {
         let path = host.join("watchdog");
         std::fs::write(&path, "")?;
-        let kernel = OpenOptions::new().read(true).write(true).open("/dev/fuse")?;
-        let options = format!("fd={},rootmode=100600,user_id=0,group_id=0", kernel.as_raw_fd());
+        let fuse_device = OpenOptions::new().read(true).write(true).open("/dev/fuse")?;
+        let options =
+            format!("fd={},rootmode=100600,user_id=0,group_id=0", fuse_device.as_raw_fd());
         let options = std::ffi::CString::new(options)?;
         mount("watchdog", &path, "fuse", MountFlags::NOSUID | MountFlags::NODEV, &*options)
             .with_context(|| format!("cannot mount on {}", path.display()))?;
         let timer = Arc::new(Mutex::new(timer));
         let dropped = Arc::new(AtomicBool::new(false));
         let served = timer.clone();
-        std::thread::spawn(move || serve(kernel, &served));
+        std::thread::spawn(move || serve(fuse_device, &served));
         let (watched, ended, host) = (timer.clone(), dropped.clone(), host.to_owned());
         std::thread::spawn(move || {
             while !ended.load(Ordering::Relaxed) {
@@ -148,10 +149,10 @@ impl Timer {
 
     fn keepalive(&mut self, bytes: &[u8]) {
         self.last_keepalive = Some(Instant::now());
-        self.may_close = bytes.contains(&b'V');
+        self.got_magic_close = bytes.contains(&b'V');
     }
 
-    fn handle(&mut self, call: &Call<'_>) -> Result<Vec<u8>, Errno> {
+    fn handle(&mut self, call: &FuseRequest<'_>) -> Result<Vec<u8>, Errno> {
         const GETATTR: u32 = 3;
         const SETATTR: u32 = 4;
         const OPEN: u32 = 14;
@@ -189,7 +190,7 @@ impl Timer {
                 Ok(words(&[0, 0, 0, 0, timeout_s]))
             }
             RELEASE => {
-                if self.may_close || self.stops_on_close {
+                if self.got_magic_close || self.stops_on_close {
                     self.last_keepalive = None;
                 }
                 Ok(Vec::new())
@@ -201,19 +202,19 @@ impl Timer {
 }
 
 /// A FUSE request: `fuse_in_header` and its body.
-struct Call<'a> {
+struct FuseRequest<'a> {
     operation: u32,
     unique: [u8; 8],
     body: &'a [u8],
 }
 
-impl Call<'_> {
+impl FuseRequest<'_> {
     const HEADER_BYTES: usize = 40;
 
-    fn read(bytes: &[u8]) -> Option<Call<'_>> {
+    fn read(bytes: &[u8]) -> Option<FuseRequest<'_>> {
         let operation = u32::from_ne_bytes(bytes.get(4..8)?.try_into().ok()?);
         let unique = bytes.get(8..16)?.try_into().ok()?;
-        Some(Call { operation, unique, body: bytes.get(Call::HEADER_BYTES..)? })
+        Some(FuseRequest { operation, unique, body: bytes.get(FuseRequest::HEADER_BYTES..)? })
     }
 
     fn word(&self, at: usize) -> Result<u32, Errno> {
@@ -223,11 +224,11 @@ impl Call<'_> {
 }
 
 /// Serves FUSE requests until the file is unmounted.
-fn serve(mut kernel: File, timer: &Mutex<Timer>) {
+fn serve(mut fuse_device: File, timer: &Mutex<Timer>) {
     let mut buffer = vec![0; 1 << 16];
     // `read` retries after an interruption.
-    while let Some(bytes) = read(&mut kernel, &mut buffer) {
-        let Some(call) = Call::read(bytes) else { return };
+    while let Some(bytes) = read(&mut fuse_device, &mut buffer) {
+        let Some(call) = FuseRequest::read(bytes) else { return };
         if needs_no_reply(call.operation) {
             continue;
         }
@@ -238,13 +239,13 @@ fn serve(mut kernel: File, timer: &Mutex<Timer>) {
         let length = u32::try_from(16 + reply.len()).unwrap_or(u32::MAX);
         let head = [length.to_ne_bytes(), error.to_ne_bytes()].concat();
         // This fails if the request was aborted, which is harmless.
-        let _ = kernel.write_all(&[&*head, &call.unique, &reply].concat());
+        let _ = fuse_device.write_all(&[&*head, &call.unique, &reply].concat());
     }
 }
 
-fn read<'a>(kernel: &mut File, buffer: &'a mut [u8]) -> Option<&'a [u8]> {
+fn read<'a>(fuse_device: &mut File, buffer: &'a mut [u8]) -> Option<&'a [u8]> {
     loop {
-        match kernel.read(buffer) {
+        match fuse_device.read(buffer) {
             Ok(count) => return buffer.get(..count),
             Err(error) if Errno::from_io_error(&error) == Some(Errno::NODEV) => return None,
             Err(error) if Errno::from_io_error(&error) == Some(Errno::BADF) => return None,

@@ -13,14 +13,14 @@ use actors::LocalHost;
 use anyhow::{Context, Result, bail};
 use domain::{
     id::{HostId, VmId},
-    instance::Observed,
+    instance::ObservedState,
     name::Name,
 };
 use drivers::{DriverError, Observation, Owner, Ownership, owner::is_orphan_id};
 
 use crate::{
     config::Config,
-    files::{self, Files},
+    files::{self, IdentityFiles},
     hosts, node_setup,
 };
 
@@ -32,13 +32,13 @@ pub struct HostInventory {
     _lock: Option<File>,
     data: PathBuf,
     /// Names of all hosts in the configuration.
-    configured: Vec<String>,
+    configured_hosts: Vec<String>,
     host: Arc<LocalHost>,
     expected_owner: Owner,
     ownership: Ownership,
     instances: Vec<Observation>,
     /// VMs that the driver could not observe, with the error.
-    unobserved: BTreeMap<VmId, DriverError>,
+    observe_errors: BTreeMap<VmId, DriverError>,
 }
 
 impl HostInventory {
@@ -51,7 +51,7 @@ impl HostInventory {
         let section = config.host.iter().find(|host| host.name.get_ref() == name);
         let section = section.with_context(|| format!("the configuration has no host {name}"))?;
         let lock = node_setup::lock_directory(data)?;
-        let cluster = Files::load(data)?.node.cluster;
+        let cluster = IdentityFiles::load(data)?.node.cluster;
         let host = hosts::local_hosts(data, std::slice::from_ref(section), &Arc::default())?.pop();
         let host = host.context("the host has no driver")?;
         let started = Instant::now();
@@ -71,9 +71,9 @@ impl HostInventory {
         Ok(HostInventory {
             _lock: lock,
             data: data.clone(),
-            configured: config.host.iter().map(|host| host.name.get_ref().clone()).collect(),
+            configured_hosts: config.host.iter().map(|host| host.name.get_ref().clone()).collect(),
             instances: all.instances,
-            unobserved: all.errors,
+            observe_errors: all.errors,
             expected_owner: Owner { cluster, host: host.id },
             ownership: inventory.ownership,
             host,
@@ -84,7 +84,7 @@ impl HostInventory {
     #[must_use]
     pub fn summary(&self) -> String {
         let is_running = |instance: &&Observation| {
-            matches!(instance.observed, Observed::Running | Observed::Paused)
+            matches!(instance.observed, ObservedState::Running | ObservedState::Paused)
         };
         let running = self.instances.iter().filter(is_running).count();
         format!("{} VMs ({running} running)", self.instances.len())
@@ -149,7 +149,7 @@ impl HostInventory {
             if stored_id.trim() != id.to_string() || name == self.host.name.as_str() {
                 continue;
             }
-            if self.configured.contains(&name) {
+            if self.configured_hosts.contains(&name) {
                 bail!(
                     "the disks belong to host {name}, which is still in the configuration; remove it there first"
                 );
@@ -164,8 +164,8 @@ impl HostInventory {
     /// # Errors
     /// If the driver cannot observe one of the VMs, in which case nothing is removed, or if a removal fails.
     pub async fn remove_all(&self) -> Result<()> {
-        if let Some((vm, reason)) = self.unobserved.first_key_value() {
-            let (name, count) = (&self.host.name, self.unobserved.len());
+        if let Some((vm, reason)) = self.observe_errors.first_key_value() {
+            let (name, count) = (&self.host.name, self.observe_errors.len());
             bail!(
                 "nothing was removed: the driver cannot observe {count} of the VMs on host {name}. VM {vm}: {reason}"
             );

@@ -46,7 +46,7 @@ pub use errors::rejected as refusal;
 #[doc(hidden)]
 pub use filter::fuzz as try_filter;
 pub(crate) use permits::PermitPool;
-pub use secret::{JoinSecret, bearer, random_secret};
+pub use secret::{JoinSecret, format_bearer, random_secret};
 
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
@@ -54,9 +54,9 @@ use proto::v1;
 use raft_store::{Consistency, Store};
 use tonic::Status;
 
-use crate::{files::Files, metrics::Node, sign_in::SignIns};
+use crate::{files::IdentityFiles, metrics::ScrapeSources, sign_in::SignInFlows};
 use middleware::Middleware;
-use visible::Visible;
+use visible::CallerView;
 
 /// Largest request body, bytes.
 const BODY_BYTES_MAX: usize = 1 << 20;
@@ -70,7 +70,7 @@ pub struct Api {
     /// Access to the cluster with the caller's rights.
     pub(crate) store: CallerStore,
     /// This node's identity and keys. The cluster's CA, which is among them, signs the certificates of joining nodes.
-    pub(crate) files: Arc<Files>,
+    pub(crate) files: Arc<IdentityFiles>,
     /// The hypervisor hosts that this node drives. Calls that need their drivers, such as consoles, are served here.
     pub(crate) hosts: Vec<Arc<actors::LocalHost>>,
     /// The cloud zones that this node drives. Each is stored as a host.
@@ -84,32 +84,32 @@ pub struct Api {
     /// Whether the node is stopping. Websockets watch this, because the listener no longer owns them.
     pub(crate) stopped: tokio::sync::watch::Receiver<bool>,
     /// Limits concurrent uploads.
-    pub(crate) uploads: Arc<PermitPool>,
+    pub(crate) upload_permits: Arc<PermitPool>,
     /// Chunked uploads in progress, with one request for each chunk.
     pub(crate) chunked_uploads: service::ChunkedUploads,
     /// Limits open change streams.
-    pub(crate) change_streams: Arc<PermitPool>,
+    pub(crate) change_stream_permits: Arc<PermitPool>,
     /// Limits open watches.
-    pub(crate) watches: Arc<PermitPool>,
+    pub(crate) watch_permits: Arc<PermitPool>,
     /// Limits concurrent backups.
-    pub(crate) backups: Arc<tokio::sync::Semaphore>,
+    pub(crate) backup_permits: Arc<tokio::sync::Semaphore>,
     /// Cache of converted events, shared by all watchers.
     pub(crate) event_cache: Arc<visible::EventCache>,
     /// Request rates by address and by project.
-    pub(crate) limits: Arc<auth::RateLimits>,
+    pub(crate) rate_limits: Arc<auth::RateLimits>,
     /// Cached clients for forwarding calls to other nodes.
-    pub(crate) connections: relay::Connections,
+    pub(crate) peer_client_cache: relay::PeerClientCache,
     /// Usage samples of this node's hosts and VMs.
     pub(crate) monitor: Arc<actors::Monitor>,
     /// The identity providers with which users sign in.
-    pub(crate) sign_ins: Arc<SignIns>,
+    pub(crate) sign_ins: Arc<SignInFlows>,
     /// The data directory.
     pub(crate) directory: PathBuf,
 }
 
 impl Api {
     /// Reads the state that the caller may see, with the requested freshness.
-    async fn view(&self, freshness: Option<&v1::Freshness>) -> Result<Visible, Status> {
+    async fn view(&self, freshness: Option<&v1::Freshness>) -> Result<CallerView, Status> {
         let consistency = match freshness {
             Some(v1::Freshness { min_revision: revision @ 1.., .. }) => {
                 Consistency::AtLeast(domain::Revision::from_u64(*revision))
@@ -125,7 +125,7 @@ impl Api {
 }
 
 /// Finds a row by its id or its name.
-fn find<'a, T, K: std::str::FromStr>(
+fn find_by_id_or_name<'a, T, K: std::str::FromStr>(
     text: &str,
     by_id: impl FnOnce(K) -> Option<&'a T>,
     by_name: impl FnOnce(domain::name::Name) -> Option<&'a T>,
@@ -155,7 +155,7 @@ pub(crate) fn router(api: Api, store: Store) -> axum::Router {
     }
     let plain = rest::plain_routes(&api, &store);
     let router = grpc.into_axum_router().reset_fallback().merge(plain);
-    let middleware = Middleware::new(store, api.limits.clone());
+    let middleware = Middleware::new(store, api.rate_limits.clone());
     let layer = axum::middleware::from_fn_with_state(Arc::new(middleware), middleware::handle);
     rest::with_rest(router, &api).layer(layer)
 }

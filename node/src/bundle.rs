@@ -6,7 +6,7 @@ mod redact;
 use std::{fs::OpenOptions, io::Write, os::unix::fs::OpenOptionsExt, path::Path, time::Duration};
 
 use anyhow::{Context, Result};
-use cli::{Common, Finding};
+use cli::{Finding, GlobalOptions};
 use client::{Client, v1};
 use serde::Serialize;
 use v1::{
@@ -48,20 +48,20 @@ impl Part {
 }
 
 /// Collects all parts. A part that cannot be collected contains the error instead.
-pub async fn collect(file: &Path, common: &Common) -> Vec<Part> {
+pub async fn collect(file: &Path, common: &GlobalOptions) -> Vec<Part> {
     let client = common.client().map_err(|error| format!("{error:#}"));
     let findings: Vec<Finding> = crate::doctor::check_all(file, client.clone()).await;
     let mut parts = vec![
         Part::new("version.txt", &format!("novacron {}\n", env!("CARGO_PKG_VERSION"))),
         Part::json("doctor.json", &findings),
-        Part::new("cluster.toml", &config(file)),
-        Part::new("machine.txt", &machine()),
-        Part::new("journal.txt", &journal().await),
+        Part::new("cluster.toml", &redacted_config(file)),
+        Part::new("machine.txt", &machine_info()),
+        Part::new("journal.txt", &read_journal().await),
     ];
     match client {
         Ok(client) => {
-            parts.extend(cluster(&client).await);
-            for (endpoint, metrics) in common.metrics(&client).await {
+            parts.extend(fetch_cluster_parts(&client).await);
+            for (endpoint, metrics) in common.scrape_metrics(&client).await {
                 let text = metrics.unwrap_or_else(|error| format!("# {error:#}\n"));
                 parts
                     .push(Part::new(&format!("metrics/{}.txt", endpoint.replace(':', "_")), &text));
@@ -72,7 +72,7 @@ pub async fn collect(file: &Path, common: &Common) -> Vec<Part> {
     parts
 }
 
-fn read(file: &Path) -> String {
+fn read_or_error(file: &Path) -> String {
     std::fs::read_to_string(file).unwrap_or_else(|error| read_error(file, &error))
 }
 
@@ -82,7 +82,7 @@ fn read_error(file: &Path, reason: &dyn std::fmt::Display) -> String {
 
 /// Returns the parsed configuration, without comments and with secret fields redacted. If it does not parse, returns
 /// only the error, since secrets cannot be located then.
-fn config(file: &Path) -> String {
+fn redacted_config(file: &Path) -> String {
     let text = match cli::read_text(file) {
         Ok(text) => text,
         Err(error) => return read_error(file, &error),
@@ -95,7 +95,7 @@ fn config(file: &Path) -> String {
 }
 
 /// Returns the kernel and OS versions, memory, load, mounts and limits.
-fn machine() -> String {
+fn machine_info() -> String {
     let files = [
         "/proc/version",
         "/etc/os-release",
@@ -104,11 +104,11 @@ fn machine() -> String {
         "/proc/mounts",
         "/proc/self/limits",
     ];
-    files.map(|file| format!("## {file}\n{}\n", read(Path::new(file)))).concat()
+    files.map(|file| format!("## {file}\n{}\n", read_or_error(Path::new(file)))).concat()
 }
 
 /// Returns the systemd journal of the node and of its hosts' guards (self-fencing services), newest last.
-async fn journal() -> String {
+async fn read_journal() -> String {
     /// On a broken disk, `journalctl` may hang.
     const TIMEOUT: Duration = Duration::from_secs(30);
     let command = tokio::process::Command::new("journalctl")
@@ -141,7 +141,7 @@ macro_rules! query {
 }
 
 /// Fetches the cluster's status and resources through the API.
-async fn cluster(client: &Client) -> Vec<Part> {
+async fn fetch_cluster_parts(client: &Client) -> Vec<Part> {
     let page = || Some(v1::Page { page_size: ROWS_MAX, ..Default::default() });
     let events = v1::ListEventsRequest { limit: EVENTS_MAX, ..Default::default() };
     let vms = v1::ListVmsRequest { project: "-".to_owned(), page: page(), ..Default::default() };

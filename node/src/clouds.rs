@@ -78,17 +78,17 @@ impl Clouds {
 }
 
 impl actors::Clouds for Clouds {
-    fn zone(
+    fn zone_driver(
         &self,
         state: &State,
         host: &Host,
-        left: LeaseRemaining,
+        lease_remaining: LeaseRemaining,
     ) -> Result<Arc<dyn Driver>, String> {
         let zone = host.zone().ok_or("the host is not a provider's zone")?;
         let provider = state.providers.get(&zone.provider).ok_or("its provider was deleted")?;
         let kind = kind(provider)?;
         let region = self.region(state, provider, &zone.region)?;
-        let driver = ZoneDriver::new(region, zone.zone.clone(), self.cluster, left);
+        let driver = ZoneDriver::new(region, zone.zone.clone(), self.cluster, lease_remaining);
         Ok(Arc::new(InstrumentedDriver::new(kind.as_str(), Arc::new(driver))))
     }
 

@@ -45,7 +45,7 @@ pub(crate) struct Cli {
     #[command(subcommand)]
     command: Command,
     #[command(flatten)]
-    common: cli::Common,
+    common: cli::GlobalOptions,
 }
 
 #[derive(Subcommand)]
@@ -131,7 +131,7 @@ pub(crate) async fn dispatch(cli: Cli) -> Result<()> {
             diagnose::bundle(&config, &out, &cli.common).await
         }
         Command::Version => program::version(cli.common).await,
-        Command::Completion { shell } => program::complete(shell),
+        Command::Completion { shell } => program::print_completion(shell),
         Command::Man { directory } => program::write_manual(&directory),
         Command::Operate(command) => cli::run(command, cli.common).await,
     }

@@ -3,8 +3,8 @@
 use std::{net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
 
 use actors::{
-    ActorSystem, FencingAgent, ImageFiles, LocalHost, Monitor, NodeContext, Receiver, StopReason,
-    Zones,
+    ActorSystem, AlertReceiver, FencingAgent, ImageFiles, LocalHost, Monitor, NodeContext,
+    StopReason, Zones,
 };
 use anyhow::{Context, Result};
 use domain::limit;
@@ -24,7 +24,7 @@ use crate::{
     api::{self, Api, CallerStore, PermitPool},
     clouds::Clouds,
     config::ApiSection,
-    files::{self, Files},
+    files::{self, IdentityFiles},
     links::PeerLinks,
     metrics,
     sealing::Sealer,
@@ -53,15 +53,15 @@ pub struct DaemonOptions {
     /// Connects its simulated hosts to those of other nodes.
     pub links: Arc<PeerLinks>,
     /// Whether it drives cloud zones, in which machines are rented.
-    pub rents: bool,
+    pub drives_zones: bool,
     /// The fencing agents, which power hosts off.
-    pub agents: Arc<[FencingAgent]>,
+    pub fencing_agents: Arc<[FencingAgent]>,
     /// The receivers of alert notifications.
-    pub receivers: Arc<[Receiver]>,
+    pub receivers: Arc<[AlertReceiver]>,
 }
 
 /// Most instances of one host that are reconciled concurrently.
-const PARALLEL: usize = 32;
+const RECONCILE_CONCURRENCY: usize = 32;
 
 /// A running node.
 pub struct Daemon {
@@ -81,13 +81,13 @@ impl Daemon {
     ///
     /// # Errors
     /// If its data is damaged or in use, or it cannot listen on an address.
-    pub async fn start(options: DaemonOptions, files: Files) -> Result<Daemon> {
+    pub async fn start(options: DaemonOptions, files: IdentityFiles) -> Result<Daemon> {
         raise_file_limit();
         disable_huge_pages();
         // Must run before any metric is used.
         let _ = metrics::start();
         let files = Arc::new(files);
-        let shared = files::images(&options.directory);
+        let images_directory = files::images_directory(&options.directory);
         let store = Store::open(
             Options {
                 directory: options.directory.clone(),
@@ -95,7 +95,7 @@ impl Daemon {
                 cluster: files.node.cluster,
                 node: files.node.node,
                 peer_address: options.peer_listen,
-                shared: shared.clone(),
+                shared_files_dir: images_directory.clone(),
                 timing: options.timing,
                 wal: options.wal,
             },
@@ -103,8 +103,8 @@ impl Daemon {
         )
         .await?;
         // Only now that the store holds the directory's lock, so that another process's files are not touched.
-        let images = ImageFiles::open(&shared)
-            .with_context(|| format!("cannot use {}", shared.display()))?;
+        let images = ImageFiles::open(&images_directory)
+            .with_context(|| format!("cannot use {}", images_directory.display()))?;
         let images = Arc::new(images);
         let monitor = Monitor::open(&options.directory);
         let monitor = monitor.context("cannot store usage samples in the data directory")?;
@@ -125,14 +125,14 @@ impl Daemon {
             tickets: Default::default(),
             stopped: stopped.clone(),
             event_cache: Default::default(),
-            limits: api::rate_limits(options.api.requests_per_second),
-            connections: Default::default(),
+            rate_limits: api::rate_limits(options.api.requests_per_second),
+            peer_client_cache: Default::default(),
             sign_ins: Default::default(),
-            uploads: PermitPool::new("uploads", limit::UPLOADS_MAX),
+            upload_permits: PermitPool::new("uploads", limit::UPLOADS_MAX),
             chunked_uploads: Default::default(),
-            change_streams: PermitPool::new("streams of changes", limit::CHANGE_STREAMS_MAX),
-            watches: PermitPool::new("watches", limit::WATCHES_MAX),
-            backups: Arc::new(Semaphore::new(1)),
+            change_stream_permits: PermitPool::new("streams of changes", limit::CHANGE_STREAMS_MAX),
+            watch_permits: PermitPool::new("watches", limit::WATCHES_MAX),
+            backup_permits: Arc::new(Semaphore::new(1)),
             monitor: monitor.clone(),
             directory: options.directory.clone(),
         };
@@ -140,10 +140,10 @@ impl Daemon {
         let service = router.map_request(|request: http::Request<hyper::body::Incoming>| {
             request.map(axum::body::Body::new)
         });
-        let tls = files.identity.server(false)?;
+        let tls = files.identity.server_config(false)?;
         let api_task = tokio::spawn(listener::serve(listener, tls, service, limits, stopped));
         let addresses = vec![options.peer_address.clone(), options.api_address.clone()];
-        let clouds = options.rents.then(|| {
+        let clouds = options.drives_zones.then(|| {
             let clouds = Clouds::new(Sealer::new(&files.authority), files.node.cluster);
             Arc::new(clouds) as Arc<dyn actors::Clouds>
         });
@@ -159,7 +159,7 @@ impl Daemon {
             hosts: options.hosts,
             clouds,
             zones,
-            agents: options.agents,
+            fencing_agents: options.fencing_agents,
             receivers: options.receivers,
             certificate_until_wall_ms,
             monitor: monitor.clone(),
@@ -167,7 +167,7 @@ impl Daemon {
             directory: options.directory,
             peer_address: options.peer_address,
             api_address: options.api_address,
-            parallel: PARALLEL,
+            max_parallel_actions: RECONCILE_CONCURRENCY,
         });
         let actors = actors.await.map_err(anyhow::Error::msg)?;
         options.links.open(&store);
@@ -191,7 +191,7 @@ impl Daemon {
 
     /// Stops for an upgrade or a reboot. Announces the absence first, so that the cluster does not declare this node's
     /// hosts lost meanwhile.
-    pub async fn leave(self, reason: StopReason) {
+    pub async fn stop_for_maintenance(self, reason: StopReason) {
         self.transfer_leadership().await;
         self.stop_actors().await;
         actors::announce_absence(&self.store, &self.hosts, reason).await;
@@ -208,7 +208,7 @@ impl Daemon {
 
     async fn transfer_leadership(&self) {
         let status = self.store.status();
-        if status.leads {
+        if status.is_leader {
             for peer in status.voters.iter().filter(|voter| **voter != status.node) {
                 if self.store.transfer_leader(*peer).await.is_ok() {
                     tracing::info!(to = peer, "leadership was transferred before the node stops");
@@ -261,7 +261,7 @@ fn disable_huge_pages() {
 }
 
 /// Checks periodically whether the node's certificate is due, and renews it.
-async fn renew_certificate(files: Arc<Files>, addresses: Vec<String>) {
+async fn renew_certificate(files: Arc<IdentityFiles>, addresses: Vec<String>) {
     /// Check often: a wrong clock may be corrected at any time.
     const INTERVAL: Duration = Duration::from_secs(60);
     loop {

@@ -24,13 +24,14 @@ const TRAVERSE_BITS: u32 = 0o011;
 /// If it cannot be created.
 pub fn prepare(config: &Config) -> io::Result<()> {
     let groups = std::fs::read_to_string("/etc/group").unwrap_or_default();
-    let is_local =
+    let uses_system_libvirt =
         |host: &HostSection| host.driver.get_ref() == "libvirt" && host.uri == SYSTEM_LIBVIRT;
-    let qemu = group(&groups, QEMU_GROUP).filter(|_| config.host.iter().any(is_local));
-    create_for_group(&config.node.data_directory, qemu)
+    let qemu_gid =
+        group_id(&groups, QEMU_GROUP).filter(|_| config.host.iter().any(uses_system_libvirt));
+    create_for_group(&config.node.data_directory, qemu_gid)
 }
 
-fn create_for_group(data: &Path, qemu: Option<u32>) -> io::Result<()> {
+fn create_for_group(data: &Path, qemu_gid: Option<u32>) -> io::Result<()> {
     if !data.exists() {
         // Parents get the default mode, since QEMU must traverse them too.
         if let Some(parent) = data.parent() {
@@ -39,12 +40,12 @@ fn create_for_group(data: &Path, qemu: Option<u32>) -> io::Result<()> {
         std::fs::DirBuilder::new().recursive(true).mode(0o700).create(data)?;
     }
     let metadata = data.metadata()?;
-    if let Some(qemu) = qemu
+    if let Some(qemu_gid) = qemu_gid
         && metadata.is_dir()
         && metadata.mode() & TRAVERSE_BITS == 0
     {
         // If this fails, the later checks tell the user what to do.
-        if std::os::unix::fs::chown(data, None, Some(qemu)).is_ok() {
+        if std::os::unix::fs::chown(data, None, Some(qemu_gid)).is_ok() {
             std::fs::set_permissions(data, PermissionsExt::from_mode(TRAVERSE_MODE))?;
         }
     }
@@ -52,7 +53,7 @@ fn create_for_group(data: &Path, qemu: Option<u32>) -> io::Result<()> {
 }
 
 /// Finds a group's id in the text of /etc/group.
-fn group(groups: &str, name: &str) -> Option<u32> {
+fn group_id(groups: &str, name: &str) -> Option<u32> {
     groups.lines().find_map(|line| {
         let mut fields = line.split(':');
         (fields.next() == Some(name)).then(|| fields.nth(1)?.parse().ok()).flatten()
@@ -68,21 +69,25 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let parent = directory.path().join("above");
         let data = parent.join("data");
-        let mine = group("root:x:0:\nlibvirt-qemu:x:64055:libvirt-qemu\n", QEMU_GROUP);
-        assert_eq!((mine, group("kvm:x:104:\n", QEMU_GROUP)), (Some(64055), None));
-        let own = directory.path().metadata().unwrap().gid();
-        let check = |before: Option<u32>, qemu: Option<u32>, expected: u32| {
+        let parsed_gid = group_id("root:x:0:\nlibvirt-qemu:x:64055:libvirt-qemu\n", QEMU_GROUP);
+        assert_eq!((parsed_gid, group_id("kvm:x:104:\n", QEMU_GROUP)), (Some(64055), None));
+        let own_gid = directory.path().metadata().unwrap().gid();
+        let check = |before: Option<u32>, qemu_gid: Option<u32>, expected: u32| {
             if let Some(mode) = before {
                 std::fs::set_permissions(&data, PermissionsExt::from_mode(mode)).unwrap();
             }
-            create_for_group(&data, qemu).unwrap();
-            assert_eq!(data.metadata().unwrap().mode() & 0o777, expected, "{before:?} {qemu:?}");
+            create_for_group(&data, qemu_gid).unwrap();
+            assert_eq!(
+                data.metadata().unwrap().mode() & 0o777,
+                expected,
+                "{before:?} {qemu_gid:?}"
+            );
         };
         check(None, None, 0o700);
         let reference = directory.path().join("usual");
         std::fs::create_dir(&reference).unwrap();
         assert_eq!(parent.metadata().unwrap().mode(), reference.metadata().unwrap().mode());
-        check(None, Some(own), 0o710);
-        check(Some(0o755), Some(own), 0o755);
+        check(None, Some(own_gid), 0o710);
+        check(Some(0o755), Some(own_gid), 0o755);
     }
 }

@@ -16,15 +16,15 @@ use anyhow::{Context, Result};
 use domain::{host::Capacity, id::HostId, name::Name};
 use drivers::simulator::Options as SimulatorOptions;
 use newtype_uuid::GenericUuid;
-use raft_store::{DamageError, StoreError, Timing, WalOptions};
+use raft_store::{DataDirError, StoreError, Timing, WalOptions};
 
 use crate::{
     config::ApiSection,
     daemon::{Daemon, DaemonOptions},
-    files::{self, Files},
+    files::{self, IdentityFiles},
     hosts,
     links::PeerLinks,
-    node_setup::{self, Setup},
+    node_setup::{self, NodeSetup},
 };
 
 /// The size and behaviour of a development cluster.
@@ -43,9 +43,9 @@ pub struct DevOptions {
     /// A hook that modifies each host before its node starts.
     pub host_hook: Option<HostHook>,
     /// The receivers of alert notifications.
-    pub receivers: Arc<[actors::Receiver]>,
+    pub receivers: Arc<[actors::AlertReceiver]>,
     /// The fencing agents, which power hosts off.
-    pub agents: Arc<[actors::FencingAgent]>,
+    pub fencing_agents: Arc<[actors::FencingAgent]>,
 }
 
 /// Modifies a simulated host, for example to wrap its driver.
@@ -58,7 +58,7 @@ pub struct DevCluster {
     /// Endpoints and credential for clients.
     pub access: Access,
     options: DevOptions,
-    members: Vec<Member>,
+    members: Vec<DevNode>,
 }
 
 /// Endpoints and credential for a client.
@@ -76,7 +76,7 @@ pub struct Access {
 
 /// A node's directory and addresses.
 #[derive(Clone, Debug, serde::Serialize, serde::Deserialize)]
-struct Member {
+struct DevNode {
     directory: PathBuf,
     peer: SocketAddr,
     api: SocketAddr,
@@ -86,7 +86,7 @@ struct Member {
 #[derive(serde::Serialize, serde::Deserialize)]
 struct SavedCluster {
     access: Access,
-    members: Vec<Member>,
+    members: Vec<DevNode>,
 }
 
 impl DevCluster {
@@ -101,7 +101,7 @@ impl DevCluster {
                 serde_json::from_str(&text).with_context(|| format!("{}", saved_file.display()))?;
             let mut cluster = DevCluster { daemons: Vec::new(), access, options, members };
             for number in 0..cluster.members.len() {
-                let daemon = cluster.run(number).await?;
+                let daemon = cluster.start_daemon(number).await?;
                 cluster.daemons.push(Some(daemon));
             }
             cluster.wait_for_hosts().await?;
@@ -113,16 +113,16 @@ impl DevCluster {
     }
 
     async fn create(options: DevOptions, saved_file: &Path) -> Result<DevCluster> {
-        let members: Vec<Member> = (1..=options.nodes)
+        let members: Vec<DevNode> = (1..=options.nodes)
             .map(|number| {
                 let directory = options.directory.join(format!("n{number}"));
-                Ok(Member { directory, peer: free_address()?, api: free_address()? })
+                Ok(DevNode { directory, peer: free_address()?, api: free_address()? })
             })
             .collect::<Result<_>>()?;
-        let expect = (2..=options.nodes).map(name).map(Some).collect::<Vec<_>>();
+        let expected_nodes = (2..=options.nodes).map(name).map(Some).collect::<Vec<_>>();
         let first = members.first().context("a cluster has at least one node")?;
         let addresses = (first.peer.to_string(), first.api.to_string());
-        let setup = Setup {
+        let setup = NodeSetup {
             directory: &first.directory,
             name: name(1),
             peer_address: &addresses.0,
@@ -130,7 +130,7 @@ impl DevCluster {
             hosts: Vec::new(),
         };
         let cluster_name = Name::new("dev")?;
-        let created = node_setup::init(&setup, cluster_name, &expect).await?;
+        let created = node_setup::init(&setup, cluster_name, &expected_nodes).await?;
         let access = Access {
             endpoints: members.iter().map(|member| member.api.to_string()).collect(),
             authority: created.authority,
@@ -138,12 +138,12 @@ impl DevCluster {
             bearer: created.bearer,
         };
         let mut cluster = DevCluster { daemons: Vec::new(), access, options, members };
-        let daemon = cluster.run(0).await?;
+        let daemon = cluster.start_daemon(0).await?;
         cluster.daemons.push(Some(daemon));
         for (number, (_, token)) in created.tokens.into_iter().enumerate() {
             let number = number + 1;
             cluster.join(number, name(number + 1), &token).await?;
-            let daemon = cluster.run(number).await?;
+            let daemon = cluster.start_daemon(number).await?;
             cluster.daemons.push(Some(daemon));
         }
         let written =
@@ -155,16 +155,16 @@ impl DevCluster {
 
     /// Waits until all hosts are registered. Nodes register them after starting, and a client must find them at once.
     async fn wait_for_hosts(&self) -> Result<()> {
-        const TIMEOUT: Duration = Duration::from_secs(120);
+        const REGISTER_TIMEOUT: Duration = Duration::from_secs(120);
         let first = self.daemons.first().and_then(Option::as_ref).context("no node runs")?;
         // A reused cluster keeps its original nodes, whatever the options say now.
         let (hosts, nodes, existing) = (self.options.hosts, self.options.nodes, self.members.len());
-        let driven = (0..hosts).filter(|host| host % nodes < existing).count();
+        let expected_hosts = (0..hosts).filter(|host| host % nodes < existing).count();
         let mut views = first.store.views();
-        let known = views.wait_for(|view| view.state.hosts.len() >= driven);
-        tokio::time::timeout(TIMEOUT, known)
-            .await
-            .with_context(|| format!("not all hosts registered within {TIMEOUT:?}; try fewer"))??;
+        let known = views.wait_for(|view| view.state.hosts.len() >= expected_hosts);
+        tokio::time::timeout(REGISTER_TIMEOUT, known).await.with_context(|| {
+            format!("not all hosts registered within {REGISTER_TIMEOUT:?}; try fewer")
+        })??;
         Ok(())
     }
 
@@ -174,7 +174,7 @@ impl DevCluster {
             return Ok(());
         }
         let (peer_address, api_address) = (member.peer.to_string(), member.api.to_string());
-        let setup = Setup {
+        let setup = NodeSetup {
             directory: &member.directory,
             name,
             peer_address: &peer_address,
@@ -184,9 +184,9 @@ impl DevCluster {
         node_setup::join(&setup, token).await.map(drop)
     }
 
-    async fn run(&self, number: usize) -> Result<Daemon> {
+    async fn start_daemon(&self, number: usize) -> Result<Daemon> {
         let member = &self.members[number];
-        let files = Files::load(&member.directory)?;
+        let files = IdentityFiles::load(&member.directory)?;
         let links = Arc::<PeerLinks>::default();
         let options = DaemonOptions {
             directory: member.directory.clone(),
@@ -199,8 +199,8 @@ impl DevCluster {
             api: ApiSection::default(),
             hosts: self.hosts_of(number, &links),
             links,
-            rents: true,
-            agents: self.options.agents.clone(),
+            drives_zones: true,
+            fencing_agents: self.options.fencing_agents.clone(),
             receivers: self.options.receivers.clone(),
         };
         Daemon::start(options, files).await
@@ -218,12 +218,12 @@ impl DevCluster {
                 seed: number as u64,
                 pools: [hosts::simulated_pool(&shared)].into(),
                 failures_per_mille: self.options.failures_per_mille,
-                links: Some(links.clone()),
+                connector: Some(links.clone()),
                 // The first host has foreign VMs, for trying `host foreign` and `vm adopt`.
-                foreign: number == 0,
+                has_foreign_guest: number == 0,
                 ..SimulatorOptions::default()
             };
-            let mut host = hosts::simulated(id, name, Capacity::default(), options);
+            let mut host = hosts::simulated_host(id, name, Capacity::default(), options);
             if let (Some(host_hook), Some(host)) =
                 (&self.options.host_hook, Arc::get_mut(&mut host))
             {
@@ -242,9 +242,9 @@ impl DevCluster {
     }
 
     /// Stops one node after announcing its absence, as for an upgrade.
-    pub async fn leave_node(&mut self, number: usize, reason: actors::StopReason) {
+    pub async fn stop_node_for_maintenance(&mut self, number: usize, reason: actors::StopReason) {
         if let Some(daemon) = self.daemons[number].take() {
-            daemon.leave(reason).await;
+            daemon.stop_for_maintenance(reason).await;
         }
     }
 
@@ -255,9 +255,9 @@ impl DevCluster {
     pub async fn start_node(&mut self, number: usize) -> Result<()> {
         let begun_at = Instant::now();
         loop {
-            match self.run(number).await {
+            match self.start_daemon(number).await {
                 // Raft's tasks may outlive its shutdown for a moment, and hold the directory's lock until then.
-                Err(error) if is_in_use(&error) && begun_at.elapsed() < TIMEOUT => {
+                Err(error) if is_in_use(&error) && begun_at.elapsed() < UNLOCK_TIMEOUT => {
                     tokio::time::sleep(Duration::from_millis(100)).await;
                 }
                 started => {
@@ -279,11 +279,11 @@ fn name(number: usize) -> Name {
 }
 
 /// Longest wait for a stopped node to release its directory.
-const TIMEOUT: Duration = Duration::from_secs(30);
+const UNLOCK_TIMEOUT: Duration = Duration::from_secs(30);
 
 fn is_in_use(error: &anyhow::Error) -> bool {
     let error = error.downcast_ref();
-    matches!(error, Some(StoreError::Damage(DamageError::InUse { .. })))
+    matches!(error, Some(StoreError::Damage(DataDirError::InUse { .. })))
 }
 
 /// Returns a free loopback address that this process has not handed out before, so that a stopped or not yet started
@@ -314,14 +314,14 @@ pub async fn seed(access: &Access, count: u32) -> Result<()> {
     const PARALLEL: u32 = 64;
     let client = client::Client::new(client::Options {
         endpoints: access.endpoints.clone(),
-        authority: access.authority.clone(),
+        ca_pem: access.authority.clone(),
         server_name: access.server_name.clone(),
         bearer: access.bearer.clone(),
         deadline: Duration::from_secs(60),
         traceparent: None,
     })?;
     let image = v1::CreateImageRequest {
-        mutation: client.mutation().await?,
+        mutation: client.new_mutation().await?,
         name: "seed".to_owned(),
         origin: "no bytes: for simulated hosts".to_owned(),
         ..Default::default()
@@ -341,7 +341,7 @@ pub async fn seed(access: &Access, count: u32) -> Result<()> {
         calls.spawn(async move {
             for number in (worker..count).step_by(PARALLEL as usize) {
                 let request = v1::CreateVmRequest {
-                    mutation: client.mutation().await?,
+                    mutation: client.new_mutation().await?,
                     project: String::new(),
                     name: format!("seed-{number:05}"),
                     spec: Some(v1::VmSpec {

@@ -18,7 +18,7 @@ pub use ports::running_version;
 use crate::{config::Config, files};
 
 /// Timeout for the checks of this machine's hypervisors and guards.
-const TIMEOUT: Duration = Duration::from_secs(15);
+const HOST_CHECK_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Runs all checks for this configuration. `client` is the selected cluster's client, or the reason why there is none.
 pub async fn check_all(file: &Path, client: Result<Client, String>) -> Vec<Finding> {
@@ -44,7 +44,7 @@ pub async fn check_all(file: &Path, client: Result<Client, String>) -> Vec<Findi
         let found = config.host.iter().flat_map(|host| hosts::check_host(&config, host));
         found.collect::<Vec<_>>()
     });
-    match tokio::time::timeout(TIMEOUT, hosts).await {
+    match tokio::time::timeout(HOST_CHECK_TIMEOUT, hosts).await {
         Ok(hosts) => findings.extend(hosts.unwrap_or_default()),
         Err(_) => findings.push(hosts_timed_out()),
     }
@@ -76,15 +76,17 @@ pub async fn setup_problems(config: &Config) -> Vec<Finding> {
         let remedy = "start the node with `novacron run`, or delete its data for good with `novacron node reset`";
         return vec![Finding::bad("data", found, remedy)];
     }
-    let mut findings = vec![disk::directory(data)];
-    findings.extend(ports::listeners(config, None));
+    let mut findings = vec![disk::check_directory(data)];
+    findings.extend(ports::check_listeners(config, None));
     let owned_config = config.clone();
     let hosts = tokio::task::spawn_blocking(move || {
-        let found =
-            owned_config.host.iter().flat_map(|host| hosts::prerequisites(&owned_config, host));
+        let found = owned_config
+            .host
+            .iter()
+            .flat_map(|host| hosts::check_prerequisites(&owned_config, host));
         found.collect::<Vec<_>>()
     });
-    match tokio::time::timeout(TIMEOUT, hosts).await {
+    match tokio::time::timeout(HOST_CHECK_TIMEOUT, hosts).await {
         Ok(hosts) => findings.extend(hosts.unwrap_or_default()),
         Err(_) => findings.push(hosts_timed_out()),
     }
@@ -96,7 +98,7 @@ fn hosts_timed_out() -> Finding {
     Finding::bad(
         "hosts",
         format!(
-            "a hypervisor or guard accepted a connection, but did not respond within {TIMEOUT:?}"
+            "a hypervisor or guard accepted a connection, but did not respond within {HOST_CHECK_TIMEOUT:?}"
         ),
         "one of them hangs: check libvirtd and the guards with `systemctl status`, and restart it",
     )

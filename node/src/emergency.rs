@@ -2,11 +2,11 @@
 
 use anyhow::{Context, Result, ensure};
 use client::{Client, Options, v1, v1::credentials_client::CredentialsClient};
-use raft_store::identity::{Authority, cluster_name};
+use raft_store::identity::{CertAuthority, cluster_name};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-use crate::{clock::wall_ms, config::Config, files::Files, sealing::Sealer};
+use crate::{clock::wall_ms, config::Config, files::IdentityFiles, sealing::Sealer};
 
 const PURPOSE: &str = "emergency";
 /// Lifetime of a proof, ms. Long enough to tolerate clock skew between two nodes.
@@ -25,7 +25,7 @@ struct Proof {
 ///
 /// # Errors
 /// If the proof is invalid or has expired.
-pub(crate) fn reason(authority: &Authority, proof: &str) -> Result<String, &'static str> {
+pub(crate) fn reason(authority: &CertAuthority, proof: &str) -> Result<String, &'static str> {
     let text = Sealer::new(authority).open_token(proof, PURPOSE);
     let proof = text.and_then(|text| serde_json::from_slice::<Proof>(&text).ok());
     let proof = proof.ok_or("the proof was not created by root on a node of this cluster")?;
@@ -38,7 +38,7 @@ pub(crate) fn reason(authority: &Authority, proof: &str) -> Result<String, &'sta
 /// If this machine is not a node, its key cannot be read, or the cluster does not grant access.
 pub async fn access(config: &Config, reason: &str) -> Result<cli::Access> {
     ensure!(!reason.trim().is_empty(), "--reason is empty; say why this is needed");
-    let files = Files::load(&config.node.data_directory)?;
+    let files = IdentityFiles::load(&config.node.data_directory)?;
     let proof = Proof { reason: reason.trim().to_owned(), until_ms: wall_ms() + PROOF_TTL_MS };
     let proof = Sealer::new(&files.authority).seal_token(&serde_json::to_vec(&proof)?, PURPOSE);
     let access = cli::Access {
@@ -50,7 +50,7 @@ pub async fn access(config: &Config, reason: &str) -> Result<cli::Access> {
     };
     let client = Client::new(Options {
         endpoints: access.endpoints.clone(),
-        authority: access.authority.clone(),
+        ca_pem: access.authority.clone(),
         server_name: access.server_name.clone(),
         bearer: String::new(),
         deadline: TIMEOUT,

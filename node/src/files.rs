@@ -15,7 +15,7 @@ use domain::{
     id::{ClusterId, NodeId, StoreId},
     name::Name,
 };
-use raft_store::identity::{self, Authority, Identity, Subject};
+use raft_store::identity::{self, CertAuthority, Identity, Subject};
 use serde::{Deserialize, Serialize};
 
 /// A node's identity, in `node.json`. It is written last and marks the directory as set up.
@@ -35,38 +35,38 @@ pub struct NodeFile {
 }
 
 /// The loaded content of the `identity` directory.
-pub struct Files {
+pub struct IdentityFiles {
     directory: PathBuf,
     /// The node's ids and names.
     pub node: NodeFile,
     /// The cluster's CA: certificate and key.
-    pub authority: Authority,
+    pub authority: CertAuthority,
     /// The node's certificate and key.
     pub identity: Arc<Identity>,
 }
 
-const NODE: &str = "node.json";
-const CERTIFICATE: &str = "node.crt";
-const KEY: &str = "node.key";
-const AUTHORITY: &str = "ca.crt";
-const AUTHORITY_KEY: &str = "ca.key";
+const NODE_FILE: &str = "node.json";
+const CERTIFICATE_FILE: &str = "node.crt";
+const KEY_FILE: &str = "node.key";
+const CA_FILE: &str = "ca.crt";
+const CA_KEY_FILE: &str = "ca.key";
 
 fn identity_directory(data: &Path) -> PathBuf {
     data.join("identity")
 }
 
 /// Returns the directory with the node's copies of images.
-pub(crate) fn images(data: &Path) -> PathBuf {
+pub(crate) fn images_directory(data: &Path) -> PathBuf {
     data.join("images")
 }
 
 /// Whether a data directory is set up already.
 #[must_use]
 pub fn is_set_up(data: &Path) -> bool {
-    identity_directory(data).join(NODE).exists()
+    identity_directory(data).join(NODE_FILE).exists()
 }
 
-impl Files {
+impl IdentityFiles {
     /// Writes the files of a node that is being set up.
     ///
     /// # Errors
@@ -74,24 +74,24 @@ impl Files {
     pub fn create(
         data: &Path,
         node: &NodeFile,
-        authority: &Authority,
+        authority: &CertAuthority,
         certificate_pem: &str,
         key_pem: &str,
     ) -> Result<()> {
         let directory = identity_directory(data);
         make_directory(&directory)?;
-        write(&directory.join(AUTHORITY), authority.certificate_pem())?;
-        write(&directory.join(AUTHORITY_KEY), authority.key_pem())?;
-        write(&directory.join(KEY), key_pem)?;
-        write(&directory.join(CERTIFICATE), certificate_pem)?;
-        write(&directory.join(NODE), &serde_json::to_string_pretty(node)?)
+        write(&directory.join(CA_FILE), authority.certificate_pem())?;
+        write(&directory.join(CA_KEY_FILE), authority.key_pem())?;
+        write(&directory.join(KEY_FILE), key_pem)?;
+        write(&directory.join(CERTIFICATE_FILE), certificate_pem)?;
+        write(&directory.join(NODE_FILE), &serde_json::to_string_pretty(node)?)
     }
 
     /// Reads the files of a node.
     ///
     /// # Errors
     /// If the directory is not set up, or a file is unreadable or damaged.
-    pub fn load(data: &Path) -> Result<Files> {
+    pub fn load(data: &Path) -> Result<IdentityFiles> {
         if !is_set_up(data) {
             bail!(
                 "{} is not set up; run `novacron init` for a new cluster or `novacron join TOKEN` \
@@ -105,12 +105,12 @@ impl Files {
             std::fs::read_to_string(&path)
                 .with_context(|| format!("cannot read {}", path.display()))
         };
-        let node: NodeFile = serde_json::from_str(&read(NODE)?)
-            .with_context(|| format!("{} is damaged", directory.join(NODE).display()))?;
-        let authority = Authority::load(&read(AUTHORITY)?, &read(AUTHORITY_KEY)?)?;
-        let key = read(KEY)?;
+        let node: NodeFile = serde_json::from_str(&read(NODE_FILE)?)
+            .with_context(|| format!("{} is damaged", directory.join(NODE_FILE).display()))?;
+        let authority = CertAuthority::load(&read(CA_FILE)?, &read(CA_KEY_FILE)?)?;
+        let key = read(KEY_FILE)?;
         let identity = match Identity::load(
-            &read(CERTIFICATE).unwrap_or_default(),
+            &read(CERTIFICATE_FILE).unwrap_or_default(),
             &key,
             authority.certificate_pem(),
         ) {
@@ -118,11 +118,11 @@ impl Files {
             // The certificate is missing or does not match the key, so sign the key again. The running node writes a
             // new one.
             Err(_) => {
-                let certificate = sign(&authority, &node, &key, Vec::new())?;
+                let certificate = issue_certificate(&authority, &node, &key, Vec::new())?;
                 Identity::load(&certificate, &key, authority.certificate_pem())?
             }
         };
-        Ok(Files { directory, node, authority, identity })
+        Ok(IdentityFiles { directory, node, authority, identity })
     }
 
     /// Returns the start and end of the certificate's validity, Unix seconds.
@@ -130,7 +130,7 @@ impl Files {
     /// # Errors
     /// If it cannot be read.
     pub fn certificate_validity_s(&self) -> Result<(i64, i64)> {
-        let path = self.directory.join(CERTIFICATE);
+        let path = self.directory.join(CERTIFICATE_FILE);
         Ok(identity::validity(&std::fs::read_to_string(&path)?)?)
     }
 
@@ -141,8 +141,8 @@ impl Files {
     /// If the new one cannot be created or written; the current one stays in use.
     pub fn renew_if_due(&self, addresses: Vec<String>, now_s: i64) -> Result<bool> {
         let third_s = i64::try_from(identity::NODE_VALIDITY.as_secs() / 3)?;
-        let key = std::fs::read_to_string(self.directory.join(KEY))?;
-        let path = self.directory.join(CERTIFICATE);
+        let key = std::fs::read_to_string(self.directory.join(KEY_FILE))?;
+        let path = self.directory.join(CERTIFICATE_FILE);
         let current = std::fs::read_to_string(&path).unwrap_or_default();
         let is_intact = Identity::load(&current, &key, self.authority.certificate_pem()).is_ok();
         let is_fresh = |(begins_s, ends_s)| begins_s <= now_s && ends_s - now_s > third_s;
@@ -150,7 +150,7 @@ impl Files {
             return Ok(false);
         }
         // Keep the key: with two files to replace, a crash or a full disk could leave a mismatched pair.
-        let certificate = sign(&self.authority, &self.node, &key, addresses)?;
+        let certificate = issue_certificate(&self.authority, &self.node, &key, addresses)?;
         write(&path, &certificate)?;
         self.identity.replace(&certificate, &key)?;
         Ok(true)
@@ -158,8 +158,8 @@ impl Files {
 }
 
 /// Issues a certificate for a node's key.
-fn sign(
-    authority: &Authority,
+fn issue_certificate(
+    authority: &CertAuthority,
     node: &NodeFile,
     key: &str,
     addresses: Vec<String>,
@@ -222,8 +222,8 @@ mod tests {
     }
 
     /// A node's files, with a certificate made now.
-    fn node(data: &Path) -> Files {
-        let authority = Authority::create("c").unwrap();
+    fn node(data: &Path) -> IdentityFiles {
+        let authority = CertAuthority::create("c").unwrap();
         let id = uuid::Uuid::from_u128(1);
         let node = NodeFile {
             cluster: TypedUuid::from_untyped_uuid(id),
@@ -233,9 +233,9 @@ mod tests {
             store: TypedUuid::from_untyped_uuid(id),
         };
         let (_, key) = identity::signing_request().unwrap();
-        let certificate = sign(&authority, &node, &key, Vec::new()).unwrap();
-        Files::create(data, &node, &authority, &certificate, &key).unwrap();
-        Files::load(data).unwrap()
+        let certificate = issue_certificate(&authority, &node, &key, Vec::new()).unwrap();
+        IdentityFiles::create(data, &node, &authority, &certificate, &key).unwrap();
+        IdentityFiles::load(data).unwrap()
     }
 
     #[test]
@@ -249,13 +249,16 @@ mod tests {
     fn certificate_is_renewed_if_it_expires_soon_or_is_not_valid_yet() {
         let directory = tempfile::tempdir().unwrap();
         let files = node(directory.path());
-        let key = std::fs::read(identity_directory(directory.path()).join(KEY)).unwrap();
+        let key = std::fs::read(identity_directory(directory.path()).join(KEY_FILE)).unwrap();
         // Only the time of the check varies; certificates are issued with the real clock.
         for (days, renewed) in [(0, false), (59, false), (61, true), (-1, true), (-70, true)] {
             let done = files.renew_if_due(vec!["10.0.0.1:7401".into()], now_s() + days * DAY_S);
             assert_eq!(done.unwrap(), renewed, "{days}");
         }
-        assert_eq!(std::fs::read(identity_directory(directory.path()).join(KEY)).unwrap(), key);
+        assert_eq!(
+            std::fs::read(identity_directory(directory.path()).join(KEY_FILE)).unwrap(),
+            key
+        );
         let (begins_s, ends_s) = files.certificate_validity_s().unwrap();
         assert!(begins_s <= now_s() && ends_s > now_s() + 89 * DAY_S);
         // The authority is backdated, so it is valid even if a fast clock created it.
@@ -270,13 +273,13 @@ mod tests {
         let at = identity_directory(directory.path());
         let (_, other) = identity::signing_request().unwrap();
         let corruptions: [&dyn Fn(); 3] = [
-            &|| std::fs::write(at.join(KEY), &other).unwrap(),
-            &|| std::fs::write(at.join(CERTIFICATE), "").unwrap(),
-            &|| std::fs::remove_file(at.join(CERTIFICATE)).unwrap(),
+            &|| std::fs::write(at.join(KEY_FILE), &other).unwrap(),
+            &|| std::fs::write(at.join(CERTIFICATE_FILE), "").unwrap(),
+            &|| std::fs::remove_file(at.join(CERTIFICATE_FILE)).unwrap(),
         ];
         for corrupt in corruptions {
             corrupt();
-            let files = Files::load(directory.path()).unwrap();
+            let files = IdentityFiles::load(directory.path()).unwrap();
             assert!(files.renew_if_due(Vec::new(), now_s()).unwrap());
             assert!(!files.renew_if_due(Vec::new(), now_s()).unwrap());
         }

@@ -54,10 +54,10 @@ pub fn local_hosts(
                     capacity: section.capacity(defaults.capacity),
                     pools: section.pools.keys().map(simulated_pool).collect(),
                     failures_per_mille: section.failures_per_mille,
-                    links: Some(links.clone()),
+                    connector: Some(links.clone()),
                     ..defaults
                 };
-                simulated(id, name, reserved, options)
+                simulated_host(id, name, reserved, options)
             }
         });
     }
@@ -92,22 +92,22 @@ fn with_driver_process(
     let driver = Arc::new(InstrumentedDriver::new(kind, driver));
     tokio::spawn(process.supervise());
     let guard_socket = section.guard.clone();
-    let former_guard = guards::former(data, &name, guard_socket.as_deref())?;
+    let former_guard = guards::former_guard(data, &name, guard_socket.as_deref())?;
     let guard = section.guard.clone().map(GuardProcess::new);
     let guard = guard.map(|guard| Arc::new(guard) as Arc<dyn Guard>);
     let section = section.clone();
-    let offered = Box::new(move |total| section.capacity(total));
+    let allocatable = Box::new(move |total| section.capacity(total));
     Ok(Arc::new(LocalHost {
         id,
         name,
         boot,
         reserved,
-        offered,
+        allocatable,
         driver,
         guard,
         guard_socket,
         guard_deadline_ns: AtomicU64::new(0),
-        refusal: Default::default(),
+        drive_failure: Default::default(),
         former_guard,
     }))
 }
@@ -188,9 +188,9 @@ impl DriverProcess {
         let arguments = self.arguments();
         let expected: Vec<&[u8]> = arguments.iter().map(|argument| argument.as_bytes()).collect();
         let program = std::fs::read_link(format!("/proc/{}/exe", pid.as_raw_nonzero()));
-        let replaced =
+        let is_program_replaced =
             program.is_ok_and(|path| path.as_os_str().as_bytes().ends_with(b" (deleted)"));
-        if replaced || !actual.ends_with(&expected) {
+        if is_program_replaced || !actual.ends_with(&expected) {
             tracing::info!(host = %self.host, "the driver's program or configuration has changed; restarting the driver");
             let _ = kill_process(pid, Signal::TERM);
         }
@@ -237,24 +237,29 @@ impl DriverProcess {
 
 /// Creates a simulated host with a new boot id. The simulator is both its driver and its guard (self-fencing).
 #[must_use]
-pub fn simulated(id: HostId, name: Name, reserved: Capacity, options: Options) -> Arc<LocalHost> {
+pub fn simulated_host(
+    id: HostId,
+    name: Name,
+    reserved: Capacity,
+    options: Options,
+) -> Arc<LocalHost> {
     let boot = BootId::from_untyped_uuid(uuid::Uuid::now_v7());
     let driver = Arc::new(Simulator::new(options, boot));
     let guard = Some(driver.clone() as Arc<dyn Guard>);
     let driver = Arc::new(InstrumentedDriver::new("simulator", driver));
     let guard_deadline_ns = AtomicU64::new(0);
-    let offered = Box::new(|total| total);
+    let allocatable = Box::new(|total| total);
     Arc::new(LocalHost {
         id,
         name,
         boot,
         reserved,
-        offered,
+        allocatable,
         driver,
         guard,
         guard_socket: None,
         guard_deadline_ns,
-        refusal: Default::default(),
+        drive_failure: Default::default(),
         former_guard: None,
     })
 }

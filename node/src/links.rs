@@ -6,7 +6,7 @@ use std::{
 };
 
 use domain::id::BootId;
-use drivers::simulator::{Links, Wire, receive_guest};
+use drivers::simulator::{ByteStream, PeerConnector, receive_guest};
 use raft_store::Store;
 
 /// Connects to the simulated hosts of other nodes, while this node runs.
@@ -22,7 +22,7 @@ impl fmt::Debug for PeerLinks {
 impl PeerLinks {
     /// Starts sending and accepting guests.
     pub(crate) fn open(&self, store: &Store) {
-        let mut connections = store.connections();
+        let mut connections = store.driver_connections();
         self.set(Some(store.clone()));
         tokio::spawn(async move {
             // The channel closes when the store stops.
@@ -47,8 +47,8 @@ impl PeerLinks {
 }
 
 #[tonic::async_trait]
-impl Links for PeerLinks {
-    async fn connect(&self, boot: BootId) -> io::Result<Option<Box<dyn Wire>>> {
+impl PeerConnector for PeerLinks {
+    async fn connect(&self, boot: BootId) -> io::Result<Option<Box<dyn ByteStream>>> {
         let store = self.0.lock().unwrap_or_else(PoisonError::into_inner).clone();
         let store = store.ok_or_else(|| io::Error::other("this node is not running"))?;
         let view = store.view();

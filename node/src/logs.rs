@@ -28,11 +28,11 @@ use crate::config::{LogFormat, LogSection};
 const LIBRARY_FILTERS: &str = "ractor=off,sled=warn,openraft=error,openraft::raft=off,h2=warn,hyper=warn,tower=warn,rustls=warn,runtime=off,tokio=off";
 
 /// The node's name for log lines. Unset in `novacron dev`, where nodes share a process.
-static NODE: OnceLock<String> = OnceLock::new();
+static NODE_NAME: OnceLock<String> = OnceLock::new();
 
 /// Sets the node's name for all later log lines.
 pub fn set_node_name(name: &str) {
-    let _ = NODE.set(name.to_owned());
+    let _ = NODE_NAME.set(name.to_owned());
 }
 
 /// Starts logging to standard error. A second start changes nothing.
@@ -87,7 +87,7 @@ where
         // Inserted last, so that an event's fields cannot override them.
         fields.0.insert("timestamp".to_owned(), jiff::Timestamp::now().to_string().into());
         fields.0.insert("level".to_owned(), metadata.level().as_str().into());
-        if let Some(node) = NODE.get() {
+        if let Some(node) = NODE_NAME.get() {
             fields.0.insert("node".to_owned(), node.as_str().into());
         }
         fields.0.insert("target".to_owned(), metadata.target().into());
@@ -143,9 +143,9 @@ mod tests {
     use super::*;
 
     #[derive(Clone, Default)]
-    struct Written(Arc<Mutex<Vec<u8>>>);
+    struct LogBuffer(Arc<Mutex<Vec<u8>>>);
 
-    impl io::Write for Written {
+    impl io::Write for LogBuffer {
         fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
             self.0.lock().unwrap().extend_from_slice(bytes);
             Ok(bytes.len())
@@ -157,7 +157,7 @@ mod tests {
 
     #[test]
     fn json_line_has_the_fields_of_the_event_and_its_own_spans() {
-        let written = Written::default();
+        let written = LogBuffer::default();
         let writer = written.clone();
         let lines = tracing_subscriber::fmt::layer().with_writer(move || writer.clone());
         let lines = lines.event_format(JsonLines).fmt_fields(JsonFields::new());

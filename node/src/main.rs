@@ -58,23 +58,23 @@ fn main() -> ExitCode {
 /// Formats an error for the user: its causes, each invalid field, and a hint.
 fn message(error: &anyhow::Error) -> String {
     let mut text = format!("error: {}{}\n", with_causes(error), cli::reason_in_brackets(error));
-    let Some(refused) = error.downcast_ref::<client::Error>() else { return text };
-    for (field, problem) in refused.violations().iter().skip(1) {
+    let Some(client_error) = error.downcast_ref::<client::Error>() else { return text };
+    for (field, problem) in client_error.violations().iter().skip(1) {
         text.push_str(&format!("       {field}: {problem}\n"));
     }
-    if refused.reason() == "NOT_FRESH" {
-        text.push_str(WITHOUT_QUORUM);
-    } else if matches!(refused, client::Error::Unreachable(_)) {
-        text.push_str(UNREACHABLE);
+    if client_error.reason() == "NOT_FRESH" {
+        text.push_str(NO_QUORUM_HINT);
+    } else if matches!(client_error, client::Error::Unreachable(_)) {
+        text.push_str(UNREACHABLE_HINT);
     }
     text
 }
 
-const WITHOUT_QUORUM: &str = "       \
+const NO_QUORUM_HINT: &str = "       \
        The cluster has no quorum. `novacron cluster status` shows which nodes are missing;
        with --stale, lists show what one node knows.
 ";
-const UNREACHABLE: &str = "       \
+const UNREACHABLE_HINT: &str = "       \
        Check that the nodes in your access file are running. It is the file of --access or
        NOVACRON_ACCESS, else that of the current context: `novacron context list`.
 ";
@@ -100,15 +100,15 @@ fn is_broken_pipe(panic: &(dyn Any + Send)) -> bool {
 
 /// Returns the exit code: 3 if the data directory is damaged, else the CLI's code.
 fn exit_code(error: &anyhow::Error) -> u8 {
-    use raft_store::{DamageError, StoreError};
+    use raft_store::{DataDirError, StoreError};
     let is_damage = |cause: &(dyn std::error::Error + 'static)| {
         let Some(StoreError::Damage(damage)) = cause.downcast_ref() else { return false };
         match damage {
-            DamageError::Damaged { .. }
-            | DamageError::Newer { .. }
-            | DamageError::Inconsistent { .. } => true,
+            DataDirError::Damaged { .. }
+            | DataDirError::NewerFormat { .. }
+            | DataDirError::Inconsistent { .. } => true,
             // A full disk, or another process: starting again may help.
-            DamageError::InUse { .. } | DamageError::Io { .. } => false,
+            DataDirError::InUse { .. } | DataDirError::Io { .. } => false,
         }
     };
     if error.chain().any(is_damage) { 3 } else { cli::exit_code(error) }
@@ -135,13 +135,13 @@ mod tests {
     /// systemd does not restart the service after exit code 3.
     #[test]
     fn full_disk_does_not_exit_as_damage() {
-        use raft_store::{DamageError, StoreError};
+        use raft_store::{DataDirError, StoreError};
         let (file, what) = (std::path::PathBuf::from("log"), "torn".to_owned());
         let full = std::io::Error::from(std::io::ErrorKind::StorageFull);
         for (damage, expected) in [
-            (DamageError::Io { path: file.clone(), source: full }, 1),
-            (DamageError::InUse { directory: file.clone() }, 1),
-            (DamageError::Damaged { file, offset: 7, what }, 3),
+            (DataDirError::Io { path: file.clone(), source: full }, 1),
+            (DataDirError::InUse { directory: file.clone() }, 1),
+            (DataDirError::Damaged { file, offset: 7, what }, 3),
         ] {
             let error = anyhow::Error::from(StoreError::Damage(damage)).context("cannot start");
             assert_eq!(exit_code(&error), expected, "{error:#}");

@@ -67,26 +67,26 @@ pub(crate) static WATCHERS: UpDownCounter<0> =
 pub(crate) static WATCH_EVENTS: Counter<0> =
     Counter::new("novacron_watch_events_total", "Events sent to watches.", []);
 
-static BUILD: Gauge<1> = Gauge::new(
+static BUILD_INFO: Gauge<1> = Gauge::new(
     "novacron_build_info",
     "Always 1. The label has the version.",
     [Label { name: "version", values: "the program's version" }],
 );
-static STARTED: Gauge<0> = Gauge::new(
+static PROCESS_START_TIME: Gauge<0> = Gauge::new(
     "novacron_process_start_time_seconds",
     "Start time of the process, as a Unix timestamp.",
     [],
 );
-static CPU: ObservableCounter<0> = ObservableCounter::new(
+static PROCESS_CPU: ObservableCounter<0> = ObservableCounter::new(
     "novacron_process_cpu_seconds_total",
     "CPU time used by the process, in whole seconds.",
     [],
 );
-static RESIDENT: Gauge<0> =
+static RESIDENT_MEMORY: Gauge<0> =
     Gauge::new("novacron_process_resident_memory_bytes", "Resident memory of the process.", []);
-static FILES: Gauge<0> =
+static OPEN_FILES: Gauge<0> =
     Gauge::new("novacron_process_open_files", "File descriptors that the process has open.", []);
-static DISK: Gauge<1> = Gauge::new(
+static DISK_BYTES: Gauge<1> = Gauge::new(
     "novacron_disk_bytes",
     "Size and free space of the file system with the data directory, without blocks reserved for root.",
     [Label { name: "what", values: "`total`, `free`" }],
@@ -99,7 +99,7 @@ static DATA_BYTES: Gauge<1> = Gauge::new(
         values: "`log`, `snapshot`, `state`, `images`, `drivers`, which holds the disks of VMs unless the host has its own `state_directory`",
     }],
 );
-static CERTIFICATE: Gauge<0> = Gauge::new(
+static CERTIFICATE_EXPIRY: Gauge<0> = Gauge::new(
     "novacron_certificate_expiry_timestamp_seconds",
     "Expiry of the node's certificate, as a Unix timestamp. It is renewed long before.",
     [],
@@ -128,12 +128,12 @@ static HOST_UP: Gauge<3> = Gauge::new(
         Label { name: "schedule", values: "`open`, `cordoned`, `draining`, `drained`" },
     ],
 );
-static HOST_CAPACITY: Gauge<2> = Gauge::new(
+static HOST_ALLOCATABLE: Gauge<2> = Gauge::new(
     "novacron_host_allocatable",
     "Capacity of a host that can be allocated to VMs.",
     [HOST, RESOURCE],
 );
-static HOST_USED: Gauge<2> = Gauge::new(
+static HOST_ALLOCATED: Gauge<2> = Gauge::new(
     "novacron_host_allocated",
     "Capacity of a host that is allocated to VMs.",
     [HOST, RESOURCE],
@@ -158,7 +158,7 @@ static GUARD_REMAINING: Gauge<1> = Gauge::new(
     "Time until the guard ends the guests of a host of this node, unless the lease is renewed.",
     [HOST],
 );
-static QUEUED: Gauge<1> =
+static OPERATIONS_QUEUED: Gauge<1> =
     Gauge::new("novacron_operations_queued", "Operations that are waiting for a worker.", [CLASS]);
 static QUEUE_AGE: Gauge<1> = Gauge::new(
     "novacron_operations_queue_age_seconds",
@@ -167,11 +167,11 @@ static QUEUE_AGE: Gauge<1> = Gauge::new(
 );
 static WORKERS: Gauge<1> =
     Gauge::new("novacron_workers", "How many operations may run at once.", [CLASS]);
-static BUSY: Gauge<1> =
+static WORKERS_BUSY: Gauge<1> =
     Gauge::new("novacron_workers_busy", "Operations that are running.", [CLASS]);
-static OPEN: Gauge<0> =
+static OPERATIONS_OPEN: Gauge<0> =
     Gauge::new("novacron_operations_open", "Operations that have not ended.", []);
-static STUCK: Gauge<0> = Gauge::new(
+static OPERATIONS_STUCK: Gauge<0> = Gauge::new(
     "novacron_operations_stuck",
     "Operations that are stuck: a user must retry, resume or abandon them.",
     [],
@@ -180,33 +180,33 @@ static LOCKS: Gauge<0> = Gauge::new("novacron_locks_held", "Locks that are held.
 static IMAGES: Gauge<0> = Gauge::new("novacron_images", "Images in the cluster.", []);
 
 /// The metrics of this crate.
-static OWN: &[MetricDesc] = &[
+static NODE_METRICS: &[MetricDesc] = &[
     REQUESTS.desc(),
     REQUEST_SECONDS.desc(),
     REQUESTS_IN_FLIGHT.desc(),
     WATCHERS.desc(),
     WATCH_EVENTS.desc(),
-    BUILD.desc(),
-    STARTED.desc(),
-    CPU.desc(),
-    RESIDENT.desc(),
-    FILES.desc(),
-    DISK.desc(),
+    BUILD_INFO.desc(),
+    PROCESS_START_TIME.desc(),
+    PROCESS_CPU.desc(),
+    RESIDENT_MEMORY.desc(),
+    OPEN_FILES.desc(),
+    DISK_BYTES.desc(),
     DATA_BYTES.desc(),
-    CERTIFICATE.desc(),
+    CERTIFICATE_EXPIRY.desc(),
     LEASE_TIME.desc(),
     VMS.desc(),
     HOSTS.desc(),
     HOST_UP.desc(),
-    HOST_CAPACITY.desc(),
-    HOST_USED.desc(),
+    HOST_ALLOCATABLE.desc(),
+    HOST_ALLOCATED.desc(),
     GUARD_REMAINING.desc(),
-    QUEUED.desc(),
+    OPERATIONS_QUEUED.desc(),
     QUEUE_AGE.desc(),
     WORKERS.desc(),
-    BUSY.desc(),
-    OPEN.desc(),
-    STUCK.desc(),
+    WORKERS_BUSY.desc(),
+    OPERATIONS_OPEN.desc(),
+    OPERATIONS_STUCK.desc(),
     LOCKS.desc(),
     IMAGES.desc(),
     CLOCK_SKEW.desc(),
@@ -220,7 +220,7 @@ pub fn inventory() -> &'static [&'static [MetricDesc]] {
     static ALL: std::sync::OnceLock<[&[MetricDesc]; 7]> = std::sync::OnceLock::new();
     ALL.get_or_init(|| {
         [
-            OWN,
+            NODE_METRICS,
             rented::INVENTORY,
             raft_store::metrics::INVENTORY,
             actors::metrics::INVENTORY,
@@ -232,10 +232,10 @@ pub fn inventory() -> &'static [&'static [MetricDesc]] {
 }
 
 /// The sources from which a scrape samples its gauges.
-pub(crate) struct Node {
+pub(crate) struct ScrapeSources {
     pub(crate) store: Store,
     pub(crate) hosts: Vec<Arc<LocalHost>>,
-    pub(crate) files: Arc<crate::files::Files>,
+    pub(crate) files: Arc<crate::files::IdentityFiles>,
     pub(crate) directory: std::path::PathBuf,
 }
 
@@ -244,31 +244,31 @@ pub(crate) fn start() -> Option<Recorder> {
     Recorder::start(inventory())
 }
 
-impl Node {
+impl ScrapeSources {
     /// Renders all metrics in Prometheus' text format. Reads files, so call it on a blocking thread.
     pub(crate) fn render(&self) -> String {
         let Some(recorder) = start() else { return String::new() };
         recorder.read(|| {
             raft_store::metrics::sample(&self.store);
             let view = self.store.view();
-            cluster(&view.state);
+            sample_cluster(&view.state);
             rented::sample(&view.state);
             for host in &self.hosts {
                 if let Some(remaining) = host.guard_time_left() {
                     GUARD_REMAINING.set([host.name.to_string()], remaining);
                 }
             }
-            disk(&self.directory);
-            process();
-            BUILD.set([env!("CARGO_PKG_VERSION")], 1_u32);
+            sample_disk(&self.directory);
+            sample_process();
+            BUILD_INFO.set([env!("CARGO_PKG_VERSION")], 1_u32);
             if let Ok((_, expiry_s)) = self.files.certificate_validity_s() {
-                CERTIFICATE.set::<&str>([], u64::try_from(expiry_s).unwrap_or_default());
+                CERTIFICATE_EXPIRY.set::<&str>([], u64::try_from(expiry_s).unwrap_or_default());
             }
         })
     }
 }
 
-fn cluster(state: &State) {
+fn sample_cluster(state: &State) {
     let seconds = Duration::from_millis;
     LEASE_TIME.set::<&str>([], seconds(state.now_ms));
     let mut phases =
@@ -288,9 +288,10 @@ fn cluster(state: &State) {
         let name = host.name.as_str();
         let labels = [name, host.driver.as_str(), host.schedule.as_str()].map(str::to_owned);
         HOST_UP.set(labels, host.is_reachable());
-        for (gauge, amount) in
-            [(&HOST_CAPACITY, host.allocatable()), (&HOST_USED, state.used_on(host.id))]
-        {
+        for (gauge, amount) in [
+            (&HOST_ALLOCATABLE, host.allocatable()),
+            (&HOST_ALLOCATED, state.allocated_on(host.id)),
+        ] {
             let set = |resource: &str, value: u64| {
                 gauge.set([name.to_owned(), resource.to_owned()], value);
             };
@@ -303,13 +304,13 @@ fn cluster(state: &State) {
         let labels = [class.as_str()];
         let next = state.waiting(class).next();
         let age_ms = next.map_or(0, |next| state.now_ms.saturating_sub(next.accepted_ms));
-        QUEUED.set(labels, state.waiting_count(class));
+        OPERATIONS_QUEUED.set(labels, state.waiting_count(class));
         QUEUE_AGE.set(labels, seconds(age_ms));
         WORKERS.set(labels, state.workers(class));
-        BUSY.set(labels, state.busy_workers(class));
+        WORKERS_BUSY.set(labels, state.busy_workers(class));
     }
-    OPEN.set::<&str>([], state.open_operations());
-    STUCK.set::<&str>([], state.stuck_operations());
+    OPERATIONS_OPEN.set::<&str>([], state.unfinished_operation_count());
+    OPERATIONS_STUCK.set::<&str>([], state.stuck_operation_count());
     for node in state.nodes.values() {
         if let Some(condition) = state.condition_of(node.id) {
             let ahead = Duration::from_millis(condition.clock_skew_ms.unsigned_abs()).as_secs_f64();
@@ -317,11 +318,12 @@ fn cluster(state: &State) {
             CLOCK_SKEW.set([node.name.to_string()], ahead);
         }
     }
-    for at in [AlertState::Pending, AlertState::Firing] {
+    for alert_state in [AlertState::Pending, AlertState::Firing] {
         for severity in Severity::ALL {
             let alerts = state.alerts.values();
-            let alerts = alerts.filter(|alert| alert.state == at && alert.severity == severity);
-            ALERTS.set([at.as_str(), severity.as_str()], alerts.count());
+            let alerts =
+                alerts.filter(|alert| alert.state == alert_state && alert.severity == severity);
+            ALERTS.set([alert_state.as_str(), severity.as_str()], alerts.count());
         }
     }
     for (host, canary) in &state.canaries {
@@ -333,10 +335,10 @@ fn cluster(state: &State) {
     IMAGES.set::<&str>([], state.images.len());
 }
 
-fn disk(directory: &Path) {
-    if let Some(disk) = actors::Disk::of(directory) {
-        DISK.set(["total"], disk.total_bytes);
-        DISK.set(["free"], disk.free_bytes);
+fn sample_disk(directory: &Path) {
+    if let Some(file_system) = actors::FsUsage::of(directory) {
+        DISK_BYTES.set(["total"], file_system.total_bytes);
+        DISK_BYTES.set(["free"], file_system.free_bytes);
     }
     for part in ["log", "snapshot", "state", "images", "drivers"] {
         DATA_BYTES.set([part], bytes_in(&directory.join(part)));
@@ -354,16 +356,16 @@ fn bytes_in(directory: &Path) -> u64 {
     bytes.sum()
 }
 
-fn process() {
+fn sample_process() {
     let clock = rustix::time::clock_gettime(rustix::time::ClockId::ProcessCPUTime);
     let used = Duration::try_from(clock).unwrap_or_default();
-    CPU.set::<&str>([], used.as_secs());
+    PROCESS_CPU.set::<&str>([], used.as_secs());
     let statm = std::fs::read_to_string("/proc/self/statm").unwrap_or_default();
     let pages = statm.split(' ').nth(1).and_then(|pages| pages.parse::<u64>().ok());
-    RESIDENT.set::<&str>([], pages.unwrap_or_default() * rustix::param::page_size() as u64);
-    FILES.set::<&str>([], std::fs::read_dir("/proc/self/fd").map_or(0, Iterator::count));
-    if let Some(began) = start_time() {
-        STARTED.set::<&str>([], began);
+    RESIDENT_MEMORY.set::<&str>([], pages.unwrap_or_default() * rustix::param::page_size() as u64);
+    OPEN_FILES.set::<&str>([], std::fs::read_dir("/proc/self/fd").map_or(0, Iterator::count));
+    if let Some(started_at) = start_time() {
+        PROCESS_START_TIME.set::<&str>([], started_at);
     }
 }
 

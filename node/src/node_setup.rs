@@ -5,7 +5,7 @@ mod init_result;
 mod joining;
 mod recovery;
 
-use init_result::{INIT_RESULT_FILE, RestoreSource, remove};
+use init_result::{INIT_RESULT_FILE, RestoreSource, remove_if_exists};
 pub use init_result::{InitResult, finish};
 pub use joining::{join, local_address};
 pub use recovery::RecoveryPlan;
@@ -23,13 +23,13 @@ use domain::{
 use newtype_uuid::{GenericUuid, TypedUuid, TypedUuidKind};
 use raft_store::{
     Founder, Options, Store, Timing, WalOptions,
-    identity::{self, Authority, Identity, Subject},
+    identity::{self, CertAuthority, Identity, Subject},
     offline,
 };
 
 use crate::{
-    api::{JoinSecret, bearer, random_secret},
-    files::{self, Files, NodeFile},
+    api::{JoinSecret, format_bearer, random_secret},
+    files::{self, IdentityFiles, NodeFile},
 };
 
 /// Lifetime of the join tokens that `init` prints.
@@ -41,7 +41,7 @@ fn new_id<K: TypedUuidKind>() -> TypedUuid<K> {
 
 /// The directory, name and addresses of a new node.
 #[derive(Clone, Debug)]
-pub struct Setup<'a> {
+pub struct NodeSetup<'a> {
     /// The node's data directory.
     pub directory: &'a Path,
     /// The node's name, unique in the cluster.
@@ -55,20 +55,20 @@ pub struct Setup<'a> {
 }
 
 /// Creates a cluster in a fresh data directory, durably, so that the node can be run. Creates a join token for each
-/// entry in `expect`; `None` allows any node name.
+/// entry in `expected_nodes`; `None` allows any node name.
 ///
 /// # Errors
 /// If the directory is in use or cannot be written.
 pub async fn init(
-    setup: &Setup<'_>,
+    setup: &NodeSetup<'_>,
     cluster_name: Name,
-    expect: &[Option<Name>],
+    expected_nodes: &[Option<Name>],
 ) -> Result<InitResult> {
     create_first_node(
         setup,
         Cluster { id: new_id(), name: cluster_name },
         Founder::NODE,
-        expect,
+        expected_nodes,
         None,
     )
     .await
@@ -80,12 +80,12 @@ pub async fn init(
 /// # Errors
 /// If the file is not a complete backup, if the epoch is too low, or as [`init`].
 pub async fn restore(
-    setup: &Setup<'_>,
+    setup: &NodeSetup<'_>,
     backup: &Path,
     epoch: Option<u16>,
-    expect: &[Option<Name>],
+    expected_nodes: &[Option<Name>],
 ) -> Result<InitResult> {
-    let requested = (backup.to_owned(), epoch);
+    let restore_source = (backup.to_owned(), epoch);
     let saved = offline::read_backup(backup)?;
     let cluster = saved.cluster.clone().context("the backup contains no cluster")?;
     let node = saved.index + 1;
@@ -93,15 +93,16 @@ pub async fn restore(
     if epoch <= saved.epoch {
         bail!("the backup is from epoch {}; give a later --epoch", saved.epoch);
     }
-    create_first_node(setup, cluster, node, expect, Some((saved, epoch, requested))).await
+    create_first_node(setup, cluster, node, expected_nodes, Some((saved, epoch, restore_source)))
+        .await
 }
 
 /// Makes the first node of a cluster, new or from a backup.
 async fn create_first_node(
-    setup: &Setup<'_>,
+    setup: &NodeSetup<'_>,
     cluster: Cluster,
     node: NodeId,
-    expect: &[Option<Name>],
+    expected_nodes: &[Option<Name>],
     saved: Option<(State, u16, RestoreSource)>,
 ) -> Result<InitResult> {
     if files::is_set_up(setup.directory) {
@@ -113,7 +114,7 @@ async fn create_first_node(
     }
     let store_id: StoreId = new_id();
     let Cluster { id: cluster, name: cluster_name } = cluster;
-    let authority = Authority::create(cluster_name.as_str())?;
+    let authority = CertAuthority::create(cluster_name.as_str())?;
     let (request, key_pem) = identity::signing_request()?;
     let addresses = vec![setup.peer_address.to_owned(), setup.api_address.to_owned()];
     let certificate_pem = authority.sign(&request, &Subject { cluster, node, addresses })?;
@@ -122,10 +123,11 @@ async fn create_first_node(
     let (admin, admin_secret): (CredentialId, _) = (new_id(), random_secret());
     let pin = identity::pin(authority.certificate_pem())?;
     let expires_wall_ms = crate::clock::wall_ms() + TOKEN_TTL_MS;
-    let created =
-        expect.iter().map(|name| create_join_token(name.clone(), pin, setup, expires_wall_ms));
-    let (invitations, tokens) = created.unzip();
-    let founding = ClusterInit {
+    let created = expected_nodes
+        .iter()
+        .map(|name| create_join_token(name.clone(), pin, setup, expires_wall_ms));
+    let (initial_tokens, tokens) = created.unzip();
+    let cluster_init = ClusterInit {
         cluster: Cluster { id: cluster, name: cluster_name.clone() },
         protocol_version: PROTOCOL_VERSION,
         node,
@@ -136,28 +138,28 @@ async fn create_first_node(
         key_sha256: identity::request_key_digest(&request)?,
         admin,
         admin_sha256: Digest::sha256(admin_secret.as_bytes()),
-        tokens: invitations,
+        tokens: initial_tokens,
     };
     let result = InitResult {
         cluster,
         authority: authority.certificate_pem().to_owned(),
-        bearer: bearer(admin, &admin_secret),
+        bearer: format_bearer(admin, &admin_secret),
         tokens,
         tokens_expire_wall_ms: expires_wall_ms,
-        restored: saved.as_ref().map(|(_, _, requested)| requested.clone()),
+        restored: saved.as_ref().map(|(_, _, restore_source)| restore_source.clone()),
     };
     files::make_directory(setup.directory)?;
     files::write(&setup.directory.join(INIT_RESULT_FILE), &serde_json::to_string(&result)?)?;
     match saved {
         Some((saved, epoch, _)) => {
-            let new_epoch = new_epoch(&saved, epoch, &founding);
+            let new_epoch = new_epoch(&saved, epoch, &cluster_init);
             offline::restore(setup.directory, &saved, new_epoch).await?;
         }
-        None => write_log(setup, &identity, founding).await?,
+        None => write_log(setup, &identity, cluster_init).await?,
     }
     let node_file =
         NodeFile { cluster, cluster_name, node, name: setup.name.clone(), store: store_id };
-    Files::create(setup.directory, &node_file, &authority, &certificate_pem, &key_pem)
+    IdentityFiles::create(setup.directory, &node_file, &authority, &certificate_pem, &key_pem)
         // The files written so far would block the next attempt.
         .inspect_err(|_| drop(reset(setup.directory)))?;
     Ok(result)
@@ -166,51 +168,51 @@ async fn create_first_node(
 /// Creates a join token. Returns its row for the state, and the node's name with the text that `join` takes.
 fn create_join_token(
     node: Option<Name>,
-    pin: Digest,
-    setup: &Setup<'_>,
+    ca_pin: Digest,
+    setup: &NodeSetup<'_>,
     expires_wall_ms: u64,
 ) -> (InitialToken, (Option<Name>, String)) {
     let (token, secret): (TokenId, _) = (new_id(), random_secret());
     let secret_sha256 = Digest::sha256(secret.as_bytes());
-    let text = JoinSecret { pin, addresses: vec![setup.api_address.to_owned()], secret };
-    let invitation = InitialToken { token, secret_sha256, node: node.clone(), expires_wall_ms };
-    (invitation, (node, text.to_string()))
+    let text = JoinSecret { ca_pin, addresses: vec![setup.api_address.to_owned()], secret };
+    let initial_token = InitialToken { token, secret_sha256, node: node.clone(), expires_wall_ms };
+    (initial_token, (node, text.to_string()))
 }
 
 /// Converts the data of a new cluster into the new epoch of a restored one.
-fn new_epoch(saved: &State, epoch: u16, founding: &ClusterInit) -> NewEpoch {
+fn new_epoch(saved: &State, epoch: u16, cluster_init: &ClusterInit) -> NewEpoch {
     // Credential names are unique; the index distinguishes this one from those of earlier restores.
     let name = Name::new(&format!("restored-{}", saved.index)).expect("letters, a dash and digits");
     NewEpoch {
-        node: founding.first_node(crate::clock::wall_ms()),
+        node: cluster_init.first_node(crate::clock::wall_ms()),
         epoch,
-        credentials: vec![founding.admin(name)],
-        tokens: founding.join_tokens().collect(),
+        credentials: vec![cluster_init.admin_credential(name)],
+        tokens: cluster_init.join_tokens().collect(),
     }
 }
 
 /// Writes the first entries of a cluster's log.
 async fn write_log(
-    setup: &Setup<'_>,
+    setup: &NodeSetup<'_>,
     identity: &Arc<Identity>,
-    founding: ClusterInit,
+    cluster_init: ClusterInit,
 ) -> Result<()> {
     // The node needs no peers yet, so it listens on an ephemeral loopback port.
     let store = Store::open(
         Options {
             directory: setup.directory.to_owned(),
-            store: founding.store,
-            cluster: founding.cluster.id,
-            node: founding.node,
+            store: cluster_init.store,
+            cluster: cluster_init.cluster.id,
+            node: cluster_init.node,
             peer_address: ([127, 0, 0, 1], 0).into(),
-            shared: files::images(setup.directory),
+            shared_files_dir: files::images_directory(setup.directory),
             timing: Timing::default(),
             wal: WalOptions::default(),
         },
         identity,
     )
     .await?;
-    let result = store.create_cluster(setup.peer_address, founding).await;
+    let result = store.create_cluster(setup.peer_address, cluster_init).await;
     store.shutdown().await;
     Ok(result?)
 }
@@ -236,7 +238,7 @@ pub fn reset(data: &Path) -> Result<()> {
     let _lock = lock_directory(data)?;
     // Host ids and disks stay, so that the next node can take the hosts over.
     for name in ["identity", "log", "snapshot", "state", "marker", "lock"] {
-        remove(&data.join(name))?;
+        remove_if_exists(&data.join(name))?;
     }
     finish(data)
 }

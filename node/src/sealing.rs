@@ -28,7 +28,7 @@ use domain::{
     rejected::{Reason, Rejected},
     sealed::Sealed,
 };
-use raft_store::identity::Authority;
+use raft_store::identity::CertAuthority;
 use ring::{
     aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce},
     hkdf, hmac,
@@ -36,9 +36,9 @@ use ring::{
 };
 
 /// HKDF label of the key that is derived from the data key and seals secrets.
-const SECRET: &str = "secret";
+const SECRET_LABEL: &str = "secret";
 /// HKDF label of the keys that wrap the data key, derived from the authority's key or the recovery key.
-const DATA_KEY: &str = "data key";
+const DATA_KEY_LABEL: &str = "data key";
 
 /// Seals (encrypts) and opens (decrypts) secrets, with keys derived from the key of the cluster's CA, the authority.
 pub struct Sealer {
@@ -50,13 +50,13 @@ pub struct Sealer {
 impl Sealer {
     /// Derives the keys from the cluster's authority.
     #[must_use]
-    pub fn new(authority: &Authority) -> Sealer {
+    pub fn new(authority: &CertAuthority) -> Sealer {
         // Use only the PEM body, so that headers and line lengths do not matter.
         let lines = authority.key_pem().lines().map(str::trim);
         let key: String = lines.filter(|line| !line.starts_with('-')).collect();
         let digest_key = derive_key(key.as_bytes(), "request", hmac::HMAC_SHA256);
         let [wrapping_key, token_key] =
-            [DATA_KEY, "lent"].map(|purpose| key_for(key.as_bytes(), purpose));
+            [DATA_KEY_LABEL, "lent"].map(|purpose| derive_aead_key(key.as_bytes(), purpose));
         Sealer { wrapping_key, digest_key, token_key }
     }
 
@@ -64,14 +64,19 @@ impl Sealer {
     ///
     /// # Errors
     /// If it is too long, or the cluster's data key is missing or locked.
-    pub fn seal(&self, state: &State, text: &[u8], bound_to: &str) -> Result<Sealed, Rejected> {
-        if text.len() > limit::SECRET_BYTES_MAX {
+    pub fn seal(
+        &self,
+        state: &State,
+        plaintext: &[u8],
+        bound_to: &str,
+    ) -> Result<Sealed, Rejected> {
+        if plaintext.len() > limit::SECRET_BYTES_MAX {
             let max = limit::SECRET_BYTES_MAX;
-            let message = format!("has {} bytes; at most {max} are allowed", text.len());
+            let message = format!("has {} bytes; at most {max} are allowed", plaintext.len());
             return Err(proto::convert::invalid("credentials", message));
         }
-        let (row, key) = self.data_key(state).map_err(locked)?;
-        Ok(seal(&key, row.version, text, bound_to))
+        let (row, key) = self.data_key(state).map_err(locked_error)?;
+        Ok(seal(&key, row.version, plaintext, bound_to))
     }
 
     /// Opens a secret. Keep the plaintext no longer than needed.
@@ -117,16 +122,16 @@ impl Sealer {
         let bytes = unwrap_key(&self.wrapping_key, row.version, &row.by_authority).ok_or(
             "secrets are locked, since the cluster was restored from a backup; run `novacron secret unlock` with the recovery key",
         )?;
-        Ok((row, key_for(&bytes, SECRET)))
+        Ok((row, derive_aead_key(&bytes, SECRET_LABEL)))
     }
 }
 
-fn locked(message: String) -> Rejected {
+fn locked_error(message: String) -> Rejected {
     Rejected::new(Reason::SecretsLocked, message)
 }
 
 /// Derives a key for one purpose from `secret`.
-fn key_for(secret: &[u8], purpose: &str) -> LessSafeKey {
+fn derive_aead_key(secret: &[u8], purpose: &str) -> LessSafeKey {
     LessSafeKey::new(derive_key(secret, purpose, &CHACHA20_POLY1305))
 }
 
@@ -172,9 +177,9 @@ fn open(key: &LessSafeKey, sealed: &Sealed, bound_to: &str) -> Option<Vec<u8>> {
 }
 
 fn wrap_key(key: &LessSafeKey, version: u32, data_key: &[u8]) -> Vec<u8> {
-    seal(key, version, data_key, DATA_KEY).bytes
+    seal(key, version, data_key, DATA_KEY_LABEL).bytes
 }
 
 fn unwrap_key(key: &LessSafeKey, version: u32, bytes: &[u8]) -> Option<Vec<u8>> {
-    open(key, &Sealed { key: version, bytes: bytes.to_vec() }, DATA_KEY)
+    open(key, &Sealed { key: version, bytes: bytes.to_vec() }, DATA_KEY_LABEL)
 }

@@ -22,9 +22,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use self::{
-    configuration::{AGE_MAX, AGE_MIN, Configuration, Configurations},
+    configuration::{CACHE_TTL, Configuration, ConfigurationCache, REFETCH_AGE_MIN},
     http::JsonResponse,
-    token::{Claims, Expected, Refusal, check},
+    token::{Claims, ExpectedClaims, TokenError, verify_token},
 };
 
 /// The cluster's OAuth client at a provider.
@@ -123,7 +123,7 @@ impl ErrorResponse {
     fn message(self) -> String {
         let ErrorResponse { error, error_description } = self;
         let text = format!("the identity provider says {error} {error_description}");
-        domain::limit::clip_to(text.trim_end(), 300)
+        domain::limit::truncate_to(text.trim_end(), 300)
     }
 }
 
@@ -134,9 +134,9 @@ pub(crate) async fn discover_issuer(url: &str) -> Result<String, String> {
 
 /// Runs sign-in flows, and caches the providers' configurations.
 #[derive(Default)]
-pub(crate) struct SignIns(Configurations);
+pub(crate) struct SignInFlows(ConfigurationCache);
 
-impl SignIns {
+impl SignInFlows {
     /// Returns the authorization URL, from which the browser returns to `redirect`.
     pub(crate) async fn begin(
         &self,
@@ -205,7 +205,7 @@ impl SignIns {
     }
 
     /// Polls whether the user has confirmed the code.
-    pub(crate) async fn finish_device(
+    pub(crate) async fn poll_device(
         &self,
         client: &Client<'_>,
         device_code: &str,
@@ -231,7 +231,7 @@ impl SignIns {
         &self,
         client: &Client<'_>,
     ) -> Result<std::sync::Arc<Configuration>, SignInError> {
-        self.0.get(&client.issuer.url, AGE_MAX).await.map_err(SignInError::Provider)
+        self.0.get(&client.issuer.url, CACHE_TTL).await.map_err(SignInError::Provider)
     }
 
     /// Verifies the ID token in a response, and returns its user.
@@ -244,27 +244,27 @@ impl SignIns {
     ) -> Result<User, SignInError> {
         let tokens: Tokens = response.read().map_err(SignInError::Provider)?;
         let Issuer { url, client_id, groups_claim, .. } = client.issuer;
-        let expected = Expected { issuer: url, client_id, nonce };
-        let mut checked = check(&tokens.id_token, &configuration.keys, &expected);
-        if matches!(checked, Err(Refusal::UnknownKey)) {
-            let newer = self.0.get(url, AGE_MIN).await.map_err(SignInError::Provider)?;
-            checked = check(&tokens.id_token, &newer.keys, &expected);
+        let expected = ExpectedClaims { issuer: url, client_id, nonce };
+        let mut checked = verify_token(&tokens.id_token, &configuration.keys, &expected);
+        if matches!(checked, Err(TokenError::UnknownKey)) {
+            let newer = self.0.get(url, REFETCH_AGE_MIN).await.map_err(SignInError::Provider)?;
+            checked = verify_token(&tokens.id_token, &newer.keys, &expected);
         }
         let claims = checked.map_err(|refusal| {
             let reason = match refusal {
-                Refusal::UnknownKey => "is signed with a key that the provider does not publish",
-                Refusal::Invalid(ref reason) => reason,
+                TokenError::UnknownKey => "is signed with a key that the provider does not publish",
+                TokenError::Invalid(ref reason) => reason,
             };
             SignInError::Refused(format!("the ID token {reason}"))
         })?;
-        let groups = match Claims::groups(&claims.others, groups_claim) {
+        let groups = match Claims::groups(&claims.other_claims, groups_claim) {
             Some(groups) => groups,
             None => {
                 fetch_groups(configuration, &claims.sub, &tokens.access_token, groups_claim).await?
             }
         };
         let names = ["preferred_username", "email", "name"].into_iter();
-        let display_name = names.filter_map(|name| claims.others.get(name)?.as_str()).next();
+        let display_name = names.filter_map(|name| claims.other_claims.get(name)?.as_str()).next();
         Ok(User {
             display_name: display_name.unwrap_or(&claims.sub).to_owned(),
             token_sha256: Digest::sha256(tokens.id_token.as_bytes()),

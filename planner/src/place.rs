@@ -11,7 +11,7 @@ mod target;
 
 pub use failover::failover;
 pub use host_fit::{HostFit, host_fits};
-pub use target::{DrainOutcome, evacuation, next_evacuations, targets};
+pub use target::{DrainOutcome, next_evacuations, plan_drain, plan_migration_targets};
 
 use std::{
     collections::{BTreeMap, BinaryHeap},
@@ -42,7 +42,7 @@ struct Candidate<'a> {
     host: &'a Host,
     used: Capacity,
     /// The capacity of this plan's placements here that can fail over.
-    movable: Capacity,
+    failover_load: Capacity,
     /// Whether its node was stopped for maintenance and is due back.
     is_away: bool,
     /// Whether its node has stopped renewing the lease.
@@ -53,23 +53,26 @@ impl<'a> Candidate<'a> {
     fn of(state: &State, host: &'a Host) -> Candidate<'a> {
         Candidate {
             host,
-            used: state.used_on(host.id),
-            movable: Capacity::default(),
-            is_away: state.away_for_ms(host.id).is_some(),
+            used: state.allocated_on(host.id),
+            failover_load: Capacity::default(),
+            is_away: state.absence_left_ms(host.id).is_some(),
             misses_renewals: state.misses_renewals(host.id),
         }
     }
 
     fn allocate(&mut self, request: &PlacementRequest) {
         self.used = self.used.plus(request.allocation);
-        if request.movable {
-            self.movable = self.movable.plus(request.allocation);
+        if request.fails_over {
+            self.failover_load = self.failover_load.plus(request.allocation);
         }
     }
 
-    fn share(&self, state: &State) -> Option<ReserveShare> {
-        let share = ReserveShare::of(state, self.host, self.used)?;
-        Some(ReserveShare { movable: share.movable.plus(self.movable), ..share })
+    fn reserve_share(&self, state: &State) -> Option<ReserveShare> {
+        let reserve_share = ReserveShare::of(state, self.host, self.used)?;
+        Some(ReserveShare {
+            failover_demand: reserve_share.failover_demand.plus(self.failover_load),
+            ..reserve_share
+        })
     }
 }
 
@@ -85,10 +88,10 @@ struct PlacementRequest<'a> {
     /// The spec that it will run with. A migrating guest keeps the spec that it was started with.
     spec: &'a VmSpec,
     /// The source host of a migration.
-    from: Option<&'a Host>,
+    source_host: Option<&'a Host>,
     affinity: Affinity,
     /// Whether it fails over when its host is lost.
-    movable: bool,
+    fails_over: bool,
     /// The failover reserve that the placement must keep, if any: spare capacity for the VMs of a lost host.
     reserve: Option<FailoverReserve>,
 }
@@ -98,26 +101,26 @@ impl<'a> PlacementRequest<'a> {
     fn of(state: &'a State, vm: &'a Vm, planned: &[(VmId, HostId)]) -> PlacementRequest<'a> {
         PlacementRequest {
             state,
-            allocation: vm.needs(),
+            allocation: vm.required_capacity(),
             pinned_host: vm.spec.host.as_ref(),
             excluded_host: None,
             vm,
             spec: &vm.spec,
-            from: None,
+            source_host: None,
             affinity: Affinity::of(state, vm, planned),
-            movable: vm.spec.failover.is_enabled(),
+            fails_over: vm.spec.failover.is_enabled(),
             reserve: None,
         }
     }
 
     /// Adapts the requirements for migrating `instance`.
     fn for_migration(self, state: &'a State, instance: &'a Instance) -> PlacementRequest<'a> {
-        let from = state.hosts.get(&instance.host).map(|host| &**host);
+        let source_host = state.hosts.get(&instance.host).map(|host| &**host);
         PlacementRequest {
             allocation: instance.allocated,
             excluded_host: Some(instance.host),
             spec: &instance.spec,
-            from,
+            source_host,
             ..self
         }
     }
@@ -127,12 +130,13 @@ impl<'a> PlacementRequest<'a> {
         if is_failing_over(state, vm) {
             return self;
         }
-        let reserve = FailoverReserve::of(state, hosts.iter().filter_map(|host| host.share(state)));
+        let reserve =
+            FailoverReserve::of(state, hosts.iter().filter_map(|host| host.reserve_share(state)));
         PlacementRequest { reserve, ..self }
     }
 
     /// Whether only its size and pinned host decide where it fits.
-    fn is_ordinary(&self) -> bool {
+    fn is_unconstrained(&self) -> bool {
         let spec = &self.vm.spec;
         spec.placement.is_default()
             && spec.pool.is_none()
@@ -157,38 +161,39 @@ pub fn place(state: &State, limit: usize) -> Placement {
     let mut ranking: BinaryHeap<(score::Score, std::cmp::Reverse<usize>)> = hosts
         .iter()
         .enumerate()
-        .map(|(index, candidate)| (score::spread(candidate), std::cmp::Reverse(index)))
+        .map(|(index, candidate)| (score::spread_score(candidate), std::cmp::Reverse(index)))
         .collect();
     // A plan only adds to hosts, so a size that is unplaceable once stays so for the rest of the plan.
     let mut unplaceable: BTreeMap<PlacementClass, Arc<str>> = BTreeMap::new();
-    let mut neighbours = 0;
+    let mut related_vms = 0;
     for vm in state.unplaced() {
-        if placement.placed.len() >= limit || neighbours >= PLAN_RELATED_VMS_MAX {
+        if placement.placed.len() >= limit || related_vms >= PLAN_RELATED_VMS_MAX {
             break;
         }
         let request =
             PlacementRequest::of(state, vm, &placement.placed).with_reserve(state, vm, &hosts);
-        let (class, ordinary) = ((request.allocation, request.pinned_host), request.is_ordinary());
-        if ordinary && let Some(reason) = unplaceable.get(&class) {
+        let (class, is_unconstrained) =
+            ((request.allocation, request.pinned_host), request.is_unconstrained());
+        if is_unconstrained && let Some(reason) = unplaceable.get(&class) {
             placement.unplaceable.insert(vm.id, reason.clone());
             continue;
         }
-        let found = match ordinary {
-            true => best(&hosts, &mut ranking, &request),
+        let found = match is_unconstrained {
+            true => pop_best(&hosts, &mut ranking, &request),
             false => target::best(&hosts, &request, |_| true),
         };
         match found {
             Some(index) => {
                 let candidate = &mut hosts[index];
                 candidate.allocate(&request);
-                neighbours += request.affinity.cost();
+                related_vms += request.affinity.vms_read();
                 placement.placed.push((vm.id, candidate.host.id));
-                ranking.push((score::spread(candidate), std::cmp::Reverse(index)));
+                ranking.push((score::spread_score(candidate), std::cmp::Reverse(index)));
             }
             None => {
                 let reason: Arc<str> = explain(&hosts, &request).into();
                 placement.unplaceable.insert(vm.id, reason.clone());
-                if ordinary {
+                if is_unconstrained {
                     unplaceable.insert(class, reason);
                 }
             }
@@ -198,7 +203,7 @@ pub fn place(state: &State, limit: usize) -> Placement {
 }
 
 /// Pops the best host that passes every filter off the ranking.
-fn best(
+fn pop_best(
     hosts: &[Candidate],
     ranking: &mut BinaryHeap<(score::Score, std::cmp::Reverse<usize>)>,
     request: &PlacementRequest,
@@ -208,7 +213,7 @@ fn best(
     while let Some(entry) = ranking.pop() {
         let index = entry.1.0;
         // Skip an outdated entry: the plan has placed a VM on this host since, and pushed a new one.
-        if entry.0 != score::spread(&hosts[index]) {
+        if entry.0 != score::spread_score(&hosts[index]) {
             continue;
         }
         if filter::refusal(&hosts[index], request).is_none() {

@@ -10,7 +10,7 @@ use domain::{
     host::{Capacity, Grant, HostCommand},
     id::{Digest, HostId, VmId},
     image::ImageCommand,
-    instance::{InstanceCommand, Observed, Place, Report},
+    instance::{InstanceCommand, ObservedState, PlacementProposal, Report},
     label::LabelKey,
     name::Name,
     operation::CopyOverrides,
@@ -18,13 +18,13 @@ use domain::{
     project::{Offers, ProjectCommand},
     provider::{NewZone, ProviderCommand},
     region::Offer,
-    rental::{Allowance, Rent, Spend},
+    rental::{Allowance, RentalPolicy, Spend},
     sealed::Sealed,
     setting::{Key, SettingCommand},
     vm::{Cpus, Failover, Scoring, SpecPatch, VmCommand, VmSpec},
 };
 use newtype_uuid::{GenericUuid, TypedUuid, TypedUuidKind};
-use novacron_planner::place::{failover, host_fits, place, targets};
+use novacron_planner::place::{failover, host_fits, place, plan_migration_targets};
 use uuid::Uuid;
 
 fn id<K: TypedUuidKind>(n: u64) -> TypedUuid<K> {
@@ -69,15 +69,15 @@ fn build_state(hosts: &[&str], vms: &[&str]) -> State {
         let (cpus, memory) = host.split_once('/').unwrap();
         if let Ok(price_micros_per_hour) = price.parse() {
             let (vcpus, memory_mib) = (cpus.parse().unwrap(), memory.parse().unwrap());
-            let (machine, shared, arm) = ("m".to_owned(), false, false);
+            let (machine_type, shared_cpu, arm) = ("m".to_owned(), false, false);
             zones.push((
                 n,
                 Offer {
                     price_micros_per_hour,
-                    machine,
+                    machine_type,
                     vcpus,
                     memory_mib,
-                    shared,
+                    shared_cpu,
                     arm,
                     spot_price_micros_per_hour: 0,
                     disk_mib: 0,
@@ -121,7 +121,7 @@ fn build_state(hosts: &[&str], vms: &[&str]) -> State {
         let (size, host) = vm.split_once('@').map_or((vm, None), |(s, h)| (s, Some(name(h))));
         let (cpus, memory) = size.split_once('/').unwrap();
         let (vcpus, memory_mib) = (cpus.parse().unwrap(), memory.parse().unwrap());
-        let rent = Rent { price_max_micros_per_hour: 1_000, ..Rent::default() };
+        let rent = RentalPolicy { price_max_micros_per_hour: 1_000, ..RentalPolicy::default() };
         let rent = (!zones.is_empty()).then_some(rent);
         let spec = VmSpec { host, rent, ..VmSpec::new(name("none"), vcpus, memory_mib) };
         let create = VmCommand::Create {
@@ -205,7 +205,7 @@ fn check(hosts: &[&str], vms: &[&str], expected: &[&str]) {
 
     let rows = plan.placed.iter().map(|(vm, host)| {
         let instance = TypedUuid::from_untyped_uuid(vm.into_untyped_uuid());
-        Place { vm: *vm, instance, host: *host }
+        PlacementProposal { vm: *vm, instance, host: *host }
     });
     let command = Command::Instance(InstanceCommand::Place(rows.collect()));
     apply(&mut state, Principal::Node(1), command);
@@ -291,7 +291,7 @@ fn check_rules(hosts: &[&str], vms: &[&str], expected: &[&str]) {
                 _ => spec.labels.extend([pair(word)]),
             }
         }
-        let patch = Box::new(SpecPatch { whole: Some(Box::new(spec)), ..SpecPatch::default() });
+        let patch = Box::new(SpecPatch { full_spec: Some(Box::new(spec)), ..SpecPatch::default() });
         let update = VmCommand::Update { vm: id(n), patch, etag: None };
         apply(&mut state, admin.clone(), Command::Vm(update));
     }
@@ -305,7 +305,7 @@ fn check_rules(hosts: &[&str], vms: &[&str], expected: &[&str]) {
     }
     assert_eq!(lines, expected);
     for (n, (vm, host)) in (1_000..).zip(&plan.placed) {
-        let place = Place { vm: *vm, instance: id(n), host: *host };
+        let place = PlacementProposal { vm: *vm, instance: id(n), host: *host };
         let command = Command::Instance(InstanceCommand::Place(vec![place]));
         apply(&mut state, Principal::Node(1), command);
     }
@@ -313,7 +313,7 @@ fn check_rules(hosts: &[&str], vms: &[&str], expected: &[&str]) {
     // The state machine must also refuse every host for a VM that the planner could not place.
     for vm in state.vms.values().filter(|vm| state.instance_of(vm.id).is_none()) {
         for host in state.hosts.values() {
-            let place = Place { vm: vm.id, instance: id(9_999), host: host.id };
+            let place = PlacementProposal { vm: vm.id, instance: id(9_999), host: host.id };
             let mut other = state.clone();
             let command = Command::Instance(InstanceCommand::Place(vec![place]));
             apply(&mut other, Principal::Node(1), command);
@@ -348,7 +348,8 @@ fn check_reserve(hosts: &[&str], vms: &[&str], expected: &[&str]) {
     });
     assert_eq!(lines.collect::<Vec<_>>(), expected);
     let rows = (1_000..).zip(&plan.placed);
-    let rows = rows.map(|(n, (vm, host))| Place { vm: *vm, instance: id(n), host: *host });
+    let rows =
+        rows.map(|(n, (vm, host))| PlacementProposal { vm: *vm, instance: id(n), host: *host });
     let command = Command::Instance(InstanceCommand::Place(rows.collect()));
     apply(&mut state, Principal::Node(1), command);
     assert_eq!(state.instances.len(), plan.placed.len(), "decide accepts what the planner plans");
@@ -419,12 +420,12 @@ fn a_zone_is_ranked_by_its_price() {
 /// Checks the target for migrating a VM off the first host.
 fn check_target(hosts: &[&str], expected: &str) {
     let mut state = build_state(hosts, &["1/100"]);
-    move_to(&mut state, id(1), id(1));
+    place_and_start(&mut state, id(1), id(1));
     let overrides = CopyOverrides::default();
     let migrate =
         VmCommand::Migrate { vm: id(1), to: None, overrides, priority: 100, operation: id(9) };
     apply(&mut state, Principal::Credential(id(1)), Command::Vm(migrate));
-    let plan = targets(&state);
+    let plan = plan_migration_targets(&state);
     let found = plan.placed.first().map(|(_, host)| state.hosts[host].name.to_string());
     assert_eq!(found.unwrap_or_else(|| plan.unplaceable[&id(1)].to_string()), expected);
 }
@@ -510,11 +511,11 @@ fn check_host_fits(hosts: &[&str], vms: &[&str], on: Option<u64>, expected: &[&s
     let mut state = build_state(hosts, vms);
     let ids: Vec<VmId> = state.vms.keys().copied().collect();
     if let Some(host) = on {
-        move_to(&mut state, ids[0], id(host));
+        place_and_start(&mut state, ids[0], id(host));
     }
     let verdicts = host_fits(&state, &state.vms[&ids[0]]).into_iter().map(|fit| {
         let host = &state.hosts[&fit.host].name;
-        let here = if fit.here { " here" } else { "" };
+        let here = if fit.is_current { " here" } else { "" };
         format!("{host}{here} {} %: {}", fit.free_ppm / 10_000, fit.refusals.join(", "))
     });
     assert_eq!(verdicts.collect::<Vec<_>>(), expected);
@@ -574,7 +575,7 @@ fn check_failover_in(
         };
         let update = VmCommand::Update { vm: *vm, patch: Box::new(patch), etag: None };
         apply(&mut state, admin.clone(), Command::Vm(update));
-        move_to(&mut state, *vm, id(1));
+        place_and_start(&mut state, *vm, id(1));
     }
     let host = state.hosts[&id(1)].clone();
     let off =
@@ -601,7 +602,7 @@ fn check_failover_in(
         apply(&mut state, node.clone(), Command::Instance(relocate));
         for (vm, host) in plan.placed {
             assert!(state.instance_of(vm).is_none(), "decide accepts what the planner plans");
-            move_to(&mut state, vm, host);
+            place_and_start(&mut state, vm, host);
         }
     }
     assert_eq!(waves, expected);
@@ -618,10 +619,10 @@ fn affinity_to_vms_on_a_lost_host_does_not_block_failover() {
         spec.labels.insert(name("app").into(), "web".to_owned());
         spec.placement.near.insert(name("app").into(), "web".to_owned());
         spec.failover = Failover::Rebuild;
-        let patch = Box::new(SpecPatch { whole: Some(Box::new(spec)), ..SpecPatch::default() });
+        let patch = Box::new(SpecPatch { full_spec: Some(Box::new(spec)), ..SpecPatch::default() });
         let update = VmCommand::Update { vm: *vm, patch, etag: None };
         apply(&mut state, admin.clone(), Command::Vm(update));
-        move_to(&mut state, *vm, id(1));
+        place_and_start(&mut state, *vm, id(1));
     }
     let host = state.hosts[&id(1)].clone();
     let off =
@@ -632,14 +633,14 @@ fn affinity_to_vms_on_a_lost_host_does_not_block_failover() {
 }
 
 /// Places a VM, and has its host report that it runs.
-fn move_to(state: &mut State, vm: VmId, host: HostId) {
+fn place_and_start(state: &mut State, vm: VmId, host: HostId) {
     let node = Principal::Node(1);
-    let place = Place { vm, instance: id(100_000 + state.index), host };
+    let place = PlacementProposal { vm, instance: id(100_000 + state.index), host };
     apply(state, node.clone(), Command::Instance(InstanceCommand::Place(vec![place])));
     let instance = state.instance_of(vm).unwrap().clone();
     let generation = Some(state.vms[&vm].generation);
     let report =
-        Report { generation, ..Report::new(instance.id, instance.fence, Observed::Running) };
+        Report { generation, ..Report::new(instance.id, instance.fence, ObservedState::Running) };
     apply(state, node, Command::Instance(InstanceCommand::Report(vec![report])));
 }
 

@@ -20,7 +20,7 @@ pub fn describe(message: &MessageDescriptor, schema: &mut Value) -> Result<(), B
         }
         if has_option(&field, "novacron.listed") {
             let missing = || format!("the comment of {} has no list", field.full_name());
-            property["enum"] = json!(text.as_deref().and_then(words).ok_or_else(missing)?);
+            property["enum"] = json!(text.as_deref().and_then(listed_values).ok_or_else(missing)?);
         }
         if has_option(&field, "novacron.always_set") {
             required.push(field.json_name().to_owned());
@@ -47,7 +47,7 @@ pub fn comment(file: &FileDescriptorProto, path: &[i32]) -> Option<String> {
 }
 
 /// Extracts the values of a list `a, b or c`. It must be delimited by `.`, `:`, `;` or the ends of the comment.
-fn words(comment: &str) -> Option<Vec<&str>> {
+fn listed_values(comment: &str) -> Option<Vec<&str>> {
     let is_word = |word: &&str| {
         let is_allowed =
             |letter: u8| matches!(letter, b'a'..=b'z' | b'0'..=b'9' | b'_' | b'-' | b' ');
@@ -55,7 +55,7 @@ fn words(comment: &str) -> Option<Vec<&str>> {
     };
     comment.split(['.', ':', ';']).find_map(|part| {
         let (first, last) = part.trim().split_once(" or ")?;
-        let words: Vec<&str> = first.split(", ").chain([last]).collect();
-        words.iter().all(is_word).then_some(words)
+        let values: Vec<&str> = first.split(", ").chain([last]).collect();
+        values.iter().all(is_word).then_some(values)
     })
 }

@@ -51,7 +51,7 @@ fn change_key(row: &RowKey, object: &str) -> String {
     match row {
         RowKey::Snapshot((_, name)) | RowKey::Lock((_, name)) => name.to_string(),
         RowKey::Alert((rule, _)) => rule.to_string(),
-        RowKey::Member((_, _, who)) => who.as_str().to_owned(),
+        RowKey::Member((_, _, identity)) => identity.as_str().to_owned(),
         _ => object.to_owned(),
     }
 }
@@ -108,7 +108,7 @@ pub fn invalid(field: &str, message: impl std::fmt::Display) -> Rejected {
 
 /// Formats a wall time as RFC 3339; empty for 0.
 #[must_use]
-pub fn time(wall_ms: u64) -> String {
+pub fn format_time(wall_ms: u64) -> String {
     let instant = i64::try_from(wall_ms).ok().filter(|ms| *ms > 0);
     let instant = instant.and_then(|ms| jiff::Timestamp::from_millisecond(ms).ok());
     instant.map(|instant| format!("{instant:.3}")).unwrap_or_default()

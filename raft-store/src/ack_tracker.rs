@@ -24,19 +24,19 @@ use crate::{
 /// log may be truncated under a later vote, but under the same vote it only grows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct LogPosition {
+pub(crate) struct NodeProgress {
     term: u64,
     leader: NodeId,
     last: Option<Position>,
 }
 
-impl LogPosition {
-    pub(crate) fn new(ballot: Ballot, last: Option<Position>) -> LogPosition {
-        LogPosition { term: ballot.term, leader: ballot.node, last }
+impl NodeProgress {
+    pub(crate) fn new(ballot: Ballot, last: Option<Position>) -> NodeProgress {
+        NodeProgress { term: ballot.term, leader: ballot.node, last }
     }
 
     /// Whether the vote is for `leader` in `term`.
-    pub(crate) fn is_of(&self, term: u64, leader: NodeId) -> bool {
+    pub(crate) fn is_vote_for(&self, term: u64, leader: NodeId) -> bool {
         (self.term, self.leader) == (term, leader)
     }
 }
@@ -47,7 +47,7 @@ impl LogPosition {
 pub(crate) struct Ack {
     pub(crate) run: u64,
     #[serde(rename = "standing")]
-    pub(crate) position: LogPosition,
+    pub(crate) position: NodeProgress,
 }
 
 /// The last known acknowledgement of each node.
@@ -59,7 +59,7 @@ pub(crate) struct PeerHello {
     /// The id of the sender's process.
     run: u64,
     /// The sender's progress when that process started.
-    began: LogPosition,
+    began: NodeProgress,
     /// The last acknowledgement that the sender knows from the receiver.
     remembered: Option<Ack>,
 }
@@ -74,8 +74,8 @@ pub(crate) enum LostData {
 /// Tracks the acknowledgements of all nodes, including this one.
 pub(crate) struct AckTracker {
     /// The random id of this process.
-    pub(crate) run: u64,
-    began: LogPosition,
+    pub(crate) run_id: u64,
+    began: NodeProgress,
     log: Arc<dyn Journal>,
     views: watch::Receiver<Arc<View>>,
     acks: Mutex<Acks>,
@@ -95,8 +95,8 @@ impl AckTracker {
     ) -> AckTracker {
         let acks = Mutex::new(log.index().remembered.clone());
         let mut tracker = AckTracker {
-            run: fastrand::u64(..),
-            began: LogPosition::default(),
+            run_id: fastrand::u64(..),
+            began: NodeProgress::default(),
             log,
             views,
             acks,
@@ -105,23 +105,23 @@ impl AckTracker {
         };
         tracker.began = tracker.position();
         // A node without vote or entries has nothing to lose.
-        tracker.unconfirmed = AtomicBool::new(is_copy && tracker.began != LogPosition::default());
+        tracker.unconfirmed = AtomicBool::new(is_copy && tracker.began != NodeProgress::default());
         tracker
     }
 
     /// Returns this node's current progress.
-    pub(crate) fn position(&self) -> LogPosition {
-        let applied = self.views.borrow().at;
+    pub(crate) fn position(&self) -> NodeProgress {
+        let applied = self.views.borrow().last_applied;
         let index = self.log.index();
         let (term, leader) = index.ballot.map_or((0, 0), |ballot| (ballot.term, ballot.node));
         // An installed snapshot may be ahead of the log.
-        LogPosition { term, leader, last: index.last().max(applied) }
+        NodeProgress { term, leader, last: index.last().max(applied) }
     }
 
     /// Returns the metadata for a request to `node`.
     pub(crate) fn hello(&self, node: NodeId) -> PeerHello {
         let remembered = self.acks().get(&node).copied();
-        PeerHello { run: self.run, began: self.began, remembered }
+        PeerHello { run: self.run_id, began: self.began, remembered }
     }
 
     /// Checks that neither the sender of a request nor this node has lost acknowledged data.
@@ -129,8 +129,8 @@ impl AckTracker {
         if let Some(known) = hello.remembered {
             // Check acknowledgements of this process too: a machine can be rolled back with its memory, unnoticed by
             // the process.
-            let had = if known.run == self.run { self.position() } else { self.began };
-            if had < known.position {
+            let own_progress = if known.run == self.run_id { self.position() } else { self.began };
+            if own_progress < known.position {
                 self.lost_data.send_replace(true);
                 return Err(LostData::Receiver);
             }
@@ -141,11 +141,11 @@ impl AckTracker {
         if lost_data { Err(LostData::Sender) } else { Ok(()) }
     }
 
-    /// Records an acknowledgement by the process `run` of `node`. Ignored without `run`, which older releases do not
+    /// Records an acknowledgement by the process `run_id` of `node`. Ignored without `run_id`, which older releases do not
     /// send.
-    pub(crate) fn record_ack(&self, node: NodeId, run: Option<u64>, position: LogPosition) {
-        if let Some(run) = run {
-            keep_newest(&mut self.acks(), node, Ack { run, position });
+    pub(crate) fn record_ack(&self, node: NodeId, run_id: Option<u64>, position: NodeProgress) {
+        if let Some(run_id) = run_id {
+            keep_newest(&mut self.acks(), node, Ack { run: run_id, position });
         }
     }
 
@@ -201,9 +201,9 @@ mod tests {
     use super::*;
     use crate::wal::{LogInfo, Record, Wal, WalOptions};
 
-    fn position(term: u64, index: Option<u64>) -> LogPosition {
+    fn position(term: u64, index: Option<u64>) -> NodeProgress {
         let ballot = Ballot { term, node: 2, committed: true };
-        LogPosition::new(ballot, index.map(|index| Position { term, node: 2, index }))
+        NodeProgress::new(ballot, index.map(|index| Position { term, node: 2, index }))
     }
 
     /// The node starts at term 5, index 10. The table lists acknowledgements that peers know from it.
@@ -217,7 +217,7 @@ mod tests {
         log.write_durably(vec![Record::Ballot(ballot), Record::Purge(at)]).await.unwrap();
         let (_views, view) = watch::channel(Arc::default());
         let tracker = AckTracker::new(log, view, false);
-        let other = tracker.run.wrapping_add(1);
+        let other = tracker.run_id.wrapping_add(1);
         let table = [
             (other, position(4, Some(99)), true),
             (other, position(5, None), true),
@@ -226,8 +226,8 @@ mod tests {
             (other, position(5, Some(11)), false),
             (other, position(6, None), false),
             // Acknowledged by this same process, whose machine may have been rolled back.
-            (tracker.run, position(5, Some(10)), true),
-            (tracker.run, position(5, Some(11)), false),
+            (tracker.run_id, position(5, Some(10)), true),
+            (tracker.run_id, position(5, Some(11)), false),
         ];
         for (run, position, is_complete) in table {
             let ack = Ack { run, position };

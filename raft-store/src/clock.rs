@@ -13,10 +13,10 @@ use crate::{InjectedBug, environment::Clocks};
 
 pub(crate) struct LeaseClock {
     clocks: Clocks,
-    segment: Mutex<Option<Segment>>,
+    term_start: Mutex<Option<TermStart>>,
 }
 
-struct Segment {
+struct TermStart {
     term: u64,
     base_ms: u64,
     began: Duration,
@@ -24,27 +24,25 @@ struct Segment {
 
 impl LeaseClock {
     pub(crate) fn new(clocks: Clocks) -> LeaseClock {
-        LeaseClock { clocks, segment: Mutex::default() }
+        LeaseClock { clocks, term_start: Mutex::default() }
     }
 
     /// Returns the lease time, ms, for a proposal by this node as leader of `term`. `now_ms` is the lease time of its
     /// state, which must include an entry of its own from that term. Two leaders' ranges of lease time cannot overlap:
     /// the later leader starts counting only after applying all committed entries of the earlier one.
     pub(crate) fn stamp(&self, term: u64, now_ms: u64) -> u64 {
-        let mut segment = self.segment.lock().unwrap_or_else(PoisonError::into_inner);
-        let running = if InjectedBug::WallClockLeases.is_active() {
+        let mut term_start = self.term_start.lock().unwrap_or_else(PoisonError::into_inner);
+        let now = if InjectedBug::WallClockLeases.is_active() {
             Duration::from_millis((self.clocks.wall_ms)())
         } else {
             (self.clocks.since_boot)()
         };
-        let current = segment.take_if(|segment| segment.term == term).unwrap_or(Segment {
-            term,
-            base_ms: now_ms,
-            began: running,
-        });
-        let elapsed = running.saturating_sub(current.began);
+        let current = term_start
+            .take_if(|term_start| term_start.term == term)
+            .unwrap_or(TermStart { term, base_ms: now_ms, began: now });
+        let elapsed = now.saturating_sub(current.began);
         let at_ms = current.base_ms + u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX);
-        *segment = Some(current);
+        *term_start = Some(current);
         at_ms.max(now_ms)
     }
 }
@@ -55,7 +53,7 @@ mod tests {
 
     #[test]
     fn lease_time_continues_and_never_turns_back() {
-        let clock = LeaseClock::new(Clocks::MACHINE);
+        let clock = LeaseClock::new(Clocks::REAL);
         let first = clock.stamp(1, 1_000);
         assert!((1_000..1_100).contains(&first));
         // A stamp is never earlier than the state's lease time.

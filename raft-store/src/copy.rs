@@ -76,7 +76,7 @@ fn catch_panic<T>(f: impl FnOnce() -> Result<T, CopyError>) -> Result<T, CopyErr
 }
 
 /// Name of the threads that call sled, by which its panics are recognised.
-const THREAD: &str = "state-copy";
+const THREAD_NAME: &str = "state-copy";
 
 /// Reads and verifies the copy in `directory`.
 pub(crate) fn load(directory: &Path) -> Result<View, CopyError> {
@@ -89,7 +89,7 @@ pub(crate) fn load(directory: &Path) -> Result<View, CopyError> {
         read
     };
     std::thread::scope(|scope| {
-        let thread = std::thread::Builder::new().name(THREAD.to_owned());
+        let thread = std::thread::Builder::new().name(THREAD_NAME.to_owned());
         let thread = thread.spawn_scoped(scope, reading);
         let thread = thread.map_err(|error| CopyError::Invalid(error.to_string()))?;
         thread.join().unwrap_or(Err(CopyError::Panicked))
@@ -99,7 +99,8 @@ pub(crate) fn load(directory: &Path) -> Result<View, CopyError> {
 fn read(db: &sled::Db) -> Result<View, CopyError> {
     let invalid = |what: &str| CopyError::Invalid(what.to_owned());
     let summary = db.get(Key::Summary.bytes())?.ok_or(CopyError::Absent)?;
-    let summary: Summary = rows::unseal(&Key::Summary, &summary).map_err(CopyError::Invalid)?;
+    let summary: Summary =
+        rows::decode_checked(&Key::Summary, &summary).map_err(CopyError::Invalid)?;
     let mut loader = Loader::default();
     let mut push =
         |record| loader.push(record).map_err(|error| CopyError::Invalid(error.to_string()));
@@ -109,14 +110,14 @@ fn read(db: &sled::Db) -> Result<View, CopyError> {
     for row in db.scan_prefix(Key::ROWS) {
         let (key, value) = row?;
         fingerprint.toggle(&key, &value);
-        let change: Change = rows::unseal_raw(&key, &value).map_err(CopyError::Invalid)?;
+        let change: Change = rows::decode_checked_raw(&key, &value).map_err(CopyError::Invalid)?;
         push(Record::Row(change))?;
     }
     for row in db.scan_prefix(Key::REQUESTS) {
         let (key, value) = row?;
         fingerprint.toggle(&key, &value);
         let requests: Vec<CompletedRequest> =
-            rows::unseal_raw(&key, &value).map_err(CopyError::Invalid)?;
+            rows::decode_checked_raw(&key, &value).map_err(CopyError::Invalid)?;
         // The oldest row may also contain expired requests.
         let kept = requests.into_iter().filter(|it| it.index > summary.meta.requests_floor);
         for request in kept {
@@ -128,9 +129,10 @@ fn read(db: &sled::Db) -> Result<View, CopyError> {
     }
     let mut count = 0;
     let floor = summary.meta.events_floor;
-    for row in db.range(ring_begin(db, floor)?..Key::EVENTS_END.to_vec()) {
+    for row in db.range(first_events_key(db, floor)?..Key::EVENTS_END.to_vec()) {
         let (key, value) = row?;
-        let events: Vec<Event> = rows::unseal_packed(&key, &value).map_err(CopyError::Invalid)?;
+        let events: Vec<Event> =
+            rows::decode_compressed(&key, &value).map_err(CopyError::Invalid)?;
         for event in events.into_iter().filter(|event| event.revision > floor) {
             push(Record::Event(event.into()))?;
             count += 1;
@@ -144,11 +146,16 @@ fn read(db: &sled::Db) -> Result<View, CopyError> {
         return Err(invalid("the rows do not match the summary"));
     }
     let header = summary.header;
-    Ok(View { state, at: header.at, members: header.members, members_at: header.members_at })
+    Ok(View {
+        state,
+        last_applied: header.at,
+        members: header.members,
+        members_at: header.members_at,
+    })
 }
 
 /// Returns the key from which to read the events after `floor`. That row may also contain older events.
-fn ring_begin(db: &sled::Db, floor: Revision) -> Result<Vec<u8>, CopyError> {
+fn first_events_key(db: &sled::Db, floor: Revision) -> Result<Vec<u8>, CopyError> {
     let after = Key::Events(next(floor), 0).bytes();
     let before = db.range(Key::EVENTS.to_vec()..after.clone()).next_back().transpose()?;
     Ok(before.map_or(after, |(key, _)| key.to_vec()))

@@ -14,7 +14,7 @@ use domain::{codec, id::StoreId};
 use rustix::fs::{FlockOperation, flock};
 use serde::{Deserialize, Serialize};
 
-use crate::{error::DamageError, wal::LogInfo};
+use crate::{error::DataDirError, wal::LogInfo};
 
 /// Records that a directory has been used. It is stored outside the log, so that a missing log is never mistaken for a
 /// new one.
@@ -82,21 +82,21 @@ impl Marker {
         Marker { store, begun: false, boots: 0, seal: None, identity: None, integrity }
     }
 
-    fn read(path: &Path) -> Result<Option<Marker>, DamageError> {
+    fn read(path: &Path) -> Result<Option<Marker>, DataDirError> {
         let mut file = match File::open(path) {
             Ok(file) => file,
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(None),
-            Err(error) => return Err(DamageError::io(path)(error)),
+            Err(error) => return Err(DataDirError::io(path)(error)),
         };
         let mut bytes = Vec::new();
-        file.read_to_end(&mut bytes).map_err(DamageError::io(path))?;
+        file.read_to_end(&mut bytes).map_err(DataDirError::io(path))?;
         let mut marker: Marker = codec::decode(&bytes).map_err(|error| {
             let what =
                 format!("{error} (if a newer release ran here, install it and keep the data)");
             let file = path.to_owned();
-            DamageError::Damaged { file, offset: 0, what }
+            DataDirError::Damaged { file, offset: 0, what }
         })?;
-        let here = FileIdentity::of(&file).map_err(DamageError::io(path))?;
+        let here = FileIdentity::of(&file).map_err(DataDirError::io(path))?;
         if marker.identity.is_some_and(|identity| identity != here)
             && marker.integrity == Integrity::Complete
         {
@@ -114,11 +114,11 @@ pub(crate) struct Directory {
 }
 
 impl Directory {
-    /// Opens `root`, creating it if needed. A new directory gets the identity `fresh`.
-    pub(crate) fn open(root: &Path, fresh: StoreId) -> Result<Directory, DamageError> {
+    /// Opens `root`, creating it if needed. A new directory gets the identity `id_if_new`.
+    pub(crate) fn open(root: &Path, id_if_new: StoreId) -> Result<Directory, DataDirError> {
         let make = |path: &Path| {
             let made = DirBuilder::new().recursive(true).mode(0o700).create(path);
-            made.map_err(DamageError::io(path))
+            made.map_err(DataDirError::io(path))
         };
         make(root)?;
         for name in ["log", "snapshot", "state"] {
@@ -130,14 +130,14 @@ impl Directory {
             .truncate(false)
             .write(true)
             .open(&lock)
-            .map_err(DamageError::io(&lock))?;
+            .map_err(DataDirError::io(&lock))?;
         flock(&lock, FlockOperation::NonBlockingLockExclusive)
-            .map_err(|_| DamageError::InUse { directory: root.to_owned() })?;
+            .map_err(|_| DataDirError::InUse { directory: root.to_owned() })?;
         sync(root)?;
         if let Some(parent) = root.parent().filter(|parent| !parent.as_os_str().is_empty()) {
             sync(parent)?;
         }
-        let marker = Marker::read(&root.join("marker"))?.unwrap_or_else(|| Marker::new(fresh));
+        let marker = Marker::read(&root.join("marker"))?.unwrap_or_else(|| Marker::new(id_if_new));
         let directory =
             Directory { root: root.to_owned(), marker: Mutex::new(marker), _lock: lock };
         directory.update_marker(|marker| marker.boots += 1)?;
@@ -152,7 +152,7 @@ impl Directory {
     pub(crate) fn update_marker(
         &self,
         change: impl FnOnce(&mut Marker),
-    ) -> Result<(), DamageError> {
+    ) -> Result<(), DataDirError> {
         let mut marker = self.marker.lock().unwrap_or_else(PoisonError::into_inner);
         let mut updated = marker.clone();
         change(&mut updated);
@@ -167,7 +167,7 @@ impl Directory {
     }
 
     /// Records that the log has been written to.
-    pub(crate) fn mark_used(&self) -> Result<(), DamageError> {
+    pub(crate) fn mark_used(&self) -> Result<(), DataDirError> {
         self.update_marker(|marker| marker.begun = true)
     }
 
@@ -181,11 +181,11 @@ impl Directory {
     ///
     /// # Errors
     /// If it is known to have lost acknowledged data.
-    pub(crate) fn is_copy(&self) -> Result<bool, DamageError> {
+    pub(crate) fn is_copied(&self) -> Result<bool, DataDirError> {
         match self.marker().integrity {
             Integrity::Complete => Ok(false),
             Integrity::Copied => Ok(true),
-            Integrity::LostData => Err(DamageError::lost_data(&self.root)),
+            Integrity::LostData => Err(DataDirError::lost_data(&self.root)),
         }
     }
 
@@ -197,7 +197,7 @@ impl Directory {
         self.root.join("snapshot")
     }
 
-    pub(crate) fn copy(&self) -> PathBuf {
+    pub(crate) fn state_copy(&self) -> PathBuf {
         self.root.join("state")
     }
 
@@ -210,7 +210,7 @@ impl Directory {
 fn write_atomically(
     path: &Path,
     content: impl FnOnce(&File) -> std::io::Result<Vec<u8>>,
-) -> Result<(), DamageError> {
+) -> Result<(), DataDirError> {
     let temporary = path.with_extension("tmp");
     // Remove a file left by a crash, so that the new one has its own inode and creation time.
     let _ = std::fs::remove_file(&temporary);
@@ -219,14 +219,14 @@ fn write_atomically(
         file.write_all(&bytes)?;
         file.sync_all()
     });
-    written.map_err(DamageError::io(&temporary))?;
-    std::fs::rename(&temporary, path).map_err(DamageError::io(path))?;
+    written.map_err(DataDirError::io(&temporary))?;
+    std::fs::rename(&temporary, path).map_err(DataDirError::io(path))?;
     sync(path.parent().unwrap_or(Path::new("/")))
 }
 
-fn sync(directory: &Path) -> Result<(), DamageError> {
+fn sync(directory: &Path) -> Result<(), DataDirError> {
     let synced = File::open(directory).and_then(|directory| directory.sync_all());
-    synced.map_err(DamageError::io(directory))
+    synced.map_err(DataDirError::io(directory))
 }
 
 #[cfg(test)]
@@ -234,7 +234,7 @@ mod tests {
     use super::*;
 
     /// The fields that commit a5b2af1b wrote to the marker of a new node, without the MessagePack map header.
-    const RELEASED: &[u8] = b"\xa5store\xc4\x10\x01\xa2\xb0\"YFu}\x8f\x98\xf2\xb5G\x0f\xa4w\
+    const RELEASED_MARKER: &[u8] = b"\xa5store\xc4\x10\x01\xa2\xb0\"YFu}\x8f\x98\xf2\xb5G\x0f\xa4w\
         \xa5begun\xc3\xa5boots\x01\xa4seal\xce\x850d\xd4\
         \xa5place\x82\xa5inode\xce\x00\x9b\t\x19\xa7made_ns\xcf\x18\xf4\xac\x18,\x18\xc9\xb1";
 
@@ -245,7 +245,7 @@ mod tests {
             (b"\x86", b"\xa5trust\xa6Copied", Integrity::Copied),
             (b"\x86", b"\xa5trust\xa6Forgot", Integrity::LostData),
         ] {
-            let bytes = [header, RELEASED, last_field].concat();
+            let bytes = [header, RELEASED_MARKER, last_field].concat();
             let marker: Marker = codec::decode(&bytes).unwrap();
             assert_eq!((marker.integrity, codec::encode(&marker)), (expected, bytes));
         }

@@ -29,7 +29,7 @@ pub(crate) struct Clocks {
 
 impl Clocks {
     /// The real clocks.
-    pub(crate) const MACHINE: Clocks = Clocks { since_boot: guard::since_boot, wall_ms };
+    pub(crate) const REAL: Clocks = Clocks { since_boot: guard::since_boot, wall_ms };
 }
 
 /// The machine's wall time, Unix milliseconds.
@@ -123,8 +123,8 @@ pub(crate) fn set_timer_slack() {
 }
 
 /// A bidirectional byte stream.
-pub trait Wire: AsyncRead + AsyncWrite + Send + Unpin {}
-impl<T: AsyncRead + AsyncWrite + Send + Unpin> Wire for T {}
+pub trait ByteStream: AsyncRead + AsyncWrite + Send + Unpin {}
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> ByteStream for T {}
 
 #[derive(Clone)]
 pub(crate) struct Environment {
@@ -136,23 +136,31 @@ pub(crate) struct Environment {
 /// Connects to peers.
 pub(crate) trait Dial: Send + Sync {
     /// Connects to `address` and verifies that `node` is at the other end.
-    fn dial(&self, node: NodeId, address: String) -> BoxFuture<'static, io::Result<Box<dyn Wire>>>;
+    fn dial(
+        &self,
+        node: NodeId,
+        address: String,
+    ) -> BoxFuture<'static, io::Result<Box<dyn ByteStream>>>;
 }
 
 /// Over TCP with mutual TLS.
-pub(crate) struct Tls {
+pub(crate) struct TlsDialer {
     pub(crate) cluster: ClusterId,
     pub(crate) connector: TlsConnector,
 }
 
-impl Dial for Tls {
-    fn dial(&self, node: NodeId, address: String) -> BoxFuture<'static, io::Result<Box<dyn Wire>>> {
+impl Dial for TlsDialer {
+    fn dial(
+        &self,
+        node: NodeId,
+        address: String,
+    ) -> BoxFuture<'static, io::Result<Box<dyn ByteStream>>> {
         let (connector, cluster) = (self.connector.clone(), self.cluster);
         Box::pin(async move {
             let name = identity::server_name(cluster, node).map_err(io::Error::other)?;
             let tcp = TcpStream::connect(&address).await?;
             tcp.set_nodelay(true)?;
-            Ok(Box::new(connector.connect(name, tcp).await?) as Box<dyn Wire>)
+            Ok(Box::new(connector.connect(name, tcp).await?) as Box<dyn ByteStream>)
         })
     }
 }

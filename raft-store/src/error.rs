@@ -5,7 +5,7 @@ use std::path::PathBuf;
 /// The data directory is unusable. The node stops: it never repairs silently or serves suspect data. Exit code 3, or 1
 /// if a restart may help.
 #[derive(Debug, thiserror::Error)]
-pub enum DamageError {
+pub enum DataDirError {
     /// A file is corrupt.
     #[error(
         "{} is damaged at byte {offset}: {what}; this node must not serve. If the other nodes are \
@@ -22,7 +22,7 @@ pub enum DamageError {
     },
     /// A file is intact, but a newer release wrote it.
     #[error("{}: {what}", file.display())]
-    Newer {
+    NewerFormat {
         /// The file.
         file: PathBuf,
         /// The evidence and the remedy.
@@ -56,15 +56,15 @@ pub enum DamageError {
     },
 }
 
-impl DamageError {
-    pub(crate) fn io(path: &std::path::Path) -> impl FnOnce(std::io::Error) -> DamageError {
+impl DataDirError {
+    pub(crate) fn io(path: &std::path::Path) -> impl FnOnce(std::io::Error) -> DataDirError {
         let path = path.to_owned();
-        move |source| DamageError::Io { path, source }
+        move |source| DataDirError::Io { path, source }
     }
 
-    pub(crate) fn lost_data(directory: &std::path::Path) -> DamageError {
+    pub(crate) fn lost_data(directory: &std::path::Path) -> DataDirError {
         let what = "it was replaced by an older copy, or the disk lost synced data: other nodes know \
                     that this node acknowledged data that it no longer has";
-        DamageError::Inconsistent { directory: directory.to_owned(), what: what.to_owned() }
+        DataDirError::Inconsistent { directory: directory.to_owned(), what: what.to_owned() }
     }
 }

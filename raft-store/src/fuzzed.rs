@@ -42,7 +42,7 @@ pub fn snapshot(bytes: &[u8]) {
     let _ = snapshot::parse(path, bytes);
     if let Some((length, rest)) = bytes.split_first_chunk::<2>() {
         let (header, records) = rest.split_at(rest.len().min(u16::from_le_bytes(*length).into()));
-        let file = snapshot::wrap(&[header, records]).unwrap_or_default();
+        let file = snapshot::encode_frames(&[header, records]).unwrap_or_default();
         let _ = snapshot::parse(path, file.as_slice());
     }
 }

@@ -34,7 +34,7 @@ pub const NODE_VALIDITY: Duration = Duration::from_secs(90 * 24 * 3600);
 /// Lifetime of the CA certificate.
 const AUTHORITY_VALIDITY: Duration = Duration::from_secs(20 * 365 * 24 * 3600);
 /// Start of the CA certificate's validity, as time since 1970. It predates every cluster.
-const AUTHORITY_BEGINS: Duration = Duration::from_secs(50 * 365 * 24 * 3600);
+const AUTHORITY_NOT_BEFORE: Duration = Duration::from_secs(50 * 365 * 24 * 3600);
 /// Clocks may differ by this much.
 const CLOCK_SKEW: Duration = Duration::from_secs(300);
 
@@ -43,21 +43,21 @@ const CLOCK_SKEW: Duration = Duration::from_secs(300);
 pub enum IdentityError {
     /// Generating or signing failed.
     #[error("certificate: {0}")]
-    Make(#[from] rcgen::Error),
+    Generate(#[from] rcgen::Error),
     /// rustls rejected it.
     #[error("TLS: {0}")]
     Tls(#[from] rustls::Error),
     /// It cannot be parsed, or has the wrong content.
     #[error("{0}")]
-    Read(String),
+    Parse(String),
 }
 
-fn provider() -> Arc<CryptoProvider> {
+fn crypto_provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }
 
 fn read_error(what: impl std::fmt::Display) -> IdentityError {
-    IdentityError::Read(what.to_string())
+    IdentityError::Parse(what.to_string())
 }
 
 fn new_params(common_name: &str, validity: Duration) -> CertificateParams {
@@ -75,35 +75,35 @@ fn new_params(common_name: &str, validity: Duration) -> CertificateParams {
 }
 
 /// The cluster's certificate authority.
-pub struct Authority {
+pub struct CertAuthority {
     certificate_pem: String,
     key_pem: String,
     issuer: Issuer<'static, KeyPair>,
 }
 
-impl Authority {
+impl CertAuthority {
     /// Creates a CA with a new key.
     ///
     /// # Errors
     /// If the operating system provides no randomness.
-    pub fn create(cluster_name: &str) -> Result<Authority, IdentityError> {
+    pub fn create(cluster_name: &str) -> Result<CertAuthority, IdentityError> {
         let key = KeyPair::generate()?;
         let mut params =
             new_params(&format!("NovaCron cluster {cluster_name}"), AUTHORITY_VALIDITY);
         // Backdate it: it is never renewed, and the clock may be ahead when the cluster is created.
-        params.not_before = (SystemTime::UNIX_EPOCH + AUTHORITY_BEGINS).into();
+        params.not_before = (SystemTime::UNIX_EPOCH + AUTHORITY_NOT_BEFORE).into();
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::DigitalSignature];
         let certificate_pem = params.self_signed(&key)?.pem();
         let key_pem = key.serialize_pem();
-        Ok(Authority { certificate_pem, key_pem, issuer: Issuer::new(params, key) })
+        Ok(CertAuthority { certificate_pem, key_pem, issuer: Issuer::new(params, key) })
     }
 
     /// Loads a CA from PEM.
     ///
     /// # Errors
     /// If the PEM is invalid, the certificate is not a CA's, or the key does not match it.
-    pub fn load(certificate_pem: &str, key_pem: &str) -> Result<Authority, IdentityError> {
+    pub fn load(certificate_pem: &str, key_pem: &str) -> Result<CertAuthority, IdentityError> {
         let key = KeyPair::from_pem(key_pem)?;
         let der = certificate(certificate_pem)?;
         let (_, parsed) = x509_parser::parse_x509_certificate(&der).map_err(read_error)?;
@@ -112,7 +112,7 @@ impl Authority {
         }
         let issuer = Issuer::from_ca_cert_pem(certificate_pem, key)?;
         let (certificate_pem, key_pem) = (certificate_pem.to_owned(), key_pem.to_owned());
-        Ok(Authority { certificate_pem, key_pem, issuer })
+        Ok(CertAuthority { certificate_pem, key_pem, issuer })
     }
 
     /// The certificate, PEM. Not secret.
@@ -157,9 +157,9 @@ impl Subject {
     fn params(&self) -> Result<CertificateParams, IdentityError> {
         let names = [node_name(self.cluster, self.node), cluster_name(self.cluster)];
         let mut params = new_params(&names[0], NODE_VALIDITY);
-        let mut alternatives = Vec::new();
+        let mut alt_names = Vec::new();
         for name in names {
-            alternatives.push(SanType::DnsName(name.as_str().try_into()?));
+            alt_names.push(SanType::DnsName(name.as_str().try_into()?));
         }
         for address in &self.addresses {
             let host = address.rsplit_once(':').map_or(address.as_str(), |(host, _)| host);
@@ -168,13 +168,13 @@ impl Subject {
                 Ok(ip) => SanType::IpAddress(ip),
                 Err(_) => SanType::DnsName(host.try_into()?),
             };
-            if !alternatives.contains(&name) {
-                alternatives.push(name);
+            if !alt_names.contains(&name) {
+                alt_names.push(name);
             }
         }
-        let uri = spiffe(self.cluster, self.node);
-        alternatives.push(SanType::URI(uri.as_str().try_into()?));
-        params.subject_alt_names = alternatives;
+        let uri = spiffe_uri(self.cluster, self.node);
+        alt_names.push(SanType::URI(uri.as_str().try_into()?));
+        params.subject_alt_names = alt_names;
         params.is_ca = IsCa::ExplicitNoCa;
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         params.extended_key_usages =
@@ -184,7 +184,7 @@ impl Subject {
     }
 }
 
-fn spiffe(cluster: ClusterId, node: NodeId) -> String {
+fn spiffe_uri(cluster: ClusterId, node: NodeId) -> String {
     format!("spiffe://{cluster}/node/{node}")
 }
 
@@ -246,7 +246,7 @@ impl Identity {
         authority_pem: &str,
     ) -> Result<Arc<Identity>, IdentityError> {
         let authority = certificate(authority_pem)?;
-        let key = certified(certificate_pem, key_pem, &authority)?;
+        let key = certified_key(certificate_pem, key_pem, &authority)?;
         Ok(Arc::new(Identity { current: RwLock::new(Arc::new(key)), authority }))
     }
 
@@ -255,7 +255,7 @@ impl Identity {
     /// # Errors
     /// As [`Identity::load`]; the old ones then stay.
     pub fn replace(&self, certificate_pem: &str, key_pem: &str) -> Result<(), IdentityError> {
-        let key = certified(certificate_pem, key_pem, &self.authority)?;
+        let key = certified_key(certificate_pem, key_pem, &self.authority)?;
         *self.current.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(key);
         Ok(())
     }
@@ -275,11 +275,15 @@ impl Identity {
     ///
     /// # Errors
     /// If rustls rejects the CA certificate.
-    pub fn server(self: &Arc<Self>, peers_only: bool) -> Result<ServerConfig, IdentityError> {
-        let builder = ServerConfig::builder_with_provider(provider())
+    pub fn server_config(
+        self: &Arc<Self>,
+        peers_only: bool,
+    ) -> Result<ServerConfig, IdentityError> {
+        let builder = ServerConfig::builder_with_provider(crypto_provider())
             .with_protocol_versions(&[&rustls::version::TLS13])?;
         let builder = if peers_only {
-            let verifier = WebPkiClientVerifier::builder_with_provider(self.roots()?, provider());
+            let verifier =
+                WebPkiClientVerifier::builder_with_provider(self.roots()?, crypto_provider());
             builder.with_client_cert_verifier(verifier.build().map_err(read_error)?)
         } else {
             builder.with_no_client_auth()
@@ -298,8 +302,8 @@ impl Identity {
     ///
     /// # Errors
     /// If rustls rejects the CA certificate.
-    pub fn client(self: &Arc<Self>) -> Result<ClientConfig, IdentityError> {
-        let mut config = ClientConfig::builder_with_provider(provider())
+    pub fn client_config(self: &Arc<Self>) -> Result<ClientConfig, IdentityError> {
+        let mut config = ClientConfig::builder_with_provider(crypto_provider())
             .with_protocol_versions(&[&rustls::version::TLS13])?
             .with_root_certificates(self.roots()?)
             .with_client_cert_resolver(self.clone());
@@ -314,7 +318,7 @@ fn certificate(pem: &str) -> Result<CertificateDer<'static>, IdentityError> {
     CertificateDer::from_pem_slice(pem.as_bytes()).map_err(read_error)
 }
 
-fn certified(
+fn certified_key(
     certificate_pem: &str,
     key_pem: &str,
     authority: &CertificateDer<'static>,
@@ -322,7 +326,7 @@ fn certified(
     // Include the CA certificate, so that a joining node can compare it with the pin in its token.
     let chain = vec![certificate(certificate_pem)?, authority.clone()];
     let key = PrivateKeyDer::from_pem_slice(key_pem.as_bytes()).map_err(read_error)?;
-    Ok(CertifiedKey::from_der(chain, key, &provider())?)
+    Ok(CertifiedKey::from_der(chain, key, &crypto_provider())?)
 }
 
 impl ResolvesServerCert for Identity {

@@ -37,14 +37,14 @@ mod types;
 mod view;
 mod wal;
 
-pub use environment::{Wire, until_next_interval};
-pub use error::DamageError;
+pub use environment::{ByteStream, until_next_interval};
+pub use error::DataDirError;
 pub use guard::InjectedBug;
 pub use store::{
     Consistency, Follower, Founder, Options, ProposeError, ReadError, Status, Store, StoreError,
     Timing,
 };
-pub use transport::Fetch;
+pub use transport::Download;
 pub use types::{Members, Position};
 pub use view::{ChangeMarker, View};
 pub use wal::{SyncPolicy, WalOptions};

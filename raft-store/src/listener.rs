@@ -40,26 +40,26 @@ pub struct Limits {
     /// Concurrent connections. One client gets half of them at most.
     pub connections: usize,
     /// Time for the TLS handshake.
-    pub handshake: Duration,
+    pub handshake_timeout: Duration,
     /// Time from the handshake to the first complete request header.
-    pub first_request: Duration,
+    pub first_request_timeout: Duration,
     /// Concurrent HTTP/2 streams per connection.
     pub streams: u32,
     /// Bytes of one request's headers.
     pub header_bytes: u32,
     /// Time for open requests to finish when the listener stops. Endless streams are ended at once.
-    pub drain: Duration,
+    pub drain_timeout: Duration,
 }
 
 impl Default for Limits {
     fn default() -> Limits {
         Limits {
             connections: 1_024,
-            handshake: Duration::from_secs(5),
-            first_request: Duration::from_secs(10),
+            handshake_timeout: Duration::from_secs(5),
+            first_request_timeout: Duration::from_secs(10),
             streams: 1_024,
             header_bytes: 32 << 10,
-            drain: Duration::from_secs(2),
+            drain_timeout: Duration::from_secs(2),
         }
     }
 }
@@ -107,28 +107,29 @@ pub async fn serve<S, B>(
         connections.spawn(async move {
             let _held = (slot, permit);
             let _ = tcp.set_nodelay(true);
-            let stream = match tokio::time::timeout(limits.handshake, handshake(&tls, tcp)).await {
-                Ok(Ok(stream)) => stream,
-                Ok(Err(error)) => {
-                    tracing::debug!(%error, "a caller failed the TLS handshake");
-                    return;
-                }
-                Err(_) => return,
-            };
-            let seen = Arc::new(AtomicBool::new(false));
-            let service = with_connect_info(service, stream.connect_info(), seen.clone());
+            let stream =
+                match tokio::time::timeout(limits.handshake_timeout, handshake(&tls, tcp)).await {
+                    Ok(Ok(stream)) => stream,
+                    Ok(Err(error)) => {
+                        tracing::debug!(%error, "a caller failed the TLS handshake");
+                        return;
+                    }
+                    Err(_) => return,
+                };
+            let saw_request = Arc::new(AtomicBool::new(false));
+            let service = with_connect_info(service, stream.connect_info(), saw_request.clone());
             // HTTP/1.1 or HTTP/2, as the client chooses. An upgrade to a WebSocket ends this task and releases its
             // permits; the handler limits such connections.
             let connection = builder.serve_connection_with_upgrades(TokioIo::new(stream), service);
             let mut connection = std::pin::pin!(watcher.watch(connection));
-            let first = tokio::time::timeout(limits.first_request, &mut connection).await;
-            if first.is_err() && seen.load(Ordering::Relaxed) {
+            let first = tokio::time::timeout(limits.first_request_timeout, &mut connection).await;
+            if first.is_err() && saw_request.load(Ordering::Relaxed) {
                 let _ = connection.await;
             }
         });
     }
     drop(listener);
-    let _ = tokio::time::timeout(limits.drain, graceful.shutdown()).await;
+    let _ = tokio::time::timeout(limits.drain_timeout, graceful.shutdown()).await;
     connections.shutdown().await;
 }
 
@@ -221,7 +222,7 @@ fn builder(limits: &Limits) -> auto::Builder<TokioExecutor> {
     builder
         .http1()
         .timer(TokioTimer::new())
-        .header_read_timeout(limits.first_request)
+        .header_read_timeout(limits.first_request_timeout)
         .max_buf_size(64 << 10);
     builder
         .http2()
@@ -239,7 +240,7 @@ fn builder(limits: &Limits) -> auto::Builder<TokioExecutor> {
 fn with_connect_info<S>(
     service: S,
     caller: TlsConnectInfo<TcpConnectInfo>,
-    seen: Arc<AtomicBool>,
+    saw_request: Arc<AtomicBool>,
 ) -> TowerToHyperService<
     impl Service<Request<Incoming>, Response = S::Response, Error = S::Error, Future = S::Future>
     + Clone,
@@ -250,7 +251,7 @@ where
     TowerToHyperService::new(tower::util::MapRequest::new(
         service,
         move |mut request: Request<Incoming>| {
-            seen.store(true, Ordering::Relaxed);
+            saw_request.store(true, Ordering::Relaxed);
             request.extensions_mut().insert(caller.get_ref().clone());
             request.extensions_mut().insert(caller.clone());
             request

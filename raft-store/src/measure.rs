@@ -18,7 +18,7 @@ use crate::{
 ///
 /// # Errors
 /// If the log cannot be created or written.
-pub fn appended_per_s(
+pub fn appends_per_s(
     directory: &Path,
     entry_bytes: usize,
     batch_size: u64,

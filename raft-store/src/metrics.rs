@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use telemetry::{Counter, Gauge, Histogram, Label, MetricDesc, SECONDS, SYNC_SECONDS};
 
-use crate::{Store, transport::wire::Proposed};
+use crate::{Store, transport::wire::ProposeResponse};
 
 const OUTCOME: Label = Label {
     name: "outcome",
@@ -35,7 +35,7 @@ pub(crate) static SYNC: Histogram<0> = Histogram::new(
     [],
     SYNC_SECONDS,
 );
-pub(crate) static WRITTEN: Counter<0> =
+pub(crate) static WRITTEN_BYTES: Counter<0> =
     Counter::new("novacron_log_written_bytes_total", "Bytes written to the log.", []);
 pub(crate) static SNAPSHOT: Histogram<1> = Histogram::new(
     "novacron_raft_snapshot_duration_seconds",
@@ -53,7 +53,7 @@ pub(crate) static COPY: Histogram<0> = Histogram::new(
 static TERM: Gauge<0> = Gauge::new("novacron_raft_term", "The current Raft term.", []);
 static IS_LEADER: Gauge<0> =
     Gauge::new("novacron_raft_is_leader", "1 on the leader, 0 on other nodes.", []);
-static LAST: Gauge<0> =
+static LAST_INDEX: Gauge<0> =
     Gauge::new("novacron_raft_last_index", "Index of the last entry in this node's log.", []);
 static APPLIED: Gauge<0> = Gauge::new(
     "novacron_raft_applied_index",
@@ -77,7 +77,7 @@ static LAG: Gauge<1> = Gauge::new(
     "How many log entries a follower is behind. Reported only by the leader.",
     [FOLLOWER],
 );
-static SILENCE: Gauge<1> = Gauge::new(
+static FOLLOWER_SILENCE: Gauge<1> = Gauge::new(
     "novacron_raft_follower_silence_seconds",
     "Time since a follower last responded. Reported only by the leader, for followers that have responded to it.",
     [FOLLOWER],
@@ -96,19 +96,19 @@ pub static INVENTORY: &[MetricDesc] = &[
     PROPOSALS.desc(),
     LEADER_CHECKS.desc(),
     SYNC.desc(),
-    WRITTEN.desc(),
+    WRITTEN_BYTES.desc(),
     SNAPSHOT.desc(),
     COPY.desc(),
     TERM.desc(),
     IS_LEADER.desc(),
-    LAST.desc(),
+    LAST_INDEX.desc(),
     APPLIED.desc(),
     SNAPSHOT_AT.desc(),
     PURGED.desc(),
     VOTERS.desc(),
     LEARNERS.desc(),
     LAG.desc(),
-    SILENCE.desc(),
+    FOLLOWER_SILENCE.desc(),
     FAILURE_TOLERANCE.desc(),
     EVENTS.desc(),
 ];
@@ -118,8 +118,8 @@ pub fn sample(store: &Store) {
     let status = store.status();
     let last = status.last_index.unwrap_or(0);
     TERM.set::<&str>([], status.term);
-    IS_LEADER.set::<&str>([], status.leads);
-    LAST.set::<&str>([], last);
+    IS_LEADER.set::<&str>([], status.is_leader);
+    LAST_INDEX.set::<&str>([], last);
     APPLIED.set::<&str>([], status.applied_index.unwrap_or(0));
     SNAPSHOT_AT.set::<&str>([], status.snapshot_index.unwrap_or(0));
     PURGED.set::<&str>([], status.purged_index.unwrap_or(0));
@@ -132,40 +132,40 @@ pub fn sample(store: &Store) {
         let matched = follower.matched.map_or(0, |at| at.index);
         LAG.set(named.clone(), last.saturating_sub(matched));
         if let Some(silent_ms) = follower.last_contact_ms {
-            SILENCE.set(named, Duration::from_millis(silent_ms));
+            FOLLOWER_SILENCE.set(named, Duration::from_millis(silent_ms));
         }
     }
-    if status.leads {
+    if status.is_leader {
         FAILURE_TOLERANCE.set::<&str>([], status.failure_tolerance());
     }
     EVENTS.set::<&str>([], view.state.events.len());
 }
 
 /// Cached handles of the proposal metrics, which are updated many times a second.
-pub(crate) struct Proposals {
+pub(crate) struct ProposalMetrics {
     took: telemetry::series::Histogram,
     accepted: telemetry::series::Counter,
     rejected: telemetry::series::Counter,
 }
 
 /// Cached handles of the counters of leadership checks, by method.
-pub(crate) struct LeaderChecks {
+pub(crate) struct LeaderCheckMetrics {
     pub(crate) by_promises: telemetry::series::Counter,
     pub(crate) by_heartbeats: telemetry::series::Counter,
 }
 
-impl LeaderChecks {
-    pub(crate) fn new() -> LeaderChecks {
-        LeaderChecks {
+impl LeaderCheckMetrics {
+    pub(crate) fn new() -> LeaderCheckMetrics {
+        LeaderCheckMetrics {
             by_promises: LEADER_CHECKS.of(["promises"]),
             by_heartbeats: LEADER_CHECKS.of(["heartbeats"]),
         }
     }
 }
 
-impl Proposals {
-    pub(crate) fn new() -> Proposals {
-        Proposals {
+impl ProposalMetrics {
+    pub(crate) fn new() -> ProposalMetrics {
+        ProposalMetrics {
             took: COMMIT.of::<&str>([]),
             accepted: PROPOSALS.of(["accepted"]),
             rejected: PROPOSALS.of(["rejected"]),
@@ -173,13 +173,13 @@ impl Proposals {
     }
 
     /// Records a proposal's outcome and, if it was applied, its duration.
-    pub(crate) fn record(&self, proposed: &Proposed, took: Duration) {
+    pub(crate) fn record(&self, proposed: &ProposeResponse, took: Duration) {
         match proposed {
-            Proposed::Accepted(_) => self.accepted.increment(1),
-            Proposed::Rejected(_) => self.rejected.increment(1),
-            Proposed::NotLeader(_) => return PROPOSALS.of(["not_leader"]).increment(1),
-            Proposed::Unavailable(_) => return PROPOSALS.of(["unavailable"]).increment(1),
-            Proposed::Unknown(_) => return PROPOSALS.of(["unknown"]).increment(1),
+            ProposeResponse::Accepted(_) => self.accepted.increment(1),
+            ProposeResponse::Rejected(_) => self.rejected.increment(1),
+            ProposeResponse::NotLeader(_) => return PROPOSALS.of(["not_leader"]).increment(1),
+            ProposeResponse::Unavailable(_) => return PROPOSALS.of(["unavailable"]).increment(1),
+            ProposeResponse::Unknown(_) => return PROPOSALS.of(["unknown"]).increment(1),
         }
         self.took.record(took.as_secs_f64());
     }

@@ -19,7 +19,7 @@ use domain::{
 use crate::{
     directory::{Directory, Integrity},
     environment,
-    error::DamageError,
+    error::DataDirError,
     recovery,
     snapshot::{self, Header},
     state_machine::ViewBuilder,
@@ -52,16 +52,16 @@ impl OfflineDirectory {
         OfflineDirectory::open_as(root, StoreId::default())
     }
 
-    fn open_as(root: &Path, fresh: StoreId) -> Result<OfflineDirectory, StoreError> {
-        let directory = Directory::open(root, fresh)?;
+    fn open_as(root: &Path, id_if_new: StoreId) -> Result<OfflineDirectory, StoreError> {
+        let directory = Directory::open(root, id_if_new)?;
         let wal = Wal::open(&directory.log(), WalOptions::default(), directory.log_info())?;
         directory.mark_used()?;
         let base = recovery::recover(&directory, &wal.index(), true)?;
-        let from = base.view.at.map_or(0, |at| at.index + 1);
+        let from = base.view.last_applied.map_or(0, |at| at.index + 1);
         let mut builder = ViewBuilder::of(base.view);
         let entries: Vec<_> = wal.index().range(from, u64::MAX).cloned().collect();
         for entry in entries {
-            let failed = |source| DamageError::io(root)(source);
+            let failed = |source| DataDirError::io(root)(source);
             builder.apply(entry).map_err(failed)?;
         }
         Ok(OfflineDirectory { directory, wal: Box::new(wal), view: builder.view() })
@@ -83,7 +83,7 @@ impl OfflineDirectory {
     ///
     /// # Errors
     /// If the directory cannot be written.
-    pub async fn recover_alone(self, node: Node) -> Result<State, StoreError> {
+    pub async fn recover_as_single_node(self, node: Node) -> Result<State, StoreError> {
         let epoch = self.view.state.epoch.saturating_add(1);
         let new_epoch =
             NewEpoch { node: node.clone(), epoch, credentials: Vec::new(), tokens: Vec::new() };
@@ -108,7 +108,7 @@ impl OfflineDirectory {
         let ballot = Ballot { term: at.term, node: node.id, committed: false };
         let records = vec![Record::Ballot(ballot), Record::Purge(at), Record::Committed(at)];
         let written = self.wal.write_durably(records).await;
-        written.map_err(DamageError::io(&self.directory.log()))?;
+        written.map_err(DataDirError::io(&self.directory.log()))?;
         self.wal.close();
         // A suspicion of lost data no longer matters: peers that know of later acknowledgements are in the old epoch,
         // and are refused.
@@ -125,7 +125,7 @@ impl OfflineDirectory {
 pub async fn restore(root: &Path, saved: &State, new_epoch: NewEpoch) -> Result<State, StoreError> {
     let node = new_epoch.node.clone();
     let directory = OfflineDirectory::open_as(root, node.store)?;
-    if directory.view.at.is_some() {
+    if directory.view.last_applied.is_some() {
         return Err(StoreError::Raft(format!("{} already holds a node's data", root.display())));
     }
     let state = saved.skip(node.id).with_single_member(new_epoch, environment::wall_ms());
@@ -136,7 +136,7 @@ pub async fn restore(root: &Path, saved: &State, new_epoch: NewEpoch) -> Result<
 ///
 /// # Errors
 /// If the file is unreadable, damaged, or from a newer release.
-pub fn read_backup(file: &Path) -> Result<State, DamageError> {
+pub fn read_backup(file: &Path) -> Result<State, DataDirError> {
     snapshot::read(file).map(|(_, state)| state)
 }
 
@@ -145,14 +145,17 @@ impl Store {
     ///
     /// # Errors
     /// If the file cannot be written, or reads back differently.
-    pub fn back_up(view: &View, directory: &Path) -> Result<PathBuf, DamageError> {
-        let header =
-            Header { at: view.at, members: view.members.clone(), members_at: view.members_at };
+    pub fn back_up(view: &View, directory: &Path) -> Result<PathBuf, DataDirError> {
+        let header = Header {
+            at: view.last_applied,
+            members: view.members.clone(),
+            members_at: view.members_at,
+        };
         let file = snapshot::write(directory, header, &view.state)?;
         let state = read_backup(&file.path)?;
         if state != view.state {
             let what = "the file differs from what was written".to_owned();
-            return Err(DamageError::Damaged { file: file.path, offset: 0, what });
+            return Err(DataDirError::Damaged { file: file.path, offset: 0, what });
         }
         Ok(file.path)
     }

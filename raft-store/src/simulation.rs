@@ -21,11 +21,11 @@ use tokio::sync::mpsc;
 use crate::{
     InjectedBug,
     directory::Directory,
-    environment::{BlockingWork, Clocks, Dial, Environment, Wire},
+    environment::{BlockingWork, ByteStream, Clocks, Dial, Environment},
     recovery,
     store::{Options, Store, StoreError},
     transport,
-    wal::{DeferredRecords, Done, Index, Journal, Record},
+    wal::{DeferredRecords, Index, Journal, Record, WriteCallback},
 };
 
 /// The node at the other end of a connection. Replaces its certificate.
@@ -33,10 +33,10 @@ use crate::{
 pub struct Caller(pub NodeId);
 
 /// The result of connecting to a peer.
-pub type DialResult = io::Result<Box<dyn Wire>>;
+pub type DialResult = io::Result<Box<dyn ByteStream>>;
 
 /// The simulated environment of a store.
-pub struct World {
+pub struct SimEnvironment {
     /// Time since the machine booted.
     pub since_boot: fn() -> Duration,
     /// Wall time, Unix milliseconds.
@@ -44,7 +44,7 @@ pub struct World {
     /// Connects to an address.
     pub dial: fn(String) -> BoxFuture<'static, DialResult>,
     /// Incoming connections.
-    pub incoming: BoxStream<'static, (Caller, Box<dyn Wire>)>,
+    pub incoming: BoxStream<'static, (Caller, Box<dyn ByteStream>)>,
     /// The log's disk, which survives a crash of the node.
     pub disk: Arc<Disk>,
 }
@@ -62,7 +62,10 @@ impl Store {
     ///
     /// # Errors
     /// As [`Store::open`].
-    pub async fn open_simulated(options: Options, world: World) -> Result<Store, StoreError> {
+    pub async fn open_simulated(
+        options: Options,
+        world: SimEnvironment,
+    ) -> Result<Store, StoreError> {
         let directory = Directory::open(&options.directory, options.store)?;
         let log = Arc::new(MemoryLog::open(world.disk));
         directory.mark_used()?;
@@ -80,7 +83,7 @@ impl Store {
 }
 
 async fn serve(
-    mut incoming: BoxStream<'static, (Caller, Box<dyn Wire>)>,
+    mut incoming: BoxStream<'static, (Caller, Box<dyn ByteStream>)>,
     routes: tonic::service::Routes,
 ) {
     while let Some((caller, wire)) = incoming.next().await {
@@ -115,7 +118,7 @@ pub struct Disk(Mutex<DiskContent>);
 struct DiskContent {
     synced: Index,
     /// Unsynced records, in write order.
-    written: Vec<Record>,
+    unsynced: Vec<Record>,
 }
 
 impl Disk {
@@ -123,21 +126,21 @@ impl Disk {
     /// Returns the number lost.
     pub fn lose_power(&self, kept: impl FnOnce(usize) -> usize) -> usize {
         let mut content = self.content();
-        let written = std::mem::take(&mut content.written);
-        let kept = kept(written.len()).min(written.len());
-        written[..kept].iter().for_each(|record| content.synced.apply(record));
-        written.len() - kept
+        let unsynced = std::mem::take(&mut content.unsynced);
+        let kept = kept(unsynced.len()).min(unsynced.len());
+        unsynced[..kept].iter().for_each(|record| content.synced.apply(record));
+        unsynced.len() - kept
     }
 
     /// Makes all written records durable. Also models a process crash, after which the kernel still writes them.
     pub fn sync(&self) {
         let mut content = self.content();
-        let written = std::mem::take(&mut content.written);
-        written.iter().for_each(|record| content.synced.apply(record));
+        let unsynced = std::mem::take(&mut content.unsynced);
+        unsynced.iter().for_each(|record| content.synced.apply(record));
     }
 
     fn write(&self, records: &[Record]) {
-        self.content().written.extend_from_slice(records);
+        self.content().unsynced.extend_from_slice(records);
     }
 
     fn content(&self) -> MutexGuard<'_, DiskContent> {
@@ -149,7 +152,7 @@ impl Disk {
 struct MemoryLog {
     index: RwLock<Index>,
     deferred: DeferredRecords,
-    queue: mpsc::UnboundedSender<(Vec<Record>, Done)>,
+    queue: mpsc::UnboundedSender<(Vec<Record>, WriteCallback)>,
 }
 
 impl MemoryLog {
@@ -162,7 +165,7 @@ impl MemoryLog {
 }
 
 /// Group commit, as in the real writer: takes the queued writes, syncs once, and calls their callbacks.
-async fn write(disk: Arc<Disk>, mut writes: mpsc::UnboundedReceiver<(Vec<Record>, Done)>) {
+async fn write(disk: Arc<Disk>, mut writes: mpsc::UnboundedReceiver<(Vec<Record>, WriteCallback)>) {
     let mut batch = Vec::new();
     while writes.recv_many(&mut batch, 64).await > 0 {
         for (records, _) in &batch {
@@ -183,7 +186,7 @@ impl Journal for MemoryLog {
         self.index.read().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn write(&self, mut records: Vec<Record>, done: Done) {
+    fn write(&self, mut records: Vec<Record>, done: WriteCallback) {
         records.extend(self.deferred.take());
         {
             let mut index = self.index.write().unwrap_or_else(PoisonError::into_inner);

@@ -20,7 +20,7 @@ use domain::{
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    error::DamageError,
+    error::DataDirError,
     types::{Members, Position},
 };
 
@@ -32,7 +32,7 @@ const FRAME_BYTES_SOFT: usize = 1 << 20;
 const FRAME_BYTES_MAX: usize = 256 << 20;
 const ZSTD_LEVEL: i32 = 1;
 /// How many snapshots are kept: the newest, and one in case it is damaged.
-const KEPT: usize = 2;
+const SNAPSHOTS_KEPT: usize = 2;
 
 /// A snapshot's Raft metadata.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -58,10 +58,10 @@ pub(crate) fn write(
     directory: &Path,
     header: Header,
     state: &State,
-) -> Result<SnapshotFile, DamageError> {
+) -> Result<SnapshotFile, DataDirError> {
     let path = directory.join(file_name(header.at));
     let temporary = path.with_extension("tmp");
-    let failed = || DamageError::io(&temporary);
+    let failed = || DataDirError::io(&temporary);
     let file = File::create(&temporary).map_err(failed())?;
     let mut out = BufWriter::new(file);
     out.write_all(MAGIC).map_err(failed())?;
@@ -84,24 +84,24 @@ pub(crate) fn write(
     let file = out.into_inner().map_err(|error| error.into_error()).map_err(failed())?;
     file.sync_all().map_err(failed())?;
     drop(file);
-    adopt(directory, &temporary, header)
+    finalize(directory, &temporary, header)
 }
 
 /// Renames a complete, synced file to its final name, and removes the snapshots that it replaces.
-pub(crate) fn adopt(
+pub(crate) fn finalize(
     directory: &Path,
     temporary: &Path,
     header: Header,
-) -> Result<SnapshotFile, DamageError> {
+) -> Result<SnapshotFile, DataDirError> {
     let path = directory.join(file_name(header.at));
-    std::fs::rename(temporary, &path).map_err(DamageError::io(temporary))?;
+    std::fs::rename(temporary, &path).map_err(DataDirError::io(temporary))?;
     let sync = File::open(directory).and_then(|directory| directory.sync_all());
-    sync.map_err(DamageError::io(directory))?;
-    for old in list(directory)?.into_iter().rev().skip(KEPT).filter(|old| *old != path) {
+    sync.map_err(DataDirError::io(directory))?;
+    for old in list(directory)?.into_iter().rev().skip(SNAPSHOTS_KEPT).filter(|old| *old != path) {
         // A concurrent build and install may both remove the same file.
         match std::fs::remove_file(&old) {
             Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
-                return Err(DamageError::io(&old)(error));
+                return Err(DataDirError::io(&old)(error));
             }
             Ok(()) | Err(_) => {}
         }
@@ -110,10 +110,10 @@ pub(crate) fn adopt(
 }
 
 /// The snapshots in `directory`, oldest first.
-pub(crate) fn list(directory: &Path) -> Result<Vec<PathBuf>, DamageError> {
+pub(crate) fn list(directory: &Path) -> Result<Vec<PathBuf>, DataDirError> {
     let mut files = Vec::new();
-    for file in std::fs::read_dir(directory).map_err(DamageError::io(directory))? {
-        let path = file.map_err(DamageError::io(directory))?.path();
+    for file in std::fs::read_dir(directory).map_err(DataDirError::io(directory))? {
+        let path = file.map_err(DataDirError::io(directory))?.path();
         if path.extension().is_some_and(|extension| extension == "snapshot") {
             files.push(path);
         }
@@ -129,13 +129,13 @@ fn file_name(at: Option<Position>) -> String {
 }
 
 /// Reads and verifies a snapshot.
-pub(crate) fn read(path: &Path) -> Result<(SnapshotFile, State), DamageError> {
-    let file = File::open(path).map_err(DamageError::io(path))?;
+pub(crate) fn read(path: &Path) -> Result<(SnapshotFile, State), DataDirError> {
+    let file = File::open(path).map_err(DataDirError::io(path))?;
     parse(path, BufReader::new(file))
 }
 
 /// Parses and verifies a snapshot. `path` is used for errors and the result.
-pub(crate) fn parse(path: &Path, file: impl Read) -> Result<(SnapshotFile, State), DamageError> {
+pub(crate) fn parse(path: &Path, file: impl Read) -> Result<(SnapshotFile, State), DataDirError> {
     let mut reader = Reader::begin(path, file)?;
     let header = reader.header()?;
     let mut loader = Loader::default();
@@ -145,10 +145,11 @@ pub(crate) fn parse(path: &Path, file: impl Read) -> Result<(SnapshotFile, State
             let length = u32::from_le_bytes(*length) as usize;
             let encoded =
                 tail.get(..length).ok_or_else(|| reader.damaged("a record is truncated"))?;
-            let record = codec::decode(encoded).map_err(|error| reader.newer(&error))?;
+            let record =
+                codec::decode(encoded).map_err(|error| reader.newer_format_error(&error))?;
             loader.push(record).map_err(|error| match error {
                 RecordError::Newer(_) => {
-                    DamageError::Newer { file: path.to_owned(), what: error.to_string() }
+                    DataDirError::NewerFormat { file: path.to_owned(), what: error.to_string() }
                 }
                 RecordError::Meta
                 | RecordError::Deleted(_)
@@ -169,7 +170,7 @@ pub(crate) fn parse(path: &Path, file: impl Read) -> Result<(SnapshotFile, State
 }
 
 /// Builds a snapshot file in memory from these frames.
-pub(crate) fn wrap(frames: &[&[u8]]) -> std::io::Result<Vec<u8>> {
+pub(crate) fn encode_frames(frames: &[&[u8]]) -> std::io::Result<Vec<u8>> {
     let mut out = MAGIC.to_vec();
     for frame in frames.iter().chain([&[].as_slice()]) {
         write_frame(&mut out, frame)?;
@@ -178,16 +179,21 @@ pub(crate) fn wrap(frames: &[&[u8]]) -> std::io::Result<Vec<u8>> {
 }
 
 /// Fails for a frame that the reader would refuse: the log must not be purged for a snapshot that cannot be read.
-fn write_frame(out: &mut impl Write, plain: &[u8]) -> std::io::Result<()> {
-    if plain.len() >= FRAME_BYTES_MAX {
-        let message = format!("a frame has {} bytes; the limit is {FRAME_BYTES_MAX}", plain.len());
+fn write_frame(out: &mut impl Write, uncompressed: &[u8]) -> std::io::Result<()> {
+    if uncompressed.len() >= FRAME_BYTES_MAX {
+        let message =
+            format!("a frame has {} bytes; the limit is {FRAME_BYTES_MAX}", uncompressed.len());
         return Err(std::io::Error::new(std::io::ErrorKind::FileTooLarge, message));
     }
-    let packed = if plain.is_empty() { Vec::new() } else { zstd::encode_all(plain, ZSTD_LEVEL)? };
-    let length = u32::try_from(packed.len()).expect("a frame is far below 4 GiB");
+    let compressed = if uncompressed.is_empty() {
+        Vec::new()
+    } else {
+        zstd::encode_all(uncompressed, ZSTD_LEVEL)?
+    };
+    let length = u32::try_from(compressed.len()).expect("a frame is far below 4 GiB");
     out.write_all(&length.to_le_bytes())?;
-    out.write_all(&crc32fast::hash(&packed).to_le_bytes())?;
-    out.write_all(&packed)
+    out.write_all(&crc32fast::hash(&compressed).to_le_bytes())?;
+    out.write_all(&compressed)
 }
 
 struct Reader<R> {
@@ -197,7 +203,7 @@ struct Reader<R> {
 }
 
 impl<R: Read> Reader<R> {
-    fn begin(path: &Path, file: R) -> Result<Reader<R>, DamageError> {
+    fn begin(path: &Path, file: R) -> Result<Reader<R>, DataDirError> {
         let mut reader = Reader { path: path.to_owned(), file, offset: 0 };
         if reader.take(MAGIC.len())? != MAGIC {
             return Err(reader.damaged("the file is not a snapshot"));
@@ -205,13 +211,13 @@ impl<R: Read> Reader<R> {
         Ok(reader)
     }
 
-    fn header(&mut self) -> Result<Header, DamageError> {
+    fn header(&mut self) -> Result<Header, DataDirError> {
         let frame = self.frame()?.ok_or_else(|| self.damaged("the header is missing"))?;
-        codec::decode(&frame).map_err(|error| self.newer(&error))
+        codec::decode(&frame).map_err(|error| self.newer_format_error(&error))
     }
 
     /// Reads the next frame; `None` at the end marker.
-    fn frame(&mut self) -> Result<Option<Vec<u8>>, DamageError> {
+    fn frame(&mut self) -> Result<Option<Vec<u8>>, DataDirError> {
         let head = self.take(8)?;
         let number =
             |at: usize| u32::from_le_bytes([head[at], head[at + 1], head[at + 2], head[at + 3]]);
@@ -219,45 +225,49 @@ impl<R: Read> Reader<R> {
         if length > FRAME_BYTES_MAX {
             return Err(self.damaged("a frame exceeds the size limit"));
         }
-        let packed = self.take(length)?;
-        if crc32fast::hash(&packed) != crc {
+        let compressed = self.take(length)?;
+        if crc32fast::hash(&compressed) != crc {
             return Err(self.damaged("a checksum does not match"));
         }
-        if packed.is_empty() {
+        if compressed.is_empty() {
             return Ok(None);
         }
-        let mut plain = Vec::new();
+        let mut uncompressed = Vec::new();
         let limit = FRAME_BYTES_MAX as u64;
-        let unpacked = zstd::Decoder::new(packed.as_slice())
-            .and_then(|decoder| decoder.take(limit).read_to_end(&mut plain));
-        let count = unpacked.map_err(|error| self.damaged(&error.to_string()))?;
+        let decompressed = zstd::Decoder::new(compressed.as_slice())
+            .and_then(|decoder| decoder.take(limit).read_to_end(&mut uncompressed));
+        let count = decompressed.map_err(|error| self.damaged(&error.to_string()))?;
         if count >= FRAME_BYTES_MAX {
             return Err(self.damaged("a frame exceeds the size limit"));
         }
-        Ok(Some(plain))
+        Ok(Some(uncompressed))
     }
 
-    fn take(&mut self, count: usize) -> Result<Vec<u8>, DamageError> {
+    fn take(&mut self, count: usize) -> Result<Vec<u8>, DataDirError> {
         let mut bytes = vec![0; count];
         self.file.read_exact(&mut bytes).map_err(|error| {
             if error.kind() == std::io::ErrorKind::UnexpectedEof {
                 return self.damaged("the file is truncated");
             }
             // An I/O error is not damage: the file may be intact.
-            DamageError::io(&self.path)(error)
+            DataDirError::io(&self.path)(error)
         })?;
         self.offset += count as u64;
         Ok(bytes)
     }
 
     /// The checksum matched, so data that cannot be decoded comes from a newer release.
-    fn newer(&self, error: &codec::DecodeError) -> DamageError {
+    fn newer_format_error(&self, error: &codec::DecodeError) -> DataDirError {
         let what = format!("{error}; a newer program wrote it: install the newer program");
-        DamageError::Newer { file: self.path.clone(), what }
+        DataDirError::NewerFormat { file: self.path.clone(), what }
     }
 
-    fn damaged(&self, what: &str) -> DamageError {
-        DamageError::Damaged { file: self.path.clone(), offset: self.offset, what: what.to_owned() }
+    fn damaged(&self, what: &str) -> DataDirError {
+        DataDirError::Damaged {
+            file: self.path.clone(),
+            offset: self.offset,
+            what: what.to_owned(),
+        }
     }
 }
 
@@ -265,7 +275,7 @@ impl<R: Read> Reader<R> {
 mod tests {
     #[test]
     fn a_frame_that_cannot_be_read_is_not_written() {
-        let error = super::wrap(&[&vec![0; super::FRAME_BYTES_MAX]]).unwrap_err();
+        let error = super::encode_frames(&[&vec![0; super::FRAME_BYTES_MAX]]).unwrap_err();
         assert_eq!(error.kind(), std::io::ErrorKind::FileTooLarge);
     }
 }

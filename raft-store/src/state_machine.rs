@@ -43,13 +43,13 @@ pub struct SnapshotContent {
 type Snapshot = openraft::alias::SnapshotOf<TypeConfig, SnapshotContent>;
 
 /// The newest snapshot. Shared with builders, which run concurrently with the state machine.
-type Current = Arc<Mutex<Option<SnapshotFile>>>;
+type NewestSnapshot = Arc<Mutex<Option<SnapshotFile>>>;
 
 /// The state machine of one node.
 pub struct StateMachine {
     views: watch::Sender<Arc<View>>,
     directory: PathBuf,
-    current: Current,
+    current: NewestSnapshot,
     blocking: BlockingWork,
 }
 
@@ -77,8 +77,8 @@ pub(crate) struct ViewBuilder {
 
 impl ViewBuilder {
     pub(crate) fn of(view: View) -> ViewBuilder {
-        let View { state, at, members, members_at } = view;
-        ViewBuilder { applier: Applier::new(state), at, members, members_at }
+        let View { state, last_applied, members, members_at } = view;
+        ViewBuilder { applier: Applier::new(state), at: last_applied, members, members_at }
     }
 
     /// Applies the next entry.
@@ -106,8 +106,8 @@ impl ViewBuilder {
 
     /// Returns the view after the last applied entry.
     pub(crate) fn view(self) -> View {
-        let ViewBuilder { applier, at, members, members_at } = self;
-        View { state: applier.finish(), at, members, members_at }
+        let ViewBuilder { applier, at: last_applied, members, members_at } = self;
+        View { state: applier.finish(), last_applied, members, members_at }
     }
 }
 
@@ -150,18 +150,20 @@ fn new_protocol(state: &State, command: &Command) -> Option<u32> {
     match command {
         ClusterCommand::Create(founding) => Some(founding.protocol_version),
         // The state machine refuses a version that not all nodes support.
-        ClusterCommand::Raise { to } => Some(*to).filter(|to| *to <= state.protocol_common()),
+        ClusterCommand::Raise { to } => {
+            Some(*to).filter(|to| *to <= state.newest_common_protocol())
+        }
         ClusterCommand::Tick(_) => None,
     }
 }
 
 impl RaftStateMachine<TypeConfig> for StateMachine {
     type SnapshotData = SnapshotContent;
-    type SnapshotBuilder = Builder;
+    type SnapshotBuilder = SnapshotWriter;
 
     async fn applied_state(&mut self) -> io::Result<(Option<LogId>, StoredMembership)> {
         let view = self.views.borrow().clone();
-        Ok((view.at.map(Into::into), membership(&view)?))
+        Ok((view.last_applied.map(Into::into), membership(&view)?))
     }
 
     async fn apply<S>(&mut self, mut entries: S) -> io::Result<()>
@@ -201,8 +203,8 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         Ok(())
     }
 
-    async fn get_snapshot_builder(&mut self) -> Builder {
-        Builder {
+    async fn get_snapshot_builder(&mut self) -> SnapshotWriter {
+        SnapshotWriter {
             view: self.views.borrow().clone(),
             directory: self.directory.clone(),
             current: self.current.clone(),
@@ -225,8 +227,8 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
                     (file, Arc::new(state))
                 }
             };
-            let file = snapshot::adopt(&directory, &file.path, file.header)?;
-            Ok::<_, crate::DamageError>((file, state))
+            let file = snapshot::finalize(&directory, &file.path, file.header)?;
+            Ok::<_, crate::DataDirError>((file, state))
         });
         let (file, state) = installed.await?.map_err(io::Error::other)?;
         metrics::SNAPSHOT.of(["installed"]).record(begun.elapsed().as_secs_f64());
@@ -237,7 +239,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         *self.current.lock().unwrap_or_else(PoisonError::into_inner) = Some(file);
         self.views.send_replace(Arc::new(View {
             state: Arc::unwrap_or_clone(state),
-            at: header.at,
+            last_applied: header.at,
             members: header.members,
             members_at: header.members_at,
         }));
@@ -251,22 +253,25 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
 }
 
 /// Builds a snapshot of one view.
-pub struct Builder {
+pub struct SnapshotWriter {
     view: Arc<View>,
     directory: PathBuf,
-    current: Current,
+    current: NewestSnapshot,
     blocking: BlockingWork,
 }
 
-impl RaftSnapshotBuilder<TypeConfig> for Builder {
+impl RaftSnapshotBuilder<TypeConfig> for SnapshotWriter {
     type SnapshotData = SnapshotContent;
 
     async fn build_snapshot(&mut self) -> io::Result<Snapshot> {
         let begun = std::time::Instant::now();
         let (view, directory) = (self.view.clone(), self.directory.clone());
         let written = self.blocking.run_low_priority(move || {
-            let header =
-                Header { at: view.at, members: view.members.clone(), members_at: view.members_at };
+            let header = Header {
+                at: view.last_applied,
+                members: view.members.clone(),
+                members_at: view.members_at,
+            };
             snapshot::write(&directory, header, &view.state)
         });
         let file = written.await?.map_err(io::Error::other)?;

@@ -41,13 +41,13 @@ use crate::{
     ack_tracker::AckTracker,
     copy::{self, Copier},
     directory::Directory,
-    environment::{BlockingWork, Clocks, Environment, Tls},
-    error::DamageError,
+    environment::{BlockingWork, Clocks, Environment, TlsDialer},
+    error::DataDirError,
     identity::{Identity, IdentityError},
     log::Log,
-    recovery::{self, Base},
+    recovery::{self, RecoveredState},
     state_machine::StateMachine,
-    transport::{self, Fetch, LocalNode, Network, Pool},
+    transport::{self, Download, LocalNode, Network, PeerPool},
     types::Peer,
     view::View,
     wal::{Journal, Wal},
@@ -58,7 +58,7 @@ use crate::{
 pub enum StoreError {
     /// The data directory cannot be used.
     #[error(transparent)]
-    Damage(#[from] DamageError),
+    Damage(#[from] DataDirError),
     /// A certificate cannot be used.
     #[error(transparent)]
     Identity(#[from] IdentityError),
@@ -82,11 +82,11 @@ pub enum StoreError {
 #[derive(Clone)]
 pub struct Store {
     pub(crate) core: Arc<Core>,
-    running: Arc<Running>,
+    resources: Arc<Resources>,
 }
 
 /// The resources that are released at shutdown.
-struct Running {
+struct Resources {
     log: Arc<dyn Journal>,
     /// `None` in a simulation, because sled uses real threads and files.
     copier: Option<Copier>,
@@ -95,7 +95,7 @@ struct Running {
     directory: Arc<Directory>,
 }
 
-impl Running {
+impl Resources {
     fn serve(&self, serving: impl Future<Output = ()> + Send + 'static) {
         let mut slot = self.serving.lock().unwrap_or_else(PoisonError::into_inner);
         *slot = Some(tokio::spawn(serving));
@@ -115,29 +115,30 @@ impl Store {
             // The log now contains its first checkpoint.
             directory.mark_used()?;
             let base = recovery::recover(&directory, &wal.index(), true)?;
-            Ok::<_, DamageError>((directory, wal, base))
+            Ok::<_, DataDirError>((directory, wal, base))
         });
         let (directory, wal, base) =
             opened.await.map_err(|error| StoreError::Raft(error.to_string()))??;
-        let connector = TlsConnector::from(Arc::new(identity.client()?));
+        let connector = TlsConnector::from(Arc::new(identity.client_config()?));
         let environment = Environment {
-            clocks: Clocks::MACHINE,
+            clocks: Clocks::REAL,
             blocking: BlockingWork::Thread,
-            dial: Arc::new(Tls { cluster: options.cluster, connector }),
+            dial: Arc::new(TlsDialer { cluster: options.cluster, connector }),
         };
-        let (listener, tls) = (listen(options.peer_address).await?, identity.server(true)?);
-        let copy = (directory.copy(), base.copy.clone());
+        let (listener, tls) = (listen(options.peer_address).await?, identity.server_config(true)?);
+        let copy = (directory.state_copy(), base.copy.clone());
         let mut store =
             Store::assemble(options, directory, Arc::new(wal), base, environment).await?;
         let copier =
             Copier::start(copy.0.clone(), store.core.views.clone(), copy.1, copy::BATCH_WAIT);
-        let (core, stopped) = (store.core.clone(), store.running.stop.subscribe());
-        let purging = log_size::watch(core.clone(), stopped.clone());
-        let sealing = core.clone().seal(Arc::downgrade(&store.running.directory), stopped.clone());
-        let running = Arc::get_mut(&mut store.running).expect("it is not shared yet");
-        running.copier = Some(copier.map_err(DamageError::io(&copy.0))?);
+        let (core, stopped) = (store.core.clone(), store.resources.stop.subscribe());
+        let purging = log_size::purge_by_size(core.clone(), stopped.clone());
+        let sealing =
+            core.clone().seal(Arc::downgrade(&store.resources.directory), stopped.clone());
+        let resources = Arc::get_mut(&mut store.resources).expect("it is not shared yet");
+        resources.copier = Some(copier.map_err(DataDirError::io(&copy.0))?);
         let serving = transport::serve(listener, tls, core, stopped);
-        running.serve(async {
+        resources.serve(async {
             tokio::join!(serving, purging, sealing);
         });
         Ok(store)
@@ -148,11 +149,11 @@ impl Store {
         options: Options,
         directory: Directory,
         log: Arc<dyn Journal>,
-        base: Base,
+        base: RecoveredState,
         environment: Environment,
     ) -> Result<Store, StoreError> {
         let config = options.timing.raft_config().map_err(StoreError::Raft)?;
-        let is_copy = directory.is_copy()?;
+        let is_copy = directory.is_copied()?;
         let marker = directory.marker();
         let me = LocalNode {
             cluster: options.cluster,
@@ -167,18 +168,18 @@ impl Store {
             environment.blocking,
         );
         let ack_tracker = Arc::new(AckTracker::new(log.clone(), views.clone(), is_copy));
-        let pool = Arc::new(Pool::new(me.clone(), environment, views.clone(), ack_tracker));
+        let pool = Arc::new(PeerPool::new(me.clone(), environment, views.clone(), ack_tracker));
         let network = Network(pool.clone());
         let raft = openraft::Raft::new(options.node, config, network, Log(log.clone()), machine)
             .await
             .map_err(|error| StoreError::Raft(error.to_string()))?;
-        let folders = Directories {
+        let directories = Directories {
             root: directory.root().to_owned(),
             snapshots: directory.snapshots(),
-            shared: options.shared,
+            shared: options.shared_files_dir,
         };
-        let core = Core::new(me, raft, views, pool, folders, options.timing, log.clone());
-        let running = Running {
+        let core = Core::new(me, raft, views, pool, directories, options.timing, log.clone());
+        let resources = Resources {
             log,
             copier: None,
             stop: watch::Sender::new(false),
@@ -186,10 +187,10 @@ impl Store {
             directory: Arc::new(directory),
         };
         let core = Arc::new(core);
-        let directory = Arc::downgrade(&running.directory);
-        tokio::spawn(share_acks::run(core.clone(), directory, running.stop.subscribe()));
-        tokio::spawn(raft_clock::drive(core.clone(), running.stop.subscribe()));
-        Ok(Store { core, running: Arc::new(running) })
+        let directory = Arc::downgrade(&resources.directory);
+        tokio::spawn(share_acks::run(core.clone(), directory, resources.stop.subscribe()));
+        tokio::spawn(raft_clock::drive(core.clone(), resources.stop.subscribe()));
+        Ok(Store { core, resources: Arc::new(resources) })
     }
 
     /// Creates a cluster with this node as the only member.
@@ -199,7 +200,7 @@ impl Store {
     pub async fn create_cluster(
         &self,
         peer_address: &str,
-        founding: ClusterInit,
+        init: ClusterInit,
     ) -> Result<(), StoreError> {
         let peers: BTreeMap<u64, Peer> =
             [(self.core.me.node, Peer { address: peer_address.to_owned() })].into();
@@ -214,7 +215,7 @@ impl Store {
         {
             return Err(StoreError::Raft(error.to_string()));
         }
-        let create_cluster = Command::Cluster(ClusterCommand::Create(Box::new(founding)));
+        let create_cluster = Command::Cluster(ClusterCommand::Create(Box::new(init)));
         self.propose(Principal::Founder, None, create_cluster).await?;
         Ok(())
     }
@@ -244,11 +245,11 @@ impl Store {
     ///
     /// # Errors
     /// A message, if the peer is unknown, unreachable or refuses.
-    pub async fn fetch(&self, from: NodeId, file: Digest) -> Result<Option<Fetch>, String> {
-        Fetch::begin(&self.core.pool, from, file).await
+    pub async fn fetch(&self, from: NodeId, file: Digest) -> Result<Option<Download>, String> {
+        Download::begin(&self.core.pool, from, file).await
     }
 
-    /// Opens a connection to a peer, which accepts it through [`Store::connections`].
+    /// Opens a connection to a peer, which accepts it through [`Store::driver_connections`].
     ///
     /// # Errors
     /// A message, if the peer is unknown, unreachable or refuses.
@@ -258,11 +259,11 @@ impl Store {
 
     /// Returns the connections that peers' drivers open to this node's drivers. Only the first caller receives any.
     #[must_use]
-    pub fn connections(&self) -> mpsc::Receiver<DuplexStream> {
+    pub fn driver_connections(&self) -> mpsc::Receiver<DuplexStream> {
         /// Backlog of connections not yet accepted. Further ones are refused.
-        const WAITING_MAX: usize = 64;
-        let (sender, receiver) = mpsc::channel(WAITING_MAX);
-        let _ = self.core.connections.set(sender);
+        const BACKLOG_MAX: usize = 64;
+        let (sender, receiver) = mpsc::channel(BACKLOG_MAX);
+        let _ = self.core.driver_connections.set(sender);
         receiver
     }
 
@@ -275,7 +276,7 @@ impl Store {
     /// Returns the duration of the slowest log sync since the last call, ms.
     #[must_use]
     pub fn slowest_sync_ms(&self) -> u32 {
-        self.running.log.slowest_sync_ms()
+        self.resources.log.slowest_sync_ms()
     }
 
     /// Subscribes to views. A slow reader skips some, but always gets the newest.
@@ -311,17 +312,17 @@ impl Store {
     /// Shuts down, with all acknowledged data on disk. Does not transfer leadership; see [`Store::transfer_leader`].
     pub async fn shutdown(&self) {
         const TIMEOUT: Duration = Duration::from_secs(5);
-        self.running.stop.send_replace(true);
+        self.resources.stop.send_replace(true);
         let _ = tokio::time::timeout(TIMEOUT, self.core.raft.shutdown()).await;
-        let serving = self.running.serving.lock().ok().and_then(|mut serving| serving.take());
+        let serving = self.resources.serving.lock().ok().and_then(|mut serving| serving.take());
         if let Some(serving) = serving {
             let _ = tokio::time::timeout(TIMEOUT, serving).await;
         }
         self.core.flush_acks().await;
-        let running = self.running.clone();
+        let resources = self.resources.clone();
         let closed = tokio::task::spawn_blocking(move || {
-            running.log.close();
-            if let Some(copier) = &running.copier {
+            resources.log.close();
+            if let Some(copier) = &resources.copier {
                 copier.stop();
             }
         });

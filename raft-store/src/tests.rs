@@ -74,5 +74,5 @@ fn view(count: u64) -> View {
         applied.reply.unwrap();
         state = applied.state;
     }
-    View { state, at: (count > 0).then(|| at(count)), ..View::default() }
+    View { state, last_applied: (count > 0).then(|| at(count)), ..View::default() }
 }

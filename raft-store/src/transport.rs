@@ -11,8 +11,8 @@ mod server;
 pub(crate) mod wire;
 
 pub(crate) use client::Network;
-pub use file::Fetch;
-pub(crate) use pool::Pool;
+pub use file::Download;
+pub(crate) use pool::PeerPool;
 #[cfg(feature = "simulation")]
 pub(crate) use server::routes;
 pub(crate) use server::serve;
@@ -32,7 +32,7 @@ const HELLO: &str = "novacron-greeting-bin";
 /// Set on a refusal that tells a node that it has lost acknowledged data.
 const LOST_DATA: &str = "novacron-forgot";
 /// The id of the process that responds to a Raft request.
-const RUN: &str = "novacron-run";
+const RUN_ID: &str = "novacron-run";
 /// Largest message, bytes: a chunk of a snapshot, a batch of entries, or one large entry.
 const MESSAGE_BYTES_MAX: usize = 16 << 20;
 
@@ -65,8 +65,8 @@ impl LocalNode {
 }
 
 /// Returns the id of the responding process. Older releases do not send it.
-fn run_of(metadata: &MetadataMap) -> Option<u64> {
-    metadata.get(RUN)?.to_str().ok()?.parse().ok()
+fn run_id_of(metadata: &MetadataMap) -> Option<u64> {
+    metadata.get(RUN_ID)?.to_str().ok()?.parse().ok()
 }
 
 fn header_of(metadata: &MetadataMap) -> Option<Header> {

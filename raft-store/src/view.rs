@@ -10,7 +10,7 @@ pub struct View {
     /// The state.
     pub state: State,
     /// The last applied entry.
-    pub at: Option<Position>,
+    pub last_applied: Option<Position>,
     /// The membership in force.
     pub members: Members,
     /// The entry that set it.
@@ -29,7 +29,7 @@ impl View {
     /// Returns the change marker of this view.
     #[must_use]
     pub fn change_marker(&self) -> ChangeMarker {
-        let leader = self.at.map(|at| (at.term, at.node));
+        let leader = self.last_applied.map(|last_applied| (last_applied.term, last_applied.node));
         ChangeMarker { event: self.state.events.newest(), leader }
     }
 
@@ -41,7 +41,7 @@ impl View {
 
     /// Returns the hash of the whole history up to this view. It is equal on all nodes at the same revision.
     #[must_use]
-    pub fn chain(&self) -> domain::id::Digest {
+    pub fn history_hash(&self) -> domain::id::Digest {
         self.state.chain
     }
 }

@@ -32,7 +32,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     ack_tracker::Acks,
-    error::DamageError,
+    error::DataDirError,
     types::{Ballot, LogEntry, Position},
 };
 
@@ -83,11 +83,11 @@ pub(crate) struct LogInfo {
 }
 
 /// Called when a write is durable or has failed.
-pub(crate) type Done = Box<dyn FnOnce(io::Result<()>) + Send>;
+pub(crate) type WriteCallback = Box<dyn FnOnce(io::Result<()>) + Send>;
 
 struct Write {
     records: Vec<Record>,
-    done: Done,
+    done: WriteCallback,
 }
 
 /// Options of the write-ahead log.
@@ -112,7 +112,7 @@ pub(crate) trait Journal: Send + Sync {
 
     /// Makes `records` part of the log at once, and durable before `done` is called. Queued writes
     /// are bounded by openraft's own channels.
-    fn write(&self, records: Vec<Record>, done: Done);
+    fn write(&self, records: Vec<Record>, done: WriteCallback);
 
     /// Defers `record` until the next write. A later record of the same kind replaces it.
     fn write_deferred(&self, record: Record);
@@ -170,11 +170,11 @@ impl Wal {
         directory: &Path,
         options: WalOptions,
         info: LogInfo,
-    ) -> Result<Wal, DamageError> {
-        std::fs::create_dir_all(directory).map_err(DamageError::io(directory))?;
+    ) -> Result<Wal, DataDirError> {
+        std::fs::create_dir_all(directory).map_err(DataDirError::io(directory))?;
         let recovered = recovery::recover(directory, info.seal)?;
         if info.begun && recovered.tail.segment == 0 {
-            return Err(DamageError::Inconsistent {
+            return Err(DataDirError::Inconsistent {
                 directory: directory.to_owned(),
                 what: "the log is missing, although this directory was in use".to_owned(),
             });
@@ -183,13 +183,13 @@ impl Wal {
         let seal = Arc::new(AtomicU32::new(info.seal.map_or(0, NonZeroU32::get)));
         let tail = recovered.tail;
         let writer = writer::Writer::open(directory, options, tail, index.clone(), seal.clone())
-            .map_err(DamageError::io(directory))?;
+            .map_err(DataDirError::io(directory))?;
         let slowest_ms = writer.slowest_ms();
         let (queue, writes) = mpsc::channel();
         let writer = std::thread::Builder::new()
             .name("wal".to_owned())
             .spawn(move || writer.run(&writes))
-            .map_err(DamageError::io(directory))?;
+            .map_err(DataDirError::io(directory))?;
         let (queue, writer) = (Mutex::new(Some(queue)), Mutex::new(Some(writer)));
         Ok(Wal { index, deferred: DeferredRecords::default(), queue, writer, slowest_ms, seal })
     }
@@ -200,7 +200,7 @@ impl Journal for Wal {
         self.index.read().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn write(&self, mut records: Vec<Record>, done: Done) {
+    fn write(&self, mut records: Vec<Record>, done: WriteCallback) {
         // Hold the lock until the records are queued, so that index and file have the same order.
         let queue = lock(&self.queue);
         // Deferred records go last: a commit index must not precede the entries that it covers.

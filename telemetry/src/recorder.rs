@@ -10,7 +10,7 @@ use crate::{Kind, MetricDesc};
 #[derive(Clone)]
 pub struct Recorder {
     inventory: &'static [&'static [MetricDesc]],
-    counted: PrometheusHandle,
+    global: PrometheusHandle,
 }
 
 impl Recorder {
@@ -27,7 +27,7 @@ impl Recorder {
             spawn_upkeep(handle.clone());
             Some(handle)
         });
-        started.clone().map(|counted| Recorder { inventory, counted })
+        started.clone().map(|global| Recorder { inventory, global })
     }
 
     /// Renders a scrape: the recorded metrics, and the gauges that `sample` sets now.
@@ -38,7 +38,7 @@ impl Recorder {
             describe(self.inventory);
             sample();
         });
-        sampled.handle().render() + &self.counted.render()
+        sampled.handle().render() + &self.global.render()
     }
 }
 

@@ -42,9 +42,9 @@ pub(crate) static SPANS: Counter<1> = Counter::new(
 );
 
 /// Spans that may wait for the collector; more are dropped.
-const QUEUE: usize = 8_192;
+const QUEUE_CAPACITY: usize = 8_192;
 /// Interval between exports.
-const INTERVAL: Duration = Duration::from_secs(1);
+const EXPORT_INTERVAL: Duration = Duration::from_secs(1);
 /// Timeout of an export.
 const TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -63,9 +63,9 @@ pub struct Options {
     /// The collector's gRPC address, `http://…` or `https://…`.
     pub endpoint: String,
     /// CA certificates for a collector with TLS, PEM.
-    pub authority: Option<String>,
+    pub ca_pem: Option<String>,
     /// Percentage of requests to trace, 0 to 100, unless the caller has decided.
-    pub percent: f64,
+    pub sample_percent: f64,
     /// The node; none when several share a process.
     pub node: Option<String>,
     /// The program's version.
@@ -83,14 +83,15 @@ pub fn start(options: Options) -> Result<(), String> {
         .with_timeout(TIMEOUT);
     if options.endpoint.starts_with("https:") {
         let mut tls = ClientTlsConfig::new();
-        if let Some(authority) = options.authority {
-            tls = tls.ca_certificate(Certificate::from_pem(authority));
+        if let Some(ca_pem) = options.ca_pem {
+            tls = tls.ca_certificate(Certificate::from_pem(ca_pem));
         }
         exporter = exporter.with_tls_config(tls);
     }
     let exporter = exporter.build().map_err(|error| error.to_string())?;
-    let batches =
-        BatchConfigBuilder::default().with_max_queue_size(QUEUE).with_scheduled_delay(INTERVAL);
+    let batches = BatchConfigBuilder::default()
+        .with_max_queue_size(QUEUE_CAPACITY)
+        .with_scheduled_delay(EXPORT_INTERVAL);
     let mut processor = BatchSpanProcessor::builder(CountingExporter::new(exporter))
         .with_batch_config(batches.build())
         .build();
@@ -102,7 +103,8 @@ pub fn start(options: Options) -> Result<(), String> {
     }
     processor.set_resource(&resource.build());
     let scope = InstrumentationScope::builder("novacron").build();
-    let tracer = TraceExporter { processor, scope, sample_below: threshold(options.percent) };
+    let tracer =
+        TraceExporter { processor, scope, sample_below: threshold(options.sample_percent) };
     EXPORTER.set(tracer).map_err(|_| "tracing has already been started".to_owned())
 }
 
@@ -112,8 +114,8 @@ pub fn start(options: Options) -> Result<(), String> {
     clippy::cast_precision_loss,
     reason = "the result is at most 2^56, and rounding is harmless"
 )]
-fn threshold(percent: f64) -> u64 {
-    (percent.clamp(0.0, 100.0) / 100.0 * (1_u64 << 56) as f64) as u64
+fn threshold(sample_percent: f64) -> u64 {
+    (sample_percent.clamp(0.0, 100.0) / 100.0 * (1_u64 << 56) as f64) as u64
 }
 
 /// Flushes queued spans, blocking for 5 s at most.
@@ -143,12 +145,14 @@ pub async fn within<F: Future>(trace: Trace, work: F) -> F::Output {
 /// parent 0.
 #[must_use]
 pub fn enter(incoming: Option<Trace>) -> (Trace, u64) {
-    incoming
-        .map_or_else(|| (begin(), 0), |parent| (Trace { span: random(), ..parent }, parent.span))
+    incoming.map_or_else(
+        || (start_trace(), 0),
+        |parent| (Trace { span: random(), ..parent }, parent.span),
+    )
 }
 
 /// Starts a trace. Sampling follows from its id, as usual in OpenTelemetry.
-fn begin() -> Trace {
+fn start_trace() -> Trace {
     let id = u128::from(random()) << 64 | u128::from(random());
     let low = u64::try_from(id & ((1 << 56) - 1)).unwrap_or(0);
     let sampled = EXPORTER.get().is_some_and(|tracer| low < tracer.sample_below);

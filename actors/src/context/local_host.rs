@@ -30,7 +30,7 @@ pub struct LocalHost {
     /// Capacity reserved for the machine itself.
     pub reserved: Capacity,
     /// Maps the machine's total capacity to the share that VMs may use.
-    pub offered: Box<dyn Fn(Capacity) -> Capacity + Send + Sync>,
+    pub allocatable: Box<dyn Fn(Capacity) -> Capacity + Send + Sync>,
     /// The driver that runs the host's guests.
     pub driver: Arc<dyn Driver>,
     /// The guard that ends the guests when the lease expires.
@@ -40,24 +40,24 @@ pub struct LocalHost {
     /// The guard's deadline, nanoseconds since boot. 0: unknown.
     pub guard_deadline_ns: AtomicU64,
     /// Start and reason of the current failure to drive the host.
-    pub refusal: Mutex<Option<(Instant, String)>>,
+    pub drive_failure: Mutex<Option<(Instant, String)>>,
     /// A previously configured guard that must be dismissed.
     pub former_guard: Option<FormerGuard>,
 }
 
 impl LocalHost {
     /// Records why this node cannot drive the host. `None` clears the reason.
-    pub(crate) fn set_refusal(&self, reason: Option<String>) {
-        let mut refusal = self.refusal.lock().unwrap_or_else(PoisonError::into_inner);
-        let since = refusal.as_ref().map_or_else(Instant::now, |(since, _)| *since);
-        *refusal = reason.map(|reason| (since, reason));
+    pub(crate) fn set_drive_failure(&self, reason: Option<String>) {
+        let mut drive_failure = self.drive_failure.lock().unwrap_or_else(PoisonError::into_inner);
+        let since = drive_failure.as_ref().map_or_else(Instant::now, |(since, _)| *since);
+        *drive_failure = reason.map(|reason| (since, reason));
     }
 
     /// Returns why this node cannot drive the host, if that has lasted for at least `min_duration`.
     #[must_use]
-    pub fn refused_for(&self, min_duration: Duration) -> Option<String> {
-        let refusal = self.refusal.lock().unwrap_or_else(PoisonError::into_inner);
-        refusal
+    pub fn lasting_drive_failure(&self, min_duration: Duration) -> Option<String> {
+        let drive_failure = self.drive_failure.lock().unwrap_or_else(PoisonError::into_inner);
+        drive_failure
             .as_ref()
             .filter(|(since, _)| since.elapsed() >= min_duration)
             .map(|(_, reason)| reason.clone())
@@ -81,15 +81,15 @@ impl LocalHost {
 pub struct FormerGuard {
     guard: Arc<dyn Guard>,
     /// Deletes the record of this guard.
-    forget: Box<dyn Fn() + Send + Sync>,
+    delete_record: Box<dyn Fn() + Send + Sync>,
     is_dismissed: AtomicBool,
 }
 
 impl FormerGuard {
-    /// Wraps `guard`. `forget` is called once the guard is dismissed.
+    /// Wraps `guard`. `delete_record` is called once the guard is dismissed.
     #[must_use]
-    pub fn new(guard: Arc<dyn Guard>, forget: Box<dyn Fn() + Send + Sync>) -> FormerGuard {
-        FormerGuard { guard, forget, is_dismissed: AtomicBool::new(false) }
+    pub fn new(guard: Arc<dyn Guard>, delete_record: Box<dyn Fn() + Send + Sync>) -> FormerGuard {
+        FormerGuard { guard, delete_record, is_dismissed: AtomicBool::new(false) }
     }
 
     /// Dismisses the guard once. Each renewal retries this, since the guard may be down.
@@ -100,7 +100,7 @@ impl FormerGuard {
         match self.guard.dismiss(lease.as_u64()).await {
             Ok(()) => {
                 self.is_dismissed.store(true, Ordering::Relaxed);
-                (self.forget)();
+                (self.delete_record)();
                 tracing::info!(
                     "the previously configured guard was dismissed and no longer ends guests"
                 );

@@ -30,7 +30,7 @@ pub trait Clouds: Send + Sync {
     ///
     /// # Errors
     /// A message for users, if the driver cannot be created.
-    fn zone(
+    fn zone_driver(
         &self,
         state: &State,
         host: &Host,
@@ -49,7 +49,7 @@ pub trait Clouds: Send + Sync {
 #[derive(Clone, Default)]
 pub struct Zones {
     hosts: Arc<Mutex<BTreeMap<HostId, Arc<LocalHost>>>>,
-    pub(crate) refusals: Refusals,
+    pub(crate) auth_failures: AuthFailures,
 }
 
 impl Zones {
@@ -84,19 +84,19 @@ impl Zones {
             let own = zones.get(id).filter(|host| host.boot == boot);
             own.and_then(|host| host.guard_time_left()).unwrap_or_default()
         };
-        let driver = clouds.zone(state, host, Arc::new(remaining))?;
+        let driver = clouds.zone_driver(state, host, Arc::new(remaining))?;
         let local = Arc::new(LocalHost {
             id,
             name: host.name.clone(),
             boot,
             reserved: Capacity::default(),
             // Rented machines are limited by cost, not by capacity.
-            offered: Box::new(|_| Capacity::default()),
+            allocatable: Box::new(|_| Capacity::default()),
             driver,
             guard: None,
             guard_socket: None,
             guard_deadline_ns: AtomicU64::new(0),
-            refusal: Mutex::default(),
+            drive_failure: Mutex::default(),
             former_guard: None,
         });
         self.hosts().insert(id, local.clone());
@@ -106,9 +106,9 @@ impl Zones {
 
 /// When each provider last refused the credentials in a request of this node.
 #[derive(Clone, Default)]
-pub(crate) struct Refusals(Arc<Mutex<BTreeMap<ProviderId, Instant>>>);
+pub(crate) struct AuthFailures(Arc<Mutex<BTreeMap<ProviderId, Instant>>>);
 
-impl Refusals {
+impl AuthFailures {
     pub(crate) fn lock(&self) -> MutexGuard<'_, BTreeMap<ProviderId, Instant>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -3,14 +3,14 @@
 use domain::instance::Action;
 use drivers::{DriverError, ErrorKind, ReleaseRequest};
 
-use super::instance::{ReportDetails, Task, with_timeout};
+use super::instance::{InstanceTask, ReportDetails, with_timeout};
 
 /// The reason recorded for disks that are orphaned by a failover.
 const FAILOVER_REASON: &str = "the VM was started elsewhere when this host was lost";
 
-impl Task {
+impl InstanceTask {
     /// Calls the driver for the action.
-    pub(super) async fn act(&self) -> Result<ReportDetails, DriverError> {
+    pub(super) async fn call_driver(&self) -> Result<ReportDetails, DriverError> {
         let (vm, fence, driver) = (self.row.vm, self.row.fence, self.driver());
         let Some(action) = self.action else { return Ok(ReportDetails::default()) };
         let call = async {
@@ -21,38 +21,40 @@ impl Task {
                 | Action::Observe
                 | Action::Send
                 | Action::Validate => {}
-                Action::Prepare => driver.prepare(&self.order).await?,
-                Action::Start => driver.start(&self.order).await?,
+                Action::Prepare => driver.prepare(&self.launch_spec).await?,
+                Action::Start => driver.start(&self.launch_spec).await?,
                 Action::Shutdown { .. } => driver.shutdown(vm, fence).await?,
                 Action::Kill => driver.kill(vm, fence).await?,
-                Action::Reboot => match driver.market().filter(|_| !self.resets) {
+                Action::Reboot => match driver.market().filter(|_| !self.is_hard_reset) {
                     Some(market) => market.reboot_gracefully(vm, fence).await?,
                     None => driver.reboot(vm, fence).await?,
                 },
                 Action::Pause => driver.pausing()?.pause(vm, fence).await?,
-                Action::Reconfigure => driver.reconfiguring()?.reconfigure(&self.order).await?,
-                Action::Resume => driver.resume(vm, fence, self.order.lease).await?,
+                Action::Reconfigure => {
+                    driver.reconfiguring()?.reconfigure(&self.launch_spec).await?
+                }
+                Action::Resume => driver.resume(vm, fence, self.launch_spec.lease_fence).await?,
                 Action::Release => {
                     driver.release(vm, fence).await?;
-                    self.discard().await?;
-                    details.cleared = self.is_deleted;
+                    self.discard_pool_disks().await?;
+                    details.released = self.vm_is_deleting;
                 }
                 Action::ReleaseKeepingDisks => {
                     let orphan = ReleaseRequest {
                         vm,
-                        project: self.order.project.to_string(),
-                        name: self.order.name.to_string(),
+                        project: self.launch_spec.project.to_string(),
+                        name: self.launch_spec.name.to_string(),
                         reason: FAILOVER_REASON.to_owned(),
                     };
                     driver.release_keep_disks(&orphan, fence).await?;
-                    details.cleared = self.is_deleted && !self.discards;
+                    details.released = self.vm_is_deleting && !self.discards_pool_disks;
                 }
                 Action::Receive => {
-                    details.landing = Some(driver.migration()?.receive(&self.order).await?);
+                    details.endpoint = Some(driver.migration()?.receive(&self.launch_spec).await?);
                 }
                 Action::Abort => {
                     driver.migration()?.abort(vm, fence).await?;
-                    details.still = true;
+                    details.send_aborted = true;
                 }
             }
             Ok(details)
@@ -61,16 +63,16 @@ impl Task {
     }
 
     /// Removes a deleted VM's disks from their pool, as protocols 4 and 5 expect.
-    async fn discard(&self) -> Result<(), DriverError> {
+    async fn discard_pool_disks(&self) -> Result<(), DriverError> {
         let (Some(pool), Some(identity), true) =
-            (&self.order.spec.pool, self.order.pool, self.discards)
+            (&self.launch_spec.spec.pool, self.launch_spec.pool, self.discards_pool_disks)
         else {
             return Ok(());
         };
         let (vm, fence) = (self.row.vm, self.row.fence);
         match self.driver().discard(vm, fence, pool, identity).await {
             // The disks were never seen to be created, so there may be nothing to remove.
-            Err(error) if !self.order.disks_created && error.kind != ErrorKind::Fenced => {
+            Err(error) if !self.launch_spec.disks_created && error.kind != ErrorKind::Fenced => {
                 tracing::warn!(vm = %self.row.vm, %error, "cannot delete the VM's files in its pool, if it has any there; leaving them");
                 Ok(())
             }

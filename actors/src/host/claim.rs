@@ -24,17 +24,17 @@ pub(super) struct Claim {
     /// Delay after the next refusal.
     delay: Duration,
     /// The revisions of the relevant rows at the last refusal.
-    basis: Option<ClaimBasis>,
+    basis: Option<RowRevisions>,
     /// The last reason that was logged.
-    logged: Option<String>,
+    logged_reason: Option<String>,
     /// Whether the host's guests must be ended because they may be running elsewhere.
     must_kill_guests: bool,
 }
 
 /// Revisions of the rows that decide a claim: the host with this id, and the host with this name.
-type ClaimBasis = [Option<Revision>; 2];
+type RowRevisions = [Option<Revision>; 2];
 
-fn basis(state: &State, host: &LocalHost) -> ClaimBasis {
+fn basis(state: &State, host: &LocalHost) -> RowRevisions {
     let rows = [state.hosts.get(&host.id), state.host_named(&host.name)];
     rows.map(|row| row.map(|row| row.revision))
 }
@@ -48,26 +48,32 @@ fn node_with_same_host_name<'a>(state: &'a State, host: &LocalHost) -> Option<&'
 impl Default for Claim {
     fn default() -> Claim {
         let not_before = Instant::now();
-        Claim { not_before, delay: RETRY_DELAY, basis: None, logged: None, must_kill_guests: false }
+        Claim {
+            not_before,
+            delay: RETRY_DELAY,
+            basis: None,
+            logged_reason: None,
+            must_kill_guests: false,
+        }
     }
 }
 
 impl Claim {
     /// Whether to claim now: the delay has passed, or the relevant rows have changed.
-    fn is_due(&self, now: ClaimBasis) -> bool {
+    fn is_due(&self, now: RowRevisions) -> bool {
         Instant::now() >= self.not_before || self.basis.is_some_and(|then| then != now)
     }
 
     /// Records a failed claim. Returns whether the reason is new and should be logged.
-    fn refused(&mut self, error: &ProposeError, basis: ClaimBasis) -> bool {
+    fn record_failure(&mut self, error: &ProposeError, basis: RowRevisions) -> bool {
         // A refusal repeats until the state changes, so back off.
-        let decided = matches!(error, ProposeError::Rejected(_));
-        self.back_off(error.to_string(), decided, basis)
+        let was_rejected = matches!(error, ProposeError::Rejected(_));
+        self.back_off(error.to_string(), was_rejected, basis)
     }
 
     /// Delays the next claim, with backoff if it was rejected, not just unanswered. Returns whether the reason is new.
-    fn back_off(&mut self, reason: String, decided: bool, basis: ClaimBasis) -> bool {
-        let (delay, next) = match decided {
+    fn back_off(&mut self, reason: String, was_rejected: bool, basis: RowRevisions) -> bool {
+        let (delay, next) = match was_rejected {
             true => (self.delay, (self.delay * 2).min(RETRY_DELAY_MAX)),
             false => (RETRY_DELAY, RETRY_DELAY),
         };
@@ -77,33 +83,34 @@ impl Claim {
 
     /// Like `back_off`, for an unresponsive driver. Uses a fixed reason, since the error varies while a driver keeps
     /// restarting.
-    fn driver_unreachable(&mut self, delay: Duration, basis: ClaimBasis) -> bool {
+    fn record_driver_unreachable(&mut self, delay: Duration, basis: RowRevisions) -> bool {
         self.schedule_retry("its driver does not respond".to_owned(), delay, basis)
     }
 
-    fn schedule_retry(&mut self, reason: String, delay: Duration, basis: ClaimBasis) -> bool {
+    fn schedule_retry(&mut self, reason: String, delay: Duration, basis: RowRevisions) -> bool {
         self.basis = Some(basis);
         self.not_before = Instant::now() + delay.mul_f64(0.75 + fastrand::f64() / 2.0);
-        let is_new = self.logged.as_ref() != Some(&reason);
-        self.logged = Some(reason);
+        let is_new = self.logged_reason.as_ref() != Some(&reason);
+        self.logged_reason = Some(reason);
         is_new
     }
 }
 
 impl HostState {
     /// Returns whether this node may act on the host. Claims the host if this node does not hold its lease.
-    pub(super) async fn hold_lease(&mut self, state: &State) -> bool {
+    pub(super) async fn ensure_lease(&mut self, state: &State) -> bool {
         let node = self.context.store.node();
-        let held = host_guard::held(&self.context.store, state, &self.context.host).is_some();
-        if held && self.owned {
+        let held =
+            host_guard::host_if_leased(&self.context.store, state, &self.context.host).is_some();
+        if held && self.owner_verified {
             self.claim = Claim::default();
             // For a zone, the sweep determines whether the provider is reachable.
             if self.context.provider.is_none() {
-                self.context.host.set_refusal(None);
+                self.context.host.set_drive_failure(None);
             }
             return true;
         }
-        self.seen = None;
+        self.last_revision = None;
         if !held && self.context.provider.is_some() {
             self.context.host.set_guard_deadline(None);
         }
@@ -123,14 +130,14 @@ impl HostState {
             Err(error) => {
                 let mut delay = RETRY_DELAY;
                 if let Some(provider) = &self.context.provider {
-                    self.context.refusals.record(provider, &error);
+                    self.context.auth_failures.record(provider, &error);
                     delay = RETRY_DELAY_MAX;
                 }
-                if self.claim.driver_unreachable(delay, basis) {
+                if self.claim.record_driver_unreachable(delay, basis) {
                     tracing::warn!(host = %self.context.host.name, %error, "the host's driver does not respond; retrying");
                 }
                 let reason = format!("its driver does not respond: {error}");
-                self.context.host.set_refusal(Some(reason));
+                self.context.host.set_drive_failure(Some(reason));
                 return false;
             }
         };
@@ -143,10 +150,10 @@ impl HostState {
             if self.claim.back_off(reason.clone(), true, basis) {
                 tracing::warn!(host = %self.context.host.name, why = reason, "this node cannot drive the host; retrying");
             }
-            self.context.host.set_refusal(Some(reason));
+            self.context.host.set_drive_failure(Some(reason));
             return false;
         }
-        self.owned = true;
+        self.owner_verified = true;
         let grant = Grant {
             host: self.context.host.id,
             name: self.context.host.name.clone(),
@@ -154,10 +161,10 @@ impl HostState {
                 Some(provider) => provider.kind.clone(),
                 None => inventory.kind,
             },
-            capacity: (self.context.host.offered)(inventory.capacity),
+            capacity: (self.context.host.allocatable)(inventory.capacity),
             reserved: self.context.host.reserved,
             boot: self.context.host.boot,
-            foreign: inventory.foreign,
+            foreign: inventory.foreign_count,
         };
         self.regrant = Some(Regrant::new(grant.clone()));
         // This node still holds the lease: it was restarted before the lease expired.
@@ -168,14 +175,14 @@ impl HostState {
         match self.request_lease(grant).await {
             Ok(()) => {
                 tracing::info!(host = %host.name, dest_provider = %driver, "this node now drives the host");
-                host.set_refusal(None);
+                host.set_drive_failure(None);
             }
             Err(error) => {
-                host.set_refusal(Some(match node_with_same_host_name(state, host) {
+                host.set_drive_failure(Some(match node_with_same_host_name(state, host) {
                     Some(node) => format!("{error}: node {node} drives the host with that name"),
                     None => error.to_string(),
                 }));
-                if self.claim.refused(&error, basis) {
+                if self.claim.record_failure(&error, basis) {
                     tracing::warn!(host = %host.name, %error, "cannot obtain the host's lease; retrying");
                 }
                 if host_guard::is_confirmed_dead(&error) {
@@ -212,35 +219,37 @@ mod tests {
 
     use super::*;
 
-    const NOW: ClaimBasis = [None, None];
+    const UNCHANGED: RowRevisions = [None, None];
 
     // Pause the clock, so that no delay elapses on a slow machine.
     #[tokio::test(start_paused = true)]
     async fn refused_claims_back_off_until_the_rows_change() {
         let refusal = ProposeError::from(Rejected::new(Reason::NameTaken, "the name is taken"));
         let mut claim = Claim::default();
-        assert!(claim.is_due(NOW));
+        assert!(claim.is_due(UNCHANGED));
         for delay_ms in [500, 1_000, 2_000, 4_000, 5_000, 5_000] {
             let before = Instant::now();
-            let is_new = claim.refused(&refusal, NOW);
+            let is_new = claim.record_failure(&refusal, UNCHANGED);
             assert_eq!(is_new, delay_ms == 500, "the reason was already logged");
             let delay = claim.not_before - before;
             assert!(delay >= Duration::from_millis(delay_ms * 3 / 4), "{delay:?}");
             assert!(delay <= Duration::from_millis(delay_ms * 5 / 4 + 100), "{delay:?}");
-            assert!(!claim.is_due(NOW));
+            assert!(!claim.is_due(UNCHANGED));
         }
         assert!(claim.is_due([Some(Revision::ZERO), None]));
         // An unresponsive driver is logged only once.
         assert_eq!(
             [
-                claim.driver_unreachable(RETRY_DELAY, NOW),
-                claim.driver_unreachable(RETRY_DELAY, NOW)
+                claim.record_driver_unreachable(RETRY_DELAY, UNCHANGED),
+                claim.record_driver_unreachable(RETRY_DELAY, UNCHANGED)
             ],
             [true, false]
         );
         // The claim was not refused, so it is retried soon.
         let before = Instant::now();
-        assert!(claim.refused(&ProposeError::Unavailable("no leader".to_owned()), NOW));
+        assert!(
+            claim.record_failure(&ProposeError::Unavailable("no leader".to_owned()), UNCHANGED)
+        );
         assert!(claim.not_before - before < Duration::from_secs(1));
     }
 }

@@ -11,13 +11,17 @@ use domain::{
     rejected::Reason,
 };
 use drivers::DriverError;
-use guard::{Level, Renewal};
+use guard::{FencingLevel, Renewal};
 use raft_store::{ProposeError, Store};
 
 use crate::context::LocalHost;
 
 /// Returns the host's row if this node holds its lease.
-pub(crate) fn held<'a>(store: &Store, state: &'a State, local: &LocalHost) -> Option<&'a Host> {
+pub(crate) fn host_if_leased<'a>(
+    store: &Store,
+    state: &'a State,
+    local: &LocalHost,
+) -> Option<&'a Host> {
     let host = state.hosts.get(&local.id)?;
     // Use the lease's boot id. A machine's row has it too, but a zone's row does not, since any node may drive it.
     let boot = state.leases.get(&local.id)?.boot;
@@ -26,21 +30,21 @@ pub(crate) fn held<'a>(store: &Store, state: &'a State, local: &LocalHost) -> Op
 }
 
 /// Returns the hosts whose leases this node holds in its current view and should renew.
-pub(crate) fn renewable(
+pub(crate) fn renewable_leases(
     store: &Store,
     hosts: &[Arc<LocalHost>],
 ) -> Vec<(Arc<LocalHost>, (HostId, Fence))> {
     /// Another node takes over a zone whose provider this node cannot reach for this long.
-    const UNREACHABLE: Duration = Duration::from_secs(120);
+    const HANDOVER_AFTER: Duration = Duration::from_secs(120);
     let view = store.view();
-    let held = hosts.iter().filter_map(|local| {
-        let row = held(store, &view.state, local)?;
-        if row.zone().is_some() && local.refused_for(UNREACHABLE).is_some() {
+    let leases = hosts.iter().filter_map(|local| {
+        let row = host_if_leased(store, &view.state, local)?;
+        if row.zone().is_some() && local.lasting_drive_failure(HANDOVER_AFTER).is_some() {
             return None;
         }
         Some((local.clone(), (row.id, row.fence)))
     });
-    held.collect()
+    leases.collect()
 }
 
 /// Passes a grant or renewal of `lease` to the guard. `requested_at` is the boot time at which it was requested, and
@@ -54,7 +58,7 @@ pub(crate) async fn forward_renewal(
     requested_at: Duration,
 ) {
     // Without the lease, this node must not extend the guard's deadline.
-    let current = held(store, state, local).filter(|host| host.fence == lease);
+    let current = host_if_leased(store, state, local).filter(|host| host.fence == lease);
     let (Some(host), Some(row)) = (current, state.leases.get(&local.id)) else { return };
     let mut ttl = Duration::from_millis(row.ttl_ms);
     if guard::InjectedBug::TargetBeforeSource.is_active() {
@@ -66,8 +70,8 @@ pub(crate) async fn forward_renewal(
     }
     let renewal = Renewal { lease: lease.as_u64(), requested_at, ttl };
     let fencing = match send_renewal(local, renewal, host.fencing()).await {
-        Ok(Level::Guard) => Fencing::Guard,
-        Ok(Level::Watchdog) => Fencing::Watchdog,
+        Ok(FencingLevel::Guard) => Fencing::Guard,
+        Ok(FencingLevel::Watchdog) => Fencing::Watchdog,
         Err(error) => {
             // Log only once; every renewal retries.
             if host.fencing() != Fencing::None {
@@ -97,13 +101,13 @@ pub(crate) async fn forward_renewal(
 async fn send_renewal(
     local: &LocalHost,
     renewal: Renewal,
-    before: Fencing,
-) -> Result<Level, String> {
+    reported_fencing: Fencing,
+) -> Result<FencingLevel, String> {
     let guard = local.guard.as_ref().ok_or("no guard is configured")?;
-    let level = guard.hold(renewal).await.map_err(|error| error.to_string())?;
-    if before == Fencing::None {
+    let level = guard.renew(renewal).await.map_err(|error| error.to_string())?;
+    if reported_fencing == Fencing::None {
         let inventory = with_short_timeout(local.driver.inventory()).await?;
-        if inventory.guard != local.guard_socket {
+        if inventory.guard_socket != local.guard_socket {
             return Err(
                 "the driver was started without this guard; stop the driver, and the node restarts it"
                     .to_owned(),
@@ -132,7 +136,7 @@ pub(super) fn is_confirmed_dead(error: &ProposeError) -> bool {
 /// Ends all guests of a host through its guard. Returns whether that succeeded.
 pub(super) async fn kill_all_guests(local: &LocalHost) -> bool {
     let ended = match &local.guard {
-        Some(guard) => guard.end().await.map_err(|error| error.to_string()),
+        Some(guard) => guard.kill_all().await.map_err(|error| error.to_string()),
         None => Err("it has no guard".to_owned()),
     };
     if let Err(error) = ended {

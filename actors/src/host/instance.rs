@@ -11,7 +11,7 @@ use backon::{BackoffBuilder, ExponentialBuilder};
 use domain::{
     Feature, State,
     id::VmId,
-    instance::{Action, Instance, Liveness, MigrationEndpoint, Observed, Phase, Report, Role},
+    instance::{Action, Instance, Liveness, MigrationEndpoint, ObservedState, Phase, Report, Role},
     limit,
     name::Name,
     operation::{Operation, Progress},
@@ -23,7 +23,7 @@ use raft_store::{Consistency, Store};
 use telemetry::trace::Span;
 
 use super::{LocalHost, rented};
-use crate::{context::Refusals, files::ImageFiles, reporter::Reporter};
+use crate::{context::AuthFailures, files::ImageFiles, reporter::Reporter};
 
 /// Exit reason: the action is done.
 pub(super) const FINISHED: &str = "finished";
@@ -47,40 +47,40 @@ pub(super) struct HostContext {
     pub(super) images: Arc<ImageFiles>,
     /// For a zone: the provider row from which its driver was created.
     pub(super) provider: Option<Arc<Provider>>,
-    pub(super) refusals: Refusals,
+    pub(super) auth_failures: AuthFailures,
 }
 
 /// The fields of a report besides the observation.
 #[derive(Default, PartialEq, Eq)]
 pub(super) struct ReportDetails {
-    pub(super) landing: Option<MigrationEndpoint>,
+    pub(super) endpoint: Option<MigrationEndpoint>,
     pub(super) progress: Option<Progress>,
-    pub(super) still: bool,
-    pub(super) agent: bool,
-    pub(super) life: Option<Liveness>,
-    pub(super) cleared: bool,
+    pub(super) send_aborted: bool,
+    pub(super) agent_responded: bool,
+    pub(super) liveness: Option<Liveness>,
+    pub(super) released: bool,
     /// Forces a report even if nothing has changed.
     pub(super) force: bool,
 }
 
 /// An action on an instance, with its inputs.
-pub(super) struct Task {
+pub(super) struct InstanceTask {
     pub(super) context: HostContext,
     pub(super) row: Instance,
-    pub(super) order: LaunchSpec,
+    pub(super) launch_spec: LaunchSpec,
     /// Target and policy of an outgoing migration.
-    pub(super) departure: Option<OutgoingMigration>,
+    pub(super) outgoing: Option<OutgoingMigration>,
     pub(super) action: Option<Action>,
     /// Whether image files must be fetched first.
     needs_image: bool,
     /// Whether an operation is waiting, so that every failure is reported.
-    pub(super) awaited: bool,
+    pub(super) operation_waits: bool,
     /// Whether the VM is being deleted.
-    pub(super) is_deleted: bool,
+    pub(super) vm_is_deleting: bool,
     /// Whether its disks in a pool are removed with the instance. Only before protocol 6.
-    pub(super) discards: bool,
+    pub(super) discards_pool_disks: bool,
     /// Whether a reboot is a hard reset.
-    pub(super) resets: bool,
+    pub(super) is_hard_reset: bool,
     /// The trace context of the current step of the VM's operation.
     trace: Option<Trace>,
     /// The span that adds fields to all log lines of the action.
@@ -107,20 +107,20 @@ fn span(
     )
 }
 
-impl Task {
+impl InstanceTask {
     /// Collects the inputs of an action. `None` if the VM, its host or its image no longer exists.
     pub(super) fn new(
         context: &HostContext,
         state: &State,
         instance: &Instance,
         action: Option<Action>,
-    ) -> Option<Task> {
+    ) -> Option<InstanceTask> {
         let vm = state.vms.get(&instance.vm)?;
         let host = state.hosts.get(&instance.host)?;
-        let mut order = LaunchSpec {
+        let mut launch_spec = LaunchSpec {
             vm: vm.id,
             fence: instance.fence,
-            lease: host.fence,
+            lease_fence: host.fence,
             project: vm.project.clone(),
             isolated: state.projects.get(&vm.project).is_some_and(|project| project.isolated),
             name: vm.name.clone(),
@@ -135,57 +135,60 @@ impl Task {
             rental: instance.rental.clone(),
             disks: state.disks_of(vm),
             macs: vm.nic_macs(),
-            seeded: vm.seeded,
+            always_seed: vm.seeded,
             image: state.images.get(&vm.image)?.clone(),
-            files: BTreeMap::new(),
+            image_paths: BTreeMap::new(),
         };
         if action == Some(Action::Receive) {
             // An incoming guest has the spec with which it is running, not the VM's newest one.
-            order.spec = instance.spec.clone();
-            order.generation = instance.generation;
+            launch_spec.spec = instance.spec.clone();
+            launch_spec.generation = instance.generation;
         }
         if action == Some(Action::Start) {
             // A start satisfies all earlier reboot requests.
-            order.reboots = vm.reboots;
+            launch_spec.reboots = vm.reboots;
         }
-        let landing = state.secondary_of(vm.id).and_then(|spare| spare.endpoint.clone());
-        let policy = state.migration_of(vm.id).map(|(_, migration)| migration.terms.copy);
-        let departure = landing.zip(policy).map(|(landing, policy)| OutgoingMigration {
+        let endpoint = state.secondary_of(vm.id).and_then(|secondary| secondary.endpoint.clone());
+        let policy = state.migration_of(vm.id).map(|(_, migration)| migration.options.copy);
+        let outgoing = endpoint.zip(policy).map(|(endpoint, policy)| OutgoingMigration {
             vm: vm.id,
             fence: instance.fence,
-            landing,
+            target: endpoint,
             policy,
             offline: instance.phase.is_powered_off(),
             pooled: vm.pool.is_some(),
         });
         let creates_guest =
             matches!(action, Some(Action::Prepare | Action::Start | Action::Receive));
-        let needs_image = match context.images.paths(&order.image) {
+        let needs_image = match context.images.paths(&launch_spec.image) {
             Some(files) => {
-                order.files = files;
+                launch_spec.image_paths = files;
                 false
             }
             // Providers use their own images.
             None => creates_guest && context.provider.is_none(),
         };
-        let (context, row, awaited) = (context.clone(), instance.clone(), vm.operation.is_some());
+        let (context, row, operation_waits) =
+            (context.clone(), instance.clone(), vm.operation.is_some());
         let operation = vm.operation.and_then(|operation| state.operations.get(&operation));
         let trace = operation.map(|operation| {
             let place = operation.span_context();
-            operation.steps.len().checked_sub(1).map_or(place, |step| place.step(step))
+            operation.steps.len().checked_sub(1).map_or(place, |step| place.step_context(step))
         });
         let span = span(vm.id, action, &host.driver, operation.map(|it| &**it));
-        Some(Task {
+        Some(InstanceTask {
             context,
             row,
-            order,
-            departure,
+            launch_spec,
+            outgoing,
             action,
             needs_image,
-            awaited,
-            is_deleted: vm.deleting,
-            discards: vm.deleting && vm.pool.is_some() && !state.has(Feature::UnifiedRemoval),
-            resets: vm.reset,
+            operation_waits,
+            vm_is_deleting: vm.deleting,
+            discards_pool_disks: vm.deleting
+                && vm.pool.is_some()
+                && !state.has(Feature::UnifiedRemoval),
+            is_hard_reset: vm.reset,
             trace,
             span,
         })
@@ -201,7 +204,7 @@ impl Task {
             return self.fetch_image().await;
         }
         if let Some(provider) = &self.context.provider {
-            return self.rent(provider).await;
+            return self.run_at_provider(provider).await;
         }
         match self.action {
             Some(Action::Send) => return self.send().await,
@@ -216,7 +219,7 @@ impl Task {
             .with_jitter()
             .build();
         loop {
-            let (details, failure) = match self.act().await {
+            let (details, failure) = match self.call_driver().await {
                 Ok(details) => (details, None),
                 Err(error) => (ReportDetails::default(), Some(error)),
             };
@@ -257,7 +260,7 @@ impl Task {
     /// the instance is rechecked instead.
     async fn fetch_image(&self) -> Result<(), String> {
         let fetched =
-            self.context.images.fetch_missing(&self.context.store, &self.order.image).await;
+            self.context.images.fetch_missing(&self.context.store, &self.launch_spec.image).await;
         let Err(error) = fetched else { return Ok(()) };
         match with_timeout(self.driver().observe(self.row.vm)).await {
             Ok(seen) => self.report(&seen, Some(error), ReportDetails::default()).await,
@@ -267,8 +270,9 @@ impl Task {
 
     /// Returns the reason if a guest is still paused after it was resumed.
     fn still_paused_error(&self, seen: &Observation) -> Option<DriverError> {
-        let again = self.action == Some(Action::Resume) && seen.observed == Observed::Paused;
-        again.then(|| {
+        let is_still_paused =
+            self.action == Some(Action::Resume) && seen.observed == ObservedState::Paused;
+        is_still_paused.then(|| {
             let reason = seen.halt_message();
             let reason = reason
                 .unwrap_or_else(|| "the guest is still paused after it was resumed".to_owned());
@@ -281,12 +285,12 @@ impl Task {
         self.row.phase.next(seen.observed) != self.row.phase
             || seen.reboots > self.row.reboots
             || seen.starts > self.row.starts
-            || seen.changes > self.row.changes
+            || seen.applied_changes > self.row.changes
     }
 
     /// Whether a failure is reported only once and then waited out: a lock held by another process, or a provider's
     /// transient error.
-    fn waits_for(&self, kind: ErrorKind) -> bool {
+    fn is_waited_out(&self, kind: ErrorKind) -> bool {
         match self.context.provider {
             Some(_) => rented::is_retryable(kind),
             None => kind == ErrorKind::Locked,
@@ -299,22 +303,23 @@ impl Task {
         failure: Option<DriverError>,
         details: ReportDetails,
     ) -> Result<(), String> {
-        let waits = failure.as_ref().is_some_and(|error| self.waits_for(error.kind));
+        let is_waited_out = failure.as_ref().is_some_and(|error| self.is_waited_out(error.kind));
         let is_rented = self.context.provider.is_some();
         let shortage = failure.as_ref().and_then(|error| self.shortage(error));
         let failure = failure.map(|error| rented::to_failure(&error, is_rented));
         let failed = failure.is_some();
-        let same = failure.as_ref().map(|failure| &failure.message) == self.row.failure.as_ref();
+        let is_same_failure =
+            failure.as_ref().map(|failure| &failure.message) == self.row.failure.as_ref();
         // A provider words the same error differently each time.
-        let known =
-            same || (waits && self.context.provider.is_some() && self.row.failure.is_some());
-        let release = matches!(self.action, Some(Action::Release | Action::ReleaseKeepingDisks));
+        let is_known_failure = is_same_failure
+            || (is_waited_out && self.context.provider.is_some() && self.row.failure.is_some());
+        let is_release = matches!(self.action, Some(Action::Release | Action::ReleaseKeepingDisks));
         // Only a report frees the volumes of a failed instance.
         let detaches = self.action == Some(Action::Reconfigure) && self.row.phase == Phase::Failed;
-        let must_report = failed && (self.awaited || detaches) && !waits;
+        let must_report = failed && (self.operation_waits || detaches) && !is_waited_out;
         if !self.is_progress(seen)
-            && known
-            && !release
+            && is_known_failure
+            && !is_release
             && !must_report
             && details == ReportDetails::default()
         {
@@ -325,16 +330,16 @@ impl Task {
             generation: seen.generation,
             reboots: seen.reboots,
             starts: seen.starts,
-            changes: seen.changes,
-            frozen: seen.frozen,
-            endpoint: details.landing,
+            changes: seen.applied_changes,
+            frozen: seen.frozen_layer,
+            endpoint: details.endpoint,
             progress: details.progress,
-            send_aborted: details.still,
-            agent: details.agent,
-            liveness: details.life,
-            released: details.cleared,
+            send_aborted: details.send_aborted,
+            agent_responded: details.agent_responded,
+            liveness: details.liveness,
+            released: details.released,
             failure,
-            preempted: rented::preemption(self.driver(), &self.row, seen.observed),
+            preempted: rented::operation_if_preempted(self.driver(), &self.row, seen.observed),
             shortage,
             ..Report::new(self.row.id, self.row.fence, seen.observed)
         };

@@ -6,12 +6,12 @@ use domain::{
     Feature, State,
     host::Shortage,
     id::HostId,
-    instance::{Failure, Instance, Observed, Phase, Report, Role},
+    instance::{Failure, Instance, ObservedState, Phase, Report, Role},
     rental::MachineRecord,
 };
 use drivers::{Driver, DriverError, ExpectedMachine};
 
-use super::instance::Task;
+use super::instance::InstanceTask;
 
 /// Passes the rows' machines to a zone's driver, so that it can ask for each by its id.
 pub(super) fn expect_machines(driver: &dyn Driver, state: &State, zone: HostId) {
@@ -46,18 +46,18 @@ pub(super) fn add_machine(
     row: &Instance,
     report: Report,
 ) -> Report {
-    let Some(market) = driver.market().filter(|_| report.observed != Observed::Absent) else {
+    let Some(market) = driver.market().filter(|_| report.observed != ObservedState::Absent) else {
         return report;
     };
     // A new driver does not know that an earlier one has stopped the machine.
-    let was_stopped = row.phase == Phase::Stopped && report.observed != Observed::Running;
+    let was_stopped = row.phase == Phase::Stopped && report.observed != ObservedState::Running;
     let notice = market.status_message(row.vm).filter(|_| !was_stopped);
     let notice = notice.map(|message| Failure { permanent: false, message, refused: false });
     let machine = observed_machine(driver, state, row).map(Arc::new);
     Report { machine, failure: report.failure.or(notice), ..report }
 }
 
-impl Task {
+impl InstanceTask {
     pub(super) fn with_machine(&self, report: Report) -> Report {
         add_machine(self.driver(), &self.context.store.view().state, &self.row, report)
     }

@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use domain::{
     State,
-    instance::{Action, Ended, Liveness, Observed},
+    instance::{Action, EndReason, Liveness, ObservedState},
 };
 use drivers::{DriverError, ErrorKind, Migration};
 use tokio::time::{Instant, MissedTickBehavior, interval, timeout};
 
-use super::instance::{ReportDetails, Task, with_timeout};
+use super::instance::{InstanceTask, ReportDetails, with_timeout};
 
 /// Interval between progress reports.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(3);
@@ -20,27 +20,27 @@ const AGENT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Time in which a migrated guest must show a sign of life.
 const LIVENESS_TIMEOUT: Duration = Duration::from_secs(30);
 
-impl Task {
+impl InstanceTask {
     /// Sends the guest and reports progress. Has no timeout, since the operation has a deadline. Returns as soon as the
     /// next action is no longer `Send`, leaving the transfer to that action.
     pub(super) async fn send(&self) -> Result<(), String> {
-        let Some(departure) = &self.departure else { return Ok(()) };
+        let Some(outgoing) = &self.outgoing else { return Ok(()) };
         let migration = match self.driver().migration() {
             Ok(migration) => migration,
             Err(error) => return self.report_transfer(Err(error), false).await,
         };
         let mut views = self.context.store.views();
-        let wanted = |state: &State| {
+        let is_still_wanted = |state: &State| {
             let row = state.instances.get(&self.row.id);
             row.is_some_and(|row| {
                 row.fence == self.row.fence && state.next_action(row) == Action::Send
             })
         };
-        let agent = !departure.offline && self.agent_responds(migration).await == Some(true);
-        if !wanted(&self.context.store.view().state) {
+        let agent = !outgoing.offline && self.agent_responds(migration).await == Some(true);
+        if !is_still_wanted(&self.context.store.view().state) {
             return Ok(());
         }
-        let mut sending = migration.send(departure);
+        let mut sending = migration.send(outgoing);
         let mut ticker = interval(PROGRESS_INTERVAL);
         ticker.set_missed_tick_behavior(MissedTickBehavior::Delay);
         ticker.tick().await;
@@ -49,7 +49,7 @@ impl Task {
                 sent = &mut sending => return self.report_transfer(sent, agent).await,
                 _ = views.changed() => {
                     let state = views.borrow_and_update().state.clone();
-                    if !wanted(&state) {
+                    if !is_still_wanted(&state) {
                         return Ok(());
                     }
                 }
@@ -73,18 +73,19 @@ impl Task {
         }
         let seen = with_timeout(self.driver().observe(self.row.vm)).await;
         let seen = seen.map_err(|error| format!("cannot observe the instance: {error}"))?;
-        let at_rest = self.row.phase.is_powered_off();
-        let left = match seen.observed {
-            Observed::Stopped(Ended::Migrated) | Observed::Absent => true,
-            Observed::Stopped(_) => !at_rest,
-            Observed::Ready
-            | Observed::Running
-            | Observed::Paused
-            | Observed::Incoming
-            | Observed::Arrived => false,
+        let was_powered_off = self.row.phase.is_powered_off();
+        let has_left = match seen.observed {
+            ObservedState::Stopped(EndReason::Migrated) | ObservedState::Absent => true,
+            ObservedState::Stopped(_) => !was_powered_off,
+            ObservedState::Ready
+            | ObservedState::Running
+            | ObservedState::Paused
+            | ObservedState::Incoming
+            | ObservedState::Arrived => false,
         };
-        let details = ReportDetails { agent: agent && left, ..ReportDetails::default() };
-        self.report(&seen, failure.filter(|_| !left), details).await
+        let details =
+            ReportDetails { agent_responded: agent && has_left, ..ReportDetails::default() };
+        self.report(&seen, failure.filter(|_| !has_left), details).await
     }
 
     async fn report_progress(&self, migration: &dyn Migration) {
@@ -103,7 +104,7 @@ impl Task {
     pub(super) async fn observe_arrival(&self) -> Result<(), String> {
         let seen = with_timeout(self.driver().observe(self.row.vm)).await;
         let seen = seen.map_err(|error| format!("cannot observe the instance: {error}"))?;
-        if seen.observed == Observed::Incoming {
+        if seen.observed == ObservedState::Incoming {
             tokio::time::sleep(POLL_INTERVAL).await;
             return Ok(());
         }
@@ -116,30 +117,30 @@ impl Task {
         let (vm, begun) = (self.row.vm, Instant::now());
         let migration = self.driver().migration().map_err(|error| error.to_string())?;
         let state = self.context.store.view().state.clone();
-        let agent = state.migration_of(vm).is_some_and(|(_, migration)| migration.agent);
-        let (mut before, mut has_sampled) = (None, false);
-        let wanted = || {
+        let agent = state.migration_of(vm).is_some_and(|(_, migration)| migration.agent_responded);
+        let (mut first_cpu_ns, mut has_sampled) = (None, false);
+        let is_still_wanted = || {
             let state = self.context.store.view().state.clone();
             let row = state.instances.get(&self.row.id);
             row.is_some_and(|row| state.next_action(row) == Action::Validate)
         };
         while begun.elapsed() < LIVENESS_TIMEOUT {
-            if !wanted() {
+            if !is_still_wanted() {
                 return Ok(());
             }
-            let used = with_timeout(self.driver().usage(vm)).await.ok().map(|usage| usage.cpu_ns);
-            if let (Some(before), Some(used)) = (before, used)
-                && used > before
+            let cpu_ns = with_timeout(self.driver().usage(vm)).await.ok().map(|usage| usage.cpu_ns);
+            if let (Some(first_cpu_ns), Some(cpu_ns)) = (first_cpu_ns, cpu_ns)
+                && cpu_ns > first_cpu_ns
                 && (!agent || self.agent_responds(migration).await == Some(true))
             {
                 let seen = with_timeout(self.driver().observe(vm)).await;
                 let seen = seen.map_err(|error| format!("cannot observe the instance: {error}"))?;
                 let details =
-                    ReportDetails { life: Some(Liveness::Alive), ..ReportDetails::default() };
+                    ReportDetails { liveness: Some(Liveness::Alive), ..ReportDetails::default() };
                 return self.report(&seen, None, details).await;
             }
-            has_sampled |= before.is_some() && used.is_some();
-            before = before.or(used);
+            has_sampled |= first_cpu_ns.is_some() && cpu_ns.is_some();
+            first_cpu_ns = first_cpu_ns.or(cpu_ns);
             tokio::time::sleep(POLL_INTERVAL).await;
         }
         if !has_sampled {
@@ -149,7 +150,8 @@ impl Task {
             format!("the guest has shown no sign of life for {} s", LIVENESS_TIMEOUT.as_secs());
         let seen = with_timeout(self.driver().observe(vm)).await;
         let seen = seen.map_err(|error| format!("cannot observe the instance: {error}"))?;
-        let details = ReportDetails { life: Some(Liveness::TimedOut), ..ReportDetails::default() };
+        let details =
+            ReportDetails { liveness: Some(Liveness::TimedOut), ..ReportDetails::default() };
         self.report(&seen, Some(DriverError::new(ErrorKind::Transient, reason)), details).await
     }
 

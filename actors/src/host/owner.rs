@@ -19,7 +19,7 @@ enum OwnerCheck {
     /// The disks belong to this host.
     Ours,
     /// They belong to this host, but the marker must still be written.
-    Mark(Owner),
+    NeedsMarker(Owner),
     /// They belong to another host or cluster, or the owner is unknown.
     NotOurs(String),
 }
@@ -81,7 +81,7 @@ fn count_missing_on(state: &State, host: &LocalHost, present: &BTreeSet<VmId>) -
 fn check_owner(
     state: &State,
     host: &LocalHost,
-    owned: Ownership,
+    ownership: Ownership,
     present: &BTreeSet<VmId>,
 ) -> OwnerCheck {
     let name = &host.name;
@@ -89,7 +89,7 @@ fn check_owner(
         return OwnerCheck::NotOurs("the cluster is not initialized yet".to_owned());
     };
     let ours = Owner { cluster: cluster.id, host: host.id };
-    match owned {
+    match ownership {
         Ownership::Stateless => return OwnerCheck::Ours,
         Ownership::Marked(owner) if owner == ours => return OwnerCheck::Ours,
         Ownership::Marked(other) if other.cluster != ours.cluster => {
@@ -116,11 +116,12 @@ fn check_owner(
         ));
     }
     if state.hosts.contains_key(&host.id) || present.is_empty() {
-        return OwnerCheck::Mark(ours);
+        return OwnerCheck::NeedsMarker(ours);
     }
     // A host that was renamed, or whose machine was replaced, has the VMs of a known host.
-    let before = present.iter().find_map(|vm| state.hosts.get(&state.instance_of(*vm)?.host));
-    let hint = match before {
+    let previous_host =
+        present.iter().find_map(|vm| state.hosts.get(&state.instance_of(*vm)?.host));
+    let hint = match previous_host {
         Some(host) => format!("They seem to belong to host {}: use --id {}", host.name, host.id),
         None => "If they belong to no host of this cluster, use --id new".to_owned(),
     };
@@ -136,26 +137,32 @@ impl HostState {
     ///
     /// # Errors
     /// A message for admins, if they do not or it cannot be determined.
-    pub(super) async fn verify_owner(&self, state: &State, owned: Ownership) -> Result<(), String> {
+    pub(super) async fn verify_owner(
+        &self,
+        state: &State,
+        ownership: Ownership,
+    ) -> Result<(), String> {
         let host = &self.context.host;
-        let result = if owned == Ownership::Unmarked {
+        let result = if ownership == Ownership::Unmarked {
             let newest = self.context.store.read(Consistency::Linearizable).await;
             let newest = newest.map_err(|error| error.to_string())?;
             let seen =
                 with_timeout(host.driver.observe_all()).await.map_err(|error| error.to_string())?;
             let present = seen.instances.iter().map(|seen| seen.vm).chain(seen.errors.into_keys());
-            check_owner(&newest.state, host, owned, &present.collect())
+            check_owner(&newest.state, host, ownership, &present.collect())
         } else {
-            check_owner(state, host, owned, &BTreeSet::new())
+            check_owner(state, host, ownership, &BTreeSet::new())
         };
         match result {
             OwnerCheck::Ours => Ok(()),
             OwnerCheck::NotOurs(reason) => Err(reason),
-            OwnerCheck::Mark(owner) => match with_timeout(host.driver.set_owner(&owner)).await {
-                // Older drivers do not support markers.
-                Err(error) if error.kind != ErrorKind::Protocol => Err(error.to_string()),
-                Ok(()) | Err(_) => Ok(()),
-            },
+            OwnerCheck::NeedsMarker(owner) => {
+                match with_timeout(host.driver.set_owner(&owner)).await {
+                    // Older drivers do not support markers.
+                    Err(error) if error.kind != ErrorKind::Protocol => Err(error.to_string()),
+                    Ok(()) | Err(_) => Ok(()),
+                }
+            }
         }
     }
 

@@ -35,7 +35,7 @@ fn is_needed(state: &State, host: &Host, grant: &Grant) -> bool {
         capacity: machine.capacity,
         reserved: machine.reserved,
         boot: machine.boot,
-        foreign: machine.foreign,
+        foreign: machine.foreign_vms,
     };
     let was_away = state.leases.get(&host.id).is_some_and(|lease| lease.absence.is_some());
     current != *grant || (was_away && state.has(Feature::AbsenceEnds))

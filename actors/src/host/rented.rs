@@ -3,14 +3,14 @@
 
 use domain::{
     id::OperationId,
-    instance::{Action, Failure, Instance, Observed, Report},
+    instance::{Action, Failure, Instance, ObservedState, Report},
     limit,
     provider::Provider,
 };
 use drivers::{Driver, DriverError, ErrorKind};
 use newtype_uuid::GenericUuid;
 
-use super::instance::{KNOWN_FAILURE, PENDING, ReportDetails, Task, with_timeout};
+use super::instance::{InstanceTask, KNOWN_FAILURE, PENDING, ReportDetails, with_timeout};
 
 /// Exit reason: a known failure that only an admin can fix, and no operation is waiting any more.
 pub(super) const BLOCKED: &str = "blocked";
@@ -55,7 +55,7 @@ fn vm_failure(error: DriverError) -> Option<DriverError> {
 }
 
 /// Whether the provider is out of such machines, or the account's quota is used up.
-const fn is_refusal(kind: ErrorKind) -> bool {
+const fn is_capacity_refusal(kind: ErrorKind) -> bool {
     matches!(kind, ErrorKind::Capacity | ErrorKind::Quota)
 }
 
@@ -65,7 +65,7 @@ pub(super) fn to_failure(error: &DriverError, is_rented: bool) -> Failure {
     Failure {
         permanent: error.kind.is_permanent(),
         message: error.to_string(),
-        refused: is_rented && is_refusal(error.kind),
+        refused: is_rented && is_capacity_refusal(error.kind),
     }
 }
 
@@ -78,41 +78,41 @@ fn is_new_failure(reported: Option<&str>, cause: &DriverError) -> bool {
     let is_transient =
         matches!(cause.kind, ErrorKind::Transient | ErrorKind::Throttled | ErrorKind::NotFound);
     reported.is_none_or(|reported| {
-        !is_transient && !wording(reported).eq(wording(&limit::clip(&cause.to_string())))
+        !is_transient && !wording(reported).eq(wording(&limit::truncate(&cause.to_string())))
     })
 }
 
 /// Returns an operation id for recreating the VM, if the provider has preempted its machine.
-pub(super) fn preemption(
+pub(super) fn operation_if_preempted(
     driver: &dyn Driver,
     row: &Instance,
-    seen: Observed,
+    seen: ObservedState,
 ) -> Option<OperationId> {
     let is_spot = row.rental.as_ref().is_some_and(|rental| rental.spot.is_some());
-    let market = driver.market().filter(|_| is_spot && seen == Observed::Absent)?;
+    let market = driver.market().filter(|_| is_spot && seen == ObservedState::Absent)?;
     let new_id = || OperationId::from_untyped_uuid(uuid::Uuid::now_v7());
     market.was_preempted(row.vm).then(new_id)
 }
 
-impl Task {
+impl InstanceTask {
     /// Runs the action once, and reports the observed state.
-    pub(super) async fn rent(&self, provider: &Provider) -> Result<(), String> {
-        let done = self.act().await;
-        let may_continue = done.as_ref().is_err_and(|error| error.kind != ErrorKind::Permanent);
+    pub(super) async fn run_at_provider(&self, provider: &Provider) -> Result<(), String> {
+        let done = self.call_driver().await;
+        let may_be_in_flight = done.as_ref().is_err_and(|error| error.kind != ErrorKind::Permanent);
         let rebooted = done.is_ok() && self.action == Some(Action::Reboot);
         let (details, failure) = match done {
             Ok(details) => (details, None),
             Err(error) => {
-                if is_refusal(error.kind) {
+                if is_capacity_refusal(error.kind) {
                     tracing::info!(provider = %provider.name, %error, "the provider refuses the machine");
                 } else {
                     tracing::debug!(instance = %self.row.id, action = ?self.action, %error, "a request to a provider failed");
                 }
-                self.context.refusals.record(provider, &error);
+                self.context.auth_failures.record(provider, &error);
                 if error.kind == ErrorKind::Fenced {
                     return Err(error.to_string());
                 }
-                if self.is_deleted {
+                if self.vm_is_deleting {
                     return self.report_release_failure(error).await;
                 }
                 (ReportDetails::default(), vm_failure(error))
@@ -121,7 +121,7 @@ impl Task {
         let mut seen = match with_timeout(self.driver().observe(self.row.vm)).await {
             Ok(seen) => seen,
             Err(error) => {
-                self.context.refusals.record(provider, &error);
+                self.context.auth_failures.record(provider, &error);
                 return Err(match failure {
                     _ if error.kind == ErrorKind::Auth => KNOWN_FAILURE.to_owned(),
                     Some(failure) => failure.to_string(),
@@ -134,19 +134,19 @@ impl Task {
         if rebooted {
             // Clouds do not count reboots, and a driver counts only its own.
             seen.reboots = seen.reboots.max(self.row.reboots + 1);
-            if !self.resets && self.row.reboots_at_provider() {
+            if !self.is_hard_reset && self.row.reboots_at_provider() {
                 // The machine has the type that the VM wants, so no change is pending any more.
-                seen.generation = Some(self.order.generation);
+                seen.generation = Some(self.launch_spec.generation);
             }
         }
         let has_progressed = self.is_progress(&seen);
         // The action may have taken effect despite the error.
         let failure = failure.filter(|error| error.kind.is_permanent() || !has_progressed);
-        if may_continue && self.is_misleading(seen.observed) {
+        if may_be_in_flight && self.only_looks_complete(seen.observed) {
             return Err(failure.map_or_else(|| PENDING.to_owned(), |failure| failure.to_string()));
         }
         let releases = matches!(self.action, Some(Action::Release | Action::ReleaseKeepingDisks));
-        let released = releases && seen.observed == Observed::Absent;
+        let released = releases && seen.observed == ObservedState::Absent;
         if failure.is_none() && !has_progressed && !released {
             return Err(PENDING.to_owned());
         }
@@ -158,24 +158,27 @@ impl Task {
     async fn report_release_failure(&self, error: DriverError) -> Result<(), String> {
         let Some(cause) = vm_failure(error) else { return Err(PENDING.to_owned()) };
         let is_new_failure = is_new_failure(self.row.failure.as_deref(), &cause);
-        let must_report = self.awaited && cause.kind.is_permanent();
+        let must_report = self.operation_waits && cause.kind.is_permanent();
         if is_new_failure || must_report {
             let failure = Some(to_failure(&cause, true));
-            let seen = Report::new(self.row.id, self.row.fence, Observed::Absent);
+            let seen = Report::new(self.row.id, self.row.fence, ObservedState::Absent);
             self.send_report(Report { failure, ..seen }).await?;
         }
-        let known =
-            if cause.kind.is_permanent() && !self.awaited { BLOCKED } else { KNOWN_FAILURE };
-        Err(if is_new_failure { cause.to_string() } else { known.to_owned() })
+        let exit_reason = if cause.kind.is_permanent() && !self.operation_waits {
+            BLOCKED
+        } else {
+            KNOWN_FAILURE
+        };
+        Err(if is_new_failure { cause.to_string() } else { exit_reason.to_owned() })
     }
 
     /// Whether the observation makes a failed action look complete. A missing machine does not prove that its other
     /// resources or pending requests are gone. A machine that is stopped after `Prepare` may have failed to be created.
-    const fn is_misleading(&self, seen: Observed) -> bool {
+    const fn only_looks_complete(&self, seen: ObservedState) -> bool {
         matches!(
             (self.action, seen),
-            (Some(Action::Release | Action::ReleaseKeepingDisks), Observed::Absent)
-                | (Some(Action::Prepare), Observed::Stopped(_))
+            (Some(Action::Release | Action::ReleaseKeepingDisks), ObservedState::Absent)
+                | (Some(Action::Prepare), ObservedState::Stopped(_))
         )
     }
 }

@@ -11,20 +11,20 @@ use domain::{
 use tokio::{sync::broadcast::error::RecvError, time::Instant};
 
 use super::{
-    HostState, INTERVAL, MIN_INTERVAL, PROVIDER_POLL_INTERVAL, RETRY_BLOCKED, RETRY_DELAY,
-    SHUTDOWN_INTERVAL, instance, rented::BLOCKED,
+    BLOCKED_RETRY_DELAY, HostState, MIN_PASS_INTERVAL, POLL_INTERVAL, PROVIDER_POLL_INTERVAL,
+    RETRY_DELAY, SHUTDOWN_INTERVAL, instance, rented::BLOCKED,
 };
 use crate::metrics;
 
 impl HostState {
     /// Queues the instances that have changed or whose timers have expired.
     pub(super) fn queue_due(&mut self, state: &State) {
-        let news = self.seen.and_then(|seen| {
+        let new_changes = self.last_revision.and_then(|seen| {
             let events = state.events.after(seen).ok()?;
             Some(events.flat_map(|event| &event.changes).collect::<Vec<_>>())
         });
         let host = self.context.host.id;
-        match news {
+        match new_changes {
             Some(changes) => {
                 let vms = changes.into_iter().filter_map(|change| {
                     if let Change::Vm(Row::Put(vm)) = change {
@@ -46,10 +46,12 @@ impl HostState {
             }
             None => state.instances_on(host).for_each(|instance| self.ready.push(instance.id)),
         }
-        self.seen = Some(state.revision());
+        self.last_revision = Some(state.revision());
         let now = Instant::now();
-        while let Some((at, instance)) = self.due.first().copied().filter(|(at, _)| *at <= now) {
-            self.due.remove(&(at, instance));
+        while let Some((at, instance)) =
+            self.recheck_at.first().copied().filter(|(at, _)| *at <= now)
+        {
+            self.recheck_at.remove(&(at, instance));
             self.ready.push(instance);
         }
     }
@@ -58,24 +60,24 @@ impl HostState {
     pub(super) fn reschedule(&mut self, instance: InstanceId, reason: Option<&str>) {
         if reason.is_some_and(|cause| cause != instance::FINISHED) {
             // One timer for each instance: each further one would start its own endless series of attempts.
-            self.due.retain(|(_, other)| *other != instance);
+            self.recheck_at.retain(|(_, other)| *other != instance);
         }
         match reason {
             None | Some(instance::FINISHED) => self.ready.push(instance),
             Some(instance::SHUTDOWN_REQUESTED) => {
-                self.due.insert((Instant::now() + SHUTDOWN_INTERVAL, instance));
+                self.recheck_at.insert((Instant::now() + SHUTDOWN_INTERVAL, instance));
             }
             Some(instance::PENDING) => {
-                self.due.insert((Instant::now() + PROVIDER_POLL_INTERVAL, instance));
+                self.recheck_at.insert((Instant::now() + PROVIDER_POLL_INTERVAL, instance));
             }
             Some(cause) => {
-                metrics::failed(instance::NAME);
+                metrics::count_failure(instance::NAME);
                 if cause != instance::KNOWN_FAILURE && cause != BLOCKED {
                     tracing::warn!(instance = %instance, why = cause, "an action on an instance failed; retrying");
                 }
                 self.ready.remove(instance);
-                let delay = if cause == BLOCKED { RETRY_BLOCKED } else { RETRY_DELAY };
-                self.due.insert((Instant::now() + delay, instance));
+                let delay = if cause == BLOCKED { BLOCKED_RETRY_DELAY } else { RETRY_DELAY };
+                self.recheck_at.insert((Instant::now() + delay, instance));
             }
         }
     }
@@ -83,15 +85,16 @@ impl HostState {
     /// Returns the time of the next pass if no event comes first.
     pub(super) fn next_wake(&self, may_act: bool) -> Instant {
         let now = Instant::now();
-        if !self.running.is_empty() || !self.probes.is_empty() || self.volumes.is_removing() {
+        if !self.running_actions.is_empty() || !self.probes.is_empty() || self.volumes.is_removing()
+        {
             // Return soon, so that the actor can handle the exit messages of its children.
-            return now + MIN_INTERVAL;
+            return now + MIN_PASS_INTERVAL;
         }
         // Without the lease, ignore the timers: another node may drive the host now.
         if !may_act || !self.probed_at.is_empty() || self.volumes.is_copying() {
-            return now + INTERVAL;
+            return now + POLL_INTERVAL;
         }
-        let due = self.due.first().map(|(at, _)| *at);
+        let due = self.recheck_at.first().map(|(at, _)| *at);
         due.into_iter().chain(self.volumes.retry_at()).fold(self.next_sweep, Instant::min)
     }
 

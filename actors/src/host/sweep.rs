@@ -9,14 +9,15 @@ use domain::{
     envelope::Command,
     host::HostCommand,
     id::VmId,
-    instance::{Failure, Instance, Observed, Phase, Report, Role},
+    instance::{Failure, Instance, ObservedState, Phase, Report, Role},
 };
 use drivers::Observation;
 use raft_store::until_next_interval;
 use tokio::time::Instant;
 
 use super::{
-    HostState, instance::with_timeout, machine_record, rented::preemption, zone::is_deleting,
+    HostState, instance::with_timeout, machine_record, rented::operation_if_preempted,
+    zone::is_deleting,
 };
 use crate::context::wall_ms;
 
@@ -42,17 +43,17 @@ impl HostState {
                 return;
             }
         };
-        let mut unseen = observed.errors;
-        for (vm, error) in &unseen {
+        let mut inspect_errors = observed.errors;
+        for (vm, error) in &inspect_errors {
             tracing::warn!(%vm, host = %self.context.host.name, %error, "cannot inspect an instance; retrying");
         }
         let mut observed: BTreeMap<VmId, Observation> =
             observed.instances.into_iter().map(|seen| (seen.vm, seen)).collect();
         if is_zone {
-            self.context.host.set_refusal(None);
-            self.look_up_missing(state, &mut observed, &mut unseen).await;
+            self.context.host.set_drive_failure(None);
+            self.look_up_missing(state, &mut observed, &mut inspect_errors).await;
         }
-        let present = observed.keys().chain(unseen.keys()).copied().collect();
+        let present = observed.keys().chain(inspect_errors.keys()).copied().collect();
         if !is_zone && self.has_lost_disks(state, &present).await {
             tracing::error!(host = %self.context.host.name, "the disks of the host's VMs are missing; check that their file system is mounted");
             return;
@@ -60,7 +61,9 @@ impl HostState {
         let mut reports = tokio::task::JoinSet::new();
         for instance in state.instances_on(self.context.host.id) {
             // A running action reports its instance itself.
-            if self.running.contains_key(&instance.id) || unseen.contains_key(&instance.vm) {
+            if self.running_actions.contains_key(&instance.id)
+                || inspect_errors.contains_key(&instance.vm)
+            {
                 continue;
             }
             if is_zone && is_deleting(state, instance) {
@@ -69,9 +72,9 @@ impl HostState {
             let (driver, seen) = (&*self.context.host.driver, observed.get(&instance.vm));
             let is_outdated =
                 seen.is_some() && machine_record::is_outdated(driver, state, instance);
-            let record = || is_outdated.then(|| report_of(instance, seen));
-            if let Some(report) = difference(instance, seen).or_else(record) {
-                let preempted = preemption(driver, instance, report.observed);
+            let machine_report = || is_outdated.then(|| report_of(instance, seen));
+            if let Some(report) = report_if_changed(instance, seen).or_else(machine_report) {
+                let preempted = operation_if_preempted(driver, instance, report.observed);
                 let report = Report { preempted, ..report };
                 let report = machine_record::add_machine(driver, state, instance, report);
                 let reporter = self.context.reporter.clone();
@@ -175,33 +178,35 @@ impl HostState {
 }
 
 /// Returns a report if the observation differs from the row.
-pub(super) fn difference(row: &Instance, seen: Option<&Observation>) -> Option<Report> {
+pub(super) fn report_if_changed(row: &Instance, seen: Option<&Observation>) -> Option<Report> {
     // A retiring instance is reported only by its release.
     if row.role == Role::Retiring {
         return None;
     }
-    let observed = seen.map_or(Observed::Absent, |seen| seen.observed);
+    let observed = seen.map_or(ObservedState::Absent, |seen| seen.observed);
     // A row that was restored from a backup is trusted only after a report, so report a running guest even if nothing
     // differs.
-    let confirms = row.inherited && observed == Observed::Running;
+    let confirms = row.inherited && observed == ObservedState::Running;
     let same = row.phase.next(observed) == row.phase
         && !confirms
         && seen.is_none_or(|seen| {
-            seen.reboots <= row.reboots && seen.starts <= row.starts && seen.changes <= row.changes
+            seen.reboots <= row.reboots
+                && seen.starts <= row.starts
+                && seen.applied_changes <= row.changes
         });
     // A reserved instance is absent until its own action creates it.
-    let expected = row.phase == Phase::Reserved && observed == Observed::Absent;
+    let expected = row.phase == Phase::Reserved && observed == ObservedState::Absent;
     (!same && !expected).then(|| report_of(row, seen))
 }
 
 fn report_of(row: &Instance, seen: Option<&Observation>) -> Report {
-    let observed = seen.map_or(Observed::Absent, |seen| seen.observed);
+    let observed = seen.map_or(ObservedState::Absent, |seen| seen.observed);
     Report {
         generation: seen.and_then(|seen| seen.generation),
         reboots: seen.map_or(0, |seen| seen.reboots),
         starts: seen.map_or(0, |seen| seen.starts),
-        changes: seen.map_or(0, |seen| seen.changes),
-        frozen: seen.map_or(Layer::FIRST, |seen| seen.frozen),
+        changes: seen.map_or(0, |seen| seen.applied_changes),
+        frozen: seen.map_or(Layer::FIRST, |seen| seen.frozen_layer),
         failure: seen.and_then(Observation::halt_message).map(|message| Failure {
             permanent: false,
             message,

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use backon::{BackoffBuilder, ExponentialBackoff, ExponentialBuilder};
 use domain::{
     Feature, Fence, State,
-    disk::{CopyReport, DiskOwner, Files},
+    disk::{CopyReport, DiskFiles, DiskOwner},
     envelope::Command,
     host::Capability,
     operation::Progress,
@@ -17,24 +17,24 @@ use tokio::time::Instant;
 
 use super::{
     HostState,
-    instance::{Task, with_timeout},
+    instance::{InstanceTask, with_timeout},
 };
 use crate::task_set::TaskSet;
 
 /// Identifies a copy by its owner and number.
-type Key = (DiskOwner, u64);
+type CopyKey = (DiskOwner, u64);
 
 /// The running copies and removals of disk files.
 #[derive(Default)]
 pub(super) struct VolumeTasks {
-    removing: TaskSet<Files, Result<(), DriverError>>,
-    copying: TaskSet<Key, Result<Option<Progress>, DriverError>>,
+    removing: TaskSet<DiskFiles, Result<(), DriverError>>,
+    copying: TaskSet<CopyKey, Result<Option<Progress>, DriverError>>,
     /// No removal begins before this time, because one has failed.
     retry_at: Option<Instant>,
     /// The delays after further failures.
     retry_delays: Option<ExponentialBackoff>,
     /// Time of the last progress request for each copy.
-    polled_at: BTreeMap<Key, Instant>,
+    polled_at: BTreeMap<CopyKey, Instant>,
 }
 
 impl VolumeTasks {
@@ -65,7 +65,7 @@ impl VolumeTasks {
 }
 
 /// The VM that owns these files, if it is deleted and only its files are left.
-fn deleted_vm<'a>(state: &'a State, files: &Files) -> Option<&'a Arc<Vm>> {
+fn deleted_vm<'a>(state: &'a State, files: &DiskFiles) -> Option<&'a Arc<Vm>> {
     let DiskOwner::Vm(vm) = files.owner else { return None };
     // `discard` raises the VM's fence on the host, which would block the release of an instance there.
     let is_released = state.instance_of(vm).is_none() && state.secondary_of(vm).is_none();
@@ -75,12 +75,12 @@ fn deleted_vm<'a>(state: &'a State, files: &Files) -> Option<&'a Arc<Vm>> {
 /// Removes one copy of a disk. A driver without volumes can only `discard`, which removes all copies of a VM in a pool.
 async fn remove(
     driver: Arc<dyn Driver>,
-    files: Files,
-    discards: bool,
+    files: DiskFiles,
+    uses_discard: bool,
     fence: Fence,
 ) -> Result<(), DriverError> {
     match (files.owner, &files.pool) {
-        (DiskOwner::Vm(vm), Some((pool, id))) if discards => {
+        (DiskOwner::Vm(vm), Some((pool, id))) if uses_discard => {
             driver.discard(vm, fence, pool, *id).await
         }
         _ => driver.reconfiguring()?.remove_volume(&files).await,
@@ -94,14 +94,16 @@ impl HostState {
         let Some(row) = state.hosts.get(&host.id) else { return };
         let is_due = self.volumes.retry_at().is_none();
         for files in is_due.then(|| state.files_to_remove(host.id)).into_iter().flatten() {
-            let discards = !row.supports(Capability::Disks) && deleted_vm(state, &files).is_some();
-            let removal = remove(host.driver.clone(), files.clone(), discards, state.revision());
+            let uses_discard =
+                !row.supports(Capability::Disks) && deleted_vm(state, &files).is_some();
+            let removal =
+                remove(host.driver.clone(), files.clone(), uses_discard, state.revision());
             self.volumes.removing.spawn(files, with_timeout(removal));
         }
-        let mut gone = Vec::new();
+        let mut removed_files = Vec::new();
         for (files, removed) in self.volumes.removing.finished().await {
             let Err(error) = removed else {
-                gone.push(files);
+                removed_files.push(files);
                 continue;
             };
             tracing::warn!(?files, host = %host.name, %error, "cannot remove the files of a disk; retrying");
@@ -112,13 +114,17 @@ impl HostState {
                 self.report_volumes(VolumeCommand::RemovalFailed { vm: vm.id, message }).await;
             }
         }
-        if gone.is_empty() {
+        if removed_files.is_empty() {
             return;
         }
         self.volumes.retry_delays = None;
         let command = match state.has(Feature::FencedRemovals) {
-            true => VolumeCommand::FilesRemoved { host: row.id, fence: row.fence, files: gone },
-            false => VolumeCommand::Removed(gone.iter().map(|it| (it.owner, it.copy)).collect()),
+            true => {
+                VolumeCommand::FilesRemoved { host: row.id, fence: row.fence, files: removed_files }
+            }
+            false => {
+                VolumeCommand::Removed(removed_files.iter().map(|it| (it.owner, it.copy)).collect())
+            }
         };
         self.report_volumes(command).await;
     }
@@ -128,7 +134,7 @@ impl HostState {
         /// Interval between progress requests, and so between reports.
         const POLL_INTERVAL: Duration = Duration::from_secs(3);
         let host = &self.context.host;
-        let wanted: BTreeMap<Key, _> =
+        let wanted: BTreeMap<CopyKey, _> =
             state.files_to_copy(host.id).map(|job| ((job.to.owner, job.to.copy), job)).collect();
         self.volumes.polled_at.retain(|key, _| wanted.contains_key(key));
         for (key, job) in wanted {
@@ -141,16 +147,16 @@ impl HostState {
                 continue;
             }
             let instance = job.vm.and_then(|vm| state.instance_of(vm));
-            let task = instance.and_then(|row| Task::new(&self.context, state, row, None));
-            let order = task.map(|task| task.order);
-            if order.is_none() && job.vm.is_some() {
+            let task = instance.and_then(|row| InstanceTask::new(&self.context, state, row, None));
+            let launch_spec = task.map(|task| task.launch_spec);
+            if launch_spec.is_none() && job.vm.is_some() {
                 continue;
             }
             self.volumes.polled_at.insert(key, Instant::now());
             let driver = host.driver.clone();
             self.volumes.copying.spawn(key, async move {
                 let driver = driver.reconfiguring()?;
-                with_timeout(driver.copy_volume(&job, order.as_ref())).await
+                with_timeout(driver.copy_volume(&job, launch_spec.as_ref())).await
             });
         }
         for ((owner, copy), result) in self.volumes.copying.finished().await {

@@ -13,12 +13,12 @@ use futures_util::{StreamExt, stream};
 use raft_store::Consistency;
 use tokio::time::Instant;
 
-use super::{HostState, SWEEP_INTERVAL, instance::with_timeout, sweep::difference};
+use super::{HostState, SWEEP_INTERVAL, instance::with_timeout, sweep::report_if_changed};
 
 /// Sweep interval for a zone with nothing in progress.
 const IDLE_INTERVAL: Duration = Duration::from_secs(60);
 /// How long every sweep must have found a machine without a VM before it is deleted.
-const UNWANTED_FOR: Duration = Duration::from_secs(600);
+const ORPHAN_GC_AFTER: Duration = Duration::from_secs(600);
 /// Most missing machines that one sweep looks up. The rest wait for the next.
 const LOOKUPS_MAX: usize = 64;
 
@@ -32,19 +32,19 @@ enum GcDecision {
     Keep,
 }
 
-/// Returns [`UNWANTED_FOR`]. In debug builds, tests can override it with `NOVACRON_TEST_UNWANTED_S`.
-fn unwanted_for() -> Duration {
+/// Returns [`ORPHAN_GC_AFTER`]. In debug builds, tests can override it with `NOVACRON_TEST_UNWANTED_S`.
+fn orphan_gc_after() -> Duration {
     static SECONDS: OnceLock<Option<u64>> = OnceLock::new();
     let from_env = || std::env::var("NOVACRON_TEST_UNWANTED_S").ok()?.parse().ok();
     let from_env = *SECONDS.get_or_init(|| from_env().filter(|_| cfg!(debug_assertions)));
-    from_env.map_or(UNWANTED_FOR, Duration::from_secs)
+    from_env.map_or(ORPHAN_GC_AFTER, Duration::from_secs)
 }
 
 /// Decides whether to delete a machine without a VM, by the epoch of its rental and how long it has been orphaned.
-fn gc_decision(rented: u16, now: u16, found_for: Duration) -> GcDecision {
-    if rented != now {
+fn gc_decision(rented_epoch: u16, current_epoch: u16, orphaned_for: Duration) -> GcDecision {
+    if rented_epoch != current_epoch {
         GcDecision::Keep
-    } else if found_for < unwanted_for() {
+    } else if orphaned_for < orphan_gc_after() {
         GcDecision::Wait
     } else {
         GcDecision::Delete
@@ -65,12 +65,12 @@ pub(super) fn is_deleting(state: &State, instance: &Instance) -> bool {
 impl HostState {
     /// Returns the interval until the next sweep. It is longer in an idle zone, since providers limit requests.
     pub(super) fn sweep_interval(&self, state: &State) -> Duration {
-        let changes = |instance: &Arc<Instance>| {
+        let has_operation = |instance: &Arc<Instance>| {
             state.vms.get(&instance.vm).is_some_and(|vm| vm.operation.is_some())
         };
         let is_idle = self.context.provider.is_some()
-            && self.running.is_empty()
-            && !state.instances_on(self.context.host.id).any(changes);
+            && self.running_actions.is_empty()
+            && !state.instances_on(self.context.host.id).any(has_operation);
         if is_idle { IDLE_INTERVAL } else { SWEEP_INTERVAL }
     }
 
@@ -80,9 +80,9 @@ impl HostState {
         let Some(provider) = &self.context.provider else { return };
         // Throttling shows that the provider is reachable, and would affect another node too.
         if error.kind != ErrorKind::Throttled {
-            self.context.host.set_refusal(Some(error.to_string()));
+            self.context.host.set_drive_failure(Some(error.to_string()));
         }
-        self.context.refusals.record(provider, error);
+        self.context.auth_failures.record(provider, error);
     }
 
     /// Looks up each machine that the listing should have contained. If a lookup fails, the machine's state is unknown,
@@ -91,7 +91,7 @@ impl HostState {
         &self,
         state: &State,
         observed: &mut BTreeMap<VmId, Observation>,
-        unseen: &mut BTreeMap<VmId, DriverError>,
+        inspect_errors: &mut BTreeMap<VmId, DriverError>,
     ) {
         /// Concurrent lookups.
         const PARALLEL: usize = 8;
@@ -100,13 +100,15 @@ impl HostState {
         let here = state.instances_on(self.context.host.id);
         let missing = here.filter(|instance| {
             let is_listed =
-                observed.contains_key(&instance.vm) || unseen.contains_key(&instance.vm);
-            !is_listed && !is_deleting(state, instance) && difference(instance, None).is_some()
+                observed.contains_key(&instance.vm) || inspect_errors.contains_key(&instance.vm);
+            !is_listed
+                && !is_deleting(state, instance)
+                && report_if_changed(instance, None).is_some()
         });
         let missing: Vec<VmId> = missing.map(|instance| instance.vm).collect();
-        let later =
+        let deferred_error =
             || DriverError::new(ErrorKind::Throttled, "the lookup is deferred to the next sweep");
-        unseen.extend(missing.iter().skip(LOOKUPS_MAX).map(|vm| (*vm, later())));
+        inspect_errors.extend(missing.iter().skip(LOOKUPS_MAX).map(|vm| (*vm, deferred_error())));
         let driver = &self.context.host.driver;
         let lookups = stream::iter(missing.into_iter().take(LOOKUPS_MAX)).map(|vm| async move {
             let timed_out = |_| Err(DriverError::new(ErrorKind::Ambiguous, "no answer"));
@@ -118,7 +120,7 @@ impl HostState {
                 Ok(seen) => drop(observed.insert(vm, seen)),
                 Err(error) => {
                     tracing::debug!(%vm, %error, "cannot look up a rented machine that was not listed");
-                    unseen.insert(vm, error);
+                    inspect_errors.insert(vm, error);
                 }
             }
         }
@@ -135,22 +137,22 @@ impl HostState {
             }
         };
         if found.is_empty() {
-            self.unwanted.clear();
+            self.orphaned_since.clear();
             self.orphans_kept = 0;
             return;
         }
         // Every listed machine was placed before the listing, so a linearizable read after it includes its instance.
         let Ok(view) = self.context.store.read(Consistency::Linearizable).await else { return };
-        let before = std::mem::take(&mut self.unwanted);
+        let before = std::mem::take(&mut self.orphaned_since);
         let mut kept = 0;
         for orphan in found {
             let key = key(&orphan.id);
-            if key.is_some_and(|(vm, rented)| view.state.has_machine(vm, rented)) {
+            if key.is_some_and(|(vm, rental_fence)| view.state.has_machine(vm, rental_fence)) {
                 continue;
             }
             let since = before.get(&orphan.id).copied().unwrap_or_else(Instant::now);
-            let gc_decision = key.map_or(GcDecision::Keep, |(_, rented)| {
-                gc_decision(rented.epoch(), view.state.epoch, since.elapsed())
+            let gc_decision = key.map_or(GcDecision::Keep, |(_, rental_fence)| {
+                gc_decision(rental_fence.epoch(), view.state.epoch, since.elapsed())
             });
             match gc_decision {
                 GcDecision::Wait => {}
@@ -166,13 +168,13 @@ impl HostState {
                     }
                 }
             }
-            self.unwanted.insert(orphan.id, since);
+            self.orphaned_since.insert(orphan.id, since);
         }
         if kept > self.orphans_kept {
             tracing::warn!(host = %host.name, count = kept, "found machines that were rented before the cluster was recovered or restored; leaving them as they are, see `novacron host orphans`");
         }
         self.orphans_kept = kept;
-        self.ended.retain(|machine| self.unwanted.contains_key(machine));
+        self.stopped_orphans.retain(|machine| self.orphaned_since.contains_key(machine));
     }
 
     /// Shuts down a machine from before a restore if its VM continues elsewhere, since the guest would run twice.
@@ -180,13 +182,13 @@ impl HostState {
     async fn stop_duplicate(&mut self, state: &State, orphan: &Orphan) {
         let host = &self.context.host;
         if !orphan.running {
-            self.ended.insert(orphan.id.clone());
+            self.stopped_orphans.insert(orphan.id.clone());
             return;
         }
         let (Some((vm, _)), Some(row)) = (key(&orphan.id), state.hosts.get(&host.id)) else {
             return;
         };
-        if self.ended.contains(&orphan.id) || !state.is_duplicate(vm, host.id) {
+        if self.stopped_orphans.contains(&orphan.id) || !state.is_duplicate(vm, host.id) {
             return;
         }
         tracing::warn!(host = %host.name, machine = orphan.id, vm = orphan.name, "shutting down a machine that was rented before the restore: its VM runs elsewhere");
@@ -205,8 +207,8 @@ mod tests {
 
     #[test]
     fn only_old_orphans_of_the_current_epoch_are_deleted() {
-        let (short, long) = (UNWANTED_FOR - Duration::from_secs(1), UNWANTED_FOR);
-        for (rented, now, found_for, expected) in [
+        let (short, long) = (ORPHAN_GC_AFTER - Duration::from_secs(1), ORPHAN_GC_AFTER);
+        for (rented, now, orphaned_for, expected) in [
             (2, 2, Duration::ZERO, GcDecision::Wait),
             (2, 2, short, GcDecision::Wait),
             (2, 2, long, GcDecision::Delete),
@@ -214,8 +216,8 @@ mod tests {
             // A restored cluster may find machines from a later epoch of the original cluster.
             (3, 2, long, GcDecision::Keep),
         ] {
-            let found = gc_decision(rented, now, found_for);
-            assert_eq!(found, expected, "of epoch {rented} in {now}, found for {found_for:?}");
+            let found = gc_decision(rented, now, orphaned_for);
+            assert_eq!(found, expected, "of epoch {rented} in {now}, found for {orphaned_for:?}");
         }
     }
 

@@ -25,25 +25,25 @@ const STDERR_BYTES_MAX: usize = 500;
 
 /// The unreachable hosts, and the last run of each one's agent.
 #[derive(Default)]
-pub(super) struct Fencers {
+pub(super) struct FencingRunner {
     /// Since when this leader itself has seen each host unreachable. The state may describe an outage that is long
     /// over, as after a cold start of the cluster.
-    unreachable: BTreeMap<HostId, Instant>,
+    unreachable_since: BTreeMap<HostId, Instant>,
     last_run: BTreeMap<HostId, AgentRun>,
 }
 
 struct AgentRun {
-    work: JoinHandle<()>,
+    handle: JoinHandle<()>,
     retries: u32,
-    at: Instant,
+    started_at: Instant,
 }
 
-impl Fencers {
+impl FencingRunner {
     /// Starts the agents of the hosts that need fencing, without waiting for them.
-    pub(super) fn act(&mut self, context: &NodeContext) {
+    pub(super) fn start_due_agents(&mut self, context: &NodeContext) {
         let store = &context.store;
         let (view, followers) = (store.view(), store.status().followers);
-        for agent in context.agents.iter() {
+        for agent in context.fencing_agents.iter() {
             let Some(host) = view.state.host_named(&agent.host) else { continue };
             // If the host's node responds, the machine is not off, whatever delays its lease.
             let responds = followers
@@ -51,29 +51,29 @@ impl Fencers {
                 .and_then(|follower| follower.last_contact_ms)
                 .is_some_and(|silent_ms| silent_ms < UNREACHABLE_AFTER_MS);
             let is_local = context.hosts.iter().any(|local| local.id == host.id);
-            if responds || is_local || !is_due(&view.state, host) {
-                self.unreachable.remove(&host.id);
+            if responds || is_local || !needs_fencing(&view.state, host) {
+                self.unreachable_since.remove(&host.id);
                 self.last_run.remove(&host.id);
                 continue;
             }
             let timeout_ms = view.state.setting(Key::FencingAfterMs) - UNREACHABLE_AFTER_MS;
             let timeout = Duration::from_millis(timeout_ms);
-            let since = *self.unreachable.entry(host.id).or_insert_with(Instant::now);
+            let since = *self.unreachable_since.entry(host.id).or_insert_with(Instant::now);
             if since.elapsed() < timeout {
                 continue;
             }
             let retries = match self.last_run.get(&host.id) {
                 Some(last_run)
-                    if !last_run.work.is_finished()
-                        || last_run.at.elapsed() < retry_delay(last_run.retries) =>
+                    if !last_run.handle.is_finished()
+                        || last_run.started_at.elapsed() < retry_delay(last_run.retries) =>
                 {
                     continue;
                 }
                 Some(last_run) => last_run.retries.saturating_add(1),
                 None => 0,
             };
-            let work = tokio::spawn(fence(store.clone(), agent.clone(), Host::clone(host)));
-            self.last_run.insert(host.id, AgentRun { work, retries, at: Instant::now() });
+            let handle = tokio::spawn(fence(store.clone(), agent.clone(), Host::clone(host)));
+            self.last_run.insert(host.id, AgentRun { handle, retries, started_at: Instant::now() });
         }
     }
 }
@@ -84,27 +84,29 @@ fn retry_delay(retries: u32) -> Duration {
 
 /// Whether a host is unreachable and a VM is waiting to fail over from it. False if its node announced a planned stop,
 /// or if it has had no lease in this epoch, in which case an admin must decide.
-fn is_due(state: &State, host: &Host) -> bool {
+fn needs_fencing(state: &State, host: &Host) -> bool {
     let unreachable = match (host.status, state.leases.get(&host.id)) {
         (Status::Lost, _) => true,
         (Status::Ready, Some(lease)) => {
             state.now_ms > lease.at_ms + UNREACHABLE_AFTER_MS
-                && lease.away_until_ms(state.now_ms).is_none()
+                && lease.absent_until_ms(state.now_ms).is_none()
         }
         (Status::Ready, None) | (Status::Unattended, _) => false,
     };
-    let known = |evidence: Evidence| evidence > Evidence::Guard;
+    let is_stronger_than_guard = |evidence: Evidence| evidence > Evidence::Guard;
     unreachable
         && host.fence.epoch() == state.epoch
-        && !host.ended().is_some_and(known)
+        && !host.fencing_evidence().is_some_and(is_stronger_than_guard)
         && state.instances_on(host.id).any(|instance| {
-            let wants = state.vms.get(&instance.vm).is_some_and(|vm| {
+            let wants_failover = state.vms.get(&instance.vm).is_some_and(|vm| {
                 vm.spec.failover.is_enabled()
                     && matches!(vm.desired, Desired::Running | Desired::Paused)
             });
             let active =
                 state.instance_of(instance.vm).is_some_and(|active| active.id == instance.id);
-            wants && active && !host.ended().is_some_and(|evidence| evidence.covers(instance))
+            wants_failover
+                && active
+                && !host.fencing_evidence().is_some_and(|evidence| evidence.covers(instance))
         })
 }
 
@@ -119,8 +121,8 @@ async fn fence(store: Store, agent: FencingAgent, host: Host) {
             return;
         }
     };
-    let still = newest.state.hosts.get(&host.id).filter(|row| row.fence == host.fence);
-    if !still.is_some_and(|row| is_due(&newest.state, row)) {
+    let current_row = newest.state.hosts.get(&host.id).filter(|row| row.fence == host.fence);
+    if !current_row.is_some_and(|row| needs_fencing(&newest.state, row)) {
         return;
     }
     tracing::warn!(host = %host.name, program = %agent.program.display(), "the host is unreachable; powering it off with its fencing agent");
@@ -156,5 +158,5 @@ async fn run(agent: &FencingAgent) -> Result<(), String> {
         return Ok(());
     }
     let stderr = String::from_utf8_lossy(&output.stderr).trim().to_owned();
-    Err(format!("{}: {}", output.status, domain::limit::clip_to(&stderr, STDERR_BYTES_MAX)))
+    Err(format!("{}: {}", output.status, domain::limit::truncate_to(&stderr, STDERR_BYTES_MAX)))
 }

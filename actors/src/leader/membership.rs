@@ -19,7 +19,7 @@ const UNREACHABLE_AFTER_MS: u64 = 1_000;
 
 /// A change of the Raft membership.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Change {
+pub enum MembershipChange {
     /// Add a cluster member as a learner.
     Add(NodeId),
     /// Replace the voters with this set.
@@ -32,7 +32,7 @@ pub enum Change {
 
 /// The inputs for choosing the next change.
 #[derive(Clone, Debug, Default)]
-pub struct Group {
+pub struct RaftGroup {
     /// This node, the leader.
     pub me: NodeId,
     /// The cluster's members according to the state.
@@ -54,33 +54,39 @@ pub struct Group {
 /// Returns the next change, if one is due. The voters change only if a majority of the new set is reachable. Otherwise
 /// nothing could be committed any more, not even the end of the change.
 #[must_use]
-pub fn next_change(group: &Group) -> Option<Change> {
+pub fn next_change(group: &RaftGroup) -> Option<MembershipChange> {
     due_change(group).filter(|change| match change {
-        Change::Voters(voters) => {
+        MembershipChange::Voters(voters) => {
             let is_reachable =
                 |node: &&NodeId| **node == group.me || group.reachable.contains(node);
             2 * voters.iter().filter(is_reachable).count() > voters.len()
         }
-        Change::Add(_) | Change::Remove(_) | Change::StepDown(_) => true,
+        MembershipChange::Add(_) | MembershipChange::Remove(_) | MembershipChange::StepDown(_) => {
+            true
+        }
     })
 }
 
-fn due_change(group: &Group) -> Option<Change> {
+fn due_change(group: &RaftGroup) -> Option<MembershipChange> {
     let known = |node: &NodeId| group.voters.contains(node) || group.learners.contains(node);
     if let Some(node) = group.members.iter().find(|node| !known(node)) {
-        return Some(Change::Add(*node));
+        return Some(MembershipChange::Add(*node));
     }
     let is_removed = |node: &&NodeId| !group.members.contains(node);
     if let Some(node) = group.learners.iter().find(is_removed) {
-        return Some(Change::Remove(*node));
+        return Some(MembershipChange::Remove(*node));
     }
     let swap = |gone: Option<&NodeId>, new: Option<&NodeId>| {
         let stay = group.voters.iter().filter(|node| Some(*node) != gone);
-        Some(Change::Voters(stay.chain(new).copied().collect()))
+        Some(MembershipChange::Voters(stay.chain(new).copied().collect()))
     };
     if let Some(node) = group.voters.iter().find(is_removed) {
         if *node == group.me {
-            return group.steady.intersection(&group.voters).next().map(|to| Change::StepDown(*to));
+            return group
+                .steady
+                .intersection(&group.voters)
+                .next()
+                .map(|to| MembershipChange::StepDown(*to));
         }
         return swap(Some(node), None);
     }
@@ -102,29 +108,29 @@ fn due_change(group: &Group) -> Option<Change> {
 
 /// Tracks the followers' health and makes one membership change at a time.
 #[derive(Default)]
-pub(crate) struct Observer {
+pub(crate) struct MembershipManager {
     steady_since: BTreeMap<NodeId, Instant>,
     unreachable_since: BTreeMap<NodeId, Instant>,
 }
 
-impl Observer {
-    pub(crate) async fn act(&mut self, store: &Store) {
+impl MembershipManager {
+    pub(crate) async fn reconcile(&mut self, store: &Store) {
         let status = store.status();
         let view = store.view();
         self.observe(&status);
         let group = self.group(&status, &view.state);
         // Finish an incomplete change first: joint consensus tolerates fewer failures than a single voter set.
-        let unfinished = status.unfinished.clone().map(Change::Voters);
+        let unfinished = status.pending_voters.clone().map(MembershipChange::Voters);
         let Some(change) = unfinished.or_else(|| next_change(&group)) else { return };
         let address = |node| view.state.nodes.get(&node).map(|row| row.peer_address.clone());
         let result = match &change {
-            Change::Add(node) => match address(*node) {
+            MembershipChange::Add(node) => match address(*node) {
                 Some(address) => store.add_learner(*node, &address).await,
                 None => return,
             },
-            Change::Voters(voters) => store.set_voters(voters.clone()).await,
-            Change::Remove(node) => store.remove_peer(*node).await,
-            Change::StepDown(to) => store.transfer_leader(*to).await,
+            MembershipChange::Voters(voters) => store.set_voters(voters.clone()).await,
+            MembershipChange::Remove(node) => store.remove_peer(*node).await,
+            MembershipChange::StepDown(to) => store.transfer_leader(*to).await,
         };
         match result {
             Ok(()) => tracing::info!(?change, "the Raft membership was changed"),
@@ -155,20 +161,20 @@ impl Observer {
         self.unreachable_since.retain(|node, _| status.followers.contains_key(node));
     }
 
-    fn group(&self, status: &Status, state: &State) -> Group {
+    fn group(&self, status: &Status, state: &State) -> RaftGroup {
         let grace = Duration::from_millis(state.setting(Key::VoterGraceMs));
-        let longer = |since: &BTreeMap<NodeId, Instant>, than: Duration| {
+        let longer_than = |since: &BTreeMap<NodeId, Instant>, than: Duration| {
             let past = since.iter().filter(|(_, since)| since.elapsed() >= than);
             past.map(|(node, _)| *node).collect::<BTreeSet<_>>()
         };
-        let lost = longer(&self.unreachable_since, grace);
+        let lost = longer_than(&self.unreachable_since, grace);
         let is_reachable = |node: &&NodeId| !self.unreachable_since.contains_key(*node);
-        Group {
+        RaftGroup {
             me: status.node,
             members: state.nodes.keys().copied().collect(),
             voters: status.voters.clone(),
             learners: status.learners.clone(),
-            steady: longer(&self.steady_since, STEADY_AFTER),
+            steady: longer_than(&self.steady_since, STEADY_AFTER),
             reachable: status.followers.keys().filter(is_reachable).copied().collect(),
             lost: lost.intersection(&status.voters).copied().collect(),
             voters_max: usize::try_from(state.setting(Key::VotersMax)).unwrap_or(1),
@@ -188,14 +194,15 @@ mod tests {
     /// are reachable.
     #[test]
     fn next_change_matches_the_table() {
-        let voters = |nodes: &[NodeId]| Some(Change::Voters(set(nodes)));
-        type Row<'a> = (&'a [u64], &'a [u64], &'a [u64], &'a [u64], &'a [u64], Option<Change>);
+        let voters = |nodes: &[NodeId]| Some(MembershipChange::Voters(set(nodes)));
+        type Row<'a> =
+            (&'a [u64], &'a [u64], &'a [u64], &'a [u64], &'a [u64], Option<MembershipChange>);
         let table: &[Row] = &[
             // Nothing to change.
             (&[1], &[1], &[], &[], &[], None),
             (&[1, 2, 3], &[1, 2, 3], &[], &[2, 3], &[], None),
             // A new member becomes a learner, catches up, and is promoted.
-            (&[1, 2], &[1], &[], &[], &[], Some(Change::Add(2))),
+            (&[1, 2], &[1], &[], &[], &[], Some(MembershipChange::Add(2))),
             (&[1, 2], &[1], &[2], &[], &[], None),
             (&[1, 2], &[1], &[2], &[2], &[], voters(&[1, 2])),
             // There are enough voters.
@@ -205,9 +212,9 @@ mod tests {
             (&[1, 2, 3, 4], &[1, 2, 3], &[4], &[2, 4], &[3], voters(&[1, 2, 4])),
             // A removed node is demoted, then removed from the group.
             (&[1, 2], &[1, 2, 3], &[], &[2, 3], &[], voters(&[1, 2])),
-            (&[1, 2], &[1, 2], &[3], &[2], &[], Some(Change::Remove(3))),
+            (&[1, 2], &[1, 2], &[3], &[2], &[], Some(MembershipChange::Remove(3))),
             // The leader itself was removed.
-            (&[2, 3], &[1, 2, 3], &[], &[3], &[], Some(Change::StepDown(3))),
+            (&[2, 3], &[1, 2, 3], &[], &[3], &[], Some(MembershipChange::StepDown(3))),
             (&[2, 3], &[1, 2, 3], &[], &[], &[], None),
             // The setting was lowered: a lost voter is demoted first, the leader never.
             (&[1, 2, 3, 4], &[1, 2, 3, 4], &[], &[3, 4], &[2], voters(&[1, 3, 4])),
@@ -215,7 +222,7 @@ mod tests {
         ];
         for (members, voting, learners, steady, lost, expected) in table {
             let reachable = voting.iter().chain(*learners).filter(|node| !lost.contains(node));
-            let group = Group {
+            let group = RaftGroup {
                 me: 1,
                 reachable: reachable.copied().collect(),
                 members: set(members),
@@ -246,8 +253,14 @@ mod tests {
             let voters = set(voting);
             let members = voters.iter().copied().filter(|node| node != removed).collect();
             let reachable = set(reachable);
-            let group =
-                Group { me: 1, members, voters, reachable, voters_max: 5, ..Group::default() };
+            let group = RaftGroup {
+                me: 1,
+                members,
+                voters,
+                reachable,
+                voters_max: 5,
+                ..RaftGroup::default()
+            };
             assert_eq!(next_change(&group).is_some(), *changes, "{group:?}");
         }
     }

@@ -7,7 +7,7 @@ use domain::{
     envelope::Command,
     host::{Host, Status},
     id::{InstanceId, OperationId, VmId},
-    instance::{InstanceCommand, Place},
+    instance::{InstanceCommand, PlacementProposal},
     limit,
     operation::{Class, Operation},
     principal::Principal,
@@ -21,46 +21,46 @@ use tokio::time::Instant;
 /// Runs the planner and proposes its results.
 pub(super) struct Placer {
     /// Earliest time for the next plan for unplaced VMs.
-    next: Instant,
+    next_plan_at: Instant,
     /// Whether that plan also records why VMs are unplaceable.
-    explains: bool,
+    explain_pending: bool,
     /// Number of VMs that the last pass placed.
-    placed: usize,
+    last_placed_count: usize,
 }
 
 impl Default for Placer {
     fn default() -> Placer {
-        Placer { next: Instant::now(), explains: false, placed: 0 }
+        Placer { next_plan_at: Instant::now(), explain_pending: false, last_placed_count: 0 }
     }
 }
 
 impl Placer {
     /// Makes and proposes one plan of each kind. With `explain`, also records why VMs are unplaceable. If unplaced VMs
     /// were skipped, returns the time to call again.
-    pub(super) async fn act(&mut self, store: &Store, explain: bool) -> Option<Instant> {
-        let state = for_planning(store);
-        self.explains |= explain;
-        let waits = state.unplaced().next().is_some();
-        let is_due = waits && Instant::now() >= self.next;
-        self.placed = 0;
+    pub(super) async fn run_pass(&mut self, store: &Store, explain: bool) -> Option<Instant> {
+        let state = state_for_planning(store);
+        self.explain_pending |= explain;
+        let has_unplaced = state.unplaced().next().is_some();
+        let is_due = has_unplaced && Instant::now() >= self.next_plan_at;
+        self.last_placed_count = 0;
         if is_due {
             let plan = self.plan(state.clone()).await;
-            self.placed = plan.placed.len();
-            let explain = std::mem::take(&mut self.explains);
+            self.last_placed_count = plan.placed.len();
+            let explain = std::mem::take(&mut self.explain_pending);
             propose(store, &state, plan, InstanceCommand::Place, explain).await;
         }
         plan_moves(store, &state, explain).await;
-        (waits && !is_due).then_some(self.next)
+        (has_unplaced && !is_due).then_some(self.next_plan_at)
     }
 
     /// Returns the least time between two passes, so that changes are batched. The first change is handled at once.
     /// Each placement, and each report that follows it, delays the writes that clients wait for.
     pub(super) fn min_interval(&self) -> Duration {
         /// Larger batches come only from bulk clients, which do not wait for each VM, so more delay does no harm.
-        const FEW: usize = 16;
-        match self.placed {
+        const SMALL_BATCH: usize = 16;
+        match self.last_placed_count {
             // A full batch means that more VMs are waiting.
-            0..=FEW | limit::BATCH_MAX.. => Duration::from_millis(30),
+            0..=SMALL_BATCH | limit::BATCH_MAX.. => Duration::from_millis(30),
             _ => Duration::from_millis(100),
         }
     }
@@ -77,14 +77,14 @@ impl Placer {
             Err(_) => Placement::default(),
         });
         let found = (plan.placed.len(), plan.unplaceable.len());
-        self.next = Instant::now() + delay_after(begun.elapsed(), found);
+        self.next_plan_at = Instant::now() + delay_after(begun.elapsed(), found);
         plan
     }
 }
 
 /// Returns a copy of the state in which hypervisors are marked lost if this leader cannot reach their node. Their
 /// leases expire only later, since the cluster's clock does not advance during an election.
-fn for_planning(store: &Store) -> State {
+fn state_for_planning(store: &Store) -> State {
     const UNREACHABLE_MS: u64 = 2_000;
     let (view, followers) = (store.view(), store.status().followers);
     let mut state = view.state.clone();
@@ -92,7 +92,7 @@ fn for_planning(store: &Store) -> State {
         let follower = followers.get(&host.node).filter(|_| host.node != store.node());
         let is_unreachable =
             follower.is_some_and(|it| it.last_contact_ms.is_none_or(|ms| ms > UNREACHABLE_MS));
-        let is_away = || view.state.away_for_ms(host.id).is_some();
+        let is_away = || view.state.absence_left_ms(host.id).is_some();
         if is_unreachable && host.machine().is_some() && host.is_reachable() && !is_away() {
             let lost = Host { status: Status::Lost, ..Host::clone(host) };
             state.hosts.insert(host.id, Arc::new(lost));
@@ -104,25 +104,26 @@ fn for_planning(store: &Store) -> State {
 /// Returns the delay before the next plan, given the last one's duration and its numbers of placed and unplaceable VMs.
 /// It limits replanning of unplaceable VMs to about a tenth of the time, and is at most 1 s.
 fn delay_after(took: Duration, (placed, unplaceable): (usize, usize)) -> Duration {
-    const TIMES: f64 = 9.0;
+    const IDLE_FACTOR: f64 = 9.0;
     const LONGEST: Duration = Duration::from_secs(1);
-    took.mul_f64(TIMES * unplaceable as f64 / (placed + unplaceable).max(1) as f64).min(LONGEST)
+    took.mul_f64(IDLE_FACTOR * unplaceable as f64 / (placed + unplaceable).max(1) as f64)
+        .min(LONGEST)
 }
 
 /// Plans failovers, drains and migration targets.
 async fn plan_moves(store: &Store, state: &State, explain: bool) {
-    relocate(store, state, explain).await;
+    propose_failovers(store, state, explain).await;
     if explain {
         evacuate(store, state).await;
     }
     if state.waiting_count(Class::Migrations) > 0 {
-        let plan = planner::place::targets(state);
+        let plan = planner::place::plan_migration_targets(state);
         propose(store, state, plan, InstanceCommand::Reserve, explain).await;
     }
 }
 
 /// Proposes failovers for the VMs of lost hosts. The next plan chooses their new hosts.
-async fn relocate(store: &Store, state: &State, explain: bool) {
+async fn propose_failovers(store: &Store, state: &State, explain: bool) {
     let mut plan = planner::place::failover(state);
     let rows: Vec<_> = plan.placed.drain(..).map(|(vm, _)| (vm, operation())).collect();
     for rows in rows.chunks(limit::BATCH_MAX) {
@@ -142,9 +143,9 @@ fn operation() -> OperationId {
 async fn evacuate(store: &Store, state: &State) {
     let workers = usize::try_from(state.workers(Class::Migrations)).unwrap_or(usize::MAX);
     // Migrations requested by users do not count, so they cannot block a drain. The queue is ordered by priority.
-    let ours = |operation: &&Arc<Operation>| matches!(operation.author, Principal::Node(_));
+    let is_by_node = |operation: &&Arc<Operation>| matches!(operation.author, Principal::Node(_));
     let free_slots =
-        (2 * workers).saturating_sub(state.waiting(Class::Migrations).filter(ours).count());
+        (2 * workers).saturating_sub(state.waiting(Class::Migrations).filter(is_by_node).count());
     let vms = planner::place::next_evacuations(state, free_slots.min(limit::BATCH_MAX));
     if vms.is_empty() {
         return;
@@ -161,13 +162,13 @@ async fn propose(
     store: &Store,
     state: &State,
     plan: Placement,
-    to_command: fn(Vec<Place>) -> InstanceCommand,
+    to_command: fn(Vec<PlacementProposal>) -> InstanceCommand,
     explain: bool,
 ) {
     if !plan.placed.is_empty() {
         let rows = plan.placed.into_iter().map(|(vm, host)| {
             let instance = InstanceId::from_untyped_uuid(uuid::Uuid::now_v7());
-            Place { vm, instance, host }
+            PlacementProposal { vm, instance, host }
         });
         if let Err(error) =
             store.propose_as_node(Command::Instance(to_command(rows.collect()))).await
@@ -178,7 +179,7 @@ async fn propose(
     let changed: BTreeMap<_, _> = plan
         .unplaceable
         .into_iter()
-        .filter(|(vm, reason)| recorded_reason(state, *vm) != Some(&*limit::clip(reason)))
+        .filter(|(vm, reason)| recorded_reason(state, *vm) != Some(&*limit::truncate(reason)))
         // The rest are recorded in later passes.
         .take(limit::BATCH_MAX)
         .map(|(vm, reason)| (vm, reason.to_string()))

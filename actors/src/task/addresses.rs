@@ -39,20 +39,21 @@ impl PeriodicTask for Addresses {
         if !state.has(Feature::GuestAddresses) {
             return;
         }
-        let all = self.runs.is_multiple_of(FULL_POLL_EVERY);
+        let polls_all = self.runs.is_multiple_of(FULL_POLL_EVERY);
         self.runs += 1;
         self.tasks.finished().await;
         for host in context.driven_hosts() {
-            if host_guard::held(&context.store, &state, &host).is_none() {
+            if host_guard::host_if_leased(&context.store, &state, &host).is_none() {
                 continue;
             }
             let here = state.instances_on(host.id).filter(|instance| has_network(instance));
-            let wanted = here.filter(|instance| all || instance.addresses.is_empty());
+            let wanted = here.filter(|instance| polls_all || instance.addresses.is_empty());
             let guests: Vec<_> = wanted.cloned().collect();
             if !guests.is_empty() {
                 let store = context.store.clone();
-                self.tasks
-                    .spawn(host.id, async move { report(&store, find(&host, guests).await).await });
+                self.tasks.spawn(host.id, async move {
+                    report(&store, poll_changed(&host, guests).await).await
+                });
             }
         }
     }
@@ -74,7 +75,7 @@ fn has_network(instance: &Instance) -> bool {
 }
 
 /// Polls a host's driver, and returns the addresses that have changed.
-async fn find(host: &LocalHost, guests: Vec<Arc<Instance>>) -> Vec<AddressReport> {
+async fn poll_changed(host: &LocalHost, guests: Vec<Arc<Instance>>) -> Vec<AddressReport> {
     /// Concurrent driver calls.
     const PARALLEL: usize = 8;
     /// Timeout of a driver call. The driver itself waits 5 s for a hanging guest agent.

@@ -22,7 +22,7 @@ use tokio::{task::JoinHandle, time::Instant};
 
 use self::payload::Payload;
 use crate::{
-    context::{NodeContext, Receiver, ReceiverKind, wall_ms},
+    context::{AlertReceiver, NodeContext, ReceiverKind, wall_ms},
     periodic::{PeriodicTask, RunsOn},
 };
 
@@ -47,9 +47,9 @@ pub(super) struct Alerts {
 }
 
 struct Delivery {
-    work: JoinHandle<()>,
+    handle: JoinHandle<()>,
     retries: u32,
-    at: Instant,
+    started_at: Instant,
 }
 
 /// By receiver index and alert: the state and firing time last delivered. So one receiver's failure causes no
@@ -58,7 +58,7 @@ type LastDelivered = Arc<Mutex<BTreeMap<(usize, AlertKey), (AlertState, u64)>>>;
 
 impl Drop for Alerts {
     fn drop(&mut self) {
-        let deliveries = self.deliveries.values().map(|delivery| &delivery.work);
+        let deliveries = self.deliveries.values().map(|delivery| &delivery.handle);
         deliveries.chain(&self.refreshing).for_each(JoinHandle::abort);
     }
 }
@@ -116,7 +116,7 @@ impl Alerts {
             Some(delivery) => {
                 let delay =
                     (RETRY_MIN * 2_u32.saturating_pow(delivery.retries.min(8))).min(RETRY_MAX);
-                if !delivery.work.is_finished() || delivery.at.elapsed() < delay {
+                if !delivery.handle.is_finished() || delivery.started_at.elapsed() < delay {
                     return;
                 }
                 delivery.retries.saturating_add(1)
@@ -129,14 +129,15 @@ impl Alerts {
             alert.state != AlertState::Pending && state.silence_of(alert, now_ms).is_none()
         };
         let alerts: Vec<Alert> = notification.alerts.iter().filter(is_sendable).cloned().collect();
-        let work = deliver(
+        let handle = deliver(
             context.store.clone(),
             context.receivers.clone(),
             Payload::of(state, &alerts),
             notification.operation,
             self.delivered.clone(),
         );
-        let delivery = Delivery { work: tokio::spawn(work), retries, at: Instant::now() };
+        let delivery =
+            Delivery { handle: tokio::spawn(handle), retries, started_at: Instant::now() };
         self.deliveries.insert(notification.operation, delivery);
     }
 
@@ -154,7 +155,7 @@ impl Alerts {
         let (receivers, payload) = (context.receivers.clone(), Payload::of(state, &alerts));
         Some(tokio::spawn(async move {
             let is_alertmanager =
-                |receiver: &&Receiver| receiver.kind == ReceiverKind::Alertmanager;
+                |receiver: &&AlertReceiver| receiver.kind == ReceiverKind::Alertmanager;
             for receiver in receivers.iter().filter(is_alertmanager) {
                 let payload = payload.without(|alert| alert.severity < receiver.min_severity);
                 if payload.alerts.is_empty() {
@@ -179,17 +180,17 @@ fn voters(store: &Store) -> VoterHealth {
         let last_contact_ms = follower.and_then(|follower| follower.last_contact_ms);
         *voter != status.node && last_contact_ms.is_none_or(|ms| ms > ms_max)
     };
-    let silent =
+    let unreachable_count =
         status.voters.iter().filter(|voter| unreachable_for(voter, UNREACHABLE_AFTER_MS)).count();
     let reachable =
         status.voters.iter().copied().filter(|voter| !unreachable_for(voter, FAILED_AFTER_MS));
     let reachable: BTreeSet<NodeId> = reachable.collect();
-    let losable = status.failure_tolerance();
-    let is_short = losable == 0 && reachable != status.voters;
+    let tolerance = status.failure_tolerance();
+    let has_no_margin = tolerance == 0 && reachable != status.voters;
     VoterHealth {
-        unreachable: u32::try_from(silent).unwrap_or(u32::MAX),
-        failure_tolerance: u32::try_from(losable).unwrap_or(u32::MAX),
-        needed: if is_short { reachable } else { BTreeSet::new() },
+        unreachable: u32::try_from(unreachable_count).unwrap_or(u32::MAX),
+        failure_tolerance: u32::try_from(tolerance).unwrap_or(u32::MAX),
+        needed: if has_no_margin { reachable } else { BTreeSet::new() },
     }
 }
 
@@ -202,7 +203,7 @@ async fn propose(store: &Store, command: AlertCommand) {
 /// Sends each receiver the alerts that it has not accepted yet, and reports the result to the cluster.
 async fn deliver(
     store: Store,
-    receivers: Arc<[Receiver]>,
+    receivers: Arc<[AlertReceiver]>,
     payload: Payload,
     operation: OperationId,
     delivered: LastDelivered,
@@ -218,7 +219,7 @@ async fn deliver(
         if pending.alerts.is_empty() {
             continue;
         }
-        match send(receiver, &pending, Some(pending.key(operation))).await {
+        match send(receiver, &pending, Some(pending.idempotency_key(operation))).await {
             Ok(()) => {
                 accepted.push(receiver.name.as_str());
                 let mut delivered = delivered.lock().unwrap_or_else(PoisonError::into_inner);
@@ -245,7 +246,11 @@ async fn deliver(
 }
 
 /// Sends a payload to one receiver. `key` is the idempotency key, which is the same for a retry.
-async fn send(receiver: &Receiver, payload: &Payload, key: Option<String>) -> Result<(), String> {
+async fn send(
+    receiver: &AlertReceiver,
+    payload: &Payload,
+    key: Option<String>,
+) -> Result<(), String> {
     let failed = |error: reqwest::Error| {
         // The URL may contain a secret.
         let reason = error.without_url();
@@ -270,7 +275,7 @@ async fn send(receiver: &Receiver, payload: &Payload, key: Option<String>) -> Re
     if let Some(key) = key {
         request = request.header("idempotency-key", key);
     }
-    if let Some(bearer) = &receiver.bearer {
+    if let Some(bearer) = &receiver.bearer_token {
         request = request.bearer_auth(bearer);
     }
     let response = request.send().await.map_err(failed)?;
@@ -282,13 +287,13 @@ async fn send(receiver: &Receiver, payload: &Payload, key: Option<String>) -> Re
     Err(format!("the receiver responded with {status}"))
 }
 
-fn client(receiver: &Receiver) -> Result<reqwest::Client, reqwest::Error> {
+fn client(receiver: &AlertReceiver) -> Result<reqwest::Client, reqwest::Error> {
     // Another part of the program may have installed the same provider already.
     let _ = rustls::crypto::ring::default_provider().install_default();
     // A redirect counts as a failed delivery.
     let redirect = reqwest::redirect::Policy::none();
     let mut builder = reqwest::Client::builder().timeout(TIMEOUT).redirect(redirect);
-    if let Some(authority) = &receiver.authority {
+    if let Some(authority) = &receiver.ca_pem {
         builder = builder.tls_certs_only([reqwest::Certificate::from_pem(authority.as_bytes())?]);
     }
     builder.build()

@@ -8,7 +8,7 @@ use domain::{
     envelope::Command,
     id::NodeId,
     limit,
-    node::{Health as Report, NodeCommand, OwnCondition},
+    node::{HealthReport as Report, NodeCommand, ReportedCondition},
 };
 
 use crate::{
@@ -47,10 +47,9 @@ impl PeriodicTask for Health {
         };
         let view = context.store.view();
         if view.state.has(Feature::RefusedHosts) {
-            let refused = context
-                .hosts
-                .iter()
-                .filter_map(|host| Some((host.name.clone(), host.refused_for(STARTUP_GRACE)?)));
+            let refused = context.hosts.iter().filter_map(|host| {
+                Some((host.name.clone(), host.lasting_drive_failure(STARTUP_GRACE)?))
+            });
             report.refused_hosts = refused.collect();
         }
         let known = view.state.nodes.get(&context.store.node());
@@ -68,7 +67,7 @@ impl PeriodicTask for Health {
             && (!reported || is_due || clock_was_set(&view.state, context.store.node()))
         {
             self.slowest_sync_ms = self.slowest_sync_ms.max(context.store.slowest_sync_ms());
-            report.condition = Some(OwnCondition {
+            report.condition = Some(ReportedCondition {
                 wall_ms: wall_ms(),
                 slowest_sync_ms: self.slowest_sync_ms,
                 certificate_until_wall_ms: (context.certificate_until_wall_ms)(),

@@ -35,7 +35,7 @@ impl PeriodicTask for ImageReplicas {
                 tracing::warn!(image = %image.name, %error, "cannot copy an image to this node; retrying");
             }
             if state.has(Feature::ImageSizes)
-                && let Some(disk_mib) = files.measure(image)
+                && let Some(disk_mib) = files.measure_disk_mib(image)
             {
                 // Each command updates some of the image's VMs. The image gets its size once all are done.
                 let measured = ImageCommand::Measured { image: image.id, disk_mib };

@@ -25,10 +25,12 @@ impl PeriodicTask for LeaseRenewal {
 
     async fn run(&mut self, context: &NodeContext) {
         let store = &context.store;
-        for rows in host_guard::renewable(store, &context.driven_hosts()).chunks(limit::BATCH_MAX) {
+        for rows in
+            host_guard::renewable_leases(store, &context.driven_hosts()).chunks(limit::BATCH_MAX)
+        {
             // Take the time before proposing: the guards must not count the lease from a later time than the cluster
             // does.
-            let (requested_at, has_responses) =
+            let (requested_at, lists_leases) =
                 (since_boot(), store.view().state.has(Feature::RenewalResponses));
             let renew = HostCommand::Renew(rows.iter().map(|(_, row)| *row).collect());
             let outcome = match store.propose_as_node(Command::Host(renew)).await {
@@ -38,7 +40,7 @@ impl PeriodicTask for LeaseRenewal {
                     continue;
                 }
             };
-            let Some(view) = view_after(store, &outcome, has_responses).await else { continue };
+            let Some(view) = view_after(store, &outcome, lists_leases).await else { continue };
             let renewed = rows.iter().filter(|(_, (host, _))| is_extended(&outcome, *host));
             let guards = renewed.map(|(local, (_, lease))| {
                 let (store, local, view, lease) =

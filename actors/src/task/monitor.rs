@@ -26,7 +26,7 @@ pub(super) struct Monitor {
     /// The previous counters, and when they were read.
     readings: BTreeMap<SeriesSubject, (Instant, Usage)>,
     /// Number of the last 10 s slot that was sampled.
-    last: u64,
+    last_slot: u64,
     runs: u64,
 }
 
@@ -39,10 +39,10 @@ impl PeriodicTask for Monitor {
     async fn run(&mut self, context: &NodeContext) {
         let at_s = wall_ms() / 1_000;
         let now = at_s / Step::Seconds10.seconds();
-        if now == self.last || context.hosts.is_empty() {
+        if now == self.last_slot || context.hosts.is_empty() {
             return;
         }
-        self.last = now;
+        self.last_slot = now;
         let view = context.store.view();
         let readings = read_counters(&context.hosts, &view.state).await;
         let mut samples = BTreeMap::new();
@@ -63,10 +63,10 @@ impl PeriodicTask for Monitor {
         let (monitor, state) = (&context.monitor, &view.state);
         self.runs += 1;
         // Once an hour, but not at startup, when the node's state may still be incomplete.
-        let sweeps = self.runs.is_multiple_of(360);
+        let is_sweep_due = self.runs.is_multiple_of(360);
         monitor.record(at_s, samples);
         monitor.write_batch();
-        if sweeps
+        if is_sweep_due
             && let Err(error) = series::sweep(&monitor.directory, |file| is_wanted(state, file))
         {
             tracing::warn!(%error, "cannot remove the usage history of deleted VMs; retrying in an hour");
@@ -139,8 +139,8 @@ fn rates(old: Usage, new: Usage, elapsed: Duration) -> Sample {
         memory_bytes: (new.memory_mib << 20) as f32,
         disk_read: rate(old.disk_read_bytes, new.disk_read_bytes),
         disk_written: rate(old.disk_written_bytes, new.disk_written_bytes),
-        received: rate(old.network_received_bytes, new.network_received_bytes),
-        sent: rate(old.network_sent_bytes, new.network_sent_bytes),
+        network_received: rate(old.network_received_bytes, new.network_received_bytes),
+        network_sent: rate(old.network_sent_bytes, new.network_sent_bytes),
     }
 }
 
@@ -168,7 +168,7 @@ mod tests {
             (Usage { cpu_ns: 1_000_000_000, network_sent_bytes: 10, ..old }, 0.1, 1.0, "restarted"),
         ] {
             let rates = rates(old, new, elapsed);
-            assert_eq!((rates.cpus, rates.sent), (cpus, sent), "{what}");
+            assert_eq!((rates.cpus, rates.network_sent), (cpus, sent), "{what}");
         }
     }
 }

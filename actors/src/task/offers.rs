@@ -13,7 +13,7 @@ use domain::{
     limit,
     provider::ProviderCommand,
     region::{Offer, Region},
-    rental::per_hour,
+    rental::format_per_hour,
 };
 use raft_store::Store;
 use tokio::time::Instant;
@@ -25,30 +25,30 @@ use crate::{
     task_set::TaskSet,
 };
 
-/// Interval between readings of a region. `RETRY` is the delay after a failure.
+/// Interval between readings of a region. `RETRY_DELAY` is the delay after a failure.
 const INTERVAL: Duration = Duration::from_millis(INTERVAL_MS);
 const INTERVAL_MS: u64 = 24 * 3_600_000;
-const RETRY: Duration = Duration::from_secs(60);
+const RETRY_DELAY: Duration = Duration::from_secs(60);
 /// Delay after a reading in which the spot prices disappeared. Drivers leave them out if they cannot read them.
-const RETRY_SPOT: Duration = Duration::from_secs(600);
+const SPOT_RETRY_DELAY: Duration = Duration::from_secs(600);
 
 /// A region of a provider.
-type Key = (ProviderId, String);
+type RegionKey = (ProviderId, String);
 
 /// The result of a region's last reading.
 struct Reading {
     /// When the next one is due.
-    next: Instant,
+    next_at: Instant,
     /// If the reading was held back as suspicious: the revision of the provider's last update. Another update confirms
     /// it.
-    held_back: Option<Revision>,
+    held_back_at: Option<Revision>,
 }
 
 #[derive(Default)]
 pub(super) struct Offers {
-    readings: BTreeMap<Key, Reading>,
+    readings: BTreeMap<RegionKey, Reading>,
     /// Readings in progress.
-    tasks: TaskSet<Key, Reading>,
+    tasks: TaskSet<RegionKey, Reading>,
 }
 
 impl PeriodicTask for Offers {
@@ -58,9 +58,9 @@ impl PeriodicTask for Offers {
     async fn run(&mut self, context: &NodeContext) {
         let (store, state) = (&context.store, context.store.view().state.clone());
         // Query each region through one of its zones.
-        let mut regions: BTreeMap<Key, Arc<LocalHost>> = BTreeMap::new();
+        let mut regions: BTreeMap<RegionKey, Arc<LocalHost>> = BTreeMap::new();
         for local in context.zones.all() {
-            let host = host_guard::held(store, &state, &local);
+            let host = host_guard::host_if_leased(store, &state, &local);
             if let Some(zone) = host.and_then(Host::zone) {
                 regions.entry((zone.provider, zone.region.clone())).or_insert(local);
             }
@@ -69,8 +69,8 @@ impl PeriodicTask for Offers {
         self.readings.retain(|key, _| regions.contains_key(key));
         for (key, local) in regions {
             let is_confirmed = match self.readings.get(&key) {
-                Some(last) if was_updated(&state, key.0, last.held_back) => true,
-                Some(last) if Instant::now() < last.next => continue,
+                Some(last) if was_updated(&state, key.0, last.held_back_at) => true,
+                Some(last) if Instant::now() < last.next_at => continue,
                 Some(_) | None => false,
             };
             let (store, state, region) = (store.clone(), state.clone(), key.clone());
@@ -81,22 +81,22 @@ impl PeriodicTask for Offers {
 }
 
 /// Whether an admin has updated the provider since a reading was held back.
-fn was_updated(state: &State, provider: ProviderId, held_back: Option<Revision>) -> bool {
+fn was_updated(state: &State, provider: ProviderId, held_back_at: Option<Revision>) -> bool {
     let row = state.providers.get(&provider);
-    row.zip(held_back).is_some_and(|(row, held_back)| row.updated != held_back)
+    row.zip(held_back_at).is_some_and(|(row, held_back_at)| row.updated != held_back_at)
 }
 
 /// Reads a region's offers, and proposes them if they have changed.
 async fn read(
     store: &Store,
     state: &State,
-    (provider, region): &Key,
+    (provider, region): &RegionKey,
     local: &LocalHost,
     is_confirmed: bool,
 ) -> Reading {
-    let again = |after| Reading { next: Instant::now() + after, held_back: None };
-    let Some(row) = state.providers.get(provider) else { return again(RETRY) };
-    let Some(market) = local.driver.market() else { return again(INTERVAL) };
+    let retry_after = |after| Reading { next_at: Instant::now() + after, held_back_at: None };
+    let Some(row) = state.providers.get(provider) else { return retry_after(RETRY_DELAY) };
+    let Some(market) = local.driver.market() else { return retry_after(INTERVAL) };
     let old = state.regions.get(&(*provider, region.clone()));
     let (mut offers, priced_wall_ms) = match with_timeout(market.offers()).await {
         Ok(read) => read,
@@ -104,13 +104,13 @@ async fn read(
             tracing::warn!(provider = %row.name, region, %error, "cannot read the region's machine types; retrying");
             // The first reason is kept: a provider words it differently each time.
             if state.has(Feature::OfferFailures) && old.is_none_or(|old| old.failure.is_none()) {
-                let (provider, region, why) = (*provider, region.clone(), error.message);
-                let command = ProviderCommand::OffersFailed { provider, region, why };
+                let (provider, region, reason) = (*provider, region.clone(), error.message);
+                let command = ProviderCommand::OffersFailed { provider, region, reason };
                 if let Err(error) = store.propose_as_node(Command::Provider(command)).await {
                     tracing::debug!(provider = %row.name, %error, "cannot record the failure to read machine types");
                 }
             }
-            return again(RETRY);
+            return retry_after(RETRY_DELAY);
         }
     };
     if !state.has(Feature::OfferDisks) {
@@ -127,22 +127,23 @@ async fn read(
             && old.failure.is_none()
     };
     if old.is_some_and(is_same) {
-        return again(INTERVAL);
+        return retry_after(INTERVAL);
     }
-    if !is_confirmed && let Some(why) = old.and_then(|old| suspicious_change(&old.offers, &offers))
+    if !is_confirmed
+        && let Some(reason) = old.and_then(|old| suspicious_change(&old.offers, &offers))
     {
-        tracing::warn!(provider = %row.name, region, why, "the region's machine types or prices have changed a lot; keeping the old ones. If the change is right, accept it with `novacron provider update {}`", row.name);
-        return Reading { held_back: Some(row.updated), ..again(INTERVAL) };
+        tracing::warn!(provider = %row.name, region, why = reason, "the region's machine types or prices have changed a lot; keeping the old ones. If the change is right, accept it with `novacron provider update {}`", row.name);
+        return Reading { held_back_at: Some(row.updated), ..retry_after(INTERVAL) };
     }
     let has_spot = offers.iter().any(|offer| offer.spot_price_micros_per_hour > 0);
     let lost_spot = !has_spot && old.is_some_and(|old| old.has_spot());
     let (provider, region) = (*provider, region.clone());
     let command = ProviderCommand::Offers { provider, region, offers, priced_wall_ms };
     match store.propose_as_node(Command::Provider(command)).await {
-        Ok(_) => again(if lost_spot { RETRY_SPOT } else { INTERVAL }),
+        Ok(_) => retry_after(if lost_spot { SPOT_RETRY_DELAY } else { INTERVAL }),
         Err(error) => {
             tracing::debug!(provider = %row.name, %error, "cannot record the machine types");
-            again(RETRY)
+            retry_after(RETRY_DELAY)
         }
     }
 }
@@ -152,7 +153,7 @@ async fn read(
 fn suspicious_change(old: &[Offer], new: &[Offer]) -> Option<String> {
     let prices = |offers: &[Offer]| -> BTreeMap<String, u64> {
         let priced = offers.iter().filter(|offer| offer.price_micros_per_hour > 0);
-        priced.map(|offer| (offer.machine.clone(), offer.price_micros_per_hour)).collect()
+        priced.map(|offer| (offer.machine_type.clone(), offer.price_micros_per_hour)).collect()
     };
     let (old, new) = (prices(old), prices(new));
     let gone = old.keys().filter(|machine| !new.contains_key(*machine)).count();
@@ -162,8 +163,13 @@ fn suspicious_change(old: &[Offer], new: &[Offer]) -> Option<String> {
     old.iter().find_map(|(machine, before)| {
         let now = new.get(machine)?;
         let is_far = *now > before.saturating_mul(2) || *before > now.saturating_mul(2);
-        is_far
-            .then(|| format!("{machine} costs {} instead of {}", per_hour(*now), per_hour(*before)))
+        is_far.then(|| {
+            format!(
+                "{machine} costs {} instead of {}",
+                format_per_hour(*now),
+                format_per_hour(*before)
+            )
+        })
     })
 }
 
@@ -175,10 +181,10 @@ mod tests {
     fn offers(prices: &[u64]) -> Vec<Offer> {
         let offer = |(number, price): (usize, &u64)| Offer {
             price_micros_per_hour: *price,
-            machine: format!("m{number}"),
+            machine_type: format!("m{number}"),
             vcpus: 1,
             memory_mib: 1_024,
-            shared: false,
+            shared_cpu: false,
             arm: false,
             spot_price_micros_per_hour: 0,
             disk_mib: 0,
@@ -188,9 +194,9 @@ mod tests {
 
     #[test]
     fn only_small_changes_are_accepted_without_confirmation() {
-        let check = |old: &[u64], new: &[u64], held_back: Option<&str>| {
+        let check = |old: &[u64], new: &[u64], held_back_at: Option<&str>| {
             let found = suspicious_change(&offers(old), &offers(new));
-            assert_eq!(found.as_deref(), held_back, "{old:?} to {new:?}");
+            assert_eq!(found.as_deref(), held_back_at, "{old:?} to {new:?}");
         };
         check(&[], &[5], None);
         check(&[10, 10], &[20, 5], None);

@@ -25,7 +25,7 @@ impl PeriodicTask for Protocol {
         let (now, to) = {
             let state = &store.view().state;
             // Never propose a protocol that this leader does not support itself.
-            (state.protocol_version, state.protocol_common().min(PROTOCOL_VERSION))
+            (state.protocol_version, state.newest_common_protocol().min(PROTOCOL_VERSION))
         };
         if to <= now {
             return;

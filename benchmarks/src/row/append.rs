@@ -20,17 +20,17 @@ pub(crate) fn measure(config: &RunConfig, results: &mut Results) -> Result<()> {
         for _ in 0..config.rounds {
             let directory = tempfile::Builder::new().prefix("nc-log").tempdir_in("/tmp")?;
             let at = directory.path();
-            ours.push(raft_store::measure::appended_per_s(
+            ours.push(raft_store::measure::appends_per_s(
                 &at.join("log"),
                 ENTRY_BYTES,
                 batch_size,
                 duration,
             )?);
-            plain.push(plain_file(&at.join("plain"), batch_size, duration)?);
+            plain.push(measure_plain_file(&at.join("plain"), batch_size, duration)?);
         }
         let case = format!("{batch_size} entries of {ENTRY_BYTES} bytes together");
         let figures = (ours, plain);
-        results.compare(
+        results.add_with_baseline(
             12,
             &case,
             "entries per s",
@@ -47,7 +47,7 @@ pub(crate) fn measure(config: &RunConfig, results: &mut Results) -> Result<()> {
 const FILE_BYTES: usize = 16 << 20;
 
 /// Writes and syncs batches to a plain file. Returns entries per second.
-fn plain_file(path: &Path, batch_size: u64, duration: std::time::Duration) -> Result<f64> {
+fn measure_plain_file(path: &Path, batch_size: u64, duration: std::time::Duration) -> Result<f64> {
     let file = File::create(path)?;
     file.write_all_at(&vec![0; FILE_BYTES], 0)?;
     file.sync_all()?;

@@ -19,7 +19,7 @@ use crate::{
 
 /// The kind of request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Kind {
+enum RequestKind {
     /// Create an instance and wait for the operation.
     Create,
     /// Change a label of an instance.
@@ -39,9 +39,9 @@ pub(crate) async fn measure(
     let (ours, incus) = (NovaCron::start(programs.to_owned()).await?, Incus::start().await?);
     for clients in CLIENTS {
         for (kind, case) in [
-            (Kind::Create, "create an instance"),
-            (Kind::Label, "change a label"),
-            (Kind::Get, "read an instance"),
+            (RequestKind::Create, "create an instance"),
+            (RequestKind::Label, "change a label"),
+            (RequestKind::Get, "read an instance"),
         ] {
             let (mut our_stats, mut incus_stats) = (Vec::new(), Vec::new());
             for round in 0..config.rounds {
@@ -60,9 +60,30 @@ pub(crate) async fn measure(
             let all = |figure: fn(&LoadStats) -> f64| {
                 (our_stats.iter().map(figure).collect(), incus_stats.iter().map(figure).collect())
             };
-            results.compare(15, &case, "per s", all(|stats| stats.per_s), "Incus", Target::None);
-            results.compare(15, &case, "ms, p50", all(|stats| stats.p50_ms), "Incus", Target::None);
-            results.compare(15, &case, "ms, p99", all(|stats| stats.p99_ms), "Incus", Target::None);
+            results.add_with_baseline(
+                15,
+                &case,
+                "per s",
+                all(|stats| stats.per_s),
+                "Incus",
+                Target::None,
+            );
+            results.add_with_baseline(
+                15,
+                &case,
+                "ms, p50",
+                all(|stats| stats.p50_ms),
+                "Incus",
+                Target::None,
+            );
+            results.add_with_baseline(
+                15,
+                &case,
+                "ms, p99",
+                all(|stats| stats.p99_ms),
+                "Incus",
+                Target::None,
+            );
         }
     }
     Ok(())
@@ -77,7 +98,7 @@ async fn rest_clients(ours: &NovaCron, count: usize) -> Result<Vec<Rest>> {
 /// Returns a load generator for each client, and first creates its instance unless `kind` is `Create`.
 async fn workers(
     rest_clients: &[Rest],
-    kind: Kind,
+    kind: RequestKind,
     prefix: &str,
     incus: bool,
 ) -> Result<LoadClients> {
@@ -85,8 +106,8 @@ async fn workers(
     for (number, rest) in rest_clients.iter().enumerate() {
         let (name, counter) = (format!("{prefix}-{number}"), 0);
         let rest = rest.clone();
-        let worker = Instance { rest, kind, name, counter, incus };
-        if kind != Kind::Create {
+        let worker = InstanceClient { rest, kind, name, counter, incus };
+        if kind != RequestKind::Create {
             worker.create(&worker.name).await?;
         }
         workers.push(Box::new(worker));
@@ -95,29 +116,29 @@ async fn workers(
 }
 
 /// Sends one kind of request to NovaCron or Incus.
-struct Instance {
+struct InstanceClient {
     rest: Rest,
-    kind: Kind,
+    kind: RequestKind,
     name: String,
     counter: u64,
     incus: bool,
 }
 
 #[async_trait]
-impl LoadClient for Instance {
+impl LoadClient for InstanceClient {
     async fn request(&mut self) -> Result<()> {
         self.counter += 1;
         match self.kind {
-            Kind::Create => self.create(&format!("{}-{}", self.name, self.counter)).await,
-            Kind::Label => self.label().await,
-            Kind::Get => {
+            RequestKind::Create => self.create(&format!("{}-{}", self.name, self.counter)).await,
+            RequestKind::Label => self.change_label().await,
+            RequestKind::Get => {
                 self.rest.send(Method::GET, &self.path(&self.name), &Value::Null).await.map(drop)
             }
         }
     }
 }
 
-impl Instance {
+impl InstanceClient {
     fn path(&self, name: &str) -> String {
         match self.incus {
             true => format!("/1.0/instances/{name}"),
@@ -140,7 +161,7 @@ impl Instance {
         Ok(())
     }
 
-    async fn label(&self) -> Result<()> {
+    async fn change_label(&self) -> Result<()> {
         let path = self.path(&self.name);
         if self.incus {
             let change = json!({"config": {"user.turn": self.counter.to_string()}});

@@ -52,24 +52,24 @@ pub(crate) async fn measure(
     let id = shown["id"].as_str().context("the VM has no id")?;
     let directory = cluster.instance_directory(0, id);
     await_up(&directory.join("console.log"), Instant::now()).await?;
-    let baseline = BaselineGuest::of(&cluster, 0, id)?;
+    let baseline = BaselineGuest::from_model(&cluster, 0, id)?;
     create_plain_disk(&baseline.file("disk-0.qcow2"))?;
     baseline.boot(&cluster, 0).await?;
     let ours = GuestShell::of(&cluster, id, |name| directory.join(name))?;
     let theirs = GuestShell::of(&cluster, &baseline.id, |name| PathBuf::from(baseline.file(name)))?;
 
     let (mut stalls, mut baseline_values) = (Vec::new(), Vec::new());
-    for round in 0..config.guests {
+    for round in 0..config.guest_rounds {
         let name = format!("s{round}");
         stalls.push(
-            ours.longest_pause(|| cluster.novacron(0, &["snapshot", "create", "db", &name]))?,
+            ours.longest_write_stall(|| cluster.novacron(0, &["snapshot", "create", "db", &name]))?,
         );
         cluster.novacron(0, &["snapshot", "delete", "db", &name])?;
         let arguments = ["snapshot-create-as", DOMAIN_NAME, &name, "--disk-only", "--no-metadata"];
-        baseline_values.push(theirs.longest_pause(|| cluster.virsh(0, &arguments))?);
+        baseline_values.push(theirs.longest_write_stall(|| cluster.virsh(0, &arguments))?);
     }
     let case = "a snapshot while the guest writes";
-    results.compare(
+    results.add_with_baseline(
         17,
         case,
         "ms without a write",
@@ -94,7 +94,7 @@ pub(crate) async fn measure(
             baseline_values.push(theirs.write(range)?);
         }
         let case = format!("writes with {wanted} layers");
-        results.compare(
+        results.add_with_baseline(
             17,
             &case,
             "MiB/s",
@@ -105,7 +105,7 @@ pub(crate) async fn measure(
     }
 
     let mut took = Vec::new();
-    for round in 0..config.guests {
+    for round in 0..config.guest_rounds {
         let name = format!("clone-{round}");
         let begun = Instant::now();
         cluster.novacron(0, &["vm", "create", &name, "--from", "db/l1"])?;
@@ -119,8 +119,8 @@ pub(crate) async fn measure(
 /// Creates an empty qcow2 disk without a backing file.
 fn create_plain_disk(file: &str) -> Result<()> {
     let mut image = Command::new("qemu-img");
-    let made = image.args(["create", "-q", "-f", "qcow2", file, &format!("{DISK_MIB}M")]);
-    ensure!(made.status()?.success(), "qemu-img cannot create a disk");
+    let command = image.args(["create", "-q", "-f", "qcow2", file, &format!("{DISK_MIB}M")]);
+    ensure!(command.status()?.success(), "qemu-img cannot create a disk");
     Ok(())
 }
 
@@ -134,7 +134,7 @@ struct GuestShell {
 
 impl GuestShell {
     fn of(cluster: &Cluster, id: &str, file: impl Fn(&str) -> PathBuf) -> Result<GuestShell> {
-        let pid = *cluster.guests_of(0, id).first().context("its QEMU does not run")?;
+        let pid = *cluster.guest_pids_of(0, id).first().context("its QEMU does not run")?;
         Ok(GuestShell { socket: file("console.sock"), log: file("console.log"), pid })
     }
 
@@ -165,8 +165,8 @@ impl GuestShell {
         Ok(())
     }
 
-    /// Returns the guest's longest write stall while `act` runs, ms.
-    fn longest_pause(&self, act: impl FnOnce() -> Result<String>) -> Result<f64> {
+    /// Returns the guest's longest write stall while `action` runs, ms.
+    fn longest_write_stall(&self, action: impl FnOnce() -> Result<String>) -> Result<f64> {
         self.run("while [ ! -e /stop ]; do dd if=/dev/zero of=/dev/vda bs=4k count=1000 oflag=direct; done 2>/dev/null &")?;
         let finished = AtomicBool::new(false);
         let longest = std::thread::scope(|scope| {
@@ -184,7 +184,7 @@ impl GuestShell {
                 Ok(longest)
             });
             std::thread::sleep(MARGIN);
-            let done = act();
+            let done = action();
             std::thread::sleep(MARGIN);
             finished.store(true, Ordering::Relaxed);
             done.and(watch.join().expect("it does not panic"))

@@ -8,7 +8,7 @@ use crate::{
     load::LoadClient,
     novacron::{NODES, NovaCron},
     results::{Results, Target},
-    row::writes::{EtcdPut, Lock, Writer},
+    row::writes::{EtcdPut, LockToggle, Writer},
     test_bed::TestBed,
 };
 
@@ -20,9 +20,9 @@ const FAILOVER_TIMEOUT: Duration = Duration::from_secs(90);
 
 pub(crate) async fn measure(bed: &mut TestBed, results: &mut Results) -> Result<()> {
     let (mut ours, mut etcd) = (Vec::new(), Vec::new());
-    for kill in 0..bed.config.kills {
-        ours.push(kill_ours(bed, kill).await?);
-        etcd.push(kill_etcd(bed).await?);
+    for kill in 0..bed.config.leader_kills {
+        ours.push(kill_our_leader(bed, kill).await?);
+        etcd.push(kill_etcd_leader(bed).await?);
     }
     let p95 = |times: &[f64]| {
         let mut sorted = times.to_vec();
@@ -30,9 +30,9 @@ pub(crate) async fn measure(bed: &mut TestBed, results: &mut Results) -> Result<
         sorted[(sorted.len() * 95).div_ceil(100) - 1]
     };
     let (our_p95, etcd_p95) = (p95(&ours), p95(&etcd));
-    let case = format!("{} leaders killed", bed.config.kills);
-    results.compare(10, &case, "s", (ours, etcd), "etcd", Target::None);
-    results.compare(
+    let case = format!("{} leaders killed", bed.config.leader_kills);
+    results.add_with_baseline(10, &case, "s", (ours, etcd), "etcd", Target::None);
+    results.add_with_baseline(
         10,
         &case,
         "s, p95",
@@ -43,7 +43,7 @@ pub(crate) async fn measure(bed: &mut TestBed, results: &mut Results) -> Result<
     Ok(())
 }
 
-async fn kill_ours(bed: &mut TestBed, kill: usize) -> Result<f64> {
+async fn kill_our_leader(bed: &mut TestBed, kill: usize) -> Result<f64> {
     bed.etcd.pause()?;
     let took = kill_leader(&mut bed.ours, kill).await?;
     bed.etcd.resume(bed.config.settle_time).await?;
@@ -59,24 +59,24 @@ pub(crate) async fn kill_leader(ours: &mut NovaCron, kill: usize) -> Result<f64>
         let client =
             cluster.client_with(vec![cluster.access.endpoints[node].clone()], ATTEMPT_TIMEOUT)?;
         // Warm up the connection, so that its setup is not measured.
-        Lock::named(Writer::unary(client.clone()), &format!("failover-{kill}-{node}"))
+        LockToggle::named(Writer::unary(client.clone()), &format!("failover-{kill}-{node}"))
             .request()
             .await?;
         // Use a new lock for each attempt: an earlier one may have been granted without a response.
         factories.push(Box::new(move |attempt| {
             let name = format!("failover-{kill}-{node}-{attempt}");
-            Box::new(Lock::named(Writer::unary(client.clone()), &name))
+            Box::new(LockToggle::named(Writer::unary(client.clone()), &name))
         }));
     }
     let begun = Instant::now();
     cluster.kill(leader)?;
     let took = await_first_success(&factories, begun).await?;
-    cluster.run(leader)?;
+    cluster.start_node(leader)?;
     cluster.await_ready(leader).await?;
     Ok(took)
 }
 
-async fn kill_etcd(bed: &mut TestBed) -> Result<f64> {
+async fn kill_etcd_leader(bed: &mut TestBed) -> Result<f64> {
     bed.ours.pause()?;
     let etcd = &mut bed.etcd;
     let leader = etcd.leader().await?;

@@ -11,7 +11,7 @@ use client::{
     Client,
     v1::{self, vms_client::VmsClient},
 };
-use lab::{Cluster, ClusterOptions, Guest, Hosts, begun_us};
+use lab::{Cluster, ClusterOptions, Guest, Hosts, step_start_us};
 
 use crate::{
     baseline_guest::{BaselineGuest, DOMAIN_NAME, POLL_INTERVAL, TIMEOUT, await_up},
@@ -42,13 +42,17 @@ pub(crate) async fn measure(
     let cluster = Cluster::start(options, |_| ()).await?;
     cluster.await_voters(NODES).await?;
     guest.import(&cluster, IMAGE)?;
-    let mut hosts =
-        SharedHosts { client: cluster.client()?, cluster, home: 0, settle: config.settle_time };
+    let mut hosts = SharedHosts {
+        client: cluster.client()?,
+        cluster,
+        model_host: 0,
+        settle_time: config.settle_time,
+    };
     // Do not pin it to a host, since it will be migrated.
     let model = hosts.create(MODEL, "").await?;
-    hosts.home = hosts.host_of(MODEL).await?;
-    hosts.measure_boots(config.guests, &model, results).await?;
-    hosts.measure_migrations(config.guests, &model, results).await
+    hosts.model_host = hosts.host_of(MODEL).await?;
+    hosts.measure_boots(config.guest_rounds, &model, results).await?;
+    hosts.measure_migrations(config.guest_rounds, &model, results).await
 }
 
 /// Hosts that run both NovaCron's VMs and the baseline guest, which `virsh` manages.
@@ -56,8 +60,8 @@ struct SharedHosts {
     cluster: Cluster,
     client: Client,
     /// Index of the model VM's host, on which the other guests boot too.
-    home: usize,
-    settle: Duration,
+    model_host: usize,
+    settle_time: Duration,
 }
 
 /// The timings of a migration.
@@ -76,16 +80,16 @@ impl SharedHosts {
         let (mut ours, mut virsh) = (Vec::new(), Vec::new());
         for round in 0..rounds {
             let name = format!("boot-{round}");
-            tokio::time::sleep(self.settle).await;
+            tokio::time::sleep(self.settle_time).await;
             ours.push(self.boot(&name).await?);
             self.delete(&name).await?;
-            tokio::time::sleep(self.settle).await;
-            let baseline = BaselineGuest::of(&self.cluster, self.home, model)?;
-            virsh.push(baseline.boot(&self.cluster, self.home).await?);
-            baseline.delete(&self.cluster, self.home)?;
+            tokio::time::sleep(self.settle_time).await;
+            let baseline = BaselineGuest::from_model(&self.cluster, self.model_host, model)?;
+            virsh.push(baseline.boot(&self.cluster, self.model_host).await?);
+            baseline.delete(&self.cluster, self.model_host)?;
         }
         let case = "asked for, until the guest is up";
-        results.compare(11, case, "s", (ours, virsh), "virsh", Target::TimesAtMost(1.15));
+        results.add_with_baseline(11, case, "s", (ours, virsh), "virsh", Target::TimesAtMost(1.15));
         Ok(())
     }
 
@@ -96,14 +100,14 @@ impl SharedHosts {
         model: &str,
         results: &mut Results,
     ) -> Result<()> {
-        let baseline = BaselineGuest::of(&self.cluster, self.home, model)?;
-        baseline.boot(&self.cluster, self.home).await?;
+        let baseline = BaselineGuest::from_model(&self.cluster, self.model_host, model)?;
+        baseline.boot(&self.cluster, self.model_host).await?;
         let (mut ours, mut virsh) = (Vec::new(), Vec::new());
-        let (mut source, mut destination) = (self.home, (self.home + 1) % NODES);
+        let (mut source, mut destination) = (self.model_host, (self.model_host + 1) % NODES);
         for _ in 0..rounds {
-            tokio::time::sleep(self.settle).await;
+            tokio::time::sleep(self.settle_time).await;
             ours.push(self.migrate(model, destination).await?);
-            tokio::time::sleep(self.settle).await;
+            tokio::time::sleep(self.settle_time).await;
             virsh.push(baseline.migrate(&self.cluster, source, destination).await?);
             (source, destination) = (destination, source);
         }
@@ -113,7 +117,7 @@ impl SharedHosts {
         };
         let case = "moved while it runs";
         let limit = Target::TimesAtMost(1.1);
-        results.compare(
+        results.add_with_baseline(
             11,
             case,
             "ms, copy to switch",
@@ -121,7 +125,7 @@ impl SharedHosts {
             "virsh",
             limit,
         );
-        results.compare(
+        results.add_with_baseline(
             11,
             case,
             "ms, asked to there",
@@ -129,7 +133,7 @@ impl SharedHosts {
             "virsh",
             Target::None,
         );
-        results.compare(
+        results.add_with_baseline(
             11,
             case,
             "ms, executed by nobody",
@@ -143,7 +147,7 @@ impl SharedHosts {
     /// Creates a VM on the model's host and waits until its guest is up. Returns the time taken, seconds.
     async fn boot(&self, name: &str) -> Result<f64> {
         let begun = Instant::now();
-        let host = format!("h{}", self.home + 1);
+        let host = format!("h{}", self.model_host + 1);
         let id = self.create(name, &host).await?;
         await_up(&self.cluster.console_file(&host, &id), begun).await?;
         Ok(begun.elapsed().as_secs_f64())
@@ -160,7 +164,7 @@ impl SharedHosts {
             ..Default::default()
         };
         let asked = v1::CreateVmRequest {
-            mutation: self.client.mutation().await?,
+            mutation: self.client.new_mutation().await?,
             name: name.to_owned(),
             spec: Some(spec),
             ..Default::default()
@@ -186,7 +190,7 @@ impl SharedHosts {
     }
 
     async fn delete(&self, name: &str) -> Result<()> {
-        let mutation = self.client.mutation().await?;
+        let mutation = self.client.new_mutation().await?;
         let vm = name.to_owned();
         let asked = v1::DeleteVmRequest { mutation, vm, ..Default::default() };
         let call = async |channel, request| VmsClient::new(channel).delete_vm(request).await;
@@ -205,7 +209,7 @@ impl SharedHosts {
     async fn migrate(&self, id: &str, destination: usize) -> Result<MigrationTimes> {
         let since_us = now_us()?;
         let asked = v1::MigrateVmRequest {
-            mutation: self.client.mutation().await?,
+            mutation: self.client.new_mutation().await?,
             vm: MODEL.to_owned(),
             host: format!("h{}", destination + 1),
             ..Default::default()
@@ -214,7 +218,7 @@ impl SharedHosts {
         let outcome = self.client.call(asked, call).await?;
         let ended = self.ended(&outcome.operation).await?;
         let begun = |step| {
-            begun_us(&ended, step).with_context(|| format!("the migration has no step {step}"))
+            step_start_us(&ended, step).with_context(|| format!("the migration has no step {step}"))
         };
         let took_us = begun("validate")? - begun("copy")?;
         let (total_ms, downtime_ms) =
@@ -255,10 +259,10 @@ async fn await_resumed(
 ) -> Result<(f64, f64)> {
     let begun = Instant::now();
     loop {
-        let witness = cluster.execution_history(vm)?;
-        ensure!(witness.overlaps().is_empty(), "two hosts execute a guest: {witness:?}");
-        if let Some(destination) = witness.begun_since(host, since_us) {
-            let gap_us = witness
+        let history = cluster.execution_history(vm)?;
+        ensure!(history.overlaps().is_empty(), "two hosts execute a guest: {history:?}");
+        if let Some(destination) = history.first_since(host, since_us) {
+            let gap_us = history
                 .gap_before_us(&destination)
                 .context("the guest did not run on any host before")?;
             return Ok((
@@ -266,7 +270,7 @@ async fn await_resumed(
                 gap_us as f64 / 1_000.0,
             ));
         }
-        ensure!(begun.elapsed() < TIMEOUT, "the guest did not resume: {witness:?}");
+        ensure!(begun.elapsed() < TIMEOUT, "the guest did not resume: {history:?}");
         tokio::time::sleep(POLL_INTERVAL).await;
     }
 }

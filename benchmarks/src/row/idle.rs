@@ -26,25 +26,39 @@ pub(crate) async fn measure(bed: &mut TestBed, results: &mut Results) -> Result<
     for value in 0..bed.config.vms {
         put.put(format!("vm-{value}")).await?;
     }
-    tokio::time::sleep(SETTLE_TIME.min(bed.config.idle * 2)).await;
+    tokio::time::sleep(SETTLE_TIME.min(bed.config.idle_duration * 2)).await;
     let pids = bed.ours.pids()?;
     bed.etcd.pause()?;
     let revision = bed.ours.revision().await?;
-    let ours = IdleUsage::watch(&pids, bed.config.idle).await?;
+    let ours = IdleUsage::measure(&pids, bed.config.idle_duration).await?;
     let entries = bed.ours.revision().await? - revision;
     bed.etcd.resume(bed.config.settle_time).await?;
     bed.ours.pause()?;
-    let etcd = IdleUsage::watch(&bed.etcd.pids(), bed.config.idle).await?;
+    let etcd = IdleUsage::measure(&bed.etcd.pids(), bed.config.idle_duration).await?;
     bed.ours.resume(bed.config.settle_time).await?;
     let cpu = (ours.busiest_percent(), etcd.busiest_percent());
-    results.compare(13, &case, "% of a core, the busiest node", cpu, "etcd", Target::AtMost(2.0));
+    results.add_with_baseline(
+        13,
+        &case,
+        "% of a core, the busiest node",
+        cpu,
+        "etcd",
+        Target::AtMost(2.0),
+    );
     let entries = vec![entries as f64 / ours.seconds];
     results.add(13, &case, "log entries per s", entries, Target::AtMost(5.0));
     let written = |idle: &IdleUsage| idle.written_kib.map(|kib| kib / idle.seconds / NODES as f64);
     let written = (written(&ours).into_iter().collect(), written(&etcd).into_iter().collect());
-    results.compare(13, &case, "KiB per s to the disk, a node", written, "etcd", Target::None);
+    results.add_with_baseline(
+        13,
+        &case,
+        "KiB per s to the disk, a node",
+        written,
+        "etcd",
+        Target::None,
+    );
     let memory = (ours.memory_mib(), etcd.memory_mib());
-    results.compare(
+    results.add_with_baseline(
         8,
         &case,
         "MiB of memory, the largest node",
@@ -52,7 +66,7 @@ pub(crate) async fn measure(bed: &mut TestBed, results: &mut Results) -> Result<
         "etcd",
         Target::AtMost(256.0),
     );
-    restart(bed, results, &case).await
+    measure_restart(bed, results, &case).await
 }
 
 /// Measures idle usage with running VMs, whose usage their nodes sample every 10 s.
@@ -62,9 +76,9 @@ pub(crate) async fn measure_running(
     results: &mut Results,
 ) -> Result<()> {
     let case = format!("{} VMs that run and are measured", config.vms);
-    tokio::time::sleep(SETTLE_TIME.min(config.idle * 2)).await;
+    tokio::time::sleep(SETTLE_TIME.min(config.idle_duration * 2)).await;
     let revision = ours.revision().await?;
-    let idle = IdleUsage::watch(&ours.pids()?, config.idle).await?;
+    let idle = IdleUsage::measure(&ours.pids()?, config.idle_duration).await?;
     let entries = ours.revision().await? - revision;
     let cpu = idle.busiest_percent();
     results.add(13, &case, "% of a core, the busiest node", cpu, Target::None);
@@ -79,20 +93,20 @@ pub(crate) async fn measure_running(
 }
 
 /// Keeps only the maximum: if that meets a target, all nodes do.
-fn highest(figures: Vec<f64>) -> Vec<f64> {
+fn keep_max(figures: Vec<f64>) -> Vec<f64> {
     figures.into_iter().max_by(f64::total_cmp).into_iter().collect()
 }
 
 /// Measures and records the restart time of a follower.
-async fn restart(bed: &mut TestBed, results: &mut Results, case: &str) -> Result<()> {
-    let took = restarts(&mut bed.ours, bed.config.rounds).await?;
+async fn measure_restart(bed: &mut TestBed, results: &mut Results, case: &str) -> Result<()> {
+    let took = restart_times(&mut bed.ours, bed.config.rounds).await?;
     results.add(8, case, "s from a start to an answered read", took, Target::AtMost(1.0));
     Ok(())
 }
 
 /// Kills and restarts a follower `rounds` times. Returns each time from the start to the first successful read,
 /// seconds.
-pub(crate) async fn restarts(ours: &mut NovaCron, rounds: usize) -> Result<Vec<f64>> {
+pub(crate) async fn restart_times(ours: &mut NovaCron, rounds: usize) -> Result<Vec<f64>> {
     let mut took = Vec::new();
     for _ in 0..rounds {
         let (nodes, cluster) = (ours.nodes, &mut ours.cluster);
@@ -100,7 +114,7 @@ pub(crate) async fn restarts(ours: &mut NovaCron, rounds: usize) -> Result<Vec<f
         let follower = (leader + 1) % nodes;
         cluster.kill(follower)?;
         let begun = Instant::now();
-        cluster.run(follower)?;
+        cluster.start_node(follower)?;
         let endpoint = vec![cluster.access.endpoints[follower].clone()];
         // Use a new client for each attempt, to avoid its backoff. The timeout grows, so that a slow machine succeeds
         // too.
@@ -126,22 +140,22 @@ pub(crate) struct IdleUsage {
 }
 
 impl IdleUsage {
-    pub(crate) async fn watch(pids: &[u32], duration: Duration) -> Result<IdleUsage> {
-        let (before, kib, begun) = (ProcessUsage::of(pids)?, disk_kib(), Instant::now());
+    pub(crate) async fn measure(pids: &[u32], duration: Duration) -> Result<IdleUsage> {
+        let (before, kib, begun) = (ProcessUsage::of(pids)?, disk_written_kib(), Instant::now());
         tokio::time::sleep(duration).await;
-        let written_kib = disk_kib().zip(kib).map(|(after, before)| after - before);
+        let written_kib = disk_written_kib().zip(kib).map(|(after, before)| after - before);
         let seconds = begun.elapsed().as_secs_f64();
         Ok(IdleUsage { before, after: ProcessUsage::of(pids)?, written_kib, seconds })
     }
 
     /// Returns the resident memory of the largest node.
     pub(crate) fn memory_mib(&self) -> Vec<f64> {
-        highest(self.after.iter().map(|used| used.memory_mib).collect())
+        keep_max(self.after.iter().map(|used| used.memory_mib).collect())
     }
 
     /// Returns the CPU usage of the busiest node, percent of one core.
     pub(crate) fn busiest_percent(&self) -> Vec<f64> {
-        highest(self.cpu_percent())
+        keep_max(self.cpu_percent())
     }
 
     fn cpu_percent(&self) -> Vec<f64> {
@@ -152,7 +166,7 @@ impl IdleUsage {
 
 /// Returns the data written to the disk under /tmp since boot. Per-process counters can be a thousand times too high,
 /// since one dirty page counts as its whole large folio.
-fn disk_kib() -> Option<f64> {
+fn disk_written_kib() -> Option<f64> {
     const SECTORS_PER_KIB: f64 = 2.0;
     let device = rustix::fs::stat("/tmp").ok()?.st_dev;
     let (major, minor) = (rustix::fs::major(device), rustix::fs::minor(device));
@@ -178,11 +192,11 @@ impl ProcessUsage {
         let ticks: Vec<f64> = after_name.split_whitespace().flat_map(str::parse).collect();
         // `utime` and `stime` are fields 14 and 15. The pid, name and state are not in `ticks`.
         let cpu_s = (ticks[10] + ticks[11]) / TICKS_PER_S;
-        let bed = |text: &str, name: &str| -> Option<u64> {
+        let parse_field = |text: &str, name: &str| -> Option<u64> {
             let line = text.lines().find_map(|line| line.strip_prefix(name))?;
             line.split_whitespace().next()?.parse().ok()
         };
-        let memory_kib = bed(&read("status")?, "VmRSS:").context("no VmRSS")?;
+        let memory_kib = parse_field(&read("status")?, "VmRSS:").context("no VmRSS")?;
         Ok(ProcessUsage { cpu_s, memory_mib: memory_kib as f64 / 1024.0 })
     }
 }

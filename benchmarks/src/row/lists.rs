@@ -43,7 +43,7 @@ pub(crate) async fn list_times(
     rounds: usize,
 ) -> Result<(f64, Vec<f64>)> {
     let client = ours.clients(1).await?.remove(0);
-    let mut pages = Vec::new();
+    let mut page_times_ms = Vec::new();
     for _ in 0..PAGES {
         let started = Instant::now();
         let page = v1::Page {
@@ -51,21 +51,21 @@ pub(crate) async fn list_times(
             filter: "labels.turn=0 AND name:listed".to_owned(),
             ..Default::default()
         };
-        let listed = list(&client, page).await?;
-        ensure!(listed.vms.len() == 100.min(vms), "a page has {} VMs", listed.vms.len());
-        pages.push(started.elapsed().as_secs_f64() * 1_000.0);
+        let response = list(&client, page).await?;
+        ensure!(response.vms.len() == 100.min(vms), "a page has {} VMs", response.vms.len());
+        page_times_ms.push(started.elapsed().as_secs_f64() * 1_000.0);
     }
-    pages.sort_by(f64::total_cmp);
-    let p95 = pages[pages.len() * 95 / 100];
+    page_times_ms.sort_by(f64::total_cmp);
+    let p95 = page_times_ms[page_times_ms.len() * 95 / 100];
     let mut full_list = Vec::new();
     for _ in 0..rounds {
         let started = Instant::now();
         let mut page = v1::Page { page_size: 1_000, ..Default::default() };
         let mut seen = 0;
         loop {
-            let listed = list(&client, page.clone()).await?;
-            seen += listed.vms.len();
-            page.page_token = listed.next_page_token;
+            let response = list(&client, page.clone()).await?;
+            seen += response.vms.len();
+            page.page_token = response.next_page_token;
             if page.page_token.is_empty() {
                 break;
             }
@@ -89,8 +89,8 @@ pub(crate) async fn create_vms(clients: &[Client], vms: Range<usize>, stopped: b
             anyhow::Ok(())
         });
     }
-    while let Some(made) = writers.join_next().await {
-        made??;
+    while let Some(joined) = writers.join_next().await {
+        joined??;
     }
     Ok(())
 }

@@ -33,7 +33,7 @@ pub(crate) async fn measure(
     programs: PathBuf,
     results: &mut Results,
 ) -> Result<()> {
-    let ours = NovaCron::with_hosts(programs, HOSTS_PER_NODE).await?;
+    let ours = NovaCron::start_with_hosts(programs, HOSTS_PER_NODE).await?;
     let client = ours.clients(1).await?.remove(0);
     let hosts = hosts(&client).await?;
     let case = format!("{} VMs on {} hosts", config.vms, hosts.len());
@@ -48,11 +48,17 @@ pub(crate) async fn measure(
         set_schedulable(&client, host, true).await?;
     }
     await_no_match(&client, "phase=pending").await?;
-    let placed = config.vms as f64 / begun.elapsed().as_secs_f64();
+    let placements_per_s = config.vms as f64 / begun.elapsed().as_secs_f64();
     await_no_match(&client, "phase!=running").await?;
-    let run = begun.elapsed().as_secs_f64();
-    results.add(6, &case, "durable placements per s", vec![placed], Target::AtLeast(NOMAD_PER_S));
-    results.add(6, &case, "s from a free host until all run", vec![run], Target::None);
+    let all_running_s = begun.elapsed().as_secs_f64();
+    results.add(
+        6,
+        &case,
+        "durable placements per s",
+        vec![placements_per_s],
+        Target::AtLeast(NOMAD_PER_S),
+    );
+    results.add(6, &case, "s from a free host until all run", vec![all_running_s], Target::None);
     idle::measure_running(&ours, config, results).await
 }
 
@@ -60,14 +66,14 @@ async fn hosts(client: &Client) -> Result<Vec<String>> {
     let page = Some(v1::Page { page_size: 1_000, ..Default::default() });
     let request = v1::ListHostsRequest { page, ..Default::default() };
     let call = async |channel, request| HostsClient::new(channel).list_hosts(request).await;
-    let listed = client.call(request, call).await?;
-    Ok(listed.hosts.into_iter().map(|host| host.name).collect())
+    let response = client.call(request, call).await?;
+    Ok(response.hosts.into_iter().map(|host| host.name).collect())
 }
 
 /// Uncordons or cordons a host.
 async fn set_schedulable(client: &Client, host: &str, schedulable: bool) -> Result<()> {
     let request =
-        v1::ScheduleHostRequest { mutation: client.mutation().await?, host: host.to_owned() };
+        v1::ScheduleHostRequest { mutation: client.new_mutation().await?, host: host.to_owned() };
     let call = async |channel, request| {
         let mut hosts = HostsClient::new(channel);
         if schedulable {

@@ -12,7 +12,7 @@ use crate::{
     load::{LoadClient, LoadClients, run_fixed_rate},
     novacron::NovaCron,
     results::{Results, Target},
-    row::writes::{Writer, update},
+    row::writes::{Writer, update_label},
     test_bed::TestBed,
 };
 
@@ -27,7 +27,8 @@ pub(crate) async fn measure(bed: &TestBed, results: &mut Results) -> Result<()> 
     let config = &bed.config;
     bed.etcd.pause()?;
     let vms = config.vms;
-    let stats = run_fixed_rate(workers(&bed.ours, vms).await?, PER_S, config.mixed).await?;
+    let stats =
+        run_fixed_rate(workers(&bed.ours, vms).await?, PER_S, config.mixed_duration).await?;
     bed.etcd.resume(bed.config.settle_time).await?;
     let case = format!("{PER_S} a second, {READS_PERCENT} % reads, of {vms} VMs");
     let target = Target::AtLeast(f64::from(PER_S) * 0.99);
@@ -40,30 +41,30 @@ pub(crate) async fn measure(bed: &TestBed, results: &mut Results) -> Result<()> 
 
 /// Returns this row's clients, for a cluster with `vms` VMs.
 pub(crate) async fn workers(ours: &NovaCron, vms: usize) -> Result<LoadClients> {
-    let clients = ours.many_clients(CLIENTS).await?.into_iter();
-    Ok(clients.map(|client| Box::new(Mixed::new(client, vms, READS_PERCENT)) as _).collect())
+    let clients = ours.pooled_clients(CLIENTS).await?.into_iter();
+    Ok(clients.map(|client| Box::new(MixedClient::new(client, vms, READS_PERCENT)) as _).collect())
 }
 
 /// Reads a random one of row 5's VMs, or changes its label.
-pub(crate) struct Mixed {
+pub(crate) struct MixedClient {
     client: Client,
     writer: Writer,
     vms: usize,
     reads_percent: u8,
 }
 
-impl Mixed {
-    pub(crate) fn new(client: Client, vms: usize, reads_percent: u8) -> Mixed {
-        Mixed { writer: Writer::unary(client.clone()), client, vms, reads_percent }
+impl MixedClient {
+    pub(crate) fn new(client: Client, vms: usize, reads_percent: u8) -> MixedClient {
+        MixedClient { writer: Writer::unary(client.clone()), client, vms, reads_percent }
     }
 }
 
 #[async_trait]
-impl LoadClient for Mixed {
+impl LoadClient for MixedClient {
     async fn request(&mut self) -> Result<()> {
         let vm = format!("listed-{}", fastrand::usize(..self.vms));
         if fastrand::u8(..100) >= self.reads_percent {
-            return update(&self.writer, &vm, fastrand::u64(..)).await;
+            return update_label(&self.writer, &vm, fastrand::u64(..)).await;
         }
         let request = v1::GetVmRequest { vm, ..Default::default() };
         let call = async |channel, request| VmsClient::new(channel).get_vm(request).await;

@@ -56,7 +56,7 @@ pub(crate) fn id<K: TypedUuidKind>(number: u64) -> TypedUuid<K> {
 /// Returns a state with `hosts` empty hosts and `vms` unplaced VMs.
 pub(crate) fn build_state(hosts: u64, vms: u64) -> Result<State> {
     let mut state = State::default();
-    let founding = ClusterInit {
+    let init = ClusterInit {
         cluster: Cluster { id: id(1), name: Name::new("bench")? },
         protocol_version: PROTOCOL_VERSION,
         node: 1,
@@ -69,7 +69,7 @@ pub(crate) fn build_state(hosts: u64, vms: u64) -> Result<State> {
         admin_sha256: Digest::ZERO,
         tokens: Vec::new(),
     };
-    let create_cluster = Command::Cluster(ClusterCommand::Create(Box::new(founding)));
+    let create_cluster = Command::Cluster(ClusterCommand::Create(Box::new(init)));
     apply(&mut state, Principal::Founder, create_cluster)?;
     for number in 1..=hosts {
         let grant = Grant {

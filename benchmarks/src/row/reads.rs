@@ -12,7 +12,7 @@ use crate::{
     api::{RangeRequest, kv_client::KvClient},
     load::LoadClient,
     results::Results,
-    row::writes::{EtcdPut, Lock, Writer},
+    row::writes::{EtcdPut, LockToggle, Writer},
     test_bed::TestBed,
 };
 
@@ -21,7 +21,7 @@ const TARGETS: [(bool, &str, f64); 2] = [(false, "linearizable", 1.5), (true, "s
 
 pub(crate) async fn measure(bed: &TestBed, results: &mut Results) -> Result<()> {
     let writer = Writer::unary(bed.clients(1).await?.remove(0));
-    Lock::named(writer, KEY).request().await?;
+    LockToggle::named(writer, KEY).request().await?;
     EtcdPut::new(bed.channels(1).await?.remove(0)).put(KEY.to_owned()).await?;
     for (stale, name, target) in TARGETS {
         for clients in &bed.config.clients {
@@ -33,8 +33,8 @@ pub(crate) async fn measure(bed: &TestBed, results: &mut Results) -> Result<()> 
                 let channels = bed.channels(*clients).await?.into_iter();
                 Ok(channels.map(|channel| Box::new(EtcdGet::new(channel, stale)) as _).collect())
             };
-            let both = bed.drive_both(ours, etcd).await?;
-            both.write(results, 3, &format!("{name}, {clients} clients"), target)?;
+            let both = bed.run_on_both(ours, etcd).await?;
+            both.record(results, 3, &format!("{name}, {clients} clients"), target)?;
         }
     }
     Ok(())

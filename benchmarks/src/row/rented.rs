@@ -36,14 +36,14 @@ use crate::{
 const HEALTHY: &str = "well";
 const FAILING: &str = "sick";
 /// VMs on the cluster's own hosts, and operations on them per second.
-const OWN: (usize, u32) = (16, 40);
+const OWN_HOST_LOAD: (usize, u32) = (16, 40);
 /// VMs and operations per second at the healthy provider. The rate is low, since the driver sends a cloud at most ten
 /// requests a second.
-const RENTED: (usize, u32) = (4, 1);
+const HEALTHY_LOAD: (usize, u32) = (4, 1);
 /// VMs at the failing provider: more than there are operation workers, so that their calls could block all of them.
-const WAITING: usize = 16;
+const FAILING_VM_COUNT: usize = 16;
 /// Price limits per machine and in total, millionths of a US dollar per hour.
-const PRICES: (u64, u64) = (1_000, 1_000_000);
+const PRICE_LIMITS: (u64, u64) = (1_000, 1_000_000);
 
 /// Measures the row, on a cluster of its own.
 pub(crate) async fn measure(
@@ -69,7 +69,7 @@ pub(crate) async fn measure(
         ["on own hosts", "at another provider"].into_iter().zip(latencies)
     {
         let case = format!("start and stop {location} while a provider is ill");
-        results.compare(
+        results.add_with_baseline(
             16,
             &case,
             "ms, p99",
@@ -87,7 +87,7 @@ struct Scenario {
     own: Vec<Arc<Vm>>,
     rented: Vec<Arc<Vm>>,
     /// The VMs at the failing provider.
-    waiting: Vec<Arc<Vm>>,
+    failing_vms: Vec<Arc<Vm>>,
     failing: OpenStack,
     _healthy: OpenStack,
 }
@@ -102,10 +102,10 @@ impl Scenario {
             add_provider(&client, name, cloud).await?;
         }
         allow_providers(&client).await?;
-        let own = create(&ours, OWN.0, None).await?;
-        let rented = create(&ours, RENTED.0, Some(HEALTHY)).await?;
-        let waiting = create(&ours, WAITING, Some(FAILING)).await?;
-        Ok(Scenario { ours, own, rented, waiting, failing, _healthy: healthy })
+        let own = create_running_vms(&ours, OWN_HOST_LOAD.0, None).await?;
+        let rented = create_running_vms(&ours, HEALTHY_LOAD.0, Some(HEALTHY)).await?;
+        let failing_vms = create_running_vms(&ours, FAILING_VM_COUNT, Some(FAILING)).await?;
+        Ok(Scenario { ours, own, rented, failing_vms, failing, _healthy: healthy })
     }
 
     /// Injects `fault`, if any, at the failing provider and reboots its VMs. Returns the p99 latency of starts and
@@ -113,12 +113,12 @@ impl Scenario {
     async fn run(&self, fault: Option<Fault>, duration: Duration) -> Result<[f64; 2]> {
         self.ours.wait_until_idle(TIMEOUT).await?;
         self.failing.inject(fault);
-        for vm in &self.waiting {
+        for vm in &self.failing_vms {
             vm.reboot().await?;
         }
         let (own, rented) = tokio::try_join!(
-            run_fixed_rate(toggles(&self.own), OWN.1, duration),
-            run_fixed_rate(toggles(&self.rented), RENTED.1, duration)
+            run_fixed_rate(toggles(&self.own), OWN_HOST_LOAD.1, duration),
+            run_fixed_rate(toggles(&self.rented), HEALTHY_LOAD.1, duration)
         )?;
         self.failing.inject(None);
         Ok([own.p99_ms, rented.p99_ms])
@@ -127,7 +127,7 @@ impl Scenario {
 
 async fn create_data_key(client: &Client) -> Result<()> {
     let asked =
-        v1::CreateDataKeyRequest { mutation: client.mutation().await?, ..Default::default() };
+        v1::CreateDataKeyRequest { mutation: client.new_mutation().await?, ..Default::default() };
     let call = async |channel, request| SecretsClient::new(channel).create_data_key(request).await;
     client.call(asked, call).await?;
     Ok(())
@@ -136,19 +136,19 @@ async fn create_data_key(client: &Client) -> Result<()> {
 /// Adds a cloud as a provider, and maps the VMs' image.
 async fn add_provider(client: &Client, name: &str, cloud: &OpenStack) -> Result<()> {
     let asked = v1::CreateProviderRequest {
-        mutation: client.mutation().await?,
+        mutation: client.new_mutation().await?,
         name: name.to_owned(),
         kind: "openstack".to_owned(),
         credentials: cloud.openrc().into(),
         vcpus_max: 1_000,
-        price_max_micros_per_hour: PRICES.1,
+        price_max_micros_per_hour: PRICE_LIMITS.1,
         ..Default::default()
     };
     let call =
         async |channel, request| ProvidersClient::new(channel).create_provider(request).await;
     client.call(asked, call).await?;
     let asked = v1::MapImageRequest {
-        mutation: client.mutation().await?,
+        mutation: client.new_mutation().await?,
         provider: name.to_owned(),
         region: REGION.to_owned(),
         image: IMAGE.to_owned(),
@@ -163,11 +163,11 @@ async fn add_provider(client: &Client, name: &str, cloud: &OpenStack) -> Result<
 async fn allow_providers(client: &Client) -> Result<()> {
     let providers = [HEALTHY, FAILING].map(|provider| v1::RentOffer {
         provider: provider.to_owned(),
-        vm_price_max_micros_per_hour: PRICES.0,
-        price_max_micros_per_hour: PRICES.1,
+        vm_price_max_micros_per_hour: PRICE_LIMITS.0,
+        price_max_micros_per_hour: PRICE_LIMITS.1,
     });
     let asked = v1::UpdateProjectRequest {
-        mutation: client.mutation().await?,
+        mutation: client.new_mutation().await?,
         project: "default".to_owned(),
         offers: Some(v1::Offers { providers: providers.into(), ..Default::default() }),
         ..Default::default()
@@ -178,11 +178,18 @@ async fn allow_providers(client: &Client) -> Result<()> {
 }
 
 /// Creates `count` running VMs at a provider, or on the cluster's own hosts.
-async fn create(ours: &NovaCron, count: usize, provider: Option<&str>) -> Result<Vec<Arc<Vm>>> {
+async fn create_running_vms(
+    ours: &NovaCron,
+    count: usize,
+    provider: Option<&str>,
+) -> Result<Vec<Arc<Vm>>> {
     let spec = match provider {
         None => spec(0),
         Some(name) => v1::VmSpec {
-            rent: Some(v1::Rent { price_max_micros_per_hour: PRICES.0, ..Default::default() }),
+            rent: Some(v1::Rent {
+                price_max_micros_per_hour: PRICE_LIMITS.0,
+                ..Default::default()
+            }),
             placement: Some(v1::PlacementRules {
                 host_labels: [("provider".to_owned(), name.to_owned())].into(),
                 ..Default::default()
@@ -191,10 +198,10 @@ async fn create(ours: &NovaCron, count: usize, provider: Option<&str>) -> Result
         },
     };
     let (mut vms, mut outcomes) = (Vec::new(), Vec::new());
-    for (number, client) in ours.many_clients(count).await?.into_iter().enumerate() {
+    for (number, client) in ours.pooled_clients(count).await?.into_iter().enumerate() {
         let name = format!("{}-{number}", provider.unwrap_or("own"));
         let asked = v1::CreateVmRequest {
-            mutation: client.mutation().await?,
+            mutation: client.new_mutation().await?,
             name: name.clone(),
             spec: Some(spec.clone()),
             ..Default::default()
@@ -219,7 +226,7 @@ struct Vm {
 impl Vm {
     /// Requests a reboot without waiting for it.
     async fn reboot(&self) -> Result<()> {
-        let (mutation, vm) = (self.client.mutation().await?, self.name.clone());
+        let (mutation, vm) = (self.client.new_mutation().await?, self.name.clone());
         let asked = v1::RebootVmRequest { mutation, vm, ..Default::default() };
         let call = async |channel, request| VmsClient::new(channel).reboot_vm(request).await;
         self.client.call(asked, call).await?;
@@ -244,7 +251,7 @@ fn toggles(vms: &[Arc<Vm>]) -> LoadClients {
 impl LoadClient for PowerToggle {
     async fn request(&mut self) -> Result<()> {
         let Vm { client, name, is_running } = &*self.0;
-        let (mutation, vm) = (client.mutation().await?, name.clone());
+        let (mutation, vm) = (client.new_mutation().await?, name.clone());
         let asked = if is_running.fetch_not(Ordering::Relaxed) {
             let asked = v1::StopVmRequest { mutation, vm, force: true, ..Default::default() };
             let call = async |channel, request| VmsClient::new(channel).stop_vm(request).await;

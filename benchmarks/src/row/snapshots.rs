@@ -11,7 +11,7 @@ use crate::{
     results::{Results, Target},
     row::{
         lists::{TIMEOUT, WRITERS, create_vms},
-        mixed::Mixed,
+        mixed::MixedClient,
     },
     test_bed::RunConfig,
 };
@@ -19,7 +19,7 @@ use crate::{
 /// Writes per second.
 const PER_S: u32 = 1_000;
 /// A snapshot threshold, in entries, so low that the next snapshot is always due.
-const ALWAYS: u64 = 100;
+const SNAPSHOT_ENTRIES: u64 = 100;
 
 /// Multiple of the usual load duration, since the p99 of a short load is noisy.
 const DURATION_FACTOR: u32 = 3;
@@ -29,14 +29,16 @@ pub(crate) async fn measure(
     programs: &Path,
     results: &mut Results,
 ) -> Result<()> {
-    let (always, seldom) =
-        (start(config, programs, Some(ALWAYS)).await?, start(config, programs, None).await?);
+    let (snapshotting, default_cluster) = (
+        start(config, programs, Some(SNAPSHOT_ENTRIES)).await?,
+        start(config, programs, None).await?,
+    );
     let (mut ours, mut baseline) = (Vec::new(), Vec::new());
     for _ in 0..config.rounds {
-        for (cluster, times) in [(&always, &mut ours), (&seldom, &mut baseline)] {
+        for (cluster, times) in [(&snapshotting, &mut ours), (&default_cluster, &mut baseline)] {
             cluster.resume(config.settle_time).await?;
-            let clients = cluster.many_clients(WRITERS).await?.into_iter();
-            let change = |client| Box::new(Mixed::new(client, config.vms, 0)) as _;
+            let clients = cluster.pooled_clients(WRITERS).await?.into_iter();
+            let change = |client| Box::new(MixedClient::new(client, config.vms, 0)) as _;
             let workers: LoadClients = clients.map(change).collect();
             times.push(
                 run_fixed_rate(workers, PER_S, DURATION_FACTOR * config.duration.measured)
@@ -48,7 +50,7 @@ pub(crate) async fn measure(
     }
     let case =
         format!("{PER_S} changes a second, of {} VMs, while snapshots are written", config.vms);
-    results.compare(
+    results.add_with_baseline(
         8,
         &case,
         "ms, p99",
@@ -66,8 +68,8 @@ async fn start(
     snapshot_entries: Option<u64>,
 ) -> Result<NovaCron> {
     let options = NovaCron::options(NODES, Hosts::Simulated, programs.to_owned());
-    let ours = NovaCron::with_options(ClusterOptions { snapshot_entries, ..options }).await?;
-    create_vms(&ours.many_clients(WRITERS).await?, 0..config.vms, true).await?;
+    let ours = NovaCron::start_with_options(ClusterOptions { snapshot_entries, ..options }).await?;
+    create_vms(&ours.pooled_clients(WRITERS).await?, 0..config.vms, true).await?;
     ours.wait_until_idle(TIMEOUT).await?;
     ours.pause()?;
     Ok(ours)

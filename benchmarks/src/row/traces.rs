@@ -15,7 +15,7 @@ use crate::{
     load::{LoadClients, LoadStats, run_closed_loop},
     novacron::NovaCron,
     results::{Results, Target},
-    row::writes::{Lock, Writer},
+    row::writes::{LockToggle, Writer},
     test_bed::RunConfig,
 };
 
@@ -47,7 +47,7 @@ pub(crate) async fn measure(
         .add_service(TraceServiceServer::new(Sink))
         .serve_with_incoming(TcpListenerStream::new(listener));
     let sink = tokio::spawn(sink);
-    let traced = NovaCron::traced(programs.clone(), collector).await?;
+    let traced = NovaCron::start_traced(programs.clone(), collector).await?;
     traced.pause()?;
     let untraced = NovaCron::start(programs).await?;
     let (mut with, mut without): (Vec<LoadStats>, Vec<LoadStats>) = Default::default();
@@ -58,7 +58,8 @@ pub(crate) async fn measure(
             let idle = if std::ptr::eq(cluster, one) { other } else { one };
             idle.pause()?;
             cluster.resume(config.settle_time).await?;
-            let stats = run_closed_loop(lockers(cluster, round).await?, config.duration).await?;
+            let stats =
+                run_closed_loop(lock_clients(cluster, round).await?, config.duration).await?;
             if std::ptr::eq(cluster, &traced) { with.push(stats) } else { without.push(stats) }
         }
     }
@@ -68,7 +69,7 @@ pub(crate) async fn measure(
         (with.iter().map(figure).collect(), without.iter().map(figure).collect())
     };
     let case = format!("lock, {CLIENTS} clients, 5 % of calls traced");
-    results.compare(
+    results.add_with_baseline(
         14,
         &case,
         "per s",
@@ -76,16 +77,30 @@ pub(crate) async fn measure(
         "no traces",
         Target::TimesAtLeast(0.95),
     );
-    results.compare(14, &case, "ms, p50", all(|stats| stats.p50_ms), "no traces", Target::None);
-    results.compare(14, &case, "ms, p99", all(|stats| stats.p99_ms), "no traces", Target::None);
+    results.add_with_baseline(
+        14,
+        &case,
+        "ms, p50",
+        all(|stats| stats.p50_ms),
+        "no traces",
+        Target::None,
+    );
+    results.add_with_baseline(
+        14,
+        &case,
+        "ms, p99",
+        all(|stats| stats.p99_ms),
+        "no traces",
+        Target::None,
+    );
     Ok(())
 }
 
-async fn lockers(ours: &NovaCron, round: usize) -> Result<LoadClients> {
+async fn lock_clients(ours: &NovaCron, round: usize) -> Result<LoadClients> {
     let connections = ours.clients(CLIENTS.div_ceil(CLIENTS_PER_CONNECTION)).await?;
     let clients = connections.into_iter().cycle().take(CLIENTS).enumerate();
     let workers = clients.map(|(number, client)| {
-        Box::new(Lock::named(Writer::unary(client), &format!("traces-{round}-{number}"))) as _
+        Box::new(LockToggle::named(Writer::unary(client), &format!("traces-{round}-{number}"))) as _
     });
     Ok(workers.collect())
 }

@@ -18,12 +18,12 @@ use crate::{
     api::{self, WatchCreateRequest, watch_client::WatchClient, watch_request::RequestUnion},
     load::{LoadClient, LoadClients, histogram, run_fixed_rate},
     results::{Results, Target},
-    row::writes::{EtcdPut, Writer, create, update},
+    row::writes::{EtcdPut, Writer, create, update_label},
     test_bed::TestBed,
 };
 
 /// Writes per second, and the number of rounds.
-const CHANGES: [(u32, usize); 2] = [(100, 3), (OVERLOAD_RATE, 1)];
+const RATES_AND_ROUNDS: [(u32, usize); 2] = [(100, 3), (OVERLOAD_RATE, 1)];
 /// A rate that overloads the machine. Only NovaCron is measured at it: etcd then manages ten writes a second.
 const OVERLOAD_RATE: u32 = 1_000;
 /// Number of writing clients.
@@ -38,7 +38,7 @@ pub(crate) async fn measure(bed: &TestBed, results: &mut Results) -> Result<()> 
         create(&Writer::unary(client), &format!("{PREFIX}{number}"), true).await?;
     }
     bed.ours.wait_until_idle(TIMEOUT).await?;
-    for (changes, rounds) in CHANGES {
+    for (writes_per_s, rounds) in RATES_AND_ROUNDS {
         let (mut ours, mut etcd) = (Vec::new(), Vec::new());
         for round in 0..rounds.min(bed.config.rounds) {
             bed.etcd.pause()?;
@@ -46,7 +46,7 @@ pub(crate) async fn measure(bed: &TestBed, results: &mut Results) -> Result<()> 
             let clients = bed.clients(watchers).await?;
             // Create the event that confirms to each watcher that its watch has started.
             let writer = Writer::unary(clients[0].clone());
-            create(&writer, &format!("first-{changes}-{round}"), true).await?;
+            create(&writer, &format!("first-{writes_per_s}-{round}"), true).await?;
             let mut watches: Vec<Box<dyn Watcher>> = Vec::new();
             for client in clients {
                 watches.push(Box::new(VmWatch::begin(&client, revision).await?));
@@ -54,10 +54,14 @@ pub(crate) async fn measure(bed: &TestBed, results: &mut Results) -> Result<()> 
             let mut workers: LoadClients = Vec::new();
             for (number, client) in bed.clients(WRITERS).await?.into_iter().enumerate() {
                 let vm = format!("{PREFIX}{number}");
-                workers.push(Box::new(LabelStamp { writer: Writer::unary(client), vm, begun }));
+                workers.push(Box::new(LabelTimeWriter {
+                    writer: Writer::unary(client),
+                    vm,
+                    begun,
+                }));
             }
-            ours.push(run_round(watches, workers, changes, bed, begun).await?);
-            if changes == OVERLOAD_RATE {
+            ours.push(run_round(watches, workers, writes_per_s, bed, begun).await?);
+            if writes_per_s == OVERLOAD_RATE {
                 bed.etcd.resume(bed.config.settle_time).await?;
                 continue;
             }
@@ -68,8 +72,8 @@ pub(crate) async fn measure(bed: &TestBed, results: &mut Results) -> Result<()> 
                 watches.push(Box::new(EtcdWatch::begin(channel).await?));
             }
             let channels = bed.channels(WRITERS).await?.into_iter();
-            let put = |channel| Box::new(EtcdStamp { put: EtcdPut::new(channel), begun }) as _;
-            match run_round(watches, channels.map(put).collect(), changes, bed, begun).await {
+            let put = |channel| Box::new(EtcdTimeWriter { put: EtcdPut::new(channel), begun }) as _;
+            match run_round(watches, channels.map(put).collect(), writes_per_s, bed, begun).await {
                 Ok(seen) => etcd.push(seen),
                 // etcd sometimes fails a write under this load. That does not invalidate NovaCron's result.
                 Err(error) => eprintln!("etcd has no result for this round: {error:#}"),
@@ -80,13 +84,27 @@ pub(crate) async fn measure(bed: &TestBed, results: &mut Results) -> Result<()> 
             (ours.iter().map(figure).collect(), etcd.iter().map(figure).collect())
         };
         let peer = if etcd.is_empty() { "" } else { "etcd" };
-        let case = format!("{watchers} watchers, {changes} changes a second");
-        results.compare(9, &case, "ms, p50", all(|it| it.p50_ms), peer, Target::None);
+        let case = format!("{watchers} watchers, {writes_per_s} changes a second");
+        results.add_with_baseline(9, &case, "ms, p50", all(|it| it.p50_ms), peer, Target::None);
         let p99 = all(|it| it.p99_ms);
-        results.compare(9, &case, "ms, p99", p99, peer, Target::AtMost(100.0));
-        results.compare(9, &case, "changes made, per s", all(|it| it.per_s), peer, Target::None);
+        results.add_with_baseline(9, &case, "ms, p99", p99, peer, Target::AtMost(100.0));
+        results.add_with_baseline(
+            9,
+            &case,
+            "changes made, per s",
+            all(|it| it.per_s),
+            peer,
+            Target::None,
+        );
         let lost = all(|it| it.lost as f64);
-        results.compare(9, &case, "news that did not come", lost, peer, Target::AtMost(0.0));
+        results.add_with_baseline(
+            9,
+            &case,
+            "news that did not come",
+            lost,
+            peer,
+            Target::AtMost(0.0),
+        );
     }
     Ok(())
 }
@@ -111,7 +129,7 @@ trait Watcher: Send {
 async fn run_round(
     watches: Vec<Box<dyn Watcher>>,
     workers: LoadClients,
-    changes: u32,
+    writes_per_s: u32,
     bed: &TestBed,
     begun: Instant,
 ) -> Result<WatchStats> {
@@ -131,7 +149,7 @@ async fn run_round(
                 let received =
                     tokio::time::timeout(Duration::from_millis(500), watcher.next()).await;
                 for sent_us in received.unwrap_or_else(|_| Ok(Vec::new()))? {
-                    let delay_us = micros(begun).saturating_sub(sent_us);
+                    let delay_us = elapsed_us(begun).saturating_sub(sent_us);
                     times.saturating_record(delay_us.max(1));
                     seen += 1;
                 }
@@ -144,41 +162,44 @@ async fn run_round(
             }
         });
     }
-    let paced = run_fixed_rate(workers, changes, bed.config.duration.measured).await?;
-    let made = paced.measured;
-    expected.store(made, Ordering::Relaxed);
+    let write_stats = run_fixed_rate(workers, writes_per_s, bed.config.duration.measured).await?;
+    let write_count = write_stats.measured;
+    expected.store(write_count, Ordering::Relaxed);
     let (mut times, mut seen) = (histogram()?, 0);
     while let Some(watcher) = watching.join_next().await {
         let (watcher_times, count) = watcher.context("a watcher panicked")??;
         times.add(watcher_times)?;
         seen += count;
-        ensure!(count <= made, "a watcher received {count} changes, but only {made} were made");
+        ensure!(
+            count <= write_count,
+            "a watcher received {count} changes, but only {write_count} were made"
+        );
     }
     let millis = |quantile| times.value_at_quantile(quantile) as f64 / 1_000.0;
     let (p50_ms, p99_ms) = (millis(0.5), millis(0.99));
-    Ok(WatchStats { p50_ms, p99_ms, per_s: paced.per_s, lost: made * watchers - seen })
+    Ok(WatchStats { p50_ms, p99_ms, per_s: write_stats.per_s, lost: write_count * watchers - seen })
 }
 
-fn micros(begun: Instant) -> u64 {
+fn elapsed_us(begun: Instant) -> u64 {
     u64::try_from(begun.elapsed().as_micros()).unwrap_or(u64::MAX)
 }
 
 /// Writes the current time into a VM's label.
-struct LabelStamp {
+struct LabelTimeWriter {
     writer: Writer,
     vm: String,
     begun: Instant,
 }
 
 #[async_trait]
-impl LoadClient for LabelStamp {
+impl LoadClient for LabelTimeWriter {
     async fn request(&mut self) -> Result<()> {
-        update(&self.writer, &self.vm, micros(self.begun)).await
+        update_label(&self.writer, &self.vm, elapsed_us(self.begun)).await
     }
 }
 
 /// Writes the current time to an etcd key.
-struct EtcdStamp {
+struct EtcdTimeWriter {
     put: EtcdPut,
     begun: Instant,
 }
@@ -189,10 +210,10 @@ const PREFIX: &str = "watched-";
 const PREFIX_END: &str = "watched.";
 
 #[async_trait]
-impl LoadClient for EtcdStamp {
+impl LoadClient for EtcdTimeWriter {
     async fn request(&mut self) -> Result<()> {
         let key = format!("{PREFIX}{}", fastrand::usize(..WRITERS));
-        self.put.put_stamped(key, micros(self.begun)).await
+        self.put.put_stamped(key, elapsed_us(self.begun)).await
     }
 }
 

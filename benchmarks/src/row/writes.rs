@@ -62,7 +62,7 @@ async fn measure_calls(
         workers(kind, &format!("{kind}-{clients}-{round}"), writers).await
     };
     let both = compare_with_puts(bed, clients, ours).await?;
-    both.write_changes(results, 1, &format!("{kind}, {clients} clients"), target)
+    both.record_with_log_bytes(results, 1, &format!("{kind}, {clients} clients"), target)
 }
 
 /// Measures row 2: many clients that share a few streams, compared with as many etcd clients that make unary puts.
@@ -71,7 +71,7 @@ pub(crate) async fn measure_streams(bed: &mut TestBed, results: &mut Results) ->
     for kind in ["lock", "label", "create"] {
         if kind == "create" {
             // Shorten the load, to stay within the limits of unplaced VMs and of VMs per cluster.
-            bed.config.duration = bed.config.duration.divided(3);
+            bed.config.duration = bed.config.duration.divided_by(3);
         }
         let bed = &*bed;
         let ours = async |round: usize| {
@@ -82,7 +82,12 @@ pub(crate) async fn measure_streams(bed: &mut TestBed, results: &mut Results) ->
             workers(kind, &format!("{kind}-streamed-{round}"), writers).await
         };
         let both = compare_with_puts(bed, clients, ours).await?;
-        both.write_changes(results, 2, &format!("{kind}, {clients} at a time"), STREAM_TARGET)?;
+        both.record_with_log_bytes(
+            results,
+            2,
+            &format!("{kind}, {clients} at a time"),
+            STREAM_TARGET,
+        )?;
     }
     Ok(())
 }
@@ -96,9 +101,9 @@ pub(crate) async fn workers(
     for (number, writer) in writers.enumerate() {
         let name = format!("{prefix}-{number}");
         workers.push(match kind {
-            "lock" => Box::new(Lock::named(writer, &name)),
-            "label" => Box::new(Label::new(writer, name).await?),
-            _ => Box::new(Create::new(writer, name)),
+            "lock" => Box::new(LockToggle::named(writer, &name)),
+            "label" => Box::new(LabelUpdater::new(writer, name).await?),
+            _ => Box::new(VmCreator::new(writer, name)),
         });
     }
     Ok(workers)
@@ -112,9 +117,11 @@ async fn compare_with_puts(
 ) -> Result<PairedStats> {
     let puts = async |bytes| {
         let channels = bed.channels(clients).await?.into_iter();
-        Ok(channels.map(|channel| Box::new(EtcdPut::of_bytes(channel, bytes)) as _).collect())
+        Ok(channels
+            .map(|channel| Box::new(EtcdPut::with_value_size(channel, bytes)) as _)
+            .collect())
     };
-    bed.drive_both(ours, puts).await
+    bed.run_on_both(ours, puts).await
 }
 
 /// Sends writes, as unary calls or over a stream.
@@ -134,7 +141,7 @@ impl Writer {
     }
 
     async fn mutation(&self) -> Result<Option<v1::Mutation>> {
-        Ok(self.client.mutation().await?)
+        Ok(self.client.new_mutation().await?)
     }
 
     async fn send(&self, change: Change) -> Result<Answer> {
@@ -183,10 +190,10 @@ pub(crate) struct EtcdPut {
 
 impl EtcdPut {
     pub(crate) fn new(channel: Channel) -> EtcdPut {
-        EtcdPut::of_bytes(channel, VALUE_BYTES)
+        EtcdPut::with_value_size(channel, VALUE_BYTES)
     }
 
-    fn of_bytes(channel: Channel, bytes: usize) -> EtcdPut {
+    fn with_value_size(channel: Channel, bytes: usize) -> EtcdPut {
         EtcdPut { channel: KvClient::new(channel), value: vec![b'x'; bytes] }
     }
 
@@ -211,20 +218,20 @@ impl LoadClient for EtcdPut {
 }
 
 /// Alternately acquires and releases its own lock.
-pub(crate) struct Lock {
+pub(crate) struct LockToggle {
     writer: Writer,
     lock: String,
     fence: Option<u64>,
 }
 
-impl Lock {
-    pub(crate) fn named(writer: Writer, lock: &str) -> Lock {
-        Lock { writer, lock: lock.to_owned(), fence: None }
+impl LockToggle {
+    pub(crate) fn named(writer: Writer, lock: &str) -> LockToggle {
+        LockToggle { writer, lock: lock.to_owned(), fence: None }
     }
 }
 
 #[async_trait]
-impl LoadClient for Lock {
+impl LoadClient for LockToggle {
     async fn request(&mut self) -> Result<()> {
         let mutation = self.writer.mutation().await?;
         let lock = self.lock.clone();
@@ -263,35 +270,35 @@ pub(crate) fn spec(label: u64) -> v1::VmSpec {
 }
 
 /// Repeatedly changes a label of its own VM.
-pub(crate) struct Label {
+pub(crate) struct LabelUpdater {
     writer: Writer,
     vm: String,
     counter: u64,
 }
 
-impl Label {
+impl LabelUpdater {
     /// Creates the VM first.
-    pub(crate) async fn new(writer: Writer, vm: String) -> Result<Label> {
+    pub(crate) async fn new(writer: Writer, vm: String) -> Result<LabelUpdater> {
         create(&writer, &vm, true).await?;
-        Ok(Label::of(writer, vm))
+        Ok(LabelUpdater::for_existing_vm(writer, vm))
     }
 
     /// Uses an existing VM.
-    pub(crate) fn of(writer: Writer, vm: String) -> Label {
-        Label { writer, vm, counter: 0 }
+    pub(crate) fn for_existing_vm(writer: Writer, vm: String) -> LabelUpdater {
+        LabelUpdater { writer, vm, counter: 0 }
     }
 }
 
 #[async_trait]
-impl LoadClient for Label {
+impl LoadClient for LabelUpdater {
     async fn request(&mut self) -> Result<()> {
         self.counter += 1;
-        update(&self.writer, &self.vm, self.counter).await
+        update_label(&self.writer, &self.vm, self.counter).await
     }
 }
 
 /// Changes the label of a VM.
-pub(crate) async fn update(writer: &Writer, vm: &str, label: u64) -> Result<()> {
+pub(crate) async fn update_label(writer: &Writer, vm: &str, label: u64) -> Result<()> {
     let request = v1::UpdateVmRequest {
         mutation: writer.mutation().await?,
         vm: vm.to_owned(),
@@ -303,23 +310,23 @@ pub(crate) async fn update(writer: &Writer, vm: &str, label: u64) -> Result<()> 
 }
 
 /// Creates a stopped VM with each request.
-pub(crate) struct Create {
+pub(crate) struct VmCreator {
     writer: Writer,
     prefix: String,
-    made: u64,
+    created: u64,
 }
 
-impl Create {
-    pub(crate) fn new(writer: Writer, prefix: String) -> Create {
-        Create { writer, prefix, made: 0 }
+impl VmCreator {
+    pub(crate) fn new(writer: Writer, prefix: String) -> VmCreator {
+        VmCreator { writer, prefix, created: 0 }
     }
 }
 
 #[async_trait]
-impl LoadClient for Create {
+impl LoadClient for VmCreator {
     async fn request(&mut self) -> Result<()> {
-        self.made += 1;
-        create(&self.writer, &format!("{}-{}", self.prefix, self.made), true).await
+        self.created += 1;
+        create(&self.writer, &format!("{}-{}", self.prefix, self.created), true).await
     }
 }
 

@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::CheckResult;
 use crate::{
-    history::{End, Event, operations},
+    history::{Completion, Event, operations},
     workload::lifecycles,
 };
 
@@ -35,7 +35,7 @@ impl Instance {
 pub(super) fn check(events: &[Event], result: &mut CheckResult) {
     let mut instances: Vec<(String, Instance)> = Vec::new();
     for row in operations(events, MODEL) {
-        let End::Ok(_, record) = row.end else { continue };
+        let Completion::Ok(_, record) = row.end else { continue };
         match serde_json::from_value(record) {
             Ok(instance) => instances.push((row.key, instance)),
             Err(error) => result.add_violation(MODEL, &row.key, format!("corrupt record: {error}")),
@@ -45,12 +45,12 @@ pub(super) fn check(events: &[Event], result: &mut CheckResult) {
         // The history has no host records.
         return;
     }
-    let executing = check_instances(&instances, result);
+    let running_hosts = check_instances(&instances, result);
     let real = instances.iter().filter(|(_, instance)| instance.fences.is_none());
     let real: BTreeSet<&str> = real.map(|(vm, _)| &**vm).collect();
     for row in operations(events, lifecycles::MODEL) {
-        if let (true, End::Ok(_, found)) = (row.f == "found", &row.end) {
-            check_final_state(&row.key, found, &executing, result);
+        if let (true, Completion::Ok(_, found)) = (row.f == "found", &row.end) {
+            check_final_state(&row.key, found, &running_hosts, result);
             let is_real = found["id"].as_str().is_some_and(|vm| real.contains(vm));
             result.counts.real_lifecycles += usize::from(is_real);
         }
@@ -61,11 +61,11 @@ pub(super) fn check(events: &[Event], result: &mut CheckResult) {
 fn check_final_state(
     name: &str,
     found: &Value,
-    executing: &BTreeMap<&str, usize>,
+    running_hosts: &BTreeMap<&str, usize>,
     result: &mut CheckResult,
 ) {
     let Some(vm) = found["id"].as_str() else { return };
-    let hosts = executing.get(vm).copied().unwrap_or_default();
+    let hosts = running_hosts.get(vm).copied().unwrap_or_default();
     let phase = found["phase"].as_str().unwrap_or_default();
     let expected = usize::from(phase == "running");
     if hosts != expected {
@@ -83,7 +83,7 @@ pub(crate) fn check_instances<'a>(
     for (vm, instance) in instances {
         vms.entry(vm).or_default().push(instance);
     }
-    let mut executing = BTreeMap::new();
+    let mut running_hosts = BTreeMap::new();
     for (vm, instances) in vms {
         for instance in &instances {
             check_instance(vm, instance, result);
@@ -94,16 +94,16 @@ pub(crate) fn check_instances<'a>(
         let mut all: Vec<(&Execution, &str)> = all.collect();
         all.sort_by_key(|(it, _)| it.begun_ns);
         check_overlaps(vm, &all, result);
-        check_order(vm, &all, result);
-        result.counts.executions += all.len();
+        check_fence_order(vm, &all, result);
+        result.counts.run_intervals += all.len();
         if instances.iter().any(|instance| instance.fences.is_none()) {
-            result.counts.real += all.len();
+            result.counts.real_run_intervals += all.len();
         }
         let hosts: BTreeSet<&str> = all.iter().map(|(_, host)| *host).collect();
-        result.counts.moved += usize::from(hosts.len() > 1);
-        executing.insert(vm, all.iter().filter(|(it, _)| it.ended_ns.is_none()).count());
+        result.counts.multi_host_vms += usize::from(hosts.len() > 1);
+        running_hosts.insert(vm, all.iter().filter(|(it, _)| it.ended_ns.is_none()).count());
     }
-    executing
+    running_hosts
 }
 
 fn check_instance(vm: &str, instance: &Instance, result: &mut CheckResult) {
@@ -143,7 +143,7 @@ fn check_overlaps(vm: &str, all: &[(&Execution, &str)], result: &mut CheckResult
 }
 
 /// Checks that a VM's fence does not decrease when it moves to another host.
-fn check_order(vm: &str, all: &[(&Execution, &str)], result: &mut CheckResult) {
+fn check_fence_order(vm: &str, all: &[(&Execution, &str)], result: &mut CheckResult) {
     for pair in all.windows(2) {
         let [(before, from), (after, to)] = pair else { continue };
         if from != to && after.fence < before.fence && after.fence.is_some() {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use super::{CheckResult, registers::check_repeats};
 use crate::{
-    history::{End, Event, Operation, operations},
+    history::{Completion, Event, Operation, operations},
     workload::lifecycles::MODEL,
 };
 
@@ -36,7 +36,7 @@ fn check_lifecycle(name: &str, lifecycle: &[Operation], result: &mut CheckResult
     let mut expected = Expected::Absent;
     let mut id: Option<&str> = None;
     for row in lifecycle {
-        if let End::Ok(_, response) = &row.end
+        if let Completion::Ok(_, response) = &row.end
             && let Some(returned_id) = response["id"].as_str()
         {
             let known = *id.get_or_insert(returned_id);
@@ -46,7 +46,7 @@ fn check_lifecycle(name: &str, lifecycle: &[Operation], result: &mut CheckResult
             }
         }
         expected = match (row.f.as_str(), &row.end) {
-            ("found", End::Ok(_, found)) => {
+            ("found", Completion::Ok(_, found)) => {
                 let phase = found["phase"].as_str();
                 let is_known =
                     !matches!(expected, Expected::Unknown | Expected::Exists { running: None });
@@ -58,15 +58,15 @@ fn check_lifecycle(name: &str, lifecycle: &[Operation], result: &mut CheckResult
                 }
                 expected
             }
-            ("create", End::Ok(..)) => {
+            ("create", Completion::Ok(..)) => {
                 Expected::Exists { running: row.arguments["runs"].as_bool() }
             }
-            ("start", End::Ok(..)) => Expected::Exists { running: Some(true) },
-            ("stop", End::Ok(..)) => Expected::Exists { running: Some(false) },
-            ("delete", End::Ok(..)) => Expected::Absent,
-            ("start" | "stop", End::Unknown) => Expected::Exists { running: None },
-            ("create" | "delete", End::Unknown) => Expected::Unknown,
-            ("start" | "stop" | "migrate" | "delete", End::Fail(_, reason))
+            ("start", Completion::Ok(..)) => Expected::Exists { running: Some(true) },
+            ("stop", Completion::Ok(..)) => Expected::Exists { running: Some(false) },
+            ("delete", Completion::Ok(..)) => Expected::Absent,
+            ("start" | "stop", Completion::Unknown) => Expected::Exists { running: None },
+            ("create" | "delete", Completion::Unknown) => Expected::Unknown,
+            ("start" | "stop" | "migrate" | "delete", Completion::Fail(_, reason))
                 if reason == "NOT_FOUND" && matches!(expected, Expected::Exists { .. }) =>
             {
                 let message = format!("{} did not find it, although it was created", row.f);

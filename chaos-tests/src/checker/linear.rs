@@ -36,7 +36,7 @@ pub(crate) enum Linearizable {
 
 /// An invocation or completion in a doubly linked list, from which the search removes and restores entries.
 #[derive(Clone, Copy)]
-struct Node {
+struct ListNode {
     entry: usize,
     /// For an invocation, the index of its completion.
     completion: Option<usize>,
@@ -52,28 +52,30 @@ pub(crate) fn linearize<M: Model>(
 ) -> Linearizable {
     let mut nodes = build_list(entries);
     let mut remaining = entries.iter().filter(|entry| entry.returned_ns.is_some()).count();
-    let mut done = vec![0_u64; entries.len().div_ceil(64)];
+    let mut linearized = vec![0_u64; entries.len().div_ceil(64)];
     let (mut visited, mut stack) = (HashSet::new(), Vec::new());
     let (mut state, mut at) = (start, nodes[0].next);
     let (mut furthest, mut stuck) = (0, 0);
     while remaining > 0 {
-        let Node { entry, completion, next: after, .. } = nodes[at];
-        let is_known = usize::from(entries[entry].returned_ns.is_some());
+        let ListNode { entry, completion, next: after, .. } = nodes[at];
+        let is_determinate = usize::from(entries[entry].returned_ns.is_some());
         if let Some(completion) = completion {
             let next = M::apply(&state, &entries[entry].step);
             let bit = (entry / 64, 1 << (entry % 64));
-            done[bit.0] |= bit.1;
-            if let Some(next) = next.filter(|next| visited.insert((done.clone(), next.clone()))) {
+            linearized[bit.0] |= bit.1;
+            if let Some(next) =
+                next.filter(|next| visited.insert((linearized.clone(), next.clone())))
+            {
                 if visited.len() > states_max {
                     return Linearizable::Undecided;
                 }
                 stack.push((at, std::mem::replace(&mut state, next)));
-                remaining -= is_known;
+                remaining -= is_determinate;
                 unlink(&mut nodes, at);
                 unlink(&mut nodes, completion);
                 at = nodes[0].next;
             } else {
-                done[bit.0] &= !bit.1;
+                linearized[bit.0] &= !bit.1;
                 at = after;
             }
             continue;
@@ -84,8 +86,8 @@ pub(crate) fn linearize<M: Model>(
         }
         let Some((last, before)) = stack.pop() else { return Linearizable::No(stuck) };
         state = before;
-        let Node { entry, completion, .. } = nodes[last];
-        done[entry / 64] &= !(1 << (entry % 64));
+        let ListNode { entry, completion, .. } = nodes[last];
+        linearized[entry / 64] &= !(1 << (entry % 64));
         remaining += usize::from(entries[entry].returned_ns.is_some());
         // Restore in the reverse order of removal.
         relink(&mut nodes, completion.unwrap_or(last));
@@ -97,7 +99,7 @@ pub(crate) fn linearize<M: Model>(
 
 /// Builds the list of invocations and completions in time order, after a head node. Indeterminate operations complete
 /// last.
-fn build_list<S>(entries: &[Entry<S>]) -> Vec<Node> {
+fn build_list<S>(entries: &[Entry<S>]) -> Vec<ListNode> {
     let mut order = Vec::new();
     for (entry, Entry { invoked_ns, returned_ns, .. }) in entries.iter().enumerate() {
         // Invocations sort before completions at the same time, so the two count as concurrent.
@@ -105,11 +107,11 @@ fn build_list<S>(entries: &[Entry<S>]) -> Vec<Node> {
         order.push((returned_ns.unwrap_or(u64::MAX), true, entry));
     }
     order.sort_unstable();
-    let mut nodes = vec![Node { entry: 0, completion: None, prev: 0, next: 1 }];
+    let mut nodes = vec![ListNode { entry: 0, completion: None, prev: 0, next: 1 }];
     let mut calls = vec![0; entries.len()];
     for (_, is_completion, entry) in order {
         let at = nodes.len();
-        nodes.push(Node { entry, completion: None, prev: at - 1, next: at + 1 });
+        nodes.push(ListNode { entry, completion: None, prev: at - 1, next: at + 1 });
         if is_completion {
             nodes[calls[entry]].completion = Some(at);
         } else {
@@ -118,18 +120,18 @@ fn build_list<S>(entries: &[Entry<S>]) -> Vec<Node> {
     }
     // The tail is never reached: the completion of a determinate operation comes first.
     let last = nodes.len() - 1;
-    nodes.push(Node { entry: 0, completion: None, prev: last, next: last + 1 });
+    nodes.push(ListNode { entry: 0, completion: None, prev: last, next: last + 1 });
     nodes
 }
 
-fn unlink(nodes: &mut [Node], at: usize) {
-    let Node { prev, next, .. } = nodes[at];
+fn unlink(nodes: &mut [ListNode], at: usize) {
+    let ListNode { prev, next, .. } = nodes[at];
     nodes[prev].next = next;
     nodes[next].prev = prev;
 }
 
-fn relink(nodes: &mut [Node], at: usize) {
-    let Node { prev, next, .. } = nodes[at];
+fn relink(nodes: &mut [ListNode], at: usize) {
+    let ListNode { prev, next, .. } = nodes[at];
     nodes[prev].next = at;
     nodes[next].prev = at;
 }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::CheckResult;
 use crate::{
-    history::{End, Event, Operation, operations},
+    history::{Completion, Event, Operation, operations},
     workload::lists::MODEL,
 };
 
@@ -29,12 +29,12 @@ struct Read {
 fn check_list(name: &str, rows: &[Operation], result: &mut CheckResult) {
     let reads = rows.iter().filter(|row| row.f == "read");
     let reads = reads.filter_map(|row| match &row.end {
-        End::Ok(completed_ns, read) => Some(Read {
+        Completion::Ok(completed_ns, read) => Some(Read {
             invoked_ns: row.invoked_ns,
             completed_ns: *completed_ns,
             elements: serde_json::from_value(read.clone()).unwrap_or_default(),
         }),
-        End::Fail(..) | End::Unknown => None,
+        Completion::Fail(..) | Completion::Unknown => None,
     });
     let reads: Vec<Read> = reads.collect();
     let Some(longest) = reads.iter().max_by_key(|read| read.elements.len()) else { return };
@@ -54,16 +54,16 @@ fn check_list(name: &str, rows: &[Operation], result: &mut CheckResult) {
             later.into_iter().find(|read| !read.elements.contains(&element))
         };
         match &row.end {
-            End::Ok(completed_ns, _) if missed(*completed_ns).is_some() => {
+            Completion::Ok(completed_ns, _) if missed(*completed_ns).is_some() => {
                 let message = format!("{element} was appended, but is missing later");
                 result.add_violation(MODEL, name, message);
             }
-            End::Fail(..) if full_list.contains(&element) => {
+            Completion::Fail(..) if full_list.contains(&element) => {
                 result.add_violation(MODEL, name, format!("{element} was refused, but exists"));
             }
-            End::Ok(..) | End::Fail(..) | End::Unknown => {}
+            Completion::Ok(..) | Completion::Fail(..) | Completion::Unknown => {}
         }
-        result.counts.appended += usize::from(matches!(row.end, End::Ok(..)));
+        result.counts.list_appends += usize::from(matches!(row.end, Completion::Ok(..)));
         // Every later read must have an element that one read has seen.
         let seen = reads.iter().filter(|read| read.elements.contains(&element));
         let first = seen.map(|read| read.completed_ns).min();

@@ -3,10 +3,10 @@
 
 use std::{cmp::Reverse, collections::BTreeMap};
 
-use super::{CheckResult, number};
+use super::{CheckResult, u64_field};
 use crate::{
-    history::{End, Event, Operation, operations},
-    workload::locks::{FENCED, MODEL, held_by},
+    history::{Completion, Event, Operation, operations},
+    workload::locks::{FENCED, MODEL, parse_holder},
 };
 
 /// A grant, with the interval in which it must be exclusive whatever the cluster's clocks do: from its acknowledgement
@@ -16,7 +16,7 @@ struct Grant {
     /// Unique to this grant; empty if the history has none.
     owner: String,
     invoked_ns: u64,
-    held_ns: u64,
+    acked_ns: u64,
     until_ns: u64,
     /// When the holder learned that it had lost the lock; `u64::MAX` if it never did.
     lost_ns: u64,
@@ -30,8 +30,8 @@ pub(super) fn check(events: &[Event], result: &mut CheckResult) {
     for (lock, operations) in locks {
         let mut grants = grants(&operations);
         result.counts.grants +=
-            grants.iter().filter(|grant| grant.held_ns < grant.until_ns).count();
-        grants.sort_unstable_by_key(|grant| grant.held_ns);
+            grants.iter().filter(|grant| grant.acked_ns < grant.until_ns).count();
+        grants.sort_unstable_by_key(|grant| grant.acked_ns);
         check_fences(&lock, &grants, result);
         check_exclusion(&lock, &grants, result);
         check_writes(&lock, &operations, &grants, result);
@@ -42,15 +42,15 @@ pub(super) fn check(events: &[Event], result: &mut CheckResult) {
 fn grants(operations: &[Operation]) -> Vec<Grant> {
     let mut grants: Vec<Grant> = Vec::new();
     for row in operations {
-        let argument = |field: &str| number(&row.arguments, field);
+        let argument = |field: &str| u64_field(&row.arguments, field);
         let until_ns = row.invoked_ns + argument("ttl_ms") * 1_000_000;
         match (row.f.as_str(), &row.end) {
-            ("acquire", End::Ok(at, granted)) => {
+            ("acquire", Completion::Ok(at, granted)) => {
                 grants.push(Grant {
-                    fence: number(granted, "fence"),
+                    fence: u64_field(granted, "fence"),
                     owner: row.arguments["owner"].as_str().unwrap_or_default().to_owned(),
                     invoked_ns: row.invoked_ns,
-                    held_ns: *at,
+                    acked_ns: *at,
                     until_ns,
                     lost_ns: u64::MAX,
                 });
@@ -62,7 +62,7 @@ fn grants(operations: &[Operation]) -> Vec<Grant> {
                 if row.f == "release" {
                     // The lock may be free as soon as the release is invoked.
                     grant.until_ns = grant.until_ns.min(row.invoked_ns);
-                } else if matches!(end, End::Ok(..)) {
+                } else if matches!(end, Completion::Ok(..)) {
                     grant.until_ns = grant.until_ns.max(until_ns);
                 }
             }
@@ -75,9 +75,9 @@ fn grants(operations: &[Operation]) -> Vec<Grant> {
 /// Returns when a renewal or release showed that the grant had ended; `u64::MAX` if it did not.
 fn lost_ns(row: &Operation) -> u64 {
     match &row.end {
-        End::Ok(at, _) if row.f == "release" => *at,
-        End::Fail(at, reason) if reason == FENCED => *at,
-        End::Ok(..) | End::Fail(..) | End::Unknown => u64::MAX,
+        Completion::Ok(at, _) if row.f == "release" => *at,
+        Completion::Fail(at, reason) if reason == FENCED => *at,
+        Completion::Ok(..) | Completion::Fail(..) | Completion::Unknown => u64::MAX,
     }
 }
 
@@ -88,7 +88,7 @@ fn check_fences(lock: &str, grants: &[Grant], result: &mut CheckResult) {
             result.add_violation(MODEL, lock, format!("the fence {fence} was granted twice"));
         }
         // Compare with the grants that were acknowledged before this one was invoked.
-        let before = grants[..at].iter().filter(|other| other.held_ns < *invoked_ns);
+        let before = grants[..at].iter().filter(|other| other.acked_ns < *invoked_ns);
         let highest = before.map(|other| other.fence).max().unwrap_or_default();
         if *fence < highest {
             let message =
@@ -100,10 +100,10 @@ fn check_fences(lock: &str, grants: &[Grant], result: &mut CheckResult) {
 
 fn check_exclusion(lock: &str, grants: &[Grant], result: &mut CheckResult) {
     let mut last: Option<&Grant> = None;
-    for grant in grants.iter().filter(|grant| grant.held_ns < grant.until_ns) {
-        if let Some(last) = last.filter(|last| grant.held_ns < last.until_ns) {
+    for grant in grants.iter().filter(|grant| grant.acked_ns < grant.until_ns) {
+        if let Some(last) = last.filter(|last| grant.acked_ns < last.until_ns) {
             let (one, other) = (last.fence, grant.fence);
-            let ms = (last.until_ns - grant.held_ns) / 1_000_000;
+            let ms = (last.until_ns - grant.acked_ns) / 1_000_000;
             let message = format!("fences {one} and {other} were held concurrently for {ms} ms");
             result.add_violation(MODEL, lock, message);
         }
@@ -114,7 +114,8 @@ fn check_exclusion(lock: &str, grants: &[Grant], result: &mut CheckResult) {
 /// Checks that the protected resource never refuses a holder during its grant.
 fn check_writes(lock: &str, rows: &[Operation], grants: &[Grant], result: &mut CheckResult) {
     for row in rows.iter().filter(|row| row.f == "write") {
-        let (fence, End::Fail(at, reason)) = (number(&row.arguments, "fence"), &row.end) else {
+        let (fence, Completion::Fail(at, reason)) = (u64_field(&row.arguments, "fence"), &row.end)
+        else {
             continue;
         };
         let in_time = |grant: &&Grant| grant.fence == fence && *at < grant.until_ns;
@@ -136,12 +137,12 @@ fn check_refusals(lock: &str, rows: &[Operation], grants: &[Grant], result: &mut
     let (mut holders, mut next_ns) = (BTreeMap::new(), u64::MAX);
     for grant in latest_first {
         holders.insert(grant.owner.as_str(), (grant.fence, grant.lost_ns.min(next_ns)));
-        next_ns = next_ns.min(grant.held_ns);
+        next_ns = next_ns.min(grant.acked_ns);
     }
     for row in rows.iter().filter(|row| row.f == "acquire") {
-        let End::Fail(_, reason) = &row.end else { continue };
+        let Completion::Fail(_, reason) = &row.end else { continue };
         // If a grant was never acknowledged, its end is unknown.
-        let holder = held_by(reason).and_then(|owner| holders.get(owner));
+        let holder = parse_holder(reason).and_then(|owner| holders.get(owner));
         let Some((fence, lost_ns)) = holder else { continue };
         result.counts.refusals += 1;
         if *lost_ns < row.invoked_ns {

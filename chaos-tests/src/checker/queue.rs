@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::{CheckResult, registers::check_repeats};
 use crate::{
-    history::{End, Event, operations},
+    history::{Completion, Event, operations},
     workload::queue::MODEL,
 };
 
@@ -14,8 +14,8 @@ pub(super) fn check(events: &[Event], result: &mut CheckResult) {
     let found: BTreeMap<&str, &serde_json::Value> = rows
         .iter()
         .filter_map(|row| match &row.end {
-            End::Ok(_, found) if row.f == "found" => Some((row.key.as_str(), found)),
-            End::Ok(..) | End::Fail(..) | End::Unknown => None,
+            Completion::Ok(_, found) if row.f == "found" => Some((row.key.as_str(), found)),
+            Completion::Ok(..) | Completion::Fail(..) | Completion::Unknown => None,
         })
         .collect();
     if found.is_empty() {
@@ -35,7 +35,7 @@ pub(super) fn check(events: &[Event], result: &mut CheckResult) {
     let probes = || rows.iter().filter(|row| row.f == "probe");
     let mut acknowledged = 0;
     for row in probes() {
-        let End::Ok(_, response) = &row.end else { continue };
+        let Completion::Ok(_, response) = &row.end else { continue };
         acknowledged += 1;
         let id = response["operation"].as_str().unwrap_or_default();
         if !found.contains_key(id) {
@@ -43,7 +43,7 @@ pub(super) fn check(events: &[Event], result: &mut CheckResult) {
         }
     }
     // Each indeterminate request may have created one operation.
-    let unknown = probes().filter(|row| row.end == End::Unknown).count();
+    let unknown = probes().filter(|row| row.end == Completion::Unknown).count();
     let is_parent = |it: &&&serde_json::Value| it["kind"] == "probe" && it["is_part"] == false;
     let existing = found.values().filter(is_parent).count();
     if existing > acknowledged + unknown {

@@ -9,10 +9,10 @@ use serde_json::Value;
 use super::{
     CheckResult,
     linear::{Entry, Linearizable, Model, linearize},
-    number,
+    u64_field,
 };
 use crate::{
-    history::{End, Event, Operation, TOO_OLD, operations},
+    history::{Completion, Event, Operation, TOO_OLD, operations},
     workload::registers::{ETAG_MISMATCH, MODEL},
 };
 
@@ -53,7 +53,8 @@ pub(super) fn check(events: &[Event], result: &mut CheckResult) {
     let mut keys: BTreeMap<String, Vec<Operation>> = BTreeMap::new();
     for operation in operations(events, MODEL) {
         if operation.f == "list" {
-            result.counts.listed += usize::from(matches!(operation.end, End::Ok(..)));
+            result.counts.register_scans +=
+                usize::from(matches!(operation.end, Completion::Ok(..)));
             for row in split_list(&operation) {
                 keys.entry(row.key.clone()).or_default().push(row);
             }
@@ -71,20 +72,20 @@ pub(super) fn check(events: &[Event], result: &mut CheckResult) {
 
 /// Splits a list into one read for each register that was in use at its invocation. A missing register reads as null.
 fn split_list(list: &Operation) -> Vec<Operation> {
-    let End::Ok(at, values) = &list.end else { return Vec::new() };
+    let Completion::Ok(at, values) = &list.end else { return Vec::new() };
     let names = list.arguments["registers"].as_array().into_iter().flatten();
     let row = |name: &str| Operation {
         f: list.f.clone(),
         key: name.to_owned(),
         arguments: Value::Null,
         invoked_ns: list.invoked_ns,
-        end: End::Ok(*at, values[name].clone()),
+        end: Completion::Ok(*at, values[name].clone()),
     };
     names.filter_map(Value::as_str).map(row).collect()
 }
 
 fn check_linearizable(key: &str, operations: &[Operation], result: &mut CheckResult) {
-    let entries: Vec<Entry<Step>> = operations.iter().filter_map(entry).collect();
+    let entries: Vec<Entry<Step>> = operations.iter().filter_map(to_entry).collect();
     result.counts.keys += 1;
     match linearize::<Register>(0, &entries, STATES_MAX) {
         Linearizable::Yes => {}
@@ -99,22 +100,22 @@ fn check_linearizable(key: &str, operations: &[Operation], result: &mut CheckRes
 }
 
 /// Converts an operation for the search; `None` if it is not a linearizable operation that may have taken effect.
-fn entry(operation: &Operation) -> Option<Entry<Step>> {
-    let argument = |field: &str| number(&operation.arguments, field);
+fn to_entry(operation: &Operation) -> Option<Entry<Step>> {
+    let argument = |field: &str| u64_field(&operation.arguments, field);
     let (f, end) = (operation.f.as_str(), &operation.end);
     let step = match (f, end) {
-        ("read", End::Ok(_, seen)) => Step::Read(number(seen, "value")),
-        ("write", End::Ok(..) | End::Unknown) => Step::Write(argument("value")),
-        ("swap", End::Ok(..)) => Step::Swap(argument("from"), argument("value")),
-        ("swap", End::Fail(_, reason)) if reason == ETAG_MISMATCH => {
+        ("read", Completion::Ok(_, seen)) => Step::Read(u64_field(seen, "value")),
+        ("write", Completion::Ok(..) | Completion::Unknown) => Step::Write(argument("value")),
+        ("swap", Completion::Ok(..)) => Step::Swap(argument("from"), argument("value")),
+        ("swap", Completion::Fail(_, reason)) if reason == ETAG_MISMATCH => {
             Step::Mismatch(argument("from"))
         }
-        ("swap", End::Unknown) => Step::MaybeSwap(argument("from"), argument("value")),
+        ("swap", Completion::Unknown) => Step::MaybeSwap(argument("from"), argument("value")),
         _ => return None,
     };
     let returned_ns = match end {
-        End::Ok(at, _) | End::Fail(at, _) => Some(*at),
-        End::Unknown => None,
+        Completion::Ok(at, _) | Completion::Fail(at, _) => Some(*at),
+        Completion::Unknown => None,
     };
     Some(Entry { invoked_ns: operation.invoked_ns, returned_ns, step })
 }
@@ -122,20 +123,20 @@ fn entry(operation: &Operation) -> Option<Entry<Step>> {
 /// Checks weak reads and lists: the write of the value had been invoked, and the revision is recent enough.
 fn check_weak_reads(key: &str, operations: &[Operation], result: &mut CheckResult) {
     for read in operations {
-        let End::Ok(returned_ns, seen) = &read.end else { continue };
-        let Some(least) = min_revision(read, operations) else { continue };
+        let Completion::Ok(returned_ns, seen) = &read.end else { continue };
+        let Some(oldest) = min_revision(read, operations) else { continue };
         let (f, at_ns) = (&read.f, read.invoked_ns);
-        let (value, etag) = (number(seen, "value"), number(seen, "etag"));
-        if etag < least {
+        let (value, etag) = (u64_field(seen, "value"), u64_field(seen, "etag"));
+        if etag < oldest {
             let message = if seen.is_null() {
-                format!("{f} at {at_ns} ns missed it, although it existed at {least}")
+                format!("{f} at {at_ns} ns missed it, although it existed at {oldest}")
             } else {
-                format!("{f} at {at_ns} ns saw revision {etag}, older than {least}")
+                format!("{f} at {at_ns} ns saw revision {etag}, older than {oldest}")
             };
             result.add_violation(MODEL, key, message);
         }
         let begun = |change: &Operation| {
-            number(&change.arguments, "value") == value && change.invoked_ns <= *returned_ns
+            u64_field(&change.arguments, "value") == value && change.invoked_ns <= *returned_ns
         };
         if value != 0 && !operations.iter().filter(|row| is_change(row)).any(begun) {
             let message = format!("{f} saw {value}, which was not written yet");
@@ -151,19 +152,21 @@ fn is_change(row: &Operation) -> bool {
 /// Returns the oldest revision that a weak read may return: the requested one, the newest acknowledged before its
 /// maximum age or, for a list, the newest that any client had seen. `None` for other operations.
 fn min_revision(read: &Operation, operations: &[Operation]) -> Option<u64> {
-    let age_ns = number(&read.arguments, "age_ms") * 1_000_000;
+    let age_ns = u64_field(&read.arguments, "age_ms") * 1_000_000;
     let before_ns = read.invoked_ns.saturating_sub(age_ns);
-    let acknowledged = |counts: fn(&Operation) -> bool| {
-        let rows = operations.iter().filter(|row| counts(row));
+    let acknowledged = |is_relevant: fn(&Operation) -> bool| {
+        let rows = operations.iter().filter(|row| is_relevant(row));
         let known = rows.filter_map(|row| match &row.end {
-            End::Ok(at, acknowledged) if *at <= before_ns => Some(number(acknowledged, "etag")),
-            End::Ok(..) | End::Fail(..) | End::Unknown => None,
+            Completion::Ok(at, acknowledged) if *at <= before_ns => {
+                Some(u64_field(acknowledged, "etag"))
+            }
+            Completion::Ok(..) | Completion::Fail(..) | Completion::Unknown => None,
         });
         known.max().unwrap_or_default()
     };
     match read.f.as_str() {
         "read-any" => Some(0),
-        "read-since" => Some(number(&read.arguments, "since")),
+        "read-since" => Some(u64_field(&read.arguments, "since")),
         "read-aged" => Some(acknowledged(is_change)),
         "list" => Some(acknowledged(|_| true)),
         _ => None,
@@ -175,13 +178,15 @@ fn min_revision(read: &Operation, operations: &[Operation]) -> Option<u64> {
 fn check_etags(key: &str, operations: &[Operation], result: &mut CheckResult) {
     let mut etags: BTreeMap<u64, BTreeSet<u64>> = BTreeMap::new();
     for row in operations {
-        let End::Ok(_, returned) = &row.end else { continue };
+        let Completion::Ok(_, returned) = &row.end else { continue };
         let value = match row.f.as_str() {
-            "write" | "swap" => number(&row.arguments, "value"),
-            "read" | "read-any" | "read-since" | "read-aged" | "list" => number(returned, "value"),
+            "write" | "swap" => u64_field(&row.arguments, "value"),
+            "read" | "read-any" | "read-since" | "read-aged" | "list" => {
+                u64_field(returned, "value")
+            }
             _ => continue,
         };
-        let etag = number(returned, "etag");
+        let etag = u64_field(returned, "etag");
         if value != 0 && etag != 0 {
             etags.entry(value).or_default().insert(etag);
         }
@@ -204,24 +209,24 @@ pub(super) fn check_repeats(
     result: &mut CheckResult,
 ) {
     for retry in operations.iter().filter(|row| row.f == "again") {
-        let first = number(&retry.arguments, "etag");
-        result.counts.repeated += usize::from(retry.end != End::Unknown);
+        let first = u64_field(&retry.arguments, "etag");
+        result.counts.repeated_requests += usize::from(retry.end != Completion::Unknown);
         match &retry.end {
-            End::Ok(_, response) if number(response, "etag") != first => {
+            Completion::Ok(_, response) if u64_field(response, "etag") != first => {
                 let message = format!("a request took effect at {first}, and again: {response}");
                 result.add_violation(model, key, message);
             }
-            End::Fail(at, reason)
+            Completion::Fail(at, reason)
                 if reason == TOO_OLD && may_have_expired(first, *at, operations) =>
             {
-                result.counts.expired += 1;
+                result.counts.expired_repeats += 1;
             }
-            End::Fail(_, reason) => {
+            Completion::Fail(_, reason) => {
                 let message =
                     format!("a request took effect at {first}, and was then refused: {reason}");
                 result.add_violation(model, key, message);
             }
-            End::Ok(..) | End::Unknown => {}
+            Completion::Ok(..) | Completion::Unknown => {}
         }
     }
 }
@@ -230,7 +235,7 @@ pub(super) fn check_repeats(
 /// own clock, which is never faster than real time, so no margin is needed. A flood of requests can shorten the window,
 /// but no run sends nearly enough.
 fn may_have_expired(etag: u64, at_ns: u64, operations: &[Operation]) -> bool {
-    let acknowledged = |row: &&Operation| matches!(&row.end, End::Ok(_, acknowledged) if number(acknowledged, "etag") == etag);
+    let acknowledged = |row: &&Operation| matches!(&row.end, Completion::Ok(_, acknowledged) if u64_field(acknowledged, "etag") == etag);
     let sent_ns = operations.iter().filter(acknowledged).map(|row| row.invoked_ns).min();
     sent_ns.is_some_and(|sent_ns| at_ns.saturating_sub(sent_ns) > REQUEST_WINDOW_MS * 1_000_000)
 }

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::CheckResult;
 use crate::{
-    history::{End, Event, Operation, operations},
+    history::{Completion, Event, Operation, operations},
     workload::rentals::MODEL,
 };
 
@@ -15,15 +15,15 @@ pub(super) fn check(events: &[Event], result: &mut CheckResult) {
     let rows = operations(events, MODEL);
     for (index, row) in rows.iter().enumerate() {
         match (row.f.as_str(), &row.end) {
-            (_, End::Unknown) => result.undecided.push(row.key.clone()),
-            ("billed", End::Ok(_, billed)) => {
-                compare(&existing_vms(&rows[..index]), billed, result)
+            (_, Completion::Unknown) => result.undecided.push(row.key.clone()),
+            ("billed", Completion::Ok(_, billed)) => {
+                check_billing(&existing_vms(&rows[..index]), billed, result)
             }
-            ("doubled", End::Ok(_, doubled)) if doubled.as_u64() != Some(0) => {
+            ("doubled", Completion::Ok(_, doubled)) if doubled.as_u64() != Some(0) => {
                 let message = format!("machines rented for orders that had one: {doubled}");
                 result.add_violation(MODEL, &row.key, message);
             }
-            (_, End::Ok(..) | End::Fail(..)) => {}
+            (_, Completion::Ok(..) | Completion::Fail(..)) => {}
         }
     }
 }
@@ -32,7 +32,7 @@ pub(super) fn check(events: &[Event], result: &mut CheckResult) {
 pub(crate) fn existing_vms(rows: &[Operation]) -> BTreeMap<String, String> {
     let mut existing_vms = BTreeMap::new();
     for row in rows {
-        let End::Ok(_, response) = &row.end else { continue };
+        let Completion::Ok(_, response) = &row.end else { continue };
         match row.f.as_str() {
             "create" => {
                 let id = response["id"].as_str().unwrap_or_default();
@@ -45,7 +45,11 @@ pub(crate) fn existing_vms(rows: &[Operation]) -> BTreeMap<String, String> {
     existing_vms
 }
 
-fn compare(existing_vms: &BTreeMap<String, String>, billed: &Value, result: &mut CheckResult) {
+fn check_billing(
+    existing_vms: &BTreeMap<String, String>,
+    billed: &Value,
+    result: &mut CheckResult,
+) {
     let mut machines: BTreeMap<&str, usize> = BTreeMap::new();
     for vm in billed.as_array().into_iter().flatten().filter_map(Value::as_str) {
         *machines.entry(vm).or_default() += 1;

@@ -1,7 +1,7 @@
 //! Tests the checkers with small literal histories: valid ones pass, and each kind of anomaly is found.
 
 use super::{CheckResult, check_history};
-use crate::history::{Event, Kind};
+use crate::history::{Event, EventKind};
 
 /// Lines are `PROCESS TYPE MODEL F KEY [VALUE or ERROR]`; each is 100 ms after the one before it. `+SECONDS` is a
 /// pause.
@@ -17,14 +17,14 @@ fn events(text: &str) -> Vec<Event> {
         let mut word = || words.next().unwrap_or_default().to_owned();
         let process = word().parse().expect("a process is a number");
         let kind = match word().as_str() {
-            "invoke" => Kind::Invoke,
-            "ok" => Kind::Ok,
-            "fail" => Kind::Fail,
-            _ => Kind::Info,
+            "invoke" => EventKind::Invoke,
+            "ok" => EventKind::Ok,
+            "fail" => EventKind::Fail,
+            _ => EventKind::Info,
         };
         let (model, f, key, rest) = (word(), word(), word(), word());
         let value = serde_json::from_str(&rest).unwrap_or_default();
-        let error = (kind == Kind::Fail).then_some(rest);
+        let error = (kind == EventKind::Fail).then_some(rest);
         let index = index as u64;
         let time_ns = index * 100_000_000 + paused_ns;
         Some(Event { index, time_ns, process, kind, model, f, key, value, error })
@@ -42,12 +42,12 @@ fn check(name: &str, text: &str, expected: &str) {
     let result = check_history(&events(text));
     let violations_text = violations_text(&result);
     assert!(result.undecided.is_empty(), "{name}");
-    let right = if expected.is_empty() {
+    let matches = if expected.is_empty() {
         violations_text.is_empty()
     } else {
         violations_text.contains(expected)
     };
-    assert!(right, "{name}: {violations_text:?} and not {expected:?}");
+    assert!(matches, "{name}: {violations_text:?} and not {expected:?}");
 }
 
 #[test]
@@ -667,7 +667,7 @@ fn instances() {
                2 ok life found v0 {{"id":"a","phase":"{phase}"}}"#
         )
     };
-    let unasked = r#"{"begun_ns":10,"ended_ns":20,"fence":null}"#;
+    let unrequested = r#"{"begun_ns":10,"ended_ns":20,"fence":null}"#;
     let rows = [
         (
             "one after the other",
@@ -723,7 +723,7 @@ fn instances() {
         ),
         (
             "unasked",
-            [instance(0, unasked, "5"), instance(1, "", "")],
+            [instance(0, unrequested, "5"), instance(1, "", "")],
             "stopped",
             "h1 executed it at 10 ns without a request",
         ),

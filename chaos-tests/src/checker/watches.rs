@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{CheckResult, number};
+use super::{CheckResult, u64_field};
 use crate::{
-    history::{End, Event, Kind, Operation, operations},
+    history::{Completion, Event, EventKind, Operation, operations},
     workload::{registers, watches::MODEL},
 };
 
@@ -29,14 +29,14 @@ impl Received {
 
 pub(super) fn check(events: &[Event], result: &mut CheckResult) {
     let mut watchers: BTreeMap<&str, Received> = BTreeMap::new();
-    for event in events.iter().filter(|event| event.model == MODEL && event.kind == Kind::Ok) {
+    for event in events.iter().filter(|event| event.model == MODEL && event.kind == EventKind::Ok) {
         let received = watchers.entry(&event.key).or_default();
         if event.f == "begin" {
-            received.since = number(&event.value, "since");
+            received.since = u64_field(&event.value, "since");
             continue;
         }
         if event.f == "gap" {
-            received.gaps.push((number(&event.value, "after"), number(&event.value, "to")));
+            received.gaps.push((u64_field(&event.value, "after"), u64_field(&event.value, "to")));
             continue;
         }
         for row in event.value.as_array().into_iter().flatten() {
@@ -49,7 +49,7 @@ pub(super) fn check(events: &[Event], result: &mut CheckResult) {
             let objects = row[1].as_array().into_iter().flatten();
             let objects = objects.filter_map(|name| Some(name.as_str()?.to_owned()));
             received.objects.entry(revision).or_default().extend(objects);
-            result.counts.watched += 1;
+            result.counts.watch_events += 1;
         }
     }
     check_registers(events, &watchers, result);
@@ -64,14 +64,16 @@ fn check_registers(
 ) {
     let all = operations(events, registers::MODEL);
     let ids = all.iter().filter(|row| row.f == "create").filter_map(|row| match &row.end {
-        End::Ok(_, created) => Some((row.key.as_str(), created["id"].as_str()?)),
-        End::Fail(..) | End::Unknown => None,
+        Completion::Ok(_, created) => Some((row.key.as_str(), created["id"].as_str()?)),
+        Completion::Fail(..) | Completion::Unknown => None,
     });
     let ids: BTreeMap<&str, &str> = ids.collect();
     let changed = |row: &Operation| matches!(row.f.as_str(), "write" | "swap");
     for row in all.iter().filter(|row| changed(row)) {
-        let (End::Ok(_, done), Some(id)) = (&row.end, ids.get(row.key.as_str())) else { continue };
-        let revision = number(done, "etag");
+        let (Completion::Ok(_, done), Some(id)) = (&row.end, ids.get(row.key.as_str())) else {
+            continue;
+        };
+        let revision = u64_field(done, "etag");
         for (watcher, received) in watchers {
             let has_event =
                 received.objects.get(&revision).is_some_and(|objects| objects.contains(*id));

@@ -16,16 +16,15 @@ pub(super) struct LowBandwidth {
 #[async_trait]
 impl Fault for LowBandwidth {
     async fn inject(&mut self, ctx: &mut FaultContext) -> Result<Vec<usize>> {
-        let Some(victim) = ctx.pick() else { return Ok(Vec::new()) };
+        let Some(victim) = ctx.pick_victim() else { return Ok(Vec::new()) };
         ctx.cluster.limit_bandwidth(victim, ctx.random.u32(RATE_KBIT))?;
         self.victim = Some(victim);
         Ok(vec![victim])
     }
 
     async fn heal(&mut self, ctx: &mut FaultContext) -> Result<Evidence> {
-        let waited =
-            ctx.cluster.lift_bandwidth_limit(self.victim.context("no link is limited")?)?;
-        let evidence = format!("packets waited {waited} times");
-        Ok(if waited > 0 { Ok(evidence) } else { Err(evidence) })
+        let waits = ctx.cluster.lift_bandwidth_limit(self.victim.context("no link is limited")?)?;
+        let evidence = format!("packets waited {waits} times");
+        Ok(if waits > 0 { Ok(evidence) } else { Err(evidence) })
     }
 }

@@ -44,7 +44,7 @@ impl Fault for ClockJump {
         let victims = leader.map_or_else(|| (0..ctx.nodes()).collect(), |leader| vec![leader]);
         for victim in &victims {
             let random = fastrand::Rng::with_seed(ctx.random.u64(..));
-            self.jumps.spawn(jump(ctx.cluster.wall_clock(*victim)?, random));
+            self.jumps.spawn(jump_repeatedly(ctx.cluster.wall_clock(*victim)?, random));
         }
         for node in 0..ctx.nodes() {
             self.pollers
@@ -70,7 +70,7 @@ impl Fault for ClockJump {
 }
 
 /// Keeps moving a clock.
-async fn jump(clock: WallClock, mut random: fastrand::Rng) {
+async fn jump_repeatedly(clock: WallClock, mut random: fastrand::Rng) {
     loop {
         let offset_s = random.i64(OFFSET_S);
         let offset_s = if random.bool() { offset_s } else { -offset_s };
@@ -82,21 +82,21 @@ async fn jump(clock: WallClock, mut random: fastrand::Rng) {
 
 /// Polls the newest log entry, and records the largest offset.
 async fn watch_offset(client: Client, max_offset_s: Arc<AtomicU64>) {
-    let mut before = None;
+    let mut last_revision = None;
     loop {
-        if let Ok((revision, offset_s)) = newest(&client).await {
+        if let Ok((revision, offset_s)) = newest_entry_offset(&client).await {
             // Count only new entries: an old timestamp may just mean that there is no leader.
-            if before.is_some_and(|before| revision > before) {
+            if last_revision.is_some_and(|last_revision| revision > last_revision) {
                 max_offset_s.fetch_max(offset_s, Ordering::Relaxed);
             }
-            before = Some(revision);
+            last_revision = Some(revision);
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
 /// Returns the newest entry's revision and the offset of its timestamp, seconds.
-async fn newest(client: &Client) -> Result<(u64, u64)> {
+async fn newest_entry_offset(client: &Client) -> Result<(u64, u64)> {
     let request = v1::ListEventsRequest { limit: 1, ..Default::default() };
     let listed = client
         .call(request, async |channel, request| {

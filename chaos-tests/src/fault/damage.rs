@@ -8,7 +8,7 @@ use lab::BitFlip;
 use super::{Evidence, Fault, FaultContext};
 
 /// The exit code of a node with corrupt data.
-const DAMAGED: i32 = 3;
+const EXIT_CORRUPT_DATA: i32 = 3;
 
 /// Flips one bit of fsynced data in the Raft log.
 #[derive(Default)]
@@ -19,10 +19,10 @@ pub(super) struct FlippedBit {
 #[async_trait]
 impl Fault for FlippedBit {
     async fn inject(&mut self, ctx: &mut FaultContext) -> Result<Vec<usize>> {
-        let Some(victim) = ctx.reserve() else { return Ok(Vec::new()) };
+        let Some(victim) = ctx.reserve_victim() else { return Ok(Vec::new()) };
         ctx.cluster.kill(victim)?;
         let flipped = ctx.cluster.flip_bit(victim)?;
-        ctx.cluster.run(victim)?;
+        ctx.cluster.start_node(victim)?;
         let Some(flipped) = flipped else {
             ctx.release(victim);
             return Ok(Vec::new());
@@ -33,17 +33,17 @@ impl Fault for FlippedBit {
 
     async fn heal(&mut self, ctx: &mut FaultContext) -> Result<Evidence> {
         let (victim, flipped) = self.victim.take().context("no bit is flipped")?;
-        let refused = ctx.await_exit(victim).await;
-        if !refused && ctx.views().await[victim].is_some() {
+        let exited = ctx.await_exit(victim).await;
+        if !exited && ctx.views().await[victim].is_some() {
             ctx.add_violation(victim, "it serves with a corrupt log".to_owned());
         }
         let ended = ctx.cluster.kill(victim)?;
         flipped.repair()?;
-        ctx.cluster.run(victim)?;
+        ctx.cluster.start_node(victim)?;
         ctx.release(victim);
         let code = ended.and_then(|ended| ended.code());
         let evidence = format!("its node exited with {code:?}");
-        Ok(if refused && code == Some(DAMAGED) { Ok(evidence) } else { Err(evidence) })
+        Ok(if exited && code == Some(EXIT_CORRUPT_DATA) { Ok(evidence) } else { Err(evidence) })
     }
 }
 
@@ -56,7 +56,7 @@ pub(super) struct TornTail {
 #[async_trait]
 impl Fault for TornTail {
     async fn inject(&mut self, ctx: &mut FaultContext) -> Result<Vec<usize>> {
-        let Some(victim) = ctx.reserve() else { return Ok(Vec::new()) };
+        let Some(victim) = ctx.reserve_victim() else { return Ok(Vec::new()) };
         ctx.cluster.kill(victim)?;
         self.victim = Some((victim, ctx.cluster.tear_tail(victim)?));
         Ok(vec![victim])
@@ -64,15 +64,15 @@ impl Fault for TornTail {
 
     async fn heal(&mut self, ctx: &mut FaultContext) -> Result<Evidence> {
         let (victim, bytes) = self.victim.take().context("no write was torn")?;
-        ctx.cluster.run(victim)?;
-        let refused = ctx.await_exit(victim).await;
-        if refused {
+        ctx.cluster.start_node(victim)?;
+        let exited = ctx.await_exit(victim).await;
+        if exited {
             ctx.add_violation(victim, "it does not start after a torn write".to_owned());
             ctx.cluster.kill(victim)?;
-            ctx.cluster.run(victim)?;
+            ctx.cluster.start_node(victim)?;
         }
         ctx.release(victim);
-        let evidence = format!("{bytes} bytes of a torn write, its node exited: {refused}");
-        Ok(if refused { Err(evidence) } else { Ok(evidence) })
+        let evidence = format!("{bytes} bytes of a torn write, its node exited: {exited}");
+        Ok(if exited { Err(evidence) } else { Ok(evidence) })
     }
 }

@@ -16,7 +16,8 @@ impl DriverKilled {
     /// Returns the pid of the current driver of the chosen kind.
     fn driver_pid(&self, ctx: &FaultContext, node: usize) -> Option<i32> {
         let cluster = &ctx.cluster;
-        let pid = if self.is_real { cluster.real_driver(node) } else { cluster.driver(node) };
+        let pid =
+            if self.is_real { cluster.real_driver_pid(node) } else { cluster.driver_pid(node) };
         pid.map(|pid| pid.as_raw_nonzero().get())
     }
 }
@@ -24,7 +25,7 @@ impl DriverKilled {
 #[async_trait]
 impl Fault for DriverKilled {
     async fn inject(&mut self, ctx: &mut FaultContext) -> Result<Vec<usize>> {
-        let Some(victim) = ctx.reserve() else { return Ok(Vec::new()) };
+        let Some(victim) = ctx.reserve_victim() else { return Ok(Vec::new()) };
         self.is_real = ctx.random.bool();
         let Some(pid) = self.driver_pid(ctx, victim) else {
             // It is still starting.

@@ -10,20 +10,20 @@ const PERCENT: std::ops::RangeInclusive<u32> = 10..=60;
 
 #[derive(Default)]
 pub(super) struct PacketDuplication {
-    duplicated: u64,
+    count_before: u64,
 }
 
 #[async_trait]
 impl Fault for PacketDuplication {
     async fn inject(&mut self, ctx: &mut FaultContext) -> Result<Vec<usize>> {
-        self.duplicated = ctx.cluster.stop_duplication()?;
+        self.count_before = ctx.cluster.stop_duplication()?;
         ctx.cluster.start_duplication(ctx.random.u32(PERCENT))?;
         Ok((0..ctx.nodes()).collect())
     }
 
     async fn heal(&mut self, ctx: &mut FaultContext) -> Result<Evidence> {
-        let duplicated = ctx.cluster.stop_duplication()? - self.duplicated;
-        let evidence = format!("{duplicated} packets sent twice");
-        Ok(if duplicated > 0 { Ok(evidence) } else { Err(evidence) })
+        let count_before = ctx.cluster.stop_duplication()? - self.count_before;
+        let evidence = format!("{count_before} packets sent twice");
+        Ok(if count_before > 0 { Ok(evidence) } else { Err(evidence) })
     }
 }

@@ -40,9 +40,11 @@ impl Fault for ExtraNode {
         let views = ctx.views().await.into_iter().flatten();
         let newest = views.max_by_key(|view| (view.term, view.revision)).unwrap_or_default();
         let joined = newest.nodes.into_iter().find(|node| node.name == name);
-        let ended = ctx.cluster.exit_status(number);
+        let exit_status = ctx.cluster.exit_status(number);
         // Exit code 1 is allowed: the node gave up on a join that had in fact succeeded.
-        if let Some(status) = ended.filter(|status| joined.is_some() && status.code() != Some(1)) {
+        if let Some(status) =
+            exit_status.filter(|status| joined.is_some() && status.code() != Some(1))
+        {
             ctx.add_violation(number, format!("it exited by itself as a member: {status}"));
         }
         ctx.extra_node_remains = true;
@@ -70,7 +72,7 @@ pub(super) async fn finish_removal(ctx: &mut FaultContext) -> Result<()> {
 pub(crate) async fn remove(ctx: &mut FaultContext, client: &Client) -> Result<bool> {
     let (_, node) = ctx.cluster.extra_node();
     let removed = async {
-        let request = v1::RemoveNodeRequest { mutation: client.mutation().await?, node };
+        let request = v1::RemoveNodeRequest { mutation: client.new_mutation().await?, node };
         let call = client.call(request, async |channel, request| {
             ClustersClient::new(channel).remove_node(request).await
         });
@@ -87,7 +89,7 @@ pub(crate) async fn remove(ctx: &mut FaultContext, client: &Client) -> Result<bo
 }
 
 async fn token(client: &Client, node: String) -> Result<String> {
-    let mutation = client.mutation().await?;
+    let mutation = client.new_mutation().await?;
     let request = v1::CreateTokenRequest { mutation, node, ..Default::default() };
     let call = client.call(request, async |channel, request| {
         TokensClient::new(channel).create_token(request).await

@@ -14,7 +14,7 @@ pub(super) struct FailingDisk {
 #[async_trait]
 impl Fault for FailingDisk {
     async fn inject(&mut self, ctx: &mut FaultContext) -> Result<Vec<usize>> {
-        let Some(victim) = ctx.reserve() else { return Ok(Vec::new()) };
+        let Some(victim) = ctx.reserve_victim() else { return Ok(Vec::new()) };
         self.victim = Some((victim, ctx.cluster.inject_sync_fault(victim, SyncFault::Fail)?));
         Ok(vec![victim])
     }
@@ -25,7 +25,7 @@ impl Fault for FailingDisk {
         let stopped = failed > 0 && ctx.await_exit(victim).await;
         // It may be slow to stop, and must be restarted in any case.
         ctx.cluster.kill(victim)?;
-        ctx.cluster.run(victim)?;
+        ctx.cluster.start_node(victim)?;
         ctx.release(victim);
         let evidence = format!("{failed} syncs failed, its node stopped: {stopped}");
         Ok(if failed > 0 { Ok(evidence) } else { Err(evidence) })

@@ -14,7 +14,7 @@ pub(super) struct FullDisk {
 #[async_trait]
 impl Fault for FullDisk {
     async fn inject(&mut self, ctx: &mut FaultContext) -> Result<Vec<usize>> {
-        let Some(victim) = ctx.reserve() else { return Ok(Vec::new()) };
+        let Some(victim) = ctx.reserve_victim() else { return Ok(Vec::new()) };
         self.victim = Some(victim);
         self.write_failed = ctx.cluster.fill_disk(victim, 100)?;
         Ok(vec![victim])
@@ -26,7 +26,7 @@ impl Fault for FullDisk {
         ctx.cluster.free_disk(victim)?;
         // It may be about to stop, so restart it in any case.
         ctx.cluster.kill(victim)?;
-        ctx.cluster.run(victim)?;
+        ctx.cluster.start_node(victim)?;
         ctx.release(victim);
         let evidence =
             format!("a write failed: {}, its node stopped: {stopped}", self.write_failed);

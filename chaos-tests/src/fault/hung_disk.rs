@@ -19,7 +19,7 @@ pub(super) struct HungDisk {
 #[async_trait]
 impl Fault for HungDisk {
     async fn inject(&mut self, ctx: &mut FaultContext) -> Result<Vec<usize>> {
-        let Some(victim) = ctx.reserve() else { return Ok(Vec::new()) };
+        let Some(victim) = ctx.reserve_victim() else { return Ok(Vec::new()) };
         self.victim = Some((victim, ctx.cluster.freeze_disk(victim)?));
         Ok(vec![victim])
     }

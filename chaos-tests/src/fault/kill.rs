@@ -20,12 +20,12 @@ pub(super) struct Kill {
 #[async_trait]
 impl Fault for Kill {
     async fn inject(&mut self, ctx: &mut FaultContext) -> Result<Vec<usize>> {
-        let Some(victim) = ctx.reserve() else { return Ok(Vec::new()) };
+        let Some(victim) = ctx.reserve_victim() else { return Ok(Vec::new()) };
         self.victim = Some(victim);
         let ended = ctx.cluster.kill(victim)?;
         self.signal = ended.and_then(|status| status.signal());
         if ctx.random.bool() {
-            ctx.cluster.run(victim)?;
+            ctx.cluster.start_node(victim)?;
         }
         Ok(vec![victim])
     }
@@ -37,7 +37,7 @@ impl Fault for Kill {
             ctx.add_violation(victim, format!("it exited by itself after a restart: {status}"));
         }
         ctx.cluster.kill(victim)?;
-        ctx.cluster.run(victim)?;
+        ctx.cluster.start_node(victim)?;
         ctx.release(victim);
         let evidence =
             format!("its process was ended by signal {}", self.signal.unwrap_or_default());

@@ -15,14 +15,14 @@ pub(super) struct LibvirtdKilled {
 #[async_trait]
 impl Fault for LibvirtdKilled {
     async fn inject(&mut self, ctx: &mut FaultContext) -> Result<Vec<usize>> {
-        let Some(victim) = ctx.reserve() else { return Ok(Vec::new()) };
-        let daemon = ctx.cluster.libvirtd(victim);
+        let Some(victim) = ctx.reserve_victim() else { return Ok(Vec::new()) };
+        let daemon = ctx.cluster.libvirtd_pid(victim);
         if daemon.is_none() || ctx.cluster.kill_libvirtd(victim).is_err() {
             // It is still starting.
             ctx.release(victim);
             return Ok(Vec::new());
         }
-        self.guests = ctx.cluster.guests(victim);
+        self.guests = ctx.cluster.guest_pids(victim);
         (self.victim, self.pid) = (Some(victim), daemon.context("no libvirtd")?);
         Ok(vec![victim])
     }
@@ -30,7 +30,7 @@ impl Fault for LibvirtdKilled {
     async fn heal(&mut self, ctx: &mut FaultContext) -> Result<Evidence> {
         let victim = self.victim.take().context("no libvirtd was killed")?;
         ctx.release(victim);
-        let next = ctx.cluster.libvirtd(victim).filter(|pid| *pid != self.pid);
+        let next = ctx.cluster.libvirtd_pid(victim).filter(|pid| *pid != self.pid);
         Ok(match next {
             Some(next) => {
                 let guests = self.guests.len();

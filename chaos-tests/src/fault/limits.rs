@@ -4,13 +4,13 @@ use std::{os::unix::process::ExitStatusExt, time::Duration};
 
 use anyhow::{Context, Result};
 use async_trait::async_trait;
-use lab::{Limit, Limited};
+use lab::{Limit, LimitedProcess};
 
 use super::{Evidence, Fault, FaultContext, kill::SIGKILL};
 
 pub(super) struct Limits {
     limit: Limit,
-    victim: Option<(usize, Limited)>,
+    victim: Option<(usize, LimitedProcess)>,
 }
 
 impl Limits {
@@ -22,7 +22,7 @@ impl Limits {
 #[async_trait]
 impl Fault for Limits {
     async fn inject(&mut self, ctx: &mut FaultContext) -> Result<Vec<usize>> {
-        let Some(victim) = ctx.reserve() else { return Ok(Vec::new()) };
+        let Some(victim) = ctx.reserve_victim() else { return Ok(Vec::new()) };
         self.victim = Some((victim, ctx.cluster.limit(victim, self.limit)?));
         Ok(vec![victim])
     }
@@ -31,20 +31,20 @@ impl Fault for Limits {
         let (victim, limited) = self.victim.take().context("no node is limited")?;
         let count = limited.end()?;
         // A node that exceeded its memory limit was killed, and takes a moment to exit.
-        let may_end = matches!(self.limit, Limit::Memory(_)) && count > 0;
+        let may_be_killed = matches!(self.limit, Limit::Memory(_)) && count > 0;
         let mut ended = ctx.cluster.exit_status(victim);
-        for _ in 0..if may_end { 20 } else { 0 } {
+        for _ in 0..if may_be_killed { 20 } else { 0 } {
             if ended.is_none() {
                 tokio::time::sleep(Duration::from_millis(50)).await;
                 ended = ctx.cluster.exit_status(victim);
             }
         }
         if let Some(status) = ended {
-            if !may_end || status.signal() != Some(SIGKILL) {
+            if !may_be_killed || status.signal() != Some(SIGKILL) {
                 ctx.add_violation(victim, format!("it exited under {:?}: {status}", self.limit));
             }
             ctx.cluster.kill(victim)?;
-            ctx.cluster.run(victim)?;
+            ctx.cluster.start_node(victim)?;
         }
         ctx.release(victim);
         let ended = ended.map(|status| format!(", its node: {status}")).unwrap_or_default();

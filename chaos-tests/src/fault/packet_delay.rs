@@ -18,7 +18,7 @@ pub(super) struct Delay {
 #[async_trait]
 impl Fault for Delay {
     async fn inject(&mut self, ctx: &mut FaultContext) -> Result<Vec<usize>> {
-        let Some(victim) = ctx.pick() else { return Ok(Vec::new()) };
+        let Some(victim) = ctx.pick_victim() else { return Ok(Vec::new()) };
         let max = Duration::from_millis(ctx.random.u64(DELAY_MAX_MS));
         self.delay = Some(ctx.cluster.delay_packets(victim, max)?);
         Ok(vec![victim])

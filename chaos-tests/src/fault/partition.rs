@@ -58,30 +58,30 @@ impl Fault for Partition {
             }
             Shape::Halves => {
                 let majority = order.split_off(nodes / 2);
-                between(&order, &majority)
+                links_between(&order, &majority)
             }
             Shape::Bridge => {
                 // The last node is the bridge.
                 order.pop();
-                between(&order[..nodes / 2], &order[nodes / 2..])
+                links_between(&order[..nodes / 2], &order[nodes / 2..])
             }
             Shape::Ring => ring(&order),
         };
-        self.dropped = ctx.cluster.dropped()?;
-        ctx.cluster.cut(&links)?;
+        self.dropped = ctx.cluster.dropped_packets()?;
+        ctx.cluster.cut_links(&links)?;
         Ok(order)
     }
 
     async fn heal(&mut self, ctx: &mut FaultContext) -> Result<Evidence> {
-        ctx.cluster.heal()?;
-        let dropped = ctx.cluster.dropped()? - self.dropped;
+        ctx.cluster.heal_partitions()?;
+        let dropped = ctx.cluster.dropped_packets()? - self.dropped;
         let evidence = format!("{dropped} packets dropped");
         Ok(if dropped > 0 { Ok(evidence) } else { Err(evidence) })
     }
 }
 
 /// Returns all links between two sides, in both directions.
-fn between(one: &[usize], other: &[usize]) -> Vec<(usize, usize)> {
+fn links_between(one: &[usize], other: &[usize]) -> Vec<(usize, usize)> {
     let pairs = one.iter().flat_map(|a| other.iter().map(|b| (*a, *b)));
     pairs.flat_map(|(a, b)| [(a, b), (b, a)]).collect()
 }

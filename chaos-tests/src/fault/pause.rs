@@ -13,7 +13,7 @@ pub(super) struct Pause {
 #[async_trait]
 impl Fault for Pause {
     async fn inject(&mut self, ctx: &mut FaultContext) -> Result<Vec<usize>> {
-        let Some(victim) = ctx.reserve() else { return Ok(Vec::new()) };
+        let Some(victim) = ctx.reserve_victim() else { return Ok(Vec::new()) };
         self.victim = Some(victim);
         ctx.cluster.pause(victim)?;
         Ok(vec![victim])

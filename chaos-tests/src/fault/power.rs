@@ -24,11 +24,11 @@ impl PowerCut {
 #[async_trait]
 impl Fault for PowerCut {
     async fn inject(&mut self, ctx: &mut FaultContext) -> Result<Vec<usize>> {
-        self.victims.extend(ctx.reserve());
+        self.victims.extend(ctx.reserve_victim());
         if self.all && !self.victims.is_empty() {
             // Then take every other node that is not reserved.
             ctx.targets_leader = false;
-            while let Some(other) = ctx.reserve() {
+            while let Some(other) = ctx.reserve_victim() {
                 self.victims.push(other);
             }
         }
@@ -43,7 +43,7 @@ impl Fault for PowerCut {
 
     async fn heal(&mut self, ctx: &mut FaultContext) -> Result<Evidence> {
         for victim in self.victims.drain(..) {
-            ctx.cluster.run(victim)?;
+            ctx.cluster.start_node(victim)?;
             ctx.release(victim);
         }
         Ok(Ok(format!("{} KiB that were not synced are lost", self.lost_bytes >> 10)))

@@ -14,7 +14,7 @@ pub(super) struct QemusKilled {
 #[async_trait]
 impl Fault for QemusKilled {
     async fn inject(&mut self, ctx: &mut FaultContext) -> Result<Vec<usize>> {
-        let Some(victim) = ctx.reserve() else { return Ok(Vec::new()) };
+        let Some(victim) = ctx.reserve_victim() else { return Ok(Vec::new()) };
         self.killed = ctx.cluster.kill_guests(victim)?;
         if self.killed == 0 {
             // This host has no guests. The nemesis tries again later.

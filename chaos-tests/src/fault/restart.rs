@@ -11,7 +11,7 @@ use super::{Evidence, Fault, FaultContext};
 pub(super) struct Restart {
     victim: Option<usize>,
     /// The exit status of the node's old process.
-    ended: Option<ExitStatus>,
+    exit_status: Option<ExitStatus>,
     /// Whether it was upgraded.
     upgraded: bool,
 }
@@ -26,15 +26,15 @@ impl Fault for Restart {
             return Ok(Vec::new());
         }
         self.victim = Some(victim);
-        self.upgraded = ctx.cluster.is_previous(victim);
-        self.ended = ctx.restart(victim).await?;
+        self.upgraded = ctx.cluster.runs_old_version(victim);
+        self.exit_status = ctx.restart(victim).await?;
         Ok(vec![victim])
     }
 
     async fn heal(&mut self, ctx: &mut FaultContext) -> Result<Evidence> {
         let victim = self.victim.take().context("no node was stopped")?;
         ctx.release(victim);
-        let code = self.ended.and_then(|ended| ended.code());
+        let code = self.exit_status.and_then(|exit_status| exit_status.code());
         let view = ctx.views().await.swap_remove(victim);
         let name = format!("n{}", victim + 1);
         let row = view.iter().flat_map(|view| &view.nodes).find(|node| node.name == name);

@@ -16,9 +16,10 @@ pub(super) struct SlowDisk {
 #[async_trait]
 impl Fault for SlowDisk {
     async fn inject(&mut self, ctx: &mut FaultContext) -> Result<Vec<usize>> {
-        let Some(victim) = ctx.reserve() else { return Ok(Vec::new()) };
-        let by = Duration::from_millis(ctx.random.u64(50..500));
-        self.victim = Some((victim, ctx.cluster.inject_sync_fault(victim, SyncFault::Delay(by))?));
+        let Some(victim) = ctx.reserve_victim() else { return Ok(Vec::new()) };
+        let delay = Duration::from_millis(ctx.random.u64(50..500));
+        self.victim =
+            Some((victim, ctx.cluster.inject_sync_fault(victim, SyncFault::Delay(delay))?));
         Ok(vec![victim])
     }
 

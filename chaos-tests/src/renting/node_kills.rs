@@ -18,7 +18,7 @@ const DOWNTIMES: [Duration; 2] = [Duration::from_secs(30), Duration::from_secs(1
 const FIRST_KILL_DELAY: Duration = Duration::from_secs(5);
 /// The time from a restart to the next kill, once a node has been killed for each provider. A new driver waits a minute
 /// for machines that may still appear, and some kills should interrupt that.
-const QUIET_MS: std::ops::Range<u64> = 10_000..60_000;
+const PAUSE_MS: std::ops::Range<u64> = 10_000..60_000;
 
 /// The schedule of kills.
 pub(super) struct NodeKills {
@@ -60,13 +60,14 @@ impl NodeKills {
                 |region: &&VendorRegion| pending.is_empty() || pending.contains(&region.vendor);
             let next: Vec<_> = regions.iter().filter(is_next).collect();
             let region = next[self.random.usize(..next.len())];
-            let drivers = drivers(cluster);
-            let Some(node) = drivers.get(&zone(region)).copied() else {
+            let zone_owners = zone_owners(cluster);
+            let Some(node) = zone_owners.get(&zone_host_name(region)).copied() else {
                 tokio::time::sleep(POLL_INTERVAL).await;
                 continue;
             };
-            let node_regions =
-                regions.iter().filter(|region| drivers.get(&zone(region)) == Some(&node));
+            let node_regions = regions
+                .iter()
+                .filter(|region| zone_owners.get(&zone_host_name(region)) == Some(&node));
             self.affected.extend(node_regions.map(|region| region.vendor));
             let downtime = DOWNTIMES[self.count % DOWNTIMES.len()];
             let (number, name) = (node + 1, &region.name);
@@ -74,11 +75,11 @@ impl NodeKills {
             cluster.kill(node)?;
             self.count += 1;
             tokio::time::sleep(downtime).await;
-            cluster.run(node)?;
+            cluster.start_node(node)?;
             cluster.await_ready(node).await?;
             if self.pending().next().is_none() {
                 tokio::select! {
-                    () = think(&mut self.random, QUIET_MS) => {}
+                    () = think(&mut self.random, PAUSE_MS) => {}
                     () = async { while !is_over.load(Ordering::Relaxed) { tokio::time::sleep(POLL_INTERVAL).await } } => {}
                 }
             }
@@ -87,18 +88,18 @@ impl NodeKills {
 }
 
 /// Returns the host name of a region's first zone. The cluster stores each zone of a provider as a host.
-fn zone(region: &VendorRegion) -> String {
+fn zone_host_name(region: &VendorRegion) -> String {
     format!("{}-{}a", region.vendor, region.name)
 }
 
 /// Returns the node that drives each ready zone.
-fn drivers(cluster: &Cluster) -> BTreeMap<String, usize> {
+fn zone_owners(cluster: &Cluster) -> BTreeMap<String, usize> {
     let rows = cluster.novacron(0, &["host", "list", "-o", "json"]).ok();
     let rows: Option<Vec<serde_json::Value>> = rows.and_then(|it| serde_json::from_str(&it).ok());
     let ready = rows.into_iter().flatten().filter(|row| row["status"] == "ready");
-    let drivers = ready.filter_map(|row| {
+    let zone_owners = ready.filter_map(|row| {
         let node = row["node"].as_str()?.strip_prefix('n')?.parse::<usize>().ok()?;
         Some((row["name"].as_str()?.to_owned(), node.checked_sub(1)?))
     });
-    drivers.collect()
+    zone_owners.collect()
 }

@@ -20,7 +20,7 @@ use domain::{
 use raft_store::{Consistency, ProposeError, Store, View};
 use serde_json::{Value, json};
 
-use super::node::{Common, id, name};
+use super::node::{SharedContext, id, name};
 use crate::{
     history::{Call, Process},
     workload::{locks, registers},
@@ -35,7 +35,7 @@ const REGISTERS: u64 = 3;
 const STEPS_MAX: u64 = 150;
 const LOCKS: u64 = 2;
 /// How many acknowledged requests are kept, to be repeated at the end.
-const KEPT: usize = 32;
+const SAVED_WRITES_MAX: usize = 32;
 
 pub(super) fn admin() -> CredentialId {
     id(1)
@@ -47,13 +47,13 @@ pub(super) struct SharedState {
     /// The highest fence that each lock's resource has seen.
     fences: RefCell<BTreeMap<String, u64>>,
     /// The last value written. Values are unique.
-    values: Cell<u64>,
+    last_value: Cell<u64>,
     /// The number of register operations so far.
     steps: Cell<u64>,
     /// The number of running clients.
-    busy: Cell<usize>,
+    running_clients: Cell<usize>,
     /// The earliest acknowledged writes.
-    kept: RefCell<Vec<AckedWrite>>,
+    saved_writes: RefCell<Vec<AckedWrite>>,
 }
 
 /// An acknowledged write and its revision.
@@ -68,18 +68,18 @@ struct AckedWrite {
 impl SharedState {
     /// Whether all clients have stopped.
     pub(super) fn is_idle(&self) -> bool {
-        self.busy.get() == 0
+        self.running_clients.get() == 0
     }
 
-    fn keep(&self, acked: AckedWrite) {
-        let mut kept = self.kept.borrow_mut();
-        if kept.len() < KEPT {
-            kept.push(acked);
+    fn save_write(&self, acked: AckedWrite) {
+        let mut saved_writes = self.saved_writes.borrow_mut();
+        if saved_writes.len() < SAVED_WRITES_MAX {
+            saved_writes.push(acked);
         }
     }
 
-    fn pop_kept(&self) -> Option<AckedWrite> {
-        self.kept.borrow_mut().pop()
+    fn pop_saved_write(&self) -> Option<AckedWrite> {
+        self.saved_writes.borrow_mut().pop()
     }
 
     fn write(&self, lock: &str, fence: u64) -> Result<(), String> {
@@ -92,13 +92,13 @@ impl SharedState {
         Ok(())
     }
 
-    fn register(&self, random: &mut fastrand::Rng) -> String {
+    fn pick_register(&self, random: &mut fastrand::Rng) -> String {
         let step = self.steps.replace(self.steps.get() + 1);
         format!("r{}", step / (REGISTERS * STEPS_MAX) * REGISTERS + random.u64(..REGISTERS))
     }
 }
 
-fn next(counter: &Cell<u64>) -> u64 {
+fn increment(counter: &Cell<u64>) -> u64 {
     counter.set(counter.get() + 1);
     counter.get()
 }
@@ -106,28 +106,28 @@ fn next(counter: &Cell<u64>) -> u64 {
 /// A client of one node.
 struct Client {
     store: Store,
-    common: Rc<Common>,
+    common: Rc<SharedContext>,
     random: fastrand::Rng,
 }
 
 /// Counts a client as running until it ends or its node crashes.
-struct RunningGuard(Rc<Common>);
+struct RunningGuard(Rc<SharedContext>);
 
 impl RunningGuard {
-    fn new(common: &Rc<Common>) -> RunningGuard {
-        common.shared.busy.set(common.shared.busy.get() + 1);
+    fn new(common: &Rc<SharedContext>) -> RunningGuard {
+        common.shared.running_clients.set(common.shared.running_clients.get() + 1);
         RunningGuard(common.clone())
     }
 }
 
 impl Drop for RunningGuard {
     fn drop(&mut self) {
-        self.0.shared.busy.set(self.0.shared.busy.get() - 1);
+        self.0.shared.running_clients.set(self.0.shared.running_clients.get() - 1);
     }
 }
 
 /// Starts the clients of a node.
-pub(super) fn start(store: &Store, common: &Rc<Common>, seed: u64) {
+pub(super) fn start(store: &Store, common: &Rc<SharedContext>, seed: u64) {
     for number in 0..REGISTER_CLIENTS + LOCK_CLIENTS {
         let random = fastrand::Rng::with_seed(seed.wrapping_add(number));
         let client = Client { store: store.clone(), common: common.clone(), random };
@@ -144,16 +144,16 @@ impl Client {
     async fn use_registers(mut self, _busy: RunningGuard) {
         let mut process = self.common.history.process(registers::MODEL);
         while !self.common.is_over.get() {
-            let key = self.common.shared.register(&mut self.random);
+            let key = self.common.shared.pick_register(&mut self.random);
             match self.random.u8(..10) {
                 0..5 => self.read(&mut process, &key).await,
                 5..9 => self.write(&mut process, &key).await,
-                _ => self.read_weakly(&mut process, &key).await,
+                _ => self.read_stale(&mut process, &key).await,
             }
             self.think(0..60).await;
         }
-        while let Some(pop_kept) = self.common.shared.pop_kept() {
-            self.repeat(&mut process, pop_kept).await;
+        while let Some(acked) = self.common.shared.pop_saved_write() {
+            self.repeat(&mut process, acked).await;
         }
     }
 
@@ -165,7 +165,7 @@ impl Client {
         }
     }
 
-    async fn read_weakly(&mut self, process: &mut Process, key: &str) {
+    async fn read_stale(&mut self, process: &mut Process, key: &str) {
         const AGE_MS: u64 = 500;
         if self.random.bool() {
             let call = process.invoke("read-any", key, Value::Null);
@@ -179,12 +179,12 @@ impl Client {
     }
 
     async fn write(&mut self, process: &mut Process, key: &str) {
-        let value = next(&self.common.shared.values);
+        let value = increment(&self.common.shared.last_value);
         let command = Command::MigrationPolicy(MigrationPolicyCommand::Set {
             name: name(key),
             project: None,
             labels: [(name("value").into(), value.to_string())].into(),
-            terms: MigrationOptions::default(),
+            options: MigrationOptions::default(),
         });
         let request = self.request(&value.to_string());
         let call = process.invoke("write", key, json!({ "value": value }));
@@ -196,7 +196,7 @@ impl Client {
         if self.random.u8(..100) < 20 {
             self.repeat(process, acked.clone()).await;
         }
-        self.common.shared.keep(acked);
+        self.common.shared.save_write(acked);
     }
 
     /// Repeats an acknowledged request.
@@ -217,13 +217,13 @@ impl Client {
         let mut process = self.common.history.process(locks::MODEL);
         while !self.common.is_over.get() {
             let lock = format!("lock-{}", self.random.u64(..LOCKS));
-            self.hold(&mut process, &lock).await;
+            self.hold_lock(&mut process, &lock).await;
             self.think(50..400).await;
         }
     }
 
     /// Acquires a lock if it is free, and writes to the resource that it protects.
-    async fn hold(&mut self, process: &mut Process, lock: &str) {
+    async fn hold_lock(&mut self, process: &mut Process, lock: &str) {
         let (key, ttl_ms) = (lock_key(lock), self.random.u64(1_000..3_000));
         let number = self.random.u128(..);
         // A new owner name for each attempt, so that a refusal identifies the grant.

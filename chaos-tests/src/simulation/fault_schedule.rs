@@ -32,7 +32,7 @@ const ACTIVE_MAX: usize = 3;
 
 enum ActiveFault {
     /// One-way partitions, from the first machine of each pair to the second.
-    Cut(Vec<(Machine, Machine)>),
+    Partitioned(Vec<(Machine, Machine)>),
     /// Links whose messages are held back.
     Held(Vec<(Machine, Machine)>),
     /// This machine's links have high latency.
@@ -68,15 +68,15 @@ impl FaultSchedule {
 
     /// Heals the faults that have expired, and may inject a new one.
     pub(super) fn step(&mut self, sim: &mut Sim<'static>, nodes: &Nodes, trace: &Trace) {
-        let active = sim.elapsed();
-        while let Some(at) = self.active.iter().position(|(until, _)| *until <= active) {
+        let now = sim.elapsed();
+        while let Some(at) = self.active.iter().position(|(until, _)| *until <= now) {
             let (_, fault) = self.active.swap_remove(at);
             self.heal(fault, sim, nodes, trace);
         }
-        if active < self.next {
+        if now < self.next {
             return;
         }
-        self.next = active + Duration::from_millis(fastrand::u64(100..2_500));
+        self.next = now + Duration::from_millis(fastrand::u64(100..2_500));
         if self.active.len() < ACTIVE_MAX {
             let kind = KINDS[fastrand::usize(..KINDS.len())];
             if let Some(fault) = self.inject(kind, sim, nodes, trace) {
@@ -85,7 +85,7 @@ impl FaultSchedule {
                 if matches!(fault, Some(ActiveFault::Down(_))) && fastrand::bool() {
                     duration = Duration::from_millis(fastrand::u64(1..150));
                 }
-                self.active.extend(fault.map(|fault| (active + duration, fault)));
+                self.active.extend(fault.map(|fault| (now + duration, fault)));
                 *self.injected.entry(kind).or_default() += 1;
             }
         }
@@ -109,13 +109,13 @@ impl FaultSchedule {
         let running = nodes.running();
         // Target the leader half of the time.
         let leader = nodes.leader().filter(|_| fastrand::bool());
-        let one = leader.or_else(|| fastrand::choice(&running).copied())?;
-        let others: Vec<Machine> = (1..=self.machines).filter(|other| *other != one).collect();
+        let victim = leader.or_else(|| fastrand::choice(&running).copied())?;
+        let others: Vec<Machine> = (1..=self.machines).filter(|other| *other != victim).collect();
         let (inbound, outbound) = (
-            others.iter().map(|other| (*other, one)).collect::<Vec<_>>(),
-            others.iter().map(|other| (one, *other)).collect::<Vec<_>>(),
+            others.iter().map(|other| (*other, victim)).collect::<Vec<_>>(),
+            others.iter().map(|other| (victim, *other)).collect::<Vec<_>>(),
         );
-        let mut what = host(one);
+        let mut target = host(victim);
         let fault = match kind {
             "alone" => self.cut(sim, [inbound, outbound].concat()),
             "deaf" => self.cut(sim, inbound),
@@ -123,15 +123,19 @@ impl FaultSchedule {
             "halves" => {
                 let mut all: Vec<Machine> = (1..=self.machines).collect();
                 fastrand::shuffle(&mut all);
-                let (few, many) = all.split_at(all.len() / 2);
-                what = format!("{few:?} and {many:?}");
-                let pairs = few.iter().flat_map(|a| many.iter().flat_map(|b| [(*a, *b), (*b, *a)]));
+                let (minority, majority) = all.split_at(all.len() / 2);
+                target = format!("{minority:?} and {majority:?}");
+                let pairs = minority
+                    .iter()
+                    .flat_map(|a| majority.iter().flat_map(|b| [(*a, *b), (*b, *a)]));
                 self.cut(sim, pairs.collect())
             }
             "held" => {
                 let free: Vec<_> = outbound
                     .into_iter()
-                    .filter(|(a, b)| self.is_free((*a, *b)) && self.is_free((*b, *a)))
+                    .filter(|(a, b)| {
+                        self.is_link_healthy((*a, *b)) && self.is_link_healthy((*b, *a))
+                    })
                     .collect();
                 free.iter().for_each(|(a, b)| sim.hold(host(*a), host(*b)));
                 ActiveFault::Held(free)
@@ -147,18 +151,19 @@ impl FaultSchedule {
             "slow" => {
                 for other in &others {
                     let max = Duration::from_millis(fastrand::u64(50..400));
-                    sim.set_link_max_message_latency(host(one), host(*other), max);
+                    sim.set_link_max_message_latency(host(victim), host(*other), max);
                 }
-                ActiveFault::Slow(one)
+                ActiveFault::Slow(victim)
             }
             "kill" | "power-cut" => {
-                let lost = nodes.crash(sim, one, kind == "power-cut");
-                what = format!("{what}, {lost} records");
-                ActiveFault::Down(vec![one])
+                let lost = nodes.crash(sim, victim, kind == "power-cut");
+                target = format!("{target}, {lost} records");
+                ActiveFault::Down(vec![victim])
             }
             "power-cut-of-all" => {
-                let lost: usize = running.iter().map(|one| nodes.crash(sim, *one, true)).sum();
-                what = format!("{running:?}, {lost} records");
+                let lost: usize =
+                    running.iter().map(|victim| nodes.crash(sim, *victim, true)).sum();
+                target = format!("{running:?}, {lost} records");
                 ActiveFault::Down(running)
             }
             "clock-jump" => {
@@ -169,8 +174,8 @@ impl FaultSchedule {
                 return Some(None);
             }
             "snapshot" => {
-                nodes.request(one, NodeAction::Snapshot);
-                trace.record(&format!("{:?} snapshot {what}", sim.elapsed()));
+                nodes.request_action(victim, NodeAction::Snapshot);
+                trace.record(&format!("{:?} snapshot {target}", sim.elapsed()));
                 return Some(None);
             }
             "voters" => {
@@ -178,34 +183,34 @@ impl FaultSchedule {
                 fastrand::shuffle(&mut all);
                 all.truncate(fastrand::usize(3..=all.len()));
                 nodes.set_voters(&all);
-                what = format!("{all:?}");
+                target = format!("{all:?}");
                 ActiveFault::FewerVoters
             }
             _ => {
                 let to = nodes.id(*fastrand::choice(&others)?);
-                nodes.request(one, NodeAction::TransferLeader(to));
-                trace.record(&format!("{:?} hand-over {what} to {to}", sim.elapsed()));
+                nodes.request_action(victim, NodeAction::TransferLeader(to));
+                trace.record(&format!("{:?} hand-over {target} to {to}", sim.elapsed()));
                 return Some(None);
             }
         };
-        if matches!(&fault, ActiveFault::Cut(pairs) | ActiveFault::Held(pairs) if pairs.is_empty())
+        if matches!(&fault, ActiveFault::Partitioned(pairs) | ActiveFault::Held(pairs) if pairs.is_empty())
         {
             return None;
         }
-        trace.record(&format!("{:?} {kind} {what}", sim.elapsed()));
+        trace.record(&format!("{:?} {kind} {target}", sim.elapsed()));
         Some(Some(fault))
     }
 
     fn cut(&self, sim: &Sim<'static>, pairs: Vec<(Machine, Machine)>) -> ActiveFault {
-        let free: Vec<_> = pairs.into_iter().filter(|pair| self.is_free(*pair)).collect();
+        let free: Vec<_> = pairs.into_iter().filter(|pair| self.is_link_healthy(*pair)).collect();
         free.iter().for_each(|(from, to)| sim.partition_oneway(host(*from), host(*to)));
-        ActiveFault::Cut(free)
+        ActiveFault::Partitioned(free)
     }
 
     /// Whether no fault affects a link in this direction. Faults must not share a link, or healing one would heal both.
-    fn is_free(&self, (from, to): (Machine, Machine)) -> bool {
+    fn is_link_healthy(&self, (from, to): (Machine, Machine)) -> bool {
         !self.active.iter().any(|(_, fault)| match fault {
-            ActiveFault::Cut(pairs) => pairs.contains(&(from, to)),
+            ActiveFault::Partitioned(pairs) => pairs.contains(&(from, to)),
             // A link is held in both directions.
             ActiveFault::Held(pairs) => pairs.contains(&(from, to)) || pairs.contains(&(to, from)),
             ActiveFault::Slow(_) | ActiveFault::Down(_) | ActiveFault::FewerVoters => false,
@@ -215,7 +220,7 @@ impl FaultSchedule {
     fn heal(&self, fault: ActiveFault, sim: &mut Sim<'static>, nodes: &Nodes, trace: &Trace) {
         let at = sim.elapsed();
         match fault {
-            ActiveFault::Cut(pairs) => {
+            ActiveFault::Partitioned(pairs) => {
                 trace.record(&format!("{at:?} {} links are healed", pairs.len()));
                 pairs.iter().for_each(|(from, to)| sim.repair_oneway(host(*from), host(*to)));
             }

@@ -19,8 +19,8 @@ use domain::{
 };
 use newtype_uuid::{GenericUuid, TypedUuid, TypedUuidKind};
 use raft_store::{
-    Founder, Options, Store, Timing, WalOptions, Wire,
-    simulation::{Caller, Disk, World},
+    ByteStream, Founder, Options, Store, Timing, WalOptions,
+    simulation::{Caller, Disk, SimEnvironment},
 };
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
@@ -53,7 +53,7 @@ fn timing() -> Timing {
     Timing {
         snapshot_entries: 150,
         kept_entries: 40,
-        deadline: Duration::from_secs(5),
+        request_timeout: Duration::from_secs(5),
         ..Timing::default()
     }
 }
@@ -85,7 +85,7 @@ pub(super) enum NodeAction {
 }
 
 /// State that all nodes share, outside the simulation.
-pub(super) struct Common {
+pub(super) struct SharedContext {
     pub(super) history: Arc<History>,
     pub(super) is_over: Cell<bool>,
     pub(super) shared: clients::SharedState,
@@ -94,7 +94,7 @@ pub(super) struct Common {
     pub(super) is_forming: Cell<bool>,
     /// The node id of each machine.
     pub(super) ids: RefCell<BTreeMap<Machine, NodeId>>,
-    pub(super) count: u64,
+    pub(super) machine_count: u64,
     pub(super) home: PathBuf,
 }
 
@@ -103,38 +103,38 @@ pub(super) struct Node {
     /// `None` while the node is down.
     pub(super) store: RefCell<Option<Store>>,
     /// The action that the fault schedule has requested.
-    pub(super) requested: RefCell<Option<NodeAction>>,
+    pub(super) pending_action: RefCell<Option<NodeAction>>,
     /// The index and term of the last applied entry that was checked.
-    pub(super) seen: Cell<Option<(u64, u64)>>,
+    pub(super) last_checked: Cell<Option<(u64, u64)>>,
 }
 
 /// Runs a node until it crashes.
 pub(super) async fn run(
     machine: Machine,
     node: &Rc<Node>,
-    common: Rc<Common>,
+    common: Rc<SharedContext>,
 ) -> anyhow::Result<()> {
-    let number = loop {
+    let node_id = loop {
         if let Some(id) = common.ids.borrow().get(&machine) {
             break *id;
         }
         tokio::time::sleep(Duration::from_millis(10)).await;
     };
     let listener = TcpListener::bind(("0.0.0.0", PORT)).await?;
-    let (wires, incoming) = mpsc::channel(1);
-    tokio::task::spawn_local(accept(listener, common.clone(), wires));
+    let (connections, incoming) = mpsc::channel(1);
+    tokio::task::spawn_local(accept(listener, common.clone(), connections));
     let directory = common.home.join(host(machine));
     let options = Options {
-        shared: directory.join("shared"),
+        shared_files_dir: directory.join("shared"),
         directory,
         store: id(u128::from(100 + machine)),
         cluster: id(7),
-        node: number,
+        node: node_id,
         peer_address: ([0, 0, 0, 0], PORT).into(),
         timing: timing(),
         wal: WalOptions::default(),
     };
-    let world = World {
+    let world = SimEnvironment {
         since_boot: || turmoil::sim_elapsed().unwrap_or_default() + SUSPENDED.get(),
         wall_ms: || {
             let since = turmoil::since_epoch().unwrap_or_default() + SUSPENDED.get();
@@ -142,16 +142,16 @@ pub(super) async fn run(
             true_ms.saturating_add_signed(WALL_OFFSET_MS.get())
         },
         dial: |address| {
-            Box::pin(
-                async move { Ok(Box::new(TcpStream::connect(address).await?) as Box<dyn Wire>) },
-            )
+            Box::pin(async move {
+                Ok(Box::new(TcpStream::connect(address).await?) as Box<dyn ByteStream>)
+            })
         },
         incoming: Box::pin(ReceiverStream::new(incoming)),
         disk: node.disk.clone(),
     };
     let store = Store::open_simulated(options, world).await?;
     node.store.replace(Some(store.clone()));
-    if number == Founder::NODE && common.is_forming.get() {
+    if node_id == Founder::NODE && common.is_forming.get() {
         create_cluster(&store, &common).await?;
     }
     tokio::task::spawn_local(run_leader_tasks(store.clone(), node.clone(), common.clone()));
@@ -162,16 +162,16 @@ pub(super) async fn run(
 
 /// Carries out the actions that the fault schedule requests. Also stands in for the leader's actors: advances lease
 /// time (the cluster's clock) and sets the voters.
-async fn run_leader_tasks(store: Store, node: Rc<Node>, common: Rc<Common>) {
+async fn run_leader_tasks(store: Store, node: Rc<Node>, common: Rc<SharedContext>) {
     loop {
         tokio::time::sleep(Duration::from_millis(300)).await;
-        match node.requested.take() {
+        match node.pending_action.take() {
             Some(NodeAction::Snapshot) => drop(store.snapshot().await),
             Some(NodeAction::TransferLeader(to)) => drop(store.transfer_leader(to).await),
             None => {}
         }
         let status = store.status();
-        if status.leads {
+        if status.is_leader {
             let mut voters = common.voters.borrow().clone();
             if voters.is_empty() {
                 voters = common.ids.borrow().values().copied().collect();
@@ -179,9 +179,9 @@ async fn run_leader_tasks(store: Store, node: Rc<Node>, common: Rc<Common>) {
             if voters != status.voters && voters.len() > 1 && !common.is_forming.get() {
                 drop(store.set_voters(voters).await);
             }
-            let mark = store.view().state.last_tick_hash;
+            let last_tick = store.view().state.last_tick_hash;
             // After an error, the next tick follows anyway.
-            let _ = store.propose_as_node(Command::Cluster(ClusterCommand::Tick(mark))).await;
+            let _ = store.propose_as_node(Command::Cluster(ClusterCommand::Tick(last_tick))).await;
         }
     }
 }
@@ -189,24 +189,24 @@ async fn run_leader_tasks(store: Store, node: Rc<Node>, common: Rc<Common>) {
 /// Accepts connections, and identifies each peer by its address.
 async fn accept(
     listener: TcpListener,
-    common: Rc<Common>,
-    wires: mpsc::Sender<(Caller, Box<dyn Wire>)>,
+    common: Rc<SharedContext>,
+    connections: mpsc::Sender<(Caller, Box<dyn ByteStream>)>,
 ) {
     while let Ok((wire, peer)) = listener.accept().await {
         let host = turmoil::reverse_lookup(peer.ip()).unwrap_or_default();
         let machine: Option<Machine> = host.trim_start_matches('n').parse().ok();
         let id = machine.and_then(|machine| common.ids.borrow().get(&machine).copied());
         let Some(id) = id else { continue };
-        if wires.send((Caller(id), Box::new(wire))).await.is_err() {
+        if connections.send((Caller(id), Box::new(wire))).await.is_err() {
             return;
         }
     }
 }
 
 /// Creates the cluster on the first node, and adds the others.
-async fn create_cluster(store: &Store, common: &Common) -> anyhow::Result<()> {
-    store.create_cluster(&address(1), initial_state(common.count)).await?;
-    for machine in 2..=common.count {
+async fn create_cluster(store: &Store, common: &SharedContext) -> anyhow::Result<()> {
+    store.create_cluster(&address(1), initial_state(common.machine_count)).await?;
+    for machine in 2..=common.machine_count {
         let join = Join {
             secret_sha256: Digest::sha256(&machine.to_be_bytes()),
             name: name(&host(machine)),
@@ -227,7 +227,7 @@ async fn create_cluster(store: &Store, common: &Common) -> anyhow::Result<()> {
 }
 
 fn initial_state(nodes: u64) -> ClusterInit {
-    let invite = |machine: Machine| InitialToken {
+    let join_token = |machine: Machine| InitialToken {
         token: id(u128::from(machine)),
         secret_sha256: Digest::sha256(&machine.to_be_bytes()),
         node: None,
@@ -244,6 +244,6 @@ fn initial_state(nodes: u64) -> ClusterInit {
         key_sha256: Digest::ZERO,
         admin: clients::admin(),
         admin_sha256: Digest::ZERO,
-        tokens: (2..=nodes).map(invite).collect(),
+        tokens: (2..=nodes).map(join_token).collect(),
     }
 }

@@ -15,14 +15,14 @@ use turmoil::Sim;
 
 use super::{
     clients,
-    node::{Common, Machine, Node, NodeAction, host, run},
+    node::{Machine, Node, NodeAction, SharedContext, host, run},
     trace::Trace,
 };
 use crate::{checker::Violation, history::History};
 
 pub(super) struct Nodes {
     all: BTreeMap<Machine, Rc<Node>>,
-    common: Rc<Common>,
+    common: Rc<SharedContext>,
     /// The term and history hash at each log index, as first seen on any node.
     applied: RefCell<BTreeMap<u64, (u64, Digest)>>,
     /// The leaders of each term. Unlike in textbook Raft, a node with a higher id can be elected in the same term,
@@ -32,24 +32,24 @@ pub(super) struct Nodes {
 }
 
 impl Nodes {
-    pub(super) fn new(count: u64, home: &Path, history: Arc<History>) -> Nodes {
+    pub(super) fn new(machine_count: u64, home: &Path, history: Arc<History>) -> Nodes {
         let new = |node| {
-            let (disk, store, requested) = Default::default();
-            (node, Rc::new(Node { disk, store, requested, seen: Cell::new(None) }))
+            let (disk, store, pending_action) = Default::default();
+            (node, Rc::new(Node { disk, store, pending_action, last_checked: Cell::new(None) }))
         };
         let shared = clients::SharedState::default();
         let (is_over, home) = (Cell::new(false), home.to_owned());
         let ids = RefCell::new([(1, Founder::NODE)].into());
         Nodes {
-            all: (1..=count).map(new).collect(),
-            common: Rc::new(Common {
+            all: (1..=machine_count).map(new).collect(),
+            common: Rc::new(SharedContext {
                 history,
                 is_over,
                 shared,
                 voters: RefCell::default(),
                 is_forming: Cell::new(true),
                 ids,
-                count,
+                machine_count,
                 home,
             }),
             applied: RefCell::default(),
@@ -81,7 +81,7 @@ impl Nodes {
             store
                 .as_ref()
                 .map(Store::status)
-                .filter(|status| status.leads)
+                .filter(|status| status.is_leader)
                 .map(|status| status.term)
         };
         let leading = self.all.iter().filter_map(|(number, node)| Some((leads(node)?, *number)));
@@ -97,8 +97,8 @@ impl Nodes {
         self.common.ids.borrow()[&machine]
     }
 
-    pub(super) fn request(&self, machine: Machine, action: NodeAction) {
-        self.all[&machine].requested.replace(Some(action));
+    pub(super) fn request_action(&self, machine: Machine, action: NodeAction) {
+        self.all[&machine].pending_action.replace(Some(action));
     }
 
     /// Sets the desired voters; empty for all nodes.
@@ -107,13 +107,13 @@ impl Nodes {
     }
 
     /// Crashes a node. A power cut also loses some unsynced records. Returns their number.
-    pub(super) fn crash(&self, sim: &mut Sim<'static>, number: Machine, power: bool) -> usize {
+    pub(super) fn crash(&self, sim: &mut Sim<'static>, number: Machine, power_cut: bool) -> usize {
         let node = &self.all[&number];
         // Release the store first, so that pending work is dropped inside the node's runtime.
         node.store.take();
-        node.seen.set(None);
+        node.last_checked.set(None);
         sim.crash(host(number));
-        if power {
+        if power_cut {
             return node.disk.lose_power(|written| fastrand::usize(0..=written));
         }
         node.disk.sync();
@@ -136,16 +136,16 @@ impl Nodes {
     }
 
     /// Asks the clients to stop.
-    pub(super) fn stop(&self) {
+    pub(super) fn stop_clients(&self) {
         self.common.is_over.set(true);
     }
 
     /// Whether all nodes have the same state, and all clients have stopped.
-    pub(super) fn agree(&self) -> bool {
+    pub(super) fn have_converged(&self) -> bool {
         let state = |node: &Node| {
             let store = node.store.borrow();
             let view = store.as_ref()?.view();
-            Some((view.at, view.chain()))
+            Some((view.last_applied, view.history_hash()))
         };
         let mut all = self.all.values().map(|node| state(node));
         let first = all.next().flatten();
@@ -157,7 +157,7 @@ impl Nodes {
         for (number, node) in &self.all {
             let Some(store) = node.store.borrow().clone() else { continue };
             let status = store.status();
-            if status.leads {
+            if status.is_leader {
                 let (term, id) = (status.term, self.id(*number));
                 let mut leaders = self.leaders.borrow_mut();
                 if leaders.insert((term, id)) {
@@ -171,12 +171,17 @@ impl Nodes {
                 }
             }
             let view = store.view();
-            let Some(at) = view.at else { continue };
-            if node.seen.replace(Some((at.index, at.term))) == Some((at.index, at.term)) {
+            let Some(at) = view.last_applied else { continue };
+            if node.last_checked.replace(Some((at.index, at.term))) == Some((at.index, at.term)) {
                 continue;
             }
-            trace.record(&format!("n{number} applied {}.{} {}", at.term, at.index, view.chain()));
-            let state = (at.term, view.chain());
+            trace.record(&format!(
+                "n{number} applied {}.{} {}",
+                at.term,
+                at.index,
+                view.history_hash()
+            ));
+            let state = (at.term, view.history_hash());
             let known = *self.applied.borrow_mut().entry(at.index).or_insert(state);
             if known != state {
                 let what = format!("entry {} is {state:?}, and was {known:?}", at.index);

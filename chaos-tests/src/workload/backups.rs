@@ -34,7 +34,7 @@ impl Backups {
             let mut process = load.history.process(MODEL);
             for number in 0_u64.. {
                 think(&mut random, 1_000..8_000).await;
-                if load.is_over() {
+                if load.is_stopped() {
                     return;
                 }
                 let name = format!("{number}.backup");
@@ -58,7 +58,7 @@ impl Backups {
     }
 
     /// Deletes the last backup.
-    pub(crate) fn remove(&self) {
+    pub(crate) fn remove_last(&self) {
         if let Some(last) = self.last() {
             let _ = std::fs::remove_file(last);
         }
@@ -70,7 +70,7 @@ impl Backups {
 }
 
 /// Reads every register from a restored cluster, and records the results in the history.
-pub(crate) async fn read_outcomes(
+pub(crate) async fn record_restored(
     load: &Load,
     registers: &Registers,
     backup: &Path,

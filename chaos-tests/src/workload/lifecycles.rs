@@ -18,7 +18,7 @@ use client::{
 use serde_json::{Value, json};
 use tokio::task::JoinSet;
 
-use super::{GUEST, HostKind, Load, think, vms};
+use super::{GUEST_IMAGE, HostKind, Load, think, vms};
 use crate::history::Process;
 
 pub(crate) const MODEL: &str = "life";
@@ -34,11 +34,11 @@ const RUN_PERCENT: u8 = 75;
 /// The share of actions that are migrations.
 const MIGRATE_PERCENT: u8 = 40;
 /// The page size for lists.
-const PAGE: u32 = 500;
+const PAGE_SIZE: u32 = 500;
 /// How long VMs may take to reach their desired state.
 const CONVERGE_TIMEOUT: Duration = Duration::from_secs(60);
 /// After this many crashes, a guest's restart backoff is between 30 s and 5 minutes.
-const CRASHED_OFTEN: u32 = 6;
+const LONG_BACKOFF_RESTARTS: u32 = 6;
 /// The polling interval.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
@@ -78,15 +78,15 @@ impl HostKind {
     fn spec(self, random: &mut fastrand::Rng) -> v1::VmSpec {
         match self {
             HostKind::Simulated => {
-                let elsewhere = random.u8(..100) < FAILOVER_PERCENT;
-                let failover = if elsewhere { "rebuild" } else { "stay" }.to_owned();
+                let fails_over = random.u8(..100) < FAILOVER_PERCENT;
+                let failover = if fails_over { "rebuild" } else { "stay" }.to_owned();
                 v1::VmSpec { failover, ..vms::spec(0) }
             }
             // No failover: these hosts have no guards, so the cluster gets no proof that their guests have ended.
             HostKind::Real => v1::VmSpec {
                 vcpus: 1,
                 memory_mib: 16,
-                image: GUEST.to_owned(),
+                image: GUEST_IMAGE.to_owned(),
                 placement: Some(HostKind::Real.placement()),
                 ..Default::default()
             },
@@ -109,7 +109,7 @@ impl Lifecycles {
             let mut random = fastrand::Rng::with_seed(seed ^ (number << 24) ^ kind as u64);
             all.spawn(async move {
                 let mut process = load.history.process(MODEL);
-                while !load.is_over() {
+                while !load.is_stopped() {
                     let name = format!("v{}", lifecycles.begun.fetch_add(1, Ordering::Relaxed));
                     run_lifecycle(&load, kind, &mut process, &name, &mut random).await;
                     think(&mut random, 50..500).await;
@@ -120,13 +120,13 @@ impl Lifecycles {
     }
 
     /// Waits until all VMs are in a stable phase, and records their final states in the history. Fails on timeout.
-    pub(crate) async fn read_outcomes(&self, load: &Load) -> Result<(), String> {
+    pub(crate) async fn record_final_states(&self, load: &Load) -> Result<(), String> {
         let begun = Instant::now();
         let (all, result) = loop {
-            let all = list(&load.patient).await.map_err(|error| error.to_string())?;
+            let all = list(&load.long_wait_client).await.map_err(|error| error.to_string())?;
             let is_stable = |vm: &&v1::Vm| match vm.phase.as_str() {
                 "running" | "stopped" => vm.operation.is_empty(),
-                "restarting" => vm.restarts >= CRASHED_OFTEN,
+                "restarting" => vm.restarts >= LONG_BACKOFF_RESTARTS,
                 _ => false,
             };
             let unstable = all.values().find(|vm| !is_stable(vm));
@@ -152,7 +152,7 @@ impl Lifecycles {
 
 /// Returns this workload's VMs by name.
 async fn list(client: &Client) -> Result<BTreeMap<String, v1::Vm>, Error> {
-    let all = vms::list(client, PAGE, "").await?;
+    let all = vms::list(client, PAGE_SIZE, "").await?;
     let ours = all.into_iter().filter(|vm| vm.name.starts_with('v'));
     Ok(ours.map(|vm| (vm.name.clone(), vm)).collect())
 }
@@ -183,7 +183,7 @@ async fn run_lifecycle(
     }
     for _ in 0..random.u8(..STEPS_MAX) {
         think(random, kind.pause_ms()).await;
-        if load.is_over() {
+        if load.is_stopped() {
             return;
         }
         let vm = name.to_owned();
@@ -219,7 +219,7 @@ async fn run_lifecycle(
         runs = !runs;
     }
     // VMs that exist when the load stops are left for the final check.
-    if !load.is_over() && random.u8(..100) >= kind.kept_percent() {
+    if !load.is_stopped() && random.u8(..100) >= kind.kept_percent() {
         let delete = |mutation| {
             let (mutation, vm) = (Some(mutation), name.to_owned());
             VmCall::Delete(v1::DeleteVmRequest { mutation, vm, ..Default::default() })
@@ -240,14 +240,14 @@ async fn submit(
 ) -> bool {
     let client = load.write_client(random);
     // A request that is never sent is not recorded.
-    let Ok(Some(mutation)) = client.mutation().await else { return false };
+    let Ok(Some(mutation)) = client.new_mutation().await else { return false };
     let vm_call = vm_call(mutation);
     let call = process.invoke(f, name, args);
     let begun = Instant::now();
     let response = loop {
         let response = send(client, vm_call.clone()).await;
         let is_temporary = matches!(&response, Err(error) if is_temporary(error));
-        if !is_temporary || load.is_over() || begun.elapsed() > RETRY_TIMEOUT {
+        if !is_temporary || load.is_stopped() || begun.elapsed() > RETRY_TIMEOUT {
             break response;
         }
         think(random, 100..500).await;

@@ -39,7 +39,7 @@ impl Lists {
             created: AtomicU64::new(0),
             next_element: AtomicU64::new(1),
         };
-        lists.start_new_list(&load.patient).await?;
+        lists.start_new_list(&load.long_wait_client).await?;
         Ok(Arc::new(lists))
     }
 
@@ -56,7 +56,7 @@ impl Lists {
             let mut random = fastrand::Rng::with_seed(seed ^ (number << 48));
             all.spawn(async move {
                 let mut process = load.history.process(MODEL);
-                while !load.is_over() {
+                while !load.is_stopped() {
                     lists.step(&load, &mut process, &mut random).await;
                     think(&mut random, 50..300).await;
                 }
@@ -73,14 +73,14 @@ impl Lists {
         let count = elements(&spec).len();
         if count >= ELEMENTS_MAX {
             // If this fails, the next client tries again.
-            let _ = self.start_new_list(&load.patient).await;
+            let _ = self.start_new_list(&load.long_wait_client).await;
         } else if random.bool() {
             let element = self.next_element.fetch_add(1, Ordering::Relaxed);
             let mut spec = spec;
             spec.labels.insert(format!("e{count:02}"), element.to_string());
             let transport = load.transport(random);
             // A request that is never sent is not recorded.
-            let Ok(Some(mutation)) = transport.client().mutation().await else { return };
+            let Ok(Some(mutation)) = transport.client().new_mutation().await else { return };
             let arguments = json!({ "element": element, "at": count });
             let call = process.invoke("append", &name, arguments);
             let request = v1::UpdateVmRequest {

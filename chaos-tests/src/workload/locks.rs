@@ -20,14 +20,14 @@ pub(crate) const MODEL: &str = "lock";
 /// The refusal of a renewal or release when the lock is no longer held.
 pub(crate) const FENCED: &str = "FENCED";
 /// The refusal of an acquisition when another client holds the lock.
-const HELD: &str = "LOCK_HELD";
+const LOCK_HELD: &str = "LOCK_HELD";
 
 const LOCKS: usize = 2;
 const TTL_MS: std::ops::Range<u64> = 2_000..4_000;
 const WAIT_MS: u64 = 1_000;
 
 /// Extracts the holder from the message of a refusal.
-pub(crate) fn held_by(refusal: &str) -> Option<&str> {
+pub(crate) fn parse_holder(refusal: &str) -> Option<&str> {
     let (_, rest) = refusal.split_once(" is held by ")?;
     rest.split_once(" for ").map(|(owner, _)| owner)
 }
@@ -58,12 +58,12 @@ pub(crate) fn spawn_clients(load: &Load, clients: u64, seed: u64) -> JoinSet<()>
         all.spawn(async move {
             let mut process = load.history.process(MODEL);
             let mut attempt = 0_u64;
-            while !load.is_over() {
+            while !load.is_stopped() {
                 // A new owner name for each attempt, so that a refusal identifies the grant.
                 attempt += 1;
                 let owner = format!("holder-{number}-{attempt}");
                 let lock = format!("lock-{}", random.usize(..LOCKS));
-                hold(&load, &mut process, &resource, &lock, &owner, &mut random).await;
+                hold_lock(&load, &mut process, &resource, &lock, &owner, &mut random).await;
                 think(&mut random, 50..300).await;
             }
         });
@@ -72,7 +72,7 @@ pub(crate) fn spawn_clients(load: &Load, clients: u64, seed: u64) -> JoinSet<()>
 }
 
 /// Acquires a lock if possible, and writes to the resource that it protects.
-async fn hold(
+async fn hold_lock(
     load: &Load,
     process: &mut Process,
     resource: &Resource,
@@ -90,7 +90,7 @@ async fn hold(
         Ok(granted) if !granted.held => return drop(call),
         Ok(granted) => granted.fence,
         // Record the whole message, which names the holder.
-        Err(error @ Error::Refused(_)) if error.reason() == HELD => {
+        Err(error @ Error::Refused(_)) if error.reason() == LOCK_HELD => {
             return call.fail(error.to_string());
         }
         Err(_) => 0,
@@ -129,7 +129,7 @@ async fn acquire(
     wait_ms: u64,
 ) -> Result<v1::AcquireLockResponse, Error> {
     let request = v1::AcquireLockRequest {
-        mutation: client.mutation().await?,
+        mutation: client.new_mutation().await?,
         project: String::new(),
         lock: lock.to_owned(),
         owner: owner.to_owned(),
@@ -163,6 +163,6 @@ async fn held_request(
     lock: &str,
     fence: u64,
 ) -> Result<v1::HeldLockRequest, Error> {
-    let (mutation, lock) = (client.mutation().await?, lock.to_owned());
+    let (mutation, lock) = (client.new_mutation().await?, lock.to_owned());
     Ok(v1::HeldLockRequest { mutation, project: String::new(), lock, fence })
 }

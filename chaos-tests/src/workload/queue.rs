@@ -23,7 +23,7 @@ pub(crate) const MODEL: &str = "queue";
 
 const CLASSES: [&str; 2] = ["monitoring-alerts", "cost-analysis"];
 /// The page size for lists.
-const PAGE: u32 = 500;
+const PAGE_SIZE: u32 = 500;
 /// How long operations may take to end after all faults are healed.
 const CONVERGE_TIMEOUT: Duration = Duration::from_secs(90);
 /// The polling interval.
@@ -32,7 +32,7 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Counts the probes, to name them.
 #[derive(Default)]
 pub(crate) struct Queue {
-    begun: AtomicU64,
+    probe_count: AtomicU64,
 }
 
 impl Queue {
@@ -49,9 +49,9 @@ impl Queue {
             let mut random = fastrand::Rng::with_seed(seed ^ (number << 32));
             all.spawn(async move {
                 let mut process = load.history.process(MODEL);
-                while !load.is_over() {
+                while !load.is_stopped() {
                     think(&mut random, 500..4_000).await;
-                    let name = format!("q{}", queue.begun.fetch_add(1, Ordering::Relaxed));
+                    let name = format!("q{}", queue.probe_count.fetch_add(1, Ordering::Relaxed));
                     probe(&load, &mut process, &name, &mut random).await;
                 }
             });
@@ -63,7 +63,7 @@ impl Queue {
 async fn probe(load: &Load, process: &mut Process, name: &str, random: &mut fastrand::Rng) {
     let client = load.write_client(random);
     // A request that is never sent is not recorded.
-    let Ok(Some(mutation)) = client.mutation().await else { return };
+    let Ok(Some(mutation)) = client.new_mutation().await else { return };
     let class = CLASSES[random.usize(..CLASSES.len())].to_owned();
     let call = process.invoke("probe", name, json!({ "class": class }));
     let request = v1::ProbeHostsRequest { mutation: Some(mutation), hosts: Vec::new(), class };
@@ -90,10 +90,10 @@ async fn send(client: &Client, request: v1::ProbeHostsRequest) -> Result<v1::Out
 ///
 /// # Errors
 /// If they cannot be listed.
-pub(crate) async fn read_outcomes(load: &Load) -> Result<(), Error> {
+pub(crate) async fn record_final_states(load: &Load) -> Result<(), Error> {
     let begun = Instant::now();
     let all = loop {
-        let all = list(&load.patient).await?;
+        let all = list(&load.long_wait_client).await?;
         let has_ended = |it: &v1::Operation| it.done || it.status == "stuck";
         if all.iter().all(has_ended) || begun.elapsed() > CONVERGE_TIMEOUT {
             break all;
@@ -115,7 +115,7 @@ pub(crate) async fn read_outcomes(load: &Load) -> Result<(), Error> {
 }
 
 async fn list(client: &Client) -> Result<Vec<v1::Operation>, Error> {
-    let (mut all, mut page) = (Vec::new(), v1::Page { page_size: PAGE, ..Default::default() });
+    let (mut all, mut page) = (Vec::new(), v1::Page { page_size: PAGE_SIZE, ..Default::default() });
     loop {
         let request = v1::ListOperationsRequest { page: Some(page.clone()), freshness: None };
         let listed = client

@@ -32,13 +32,13 @@ const UNKNOWN_MAX: usize = 16;
 
 /// The shares of operations that list all registers, and that repeat an old request.
 const LISTS_PERCENT: u8 = 3;
-const OLD_PERCENT: u8 = 3;
+const REPEATS_PERCENT: u8 = 3;
 /// Matches the names of all registers, and of no other VM.
 const FILTER: &str = "name:r";
 /// The page size, small enough that lists soon have several pages.
-const PAGE: u32 = 20;
+const PAGE_SIZE: u32 = 20;
 /// How many acknowledged requests are kept to be repeated.
-const KEPT: usize = 64;
+const RESERVOIR_SIZE: usize = 64;
 
 /// A register in use.
 struct Register {
@@ -48,7 +48,7 @@ struct Register {
     /// The numbers of all operations and of the indeterminate ones.
     steps: Mutex<(usize, usize)>,
     /// Whether a client is creating its replacement.
-    replaced: AtomicBool,
+    replacing: AtomicBool,
 }
 
 /// An acknowledged write and its revision.
@@ -69,7 +69,7 @@ struct Reservoir {
 pub(crate) struct Registers {
     in_use: Mutex<Vec<Arc<Register>>>,
     retired: Mutex<Vec<Arc<Register>>>,
-    kept: Mutex<Reservoir>,
+    reservoir: Mutex<Reservoir>,
     created: AtomicU64,
     next_value: AtomicU64,
 }
@@ -81,18 +81,18 @@ impl Registers {
     /// If a request fails.
     pub(crate) async fn set_up(load: &Load) -> Result<Arc<Registers>, Error> {
         let image = v1::CreateImageRequest {
-            mutation: load.patient.mutation().await?,
+            mutation: load.long_wait_client.new_mutation().await?,
             name: IMAGE.to_owned(),
             ..Default::default()
         };
-        let created = load.patient.call(image, async |channel, request| {
+        let created = load.long_wait_client.call(image, async |channel, request| {
             ImagesClient::new(channel).create_image(request).await
         });
-        load.patient.record_revision(created.await?.revision);
+        load.long_wait_client.record_revision(created.await?.revision);
         let registers = Arc::new(Registers {
             in_use: Mutex::default(),
             retired: Mutex::default(),
-            kept: Mutex::default(),
+            reservoir: Mutex::default(),
             created: AtomicU64::new(0),
             next_value: AtomicU64::new(1),
         });
@@ -117,7 +117,7 @@ impl Registers {
             let mut random = fastrand::Rng::with_seed(seed ^ (number << 40));
             all.spawn(async move {
                 let mut process = load.history.process(MODEL);
-                while !load.is_over() {
+                while !load.is_stopped() {
                     registers.step(&load, &mut process, &mut random).await;
                     think(&mut random, 5..40).await;
                 }
@@ -132,11 +132,11 @@ impl Registers {
     /// If a read fails. It stops there and returns that register's name.
     pub(crate) async fn read_all(&self, load: &Load, node: usize) -> Result<(), String> {
         let mut process = load.history.process(MODEL);
-        let patient = load.node(node).clone().with_timeout(super::LONG_DEADLINE);
+        let client = load.node(node).clone().with_timeout(super::LONG_DEADLINE);
         let all: Vec<_> =
             [&self.in_use, &self.retired].iter().flat_map(|all| lock(all).clone()).collect();
         for register in all {
-            if !read(&patient, &mut process, &register, "read", None).await {
+            if !read(&client, &mut process, &register, "read", None).await {
                 return Err(register.name.clone());
             }
         }
@@ -172,7 +172,7 @@ impl Registers {
         let mut process = load.history.process(MODEL);
         let value = self.value();
         let call = process.invoke("write", &register.name, json!({ "value": value }));
-        let response = change(Transport::Call(&load.patient), &register, value, 0)
+        let response = change(Transport::Call(&load.long_wait_client), &register, value, 0)
             .await
             .map(|(outcome, _)| outcome);
         call.record_write(&response, |outcome| json!({ "etag": outcome.revision }));
@@ -182,11 +182,11 @@ impl Registers {
     async fn create(&self, load: &Load, process: &mut Process) -> Result<Arc<Register>, Error> {
         let name = format!("r{}", self.created.fetch_add(1, Ordering::Relaxed));
         let call = process.invoke("create", &name, json!({}));
-        let created = create(&load.patient, &name).await;
+        let created = create(&load.long_wait_client, &name).await;
         call.record_write(&created, |created| json!({ "id": created.id, "etag": created.etag }));
         let seen = Mutex::new((0, created?.etag));
-        let (steps, replaced) = (Mutex::default(), AtomicBool::new(false));
-        Ok(Arc::new(Register { name, seen, steps, replaced }))
+        let (steps, replacing) = (Mutex::default(), AtomicBool::new(false));
+        Ok(Arc::new(Register { name, seen, steps, replacing }))
     }
 
     async fn step(&self, load: &Load, process: &mut Process, random: &mut fastrand::Rng) {
@@ -194,28 +194,28 @@ impl Registers {
         if roll < LISTS_PERCENT {
             return self.list(load.read_client(random), process).await;
         }
-        if roll < LISTS_PERCENT + OLD_PERCENT
-            && let Some(sample_kept) = self.sample_kept(random)
+        if roll < LISTS_PERCENT + REPEATS_PERCENT
+            && let Some(acked) = self.sample_reservoir(random)
         {
-            return repeat(load.transport(random), process, sample_kept).await;
+            return repeat(load.transport(random), process, acked).await;
         }
         let index = random.usize(..IN_USE);
         let register = self.in_use()[index].clone();
         if register.is_exhausted() {
             // Only one client creates the replacement.
-            if !register.replaced.swap(true, Ordering::Relaxed) {
+            if !register.replacing.swap(true, Ordering::Relaxed) {
                 match self.create(load, process).await {
                     Ok(new) => {
                         lock(&self.retired).push(std::mem::replace(&mut self.in_use()[index], new));
                     }
-                    Err(_) => register.replaced.store(false, Ordering::Relaxed),
+                    Err(_) => register.replacing.store(false, Ordering::Relaxed),
                 }
             }
             return;
         }
         let client = load.read_client(random);
         let (seen, etag) = *lock(&register.seen);
-        let known = match random.u8(..100) {
+        let is_definite = match random.u8(..100) {
             0..35 => read(client, process, &register, "read", None).await,
             35..40 => {
                 let stale = v1::Freshness { stale: true, ..Default::default() };
@@ -232,7 +232,7 @@ impl Registers {
             50..75 => self.change(load, process, &register, None, random).await,
             _ => self.change(load, process, &register, Some((seen, etag)), random).await,
         };
-        register.count(known);
+        register.count_step(is_definite);
     }
 
     /// Lists all registers, and records the values of those in use.
@@ -240,7 +240,7 @@ impl Registers {
         let used: Vec<String> =
             self.in_use().iter().map(|register| register.name.clone()).collect();
         let call = process.invoke("list", "all", json!({ "registers": used }));
-        let response = list(client, PAGE, FILTER).await;
+        let response = list(client, PAGE_SIZE, FILTER).await;
         call.record_read(&response, |vms| {
             let vms = vms.iter().filter(|vm| used.contains(&vm.name));
             let rows =
@@ -249,20 +249,20 @@ impl Registers {
         });
     }
 
-    fn keep(&self, acked: AckedWrite, random: &mut fastrand::Rng) {
-        let mut kept = lock(&self.kept);
-        kept.offered += 1;
-        let index = random.usize(..kept.offered);
-        if kept.changes.len() < KEPT {
-            kept.changes.push(acked);
-        } else if let Some(other) = kept.changes.get_mut(index) {
+    fn offer_to_reservoir(&self, acked: AckedWrite, random: &mut fastrand::Rng) {
+        let mut reservoir = lock(&self.reservoir);
+        reservoir.offered += 1;
+        let index = random.usize(..reservoir.offered);
+        if reservoir.changes.len() < RESERVOIR_SIZE {
+            reservoir.changes.push(acked);
+        } else if let Some(other) = reservoir.changes.get_mut(index) {
             *other = acked;
         }
     }
 
-    fn sample_kept(&self, random: &mut fastrand::Rng) -> Option<AckedWrite> {
-        let kept = lock(&self.kept);
-        random.choice(&kept.changes).cloned()
+    fn sample_reservoir(&self, random: &mut fastrand::Rng) -> Option<AckedWrite> {
+        let reservoir = lock(&self.reservoir);
+        random.choice(&reservoir.changes).cloned()
     }
 
     /// Writes a new value, as a compare-and-swap if `expected` is given. Sometimes repeats the acknowledged request.
@@ -294,7 +294,7 @@ impl Registers {
                 if random.u8(..100) < 20 {
                     repeat(load.transport(random), process, acked.clone()).await;
                 }
-                self.keep(acked, random);
+                self.offer_to_reservoir(acked, random);
                 true
             }
             Err(error) => error.reason() == ETAG_MISMATCH,
@@ -316,10 +316,10 @@ impl Register {
         steps >= STEPS_MAX || unknown >= UNKNOWN_MAX
     }
 
-    fn count(&self, known: bool) {
+    fn count_step(&self, is_definite: bool) {
         let mut steps = lock(&self.steps);
         steps.0 += 1;
-        steps.1 += usize::from(!known);
+        steps.1 += usize::from(!is_definite);
     }
 
     fn observe(&self, value: u64, etag: u64) {
@@ -363,7 +363,7 @@ async fn change(
     etag: u64,
 ) -> Result<(v1::Outcome, v1::UpdateVmRequest), Error> {
     let request = v1::UpdateVmRequest {
-        mutation: transport.client().mutation().await?,
+        mutation: transport.client().new_mutation().await?,
         vm: register.name.clone(),
         spec: Some(spec(value)),
         etag,

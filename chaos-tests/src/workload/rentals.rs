@@ -120,9 +120,9 @@ async fn submit(
     name: &str,
     request: impl FnOnce(Option<v1::Mutation>) -> VmCall,
 ) -> bool {
-    let client = &load.patient;
+    let client = &load.long_wait_client;
     // A request that is never sent is not recorded.
-    let Ok(mutation) = client.mutation().await else { return false };
+    let Ok(mutation) = client.new_mutation().await else { return false };
     let request = request(mutation);
     let call = process.invoke(f, name, Value::Null);
     let begun = Instant::now();
@@ -143,7 +143,7 @@ async fn submit(
 /// Records the VMs for which machines are billed. Call it when the cluster has converged.
 pub(crate) fn record_billed(load: &Load, cloud: &SimulatedCloud) {
     let mut process = load.history.process(MODEL);
-    process.invoke("billed", "cloud", Value::Null).ok(json!(cloud.billed()));
+    process.invoke("billed", "cloud", Value::Null).ok(json!(cloud.billed_vms()));
 }
 
 /// Records how many machines were rented for orders that already had one.

@@ -53,7 +53,7 @@ pub(super) fn value(vm: &v1::Vm) -> u64 {
 /// Creates a VM and waits for its operation, after which only writes change its etag.
 pub(super) async fn create(client: &Client, name: &str) -> Result<v1::Vm, Error> {
     let request = v1::CreateVmRequest {
-        mutation: client.mutation().await?,
+        mutation: client.new_mutation().await?,
         name: name.to_owned(),
         spec: Some(spec(0)),
         stopped: true,

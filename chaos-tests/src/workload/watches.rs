@@ -20,7 +20,7 @@ use super::Load;
 pub(crate) const MODEL: &str = "watch";
 
 /// Events within this time are recorded as one line of the history.
-const BATCH: Duration = Duration::from_secs(1);
+const BATCH_INTERVAL: Duration = Duration::from_secs(1);
 /// The delay before a retry.
 const RETRY_DELAY: Duration = Duration::from_millis(100);
 /// How long a watcher may take to catch up at the end.
@@ -46,11 +46,11 @@ impl Watchers {
     /// Waits until all watchers have reached this revision. Returns a message for each that does not.
     pub(crate) async fn stop_at(mut self, at: u64) -> Vec<String> {
         self.until.store(at, Ordering::Relaxed);
-        let mut behind = Vec::new();
+        let mut lagging = Vec::new();
         while let Some(ended) = self.tasks.join_next().await {
-            behind.extend(ended.unwrap_or_else(|error| Some(format!("a watcher: {error}"))));
+            lagging.extend(ended.unwrap_or_else(|error| Some(format!("a watcher: {error}"))));
         }
-        behind
+        lagging
     }
 }
 
@@ -58,12 +58,12 @@ async fn watch(load: Load, node: usize, since: u64, until: Arc<AtomicU64>) -> Op
     let (key, client) = (format!("n{}", node + 1), load.node(node));
     let mut process = load.history.process(MODEL);
     process.invoke("begin", &key, Value::Null).ok(json!({ "since": since }));
-    let (mut last, mut batch, mut batched) = (since, Vec::<Value>::new(), Instant::now());
+    let (mut last, mut batch, mut last_flush) = (since, Vec::<Value>::new(), Instant::now());
     let mut sent = follow(client.clone(), since);
     let mut deadline = None;
     loop {
         let mut gap = None;
-        match tokio::time::timeout(BATCH, sent.recv()).await {
+        match tokio::time::timeout(BATCH_INTERVAL, sent.recv()).await {
             Ok(Some(event)) => {
                 last = event.revision;
                 let objects: Vec<String> =
@@ -71,18 +71,20 @@ async fn watch(load: Load, node: usize, since: u64, until: Arc<AtomicU64>) -> Op
                 batch.push(json!([event.revision, objects]));
             }
             // The next events have been compacted.
-            Ok(None) => match newest(client).await {
+            Ok(None) => match newest_revision(client).await {
                 Ok(now) => gap = Some(now),
                 Err(_) => tokio::time::sleep(RETRY_DELAY).await,
             },
             Err(_) => {}
         }
         let until = until.load(Ordering::Relaxed);
-        let arrived = until > 0 && last >= until;
-        if (batched.elapsed() > BATCH || arrived || gap.is_some()) && !batch.is_empty() {
+        let caught_up = until > 0 && last >= until;
+        if (last_flush.elapsed() > BATCH_INTERVAL || caught_up || gap.is_some())
+            && !batch.is_empty()
+        {
             let sent = Value::Array(std::mem::take(&mut batch));
             process.invoke("events", &key, Value::Null).ok(sent);
-            batched = Instant::now();
+            last_flush = Instant::now();
         }
         if let Some(now) = gap {
             let range = json!({ "after": last, "to": now });
@@ -90,7 +92,7 @@ async fn watch(load: Load, node: usize, since: u64, until: Arc<AtomicU64>) -> Op
             last = now;
             sent = follow(client.clone(), now);
         }
-        if arrived {
+        if caught_up {
             return None;
         }
         if until > 0 && Instant::now() > *deadline.get_or_insert(Instant::now() + CATCH_UP_TIMEOUT)
@@ -131,7 +133,7 @@ fn request(since: u64) -> v1::WatchRequest {
     }
 }
 
-async fn newest(client: &Client) -> Result<u64, Error> {
+async fn newest_revision(client: &Client) -> Result<u64, Error> {
     let request = v1::ListEventsRequest { limit: 1, ..Default::default() };
     let listed = client.call(request, async |channel, request| {
         EventsClient::new(channel).list_events(request).await

@@ -31,34 +31,34 @@ impl Fixture {
     }
 
     /// Writes for a while and cuts the victims' power. Returns how many unsynced bytes were lost.
-    pub async fn cut_power(&mut self, victims: &[usize], load: Duration) -> Result<u64> {
+    pub async fn cut_power(&mut self, victims: &[usize], load_time: Duration) -> Result<u64> {
         let client = self.cluster.client()?;
-        let writers = self.counters.write(&client);
-        tokio::time::sleep(load).await;
+        let writers = self.counters.spawn_writers(&client);
+        tokio::time::sleep(load_time).await;
         for victim in victims {
             self.cluster.kill(*victim)?;
         }
-        let mut lost = 0;
+        let mut lost_bytes = 0;
         for victim in victims {
-            lost += self.cluster.cut_power(*victim)?;
+            lost_bytes += self.cluster.cut_power(*victim)?;
         }
         if victims.len() < NODES {
             self.await_progress(victims).await?;
         }
         drop(writers);
-        Ok(lost)
+        Ok(lost_bytes)
     }
 
     /// Restarts the victims, and checks that every node has all acknowledged writes.
     pub async fn recover(&mut self, victims: &[usize]) -> Result<()> {
         for victim in victims {
-            self.cluster.run(*victim)?;
+            self.cluster.start_node(*victim)?;
         }
         for victim in victims {
             self.cluster.await_ready(*victim).await?;
         }
         for node in 0..NODES {
-            let client = self.cluster.patient_client_of(node)?;
+            let client = self.cluster.long_wait_client_of(node)?;
             if let Err(all) = self.counters.check(&client).await? {
                 let all: Vec<String> = all.iter().map(ToString::to_string).collect();
                 bail!("node {} has lost acknowledged writes: {}", node + 1, all.join("; "));

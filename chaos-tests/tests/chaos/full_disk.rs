@@ -11,7 +11,7 @@ use crate::fixture::{Fixture, NODES, is_possible};
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 async fn create_project(client: &client::Client, name: &str) -> Result<(), client::Error> {
-    let mutation = client.mutation().await.unwrap();
+    let mutation = client.new_mutation().await.unwrap();
     let request = v1::CreateProjectRequest { mutation, name: name.to_owned() };
     let made = client.call(request, async |channel, request| {
         ProjectsClient::new(channel).create_project(request).await
@@ -20,7 +20,7 @@ async fn create_project(client: &client::Client, name: &str) -> Result<(), clien
 }
 
 async fn delete_project(client: &client::Client, name: &str) -> Result<(), client::Error> {
-    let mutation = client.mutation().await.unwrap();
+    let mutation = client.new_mutation().await.unwrap();
     let request = v1::DeleteProjectRequest { mutation, project: name.to_owned() };
     let gone = client.call(request, async |channel, request| {
         ProjectsClient::new(channel).delete_project(request).await
@@ -29,21 +29,21 @@ async fn delete_project(client: &client::Client, name: &str) -> Result<(), clien
 }
 
 /// Waits until creating objects is allowed or, for `false`, refused with `DISK_FULL`.
-async fn await_growth(client: &client::Client, possible: bool) {
+async fn await_creation_allowed(client: &client::Client, allowed: bool) {
     let begun = Instant::now();
     for n in 0.. {
-        let name = format!("probe-{possible}-{n}");
+        let name = format!("probe-{allowed}-{n}");
         match create_project(client, &name).await {
-            Ok(()) if possible => return,
+            Ok(()) if allowed => return,
             Ok(()) => {}
             Err(error) => {
                 assert_eq!(error.reason(), "DISK_FULL", "{error}");
-                if !possible {
+                if !allowed {
                     return;
                 }
             }
         }
-        assert!(begun.elapsed() < TIMEOUT, "growth is still possible: {}", !possible);
+        assert!(begun.elapsed() < TIMEOUT, "growth is still possible: {}", !allowed);
         tokio::time::sleep(Duration::from_millis(200)).await;
     }
 }
@@ -60,13 +60,13 @@ async fn filling_disk_first_blocks_creation_and_then_stops_its_node() {
     // Nearly full: creating is refused, and deleting works.
     let victim = fixture.cluster.leader().await.unwrap().unwrap();
     fixture.cluster.fill_disk(victim, 93).unwrap();
-    await_growth(&client, false).await;
+    await_creation_allowed(&client, false).await;
     delete_project(&client, "before").await.unwrap();
     fixture.cluster.free_disk(victim).unwrap();
-    await_growth(&client, true).await;
+    await_creation_allowed(&client, true).await;
 
     // Suddenly full, under load: the node cannot write its log and stops. The others continue.
-    let writers = fixture.counters.write(&client);
+    let writers = fixture.counters.spawn_writers(&client);
     tokio::time::sleep(Duration::from_secs(1)).await;
     fixture.cluster.fill_disk(victim, 100).unwrap();
     let code = fixture.cluster.await_exit(victim).await.unwrap();

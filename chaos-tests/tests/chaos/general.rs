@@ -10,7 +10,7 @@ use tokio::sync::Mutex;
 /// One run at a time: ten nodes on one machine would cause timeouts.
 static RUN_LOCK: Mutex<()> = Mutex::const_new(());
 
-fn number(variable: &str) -> Option<u64> {
+fn env_u64(variable: &str) -> Option<u64> {
     std::env::var(variable).ok()?.parse().ok()
 }
 
@@ -21,7 +21,7 @@ async fn run_with(bug: InjectedBug, seconds: u64) -> Option<Summary> {
         return None;
     }
     let _one = RUN_LOCK.lock().await;
-    let seed = number("SEED").unwrap_or_else(|| fastrand::u64(..));
+    let seed = env_u64("SEED").unwrap_or_else(|| fastrand::u64(..));
     let test = std::env::current_exe().unwrap();
     let programs: PathBuf = test.ancestors().nth(2).unwrap().to_owned();
     let previous = programs.with_file_name("previous").join("novacron");
@@ -45,7 +45,8 @@ async fn run_with(bug: InjectedBug, seconds: u64) -> Option<Summary> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn nothing_breaks_under_any_fault() {
-    let Some(summary) = run_with(InjectedBug::Nothing, number("CHAOS_SECONDS").unwrap_or(90)).await
+    let Some(summary) =
+        run_with(InjectedBug::Nothing, env_u64("CHAOS_SECONDS").unwrap_or(90)).await
     else {
         return;
     };

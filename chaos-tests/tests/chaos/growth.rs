@@ -23,7 +23,7 @@ struct Repeater {
 
 impl Repeater {
     async fn begin(cluster: &Cluster) -> Repeater {
-        let mutation = cluster.client().unwrap().mutation().await.unwrap();
+        let mutation = cluster.client().unwrap().new_mutation().await.unwrap();
         let request = v1::CreateProjectRequest { mutation, name: "once".to_owned() };
         let stop = Arc::new(tokio::sync::Notify::new());
         let mut senders = JoinSet::new();
@@ -81,12 +81,12 @@ async fn transfer_leader(cluster: &Cluster) {
 }
 
 /// Removes a node. Retries until the leader has reached enough others, which takes a new leader a moment.
-async fn remove(cluster: &Cluster, node: usize) {
+async fn remove_node(cluster: &Cluster, node: usize) {
     const TIMEOUT: Duration = Duration::from_secs(30);
     let (name, begun) = (format!("n{}", node + 1), Instant::now());
     while let Err(error) = cluster.novacron(0, &["cluster", "remove", &name]) {
-        let waits = error.to_string().contains("LAST_VOTER") && begun.elapsed() < TIMEOUT;
-        assert!(waits, "{error:#}");
+        let may_retry = error.to_string().contains("LAST_VOTER") && begun.elapsed() < TIMEOUT;
+        assert!(may_retry, "{error:#}");
         tokio::time::sleep(Duration::from_millis(500)).await;
     }
 }
@@ -96,9 +96,9 @@ async fn three_nodes_become_five_and_three_again_under_load() {
     let mut fixture = Fixture::start(Storage::Directory).await.unwrap();
     let client = fixture.cluster.client().unwrap();
     let repeater = Repeater::begin(&fixture.cluster).await;
-    let writers = fixture.counters.write(&client);
+    let writers = fixture.counters.spawn_writers(&client);
     for voters in [4, 5] {
-        let node = fixture.cluster.grow().await.unwrap();
+        let node = fixture.cluster.add_node().await.unwrap();
         fixture.cluster.await_voters(voters).await.unwrap();
         println!("n{} votes, after {} writes", node + 1, fixture.counters.acknowledged());
         transfer_leader(&fixture.cluster).await;
@@ -107,11 +107,11 @@ async fn three_nodes_become_five_and_three_again_under_load() {
     let leader = fixture.cluster.leader().await.unwrap().unwrap();
     fixture.cluster.kill(leader).unwrap();
     fixture.await_progress(&[leader]).await.unwrap();
-    fixture.cluster.run(leader).unwrap();
+    fixture.cluster.start_node(leader).unwrap();
     fixture.cluster.await_ready(leader).await.unwrap();
     println!("n{} led, was killed and came back", leader + 1);
     for removed in [4, 3] {
-        remove(&fixture.cluster, removed).await;
+        remove_node(&fixture.cluster, removed).await;
         let code = fixture.cluster.await_exit(removed).await.unwrap();
         let log = fixture.cluster.log(removed);
         assert_eq!(code, Some(1), "{log}");
@@ -132,7 +132,7 @@ async fn three_nodes_become_five_and_three_again_under_load() {
     );
     assert!(responses.len() > 100, "the request was answered {} times only", responses.len());
     for node in 0..NODES {
-        let client = fixture.cluster.patient_client_of(node).unwrap();
+        let client = fixture.cluster.long_wait_client_of(node).unwrap();
         let lost = fixture.counters.check(&client).await.unwrap();
         assert!(lost.is_ok(), "n{}: {lost:?}", node + 1);
     }

@@ -11,7 +11,7 @@ use crate::fixture::{Fixture, NODES, is_possible};
 /// log.
 const CUTS_PER_CLUSTER: u64 = 10;
 
-fn number(variable: &str) -> Option<u64> {
+fn env_u64(variable: &str) -> Option<u64> {
     std::env::var(variable).ok()?.parse().ok()
 }
 
@@ -20,8 +20,8 @@ async fn nothing_acknowledged_is_lost() {
     if !is_possible() {
         return;
     }
-    let cuts = number("POWER_CUTS").unwrap_or(4);
-    let seed = number("SEED").unwrap_or_else(|| fastrand::u64(..));
+    let cuts = env_u64("POWER_CUTS").unwrap_or(4);
+    let seed = env_u64("SEED").unwrap_or_else(|| fastrand::u64(..));
     let mut random = fastrand::Rng::with_seed(seed);
     let (begun, mut acknowledged, mut lost) = (Instant::now(), 0, 0);
     let mut fixture = None;

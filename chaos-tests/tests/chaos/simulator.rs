@@ -33,7 +33,7 @@ fn regression_seeds_pass() {
 /// enough operations.
 #[test]
 fn one_seed_is_one_run() {
-    if let Err(reason) = lab::stopped_clocks() {
+    if let Err(reason) = lab::frozen_clock_env() {
         assert!(std::env::var_os("REQUIRE_REAL_VMS").is_none(), "{reason}");
         return println!("SKIPPED one_seed_is_one_run: {reason}");
     }
@@ -62,7 +62,7 @@ fn one_seed_is_one_run() {
 
 #[test]
 fn injected_bugs_are_detected() {
-    for bug in InjectedBug::STORE {
+    for bug in InjectedBug::FOUND_BY_SIMULATION {
         // The first seed to try, chosen near one that has revealed the bug.
         let seed = if bug == InjectedBug::WallClockLeases { "9" } else { "1" };
         let bug = bug.to_string();

@@ -26,7 +26,7 @@ pub struct Cloud {
     /// Tracks the addresses of Hetzner's servers.
     project: Option<Arc<Project>>,
     /// The number of billed resources at the start.
-    before: AtomicUsize,
+    baseline: AtomicUsize,
 }
 
 impl Cloud {
@@ -46,7 +46,7 @@ impl Cloud {
                 url.clone()
             }
             "proxmox" => {
-                let pve = pve::Pve::start_proxy(
+                let pve = pve::PveProxy::start_proxy(
                     mock_url.clone(),
                     file("CERTIFICATE").unwrap().as_bytes(),
                 )
@@ -70,26 +70,27 @@ impl Cloud {
         let version = if project.is_some() { "/v1" } else { "" };
         let endpoint = format!("{}{version}", proxy.url);
         let client = reqwest::Client::builder().no_proxy().build().unwrap();
-        let before = AtomicUsize::new(0);
-        Some(Cloud { vendor, proxy, endpoint, credentials, url, client, project, before })
+        let baseline = AtomicUsize::new(0);
+        Some(Cloud { vendor, proxy, endpoint, credentials, url, client, project, baseline })
     }
 
     /// Counts the resources that exist already.
     pub async fn count_baseline(&self) {
-        self.before.store(self.count_resources().await, Ordering::Relaxed);
+        self.baseline.store(self.count_resources().await, Ordering::Relaxed);
     }
 
     /// Records that an existing machine was adopted, and will be deleted with its VM.
     pub fn record_adoption(&self) {
-        self.before.fetch_sub(1, Ordering::Relaxed);
+        self.baseline.fetch_sub(1, Ordering::Relaxed);
     }
 
     /// Returns the VM id of each billed machine, sorted.
-    pub async fn billed(&self) -> Vec<String> {
-        let tags = self.list(self.vendor.machines).await;
+    pub async fn billed_vms(&self) -> Vec<String> {
+        let tags = self.list(self.vendor.machine_list_request).await;
         let tags = tags.split("novacron-vm").skip(1);
-        let between = |letter: char| !letter.is_ascii_hexdigit() && letter != '-';
-        let id = |rest: &str| rest.split(between).find(|word| word.len() == 36).unwrap().to_owned();
+        let is_separator = |letter: char| !letter.is_ascii_hexdigit() && letter != '-';
+        let id =
+            |rest: &str| rest.split(is_separator).find(|word| word.len() == 36).unwrap().to_owned();
         let mut vms: Vec<String> = tags.map(id).collect();
         vms.sort_unstable();
         vms
@@ -97,7 +98,7 @@ impl Cloud {
 
     /// Whether as many resources are billed as at the start: no disk, NIC or address has leaked.
     pub async fn has_no_leaks(&self) -> bool {
-        self.count_resources().await == self.before.load(Ordering::Relaxed)
+        self.count_resources().await == self.baseline.load(Ordering::Relaxed)
     }
 
     async fn count_resources(&self) -> usize {

@@ -66,7 +66,7 @@ async fn five_clouds_bill_exactly_the_desired_machines() {
     run.expect_all_faults();
     scenario::run_all(&run).await;
     run.await_billing("the billed machines match the VMs").await;
-    run.expect_none_was_closed();
+    run.expect_no_provider_closed();
     scenario::refused_for_long(&run).await;
     // The zones have new drivers, which read the prices again.
     scenario::aws::preempted_without_tags(&run).await;

@@ -66,7 +66,7 @@ pub struct Proxy {
     /// Its rules take precedence over the faults.
     pub script: Script,
     client: reqwest::Client,
-    seen: Mutex<ProxyState>,
+    state: Mutex<ProxyState>,
 }
 
 #[derive(Default)]
@@ -76,7 +76,7 @@ struct ProxyState {
     counts: [usize; 3],
     /// The last response to each list request.
     lists: BTreeMap<String, StoredResponse>,
-    late: Option<Instant>,
+    stale_since: Option<Instant>,
     /// The last `Authorization` header that the cloud accepted.
     authorization: String,
 }
@@ -95,7 +95,7 @@ impl IntoResponse for StoredResponse {
 }
 
 /// Returns a response that breaks off after this text.
-fn broken(text: String) -> Response {
+fn truncated_response(text: String) -> Response {
     let parts = [Ok(text), Err(io::Error::other("the test truncates the response"))];
     Body::from_stream(futures_util::stream::iter(parts)).into_response()
 }
@@ -107,49 +107,51 @@ impl Proxy {
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
         let client = reqwest::Client::builder().no_proxy().build().unwrap();
-        let (script, seen) = (Script::default(), Mutex::default());
-        let proxy = Arc::new(Proxy { vendor, upstream, url, script, client, seen });
+        let (script, state) = (Script::default(), Mutex::default());
+        let proxy = Arc::new(Proxy { vendor, upstream, url, script, client, state });
         let app = Router::new().fallback(handle).with_state(proxy.clone());
         tokio::spawn(async move { axum::serve(listener, app).await });
         proxy
     }
 
-    fn seen(&self) -> MutexGuard<'_, ProxyState> {
-        self.seen.lock().unwrap()
+    fn state(&self) -> MutexGuard<'_, ProxyState> {
+        self.state.lock().unwrap()
     }
 
     /// Schedules all faults, beginning with the one at this index.
     pub fn schedule_faults(&self, first: usize) {
         let mut faults = VecDeque::from(FAULTS);
         faults.rotate_left(first);
-        self.seen().faults = faults;
+        self.state().faults = faults;
     }
 
     /// Returns the faults that have not been injected yet.
     pub fn pending_faults(&self) -> Vec<(RequestKind, Fault)> {
-        self.seen().faults.iter().copied().collect()
+        self.state().faults.iter().copied().collect()
     }
 
     pub fn authorization(&self) -> String {
-        self.seen().authorization.clone()
+        self.state().authorization.clone()
     }
 
     /// Returns the fault to inject into a request, if any.
     fn fault(&self, kind: Option<RequestKind>) -> Option<Fault> {
-        let mut seen = self.seen();
+        let mut state = self.state();
         let kind = kind?;
-        if kind == RequestKind::List && seen.late.is_some_and(|late| late.elapsed() < STALE_TIME) {
+        if kind == RequestKind::List
+            && state.stale_since.is_some_and(|stale_since| stale_since.elapsed() < STALE_TIME)
+        {
             return Some(Fault::StaleList);
         }
-        seen.counts[kind as usize] += 1;
-        if !seen.counts[kind as usize].is_multiple_of(FAULT_ONE_IN) {
+        state.counts[kind as usize] += 1;
+        if !state.counts[kind as usize].is_multiple_of(FAULT_ONE_IN) {
             return None;
         }
-        let next = seen.faults.iter().position(|(target, _)| *target == kind)?;
-        let (_, fault) = seen.faults.remove(next)?;
+        let next = state.faults.iter().position(|(target, _)| *target == kind)?;
+        let (_, fault) = state.faults.remove(next)?;
         println!("{}: {kind:?} request gets {fault:?}", self.vendor.name);
         if matches!(fault, Fault::StaleList) {
-            seen.late = Some(Instant::now());
+            state.stale_since = Some(Instant::now());
         }
         Some(fault)
     }
@@ -157,26 +159,26 @@ impl Proxy {
     async fn forward(&self, request: &Request) -> StoredResponse {
         let Request { method, uri, headers, body } = request;
         let mut headers = headers.clone();
-        for own in [header::HOST, header::CONTENT_LENGTH] {
-            headers.remove(own);
+        for name in [header::HOST, header::CONTENT_LENGTH] {
+            headers.remove(name);
         }
         let url = format!("{}{uri}", self.upstream);
         let sent = self.client.request(method.clone(), url).headers(headers).body(body.clone());
         let response = sent.send().await.unwrap();
         let (status, mut headers) = (response.status(), response.headers().clone());
-        for own in [header::CONTENT_LENGTH, header::TRANSFER_ENCODING, header::CONNECTION] {
-            headers.remove(own);
+        for name in [header::CONTENT_LENGTH, header::TRANSFER_ENCODING, header::CONNECTION] {
+            headers.remove(name);
         }
         if let Some(credentials) =
             request.headers.get(header::AUTHORIZATION).filter(|_| status.is_success())
         {
-            self.seen().authorization = credentials.to_str().unwrap().to_owned();
+            self.state().authorization = credentials.to_str().unwrap().to_owned();
         }
         StoredResponse { status, headers, text: response.text().await.unwrap() }
     }
 
     fn refuse(&self, reason: Refusal) -> Response {
-        let (status, text) = self.vendor.refuse(reason);
+        let (status, text) = self.vendor.refusal_response(reason);
         (StatusCode::from_u16(status).unwrap(), text).into_response()
     }
 }
@@ -200,10 +202,10 @@ async fn handle(
     let rules = proxy.script.matching(&line);
     for rule in &rules {
         match &rule.action {
-            Action::Respond(status, text) if rule.apply() => {
+            Action::Respond(status, text) if rule.try_apply() => {
                 return (StatusCode::from_u16(*status).unwrap(), text.clone()).into_response();
             }
-            Action::Defer(delay, text) if rule.apply() => {
+            Action::Defer(delay, text) if rule.try_apply() => {
                 let delay = tokio::time::sleep(*delay);
                 tokio::spawn(async move {
                     delay.await;
@@ -211,7 +213,7 @@ async fn handle(
                 });
                 return text.clone().into_response();
             }
-            Action::Count => _ = rule.apply(),
+            Action::Count => _ = rule.try_apply(),
             Action::Respond(..) | Action::Defer(..) | Action::Edit(_) => {}
         }
     }
@@ -222,32 +224,32 @@ async fn handle(
             for rule in &rules {
                 let Action::Edit(edit) = &rule.action else { continue };
                 let edited = edit(&response.text);
-                if edited != response.text && rule.apply() {
+                if edited != response.text && rule.try_apply() {
                     response.text = edited;
                 }
             }
             if kind == Some(RequestKind::List) {
-                proxy.seen().lists.insert(line, response.clone());
+                proxy.state().lists.insert(line, response.clone());
             }
             response.into_response()
         }
         Some(Fault::LoseResponse) => {
             proxy.forward(&request).await;
-            broken(String::new())
+            truncated_response(String::new())
         }
         Some(Fault::Unavailable) => StatusCode::SERVICE_UNAVAILABLE.into_response(),
         Some(Fault::HtmlPage) => Html("<html><body>Be right back!</body></html>").into_response(),
         Some(Fault::Refuse(reason)) => match proxy.vendor.no_capacity {
-            Some((place, machine)) if reason == Refusal::Capacity => {
+            Some((pointer, machine_type)) if reason == Refusal::Capacity => {
                 let mut wanted: Value = serde_json::from_str(&request.body).unwrap();
-                *wanted.pointer_mut(place).unwrap() = machine.into();
+                *wanted.pointer_mut(pointer).unwrap() = machine_type.into();
                 request.body = wanted.to_string();
                 proxy.forward(&request).await.into_response()
             }
             Some(_) | None => proxy.refuse(reason),
         },
         Some(Fault::StaleList) => {
-            let before = proxy.seen().lists.get(&line).cloned();
+            let before = proxy.state().lists.get(&line).cloned();
             match before {
                 Some(response) => response.into_response(),
                 None => proxy.forward(&request).await.into_response(),
@@ -260,7 +262,7 @@ async fn handle(
                     StoredResponse { status, headers, text: text.replace(next, "nothing") }
                         .into_response()
                 }
-                None => broken(text[..text.len() / 2].to_owned()),
+                None => truncated_response(text[..text.len() / 2].to_owned()),
             }
         }
     }

@@ -54,7 +54,7 @@ impl Run {
         self.cluster.novacron(0, arguments).unwrap_or_else(|error| self.fail(&format!("{error:#}")))
     }
 
-    pub fn rows(&self, resource: &str) -> Vec<Value> {
+    pub fn list_resources(&self, resource: &str) -> Vec<Value> {
         serde_json::from_str(&self.novacron(&[resource, "list", "--output", "json"])).unwrap()
     }
 
@@ -63,7 +63,7 @@ impl Run {
     }
 
     /// Writes a file, and returns its path.
-    fn write(&self, name: &str, text: &str) -> String {
+    fn write_file(&self, name: &str, text: &str) -> String {
         let file = self.files.path().join(name);
         std::fs::write(&file, text).unwrap();
         file.to_str().unwrap().to_owned()
@@ -75,7 +75,7 @@ impl Run {
         self.novacron(&["image", "create", IMAGE]);
         for cloud in &self.clouds {
             let Vendor { name, region, image, .. } = cloud.vendor;
-            let file = self.write(name, &cloud.credentials);
+            let file = self.write_file(name, &cloud.credentials);
             let create = format!(
                 "provider create {name} --kind {name} --region {region} --endpoint {} --credentials {file} \
                  --vcpus-max 100000 --price-max 1000.00/h",
@@ -122,7 +122,7 @@ impl Run {
                  placement: {{hostLabels: {{provider: {cloud}}}}}\n  rent: {{priceMax: 0.50/h, sharedCpus: true}}\n"
             )
         });
-        let file = self.write("vms.yaml", &manifest.collect::<String>());
+        let file = self.write_file("vms.yaml", &manifest.collect::<String>());
         self.novacron(&["apply", "--file", &file, "--async"]);
         self.log(&format!("wave {wave}"));
     }
@@ -143,7 +143,7 @@ impl Run {
     }
 
     pub fn delete_all(&self) {
-        let vms = self.rows("vm");
+        let vms = self.list_resources("vm");
         let names = vms.iter().map(|vm| vm["name"].as_str().unwrap().to_owned());
         self.delete_vms(&names.collect::<Vec<_>>());
     }
@@ -156,7 +156,7 @@ impl Run {
     /// Lists the differences from the desired state.
     pub async fn differences(&self) -> Vec<String> {
         tokio::time::sleep(POLL_INTERVAL).await;
-        let vms = self.rows("vm");
+        let vms = self.list_resources("vm");
         let mut pending = Vec::new();
         for cloud in &self.clouds {
             let name = cloud.vendor.name;
@@ -165,7 +165,7 @@ impl Run {
                 cloud_vms.clone().map(|vm| vm["id"].as_str().unwrap()).collect();
             wanted.sort_unstable();
             let waiting = cloud_vms.filter(|vm| vm["phase"] != "running").count();
-            let billed = cloud.billed().await;
+            let billed = cloud.billed_vms().await;
             let has_leaks = wanted.is_empty() && !cloud.has_no_leaks().await;
             if billed != wanted || waiting > 0 || has_leaks {
                 let (wanted, billed) = (wanted.len(), billed.len());
@@ -180,7 +180,7 @@ impl Run {
     /// Replaces a provider's credentials. Its zones get new drivers then.
     pub fn update_credentials(&self, cloud: &Cloud, credentials: &str) -> Result<(), String> {
         let name = cloud.vendor.name;
-        let file = self.write(name, credentials);
+        let file = self.write_file(name, credentials);
         let updated =
             self.cluster.novacron(0, &["provider", "update", name, "--credentials", &file]);
         updated.map(drop).map_err(|error| format!("{error:#}"))
@@ -218,7 +218,7 @@ impl Run {
         }
     }
 
-    pub fn expect_none_was_closed(&self) {
+    pub fn expect_no_provider_closed(&self) {
         if self.was_logged("the provider refuses the credentials") {
             self.fail("a provider was closed after a temporary refusal");
         }

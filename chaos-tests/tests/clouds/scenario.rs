@@ -23,8 +23,8 @@ const POLL_INTERVAL: Duration = Duration::from_secs(3);
 pub async fn run_all(run: &Run) {
     tokio::join!(
         credentials::refused_once(run),
-        refused::launches(run),
-        aws::ended_at_launch(run),
+        refused::launches_refused(run),
+        aws::terminated_at_launch(run),
         aws::stopped_and_restarted(run),
         hetzner::resized_and_reset(run),
         proxmox::run_all(run),
@@ -45,7 +45,7 @@ impl<'a> Vm<'a> {
     }
 
     /// Returns the prefix of its machine's name.
-    fn machine_name(&self) -> String {
+    fn machine_name_prefix(&self) -> String {
         format!("{}-", self.name)
     }
 
@@ -87,14 +87,15 @@ impl<'a> Vm<'a> {
     async fn fails_and_recovers(&self, reason: &str) {
         let failed = self.await_phase("failed").await;
         assert!(failed["message"].as_str().unwrap().contains(reason), "{reason}: {failed}");
-        assert!(!self.cloud.billed().await.iter().any(|vm| failed["id"] == **vm), "{failed}");
+        assert!(!self.cloud.billed_vms().await.iter().any(|vm| failed["id"] == **vm), "{failed}");
         self.request("start", &[]);
         self.await_phase("running").await;
     }
 
     async fn delete(&self) {
         self.request("delete", &[]);
-        let is_gone = async || !self.run.rows("vm").iter().any(|vm| vm["name"] == *self.name);
+        let is_gone =
+            async || !self.run.list_resources("vm").iter().any(|vm| vm["name"] == *self.name);
         wait_until(self.run, &format!("{} is deleted", self.name), is_gone).await;
     }
 }

@@ -23,7 +23,7 @@ pub struct Rule {
     parts: Vec<String>,
     pub action: Action,
     /// How often it applies at most.
-    times: usize,
+    max_applications: usize,
     applied: Mutex<usize>,
 }
 
@@ -34,9 +34,9 @@ impl Rule {
     }
 
     /// Counts one application, unless the rule is used up.
-    pub fn apply(&self) -> bool {
+    pub fn try_apply(&self) -> bool {
         let mut applied = self.applied.lock().unwrap();
-        let applies = *applied < self.times;
+        let applies = *applied < self.max_applications;
         *applied += usize::from(applies);
         applies
     }
@@ -57,9 +57,9 @@ impl Script {
         self.add(parts, action, usize::MAX)
     }
 
-    fn add(&self, parts: &[&str], action: Action, times: usize) -> Arc<Rule> {
+    fn add(&self, parts: &[&str], action: Action, max_applications: usize) -> Arc<Rule> {
         let parts = parts.iter().map(|part| (*part).to_owned()).collect();
-        let rule = Arc::new(Rule { parts, action, times, applied: Mutex::default() });
+        let rule = Arc::new(Rule { parts, action, max_applications, applied: Mutex::default() });
         self.0.lock().unwrap().push(Arc::downgrade(&rule));
         rule
     }

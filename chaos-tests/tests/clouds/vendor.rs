@@ -12,18 +12,18 @@ pub struct Vendor {
     /// The method and a part of the request that creates a machine.
     pub create_request: (&'static str, &'static str),
     /// Parts of the requests that list machines and their resources.
-    lists: &'static [&'static str],
+    list_requests: &'static [&'static str],
     /// The field that links to a list's next page, if lists have pages.
     pub next_page: Option<&'static str>,
     /// The template of a refusal, with `CODE` and `MESSAGE` in it.
-    refusal: &'static str,
+    refusal_body: &'static str,
     /// The status and error code for each `Refusal`. With an empty code, the response has no body.
-    codes: [(u16, &'static str); 4],
+    refusal_codes: [(u16, &'static str); 4],
     /// The JSON pointer to a request's machine type, and a type for which the mock has no capacity. The mock then fails
     /// as the real cloud does: later, and with leftover resources.
     pub no_capacity: Option<(&'static str, &'static str)>,
     /// The request that lists the billed machines.
-    pub machines: &'static str,
+    pub machine_list_request: &'static str,
     /// The requests that list other billed resources.
     pub other_resources: &'static [&'static str],
     /// A string that occurs once for each resource in their responses.
@@ -59,17 +59,17 @@ pub static VENDORS: [Vendor; 5] = [
         // An image that moto has.
         image: "ami-12c6146b",
         create_request: ("POST", "Action=RunInstances&"),
-        lists: &["MaxResults="],
+        list_requests: &["MaxResults="],
         next_page: Some("nextToken"),
-        refusal: XML,
-        codes: [
+        refusal_body: XML,
+        refusal_codes: [
             (503, "RequestLimitExceeded"),
             (400, "VcpuLimitExceeded"),
             (500, "InsufficientInstanceCapacity"),
             (400, "RequestExpired"),
         ],
         no_capacity: None,
-        machines: "Action=DescribeInstances&Filter.1.Name=instance-state-name&Filter.1.Value.1=pending&Filter.1.Value.2=running\
+        machine_list_request: "Action=DescribeInstances&Filter.1.Name=instance-state-name&Filter.1.Value.1=pending&Filter.1.Value.2=running\
                    &Filter.1.Value.3=stopping&Filter.1.Value.4=stopped",
         // NICs are not listed: unlike EC2, moto keeps those of terminated machines.
         other_resources: &["Action=DescribeVolumes", "Action=DescribeAddresses"],
@@ -80,17 +80,17 @@ pub static VENDORS: [Vendor; 5] = [
         region: "westeurope",
         image: "Debian:debian-12:12-gen2:latest",
         create_request: ("PUT", "/virtualMachines/"),
-        lists: &["virtualMachines?", "networkInterfaces?", "publicIPAddresses?", "disks?"],
+        list_requests: &["virtualMachines?", "networkInterfaces?", "publicIPAddresses?", "disks?"],
         next_page: Some("nextLink"),
-        refusal: JSON,
-        codes: [
+        refusal_body: JSON,
+        refusal_codes: [
             (429, "TooManyRequests"),
             (409, "OperationNotAllowed"),
             (409, "SkuNotAvailable"),
             (401, "ExpiredAuthenticationToken"),
         ],
         no_capacity: Some(("/properties/hardwareProfile/vmSize", "Standard_D96as_v5")),
-        machines: "/subscriptions/00000000-0000-4000-8000-000000000001/providers/Microsoft.Compute/virtualMachines\
+        machine_list_request: "/subscriptions/00000000-0000-4000-8000-000000000001/providers/Microsoft.Compute/virtualMachines\
                    ?api-version=2025-04-01",
         other_resources: &[
             "/subscriptions/00000000-0000-4000-8000-000000000001/resourceGroups/novacron/providers/Microsoft.Network\
@@ -107,17 +107,17 @@ pub static VENDORS: [Vendor; 5] = [
         region: "europe-west4",
         image: "projects/debian-cloud/global/images/debian-12-bookworm-v20261201",
         create_request: ("POST", "/instances?"),
-        lists: &["/aggregated/"],
+        list_requests: &["/aggregated/"],
         next_page: Some("nextPageToken"),
-        refusal: JSON,
-        codes: [
+        refusal_body: JSON,
+        refusal_codes: [
             (403, "rateLimitExceeded"),
             (403, "quotaExceeded"),
             (400, "ZONE_RESOURCE_POOL_EXHAUSTED"),
             (401, "authError"),
         ],
         no_capacity: Some(("/machineType", "zones/europe-west4-a/machineTypes/n2d-standard-48")),
-        machines: "/compute/v1/projects/shop-1/aggregated/instances",
+        machine_list_request: "/compute/v1/projects/shop-1/aggregated/instances",
         other_resources: &["/compute/v1/projects/shop-1/aggregated/disks"],
         resource_marker: "\"sizeGb\"",
     },
@@ -126,17 +126,17 @@ pub static VENDORS: [Vendor; 5] = [
         region: "eu-central",
         image: "debian-13",
         create_request: ("POST", "/v1/servers {"),
-        lists: &["sort=id:asc"],
+        list_requests: &["sort=id:asc"],
         next_page: Some("next_page"),
-        refusal: JSON,
-        codes: [
+        refusal_body: JSON,
+        refusal_codes: [
             (429, "rate_limit_exceeded"),
             (403, "resource_limit_exceeded"),
             (412, "resource_unavailable"),
             (401, "unauthorized"),
         ],
         no_capacity: None,
-        machines: "/v1/servers",
+        machine_list_request: "/v1/servers",
         other_resources: &["/v1/servers"],
         resource_marker: "\"server_type\"",
     },
@@ -145,18 +145,18 @@ pub static VENDORS: [Vendor; 5] = [
         region: "fakecluster",
         image: "debian-12",
         create_request: ("POST", "/clone "),
-        lists: &["/cluster/resources ", "/qemu "],
+        list_requests: &["/cluster/resources ", "/qemu "],
         next_page: None,
-        refusal: EXTJS,
+        refusal_body: EXTJS,
         // Proxmox VE has no rate limit, but a proxy in front of it may. Its refusal of a token has no body.
-        codes: [
+        refusal_codes: [
             (429, ""),
             (200, "disk quota exceeded"),
             (200, "no space left on device"),
             (401, ""),
         ],
         no_capacity: None,
-        machines: "/api2/json/cluster/resources",
+        machine_list_request: "/api2/json/cluster/resources",
         other_resources: &[
             "/api2/json/cluster/resources",
             "/api2/json/nodes/pve1/storage/local-lvm/content",
@@ -176,20 +176,22 @@ impl Vendor {
         } else if !READS.iter().any(has) {
             Some(RequestKind::Change)
         } else {
-            self.lists.iter().any(has).then_some(RequestKind::List)
+            self.list_requests.iter().any(has).then_some(RequestKind::List)
         }
     }
 
     /// Returns the status and body of a refusal.
-    pub fn refuse(&self, reason: Refusal) -> (u16, String) {
-        match self.codes[reason as usize] {
+    pub fn refusal_response(&self, reason: Refusal) -> (u16, String) {
+        match self.refusal_codes[reason as usize] {
             (status, "") => (status, String::new()),
-            (status, code) => (status, self.refusal(code, "The test refuses this: quota or not.")),
+            (status, code) => {
+                (status, self.refusal_body(code, "The test refuses this: quota or not."))
+            }
         }
     }
 
     /// The body of a refusal. Proxmox VE has no codes: `code` is its message.
-    pub fn refusal(&self, code: &str, message: &str) -> String {
-        self.refusal.replace("CODE", code).replace("MESSAGE", message)
+    pub fn refusal_body(&self, code: &str, message: &str) -> String {
+        self.refusal_body.replace("CODE", code).replace("MESSAGE", message)
     }
 }

@@ -45,9 +45,9 @@ fn write(base: &Path, server_name: &str, nodes: &[String]) -> Result<()> {
     let directory = base.join("nodes");
     std::fs::DirBuilder::new().recursive(true).mode(0o700).create(&directory)?;
     // `NamedTempFile` has mode 0600, so only the owner can read the cache.
-    let mut part = tempfile::NamedTempFile::new_in(&directory)?;
-    part.write_all(&serde_json::to_vec(nodes)?)?;
-    part.persist(file)?;
+    let mut temp_file = tempfile::NamedTempFile::new_in(&directory)?;
+    temp_file.write_all(&serde_json::to_vec(nodes)?)?;
+    temp_file.persist(file)?;
     Ok(())
 }
 
@@ -67,11 +67,11 @@ mod tests {
         assert_eq!(read(base.path(), "a.novacron"), one);
         assert_eq!(read(base.path(), "b.novacron"), two);
         assert!(read(base.path(), "c.novacron").is_empty());
-        let kept = file(base.path(), "a.novacron").unwrap();
-        assert_eq!(kept.metadata().unwrap().permissions().mode() & 0o777, 0o600);
-        assert_eq!(std::fs::read_dir(kept.parent().unwrap()).unwrap().count(), 2);
+        let cache_file = file(base.path(), "a.novacron").unwrap();
+        assert_eq!(cache_file.metadata().unwrap().permissions().mode() & 0o777, 0o600);
+        assert_eq!(std::fs::read_dir(cache_file.parent().unwrap()).unwrap().count(), 2);
         // A corrupt cache counts as empty.
-        std::fs::write(&kept, "[\"10.0.").unwrap();
+        std::fs::write(&cache_file, "[\"10.0.").unwrap();
         assert!(read(base.path(), "a.novacron").is_empty());
         for name in ["", "..", "../a", "a/b", ".hidden"] {
             assert!(file(base.path(), name).is_none(), "{name:?}");

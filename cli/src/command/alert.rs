@@ -221,8 +221,8 @@ pub(crate) async fn run(session: &Session, alerts: Alerts) -> Result<()> {
         }
         AlertVerb::Ack { rule, name, project } => {
             let what = format!("alert {rule} of {name} acknowledged");
-            let mutation = session.client.mutation().await?;
-            let project = project.of(session);
+            let mutation = session.client.new_mutation().await?;
+            let project = project.resolve(session);
             let request = v1::AcknowledgeAlertRequest { mutation, rule, name, project };
             let outcome = call!(session, AlertsClient<_>, acknowledge_alert, request).await?;
             session.finish(&what, Some(outcome)).await
@@ -234,7 +234,7 @@ pub(crate) async fn run_rule(session: &Session, verb: RuleVerb) -> Result<()> {
     match verb {
         RuleVerb::Set(rule) => {
             let what = format!("alert rule {} set", rule.name);
-            let request = rule.request(session.client.mutation().await?)?;
+            let request = rule.request(session.client.new_mutation().await?)?;
             let outcome = call!(session, AlertsClient<_>, set_alert_rule, request).await?;
             session.finish(&what, Some(outcome)).await
         }
@@ -251,7 +251,7 @@ pub(crate) async fn run_rule(session: &Session, verb: RuleVerb) -> Result<()> {
         }
         RuleVerb::Delete { name } => {
             let what = format!("alert rule {name} deleted");
-            let mutation = session.client.mutation().await?;
+            let mutation = session.client.new_mutation().await?;
             let request = v1::DeleteAlertRuleRequest { mutation, alert_rule: name };
             let outcome = call!(session, AlertsClient<_>, delete_alert_rule, request).await?;
             session.finish(&what, Some(outcome)).await
@@ -263,7 +263,7 @@ pub(crate) async fn run_silence(session: &Session, verb: SilenceVerb) -> Result<
     match verb {
         SilenceVerb::Set(silence) => {
             let what = format!("silence {} set", silence.name);
-            let request = silence.request(session.client.mutation().await?)?;
+            let request = silence.request(session.client.new_mutation().await?)?;
             let outcome = call!(session, AlertsClient<_>, set_silence, request).await?;
             session.finish(&what, Some(outcome)).await
         }
@@ -274,7 +274,7 @@ pub(crate) async fn run_silence(session: &Session, verb: SilenceVerb) -> Result<
         }
         SilenceVerb::Delete { name } => {
             let what = format!("silence {name} deleted");
-            let mutation = session.client.mutation().await?;
+            let mutation = session.client.new_mutation().await?;
             let request = v1::DeleteSilenceRequest { mutation, silence: name };
             let outcome = call!(session, AlertsClient<_>, delete_silence, request).await?;
             session.finish(&what, Some(outcome)).await

@@ -19,8 +19,8 @@ use crate::{
     exit::Exit,
     manifest::{self, VmManifest},
     output::{Column, at, column, list, plain, wide},
-    progress::still_running,
-    report::{failure, reason_in_brackets},
+    progress::still_running_text,
+    report::{error_json, reason_in_brackets},
 };
 
 /// The options of `apply` and `plan`.
@@ -49,7 +49,7 @@ struct DesiredVm {
 }
 
 impl DesiredVm {
-    async fn of(session: &Session, wanted: VmManifest) -> Result<DesiredVm> {
+    async fn resolve(session: &Session, wanted: VmManifest) -> Result<DesiredVm> {
         let old = match vm::get(session, &wanted.project, &wanted.name).await {
             Ok(vm) => Some(vm),
             Err(error) if crate::exit_code(&error) == 4 => None,
@@ -71,8 +71,9 @@ impl DesiredVm {
 
 /// Reads the manifest, and asks the cluster what applying it would do to each VM.
 async fn planned(session: &Session, apply: &Apply) -> Result<Vec<(DesiredVm, v1::PlannedVm)>> {
-    let wanted = stream::iter(manifest::read(&apply.file, &apply.project.of(session))?);
-    let desired_vms = wanted.map(|wanted| DesiredVm::of(session, wanted)).buffered(CONCURRENCY);
+    let wanted = stream::iter(manifest::read(&apply.file, &apply.project.resolve(session))?);
+    let desired_vms =
+        wanted.map(|wanted| DesiredVm::resolve(session, wanted)).buffered(CONCURRENCY);
     let desired_vms: Vec<DesiredVm> = desired_vms.try_collect().await?;
     let new = desired_vms.iter().filter(|desired| desired.old.is_none());
     let new: Vec<_> = new
@@ -96,19 +97,19 @@ fn batches(vms: impl Iterator<Item = v1::WantedVm>) -> Result<Vec<Vec<v1::Wanted
     let (mut batches, mut bytes): (Vec<Vec<_>>, _) = (Vec::new(), 0);
     for vm in vms {
         // 8 bytes for the protobuf tag and length.
-        let more = vm.encoded_len() + 8;
-        if more > BYTES_MAX {
+        let vm_bytes = vm.encoded_len() + 8;
+        if vm_bytes > BYTES_MAX {
             bail!(
-                "the manifest of VM {} has {more} bytes; at most {BYTES_MAX} are allowed",
+                "the manifest of VM {} has {vm_bytes} bytes; at most {BYTES_MAX} are allowed",
                 vm.name
             );
         }
         let last = batches.last().map_or(BATCH_MAX, Vec::len);
-        if last == BATCH_MAX || bytes + more > BYTES_MAX {
+        if last == BATCH_MAX || bytes + vm_bytes > BYTES_MAX {
             batches.push(Vec::new());
             bytes = 0;
         }
-        bytes += more;
+        bytes += vm_bytes;
         if let Some(call) = batches.last_mut() {
             call.push(vm);
         }
@@ -126,14 +127,14 @@ pub(crate) async fn run(session: &Session, apply: Apply) -> Result<()> {
         .collect();
     // A single refused VM is sent anyway, so that the user gets the cluster's own error.
     if !refused.is_empty() && planned.len() > 1 {
-        let (count, all) = (refused.len(), planned.len());
+        let (count, total) = (refused.len(), planned.len());
         let refused = refused.join("\n       ");
         let text = format!(
-            "nothing was changed, since {count} of {all} VMs would be refused:\n       {refused}"
+            "nothing was changed, since {count} of {total} VMs would be refused:\n       {refused}"
         );
         return Err(Exit::Usage(text).into());
     }
-    let (all, mut changed) = (planned.len(), Vec::new());
+    let (total, mut changed) = (planned.len(), Vec::new());
     for (desired, row) in planned {
         match row.action.as_str() {
             "unchanged" => eprintln!("VM {}: unchanged", desired.name),
@@ -156,9 +157,9 @@ pub(crate) async fn run(session: &Session, apply: Apply) -> Result<()> {
         };
         if let Err(error) = finished {
             // With a single VM, the returned error is enough.
-            if all > 1 && session.output.is_structured() {
-                eprintln!("{}", failure(&error));
-            } else if all > 1 {
+            if total > 1 && session.output.is_structured() {
+                eprintln!("{}", error_json(&error));
+            } else if total > 1 {
                 eprintln!("{error:#}{}", reason_in_brackets(&error));
             }
             failed.push(error);
@@ -167,8 +168,8 @@ pub(crate) async fn run(session: &Session, apply: Apply) -> Result<()> {
     let count = failed.len();
     match failed.into_iter().next() {
         None => Ok(()),
-        Some(only) if all == 1 => Err(only),
-        Some(first) => Err(first.context(format!("{count} of {all} VMs failed"))),
+        Some(only) if total == 1 => Err(only),
+        Some(first) => Err(first.context(format!("{count} of {total} VMs failed"))),
     }
 }
 
@@ -186,7 +187,7 @@ async fn apply_vm(session: &Session, changes: &ChangeStream, desired: DesiredVm)
     let outcome = send_change(session, changes, desired).await;
     if let Ok(outcome) = &outcome {
         let (what, operation) = (format!("VM {name} {done}"), &outcome.operation);
-        session.pending.add(operation, still_running(&what, "accepted", operation));
+        session.pending.add(operation, still_running_text(&what, "accepted", operation));
     }
     let outcome = outcome.with_context(|| format!("VM {name}"));
     ApplyResult { name, done, outcome }
@@ -198,7 +199,7 @@ async fn send_change(
     desired: DesiredVm,
 ) -> Result<v1::Outcome> {
     let DesiredVm { project, name, old, spec } = desired;
-    let (mutation, spec) = (session.client.mutation().await?, Some(spec));
+    let (mutation, spec) = (session.client.new_mutation().await?, Some(spec));
     let change = match old {
         None => {
             let request =

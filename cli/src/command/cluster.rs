@@ -70,7 +70,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::Remove { node } => {
             let what = format!("node {node} removed");
             let request =
-                v1::RemoveNodeRequest { mutation: session.client.mutation().await?, node };
+                v1::RemoveNodeRequest { mutation: session.client.new_mutation().await?, node };
             let outcome = call!(session, ClustersClient<_>, remove_node, request).await?;
             session.finish(&what, Some(outcome)).await
         }
@@ -91,16 +91,16 @@ async fn back_up(session: &Session, out: &Path) -> Result<()> {
     let parent = out.parent().filter(|parent| !parent.as_os_str().is_empty());
     let folder =
         tempfile::tempdir_in(parent.unwrap_or(Path::new("."))).with_context(write_error)?;
-    let part = folder.path().join("backup");
+    let temp_file = folder.path().join("backup");
     let bar = ProgressBar::no_length();
-    let download = session.client.back_up(&part, |bytes, all| {
+    let download = session.client.back_up(&temp_file, |bytes, all| {
         bar.set_length(all);
         bar.set_position(bytes);
     });
     let download = download.await;
     bar.finish_and_clear();
     let backup = download?;
-    std::fs::rename(&part, out).with_context(write_error)?;
+    std::fs::rename(&temp_file, out).with_context(write_error)?;
     let text = format!(
         "cluster backed up to {}: revision {}, {} KiB",
         out.display(),
@@ -124,18 +124,18 @@ async fn back_up_to_stdout(session: &Session) -> Result<()> {
         "a backup is not text: redirect it to a file or a program"
     );
     let directory = tempfile::tempdir()?;
-    let whole = directory.path().join("backup");
-    session.client.back_up(&whole, |_, _| ()).await?;
-    std::io::copy(&mut std::fs::File::open(whole)?, &mut stdout)?;
+    let temp_file = directory.path().join("backup");
+    session.client.back_up(&temp_file, |_, _| ()).await?;
+    std::io::copy(&mut std::fs::File::open(temp_file)?, &mut stdout)?;
     Ok(stdout.flush()?)
 }
 
 /// The columns of `cluster status` for a project's credential.
-const ADDRESSES: &[Column] =
+const ADDRESS_COLUMNS: &[Column] =
     &[column("NAME", |row| at(row, "name")), column("API", |row| at(row, "apiAddress"))];
 
 /// Whether the leader can reach the node.
-const STATE: Column = column("STATE", |row| at(row, "state"));
+const STATE_COLUMN: Column = column("STATE", |row| at(row, "state"));
 
 async fn status(session: &Session) -> Result<()> {
     // Without a quorum, one node's possibly stale view is all that can be shown.
@@ -166,14 +166,14 @@ async fn status(session: &Session) -> Result<()> {
         println!();
     }
     if !sees_all {
-        return session.output.rows(&cluster.nodes, ADDRESSES);
+        return session.output.rows(&cluster.nodes, ADDRESS_COLUMNS);
     }
     nodes(session, &cluster, |node| reachability(&cluster, node))
 }
 
 fn print_health(cluster: &v1::Cluster) {
-    let votes = |node: &&v1::Node| matches!(node.role.as_str(), "leader" | "voter");
-    let voters = cluster.nodes.iter().filter(votes).count();
+    let is_voter = |node: &&v1::Node| matches!(node.role.as_str(), "leader" | "voter");
+    let voters = cluster.nodes.iter().filter(is_voter).count();
     // Only the leader knows which voters are reachable.
     if is_from_leader(cluster) {
         println!("voters     {voters}, of which {} can fail", cluster.losable);
@@ -216,7 +216,7 @@ fn nodes(
         row["state"] = state(node).into();
         rows.push(row);
     }
-    session.output.rows(&rows, &[COLUMNS, &[STATE]].concat())
+    session.output.rows(&rows, &[COLUMNS, &[STATE_COLUMN]].concat())
 }
 
 /// Whether the response has the leader's data. Older nodes do not set `from_leader`.
@@ -244,7 +244,7 @@ fn reachability(cluster: &v1::Cluster, node: &v1::Node) -> String {
 async fn status_without_quorum(session: &Session, stale_view: &v1::Cluster) -> Result<()> {
     const TIMEOUT: Duration = Duration::from_secs(2);
     if matches!(session.output.format, Format::Table | Format::Wide) {
-        let reached = session.client.probe_all(TIMEOUT).await;
+        let probes = session.client.probe_all(TIMEOUT).await;
         println!("cluster    {} ({})", stale_view.name, stale_view.id);
         println!("quorum     none, as node {} sees it", stale_view.answered_by);
         println!(
@@ -262,7 +262,7 @@ async fn status_without_quorum(session: &Session, stale_view: &v1::Cluster) -> R
             println!("host       {}: {left}", row.host);
         }
         println!();
-        nodes(session, stale_view, |node| match reached.get(&node.api_address) {
+        nodes(session, stale_view, |node| match probes.get(&node.api_address) {
             Some(None) => "reachable".to_owned(),
             Some(Some(reason)) => format!("unreachable: {}", plain(reason)),
             None => "unknown".to_owned(),

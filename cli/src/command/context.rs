@@ -7,7 +7,7 @@ use clap::Subcommand;
 use serde_json::json;
 
 use crate::{
-    access::{Access, contexts, current_in},
+    access::{Access, contexts_dir, current_context_in},
     output::{Column, Format, Output, at, column},
     text::read_text,
 };
@@ -44,7 +44,7 @@ const COLUMNS: &[Column] = &[
 ];
 
 pub(crate) fn run(verb: Verb, output: &Output) -> Result<()> {
-    run_in(&contexts()?, verb, output)
+    run_in(&contexts_dir()?, verb, output)
 }
 
 fn run_in(directory: &Path, verb: Verb, output: &Output) -> Result<()> {
@@ -67,10 +67,10 @@ fn run_in(directory: &Path, verb: Verb, output: &Output) -> Result<()> {
             let _: Access = serde_json::from_str(&text)
                 .with_context(|| format!("{} is not an access file", file.display()))?;
             // Write atomically, so that a full disk leaves the old file intact. Only the owner can read it.
-            let written = tempfile::NamedTempFile::new_in(directory).and_then(|mut part| {
-                std::io::Write::write_all(&mut part, text.as_bytes())?;
-                part.as_file().sync_all()?;
-                Ok(part.persist(path(&name))?)
+            let written = tempfile::NamedTempFile::new_in(directory).and_then(|mut temp_file| {
+                std::io::Write::write_all(&mut temp_file, text.as_bytes())?;
+                temp_file.as_file().sync_all()?;
+                Ok(temp_file.persist(path(&name))?)
             });
             written.with_context(|| format!("cannot write {}", path(&name).display()))?;
             choose(&name)?;
@@ -88,7 +88,7 @@ fn run_in(directory: &Path, verb: Verb, output: &Output) -> Result<()> {
             let file = path(&name);
             std::fs::remove_file(&file)
                 .with_context(|| format!("cannot remove {}", file.display()))?;
-            if current_in(directory)?.as_ref() == Some(&name) {
+            if current_context_in(directory)?.as_ref() == Some(&name) {
                 std::fs::remove_file(directory.join("current"))?;
                 eprintln!(
                     "no context is selected now; select one with `novacron context use NAME`"
@@ -97,18 +97,18 @@ fn run_in(directory: &Path, verb: Verb, output: &Output) -> Result<()> {
             Ok(())
         }
         Verb::List => {
-            let chosen = current_in(directory)?;
+            let current = current_context_in(directory)?;
             let mut names: Vec<String> = std::fs::read_dir(directory)?
                 .filter_map(|file| file.ok()?.file_name().into_string().ok())
                 .filter_map(|name| name.strip_suffix(".json").map(str::to_owned))
                 .collect();
             names.sort();
             if !matches!(output.format, Format::Table | Format::Wide) {
-                let row = |name: &String| json!({ "name": name, "current": chosen.as_ref() == Some(name) });
+                let row = |name: &String| json!({ "name": name, "current": current.as_ref() == Some(name) });
                 return output.rows(&names.iter().map(row).collect::<Vec<_>>(), COLUMNS);
             }
             for name in names {
-                let mark = if chosen.as_ref() == Some(&name) { '*' } else { ' ' };
+                let mark = if current.as_ref() == Some(&name) { '*' } else { ' ' };
                 println!("{mark} {name}");
             }
             Ok(())
@@ -145,7 +145,7 @@ mod tests {
             let line = Arguments::parse_from([&["context"], words].concat());
             let done = run_in(&contexts, line.verb, &line.output);
             assert_eq!(done.is_ok(), works, "{words:?}: {done:?}");
-            assert_eq!(current_in(&contexts).unwrap().as_deref(), current, "{words:?}");
+            assert_eq!(current_context_in(&contexts).unwrap().as_deref(), current, "{words:?}");
         };
         check(&["add", "lab", file], true, Some("lab"));
         check(&["add", "staging", file], true, Some("staging"));

@@ -9,7 +9,7 @@ use client::v1::{self, credentials_client::CredentialsClient};
 use super::project::Owner;
 use crate::{
     Session,
-    access::NewAccess,
+    access::NewAccessFile,
     all_pages, call,
     output::{Column, at, column, wide},
     when,
@@ -69,11 +69,11 @@ const COLUMNS: &[Column] = &[
 ];
 
 pub(crate) async fn run(session: &Session, verb: CredentialVerb) -> Result<()> {
-    let mutation = session.client.mutation().await?;
+    let mutation = session.client.new_mutation().await?;
     match verb {
         CredentialVerb::Create { name, access_out, role, owner: Owner { project }, ttl } => {
             session.ensure_project_option(&project).await?;
-            let file = access_out.map(NewAccess::prepare).transpose()?;
+            let file = access_out.map(NewAccessFile::prepare).transpose()?;
             let what = format!("credential {name} created");
             let scope = Some(project.clone()).filter(|project| !project.is_empty());
             let scope = scope.or_else(|| session.own_project.clone());

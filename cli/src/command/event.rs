@@ -122,7 +122,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     // The header is printed with the first event.
     let mut output = session.output.streaming(true);
     if !response.events.is_empty() {
-        show(&output, &response.events, limit, description::align)?;
+        show(&output, &response.events, limit, description::pad_cells)?;
         output = session.output.streaming(false);
     }
     let by = about.by.clone().unwrap_or_default();
@@ -134,7 +134,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         // Some events have no table row, and appear only in structured output.
         let is_shown = output.is_structured() || !description::rows(&event).is_empty();
         if !event.changes.is_empty() && is_shown {
-            show(&output, &[event], u32::MAX, description::align)?;
+            show(&output, &[event], u32::MAX, description::pad_cells)?;
             output = session.output.streaming(false);
         }
     }
@@ -159,10 +159,10 @@ fn show(
 /// Adds the current epoch to a revision as tables show it. The API's revisions carry the epoch, which rises with each
 /// restore or recovery, in their high 16 bits.
 async fn with_current_epoch(session: &Session, revision: u64) -> Result<u64> {
-    if revision == 0 || revision > description::REVISION_MAX {
+    if revision == 0 || revision > description::REVISION_MASK {
         return Ok(revision);
     }
-    Ok((cluster::stale_view(session).await?.revision & !description::REVISION_MAX) | revision)
+    Ok((cluster::stale_view(session).await?.revision & !description::REVISION_MASK) | revision)
 }
 
 #[cfg(test)]

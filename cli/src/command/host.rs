@@ -39,13 +39,13 @@ pub enum HostVerb {
         selector: String,
     },
     /// Show what hosts use now, the busiest first.
-    Top(metrics::Order),
+    Top(metrics::TopOptions),
     /// Show what a host used over time, up to 30 days back.
     Metrics {
         /// The name or id of the host.
         name: String,
         #[command(flatten)]
-        window: metrics::Window,
+        window: metrics::TimeRange,
     },
     /// List the VMs on a host, or the machines in a provider's zone, that NovaCron does not manage. It changes them
     /// only if you adopt them: see `novacron vm adopt`.
@@ -195,9 +195,9 @@ fn fencing(row: &serde_json::Value) -> String {
 }
 
 /// Returns the usage in percent; `-` for a provider's zone, which is stored as a host without capacity.
-fn usage_percent(row: &serde_json::Value, used: &str, whole: &str) -> String {
+fn usage_percent(row: &serde_json::Value, used: &str, capacity: &str) -> String {
     let amount = |path: &str| number(row, path).parse::<u64>().unwrap_or(0);
-    let percent = (amount(used) * 100).checked_div(amount(whole));
+    let percent = (amount(used) * 100).checked_div(amount(capacity));
     percent.map_or_else(|| "-".to_owned(), |percent| format!("{percent} %"))
 }
 
@@ -220,7 +220,7 @@ pub(crate) async fn run(session: &Session, verb: HostVerb) -> Result<()> {
             Ok(())
         }
         HostVerb::Top(top) => metrics::top_hosts(session, &top).await,
-        HostVerb::Metrics { name, window } => metrics::of_host(session, name, &window).await,
+        HostVerb::Metrics { name, window } => metrics::show_host(session, name, &window).await,
         HostVerb::Foreign { name } => foreign::list(session, name).await,
         HostVerb::Orphans { name } => {
             let request = v1::ListOrphansRequest { host: name };
@@ -234,19 +234,19 @@ pub(crate) async fn run(session: &Session, verb: HostVerb) -> Result<()> {
             session.finish(&format!("orphaned disk {orphan} deleted"), None).await
         }
         HostVerb::Cordon { name } => {
-            let mutation = session.client.mutation().await?;
+            let mutation = session.client.new_mutation().await?;
             let request = v1::ScheduleHostRequest { mutation, host: name.clone() };
             let outcome = call!(session, HostsClient<_>, cordon_host, request).await?;
             session.finish(&format!("host {name} cordoned"), Some(outcome)).await
         }
         HostVerb::Uncordon { name } => {
-            let mutation = session.client.mutation().await?;
+            let mutation = session.client.new_mutation().await?;
             let request = v1::ScheduleHostRequest { mutation, host: name.clone() };
             let outcome = call!(session, HostsClient<_>, uncordon_host, request).await?;
             session.finish(&format!("host {name} uncordoned"), Some(outcome)).await
         }
         HostVerb::Restore { name } => {
-            let mutation = session.client.mutation().await?;
+            let mutation = session.client.new_mutation().await?;
             let request = v1::ScheduleHostRequest { mutation, host: name.clone() };
             let outcome = call!(session, HostsClient<_>, restore_host, request).await?;
             session.finish(&format!("host {name} restored"), Some(outcome)).await
@@ -260,7 +260,7 @@ pub(crate) async fn run(session: &Session, verb: HostVerb) -> Result<()> {
             let (remove, to_set): (Vec<_>, Vec<_>) =
                 labels.into_iter().partition(|label| label.ends_with('-') && !label.contains('='));
             let mut request = v1::LabelHostRequest {
-                mutation: session.client.mutation().await?,
+                mutation: session.client.new_mutation().await?,
                 host: name,
                 ..Default::default()
             };
@@ -273,15 +273,17 @@ pub(crate) async fn run(session: &Session, verb: HostVerb) -> Result<()> {
         HostVerb::Probe { names, class } => probe(session, names, class).await,
         HostVerb::ConfirmDead { name } => {
             let what = format!("host {name} confirmed dead");
-            let mutation = session.client.mutation().await?;
+            let mutation = session.client.new_mutation().await?;
             let request = v1::ConfirmHostDeadRequest { mutation, host: name };
             let outcome = call!(session, HostsClient<_>, confirm_host_dead, request).await?;
             session.finish(&what, Some(outcome)).await
         }
         HostVerb::Remove { name } => {
             let what = format!("host {name} removed");
-            let request =
-                v1::RemoveHostRequest { mutation: session.client.mutation().await?, host: name };
+            let request = v1::RemoveHostRequest {
+                mutation: session.client.new_mutation().await?,
+                host: name,
+            };
             let outcome = call!(session, HostsClient<_>, remove_host, request).await?;
             session.finish(&what, Some(outcome)).await
         }
@@ -290,12 +292,12 @@ pub(crate) async fn run(session: &Session, verb: HostVerb) -> Result<()> {
 
 /// Probes hosts, waits for the results, and shows a row for each.
 async fn probe(session: &Session, hosts: Vec<String>, class: String) -> Result<()> {
-    let mutation = session.client.mutation().await?;
+    let mutation = session.client.new_mutation().await?;
     let request = v1::ProbeHostsRequest { mutation, hosts, class };
     let outcome = call!(session, OperationsClient<_>, probe_hosts, request).await?;
     session.client.record_revision(outcome.revision);
     if session.no_wait {
-        return session.accepted(&outcome.operation, &outcome);
+        return session.print_accepted(&outcome.operation, &outcome);
     }
     let ended = session.watch_operation("probe completed", &outcome.operation).await;
     let filter = format!("parent={}", outcome.operation);
@@ -320,13 +322,13 @@ async fn preview_drain(session: &Session, host: &str) -> Result<Vec<v1::DrainRow
 async fn drain(session: &Session, name: &str) -> Result<()> {
     const POLL_INTERVAL: Duration = Duration::from_millis(500);
     let request = v1::ScheduleHostRequest {
-        mutation: session.client.mutation().await?,
+        mutation: session.client.new_mutation().await?,
         host: name.to_owned(),
     };
     let outcome = call!(session, HostsClient<_>, drain_host, request).await?;
     session.client.record_revision(outcome.revision);
     if session.no_wait {
-        return session.accepted(&outcome.operation, &outcome);
+        return session.print_accepted(&outcome.operation, &outcome);
     }
     let hint = format!(
         "The drain continues: `novacron host drain {name}` follows it, `novacron host uncordon {name}` stops it"
@@ -337,8 +339,8 @@ async fn drain(session: &Session, name: &str) -> Result<()> {
     bar.enable_steady_tick(Duration::from_millis(100));
     let mut reported = BTreeMap::new();
     loop {
-        let left = preview_drain(session, name).await?;
-        for row in left.iter().filter(|row| row.fate != "stays" && !row.reason.is_empty()) {
+        let remaining = preview_drain(session, name).await?;
+        for row in remaining.iter().filter(|row| row.fate != "stays" && !row.reason.is_empty()) {
             let (vm, reason) = ((row.project.clone(), row.vm.clone()), row.reason.clone());
             if reported.insert(vm, reason).as_ref() != Some(&row.reason) {
                 let (vm, reason) = (&row.vm, plain(&row.reason));
@@ -352,26 +354,30 @@ async fn drain(session: &Session, name: &str) -> Result<()> {
         if !host.schedule.starts_with("drain") {
             anyhow::bail!("the drain of host {name} was stopped: it is {} now", host.schedule);
         }
-        let stay: Vec<_> = left.iter().filter(|row| row.fate == "stays").cloned().collect();
-        if stay.len() == left.len() {
+        let unmovable: Vec<_> =
+            remaining.iter().filter(|row| row.fate == "stays").cloned().collect();
+        if unmovable.len() == remaining.len() {
             bar.finish_and_clear();
-            if stay.is_empty() {
+            if unmovable.is_empty() {
                 let took = started.elapsed().as_secs_f64();
                 let mut result = serde_json::to_value(&outcome)?;
                 result["status"] = "done".into();
                 return session.report(&format!("host {name} drained in {took:.1} s"), result);
             }
-            session.output.rows(&stay, DRAIN_COLUMNS)?;
-            let text = format!("host {name} is not empty: {} VMs cannot leave", stay.len());
+            session.output.rows(&unmovable, DRAIN_COLUMNS)?;
+            let text = format!("host {name} is not empty: {} VMs cannot leave", unmovable.len());
             return Err(Exit::Stuck(text).into());
         }
-        bar.set_message(format!("host {name}: {} VMs left to migrate", left.len() - stay.len()));
+        bar.set_message(format!(
+            "host {name}: {} VMs left to migrate",
+            remaining.len() - unmovable.len()
+        ));
         if started.elapsed() > session.timeout {
             bar.finish_and_clear();
-            session.output.rows(&left, DRAIN_COLUMNS)?;
+            session.output.rows(&remaining, DRAIN_COLUMNS)?;
             let text = format!(
                 "host {name} is not drained yet: {} VMs are still on it\n{hint}",
-                left.len() - stay.len()
+                remaining.len() - unmovable.len()
             );
             return Err(Exit::Timeout(text).into());
         }

@@ -16,11 +16,11 @@ use crate::{
     Session, all_pages, call,
     confirm::Confirm,
     output::{self, Column, at, column, number, wide},
-    progress::Transfer,
+    progress::TransferBar,
     source::{
         LocalFile, Source,
-        catalogue::{self, Mirrors, Published},
-        checksum::{Checksum, Kind, file_name},
+        catalogue::{self, Mirrors, PublishedImage},
+        checksum::{Algorithm, Checksum, file_name},
         download, is_url,
     },
     text::read_text,
@@ -124,7 +124,7 @@ fn columns(origin: fn(&serde_json::Value) -> String) -> [Column; 8] {
     [
         column("NAME", |row| at(row, "name")),
         column("VMS", |row| number(row, "vms")),
-        column("SIZE", size),
+        column("SIZE", total_size),
         column("ORIGIN", origin),
         wide("HELD BY", |row| output::list(row, "holders")),
         wide("ID", |row| at(row, "id")),
@@ -141,7 +141,7 @@ fn short_origin(row: &serde_json::Value) -> String {
 }
 
 /// Returns the total size of the files. JSON has 64-bit numbers as strings.
-fn size(row: &serde_json::Value) -> String {
+fn total_size(row: &serde_json::Value) -> String {
     let files = row["files"].as_array().into_iter().flatten();
     let bytes: u64 = files.filter_map(|file| at(file, "sizeBytes").parse::<u64>().ok()).sum();
     indicatif::BinaryBytes(bytes).to_string()
@@ -155,8 +155,8 @@ impl ChecksumFlags {
     /// Returns the expected checksum of the file `from`, if the user gave one.
     async fn read(&self, from: &str) -> Result<Option<Checksum>> {
         let (flag, given, kind) = match (&self.sha256, &self.sha512, &self.checksum) {
-            (Some(given), ..) => ("--sha256", given, Some(Kind::Sha256)),
-            (_, Some(given), _) => ("--sha512", given, Some(Kind::Sha512)),
+            (Some(given), ..) => ("--sha256", given, Some(Algorithm::Sha256)),
+            (_, Some(given), _) => ("--sha512", given, Some(Algorithm::Sha512)),
             (.., Some(given)) => ("--checksum", given, None),
             (None, None, None) => return Ok(None),
         };
@@ -168,10 +168,10 @@ impl ChecksumFlags {
             }
             _ => given.clone(),
         };
-        let sum = Checksum::pick(&text, file_name(from));
+        let sum = Checksum::find_in(&text, file_name(from));
         let sum = sum.map_err(|reason| anyhow::anyhow!("{flag}: {given} {reason}"))?;
-        if let Some(kind) = kind.filter(|kind| *kind != sum.kind) {
-            bail!("{flag}: {given} is a {}, not a {}", sum.kind.as_str(), kind.as_str());
+        if let Some(kind) = kind.filter(|kind| *kind != sum.algorithm) {
+            bail!("{flag}: {given} is a {}, not a {}", sum.algorithm.as_str(), kind.as_str());
         }
         Ok(Some(sum))
     }
@@ -205,7 +205,10 @@ pub(crate) async fn ensure_name_free(
 }
 
 /// Fetches and checks an image's files. Returns them with the image's origin.
-async fn get(sources: Vec<Source>, sums: &ChecksumFlags) -> Result<(Vec<LocalFile>, String)> {
+async fn fetch_files(
+    sources: Vec<Source>,
+    sums: &ChecksumFlags,
+) -> Result<(Vec<LocalFile>, String)> {
     let origin = match sources.first() {
         Some(first) => first.from.clone(),
         None => "no bytes: for simulated hosts".to_owned(),
@@ -217,7 +220,7 @@ async fn get(sources: Vec<Source>, sums: &ChecksumFlags) -> Result<(Vec<LocalFil
     }
     let mut files = Vec::new();
     for source in sources {
-        files.push(source.get(sum.take()).await?);
+        files.push(source.fetch(sum.take()).await?);
     }
     Ok((files, origin))
 }
@@ -227,7 +230,7 @@ async fn create(session: &Session, options: Create) -> Result<()> {
     let project = owner.project;
     session.ensure_project_option(&project).await?;
     let published = from.map(|from| catalogue::find(&from, &mirrors)).transpose()?;
-    let name = name.or(published.as_ref().map(Published::default_name)).unwrap_or_default();
+    let name = name.or(published.as_ref().map(PublishedImage::default_name)).unwrap_or_default();
     let sources = [
         (None, disk),
         (Some(FileKind::Qcow2), qcow2),
@@ -243,10 +246,10 @@ async fn create(session: &Session, options: Create) -> Result<()> {
     let (files, origin) = match published {
         Some(image) => {
             let sum = sums.read(&image.url()).await?;
-            let (disk, origin) = image.get(sum).await?;
+            let (disk, origin) = image.fetch(sum).await?;
             (vec![disk], origin)
         }
-        None => get(sources, &sums).await?,
+        None => fetch_files(sources, &sums).await?,
     };
     let what = format!("image {name} created");
     let outcome = upload_and_create(session, project, name, &files, origin).await?;
@@ -266,7 +269,7 @@ pub(crate) async fn upload_and_create(
     } else {
         let uploads: Vec<Upload> = files.iter().map(|file| file.upload.clone()).collect();
         let bytes = uploads.iter().map(|upload| upload.size_bytes).sum();
-        let transfer = Transfer::start(&format!("uploading image {name}"), Some(bytes));
+        let transfer = TransferBar::start(&format!("uploading image {name}"), Some(bytes));
         session.client.upload(&uploads, |more| transfer.advance(more)).await?
     };
     let files = files.iter().map(|file| v1::ImageFile {
@@ -274,7 +277,7 @@ pub(crate) async fn upload_and_create(
         sha256: file.upload.sha256.clone(),
         size_bytes: file.upload.size_bytes,
     });
-    let (mutation, files) = (session.client.mutation().await?, files.collect());
+    let (mutation, files) = (session.client.new_mutation().await?, files.collect());
     let request = v1::CreateImageRequest { mutation, name, files, origin, holder, project };
     Ok(call!(session, ImagesClient<_>, create_image, request).await?)
 }
@@ -297,7 +300,7 @@ pub(crate) async fn run(session: &Session, verb: ImageVerb) -> Result<()> {
         ImageVerb::Delete { name, owner, confirm } => {
             confirm.ask(&format!("Delete image {name}?")).await?;
             let what = format!("image {name} deleted");
-            let mutation = session.client.mutation().await?;
+            let mutation = session.client.new_mutation().await?;
             let project = owner.project;
             session.ensure_project_option(&project).await?;
             let request = v1::DeleteImageRequest { mutation, image: name, project };

@@ -8,7 +8,7 @@ use client::v1::{self, issuers_client::IssuersClient};
 
 use crate::{
     Session,
-    access::NewAccess,
+    access::NewAccessFile,
     all_pages, call,
     output::{Column, at, column, wide},
     text::read_text,
@@ -95,8 +95,8 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::Create { name, url, client_id, client_secret_file, groups_claim, scopes } => {
             let what =
                 format!("issuer {name} created; `novacron member add` gives its people roles");
-            let client_secret = secret(client_secret_file.as_deref())?.unwrap_or_default();
-            let (mutation, scopes) = (session.client.mutation().await?, Some(scopes));
+            let client_secret = read_secret(client_secret_file.as_deref())?.unwrap_or_default();
+            let (mutation, scopes) = (session.client.new_mutation().await?, Some(scopes));
             #[rustfmt::skip]
             let request = v1::CreateIssuerRequest {
                 mutation, name, url, client_id, client_secret, groups_claim, scopes,
@@ -117,10 +117,10 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::Update { name, client_id, client_secret_file, groups_claim, scopes } => {
             let what = format!("issuer {name} updated");
             let request = v1::UpdateIssuerRequest {
-                mutation: session.client.mutation().await?,
+                mutation: session.client.new_mutation().await?,
                 issuer: name,
                 client_id,
-                client_secret: secret(client_secret_file.as_deref())?,
+                client_secret: read_secret(client_secret_file.as_deref())?,
                 groups_claim,
                 scopes,
                 etag: 0,
@@ -130,7 +130,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         }
         Verb::Delete { name } => {
             let what = format!("issuer {name} deleted, with its members");
-            let mutation = session.client.mutation().await?;
+            let mutation = session.client.new_mutation().await?;
             let request = v1::DeleteIssuerRequest { mutation, issuer: name };
             let outcome = call!(session, IssuersClient<_>, delete_issuer, request).await?;
             session.finish(&what, Some(outcome)).await
@@ -138,7 +138,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::Access { file } => {
             let access = session.access.read()?.with_bearer("", None);
             ensure!(!access.endpoints.is_empty(), "no node of the cluster is known");
-            let path = NewAccess::prepare(file)?.write(&access)?;
+            let path = NewAccessFile::prepare(file)?.write(&access)?;
             let path = path.display();
             let text = format!(
                 "{path} has no secret. Its users run `novacron context add NAME {path}`, then `novacron login`"
@@ -149,7 +149,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
 }
 
 /// Reads the secret from a file or standard input. It is never an argument, since all local users can read those.
-fn secret(file: Option<&Path>) -> Result<Option<String>> {
+fn read_secret(file: Option<&Path>) -> Result<Option<String>> {
     let Some(path) = file else { return Ok(None) };
     let text = if path.as_os_str() == "-" {
         std::io::read_to_string(std::io::stdin()).context("cannot read standard input")?

@@ -123,15 +123,18 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         }
         Verb::Run { wish, command } => run_with_lock(session, wish, command).await,
         Verb::Get { name, project } => {
-            let request =
-                v1::GetLockRequest { project: project.of(session), lock: name, freshness: None };
+            let request = v1::GetLockRequest {
+                project: project.resolve(session),
+                lock: name,
+                freshness: None,
+            };
             let lock = call!(session, LocksClient<_>, get_lock, request).await?;
             session.output.row(&lock, COLUMNS)
         }
         Verb::List { project, selector } => {
             let page = v1::Page { filter: selector, page_size: 1000, ..Default::default() };
             let request = v1::ListLocksRequest {
-                project: project.of(session),
+                project: project.resolve(session),
                 page: Some(page),
                 freshness: None,
             };
@@ -143,8 +146,8 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
 
 async fn request(session: &Session, held: &HeldLock) -> Result<v1::HeldLockRequest, client::Error> {
     Ok(v1::HeldLockRequest {
-        mutation: session.client.mutation().await?,
-        project: held.project.of(session),
+        mutation: session.client.new_mutation().await?,
+        project: held.project.resolve(session),
         lock: held.name.clone(),
         fence: held.fence,
     })
@@ -161,8 +164,8 @@ async fn acquire(session: &Session, options: &LockRequest) -> Result<u64> {
         owner => owner.to_owned(),
     };
     let request = v1::AcquireLockRequest {
-        mutation: session.client.mutation().await?,
-        project: options.project.of(session),
+        mutation: session.client.new_mutation().await?,
+        project: options.project.resolve(session),
         lock: options.name.clone(),
         owner,
         ttl_ms: options.ttl.saturating_mul(1_000),
@@ -191,7 +194,7 @@ async fn run_with_lock(
     let held = HeldLock { name: options.name.clone(), fence, project: options.project.clone() };
     // The lock was granted at an unknown time during the wait, so its expiry is unknown. Renew it, and count the TTL
     // from before that request.
-    let mut granted = Instant::now();
+    let mut renewed_at = Instant::now();
     renew(session, &held).await?;
     let (program, arguments) = command.split_first().context("there is no command")?;
     let mut child = Command::new(program)
@@ -209,16 +212,16 @@ async fn run_with_lock(
             status = child.wait() => break status?,
             _ = renewal.tick() => {
                 let sent_at = Instant::now();
-                let left = ttl.saturating_sub(granted.elapsed());
+                let left = ttl.saturating_sub(renewed_at.elapsed());
                 let renewed = tokio::time::timeout(left, renew(session, &held)).await.ok();
                 match renewed {
-                    Some(Ok(_)) => granted = sent_at,
+                    Some(Ok(_)) => renewed_at = sent_at,
                     Some(Err(client::Error::Refused(status))) => {
                         kill(&mut child).await;
                         bail!("the lock was lost, so the command was killed: {}", status.message());
                     }
                     // No response. The lock is still held until its TTL expires.
-                    Some(Err(_)) | None if granted.elapsed() < ttl => {}
+                    Some(Err(_)) | None if renewed_at.elapsed() < ttl => {}
                     Some(Err(_)) | None => {
                         kill(&mut child).await;
                         bail!("the lock could not be renewed in time, so the command was killed");

@@ -68,11 +68,11 @@ async fn ensure_replaceable(session: &Session) -> Result<()> {
         return Ok(());
     }
     match query!(session.client, get_session, v1::GetSessionRequest {}).await {
-        Ok(own) => ensure!(
-            !own.issuer.is_empty(),
+        Ok(current) => ensure!(
+            !current.issuer.is_empty(),
             "the access file has the credential {}, which signing in would overwrite; use another one: `novacron issuer access \
              people.json`, then `novacron context add NAME people.json`",
-            own.credential
+            current.credential
         ),
         Err(Error::Refused(status)) if status.code() == Code::Unauthenticated => {}
         Err(error) => return Err(error.into()),
@@ -80,9 +80,9 @@ async fn ensure_replaceable(session: &Session) -> Result<()> {
     Ok(())
 }
 
-async fn choose_issuer(client: &Client, named: Option<String>) -> Result<String> {
-    if let Some(named) = named {
-        return Ok(named);
+async fn choose_issuer(client: &Client, given: Option<String>) -> Result<String> {
+    if let Some(given) = given {
+        return Ok(given);
     }
     let issuers = query!(client, list_sign_ins, v1::ListSignInsRequest {}).await?.issuers;
     match issuers.as_slice() {

@@ -77,7 +77,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     match verb {
         Verb::Add { who, role } => {
             let what = format!("{} has the role {role}", who.name());
-            let mutation = session.client.mutation().await?;
+            let mutation = session.client.new_mutation().await?;
             let Principal { issuer, user, group, owner: Owner { project } } = who;
             let (user, group) = (user.unwrap_or_default(), group.unwrap_or_default());
             let request = v1::AddMemberRequest { mutation, issuer, user, group, role, project };
@@ -91,7 +91,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         }
         Verb::Remove { who } => {
             let what = format!("{} removed", who.name());
-            let mutation = session.client.mutation().await?;
+            let mutation = session.client.new_mutation().await?;
             let Principal { issuer, user, group, owner: Owner { project } } = who;
             let (user, group) = (user.unwrap_or_default(), group.unwrap_or_default());
             let request = v1::RemoveMemberRequest { mutation, issuer, user, group, project };

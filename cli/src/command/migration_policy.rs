@@ -110,7 +110,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     match verb {
         Verb::Set(policy) => {
             let what = format!("migration policy {} set", policy.name);
-            let mutation = session.client.mutation().await?;
+            let mutation = session.client.new_mutation().await?;
             let request = policy.request(mutation)?;
             let outcome =
                 call!(session, MigrationPoliciesClient<_>, set_migration_policy, request).await?;
@@ -135,7 +135,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         }
         Verb::Delete { name } => {
             let what = format!("migration policy {name} deleted");
-            let mutation = session.client.mutation().await?;
+            let mutation = session.client.new_mutation().await?;
             let request = v1::DeleteMigrationPolicyRequest { mutation, migration_policy: name };
             let outcome =
                 call!(session, MigrationPoliciesClient<_>, delete_migration_policy, request)

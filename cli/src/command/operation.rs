@@ -80,12 +80,12 @@ const QUEUE_COLUMNS: &[Column] = &[
     column("MAX", |row| at(row, "workersMax")),
     column("RUNNING", |row| number(row, "running")),
     column("WAITING", |row| number(row, "waiting")),
-    column("NEXT WAITED", |row| milliseconds(&at(row, "nextWaitedMs"))),
+    column("NEXT WAITED", |row| format_as_seconds(&at(row, "nextWaitedMs"))),
     wide("NEXT", |row| at(row, "next")),
 ];
 
 /// Formats milliseconds as seconds; empty for 0.
-fn milliseconds(text: &str) -> String {
+fn format_as_seconds(text: &str) -> String {
     match text.parse::<u64>() {
         Ok(0) | Err(_) => String::new(),
         Ok(ms) => format!("{}.{} s", ms / 1_000, ms % 1_000 / 100),
@@ -110,26 +110,26 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             session.await_operation(&format!("operation {id} completed"), &id).await
         }
         Verb::Cancel { id } => {
-            let mutation = session.client.mutation().await?;
+            let mutation = session.client.new_mutation().await?;
             let request = v1::CancelOperationRequest { mutation, operation: id.clone() };
             let outcome = call!(session, OperationsClient<_>, cancel_operation, request).await?;
             session
                 .report(&format!("operation {id} cancelled; its changes are being undone"), outcome)
         }
         Verb::Retry { id } => {
-            let mutation = session.client.mutation().await?;
+            let mutation = session.client.new_mutation().await?;
             let request = v1::RetryOperationRequest { mutation, operation: id.clone() };
             let outcome = call!(session, OperationsClient<_>, retry_operation, request).await?;
             session.finish(&format!("operation {id} completed"), Some(outcome)).await
         }
         Verb::Resume { id } => {
-            let mutation = session.client.mutation().await?;
+            let mutation = session.client.new_mutation().await?;
             let request = v1::ResumeOperationRequest { mutation, operation: id.clone() };
             let outcome = call!(session, OperationsClient<_>, resume_operation, request).await?;
             session.finish(&format!("operation {id} completed"), Some(outcome)).await
         }
         Verb::Abandon { id } => {
-            let mutation = session.client.mutation().await?;
+            let mutation = session.client.new_mutation().await?;
             let request = v1::AbandonOperationRequest { mutation, operation: id.clone() };
             let outcome = call!(session, OperationsClient<_>, abandon_operation, request).await?;
             session.report(&format!("operation {id} abandoned"), outcome)

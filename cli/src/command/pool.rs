@@ -36,11 +36,11 @@ const COLUMNS: &[Column] = &[
     wide("BOOKABLE", |row| mib(row, "bookableMib")),
     column("HOSTS", |row| list(row, "hosts")),
     column("ID", |row| at(row, "id")),
-    column("NOTE", note),
+    column("NOTE", name_conflict_note),
 ];
 
 /// Warns if other hosts use the pool's name for a different directory.
-fn note(row: &Value) -> String {
+fn name_conflict_note(row: &Value) -> String {
     match list(row, "namesakes").as_str() {
         "-" => "-".to_owned(),
         _ => "other hosts have another pool of this name".to_owned(),

@@ -3,7 +3,7 @@
 use anyhow::Result;
 use clap::Subcommand;
 use client::v1::{self, providers_client::ProvidersClient};
-use domain::rental::{amount, per_hour};
+use domain::rental::{format_micros, format_per_hour};
 
 use crate::{
     Session, call,
@@ -61,7 +61,7 @@ pub enum Verb {
 
 const COLUMNS: &[Column] = &[
     column("CURRENCY", |row| at(row, "code")),
-    column("US DOLLAR", |row| amount(number(row, "dollarMicros").parse().unwrap_or(0))),
+    column("US DOLLAR", |row| format_micros(number(row, "dollarMicros").parse().unwrap_or(0))),
     column("SINCE", |row| when::local(&at(row, "ratedAt"))),
 ];
 
@@ -87,7 +87,7 @@ impl Machine {
 }
 
 pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
-    let mutation = session.client.mutation().await?;
+    let mutation = session.client.new_mutation().await?;
     let (what, outcome) = match verb {
         Verb::Adjust { provider, percent } => {
             let what = match percent {
@@ -100,7 +100,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::Set { machine: Machine { provider, region, machine }, price } => {
             let what = match price {
                 0 => format!("{machine} in {region} costs its list price"),
-                _ => format!("{machine} in {region} costs {}", per_hour(price)),
+                _ => format!("{machine} in {region} costs {}", format_per_hour(price)),
             };
             let price_micros_per_hour = price;
             let request =
@@ -113,7 +113,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 let currency = call!(session, ProvidersClient<_>, get_currency, request).await?;
                 return session.output.row(&currency, COLUMNS);
             };
-            let what = format!("a US dollar costs {} {code}", amount(dollar_micros));
+            let what = format!("a US dollar costs {} {code}", format_micros(dollar_micros));
             let request = v1::SetCurrencyRequest { mutation, code, dollar_micros };
             (what, call!(session, ProvidersClient<_>, set_currency, request).await?)
         }

@@ -62,7 +62,7 @@ pub enum Verb {
         /// The name of the project.
         name: String,
         #[command(flatten)]
-        change: Box<Change>,
+        change: Box<UpdateFlags>,
     },
     /// Delete an empty project, with its credentials.
     #[command(visible_alias = "rm")]
@@ -74,7 +74,7 @@ pub enum Verb {
 
 /// A project's quotas and permissions. `unlimited` removes a limit.
 #[derive(Args, Clone, Debug, Default)]
-pub struct Change {
+pub struct UpdateFlags {
     /// The most VMs, running or not; `unlimited` for no limit, here and below.
     #[arg(long, value_name = "N", value_parser = count)]
     vms: Option<Limit>,
@@ -102,7 +102,7 @@ pub struct Change {
     /// Offer a provider to the project, with the most that the machine of one VM may cost, and all of them together:
     /// `aws=0.10/h,1.00/h`; repeat for more. `none` for no provider.
     #[arg(long = "rent", value_name = "PROVIDER=VM,ALL", value_parser = rent_offer)]
-    rents: Vec<Rent>,
+    rents: Vec<RentOfferFlag>,
     /// Whether to isolate its VMs on `nat` from those of other projects on the same host. New projects are isolated.
     #[arg(long, value_name = "BOOL")]
     isolated: Option<bool>,
@@ -131,11 +131,11 @@ fn size(text: &str) -> Result<Limit, String> {
 
 /// A provider with its price limits; `None` for `--rent none`.
 #[derive(Clone, Debug, PartialEq)]
-struct Rent(Option<v1::RentOffer>);
+struct RentOfferFlag(Option<v1::RentOffer>);
 
-fn rent_offer(text: &str) -> Result<Rent, String> {
+fn rent_offer(text: &str) -> Result<RentOfferFlag, String> {
     if text == "none" {
-        return Ok(Rent(None));
+        return Ok(RentOfferFlag(None));
     }
     let parts = text.split_once('=');
     let parts = parts.and_then(|(provider, prices)| Some((provider, prices.split_once(',')?)));
@@ -144,7 +144,7 @@ fn rent_offer(text: &str) -> Result<Rent, String> {
             "use a provider and two prices, such as aws=0.10/h,1.00/h, or `none`".to_owned()
         );
     };
-    Ok(Rent(Some(v1::RentOffer {
+    Ok(RentOfferFlag(Some(v1::RentOffer {
         provider: provider.to_owned(),
         vm_price_max_micros_per_hour: price::parse(vm)?,
         price_max_micros_per_hour: price::parse(all)?,
@@ -152,7 +152,7 @@ fn rent_offer(text: &str) -> Result<Rent, String> {
 }
 
 /// Returns the given names, or the old ones if none are given. `none` clears the list.
-fn names(given: Vec<String>, old: Vec<String>) -> Vec<String> {
+fn replace_names(given: Vec<String>, old: Vec<String>) -> Vec<String> {
     match given.as_slice() {
         [] => old,
         [only] if only == "none" => Vec::new(),
@@ -160,7 +160,7 @@ fn names(given: Vec<String>, old: Vec<String>) -> Vec<String> {
     }
 }
 
-impl Change {
+impl UpdateFlags {
     /// Returns the request that applies these options to the project.
     fn into_request(self, old: v1::Project) -> v1::UpdateProjectRequest {
         let (quota, offers) = (old.quota.unwrap_or_default(), old.offers.unwrap_or_default());
@@ -176,12 +176,14 @@ impl Change {
                 operations: changed(self.operations, quota.operations),
             }),
             offers: Some(v1::Offers {
-                bridges: names(self.bridges, offers.bridges),
-                pools: names(self.pools, offers.pools),
-                host_labels: names(self.host_labels, offers.host_labels),
+                bridges: replace_names(self.bridges, offers.bridges),
+                pools: replace_names(self.pools, offers.pools),
+                host_labels: replace_names(self.host_labels, offers.host_labels),
                 providers: match self.rents.is_empty() {
                     true => offers.providers,
-                    false => self.rents.into_iter().filter_map(|Rent(offer)| offer).collect(),
+                    false => {
+                        self.rents.into_iter().filter_map(|RentOfferFlag(offer)| offer).collect()
+                    }
                 },
             }),
             isolated: self.isolated,
@@ -191,13 +193,13 @@ impl Change {
 }
 
 /// Formats the usage, with the quota if there is one.
-fn used(row: &Value, of: &str, shown: fn(u64) -> String) -> String {
+fn used(row: &Value, of: &str, format: fn(u64) -> String) -> String {
     let amount = |field: &str| number(row, field).parse::<u64>().unwrap_or(0);
-    let used = shown(amount(&format!("usage.{of}")));
+    let used = format(amount(&format!("usage.{of}")));
     if row["quota"][of].is_null() {
         return used;
     }
-    format!("{used} of {}", shown(amount(&format!("quota.{of}"))))
+    format!("{used} of {}", format(amount(&format!("quota.{of}"))))
 }
 
 fn mib(mib: u64) -> String {
@@ -218,7 +220,12 @@ const COLUMNS: &[Column] = &[
         let offers = row["offers"]["providers"].as_array().into_iter().flatten();
         let offers = offers.map(|offer| {
             let [vm, all] = ["vmPriceMaxMicrosPerHour", "priceMaxMicrosPerHour"];
-            format!("{}={},{}", at(offer, "provider"), price::at(offer, vm), price::at(offer, all))
+            format!(
+                "{}={},{}",
+                at(offer, "provider"),
+                price::format_at(offer, vm),
+                price::format_at(offer, all)
+            )
         });
         Some(offers.collect::<Vec<_>>().join(" ")).filter(|it| !it.is_empty()).unwrap_or("-".into())
     }),
@@ -255,7 +262,7 @@ fn check_protocol(protocol: u32) -> Result<(), Exit> {
 }
 
 pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
-    let mutation = session.client.mutation().await?;
+    let mutation = session.client.new_mutation().await?;
     let (what, outcome) = match verb {
         Verb::Create { name } => {
             let what = format!("project {name} created");
@@ -293,7 +300,7 @@ mod tests {
     #[derive(Parser)]
     struct Flags {
         #[command(flatten)]
-        change: Change,
+        change: UpdateFlags,
     }
 
     /// Limits that are not given stay, and `unlimited` removes one.

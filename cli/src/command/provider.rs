@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result};
 use clap::{Args, Subcommand, value_parser};
 use client::v1::{self, providers_client::ProvidersClient};
-use domain::rental::per_hour;
+use domain::rental::format_per_hour;
 
 use crate::{
     Session, all_pages, call,
@@ -36,7 +36,7 @@ pub enum Verb {
     ///
     /// A limit below the current usage stops nothing: it only keeps more from being rented. Without options, the
     /// command accepts prices that have changed so much that the cluster still uses the old ones.
-    Update(Change),
+    Update(UpdateFlags),
     /// Set what an image is called in a region, so that VMs can be rented there from it.
     #[command(
         after_help = "Example:\n  novacron provider map-image aws debian-12 --region eu-central-1 --id ami-0123456789abcdef0"
@@ -141,7 +141,7 @@ pub struct CredentialFlags {
 
 /// The options of `provider update`.
 #[derive(Args, Clone, Debug)]
-pub struct Change {
+pub struct UpdateFlags {
     /// The name or id of the provider.
     name: String,
     #[command(flatten)]
@@ -170,7 +170,7 @@ const COLUMNS: &[Column] = &[
     column("MACHINES", |row| number(row, "machines")),
     column("VCPUS", |row| format!("{} of {}", number(row, "vcpus"), number(row, "vcpusMax"))),
     column("COST", |row| {
-        let price = |path| per_hour(number(row, path).parse().unwrap_or(0));
+        let price = |path| format_per_hour(number(row, path).parse().unwrap_or(0));
         format!("{} of {}", price("priceMicrosPerHour"), price("priceMaxMicrosPerHour"))
     }),
     wide("FOREIGN", |row| number(row, "foreign")),
@@ -197,18 +197,18 @@ const OFFER_COLUMNS: &[Column] = &[
     column("REGION", |row| at(row, "region")),
     column("VCPUS", |row| number(row, "vcpus")),
     column("MEMORY", |row| format!("{} MiB", number(row, "memoryMib"))),
-    column("PRICE", |row| price::at(row, "priceMicrosPerHour")),
+    column("PRICE", |row| price::format_at(row, "priceMicrosPerHour")),
     column("A MONTH", |row| match number(row, "priceMicrosPerHour").parse() {
         Ok(0) | Err(_) => "-".to_owned(),
         Ok(micros) => price::per_month(micros),
     }),
-    column("SPOT", |row| price::at(row, "spotPriceMicrosPerHour")),
+    column("SPOT", |row| price::format_at(row, "spotPriceMicrosPerHour")),
     column("CPUS", |row| if row["shared"] == true { "shared" } else { "own" }.to_owned()),
     column("ARCHITECTURE", |row| if row["arm"] == true { "arm64" } else { "x86-64" }.to_owned()),
 ];
 
 pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
-    let mutation = session.client.mutation().await?;
+    let mutation = session.client.new_mutation().await?;
     let (what, outcome) = match verb {
         Verb::Create(new) => {
             let what = format!("provider {} created", new.name);
@@ -272,7 +272,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     session.finish(&what, Some(outcome)).await
 }
 
-impl Change {
+impl UpdateFlags {
     fn request(self) -> Result<v1::UpdateProviderRequest> {
         Ok(v1::UpdateProviderRequest {
             credentials: self.key.read()?,

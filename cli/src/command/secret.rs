@@ -47,16 +47,16 @@ const COLUMNS: &[Column] = &[
 
 pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     match verb {
-        Verb::Init => create(session, 0, false).await,
+        Verb::Init => create_key(session, 0, false).await,
         Verb::Status => session.output.row(&data_key(session).await?, COLUMNS),
         Verb::Rotate { discard_secrets } => {
             let key = data_key(session).await?;
             ensure!(key.version > 0, "there is no key to replace yet; run `novacron secret init`");
-            create(session, key.version, discard_secrets).await
+            create_key(session, key.version, discard_secrets).await
         }
         Verb::Unlock { recovery_key } => {
-            let recovery_key = read(&recovery_key)?;
-            let mutation = session.client.mutation().await?;
+            let recovery_key = read_recovery_key(&recovery_key)?;
+            let mutation = session.client.new_mutation().await?;
             let request = v1::UnlockSecretsRequest { mutation, recovery_key };
             let outcome = call!(session, SecretsClient<_>, unlock_secrets, request).await?;
             session
@@ -71,8 +71,8 @@ async fn data_key(session: &Session) -> Result<v1::DataKey> {
     Ok(call!(session, SecretsClient<_>, get_data_key, request).await?)
 }
 
-async fn create(session: &Session, replaces: u32, discard_secrets: bool) -> Result<()> {
-    let mutation = session.client.mutation().await?;
+async fn create_key(session: &Session, replaces: u32, discard_secrets: bool) -> Result<()> {
+    let mutation = session.client.new_mutation().await?;
     let request = v1::CreateDataKeyRequest { mutation, replaces, discard_secrets };
     let response = call!(session, SecretsClient<_>, create_data_key, request).await?;
     ensure!(
@@ -92,7 +92,7 @@ async fn create(session: &Session, replaces: u32, discard_secrets: bool) -> Resu
 }
 
 /// Reads the recovery key from a file or standard input. It is never an argument, since all local users can read those.
-fn read(path: &Path) -> Result<String> {
+fn read_recovery_key(path: &Path) -> Result<String> {
     if path.as_os_str() != "-" {
         return read_text(path).with_context(|| format!("cannot read {}", path.display()));
     }

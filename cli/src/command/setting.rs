@@ -49,7 +49,7 @@ pub(crate) async fn run(session: &Session, verb: SettingVerb) -> Result<()> {
     };
     let done = if value.is_some() { "changed" } else { "reset" };
     let what = format!("setting {setting} {done}");
-    let mutation = session.client.mutation().await?;
+    let mutation = session.client.new_mutation().await?;
     let request = v1::SetSettingRequest { mutation, setting, value };
     let outcome = call!(session, SettingsClient<_>, set_setting, request).await?;
     session.finish(&what, Some(outcome)).await

@@ -27,8 +27,8 @@ pub struct SnapshotRef {
 impl SnapshotRef {
     async fn request(self, session: &Session) -> Result<v1::SnapshotRequest> {
         Ok(v1::SnapshotRequest {
-            mutation: session.client.mutation().await?,
-            project: self.project.of(session),
+            mutation: session.client.new_mutation().await?,
+            project: self.project.resolve(session),
             vm: self.vm,
             snapshot: self.snapshot,
         })
@@ -106,8 +106,8 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let name = name.unwrap_or_else(now);
             let done = format!("snapshot {name} of VM {vm} taken");
             let request = v1::CreateSnapshotRequest {
-                mutation: session.client.mutation().await?,
-                project: project.of(session),
+                mutation: session.client.new_mutation().await?,
+                project: project.resolve(session),
                 vm,
                 name,
                 must_freeze,
@@ -116,13 +116,13 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             session.finish(&done, Some(outcome)).await
         }
         Verb::Get(which) => {
-            let project = which.project.of(session);
+            let project = which.project.resolve(session);
             let snapshot = get(session, project, which.vm, which.snapshot).await?;
             session.output.row(&snapshot, COLUMNS)
         }
         Verb::List { vm, project } => {
             let request = v1::ListSnapshotsRequest {
-                project: project.of(session),
+                project: project.resolve(session),
                 vm,
                 page: Some(v1::Page { page_size: 1000, ..Default::default() }),
                 freshness: None,

@@ -42,7 +42,7 @@ const COLUMNS: &[Column] = &[
 ];
 
 pub(crate) async fn run(session: &Session, verb: TokenVerb) -> Result<()> {
-    let mutation = session.client.mutation().await?;
+    let mutation = session.client.new_mutation().await?;
     match verb {
         TokenVerb::Create { node, ttl } => {
             let request = v1::CreateTokenRequest { mutation, node, ttl_seconds: ttl };

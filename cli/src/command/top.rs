@@ -38,14 +38,14 @@ pub struct Top {
 
 /// The cluster at one moment.
 #[derive(Clone, Debug, Default)]
-struct Sample {
+struct ClusterSample {
     cluster: v1::Cluster,
     hosts: Vec<Value>,
     vms: Vec<Value>,
     operations: Vec<Value>,
 }
 
-async fn sample(session: &Session) -> Result<Sample> {
+async fn sample(session: &Session) -> Result<ClusterSample> {
     fn values<T: Serialize>(rows: &[T]) -> Result<Vec<Value>> {
         Ok(rows.iter().map(serde_json::to_value).collect::<Result<_, _>>()?)
     }
@@ -65,7 +65,7 @@ async fn sample(session: &Session) -> Result<Sample> {
     };
     let operations = v1::ListOperationsRequest { page: Some(newest), freshness };
     let operations = call!(session, OperationsClient<_>, list_operations, operations);
-    Ok(Sample {
+    Ok(ClusterSample {
         cluster: cluster.await?,
         // A project's credential may not list hosts.
         hosts: match session.own_project {
@@ -80,7 +80,7 @@ async fn sample(session: &Session) -> Result<Sample> {
 pub(crate) async fn run(session: &Session, top: Top) -> Result<()> {
     let mut screen = Screen::new(top.view, top.filter);
     if let Some(columns) = top.once {
-        screen.show(sample(session).await);
+        screen.set_sample(sample(session).await);
         println!("{}", screen.text(columns));
         return Ok(());
     }
@@ -90,12 +90,12 @@ pub(crate) async fn run(session: &Session, top: Top) -> Result<()> {
     );
     let interval = Duration::from_secs(top.interval);
     let mut terminal = ratatui::try_init()?;
-    let shown = show(session, &mut terminal, &mut screen, interval).await;
+    let result = event_loop(session, &mut terminal, &mut screen, interval).await;
     ratatui::restore();
-    shown
+    result
 }
 
-async fn show(
+async fn event_loop(
     session: &Session,
     terminal: &mut ratatui::DefaultTerminal,
     screen: &mut Screen,
@@ -118,15 +118,15 @@ async fn show(
     loop {
         terminal.draw(|frame| screen.draw(frame))?;
         tokio::select! {
-            seen = &mut sampling => {
-                screen.show(seen);
+            latest = &mut sampling => {
+                screen.set_sample(latest);
                 sampling = Box::pin(sample_after(interval));
             }
             event = pressed.recv() => {
                 let event = event.context("the terminal was closed")?;
                 if let Event::Key(key) = event
                     && key.kind == KeyEventKind::Press
-                    && screen.press(key)
+                    && screen.handle_key(key)
                 {
                     return Ok(());
                 }
@@ -138,7 +138,7 @@ async fn show(
 impl Screen {
     /// Handles a key. Returns whether to quit.
     #[expect(clippy::wildcard_enum_match_arm, reason = "the enum belongs to another crate")]
-    fn press(&mut self, key: KeyEvent) -> bool {
+    fn handle_key(&mut self, key: KeyEvent) -> bool {
         if key.modifiers.contains(KeyModifiers::CONTROL) && key.code == KeyCode::Char('c') {
             return true;
         }
@@ -169,7 +169,7 @@ impl Screen {
             KeyCode::Up | KeyCode::Char('k') => self.scroll(-1),
             KeyCode::PageDown => self.scroll(20),
             KeyCode::PageUp => self.scroll(-20),
-            KeyCode::Home => self.top = 0,
+            KeyCode::Home => self.first_row = 0,
             _ => {}
         }
         false

@@ -61,21 +61,23 @@ pub(crate) const COLUMNS: &[Column] = &[
     wide("MACS", |row| output::list(row, "macs")),
     wide("PROVIDER", |row| at(row, "rental.provider")),
     wide("MACHINE", |row| at(row, "rental.machine")),
-    wide("PRICE", |row| price::at(row, "rental.priceMicrosPerHour")),
+    wide("PRICE", |row| price::format_at(row, "rental.priceMicrosPerHour")),
     wide("SPOT SAVES", price::spot_savings),
     wide("REBOOT", |row| if row["restartNeeded"] == true { "needed" } else { "-" }.to_owned()),
 ];
 
 /// The [`COLUMNS`] that matter only for a rented machine.
-const RENTED: [&str; 3] = ["PROVIDER", "MACHINE", "PRICE"];
+const RENTAL_HEADERS: [&str; 3] = ["PROVIDER", "MACHINE", "PRICE"];
 /// The column that matters only for a spot machine.
-const SPOT: &str = "SPOT SAVES";
+const SPOT_HEADER: &str = "SPOT SAVES";
 
 /// Returns the columns for one VM. Its message and rental are shown without `-o wide`.
 fn columns_of(vm: &v1::Vm) -> Vec<Column> {
     let is_shown = |column: &Column| match &vm.rental {
         _ if column.header == "MESSAGE" => !vm.message.is_empty(),
-        Some(rental) => RENTED.contains(&column.header) || rental.spot && column.header == SPOT,
+        Some(rental) => {
+            RENTAL_HEADERS.contains(&column.header) || rental.spot && column.header == SPOT_HEADER
+        }
         None => false,
     };
     COLUMNS.iter().map(|it| Column { wide: it.wide && !is_shown(it), ..*it }).collect()
@@ -84,7 +86,7 @@ fn columns_of(vm: &v1::Vm) -> Vec<Column> {
 pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     match verb {
         Verb::Create { name, project, spec, from, stopped, dry_run } => {
-            let project = project.of(session);
+            let project = project.resolve(session);
             let spec = match &from {
                 Some((vm, snapshot)) => cloned_spec(session, &project, vm, snapshot, *spec).await?,
                 None => new_spec(*spec)?,
@@ -98,12 +100,12 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::Import(import) => import::run(session, import).await,
         Verb::Adopt(adopt) => adopt::run(session, adopt).await,
         Verb::Get { name, project } => {
-            let vm = get(session, &project.of(session), &name).await?;
+            let vm = get(session, &project.resolve(session), &name).await?;
             show_manifest(session, slice::from_ref(&vm))
                 .unwrap_or_else(|| session.output.row(&vm, &columns_of(&vm)))
         }
         Verb::List { project, all_projects, selector, sort, watch } => {
-            let project = if all_projects { "-".to_owned() } else { project.of(session) };
+            let project = if all_projects { "-".to_owned() } else { project.resolve(session) };
             let page = v1::Page {
                 filter: selector,
                 order_by: sort,
@@ -114,50 +116,52 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             show_manifest(session, &vms).unwrap_or_else(|| session.output.rows(&vms, COLUMNS))?;
             if watch { follow(session, &project, page, &vms, revision).await } else { Ok(()) }
         }
-        Verb::Describe { name, project } => describe(session, &project.of(session), &name).await,
+        Verb::Describe { name, project } => {
+            describe(session, &project.resolve(session), &name).await
+        }
         Verb::Why { name, project, host } => {
-            placement::explain(session, project.of(session), name, host).await
+            placement::explain(session, project.resolve(session), name, host).await
         }
         Verb::Logs { name, project, follow } => {
-            console::logs(session, &project.of(session), &name, follow).await
+            console::logs(session, &project.resolve(session), &name, follow).await
         }
         Verb::Console { name, project } => {
-            console::attach(session, &project.of(session), &name).await
+            console::attach(session, &project.resolve(session), &name).await
         }
         Verb::Screen(screen) => screen::run(session, screen).await,
         Verb::Ssh(ssh) => ssh::run(session, ssh).await,
         Verb::Usage { name, project } => {
-            let request = v1::GetVmUsageRequest { project: project.of(session), vm: name };
+            let request = v1::GetVmUsageRequest { project: project.resolve(session), vm: name };
             let usage = call!(session, VmsClient<_>, get_vm_usage, request).await?;
             session.output.row(&usage, USAGE_COLUMNS)
         }
         Verb::Top { project, top } => metrics::top_vms(session, &project, &top).await,
         Verb::Metrics { name, project, window } => {
-            metrics::of_vm(session, project, name, &window).await
+            metrics::show_vm(session, project, name, &window).await
         }
         Verb::Update { name, project, spec } => {
-            update(session, &project.of(session), &name, *spec).await
+            update(session, &project.resolve(session), &name, *spec).await
         }
-        Verb::Start(selection) => bulk::each(session, selection, Action::Start).await,
+        Verb::Start(selection) => bulk::apply_to_each(session, selection, Action::Start).await,
         Verb::Stop { selection, force } => {
-            bulk::each(session, selection, Action::Stop { force }).await
+            bulk::apply_to_each(session, selection, Action::Stop { force }).await
         }
         Verb::Reboot { selection, force } => {
-            bulk::each(session, selection, Action::Reboot { force }).await
+            bulk::apply_to_each(session, selection, Action::Reboot { force }).await
         }
-        Verb::Pause(selection) => bulk::each(session, selection, Action::Pause).await,
-        Verb::Resume(selection) => bulk::each(session, selection, Action::Resume).await,
+        Verb::Pause(selection) => bulk::apply_to_each(session, selection, Action::Pause).await,
+        Verb::Resume(selection) => bulk::apply_to_each(session, selection, Action::Resume).await,
         Verb::Migrate { selection, flags } => {
-            bulk::each(session, selection, Action::Migrate(&flags)).await
+            bulk::apply_to_each(session, selection, Action::Migrate(&flags)).await
         }
         Verb::MoveDisks { name, to, project } => {
-            move_disks(session, project.of(session), name, to.pool_and_label()).await
+            move_disks(session, project.resolve(session), name, to.pool_and_label()).await
         }
         Verb::Attach { name, volume, project } => {
-            volume::attach(session, project.of(session), name, volume).await
+            volume::attach(session, project.resolve(session), name, volume).await
         }
         Verb::Detach { name, volume, project } => {
-            let project = project.of(session);
+            let project = project.resolve(session);
             ensure_attached(session, &project, &name, &volume).await?;
             volume::detach(session, project, volume).await
         }
@@ -216,18 +220,18 @@ async fn move_disks(
     session: &Session,
     project: String,
     name: String,
-    (pool, place): (String, String),
+    (pool, destination): (String, String),
 ) -> Result<()> {
     let vm = get(session, &project, &name).await?;
-    let volumes = volume::all(session, &project).await?;
+    let volumes = volume::list_all(session, &project).await?;
     let staying: Vec<_> = volumes.iter().filter(|it| it.vm == vm.name && it.pool != pool).collect();
-    let mutation = session.client.mutation().await?;
+    let mutation = session.client.new_mutation().await?;
     let request = v1::MoveVmDisksRequest { mutation, project, vm: name.clone(), pool };
     let outcome = call!(session, VmsClient<_>, move_vm_disks, request).await?;
     for volume in staying {
         eprintln!("warning: volume {} is not moved; use `novacron volume move`", volume.name);
     }
-    session.finish(&format!("disks of VM {name} moved to {place}"), Some(outcome)).await
+    session.finish(&format!("disks of VM {name} moved to {destination}"), Some(outcome)).await
 }
 
 /// Refuses to detach a volume that is not attached to the named VM.
@@ -257,7 +261,7 @@ pub(crate) async fn create(
 ) -> Result<()> {
     let from = from.map(|(vm, snapshot)| v1::SnapshotOfVm { vm, snapshot });
     let request = v1::CreateVmRequest {
-        mutation: session.client.mutation().await?,
+        mutation: session.client.new_mutation().await?,
         project,
         name: name.clone(),
         spec: Some(spec),
@@ -290,10 +294,14 @@ async fn follow(
 ) -> Result<()> {
     let ids = |vms: &[v1::Vm]| vms.iter().map(|vm| vm.id.clone()).collect::<BTreeSet<_>>();
     let mut listed = ids(listed);
-    let of = if project == "-" { String::new() } else { project.to_owned() };
+    let project_filter = if project == "-" { String::new() } else { project.to_owned() };
     let kinds = vec!["vm".to_owned()];
-    let request =
-        v1::WatchRequest { since_revision: revision, kinds, project: of, ..Default::default() };
+    let request = v1::WatchRequest {
+        since_revision: revision,
+        kinds,
+        project: project_filter,
+        ..Default::default()
+    };
     let mut watch = session.client.watch(request);
     loop {
         let mut changes = watch.next().await?.changes;
@@ -321,7 +329,7 @@ async fn follow(
 
 async fn describe(session: &Session, project: &str, name: &str) -> Result<()> {
     let vm = get(session, project, name).await?;
-    print!("{}", describe_text(&serde_json::to_value(&vm)?));
+    print!("{}", to_yaml(&serde_json::to_value(&vm)?));
     let page = v1::Page {
         filter: format!("project={} AND vm={}", vm.project, vm.name),
         order_by: "created_at desc".to_owned(),
@@ -344,7 +352,7 @@ async fn describe(session: &Session, project: &str, name: &str) -> Result<()> {
 }
 
 /// Formats a value as YAML, one field per line.
-fn describe_text(value: &serde_json::Value) -> String {
+fn to_yaml(value: &serde_json::Value) -> String {
     serde_saphyr::to_string(value).unwrap_or_default()
 }
 
@@ -353,7 +361,7 @@ async fn update(session: &Session, project: &str, name: &str, flags: SpecFlags) 
     let mut spec = vm.spec.unwrap_or_default();
     flags.apply_to(&mut spec)?;
     let request = v1::UpdateVmRequest {
-        mutation: session.client.mutation().await?,
+        mutation: session.client.new_mutation().await?,
         project: project.to_owned(),
         vm: vm.id,
         spec: Some(spec),

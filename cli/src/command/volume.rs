@@ -45,8 +45,9 @@ pub struct Destination {
 impl Destination {
     /// Returns the pool for the API (empty for the host), and a description for messages.
     pub(crate) fn pool_and_label(self) -> (String, String) {
-        let place = self.to.as_ref().map_or("its host".to_owned(), |pool| format!("pool {pool}"));
-        (self.to.unwrap_or_default(), place)
+        let destination =
+            self.to.as_ref().map_or("its host".to_owned(), |pool| format!("pool {pool}"));
+        (self.to.unwrap_or_default(), destination)
     }
 }
 
@@ -134,8 +135,8 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     match verb {
         Verb::Create(NewVolume { name, project, size, pool, delete_with_vm }) => {
             let request = v1::CreateVolumeRequest {
-                mutation: session.client.mutation().await?,
-                project: project.of(session),
+                mutation: session.client.new_mutation().await?,
+                project: project.resolve(session),
                 name: name.clone(),
                 size_mib: size,
                 pool,
@@ -146,7 +147,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         }
         Verb::Get { name, project } => {
             let request = v1::GetVolumeRequest {
-                project: project.of(session),
+                project: project.resolve(session),
                 volume: name,
                 freshness: None,
             };
@@ -154,7 +155,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             session.output.row(&volume, COLUMNS)
         }
         Verb::List { project, all_projects, selector } => {
-            let project = if all_projects { "-".to_owned() } else { project.of(session) };
+            let project = if all_projects { "-".to_owned() } else { project.resolve(session) };
             let page = v1::Page { filter: selector, page_size: 1000, ..Default::default() };
             let request = v1::ListVolumesRequest { project, page: Some(page), freshness: None };
             let (volumes, _) =
@@ -163,8 +164,8 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         }
         Verb::Resize { name, size, project } => {
             let request = v1::UpdateVolumeRequest {
-                mutation: session.client.mutation().await?,
-                project: project.of(session),
+                mutation: session.client.new_mutation().await?,
+                project: project.resolve(session),
                 volume: name.clone(),
                 size_mib: Some(size),
                 delete_with_vm: None,
@@ -174,24 +175,24 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             session.finish(&format!("volume {name} resized"), Some(outcome)).await
         }
         Verb::Move { name, to, project } => {
-            let (pool, place) = to.pool_and_label();
+            let (pool, destination) = to.pool_and_label();
             let request = v1::MoveVolumeRequest {
-                mutation: session.client.mutation().await?,
-                project: project.of(session),
+                mutation: session.client.new_mutation().await?,
+                project: project.resolve(session),
                 volume: name.clone(),
                 pool,
             };
             let outcome = call!(session, VolumesClient<_>, move_volume, request).await?;
-            session.finish(&format!("volume {name} moved to {place}"), Some(outcome)).await
+            session.finish(&format!("volume {name} moved to {destination}"), Some(outcome)).await
         }
         Verb::Delete { name, project, confirm } => {
-            let of = project.of(session);
+            let project_name = project.resolve(session);
             confirm
-                .ask(&format!("Delete volume {name} of project {of} with all its data?"))
+                .ask(&format!("Delete volume {name} of project {project_name} with all its data?"))
                 .await?;
             let request = v1::DeleteVolumeRequest {
-                mutation: session.client.mutation().await?,
-                project: project.of(session),
+                mutation: session.client.new_mutation().await?,
+                project: project.resolve(session),
                 volume: name.clone(),
                 etag: 0,
             };
@@ -209,7 +210,7 @@ pub(crate) async fn attach(
     volume: String,
 ) -> Result<()> {
     let done = format!("volume {volume} attached");
-    let mutation = session.client.mutation().await?;
+    let mutation = session.client.new_mutation().await?;
     let request = v1::AttachVolumeRequest { mutation, project, volume, vm };
     let outcome = call!(session, VolumesClient<_>, attach_volume, request).await?;
     session.finish(&done, Some(outcome)).await
@@ -218,14 +219,14 @@ pub(crate) async fn attach(
 /// Detaches a volume from its VM.
 pub(crate) async fn detach(session: &Session, project: String, volume: String) -> Result<()> {
     let done = format!("volume {volume} detached");
-    let mutation = session.client.mutation().await?;
+    let mutation = session.client.new_mutation().await?;
     let request = v1::DetachVolumeRequest { mutation, project, volume };
     let outcome = call!(session, VolumesClient<_>, detach_volume, request).await?;
     session.finish(&done, Some(outcome)).await
 }
 
 /// Returns all volumes of a project.
-pub(crate) async fn all(session: &Session, project: &str) -> Result<Vec<v1::Volume>> {
+pub(crate) async fn list_all(session: &Session, project: &str) -> Result<Vec<v1::Volume>> {
     let page = Some(v1::Page { page_size: 1000, ..Default::default() });
     let request = v1::ListVolumesRequest { project: project.to_owned(), page, freshness: None };
     let (volumes, _) = all_pages!(session, VolumesClient<_>, list_volumes, request, volumes);

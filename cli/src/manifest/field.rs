@@ -13,13 +13,13 @@ pub(super) struct Field {
     /// Its name in the API's JSON.
     name: &'static str,
     /// Its alias, the name of its option in `vm create`; empty if that is the same as `name`.
-    short: &'static str,
-    kind: Kind,
+    alias: &'static str,
+    kind: FieldType,
     example: &'static str,
 }
 
 /// The type of a field.
-enum Kind {
+enum FieldType {
     Text,
     /// A whole number, 0 or more.
     Number,
@@ -30,76 +30,79 @@ enum Kind {
     /// A price as in the API: millionths per hour.
     Micros,
     Bool,
-    Word(&'static [&'static str]),
+    OneOf(&'static [&'static str]),
     Base64,
     Labels,
-    List(&'static Kind),
+    List(&'static FieldType),
     Fields(&'static [Field]),
 }
 
-const fn field(name: &'static str, kind: Kind, example: &'static str) -> Field {
-    Field { name, short: "", kind, example }
+const fn field(name: &'static str, kind: FieldType, example: &'static str) -> Field {
+    Field { name, alias: "", kind, example }
 }
 
-const fn short(field: Field, short: &'static str) -> Field {
-    Field { short, ..field }
+const fn alias(field: Field, alias: &'static str) -> Field {
+    Field { alias, ..field }
 }
 
 /// The top-level fields of a document.
 pub(super) const MANIFEST: &[Field] = &[
-    field("kind", Kind::Word(&["vm"]), "kind: vm"),
-    field("name", Kind::Text, "name: web"),
-    field("project", Kind::Text, "project: default"),
-    field("spec", Kind::Fields(SPEC), "spec: {image: debian-12}"),
+    field("kind", FieldType::OneOf(&["vm"]), "kind: vm"),
+    field("name", FieldType::Text, "name: web"),
+    field("project", FieldType::Text, "project: default"),
+    field("spec", FieldType::Fields(SPEC), "spec: {image: debian-12}"),
 ];
 
 const SPEC: &[Field] = &[
-    field("image", Kind::Text, "image: debian-12"),
-    field("vcpus", Kind::Number, "vcpus: 2"),
-    short(field("memoryMib", Kind::Size, "memory: 2G"), "memory"),
-    short(field("rootDiskMib", Kind::Size, "rootDisk: 20G"), "rootDisk"),
-    short(field("disks", Kind::List(&Kind::Fields(DISK)), "disks: [20G, 100G]"), "disk"),
-    field("pool", Kind::Text, "pool: shared"),
-    short(field("nics", Kind::List(&Kind::Fields(NIC)), "nics: [nat, 'bridge:br0']"), "nic"),
-    field("cpu", Kind::Text, "cpu: x86-64-v3"),
-    field("firmware", Kind::Word(&["bios", "uefi", "uefi-secure"]), "firmware: uefi"),
-    field("tpm", Kind::Bool, "tpm: true"),
-    field("diskBus", Kind::Word(&["virtio", "sata"]), "diskBus: sata"),
-    field("cmdline", Kind::Text, "cmdline: quiet"),
-    field("userData", Kind::Text, "userData: \"#cloud-config\""),
-    field("userDataBytes", Kind::Base64, "userDataBytes: H4sIAAAAAAAA"),
-    field("networkConfig", Kind::Text, "networkConfig: 'version: 2'"),
-    field("labels", Kind::Labels, "labels: {tier: gold}"),
-    field("runPolicy", Kind::Word(&["always", "on_failure", "manual"]), "runPolicy: always"),
-    field("failover", Kind::Word(&["stay", "rebuild", "restart"]), "failover: rebuild"),
-    field("failoverPriority", Kind::Number, "failoverPriority: 80"),
-    field("failoverAfter", Kind::List(&Kind::Text), "failoverAfter: [db]"),
-    field("deletionProtection", Kind::Bool, "deletionProtection: true"),
-    field("host", Kind::Text, "host: h1"),
-    field("placement", Kind::Fields(PLACEMENT), "placement: {scoring: pack}"),
-    field("rent", Kind::Fields(RENT), "rent: {priceMax: 0.10/h}"),
+    field("image", FieldType::Text, "image: debian-12"),
+    field("vcpus", FieldType::Number, "vcpus: 2"),
+    alias(field("memoryMib", FieldType::Size, "memory: 2G"), "memory"),
+    alias(field("rootDiskMib", FieldType::Size, "rootDisk: 20G"), "rootDisk"),
+    alias(field("disks", FieldType::List(&FieldType::Fields(DISK)), "disks: [20G, 100G]"), "disk"),
+    field("pool", FieldType::Text, "pool: shared"),
+    alias(
+        field("nics", FieldType::List(&FieldType::Fields(NIC)), "nics: [nat, 'bridge:br0']"),
+        "nic",
+    ),
+    field("cpu", FieldType::Text, "cpu: x86-64-v3"),
+    field("firmware", FieldType::OneOf(&["bios", "uefi", "uefi-secure"]), "firmware: uefi"),
+    field("tpm", FieldType::Bool, "tpm: true"),
+    field("diskBus", FieldType::OneOf(&["virtio", "sata"]), "diskBus: sata"),
+    field("cmdline", FieldType::Text, "cmdline: quiet"),
+    field("userData", FieldType::Text, "userData: \"#cloud-config\""),
+    field("userDataBytes", FieldType::Base64, "userDataBytes: H4sIAAAAAAAA"),
+    field("networkConfig", FieldType::Text, "networkConfig: 'version: 2'"),
+    field("labels", FieldType::Labels, "labels: {tier: gold}"),
+    field("runPolicy", FieldType::OneOf(&["always", "on_failure", "manual"]), "runPolicy: always"),
+    field("failover", FieldType::OneOf(&["stay", "rebuild", "restart"]), "failover: rebuild"),
+    field("failoverPriority", FieldType::Number, "failoverPriority: 80"),
+    field("failoverAfter", FieldType::List(&FieldType::Text), "failoverAfter: [db]"),
+    field("deletionProtection", FieldType::Bool, "deletionProtection: true"),
+    field("host", FieldType::Text, "host: h1"),
+    field("placement", FieldType::Fields(PLACEMENT), "placement: {scoring: pack}"),
+    field("rent", FieldType::Fields(RENT), "rent: {priceMax: 0.10/h}"),
 ];
 
-const DISK: &[Field] = &[short(field("sizeMib", Kind::Size, "size: 20G"), "size")];
+const DISK: &[Field] = &[alias(field("sizeMib", FieldType::Size, "size: 20G"), "size")];
 
-const NIC: &[Field] = &[field("network", Kind::Text, "network: nat")];
+const NIC: &[Field] = &[field("network", FieldType::Text, "network: nat")];
 
 const PLACEMENT: &[Field] = &[
-    field("hostLabels", Kind::Labels, "hostLabels: {disk: ssd}"),
-    field("near", Kind::Labels, "near: {app: db}"),
-    field("apartFrom", Kind::Labels, "apartFrom: {app: web}"),
-    field("domain", Kind::Text, "domain: rack"),
-    field("scoring", Kind::Word(&["spread", "pack"]), "scoring: pack"),
+    field("hostLabels", FieldType::Labels, "hostLabels: {disk: ssd}"),
+    field("near", FieldType::Labels, "near: {app: db}"),
+    field("apartFrom", FieldType::Labels, "apartFrom: {app: web}"),
+    field("domain", FieldType::Text, "domain: rack"),
+    field("scoring", FieldType::OneOf(&["spread", "pack"]), "scoring: pack"),
 ];
 
 const RENT: &[Field] = &[
-    short(field("priceMaxMicrosPerHour", Kind::Price, "priceMax: 0.10/h"), "priceMax"),
-    field("provider", Kind::Text, "provider: aws"),
-    field("region", Kind::Text, "region: eu-central-1"),
-    field("zone", Kind::Text, "zone: eu-central-1a"),
-    field("machine", Kind::Text, "machine: m6a.large"),
-    field("sharedCpus", Kind::Bool, "sharedCpus: true"),
-    field("spot", Kind::Bool, "spot: true"),
+    alias(field("priceMaxMicrosPerHour", FieldType::Price, "priceMax: 0.10/h"), "priceMax"),
+    field("provider", FieldType::Text, "provider: aws"),
+    field("region", FieldType::Text, "region: eu-central-1"),
+    field("zone", FieldType::Text, "zone: eu-central-1a"),
+    field("machine", FieldType::Text, "machine: m6a.large"),
+    field("sharedCpus", FieldType::Bool, "sharedCpus: true"),
+    field("spot", FieldType::Bool, "spot: true"),
 ];
 
 /// The errors found in a file.
@@ -125,7 +128,7 @@ fn normalize(name: &str) -> String {
 
 impl Field {
     fn names(&self) -> impl Iterator<Item = &'static str> {
-        [self.name, self.short].into_iter().filter(|name| !name.is_empty())
+        [self.name, self.alias].into_iter().filter(|name| !name.is_empty())
     }
 
     fn has_name(&self, name: &str) -> bool {
@@ -134,27 +137,29 @@ impl Field {
     }
 
     /// Converts a value to the API's JSON; null if it is empty or invalid.
-    fn read(&self, kind: &Kind, node: &Node, at: &str, problems: &mut Problems) -> Json {
-        if let (Kind::Fields([only]), Value::Text(_)) = (kind, &node.value) {
+    fn read(&self, kind: &FieldType, node: &Node, path: &str, problems: &mut Problems) -> Json {
+        if let (FieldType::Fields([only]), Value::Text(_)) = (kind, &node.value) {
             // `nat` is short for `{network: nat}`.
-            return json!({ (only.name): only.read(&only.kind, node, at, problems) });
+            return json!({ (only.name): only.read(&only.kind, node, path, problems) });
         }
         match (kind, &node.value) {
             (_, Value::Null) => Json::Null,
-            (Kind::Fields(fields), Value::Fields(_)) => read(fields, node, at, problems).into(),
-            (Kind::Labels, Value::Fields(labels)) => {
+            (FieldType::Fields(fields), Value::Fields(_)) => {
+                read(fields, node, path, problems).into()
+            }
+            (FieldType::Labels, Value::Fields(labels)) => {
                 let mut read = Map::new();
                 for label in labels {
-                    let at = format!("{at}.{}", label.name);
-                    let value = self.read(&Kind::Text, &label.value, &at, problems);
+                    let path = format!("{path}.{}", label.name);
+                    let value = self.read(&FieldType::Text, &label.value, &path, problems);
                     read.insert(label.name.clone(), value);
                 }
                 read.into()
             }
-            (Kind::List(kind), Value::List(items)) => {
+            (FieldType::List(kind), Value::List(items)) => {
                 let mut read = Vec::new();
                 for (index, item) in items.iter().enumerate() {
-                    let mut value = self.read(kind, item, &format!("{at}[{index}]"), problems);
+                    let mut value = self.read(kind, item, &format!("{path}[{index}]"), problems);
                     if let Some(fields) = value.as_object_mut() {
                         fields.retain(|_, value| !value.is_null());
                     }
@@ -164,15 +169,15 @@ impl Field {
                 read.into()
             }
             // One item needs no brackets.
-            (Kind::List(_), Value::Text(_) | Value::Fields(_)) => {
+            (FieldType::List(_), Value::Text(_) | Value::Fields(_)) => {
                 let list = Value::List(vec![node.clone()]);
-                self.read(kind, &Node { line: node.line, value: list }, at, problems)
+                self.read(kind, &Node { line: node.line, value: list }, path, problems)
             }
             (kind, Value::Text(text)) => kind.parse_scalar(text).unwrap_or_else(|| {
                 let (remedy, example) = (kind.remedy(), self.example);
                 problems.add(
                     node.line,
-                    at,
+                    path,
                     format!("{text:?} is not valid; {remedy}, as in `{example}`"),
                 );
                 Json::Null
@@ -181,7 +186,7 @@ impl Field {
                 let (remedy, example) = (kind.remedy(), self.example);
                 problems.add(
                     node.line,
-                    at,
+                    path,
                     format!("has several values; {remedy}, as in `{example}`"),
                 );
                 Json::Null
@@ -190,42 +195,42 @@ impl Field {
     }
 }
 
-impl Kind {
+impl FieldType {
     fn parse_scalar(&self, text: &str) -> Option<Json> {
         match self {
-            Kind::Text => Some(text.into()),
-            Kind::Number => parse_whole(text, 1.0).map(Json::from),
-            Kind::Size => parse_mib(text).ok().map(Json::from),
-            Kind::Price => price::parse(text).ok().map(Json::from),
-            Kind::Micros => text.parse::<u64>().ok().map(Json::from),
-            Kind::Bool => match &*text.to_lowercase() {
+            FieldType::Text => Some(text.into()),
+            FieldType::Number => parse_whole(text, 1.0).map(Json::from),
+            FieldType::Size => parse_mib(text).ok().map(Json::from),
+            FieldType::Price => price::parse(text).ok().map(Json::from),
+            FieldType::Micros => text.parse::<u64>().ok().map(Json::from),
+            FieldType::Bool => match &*text.to_lowercase() {
                 "true" | "yes" | "on" => Some(true.into()),
                 "false" | "no" | "off" => Some(false.into()),
                 _ => None,
             },
-            Kind::Word(words) => words
+            FieldType::OneOf(words) => words
                 .iter()
                 .find(|word| normalize(word) == normalize(text))
                 .map(|word| (*word).into()),
-            Kind::Base64 => {
+            FieldType::Base64 => {
                 let spec = json!({ "userDataBytes": text });
                 serde_json::from_value::<client::v1::VmSpec>(spec).ok().map(|_| text.into())
             }
-            Kind::Labels | Kind::List(_) | Kind::Fields(_) => None,
+            FieldType::Labels | FieldType::List(_) | FieldType::Fields(_) => None,
         }
     }
 
     fn remedy(&self) -> String {
         match self {
-            Kind::Text => "use one text, quoted if necessary".to_owned(),
-            Kind::Number => "use a whole number".to_owned(),
-            Kind::Size => "use a number of MiB, or one with M, G or T".to_owned(),
-            Kind::Price | Kind::Micros => "use an amount per hour or month".to_owned(),
-            Kind::Bool => "use true or false".to_owned(),
-            Kind::Word(words) => format!("use {}", words.join(" or ")),
-            Kind::Base64 => "use base64".to_owned(),
-            Kind::Labels | Kind::Fields(_) => "use names and values".to_owned(),
-            Kind::List(_) => "use a list".to_owned(),
+            FieldType::Text => "use one text, quoted if necessary".to_owned(),
+            FieldType::Number => "use a whole number".to_owned(),
+            FieldType::Size => "use a number of MiB, or one with M, G or T".to_owned(),
+            FieldType::Price | FieldType::Micros => "use an amount per hour or month".to_owned(),
+            FieldType::Bool => "use true or false".to_owned(),
+            FieldType::OneOf(words) => format!("use {}", words.join(" or ")),
+            FieldType::Base64 => "use base64".to_owned(),
+            FieldType::Labels | FieldType::Fields(_) => "use names and values".to_owned(),
+            FieldType::List(_) => "use a list".to_owned(),
         }
     }
 }
@@ -234,29 +239,29 @@ impl Kind {
 pub(super) fn read(
     fields: &'static [Field],
     node: &Node,
-    at: &str,
+    path: &str,
     problems: &mut Problems,
 ) -> Map<String, Json> {
     let mut read = Map::new();
     let Value::Fields(entries) = &node.value else {
-        problems.add(node.line, at, "needs names and values, as in `name: web`");
+        problems.add(node.line, path, "needs names and values, as in `name: web`");
         return read;
     };
     for entry in entries {
-        let at = format!("{at}.{}", entry.name);
+        let path = format!("{path}.{}", entry.name);
         let Some(field) = fields.iter().find(|field| field.has_name(&entry.name)) else {
-            problems.add(entry.line, &at, unknown(fields, &entry.name));
+            problems.add(entry.line, &path, unknown(fields, &entry.name));
             continue;
         };
         // Under its API name the price is in millionths, as `vm get -o manifest` writes it.
-        let is_micros =
-            matches!(field.kind, Kind::Price) && normalize(field.name) == normalize(&entry.name);
-        let kind = if is_micros { &Kind::Micros } else { &field.kind };
-        let value = field.read(kind, &entry.value, &at, problems);
+        let is_micros = matches!(field.kind, FieldType::Price)
+            && normalize(field.name) == normalize(&entry.name);
+        let kind = if is_micros { &FieldType::Micros } else { &field.kind };
+        let value = field.read(kind, &entry.value, &path, problems);
         if read.insert(field.name.to_owned(), value).is_some() {
             let names: Vec<_> = field.names().collect();
             let problem = format!("{} appears twice; remove one", names.join(" or "));
-            problems.add(entry.line, &at, problem);
+            problems.add(entry.line, &path, problem);
         }
     }
     read
@@ -265,8 +270,8 @@ pub(super) fn read(
 /// Returns the message for an unknown field, with a suggestion.
 fn unknown(fields: &'static [Field], name: &str) -> String {
     for field in fields {
-        if let Kind::Fields(within) = field.kind
-            && within.iter().any(|field| field.has_name(name))
+        if let FieldType::Fields(nested) = field.kind
+            && nested.iter().any(|field| field.has_name(name))
         {
             return format!("belongs under `{}`; move it there", field.name);
         }
@@ -289,20 +294,20 @@ mod tests {
 
     const PAGE: &str = include_str!("../../../docs/manifests.md");
 
-    impl Kind {
+    impl FieldType {
         fn word(&self) -> String {
             match self {
-                Kind::Text => "text".to_owned(),
-                Kind::Number => "number".to_owned(),
-                Kind::Size => "size".to_owned(),
-                Kind::Price | Kind::Micros => "price".to_owned(),
-                Kind::Bool => "true or false".to_owned(),
-                Kind::Word(words) => words.join(", "),
-                Kind::Base64 => "base64".to_owned(),
-                Kind::Labels => "labels".to_owned(),
-                Kind::List(Kind::Fields(_)) => "list".to_owned(),
-                Kind::List(kind) => format!("list of {}", kind.word()),
-                Kind::Fields(_) => "fields".to_owned(),
+                FieldType::Text => "text".to_owned(),
+                FieldType::Number => "number".to_owned(),
+                FieldType::Size => "size".to_owned(),
+                FieldType::Price | FieldType::Micros => "price".to_owned(),
+                FieldType::Bool => "true or false".to_owned(),
+                FieldType::OneOf(words) => words.join(", "),
+                FieldType::Base64 => "base64".to_owned(),
+                FieldType::Labels => "labels".to_owned(),
+                FieldType::List(FieldType::Fields(_)) => "list".to_owned(),
+                FieldType::List(kind) => format!("list of {}", kind.word()),
+                FieldType::Fields(_) => "fields".to_owned(),
             }
         }
     }

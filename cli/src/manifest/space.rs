@@ -3,12 +3,12 @@
 use super::tree::LineError;
 
 /// Finds the first unusual space where YAML needs an ordinary one, as in text copied from a web page.
-pub(super) fn find(text: &str) -> Option<LineError> {
-    let strange = |c: char| {
+pub(super) fn find_unusual(text: &str) -> Option<LineError> {
+    let is_unusual = |c: char| {
         matches!(c, '\u{200b}' | '\u{feff}') || (c.is_whitespace() && !matches!(c, ' ' | '\t'))
     };
     text.lines().enumerate().find_map(|(index, line)| {
-        let space = line.chars().find(|c| strange(*c))?;
+        let space = line.chars().find(|c| is_unusual(*c))?;
         let before = line.split(space).next()?.trim();
         let place = match before {
             "" => "at the start of the line".to_owned(),

@@ -131,7 +131,7 @@ impl<'a> Reader<'a> {
             let Some(target) = self.anchors.get(&id) else {
                 return line_error(line, "an alias refers to itself; write the value out");
             };
-            let (target, nodes) = (target.value.clone(), size(target));
+            let (target, nodes) = (target.value.clone(), node_count(target));
             self.count(nodes, line)?;
             (target, 0)
         } else {
@@ -139,7 +139,7 @@ impl<'a> Reader<'a> {
         };
         let node = Node { line, value };
         if anchor != 0 {
-            self.count(size(&node), line)?;
+            self.count(node_count(&node), line)?;
             self.anchors.insert(anchor, node.clone());
         }
         Ok(node)
@@ -202,11 +202,11 @@ impl<'a> Reader<'a> {
     }
 }
 
-fn size(node: &Node) -> usize {
-    let within: usize = match &node.value {
-        Value::List(items) => items.iter().map(size).sum(),
-        Value::Fields(entries) => entries.iter().map(|entry| size(&entry.value)).sum(),
+fn node_count(node: &Node) -> usize {
+    let children: usize = match &node.value {
+        Value::List(items) => items.iter().map(node_count).sum(),
+        Value::Fields(entries) => entries.iter().map(|entry| node_count(&entry.value)).sum(),
         Value::Text(_) | Value::Null => 0,
     };
-    within + 1
+    children + 1
 }

@@ -26,13 +26,13 @@ const SUGGESTIONS: usize = 3;
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Catalogue {
-    image: Vec<Published>,
+    image: Vec<PublishedImage>,
 }
 
 /// An image that a distribution publishes.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Published {
+pub(crate) struct PublishedImage {
     name: String,
     #[serde(default)]
     codename: String,
@@ -66,16 +66,16 @@ const COLUMNS: &[Column] = &[
 
 /// Shows all well-known images. This needs no cluster.
 pub(crate) fn show(output: &Output, mirrors: &Mirrors) -> Result<()> {
-    let row = |image: &Published| {
+    let row = |image: &PublishedImage| {
         json!({
             "name": image.name, "user": image.user, "url": image.url(), "checksums": image.sums_url(),
         })
     };
-    output.rows(&all(mirrors)?.iter().map(row).collect::<Vec<_>>(), COLUMNS)
+    output.rows(&all_images(mirrors)?.iter().map(row).collect::<Vec<_>>(), COLUMNS)
 }
 
 /// Returns all well-known images, with mirrors applied.
-fn all(mirrors: &Mirrors) -> Result<Vec<Published>> {
+fn all_images(mirrors: &Mirrors) -> Result<Vec<PublishedImage>> {
     let catalogue: Catalogue =
         toml::from_str(CATALOGUE).context("cannot read the image catalogue")?;
     let mut images = catalogue.image;
@@ -113,14 +113,14 @@ fn all(mirrors: &Mirrors) -> Result<Vec<Published>> {
 ///
 /// # Errors
 /// If there is none. The message suggests similar names.
-pub(crate) fn find(name: &str, mirrors: &Mirrors) -> Result<Published> {
-    let images = all(mirrors)?;
+pub(crate) fn find(name: &str, mirrors: &Mirrors) -> Result<PublishedImage> {
+    let images = all_images(mirrors)?;
     let query = name.to_lowercase();
     let is_end = |letter: char| !letter.is_ascii_alphanumeric() && letter != '.';
     let mut words = query.split(is_end).filter(|word| !word.is_empty());
     let distribution = words.next().unwrap_or_default();
     let words: Vec<&str> = words.collect();
-    let is_match = |image: &&Published| {
+    let is_match = |image: &&PublishedImage| {
         let version = image.name.split(':').nth(1).unwrap_or_default();
         image.distribution() == distribution
             && words.iter().all(|word| *word == version || *word == image.codename)
@@ -131,11 +131,11 @@ pub(crate) fn find(name: &str, mirrors: &Mirrors) -> Result<Published> {
     if is_url(name) || Path::new(name).exists() {
         bail!("--from takes a well-known name, such as debian:13; give {name} with --disk");
     }
-    let similarity = |image: &Published| {
+    let similarity = |image: &PublishedImage| {
         let like = |word: &str| strsim::jaro_winkler(&query, word);
         like(&image.name).max(like(&image.codename))
     };
-    let mut nearest: Vec<&Published> = images.iter().collect();
+    let mut nearest: Vec<&PublishedImage> = images.iter().collect();
     nearest.sort_by(|one, other| similarity(other).total_cmp(&similarity(one)));
     let names: Vec<&str> =
         nearest.iter().take(SUGGESTIONS).map(|image| image.name.as_str()).collect();
@@ -146,7 +146,7 @@ pub(crate) fn find(name: &str, mirrors: &Mirrors) -> Result<Published> {
     .into())
 }
 
-impl Published {
+impl PublishedImage {
     fn distribution(&self) -> &str {
         self.name.split(':').next().unwrap_or_default()
     }
@@ -167,7 +167,7 @@ impl Published {
 
     /// Downloads the disk and verifies it with the given checksum, or else the published one. Also returns its origin:
     /// name, URL and checksum.
-    pub(crate) async fn get(&self, given: Option<Checksum>) -> Result<(LocalFile, String)> {
+    pub(crate) async fn fetch(&self, given: Option<Checksum>) -> Result<(LocalFile, String)> {
         if given.is_none() && is_insecure(&self.base) {
             bail!(
                 "--mirror: {} works without TLS, so the image and its checksum could be forged: use https, or give the \
@@ -175,16 +175,16 @@ impl Published {
                 self.base
             );
         }
-        let mut is_first = given.is_none();
+        let mut may_retry = given.is_none();
         loop {
             let sum = match &given {
                 Some(sum) => sum.clone(),
                 None => self.published_sum().await?,
             };
             let source = Source::new(None, self.url());
-            match source.get(Some(sum.clone())).await {
+            match source.fetch(Some(sum.clone())).await {
                 // A new build may have been published between the two downloads.
-                Err(error) if is_first && error.is::<ChecksumMismatch>() => is_first = false,
+                Err(error) if may_retry && error.is::<ChecksumMismatch>() => may_retry = false,
                 Err(error) if given.is_none() && error.is::<ChecksumMismatch>() => {
                     return Err(error.context(format!(
                         "{} does not match {}; if a new build is being published, try again later",
@@ -201,7 +201,7 @@ impl Published {
         let url = self.sums_url();
         let text = download::text(&url).await;
         let sum = text.and_then(|text| {
-            Checksum::pick(&text, file_name(&self.file)).map_err(|why| anyhow!("{url} {why}"))
+            Checksum::find_in(&text, file_name(&self.file)).map_err(|why| anyhow!("{url} {why}"))
         });
         sum.with_context(|| {
             format!(

@@ -12,48 +12,48 @@ pub(crate) struct ChecksumMismatch(pub(crate) String);
 /// The expected checksum of a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Checksum {
-    pub(crate) kind: Kind,
+    pub(crate) algorithm: Algorithm,
     hex: String,
 }
 
 /// The format that `--checksum` accepts.
 impl fmt::Display for Checksum {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let kind = match self.kind {
-            Kind::Sha256 => "sha256",
-            Kind::Sha512 => "sha512",
+        let algorithm = match self.algorithm {
+            Algorithm::Sha256 => "sha256",
+            Algorithm::Sha512 => "sha512",
         };
-        write!(f, "{kind}:{}", self.hex)
+        write!(f, "{algorithm}:{}", self.hex)
     }
 }
 
 /// The hash algorithms, the weaker one first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Kind {
+pub(crate) enum Algorithm {
     Sha256,
     Sha512,
 }
 
-impl Kind {
+impl Algorithm {
     pub(crate) const fn as_str(self) -> &'static str {
         match self {
-            Kind::Sha256 => "SHA-256",
-            Kind::Sha512 => "SHA-512",
+            Algorithm::Sha256 => "SHA-256",
+            Algorithm::Sha512 => "SHA-512",
         }
     }
 }
 
 impl Checksum {
     /// Infers the algorithm from the number of digits.
-    fn of(hex: &str) -> Result<Checksum, String> {
-        let kind = match hex.len() {
-            64 => Kind::Sha256,
-            128 => Kind::Sha512,
+    fn from_hex(hex: &str) -> Result<Checksum, String> {
+        let algorithm = match hex.len() {
+            64 => Algorithm::Sha256,
+            128 => Algorithm::Sha512,
             other => {
                 return Err(format!("has {other} digits; a SHA-256 has 64 and a SHA-512 has 128"));
             }
         };
-        Ok(Checksum { kind, hex: hex.to_ascii_lowercase() })
+        Ok(Checksum { algorithm, hex: hex.to_ascii_lowercase() })
     }
 
     /// Finds a file's checksum in a text: a bare checksum, one with its algorithm in front, or lines in the GNU or BSD
@@ -61,9 +61,9 @@ impl Checksum {
     ///
     /// # Errors
     /// If there is none, or they conflict. The message is meant to follow the text's name.
-    pub(crate) fn pick(text: &str, file: &str) -> Result<Checksum, String> {
+    pub(crate) fn find_in(text: &str, file: &str) -> Result<Checksum, String> {
         let signed = text.split("-----BEGIN PGP SIGNATURE-----").next().unwrap_or_default();
-        let lines: Vec<(&str, &str)> = signed.lines().filter_map(read).collect();
+        let lines: Vec<(&str, &str)> = signed.lines().filter_map(parse_line).collect();
         let named: Vec<_> = lines.iter().filter(|(_, name)| file_name(name) == file).collect();
         let candidates = match (named.as_slice(), lines.as_slice()) {
             (_, []) => return Err("has no checksum in it".to_owned()),
@@ -78,12 +78,12 @@ impl Checksum {
             }
             (named, _) => named.to_vec(),
         };
-        let sums: Vec<_> = candidates.into_iter().map(|(hex, _)| Checksum::of(hex)).collect();
-        let strongest = sums.iter().flatten().max_by_key(|sum| sum.kind);
+        let sums: Vec<_> = candidates.into_iter().map(|(hex, _)| Checksum::from_hex(hex)).collect();
+        let strongest = sums.iter().flatten().max_by_key(|sum| sum.algorithm);
         let Some(sum) = strongest else {
-            return sums.into_iter().next().unwrap_or_else(|| Checksum::of(""));
+            return sums.into_iter().next().unwrap_or_else(|| Checksum::from_hex(""));
         };
-        if sums.iter().flatten().any(|other| other.kind == sum.kind && other != sum) {
+        if sums.iter().flatten().any(|other| other.algorithm == sum.algorithm && other != sum) {
             return Err(format!("has several checksums of {file}; give the right one itself"));
         }
         Ok(sum.clone())
@@ -91,19 +91,19 @@ impl Checksum {
 
     /// Compares it with the checksum of the hashed data.
     pub(crate) fn verify(&self, hashers: &Hashers) -> Result<(), String> {
-        let found = match self.kind {
-            Kind::Sha256 => hex(&hashers.sha256.clone().finalize()),
-            Kind::Sha512 => hex(&hashers.sha512.clone().finalize()),
+        let found = match self.algorithm {
+            Algorithm::Sha256 => hex(&hashers.sha256.clone().finalize()),
+            Algorithm::Sha512 => hex(&hashers.sha512.clone().finalize()),
         };
         if found == self.hex {
             return Ok(());
         }
-        Err(format!("has the {} {found}, not {}", self.kind.as_str(), self.hex))
+        Err(format!("has the {} {found}, not {}", self.algorithm.as_str(), self.hex))
     }
 }
 
 /// Parses a line into checksum and file name. The name may be empty.
-fn read(line: &str) -> Option<(&str, &str)> {
+fn parse_line(line: &str) -> Option<(&str, &str)> {
     let line = line.trim().trim_start_matches('\u{feff}');
     let is_sum = |text: &str| text.len() >= 32 && text.bytes().all(|byte| byte.is_ascii_hexdigit());
     if let Some((before, hex)) = line.rsplit_once(") = ") {
@@ -187,7 +187,7 @@ mod tests {
             ("<html>404</html>".to_owned(), Err("no checksum in it")),
         ];
         for (text, expected) in table {
-            match (Checksum::pick(&text, "disk.qcow2"), expected) {
+            match (Checksum::find_in(&text, "disk.qcow2"), expected) {
                 (Err(found), Err(expected)) => assert!(found.contains(expected), "{text}: {found}"),
                 (found, expected) => {
                     let found = found.map(|sum| sum.hex);

@@ -7,7 +7,7 @@ use anyhow::{Context, Result, bail};
 use reqwest::redirect::{Action, Attempt, Policy};
 use tempfile::NamedTempFile;
 
-use crate::progress::Transfer;
+use crate::progress::TransferBar;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(15);
 /// The longest wait for the next chunk.
@@ -20,7 +20,7 @@ const TEXT_BYTES_MAX: usize = 4 << 20;
 pub(crate) async fn to_file(url: &str) -> Result<NamedTempFile> {
     let mut response = get(url, Policy::default()).await?;
     let mut file = NamedTempFile::new().context("cannot create a temporary file")?;
-    let transfer = Transfer::start(&format!("downloading {url}"), response.content_length());
+    let transfer = TransferBar::start(&format!("downloading {url}"), response.content_length());
     while let Some(chunk) =
         response.chunk().await.with_context(|| format!("the download of {url} was interrupted"))?
     {

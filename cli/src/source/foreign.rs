@@ -16,8 +16,8 @@ use domain::image::{
 use tempfile::NamedTempFile;
 
 use super::{Source, checksum::file_name, unpack};
-use crate::progress::Transfer;
-pub(crate) use archive::{description, is_archive};
+use crate::progress::TransferBar;
+pub(crate) use archive::{is_archive, read_ovf};
 use extent::Extent;
 use format::Format;
 
@@ -34,11 +34,11 @@ pub(crate) fn to_qcow2(
     let head = file.head().with_context(unreadable)?;
     if is_archive(&head) {
         let disk = archive::disk(path, source.member.as_deref());
-        let (name, disk) = disk.map_err(|reason| refused(from, &reason))?;
+        let (name, disk) = disk.map_err(|reason| file_error(from, &reason))?;
         return convert_member(&format!("{name} in {from}"), disk, check_cancelled).map(Some);
     }
-    let format = Format::of(&head, &file.tail().with_context(unreadable)?);
-    let format = match format.map_err(|reason| refused(from, &reason))? {
+    let format = Format::detect(&head, &file.tail().with_context(unreadable)?);
+    let format = match format.map_err(|reason| file_error(from, &reason))? {
         // Without qemu-img, upload it unchanged: it is a raw disk with a harmless footer.
         Some(Format::FixedVhd) if !qemu_img::is_installed() => return Ok(None),
         Some(format) => format,
@@ -54,7 +54,7 @@ pub(crate) fn to_qcow2(
 }
 
 /// Returns an error that begins with the file's name. `FILE` in `reason` is replaced with that name.
-fn refused(from: &str, reason: &str) -> anyhow::Error {
+fn file_error(from: &str, reason: &str) -> anyhow::Error {
     anyhow!("{from} {}", reason.replace("FILE", file_name(from)))
 }
 
@@ -67,32 +67,34 @@ fn convert_member(
     let unreadable = || format!("cannot read {name}");
     let mut head = disk.head().with_context(unreadable)?;
     let mut unpacked = None;
-    if let Content::Compressed(packing) = Content::of(&head) {
-        let transfer = Transfer::start(&format!("unpacking {name}"), None);
+    if let Content::Compressed(compression) = Content::of(&head) {
+        let transfer = TransferBar::start(&format!("unpacking {name}"), None);
         let mut temporary = NamedTempFile::new().context("cannot create a temporary file")?;
         let advance = |more| {
             transfer.advance(more);
             check_cancelled()
         };
-        let packed = disk.reader().with_context(unreadable)?;
-        unpack::unpack(packing, packed, temporary.as_file_mut(), advance).with_context(|| {
-            format!(
-                "cannot unpack {name}; check that it is complete and that TMPDIR has free space"
-            )
-        })?;
+        let compressed = disk.reader().with_context(unreadable)?;
+        unpack::unpack(compression, compressed, temporary.as_file_mut(), advance).with_context(
+            || {
+                format!(
+                    "cannot unpack {name}; check that it is complete and that TMPDIR has free space"
+                )
+            },
+        )?;
         disk = Extent::whole(temporary.path()).with_context(unreadable)?;
         head = disk.head().with_context(unreadable)?;
         unpacked = Some(temporary);
     }
     let tail = disk.tail().with_context(unreadable)?;
-    let format = Format::of(&head, &tail).and_then(|format| match format {
+    let format = Format::detect(&head, &tail).and_then(|format| match format {
         Some(format) => Ok(format),
         None => native_format(&head, disk.size),
     });
     let converted = qemu_img::convert(
         name,
         &disk,
-        format.map_err(|reason| refused(name, &reason))?,
+        format.map_err(|reason| file_error(name, &reason))?,
         check_cancelled,
     );
     drop(unpacked);
@@ -101,7 +103,7 @@ fn convert_member(
 
 /// Checks a qcow2 or raw disk, and returns its format.
 fn native_format(head: &[u8], size: u64) -> Result<Format, String> {
-    let part = Content::of(head).disk()?;
+    let part = Content::of(head).disk_format()?;
     content::check(part, head, size)?;
     match part {
         FileKind::Qcow2 => Ok(Format::Qcow2),

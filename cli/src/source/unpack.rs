@@ -17,9 +17,9 @@ use super::checksum::Hashers;
 const MEMORY_BYTES_MAX: u64 = 512 << 20;
 const CHUNK_BYTES: usize = 1 << 20;
 
-fn reader(packing: Compression, file: impl Read + 'static) -> io::Result<Box<dyn Read>> {
+fn decoder(compression: Compression, file: impl Read + 'static) -> io::Result<Box<dyn Read>> {
     let file = BufReader::with_capacity(CHUNK_BYTES, file);
-    Ok(match packing {
+    Ok(match compression {
         Compression::Gzip => Box::new(flate2::bufread::MultiGzDecoder::new(file)),
         Compression::Xz => {
             let stream = Stream::new_stream_decoder(MEMORY_BYTES_MAX, CONCATENATED)?;
@@ -36,15 +36,15 @@ fn reader(packing: Compression, file: impl Read + 'static) -> io::Result<Box<dyn
 /// # Errors
 /// If the data is corrupt or the output cannot be written.
 pub(crate) fn unpack(
-    packing: Compression,
+    compression: Compression,
     from: impl Read + 'static,
     to: &mut File,
     advance: impl Fn(u64) -> io::Result<()>,
 ) -> io::Result<Hashers> {
-    let mut reader = reader(packing, from)?;
+    let mut decoder = decoder(compression, from)?;
     let (mut hashers, mut chunk) = (Hashers::default(), vec![0; CHUNK_BYTES]);
     loop {
-        let count = match reader.read(&mut chunk) {
+        let count = match decoder.read(&mut chunk) {
             Ok(0) => break,
             Ok(count) => count,
             Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
@@ -73,14 +73,15 @@ mod tests {
         disk[5..9].copy_from_slice(b"boot");
         disk[2 << 20] = 7;
         let gzip = {
-            let mut packer = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
-            packer.write_all(&disk).unwrap();
-            packer.finish().unwrap()
+            let mut encoder =
+                flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
+            encoder.write_all(&disk).unwrap();
+            encoder.finish().unwrap()
         };
         let xz = {
-            let mut packer = liblzma::write::XzEncoder::new(Vec::new(), 1);
-            packer.write_all(&disk).unwrap();
-            packer.finish().unwrap()
+            let mut encoder = liblzma::write::XzEncoder::new(Vec::new(), 1);
+            encoder.write_all(&disk).unwrap();
+            encoder.finish().unwrap()
         };
         let zstd = zstd::encode_all(disk.as_slice(), 1).unwrap();
         let table = [
@@ -92,23 +93,23 @@ mod tests {
             (Compression::Zstd, zstd[..zstd.len() - 9].to_vec(), false),
             (Compression::Xz, gzip, false),
         ];
-        for (packing, packed, good) in table {
+        for (compression, compressed, good) in table {
             let (mut from, mut to) = (tempfile::tempfile().unwrap(), tempfile::tempfile().unwrap());
-            from.write_all(&packed).unwrap();
+            from.write_all(&compressed).unwrap();
             from.rewind().unwrap();
-            let unpacked = unpack(packing, from, &mut to, |_| Ok(()));
-            assert_eq!(unpacked.is_ok(), good, "{packing:?}");
+            let unpacked = unpack(compression, from, &mut to, |_| Ok(()));
+            assert_eq!(unpacked.is_ok(), good, "{compression:?}");
             if good {
                 let mut found = Vec::new();
                 to.rewind().unwrap();
                 to.read_to_end(&mut found).unwrap();
-                assert!(found == disk, "{packing:?}");
+                assert!(found == disk, "{compression:?}");
             }
             let from = tempfile::tempfile().unwrap();
-            (&from).write_all(&packed).unwrap();
+            (&from).write_all(&compressed).unwrap();
             (&from).rewind().unwrap();
-            let cancelled = unpack(packing, from, &mut to, |_| Err(io::Error::other("enough")));
-            assert!(cancelled.is_err(), "{packing:?}");
+            let cancelled = unpack(compression, from, &mut to, |_| Err(io::Error::other("enough")));
+            assert!(cancelled.is_err(), "{compression:?}");
         }
     }
 }

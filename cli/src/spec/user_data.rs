@@ -11,7 +11,7 @@ use crate::{
 };
 
 /// The prefixes that every version of cloud-init recognizes. It ignores anything else, except MIME messages.
-const KNOWN: &[&str] =
+const KNOWN_PREFIXES: &[&str] =
     &["#cloud-config", "#!", "#include", "#cloud-boothook", "#part-handler", "## template: jinja"];
 
 /// Reads a file. Text becomes UTF-8 without a byte-order mark, which would hide the first line from cloud-init.
@@ -70,7 +70,10 @@ fn check_prefix(text: &str) -> Option<String> {
         let start: Vec<u8> = text.bytes().take(4096).collect();
         String::from_utf8_lossy(&start).to_lowercase().contains("mime-version:")
     };
-    if text.trim().is_empty() || KNOWN.iter().any(|known| text.starts_with(known)) || is_mime() {
+    if text.trim().is_empty()
+        || KNOWN_PREFIXES.iter().any(|known| text.starts_with(known))
+        || is_mime()
+    {
         return None;
     }
     let first = text.lines().find(|line| !line.trim().is_empty()).unwrap_or_default();

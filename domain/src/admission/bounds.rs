@@ -6,9 +6,9 @@ use crate::{
     vm::{DiskBus, Failover, Firmware, Network, VmSpec},
 };
 
-pub(super) fn check(spec: &VmSpec, violations: &mut Vec<Violation>) {
+pub(super) fn check_ranges(spec: &VmSpec, violations: &mut Vec<Violation>) {
     let mut within = |field: &str, value: u32, min, max| {
-        violations.extend(Violation::unless_within(field, value, min..=max));
+        violations.extend(Violation::check_range(field, value, min..=max));
     };
     within("spec.vcpus", spec.vcpus, 1, limit::VCPUS_MAX);
     within("spec.memory_mib", spec.memory_mib, limit::MEMORY_MIB_MIN, limit::MEMORY_MIB_MAX);
@@ -21,7 +21,11 @@ pub(super) fn check(spec: &VmSpec, violations: &mut Vec<Violation>) {
     }
 }
 
-pub(super) fn check_texts(state: &State, spec: &VmSpec, violations: &mut Vec<Violation>) {
+pub(super) fn check_limits_and_conflicts(
+    state: &State,
+    spec: &VmSpec,
+    violations: &mut Vec<Violation>,
+) {
     let mut at_most = |field: &str, what: &str, count: usize, max: usize| {
         if count > max {
             let message = format!("has {count} {what}; at most {max} are allowed");
@@ -73,12 +77,12 @@ pub(super) fn check_texts(state: &State, spec: &VmSpec, violations: &mut Vec<Vio
     if let Some(message) = problem {
         violations.push(Violation::new("spec.failover", message));
     }
-    check_rent(spec, violations);
+    check_rental_policy(spec, violations);
     if spec.cmdline.chars().any(char::is_control) {
         violations.push(Violation::new("spec.cmdline", "contains a control character; remove it"));
     }
     let is_valid_byte = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'-' | b'_' | b'.');
-    if spec.cpu.len() > limit::CPU_BYTES_MAX || !spec.cpu.bytes().all(is_valid_byte) {
+    if spec.cpu.len() > limit::CPU_MODEL_BYTES_MAX || !spec.cpu.bytes().all(is_valid_byte) {
         let message = "is not a CPU model; use x86-64-v2, x86-64-v3, host, or a model that `host get -o json` lists";
         violations.push(Violation::new("spec.cpu", message));
     }
@@ -92,14 +96,14 @@ pub(super) fn check_texts(state: &State, spec: &VmSpec, violations: &mut Vec<Vio
 }
 
 /// Checks `spec.rent`. A rented VM cannot use features that only the cluster's own hosts have.
-fn check_rent(spec: &VmSpec, violations: &mut Vec<Violation>) {
+fn check_rental_policy(spec: &VmSpec, violations: &mut Vec<Violation>) {
     let Some(rent) = &spec.rent else { return };
     if rent.price_max_micros_per_hour == 0 {
         let message = "must be more than 0: it is the most that the VM's machine may cost per hour";
         violations.push(Violation::new("spec.rent.price_max_micros_per_hour", message));
     }
-    let texts =
-        [("region", &rent.region), ("zone", &rent.zone), ("machine", &rent.machine)].into_iter();
+    let texts = [("region", &rent.region), ("zone", &rent.zone), ("machine", &rent.machine_type)]
+        .into_iter();
     for (field, text) in texts.filter_map(|(field, text)| Some((field, text.as_ref()?))) {
         if text.is_empty() || text.len() > limit::EXTERNAL_NAME_BYTES_MAX {
             let message = format!("must have 1 to {} bytes", limit::EXTERNAL_NAME_BYTES_MAX);

@@ -74,8 +74,10 @@ pub(super) fn check(
 /// Whether the spec wants a spot machine from a provider that has none. False until the provider's prices have been
 /// read.
 fn lacks_spot(state: &State, provider: &Name, spec: &VmSpec) -> bool {
-    let wants = spec.rent.as_ref().is_some_and(|rent| rent.spot);
-    let Some(provider) = state.provider_named(provider).filter(|_| wants) else { return false };
+    let wants_spot = spec.rent.as_ref().is_some_and(|rent| rent.spot);
+    let Some(provider) = state.provider_named(provider).filter(|_| wants_spot) else {
+        return false;
+    };
     let mut regions = state.regions.values().filter(|it| it.provider == provider.id).peekable();
     regions.peek().is_some() && !regions.any(|region| region.has_spot())
 }

@@ -74,7 +74,7 @@ impl ResourceCommand for AlertCommand {
         match self {
             AlertCommand::SetRule(rule) => Facts::ADMIN
                 .grows()
-                .needs(label::feature(rule.labels.keys()))
+                .needs(label::required_feature(rule.labels.keys()))
                 .needs(rule.signal.feature()),
             AlertCommand::DeleteRule { .. } => Facts::ADMIN,
             AlertCommand::Acknowledge { .. }

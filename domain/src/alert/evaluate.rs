@@ -15,7 +15,7 @@ pub struct Trend(Vec<(u64, i64)>);
 
 impl Trend {
     /// Drops samples older than `within_ms` and adds `value`. Samples are at least a twelfth of `within_ms` apart.
-    fn with(mut self, now_ms: u64, value: i64, within_ms: u64) -> Trend {
+    fn with_sample(mut self, now_ms: u64, value: i64, within_ms: u64) -> Trend {
         const SAMPLES: u64 = 12;
         self.0.retain(|(at_ms, _)| at_ms + within_ms >= now_ms);
         if self.0.last().is_none_or(|(at_ms, _)| at_ms + within_ms / SAMPLES <= now_ms) {
@@ -42,19 +42,19 @@ pub(crate) fn evaluate(draft: &mut Draft) {
     for rule in rules {
         evaluate_rule(draft, &rule);
     }
-    sweep(draft);
+    delete_expired(draft);
 }
 
 fn evaluate_rule(draft: &mut Draft, rule: &Rule) {
-    let found = signal::sample(draft.state(), rule, draft.wall_ms());
+    let samples = signal::sample(draft.state(), rule, draft.wall_ms());
     let mut matching: BTreeMap<Subject, Option<i64>> = BTreeMap::new();
-    if rule.test == RuleCondition::Absent {
-        if found.is_empty() {
+    if rule.condition == RuleCondition::Absent {
+        if samples.is_empty() {
             matching.insert(Subject::Cluster, None);
         }
     } else {
         let mut trends = BTreeMap::new();
-        for (subject, value) in found {
+        for (subject, value) in samples {
             if meets_condition(draft.state(), rule, subject, value, &mut trends) {
                 matching.insert(subject, Some(value));
             }
@@ -89,7 +89,7 @@ fn evict_resolved(
     let count = state.alerts_of(&rule.name).count();
     let is_new = |subject: &&Subject| !state.alerts.contains_key(&(rule.name.clone(), **subject));
     let new = matching.keys().filter(is_new).count();
-    if !state.has(Feature::AlertEviction) || count + new <= limit::ALERTS_OF_RULE_MAX {
+    if !state.has(Feature::AlertEviction) || count + new <= limit::ALERTS_PER_RULE_MAX {
         return count;
     }
     let is_evictable = |alert: &&Alert| {
@@ -112,14 +112,14 @@ fn meets_condition(
     value: i64,
     trends: &mut BTreeMap<Subject, Trend>,
 ) -> bool {
-    match rule.test {
+    match rule.condition {
         RuleCondition::Above(max) => value > max,
         RuleCondition::Below(min) => value < min,
         RuleCondition::Absent => false,
         RuleCondition::Rises { by, within_ms } => {
             let before =
                 state.trends.get(&(rule.name.clone(), subject)).cloned().unwrap_or_default();
-            let trend = before.with(state.now_ms, value, within_ms);
+            let trend = before.with_sample(state.now_ms, value, within_ms);
             let rises = trend.rise(value) >= by;
             trends.insert(subject, trend);
             rises
@@ -140,8 +140,8 @@ fn create_or_advance(
     let existing =
         draft.state().alerts.get(&(rule.name.clone(), subject)).map(|it| Alert::clone(it));
     let is_new = existing.is_none();
-    let full =
-        count >= limit::ALERTS_OF_RULE_MAX || draft.state().alerts.len() >= limit::ALERTS_MAX;
+    let is_full =
+        count >= limit::ALERTS_PER_RULE_MAX || draft.state().alerts.len() >= limit::ALERTS_MAX;
     let alert = match existing {
         Some(alert) if alert.state != AlertState::Resolved => alert,
         // The condition holds again.
@@ -155,7 +155,7 @@ fn create_or_advance(
             value,
             ..alert
         },
-        None if full => return false,
+        None if is_full => return false,
         None => Alert {
             rule: rule.name.clone(),
             subject,
@@ -175,7 +175,7 @@ fn create_or_advance(
             revision: Revision::ZERO,
         },
     };
-    let (project, name) = match (is_new, subject, rule.test) {
+    let (project, name) = match (is_new, subject, rule.condition) {
         (false, ..) => (alert.project.clone(), alert.name.clone()),
         (true, Subject::Cluster, RuleCondition::Absent) => {
             (rule.project.clone(), signal::project_and_name(draft.state(), subject).1)
@@ -183,13 +183,13 @@ fn create_or_advance(
         (true, ..) => signal::project_and_name(draft.state(), subject),
     };
     let alert = Alert { project, name, ..alert };
-    let begins = alert.since_ms == now_ms;
+    let is_just_begun = alert.since_ms == now_ms;
     if alert.state == AlertState::Pending && alert.since_ms + rule.for_ms <= now_ms {
         let (state, severity) = (AlertState::Firing, rule.severity);
         let fired =
             Alert { state, severity, value, since_ms: now_ms, fired_wall_ms: wall_ms, ..alert };
         draft.put(fired);
-    } else if begins && alert.state == AlertState::Pending {
+    } else if is_just_begun && alert.state == AlertState::Pending {
         draft.put(alert);
     }
     is_new
@@ -219,7 +219,7 @@ pub(crate) fn forget_project(draft: &mut Draft, project: &Name) {
 }
 
 /// Deletes old resolved alerts and expired silences.
-fn sweep(draft: &mut Draft) {
+fn delete_expired(draft: &mut Draft) {
     let (state, wall_ms) = (draft.state(), draft.wall_ms());
     let stale = state.alerts.iter().filter(|(_, alert)| alert.is_expired(state.now_ms));
     let stale: Vec<AlertKey> = stale.map(|(key, _)| key.clone()).collect();
@@ -239,11 +239,11 @@ mod tests {
 
     #[test]
     fn resolved_alerts_are_evicted_for_new_ones() {
-        const MAX: u64 = limit::ALERTS_OF_RULE_MAX as u64;
+        const MAX: u64 = limit::ALERTS_PER_RULE_MAX as u64;
         let rule = Rule {
             name: Name::default_project(),
             signal: Signal::DiskUsedPercent,
-            test: RuleCondition::Above(80),
+            condition: RuleCondition::Above(80),
             for_ms: 0,
             project: None,
             labels: Default::default(),
@@ -272,8 +272,8 @@ mod tests {
         // Alert 1 stays because its resolution has not been sent yet, and alert 2 because its condition holds again.
         for (protocol_version, new, remaining) in [
             (5, MAX + 1, 2),
-            (5, 2, limit::ALERTS_OF_RULE_MAX),
-            (4, MAX + 1, limit::ALERTS_OF_RULE_MAX),
+            (5, 2, limit::ALERTS_PER_RULE_MAX),
+            (4, MAX + 1, limit::ALERTS_PER_RULE_MAX),
         ] {
             let state = State { protocol_version, ..State::default() };
             let mut draft = Draft::new(state, Principal::Founder, 0);

@@ -114,11 +114,11 @@ fn alerts_of_notification(state: &State, notification: OperationId) -> Vec<Alert
 /// Releases the alerts of a `notify` operation that has ended. The next operation sends any that changed in the
 /// meantime.
 pub(crate) fn notification_ended(draft: &mut Draft, id: OperationId, status: Status) {
-    let (done, now_ms) = (status == Status::Done, draft.state().now_ms);
+    let (is_done, now_ms) = (status == Status::Done, draft.state().now_ms);
     for alert in alerts_of_notification(draft.state(), id) {
         // If the operation did not succeed, it is unknown which receivers it reached.
-        let notified = if done { alert.notified } else { NotifiedState::Uncertain };
-        let notify_not_before_ms = if done { 0 } else { now_ms + limit::NOTIFICATION_RETRY_MS };
+        let notified = if is_done { alert.notified } else { NotifiedState::Uncertain };
+        let notify_not_before_ms = if is_done { 0 } else { now_ms + limit::NOTIFICATION_RETRY_MS };
         draft.put(Alert { notified, notification: None, notify_not_before_ms, ..alert });
     }
 }

@@ -24,7 +24,8 @@ pub struct Rule {
     /// The signal that the rule evaluates.
     pub signal: Signal,
     /// The condition that raises an alert.
-    pub test: RuleCondition,
+    #[serde(rename = "test")]
+    pub condition: RuleCondition,
     /// How long the condition must hold before the alert fires, milliseconds of lease time (the cluster's clock).
     pub for_ms: u64,
     /// Selects the VMs of this project. `None`: all projects.
@@ -252,10 +253,10 @@ impl Rule {
         ]
         .into_iter()
         .filter(move |(_, signal, ..)| signal.feature().is_none_or(|it| it.protocol() <= protocol))
-        .map(|(name, signal, test, for_ms, severity, summary)| Rule {
+        .map(|(name, signal, condition, for_ms, severity, summary)| Rule {
             name: Name::new(name).expect("the literal is a name"),
             signal,
-            test,
+            condition,
             for_ms,
             project: None,
             labels: Labels::new(),
@@ -275,11 +276,11 @@ pub(super) fn set(draft: &mut Draft, rule: Rule) -> Result<(), Rejected> {
     if !state.alert_rules.contains_key(&rule.name) {
         draft.ensure_below_limit("alert rules", state.alert_rules.len(), limit::ALERT_RULES_MAX)?;
     }
-    let same = |old: &Rule| {
-        (old.signal, old.test, &old.project, &old.labels)
-            == (rule.signal, rule.test, &rule.project, &rule.labels)
+    let has_same_query = |old: &Rule| {
+        (old.signal, old.condition, &old.project, &old.labels)
+            == (rule.signal, rule.condition, &rule.project, &rule.labels)
     };
-    let same_query = state.alert_rules.get(&rule.name).is_some_and(|old| same(old));
+    let same_query = state.alert_rules.get(&rule.name).is_some_and(|old| has_same_query(old));
     draft.reply_object(Rule::KIND, &rule.name);
     if !same_query {
         draft.set_trends(&rule.name, BTreeMap::new());
@@ -295,7 +296,7 @@ fn check(rule: &Rule) -> Result<(), Rejected> {
         refuse("rule.for_ms", format!("must be 0 to {}", limit::ALERT_FOR_MS_MAX));
     }
     let signal = rule.signal.definition();
-    if let RuleCondition::Rises { by, within_ms } = rule.test {
+    if let RuleCondition::Rises { by, within_ms } = rule.condition {
         let (min, max) = (limit::ALERT_WITHIN_MS_MIN, limit::ALERT_WITHIN_MS_MAX);
         if !(min..=max).contains(&within_ms) {
             refuse("rule.within_ms", format!("must be {min} to {max}"));
@@ -344,7 +345,7 @@ fn check(rule: &Rule) -> Result<(), Rejected> {
             ),
         );
     }
-    Rejected::unless_empty(violations)
+    Rejected::check_violations(violations)
 }
 
 pub(super) fn delete(draft: &mut Draft, name: Name) -> Result<(), Rejected> {

@@ -10,7 +10,7 @@ use crate::{
     host::{FileSystemUsage, Host, Schedule},
     label::has_all,
     name::Name,
-    node::Condition,
+    node::NodeCondition,
     operation::Class,
     provider::Provider,
     variants::variants,
@@ -63,13 +63,13 @@ pub enum Signal {
 variants!(Signal: ALL);
 
 /// The name, description and properties of a signal.
-pub struct Definition {
+pub struct SignalDefinition {
     /// The name in the API and the CLI; its last word is the unit, where there is one.
     pub name: &'static str,
     /// The kind of subject, such as `host`.
     pub subject_kind: &'static str,
     /// The description for users.
-    pub meaning: &'static str,
+    pub description: &'static str,
     /// Whether rules may name a project.
     pub applies_to_vms: bool,
     /// Whether rules may name labels.
@@ -78,11 +78,11 @@ pub struct Definition {
     pub can_rise: bool,
 }
 
-const fn vm_signal(name: &'static str, meaning: &'static str) -> Definition {
-    Definition {
+const fn vm_signal(name: &'static str, description: &'static str) -> SignalDefinition {
+    SignalDefinition {
         name,
         subject_kind: "VM",
-        meaning,
+        description,
         applies_to_vms: true,
         has_labels: true,
         can_rise: false,
@@ -90,23 +90,23 @@ const fn vm_signal(name: &'static str, meaning: &'static str) -> Definition {
 }
 
 /// Defines a signal whose value is 0 or 1.
-const fn boolean(
+const fn boolean_signal(
     name: &'static str,
     subject_kind: &'static str,
-    meaning: &'static str,
-) -> Definition {
-    Definition { can_rise: false, ..gauge(name, subject_kind, meaning) }
+    description: &'static str,
+) -> SignalDefinition {
+    SignalDefinition { can_rise: false, ..gauge_signal(name, subject_kind, description) }
 }
 
-const fn gauge(
+const fn gauge_signal(
     name: &'static str,
     subject_kind: &'static str,
-    meaning: &'static str,
-) -> Definition {
-    Definition {
+    description: &'static str,
+) -> SignalDefinition {
+    SignalDefinition {
         name,
         subject_kind,
-        meaning,
+        description,
         applies_to_vms: false,
         has_labels: false,
         can_rise: true,
@@ -119,7 +119,7 @@ pub(super) type Sample = (Subject, i64);
 impl Signal {
     /// Returns the signal's name, description and properties.
     #[must_use]
-    pub const fn definition(self) -> Definition {
+    pub const fn definition(self) -> SignalDefinition {
         match self {
             Signal::VmDown => vm_signal(
                 "vm-down",
@@ -128,75 +128,81 @@ impl Signal {
             Signal::VmRunning => {
                 vm_signal("vm-running", "1 for a VM whose guest is running, 0 for any other")
             }
-            Signal::HostUp => Definition {
+            Signal::HostUp => SignalDefinition {
                 name: "host-up",
                 subject_kind: "host",
-                meaning: "1 for a host of your own that holds its lease, 0 for one that is lost",
+                description: "1 for a host of your own that holds its lease, 0 for one that is lost",
                 applies_to_vms: false,
                 has_labels: true,
                 can_rise: false,
             },
-            Signal::SilentVoters => {
-                gauge("silent-voters", "cluster", "number of voters that the leader cannot reach")
-            }
-            Signal::LosableVoters => gauge(
+            Signal::SilentVoters => gauge_signal(
+                "silent-voters",
+                "cluster",
+                "number of voters that the leader cannot reach",
+            ),
+            Signal::LosableVoters => gauge_signal(
                 "losable-voters",
                 "cluster",
                 "how many more voters can fail before the quorum is lost; only in clusters of three nodes or more",
             ),
             Signal::StuckOperations => {
-                gauge("stuck-operations", "cluster", "number of operations that are stuck")
+                gauge_signal("stuck-operations", "cluster", "number of operations that are stuck")
             }
-            Signal::QueueAgeS => gauge(
+            Signal::QueueAgeS => gauge_signal(
                 "queue-age-s",
                 "queue",
                 "how long the next operation of the queue has been waiting for a worker, in seconds",
             ),
-            Signal::DiskUsedPercent => {
-                gauge("disk-used-percent", "node", "usage of the node's data disk, in percent")
-            }
-            Signal::SyncMs => gauge(
+            Signal::DiskUsedPercent => gauge_signal(
+                "disk-used-percent",
+                "node",
+                "usage of the node's data disk, in percent",
+            ),
+            Signal::SyncMs => gauge_signal(
                 "sync-ms",
                 "node",
                 "the slowest sync of the node's log in the last 30 s, in milliseconds",
             ),
-            Signal::CertificateDays => {
-                gauge("certificate-days", "node", "days until the node's certificate expires")
-            }
-            Signal::ClockSkewMs => gauge(
+            Signal::CertificateDays => gauge_signal(
+                "certificate-days",
+                "node",
+                "days until the node's certificate expires",
+            ),
+            Signal::ClockSkewMs => gauge_signal(
                 "clock-skew-ms",
                 "node",
                 "how far the node's clock differs from the leader's, in milliseconds",
             ),
-            Signal::CanaryFailures => gauge(
+            Signal::CanaryFailures => gauge_signal(
                 "canary-failures",
                 "host",
                 "number of consecutive canaries that have failed on the host",
             ),
-            Signal::ProviderRefused => boolean(
+            Signal::ProviderRefused => boolean_signal(
                 "provider-refused",
                 "provider",
                 "1 for a provider that refuses its credentials, else 0",
             ),
-            Signal::ProviderOnHold => boolean(
+            Signal::ProviderOnHold => boolean_signal(
                 "provider-on-hold",
                 "provider",
                 "1 for a provider that is on hold since the cluster was restored or recovered, else 0",
             ),
-            Signal::ZoneUnattended => boolean(
+            Signal::ZoneUnattended => boolean_signal(
                 "zone-unattended",
                 "zone",
                 "1 for a zone that no node drives, else 0; only while its provider is neither refused nor on hold",
             ),
             Signal::PoolUsedPercent => {
-                gauge("pool-used-percent", "pool", "usage of the storage pool, in percent")
+                gauge_signal("pool-used-percent", "pool", "usage of the storage pool, in percent")
             }
-            Signal::HostDiskUsedPercent => gauge(
+            Signal::HostDiskUsedPercent => gauge_signal(
                 "host-disk-used-percent",
                 "host",
                 "usage of the disk that the host keeps VMs on, in percent",
             ),
-            Signal::EmergencyAccess => gauge(
+            Signal::EmergencyAccess => gauge_signal(
                 "emergency-access",
                 "cluster",
                 "number of credentials that are valid for an emergency",
@@ -238,7 +244,7 @@ impl Signal {
 /// Returns the signal's value for each subject that the rule selects, each subject once.
 pub(super) fn sample(state: &State, rule: &Rule, wall_ms: u64) -> Vec<Sample> {
     let cluster_wide = |value: i64| vec![(Subject::Cluster, value)];
-    let nodes = |value: &dyn Fn(&Condition) -> i64| {
+    let sample_nodes = |value: &dyn Fn(&NodeCondition) -> i64| {
         let known = state.nodes.keys().filter_map(|node| Some((*node, state.condition_of(*node)?)));
         known.map(|(node, condition)| (Subject::Node(node), value(condition))).collect()
     };
@@ -246,7 +252,7 @@ pub(super) fn sample(state: &State, rule: &Rule, wall_ms: u64) -> Vec<Sample> {
         Signal::VmDown | Signal::VmRunning => {
             let selector = Selector { project: rule.project.as_ref(), labels: &rule.labels };
             let vms = state.vms.values().filter(|vm| selector.selects(vm) && !vm.deleting);
-            let runs = |vm: &Vm| {
+            let is_running = |vm: &Vm| {
                 let phase = state.phase(vm);
                 matches!(
                     phase,
@@ -258,7 +264,7 @@ pub(super) fn sample(state: &State, rule: &Rule, wall_ms: u64) -> Vec<Sample> {
             let should_run =
                 |vm: &Vm| vm.desired == Desired::Running && !is_down_with_host(state, vm);
             let vms = vms.filter(|vm| !is_down || should_run(vm));
-            vms.map(|vm| (Subject::Vm(vm.id), i64::from(runs(vm) != is_down))).collect()
+            vms.map(|vm| (Subject::Vm(vm.id), i64::from(is_running(vm) != is_down))).collect()
         }
         Signal::HostUp => {
             // Providers' zones are stored as hosts too, but are never lost. They have a signal of their own.
@@ -277,7 +283,7 @@ pub(super) fn sample(state: &State, rule: &Rule, wall_ms: u64) -> Vec<Sample> {
             voters.map_or_else(Vec::new, |it| cluster_wide(it.failure_tolerance.into()))
         }
         Signal::StuckOperations => {
-            cluster_wide(i64::try_from(state.stuck_operations()).unwrap_or(i64::MAX))
+            cluster_wide(i64::try_from(state.stuck_operation_count()).unwrap_or(i64::MAX))
         }
         Signal::QueueAgeS => {
             let age_s = |class: Class| {
@@ -293,14 +299,14 @@ pub(super) fn sample(state: &State, rule: &Rule, wall_ms: u64) -> Vec<Sample> {
             let known = state.nodes.values().filter(|it| state.conditions.contains_key(&it.id));
             known.map(|it| (Subject::Node(it.id), it.disk_used_percent.into())).collect()
         }
-        Signal::SyncMs => nodes(&|condition| condition.slowest_sync_ms.into()),
-        Signal::CertificateDays => nodes(&|condition| {
+        Signal::SyncMs => sample_nodes(&|condition| condition.slowest_sync_ms.into()),
+        Signal::CertificateDays => sample_nodes(&|condition| {
             const DAY_MS: i64 = 86_400_000;
             let signed = |ms: u64| i64::try_from(ms).unwrap_or(i64::MAX);
             let until_ms = signed(condition.certificate_until_wall_ms);
             until_ms.saturating_sub(signed(wall_ms)).div_euclid(DAY_MS)
         }),
-        Signal::ClockSkewMs => nodes(&|condition| condition.clock_skew_ms.saturating_abs()),
+        Signal::ClockSkewMs => sample_nodes(&|condition| condition.clock_skew_ms.saturating_abs()),
         Signal::CanaryFailures => {
             // Skip hosts that get no more canaries: their results are stale.
             let known = state.canaries.iter().filter(|(host, _)| {
@@ -309,15 +315,15 @@ pub(super) fn sample(state: &State, rule: &Rule, wall_ms: u64) -> Vec<Sample> {
             });
             known.map(|(host, it)| (Subject::Host(*host), it.failures.into())).collect()
         }
-        Signal::ProviderRefused => providers(state, |provider| provider.refusal.is_some()),
-        Signal::ProviderOnHold => providers(state, |provider| provider.is_on_hold(state)),
+        Signal::ProviderRefused => sample_providers(state, |provider| provider.refusal.is_some()),
+        Signal::ProviderOnHold => sample_providers(state, |provider| provider.is_on_hold(state)),
         Signal::ZoneUnattended => {
             // Skip providers that cannot be used: no node drives their zones, and other signals report them.
             let is_usable = |it: &&Arc<Provider>| it.refusal.is_none() && !it.is_on_hold(state);
             let providers = state.providers.values().filter(is_usable);
             let zones = providers.flat_map(|provider| state.zones_of(provider.id));
-            let is_unattended = |zone: &Host| i64::from(!zone.is_reachable());
-            zones.map(|zone| (Subject::Host(zone.id), is_unattended(zone))).collect()
+            let is_unmanaged = |zone: &Host| i64::from(!zone.is_reachable());
+            zones.map(|zone| (Subject::Host(zone.id), is_unmanaged(zone))).collect()
         }
         Signal::PoolUsedPercent => {
             let pools = state.hosts.values().filter_map(|host| host.space());
@@ -342,7 +348,7 @@ fn used_percent(usage: FileSystemUsage) -> i64 {
     i64::try_from(usage.used_percent()).unwrap_or(i64::MAX)
 }
 
-fn providers(state: &State, predicate: impl Fn(&Provider) -> bool) -> Vec<Sample> {
+fn sample_providers(state: &State, predicate: impl Fn(&Provider) -> bool) -> Vec<Sample> {
     let all = state.providers.values();
     all.map(|it| (Subject::Provider(it.id), i64::from(predicate(it)))).collect()
 }

@@ -61,13 +61,13 @@ impl State {
     #[must_use]
     pub fn silence_of(&self, alert: &Alert, wall_ms: u64) -> Option<&Silence> {
         let applies = |silence: &&Silence| {
-            let any = |wanted: &Option<Name>, is: &str| {
-                wanted.as_ref().is_none_or(|wanted| wanted.as_str() == is)
+            let matches_filter = |wanted: &Option<Name>, actual: &str| {
+                wanted.as_ref().is_none_or(|wanted| wanted.as_str() == actual)
             };
             wall_ms < silence.until_wall_ms
-                && any(&silence.rule, alert.rule.as_str())
-                && any(&silence.project, alert.project.as_ref().map_or("", Name::as_str))
-                && any(&silence.subject, &alert.name)
+                && matches_filter(&silence.rule, alert.rule.as_str())
+                && matches_filter(&silence.project, alert.project.as_ref().map_or("", Name::as_str))
+                && matches_filter(&silence.subject, &alert.name)
         };
         self.silences.values().map(|silence| &**silence).find(applies)
     }
@@ -86,7 +86,7 @@ pub(super) fn set(draft: &mut Draft, silence: Silence) -> Result<(), Rejected> {
         let max = limit::ALERT_SUMMARY_BYTES_MAX;
         refuse("what.reason", format!("must be 1 to {max} bytes; say why the alerts are silenced"));
     }
-    Rejected::unless_empty(violations)?;
+    Rejected::check_violations(violations)?;
     let state = draft.state();
     if !state.silences.contains_key(&silence.name) {
         draft.ensure_below_limit("silences", state.silences.len(), limit::SILENCES_MAX)?;

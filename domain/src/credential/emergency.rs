@@ -6,7 +6,7 @@ use super::{Credential, create};
 use crate::{
     Draft, Revision,
     id::{CredentialId, Digest},
-    limit::{EMERGENCY_MS, clip},
+    limit::{EMERGENCY_TTL_MS, truncate},
     name::Name,
     principal::Role,
     rejected::Rejected,
@@ -37,10 +37,10 @@ pub(super) fn grant(draft: &mut Draft, emergency: Emergency) -> Result<(), Rejec
         role: Role::Admin,
         scope: Scope::Cluster,
         secret_sha256,
-        expires_wall_ms: draft.wall_ms() + EMERGENCY_MS,
+        expires_wall_ms: draft.wall_ms() + EMERGENCY_TTL_MS,
         revoked: false,
         login: None,
-        emergency: Some(clip(&reason)),
+        emergency: Some(truncate(&reason)),
         revision: Revision::ZERO,
     };
     create(draft, new)

@@ -5,12 +5,12 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Credential, create, is_old, mark_revoked};
+use super::{Credential, create, is_past_retention, mark_revoked};
 use crate::{
     Draft, Revision, State,
     id::{CredentialId, Digest},
     issuer,
-    limit::{LOGIN_MS, LOGINS_OF_USER_MAX},
+    limit::{LOGIN_TTL_MS, LOGINS_PER_USER_MAX},
     member::{Member, MemberIdentity, MemberKey},
     name::Name,
     principal::Principal,
@@ -64,8 +64,8 @@ pub struct SignIn {
 /// Creates a credential for a user who signs in.
 pub(super) fn sign_in(draft: &mut Draft, sign_in: SignIn) -> Result<(), Rejected> {
     let (state, wall_ms) = (draft.state(), draft.wall_ms());
-    issuer::existing(state, &sign_in.issuer)?;
-    let rows = state.credentials.values().filter(|row| !is_old(row, wall_ms));
+    issuer::find_issuer(state, &sign_in.issuer)?;
+    let rows = state.credentials.values().filter(|row| !is_past_retention(row, wall_ms));
     let logins: Vec<&Login> = rows.filter_map(|row| row.login.as_ref()).collect();
     if logins.iter().any(|login| login.token_sha256 == sign_in.token_sha256) {
         let message = "this sign-in was used already; sign in again";
@@ -73,9 +73,9 @@ pub(super) fn sign_in(draft: &mut Draft, sign_in: SignIn) -> Result<(), Rejected
     }
     let is_same_user =
         |login: &&&Login| login.subject == sign_in.subject && *login.issuer() == sign_in.issuer;
-    if logins.iter().filter(is_same_user).count() >= LOGINS_OF_USER_MAX {
+    if logins.iter().filter(is_same_user).count() >= LOGINS_PER_USER_MAX {
         let message = format!(
-            "you have signed in {LOGINS_OF_USER_MAX} times since yesterday; use an existing login, or wait"
+            "you have signed in {LOGINS_PER_USER_MAX} times since yesterday; use an existing login, or wait"
         );
         return Err(Rejected::new(Reason::LimitReached, message));
     }
@@ -88,7 +88,7 @@ pub(super) fn sign_in(draft: &mut Draft, sign_in: SignIn) -> Result<(), Rejected
         role,
         scope,
         secret_sha256,
-        expires_wall_ms: wall_ms + LOGIN_MS,
+        expires_wall_ms: wall_ms + LOGIN_TTL_MS,
         revoked: false,
         login: Some(Login { subject, member, token_sha256 }),
         emergency: None,
@@ -103,9 +103,9 @@ fn choose_member<'a>(
     sign_in: &SignIn,
 ) -> Result<(Scope, &'a Arc<Member>), Rejected> {
     let matches_user = |member: &&Arc<Member>| {
-        let (_, issuer, who) = &member.key;
+        let (_, issuer, identity) = &member.key;
         *issuer == sign_in.issuer
-            && match who {
+            && match identity {
                 MemberIdentity::User(subject) => *subject == sign_in.subject,
                 MemberIdentity::Group(group) => sign_in.groups.contains(group),
             }
@@ -116,19 +116,19 @@ fn choose_member<'a>(
     scopes.dedup();
     let scope = match (&sign_in.project, scopes.first()) {
         (Some(project), _) => Scope::Project(project.clone()),
-        (None, None) => return Err(no_role(sign_in)),
+        (None, None) => return Err(no_role_error(sign_in)),
         (None, Some(first)) if first.is_cluster() || scopes.len() == 1 => Scope::clone(first),
-        (None, Some(_)) => return Err(ambiguous_project(&scopes)),
+        (None, Some(_)) => return Err(ambiguous_project_error(&scopes)),
     };
     let applies = |member: &&Arc<Member>| match &scope {
         Scope::Cluster => member.key.0.is_cluster(),
         Scope::Project(project) => member.key.0.covers(project),
     };
     let best = memberships.into_iter().filter(applies).max_by_key(|member| member.role);
-    best.map(|member| (scope, member)).ok_or_else(|| no_role(sign_in))
+    best.map(|member| (scope, member)).ok_or_else(|| no_role_error(sign_in))
 }
 
-fn ambiguous_project(scopes: &[&Scope]) -> Rejected {
+fn ambiguous_project_error(scopes: &[&Scope]) -> Rejected {
     let projects = scopes.iter().filter_map(|scope| scope.project());
     let projects = projects.map(Name::as_str).collect::<Vec<_>>().join(", ");
     let violation = Violation::new("project", format!("choose one of your projects: {projects}"));
@@ -137,7 +137,7 @@ fn ambiguous_project(scopes: &[&Scope]) -> Rejected {
 }
 
 /// Builds an error with a command that the user can forward to an admin.
-fn no_role(sign_in: &SignIn) -> Rejected {
+fn no_role_error(sign_in: &SignIn) -> Rejected {
     let SignIn { issuer, subject, project, .. } = sign_in;
     let in_project =
         project.as_ref().map_or_else(String::new, |name| format!(" in project {name}"));

@@ -17,7 +17,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{CopyLocation, CopyReport, DiskOwner, Files, Place};
+use super::{CopyLocation, CopyReport, DiskFiles, DiskOwner, DiskPlace};
 use crate::id::{HostId, OperationId};
 
 /// A move of disk files that is in progress.
@@ -58,7 +58,7 @@ impl Copies {
     }
 
     /// Whether hosts have files to copy or remove.
-    pub(crate) fn has_tasks(&self) -> bool {
+    pub(crate) fn has_pending_work(&self) -> bool {
         self.moving.is_some() || !self.unused.is_empty()
     }
 
@@ -78,7 +78,7 @@ impl Copies {
     }
 
     /// Like `pivot_location`, in the form that drivers use.
-    pub(crate) fn pivot_target(&self, owner: DiskOwner) -> Option<Files> {
+    pub(crate) fn pivot_target(&self, owner: DiskOwner) -> Option<DiskFiles> {
         self.pivot_location().map(|location| location.files(owner))
     }
 
@@ -103,7 +103,7 @@ impl Copies {
     }
 
     /// Cancels this operation's move. `None` if it has no move, or the host may have pivoted.
-    pub(crate) fn cancelled(&self, operation: OperationId) -> Option<Copies> {
+    pub(crate) fn after_cancel(&self, operation: OperationId) -> Option<Copies> {
         let moving = self.moving.as_ref()?;
         let can_cancel = moving.operation == operation && !moving.may_pivot;
         can_cancel.then(|| self.without_move())
@@ -117,7 +117,7 @@ impl Copies {
     }
 
     /// Completes the move: its copy becomes current, and `before` is listed for removal.
-    pub(crate) fn completed(&self, before: Option<CopyLocation>) -> Copies {
+    pub(crate) fn after_move(&self, before: Option<CopyLocation>) -> Copies {
         let current = self.moving.as_ref().map_or(self.current, |moving| moving.to.copy);
         let unused = self.unused.iter().cloned().chain(before).collect();
         Copies { current, moving: None, unused }
@@ -132,13 +132,14 @@ impl Copies {
     }
 
     /// The copies after the disks were recreated from their image. Those in pools are still to be removed.
-    pub(crate) fn recreated(&self) -> Copies {
-        let unused = self.unused.iter().filter(|location| matches!(location.place, Place::Pool(_)));
+    pub(crate) fn after_rebuild(&self) -> Copies {
+        let unused =
+            self.unused.iter().filter(|location| matches!(location.place, DiskPlace::Pool(_)));
         Copies { unused: unused.cloned().collect(), ..Copies::default() }
     }
 
     /// Whether the files are moving from a pool to a host.
     pub(crate) fn is_moving_to_host(&self) -> bool {
-        self.moving.as_ref().is_some_and(|moving| matches!(moving.to.place, Place::Host(_)))
+        self.moving.as_ref().is_some_and(|moving| matches!(moving.to.place, DiskPlace::Host(_)))
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{DiskOwner, Files, Layer};
+use super::{DiskFiles, DiskOwner, Layer};
 use crate::{
     State,
     id::{PoolId, VmId, VolumeId},
@@ -18,15 +18,15 @@ use crate::{
 /// The desired state of a VM's disks, in addition to its spec.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-pub struct Disks {
+pub struct DesiredDisks {
     /// The number of requested changes to the VM's disks and NICs. A driver that has applied them all reports the same
     /// number.
     #[serde(skip_serializing_if = "is_zero")]
     pub changes: u32,
     /// The layers that snapshots began, in order. The content below each must be preserved. Layers whose boundary no
     /// snapshot needs are merged.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub kept: Vec<Layer>,
+    #[serde(rename = "kept", skip_serializing_if = "Vec::is_empty")]
+    pub kept_layers: Vec<Layer>,
     /// Whether the newest layer may begin only while the guest's file systems are frozen.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub must_freeze: bool,
@@ -44,13 +44,13 @@ pub struct Disks {
     pub copy: u64,
     /// The destination of a move. It replaces the current copy, disk by disk, once the files record the pivot.
     #[serde(rename = "may_count", skip_serializing_if = "Option::is_none")]
-    pub pivot_target: Option<Files>,
+    pub pivot_target: Option<DiskFiles>,
     /// The attached volumes, in the order of attachment.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub volumes: Vec<AttachedVolume>,
 }
 
-impl Disks {
+impl DesiredDisks {
     /// Whether the VM's own disks are the original files of an adopted guest. Drivers never create those.
     #[must_use]
     pub const fn are_adopted_originals(&self) -> bool {
@@ -107,43 +107,52 @@ pub struct AttachedVolume {
     pub copy: u64,
     /// The destination of a move. It replaces the current copy once the files record the pivot.
     #[serde(rename = "may_count", default, skip_serializing_if = "Option::is_none")]
-    pub pivot_target: Option<Files>,
+    pub pivot_target: Option<DiskFiles>,
     /// Whether it was created and may hold data. If so, it is never recreated.
     #[serde(rename = "made")]
     pub created: bool,
     /// The newest layer at the time it was attached. The VM's later snapshots include the volume.
     pub since: Layer,
     /// The layers of snapshots that include the volume although they are older than `since`, in order. They are
-    /// preserved like [`Disks::kept`]. The driver protocol has a separate field for them, because older drivers refuse
+    /// preserved like [`DesiredDisks::kept_layers`]. The driver protocol has a separate field for them, because older drivers refuse
     /// unknown ones here.
     #[serde(skip)]
-    pub earlier: Vec<Layer>,
+    pub earlier_layers: Vec<Layer>,
 }
 
 impl AttachedVolume {
     /// The current copy of its files.
     #[must_use]
-    pub fn files(&self) -> Files {
-        Files { owner: DiskOwner::Volume(self.volume), copy: self.copy, pool: self.pool.clone() }
+    pub fn files(&self) -> DiskFiles {
+        DiskFiles {
+            owner: DiskOwner::Volume(self.volume),
+            copy: self.copy,
+            pool: self.pool.clone(),
+        }
     }
 }
 
 impl State {
     /// Returns the desired state of a VM's disks, in addition to its spec.
     #[must_use]
-    pub fn disks_of(&self, vm: &Vm) -> Disks {
+    pub fn disks_of(&self, vm: &Vm) -> DesiredDisks {
         let (copy, pivot_target) =
             (vm.copies.current, vm.copies.pivot_target(DiskOwner::Vm(vm.id)));
         if vm.changes == 0 && vm.origin.is_none() {
-            return Disks { adopted: vm.adopted, copy, pivot_target, ..Disks::default() };
+            return DesiredDisks {
+                adopted: vm.adopted,
+                copy,
+                pivot_target,
+                ..DesiredDisks::default()
+            };
         }
-        let mut kept: Vec<_> =
+        let mut kept_layers: Vec<_> =
             self.snapshots_of(vm.id).map(|row| (row.layer, row.must_freeze)).collect();
-        kept.sort_unstable();
-        Disks {
+        kept_layers.sort_unstable();
+        DesiredDisks {
             changes: vm.changes,
-            must_freeze: kept.last().is_some_and(|(_, must_freeze)| *must_freeze),
-            kept: kept.into_iter().map(|(layer, _)| layer).collect(),
+            must_freeze: kept_layers.last().is_some_and(|(_, must_freeze)| *must_freeze),
+            kept_layers: kept_layers.into_iter().map(|(layer, _)| layer).collect(),
             rollback: vm.rollback,
             origin: vm.origin,
             adopted: vm.adopted,
@@ -163,12 +172,15 @@ impl State {
             |(Attachment { since, .. }, row): (Attachment, Arc<Volume>)| AttachedVolume {
                 volume: row.id,
                 size_mib: row.size_mib,
-                pool: row.pool_with_identity(),
+                pool: row.pool_with_id(),
                 copy: row.copies.current,
                 pivot_target: row.copies.pivot_target(DiskOwner::Volume(row.id)),
                 created: row.created,
                 since,
-                earlier: self.layers_kept_of(row.id).filter(|layer| *layer <= since).collect(),
+                earlier_layers: self
+                    .kept_layers_of(row.id)
+                    .filter(|layer| *layer <= since)
+                    .collect(),
             };
         all.into_iter().map(attached_volumes).collect()
     }
@@ -178,7 +190,7 @@ impl State {
     pub(crate) fn pending_clone_of(&self, vm: VmId, layer: Option<Layer>) -> Option<&Arc<Vm>> {
         use newtype_uuid::GenericUuid;
         let first = VmId::from_untyped_uuid(uuid::Uuid::nil());
-        let clones = self.indexes.clones.range((vm, layer.unwrap_or_default(), first)..);
+        let clones = self.indexes.pending_clones.range((vm, layer.unwrap_or_default(), first)..);
         let mut clones = clones
             .take_while(|(source, it, _)| *source == vm && layer.is_none_or(|layer| *it == layer));
         clones.find_map(|(_, _, clone)| self.vms.get(clone))

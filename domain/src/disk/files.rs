@@ -12,25 +12,25 @@ use crate::{
 /// The host or pool that stores disk files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Place {
+pub enum DiskPlace {
     /// On this host. Only a VM on the same host can use them.
     Host(HostId),
     /// In this pool.
     Pool(PoolId),
 }
 
-impl Place {
+impl DiskPlace {
     pub(crate) const fn pool(self) -> Option<PoolId> {
         match self {
-            Place::Pool(id) => Some(id),
-            Place::Host(_) => None,
+            DiskPlace::Pool(id) => Some(id),
+            DiskPlace::Host(_) => None,
         }
     }
 
     pub(crate) const fn host(self) -> Option<HostId> {
         match self {
-            Place::Host(id) => Some(id),
-            Place::Pool(_) => None,
+            DiskPlace::Host(id) => Some(id),
+            DiskPlace::Pool(_) => None,
         }
     }
 }
@@ -48,7 +48,7 @@ pub enum DiskOwner {
 /// A copy of disk files, in the form that drivers use.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Files {
+pub struct DiskFiles {
     /// The owner.
     #[serde(rename = "of")]
     pub owner: DiskOwner,
@@ -63,7 +63,7 @@ pub struct Files {
 #[serde(deny_unknown_fields)]
 pub struct CopyLocation {
     /// On a host, or in a pool.
-    pub place: Place,
+    pub place: DiskPlace,
     /// The pool's name, if it is in a pool.
     pub pool: Option<Name>,
     /// The copy number.
@@ -71,21 +71,21 @@ pub struct CopyLocation {
 }
 
 impl CopyLocation {
-    pub(crate) fn files(&self, owner: DiskOwner) -> Files {
-        Files { owner, copy: self.copy, pool: self.pool.clone().zip(self.place.pool()) }
+    pub(crate) fn files(&self, owner: DiskOwner) -> DiskFiles {
+        DiskFiles { owner, copy: self.copy, pool: self.pool.clone().zip(self.place.pool()) }
     }
 
     /// Whether it has this number, and is in this place if one is given. The number alone can repeat: rebuilt disks are
     /// copy 0 again.
-    pub(crate) fn matches(&self, copy: u64, place: Option<Place>) -> bool {
+    pub(crate) fn matches(&self, copy: u64, place: Option<DiskPlace>) -> bool {
         self.copy == copy && place.is_none_or(|place| place == self.place)
     }
 
     /// Whether the host can access this copy. Drivers find a pool by its name, and then check its id.
     pub(crate) fn is_accessible_from(&self, host: &Host) -> bool {
         match self.place {
-            Place::Host(id) => id == host.id,
-            Place::Pool(pool) => {
+            DiskPlace::Host(id) => id == host.id,
+            DiskPlace::Pool(pool) => {
                 let name = self.pool.as_ref();
                 name.and_then(|name| host.pools().get(name)) == Some(&pool)
             }

@@ -25,9 +25,9 @@ impl Layer {
 
     /// The first layer that the entry with this revision begins.
     #[must_use]
-    pub const fn begun(by: Revision) -> Layer {
+    pub const fn for_revision(revision: Revision) -> Layer {
         // An entry may begin two layers.
-        Layer(by.as_u64() << 1)
+        Layer(revision.as_u64() << 1)
     }
 
     /// The second layer of the same entry.

@@ -8,14 +8,14 @@ use crate::{Draft, State, host::Host, id::VmId, vm::Vm};
 /// Returns why a host cannot access the VM's own disks, as a phrase for a placement summary such as "3 without pool
 /// fast".
 #[must_use]
-pub fn missing_pool(vm: &Vm, host: &Host) -> Option<String> {
+pub fn pool_refusal(vm: &Vm, host: &Host) -> Option<String> {
     if vm.copies.pivot_location().is_some_and(|location| !location.is_accessible_from(host)) {
         return Some("without the place to which its disks were being moved".to_owned());
     }
-    lacks_pool(vm, host)
+    current_pool_refusal(vm, host)
 }
 
-pub(super) fn lacks_pool(vm: &Vm, host: &Host) -> Option<String> {
+pub(super) fn current_pool_refusal(vm: &Vm, host: &Host) -> Option<String> {
     let wanted = vm.spec.pool.as_ref()?;
     match (host.pools().get(wanted), vm.pool) {
         (None, _) => Some(format!("without pool {wanted}")),
@@ -29,14 +29,14 @@ pub(super) fn lacks_pool(vm: &Vm, host: &Host) -> Option<String> {
 /// Returns why a host cannot access the VM's volumes or the snapshot that it is cloned from, as a phrase for a
 /// placement summary such as "3 without volume data".
 #[must_use]
-pub fn missing_disks(state: &State, vm: &Vm, host: &Host) -> Option<String> {
+pub fn disk_refusal(state: &State, vm: &Vm, host: &Host) -> Option<String> {
     let origin = vm.origin.filter(|_| !vm.cloned && vm.pool.is_none());
     if let Some(origin) = origin
         && state.instance_of(origin.vm).is_none_or(|source| source.host != host.id)
     {
         return Some("without the snapshot that the VM is cloned from".to_owned());
     }
-    state.volumes_of(vm.id).find_map(|volume| volume.missing_on(host))
+    state.volumes_of(vm.id).find_map(|volume| volume.host_refusal(host))
 }
 
 /// Returns why the VM's disks prevent it from leaving its host.
@@ -46,8 +46,9 @@ pub(crate) fn migration_blocker(state: &State, vm: &Vm) -> Option<String> {
             "it was not started since it was adopted; start or reboot it first".to_owned(),
         );
     }
-    let done = state.instance_of(vm.id).is_none_or(|instance| instance.changes >= vm.changes);
-    if !done {
+    let is_up_to_date =
+        state.instance_of(vm.id).is_none_or(|instance| instance.changes >= vm.changes);
+    if !is_up_to_date {
         return Some("a change of its disks is not finished".to_owned());
     }
     if let Some(volume) = state.volumes_of(vm.id).find(|volume| volume.host_allocation().is_some())

@@ -8,12 +8,12 @@ use std::sync::Arc;
 
 use newtype_uuid::GenericUuid;
 
-use super::{Layer, placement::lacks_pool};
+use super::{Layer, placement::current_pool_refusal};
 use crate::{
     Draft, Feature,
     host::{Capacity, Host},
     id::{HostId, InstanceId, VmId},
-    instance::{self, Instance, Phase, Proof, Role},
+    instance::{self, Instance, Phase, RemovalProof, Role},
     reconcile::Recheck,
     snapshot::Snapshot,
     vm::{Vm, VmSpec},
@@ -23,13 +23,13 @@ use crate::{
 /// VMs are removed like all other files.
 pub(crate) fn upgrade(draft: &mut Draft) {
     let state = draft.state();
-    let listed = state.snapshots.values().filter_map(|row| {
+    let upgraded = state.snapshots.values().filter_map(|row| {
         let volumes = state.volumes_attached_before(row.vm, row.layer);
         (!volumes.is_empty()).then(|| Snapshot { volumes, ..Snapshot::clone(row) })
     });
-    listed.collect::<Vec<_>>().into_iter().for_each(|row| draft.put(row));
+    upgraded.collect::<Vec<_>>().into_iter().for_each(|row| draft.put(row));
     for vm in draft.state().indexes.deleting_in_pools.clone() {
-        instance::remove(draft, cleanup_instance_id(vm), Proof::NeverCreated);
+        instance::remove(draft, cleanup_instance_id(vm), RemovalProof::NeverCreated);
         draft.recheck(Recheck::Vm(vm));
     }
 }
@@ -46,7 +46,8 @@ pub(crate) fn record_disks_removed(draft: &mut Draft, id: VmId) {
 pub(crate) fn place_cleanup_instance(draft: &mut Draft, id: VmId, last: Option<HostId>) {
     let state = draft.state();
     let Some(vm) = state.vms.get(&id).filter(|vm| vm.pool.is_some()) else { return };
-    let has_pool = |host: &&Arc<Host>| host.is_reachable() && lacks_pool(vm, host).is_none();
+    let has_pool =
+        |host: &&Arc<Host>| host.is_reachable() && current_pool_refusal(vm, host).is_none();
     let next =
         state.hosts.values().filter(has_pool).min_by_key(|host| (Some(host.id) <= last, host.id));
     let Some(host) = next else { return };
@@ -94,7 +95,7 @@ pub(crate) fn recheck_cleanups(draft: &mut Draft) {
             && !host.is_reachable()
         {
             let (instance, host) = (instance.id, host.id);
-            instance::remove(draft, instance, Proof::NeverCreated);
+            instance::remove(draft, instance, RemovalProof::NeverCreated);
             place_cleanup_instance(draft, vm, Some(host));
         }
         draft.recheck(Recheck::Vm(vm));

@@ -22,7 +22,7 @@ use crate::{
 
 /// Counts a requested change of a VM's disks. Its instance gets a new fence, so that delayed calls cannot undo the
 /// change.
-pub(crate) fn reconfigure(draft: &mut Draft, id: VmId, rollback: Option<Rollback>) {
+pub(crate) fn request_change(draft: &mut Draft, id: VmId, rollback: Option<Rollback>) {
     let Some(vm) = draft.state().vms.get(&id).cloned() else { return };
     // A rollback gives the guest different disks, so reset its crash back-off.
     let restarts = if rollback.is_some() { vm.restarts.reset_backoff() } else { vm.restarts };
@@ -42,7 +42,7 @@ pub(crate) fn reconcile(draft: &mut Draft, id: VmId) {
     // Evidence stronger than `Guard` means that the host is powered off. It then holds no disk open, and cannot report
     // that itself.
     let host = instance.as_ref().and_then(|instance| state.hosts.get(&instance.host));
-    let is_off = host.is_some_and(|host| host.ended() > Some(Evidence::Guard));
+    let is_off = host.is_some_and(|host| host.fencing_evidence() > Some(Evidence::Guard));
     let released = match &instance {
         _ if state.may_write_elsewhere(id) => 0,
         Some(instance) if !is_off => instance.changes,
@@ -56,32 +56,33 @@ pub(crate) fn reconcile(draft: &mut Draft, id: VmId) {
         reconcile_volumes(draft, id, 0, released);
         return cancel_late_snapshot(draft, id);
     };
-    let done = instance.changes;
+    let applied_changes = instance.changes;
     let disks_exist = !matches!(instance.phase, Phase::Reserved | Phase::Failed);
-    let rollback = vm.rollback.filter(|_| done < vm.changes);
+    let rollback = vm.rollback.filter(|_| applied_changes < vm.changes);
     let cloned = vm.cloned || (disks_exist && vm.origin.is_some());
     if rollback != vm.rollback || cloned != vm.cloned {
         draft.put(Vm { rollback, cloned, ..Vm::clone(&vm) });
     }
-    if done == vm.changes {
+    if applied_changes == vm.changes {
         sync_instance_spec(draft, &vm, &instance);
     }
-    mark_taken(draft, id, done, instance.frozen);
+    mark_taken(draft, id, applied_changes, instance.frozen);
     cancel_late_snapshot(draft, id);
-    reconcile_volumes(draft, id, done, released);
+    reconcile_volumes(draft, id, applied_changes, released);
     if let Some(operation) = detached {
         operation::end(draft, operation, Status::Done, String::new());
     }
 }
 
-/// Marks the snapshots of the first `done` changes as taken. `frozen` is the newest layer that began with frozen file
+/// Marks the snapshots of the first `applied_changes` changes as taken. `frozen` is the newest layer that began with frozen file
 /// systems. The snapshot that a rollback takes is kept for its full time from now on.
-fn mark_taken(draft: &mut Draft, vm: VmId, done: u32, frozen: Layer) {
-    let is_new = |row: &&Arc<Snapshot>| !row.taken && row.change <= done;
+fn mark_taken(draft: &mut Draft, vm: VmId, applied_changes: u32, frozen: Layer) {
+    let is_new = |row: &&Arc<Snapshot>| !row.taken && row.change <= applied_changes;
     let taken: Vec<_> = draft.state().snapshots_of(vm).filter(is_new).cloned().collect();
     for row in taken {
         let (frozen, now_ms) = (row.layer == frozen, draft.state().now_ms);
-        let until_ms = if row.until_ms > 0 { now_ms + limit::REPLACED_KEPT_MS } else { 0 };
+        let until_ms =
+            if row.until_ms > 0 { now_ms + limit::REPLACED_DISKS_RETENTION_MS } else { 0 };
         draft.put(Snapshot { taken: true, frozen, until_ms, ..Snapshot::clone(&row) });
     }
 }
@@ -111,7 +112,7 @@ fn cancel_late_snapshot(draft: &mut Draft, id: VmId) {
         draft.put(Operation { status: Status::RolledBack, ..Operation::clone(&stuck) });
     }
     snapshot::remove(draft, &row);
-    reconfigure(draft, id, None);
+    request_change(draft, id, None);
 }
 
 /// Marks the volumes attached by the first `created` changes as created, and frees those detached by the first
@@ -149,7 +150,7 @@ fn sync_instance_spec(draft: &mut Draft, vm: &Vm, instance: &Instance) {
     let current = &instance.spec;
     let is_unchanged =
         (current.root_disk_mib, &current.disks, &current.nics) == (*root_disk_mib, disks, nics);
-    let disk_mib = instance.allocated.disk_mib.min(vm.needs().disk_mib);
+    let disk_mib = instance.allocated.disk_mib.min(vm.required_capacity().disk_mib);
     if is_unchanged && current.pool == *pool && instance.allocated.disk_mib == disk_mib {
         return;
     }

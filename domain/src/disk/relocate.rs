@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{Copies, CopyLocation, CopyReport, DiskMove, DiskOwner, OwnsDisks, Place};
+use super::{Copies, CopyLocation, CopyReport, DiskMove, DiskOwner, DiskPlace, OwnsDisks};
 use crate::{
     Draft, State,
     host::Capability,
@@ -17,7 +17,7 @@ use crate::{
 };
 
 /// The host that moves disks which a VM uses, and the location of their new copy.
-pub(crate) fn destination(
+pub(crate) fn move_destination(
     state: &State,
     vm: &Vm,
     pool: Option<Name>,
@@ -58,8 +58,8 @@ pub(crate) fn destination(
                  first",
             ));
         }
-        None => Place::Host(host.id),
-        Some(pool) => Place::Pool(*host.pools().get(pool).ok_or_else(|| {
+        None => DiskPlace::Host(host.id),
+        Some(pool) => DiskPlace::Pool(*host.pools().get(pool).ok_or_else(|| {
             let message = format!(
                 "VM {} is on host {}, which does not have pool {pool}; migrate the VM to a host that has it first",
                 vm.name, host.name
@@ -122,7 +122,7 @@ pub(crate) fn copy_progress(
         row.put_moved(
             draft,
             moving.to,
-            row.copies().completed(row.current_location(draft.state())),
+            row.copies().after_move(row.current_location(draft.state())),
         );
         reallocate(draft, owner);
         notify_host(draft, &*row);
@@ -137,7 +137,7 @@ pub(crate) fn copy_progress(
 }
 
 /// The rows whose disks an operation can be moving.
-fn moved_by(state: &State, operation: &Operation) -> Vec<DiskOwner> {
+fn owners_moved_by(state: &State, operation: &Operation) -> Vec<DiskOwner> {
     match operation.subject {
         Subject::Volume { id, .. } => vec![DiskOwner::Volume(id)],
         Subject::Vm { id, .. } => {
@@ -159,15 +159,15 @@ pub(crate) fn is_irreversible(state: &State, operation: &Operation) -> bool {
         move_of(state, owner).is_some_and(|it| it.operation == operation.id && it.may_pivot)
     };
     operation.kind == Kind::Move
-        && (operation.changes > 0 || moved_by(state, operation).into_iter().any(may_pivot))
+        && (operation.changes > 0 || owners_moved_by(state, operation).into_iter().any(may_pivot))
 }
 
 /// Cancels the move of an operation that has ended. If the copy may be in use already, its host finishes the move
 /// instead.
 pub(crate) fn move_ended(draft: &mut Draft, ended: &Operation) {
-    for owner in moved_by(draft.state(), ended) {
+    for owner in owners_moved_by(draft.state(), ended) {
         if let Some(row) = draft.state().disk_owner(owner)
-            && let Some(copies) = row.copies().cancelled(ended.id)
+            && let Some(copies) = row.copies().after_cancel(ended.id)
         {
             row.put_copies(draft, copies);
             notify_host(draft, &*row);

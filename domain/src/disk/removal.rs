@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{CopyLocation, DiskOwner, Files, Place};
+use super::{CopyLocation, DiskFiles, DiskOwner, DiskPlace};
 use crate::{Draft, Fence, host, id::HostId, reconcile::Effect, rejected::Rejected, volume};
 
 /// Records a host's report of removed files. Fails if the host's lease was granted again in the meantime.
@@ -10,11 +10,11 @@ pub(crate) fn files_removed(
     draft: &mut Draft,
     host: HostId,
     fence: Fence,
-    files: Vec<Files>,
+    files: Vec<DiskFiles>,
 ) -> Result<(), Rejected> {
     host::host_of_caller(draft, host, fence)?;
-    for Files { owner, copy, pool } in files {
-        let place = pool.map_or(Place::Host(host), |(_, pool)| Place::Pool(pool));
+    for DiskFiles { owner, copy, pool } in files {
+        let place = pool.map_or(DiskPlace::Host(host), |(_, pool)| DiskPlace::Pool(pool));
         draft.add_effect(Effect::CopyRemoved(owner, copy, Some(place)));
     }
     Ok(())
@@ -40,7 +40,7 @@ pub(crate) fn copy_removed(
 
 /// Drops the copies on a host that was removed. Files that were moving to it stay where they were.
 pub(crate) fn host_removed(draft: &mut Draft, host: HostId) {
-    let (work, place) = (&draft.state().indexes.file_work, Place::Host(host));
+    let (work, place) = (&draft.state().indexes.file_work, DiskPlace::Host(host));
     let removals = work.removals_in(place, None).map(|(owner, _)| owner);
     let owners: BTreeSet<DiskOwner> = work.moves().chain(removals).collect();
     owners

@@ -6,7 +6,7 @@ use std::{collections::BTreeSet, sync::Arc};
 use imbl::OrdSet;
 use newtype_uuid::GenericUuid;
 
-use super::{CopyLocation, DiskMove, DiskOwner, Files, OwnsDisks, Place};
+use super::{CopyLocation, DiskFiles, DiskMove, DiskOwner, DiskPlace, OwnsDisks};
 use crate::{
     Fence, State,
     host::{Capability, Host},
@@ -20,9 +20,9 @@ use crate::{
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CopyTask {
     /// The source.
-    pub from: Files,
+    pub from: DiskFiles,
     /// The destination.
-    pub to: Files,
+    pub to: DiskFiles,
     /// Whether the source was created. If so, its files must exist.
     pub created: bool,
     /// The fence of this task. It supersedes tasks with lower fences.
@@ -36,31 +36,32 @@ pub struct CopyTask {
 
 impl State {
     /// Returns the copies that `host` has to remove: its local ones, and those in pools where it is its turn.
-    pub fn files_to_remove(&self, host: HostId) -> impl Iterator<Item = Files> {
-        let local = self.indexes.file_work.removals_in(Place::Host(host), None);
-        let local = local.map(|(owner, copy)| Files { owner, copy, pool: None });
+    pub fn files_to_remove(&self, host: HostId) -> impl Iterator<Item = DiskFiles> {
+        let local = self.indexes.file_work.removals_in(DiskPlace::Host(host), None);
+        let local = local.map(|(owner, copy)| DiskFiles { owner, copy, pool: None });
         let pools = self.hosts.get(&host).into_iter().flat_map(|row| row.pools());
         let pooled = pools.flat_map(move |(name, id)| {
             let removals =
-                || self.indexes.file_work.removals_in(Place::Pool(*id), Some(name.clone()));
-            let is_ours = removals().next().is_some() && self.remover_in(name, *id) == Some(host);
+                || self.indexes.file_work.removals_in(DiskPlace::Pool(*id), Some(name.clone()));
+            let is_ours =
+                removals().next().is_some() && self.removing_host(name, *id) == Some(host);
             let ours = is_ours.then(removals).into_iter().flatten();
-            ours.map(|(owner, copy)| Files { owner, copy, pool: Some((name.clone(), *id)) })
+            ours.map(|(owner, copy)| DiskFiles { owner, copy, pool: Some((name.clone(), *id)) })
         });
         local.chain(pooled).take(limit::BATCH_MAX)
     }
 
     /// The host that removes files from a pool now. Reachable hosts with the pool take turns, so one that fails blocks
     /// nothing. A driver that lacks [`Capability::Disks`] can only remove the disks of deleted VMs, so others go first.
-    fn remover_in(&self, name: &Name, pool: PoolId) -> Option<HostId> {
+    fn removing_host(&self, name: &Name, pool: PoolId) -> Option<HostId> {
         const ROTATION_MS: u64 = 30_000;
         let has_pool = |host: &&Arc<Host>| host.pools().get(name) == Some(&pool);
         let hosts = self.hosts.values().filter(|host| host.is_reachable()).filter(has_pool);
         let (capable, others): (Vec<_>, Vec<_>) =
             hosts.partition(|host| host.supports(Capability::Disks));
         let hosts = if capable.is_empty() { others } else { capable };
-        let turn = usize::try_from(self.now_ms / ROTATION_MS).ok()?.checked_rem(hosts.len())?;
-        Some(hosts[turn].id)
+        let index = usize::try_from(self.now_ms / ROTATION_MS).ok()?.checked_rem(hosts.len())?;
+        Some(hosts[index].id)
     }
 
     /// Returns the files that `host` has to copy now. Files that a VM uses are copied by the VM's host, after all other
@@ -70,7 +71,7 @@ impl State {
             let row = self.disk_owner(owner)?;
             let (from, moving) = (row.current_location(self)?, row.copies().moving.as_ref()?);
             let (copying_host, fence) = match row.used_by() {
-                None => (self.copier(&from, moving)?, row.revision()),
+                None => (self.choose_copying_host(&from, moving)?, row.revision()),
                 Some(vm) => {
                     let (vm_row, instance) = (self.vms.get(&vm)?, self.instance_of(vm)?);
                     let is_ready = instance.changes >= vm_row.changes && instance.phase.has_disks();
@@ -86,20 +87,20 @@ impl State {
                 may_pivot: moving.may_pivot,
             })
         });
-        tasks.take(limit::COPIES_OF_HOST_MAX)
+        tasks.take(limit::COPIES_PER_HOST_MAX)
     }
 
     /// Chooses the host that copies files which no VM uses: the host that began, or another if that one is lost. If the
     /// source was on the lost host, the other host only checks whether the copy is complete.
-    fn copier(&self, from: &CopyLocation, moving: &DiskMove) -> Option<HostId> {
+    fn choose_copying_host(&self, from: &CopyLocation, moving: &DiskMove) -> Option<HostId> {
         let original = self.hosts.get(&moving.host);
         if original.is_some_and(|host| host.is_reachable()) {
             return Some(moving.host);
         }
         let can_finish = |host: &&Arc<Host>| match from.place {
-            Place::Host(_) => true,
+            DiskPlace::Host(_) => true,
             // The lost host may still be copying until it is removed, and two hosts would write the same files.
-            Place::Pool(_) => original.is_none() && from.is_accessible_from(host),
+            DiskPlace::Pool(_) => original.is_none() && from.is_accessible_from(host),
         };
         let mut hosts = self.hosts.values().filter(|host| host.is_reachable());
         hosts
@@ -109,7 +110,7 @@ impl State {
 }
 
 /// A copy to remove: its place, the name of its pool, its owner and its number.
-type Removal = (Place, Option<Name>, DiskOwner, u64);
+type Removal = (DiskPlace, Option<Name>, DiskOwner, u64);
 
 /// The index of pending moves and removals.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -147,7 +148,7 @@ impl FileWork {
     /// The copies to remove from one host, or from one pool under one of its names: owner and number.
     pub(super) fn removals_in(
         &self,
-        place: Place,
+        place: DiskPlace,
         pool: Option<Name>,
     ) -> impl Iterator<Item = (DiskOwner, u64)> {
         let first = DiskOwner::Volume(VolumeId::from_untyped_uuid(uuid::Uuid::nil()));

@@ -34,25 +34,25 @@ impl<R> Versions<R> {
     }
 
     /// Adds the current row, unless an event has it.
-    fn end_with(&mut self, revision: Revision, row: &Arc<R>) {
+    fn push_if_empty(&mut self, revision: Revision, row: &Arc<R>) {
         if self.0.is_empty() {
             self.push(revision, Some(row));
         }
     }
 
     /// Counts the versions up to `revision`.
-    fn count(&self, revision: Revision) -> usize {
+    fn count_until(&self, revision: Revision) -> usize {
         self.0.partition_point(|(since, _)| *since <= revision)
     }
 
     /// Whether the version at `revision` is still kept.
     fn covers(&self, revision: Revision) -> bool {
-        self.count(revision) > 0
+        self.count_until(revision) > 0
     }
 
     /// Returns the version at `revision`, or else the oldest one that is kept.
     fn nearest(&self, revision: Revision) -> Option<&Arc<R>> {
-        self.0.get(self.count(revision).saturating_sub(1))?.1.as_ref()
+        self.0.get(self.count_until(revision).saturating_sub(1))?.1.as_ref()
     }
 }
 
@@ -61,7 +61,7 @@ pub struct History<'a> {
     state: &'a State,
     vms: BTreeMap<VmId, Versions<Vm>>,
     /// VMs whose creation is among the kept events, so that all their versions are.
-    complete: BTreeSet<VmId>,
+    complete_vms: BTreeSet<VmId>,
     instances: BTreeMap<InstanceId, Versions<Instance>>,
     instances_by_vm: BTreeMap<VmId, BTreeSet<InstanceId>>,
     instances_by_host: BTreeMap<HostId, BTreeSet<InstanceId>>,
@@ -101,7 +101,7 @@ impl<'a> History<'a> {
         let mut history = History {
             state,
             vms: changes().filter_map(vm_of).map(|id| (id, Versions::default())).collect(),
-            complete: BTreeSet::new(),
+            complete_vms: BTreeSet::new(),
             instances: BTreeMap::new(),
             instances_by_vm: BTreeMap::new(),
             instances_by_host: changes()
@@ -128,7 +128,7 @@ impl<'a> History<'a> {
         {
             versions.push(revision, Some(vm));
             if vm.created_wall_ms == event.wall_ms {
-                self.complete.insert(vm.id);
+                self.complete_vms.insert(vm.id);
             }
         } else if let Change::Instance(Row::Put(instance)) = change
             && let Some(versions) = self.track(instance)
@@ -149,13 +149,13 @@ impl<'a> History<'a> {
 
     /// Returns the versions of an instance, if the events concern its VM or its host.
     fn track(&mut self, instance: &Instance) -> Option<&mut Versions<Instance>> {
-        let of_vm = self.vms.contains_key(&instance.vm);
-        if of_vm {
+        let is_vm_tracked = self.vms.contains_key(&instance.vm);
+        if is_vm_tracked {
             self.instances_by_vm.entry(instance.vm).or_default().insert(instance.id);
         }
         if let Some(on_host) = self.instances_by_host.get_mut(&instance.host) {
             on_host.insert(instance.id);
-        } else if !of_vm {
+        } else if !is_vm_tracked {
             return None;
         }
         Some(self.instances.entry(instance.id).or_default())
@@ -167,18 +167,18 @@ impl<'a> History<'a> {
         let mut instances = Vec::new();
         for (id, versions) in &mut self.vms {
             if let Some(vm) = state.vms.get(id) {
-                versions.end_with(vm.revision, vm);
+                versions.push_if_empty(vm.revision, vm);
             }
             instances.extend(state.instance_of(*id).into_iter().chain(state.secondary_of(*id)));
         }
         instances.extend(self.instances_by_host.keys().flat_map(|id| state.instances_on(*id)));
         for instance in instances {
             if let Some(versions) = self.track(instance) {
-                versions.end_with(instance.revision, instance);
+                versions.push_if_empty(instance.revision, instance);
             }
         }
         for host in state.hosts.values() {
-            self.hosts.entry(host.id).or_default().end_with(host.revision, host);
+            self.hosts.entry(host.id).or_default().push_if_empty(host.revision, host);
         }
     }
 
@@ -201,7 +201,7 @@ impl<'a> History<'a> {
     }
 
     /// Returns those of the instances that existed at `revision`.
-    fn existing<'s>(
+    fn instances_at<'s>(
         &'s self,
         ids: Option<&'s BTreeSet<InstanceId>>,
         revision: Revision,
@@ -222,8 +222,8 @@ impl<'a> History<'a> {
         }
         state.indexes.instances_by_vm.remove(&id);
         state.indexes.secondaries_by_vm.remove(&id);
-        let mut is_known = self.complete.contains(&id);
-        for instance in self.existing(self.instances_by_vm.get(&id), revision) {
+        let mut is_known = self.complete_vms.contains(&id);
+        for instance in self.instances_at(self.instances_by_vm.get(&id), revision) {
             state.instances.insert(instance.id, instance.clone());
             let host = self.hosts.get(&instance.host);
             if let Some(host) = host.and_then(|host| host.nearest(revision)) {
@@ -250,12 +250,12 @@ impl<'a> History<'a> {
     fn restore_usage(&self, state: &mut State, host: HostId, revision: Revision) {
         for instance in self.state.instances_on(host) {
             state.indexes.instances_by_host.remove(&(host, instance.id));
-            state.indexes.used.shift(Some((host, instance.allocated)), None);
+            state.indexes.allocated_by_host.shift(Some((host, instance.allocated)), None);
         }
-        for instance in self.existing(self.instances_by_host.get(&host), revision) {
+        for instance in self.instances_at(self.instances_by_host.get(&host), revision) {
             state.instances.insert(instance.id, instance.clone());
             state.indexes.instances_by_host.insert((host, instance.id));
-            state.indexes.used.shift(None, Some((host, instance.allocated)));
+            state.indexes.allocated_by_host.shift(None, Some((host, instance.allocated)));
         }
     }
 }

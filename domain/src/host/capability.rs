@@ -85,10 +85,10 @@ impl Host {
 /// Returns why a VM cannot migrate from one host to another, as a phrase for a placement summary such as "3 unable to
 /// migrate VMs".
 #[must_use]
-pub fn missing_migration(from: &Host, to: &Host) -> Option<String> {
+pub fn migration_refusal(from: &Host, to: &Host) -> Option<String> {
     if from.driver != to.driver {
         return Some(format!("with another hypervisor ({})", to.driver));
     }
-    let both = from.supports(Capability::Migrate) && to.supports(Capability::Migrate);
-    (!both).then(|| "unable to migrate VMs".to_owned())
+    let both_can_migrate = from.supports(Capability::Migrate) && to.supports(Capability::Migrate);
+    (!both_can_migrate).then(|| "unable to migrate VMs".to_owned())
 }

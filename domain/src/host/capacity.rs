@@ -24,7 +24,7 @@ impl Capacity {
     /// The capacity that an instance of `spec` needs. This omits a root disk whose size comes from the image;
     /// [`Vm::needs`](crate::vm::Vm::needs) includes it.
     #[must_use]
-    pub fn of(spec: &VmSpec) -> Capacity {
+    pub fn for_spec(spec: &VmSpec) -> Capacity {
         Capacity {
             cpu_millicores: u64::from(spec.vcpus) * 1000,
             memory_mib: u64::from(spec.memory_mib),

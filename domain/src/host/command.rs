@@ -145,7 +145,9 @@ impl ResourceCommand for HostCommand {
             HostCommand::Cpus { .. } | HostCommand::Capabilities { .. } => {
                 Facts::NODE.needs(Feature::Capabilities)
             }
-            HostCommand::Label { labels, .. } => Facts::ADMIN.needs(label::feature(labels.keys())),
+            HostCommand::Label { labels, .. } => {
+                Facts::ADMIN.needs(label::required_feature(labels.keys()))
+            }
             HostCommand::Schedule { .. }
             | HostCommand::Restore { .. }
             | HostCommand::ConfirmDead { .. }

@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{
     Draft, Feature, canary,
-    disk::Place,
+    disk::DiskPlace,
     id::HostId,
     label::LabelKey,
     limit,
@@ -72,7 +72,7 @@ pub(super) fn decide(draft: &mut Draft, command: HostCommand) -> Result<(), Reje
             Ok(())
         }
         HostCommand::PoweredOff { host, boot, fence } => {
-            fencing::powered_off(draft, host, boot, fence)
+            fencing::record_powered_off(draft, host, boot, fence)
         }
         HostCommand::ConfirmDead { host, boot } => fencing::confirm_dead(draft, host, boot),
         HostCommand::Remove { host } => remove(draft, host),
@@ -102,7 +102,7 @@ fn grant_lease(draft: &mut Draft, grant: Grant) -> Result<(), Rejected> {
     }
     if !grant.reserved.fits(grant.capacity, Capacity::default()) {
         let violation = Violation::new("hosts.reserved", "exceeds the host's capacity");
-        return Rejected::unless_empty(vec![violation]);
+        return Rejected::check_violations(vec![violation]);
     }
     // A host can be taken over from another node only after that node's lease has expired.
     if let Some(old) = &old
@@ -116,7 +116,7 @@ fn grant_lease(draft: &mut Draft, grant: Grant) -> Result<(), Rejected> {
     // elsewhere too.
     if let Some(old) = &old
         && old.boot() == Some(grant.boot)
-        && matches!(old.ended(), Some(Evidence::Agent | Evidence::Person))
+        && matches!(old.fencing_evidence(), Some(Evidence::Agent | Evidence::Person))
     {
         let message = format!(
             "host {} was confirmed to be off, but is back without having rebooted; its guests may also be running \
@@ -140,12 +140,12 @@ fn grant_lease(draft: &mut Draft, grant: Grant) -> Result<(), Rejected> {
     let fence = draft.revision();
     let ttl_ms = state.setting(Key::HostLeaseTtlMs);
     let before = state.leases.get(&grant.host);
-    let lease = Lease::granted(fence, grant.boot, state.now_ms, ttl_ms, before);
-    let used = state.used_on(grant.host);
+    let lease = Lease::grant(fence, grant.boot, state.now_ms, ttl_ms, before);
+    let used = state.allocated_on(grant.host);
     let kind = match old.as_ref().map(|old| &old.kind) {
-        None => Kind::Machine(Machine::granted(&grant, used, None)),
-        Some(Kind::Machine(old)) => Kind::Machine(Machine::granted(&grant, used, Some(old))),
-        Some(Kind::Rented(zone)) => Kind::Rented(Zone { foreign: grant.foreign, ..zone.clone() }),
+        None => Kind::Machine(Machine::from_grant(&grant, used, None)),
+        Some(Kind::Machine(old)) => Kind::Machine(Machine::from_grant(&grant, used, Some(old))),
+        Some(Kind::Zone(zone)) => Kind::Zone(Zone { foreign: grant.foreign, ..zone.clone() }),
     };
     draft.grant_lease(grant.host, lease);
     draft.put(Host {
@@ -192,7 +192,7 @@ fn label(
         let message = format!("a host can have at most {} labels", limit::LABELS_MAX);
         violations.push(Violation::new("labels", message));
     }
-    Rejected::unless_empty(violations)?;
+    Rejected::check_violations(violations)?;
     draft.put(host);
     draft.reply_object(Host::KIND, id);
     Ok(())
@@ -223,7 +223,7 @@ fn remove(draft: &mut Draft, id: HostId) -> Result<(), Rejected> {
         };
         return Err(Rejected::new(Reason::HostInUse, message));
     }
-    let volumes = state.volumes.values().filter(|volume| volume.place == Some(Place::Host(id)));
+    let volumes = state.volumes.values().filter(|volume| volume.place == Some(DiskPlace::Host(id)));
     let kept = volumes.filter(|volume| !volume.deleting).count();
     if kept > 0 {
         let name = &host.name;

@@ -61,18 +61,18 @@ pub(super) struct Encoded {
 impl From<Encoded> for Host {
     fn from(row: Encoded) -> Host {
         let kind = match row.zone {
-            Some(zone) => Kind::Rented(zone),
+            Some(zone) => Kind::Zone(zone),
             None => Kind::Machine(Machine {
                 capacity: row.capacity,
                 reserved: row.reserved,
                 boot: row.boot,
-                foreign: row.foreign,
+                foreign_vms: row.foreign,
                 pools: row.pools,
                 space: row.space,
                 cpus: row.cpus,
                 overcommitted: row.shrank,
                 fencing: row.fencing,
-                ended: row.ended,
+                fencing_evidence: row.ended,
             }),
         };
         Host {
@@ -97,7 +97,7 @@ impl From<Host> for Encoded {
     fn from(host: Host) -> Encoded {
         let (machine, zone) = match host.kind {
             Kind::Machine(machine) => (machine, None),
-            Kind::Rented(zone) => (Machine::default(), Some(zone)),
+            Kind::Zone(zone) => (Machine::default(), Some(zone)),
         };
         Encoded {
             id: host.id,
@@ -109,7 +109,7 @@ impl From<Host> for Encoded {
             status: host.status,
             boot: machine.boot,
             fence: host.fence,
-            foreign: machine.foreign,
+            foreign: machine.foreign_vms,
             schedule: host.schedule,
             labels: host.labels,
             pools: machine.pools,
@@ -119,7 +119,7 @@ impl From<Host> for Encoded {
             shrank: machine.overcommitted,
             fencing: machine.fencing,
             granted_ms: host.granted_ms,
-            ended: machine.ended,
+            ended: machine.fencing_evidence,
             lacks: host.lacks,
             zone,
             revision: host.revision,

@@ -88,7 +88,7 @@ pub(crate) fn host_of_caller(draft: &Draft, id: HostId, fence: Fence) -> Result<
 
 /// Records that a fencing agent has verified that a host is off. `fence` is that of the host's lease when the agent was
 /// started. The report is refused if a new lease was granted since.
-pub(super) fn powered_off(
+pub(super) fn record_powered_off(
     draft: &mut Draft,
     id: HostId,
     boot: BootId,
@@ -123,13 +123,13 @@ pub(super) fn confirm_dead(draft: &mut Draft, id: HostId, boot: BootId) -> Resul
             format!("host {} is rented; its VMs run even if no node drives it", host.name);
         return Err(Rejected::new(Reason::HostUnfit, message));
     };
-    let is_away = state.away_for_ms(id).is_some();
-    if (host.is_guest_state_known() && !is_away) || machine.boot != boot {
+    let is_absent = state.absence_left_ms(id).is_some();
+    if (host.is_guest_state_known() && !is_absent) || machine.boot != boot {
         let message =
             format!("host {} is reachable again or has rebooted; check its state again", host.name);
         return Err(Rejected::new(Reason::HostUnfit, message));
     }
-    if is_away {
+    if is_absent {
         // The host announced that it would return, so it still has a lease. Revoke that first.
         super::mark_unreachable(draft, id);
         draft.recheck(Recheck::Pools);
@@ -153,13 +153,18 @@ pub(super) fn lease_expired(draft: &mut Draft, id: HostId) {
 /// instances of VMs that are being deleted. Other instances stay, because their disks may be intact.
 fn record_evidence(draft: &mut Draft, id: HostId, evidence: Evidence) {
     let Some(host) = draft.state().hosts.get(&id) else { return };
-    let host = host.with_machine(|machine| machine.ended = machine.ended.max(Some(evidence)));
+    let host = host.with_machine(|machine| {
+        machine.fencing_evidence = machine.fencing_evidence.max(Some(evidence))
+    });
     draft.put(host);
 }
 
 /// Updates the migrations and rechecks the VMs of a host whose guests are known to have ended.
 pub(crate) fn guests_ended(draft: &mut Draft, id: HostId) {
-    let Some(evidence) = draft.state().hosts.get(&id).and_then(|host| host.ended()) else { return };
+    let Some(evidence) = draft.state().hosts.get(&id).and_then(|host| host.fencing_evidence())
+    else {
+        return;
+    };
     migration::host_ended(draft, id, evidence);
     let vms: Vec<_> = draft.state().instances_on(id).map(|instance| instance.vm).collect();
     vms.into_iter().for_each(|vm| draft.recheck(Recheck::Vm(vm)));

@@ -56,16 +56,17 @@ pub struct Absence {
 }
 
 impl Lease {
-    /// Creates a new lease. `before` is the host's previous lease, if any.
-    pub(super) fn granted(
+    /// Creates a new lease. `previous` is the host's previous lease, if any.
+    pub(super) fn grant(
         fence: Fence,
         boot: BootId,
         at_ms: u64,
         ttl_ms: u64,
-        before: Option<&Lease>,
+        previous: Option<&Lease>,
     ) -> Lease {
         // A reboot clears the guard's deadline and ends all guests, so an absence is inherited only within one boot.
-        let absence = before.filter(|before| before.boot == boot).and_then(|before| before.absence);
+        let absence =
+            previous.filter(|previous| previous.boot == boot).and_then(|previous| previous.absence);
         Lease { fence, boot, at_ms, ttl_ms, absence }
     }
 
@@ -82,8 +83,8 @@ impl Lease {
     /// When it expires, unless it is renewed. This is never before a deadline that a guard received under its fence.
     #[must_use]
     pub fn expires_ms(&self) -> u64 {
-        let absent_ms = self.absence.map_or(0, |absence| absence.until_ms);
-        absent_ms.max(self.at_ms + self.ttl_ms)
+        let absence_end_ms = self.absence.map_or(0, |absence| absence.until_ms);
+        absence_end_ms.max(self.at_ms + self.ttl_ms)
     }
 
     /// Whether it has expired at `now_ms`.
@@ -94,7 +95,7 @@ impl Lease {
 
     /// The end of the announced absence, if the host's node has not returned yet.
     #[must_use]
-    pub fn away_until_ms(&self, now_ms: u64) -> Option<u64> {
+    pub fn absent_until_ms(&self, now_ms: u64) -> Option<u64> {
         /// A renewal this soon after the announcement may have been in flight, and does not show that the node is back.
         const IN_FLIGHT_MS: u64 = 5_000;
         let absence = self.absence?;
@@ -106,8 +107,8 @@ impl Lease {
 impl State {
     /// The remaining time of an announced absence, milliseconds, if the host's node has not returned yet.
     #[must_use]
-    pub fn away_for_ms(&self, host: HostId) -> Option<u64> {
-        let until_ms = self.leases.get(&host)?.away_until_ms(self.now_ms)?;
+    pub fn absence_left_ms(&self, host: HostId) -> Option<u64> {
+        let until_ms = self.leases.get(&host)?.absent_until_ms(self.now_ms)?;
         Some(until_ms.saturating_sub(self.now_ms))
     }
 
@@ -142,7 +143,7 @@ pub(super) fn end_absence(draft: &mut Draft, host: &Host) {
 
 /// Renews the leases that are still held with these fences. Any other host needs a new grant.
 pub(super) fn renew(draft: &mut Draft, rows: &[(HostId, Fence)]) -> Result<(), Rejected> {
-    extend(draft, rows, Lease::renewed)
+    extend_leases(draft, rows, Lease::renewed)
 }
 
 /// Records an announced absence for these hosts. `with_guests`: their machine shuts down, and the guests with it.
@@ -154,9 +155,9 @@ pub(super) fn announce_absence(
 ) -> Result<(), Rejected> {
     if for_ms > limit::ABSENCE_MS_MAX {
         let message = format!("must be at most {}", limit::ABSENCE_MS_MAX);
-        return Rejected::unless_empty(vec![Violation::new("for_ms", message)]);
+        return Rejected::check_violations(vec![Violation::new("for_ms", message)]);
     }
-    extend(draft, rows, |lease, now_ms| lease.with_absence(now_ms, for_ms))?;
+    extend_leases(draft, rows, |lease, now_ms| lease.with_absence(now_ms, for_ms))?;
     if with_guests {
         rows.iter().for_each(|(host, fence)| {
             if draft.state().leases.get(host).is_some_and(|lease| lease.fence == *fence) {
@@ -168,7 +169,7 @@ pub(super) fn announce_absence(
 }
 
 /// Applies `update` to the leases that are still held with these fences. The response lists the other hosts.
-fn extend(
+fn extend_leases(
     draft: &mut Draft,
     rows: &[(HostId, Fence)],
     update: impl Fn(Lease, u64) -> Lease,
@@ -177,7 +178,7 @@ fn extend(
         return Err(Rejected::new(Reason::TooLarge, "too many rows in one command"));
     }
     let now_ms = draft.state().now_ms;
-    let mut others = String::new();
+    let mut not_extended = String::new();
     for (host, fence) in rows {
         let state = draft.state();
         let ready = state.hosts.get(host).is_some_and(|host| host.is_reachable());
@@ -187,13 +188,13 @@ fn extend(
                 draft.grant_lease(*host, lease);
             }
             Some(_) | None => {
-                let _ = write!(others, "{host} ");
+                let _ = write!(not_extended, "{host} ");
             }
         }
     }
     // The response is part of the history hash that nodes compare, so under protocol 4 it must stay empty.
-    if !others.is_empty() && draft.state().has(Feature::RenewalResponses) {
-        draft.reply_object(NOT_EXTENDED, others);
+    if !not_extended.is_empty() && draft.state().has(Feature::RenewalResponses) {
+        draft.reply_object(NOT_EXTENDED, not_extended);
     }
     Ok(())
 }

@@ -20,7 +20,7 @@ pub struct Machine {
     /// The boot the lease was granted to.
     pub boot: BootId,
     /// The number of foreign VMs that its driver found. The cluster never touches them.
-    pub foreign: u32,
+    pub foreign_vms: u32,
     /// The pools that it can access, by their names on this host.
     pub pools: BTreeMap<Name, PoolId>,
     /// The usage of its file systems, as last reported.
@@ -33,25 +33,25 @@ pub struct Machine {
     /// The mechanism that ends its guests when its lease is not renewed.
     pub fencing: Fencing,
     /// The proof that its guests have ended, if it is lost and there is any.
-    pub ended: Option<Evidence>,
+    pub fencing_evidence: Option<Evidence>,
 }
 
 impl Machine {
     /// Builds the machine for a new lease. `used` is the capacity allocated on it, and `before` its previous state.
-    pub(super) fn granted(grant: &Grant, used: Capacity, before: Option<&Machine>) -> Machine {
+    pub(super) fn from_grant(grant: &Grant, used: Capacity, before: Option<&Machine>) -> Machine {
         let allocatable = grant.capacity.minus(grant.reserved);
         Machine {
             capacity: grant.capacity,
             reserved: grant.reserved,
             boot: grant.boot,
-            foreign: grant.foreign,
+            foreign_vms: grant.foreign,
             pools: before.map(|before| before.pools.clone()).unwrap_or_default(),
             space: before.map(|before| before.space.clone()).unwrap_or_default(),
             cpus: before.map(|before| before.cpus.clone()).unwrap_or_default(),
             overcommitted: !used.fits(allocatable, Capacity::default()),
             // The node reports the guard once it has verified it under the new lease.
             fencing: Fencing::None,
-            ended: None,
+            fencing_evidence: None,
         }
     }
 }
@@ -62,7 +62,7 @@ impl Host {
     pub const fn machine(&self) -> Option<&Machine> {
         match &self.kind {
             Kind::Machine(machine) => Some(machine),
-            Kind::Rented(_) => None,
+            Kind::Zone(_) => None,
         }
     }
 
@@ -71,7 +71,7 @@ impl Host {
         let mut host = self.clone();
         match &mut host.kind {
             Kind::Machine(machine) => change(machine),
-            Kind::Rented(_) => {}
+            Kind::Zone(_) => {}
         }
         host
     }
@@ -90,13 +90,13 @@ impl Host {
 
     /// The proof that its guests have ended, if it is lost and there is any.
     #[must_use]
-    pub fn ended(&self) -> Option<Evidence> {
-        self.machine().and_then(|machine| machine.ended)
+    pub fn fencing_evidence(&self) -> Option<Evidence> {
+        self.machine().and_then(|machine| machine.fencing_evidence)
     }
 
     /// Whether it is marked as overcommitted; see [`Machine::overcommitted`].
     #[must_use]
-    pub fn overcommitted(&self) -> bool {
+    pub fn is_overcommitted(&self) -> bool {
         self.machine().is_some_and(|machine| machine.overcommitted)
     }
 

@@ -37,7 +37,7 @@ impl Kind {
     pub(super) const fn unreachable_status(&self) -> Status {
         match self {
             Kind::Machine(_) => Status::Lost,
-            Kind::Rented(_) => Status::Unattended,
+            Kind::Zone(_) => Status::Unattended,
         }
     }
 }

@@ -19,7 +19,7 @@ pub struct ReserveShare {
     /// Its free capacity; zero if it takes no new instances.
     pub free: Capacity,
     /// The capacity allocated to its instances that can fail over.
-    pub movable: Capacity,
+    pub failover_demand: Capacity,
 }
 
 impl ReserveShare {
@@ -32,7 +32,11 @@ impl ReserveShare {
         } else {
             Capacity::default()
         };
-        Some(ReserveShare { host: host.id, free, movable: state.movable_on(host.id) })
+        Some(ReserveShare {
+            host: host.id,
+            free,
+            failover_demand: state.failover_demand_on(host.id),
+        })
     }
 }
 
@@ -63,7 +67,7 @@ impl FailoverReserve {
 
     /// Whether each host's VMs could still fail over to the others after a VM of this size is placed on `host`.
     #[must_use]
-    pub fn allows(&self, host: HostId, size: Capacity, movable: bool) -> bool {
+    pub fn allows(&self, host: HostId, size: Capacity, can_fail_over: bool) -> bool {
         // A VM in a zone takes no capacity from the machines.
         if !self.shares.iter().any(|share| share.host == host) {
             return true;
@@ -71,10 +75,10 @@ impl FailoverReserve {
         self.shares.iter().all(|lost| {
             let others = self.free.minus(lost.free);
             let (others, mut needed) = match lost.host == host {
-                true => (others, lost.movable),
-                false => (others.minus(size), lost.movable),
+                true => (others, lost.failover_demand),
+                false => (others.minus(size), lost.failover_demand),
             };
-            if lost.host == host && movable {
+            if lost.host == host && can_fail_over {
                 needed = needed.plus(size);
             }
             needed.fits(others, Capacity::default())
@@ -85,7 +89,7 @@ impl FailoverReserve {
 impl State {
     /// The capacity allocated to the instances on `host` that can fail over.
     #[must_use]
-    pub fn movable_on(&self, host: HostId) -> Capacity {
-        self.indexes.movable.of(&host)
+    pub fn failover_demand_on(&self, host: HostId) -> Capacity {
+        self.indexes.failover_demand.of(&host)
     }
 }

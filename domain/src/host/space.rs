@@ -77,11 +77,11 @@ impl Host {
     /// Whether a new disk of this size, or this much growth, exceeds the free space that the host has reported. A host
     /// that is configured to offer more than its file system's size overcommits the free space by the same factor.
     #[must_use]
-    pub fn lacks_free_space(&self, more_mib: u64) -> bool {
+    pub fn lacks_free_space(&self, extra_mib: u64) -> bool {
         let Some(machine) = self.machine() else { return false };
         machine.space.disk.is_some_and(|disk| {
             let offered_mib = machine.capacity.disk_mib.max(disk.size_mib);
-            u128::from(more_mib) * u128::from(disk.size_mib)
+            u128::from(extra_mib) * u128::from(disk.size_mib)
                 > u128::from(disk.free_mib) * u128::from(offered_mib)
         })
     }

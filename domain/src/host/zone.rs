@@ -12,7 +12,7 @@ use super::{Capability, Host, Kind, Schedule, Status};
 use crate::{
     Draft, Feature, Revision, State,
     id::{HostId, ProviderId, VmId},
-    instance::{self, Proof},
+    instance::{self, RemovalProof},
     label::{LabelKey, Labels},
     limit,
     name::Name,
@@ -33,8 +33,8 @@ pub struct Zone {
     #[serde(default)]
     pub foreign: u32,
     /// The back-offs of the machine types that the provider recently refused. Placement skips these types.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub closed: BTreeMap<String, Backoff>,
+    #[serde(rename = "closed", default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub backoffs: BTreeMap<String, Backoff>,
 }
 
 /// The back-off for a machine type that the provider refused.
@@ -44,13 +44,14 @@ pub struct Backoff {
     /// Earliest retry: lease time (the cluster's clock), milliseconds.
     pub until_ms: u64,
     /// The number of consecutive refusals.
-    pub times: u32,
+    #[serde(rename = "times")]
+    pub refusals: u32,
     /// The provider's last refusal. Empty before protocol 6.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
-    pub why: String,
+    #[serde(rename = "why", default, skip_serializing_if = "String::is_empty")]
+    pub reason: String,
 }
 
-/// The key in [`Zone::closed`] whose back-off applies to every machine type.
+/// The key in [`Zone::backoffs`] whose back-off applies to every machine type.
 const ALL_TYPES: &str = "all types";
 
 /// The cause of a provider's refusal, if it is not the machine type. Since protocol 6.
@@ -65,26 +66,28 @@ pub enum Shortage {
 
 /// A provider's refusal of a machine.
 #[derive(Clone, Debug)]
-pub(crate) struct Refusal {
+pub(crate) struct MachineRefusal {
     /// The machine type, as it was offered.
-    pub(crate) machine: String,
+    pub(crate) machine_type: String,
     pub(crate) shortage: Option<Shortage>,
-    pub(crate) why: String,
+    pub(crate) reason: String,
 }
 
 impl Zone {
     /// Whether a machine type is still in its back-off.
     #[must_use]
-    pub fn is_closed(&self, machine: &str, now_ms: u64) -> bool {
-        let mut entries = [machine, ALL_TYPES].into_iter().filter_map(|key| self.closed.get(key));
-        entries.any(|closed| now_ms < closed.until_ms)
+    pub fn is_backing_off(&self, machine_type: &str, now_ms: u64) -> bool {
+        let mut entries =
+            [machine_type, ALL_TYPES].into_iter().filter_map(|key| self.backoffs.get(key));
+        entries.any(|backoff| now_ms < backoff.until_ms)
     }
 
     /// The provider's reason for the back-off that ends last, if any is in effect.
     #[must_use]
     pub fn refusal(&self, now_ms: u64) -> Option<&str> {
-        let closed = self.closed.values().filter(|it| now_ms < it.until_ms && !it.why.is_empty());
-        closed.max_by_key(|closed| closed.until_ms).map(|closed| closed.why.as_str())
+        let backoff =
+            self.backoffs.values().filter(|it| now_ms < it.until_ms && !it.reason.is_empty());
+        backoff.max_by_key(|backoff| backoff.until_ms).map(|backoff| backoff.reason.as_str())
     }
 }
 
@@ -93,7 +96,7 @@ impl Host {
     #[must_use]
     pub const fn zone(&self) -> Option<&Zone> {
         match &self.kind {
-            Kind::Rented(zone) => Some(zone),
+            Kind::Zone(zone) => Some(zone),
             Kind::Machine(_) => None,
         }
     }
@@ -109,8 +112,8 @@ impl State {
         }
         let own = self.hosts.get(&id).and_then(|host| region(host));
         let in_region = |host: &&Arc<Host>| host.id == id || own.is_some() && region(host) == own;
-        let near = self.hosts.values().filter(in_region);
-        near.flat_map(|host| self.instances_on(host.id)).map(|instance| instance.vm).collect()
+        let hosts = self.hosts.values().filter(in_region);
+        hosts.flat_map(|host| self.instances_on(host.id)).map(|instance| instance.vm).collect()
     }
 }
 
@@ -128,7 +131,7 @@ pub(crate) fn add_zones(
         let labels: Labels =
             place.into_iter().filter_map(|(key, value)| label(key, value)).collect();
         let (region, zone) = (new.region, new.zone);
-        let zone = Zone { provider, region, zone, foreign: 0, closed: BTreeMap::new() };
+        let zone = Zone { provider, region, zone, foreign: 0, backoffs: BTreeMap::new() };
         draft.put(Host {
             id: new.host,
             name: new.name,
@@ -142,7 +145,7 @@ pub(crate) fn add_zones(
             labels,
             drain: None,
             granted_ms: draft.state().now_ms,
-            kind: Kind::Rented(zone),
+            kind: Kind::Zone(zone),
             revision: Revision::ZERO,
         });
     }
@@ -156,33 +159,33 @@ pub(crate) fn remove_zones(draft: &mut Draft, zones: Vec<HostId>) {
             draft.state().instances_on(zone).map(|instance| instance.id).collect();
         remaining
             .into_iter()
-            .for_each(|instance| instance::remove(draft, instance, Proof::ProviderDeleted));
+            .for_each(|instance| instance::remove(draft, instance, RemovalProof::ProviderDeleted));
         draft.revoke_lease(zone);
         draft.delete::<Host>(zone);
     }
 }
 
 /// Starts or lengthens the exponential back-off of a machine type that the provider refused.
-pub(crate) fn back_off(draft: &mut Draft, id: HostId, refusal: Refusal) {
+pub(crate) fn back_off(draft: &mut Draft, id: HostId, refusal: MachineRefusal) {
     let Some(host) = draft.state().hosts.get(&id) else { return };
     let (mut host, now_ms) = (Host::clone(host), draft.state().now_ms);
-    let Kind::Rented(zone) = &mut host.kind else { return };
+    let Kind::Zone(zone) = &mut host.kind else { return };
     let quota = (limit::QUOTA_BACKOFF_MS_MIN, limit::QUOTA_BACKOFF_MS_MAX);
-    let (machine, (min_ms, max_ms)) = match refusal.shortage {
-        None => (refusal.machine, (limit::TYPE_BACKOFF_MS_MIN, limit::TYPE_BACKOFF_MS_MAX)),
-        Some(Shortage::Quota) => (refusal.machine, quota),
+    let (machine_type, (min_ms, max_ms)) = match refusal.shortage {
+        None => (refusal.machine_type, (limit::TYPE_BACKOFF_MS_MIN, limit::TYPE_BACKOFF_MS_MAX)),
+        Some(Shortage::Quota) => (refusal.machine_type, quota),
         Some(Shortage::Zone) => (ALL_TYPES.to_owned(), quota),
     };
-    let before = zone.closed.get(&machine).map_or(0, |closed| closed.times);
+    let before = zone.backoffs.get(&machine_type).map_or(0, |backoff| backoff.refusals);
     let until_ms = now_ms + (min_ms << before.min(8)).min(max_ms);
-    let why = if draft.state().has(Feature::Shortages) {
-        limit::clip(&refusal.why)
+    let reason = if draft.state().has(Feature::Shortages) {
+        limit::truncate(&refusal.reason)
     } else {
         String::new()
     };
     // Keep expired entries only while they are recent enough to lengthen the next back-off.
-    zone.closed.retain(|_, closed| closed.until_ms + limit::TYPE_BACKOFF_MS_MAX > now_ms);
-    zone.closed.insert(machine, Backoff { until_ms, times: before + 1, why });
+    zone.backoffs.retain(|_, backoff| backoff.until_ms + limit::TYPE_BACKOFF_MS_MAX > now_ms);
+    zone.backoffs.insert(machine_type, Backoff { until_ms, refusals: before + 1, reason });
     draft.put(host);
 }
 
@@ -193,10 +196,10 @@ pub(crate) fn clear_backoffs(draft: &mut Draft, provider: ProviderId) {
     }
     let zones: Vec<_> = draft.state().zones_of(provider).map(|host| Host::clone(host)).collect();
     for mut host in zones {
-        if let Kind::Rented(zone) = &mut host.kind
-            && !zone.closed.is_empty()
+        if let Kind::Zone(zone) = &mut host.kind
+            && !zone.backoffs.is_empty()
         {
-            zone.closed.clear();
+            zone.backoffs.clear();
             draft.put(host);
         }
     }

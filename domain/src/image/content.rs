@@ -26,7 +26,7 @@ pub enum Content {
     /// A known format that no guest can boot from.
     Other {
         /// Its description, worded to follow "is".
-        what: &'static str,
+        description: &'static str,
         /// Advice for the user; `FILE` stands for the file's name.
         remedy: &'static str,
     },
@@ -47,16 +47,16 @@ pub enum Compression {
 
 const CONVERT: &str = "convert it with `qemu-img convert -O qcow2 FILE FILE.qcow2`";
 const TEXT: Content = Content::Other {
-    what: "a text file, perhaps an error message",
+    description: "a text file, perhaps an error message",
     remedy: "check what it says, and download the file again",
 };
 const HTML: Content = Content::Other {
-    what: "a web page (HTML), perhaps the error page of a download",
+    description: "a web page (HTML), perhaps the error page of a download",
     remedy: "check what it says, and download the file again",
 };
 
-const fn foreign(what: &'static str) -> Content {
-    Content::Other { what, remedy: CONVERT }
+const fn convertible(description: &'static str) -> Content {
+    Content::Other { description, remedy: CONVERT }
 }
 
 /// File signatures: offset, bytes and the type that they indicate.
@@ -65,25 +65,25 @@ const SIGNATURES: &[(usize, &[u8], Content)] = &[
     (0, b"\x1f\x8b\x08", Content::Compressed(Compression::Gzip)),
     (0, b"\xfd7zXZ\0", Content::Compressed(Compression::Xz)),
     (0, b"\x28\xb5\x2f\xfd", Content::Compressed(Compression::Zstd)),
-    (0, b"KDMV", foreign("a VMware disk (vmdk)")),
-    (0, b"COWD", foreign("a VMware disk (vmdk)")),
+    (0, b"KDMV", convertible("a VMware disk (vmdk)")),
+    (0, b"COWD", convertible("a VMware disk (vmdk)")),
     (
         0,
         b"# Disk DescriptorFile",
         Content::Other {
-            what: "the descriptor of a VMware disk (vmdk), whose data is in separate files",
+            description: "the descriptor of a VMware disk (vmdk), whose data is in separate files",
             remedy: CONVERT,
         },
     ),
-    (0, b"vhdxfile", foreign("a Hyper-V disk (vhdx)")),
-    (0, b"conectix", foreign("a Hyper-V disk (vhd)")),
-    (0x40, b"\x7f\x10\xda\xbe", foreign("a VirtualBox disk (vdi)")),
-    (0, b"QED\0", foreign("a QED disk")),
+    (0, b"vhdxfile", convertible("a Hyper-V disk (vhdx)")),
+    (0, b"conectix", convertible("a Hyper-V disk (vhd)")),
+    (0x40, b"\x7f\x10\xda\xbe", convertible("a VirtualBox disk (vdi)")),
+    (0, b"QED\0", convertible("a QED disk")),
     (
         257,
         b"ustar",
         Content::Other {
-            what: "an archive (tar, ova)",
+            description: "an archive (tar, ova)",
             remedy: "unpack it with `tar -xf FILE`, and convert the disk in it with `qemu-img convert -O qcow2 DISK \
                      DISK.qcow2`",
         },
@@ -91,18 +91,18 @@ const SIGNATURES: &[(usize, &[u8], Content)] = &[
     (
         0,
         b"PK\x03\x04",
-        Content::Other { what: "a zip archive", remedy: "unpack it with `unzip FILE`" },
+        Content::Other { description: "a zip archive", remedy: "unpack it with `unzip FILE`" },
     ),
     (
         0,
         b"7z\xbc\xaf\x27\x1c",
-        Content::Other { what: "a 7z archive", remedy: "unpack it with `7z x FILE`" },
+        Content::Other { description: "a 7z archive", remedy: "unpack it with `7z x FILE`" },
     ),
     (
         4,
         b"1AY&SY",
         Content::Other {
-            what: "compressed with bzip2",
+            description: "compressed with bzip2",
             remedy: "decompress it with `bunzip2 FILE`",
         },
     ),
@@ -118,7 +118,7 @@ impl Content {
             head.get(at..).is_some_and(|rest| rest.starts_with(signature))
         };
         if head.is_empty() {
-            return Content::Other { what: "empty", remedy: "download the file again" };
+            return Content::Other { description: "empty", remedy: "download the file again" };
         }
         if let Some((.., content)) =
             SIGNATURES.iter().find(|(at, signature, _)| has(*at, signature))
@@ -158,21 +158,21 @@ impl Content {
             Content::Compressed(Compression::Zstd) => {
                 ("compressed with zstd", "decompress it with `unzstd FILE`")
             }
-            Content::Other { what, remedy } => (what, remedy),
+            Content::Other { description, remedy } => (description, remedy),
             Content::Unknown => ("of an unknown type", "if it is a raw disk, import it as raw"),
         }
     }
 
-    fn refused<T>(self) -> Result<T, String> {
-        let (what, remedy) = self.describe();
-        Err(format!("is {what}; {remedy}"))
+    fn to_error<T>(self) -> Result<T, String> {
+        let (description, remedy) = self.describe();
+        Err(format!("is {description}; {remedy}"))
     }
 
     /// Returns the disk format.
     ///
     /// # Errors
     /// If the file is not a disk. The message has its type and a remedy, and is worded to follow the file's name.
-    pub fn disk(self) -> Result<FileKind, String> {
+    pub fn disk_format(self) -> Result<FileKind, String> {
         match self {
             Content::Qcow2 => Ok(FileKind::Qcow2),
             Content::Disk => Ok(FileKind::Raw),
@@ -180,7 +180,7 @@ impl Content {
             | Content::Cd { .. }
             | Content::Compressed(_)
             | Content::Other { .. }
-            | Content::Unknown => self.refused(),
+            | Content::Unknown => self.to_error(),
         }
     }
 }
@@ -210,10 +210,10 @@ fn is_html(text: &[u8]) -> bool {
 ///
 /// # Errors
 /// If the format differs, or the disk is unusable or too large. The message is worded to follow the file's name.
-pub fn check(part: FileKind, head: &[u8], size_bytes: u64) -> Result<u32, String> {
+pub fn check(kind: FileKind, head: &[u8], size_bytes: u64) -> Result<u32, String> {
     let content = Content::of(head);
-    let disk_bytes = match (part, content) {
-        (FileKind::Qcow2, Content::Qcow2) => qcow2(head)?,
+    let disk_bytes = match (kind, content) {
+        (FileKind::Qcow2, Content::Qcow2) => qcow2_size(head)?,
         (FileKind::Raw, Content::Disk | Content::Unknown | Content::Cd { boots_as_disk: true }) => {
             size_bytes
         }
@@ -226,7 +226,7 @@ pub fn check(part: FileKind, head: &[u8], size_bytes: u64) -> Result<u32, String
             return Err("is not a qcow2 disk; if it is a raw disk, import it as raw".to_owned());
         }
         (FileKind::Qcow2 | FileKind::Raw | FileKind::Kernel | FileKind::Initrd, _) => {
-            return content.refused();
+            return content.to_error();
         }
     };
     let disk_mib = u32::try_from(disk_bytes.div_ceil(1 << 20)).unwrap_or(u32::MAX);
@@ -238,14 +238,14 @@ pub fn check(part: FileKind, head: &[u8], size_bytes: u64) -> Result<u32, String
 
 /// Returns the virtual size of a qcow2 disk, bytes. A file that refers to another file is refused: the hypervisor would
 /// open that file on the host too, and the guest could read it.
-fn qcow2(head: &[u8]) -> Result<u64, String> {
+fn qcow2_size(head: &[u8]) -> Result<u64, String> {
     const EXTERNAL_DATA: u64 = 1 << 2;
-    let number = |at: usize, bytes: usize| -> Option<u64> {
+    let read_be = |at: usize, bytes: usize| -> Option<u64> {
         let field = head.get(at..at + bytes)?;
         Some(field.iter().fold(0, |value, byte| value << 8 | u64::from(*byte)))
     };
-    let (version, backing, size) = (number(4, 4), number(8, 8), number(24, 8));
-    let incompatible = if version == Some(2) { Some(0) } else { number(72, 8) };
+    let (version, backing, size) = (read_be(4, 4), read_be(8, 8), read_be(24, 8));
+    let incompatible = if version == Some(2) { Some(0) } else { read_be(72, 8) };
     let reason = match (version, backing, size, incompatible) {
         (Some(2 | 3), Some(0), Some(size), Some(features)) if features & EXTERNAL_DATA == 0 => {
             return Ok(size);
@@ -327,12 +327,12 @@ mod tests {
             (Initrd, head(&[(0, b"070701")]), Ok(0)),
             (Initrd, Vec::new(), Err("is empty")),
         ];
-        for (part, head, expected) in table {
-            let found = check(*part, head, SIZE);
+        for (kind, head, expected) in table {
+            let found = check(*kind, head, SIZE);
             let prefix = &head[..head.len().min(40)];
             match (&found, expected) {
                 (Err(found), Err(expected)) => assert!(found.contains(expected), "{found}"),
-                _ => assert_eq!(found, expected.map_err(str::to_owned), "{part:?} {prefix:x?}"),
+                _ => assert_eq!(found, expected.map_err(str::to_owned), "{kind:?} {prefix:x?}"),
             }
         }
     }
@@ -348,7 +348,7 @@ mod tests {
             (head(&[(0, b"vhdxfile")]), Err("qemu-img")),
         ];
         for (head, expected) in table {
-            match (Content::of(&head).disk(), expected) {
+            match (Content::of(&head).disk_format(), expected) {
                 (Err(found), Err(expected)) => assert!(found.contains(expected), "{found}"),
                 (found, expected) => assert_eq!(found, expected.map_err(str::to_owned)),
             }

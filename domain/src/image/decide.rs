@@ -23,7 +23,9 @@ pub(super) fn decide(draft: &mut Draft, command: ImageCommand) -> Result<(), Rej
             )
         }
         ImageCommand::Held { image } => add_holder(draft, image),
-        ImageCommand::Measured { image, disk_mib } => size::measured(draft, image, disk_mib),
+        ImageCommand::Measured { image, disk_mib } => {
+            size::record_disk_size(draft, image, disk_mib)
+        }
         ImageCommand::Delete { image } => delete(draft, image),
     }
 }
@@ -38,25 +40,25 @@ fn create(draft: &mut Draft, image: Image) -> Result<(), Rejected> {
         return Err(Rejected::name_taken(Image::KIND, &image.name));
     }
     project::check_row_limit::<Image>(draft, image.project.as_ref(), "images", limit::IMAGES_MAX)?;
-    let mut parts: Vec<FileKind> = image.files.iter().map(|file| file.part).collect();
-    parts.sort_unstable();
-    match parts.as_slice() {
+    let mut kinds: Vec<FileKind> = image.files.iter().map(|file| file.kind).collect();
+    kinds.sort_unstable();
+    match kinds.as_slice() {
         []
         | [FileKind::Qcow2 | FileKind::Raw]
         | [FileKind::Kernel]
         | [FileKind::Kernel, FileKind::Initrd] => {}
         _ => {
             let message = "must be one disk, or a kernel with an optional initrd";
-            return Rejected::unless_empty(vec![Violation::new("files", message)]);
+            return Rejected::check_violations(vec![Violation::new("files", message)]);
         }
     }
     let is_member = |node: &NodeId| state.nodes.contains_key(node);
     if !image.files.is_empty() && !image.holders.iter().any(is_member) {
         let message = "must be a node of the cluster that holds the files; upload them first";
-        return Rejected::unless_empty(vec![Violation::new("holder", message)]);
+        return Rejected::check_violations(vec![Violation::new("holder", message)]);
     }
     draft.reply_object(Image::KIND, image.id);
-    draft.put(Image { origin: limit::clip(&image.origin), ..image });
+    draft.put(Image { origin: limit::truncate(&image.origin), ..image });
     Ok(())
 }
 
@@ -80,9 +82,9 @@ fn add_holder(draft: &mut Draft, id: ImageId) -> Result<(), Rejected> {
 fn delete(draft: &mut Draft, id: ImageId) -> Result<(), Rejected> {
     let state = draft.state();
     let image = state.images.get(&id).ok_or_else(|| Rejected::not_found(Image::KIND, id))?;
-    let users = state.vm_count_of_image(id);
-    if users > 0 {
-        let message = format!("image {} is used by {users} VMs; delete them first", image.name);
+    let vm_count = state.vm_count_of_image(id);
+    if vm_count > 0 {
+        let message = format!("image {} is used by {vm_count} VMs; delete them first", image.name);
         return Err(Rejected::new(Reason::ImageInUse, message));
     }
     draft.delete::<Image>(id);

@@ -33,13 +33,17 @@ impl State {
     }
 }
 
-pub(super) fn measured(draft: &mut Draft, id: ImageId, disk_mib: u32) -> Result<(), Rejected> {
+pub(super) fn record_disk_size(
+    draft: &mut Draft,
+    id: ImageId,
+    disk_mib: u32,
+) -> Result<(), Rejected> {
     let state = draft.state();
     let image = state.images.get(&id).ok_or_else(|| Rejected::not_found(Image::KIND, id))?.clone();
     if image.disk_mib > 0 || disk_mib == 0 || image.disk().is_none() {
         return Ok(());
     }
-    let is_last = unallocated(state, id).nth(VMS_PER_ENTRY).is_none();
+    let is_last = unallocated_vms(state, id).nth(VMS_PER_ENTRY).is_none();
     draft.add_effect(Effect::DiskMeasured(id, disk_mib));
     if is_last {
         draft.put(Image { disk_mib, ..Image::clone(&image) });
@@ -48,14 +52,14 @@ pub(super) fn measured(draft: &mut Draft, id: ImageId, disk_mib: u32) -> Result<
 }
 
 /// The VMs that use the image's disk but have no allocation for it yet.
-fn unallocated(state: &State, image: ImageId) -> impl Iterator<Item = &Arc<Vm>> {
+fn unallocated_vms(state: &State, image: ImageId) -> impl Iterator<Item = &Arc<Vm>> {
     let vms = state.vms_of_image(image).filter_map(|vm| state.vms.get(&vm));
     vms.filter(|vm| vm.spec.uses_image_disk_size() && vm.image_disk_mib == 0)
 }
 
 /// Allocates the image's disk for the next batch of VMs.
 pub(crate) fn allocate_image_disks(draft: &mut Draft, image: ImageId, disk_mib: u32) {
-    let vms = unallocated(draft.state(), image).take(VMS_PER_ENTRY);
+    let vms = unallocated_vms(draft.state(), image).take(VMS_PER_ENTRY);
     for vm in vms.cloned().collect::<Vec<_>>() {
         allocate_for_vm(draft, Vm { image_disk_mib: disk_mib, ..Vm::clone(&vm) });
     }
@@ -79,7 +83,9 @@ fn allocate_for_vm(draft: &mut Draft, vm: Vm) {
 fn mark_if_overcommitted(draft: &mut Draft, id: HostId) {
     let state = draft.state();
     let Some(host) = state.hosts.get(&id) else { return };
-    if !host.overcommitted() && !state.used_on(id).fits(host.allocatable(), Capacity::default()) {
+    if !host.is_overcommitted()
+        && !state.allocated_on(id).fits(host.allocatable(), Capacity::default())
+    {
         let host = host.with_machine(|machine| machine.overcommitted = true);
         draft.put(host);
     }

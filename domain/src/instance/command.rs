@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{AddressReport, Place, Report, StrayReport, decide};
+use super::{AddressReport, PlacementProposal, Report, StrayReport, decide};
 use crate::{
     Draft, Feature,
     id::{OperationId, VmId},
@@ -15,9 +15,9 @@ use crate::{
 #[serde(deny_unknown_fields)]
 pub enum InstanceCommand {
     /// Places VMs on hosts, as the planner proposes.
-    Place(Vec<Place>),
+    Place(Vec<PlacementProposal>),
     /// Assigns targets to waiting migrations, as the planner proposes.
-    Reserve(Vec<Place>),
+    Reserve(Vec<PlacementProposal>),
     /// Fails over VMs of lost hosts, each with the given operation id.
     #[serde(rename = "Relocate")]
     FailOver(Vec<(VmId, OperationId)>),

@@ -15,7 +15,7 @@ impl State {
     /// Whether an instance from an earlier epoch may have a duplicate guest that the state does not know of.
     #[must_use]
     pub fn may_run_elsewhere(&self, instance: &Instance) -> bool {
-        self.possible_hosts(instance).next().is_some()
+        self.possible_duplicate_hosts(instance).next().is_some()
     }
 
     /// Whether a VM's machine that was found in `zone`, and that no row records, is a duplicate: the VM is certainly on
@@ -28,15 +28,18 @@ impl State {
 
     /// Returns the hosts that may run such a duplicate. A host with a lease from this epoch is ruled out after enough
     /// time to inspect its guests. Any other host is ruled out only when its guests are known to have ended.
-    pub(crate) fn possible_hosts(&self, instance: &Instance) -> impl Iterator<Item = &Arc<Host>> {
+    pub(crate) fn possible_duplicate_hosts(
+        &self,
+        instance: &Instance,
+    ) -> impl Iterator<Item = &Arc<Host>> {
         let hosts = instance.inherited.then(|| self.hosts.values()).into_iter().flatten();
         hosts.filter(move |host| {
             if host.zone().is_some_and(|zone| !self.may_have_rented(instance, zone)) {
                 return false;
             }
             let has_old_lease = host.fence.epoch() < self.epoch;
-            let new = self.now_ms < host.granted_ms + limit::HOST_INSPECTION_MS;
-            if has_old_lease { host.ended().is_none() } else { new }
+            let is_uninspected = self.now_ms < host.granted_ms + limit::HOST_INSPECTION_MS;
+            if has_old_lease { host.fencing_evidence().is_none() } else { is_uninspected }
         })
     }
 

@@ -67,8 +67,8 @@ impl State {
             return Action::ReleaseKeepingDisks;
         }
         if vm.deleting {
-            let waits = instance.role == Role::Active && self.awaits_worker(vm);
-            return if waits { Action::Idle } else { Action::Release };
+            let is_queued = instance.role == Role::Active && self.awaits_worker(vm);
+            return if is_queued { Action::Idle } else { Action::Release };
         }
         match instance.role {
             Role::Active => {}
@@ -80,7 +80,9 @@ impl State {
             }
             // The source's disks may be all that is left of the VM. Poll, because this host gets no event when the
             // other one returns.
-            Role::Retiring if instance.phase == Phase::Yielded && self.is_lost(instance.vm) => {
+            Role::Retiring
+                if instance.phase == Phase::Yielded && self.is_active_lost(instance.vm) =>
+            {
                 return Action::Wait(self.now_ms + limit::HOST_INSPECTION_MS / 10);
             }
             Role::Retiring => return Action::Release,
@@ -102,12 +104,13 @@ impl State {
             return Action::Kill;
         }
         let next = self.next_for_active(instance, vm);
-        let releases = instance.phase == Phase::Failed
+        let releases_volume = instance.phase == Phase::Failed
             && self.has(Feature::DetachFromFailed)
             && self.is_detaching(vm.id);
-        let changes =
-            next == Action::Idle && has_pending_changes && (instance.phase.has_disks() || releases);
-        if changes { Action::Reconfigure } else { next }
+        let should_reconfigure = next == Action::Idle
+            && has_pending_changes
+            && (instance.phase.has_disks() || releases_volume);
+        if should_reconfigure { Action::Reconfigure } else { next }
     }
 
     /// Returns the action that brings the active instance towards the VM's desired state.
@@ -136,22 +139,26 @@ impl State {
                     || is_spot
                     || instance.reboots_at_provider()
                     || !self.has(Feature::Reboots);
-                if in_place { Action::Reboot } else { self.shut_down(vm) }
+                if in_place { Action::Reboot } else { self.shutdown_action(vm) }
             }
             (Phase::Running, Desired::Running) | (Phase::Paused, Desired::Paused) => Action::Idle,
             (Phase::Running, Desired::Paused) => Action::Pause,
-            (Phase::Paused, Desired::Running) => self.resume_by(vm, u64::MAX),
-            (Phase::Running, Desired::Stopped) => self.shut_down(vm),
+            (Phase::Paused, Desired::Running) => self.resume_action(vm, u64::MAX),
+            (Phase::Running, Desired::Stopped) => self.shutdown_action(vm),
             // A paused guest cannot react, so resume it to let it shut down cleanly.
             (Phase::Paused, Desired::Stopped) => {
                 let until_ms = stopping_since_ms(vm) + self.setting(Key::StopGraceMs);
-                if self.now_ms >= until_ms { Action::Kill } else { self.resume_by(vm, until_ms) }
+                if self.now_ms >= until_ms {
+                    Action::Kill
+                } else {
+                    self.resume_action(vm, until_ms)
+                }
             }
             (Phase::Running | Phase::Paused, Desired::Killed) => Action::Kill,
         }
     }
 
-    fn shut_down(&self, vm: &Vm) -> Action {
+    fn shutdown_action(&self, vm: &Vm) -> Action {
         match self.setting(Key::StopGraceMs) {
             0 => Action::Kill,
             grace_ms => Action::Shutdown { since_ms: stopping_since_ms(vm), grace_ms },
@@ -159,7 +166,7 @@ impl State {
     }
 
     /// Resumes a paused guest, with growing delays if its hypervisor keeps pausing it. Never waits past `until_ms`.
-    fn resume_by(&self, vm: &Vm, until_ms: u64) -> Action {
+    fn resume_action(&self, vm: &Vm, until_ms: u64) -> Action {
         let not_before_ms = vm.restarts.not_before_ms;
         if not_before_ms > self.now_ms {
             Action::Wait(not_before_ms.min(until_ms))
@@ -185,10 +192,10 @@ impl State {
     pub(crate) fn may_write_elsewhere(&self, vm: VmId) -> bool {
         self.secondary_of(vm).is_some_and(|secondary| {
             let host = self.hosts.get(&secondary.host);
-            let ended = host
-                .and_then(|host| host.ended())
+            let has_ended = host
+                .and_then(|host| host.fencing_evidence())
                 .is_some_and(|evidence| evidence.covers(secondary));
-            !ended
+            !has_ended
                 && match secondary.phase {
                     Phase::Running | Phase::Paused | Phase::Arrived | Phase::Failed => true,
                     Phase::Reserved | Phase::Ready | Phase::Stopped | Phase::Yielded => false,
@@ -197,9 +204,9 @@ impl State {
     }
 
     /// Whether the VM's active instance is on a lost host. Always false in protocol 4.
-    fn is_lost(&self, vm: VmId) -> bool {
+    fn is_active_lost(&self, vm: VmId) -> bool {
         self.has(Feature::KeptSources)
-            && self.instance_of(vm).is_some_and(|active| !self.is_known(active))
+            && self.instance_of(vm).is_some_and(|active| !self.is_state_known(active))
     }
 
     fn has_arrived(&self, vm: VmId) -> bool {

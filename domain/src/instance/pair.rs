@@ -1,7 +1,7 @@
 //! Records hosts' reports about the two instances of a migration. [`migration`](crate::migration) then advances the
 //! migration.
 
-use super::{Ended, Instance, Observed, Phase, Proof, Report, Role};
+use super::{EndReason, Instance, ObservedState, Phase, RemovalProof, Report, Role};
 use crate::{
     Draft,
     host::Evidence,
@@ -21,7 +21,7 @@ pub(super) fn record(draft: &mut Draft, old: &Instance, report: &Report) -> bool
             let migration = draft.state().migration_of(old.vm);
             let Some((_, migration)) = migration else { return false };
             match migration.step {
-                Step::Copy if incoming(draft, old.vm).is_some() => {
+                Step::Copy if incoming_instance(draft, old.vm).is_some() => {
                     record_source(draft, old, report)
                 }
                 Step::Reserve | Step::Prepare | Step::Copy | Step::Retire => return false,
@@ -41,36 +41,44 @@ pub(super) fn record(draft: &mut Draft, old: &Instance, report: &Report) -> bool
 fn record_source(draft: &mut Draft, old: &Instance, report: &Report) {
     let mut new = Instance::clone(old);
     match (old.phase, report.observed) {
-        (_, Observed::Running) => new.phase = Phase::Running,
+        (_, ObservedState::Running) => new.phase = Phase::Running,
         // The guest arrived here paused in an earlier migration, and has not been resumed since.
-        (_, Observed::Paused) | (Phase::Paused, Observed::Arrived) => new.phase = Phase::Paused,
-        (_, Observed::Stopped(Ended::Migrated)) => new.phase = Phase::Yielded,
-        (Phase::Ready | Phase::Stopped, Observed::Ready | Observed::Stopped(_)) => {}
-        (_, Observed::Stopped(ended)) => {
+        (_, ObservedState::Paused) | (Phase::Paused, ObservedState::Arrived) => {
+            new.phase = Phase::Paused
+        }
+        (_, ObservedState::Stopped(EndReason::Migrated)) => new.phase = Phase::Yielded,
+        (Phase::Ready | Phase::Stopped, ObservedState::Ready | ObservedState::Stopped(_)) => {}
+        (_, ObservedState::Stopped(ended)) => {
             return draft.add_effect(Effect::CopyFailed(old.vm, ended));
         }
-        (_, Observed::Absent | Observed::Ready | Observed::Incoming | Observed::Arrived) => {
-            return draft.add_effect(Effect::CopyFailed(old.vm, Ended::Crashed));
+        (
+            _,
+            ObservedState::Absent
+            | ObservedState::Ready
+            | ObservedState::Incoming
+            | ObservedState::Arrived,
+        ) => {
+            return draft.add_effect(Effect::CopyFailed(old.vm, EndReason::Crashed));
         }
     }
     new.starts = new.starts.max(report.starts);
     new.failure = failure(report);
     let vm = new.vm;
-    let stays = new.phase != Phase::Yielded;
-    let just_left = !stays && old.phase != Phase::Yielded;
+    let is_on_source = new.phase != Phase::Yielded;
+    let just_left = !is_on_source && old.phase != Phase::Yielded;
     if new != *old {
         draft.put(new);
     }
-    let agent = just_left && report.agent;
+    let agent = just_left && report.agent_responded;
     if report.progress.is_some() || agent {
         draft.add_effect(Effect::MigrationProgress(vm, report.progress, agent));
     }
-    let Some(target) = incoming(draft, vm) else { return };
+    let Some(target) = incoming_instance(draft, vm) else { return };
     let rolling_back = draft
         .state()
         .migration_of(vm)
         .is_some_and(|(operation, _)| operation.status == Status::RollingBack);
-    if rolling_back && stays && report.send_aborted {
+    if rolling_back && is_on_source && report.send_aborted {
         return retire(draft, target);
     }
     // Earlier observations of the target were made before the source ended. A new fence discards those in flight, so
@@ -84,18 +92,19 @@ fn record_target(draft: &mut Draft, old: &Instance, report: &Report) {
     let source_ended = source_has_left(draft, old.vm);
     let mut new = Instance::clone(old);
     new.phase = match report.observed {
-        Observed::Arrived => Phase::Arrived,
+        ObservedState::Arrived => Phase::Arrived,
         // A guest that is still arriving after its source has ended may yet turn out to be complete.
-        Observed::Incoming => old.phase,
+        ObservedState::Incoming => old.phase,
         // The cluster did not start it, and the source has not ended: two guests may be running.
-        Observed::Running if !source_ended => Phase::Failed,
-        Observed::Running => Phase::Arrived,
+        ObservedState::Running if !source_ended => Phase::Failed,
+        ObservedState::Running => Phase::Arrived,
         // The guest has not arrived, and the source can no longer send it.
         _ if source_ended => Phase::Failed,
-        Observed::Absent if report.endpoint.is_none() => Phase::Reserved,
-        Observed::Absent | Observed::Ready | Observed::Paused | Observed::Stopped(_) => {
-            Phase::Ready
-        }
+        ObservedState::Absent if report.endpoint.is_none() => Phase::Reserved,
+        ObservedState::Absent
+        | ObservedState::Ready
+        | ObservedState::Paused
+        | ObservedState::Stopped(_) => Phase::Ready,
     };
     new.endpoint = report.endpoint.clone().or(new.endpoint);
     new.starts = new.starts.max(report.starts);
@@ -109,31 +118,31 @@ fn record_target(draft: &mut Draft, old: &Instance, report: &Report) {
 }
 
 fn record_retiring(draft: &mut Draft, old: &Instance, report: &Report) {
-    if report.observed == Observed::Absent {
-        super::remove(draft, old.id, Proof::Absent);
+    if report.observed == ObservedState::Absent {
+        super::remove(draft, old.id, RemovalProof::Absent);
     } else if failure(report) != old.failure {
         draft.put(Instance { failure: failure(report), ..Instance::clone(old) });
     }
 }
 
 fn failure(report: &Report) -> Option<String> {
-    report.failure.as_ref().map(|failure| limit::clip(&failure.message))
+    report.failure.as_ref().map(|failure| limit::truncate(&failure.message))
 }
 
 pub(crate) fn source_has_left(draft: &Draft, vm: VmId) -> bool {
     draft.state().instance_of(vm).is_some_and(|source| source.phase == Phase::Yielded)
 }
 
-pub(crate) fn incoming(draft: &Draft, vm: VmId) -> Option<Instance> {
+pub(crate) fn incoming_instance(draft: &Draft, vm: VmId) -> Option<Instance> {
     let secondary = draft.state().secondary_of(vm)?;
     (secondary.role == Role::Incoming).then(|| Instance::clone(secondary))
 }
 
 /// Marks an instance for release. If its machine is known to be off, removes the row at once.
 pub(crate) fn retire(draft: &mut Draft, target: Instance) {
-    let ended = draft.state().hosts.get(&target.host).and_then(|host| host.ended());
+    let ended = draft.state().hosts.get(&target.host).and_then(|host| host.fencing_evidence());
     if ended.is_some_and(|evidence| evidence > Evidence::Guard) {
-        return super::remove(draft, target.id, Proof::HostLost);
+        return super::remove(draft, target.id, RemovalProof::HostLost);
     }
     draft.put(Instance {
         role: Role::Retiring,

@@ -5,7 +5,7 @@ use crate::{Draft, id::InstanceId};
 
 /// The reason why an instance's row can be removed safely.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Proof {
+pub(crate) enum RemovalProof {
     /// Its driver has reported that it does not exist.
     Absent,
     /// No driver has created it.
@@ -21,9 +21,9 @@ pub(crate) enum Proof {
 
 /// Deletes the row. A rented machine costs money until it is released, so its row may be deleted only after its
 /// driver's report or by an admin.
-pub(crate) fn remove(draft: &mut Draft, id: InstanceId, proof: Proof) {
+pub(crate) fn remove(draft: &mut Draft, id: InstanceId, proof: RemovalProof) {
     debug_assert!(
-        matches!(proof, Proof::Absent | Proof::ProviderDeleted)
+        matches!(proof, RemovalProof::Absent | RemovalProof::ProviderDeleted)
             || draft.state().instances.get(&id).is_none_or(|row| row.rental.is_none()),
         "{proof:?} does not show that the machine of instance {id} is released"
     );

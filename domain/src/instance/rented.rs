@@ -2,10 +2,12 @@
 
 use std::sync::Arc;
 
-use super::{Ended, Failure, Instance, Observed, Phase, Proof, Report, ReportSummary};
+use super::{
+    EndReason, Failure, Instance, ObservedState, Phase, RemovalProof, Report, ReportSummary,
+};
 use crate::{
     Draft, Feature, State,
-    host::Refusal,
+    host::MachineRefusal,
     limit,
     reconcile::Effect,
     rejected::{Reason, Rejected},
@@ -20,15 +22,18 @@ pub(super) fn handle_missing_machine(
     vm: &Vm,
     report: &Report,
 ) -> bool {
-    let (Observed::Absent, Some(rental)) = (report.observed, &old.rental) else { return false };
-    let refused = |why: &str| {
-        let (machine, shortage, why) = (rental.backoff_key(), report.shortage, why.to_owned());
-        Effect::MachineRefused(old.host, Refusal { machine, shortage, why })
+    let (ObservedState::Absent, Some(rental)) = (report.observed, &old.rental) else {
+        return false;
+    };
+    let refusal_effect = |reason: &str| {
+        let (machine_type, shortage, reason) =
+            (rental.backoff_key(), report.shortage, reason.to_owned());
+        Effect::MachineRefused(old.host, MachineRefusal { machine_type, shortage, reason })
     };
     if let Some(failure) = report.failure.as_ref().filter(|failure| failure.refused) {
         // The VM is placed again: with another machine type, in another zone, or later.
-        draft.add_effect(refused(&failure.message));
-        super::remove(draft, old.id, Proof::Absent);
+        draft.add_effect(refusal_effect(&failure.message));
+        super::remove(draft, old.id, RemovalProof::Absent);
         return true;
     }
     let existed = match old.phase {
@@ -44,32 +49,32 @@ pub(super) fn handle_missing_machine(
     // ends when its guest shuts down, perhaps because its work is done, so it is replaced only if it was preempted.
     let can_recreate = rental.spot.is_none() || preempted.is_some();
     if vm.spec.failover == Failover::Rebuild && can_recreate {
-        super::remove(draft, old.id, Proof::Absent);
-        if let Some((operation, why)) = preempted {
+        super::remove(draft, old.id, RemovalProof::Absent);
+        if let Some((operation, reason)) = preempted {
             // The provider has no spare machines of this type for now.
-            draft.add_effect(refused(&why));
-            draft.add_effect(Effect::Recreate(vm.id, operation, why));
+            draft.add_effect(refusal_effect(&reason));
+            draft.add_effect(Effect::Recreate(vm.id, operation, reason));
         }
         return true;
     }
     let ended =
-        preempted.map_or("its machine was ended at the provider".to_owned(), |(_, why)| why);
+        preempted.map_or("its machine was ended at the provider".to_owned(), |(_, reason)| reason);
     let message = match vm.is_adopted_original() {
         true => format!("{ended}, or has lost its tags there; delete the VM"),
         false => format!("{ended}, and its disks with it; `novacron vm start` rents a new one"),
     };
-    let failure = Some(limit::clip(&message));
+    let failure = Some(limit::truncate(&message));
     let phase = Phase::Failed;
     let mut new = Instance {
         phase,
         failure,
-        ended: Some(Ended::Killed),
+        ended: Some(EndReason::Killed),
         addresses: Vec::new(),
         ..Instance::clone(old)
     };
     mark_machine_missing(draft.state(), &mut new);
     draft.put(new);
-    let (ended, failure) = (Some(Ended::Killed), Some(message));
+    let (ended, failure) = (Some(EndReason::Killed), Some(message));
     draft.add_effect(Effect::InstanceReported(ReportSummary {
         vm: vm.id,
         started: false,
@@ -93,30 +98,31 @@ pub(super) fn mark_machine_missing(state: &State, instance: &mut Instance) {
 
 /// Records the machine that a report names. If the machine was reported missing before, its rental is restored.
 pub(super) fn record_machine(state: &State, instance: &mut Instance, vm: &Vm, report: &Report) {
-    if !state.has(Feature::MachineRecords) || report.observed == Observed::Absent {
+    if !state.has(Feature::MachineRecords) || report.observed == ObservedState::Absent {
         return;
     }
-    let seen = report.machine.as_ref();
+    let record = report.machine.as_ref();
     if instance.rental.is_none() {
-        let matches = |rental: &Arc<Rental>| seen.is_none_or(|seen| seen.since == rental.since);
+        let matches =
+            |rental: &Arc<Rental>| record.is_none_or(|record| record.since == rental.since);
         // A row that lost its machine before protocol 6 has kept no rental.
         let host = state.hosts.get(&instance.host);
-        let from_record = || state.rental_from_record(vm, host?, seen?).map(Arc::new);
+        let from_record = || state.rental_from_record(vm, host?, record?).map(Arc::new);
         instance.rental = instance.lost_rental.take().filter(matches).or_else(from_record);
         if instance.rental.is_some() && instance.phase == Phase::Failed {
             instance.phase = Phase::Ready.next(report.observed);
         }
     }
     let since = instance.rental.as_ref().map(|rental| rental.since);
-    if let Some(seen) = seen.filter(|seen| Some(seen.since) == since) {
-        instance.machine = Some(seen.clone());
+    if let Some(record) = record.filter(|record| Some(record.since) == since) {
+        instance.machine = Some(record.clone());
     }
 }
 
 /// Records why the machine of a VM that is being deleted was not released. The release is retried until it succeeds, so
 /// only permanent failures count against the VM's operation.
 pub(super) fn record_release_failure(draft: &mut Draft, old: &Instance, error: &Failure) {
-    let failure = Some(limit::clip(&error.message));
+    let failure = Some(limit::truncate(&error.message));
     if old.failure != failure {
         draft.put(Instance { failure, ..Instance::clone(old) });
     }
@@ -135,9 +141,9 @@ pub(crate) fn ensure_machine_exists(state: &State, vm: &Vm) -> Result<(), Reject
             && host.is_some_and(|host| host.zone().is_some())
     };
     let Some(instance) = instance.filter(is_missing) else { return Ok(()) };
-    let why = instance.failure.as_deref().unwrap_or("it was not there");
+    let reason = instance.failure.as_deref().unwrap_or("it was not there");
     let message =
-        format!("VM {} has no machine, and no image has its disks; delete it ({why})", vm.name);
+        format!("VM {} has no machine, and no image has its disks; delete it ({reason})", vm.name);
     Err(Rejected::new(Reason::VmState, message))
 }
 
@@ -180,19 +186,19 @@ pub(crate) fn next_rental(
     let size = |spec: &VmSpec| (spec.vcpus, spec.memory_mib, spec.rent.clone());
     let is_same = size(&vm.spec) == size(&instance.spec);
     // An earlier update may have chosen another machine, which has not been started yet.
-    let is_first = vm.generation == instance.generation + 1;
+    let is_first_update = vm.generation == instance.generation + 1;
     let is_spot = |spec: &VmSpec| spec.rent.as_ref().is_some_and(|rent| rent.spot);
     if !is_same && (old.spot.is_some() || is_spot(&vm.spec)) {
         // Changing the type requires a stop, which a spot machine does not survive.
         return Err("rented, and a spot machine cannot be changed; create a new VM".to_owned());
     }
     match state.rental(vm, host) {
-        _ if is_same && is_first => Ok(Some(old.clone())),
+        _ if is_same && is_first_update => Ok(Some(old.clone())),
         Ok(new) => {
             let new = Rental { since: old.since, image: old.image.clone(), ..new };
             Ok(Some(Arc::new(new.replacing(old))))
         }
         Err(_) if is_same => Ok(Some(old.clone())),
-        Err(why) => Err(why),
+        Err(reason) => Err(reason),
     }
 }

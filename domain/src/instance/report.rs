@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Instance, MigrationEndpoint, Phase, Proof, ReportSummary, pair, rented};
+use super::{Instance, MigrationEndpoint, Phase, RemovalProof, ReportSummary, pair, rented};
 use crate::{
     Draft, Feature, Fence, State,
     disk::{self, Layer},
@@ -19,7 +19,7 @@ use crate::{
 /// How a guest ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Ended {
+pub enum EndReason {
     /// It shut itself down, on request or on its own.
     Shutdown,
     /// The guest was powered off without a shutdown.
@@ -34,7 +34,7 @@ pub enum Ended {
 /// The state of an instance, as a driver observed it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Observed {
+pub enum ObservedState {
     /// It certainly has neither a definition nor a process.
     Absent,
     /// Defined; no process.
@@ -44,7 +44,7 @@ pub enum Observed {
     /// The guest is paused in memory.
     Paused,
     /// Defined; the process ended this way.
-    Stopped(Ended),
+    Stopped(EndReason),
     /// A migrating guest is arriving, and is not complete yet.
     Incoming,
     /// A migrating guest has arrived completely, and is paused.
@@ -86,7 +86,7 @@ pub struct Report {
     pub fence: Fence,
     /// The observed state.
     #[serde(rename = "body")]
-    pub observed: Observed,
+    pub observed: ObservedState,
     /// The generation of the spec that it was last started with, if this node started it.
     #[serde(default)]
     pub generation: Option<u32>,
@@ -113,8 +113,8 @@ pub struct Report {
     #[serde(rename = "still", default, skip_serializing_if = "std::ops::Not::not")]
     pub send_aborted: bool,
     /// Whether the guest's agent responded before the guest left.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub agent: bool,
+    #[serde(rename = "agent", default, skip_serializing_if = "std::ops::Not::not")]
+    pub agent_responded: bool,
     /// The result of checking that the guest works, if that was checked.
     #[serde(rename = "life", default, skip_serializing_if = "Option::is_none")]
     pub liveness: Option<Liveness>,
@@ -138,7 +138,7 @@ pub struct Report {
 impl Report {
     /// Creates a report with only the observed state.
     #[must_use]
-    pub fn new(instance: InstanceId, fence: Fence, observed: Observed) -> Report {
+    pub fn new(instance: InstanceId, fence: Fence, observed: ObservedState) -> Report {
         Report {
             instance,
             fence,
@@ -151,7 +151,7 @@ impl Report {
             endpoint: None,
             progress: None,
             send_aborted: false,
-            agent: false,
+            agent_responded: false,
             liveness: None,
             released: false,
             failure: None,
@@ -166,7 +166,7 @@ impl Report {
 /// known to have ended, earlier observations are stale and are ignored.
 pub(super) fn accepts_reports(draft: &Draft, node: NodeId, instance: &Instance) -> bool {
     let host = draft.state().hosts.get(&instance.host);
-    host.is_some_and(|host| host.node == node && host.ended().is_none())
+    host.is_some_and(|host| host.node == node && host.fencing_evidence().is_none())
 }
 
 /// Whether a report shows that a failed instance has no guest while a volume is being detached from it.
@@ -185,14 +185,14 @@ pub(super) fn record(draft: &mut Draft, node: NodeId, report: Report) {
         return;
     }
     let Some(vm) = draft.state().vms.get(&old.vm).cloned() else { return };
-    if report.observed != Observed::Absent && vm.pool.is_some() && !vm.disks_created {
+    if report.observed != ObservedState::Absent && vm.pool.is_some() && !vm.disks_created {
         draft.add_effect(Effect::DisksCreated(vm.id));
     }
     if !vm.deleting && pair::record(draft, &old, &report) {
         return;
     }
 
-    if report.observed == Observed::Absent && vm.deleting {
+    if report.observed == ObservedState::Absent && vm.deleting {
         let failed = report.failure.as_ref();
         let host = draft.state().hosts.get(&old.host);
         // A missing machine does not prove that the resources rented with it are released, or that none is still being
@@ -211,7 +211,7 @@ pub(super) fn record(draft: &mut Draft, node: NodeId, report: Report) {
             // Its host has released the instance but cannot remove the disks. Let another host try.
             (Some(_), Some(failure)) => {
                 draft.add_effect(Effect::StepFailed(vm.id, failure.message.clone()));
-                super::remove(draft, old.id, Proof::Absent);
+                super::remove(draft, old.id, RemovalProof::Absent);
                 if draft.state().secondary_of(vm.id).is_none() {
                     disk::protocol5::place_cleanup_instance(draft, vm.id, Some(old.host));
                 }
@@ -219,7 +219,7 @@ pub(super) fn record(draft: &mut Draft, node: NodeId, report: Report) {
             }
             (Some(_), None) | (None, _) => {}
         }
-        return super::remove(draft, old.id, Proof::Absent);
+        return super::remove(draft, old.id, RemovalProof::Absent);
     }
 
     if old.is_freshly_adopted() && old.phase == Phase::Reserved {
@@ -240,32 +240,32 @@ pub(super) fn record(draft: &mut Draft, node: NodeId, report: Report) {
     new.changes = new.changes.max(report.changes);
     new.frozen = new.frozen.max(report.frozen);
     let started_since = report.starts > old.starts;
-    new.failure = report.failure.as_ref().map(|failure| limit::clip(&failure.message));
+    new.failure = report.failure.as_ref().map(|failure| limit::truncate(&failure.message));
     if report.failure.as_ref().is_some_and(|failure| failure.permanent) {
         new.phase = Phase::Failed;
-        if report.observed == Observed::Absent {
+        if report.observed == ObservedState::Absent {
             // No machine was created, so none is paid for.
             rented::mark_machine_missing(draft.state(), &mut new);
         }
     }
     match report.observed {
-        Observed::Stopped(ended) if old.phase != Phase::Stopped || started_since => {
+        ObservedState::Stopped(ended) if old.phase != Phase::Stopped || started_since => {
             new.ended = Some(ended);
         }
-        Observed::Running if report.generation == Some(vm.generation) => {
+        ObservedState::Running if report.generation == Some(vm.generation) => {
             new.spec = vm.spec.clone();
             new.generation = vm.generation;
-            new.allocated = vm.needs();
+            new.allocated = vm.required_capacity();
             new.guarded = vm.spec.failover.is_enabled();
-            new.rental = new.rental.map(Rental::started);
+            new.rental = new.rental.map(Rental::after_start);
         }
-        Observed::Absent
-        | Observed::Ready
-        | Observed::Running
-        | Observed::Paused
-        | Observed::Stopped(_)
-        | Observed::Incoming
-        | Observed::Arrived => {}
+        ObservedState::Absent
+        | ObservedState::Ready
+        | ObservedState::Running
+        | ObservedState::Paused
+        | ObservedState::Stopped(_)
+        | ObservedState::Incoming
+        | ObservedState::Arrived => {}
     }
     // A restarted guest may get different addresses.
     if started_since || !new.phase.is_in_memory() {

@@ -1,6 +1,6 @@
 //! Applies the effects of a report to the VM and its operation.
 
-use super::Ended;
+use super::EndReason;
 use crate::{
     Draft,
     id::VmId,
@@ -15,7 +15,7 @@ pub(crate) struct ReportSummary {
     /// Whether its guest has started.
     pub(super) started: bool,
     /// How its guest has ended, if it has.
-    pub(super) ended: Option<Ended>,
+    pub(super) ended: Option<EndReason>,
     /// Whether its guest was halted by a failure.
     pub(super) halted: bool,
     /// Whether its guest showed no sign of life before the timeout.
@@ -34,7 +34,7 @@ pub(crate) fn reported(draft: &mut Draft, reported: ReportSummary) {
     // Do not count the failure if the unresponsive guest has made the migration move on, to migrate back.
     let migrates_back = reported.unresponsive && !is_validating(draft, reported.vm);
     if let Some(reason) = reported.failure.filter(|_| !migrates_back) {
-        operation::failed(draft, reported.vm, &reason);
+        operation::record_failure(draft, reported.vm, &reason);
     }
 }
 

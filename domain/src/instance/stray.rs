@@ -5,7 +5,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Ended, Instance, Observed, Phase, Proof};
+use super::{EndReason, Instance, ObservedState, Phase, RemovalProof};
 use crate::{
     Draft, Feature, Fence, State,
     host::Capacity,
@@ -16,7 +16,7 @@ use crate::{
 /// A host's action on a stray.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StrayAction {
-    /// Leave it as it is: it may be all that is left of its VM.
+    /// Leave it is: it may be all that is left of its VM.
     Keep,
     /// Propose [`StrayReport`], which makes it the VM's instance.
     Claim,
@@ -37,7 +37,7 @@ pub struct StrayReport {
     /// The host's fence when it saw the stray.
     pub fence: Fence,
     /// The state that the driver observed.
-    pub observed: Observed,
+    pub observed: ObservedState,
     /// The number of starts that the driver has counted.
     pub starts: u32,
 }
@@ -45,10 +45,13 @@ pub struct StrayReport {
 impl State {
     /// Decides what a host does with a stray of `vm`.
     #[must_use]
-    pub fn stray_action(&self, vm: VmId, stray: Observed) -> StrayAction {
+    pub fn stray_action(&self, vm: VmId, stray: ObservedState) -> StrayAction {
         let in_memory = match stray {
-            Observed::Running | Observed::Paused | Observed::Incoming | Observed::Arrived => true,
-            Observed::Absent | Observed::Ready | Observed::Stopped(_) => false,
+            ObservedState::Running
+            | ObservedState::Paused
+            | ObservedState::Incoming
+            | ObservedState::Arrived => true,
+            ObservedState::Absent | ObservedState::Ready | ObservedState::Stopped(_) => false,
         };
         match self.instance_of(vm) {
             Some(instance) if self.may_replace(instance, stray) => StrayAction::Claim,
@@ -66,37 +69,43 @@ impl State {
     pub(super) fn is_authoritative(&self, instance: &Instance, other_in_memory: bool) -> bool {
         // An instance with disks will be started soon, and a VM must never run twice.
         let will_start = || other_in_memory || !self.may_run_elsewhere(instance);
-        self.is_known(instance)
+        self.is_state_known(instance)
             && (!instance.inherited || instance.phase.is_powered_off() && will_start())
     }
 
     /// Whether a stray is newer than the instance that a restored state has.
-    fn may_replace(&self, instance: &Instance, stray: Observed) -> bool {
-        let is_wanted = self.vms.get(&instance.vm).is_some_and(|vm| !vm.deleting);
+    fn may_replace(&self, instance: &Instance, stray: ObservedState) -> bool {
+        let is_vm_live = self.vms.get(&instance.vm).is_some_and(|vm| !vm.deleting);
         let is_rented = self.hosts.get(&instance.host).is_some_and(|host| host.zone().is_some());
         let is_migrating = self.secondary_of(instance.vm).is_some();
-        if !(self.has(Feature::Strays) && instance.inherited && is_wanted)
+        if !(self.has(Feature::Strays) && instance.inherited && is_vm_live)
             || is_rented
             || is_migrating
         {
             return false;
         }
-        let is_known = self.is_known(instance);
+        let is_known = self.is_state_known(instance);
         match stray {
             // If the row says that its guest runs, its host confirms or corrects that soon.
-            Observed::Running | Observed::Paused => !(is_known && instance.phase.is_in_memory()),
-            Observed::Stopped(Ended::Shutdown | Ended::Killed | Ended::Crashed) if is_known => {
+            ObservedState::Running | ObservedState::Paused => {
+                !(is_known && instance.phase.is_in_memory())
+            }
+            ObservedState::Stopped(
+                EndReason::Shutdown | EndReason::Killed | EndReason::Crashed,
+            ) if is_known => {
                 matches!(instance.phase, Phase::Reserved | Phase::Failed)
             }
-            Observed::Stopped(Ended::Shutdown | Ended::Killed | Ended::Crashed) => {
-                self.hosts.get(&instance.host).is_some_and(|host| host.ended().is_some())
+            ObservedState::Stopped(
+                EndReason::Shutdown | EndReason::Killed | EndReason::Crashed,
+            ) => {
+                self.hosts.get(&instance.host).is_some_and(|host| host.fencing_evidence().is_some())
             }
             // An interrupted migration leaves these, and their disks may be incomplete or old.
-            Observed::Absent
-            | Observed::Ready
-            | Observed::Incoming
-            | Observed::Arrived
-            | Observed::Stopped(Ended::Migrated) => false,
+            ObservedState::Absent
+            | ObservedState::Ready
+            | ObservedState::Incoming
+            | ObservedState::Arrived
+            | ObservedState::Stopped(EndReason::Migrated) => false,
         }
     }
 }
@@ -114,12 +123,14 @@ pub(super) fn claim(draft: &mut Draft, node: NodeId, report: StrayReport) {
         return;
     }
     // The guest exists whether or not it fits. Rows of VMs that have left the host may still hold its capacity.
-    let fits =
-        state.used_on(host.id).plus(old.allocated).fits(host.allocatable(), Capacity::default());
+    let fits = state
+        .allocated_on(host.id)
+        .plus(old.allocated)
+        .fits(host.allocatable(), Capacity::default());
     if !fits {
         draft.add_effect(Effect::Overcommitted(report.host));
     }
-    super::remove(draft, old.id, Proof::FoundElsewhere);
+    super::remove(draft, old.id, RemovalProof::FoundElsewhere);
     draft.put(Instance {
         id: report.instance,
         host: report.host,

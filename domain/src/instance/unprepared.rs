@@ -4,7 +4,7 @@
 //! If the row has not changed since the placement, no node has seen that, and once the row is deleted none will. The
 //! host may still create the disks; it keeps them as orphaned disks when it returns.
 
-use super::{Instance, Phase, Proof, Role};
+use super::{Instance, Phase, RemovalProof, Role};
 use crate::{Draft, Feature, State, id::HostId, operation::Kind};
 
 /// Deletes the instances on a lost machine that have never run and can be created elsewhere.
@@ -19,7 +19,7 @@ pub(crate) fn withdraw_unprepared(draft: &mut Draft, host: HostId) {
     let instances = state.instances_on(host);
     let unprepared = instances.filter(|it| never_ran(state, it) && is_movable(state, it));
     for id in unprepared.map(|instance| instance.id).collect::<Vec<_>>() {
-        super::remove(draft, id, Proof::HostLost);
+        super::remove(draft, id, RemovalProof::HostLost);
     }
 }
 

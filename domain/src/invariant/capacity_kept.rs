@@ -10,7 +10,7 @@ pub(super) fn check(state: &State) -> Result<(), String> {
     for instance in state.instances.values() {
         let sum = sums.entry(instance.host).or_default();
         *sum = sum.plus(instance.allocated);
-        if !Capacity::of(&instance.spec).fits(instance.allocated, Capacity::default()) {
+        if !Capacity::for_spec(&instance.spec).fits(instance.allocated, Capacity::default()) {
             return Err(format!("instance {} needs more than its allocation", instance.id));
         }
     }
@@ -19,11 +19,12 @@ pub(super) fn check(state: &State) -> Result<(), String> {
         *sum = sum.plus(allocation);
     }
     for host in state.hosts.values() {
-        let (sum, used) = (sums.get(&host.id).copied().unwrap_or_default(), state.used_on(host.id));
+        let (sum, used) =
+            (sums.get(&host.id).copied().unwrap_or_default(), state.allocated_on(host.id));
         if sum != used {
             return Err(format!("host {} needs {sum:?}, but {used:?} is allocated", host.name));
         }
-        if !host.overcommitted() && !used.fits(host.allocatable(), Capacity::default()) {
+        if !host.is_overcommitted() && !used.fits(host.allocatable(), Capacity::default()) {
             return Err(format!("host {} is overcommitted: {used:?}", host.name));
         }
     }

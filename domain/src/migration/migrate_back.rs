@@ -1,7 +1,7 @@
 //! Migrating back. A guest that shows no sign of life on the target returns to the source, by the same operation and
 //! the same steps.
 
-use super::{advance, set_message, update};
+use super::{advance_to_step, set_message, update_migration};
 use crate::{
     Draft, State,
     id::{HostId, VmId},
@@ -24,11 +24,14 @@ pub(super) fn handle_unresponsive(draft: &mut Draft, id: VmId) {
     let Some(source) = state.secondary_of(id).map(|source| source.host) else { return };
     // A cordoned, draining or lost host cannot take the VM back.
     let is_schedulable = state.hosts.get(&source).is_some_and(|host| host.is_schedulable());
-    let first = migration.back_to.is_none();
-    if migration.terms.on_no_response == OnNoResponse::Return && first && is_schedulable {
-        update(draft, id, |migration| migration.back_to = Some(source));
+    let is_first_attempt = migration.back_to.is_none();
+    if migration.options.on_no_response == OnNoResponse::Return
+        && is_first_attempt
+        && is_schedulable
+    {
+        update_migration(draft, id, |migration| migration.back_to = Some(source));
         set_message(draft, id, MIGRATING_BACK);
-        advance(draft, id, Step::Retire);
+        advance_to_step(draft, id, Step::Retire);
     } else {
         set_message(draft, id, UNRESPONSIVE);
     }
@@ -37,12 +40,18 @@ pub(super) fn handle_unresponsive(draft: &mut Draft, id: VmId) {
 /// Queues the migration back. It waits for a worker like any other, but keeps its age, so it is usually near the front.
 pub(super) fn enqueue(draft: &mut Draft, operation: &Operation, home: HostId) {
     let Some(migration) = operation.migration.as_deref() else { return };
-    let (to, step, progress, agent) = (Some(home), Step::Reserve, None, false);
+    let (to, step, progress, agent_responded) = (Some(home), Step::Reserve, None, false);
     let next = Operation {
         status: Status::Queued,
         ready: true,
         failures: 0,
-        migration: Some(Box::new(Migration { to, step, progress, agent, ..migration.clone() })),
+        migration: Some(Box::new(Migration {
+            to,
+            step,
+            progress,
+            agent_responded,
+            ..migration.clone()
+        })),
         deadline_ms: draft.state().now_ms + draft.state().setting(Key::MigrationDeadlineMs),
         ..operation.clone()
     };
@@ -62,12 +71,12 @@ pub(crate) fn final_outcome(
     let instance = operation.vm().and_then(|vm| state.instance_of(vm));
     let is_back = instance.is_some_and(|instance| instance.host == home);
     match (is_back, status) {
-        (true, Status::Done) => (Status::RolledBack, joined(MIGRATED_BACK, "; ", &message)),
-        (true, status) => (status, joined(MIGRATED_BACK, "; ", &message)),
-        (false, _) => (Status::Stuck, joined(MIGRATE_BACK_FAILED, ": ", &message)),
+        (true, Status::Done) => (Status::RolledBack, join_messages(MIGRATED_BACK, "; ", &message)),
+        (true, status) => (status, join_messages(MIGRATED_BACK, "; ", &message)),
+        (false, _) => (Status::Stuck, join_messages(MIGRATE_BACK_FAILED, ": ", &message)),
     }
 }
 
-fn joined(first: &str, separator: &str, second: &str) -> String {
+fn join_messages(first: &str, separator: &str, second: &str) -> String {
     if second.is_empty() { first.to_owned() } else { format!("{first}{separator}{second}") }
 }

@@ -1,12 +1,12 @@
 //! Migrations that do not complete: what happens to both instances when a migration is rolled back, is superseded, or
 //! loses a host.
 
-use super::{reconcile, update};
+use super::{reconcile, update_migration};
 use crate::{
     Draft, Feature,
     host::Evidence,
     id::{HostId, VmId},
-    instance::{Ended, Instance, Phase, Role, incoming, retire, source_has_left},
+    instance::{EndReason, Instance, Phase, Role, incoming_instance, retire, source_has_left},
     limit,
     operation::{self, Operation, Status, Step},
     reconcile::Recheck,
@@ -17,8 +17,8 @@ use crate::{
 /// Handles a guest that ended during the copy. The source is treated like any instance whose guest has ended, and its
 /// disks are authoritative. The target is abandoned, because the guest may have run on after the target's copy was
 /// taken.
-pub(super) fn crashed(draft: &mut Draft, source: &Instance, ended: Ended) {
-    if let Some(target) = incoming(draft, source.vm) {
+pub(super) fn handle_guest_ended(draft: &mut Draft, source: &Instance, ended: EndReason) {
+    if let Some(target) = incoming_instance(draft, source.vm) {
         retire(draft, target);
     }
     draft.put(Instance {
@@ -38,10 +38,10 @@ pub(super) fn crashed(draft: &mut Draft, source: &Instance, ended: Ended) {
     vm::instance_ended(draft, source.vm, false, Some(ended));
 }
 
-/// Calls `crashed` for the VM's active instance, after its host has reported that the guest ended.
-pub(crate) fn copy_failed(draft: &mut Draft, vm: VmId, ended: Ended) {
+/// Calls `handle_guest_ended` for the VM's active instance, after its host has reported that the guest ended.
+pub(crate) fn copy_failed(draft: &mut Draft, vm: VmId, ended: EndReason) {
     if let Some(source) = draft.state().instance_of(vm).cloned() {
-        crashed(draft, &source, ended);
+        handle_guest_ended(draft, &source, ended);
     }
 }
 
@@ -69,11 +69,11 @@ pub(crate) fn mark_rolling_back(draft: &mut Draft, id: VmId, reason: &str) -> bo
         return false;
     }
     let (is_copying, active) = (migration.step == Step::Copy, Instance::clone(active));
-    let message = limit::clip(reason);
+    let message = limit::truncate(reason);
     draft.put(Operation { status: Status::RollingBack, message, ..Operation::clone(operation) });
     // The new fence makes the driver refuse any send that is still in flight.
     draft.put(Instance { fence: draft.revision(), failure: None, ..active });
-    if !is_copying && let Some(target) = incoming(draft, id) {
+    if !is_copying && let Some(target) = incoming_instance(draft, id) {
         retire(draft, target);
     }
     true
@@ -82,13 +82,13 @@ pub(crate) fn mark_rolling_back(draft: &mut Draft, id: VmId, reason: &str) -> bo
 /// Abandons a migration's target, and any plan to migrate back, because another operation supersedes it.
 pub(crate) fn abandon(draft: &mut Draft, id: VmId) {
     if draft.state().migration_of(id).is_some_and(|(_, migration)| migration.back_to.is_some()) {
-        update(draft, id, |migration| migration.back_to = None);
+        update_migration(draft, id, |migration| migration.back_to = None);
     }
-    let Some(target) = incoming(draft, id) else { return };
+    let Some(target) = incoming_instance(draft, id) else { return };
     retire(draft, target);
     let Some(source) = draft.state().instance_of(id).cloned() else { return };
-    let left = source.phase == Phase::Yielded;
-    let phase = if left { phase_after_end(source.phase) } else { source.phase };
+    let has_left = source.phase == Phase::Yielded;
+    let phase = if has_left { phase_after_end(source.phase) } else { source.phase };
     draft.put(Instance { phase, fence: draft.revision(), ..Instance::clone(&source) });
 }
 
@@ -123,7 +123,7 @@ fn source_ended(draft: &mut Draft, instance: &Instance) {
         Step::Prepare => drop(mark_rolling_back(draft, instance.vm, "the source's host was lost")),
         // The guest left before the host was lost.
         Step::Copy if instance.phase == Phase::Yielded => {}
-        Step::Copy => crashed(draft, instance, Ended::Crashed),
+        Step::Copy => handle_guest_ended(draft, instance, EndReason::Crashed),
         Step::Validate => {
             let reason =
                 "the guest's new host was lost before the guest was seen to work".to_owned();
@@ -138,7 +138,7 @@ fn source_ended(draft: &mut Draft, instance: &Instance) {
 
 /// Rolls back a migration that missed its deadline before the switch. A rollback that misses its deadline continues,
 /// because nothing else is safe.
-pub(crate) fn miss_deadline(draft: &mut Draft, row: Operation) {
+pub(crate) fn handle_missed_deadline(draft: &mut Draft, row: Operation) {
     let reason = match (row.status, row.message.as_str()) {
         (Status::Queued, "") => "the deadline passed: no turn came".to_owned(),
         (Status::Queued, reason) => format!("the deadline passed: {reason}"),
@@ -151,8 +151,8 @@ pub(crate) fn miss_deadline(draft: &mut Draft, row: Operation) {
     let vm = row.vm();
     draft.put(Operation { deadline_ms, ..row });
     if let Some(vm) = vm {
-        let begun = mark_rolling_back(draft, vm, &reason);
-        if !begun && !draft.state().has(Feature::EagerRechecks) {
+        let is_rolling_back = mark_rolling_back(draft, vm, &reason);
+        if !is_rolling_back && !draft.state().has(Feature::EagerRechecks) {
             draft.cancel_recheck(Recheck::Vm(vm));
         }
     }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::{OwnCondition, decide};
+use super::{ReportedCondition, decide};
 use crate::{
     Draft, Feature,
     id::{Digest, NodeId, StoreId},
@@ -20,7 +20,7 @@ pub enum NodeCommand {
     /// Admit a machine that has a token.
     Join(Box<Join>),
     /// A node's own report.
-    Report(Box<Health>),
+    Report(Box<HealthReport>),
     /// Remove a node. Its id is never reused.
     Remove {
         /// The node.
@@ -51,12 +51,12 @@ pub struct Join {
 /// A node's periodic health report.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Health {
+pub struct HealthReport {
     /// Use of its data disk, percent.
     pub disk_used_percent: u8,
     /// Its clock, sync latency and certificate expiry.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub condition: Option<OwnCondition>,
+    pub condition: Option<ReportedCondition>,
     /// The program's version.
     pub version: String,
     /// The newest protocol version it understands.

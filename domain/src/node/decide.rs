@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Condition, Health, Join, Node, NodeCommand};
+use super::{HealthReport, Join, Node, NodeCommand, NodeCondition};
 use crate::{
     Draft, Feature, Revision,
     id::NodeId,
@@ -32,11 +32,11 @@ fn admit(draft: &mut Draft, join: Join) -> Result<(), Rejected> {
     let token = token::verify(state, join.secret_sha256, &join.name, draft.wall_ms())?;
     if let Some(id) = token.used_by {
         // A retry after a lost response: the same machine with the same key gets the same response.
-        let same = state
+        let is_same_machine = state
             .nodes
             .get(&id)
             .is_some_and(|node| node.store == join.store && node.key_sha256 == join.key_sha256);
-        if same {
+        if is_same_machine {
             draft.reply_object(Node::KIND, id);
             return Ok(());
         }
@@ -55,7 +55,7 @@ fn admit(draft: &mut Draft, join: Join) -> Result<(), Rejected> {
             "the cluster speaks protocol {} and this node only {}; install the newer program",
             state.protocol_version, join.protocol_max
         );
-        return Rejected::unless_empty(vec![Violation::new("protocol_max", message)]);
+        return Rejected::check_violations(vec![Violation::new("protocol_max", message)]);
     }
     draft.ensure_below_limit("nodes", state.nodes.len(), limit::NODES_MAX)?;
     let id = draft.index();
@@ -63,8 +63,8 @@ fn admit(draft: &mut Draft, join: Join) -> Result<(), Rejected> {
     draft.put(Node {
         id,
         name: join.name,
-        peer_address: limit::clip(&join.peer_address),
-        api_address: limit::clip(&join.api_address),
+        peer_address: limit::truncate(&join.peer_address),
+        api_address: limit::truncate(&join.api_address),
         store: join.store,
         key_sha256: join.key_sha256,
         protocol_max: join.protocol_max,
@@ -78,7 +78,7 @@ fn admit(draft: &mut Draft, join: Join) -> Result<(), Rejected> {
     Ok(())
 }
 
-fn report(draft: &mut Draft, health: Health) -> Result<(), Rejected> {
+fn report(draft: &mut Draft, health: HealthReport) -> Result<(), Rejected> {
     let Principal::Node(id) = *draft.principal() else {
         return Err(Rejected::new(Reason::PermissionDenied, "only nodes can report their health"));
     };
@@ -87,8 +87,8 @@ fn report(draft: &mut Draft, health: Health) -> Result<(), Rejected> {
         return Err(Rejected::new(Reason::NodeRemoved, message));
     };
     if let Some(own) = health.condition {
-        let condition = Condition {
-            clock_skew_ms: skew(own.wall_ms, draft.wall_ms()),
+        let condition = NodeCondition {
+            clock_skew_ms: clock_skew_ms(own.wall_ms, draft.wall_ms()),
             slowest_sync_ms: own.slowest_sync_ms,
             certificate_until_wall_ms: own.certificate_until_wall_ms,
             at_ms: draft.state().now_ms,
@@ -99,13 +99,13 @@ fn report(draft: &mut Draft, health: Health) -> Result<(), Rejected> {
     let refused = health.refused_hosts.into_iter().take(REFUSED_HOSTS_MAX);
     let new = Node {
         refused_hosts: refused
-            .map(|(host, reason)| (host, limit::clip_to(&reason, REASON_BYTES_MAX)))
+            .map(|(host, reason)| (host, limit::truncate_to(&reason, REASON_BYTES_MAX)))
             .collect(),
         disk_used_percent: health.disk_used_percent,
-        version: limit::clip(&health.version),
+        version: limit::truncate(&health.version),
         protocol_max: health.protocol_max,
-        peer_address: limit::clip(&health.peer_address),
-        api_address: limit::clip(&health.api_address),
+        peer_address: limit::truncate(&health.peer_address),
+        api_address: limit::truncate(&health.api_address),
         ..Node::clone(&old)
     };
     if new != *old {
@@ -115,7 +115,7 @@ fn report(draft: &mut Draft, health: Health) -> Result<(), Rejected> {
 }
 
 /// How far a clock is ahead of the leader's, ms, rounded towards zero to whole steps.
-fn skew(wall_ms: u64, leader_wall_ms: u64) -> i64 {
+fn clock_skew_ms(wall_ms: u64, leader_wall_ms: u64) -> i64 {
     const STEP: i64 = limit::CLOCK_SKEW_STEP_MS;
     let ahead = i128::from(wall_ms) - i128::from(leader_wall_ms);
     let ahead = i64::try_from(ahead).unwrap_or(if ahead < 0 { i64::MIN / 2 } else { i64::MAX / 2 });

@@ -36,7 +36,7 @@ impl Class {
 
     /// The setting for its minimum number of workers.
     #[must_use]
-    pub const fn workers(self) -> Key {
+    pub const fn workers_key(self) -> Key {
         match self {
             Class::VmOperations => Key::VmOperationsWorkers,
             Class::Migrations => Key::MigrationsWorkers,
@@ -47,7 +47,7 @@ impl Class {
 
     /// The setting for its maximum number of workers.
     #[must_use]
-    pub const fn workers_max(self) -> Key {
+    pub const fn workers_max_key(self) -> Key {
         match self {
             Class::VmOperations => Key::VmOperationsWorkersMax,
             Class::Migrations => Key::MigrationsWorkersMax,
@@ -58,7 +58,7 @@ impl Class {
 
     /// The setting for its maximum queue length.
     #[must_use]
-    pub const fn queued_max(self) -> Key {
+    pub const fn queued_max_key(self) -> Key {
         match self {
             Class::VmOperations => Key::VmOperationsQueuedMax,
             Class::Migrations => Key::MigrationsQueuedMax,

@@ -1,4 +1,4 @@
-//! The kinds of operation. Each has a file with its steps and its [`Definition`], which the shared code reads.
+//! The kinds of operation. Each has a file with its steps and its [`KindDefinition`], which the shared code reads.
 
 mod batch;
 mod create;
@@ -80,7 +80,7 @@ pub enum Kind {
 variants!(Kind: ALL);
 
 /// The properties of a kind of operation.
-pub struct Definition {
+pub struct KindDefinition {
     /// The name in the API and the CLI.
     pub name: &'static str,
     /// The class whose workers it uses.
@@ -94,30 +94,30 @@ pub struct Definition {
     /// Whether it only waits for its children.
     pub is_parent: bool,
     /// The setting that limits its time in the queue, and then its running time.
-    pub deadline: Key,
+    pub deadline_key: Key,
     /// Its steps, in order.
     pub steps: &'static [StepName],
     /// Whether the VM's instance has reached the operation's goal.
-    pub(super) is_reached: fn(&Operation, &Vm, &Instance) -> bool,
+    pub(super) is_goal_reached: fn(&Operation, &Vm, &Instance) -> bool,
 }
 
 /// Defaults for the definitions.
-const DEFAULTS: Definition = Definition {
+const DEFAULTS: KindDefinition = KindDefinition {
     name: "",
     class: Class::VmOperations,
     priority: 50,
     is_undoable: false,
     is_urgent: false,
     is_parent: false,
-    deadline: Key::OperationDeadlineMs,
+    deadline_key: Key::OperationDeadlineMs,
     steps: &[],
-    is_reached: |_, _, _| false,
+    is_goal_reached: |_, _, _| false,
 };
 
 impl Kind {
     /// The properties of this kind.
     #[must_use]
-    pub const fn definition(self) -> &'static Definition {
+    pub const fn definition(self) -> &'static KindDefinition {
         match self {
             Kind::Create => &create::DEFINITION,
             Kind::Start => &start::DEFINITION,
@@ -150,7 +150,7 @@ impl Kind {
 }
 
 /// Whether an instance in `phase` matches the desired state.
-pub(super) const fn is_as_desired(desired: Desired, phase: Phase) -> bool {
+pub(super) const fn matches_desired(desired: Desired, phase: Phase) -> bool {
     match desired {
         Desired::Running => matches!(phase, Phase::Running),
         Desired::Paused => matches!(phase, Phase::Paused),

@@ -9,7 +9,7 @@ use super::{Kind, Operation, Status, kind, parent, step};
 use crate::{
     Draft, Feature, State, alert, disk,
     id::{OperationId, VmId},
-    instance::{Ended, Phase as InstancePhase},
+    instance::{EndReason, Phase as InstancePhase},
     limit, migration,
     reconcile::Effect,
     rejected::{Reason, Rejected},
@@ -21,7 +21,7 @@ use crate::{
 pub(crate) fn reconcile(draft: &mut Draft, id: VmId) {
     let state = draft.state();
     let Some(vm) = state.vms.get(&id).cloned() else { return };
-    let Some(operation) = of(state, &vm).cloned() else { return };
+    let Some(operation) = unfinished_operation(state, &vm).cloned() else { return };
     if operation.kind == Kind::Migrate {
         return migration::reconcile(draft, id);
     }
@@ -43,27 +43,27 @@ pub(crate) fn reconcile(draft: &mut Draft, id: VmId) {
         return;
     };
     // A failed instance can still release volumes.
-    let detaches = operation.kind == Kind::Detach && state.has(Feature::DetachFromFailed);
+    let is_detach = operation.kind == Kind::Detach && state.has(Feature::DetachFromFailed);
     if operation.status == Status::RollingBack {
-        if kind::is_as_desired(vm.desired, instance.phase) {
+        if kind::matches_desired(vm.desired, instance.phase) {
             end(draft, operation.id, Status::RolledBack, "cancelled".to_owned());
         }
-    } else if (operation.kind.definition().is_reached)(&operation, &vm, &instance) {
+    } else if (operation.kind.definition().is_goal_reached)(&operation, &vm, &instance) {
         let message = match (operation.kind, instance.ended) {
-            (Kind::Stop, Some(Ended::Shutdown)) => "the guest shut itself down",
-            (Kind::Stop, Some(Ended::Killed)) => "the guest did not answer; its power was cut",
-            (Kind::Stop, Some(Ended::Crashed)) => "the guest crashed while shutting down",
+            (Kind::Stop, Some(EndReason::Shutdown)) => "the guest shut itself down",
+            (Kind::Stop, Some(EndReason::Killed)) => "the guest did not answer; its power was cut",
+            (Kind::Stop, Some(EndReason::Crashed)) => "the guest crashed while shutting down",
             (Kind::Failover, _) => &operation.message,
             _ => "",
         };
         let message = message.to_owned();
         end(draft, operation.id, Status::Done, message);
-    } else if instance.phase == InstancePhase::Failed && !vm.deleting && !detaches {
+    } else if instance.phase == InstancePhase::Failed && !vm.deleting && !is_detach {
         let message = instance.failure.clone().unwrap_or_default();
         end(draft, operation.id, Status::Stuck, message);
     } else {
         let message = instance.failure.as_ref().unwrap_or(&operation.message);
-        let step = step::next(&operation, || Some(instance.phase));
+        let step = step::unrecorded_step(&operation, || Some(instance.phase));
         if step.is_some() || *message != operation.message {
             let next = Operation { message: message.clone(), ..Operation::clone(&operation) };
             let wall_ms = draft.wall_ms();
@@ -86,8 +86,8 @@ fn reconcile_move(draft: &mut Draft, operation: &Operation, vm: VmId) {
 }
 
 /// Counts a transient failure against the retries of the VM's operation.
-pub(crate) fn failed(draft: &mut Draft, vm: VmId, reason: &str) {
-    let Some(operation) = current(draft, vm) else { return };
+pub(crate) fn record_failure(draft: &mut Draft, vm: VmId, reason: &str) {
+    let Some(operation) = current_operation(draft, vm) else { return };
     // Before its switch, a migration handles failures itself.
     let is_before_switch = operation.migration.is_some() && !is_past_switch(&operation);
     // A disk copy reports its own failures.
@@ -100,18 +100,18 @@ pub(crate) fn failed(draft: &mut Draft, vm: VmId, reason: &str) {
     draft.put(Operation { failures, ..Operation::clone(&operation) });
     let max = draft.state().setting(Key::OperationRetries);
     if u64::from(failures) > max {
-        let message = format!("gave up after {failures} failures: {}", limit::clip(reason));
+        let message = format!("gave up after {failures} failures: {}", limit::truncate(reason));
         end(draft, id, Status::Stuck, message);
     }
 }
 
 /// Ends the VM's operation because its guest ended and will not be restarted.
-pub(crate) fn guest_ended(draft: &mut Draft, vm: VmId, ended: Ended) {
-    let Some(operation) = current(draft, vm) else { return };
+pub(crate) fn guest_ended(draft: &mut Draft, vm: VmId, ended: EndReason) {
+    let Some(operation) = current_operation(draft, vm) else { return };
     let cause = match ended {
-        Ended::Shutdown => "the guest shut itself down",
-        Ended::Killed => "the guest's power was cut",
-        Ended::Crashed | Ended::Migrated => "the guest crashed",
+        EndReason::Shutdown => "the guest shut itself down",
+        EndReason::Killed => "the guest's power was cut",
+        EndReason::Crashed | EndReason::Migrated => "the guest crashed",
     };
     match operation.kind {
         Kind::Create | Kind::Start | Kind::Reboot | Kind::Pause | Kind::Resume | Kind::Failover => {
@@ -155,7 +155,7 @@ pub(crate) fn vm_deleted(draft: &mut Draft, vm: VmId, operation: Option<Operatio
         let Some(operation) = draft.state().operations.get(&id).cloned() else { continue };
         let is_delete = operation.kind == Kind::Delete;
         let status = if is_delete { Status::Done } else { Status::RolledBack };
-        let message = limit::clip(&format!("the VM is gone; {}", operation.message));
+        let message = limit::truncate(&format!("the VM is gone; {}", operation.message));
         draft.put(Operation { status, message, ..Operation::clone(&operation) });
     }
     let Some(operation) = operation.and_then(|id| draft.state().operations.get(&id)) else {
@@ -183,7 +183,7 @@ pub(crate) fn expire(draft: &mut Draft) {
         }
         let Some(operation) = state.operations.get(&id).cloned() else { return };
         if operation.kind == Kind::Migrate && !is_past_switch(&operation) {
-            migration::miss_deadline(draft, Operation::clone(&operation));
+            migration::handle_missed_deadline(draft, Operation::clone(&operation));
             continue;
         }
         // Extend the deadline of an operation that waits for a worker or for its children, which have their own
@@ -192,7 +192,8 @@ pub(crate) fn expire(draft: &mut Draft) {
             state.unfinished_children(id).next().is_some() && operation.kind != Kind::Drain;
         // A disk copy has no time limit; only failures end it.
         if operation.is_waiting() || has_children || operation.kind == Kind::Move {
-            let deadline_ms = state.now_ms + state.setting(operation.kind.definition().deadline);
+            let deadline_ms =
+                state.now_ms + state.setting(operation.kind.definition().deadline_key);
             draft.put(Operation { deadline_ms, ..Operation::clone(&operation) });
             continue;
         }
@@ -297,11 +298,11 @@ pub(super) fn cancel(draft: &mut Draft, id: OperationId) -> Result<(), Rejected>
 }
 
 /// The unfinished operation of a VM.
-pub(super) fn current(draft: &Draft, vm: VmId) -> Option<Arc<Operation>> {
-    of(draft.state(), draft.state().vms.get(&vm)?).cloned()
+pub(super) fn current_operation(draft: &Draft, vm: VmId) -> Option<Arc<Operation>> {
+    unfinished_operation(draft.state(), draft.state().vms.get(&vm)?).cloned()
 }
 
-fn of<'a>(state: &'a State, vm: &Vm) -> Option<&'a Arc<Operation>> {
+fn unfinished_operation<'a>(state: &'a State, vm: &Vm) -> Option<&'a Arc<Operation>> {
     state.operations.get(&vm.operation?).filter(|operation| !operation.status.is_final())
 }
 
@@ -340,12 +341,16 @@ pub(crate) fn release_subject(draft: &mut Draft, ended: &Operation) {
 }
 
 /// Records the result of sending a notification to the receivers.
-pub(crate) fn notified(draft: &mut Draft, id: OperationId, result: Result<String, String>) {
+pub(crate) fn record_notification(
+    draft: &mut Draft,
+    id: OperationId,
+    result: Result<String, String>,
+) {
     let Some(operation) = draft.state().operations.get(&id).cloned() else { return };
     match result {
-        Ok(receivers) => end(draft, id, Status::Done, limit::clip(&receivers)),
+        Ok(receivers) => end(draft, id, Status::Done, limit::truncate(&receivers)),
         Err(reason) => {
-            let (failures, message) = (operation.failures + 1, limit::clip(&reason));
+            let (failures, message) = (operation.failures + 1, limit::truncate(&reason));
             let failed = Operation { failures, message, ..Operation::clone(&operation) };
             let message = failed.message.clone();
             draft.put(failed);

@@ -161,7 +161,8 @@ pub struct Migration {
     /// The target host, if the caller named one.
     pub to: Option<HostId>,
     /// Its copy policy and deadlines.
-    pub terms: MigrationOptions,
+    #[serde(rename = "terms")]
+    pub options: MigrationOptions,
     /// The policy that these options come from, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub policy: Option<Name>,
@@ -171,8 +172,8 @@ pub struct Migration {
     #[serde(default)]
     pub progress: Option<Progress>,
     /// Whether the guest's agent responded on the source. If so, it must also respond on the target.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub agent: bool,
+    #[serde(rename = "agent", default, skip_serializing_if = "std::ops::Not::not")]
+    pub agent_responded: bool,
     /// The VM's home host before the migration; see [`Vm::home`](crate::vm::Vm::home).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub home: Option<HostId>,
@@ -184,14 +185,14 @@ pub struct Migration {
 impl Migration {
     /// Creates a migration that has not started.
     #[must_use]
-    pub fn new(to: Option<HostId>, terms: MigrationOptions, policy: Option<Name>) -> Migration {
+    pub fn new(to: Option<HostId>, options: MigrationOptions, policy: Option<Name>) -> Migration {
         Migration {
             to,
-            terms,
+            options,
             policy,
             step: Step::Reserve,
             progress: None,
-            agent: false,
+            agent_responded: false,
             home: None,
             back_to: None,
         }

@@ -73,21 +73,21 @@ pub(super) fn open_for_subject(
         trace: draft.trace(),
         parent: None,
         status: Status::Queued,
-        before: existing.map(|vm| vm.desired),
+        previous_desired: existing.map(|vm| vm.desired),
         reboots: existing.map_or(0, |vm| vm.reboots + 1),
         changes: existing.filter(|_| changes_disks(kind)).map_or(0, |vm| vm.changes + 1),
         author: draft.principal().clone(),
         message: String::new(),
         created_wall_ms: draft.wall_ms(),
         ended_wall_ms: 0,
-        deadline_ms: state.now_ms + state.setting(definition.deadline),
+        deadline_ms: state.now_ms + state.setting(definition.deadline_key),
         accepted_ms: state.now_ms,
         // A migration can be requested only for a VM that already has an instance.
         ready: kind == Kind::Migrate,
         rented: false,
         failures: 0,
         steps: Vec::new(),
-        accepted: draft.revision(),
+        accepted_revision: draft.revision(),
         priority: definition.priority,
         migration: None,
         progress: None,
@@ -114,7 +114,7 @@ pub(crate) fn accept(draft: &mut Draft, operation: Operation) {
 }
 
 /// Marks the operation's VM as busy with it.
-pub(crate) fn occupy(draft: &mut Draft, id: OperationId) {
+pub(crate) fn occupy_vm(draft: &mut Draft, id: OperationId) {
     let vm = draft.state().operations.get(&id).and_then(|operation| operation.vm());
     if let Some(vm) = vm {
         mark_busy(draft, vm, id);
@@ -145,7 +145,7 @@ fn prune(draft: &mut Draft) {
             return;
         }
         let Some((_, oldest)) = ended.get_min().copied() else { return };
-        match stuck::resumable(draft, oldest)
+        match stuck::resumable_operation(draft, oldest)
             .filter(|_| draft.state().has(Feature::StuckOperationsStay))
         {
             Some(stuck) => draft.put(stuck),
@@ -154,17 +154,17 @@ fn prune(draft: &mut Draft) {
     }
 }
 
-/// Ends the VM's operation because `by` supersedes it.
-fn supersede(draft: &mut Draft, vm: VmId, by: OperationId) {
+/// Ends the VM's operation because `successor` supersedes it.
+fn supersede(draft: &mut Draft, vm: VmId, successor: OperationId) {
     let state = draft.state();
     let before = state.vms.get(&vm).and_then(|vm| vm.operation);
-    if let Some(operation) = before.filter(|operation| *operation != by) {
-        let moved = state
+    if let Some(operation) = before.filter(|operation| *operation != successor) {
+        let has_taken_effect = state
             .operations
             .get(&operation)
             .is_some_and(|row| has_moved(state, row) || disk::is_irreversible(state, row));
         migration::abandon(draft, vm);
-        let status = if moved { Status::Done } else { Status::RolledBack };
-        end(draft, operation, status, format!("overtaken by operation {by}"));
+        let status = if has_taken_effect { Status::Done } else { Status::RolledBack };
+        end(draft, operation, status, format!("overtaken by operation {successor}"));
     }
 }

@@ -72,7 +72,7 @@ pub(crate) fn open_drain(
     host: &Host,
     id: OperationId,
 ) -> Result<Operation, Rejected> {
-    open_for(draft, host, id, Kind::Drain, StepName::Empty)
+    open_for_host(draft, host, id, Kind::Drain, StepName::Empty)
 }
 
 /// Builds the operation that migrates guests back to a drained host.
@@ -81,10 +81,10 @@ pub(crate) fn open_restore(
     host: &Host,
     id: OperationId,
 ) -> Result<Operation, Rejected> {
-    open_for(draft, host, id, Kind::Restore, StepName::Return)
+    open_for_host(draft, host, id, Kind::Restore, StepName::Return)
 }
 
-fn open_for(
+fn open_for_host(
     draft: &Draft,
     host: &Host,
     id: OperationId,
@@ -116,7 +116,7 @@ pub(crate) fn record_refused_child(
     error: &Rejected,
 ) {
     let subject = Subject::Vm { id: vm.id, project: vm.project.clone(), name: vm.name.clone() };
-    let (status, message) = (Status::RolledBack, limit::clip(&error.message));
+    let (status, message) = (Status::RolledBack, limit::truncate(&error.message));
     let (steps, ended_wall_ms) = (Vec::new(), draft.wall_ms());
     let child =
         Operation { id, kind, subject, status, message, steps, ended_wall_ms, ..parent.clone() };
@@ -141,8 +141,8 @@ pub(crate) fn return_drained_vms(
     }
     draft.reply_operation(operation);
     if draft.state().unfinished_children(operation).next().is_none() {
-        let why = "no VM is to come back to it".to_owned();
-        lifecycle::end(draft, operation, Status::Done, why);
+        let reason = "no VM is to come back to it".to_owned();
+        lifecycle::end(draft, operation, Status::Done, reason);
     }
 }
 

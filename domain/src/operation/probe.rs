@@ -20,12 +20,12 @@ pub(super) fn begin(
         Class::MonitoringAlerts | Class::CostAnalysis => {}
         Class::VmOperations | Class::Migrations => {
             let message = "must be monitoring-alerts or cost-analysis";
-            return Rejected::unless_empty(vec![Violation::new("class", message)]);
+            return Rejected::check_violations(vec![Violation::new("class", message)]);
         }
     }
     if hosts.is_empty() || hosts.len() > limit::BATCH_MAX {
         let message = format!("must be 1 to {} hosts", limit::BATCH_MAX);
-        return Rejected::unless_empty(vec![Violation::new("hosts", message)]);
+        return Rejected::check_violations(vec![Violation::new("hosts", message)]);
     }
     let parent_probe =
         open::open_for_subject(draft, id, Kind::Probe, class, Subject::Cluster, None)?;
@@ -67,7 +67,7 @@ pub(super) fn record_result(
     match result {
         Ok(took_ms) => lifecycle::end(draft, id, Status::Done, format!("answered in {took_ms} ms")),
         Err(reason) => {
-            let (failures, message) = (child.failures + 1, limit::clip(&reason));
+            let (failures, message) = (child.failures + 1, limit::truncate(&reason));
             let child =
                 Operation { failures, message: message.clone(), ..Operation::clone(&child) };
             draft.put(child);

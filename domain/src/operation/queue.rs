@@ -94,20 +94,20 @@ impl Operation {
 
     fn position(&self) -> Position {
         let penalty = u64::from(limit::PRIORITY_MAX.saturating_sub(self.priority));
-        (self.accepted_ms + penalty * limit::PRIORITY_POINT_MS, self.accepted, self.id)
+        (self.accepted_ms + penalty * limit::PRIORITY_POINT_MS, self.accepted_revision, self.id)
     }
 }
 
 impl State {
     /// How many operations are unfinished.
     #[must_use]
-    pub fn open_operations(&self) -> usize {
+    pub fn unfinished_operation_count(&self) -> usize {
         self.indexes.operations_open.len()
     }
 
     /// How many operations are stuck.
     #[must_use]
-    pub fn stuck_operations(&self) -> usize {
+    pub fn stuck_operation_count(&self) -> usize {
         self.indexes.operations_stuck.len()
     }
 
@@ -137,9 +137,9 @@ impl State {
     /// How many workers a class has. A minimum of 0 stops the class.
     #[must_use]
     pub fn workers(&self, class: Class) -> u64 {
-        let min = self.setting(class.workers());
+        let min = self.setting(class.workers_key());
         let scaled = self.scaled_workers.get(&class).map_or(0, |scaled| scaled.workers);
-        if min == 0 { 0 } else { scaled.min(self.setting(class.workers_max())).max(min) }
+        if min == 0 { 0 } else { scaled.min(self.setting(class.workers_max_key())).max(min) }
     }
 }
 
@@ -178,7 +178,7 @@ pub(super) fn ensure_capacity(
     let freed =
         u64::from(superseded.is_some_and(|other| other.is_waiting() && other.class == class));
     let (waiting, max) =
-        (state.waiting_count(class) as u64 - freed, state.setting(class.queued_max()));
+        (state.waiting_count(class) as u64 - freed, state.setting(class.queued_max_key()));
     if waiting < max {
         return Ok(());
     }
@@ -217,21 +217,21 @@ pub(crate) fn assign_workers(draft: &mut Draft) {
 fn scale_up(draft: &mut Draft, class: Class) {
     let state = draft.state();
     let (now_ms, workers) = (state.now_ms, state.workers(class));
-    let most = state.setting(class.workers_max());
+    let max = state.setting(class.workers_max_key());
     let is_long = state.waiting_count(class) > class.scale_up_threshold();
     // Also grow, slowly, if the first operation has waited long behind long-running ones.
-    let late = || {
+    let is_overdue = || {
         let checked_ms = state
             .scaled_workers
             .get(&class)
             .map(|scaled| scaled.recheck_ms - limit::SCALE_DOWN_INTERVAL_MS);
         let next_ms = state.waiting(class).next().map(|next| next.accepted_ms);
-        let slow = now_ms.saturating_sub(checked_ms.max(next_ms).unwrap_or(now_ms))
+        let has_waited_long = now_ms.saturating_sub(checked_ms.max(next_ms).unwrap_or(now_ms))
             >= limit::SCALE_UP_WAIT_MS;
-        slow && state.busy_workers(class) >= workers
+        has_waited_long && state.busy_workers(class) >= workers
     };
-    if workers > 0 && workers < most && (is_long || late()) {
-        let workers = (workers * 2).min(most);
+    if workers > 0 && workers < max && (is_long || is_overdue()) {
+        let workers = (workers * 2).min(max);
         draft.set_scaled_workers(
             class,
             Some(ScaledWorkers { workers, recheck_ms: now_ms + limit::SCALE_DOWN_INTERVAL_MS }),
@@ -248,21 +248,21 @@ fn start_waiting(draft: &mut Draft, class: Class) {
         let Some(next) = state.waiting(class).next().map(|next| Operation::clone(next)) else {
             return;
         };
-        run(draft, next);
+        start_operation(draft, next);
     }
 }
 
 /// Starts a queued operation and resets its deadline.
-fn run(draft: &mut Draft, next: Operation) {
+fn start_operation(draft: &mut Draft, next: Operation) {
     let state = draft.state();
     let now_ms = state.now_ms;
-    let deadline_ms = now_ms + state.setting(next.kind.definition().deadline);
+    let deadline_ms = now_ms + state.setting(next.kind.definition().deadline_key);
     let next = Operation { status: Status::Running, deadline_ms, ..next };
     let next = step::with_current_step(state, next, draft.wall_ms());
-    let stops = next.vm().filter(|_| next.kind == Kind::Stop);
-    let stops = stops.and_then(|vm| state.vms.get(&vm)).cloned();
+    let stopping_vm = next.vm().filter(|_| next.kind == Kind::Stop);
+    let stopping_vm = stopping_vm.and_then(|vm| state.vms.get(&vm)).cloned();
     draft.put(next);
-    if let Some(vm) = stops {
+    if let Some(vm) = stopping_vm {
         draft.put(Vm { stopping_since_ms: now_ms, ..Vm::clone(&vm) });
     }
 }
@@ -273,11 +273,11 @@ pub(crate) fn scale_down(draft: &mut Draft) {
     let due = draft.state().scaled_workers.iter().filter(|(_, scaled)| scaled.recheck_ms <= now_ms);
     for (class, scaled) in due.map(|(class, scaled)| (*class, *scaled)).collect::<Vec<_>>() {
         let state = draft.state();
-        let idle =
+        let is_idle =
             state.waiting_count(class) == 0 && state.busy_workers(class) * 2 <= scaled.workers;
-        let workers = if idle { scaled.workers / 2 } else { scaled.workers };
+        let workers = if is_idle { scaled.workers / 2 } else { scaled.workers };
         let scaled = ScaledWorkers { workers, recheck_ms: now_ms + limit::SCALE_DOWN_INTERVAL_MS };
-        let min = state.setting(class.workers());
+        let min = state.setting(class.workers_key());
         draft.set_scaled_workers(class, (workers > min).then_some(scaled));
     }
 }
@@ -286,7 +286,7 @@ pub(crate) fn scale_down(draft: &mut Draft) {
 /// queue and frees its worker.
 pub(crate) fn update_readiness(draft: &mut Draft, vm: VmId) {
     let state = draft.state();
-    let Some(operation) = lifecycle::current(draft, vm) else { return };
+    let Some(operation) = lifecycle::current_operation(draft, vm) else { return };
     if operation.kind == Kind::Migrate {
         return;
     }
@@ -309,9 +309,9 @@ pub(crate) fn update_readiness(draft: &mut Draft, vm: VmId) {
         next.status = Status::Running;
     }
     if next.is_waiting() && next.rented {
-        return run(draft, next);
+        return start_operation(draft, next);
     }
-    let next = match step::next(&next, || instance.map(|instance| instance.phase)) {
+    let next = match step::unrecorded_step(&next, || instance.map(|instance| instance.phase)) {
         Some(step) => next.at_step(step, draft.wall_ms()),
         None => next,
     };

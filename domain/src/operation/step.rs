@@ -66,7 +66,7 @@ impl From<migration::Step> for StepName {
 }
 
 /// The current step of an operation, derived from the phase of its VM's instance.
-fn current(operation: &Operation, phase: impl FnOnce() -> Option<Phase>) -> StepName {
+fn current_step(operation: &Operation, phase: impl FnOnce() -> Option<Phase>) -> StepName {
     if let Some(migration) = &operation.migration {
         return migration.step.into();
     }
@@ -99,19 +99,19 @@ fn current(operation: &Operation, phase: impl FnOnce() -> Option<Phase>) -> Step
 
 /// The current step, if it differs from the last recorded one. A queued operation is at no step, except for placement,
 /// which needs no worker.
-pub(super) fn next(
+pub(super) fn unrecorded_step(
     operation: &Operation,
     phase: impl FnOnce() -> Option<Phase>,
 ) -> Option<StepName> {
-    let step = current(operation, phase);
-    let begun = operation.status == Status::Running || step == StepName::Place;
-    (begun && operation.steps.last().is_none_or(|(last, _)| *last != step)).then_some(step)
+    let step = current_step(operation, phase);
+    let has_begun = operation.status == Status::Running || step == StepName::Place;
+    (has_begun && operation.steps.last().is_none_or(|(last, _)| *last != step)).then_some(step)
 }
 
 /// Returns the operation with its current step recorded.
 pub(super) fn with_current_step(state: &State, operation: Operation, wall_ms: u64) -> Operation {
     let instance = || state.instance_of(operation.vm()?);
-    match next(&operation, || instance().map(|instance| instance.phase)) {
+    match unrecorded_step(&operation, || instance().map(|instance| instance.phase)) {
         Some(step) => operation.at_step(step, wall_ms),
         None => operation,
     }

@@ -18,7 +18,7 @@ use crate::{
 
 /// Retries from the first step: a failed instance is created again.
 pub(super) fn retry(draft: &mut Draft, id: OperationId) -> Result<(), Rejected> {
-    let operation = stuck(draft, id)?;
+    let operation = stuck_operation(draft, id)?;
     if let Some(vm) = operation.vm() {
         draft.add_effect(Effect::RetryInstance(vm));
     }
@@ -27,10 +27,10 @@ pub(super) fn retry(draft: &mut Draft, id: OperationId) -> Result<(), Rejected> 
 
 /// Resumes at the current step, with a new deadline and all its retries.
 pub(super) fn resume(draft: &mut Draft, id: OperationId) -> Result<(), Rejected> {
-    let operation = stuck(draft, id)?;
+    let operation = stuck_operation(draft, id)?;
     let state = draft.state();
     let now_ms = state.now_ms;
-    let deadline_ms = now_ms + state.setting(operation.kind.definition().deadline);
+    let deadline_ms = now_ms + state.setting(operation.kind.definition().deadline_key);
     if operation.is_parent() {
         let message = format!(
             "operation {id} consists of other operations; retry those, or request it again"
@@ -76,7 +76,7 @@ pub(super) fn resume(draft: &mut Draft, id: OperationId) -> Result<(), Rejected>
 
 /// Restores the previous desired state. No operation tracks that change.
 pub(super) fn abandon(draft: &mut Draft, id: OperationId) -> Result<(), Rejected> {
-    let operation = stuck(draft, id)?;
+    let operation = stuck_operation(draft, id)?;
     if operation.kind == Kind::Delete {
         let message = format!(
             "operation {id} may already have deleted disks, so it cannot be abandoned; retry it"
@@ -116,7 +116,7 @@ fn is_goal_reached(draft: &Draft, operation: &Operation) -> bool {
     let (Some(row), Some(instance)) = (state.vms.get(&vm), state.instance_of(vm)) else {
         return false;
     };
-    (operation.kind.definition().is_reached)(operation, row, instance)
+    (operation.kind.definition().is_goal_reached)(operation, row, instance)
 }
 
 fn is_reachable(draft: &Draft, host: HostId) -> bool {
@@ -125,7 +125,7 @@ fn is_reachable(draft: &Draft, host: HostId) -> bool {
 
 /// Returns the operation if it must stay for a retry. From protocol 6 on that is only the newest stuck operation of
 /// each VM, which limits their number.
-pub(super) fn resumable(draft: &Draft, id: OperationId) -> Option<Operation> {
+pub(super) fn resumable_operation(draft: &Draft, id: OperationId) -> Option<Operation> {
     let state = draft.state();
     let is_newest = |operation: &Operation| {
         let Some(vm) = operation.vm() else { return false };
@@ -133,14 +133,14 @@ pub(super) fn resumable(draft: &Draft, id: OperationId) -> Option<Operation> {
         let others =
             state.indexes.operations_stuck.range((Some(vm), first)..=(Some(vm), last)).rev();
         let mut others = others.filter_map(|(_, other)| state.operations.get(other));
-        others.all(|other| other.accepted <= operation.accepted)
+        others.all(|other| other.accepted_revision <= operation.accepted_revision)
     };
-    let operation = stuck(draft, id).ok().filter(|operation| !operation.is_parent());
+    let operation = stuck_operation(draft, id).ok().filter(|operation| !operation.is_parent());
     operation.filter(|operation| !state.has(Feature::OneStuckOperation) || is_newest(operation))
 }
 
 /// Returns the operation if it is stuck and its VM has had no other request since.
-fn stuck(draft: &Draft, id: OperationId) -> Result<Operation, Rejected> {
+fn stuck_operation(draft: &Draft, id: OperationId) -> Result<Operation, Rejected> {
     let state = draft.state();
     let operation =
         state.operations.get(&id).ok_or_else(|| Rejected::not_found("operation", id))?;

@@ -13,7 +13,7 @@ use crate::{
 };
 
 /// Builds the operation `id` that moves a volume.
-pub(crate) fn open_move(
+pub(crate) fn open_volume_move(
     draft: &Draft,
     id: OperationId,
     volume: &Volume,
@@ -25,7 +25,7 @@ pub(crate) fn open_move(
 }
 
 /// Builds the operation `id` that moves disks of a VM and keeps that VM busy.
-pub(crate) fn open_move_for(
+pub(crate) fn open_vm_disk_move(
     draft: &Draft,
     id: OperationId,
     vm: &Vm,
@@ -59,7 +59,7 @@ pub(crate) fn copy_progress(draft: &mut Draft, id: OperationId, copy_progress: C
             }
         },
         CopyReport::Failed(reason) => {
-            let (failures, message) = (old.failures + 1, limit::clip(&reason));
+            let (failures, message) = (old.failures + 1, limit::truncate(&reason));
             let failed = Operation { failures, message: message.clone(), ..Operation::clone(&old) };
             draft.put(failed);
             let retries = draft.state().setting(Key::OperationRetries);

@@ -1,6 +1,6 @@
 //! Handlers of project commands.
 
-use super::{Project, ProjectCommand, create, existing};
+use super::{Project, ProjectCommand, create, find_project};
 use crate::{
     Draft, credential, member,
     name::Name,
@@ -20,8 +20,8 @@ pub(super) fn decide(draft: &mut Draft, command: ProjectCommand) -> Result<(), R
             create(draft, name)
         }
         ProjectCommand::Update { name, quota, offers, isolated, etag } => {
-            let old = existing(draft.state(), &name)?;
-            Rejected::if_changed(Project::KIND, &name, old.revision, etag)?;
+            let old = find_project(draft.state(), &name)?;
+            Rejected::check_etag(Project::KIND, &name, old.revision, etag)?;
             let mut providers = offers.iter().flat_map(|offers| offers.providers.keys());
             let known = &draft.state().indexes.provider_names;
             if let Some(unknown) = providers.find(|name| !known.contains_key(*name)) {
@@ -46,10 +46,10 @@ pub(super) fn decide(draft: &mut Draft, command: ProjectCommand) -> Result<(), R
 }
 
 fn delete(draft: &mut Draft, name: Name) -> Result<(), Rejected> {
-    existing(draft.state(), &name)?;
+    find_project(draft.state(), &name)?;
     let is_default = name == Name::default_project();
-    let kept = is_default.then(|| "the default project cannot be deleted".to_owned());
-    if let Some(message) = draft.state().first_deletion_blocker(&name).or(kept) {
+    let default_refusal = is_default.then(|| "the default project cannot be deleted".to_owned());
+    if let Some(message) = draft.state().first_deletion_blocker(&name).or(default_refusal) {
         return Err(Rejected::new(Reason::ProjectInUse, message));
     }
     draft.reply_object(Project::KIND, &name);

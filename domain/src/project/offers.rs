@@ -40,7 +40,10 @@ impl Offers {
 }
 
 /// The infrastructure that is offered to `project`, if the command's author is restricted to it. `None`: unrestricted.
-pub(crate) fn offers<'a>(draft: &'a Draft, project: &Name) -> Result<Option<&'a Offers>, Rejected> {
+pub(crate) fn offers_for_caller<'a>(
+    draft: &'a Draft,
+    project: &Name,
+) -> Result<Option<&'a Offers>, Rejected> {
     let state = draft.state();
     let row = state.projects.get(project);
     let row = row.ok_or_else(|| Rejected::not_found(Project::KIND, project))?;

@@ -71,8 +71,8 @@ impl Quota {
 pub(crate) fn check_vm_quota(state: &State, vm: &Vm) -> Result<(), Rejected> {
     let Some(quota) = quota_of(state, &vm.project) else { return Ok(()) };
     let (before, allocated) = (state.usage_of(&vm.project), state.allocated(vm.id));
-    let old = state.vms.get(&vm.id).map(|old| Usage::of(old, allocated)).unwrap_or_default();
-    quota.check(&vm.project, before, before.minus(old).plus(Usage::of(vm, allocated)))
+    let old = state.vms.get(&vm.id).map(|old| Usage::of_vm(old, allocated)).unwrap_or_default();
+    quota.check(&vm.project, before, before.minus(old).plus(Usage::of_vm(vm, allocated)))
 }
 
 /// Refuses a new or changed volume that would exceed its project's quota.
@@ -89,7 +89,7 @@ pub(crate) fn check_operation_quota(
     kind: Kind,
     project: &Name,
 ) -> Result<(), Rejected> {
-    let grows = match kind {
+    let is_counted = match kind {
         Kind::Create
         | Kind::Start
         | Kind::Stop
@@ -107,7 +107,7 @@ pub(crate) fn check_operation_quota(
         // Its children are counted instead.
         Kind::Batch => false,
     };
-    let Some(quota) = quota_of(state, project).filter(|_| grows) else { return Ok(()) };
+    let Some(quota) = quota_of(state, project).filter(|_| is_counted) else { return Ok(()) };
     let before = state.usage_of(project);
     quota.check(project, before, Usage { operations: before.operations + 1, ..before })
 }

@@ -33,8 +33,8 @@ const ONE_OPERATION: Usage = Usage { vms: 0, vcpus: 0, memory_mib: 0, disk_mib: 
 impl Usage {
     /// The usage of a VM, given the capacity allocated to its instance. A VM that was made smaller keeps its old size
     /// until it restarts. Its disks are either all on its host or all in a pool, and count once during a move.
-    pub(super) fn of(vm: &Vm, allocated: Capacity) -> Usage {
-        let needed = vm.needs().max_each(allocated);
+    pub(super) fn of_vm(vm: &Vm, allocated: Capacity) -> Usage {
+        let needed = vm.required_capacity().max_each(allocated);
         Usage {
             vms: 1,
             vcpus: needed.cpu_millicores / 1000,
@@ -84,13 +84,13 @@ impl State {
 
 /// Counts a VM whose row has changed.
 pub(crate) fn vm_changed(state: &mut State, old: Option<&Vm>, new: Option<&Vm>) {
-    let needed = |vm: &Vm| (vm.needs(), vm.pooled_mib());
+    let needed = |vm: &Vm| (vm.required_capacity(), vm.pooled_mib());
     if old.map(needed) == new.map(needed) {
         return;
     }
     let allocated = new.or(old).map(|vm| state.allocated(vm.id)).unwrap_or_default();
-    let uses = |vm: &Vm| (vm.project.clone(), Usage::of(vm, allocated));
-    state.indexes.usage.shift(old.map(uses), new.map(uses));
+    let usage_entry = |vm: &Vm| (vm.project.clone(), Usage::of_vm(vm, allocated));
+    state.indexes.usage.shift(old.map(usage_entry), new.map(usage_entry));
 }
 
 /// Updates the usage of a VM whose instance had the allocation `old`.
@@ -100,8 +100,8 @@ pub(crate) fn allocation_changed(state: &mut State, vm: VmId, old: Capacity) {
         return;
     }
     let Some(vm) = state.vms.get(&vm).cloned() else { return };
-    let uses = |allocated| Some((vm.project.clone(), Usage::of(&vm, allocated)));
-    state.indexes.usage.shift(uses(old), uses(new));
+    let usage_entry = |allocated| Some((vm.project.clone(), Usage::of_vm(&vm, allocated)));
+    state.indexes.usage.shift(usage_entry(old), usage_entry(new));
 }
 
 /// A VM's allocation before the row `old` changed. Call it before the instance index is updated.
@@ -113,8 +113,8 @@ pub(crate) fn allocation_before(state: &State, vm: VmId, old: Option<&Instance>)
 
 /// Counts a volume whose row has changed.
 pub(crate) fn volume_changed(state: &mut State, old: Option<&Volume>, new: Option<&Volume>) {
-    let uses = |volume: &Volume| Some((volume.project()?.clone(), Usage::of_volume(volume)));
-    state.indexes.usage.shift(old.and_then(uses), new.and_then(uses));
+    let usage_entry = |volume: &Volume| Some((volume.project()?.clone(), Usage::of_volume(volume)));
+    state.indexes.usage.shift(old.and_then(usage_entry), new.and_then(usage_entry));
 }
 
 /// Counts an operation that began, or ended.
@@ -123,10 +123,10 @@ pub(crate) fn operation_changed(
     old: Option<&Operation>,
     new: Option<&Operation>,
 ) {
-    let uses = |operation: &Operation| {
-        let counts = !operation.status.is_final() && !operation.is_parent();
-        let project = operation.project().filter(|_| counts)?;
+    let usage_entry = |operation: &Operation| {
+        let is_counted = !operation.status.is_final() && !operation.is_parent();
+        let project = operation.project().filter(|_| is_counted)?;
         Some((project.clone(), ONE_OPERATION))
     };
-    state.indexes.usage.shift(old.and_then(uses), new.and_then(uses));
+    state.indexes.usage.shift(old.and_then(usage_entry), new.and_then(usage_entry));
 }

@@ -71,7 +71,8 @@ pub enum ProviderCommand {
         /// The image.
         image: ImageId,
         /// The provider's id for the image, such as an AMI id. `None` removes the mapping.
-        called: Option<String>,
+        #[serde(rename = "called")]
+        provider_image_id: Option<String>,
     },
     /// Adjust all list prices by a percentage; 0 removes the adjustment.
     AdjustPrices {
@@ -87,7 +88,8 @@ pub enum ProviderCommand {
         /// The region.
         region: String,
         /// The machine type.
-        machine: String,
+        #[serde(rename = "machine")]
+        machine_type: String,
         /// See [`Prices::set`](super::Prices::set).
         price_micros_per_hour: Option<u64>,
     },
@@ -127,7 +129,8 @@ pub enum ProviderCommand {
         /// The provider.
         provider: ProviderId,
         /// The cloud's reason. `None`: it accepts them again.
-        why: Option<String>,
+        #[serde(rename = "why")]
+        reason: Option<String>,
     },
     /// The machine types of a region cannot be read. Since protocol 6.
     OffersFailed {
@@ -136,7 +139,8 @@ pub enum ProviderCommand {
         /// The region.
         region: String,
         /// See [`Region::failure`](crate::region::Region::failure).
-        why: String,
+        #[serde(rename = "why")]
+        reason: String,
     },
 }
 

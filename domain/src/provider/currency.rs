@@ -13,7 +13,7 @@ use crate::{
 };
 
 /// One unit of a currency, in millionths.
-const ONE: u64 = 1_000_000;
+const MICROS_PER_UNIT: u64 = 1_000_000;
 /// The currency of list prices, and the cluster's default.
 const DOLLAR: &str = "USD";
 
@@ -56,7 +56,7 @@ impl State {
         let chosen = self.currencies.get_max().map(|(_, currency)| currency.clone());
         chosen.unwrap_or_else(|| {
             let (code, revision) = (DOLLAR.to_owned(), Revision::ZERO);
-            Arc::new(Currency { code, dollar_micros: ONE, rated_wall_ms: 0, revision })
+            Arc::new(Currency { code, dollar_micros: MICROS_PER_UNIT, rated_wall_ms: 0, revision })
         })
     }
 }
@@ -66,7 +66,8 @@ impl Currency {
     /// price.
     #[must_use]
     pub fn convert_dollars(&self, micros: u64) -> u64 {
-        let price = (u128::from(micros) * u128::from(self.dollar_micros)).div_ceil(ONE.into());
+        let price =
+            (u128::from(micros) * u128::from(self.dollar_micros)).div_ceil(MICROS_PER_UNIT.into());
         u64::try_from(price).unwrap_or(u64::MAX)
     }
 }
@@ -80,15 +81,15 @@ pub(super) fn set(draft: &mut Draft, code: String, dollar_micros: u64) -> Result
         violations.push(Violation::new("code", message));
     }
     let max = limit::DOLLAR_MICROS_MAX;
-    if !(1..=max).contains(&dollar_micros) || (code == DOLLAR && dollar_micros != ONE) {
-        let message = format!("must be 1 to {max}, and {ONE} for {DOLLAR}");
+    if !(1..=max).contains(&dollar_micros) || (code == DOLLAR && dollar_micros != MICROS_PER_UNIT) {
+        let message = format!("must be 1 to {max}, and {MICROS_PER_UNIT} for {DOLLAR}");
         violations.push(Violation::new("dollar_micros", message));
     }
-    Rejected::unless_empty(violations)?;
+    Rejected::check_violations(violations)?;
     let state = draft.state();
     let old = state.currency();
     if old.code != code {
-        if let Some(user) = find_user(state) {
+        if let Some(user) = find_priced_object(state) {
             let message = format!("{user} has prices or limits in {}; remove them first", old.code);
             return Err(Rejected::new(Reason::CurrencyInUse, message));
         }
@@ -103,7 +104,7 @@ pub(super) fn set(draft: &mut Draft, code: String, dollar_micros: u64) -> Result
 }
 
 /// Names an object that has prices or limits in the cluster's currency, if any.
-fn find_user(state: &State) -> Option<String> {
+fn find_priced_object(state: &State) -> Option<String> {
     let provider = state.providers_by_name().next().map(|row| format!("provider {}", row.name));
     let project = || state.projects.values().find(|row| !row.offers.providers.is_empty());
     let vm = || state.vms.values().find(|row| row.spec.rent.is_some());

@@ -37,8 +37,8 @@ pub(super) fn decide(draft: &mut Draft, command: ProviderCommand) -> Result<(), 
             create(draft, row, zones)
         }
         ProviderCommand::Update { provider, credentials, limit, etag } => {
-            let old = existing(draft.state(), provider)?;
-            Rejected::if_changed(Provider::KIND, &old.name, old.revision, etag)?;
+            let old = find_provider(draft.state(), provider)?;
+            Rejected::check_etag(Provider::KIND, &old.name, old.revision, etag)?;
             let mut new = Provider::clone(old);
             if let Some(credentials) = credentials {
                 credentials.check(draft.state())?;
@@ -51,21 +51,22 @@ pub(super) fn decide(draft: &mut Draft, command: ProviderCommand) -> Result<(), 
             put(draft, new);
             Ok(())
         }
-        ProviderCommand::MapImage { provider, region, image, called } => {
-            map_image(draft, provider, region, image, called)
+        ProviderCommand::MapImage { provider, region, image, provider_image_id } => {
+            map_image(draft, provider, region, image, provider_image_id)
         }
         ProviderCommand::AdjustPrices { provider, percent } => {
             adjust_prices(draft, provider, percent)
         }
-        ProviderCommand::SetPrice { provider, region, machine, price_micros_per_hour } => {
-            set_price(draft, provider, region, machine, price_micros_per_hour)
+        ProviderCommand::SetPrice { provider, region, machine_type, price_micros_per_hour } => {
+            set_price(draft, provider, region, machine_type, price_micros_per_hour)
         }
         ProviderCommand::SetCurrency { code, dollar_micros } => {
             currency::set(draft, code, dollar_micros)
         }
         ProviderCommand::Confirm { provider } => {
             let epoch = draft.state().epoch;
-            let new = Provider { epoch, ..Provider::clone(existing(draft.state(), provider)?) };
+            let new =
+                Provider { epoch, ..Provider::clone(find_provider(draft.state(), provider)?) };
             put(draft, new);
             Ok(())
         }
@@ -73,12 +74,12 @@ pub(super) fn decide(draft: &mut Draft, command: ProviderCommand) -> Result<(), 
         ProviderCommand::Offers { provider, region, offers, priced_wall_ms } => {
             record_offers(draft, provider, region, offers, priced_wall_ms)
         }
-        ProviderCommand::OffersFailed { provider, region, why: reason } => {
+        ProviderCommand::OffersFailed { provider, region, reason } => {
             record_offers_failure(draft, provider, region, &reason)
         }
-        ProviderCommand::Refused { provider, why: reason } => {
-            let old = existing(draft.state(), provider)?;
-            let refusal = reason.as_deref().map(limit::clip);
+        ProviderCommand::Refused { provider, reason } => {
+            let old = find_provider(draft.state(), provider)?;
+            let refusal = reason.as_deref().map(limit::truncate);
             // Concurrent requests are refused with different messages. Keep the first.
             if old.refusal.is_some() != refusal.is_some() {
                 let new = Provider { refusal, ..Provider::clone(old) };
@@ -89,7 +90,7 @@ pub(super) fn decide(draft: &mut Draft, command: ProviderCommand) -> Result<(), 
     }
 }
 
-fn existing(state: &State, id: ProviderId) -> Result<&Arc<Provider>, Rejected> {
+fn find_provider(state: &State, id: ProviderId) -> Result<&Arc<Provider>, Rejected> {
     state.providers.get(&id).ok_or_else(|| Rejected::not_found(Provider::KIND, id))
 }
 
@@ -115,16 +116,16 @@ fn create(draft: &mut Draft, row: Provider, zones: Vec<NewZone>) -> Result<(), R
         let message = format!("a name is longer than {} bytes", limit::EXTERNAL_NAME_BYTES_MAX);
         violations.push(Violation::new("regions", message));
     }
-    Rejected::unless_empty(violations)?;
+    Rejected::check_violations(violations)?;
     for zone in &zones {
         let other = state.hosts.values().find_map(|host| {
             let other = state.providers.get(&host.zone()?.provider)?;
             // Ignore the endpoint: one account may have several URLs. Two providers for it would delete each other's
             // machines as orphans.
-            let same = other.kind == row.kind
+            let is_same_region = other.kind == row.kind
                 && other.account == row.account
                 && host.zone()?.region == zone.region;
-            same.then_some(other)
+            is_same_region.then_some(other)
         });
         if let Some(other) = other {
             let message = format!(
@@ -147,24 +148,27 @@ fn map_image(
     id: ProviderId,
     region: String,
     image: ImageId,
-    called: Option<String>,
+    provider_image_id: Option<String>,
 ) -> Result<(), Rejected> {
     let state = draft.state();
-    let mut new = Provider::clone(existing(state, id)?);
+    let mut new = Provider::clone(find_provider(state, id)?);
     if !state.images.contains_key(&image) {
         return Err(Rejected::not_found(Image::KIND, image));
     }
     if !state.zones_of(id).any(|host| host.zone().is_some_and(|zone| zone.region == region)) {
         let message = format!("provider {} has no region {region}", new.name);
-        return Rejected::unless_empty(vec![Violation::new("region", message)]);
+        return Rejected::check_violations(vec![Violation::new("region", message)]);
     }
     let images = new.images.entry(region).or_default();
-    match called {
-        Some(called) if called.is_empty() || called.len() > limit::EXTERNAL_NAME_BYTES_MAX => {
+    match provider_image_id {
+        Some(provider_image_id)
+            if provider_image_id.is_empty()
+                || provider_image_id.len() > limit::EXTERNAL_NAME_BYTES_MAX =>
+        {
             let message = format!("must have 1 to {} bytes", limit::EXTERNAL_NAME_BYTES_MAX);
-            return Rejected::unless_empty(vec![Violation::new("called", message)]);
+            return Rejected::check_violations(vec![Violation::new("called", message)]);
         }
-        Some(called) => drop(images.insert(image, called)),
+        Some(provider_image_id) => drop(images.insert(image, provider_image_id)),
         None => drop(images.remove(&image)),
     }
     draft.ensure_below_limit(
@@ -178,11 +182,11 @@ fn map_image(
 }
 
 fn adjust_prices(draft: &mut Draft, id: ProviderId, percent: i32) -> Result<(), Rejected> {
-    let old = existing(draft.state(), id)?;
+    let old = find_provider(draft.state(), id)?;
     let (min, max) = (limit::PRICE_PERCENT_MIN, limit::PRICE_PERCENT_MAX);
     if !(min..=max).contains(&percent) {
         let message = format!("must be {min} to {max}");
-        return Rejected::unless_empty(vec![Violation::new("percent", message)]);
+        return Rejected::check_violations(vec![Violation::new("percent", message)]);
     }
     let prices = Prices { percent, ..old.prices.clone() };
     let new = Provider { prices, ..Provider::clone(old) };
@@ -194,17 +198,18 @@ fn set_price(
     draft: &mut Draft,
     id: ProviderId,
     region: String,
-    machine: String,
+    machine_type: String,
     price: Option<u64>,
 ) -> Result<(), Rejected> {
     let state = draft.state();
-    let mut new = Provider::clone(existing(state, id)?);
-    let refuse =
-        |field: &str, message: String| Rejected::unless_empty(vec![Violation::new(field, message)]);
+    let mut new = Provider::clone(find_provider(state, id)?);
+    let refuse = |field: &str, message: String| {
+        Rejected::check_violations(vec![Violation::new(field, message)])
+    };
     let Some(price) = price else {
         // Allowed even if the provider no longer has the machine type.
-        new.prices.set.entry(region).or_default().remove(&machine);
-        new.prices.set.retain(|_, machines| !machines.is_empty());
+        new.prices.overrides.entry(region).or_default().remove(&machine_type);
+        new.prices.overrides.retain(|_, overrides| !overrides.is_empty());
         put(draft, new);
         return Ok(());
     };
@@ -216,18 +221,18 @@ fn set_price(
         let message = format!("provider {} has no region {region} with machine types", new.name);
         return refuse("region", message);
     };
-    if !offers.iter().any(|offer| offer.machine == machine) {
+    if !offers.iter().any(|offer| offer.machine_type == machine_type) {
         let message = format!(
-            "region {region} has no machine type {machine}; see `novacron provider offers {}`",
+            "region {region} has no machine type {machine_type}; see `novacron provider offers {}`",
             new.name
         );
         return refuse("machine", message);
     }
-    let machines = new.prices.set.entry(region).or_default();
-    machines.insert(machine, price);
+    let overrides = new.prices.overrides.entry(region).or_default();
+    overrides.insert(machine_type, price);
     draft.ensure_below_limit(
         "prices in one region",
-        machines.len().saturating_sub(1),
+        overrides.len().saturating_sub(1),
         limit::OFFERS_MAX,
     )?;
     put(draft, new);
@@ -236,11 +241,12 @@ fn set_price(
 
 fn delete(draft: &mut Draft, id: ProviderId, abandon: bool) -> Result<(), Rejected> {
     let state = draft.state();
-    let provider = existing(state, id)?;
+    let provider = find_provider(state, id)?;
     let zones: Vec<_> = state.zones_of(id).map(|host| host.id).collect();
-    let rented = state.vms_at(id);
-    if rented > 0 {
-        let message = format!("{rented} VMs run at provider {}; delete them first", provider.name);
+    let vm_count = state.vm_count_at(id);
+    if vm_count > 0 {
+        let message =
+            format!("{vm_count} VMs run at provider {}; delete them first", provider.name);
         return Err(Rejected::new(Reason::ProviderInUse, message));
     }
     if state.has(Feature::CheckedProviderDeletion) && !abandon {
@@ -264,15 +270,15 @@ fn record_offers(
     mut offers: Vec<Offer>,
     priced_wall_ms: u64,
 ) -> Result<(), Rejected> {
-    existing(draft.state(), provider)?;
-    let is_long = |offer: &Offer| offer.machine.len() > limit::EXTERNAL_NAME_BYTES_MAX;
+    find_provider(draft.state(), provider)?;
+    let is_long = |offer: &Offer| offer.machine_type.len() > limit::EXTERNAL_NAME_BYTES_MAX;
     if offers.len() > limit::OFFERS_MAX || offers.iter().any(is_long) {
         let message = format!(
             "must be at most {} machine types with names of at most {} bytes",
             limit::OFFERS_MAX,
             limit::EXTERNAL_NAME_BYTES_MAX
         );
-        return Rejected::unless_empty(vec![Violation::new("offers", message)]);
+        return Rejected::check_violations(vec![Violation::new("offers", message)]);
     }
     offers.sort_unstable();
     let old = draft.state().regions.get(&(provider, name.clone()));
@@ -296,14 +302,14 @@ fn record_offers_failure(
     name: String,
     reason: &str,
 ) -> Result<(), Rejected> {
-    existing(draft.state(), provider)?;
+    find_provider(draft.state(), provider)?;
     let old = draft.state().regions.get(&(provider, name.clone())).cloned();
     if old.is_none() {
         draft.ensure_below_limit("regions", draft.state().regions.len(), limit::REGIONS_MAX)?;
     }
     let (offers, priced_wall_ms) =
         old.map(|old| (old.offers.clone(), old.priced_wall_ms)).unwrap_or_default();
-    let (failure, revision) = (Some(limit::clip(reason)), Revision::ZERO);
+    let (failure, revision) = (Some(limit::truncate(reason)), Revision::ZERO);
     draft.put(Region { provider, name, offers, priced_wall_ms, failure, revision });
     Ok(())
 }

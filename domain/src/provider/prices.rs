@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::Currency;
 use crate::region::Offer;
 
-/// Overrides of a provider's list prices. Always get a machine's price from [`Prices::of`].
+/// Overrides of a provider's list prices. Always get a machine's price from [`Prices::on_demand_price`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Prices {
@@ -16,22 +16,25 @@ pub struct Prices {
     pub percent: i32,
     /// The prices of single machine types by region, millionths of the currency per hour. No percentage is added to
     /// them.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub set: BTreeMap<String, BTreeMap<String, u64>>,
+    #[serde(rename = "set", default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub overrides: BTreeMap<String, BTreeMap<String, u64>>,
 }
 
 impl Prices {
     /// The price of a machine type in a region, millionths of the cluster's currency per hour; 0 when that is not
     /// known.
     #[must_use]
-    pub fn of(&self, region: &str, offer: &Offer, currency: &Currency) -> u64 {
-        let set = self.set.get(region).and_then(|machines| machines.get(&offer.machine));
-        set.copied().unwrap_or_else(|| self.adjust(offer.price_micros_per_hour, currency))
+    pub fn on_demand_price(&self, region: &str, offer: &Offer, currency: &Currency) -> u64 {
+        let overrides = self
+            .overrides
+            .get(region)
+            .and_then(|by_machine_type| by_machine_type.get(&offer.machine_type));
+        overrides.copied().unwrap_or_else(|| self.adjust(offer.price_micros_per_hour, currency))
     }
 
     /// The price of a spot machine of this type. Prices set by hand apply only to on-demand machines.
     #[must_use]
-    pub fn of_spot(&self, offer: &Offer, currency: &Currency) -> u64 {
+    pub fn spot_price(&self, offer: &Offer, currency: &Currency) -> u64 {
         self.adjust(offer.spot_price_micros_per_hour, currency)
     }
 

@@ -9,7 +9,7 @@ use crate::{
     host,
     id::{HostId, ImageId, NodeId, OperationId, ProviderId, TokenId, VmId},
     image,
-    instance::{self, Ended, Liveness, Observed, Place, ReportSummary},
+    instance::{self, EndReason, Liveness, ObservedState, PlacementProposal, ReportSummary},
     issuer,
     member::{self, MemberKey},
     migration,
@@ -47,7 +47,7 @@ pub(crate) enum Effect {
     /// A member's role was changed or removed, so its users must sign in again.
     MemberChanged(MemberKey),
     /// A provider refused a machine in this zone.
-    MachineRefused(HostId, host::Refusal),
+    MachineRefused(HostId, host::MachineRefusal),
     /// An admin updated a provider, perhaps after a quota was raised.
     ProviderUpdated(ProviderId),
     /// An image's disk was measured: the size in MiB to allocate for its VMs.
@@ -56,9 +56,9 @@ pub(crate) enum Effect {
     CanaryStep(HostId, VmId, OperationId),
 
     /// A foreign guest becomes a VM on its current host. Carries the rental if the machine is a provider's.
-    Adopt(Place, Option<Arc<Rental>>),
+    Adopt(PlacementProposal, Option<Arc<Rental>>),
     /// The host has taken over an adopted guest, and observed this state.
-    Adopted(VmId, Observed),
+    Adopted(VmId, ObservedState),
     /// A VM without a host was placed.
     Placed(VmId),
     /// A waiting migration got its target.
@@ -84,7 +84,7 @@ pub(crate) enum Effect {
     /// The progress of a migration's copy, and whether the guest left the source with a responding agent.
     MigrationProgress(VmId, Option<Progress>, bool),
     /// A guest ended while it was copied.
-    CopyFailed(VmId, Ended),
+    CopyFailed(VmId, EndReason),
     /// The result of checking a migrated guest on its target.
     GuestValidated(VmId, Liveness),
 
@@ -93,7 +93,7 @@ pub(crate) enum Effect {
     /// This operation migrates VMs back to a host. Each VM comes with the id of its child operation.
     ReturnDrainedVms(HostId, Box<Operation>, Vec<(VmId, OperationId)>),
     /// This operation applies one action to these VMs, with a child operation for each.
-    RunBatch(Box<Operation>, vm::Action, Vec<(VmId, OperationId)>),
+    RunBatch(Box<Operation>, vm::BatchAction, Vec<(VmId, OperationId)>),
     /// A host's machine is shutting down, and its guests with it.
     HostShutdown(HostId),
     /// A host was removed, so pending work on volume files there is dropped.
@@ -103,7 +103,7 @@ pub(crate) enum Effect {
     /// A host has reported its progress with this copy of disks.
     DisksCopied(DiskOwner, u64, CopyReport),
     /// A host has removed this copy of disks. Reports of protocol 5 do not name the place.
-    CopyRemoved(DiskOwner, u64, Option<disk::Place>),
+    CopyRemoved(DiskOwner, u64, Option<disk::DiskPlace>),
     /// A host was removed. Carries the operation that was draining it, if any.
     HostRemoved(HostId, Option<OperationId>),
 
@@ -174,18 +174,18 @@ impl Effect {
                 canary::take_step(draft, host, vm, operation)
             }
             Effect::Adopt(place, rental) => instance::adopt(draft, place, rental),
-            Effect::Adopted(vm, observed) => vm::adopted(draft, vm, observed),
+            Effect::Adopted(vm, observed) => vm::finish_adoption(draft, vm, observed),
             Effect::Placed(vm) => disk::vm_placed(draft, vm),
             Effect::TargetReserved(vm) => migration::prepare(draft, vm),
             Effect::Evacuate(vm, operation) => vm::evacuate(draft, vm, operation),
             Effect::FailOver(vm, operation) => vm::fail_over(draft, vm, operation),
             Effect::Recreate(vm, operation, reason) => vm::recreate(draft, vm, operation, &reason),
-            Effect::InstanceReported(seen) => instance::reported(draft, seen),
+            Effect::InstanceReported(summary) => instance::reported(draft, summary),
             Effect::GuestAbsent(vm) => disk::release_volumes(draft, vm),
             Effect::Overcommitted(id) => host::mark_overcommitted(draft, id),
             Effect::DisksCreated(vm) => disk::record_created(draft, vm),
             Effect::DisksRemoved(vm) => disk::protocol5::record_disks_removed(draft, vm),
-            Effect::StepFailed(vm, reason) => operation::failed(draft, vm, &reason),
+            Effect::StepFailed(vm, reason) => operation::record_failure(draft, vm, &reason),
             Effect::MigrationProgress(vm, progress, agent) => {
                 migration::record_progress(draft, vm, progress, agent)
             }
@@ -207,15 +207,17 @@ impl Effect {
             }
             Effect::HostRemoved(id, drain) => operation::host_removed(draft, id, drain),
             Effect::BeginOperation(operation) => operation::accept(draft, *operation),
-            Effect::ResumeOperation(operation) => operation::occupy(draft, operation),
+            Effect::ResumeOperation(operation) => operation::occupy_vm(draft, operation),
             Effect::OperationEnded(operation) => operation::release_subject(draft, &operation),
             Effect::RestoreDesired(operation) => vm::restore_desired(draft, &operation),
             Effect::RollBackMigration(vm, reason) => {
                 migration::mark_rolling_back(draft, vm, &reason);
             }
-            Effect::Notified(operation, result) => operation::notified(draft, operation, result),
+            Effect::Notified(operation, result) => {
+                operation::record_notification(draft, operation, result)
+            }
             Effect::RetryInstance(vm) => instance::retry_failed(draft, vm),
-            Effect::Reconfigure(vm, rollback) => disk::reconfigure(draft, vm, rollback),
+            Effect::Reconfigure(vm, rollback) => disk::request_change(draft, vm, rollback),
             Effect::SpecChanged(vm) => instance::allocate(draft, vm),
             Effect::NoTarget(vm, reason) => migration::record_no_target(draft, vm, &reason),
         }

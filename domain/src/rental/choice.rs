@@ -1,6 +1,6 @@
 //! Chooses the machine type for a VM in a provider's zone. The zone is stored as a host.
 
-use super::{Allowance, Rent, Rental, Spend, Spot, backoff_key, per_hour};
+use super::{Allowance, Rental, RentalPolicy, Spend, SpotTerms, backoff_key, format_per_hour};
 use crate::{
     State,
     host::{Host, Zone},
@@ -13,14 +13,14 @@ use crate::{
 /// The inputs for choosing a machine.
 struct Constraints<'a> {
     vm: &'a Vm,
-    rent: &'a Rent,
+    rent: &'a RentalPolicy,
     zone: &'a Zone,
     provider: &'a Provider,
     currency: &'a Currency,
     allowance: Allowance,
     /// The project's current spending at the provider, without this VM. The next field has the same for all projects.
-    project: Spend,
-    all: Spend,
+    project_spend: Spend,
+    total_spend: Spend,
     /// The minimum disk size of a type, MiB: the disk of the VM's machine cannot shrink.
     disk_mib: u32,
     now_ms: u64,
@@ -42,13 +42,13 @@ impl State {
         if let Some(why) = &provider.refusal {
             return Err(format!("at a provider that refuses its credentials ({why})"));
         }
-        let other = rent.provider.as_ref().is_some_and(|name| *name != provider.name)
+        let is_elsewhere = rent.provider.as_ref().is_some_and(|name| *name != provider.name)
             || rent.region.as_ref().is_some_and(|region| *region != zone.region)
             || rent.zone.as_ref().is_some_and(|name| *name != zone.zone);
-        if other {
+        if is_elsewhere {
             return Err("not the requested provider, region or zone".to_owned());
         }
-        let offers = self.projects.get(&vm.project).map(|project| &project.offers);
+        let offers = self.projects.get(&vm.project).map(|project_spend| &project_spend.offers);
         let allowance = offers.and_then(|offers| offers.providers.get(&provider.name));
         let allowance = *allowance.ok_or_else(|| {
             format!("at provider {}, which project {} may not use", provider.name, vm.project)
@@ -73,8 +73,8 @@ impl State {
         let own = self.instance_of(vm.id).and_then(|instance| instance.rental.as_deref());
         let own = own.filter(|rental| rental.provider == provider.id).map(Rental::spend);
         let own = own.unwrap_or_default();
-        let project = self.rented_for(provider.id, &vm.project).minus(own);
-        let all = self.rented_from(provider.id).minus(own);
+        let project_spend = self.project_spend(provider.id, &vm.project).minus(own);
+        let total_spend = self.provider_spend(provider.id).minus(own);
         let (currency, now_ms) = (&self.currency(), self.now_ms);
         let here = self.instance_of(vm.id).filter(|instance| instance.host == host.id);
         // Offers that were read before protocol 6 have no disks.
@@ -88,33 +88,33 @@ impl State {
             provider,
             currency,
             allowance,
-            project,
-            all,
+            project_spend,
+            total_spend,
             disk_mib,
             now_ms,
         };
-        let (price_micros_per_hour, offer) = constraints.cheapest(&region.offers)?;
+        let (price_micros_per_hour, offer) = constraints.cheapest_offer(&region.offers)?;
         Ok(Rental {
             provider: provider.id,
             project: vm.project.clone(),
             since: self.revision(),
-            machine: offer.machine.clone(),
+            machine_type: offer.machine_type.clone(),
             image,
             vcpus: offer.vcpus,
             price_micros_per_hour,
-            spot: rent.spot.then(|| constraints.spot(offer)),
-            until_start: None,
+            spot: rent.spot.then(|| constraints.spot_terms(offer)),
+            spend_until_start: None,
         })
     }
 }
 
 impl Constraints<'_> {
     /// The cheapest acceptable offer, with its price.
-    fn cheapest<'a>(&self, offers: &'a [Offer]) -> Result<(u64, &'a Offer), String> {
+    fn cheapest_offer<'a>(&self, offers: &'a [Offer]) -> Result<(u64, &'a Offer), String> {
         let (prices, region) = (&self.provider.prices, &self.zone.region);
         let price = |offer| match self.rent.spot {
-            true => prices.of_spot(offer, self.currency),
-            false => prices.of(region, offer, self.currency),
+            true => prices.spot_price(offer, self.currency),
+            false => prices.on_demand_price(region, offer, self.currency),
         };
         let suitable = offers.iter().filter(|offer| self.is_suitable(offer));
         let suitable = suitable.map(|offer| (price(offer), offer)).filter(|(price, _)| *price > 0);
@@ -133,7 +133,7 @@ impl Constraints<'_> {
             0 => String::new(),
             mib => format!(" with a disk of at least {mib} MiB (a machine's disk cannot shrink)"),
         };
-        Err(first_refusal.unwrap_or_else(|| match &self.rent.machine {
+        Err(first_refusal.unwrap_or_else(|| match &self.rent.machine_type {
             Some(machine) => format!("without machine type {machine} in this size{disk}"),
             None => format!("without a machine type of this size{disk}"),
         }))
@@ -141,12 +141,12 @@ impl Constraints<'_> {
 
     fn is_suitable(&self, offer: &Offer) -> bool {
         let (spec, rent) = (&self.vm.spec, self.rent);
-        let named = rent.machine.as_ref() == Some(&offer.machine);
+        let is_requested_type = rent.machine_type.as_ref() == Some(&offer.machine_type);
         offer.vcpus >= spec.vcpus
             && offer.memory_mib >= spec.memory_mib
             && offer.disk_mib >= self.disk_mib
-            && (named || rent.machine.is_none())
-            && (named || rent.shared || !offer.shared)
+            && (is_requested_type || rent.machine_type.is_none())
+            && (is_requested_type || rent.allow_shared_cpu || !offer.shared_cpu)
             && !offer.arm
     }
 
@@ -155,29 +155,39 @@ impl Constraints<'_> {
         self.allowance.vm_price_micros_per_hour.min(self.rent.price_max_micros_per_hour)
     }
 
-    fn spot(&self, offer: &Offer) -> Spot {
+    fn spot_terms(&self, offer: &Offer) -> SpotTerms {
         let prices = &self.provider.prices;
-        Spot {
-            ordinary_micros_per_hour: prices.of(&self.zone.region, offer, self.currency),
+        SpotTerms {
+            on_demand_micros_per_hour: prices.on_demand_price(
+                &self.zone.region,
+                offer,
+                self.currency,
+            ),
             dollar_max_micros_per_hour: prices.list_price(self.price_cap(), self.currency),
         }
     }
 
     fn refusal(&self, price: u64, offer: &Offer) -> Option<String> {
         if price > self.price_cap() {
-            return Some(format!("too expensive ({} costs {})", offer.machine, per_hour(price)));
+            return Some(format!(
+                "too expensive ({} costs {})",
+                offer.machine_type,
+                format_per_hour(price)
+            ));
         }
-        let offered = backoff_key(&offer.machine, self.rent.spot);
-        if self.zone.is_closed(&offered, self.now_ms) {
-            return Some(format!("out of machines of type {offered}"));
+        let key = backoff_key(&offer.machine_type, self.rent.spot);
+        if self.zone.is_backing_off(&key, self.now_ms) {
+            return Some(format!("out of machines of type {key}"));
         }
         let wanted = Spend { vcpus: offer.vcpus, price_micros_per_hour: price };
-        let (all, limit) = (self.all.plus(wanted), self.provider.limit);
-        if all.vcpus > limit.vcpus || all.price_micros_per_hour > limit.price_micros_per_hour {
+        let (total_spend, limit) = (self.total_spend.plus(wanted), self.provider.limit);
+        if total_spend.vcpus > limit.vcpus
+            || total_spend.price_micros_per_hour > limit.price_micros_per_hour
+        {
             return Some(format!("at provider {}, whose limit is reached", self.provider.name));
         }
-        let project = self.project.plus(wanted).price_micros_per_hour;
-        (project > self.allowance.price_micros_per_hour).then(|| {
+        let project_spend = self.project_spend.plus(wanted).price_micros_per_hour;
+        (project_spend > self.allowance.price_micros_per_hour).then(|| {
             format!("at provider {}, where the project's limit is reached", self.provider.name)
         })
     }

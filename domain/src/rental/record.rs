@@ -15,7 +15,8 @@ pub struct MachineRecord {
     /// The revision in the machine's idempotency key, as in [`Rental::since`].
     pub since: Fence,
     /// The machine's current type. It differs from [`Rental::machine`] while a resize is pending.
-    pub machine: String,
+    #[serde(rename = "machine")]
+    pub machine_type: String,
     /// The size of the disk that came with its type, MiB. Another type needs one as large. 0: the disk is independent
     /// of the type.
     pub disk_mib: u32,
@@ -27,21 +28,24 @@ impl Instance {
     /// Whether the provider's own reboot does all that a stop and a start would do.
     #[must_use]
     pub fn reboots_at_provider(&self) -> bool {
-        let both = self.machine.as_ref().zip(self.rental.as_ref());
-        both.is_some_and(|(seen, rental)| seen.graceful_reboot && seen.machine == rental.machine)
+        let record_and_rental = self.machine.as_ref().zip(self.rental.as_ref());
+        record_and_rental.is_some_and(|(record, rental)| {
+            record.graceful_reboot && record.machine_type == rental.machine_type
+        })
     }
 
     /// The rental with the type and price that the machine has now, whatever it gets with its next start.
     #[must_use]
     pub fn current_rental(&self) -> Option<Rental> {
         let rental = Rental::clone(self.rental.as_ref()?);
-        let resizing = self.machine.as_ref().filter(|seen| seen.machine != rental.machine);
-        let Some(seen) = resizing else { return Some(rental) };
-        let now = rental.current_spend();
+        let resizing =
+            self.machine.as_ref().filter(|record| record.machine_type != rental.machine_type);
+        let Some(record) = resizing else { return Some(rental) };
+        let spend = rental.current_spend();
         Some(Rental {
-            machine: seen.machine.clone(),
-            vcpus: now.vcpus,
-            price_micros_per_hour: now.price_micros_per_hour,
+            machine_type: record.machine_type.clone(),
+            vcpus: spend.vcpus,
+            price_micros_per_hour: spend.price_micros_per_hour,
             ..rental
         })
     }
@@ -53,19 +57,19 @@ impl State {
         &self,
         vm: &Vm,
         host: &Host,
-        seen: &MachineRecord,
+        record: &MachineRecord,
     ) -> Option<Rental> {
-        let offer = self.matching_offer(host, &seen.machine);
+        let offer = self.matching_offer(host, &record.machine_type);
         Some(Rental {
             provider: host.zone()?.provider,
             project: vm.project.clone(),
-            since: seen.since,
-            machine: seen.machine.clone(),
+            since: record.since,
+            machine_type: record.machine_type.clone(),
             image: vm.spec.image.to_string(),
             vcpus: offer.map_or(vm.spec.vcpus, |(_, offer)| offer.vcpus),
             price_micros_per_hour: offer.map_or(0, |(price, _)| price),
             spot: None,
-            until_start: None,
+            spend_until_start: None,
         })
     }
 }

@@ -55,7 +55,7 @@ fn create(
     }
     check_limits(draft, &vm)?;
     let opened = operation::open(draft, operation, Kind::Snapshot, &vm)?;
-    let layer = Layer::begun(draft.revision());
+    let layer = Layer::for_revision(draft.revision());
     draft.put(Snapshot { must_freeze, ..Snapshot::new(draft, &vm, name.clone(), layer) });
     draft.add_effect(Effect::Reconfigure(id, None));
     draft.add_effect(Effect::BeginOperation(Box::new(opened)));
@@ -65,10 +65,10 @@ fn create(
 }
 
 fn delete(draft: &mut Draft, id: VmId, name: &Name) -> Result<(), Rejected> {
-    let vm = vm::existing(draft, id, None)?;
+    let vm = vm::find_vm(draft, id, None)?;
     vm::ensure_idle(&vm)?;
     vm::ensure_no_disk_move(draft.state(), &vm)?;
-    let snapshot = existing(draft.state(), &vm, name)?;
+    let snapshot = find_snapshot(draft.state(), &vm, name)?;
     if let Some(clone) = draft.state().pending_clone_of(id, Some(snapshot.layer)) {
         let message = format!("VM {} is still being cloned from it; try again later", clone.name);
         return Err(Rejected::new(Reason::VmBusy, message));
@@ -85,7 +85,7 @@ fn roll_back(
     operation: OperationId,
 ) -> Result<(), Rejected> {
     let vm = modifiable_vm(draft, id)?;
-    let snapshot = existing(draft.state(), &vm, &name)?;
+    let snapshot = find_snapshot(draft.state(), &vm, &name)?;
     if !snapshot.taken {
         let message = format!("snapshot {name} of VM {} has not been taken yet", vm.name);
         return Err(Rejected::new(Reason::VmState, message));
@@ -93,9 +93,9 @@ fn roll_back(
     check_limits(draft, &vm)?;
     let opened = operation::open(draft, operation, Kind::Rollback, &vm)?;
     // Keep the current data for a while, in case the user chose the wrong snapshot.
-    let replaced = Layer::begun(draft.revision());
-    let until_ms = draft.state().now_ms + limit::REPLACED_KEPT_MS;
-    let kept = Snapshot::new(draft, &vm, free_name(draft.state(), id), replaced);
+    let replaced = Layer::for_revision(draft.revision());
+    let until_ms = draft.state().now_ms + limit::REPLACED_DISKS_RETENTION_MS;
+    let kept = Snapshot::new(draft, &vm, unused_name(draft.state(), id), replaced);
     draft.put(Snapshot { until_ms, ..kept });
     let rollback = Rollback { layer: replaced.next(), to: snapshot.layer };
     draft.add_effect(Effect::Reconfigure(id, Some(rollback)));
@@ -131,7 +131,7 @@ impl Snapshot {
 
 /// The VM, if the layers of its disks can change now.
 fn modifiable_vm(draft: &Draft, id: VmId) -> Result<Vm, Rejected> {
-    let vm = vm::existing(draft, id, None)?;
+    let vm = vm::find_vm(draft, id, None)?;
     vm::ensure_idle(&vm)?;
     vm::ensure_no_disk_move(draft.state(), &vm)?;
     let Some(host) = draft.state().host_of(&vm) else {
@@ -147,11 +147,11 @@ fn check_limits(draft: &Draft, vm: &Vm) -> Result<(), Rejected> {
     let state = draft.state();
     let project = state.has(Feature::ProjectShares).then_some(&vm.project);
     project::check_row_limit::<Snapshot>(draft, project, "snapshots", limit::SNAPSHOTS_MAX)?;
-    let max = limit::SNAPSHOTS_OF_VM_MAX;
+    let max = limit::SNAPSHOTS_PER_VM_MAX;
     let message = if state.snapshots_of(vm.id).count() >= max {
         format!("VM {} has {max} snapshots, which is the limit; delete some first", vm.name)
     } else if let Some(volume) =
-        state.volumes_of(vm.id).find(|it| state.layers_kept_of(it.id).count() >= max)
+        state.volumes_of(vm.id).find(|it| state.kept_layers_of(it.id).count() >= max)
     {
         format!(
             "volume {} is in {max} snapshots, which is the limit; delete some first, also of VMs that had it before",
@@ -163,13 +163,13 @@ fn check_limits(draft: &Draft, vm: &Vm) -> Result<(), Rejected> {
     Err(Rejected::new(Reason::LimitReached, message))
 }
 
-fn existing(state: &State, vm: &Vm, name: &Name) -> Result<Arc<Snapshot>, Rejected> {
+fn find_snapshot(state: &State, vm: &Vm, name: &Name) -> Result<Arc<Snapshot>, Rejected> {
     let found = state.snapshots.get(&(vm.id, name.clone()));
     found.cloned().ok_or_else(|| Rejected::not_found("snapshot", name))
 }
 
 /// An unused name for the snapshot of the data that a rollback replaces.
-fn free_name(state: &State, vm: VmId) -> Name {
+fn unused_name(state: &State, vm: VmId) -> Name {
     let names = (1..).filter_map(|number: u32| Name::new(&format!("replaced-{number}")).ok());
     let mut free = names.filter(|name| !state.snapshots.contains_key(&(vm, name.clone())));
     free.next().unwrap_or_else(Name::first)
@@ -196,7 +196,7 @@ pub(crate) fn remove(draft: &mut Draft, snapshot: &Snapshot) {
 pub(crate) fn expire(draft: &mut Draft) {
     for _ in 0..limit::BATCH_MAX {
         let state = draft.state();
-        let Some((until_ms, key)) = state.indexes.snapshots_by_end.get_min().cloned() else {
+        let Some((until_ms, key)) = state.indexes.snapshots_by_expiry.get_min().cloned() else {
             return;
         };
         if until_ms > state.now_ms {

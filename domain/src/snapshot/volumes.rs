@@ -11,7 +11,7 @@ use crate::{
 
 /// The effect of a rollback on one volume.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Coverage {
+pub enum RollbackCoverage {
     /// The volume returns to the snapshot.
     Restored,
     /// The volume was attached after the snapshot.
@@ -24,7 +24,7 @@ pub enum Coverage {
 
 impl State {
     /// The layers of a volume that snapshots keep, in order.
-    pub(crate) fn layers_kept_of(&self, volume: VolumeId) -> impl Iterator<Item = Layer> {
+    pub(crate) fn kept_layers_of(&self, volume: VolumeId) -> impl Iterator<Item = Layer> {
         let all = (volume, Layer::FIRST)..=(volume, Layer::from_u64(u64::MAX));
         self.indexes.kept_layers.range(all).map(|(_, layer)| *layer)
     }
@@ -50,20 +50,20 @@ impl State {
 
     /// The volumes that a snapshot or its VM has, sorted by name, with what a rollback would do with each.
     #[must_use]
-    pub fn coverage(&self, snapshot: &Snapshot) -> Vec<(Name, Coverage)> {
+    pub fn coverage(&self, snapshot: &Snapshot) -> Vec<(Name, RollbackCoverage)> {
         let kept = match self.has(Feature::SnapshotVolumes) {
             true => snapshot.volumes.clone(),
             false => self.volumes_attached_before(snapshot.vm, snapshot.layer),
         };
         let current = self.volumes_not_detaching(snapshot.vm);
         let coverage = |volume: &(VolumeId, Name)| match self.volumes.get(&volume.0) {
-            _ if current.contains(volume) => Coverage::Restored,
-            Some(row) if !row.deleting => Coverage::Detached,
-            Some(_) | None => Coverage::Deleted,
+            _ if current.contains(volume) => RollbackCoverage::Restored,
+            Some(row) if !row.deleting => RollbackCoverage::Detached,
+            Some(_) | None => RollbackCoverage::Deleted,
         };
         let mut all: Vec<_> = kept.iter().map(|it| (it.1.clone(), coverage(it))).collect();
         let later = current.iter().filter(|volume| !kept.contains(volume));
-        all.extend(later.map(|(_, name)| (name.clone(), Coverage::AttachedLater)));
+        all.extend(later.map(|(_, name)| (name.clone(), RollbackCoverage::AttachedLater)));
         all.sort_by(|one, other| one.0.cmp(&other.0));
         all
     }

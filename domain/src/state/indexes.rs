@@ -29,32 +29,32 @@ pub(crate) struct Indexes {
     /// The allocated MAC addresses.
     pub(crate) macs: OrdSet<(Mac, VmId)>,
     /// Clones whose disks are not created yet, by source VM and snapshot layer.
-    pub(crate) clones: OrdSet<(VmId, Layer, VmId)>,
+    pub(crate) pending_clones: OrdSet<(VmId, Layer, VmId)>,
     pub(crate) volume_names: ByName<(Name, Name), VolumeId>,
     pub(crate) volumes_by_vm: OrdSet<(VmId, VolumeId)>,
     /// The disk space that is allocated in each pool.
-    pub(crate) pooled: pool::Allocations,
+    pub(crate) pool_allocations: pool::Allocations,
     pub(crate) file_work: FileWork,
     /// The number of snapshots in each project.
     pub(crate) snapshot_counts: Sums<Name, u64>,
     /// The layers of volumes that snapshots keep.
     pub(crate) kept_layers: OrdSet<(VolumeId, Layer)>,
-    pub(crate) snapshots_by_end: OrdSet<(u64, SnapshotKey)>,
+    pub(crate) snapshots_by_expiry: OrdSet<(u64, SnapshotKey)>,
     pub(crate) instances_by_vm: OrdMap<VmId, InstanceId>,
     pub(crate) secondaries_by_vm: OrdMap<VmId, InstanceId>,
     pub(crate) instances_by_host: OrdSet<(HostId, InstanceId)>,
-    pub(crate) used: Sums<HostId, Capacity>,
-    pub(crate) movable: Sums<HostId, Capacity>,
+    pub(crate) allocated_by_host: Sums<HostId, Capacity>,
+    pub(crate) failover_demand: Sums<HostId, Capacity>,
     pub(crate) host_names: ByName<Name, HostId>,
     pub(crate) image_names: ByName<(Option<Name>, Name), ImageId>,
     pub(crate) provider_names: ByName<Name, ProviderId>,
     /// The rentals of each project at each provider.
-    pub(crate) rented: Sums<(ProviderId, Name), Spend>,
+    pub(crate) rental_spend: Sums<(ProviderId, Name), Spend>,
     pub(crate) operations_open: OrdSet<(u64, OperationId)>,
     pub(crate) operations_ended: OrdSet<(Revision, OperationId)>,
     /// Stuck operations, by VM.
     pub(crate) operations_stuck: OrdSet<(Option<VmId>, OperationId)>,
-    pub(crate) locks_by_end: OrdSet<(u64, LockKey)>,
+    pub(crate) locks_by_expiry: OrdSet<(u64, LockKey)>,
     pub(crate) operations_by_parent: OrdSet<(OperationId, OperationId)>,
     /// The waiting and running operations of each class.
     pub(crate) queues: OrdMap<Class, Queue>,

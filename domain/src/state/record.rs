@@ -15,7 +15,7 @@ use crate::{
     host::Lease,
     id::{Digest, HostId, NodeId, VmId},
     instance::Instance,
-    node::Condition,
+    node::NodeCondition,
     operation::{Class, ScaledWorkers},
     protocol::PROTOCOL_VERSION,
     request::CompletedRequest,
@@ -51,7 +51,7 @@ pub struct Meta {
     pub scaled_workers: Vec<(Class, ScaledWorkers)>,
     /// See [`State::conditions`].
     #[serde(default)]
-    pub conditions: Vec<(NodeId, Condition)>,
+    pub conditions: Vec<(NodeId, NodeCondition)>,
     /// See [`State::canaries`].
     #[serde(default)]
     pub canaries: Vec<(HostId, Canary)>,
@@ -154,7 +154,7 @@ impl Loader {
             (None, Record::Row(_) | Record::Request(_) | Record::Event(_))
             | (Some(_), Record::Meta(_)) => return Err(RecordError::Meta),
             (Some(state), Record::Row(change)) => insert(state, &change)?,
-            (Some(state), Record::Request(request)) => state.requests.restore(*request),
+            (Some(state), Record::Request(request)) => state.requests.insert(*request),
             (Some(state), Record::Event(event)) => {
                 let newest = state.events.newest();
                 if event.revision <= newest && newest != Revision::ZERO {

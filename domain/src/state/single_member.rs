@@ -46,8 +46,8 @@ impl State {
         debug_assert!(epoch > state.epoch, "{epoch} after {}", state.epoch);
         state.epoch = epoch;
         let mut draft = Draft::new(state, Principal::Founder, wall_ms);
-        let others: Vec<_> = self.nodes.keys().copied().filter(|id| *id != node.id).collect();
-        for other in others {
+        let other_nodes: Vec<_> = self.nodes.keys().copied().filter(|id| *id != node.id).collect();
+        for other in other_nodes {
             image::forget_holder(&mut draft, other);
             draft.delete::<Node>(other);
         }
@@ -64,7 +64,7 @@ impl State {
                 // Discard the evidence and the fencing mode: they are from another history, and the host may have
                 // booted since.
                 let host = host.with_machine(|machine| {
-                    (machine.ended, machine.fencing) = (None, Fencing::None);
+                    (machine.fencing_evidence, machine.fencing) = (None, Fencing::None);
                 });
                 draft.put(host);
             }

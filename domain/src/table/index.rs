@@ -22,7 +22,7 @@ pub(crate) fn shift<K: Ord + Clone>(index: &mut OrdSet<K>, old: Option<K>, new: 
 pub(crate) type ByName<K, Id> = OrdMap<K, Id>;
 
 /// Replaces the name `old` with `new`. Nothing is copied if the index has `new` already.
-pub(crate) fn rename<K: Ord + Clone, Id: Clone + PartialEq>(
+pub(crate) fn replace_name<K: Ord + Clone, Id: Clone + PartialEq>(
     index: &mut ByName<K, Id>,
     old: Option<(K, Id)>,
     new: Option<(K, Id)>,
@@ -63,13 +63,13 @@ impl<K: Ord + Clone, V: Amount> Sums<K, V> {
     /// Subtracts `old` and adds `new`.
     pub(crate) fn shift(&mut self, old: Option<(K, V)>, new: Option<(K, V)>) {
         if old != new {
-            old.into_iter().for_each(|old| self.change(old, V::minus));
-            new.into_iter().for_each(|new| self.change(new, V::plus));
+            old.into_iter().for_each(|old| self.apply_delta(old, V::minus));
+            new.into_iter().for_each(|new| self.apply_delta(new, V::plus));
         }
     }
 
-    fn change(&mut self, (key, by): (K, V), op: fn(V, V) -> V) {
-        match op(self.of(&key), by) {
+    fn apply_delta(&mut self, (key, delta): (K, V), op: fn(V, V) -> V) {
+        match op(self.of(&key), delta) {
             sum if sum == V::default() => self.0.remove(&key),
             sum => self.0.insert(key, sum),
         };

@@ -11,18 +11,18 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     Desired, Failover, Mac, Vm, VmSpec,
-    decide::{create, existing},
+    decide::{create, find_vm},
 };
 use crate::{
     Draft,
     host::{Capability, Host},
     id::{HostId, InstanceId, OperationId, VmId},
-    instance::{Observed, Place, refusal},
+    instance::{ObservedState, PlacementProposal, placement_refusal},
     name::Name,
     operation::Kind,
     reconcile::Effect,
     rejected::{Reason, Rejected, Violation},
-    rental::Rent,
+    rental::RentalPolicy,
     table::Resource,
 };
 
@@ -55,35 +55,36 @@ pub(super) fn adopt(draft: &mut Draft, adoption: Adoption) -> Result<(), Rejecte
     check(draft, &adoption)?;
     let Adoption { vm: id, project, name, spec, macs, desired, host, instance, operation } =
         adoption;
-    let (spec, machine) = split(&spec);
+    let (spec, machine_type) = split_machine_type(&spec);
     create(draft, id, project, name, spec, desired != Desired::Stopped, operation)?;
-    let vm = existing(draft, id, None)?;
-    let macs = if machine.is_some() { vm.macs.clone() } else { macs };
+    let vm = find_vm(draft, id, None)?;
+    let macs = if machine_type.is_some() { vm.macs.clone() } else { macs };
     // No seed: cloud-init would set the guest up again.
     let vm = Vm { macs, desired, adopted: true, seeded: false, ..vm };
     let state = draft.state();
     let target = state.hosts.get(&host).ok_or_else(|| Rejected::not_found(Host::KIND, host))?;
-    let unfit = |reason: String| {
+    let unfit_error = |reason: String| {
         let message = format!("host {} cannot adopt VM {}: it is {reason}", target.name, vm.name);
         Rejected::new(Reason::HostUnfit, message)
     };
-    if let Some(reason) = refusal(state, &vm, target) {
-        return Err(unfit(reason));
+    if let Some(reason) = placement_refusal(state, &vm, target) {
+        return Err(unfit_error(reason));
     }
-    let rental =
-        machine.map(|machine| state.rental_for_adoption(&vm, target, &machine).map_err(unfit));
+    let rental = machine_type.map(|machine_type| {
+        state.rental_for_adoption(&vm, target, &machine_type).map_err(unfit_error)
+    });
     let rental = rental.transpose()?.map(Arc::new);
     draft.put(vm);
-    draft.add_effect(Effect::Adopt(Place { vm: id, instance, host }, rental));
+    draft.add_effect(Effect::Adopt(PlacementProposal { vm: id, instance, host }, rental));
     Ok(())
 }
 
 /// Separates the machine type from a spec, so that a later resize can choose another type.
-fn split(spec: &Arc<VmSpec>) -> (Arc<VmSpec>, Option<String>) {
+fn split_machine_type(spec: &Arc<VmSpec>) -> (Arc<VmSpec>, Option<String>) {
     let Some(rent) = &spec.rent else { return (spec.clone(), None) };
-    let rent = Some(Rent { machine: None, ..rent.clone() });
-    let machine = spec.rent.as_ref().and_then(|rent| rent.machine.clone());
-    (Arc::new(VmSpec { rent, ..VmSpec::clone(spec) }), machine)
+    let rent = Some(RentalPolicy { machine_type: None, ..rent.clone() });
+    let machine_type = spec.rent.as_ref().and_then(|rent| rent.machine_type.clone());
+    (Arc::new(VmSpec { rent, ..VmSpec::clone(spec) }), machine_type)
 }
 
 /// Refuses an adoption that does not fit an existing guest.
@@ -114,13 +115,13 @@ fn check(draft: &Draft, adoption: &Adoption) -> Result<(), Rejected> {
     require(spec.failover == Failover::Stay, "spec.failover", message);
     let message = "must be absent: its disks are on this host".to_owned();
     require(spec.pool.is_none(), "spec.pool", message);
-    let machine = spec.rent.as_ref().and_then(|rent| rent.machine.as_ref());
+    let machine_type = spec.rent.as_ref().and_then(|rent| rent.machine_type.as_ref());
     let message = match is_rented {
         true => "must name the type of its machine",
         false => "must be absent: its disks are on this host",
     };
     require(
-        if is_rented { machine.is_some() } else { spec.rent.is_none() },
+        if is_rented { machine_type.is_some() } else { spec.rent.is_none() },
         "spec.rent",
         message.to_owned(),
     );
@@ -132,12 +133,12 @@ fn check(draft: &Draft, adoption: &Adoption) -> Result<(), Rejected> {
     if let Some(taken) = adoption.macs.iter().find(|mac| state.has_mac(**mac)) {
         require(false, "macs", format!("{taken} is the address of another VM's NIC; change one"));
     }
-    Rejected::unless_empty(violations)
+    Rejected::check_violations(violations)
 }
 
 /// Handles a completed adoption. The guest may have stopped or started since it was inspected, so its observed state
 /// becomes the desired state.
-pub(crate) fn adopted(draft: &mut Draft, id: VmId, observed: Observed) {
+pub(crate) fn finish_adoption(draft: &mut Draft, id: VmId, observed: ObservedState) {
     let state = draft.state();
     let Some(vm) = state.vms.get(&id) else { return };
     let operation = vm.operation.and_then(|operation| state.operations.get(&operation));
@@ -146,10 +147,10 @@ pub(crate) fn adopted(draft: &mut Draft, id: VmId, observed: Observed) {
         return;
     }
     let desired = match observed {
-        Observed::Running => Desired::Running,
-        Observed::Paused => Desired::Paused,
-        Observed::Ready | Observed::Stopped(_) => Desired::Stopped,
-        Observed::Absent | Observed::Incoming | Observed::Arrived => return,
+        ObservedState::Running => Desired::Running,
+        ObservedState::Paused => Desired::Paused,
+        ObservedState::Ready | ObservedState::Stopped(_) => Desired::Stopped,
+        ObservedState::Absent | ObservedState::Incoming | ObservedState::Arrived => return,
     };
     if vm.desired != desired {
         let vm = Vm { desired, ..Vm::clone(vm) };

@@ -81,7 +81,7 @@ impl Domain {
         }
     }
 
-    fn has(&self, host: &Host) -> bool {
+    fn contains(&self, host: &Host) -> bool {
         match self {
             Domain::Host(id) => *id == host.id,
             Domain::Labelled(label, value) => host.labels.get(label) == Some(value),
@@ -103,8 +103,8 @@ pub struct Affinity {
     forbidden: Vec<(Domain, Name)>,
     /// The VM must be in one of these domains. `None`: any domain.
     near: Option<Vec<(Domain, Name)>>,
-    /// See [`Affinity::cost`].
-    cost: usize,
+    /// See [`Affinity::vms_read`].
+    vms_read: usize,
 }
 
 impl Affinity {
@@ -113,34 +113,36 @@ impl Affinity {
     #[must_use]
     pub fn of(state: &State, vm: &Vm, planned: &[(VmId, HostId)]) -> Affinity {
         let (rules, index) = (&vm.spec.placement, &state.indexes.vm_labels);
-        let mut cost = 0;
+        let mut vms_read = 0;
         let mut locate = |ids: Vec<VmId>, selector: Option<&Labels>| {
-            cost += ids.len();
+            vms_read += ids.len();
             let others = ids.iter().filter(|id| **id != vm.id).filter_map(|id| state.vms.get(id));
             let others = others.filter(|other| selector.is_none_or(|it| matches(it, other)));
             locations(state, others.map(|other| (other.id, &**other)).collect(), planned)
         };
-        let avoiding = locate(index.avoiding(&vm.project, &vm.spec.labels), None);
+        let avoiding = locate(index.vms_avoiding(&vm.project, &vm.spec.labels), None);
         let [avoided, near] = [&rules.apart_from, &rules.near]
             .map(|selector| locate(index.candidates(&vm.project, selector), Some(selector)));
 
-        let named = |other: &Vm, host: &Host, rules: &PlacementRules| {
+        let domain_and_name = |other: &Vm, host: &Host, rules: &PlacementRules| {
             Some((Domain::of(host, rules.domain.as_ref())?, other.name.clone()))
         };
-        let avoiding =
-            avoiding.into_iter().map(|(other, host)| named(other, host, &other.spec.placement));
-        let avoided = avoided.into_iter().map(|(other, host)| named(other, host, rules));
+        let avoiding = avoiding
+            .into_iter()
+            .map(|(other, host)| domain_and_name(other, host, &other.spec.placement));
+        let avoided = avoided.into_iter().map(|(other, host)| domain_and_name(other, host, rules));
         // A VM on a host that takes no more VMs does not attract others.
         let near = near.into_iter().filter(|(_, host)| host.is_schedulable());
-        let near: Vec<_> = near.filter_map(|(other, host)| named(other, host, rules)).collect();
+        let near: Vec<_> =
+            near.filter_map(|(other, host)| domain_and_name(other, host, rules)).collect();
         let near = Some(near).filter(|near| !near.is_empty());
-        Affinity { forbidden: avoiding.chain(avoided).flatten().collect(), near, cost }
+        Affinity { forbidden: avoiding.chain(avoided).flatten().collect(), near, vms_read }
     }
 
     /// The number of VMs that were read to evaluate the rules.
     #[must_use]
-    pub const fn cost(&self) -> usize {
-        self.cost
+    pub const fn vms_read(&self) -> usize {
+        self.vms_read
     }
 
     /// Whether any host will do.
@@ -153,14 +155,16 @@ impl Affinity {
     /// …".
     #[must_use]
     pub fn refusal(&self, host: &Host) -> Option<String> {
-        if let Some((domain, other)) = self.forbidden.iter().find(|(domain, _)| domain.has(host)) {
+        if let Some((domain, other)) =
+            self.forbidden.iter().find(|(domain, _)| domain.contains(host))
+        {
             return Some(format!(
                 "excluded by anti-affinity to VM {other}, which is {}",
                 domain.describe()
             ));
         }
         let near = self.near.as_ref()?;
-        if near.iter().any(|(domain, _)| domain.has(host)) {
+        if near.iter().any(|(domain, _)| domain.contains(host)) {
             return None;
         }
         let (domain, other) = near.first()?;
@@ -197,7 +201,7 @@ fn locations<'a>(
 
 /// Returns the label that a host lacks, as a phrase for a placement summary such as "3 without label rack=a".
 #[must_use]
-pub fn missing_label(rules: &PlacementRules, host: &Host) -> Option<String> {
+pub fn label_refusal(rules: &PlacementRules, host: &Host) -> Option<String> {
     let wanted = rules.host_labels.iter();
     let mut missing = wanted.filter(|(label, value)| host.labels.get(*label) != Some(*value));
     missing.next().map(|(label, value)| format!("without label {label}={value}"))

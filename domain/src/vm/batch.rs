@@ -17,7 +17,7 @@ use crate::{
 /// The action of a batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Action {
+pub enum BatchAction {
     /// See [`VmCommand::Start`].
     Start,
     /// See [`VmCommand::Stop`].
@@ -38,22 +38,24 @@ pub enum Action {
     Delete,
 }
 
-impl Action {
+impl BatchAction {
     /// The operation kind and command for one VM.
     fn command_for(self, vm: VmId, operation: OperationId) -> (Kind, VmCommand) {
         match self {
-            Action::Start => (Kind::Start, VmCommand::Start { vm, operation }),
-            Action::Stop => (Kind::Stop, VmCommand::Stop { vm, force: false, operation }),
-            Action::Kill => (Kind::Kill, VmCommand::Stop { vm, force: true, operation }),
-            Action::Reboot => (Kind::Reboot, VmCommand::Reboot { vm, force: false, operation }),
-            Action::Reset => (Kind::Reboot, VmCommand::Reboot { vm, force: true, operation }),
-            Action::Pause => (Kind::Pause, VmCommand::Pause { vm, operation }),
-            Action::Resume => (Kind::Resume, VmCommand::Resume { vm, operation }),
-            Action::Migrate => {
+            BatchAction::Start => (Kind::Start, VmCommand::Start { vm, operation }),
+            BatchAction::Stop => (Kind::Stop, VmCommand::Stop { vm, force: false, operation }),
+            BatchAction::Kill => (Kind::Kill, VmCommand::Stop { vm, force: true, operation }),
+            BatchAction::Reboot => {
+                (Kind::Reboot, VmCommand::Reboot { vm, force: false, operation })
+            }
+            BatchAction::Reset => (Kind::Reboot, VmCommand::Reboot { vm, force: true, operation }),
+            BatchAction::Pause => (Kind::Pause, VmCommand::Pause { vm, operation }),
+            BatchAction::Resume => (Kind::Resume, VmCommand::Resume { vm, operation }),
+            BatchAction::Migrate => {
                 let (to, overrides, priority) = (None, CopyOverrides::default(), 0);
                 (Kind::Migrate, VmCommand::Migrate { vm, to, overrides, priority, operation })
             }
-            Action::Delete => (Kind::Delete, VmCommand::Delete { vm, etag: None, operation }),
+            BatchAction::Delete => (Kind::Delete, VmCommand::Delete { vm, etag: None, operation }),
         }
     }
 }
@@ -63,12 +65,12 @@ pub(super) fn begin(
     draft: &mut Draft,
     id: OperationId,
     project: Option<Name>,
-    action: Action,
+    action: BatchAction,
     vms: Vec<(VmId, OperationId)>,
 ) -> Result<(), Rejected> {
     if vms.is_empty() || vms.len() > BATCH_MAX {
         let message = format!("must be 1 to {BATCH_MAX} VMs, but has {}", vms.len());
-        return Rejected::unless_empty(vec![Violation::new("vms", message)]);
+        return Rejected::check_violations(vec![Violation::new("vms", message)]);
     }
     let parent = operation::open_batch(draft, id, project)?;
     draft.add_effect(Effect::RunBatch(Box::new(parent), action, vms));
@@ -79,7 +81,7 @@ pub(super) fn begin(
 pub(crate) fn run_batch(
     draft: &mut Draft,
     parent: Operation,
-    action: Action,
+    action: BatchAction,
     vms: Vec<(VmId, OperationId)>,
 ) {
     let id = parent.id;

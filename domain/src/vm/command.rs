@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
-use super::{Action, Adoption, Failover, Nic, RunPolicy, VmSpec, decide};
+use super::{Adoption, BatchAction, Failover, Nic, RunPolicy, VmSpec, decide};
 use crate::{
     Draft, Feature, Revision, State,
     id::{HostId, OperationId, VmId},
@@ -146,7 +146,7 @@ pub enum VmCommand {
         /// Their project; VMs of other projects are skipped. `None`: any project.
         project: Option<Name>,
         /// The action for each VM.
-        action: Action,
+        action: BatchAction,
         /// The VMs, each with the id of its child operation.
         vms: Vec<(VmId, OperationId)>,
     },
@@ -162,8 +162,11 @@ impl ResourceCommand for VmCommand {
             VmCommand::Adopt(_) => Facts::OPERATOR.grows().needs(Feature::Adoption),
             VmCommand::Update { patch, .. } => {
                 let labels = patch.labels.iter().flat_map(Labels::keys);
-                let facts = Facts::OPERATOR.needs(label::feature(labels));
-                patch.whole.as_ref().map_or(facts, |whole| whole.add_required_features(facts))
+                let facts = Facts::OPERATOR.needs(label::required_feature(labels));
+                patch
+                    .full_spec
+                    .as_ref()
+                    .map_or(facts, |full_spec| full_spec.add_required_features(facts))
             }
             VmCommand::Start { .. }
             | VmCommand::Stop { .. }
@@ -232,14 +235,15 @@ pub struct SpecPatch {
     /// See [`VmSpec::labels`].
     pub labels: Option<Labels>,
     /// The whole spec, as `apply` sends it. The other fields must then be absent.
-    pub whole: Option<Box<VmSpec>>,
+    #[serde(rename = "whole")]
+    pub full_spec: Option<Box<VmSpec>>,
 }
 
 impl SpecPatch {
     /// The spec after the change.
     #[must_use]
     pub fn apply(self, old: &VmSpec) -> VmSpec {
-        let mut new = self.whole.map_or_else(|| old.clone(), |whole| *whole);
+        let mut new = self.full_spec.map_or_else(|| old.clone(), |full_spec| *full_spec);
         fn set<T>(field: &mut T, value: Option<T>) {
             if let Some(value) = value {
                 *field = value;

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use super::{VmSpec, hardware::missing_hardware};
+use super::{VmSpec, hardware::firmware_or_tpm_refusal};
 use crate::host::Host;
 
 /// The default model. Intel and AMD processors have supported it since 2011, and Linux distributions require it.
@@ -36,21 +36,21 @@ impl Cpus {
 /// Returns the CPU or other hardware that a host lacks for this spec, as a phrase for a placement summary such as "3
 /// without CPU x86-64-v3". `from` is the source host if the guest is migrated with its memory.
 #[must_use]
-pub fn missing_cpu(spec: &VmSpec, from: Option<&Host>, host: &Host) -> Option<String> {
-    if let Some(reason) = missing_hardware(spec, host) {
+pub fn hardware_refusal(spec: &VmSpec, from: Option<&Host>, host: &Host) -> Option<String> {
+    if let Some(reason) = firmware_or_tpm_refusal(spec, host) {
         return Some(reason);
     }
     let cpus = host.cpus();
-    let without =
+    let missing_model =
         |model: &str| (!cpus.models.contains(model)).then(|| format!("without CPU {model}"));
     match spec.cpu.as_str() {
         "" if cpus.is_unknown() => None,
-        "" => without(CPU_DEFAULT),
+        "" => missing_model(CPU_DEFAULT),
         CPU_HOST if cpus.own.is_empty() => Some("of unknown CPU type".to_owned()),
         CPU_HOST => {
-            let other = from.is_some_and(|from| from.cpus().own != cpus.own);
-            other.then(|| "with a different CPU".to_owned())
+            let differs = from.is_some_and(|from| from.cpus().own != cpus.own);
+            differs.then(|| "with a different CPU".to_owned())
         }
-        model => without(model),
+        model => missing_model(model),
     }
 }

@@ -93,7 +93,7 @@ fn create_from(
     source: Option<&Vm>,
 ) -> Result<(), Rejected> {
     let state = draft.state();
-    let offers = project::offers(draft, &project)?;
+    let offers = project::offers_for_caller(draft, &project)?;
     if state.vm_named(&project, &name).is_some() {
         return Err(Rejected::name_taken_in(&project, "VM", &name));
     }
@@ -106,11 +106,11 @@ fn create_from(
     if !start && spec.rent.as_ref().is_some_and(|rent| rent.spot) {
         let message =
             "is set, and a spot machine cannot be stopped; start the VM when you create it";
-        return Rejected::unless_empty(vec![Violation::new("spec.rent.spot", message)]);
+        return Rejected::check_violations(vec![Violation::new("spec.rent.spot", message)]);
     }
     // Only the source's image counts as already admitted. Everything else in the spec is checked.
-    let known = || Arc::new(VmSpec::new(spec.image.clone(), 0, 0));
-    let source = source.map(|source| Vm { spec: known(), ..source.clone() });
+    let image_only_spec = || Arc::new(VmSpec::new(spec.image.clone(), 0, 0));
+    let source = source.map(|source| Vm { spec: image_only_spec(), ..source.clone() });
     let image = admission::admit(state, &project, offers, &spec, source.as_ref())?;
     let seeded = state.has(Feature::StoredMacs);
     let macs = if seeded { mac::allocate(state, id, None, &spec.nics) } else { Vec::new() };
@@ -162,9 +162,9 @@ fn create_from(
 }
 
 /// The VM, unless it is being deleted or has changed since `etag`.
-pub(crate) fn existing(draft: &Draft, id: VmId, etag: Option<Revision>) -> Result<Vm, Rejected> {
+pub(crate) fn find_vm(draft: &Draft, id: VmId, etag: Option<Revision>) -> Result<Vm, Rejected> {
     let vm = draft.state().vms.get(&id).ok_or_else(|| Rejected::not_found("VM", id))?;
-    Rejected::if_changed("VM", &vm.name, vm.revision, etag)?;
+    Rejected::check_etag("VM", &vm.name, vm.revision, etag)?;
     if vm.deleting {
         return Err(Rejected::new(Reason::VmDeleting, format!("VM {} is being deleted", vm.name)));
     }
@@ -209,10 +209,10 @@ fn set_power_state(
     kind: Kind,
     desired: Desired,
 ) -> Result<(), Rejected> {
-    let vm = existing(draft, id, None)?;
+    let vm = find_vm(draft, id, None)?;
     let instance = draft.state().instance_of(id).map(|instance| instance.phase);
-    let runs = matches!(instance, Some(InstancePhase::Running | InstancePhase::Paused));
-    if matches!(kind, Kind::Pause | Kind::Resume) && !runs {
+    let is_in_memory = matches!(instance, Some(InstancePhase::Running | InstancePhase::Paused));
+    if matches!(kind, Kind::Pause | Kind::Resume) && !is_in_memory {
         let message = format!("VM {} is not running; start it first", vm.name);
         return Err(Rejected::new(Reason::VmState, message));
     }
@@ -240,23 +240,23 @@ fn reboot(
     force: bool,
     operation: OperationId,
 ) -> Result<(), Rejected> {
-    let mut vm = existing(draft, id, None)?;
+    let mut vm = find_vm(draft, id, None)?;
     if !force {
         ensure_idle(&vm)?;
     }
     let instance =
         draft.state().instance_of(id).filter(|instance| instance.phase == InstancePhase::Running);
-    let Some(done) = instance.map(|instance| instance.reboots) else {
+    let Some(reboots_done) = instance.map(|instance| instance.reboots) else {
         let message = format!("VM {} is not running; start it instead", vm.name);
         return Err(Rejected::new(Reason::VmState, message));
     };
     if force {
         // The reset replaces a reboot that the guest has not acted on.
-        vm.reboots = vm.reboots.min(done);
+        vm.reboots = vm.reboots.min(reboots_done);
     }
     if draft.state().has(Feature::Reboots) {
         // After a recovery, the instance may have done more reboots than this state requested.
-        vm.reboots = vm.reboots.max(done);
+        vm.reboots = vm.reboots.max(reboots_done);
     }
     set_desired_state(draft, vm, operation, Kind::Reboot, |vm| {
         vm.reboots += 1;
@@ -290,9 +290,9 @@ fn set_placement_failure(draft: &mut Draft, id: VmId, reason: String) {
         return draft.add_effect(Effect::NoTarget(id, reason));
     }
     let state = draft.state();
-    let waits = |vm: &Vm| state.indexes.unplaced.contains(&id) || awaits_failover(state, vm);
-    let Some(vm) = state.vms.get(&id).filter(|vm| waits(vm)) else { return };
-    let reason = Some(limit::clip(&reason));
+    let needs_host = |vm: &Vm| state.indexes.unplaced.contains(&id) || awaits_failover(state, vm);
+    let Some(vm) = state.vms.get(&id).filter(|vm| needs_host(vm)) else { return };
+    let reason = Some(limit::truncate(&reason));
     if vm.placement_failure != reason {
         let vm = Vm { placement_failure: reason, ..Vm::clone(vm) };
         draft.put(vm);

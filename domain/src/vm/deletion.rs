@@ -8,14 +8,14 @@ use std::sync::Arc;
 
 use super::{
     Vm,
-    decide::{existing, set_desired_state},
+    decide::{find_vm, set_desired_state},
 };
 use crate::{
     Draft, Feature, Revision, State,
-    disk::{self, CopyLocation, OwnsDisks, Place},
+    disk::{self, CopyLocation, DiskPlace, OwnsDisks},
     host::Evidence,
     id::{OperationId, VmId},
-    instance::{self, Instance, Proof},
+    instance::{self, Instance, RemovalProof},
     operation::{self, Kind},
     rejected::{Reason, Rejected},
     snapshot, volume,
@@ -28,9 +28,9 @@ pub(crate) fn delete(
     etag: Option<Revision>,
     operation: OperationId,
 ) -> Result<(), Rejected> {
-    let vm = existing(draft, id, etag)?;
+    let vm = find_vm(draft, id, etag)?;
     ensure_deletable(draft.state(), &vm)?;
-    set_desired_state(draft, vm, operation, Kind::Delete, begin)
+    set_desired_state(draft, vm, operation, Kind::Delete, mark_deleting)
 }
 
 /// Refuses if the VM is protected or is being cloned.
@@ -51,7 +51,7 @@ pub(super) fn ensure_deletable(state: &State, vm: &Vm) -> Result<(), Rejected> {
 }
 
 /// Marks a VM for deletion, which cannot be undone. The handler of the command has called [`ensure_deletable`].
-pub(super) fn begin(vm: &mut Vm) {
+pub(super) fn mark_deleting(vm: &mut Vm) {
     vm.deleting = true;
 }
 
@@ -64,7 +64,7 @@ pub(crate) fn continue_deletion(draft: &mut Draft, id: VmId) {
     if vm.pool.is_some() && !state.has(Feature::UnifiedRemoval) {
         return disk::protocol5::place_cleanup_instance(draft, id, None);
     }
-    if vm.pool.is_some() || vm.copies.has_tasks() {
+    if vm.pool.is_some() || vm.copies.has_pending_work() {
         return remove_files(draft, &vm);
     }
     draft.delete::<Vm>(id);
@@ -77,11 +77,14 @@ pub(crate) fn continue_deletion(draft: &mut Draft, id: VmId) {
 fn forget_powered_off(draft: &mut Draft, id: VmId) {
     let state = draft.state();
     let is_off = |instance: &&Arc<Instance>| {
-        state.hosts.get(&instance.host).is_some_and(|host| host.ended() > Some(Evidence::Guard))
+        state
+            .hosts
+            .get(&instance.host)
+            .is_some_and(|host| host.fencing_evidence() > Some(Evidence::Guard))
     };
     let instances = [state.instance_of(id), state.secondary_of(id)].into_iter().flatten();
     for instance in instances.filter(is_off).map(|it| it.id).collect::<Vec<_>>() {
-        instance::remove(draft, instance, Proof::HostLost);
+        instance::remove(draft, instance, RemovalProof::HostLost);
     }
 }
 
@@ -96,7 +99,7 @@ fn remove_files(draft: &mut Draft, vm: &Vm) {
     copies.unused.extend(
         vm.current_location(state).filter(|location| vm.disks_created || has_pool(location)),
     );
-    let copies = copies.after_removal(|location| matches!(location.place, Place::Host(_)));
+    let copies = copies.after_removal(|location| matches!(location.place, DiskPlace::Host(_)));
     if vm.pool.is_some() || copies != vm.copies {
         draft.put(Vm { pool: None, copies, ..vm.clone() });
     }

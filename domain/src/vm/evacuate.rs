@@ -2,12 +2,12 @@
 
 use super::{
     Desired, Vm,
-    decide::{ensure_idle, ensure_no_disk_move, existing},
+    decide::{ensure_idle, ensure_no_disk_move, find_vm},
 };
 use crate::{
     Draft, Feature, State,
     disk::migration_blocker,
-    host::{Capability, Schedule, missing_migration},
+    host::{Capability, Schedule, migration_refusal},
     id::{HostId, OperationId, VmId},
     instance::Phase as InstancePhase,
     operation::{self, CopyOverrides, Kind, Migration, Operation, StepName},
@@ -26,7 +26,7 @@ pub(super) fn migrate(
     priority: u8,
     operation: OperationId,
 ) -> Result<(), Rejected> {
-    let vm = existing(draft, id, None)?;
+    let vm = find_vm(draft, id, None)?;
     ensure_migratable(draft.state(), &vm)?;
     let state = draft.state();
     if to.is_some() && to == state.instance_of(id).map(|instance| instance.host) {
@@ -35,16 +35,16 @@ pub(super) fn migrate(
     }
     if let (Some(from), Some(to)) = (state.host_of(&vm), to.and_then(|to| state.hosts.get(&to)))
         && state.has(Feature::Capabilities)
-        && let Some(reason) = missing_migration(from, to)
+        && let Some(reason) = migration_refusal(from, to)
     {
         let message = format!("host {} cannot run VM {}: {reason}", to.name, vm.name);
         return Err(Rejected::new(Reason::HostUnfit, message));
     }
     let policy = state.migration_policy_of(&vm);
-    let mut terms = policy.map(|policy| policy.terms).unwrap_or_default();
-    terms.copy = overrides.apply_to(terms.copy);
+    let mut options = policy.map(|policy| policy.options).unwrap_or_default();
+    options.copy = overrides.apply_to(options.copy);
     let migration =
-        Some(Box::new(Migration::new(to, terms, policy.map(|policy| policy.name.clone()))));
+        Some(Box::new(Migration::new(to, options, policy.map(|policy| policy.name.clone()))));
     let opened = operation::open(draft, operation, Kind::Migrate, &vm)?;
     let opened = opened.at_step(StepName::Reserve, draft.wall_ms());
     draft.add_effect(Effect::BeginOperation(Box::new(Operation { priority, migration, ..opened })));

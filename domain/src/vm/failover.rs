@@ -11,7 +11,7 @@ use crate::{
     disk::Copies,
     host::{Evidence, Fencing, Host},
     id::{OperationId, VmId},
-    instance::{self, Instance, Phase, Proof, Role},
+    instance::{self, Instance, Phase, RemovalProof, Role},
     limit,
     name::Name,
     operation::{self, Kind, Operation, Status},
@@ -21,12 +21,12 @@ use crate::{
 /// Whether the VM should fail over, and safely can now.
 #[must_use]
 pub fn awaits_failover(state: &State, vm: &Vm) -> bool {
-    let wanted = match vm.desired {
+    let should_run = match vm.desired {
         Desired::Running | Desired::Paused => !vm.deleting,
         Desired::Stopped | Desired::Killed => false,
     };
     let Some(instance) = state.instance_of(vm.id) else { return false };
-    wanted
+    should_run
         && vm.spec.failover.is_enabled()
         && has_ended(state, instance)
         && !state.may_run_elsewhere(instance)
@@ -44,7 +44,7 @@ pub fn awaits_failover(state: &State, vm: &Vm) -> bool {
 /// Whether the instance's guest is known to have ended with its host.
 fn has_ended(state: &State, instance: &Instance) -> bool {
     let host = state.hosts.get(&instance.host);
-    host.and_then(|host| host.ended()).is_some_and(|evidence| evidence.covers(instance))
+    host.and_then(|host| host.fencing_evidence()).is_some_and(|evidence| evidence.covers(instance))
 }
 
 /// Whether the VM's current operation is a failover.
@@ -74,7 +74,7 @@ pub(crate) fn fail_over(draft: &mut Draft, id: VmId, operation: OperationId) {
     let Some(instance) = state.instance_of(id).cloned() else { return };
     let Some(host) = state.hosts.get(&instance.host).cloned() else { return };
     if let Some(secondary) = state.secondary_of(id).map(|secondary| secondary.id) {
-        instance::remove(draft, secondary, Proof::HostLost);
+        instance::remove(draft, secondary, RemovalProof::HostLost);
     }
     // Keep the old disks: they may be the only copy of the guest's data.
     let keep_disks = vm.spec.pool.is_none() && draft.state().has(Feature::OrphanedDisks);
@@ -88,15 +88,15 @@ pub(crate) fn fail_over(draft: &mut Draft, id: VmId, operation: OperationId) {
             host.name
         );
         operation::end(draft, moving.operation, Status::RolledBack, message);
-        let Some(freed) = draft.state().vms.get(&id).cloned() else { return };
-        vm = freed;
+        let Some(updated) = draft.state().vms.get(&id).cloned() else { return };
+        vm = updated;
     }
     instance::retire(draft, Instance { keep_disks, ..Instance::clone(&instance) });
     // Ending with its host is not a crash, however often it happens.
     let restarts = vm.restarts.reset_backoff();
     // Recreated disks count as the first copy again.
     let copies = match keep_disks {
-        true if draft.state().has(Feature::PoolCopiesSurviveFailover) => vm.copies.recreated(),
+        true if draft.state().has(Feature::PoolCopiesSurviveFailover) => vm.copies.after_rebuild(),
         true => Copies::default(),
         false => vm.copies.clone(),
     };
@@ -105,7 +105,7 @@ pub(crate) fn fail_over(draft: &mut Draft, id: VmId, operation: OperationId) {
         if restarts != vm.restarts || copies != vm.copies {
             draft.put(Vm { restarts, copies, ..Vm::clone(&vm) });
         }
-        return draft.recheck(Recheck::Place(id));
+        return draft.recheck(Recheck::Readiness(id));
     }
     let opened = operation::open(draft, operation, Kind::Failover, &vm);
     if let Ok(opened) = opened {
@@ -123,13 +123,13 @@ pub(crate) fn fail_over(draft: &mut Draft, id: VmId, operation: OperationId) {
 /// Places a VM again after the provider preempted its machine, which also destroyed its disks.
 pub(crate) fn recreate(draft: &mut Draft, id: VmId, operation: OperationId, reason: &str) {
     let Some(vm) = draft.state().vms.get(&id).cloned() else { return };
-    let wanted = match vm.desired {
+    let should_run = match vm.desired {
         Desired::Running | Desired::Paused => true,
         Desired::Stopped | Desired::Killed => false,
     };
     // An unfinished operation continues with the new machine.
-    if !wanted || vm.operation.is_some() {
-        return draft.recheck(Recheck::Place(id));
+    if !should_run || vm.operation.is_some() {
+        return draft.recheck(Recheck::Readiness(id));
     }
     if let Ok(opened) = operation::open(draft, operation, Kind::Failover, &vm) {
         let message = format!("{reason}; its disks are made anew from the image");
@@ -158,7 +158,7 @@ fn stay_message(vm: &Vm) -> String {
 
 /// The failover operation's message about the lost host. It is stored in the row, so changing it needs a new protocol.
 fn stored_loss_message(host: &Host) -> String {
-    let cause = match host.ended() {
+    let cause = match host.fencing_evidence() {
         Some(Evidence::Guard) if host.fencing() == Fencing::Watchdog => {
             "its guard has ended the guest, or its watchdog has reset it"
         }
@@ -171,8 +171,8 @@ fn stored_loss_message(host: &Host) -> String {
 }
 
 /// Like [`stored_loss_message`], for messages that are shown but not stored.
-fn ended(host: &Host) -> String {
-    let cause = match host.ended() {
+fn loss_message(host: &Host) -> String {
+    let cause = match host.fencing_evidence() {
         Some(Evidence::Agent) => "its fencing agent has powered it off",
         Some(Evidence::Person) => "an operator has confirmed that it is off",
         Some(Evidence::Guard) | None => return stored_loss_message(host),
@@ -218,7 +218,7 @@ pub fn why_unknown(state: &State, vm: &Vm) -> Option<String> {
         return why_deleting(state, vm);
     }
     let instance = state.instance_of(vm.id)?;
-    let mut zones = state.possible_hosts(instance).filter_map(|host| host.zone());
+    let mut zones = state.possible_duplicate_hosts(instance).filter_map(|host| host.zone());
     let on_hold = zones.find_map(|zone| {
         state.providers.get(&zone.provider).filter(|provider| provider.is_on_hold(state))
     });
@@ -244,7 +244,7 @@ pub fn why_unknown(state: &State, vm: &Vm) -> Option<String> {
                 "if the VM should be running, it starts on another host in its turn".to_owned()
             }
         };
-        return Some(format!("{}; {stay_message}", ended(host)));
+        return Some(format!("{}; {stay_message}", loss_message(host)));
     }
     let missing = match (host.fencing(), vm.spec.failover) {
         (_, Failover::Stay) => "the VM's failover is stay, so its guest may still be running there",

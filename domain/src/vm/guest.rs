@@ -1,10 +1,10 @@
 //! The restart policy: whether and when a guest that ended or was halted is started again.
 
 use super::{Desired, Restarts, RunPolicy, Vm, host_shutdown};
-use crate::{Draft, Feature, id::VmId, instance::Ended, limit, operation};
+use crate::{Draft, Feature, id::VmId, instance::EndReason, limit, operation};
 
 /// Updates a VM whose guest has started or ended.
-pub(crate) fn instance_ended(draft: &mut Draft, id: VmId, started: bool, ended: Option<Ended>) {
+pub(crate) fn instance_ended(draft: &mut Draft, id: VmId, started: bool, ended: Option<EndReason>) {
     if !started && ended.is_none() {
         return;
     }
@@ -18,17 +18,17 @@ pub(crate) fn instance_ended(draft: &mut Draft, id: VmId, started: bool, ended: 
             vm.restart_if_shut_down_until_ms = 0;
         }
     }
-    let wanted = match vm.desired {
+    let should_run = match vm.desired {
         Desired::Running | Desired::Paused => true,
         Desired::Stopped | Desired::Killed => false,
     };
     // The guest ended for a reboot or for a rollback to a snapshot.
-    let reboots = || {
+    let is_rebooting = || {
         let instance =
             draft.state().instance_of(id).filter(|_| draft.state().has(Feature::Reboots));
         instance.is_some_and(|instance| instance.reboots < vm.reboots)
     };
-    if ended.is_some() && wanted && (vm.rollback.is_some() || reboots()) {
+    if ended.is_some() && should_run && (vm.rollback.is_some() || is_rebooting()) {
         vm.restarts = vm.restarts.reset_backoff();
         if vm != *old {
             draft.put(vm);
@@ -36,18 +36,21 @@ pub(crate) fn instance_ended(draft: &mut Draft, id: VmId, started: bool, ended: 
         return;
     }
     if let Some(ended) = ended
-        && wanted
+        && should_run
     {
         // The guest shut down for a stop that was cancelled since, or with its host.
-        let unintended = ended == Ended::Shutdown && now < vm.restart_if_shut_down_until_ms;
+        let unintended = ended == EndReason::Shutdown && now < vm.restart_if_shut_down_until_ms;
         let restart = match (vm.spec.run_policy, ended) {
             _ if unintended => true,
             (RunPolicy::Always, _)
-            | (RunPolicy::OnFailure, Ended::Crashed | Ended::Killed | Ended::Migrated) => true,
-            (RunPolicy::OnFailure, Ended::Shutdown) | (RunPolicy::Manual, _) => false,
+            | (
+                RunPolicy::OnFailure,
+                EndReason::Crashed | EndReason::Killed | EndReason::Migrated,
+            ) => true,
+            (RunPolicy::OnFailure, EndReason::Shutdown) | (RunPolicy::Manual, _) => false,
         };
         if restart {
-            restart_later(&mut vm.restarts, now);
+            schedule_restart(&mut vm.restarts, now);
         } else {
             vm.desired = Desired::Stopped;
             vm.desired_since_ms = now;
@@ -73,17 +76,17 @@ pub(crate) fn guest_halted(draft: &mut Draft, id: VmId) {
     else {
         return;
     };
-    let waits = vm.restarts.not_before_ms > state.now_ms;
-    if waits || !matches!(vm.desired, Desired::Running | Desired::Stopped) {
+    let is_backing_off = vm.restarts.not_before_ms > state.now_ms;
+    if is_backing_off || !matches!(vm.desired, Desired::Running | Desired::Stopped) {
         return;
     }
     let (mut vm, now_ms) = (Vm::clone(vm), state.now_ms);
-    restart_later(&mut vm.restarts, now_ms);
+    schedule_restart(&mut vm.restarts, now_ms);
     draft.put(vm);
 }
 
 /// Doubles the restart delay with each crash, and resets it if the guest ran long enough.
-fn restart_later(restarts: &mut Restarts, now_ms: u64) {
+fn schedule_restart(restarts: &mut Restarts, now_ms: u64) {
     if now_ms.saturating_sub(restarts.started_ms) >= limit::RESTART_BACKOFF_RESET_MS {
         restarts.count = 0;
     }

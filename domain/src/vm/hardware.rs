@@ -48,7 +48,7 @@ pub(super) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
 
 /// Returns the firmware or TPM that a host lacks for this spec, as a phrase for a placement summary such as "3 without
 /// UEFI firmware".
-pub(super) fn missing_hardware(spec: &VmSpec, host: &Host) -> Option<String> {
+pub(super) fn firmware_or_tpm_refusal(spec: &VmSpec, host: &Host) -> Option<String> {
     let needs = [
         (spec.firmware != Firmware::Bios, Capability::Uefi, "without UEFI firmware (package ovmf)"),
         (spec.tpm, Capability::Tpm, "without a TPM emulator (package swtpm-tools)"),

@@ -49,7 +49,7 @@ fn wants_guest(vm: &Vm) -> bool {
 pub(super) fn was_shut_down(state: &State, vm: &Vm, instance: &Instance) -> bool {
     let not_inspected = |host: &Arc<Host>| {
         let inspected_ms = host.granted_ms + limit::HOST_INSPECTION_MS;
-        state.away_for_ms(host.id).is_some() || state.now_ms < inspected_ms
+        state.absence_left_ms(host.id).is_some() || state.now_ms < inspected_ms
     };
     vm.restart_if_shut_down_until_ms == UNTIL_STARTED
         && instance.phase.is_in_memory()
@@ -60,7 +60,7 @@ pub(super) fn was_shut_down(state: &State, vm: &Vm, instance: &Instance) -> bool
 /// Whether the VM's guest was shut down with its host, and that host is expected back.
 #[must_use]
 pub fn is_down_with_host(state: &State, vm: &Vm) -> bool {
-    state
-        .instance_of(vm.id)
-        .is_some_and(|instance| state.is_known(instance) && was_shut_down(state, vm, instance))
+    state.instance_of(vm.id).is_some_and(|instance| {
+        state.is_state_known(instance) && was_shut_down(state, vm, instance)
+    })
 }

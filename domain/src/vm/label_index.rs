@@ -23,7 +23,7 @@ pub(crate) struct LabelIndex {
     selectors: OrdSet<(Name, Vec<Label>, VmId)>,
 }
 
-fn pairs(labels: &Labels) -> impl Iterator<Item = Label> {
+fn label_pairs(labels: &Labels) -> impl Iterator<Item = Label> {
     labels.iter().map(|(key, value)| (key.clone(), SmolStr::new(value)))
 }
 
@@ -41,14 +41,14 @@ impl LabelIndex {
             return;
         }
         let labels = |vm: &Vm| -> Vec<_> {
-            pairs(&vm.spec.labels).map(|label| (vm.project.clone(), label, vm.id)).collect()
+            label_pairs(&vm.spec.labels).map(|label| (vm.project.clone(), label, vm.id)).collect()
         };
         for entry in old.into_iter().flat_map(labels) {
             self.labels.remove(&entry);
         }
         self.labels.extend(new.into_iter().flat_map(labels));
         let selector = |vm: &Vm| {
-            let selector: Vec<Label> = pairs(&vm.spec.placement.apart_from).collect();
+            let selector: Vec<Label> = label_pairs(&vm.spec.placement.apart_from).collect();
             (!selector.is_empty()).then(|| (vm.project.clone(), selector, vm.id))
         };
         shift(&mut self.selectors, old.and_then(selector), new.and_then(selector));
@@ -56,14 +56,15 @@ impl LabelIndex {
 
     /// The VMs of a project that have the rarest label of a selector. They include all VMs that match it.
     pub(super) fn candidates(&self, project: &Name, selector: &Labels) -> Vec<VmId> {
-        let with = |label: Label| {
+        let vms_with = |label: Label| {
             let found = self.labels.range((project.clone(), label.clone(), first_id())..);
             found
                 .take_while(move |(owner, it, _)| owner == project && *it == label)
                 .map(|entry| entry.2)
         };
         // All labels advance together, so a common label is read only as far as the rarest one.
-        let mut lists: Vec<_> = pairs(selector).map(|label| (with(label), Vec::new())).collect();
+        let mut lists: Vec<_> =
+            label_pairs(selector).map(|label| (vms_with(label), Vec::new())).collect();
         while !lists.is_empty() {
             for (rest, found) in &mut lists {
                 match rest.next() {
@@ -76,8 +77,8 @@ impl LabelIndex {
     }
 
     /// The VMs of a project whose `apart_from` matches these labels.
-    pub(super) fn avoiding(&self, project: &Name, labels: &Labels) -> Vec<VmId> {
-        let labels: Vec<Label> = pairs(labels).collect();
+    pub(super) fn vms_avoiding(&self, project: &Name, labels: &Labels) -> Vec<VmId> {
+        let labels: Vec<Label> = label_pairs(labels).collect();
         let mut found = Vec::new();
         // A matching selector is a subset of the labels. A subset grows only while some selector begins with it.
         let mut subsets = vec![(Vec::new(), labels.as_slice())];

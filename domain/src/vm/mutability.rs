@@ -54,23 +54,27 @@ pub const FIELDS: &[(&str, TakesEffect, Differs)] = &[
 
 /// When the parts of a change take effect.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Change {
+pub(crate) struct ChangeTiming {
     /// Whether something waits for the next start.
     pub(crate) next_start: bool,
     /// Whether the instance's host must apply something at once.
     pub(crate) reconfigure: bool,
 }
 
-/// Determines when the change from `old` to `new` takes effect. `by_host` is whether the instance's host can change
+/// Determines when the change from `old` to `new` takes effect. `can_reconfigure` is whether the instance's host can change
 /// existing disks and NICs.
 ///
 /// # Errors
 /// [`Reason::FieldImmutable`], naming the field, if a changed field is immutable.
-pub(crate) fn check(old: &VmSpec, new: &VmSpec, by_host: bool) -> Result<Change, Rejected> {
-    let mut change = Change::default();
+pub(crate) fn check(
+    old: &VmSpec,
+    new: &VmSpec,
+    can_reconfigure: bool,
+) -> Result<ChangeTiming, Rejected> {
+    let mut change = ChangeTiming::default();
     for (field, takes_effect, differs) in FIELDS {
         let takes_effect = match takes_effect {
-            TakesEffect::Reconfigure if by_host => TakesEffect::Reconfigure,
+            TakesEffect::Reconfigure if can_reconfigure => TakesEffect::Reconfigure,
             TakesEffect::Reconfigure if *field == "nics" => TakesEffect::NextStart,
             TakesEffect::Reconfigure | TakesEffect::Never => TakesEffect::Never,
             TakesEffect::Live | TakesEffect::NextStart => *takes_effect,
@@ -118,5 +122,5 @@ pub(crate) fn check_disks(vm: &Vm, new: &VmSpec) -> Result<(), Rejected> {
             violations.push(Violation::new(format!("spec.disks[{number}].size_mib"), message));
         }
     }
-    Rejected::unless_empty(violations)
+    Rejected::check_violations(violations)
 }

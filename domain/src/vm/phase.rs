@@ -47,14 +47,14 @@ impl State {
             return Phase::Deleting;
         }
         let Some(instance) = self.instance_of(vm.id) else { return Phase::Pending };
-        if !self.is_known(instance) {
+        if !self.is_state_known(instance) {
             return Phase::Unknown;
         }
-        let wants_run = match vm.desired {
+        let should_run = match vm.desired {
             Desired::Running | Desired::Paused => true,
             Desired::Stopped | Desired::Killed => false,
         };
-        let migrates = self
+        let is_migrating = self
             .migration_of(vm.id)
             .is_some_and(|(_, migration)| !matches!(migration.step, Step::Reserve | Step::Retire));
         match instance.phase {
@@ -64,10 +64,10 @@ impl State {
                 Phase::Restarting
             }
             InstancePhase::Yielded | InstancePhase::Arrived => Phase::Migrating,
-            InstancePhase::Running | InstancePhase::Paused if migrates => Phase::Migrating,
+            InstancePhase::Running | InstancePhase::Paused if is_migrating => Phase::Migrating,
             InstancePhase::Failed => Phase::Failed,
             InstancePhase::Reserved => Phase::Creating,
-            InstancePhase::Ready | InstancePhase::Stopped if !wants_run => Phase::Stopped,
+            InstancePhase::Ready | InstancePhase::Stopped if !should_run => Phase::Stopped,
             InstancePhase::Stopped if vm.restarts.not_before_ms > self.now_ms => Phase::Restarting,
             InstancePhase::Ready | InstancePhase::Stopped => Phase::Starting,
             InstancePhase::Running => match vm.desired {

@@ -80,7 +80,7 @@ impl VmSpec {
         let provider =
             provider.map(|name| ("spec.rent.provider".to_owned(), Reference::Provider(name)));
         let image = ("spec.image".to_owned(), Reference::Image(image));
-        let elsewhere = pool.chain(bridges).chain(host).chain(labels).chain(domain).chain(provider);
-        std::iter::once(image).chain(elsewhere)
+        let others = pool.chain(bridges).chain(host).chain(labels).chain(domain).chain(provider);
+        std::iter::once(image).chain(others)
     }
 }

@@ -15,8 +15,8 @@ use crate::{
 
 /// Refuses to cancel or abandon the creation of a VM that must not be deleted.
 pub(crate) fn ensure_undoable(state: &State, operation: &Operation) -> Result<(), Rejected> {
-    let deletes = |vm: &&Arc<Vm>| operation.kind == Kind::Create && !vm.is_adopted_original();
-    match operation.vm().and_then(|vm| state.vms.get(&vm)).filter(deletes) {
+    let would_delete = |vm: &&Arc<Vm>| operation.kind == Kind::Create && !vm.is_adopted_original();
+    match operation.vm().and_then(|vm| state.vms.get(&vm)).filter(would_delete) {
         Some(vm) if state.has(Feature::CheckedCancel) => ensure_deletable(state, vm),
         Some(_) | None => Ok(()),
     }
@@ -31,8 +31,8 @@ pub(crate) fn restore_desired(draft: &mut Draft, operation: &Operation) {
         Kind::Create | Kind::Start | Kind::Stop | Kind::Kill | Kind::Pause | Kind::Resume => {
             // Cancelling an adoption leaves the guest as it is, instead of deleting it.
             let unchanged = vm.is_adopted_original().then_some(vm.desired);
-            let Some(before) = operation.before.or(unchanged) else {
-                deletion::begin(&mut vm);
+            let Some(before) = operation.previous_desired.or(unchanged) else {
+                deletion::mark_deleting(&mut vm);
                 return draft.put(vm);
             };
             vm.desired = if before == Desired::Killed { Desired::Stopped } else { before };

@@ -10,7 +10,7 @@ use crate::{
     Feature,
     label::{self, LabelKey, Labels},
     name::Name,
-    rental::Rent,
+    rental::RentalPolicy,
     resource::Facts,
     variants::variants,
 };
@@ -160,7 +160,7 @@ pub struct VmSpec {
     pub placement: PlacementRules,
     /// Limits on the machine that is rented when the cluster's own hosts are full. `None`: never rent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub rent: Option<Rent>,
+    pub rent: Option<RentalPolicy>,
 }
 
 impl VmSpec {
@@ -223,7 +223,7 @@ impl VmSpec {
             .needs_if(has_hardware, Feature::GuestHardware)
             .needs_if(self.rent.is_some(), Feature::Renting)
             .needs_if(self.user_data.as_text().is_none(), Feature::BinaryUserData)
-            .needs(label::feature(self.label_keys()))
+            .needs(label::required_feature(self.label_keys()))
     }
 
     /// Whether the root disk keeps the image's size.

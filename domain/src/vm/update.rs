@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use super::{
     Failover, SpecPatch, Vm, VmSpec,
-    decide::{ensure_idle, ensure_no_disk_move, existing},
-    mac, missing_cpu, mutability,
+    decide::{ensure_idle, ensure_no_disk_move, find_vm},
+    hardware_refusal, mac, mutability,
 };
 use crate::{
     Draft, Feature, Revision, State, admission,
@@ -24,7 +24,7 @@ pub(super) fn update(
     patch: SpecPatch,
     etag: Option<Revision>,
 ) -> Result<(), Rejected> {
-    let mut vm = existing(draft, id, etag)?;
+    let mut vm = find_vm(draft, id, etag)?;
     let spec = patch.apply(&vm.spec);
     let change = mutability::check(&vm.spec, &spec, can_reconfigure(draft.state(), &vm, &spec))?;
     if change.reconfigure {
@@ -35,7 +35,7 @@ pub(super) fn update(
     if spec.failover != vm.spec.failover {
         check_failover_mode(draft.state(), &vm, &spec)?;
     }
-    let offers = project::offers(draft, &vm.project)?;
+    let offers = project::offers_for_caller(draft, &vm.project)?;
     admission::admit(draft.state(), &vm.project, offers, &spec, Some(&vm))?;
     draft.reply_object("vm", id);
     if spec == *vm.spec {
@@ -80,8 +80,8 @@ pub(super) fn update(
 fn can_reconfigure(state: &State, vm: &Vm, spec: &VmSpec) -> bool {
     let disks = |spec: &VmSpec| (spec.root_disk_mib, spec.disks.clone());
     let is_free = vm.operation.is_none() || disks(spec) != disks(&vm.spec);
-    let can = || state.host_of(vm).is_some_and(|host| host.supports(Capability::Disks));
-    is_free && state.has(Feature::DiskChanges) && can()
+    let is_supported = || state.host_of(vm).is_some_and(|host| host.supports(Capability::Disks));
+    is_free && state.has(Feature::DiskChanges) && is_supported()
 }
 
 /// Refuses a failover mode under which a failover would lose the VM's data.
@@ -122,7 +122,7 @@ fn check_failover_mode(state: &State, vm: &Vm, spec: &VmSpec) -> Result<(), Reje
 /// Refuses a CPU, firmware or TPM that the host of the VM's instance cannot give it.
 fn check_hardware(state: &State, id: VmId, spec: &VmSpec) -> Result<(), Rejected> {
     let host = state.instance_of(id).and_then(|instance| state.hosts.get(&instance.host));
-    match host.and_then(|host| Some((host, missing_cpu(spec, None, host)?))) {
+    match host.and_then(|host| Some((host, hardware_refusal(spec, None, host)?))) {
         Some((host, missing)) => {
             let message = format!("the VM is on host {}, which is {missing}", host.name);
             Err(Rejected::new(Reason::HostUnfit, message))
@@ -136,15 +136,15 @@ pub(super) fn ensure_fits(state: &State, vm: &Vm) -> Result<(), Rejected> {
     let Some(instance) = state.instance_of(vm.id) else { return Ok(()) };
     let Some(host) = state.hosts.get(&instance.host) else { return Ok(()) };
     if host.zone().is_some() {
-        let rented = next_rental(state, vm, instance);
-        return rented.map(drop).map_err(|reason| {
+        let rental = next_rental(state, vm, instance);
+        return rental.map(drop).map_err(|reason| {
             let message =
                 format!("host {} cannot run the VM in this size: it is {reason}", host.name);
             Rejected::new(Reason::HostUnfit, message)
         });
     }
-    let allocated = vm.needs().max_each(instance.allocated);
-    let used = state.used_on(host.id);
+    let allocated = vm.required_capacity().max_each(instance.allocated);
+    let used = state.allocated_on(host.id);
     let mut total = host.allocatable();
     if state.has(Feature::ResizeOnFullHost) {
         // On a host that is already overcommitted, the VM may keep or reduce its allocation.

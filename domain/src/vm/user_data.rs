@@ -56,9 +56,9 @@ impl Serialize for UserData {
 
 impl<'de> Deserialize<'de> for UserData {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<UserData, D::Error> {
-        struct Either;
+        struct TextOrBytesVisitor;
 
-        impl de::Visitor<'_> for Either {
+        impl de::Visitor<'_> for TextOrBytesVisitor {
             type Value = UserData;
 
             fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -71,7 +71,7 @@ impl<'de> Deserialize<'de> for UserData {
                 Ok(bytes.into())
             }
         }
-        deserializer.deserialize_any(Either)
+        deserializer.deserialize_any(TextOrBytesVisitor)
     }
 }
 
@@ -86,9 +86,9 @@ mod tests {
         let data = UserData::from(text.clone());
         assert_eq!(encode(&data), encode(&text));
         assert_eq!(decode::<UserData>(&encode(&text)).unwrap().as_text(), Some(text.as_str()));
-        let packed: &[u8] = &[0x1f, 0x8b, 8, 0, 0xff];
-        let data = UserData::from(packed);
+        let compressed: &[u8] = &[0x1f, 0x8b, 8, 0, 0xff];
+        let data = UserData::from(compressed);
         assert_eq!(data.as_text(), None);
-        assert_eq!(decode::<UserData>(&encode(&data)).unwrap().as_bytes(), packed);
+        assert_eq!(decode::<UserData>(&encode(&data)).unwrap().as_bytes(), compressed);
     }
 }

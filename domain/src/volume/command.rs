@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::decide;
 use crate::{
     Draft, Feature, Fence, Revision, State,
-    disk::{CopyReport, DiskOwner, Files},
+    disk::{CopyReport, DiskFiles, DiskOwner},
     id::{HostId, OperationId, VmId, VolumeId},
     name::Name,
     rejected::Rejected,
@@ -97,7 +97,7 @@ pub enum VolumeCommand {
         /// The host's fence: a report under an older one is refused.
         fence: Fence,
         /// The files: on that host, or in the pools that they name.
-        files: Vec<Files>,
+        files: Vec<DiskFiles>,
     },
     /// A host has failed to remove the disks of a deleted VM. Since protocol 6.
     RemovalFailed {

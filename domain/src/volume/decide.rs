@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::{Attachment, Volume, VolumeCommand, deletion::delete, relocate};
 use crate::{
     Draft, Feature, Revision, State,
-    disk::{self, Copies, Layer, Place},
+    disk::{self, Copies, DiskPlace, Layer},
     host::{Capability, Host},
     id::{OperationId, VmId, VolumeId},
     limit,
@@ -71,7 +71,7 @@ pub(super) fn decide(draft: &mut Draft, command: VolumeCommand) -> Result<(), Re
 }
 
 fn create(draft: &mut Draft, volume: Volume) -> Result<(), Rejected> {
-    let offers = project::offers(draft, &volume.project)?;
+    let offers = project::offers_for_caller(draft, &volume.project)?;
     let state = draft.state();
     let mut violations = Vec::new();
     if !(1..=limit::DISK_MIB_MAX).contains(&volume.size_mib) {
@@ -82,7 +82,7 @@ fn create(draft: &mut Draft, volume: Volume) -> Result<(), Rejected> {
         let problem = pool_problem(state, offers, &volume.project, pool);
         violations.extend(problem.map(|message| Violation::new("pool", message)));
     }
-    Rejected::unless_empty(violations)?;
+    Rejected::check_violations(violations)?;
     if state.volume_named(&volume.project, &volume.name).is_some() {
         return Err(Rejected::name_taken_in(&volume.project, "volume", &volume.name));
     }
@@ -108,12 +108,14 @@ pub(super) fn pool_problem(
     project: &Name,
     pool: &Name,
 ) -> Option<String> {
-    let is_seen = || state.hosts.values().any(|host| host.pools().contains_key(pool));
+    let pool_exists = || state.hosts.values().any(|host| host.pools().contains_key(pool));
     match offers {
         Some(offers) if !offers.pools.contains(pool) => Some(format!(
             "pool {pool} is not offered to project {project}; ask an admin of the cluster"
         )),
-        None if !is_seen() => Some(format!("no host has pool {pool}; see `novacron pool list`")),
+        None if !pool_exists() => {
+            Some(format!("no host has pool {pool}; see `novacron pool list`"))
+        }
         Some(_) | None => None,
     }
 }
@@ -125,7 +127,7 @@ fn update(
     delete_with_vm: Option<bool>,
     etag: Option<Revision>,
 ) -> Result<(), Rejected> {
-    let old = existing(draft.state(), id, etag)?;
+    let old = find_volume(draft.state(), id, etag)?;
     let size_mib = size_mib.unwrap_or(old.size_mib);
     if !(old.size_mib..=limit::DISK_MIB_MAX).contains(&size_mib) {
         let message = format!(
@@ -133,7 +135,7 @@ fn update(
             old.size_mib,
             limit::DISK_MIB_MAX
         );
-        return Rejected::unless_empty(vec![Violation::new("size_mib", message)]);
+        return Rejected::check_violations(vec![Violation::new("size_mib", message)]);
     }
     let delete_with_vm = delete_with_vm.unwrap_or(old.delete_with_vm);
     let new = Volume { size_mib, delete_with_vm, ..Volume::clone(&old) };
@@ -146,17 +148,17 @@ fn update(
     if let Some(pool) = &new.pool
         && size_mib > old.size_mib
     {
-        let id = new.pool_with_identity().map(|(_, id)| id);
+        let id = new.pool_with_id().map(|(_, id)| id);
         pool::ensure_pool_capacity(state, pool, id, (size_mib - old.size_mib).into())?;
     }
-    if let Some(Place::Host(host)) = new.place
+    if let Some(DiskPlace::Host(host)) = new.place
         && let Some(host) = state.hosts.get(&host)
     {
         ensure_fits(state, host, &old, &new)?;
     }
     let grows = old.attached.filter(|_| size_mib > old.size_mib);
     if let Some(attached) = grows {
-        vm::ensure_idle(&vm::existing(draft, attached.vm, None)?)?;
+        vm::ensure_idle(&vm::find_vm(draft, attached.vm, None)?)?;
         draft.add_effect(Effect::Reconfigure(attached.vm, None));
     }
     draft.put(new);
@@ -169,14 +171,14 @@ fn attach(
     vm: VmId,
     operation: OperationId,
 ) -> Result<(), Rejected> {
-    let old = existing(draft.state(), id, None)?;
+    let old = find_volume(draft.state(), id, None)?;
     let state = draft.state();
     let vm = state.vms.get(&vm).filter(|vm| vm.project == old.project).map(|vm| vm.id);
     let vm = vm.ok_or_else(|| Rejected::not_found("VM", "with this id in the volume's project"))?;
     if let Some(attached) = old.attached.filter(|attached| attached.vm != vm) {
-        return Err(in_use(state, &old, attached.vm));
+        return Err(in_use_error(state, &old, attached.vm));
     }
-    let vm = vm::existing(draft, vm, None)?;
+    let vm = vm::find_vm(draft, vm, None)?;
     vm::ensure_idle(&vm)?;
     let host = state.host_of(&vm).cloned().ok_or_else(|| {
         let message = format!("VM {} has no host yet; attach the volume once it has one", vm.name);
@@ -188,18 +190,18 @@ fn attach(
         vm::ensure_no_rollback(&vm)?;
     }
     let current = old.attached.filter(|_| state.has(Feature::SnapshotVolumes));
-    if current.is_none() && state.volumes_of(vm.id).count() >= limit::VOLUMES_OF_VM_MAX {
+    if current.is_none() && state.volumes_of(vm.id).count() >= limit::VOLUMES_PER_VM_MAX {
         let message = format!(
             "VM {} has {} volumes, which is the limit; detach one first",
             vm.name,
-            limit::VOLUMES_OF_VM_MAX
+            limit::VOLUMES_PER_VM_MAX
         );
         return Err(Rejected::new(Reason::LimitReached, message));
     }
     let place = Some(place(&old, &vm, &host)?);
     // A volume that is being detached is missing from the snapshots taken meanwhile.
     let since = current.filter(|it| it.detach_change.is_none()).map(|it| it.since);
-    let since = since.unwrap_or(Layer::begun(draft.revision()));
+    let since = since.unwrap_or(Layer::for_revision(draft.revision()));
     let change = current.map_or(vm.changes + 1, |it| it.change);
     let attached = Some(Attachment { vm: vm.id, since, change, detach_change: None });
     let new = Volume { place, attached, ..Volume::clone(&old) };
@@ -214,29 +216,29 @@ fn attach(
 }
 
 /// Where the volume is stored if it is attached to this VM on this host.
-fn place(volume: &Volume, vm: &Vm, host: &Host) -> Result<Place, Rejected> {
+fn place(volume: &Volume, vm: &Vm, host: &Host) -> Result<DiskPlace, Rejected> {
     let refuse = |reason: String| {
         let message = format!("VM {} cannot use volume {}: {reason}", vm.name, volume.name);
         Err(Rejected::new(Reason::HostUnfit, message))
     };
-    if let Some(missing) = volume.missing_on(host) {
+    if let Some(missing) = volume.host_refusal(host) {
         let remedy = match volume.place {
-            Some(Place::Host(_)) => "it is on another host; migrate the VM there first",
-            Some(Place::Pool(_)) | None => "migrate the VM to a host that has its pool first",
+            Some(DiskPlace::Host(_)) => "it is on another host; migrate the VM there first",
+            Some(DiskPlace::Pool(_)) | None => "migrate the VM to a host that has its pool first",
         };
         return refuse(format!("its host is {missing}; {remedy}"));
     }
     match &volume.pool {
         Some(pool) => match (volume.place, host.pools().get(pool)) {
             (Some(place), _) => Ok(place),
-            (None, Some(id)) => Ok(Place::Pool(*id)),
+            (None, Some(id)) => Ok(DiskPlace::Pool(*id)),
             (None, None) => refuse(format!("host {} does not have pool {pool}", host.name)),
         },
         None if vm.spec.failover.is_enabled() => refuse(format!(
             "the volume stays on host {}, but the VM fails over if that host is lost; create the volume in a pool",
             host.name
         )),
-        None => Ok(Place::Host(host.id)),
+        None => Ok(DiskPlace::Host(host.id)),
     }
 }
 
@@ -247,15 +249,16 @@ pub(super) fn ensure_fits(
     old: &Volume,
     new: &Volume,
 ) -> Result<(), Rejected> {
-    let amount =
+    let allocation_of =
         |row: &Volume| row.host_allocation().map(|(_, allocation)| allocation).unwrap_or_default();
-    let more = amount(new).minus(amount(old));
-    if more.disk_mib == 0 {
+    let extra = allocation_of(new).minus(allocation_of(old));
+    if extra.disk_mib == 0 {
         return Ok(());
     }
-    let lacks_space = (state.has(Feature::FreeSpaceChecks) && host.lacks_free_space(more.disk_mib))
-        .then_some("disk");
-    match more.shortage(host.allocatable(), state.used_on(host.id)).or(lacks_space) {
+    let lacks_space = (state.has(Feature::FreeSpaceChecks)
+        && host.lacks_free_space(extra.disk_mib))
+    .then_some("disk");
+    match extra.shortage(host.allocatable(), state.allocated_on(host.id)).or(lacks_space) {
         Some(shortage) => {
             let message =
                 format!("host {} does not have enough free {shortage} for this volume", host.name);
@@ -266,12 +269,12 @@ pub(super) fn ensure_fits(
 }
 
 fn detach(draft: &mut Draft, id: VolumeId, operation: OperationId) -> Result<(), Rejected> {
-    let volume = existing(draft.state(), id, None)?;
+    let volume = find_volume(draft.state(), id, None)?;
     let Some(attached) = volume.attached else {
         let message = format!("volume {} is not attached to a VM", volume.name);
         return Err(Rejected::new(Reason::VmState, message));
     };
-    let vm = vm::existing(draft, attached.vm, None)?;
+    let vm = vm::find_vm(draft, attached.vm, None)?;
     vm::ensure_idle(&vm)?;
     let opened = operation::open(draft, operation, Kind::Detach, &vm)?;
     let attached = Some(Attachment { detach_change: Some(vm.changes + 1), ..attached });
@@ -284,31 +287,31 @@ fn detach(draft: &mut Draft, id: VolumeId, operation: OperationId) -> Result<(),
 }
 
 /// The volume, unless it is being deleted or moved, or has changed since `etag`.
-pub(super) fn existing(
+pub(super) fn find_volume(
     state: &State,
     id: VolumeId,
     etag: Option<Revision>,
 ) -> Result<Arc<Volume>, Rejected> {
-    let volume = existing_or_moving(state, id, etag)?;
+    let volume = find_volume_even_if_moving(state, id, etag)?;
     match &volume.copies.moving {
         Some(moving) => Err(relocate::moving_error(state, &volume, moving)),
         None => Ok(volume),
     }
 }
 
-pub(super) fn existing_or_moving(
+pub(super) fn find_volume_even_if_moving(
     state: &State,
     id: VolumeId,
     etag: Option<Revision>,
 ) -> Result<Arc<Volume>, Rejected> {
     let volume = state.volumes.get(&id).filter(|row| !row.deleting);
     let volume = volume.ok_or_else(|| Rejected::not_found("volume", id))?;
-    Rejected::if_changed("volume", &volume.name, volume.revision, etag)?;
+    Rejected::check_etag("volume", &volume.name, volume.revision, etag)?;
     Ok(volume.clone())
 }
 
 /// The refusal of a command that needs a detached volume.
-pub(super) fn in_use(state: &State, volume: &Volume, vm: VmId) -> Rejected {
+pub(super) fn in_use_error(state: &State, volume: &Volume, vm: VmId) -> Rejected {
     let vm = state.vms.get(&vm).map_or_else(Name::first, |vm| vm.name.clone());
     let message = format!("volume {} is attached to VM {vm}; detach it first", volume.name);
     Rejected::new(Reason::VolumeInUse, message)

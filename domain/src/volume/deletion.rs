@@ -2,7 +2,7 @@
 
 use super::{
     Volume,
-    decide::{existing_or_moving, in_use},
+    decide::{find_volume_even_if_moving, in_use_error},
     relocate,
 };
 use crate::{
@@ -20,12 +20,12 @@ pub(super) fn delete(
     id: VolumeId,
     etag: Option<Revision>,
 ) -> Result<(), Rejected> {
-    let volume = existing_or_moving(draft.state(), id, etag)?;
+    let volume = find_volume_even_if_moving(draft.state(), id, etag)?;
     if let Some(attached) = volume.attached {
-        return Err(in_use(draft.state(), &volume, attached.vm));
+        return Err(in_use_error(draft.state(), &volume, attached.vm));
     }
     relocate::end_move_for_deletion(draft, &volume)?;
-    begin(draft, &volume);
+    mark_deleting(draft, &volume);
     draft.reply_object("volume", id);
     Ok(())
 }
@@ -38,7 +38,7 @@ pub(crate) fn vm_deleted(draft: &mut Draft, vm: VmId) {
         let is_detaching = row.attached.is_some_and(|attached| attached.detach_change.is_some());
         if row.delete_with_vm && !(is_detaching && draft.state().has(Feature::KeptDetachingVolumes))
         {
-            begin(draft, &row);
+            mark_deleting(draft, &row);
         } else {
             draft.put(Volume { attached: None, ..Volume::clone(&row) });
         }
@@ -46,7 +46,7 @@ pub(crate) fn vm_deleted(draft: &mut Draft, vm: VmId) {
 }
 
 /// Marks a volume for removal by a host. A volume without files is deleted at once.
-fn begin(draft: &mut Draft, volume: &Volume) {
+fn mark_deleting(draft: &mut Draft, volume: &Volume) {
     match volume.place {
         None => draft.delete::<Volume>(volume.id),
         Some(_) => {

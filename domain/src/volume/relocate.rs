@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use super::{
     Volume,
-    decide::{ensure_fits, existing, pool_problem},
+    decide::{ensure_fits, find_volume, pool_problem},
 };
 use crate::{
     Draft, State,
-    disk::{self, CopyLocation, CopyReport, DiskMove, Place},
+    disk::{self, CopyLocation, CopyReport, DiskMove, DiskPlace},
     host::{Capability, Host},
     id::{HostId, OperationId, VolumeId},
     name::Name,
@@ -25,32 +25,32 @@ pub(super) fn begin(
     pool: Option<Name>,
     operation: OperationId,
 ) -> Result<(), Rejected> {
-    let old = existing(draft.state(), id, None)?;
+    let old = find_volume(draft.state(), id, None)?;
     let state = draft.state();
-    let offers = project::offers(draft, &old.project)?;
+    let offers = project::offers_for_caller(draft, &old.project)?;
     let problem = match &pool {
-        _ if pool == old.pool => Some(already_there(&old)),
+        _ if pool == old.pool => Some(already_there_message(&old)),
         Some(pool) => pool_problem(state, offers, &old.project, pool),
         None => None,
     };
     refuse_pool(problem)?;
     let Some(location) = old.location() else { return set_pool(draft, &old, pool) };
-    let vm = old.attached.map(|attached| vm::existing(draft, attached.vm, None)).transpose()?;
+    let vm = old.attached.map(|attached| vm::find_vm(draft, attached.vm, None)).transpose()?;
     let copy = draft.revision().as_u64();
     let (host, to) = match &vm {
-        Some(vm) => disk::destination(state, vm, pool, copy)?,
+        Some(vm) => disk::move_destination(state, vm, pool, copy)?,
         None => choose_destination(state, &old, &location, pool, copy)?,
     };
     if location.place == to.place {
-        refuse_pool(Some(format!("{}: that pool has two names", already_there(&old))))?;
+        refuse_pool(Some(format!("{}: that pool has two names", already_there_message(&old))))?;
     }
     let fits = |state: &State, copies| {
         let new = Volume { copies, ..Volume::clone(&old) };
         state.hosts.get(&host).map_or(Ok(()), |host| ensure_fits(state, host, &old, &new))
     };
     let open = |draft: &Draft| match &vm {
-        Some(vm) => operation::open_move_for(draft, operation, vm),
-        None => operation::open_move(draft, operation, &old),
+        Some(vm) => operation::open_vm_disk_move(draft, operation, vm),
+        None => operation::open_volume_move(draft, operation, &old),
     };
     disk::begin_move(draft, &*old, DiskMove { operation, host, to, may_pivot: false }, fits, open)?;
     draft.reply_object("volume", id);
@@ -86,7 +86,7 @@ pub(super) fn end_move_for_deletion(draft: &mut Draft, volume: &Volume) -> Resul
     Ok(())
 }
 
-fn already_there(volume: &Volume) -> String {
+fn already_there_message(volume: &Volume) -> String {
     match &volume.pool {
         Some(pool) => format!("volume {} is in pool {pool} already", volume.name),
         None => format!("volume {} is not in a pool", volume.name),
@@ -94,7 +94,7 @@ fn already_there(volume: &Volume) -> String {
 }
 
 fn refuse_pool(problem: Option<String>) -> Result<(), Rejected> {
-    Rejected::unless_empty(
+    Rejected::check_violations(
         problem.map(|problem| Violation::new("pool", problem)).into_iter().collect(),
     )
 }
@@ -136,5 +136,5 @@ fn choose_destination(
         );
         Rejected::new(Reason::HostUnfit, message)
     })?;
-    Ok((host, CopyLocation { place: Place::Pool(id), pool: Some(pool), copy }))
+    Ok((host, CopyLocation { place: DiskPlace::Pool(id), pool: Some(pool), copy }))
 }

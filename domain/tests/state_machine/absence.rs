@@ -8,7 +8,7 @@ use novacron_domain::{
     envelope::{Command, Outcome},
     host::{Evidence, Fencing, HostCommand, Lease, Status, is_extended},
     id::HostId,
-    instance::{Action, Ended, InstanceCommand, Observed, Place, Report},
+    instance::{Action, EndReason, InstanceCommand, ObservedState, PlacementProposal, Report},
     limit,
     rejected::Rejected,
     vm::{Failover, Phase, RunPolicy, VmCommand, VmSpec},
@@ -19,14 +19,14 @@ use crate::world::{World, grant, id, name, spec};
 
 const SECOND: u64 = 1_000;
 
-fn row(world: &World, n: u128) -> (HostId, Fence) {
+fn host_and_fence(world: &World, n: u128) -> (HostId, Fence) {
     let host = &world.state.hosts[&id(n)];
     (host.id, host.fence)
 }
 
 fn renew(world: &mut World, n: u128) -> Outcome {
-    let rows = vec![row(world, n)];
-    world.node(Command::Host(HostCommand::Renew(rows))).unwrap()
+    let rows = vec![host_and_fence(world, n)];
+    world.apply_as_node(Command::Host(HostCommand::Renew(rows))).unwrap()
 }
 
 fn announce_absence(
@@ -35,8 +35,8 @@ fn announce_absence(
     for_ms: u64,
     with_guests: bool,
 ) -> Result<Outcome, Rejected> {
-    let hosts = vec![row(world, n)];
-    world.node(Command::Host(HostCommand::Away { hosts, for_ms, with_guests }))
+    let hosts = vec![host_and_fence(world, n)];
+    world.apply_as_node(Command::Host(HostCommand::Away { hosts, for_ms, with_guests }))
 }
 
 fn lease(world: &World, n: u128) -> Lease {
@@ -50,29 +50,29 @@ fn status(world: &World, n: u128) -> Status {
 #[test]
 fn host_is_not_lost_until_its_absence_expires() {
     let mut world = World::new();
-    let (host, fence) = row(&world, 1);
+    let (host, fence) = host_and_fence(&world, 1);
     let guard = HostCommand::Fencing { host, fence, fencing: Fencing::Guard };
-    world.node(Command::Host(guard)).unwrap();
+    world.apply_as_node(Command::Host(guard)).unwrap();
     announce_absence(&mut world, 1, 120 * SECOND, false).unwrap();
     // The other hosts stop renewing their leases without an announcement.
     world.tick(100 * SECOND);
     assert_eq!((status(&world, 1), status(&world, 2)), (Status::Ready, Status::Lost));
-    assert_eq!(world.state.away_for_ms(id(1)), Some(20 * SECOND));
-    assert_eq!(world.state.away_for_ms(id(2)), None);
+    assert_eq!(world.state.absence_left_ms(id(1)), Some(20 * SECOND));
+    assert_eq!(world.state.absence_left_ms(id(2)), None);
     world.tick(21 * SECOND);
     assert_eq!(status(&world, 1), Status::Lost);
-    assert_eq!(world.state.hosts[&id(1)].ended(), Some(Evidence::Guard));
+    assert_eq!(world.state.hosts[&id(1)].fencing_evidence(), Some(Evidence::Guard));
 }
 
 #[test]
 fn absent_host_can_be_confirmed_dead() {
     let mut world = World::new();
     let confirm = || Command::Host(HostCommand::ConfirmDead { host: id(1), boot: id(1) });
-    assert!(world.admin(confirm()).is_err(), "the host is reachable");
+    assert!(world.apply_as_admin(confirm()).is_err(), "the host is reachable");
     announce_absence(&mut world, 1, 600 * SECOND, true).unwrap();
-    world.admin(confirm()).unwrap();
+    world.apply_as_admin(confirm()).unwrap();
     assert_eq!(status(&world, 1), Status::Lost);
-    assert_eq!(world.state.hosts[&id(1)].ended(), Some(Evidence::Person));
+    assert_eq!(world.state.hosts[&id(1)].fencing_evidence(), Some(Evidence::Person));
 }
 
 #[test]
@@ -84,15 +84,15 @@ fn early_return_ends_the_absence_but_keeps_the_deadline() {
     // A renewal that was already in flight does not end the absence.
     world.tick(SECOND);
     renew(&mut world, 1);
-    assert!(world.state.away_for_ms(id(1)).is_some());
+    assert!(world.state.absence_left_ms(id(1)).is_some());
     world.tick(9 * SECOND);
     renew(&mut world, 1);
-    assert_eq!(world.state.away_for_ms(id(1)), None);
+    assert_eq!(world.state.absence_left_ms(id(1)), None);
     assert_eq!(lease(&world, 1).expires_ms(), end);
     // Neither a shorter absence nor another grant in the same boot shortens the lease.
     announce_absence(&mut world, 1, 10 * SECOND, false).unwrap();
     assert_eq!(lease(&world, 1).expires_ms(), end);
-    world.node(grant(1)).unwrap();
+    world.apply_as_node(grant(1)).unwrap();
     assert_eq!(lease(&world, 1).expires_ms(), end);
     world.tick(109 * SECOND);
     assert_eq!(status(&world, 1), Status::Ready);
@@ -104,7 +104,11 @@ fn early_return_ends_the_absence_but_keeps_the_deadline() {
 }
 
 fn report_guard(world: &mut World, (host, fence): (HostId, Fence)) -> Result<Outcome, Rejected> {
-    world.node(Command::Host(HostCommand::Fencing { host, fence, fencing: Fencing::Guard }))
+    world.apply_as_node(Command::Host(HostCommand::Fencing {
+        host,
+        fence,
+        fencing: Fencing::Guard,
+    }))
 }
 
 #[test]
@@ -120,13 +124,13 @@ fn absence_ends_when_the_guard_has_the_deadline_of_a_new_lease() {
         (5, "grant guard", false),
     ] {
         let mut world = World::at_protocol(protocol);
-        let old = row(&world, 1);
+        let old = host_and_fence(&world, 1);
         announce_absence(&mut world, 1, 120 * SECOND, false).unwrap();
         world.tick(9 * SECOND);
         for step in steps.split(' ') {
-            let current = row(&world, 1);
+            let current = host_and_fence(&world, 1);
             match step {
-                "grant" => drop(world.node(grant(1)).unwrap()),
+                "grant" => drop(world.apply_as_node(grant(1)).unwrap()),
                 "renew" => drop(renew(&mut world, 1)),
                 "leave" => drop(announce_absence(&mut world, 1, 120 * SECOND, false).unwrap()),
                 "guard" => drop(report_guard(&mut world, current).unwrap()),
@@ -134,7 +138,7 @@ fn absence_ends_when_the_guard_has_the_deadline_of_a_new_lease() {
             }
         }
         world.tick(21 * SECOND);
-        let ended = world.state.hosts[&id(1)].ended();
+        let ended = world.state.hosts[&id(1)].fencing_evidence();
         assert_eq!(status(&world, 1) == Status::Lost, is_lost, "{protocol}: {steps}");
         assert_eq!(ended, is_lost.then_some(Evidence::Guard), "{protocol}: {steps}");
     }
@@ -144,31 +148,32 @@ fn absence_ends_when_the_guard_has_the_deadline_of_a_new_lease() {
 fn reply_lists_hosts_with_a_stale_fence() {
     let mut world = World::new();
     let stale = (id(2), Fence::new(1, 1));
-    let hosts = vec![row(&world, 1), stale];
+    let hosts = vec![host_and_fence(&world, 1), stale];
     let away = HostCommand::Away { hosts: hosts.clone(), for_ms: SECOND, with_guests: true };
     for command in [HostCommand::Renew(hosts), away] {
-        let outcome = world.node(Command::Host(command)).unwrap();
+        let outcome = world.apply_as_node(Command::Host(command)).unwrap();
         assert!(is_extended(&outcome, id(1)));
         assert!(!is_extended(&outcome, id(2)));
     }
     assert!(is_extended(&renew(&mut world, 3), id(3)));
     // Replies are part of the history that nodes compare. In protocol 4 this reply is empty.
     let mut before = World::at_protocol(PROTOCOL_OLDEST);
-    let outcome = before.node(Command::Host(HostCommand::Renew(vec![stale]))).unwrap();
+    let outcome = before.apply_as_node(Command::Host(HostCommand::Renew(vec![stale]))).unwrap();
     assert_eq!((outcome.kind.as_str(), outcome.object.as_str()), ("", ""));
     let refused = announce_absence(&mut world, 1, limit::ABSENCE_MS_MAX + 1, false).unwrap_err();
     assert_eq!(refused.violations[0].field, "for_ms");
 }
 
-fn report_observed(world: &mut World, observed: Observed) {
-    let row = world.state.instance_of(id(7)).unwrap();
-    let report = Report { starts: row.starts, ..Report::new(row.id, row.fence, observed) };
-    world.node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
+fn report_observed(world: &mut World, observed: ObservedState) {
+    let instance = world.state.instance_of(id(7)).unwrap();
+    let report =
+        Report { starts: instance.starts, ..Report::new(instance.id, instance.fence, observed) };
+    world.apply_as_node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
 }
 
 /// Reboots the machine of a running VM. Returns the VM's phases (before, during the absence, after the new grant, after
 /// the first report) and the next action.
-fn after_a_reboot(run_policy: RunPolicy) -> (World, [Phase; 4], Action) {
+fn reboot_host(run_policy: RunPolicy) -> (World, [Phase; 4], Action) {
     let mut world = World::new();
     let spec = VmSpec { run_policy, failover: Failover::Stay, ..spec() };
     let (vm, operation) = (id(7), id(8));
@@ -180,21 +185,21 @@ fn after_a_reboot(run_policy: RunPolicy) -> (World, [Phase; 4], Action) {
         start: true,
         operation,
     };
-    world.admin(Command::Vm(create)).unwrap();
-    let place = vec![Place { vm, instance: id(9), host: id(1) }];
-    world.node(Command::Instance(InstanceCommand::Place(place))).unwrap();
-    report_observed(&mut world, Observed::Running);
+    world.apply_as_admin(Command::Vm(create)).unwrap();
+    let place = vec![PlacementProposal { vm, instance: id(9), host: id(1) }];
+    world.apply_as_node(Command::Instance(InstanceCommand::Place(place))).unwrap();
+    report_observed(&mut world, ObservedState::Running);
     let phase = |world: &World| world.state.phase(&world.state.vms[&id(7)]);
     let before = phase(&world);
     announce_absence(&mut world, 1, 600 * SECOND, true).unwrap();
     world.tick(300 * SECOND);
-    let away = phase(&world);
-    world.node(grant_of_another_boot()).unwrap();
-    let back = phase(&world);
-    report_observed(&mut world, Observed::Stopped(Ended::Shutdown));
+    let absent_phase = phase(&world);
+    world.apply_as_node(grant_of_another_boot()).unwrap();
+    let regranted_phase = phase(&world);
+    report_observed(&mut world, ObservedState::Stopped(EndReason::Shutdown));
     world.tick(2 * SECOND);
     let next = world.state.next_action(world.state.instance_of(id(7)).unwrap());
-    let phases = [before, away, back, phase(&world)];
+    let phases = [before, absent_phase, regranted_phase, phase(&world)];
     (world, phases, next)
 }
 
@@ -207,13 +212,13 @@ fn grant_of_another_boot() -> Command {
 #[test]
 fn guests_that_went_down_with_their_machine_are_started_again() {
     use Phase::{Restarting, Running, Starting, Stopped, Stopping};
-    let (_, phases, next) = after_a_reboot(RunPolicy::Manual);
+    let (_, phases, next) = reboot_host(RunPolicy::Manual);
     assert_eq!((phases, next), ([Running, Stopping, Stopping, Stopped], Action::Idle));
-    let (mut world, phases, next) = after_a_reboot(RunPolicy::OnFailure);
+    let (mut world, phases, next) = reboot_host(RunPolicy::OnFailure);
     assert_eq!((phases, next), ([Running, Restarting, Restarting, Starting], Action::Start));
     // A later shutdown counts as the guest's own again.
-    report_observed(&mut world, Observed::Running);
-    report_observed(&mut world, Observed::Stopped(Ended::Shutdown));
+    report_observed(&mut world, ObservedState::Running);
+    report_observed(&mut world, ObservedState::Stopped(EndReason::Shutdown));
     world.tick(60 * SECOND);
     let next = world.state.next_action(world.state.instance_of(id(7)).unwrap());
     assert_eq!(next, Action::Idle);
@@ -223,7 +228,7 @@ fn guests_that_went_down_with_their_machine_are_started_again() {
 enum Step {
     Tick(u64),
     Renew,
-    Leave(u64),
+    AnnounceAbsence(u64),
     Grant,
     /// The guard takes its deadline from the current lease, and the node reports that.
     Guard,
@@ -233,7 +238,7 @@ fn step() -> impl Strategy<Value = Step> {
     prop_oneof![
         4 => (0..30_000_u64).prop_map(Step::Tick),
         4 => Just(Step::Renew),
-        2 => (0..200_000_u64).prop_map(Step::Leave),
+        2 => (0..200_000_u64).prop_map(Step::AnnounceAbsence),
         1 => Just(Step::Grant),
         2 => Just(Step::Guard),
     ]
@@ -245,21 +250,21 @@ proptest! {
     #[test]
     fn a_lease_never_ends_before_the_deadline_of_its_guard(steps in prop::collection::vec(step(), 1..40)) {
         let mut world = World::new();
-        let (mut deadline_ms, mut guard_fence) = (0, row(&world, 1).1);
+        let (mut deadline_ms, mut guard_fence) = (0, host_and_fence(&world, 1).1);
         for step in steps {
             match step {
                 Step::Tick(ms) => world.tick(ms),
                 Step::Renew => drop(renew(&mut world, 1)),
-                Step::Leave(for_ms) => {
+                Step::AnnounceAbsence(for_ms) => {
                     let outcome = announce_absence(&mut world, 1, for_ms, false).unwrap();
                     if is_extended(&outcome, id(1)) {
                         deadline_ms = deadline_ms.max(world.state.now_ms + for_ms);
-                        guard_fence = row(&world, 1).1;
+                        guard_fence = host_and_fence(&world, 1).1;
                     }
                 }
-                Step::Grant => drop(world.node(grant(1)).unwrap()),
+                Step::Grant => drop(world.apply_as_node(grant(1)).unwrap()),
                 Step::Guard => {
-                    let current = row(&world, 1);
+                    let current = host_and_fence(&world, 1);
                     // A guard replaces its deadline only for a higher fence.
                     if let Some(lease) = world.state.leases.get(&id(1)) && current.1 > guard_fence {
                         (deadline_ms, guard_fence) = (lease.at_ms + lease.ttl_ms, current.1);

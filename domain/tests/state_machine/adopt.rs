@@ -7,10 +7,10 @@ use novacron_domain::{
     host::{Capability, HostCommand},
     id::VmId,
     image::ImageCommand,
-    instance::{Action, Ended, InstanceCommand, Observed, Report},
+    instance::{Action, EndReason, InstanceCommand, ObservedState, Report},
     operation::{OperationCommand, Status},
     rejected::{Reason, Rejected},
-    rental::Rent,
+    rental::RentalPolicy,
     vm::{Adoption, Desired, Failover, Mac, Network, Nic, SpecPatch, VmCommand, VmSpec},
 };
 
@@ -50,21 +50,21 @@ fn adopt_with(change: impl FnOnce(&mut Adoption)) -> (World, Result<(), Rejected
         origin: String::new(),
         holder: None,
     };
-    world.admin(Command::Image(image)).unwrap();
+    world.apply_as_admin(Command::Image(image)).unwrap();
     let mut adoption = adoption(id(7));
     change(&mut adoption);
-    let adopted = world.admin(Command::Vm(VmCommand::Adopt(Box::new(adoption)))).map(drop);
+    let adopted = world.apply_as_admin(Command::Vm(VmCommand::Adopt(Box::new(adoption)))).map(drop);
     (world, adopted)
 }
 
-fn report(world: &mut World, observed: Observed, generation: Option<u32>) {
+fn report(world: &mut World, observed: ObservedState, generation: Option<u32>) {
     let row = world.state.instance_of(id(7)).unwrap();
     let released = world.state.vms[&id(7)].deleting;
     let report = Report { generation, released, ..Report::new(row.id, row.fence, observed) };
-    world.node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
+    world.apply_as_node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
 }
 
-fn action(world: &World) -> Action {
+fn next_action(world: &World) -> Action {
     world.state.next_action(world.state.instance_of(id(7)).unwrap())
 }
 
@@ -74,46 +74,46 @@ fn adoption_creates_the_vm_on_the_host_of_its_guest() {
     adopted.unwrap();
     let vm = world.state.vms[&id(7)].clone();
     assert_eq!(world.state.host_of(&vm).unwrap().id, id(2));
-    assert_eq!(world.state.used_on(id(2)), vm.needs());
+    assert_eq!(world.state.allocated_on(id(2)), vm.required_capacity());
     assert_eq!(vm.nic_macs(), adoption(vm.id).macs);
     assert!(world.state.disks_of(&vm).are_adopted_originals() && !vm.seeded);
-    assert_eq!(action(&world), Action::Prepare);
-    report(&mut world, Observed::Running, None);
+    assert_eq!(next_action(&world), Action::Prepare);
+    report(&mut world, ObservedState::Running, None);
     assert_eq!(world.state.operations[&id(40)].status, Status::Done);
-    assert_eq!(action(&world), Action::Idle);
+    assert_eq!(next_action(&world), Action::Idle);
 
     // The VM can be neither migrated nor rebuilt from an image until the cluster has started it once.
     let (vm, to, operation) = (id(7), None, id(41));
     let migrate =
         VmCommand::Migrate { vm, to, overrides: Default::default(), priority: 0, operation };
-    let refused = world.admin(Command::Vm(migrate.clone())).unwrap_err();
+    let refused = world.apply_as_admin(Command::Vm(migrate.clone())).unwrap_err();
     assert!(refused.message.contains("since it was adopted"), "{}", refused.message);
     let failover = Some(Failover::Rebuild);
     let patch = Box::new(SpecPatch { failover, ..SpecPatch::default() });
     let update = Command::Vm(VmCommand::Update { vm, patch, etag: None });
-    assert_eq!(world.admin(update).unwrap_err().reason, Reason::VmState);
-    report(&mut world, Observed::Running, Some(1));
-    world.admin(Command::Vm(migrate)).unwrap();
+    assert_eq!(world.apply_as_admin(update).unwrap_err().reason, Reason::VmState);
+    report(&mut world, ObservedState::Running, Some(1));
+    world.apply_as_admin(Command::Vm(migrate)).unwrap();
 }
 
 /// Adoption never starts or stops a guest, even if its power state changed after it was inspected.
 #[test]
 fn adoption_keeps_the_power_state() {
     for (desired, observed, expected) in [
-        (Desired::Running, Observed::Running, Desired::Running),
-        (Desired::Running, Observed::Ready, Desired::Stopped),
-        (Desired::Running, Observed::Stopped(Ended::Crashed), Desired::Stopped),
-        (Desired::Stopped, Observed::Running, Desired::Running),
-        (Desired::Stopped, Observed::Paused, Desired::Paused),
-        (Desired::Paused, Observed::Running, Desired::Running),
+        (Desired::Running, ObservedState::Running, Desired::Running),
+        (Desired::Running, ObservedState::Ready, Desired::Stopped),
+        (Desired::Running, ObservedState::Stopped(EndReason::Crashed), Desired::Stopped),
+        (Desired::Stopped, ObservedState::Running, Desired::Running),
+        (Desired::Stopped, ObservedState::Paused, Desired::Paused),
+        (Desired::Paused, ObservedState::Running, Desired::Running),
     ] {
         let (mut world, adopted) = adopt_with(|adoption| adoption.desired = desired);
         adopted.unwrap();
-        report(&mut world, Observed::Absent, None);
-        assert_eq!(action(&world), Action::Prepare, "the guest is not adopted yet");
+        report(&mut world, ObservedState::Absent, None);
+        assert_eq!(next_action(&world), Action::Prepare, "the guest is not adopted yet");
         report(&mut world, observed, None);
         assert_eq!(world.state.vms[&id(7)].desired, expected, "{desired:?}, {observed:?}");
-        assert_eq!(action(&world), Action::Idle, "{desired:?}, {observed:?}");
+        assert_eq!(next_action(&world), Action::Idle, "{desired:?}, {observed:?}");
         assert_eq!(world.state.operations[&id(40)].status, Status::Done);
     }
 }
@@ -122,10 +122,12 @@ fn adoption_keeps_the_power_state() {
 fn cancelled_adoption_leaves_the_guest_running() {
     let (mut world, adopted) = adopt_with(|_| {});
     adopted.unwrap();
-    world.admin(Command::Operation(OperationCommand::Cancel { operation: id(40) })).unwrap();
+    world
+        .apply_as_admin(Command::Operation(OperationCommand::Cancel { operation: id(40) }))
+        .unwrap();
     assert!(!world.state.vms[&id(7)].deleting);
-    report(&mut world, Observed::Running, None);
-    assert_eq!(action(&world), Action::Idle);
+    report(&mut world, ObservedState::Running, None);
+    assert_eq!(next_action(&world), Action::Idle);
 }
 
 #[test]
@@ -174,41 +176,50 @@ fn invalid_adoption_is_refused_and_creates_nothing() {
             Reason::NameTaken,
         ),
     ] {
-        let refused = world.admin(Command::Vm(VmCommand::Adopt(Box::new(request)))).unwrap_err();
+        let refused =
+            world.apply_as_admin(Command::Vm(VmCommand::Adopt(Box::new(request)))).unwrap_err();
         assert_eq!(refused.reason, reason, "{refused:?}");
     }
 }
 
 /// The adoption of a rented machine of this type and size. `price_max` is in micros per hour.
-fn rented(machine: &str, (vcpus, memory_mib): (u32, u32), price_max: u64) -> Adoption {
-    let machine = Some(machine.to_owned());
-    let rent = Rent { price_max_micros_per_hour: price_max, machine, ..Rent::default() };
+fn rented_adoption(
+    machine_type: &str,
+    (vcpus, memory_mib): (u32, u32),
+    price_max: u64,
+) -> Adoption {
+    let machine_type = Some(machine_type.to_owned());
+    let rent = RentalPolicy {
+        price_max_micros_per_hour: price_max,
+        machine_type,
+        ..RentalPolicy::default()
+    };
     let nics = vec![Nic { network: Network::Nat }];
     let spec = VmSpec { rent: Some(rent), nics, ..VmSpec::new(name("adopted"), vcpus, memory_mib) };
     Adoption { spec: spec.into(), macs: Vec::new(), host: id(11), ..adoption(id(7)) }
 }
 
 /// Like `adopt_with`, but in a cluster with a cloud provider whose zone (host 11) supports adoption.
-fn adopt_rented(has_any_size: bool, request: Adoption) -> (World, Result<(), Rejected>) {
+fn adopt_rented(has_custom_sizes: bool, request: Adoption) -> (World, Result<(), Rejected>) {
     let (mut world, _) = adopt_with(|adoption| adoption.host = id(99));
     world.add_provider();
     for key in world.state.regions.clone().keys() {
         let region = Arc::make_mut(world.state.regions.get_mut(key).unwrap());
-        for offer in region.offers.iter_mut().filter(|_| has_any_size) {
-            offer.machine = format!("{}x{}", offer.vcpus, offer.memory_mib);
+        for offer in region.offers.iter_mut().filter(|_| has_custom_sizes) {
+            offer.machine_type = format!("{}x{}", offer.vcpus, offer.memory_mib);
         }
     }
     grant_lease(&mut world, 11);
     let (host, fence) = (id(11), world.state.hosts[&id(11)].fence);
     let lacks = BTreeSet::from([Capability::Disks]);
-    world.node(Command::Host(HostCommand::Capabilities { host, fence, lacks })).unwrap();
-    let adopted = world.admin(Command::Vm(VmCommand::Adopt(Box::new(request)))).map(drop);
+    world.apply_as_node(Command::Host(HostCommand::Capabilities { host, fence, lacks })).unwrap();
+    let adopted = world.apply_as_admin(Command::Vm(VmCommand::Adopt(Box::new(request)))).map(drop);
     (world, adopted)
 }
 
 #[test]
 fn adopted_cloud_machine_counts_towards_spending() {
-    for (has_any_size, machine, size, expected) in [
+    for (has_custom_sizes, machine, size, expected) in [
         (false, "m2", (2, 1_024), Ok(30_000)),
         (false, "m2", (1, 512), Ok(30_000)),
         // If the provider has custom sizes, a machine has the price of the next larger offer.
@@ -217,14 +228,15 @@ fn adopted_cloud_machine_counts_towards_spending() {
         (true, "99x700", (99, 700), Err("without a price for 99x700")),
         (false, "m4", (4, 2_048), Err("too expensive (m4 costs 0.05/h)")),
     ] {
-        let (world, adopted) = adopt_rented(has_any_size, rented(machine, size, 50_000));
-        let spent = world.state.rented_from(id(1)).price_micros_per_hour;
+        let (world, adopted) =
+            adopt_rented(has_custom_sizes, rented_adoption(machine, size, 50_000));
+        let spent = world.state.provider_spend(id(1)).price_micros_per_hour;
         match (adopted, expected) {
             (Ok(()), Ok(price)) => {
                 let rental = world.state.instance_of(id(7)).unwrap().rental.clone().unwrap();
-                assert_eq!((rental.machine.as_str(), rental.vcpus), (machine, size.0));
+                assert_eq!((rental.machine_type.as_str(), rental.vcpus), (machine, size.0));
                 assert_eq!((rental.price_micros_per_hour, spent), (price, price));
-                assert_eq!(action(&world), Action::Prepare);
+                assert_eq!(next_action(&world), Action::Prepare);
             }
             (Err(refused), Err(expected_text)) => {
                 assert!(refused.message.contains(expected_text), "{refused:?}");
@@ -237,7 +249,7 @@ fn adopted_cloud_machine_counts_towards_spending() {
 
 #[test]
 fn spending_limit_applies_to_adopted_machines() {
-    let request = || rented("m1", (1, 512), 10_000);
+    let request = || rented_adoption("m1", (1, 512), 10_000);
     let (mut world, adopted) = adopt_rented(false, request());
     adopted.unwrap();
     let variant = |n| Adoption {
@@ -247,43 +259,45 @@ fn spending_limit_applies_to_adopted_machines() {
         operation: id(n + 200),
         ..request()
     };
-    world.allow(10_000, 19_999);
+    world.set_spend_limits(10_000, 19_999);
     let command = |n| Command::Vm(VmCommand::Adopt(Box::new(variant(n))));
-    let refused = world.admin(command(8)).unwrap_err();
+    let refused = world.apply_as_admin(command(8)).unwrap_err();
     assert!(refused.message.contains("the project's limit is reached"), "{refused:?}");
-    world.allow(10_000, 20_000);
-    world.admin(command(8)).unwrap();
+    world.set_spend_limits(10_000, 20_000);
+    world.apply_as_admin(command(8)).unwrap();
 
     // Adoption is refused in a zone whose driver does not support it.
     let lacks = Capability::ALL.into();
     let (host, fence) = (id(11), world.state.hosts[&id(11)].fence);
-    world.node(Command::Host(HostCommand::Capabilities { host, fence, lacks })).unwrap();
-    assert!(world.admin(command(9)).unwrap_err().message.contains("cannot adopt VMs"));
+    world.apply_as_node(Command::Host(HostCommand::Capabilities { host, fence, lacks })).unwrap();
+    assert!(world.apply_as_admin(command(9)).unwrap_err().message.contains("cannot adopt VMs"));
 }
 
 #[test]
 fn an_adopted_machine_is_resized_and_never_replaced() {
-    let (mut world, adopted) = adopt_rented(false, rented("m1", (1, 512), 30_000));
+    let (mut world, adopted) = adopt_rented(false, rented_adoption("m1", (1, 512), 30_000));
     adopted.unwrap();
-    report(&mut world, Observed::Running, Some(1));
+    report(&mut world, ObservedState::Running, Some(1));
     assert_eq!(
-        (world.state.operations[&id(40)].status, action(&world)),
+        (world.state.operations[&id(40)].status, next_action(&world)),
         (Status::Done, Action::Idle)
     );
     let patch = Box::new(SpecPatch { vcpus: Some(2), ..SpecPatch::default() });
     let vm = id(7);
-    world.admin(Command::Vm(VmCommand::Update { vm, patch, etag: None })).unwrap();
+    world.apply_as_admin(Command::Vm(VmCommand::Update { vm, patch, etag: None })).unwrap();
     let machine = |world: &World| {
         let row = world.state.instance_of(vm).unwrap();
-        row.rental.as_ref().map(|rental| rental.machine.clone())
+        row.rental.as_ref().map(|rental| rental.machine_type.clone())
     };
     assert_eq!(machine(&world).as_deref(), Some("m2"));
-    report(&mut world, Observed::Absent, None);
-    assert_eq!((machine(&world), action(&world)), (None, Action::Idle));
+    report(&mut world, ObservedState::Absent, None);
+    assert_eq!((machine(&world), next_action(&world)), (None, Action::Idle));
     let start = Command::Vm(VmCommand::Start { vm, operation: id(41) });
-    let refused = world.admin(start).unwrap_err();
+    let refused = world.apply_as_admin(start).unwrap_err();
     assert!(refused.message.contains("no image has its disks; delete it"), "{refused:?}");
-    world.admin(Command::Vm(VmCommand::Delete { vm, etag: None, operation: id(42) })).unwrap();
-    report(&mut world, Observed::Absent, None);
+    world
+        .apply_as_admin(Command::Vm(VmCommand::Delete { vm, etag: None, operation: id(42) }))
+        .unwrap();
+    report(&mut world, ObservedState::Absent, None);
     assert!(world.state.vms.is_empty());
 }

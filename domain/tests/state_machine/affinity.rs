@@ -41,7 +41,7 @@ fn the_cost_of_a_placement_does_not_grow_with_the_project() {
             pairs.map(|(key, value)| (name(key).into(), value)).into()
         };
         let state = with_vms((0..count).map(|n| (service(n), service(n))));
-        assert_eq!(Affinity::of(&state, &state.vms[&id(FIRST)], &[]).cost(), 8, "{count} VMs");
+        assert_eq!(Affinity::of(&state, &state.vms[&id(FIRST)], &[]).vms_read(), 8, "{count} VMs");
     }
 }
 

@@ -9,7 +9,7 @@ use novacron_domain::{
     cluster::{PROTOCOL_OLDEST, PROTOCOL_VERSION},
     envelope::{Command, Outcome},
     id::OperationId,
-    node::{Health, NodeCommand, OwnCondition},
+    node::{HealthReport, NodeCommand, ReportedCondition},
     operation::{OperationCommand, Status},
     principal::Principal,
     project::ProjectCommand,
@@ -23,13 +23,13 @@ use novacron_domain::{
 use crate::world::{World, health, id, name, spec};
 
 const WALL_MS: u64 = 1_700_000_000_000;
-const KEY: Subject = Subject::Node(1);
+const SUBJECT: Subject = Subject::Node(1);
 
-fn rule(rule_name: &str, signal: Signal, test: RuleCondition, for_ms: u64) -> Rule {
+fn rule(rule_name: &str, signal: Signal, condition: RuleCondition, for_ms: u64) -> Rule {
     Rule {
         name: name(rule_name),
         signal,
-        test,
+        condition,
         for_ms,
         project: None,
         labels: Default::default(),
@@ -40,7 +40,7 @@ fn rule(rule_name: &str, signal: Signal, test: RuleCondition, for_ms: u64) -> Ru
 }
 
 fn set(world: &mut World, rule: Rule) -> Result<Outcome, Rejected> {
-    world.admin(Command::Alert(AlertCommand::SetRule(Box::new(rule))))
+    world.apply_as_admin(Command::Alert(AlertCommand::SetRule(Box::new(rule))))
 }
 
 /// Reports the node's disk usage.
@@ -51,9 +51,9 @@ fn report_disk(world: &mut World, percent: u8) {
 fn report(world: &mut World, percent: u8, ahead_ms: u64) {
     let wall_ms = WALL_MS + world.now_ms + ahead_ms;
     let condition =
-        OwnCondition { wall_ms, slowest_sync_ms: 7, certificate_until_wall_ms: wall_ms };
-    let health = Health { condition: Some(condition), ..health(percent) };
-    world.node(Command::Node(NodeCommand::Report(Box::new(health)))).unwrap();
+        ReportedCondition { wall_ms, slowest_sync_ms: 7, certificate_until_wall_ms: wall_ms };
+    let health = HealthReport { condition: Some(condition), ..health(percent) };
+    world.apply_as_node(Command::Node(NodeCommand::Report(Box::new(health)))).unwrap();
 }
 
 /// A cluster with one rule: a disk is more than 80 % full for 10 s.
@@ -61,7 +61,7 @@ fn world() -> World {
     let mut world = World::new();
     let all: Vec<_> = world.state.alert_rules.keys().cloned().collect();
     for rule in all {
-        world.admin(Command::Alert(AlertCommand::DeleteRule { rule })).unwrap();
+        world.apply_as_admin(Command::Alert(AlertCommand::DeleteRule { rule })).unwrap();
     }
     set(&mut world, rule("full", Signal::DiskUsedPercent, RuleCondition::Above(80), 10_000))
         .unwrap();
@@ -69,7 +69,7 @@ fn world() -> World {
 }
 
 fn alert(world: &World) -> Option<&Alert> {
-    world.state.alerts.get(&(name("full"), KEY)).map(|alert| &**alert)
+    world.state.alerts.get(&(name("full"), SUBJECT)).map(|alert| &**alert)
 }
 
 /// The alert's state, and the state that receivers were last notified of.
@@ -78,17 +78,21 @@ fn states(world: &World) -> (Option<AlertState>, NotifiedState) {
     (alert.map(|alert| alert.state), alert.map(|alert| alert.notified).unwrap_or_default())
 }
 
-fn notify(world: &mut World, n: u128) -> Result<Outcome, Rejected> {
+fn start_notification(world: &mut World, n: u128) -> Result<Outcome, Rejected> {
     let alerts = world.state.alerts_to_notify(WALL_MS + world.now_ms);
-    world.node(Command::Alert(AlertCommand::Notify { operation: id(n), alerts }))
+    world.apply_as_node(Command::Alert(AlertCommand::Notify { operation: id(n), alerts }))
 }
 
 /// Reports the result of notification `n` about the state `state`. `accepted`: whether the receiver accepted it.
-fn notified(world: &mut World, n: u128, state: AlertState, accepted: bool) {
+fn report_delivery(world: &mut World, n: u128, state: AlertState, accepted: bool) {
     let result = if accepted { Ok("told".to_owned()) } else { Err("refused".to_owned()) };
-    let delivered = vec![((name("full"), KEY), state)];
+    let delivered = vec![((name("full"), SUBJECT), state)];
     world
-        .node(Command::Alert(AlertCommand::Notified { operation: id(n), result, sent: delivered }))
+        .apply_as_node(Command::Alert(AlertCommand::Notified {
+            operation: id(n),
+            result,
+            sent: delivered,
+        }))
         .unwrap();
 }
 
@@ -114,24 +118,24 @@ fn lasting_condition_fires_is_notified_and_resolves() {
     assert_eq!(states(&world), (FIRING, NotifiedState::Nothing));
     assert_eq!(alert(&world).unwrap().value, Some(81));
 
-    notify(&mut world, 1).unwrap();
+    start_notification(&mut world, 1).unwrap();
     assert_eq!(status(&world, 1), Status::Running, "a worker is free");
     assert_eq!(world.state.notifications().count(), 1);
-    let twice = notify(&mut world, 2).unwrap_err();
+    let twice = start_notification(&mut world, 2).unwrap_err();
     assert_eq!(twice.reason, Reason::Fenced, "only one notification runs at a time");
-    notified(&mut world, 1, AlertState::Firing, true);
+    report_delivery(&mut world, 1, AlertState::Firing, true);
     assert_eq!(
         (status(&world, 1), states(&world)),
         (Status::Done, (FIRING, NotifiedState::Firing))
     );
     world.tick(60_000);
-    assert!(notify(&mut world, 2).is_err(), "an alert is notified only once");
+    assert!(start_notification(&mut world, 2).is_err(), "an alert is notified only once");
 
     report_disk(&mut world, 50);
     world.tick(5_000);
     assert_eq!(states(&world), (RESOLVED, NotifiedState::Firing));
-    notify(&mut world, 3).unwrap();
-    notified(&mut world, 3, AlertState::Resolved, true);
+    start_notification(&mut world, 3).unwrap();
+    report_delivery(&mut world, 3, AlertState::Resolved, true);
     assert_eq!(states(&world), (RESOLVED, NotifiedState::Nothing));
     world.tick(3_600_000);
     assert_eq!(states(&world), (None, NotifiedState::Nothing));
@@ -157,14 +161,14 @@ fn change_during_a_notification_is_sent_in_the_next_one() {
     report_disk(&mut world, 90);
     world.tick(5_000);
     world.tick(10_000);
-    notify(&mut world, 1).unwrap();
+    start_notification(&mut world, 1).unwrap();
     report_disk(&mut world, 10);
     world.tick(5_000);
     assert_eq!(states(&world), (RESOLVED, NotifiedState::Nothing));
-    notified(&mut world, 1, AlertState::Firing, true);
+    report_delivery(&mut world, 1, AlertState::Firing, true);
     assert_eq!(states(&world), (RESOLVED, NotifiedState::Firing));
-    notify(&mut world, 2).unwrap();
-    notified(&mut world, 2, AlertState::Resolved, true);
+    start_notification(&mut world, 2).unwrap();
+    report_delivery(&mut world, 2, AlertState::Resolved, true);
     assert_eq!(states(&world), (RESOLVED, NotifiedState::Nothing));
 
     // The alert fires again and resolves before a notification starts, so none is sent.
@@ -175,7 +179,7 @@ fn change_during_a_notification_is_sent_in_the_next_one() {
     assert_eq!(states(&world), (FIRING, NotifiedState::Nothing));
     report_disk(&mut world, 10);
     world.tick(5_000);
-    assert!(notify(&mut world, 3).is_err());
+    assert!(start_notification(&mut world, 3).is_err());
 }
 
 /// A notification that failed may still have been delivered.
@@ -183,43 +187,43 @@ fn change_during_a_notification_is_sent_in_the_next_one() {
 fn failed_notification_is_given_up_and_repeated_later() {
     let mut world = world();
     let one_retry = SettingCommand::Set { key: Key::OperationRetries, value: 1 };
-    world.admin(Command::Setting(one_retry)).unwrap();
+    world.apply_as_admin(Command::Setting(one_retry)).unwrap();
     report_disk(&mut world, 90);
     world.tick(5_000);
     world.tick(10_000);
-    notify(&mut world, 1).unwrap();
-    notified(&mut world, 1, AlertState::Firing, false);
+    start_notification(&mut world, 1).unwrap();
+    report_delivery(&mut world, 1, AlertState::Firing, false);
     assert_eq!(
         (status(&world, 1), states(&world)),
         (Status::Running, (FIRING, NotifiedState::Uncertain))
     );
-    notified(&mut world, 1, AlertState::Firing, false);
-    let given_up = (Status::RolledBack, (FIRING, NotifiedState::Uncertain));
-    assert_eq!((status(&world, 1), states(&world)), given_up);
-    assert!(notify(&mut world, 2).is_err(), "the next attempt is delayed");
+    report_delivery(&mut world, 1, AlertState::Firing, false);
+    let rolled_back = (Status::RolledBack, (FIRING, NotifiedState::Uncertain));
+    assert_eq!((status(&world, 1), states(&world)), rolled_back);
+    assert!(start_notification(&mut world, 2).is_err(), "the next attempt is delayed");
     world.tick(300_000);
-    notify(&mut world, 2).unwrap();
+    start_notification(&mut world, 2).unwrap();
     // No result is reported before the deadline.
     world.tick(700_000);
-    assert_eq!((status(&world, 2), states(&world)), given_up);
+    assert_eq!((status(&world, 2), states(&world)), rolled_back);
     report_disk(&mut world, 10);
     world.tick(300_000);
     assert_eq!(states(&world), (RESOLVED, NotifiedState::Uncertain));
-    notify(&mut world, 3).unwrap();
-    notified(&mut world, 3, AlertState::Resolved, false);
+    start_notification(&mut world, 3).unwrap();
+    report_delivery(&mut world, 3, AlertState::Resolved, false);
     report_disk(&mut world, 90);
     world.tick(5_000);
     world.tick(10_000);
     // A receiver may have got the resolution, so the new firing must be notified.
     assert_eq!(states(&world), (FIRING, NotifiedState::Uncertain));
-    notified(&mut world, 3, AlertState::Resolved, false);
+    report_delivery(&mut world, 3, AlertState::Resolved, false);
     assert_eq!(status(&world, 3), Status::RolledBack);
     world.tick(300_000);
-    notify(&mut world, 4).unwrap();
-    notified(&mut world, 4, AlertState::Firing, true);
+    start_notification(&mut world, 4).unwrap();
+    report_delivery(&mut world, 4, AlertState::Firing, true);
     assert_eq!(states(&world), (FIRING, NotifiedState::Firing));
     let retry = OperationCommand::Retry { operation: id(1) };
-    let refused = world.admin(Command::Operation(retry)).unwrap_err();
+    let refused = world.apply_as_admin(Command::Operation(retry)).unwrap_err();
     assert_eq!(refused.reason, Reason::NotStuck);
 }
 
@@ -237,7 +241,7 @@ fn silence_suppresses_notifications_until_it_expires() {
         revision: Revision::ZERO,
     };
     let set = |world: &mut World, silence: Silence| {
-        world.admin(Command::Alert(AlertCommand::SetSilence(Box::new(silence))))
+        world.apply_as_admin(Command::Alert(AlertCommand::SetSilence(Box::new(silence))))
     };
     let past = set(&mut world, silence(1, None)).unwrap_err();
     assert_eq!(past.violations[0].field, "what.until");
@@ -246,7 +250,7 @@ fn silence_suppresses_notifications_until_it_expires() {
     world.tick(5_000);
     world.tick(10_000);
     assert_eq!(states(&world), (FIRING, NotifiedState::Nothing));
-    assert!(notify(&mut world, 1).is_err());
+    assert!(start_notification(&mut world, 1).is_err());
     set(&mut world, silence(100_000, Some("n2"))).unwrap();
     assert_eq!(
         world.state.alerts_to_notify(WALL_MS + world.now_ms).len(),
@@ -256,7 +260,7 @@ fn silence_suppresses_notifications_until_it_expires() {
     set(&mut world, silence(100_000, Some("n1"))).unwrap();
     world.tick(100_000);
     assert!(world.state.silences.is_empty());
-    notify(&mut world, 1).unwrap();
+    start_notification(&mut world, 1).unwrap();
 }
 
 #[test]
@@ -297,13 +301,13 @@ fn rules_are_validated_and_deleting_one_resolves_its_alerts() {
     world.tick(5_000);
     world.tick(10_000);
     assert_eq!(states(&world).0, FIRING);
-    let key: AlertKey = (name("full"), KEY);
+    let key: AlertKey = (name("full"), SUBJECT);
     let acknowledge = Command::Alert(AlertCommand::Acknowledge { alert: key });
-    world.admin(acknowledge.clone()).unwrap();
+    world.apply_as_admin(acknowledge.clone()).unwrap();
     assert_eq!(alert(&world).unwrap().acknowledged, Some(Principal::Credential(id(1))));
-    world.admin(Command::Alert(AlertCommand::DeleteRule { rule: name("full") })).unwrap();
+    world.apply_as_admin(Command::Alert(AlertCommand::DeleteRule { rule: name("full") })).unwrap();
     assert_eq!(states(&world).0, RESOLVED);
-    assert_eq!(world.admin(acknowledge).unwrap_err().reason, Reason::AlertEnded);
+    assert_eq!(world.apply_as_admin(acknowledge).unwrap_err().reason, Reason::AlertEnded);
 }
 
 /// Each signal fires when its condition holds, and not before.
@@ -348,7 +352,7 @@ fn signals_fire_when_their_condition_holds() {
     report(&mut world, 20, 2_100);
     let voters =
         AlertCommand::Voters { unreachable: 1, failure_tolerance: 0, needed: Default::default() };
-    world.node(Command::Alert(voters)).unwrap();
+    world.apply_as_node(Command::Alert(voters)).unwrap();
     world.tick(5_000);
     assert_eq!((firing(&world, "skew"), firing(&world, "fills")), (node(2_000), node(20)));
     let cluster = |value: i64| vec![("cluster", "test".to_owned(), Some(value))];
@@ -388,7 +392,7 @@ fn provider_problems_raise_alerts() {
     check(&mut world, "refused", &[]);
     let reason = Some("expired".to_owned());
     world
-        .node(Command::Provider(ProviderCommand::Refused { provider: id(1), why: reason }))
+        .apply_as_node(Command::Provider(ProviderCommand::Refused { provider: id(1), reason }))
         .unwrap();
     check(&mut world, "refused", &["cloud"]);
     // No node can drive the zones now. Only the provider's alert reports that.
@@ -411,10 +415,12 @@ fn alerts_of_a_deleted_project_belong_to_the_cluster() {
     for (protocol, expected) in [(4, Some(name("red"))), (5, None)] {
         let mut world = World::at_protocol(protocol);
         let red = name("red");
-        world.admin(Command::Project(ProjectCommand::Create { name: red.clone() })).unwrap();
+        world
+            .apply_as_admin(Command::Project(ProjectCommand::Create { name: red.clone() }))
+            .unwrap();
         set(&mut world, rule("down", Signal::VmDown, RuleCondition::Above(0), 0)).unwrap();
         world
-            .admin(Command::Vm(VmCommand::Create {
+            .apply_as_admin(Command::Vm(VmCommand::Create {
                 vm: id(1),
                 project: red.clone(),
                 name: name("web"),
@@ -425,13 +431,13 @@ fn alerts_of_a_deleted_project_belong_to_the_cluster() {
             .unwrap();
         world.tick(5_000);
         let delete = VmCommand::Delete { vm: id(1), etag: None, operation: id(3) };
-        world.admin(Command::Vm(delete)).unwrap();
+        world.apply_as_admin(Command::Vm(delete)).unwrap();
         let project = |world: &World| {
             let rule = name("down");
             world.state.alerts_of(&rule).map(|alert| alert.project.clone()).collect::<Vec<_>>()
         };
         assert_eq!(project(&world), [Some(red.clone())]);
-        world.admin(Command::Project(ProjectCommand::Delete { name: red })).unwrap();
+        world.apply_as_admin(Command::Project(ProjectCommand::Delete { name: red })).unwrap();
         assert_eq!(project(&world), [expected], "protocol {protocol}");
     }
 }
@@ -451,7 +457,7 @@ fn resolution_is_notified_before_the_alert_is_deleted() {
     report_disk(&mut world, 90);
     world.tick(5_000);
     world.tick(10_000);
-    notify(&mut world, 1).unwrap();
+    start_notification(&mut world, 1).unwrap();
     // During the notification the alert resolves, becomes pending and resolves again.
     report_disk(&mut world, 10);
     world.tick(5_000);
@@ -465,20 +471,20 @@ fn resolution_is_notified_before_the_alert_is_deleted() {
         (RESOLVED, NotifiedState::Nothing),
         "the alert is kept during a notification"
     );
-    notified(&mut world, 1, AlertState::Firing, true);
+    report_delivery(&mut world, 1, AlertState::Firing, true);
     assert_eq!(states(&world), (RESOLVED, NotifiedState::Firing));
     report_disk(&mut world, 90);
     world.tick(5_000);
     assert_eq!(states(&world), (PENDING, NotifiedState::Firing));
-    world.admin(Command::Alert(AlertCommand::DeleteRule { rule: name("full") })).unwrap();
+    world.apply_as_admin(Command::Alert(AlertCommand::DeleteRule { rule: name("full") })).unwrap();
     world.tick(2 * 3_600_000);
     assert_eq!(
         states(&world),
         (RESOLVED, NotifiedState::Firing),
         "the resolution is not notified yet"
     );
-    notify(&mut world, 2).unwrap();
-    notified(&mut world, 2, AlertState::Resolved, true);
+    start_notification(&mut world, 2).unwrap();
+    report_delivery(&mut world, 2, AlertState::Resolved, true);
     world.tick(5_000);
     assert_eq!(states(&world), (None, NotifiedState::Nothing));
 }

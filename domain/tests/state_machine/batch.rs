@@ -5,7 +5,7 @@ use novacron_domain::{
     credential::CredentialCommand,
     envelope::Command,
     id::{Digest, InstanceId, OperationId, VmId},
-    instance::{InstanceCommand, Observed, Place, Report},
+    instance::{InstanceCommand, ObservedState, PlacementProposal, Report},
     limit,
     name::Name,
     operation::{Kind, OperationCommand, Status},
@@ -13,7 +13,7 @@ use novacron_domain::{
     project::ProjectCommand,
     rejected::Reason,
     scope::Scope,
-    vm::{Action, Desired, SpecPatch, VmCommand},
+    vm::{BatchAction, Desired, SpecPatch, VmCommand},
 };
 
 use crate::world::{World, id, name, spec};
@@ -29,10 +29,10 @@ fn create(world: &mut World, n: u128, project: &str) {
         start: false,
         operation: id(50 + n),
     };
-    world.admin(Command::Vm(create)).unwrap();
+    world.apply_as_admin(Command::Vm(create)).unwrap();
 }
 
-fn batch(project: Option<Name>, action: Action, vms: &[u128]) -> Command {
+fn batch(project: Option<Name>, action: BatchAction, vms: &[u128]) -> Command {
     let vms: Vec<(VmId, OperationId)> = vms.iter().map(|n| (id(*n), id(PARENT + n))).collect();
     Command::Vm(VmCommand::Batch { operation: id(PARENT), project, action, vms })
 }
@@ -51,8 +51,8 @@ fn refusal_for_one_vm_does_not_block_the_others() {
     }
     // The second VM has deletion protection, and the third does not exist.
     let patch = Box::new(SpecPatch { deletion_protection: Some(true), ..SpecPatch::default() });
-    world.admin(Command::Vm(VmCommand::Update { vm: id(2), patch, etag: None })).unwrap();
-    let outcome = world.admin(batch(None, Action::Delete, &[1, 2, 3])).unwrap();
+    world.apply_as_admin(Command::Vm(VmCommand::Update { vm: id(2), patch, etag: None })).unwrap();
+    let outcome = world.apply_as_admin(batch(None, BatchAction::Delete, &[1, 2, 3])).unwrap();
     assert_eq!(outcome.operation, Some(id(PARENT)));
     let refused = &world.state.operations[&id(PARENT + 2)];
     assert!(refused.message.contains("is protected"), "{}", refused.message);
@@ -66,12 +66,13 @@ fn refusal_for_one_vm_does_not_block_the_others() {
 }
 
 /// Gives a VM an instance that is ready, so that it is idle.
-fn prepare(world: &mut World, n: u128) {
+fn place_and_prepare(world: &mut World, n: u128) {
     let instance: InstanceId = id(200 + n);
-    let place = Place { vm: id(n), instance, host: id(1) };
-    world.node(Command::Instance(InstanceCommand::Place(vec![place]))).unwrap();
-    let report = Report::new(instance, world.state.instances[&instance].fence, Observed::Ready);
-    world.node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
+    let place = PlacementProposal { vm: id(n), instance, host: id(1) };
+    world.apply_as_node(Command::Instance(InstanceCommand::Place(vec![place]))).unwrap();
+    let report =
+        Report::new(instance, world.state.instances[&instance].fence, ObservedState::Ready);
+    world.apply_as_node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
 }
 
 #[test]
@@ -79,18 +80,20 @@ fn cancelling_a_batch_cancels_its_children() {
     let mut world = World::new();
     for n in [1, 2] {
         create(&mut world, n, "default");
-        prepare(&mut world, n);
+        place_and_prepare(&mut world, n);
     }
-    world.admin(batch(None, Action::Start, &[1, 2])).unwrap();
+    world.apply_as_admin(batch(None, BatchAction::Start, &[1, 2])).unwrap();
     assert_eq!(statuses(&world, &[]).0, Status::Running);
     assert!(world.state.vms.values().all(|vm| vm.desired == Desired::Running));
-    world.admin(Command::Operation(OperationCommand::Cancel { operation: id(PARENT) })).unwrap();
+    world
+        .apply_as_admin(Command::Operation(OperationCommand::Cancel { operation: id(PARENT) }))
+        .unwrap();
     let rolled_back = Status::RolledBack;
     assert_eq!(statuses(&world, &[1, 2]), (rolled_back, vec![Some(rolled_back); 2]));
     assert!(world.state.vms.values().all(|vm| vm.desired == Desired::Stopped));
     for count in [0, limit::BATCH_MAX + 1] {
         let vms: Vec<u128> = (0..).take(count).collect();
-        let refused = world.admin(batch(None, Action::Start, &vms)).unwrap_err();
+        let refused = world.apply_as_admin(batch(None, BatchAction::Start, &vms)).unwrap_err();
         assert_eq!(refused.reason, Reason::Invalid, "{count}");
     }
 }
@@ -98,7 +101,7 @@ fn cancelling_a_batch_cancels_its_children() {
 #[test]
 fn batch_of_a_project_affects_only_its_vms() {
     let mut world = World::new();
-    world.admin(Command::Project(ProjectCommand::Create { name: name("red") })).unwrap();
+    world.apply_as_admin(Command::Project(ProjectCommand::Create { name: name("red") })).unwrap();
     create(&mut world, 1, "default");
     create(&mut world, 2, "red");
     let member = CredentialCommand::Create {
@@ -109,9 +112,9 @@ fn batch_of_a_project_affects_only_its_vms() {
         secret_sha256: Digest::sha256(b"x"),
         expires_wall_ms: 0,
     };
-    world.admin(Command::Credential(member)).unwrap();
+    world.apply_as_admin(Command::Credential(member)).unwrap();
     let mut delete_batch = |project: Option<&str>| {
-        let command = batch(project.map(name), Action::Delete, &[1, 2]);
+        let command = batch(project.map(name), BatchAction::Delete, &[1, 2]);
         world.apply(Principal::Credential(id(9)), None, command).reply.map_err(|it| it.reason)
     };
     assert_eq!(delete_batch(None).unwrap_err(), Reason::PermissionDenied);

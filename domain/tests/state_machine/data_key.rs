@@ -26,7 +26,7 @@ fn create(
 ) -> Result<Outcome, Rejected> {
     let (by_authority, by_recovery) = (vec![1], vec![2]);
     let create = DataKeyCommand::Create { version, by_authority, by_recovery, resealed };
-    world.admin(Command::DataKey(create))
+    world.apply_as_admin(Command::DataKey(create))
 }
 
 fn resealed_now(
@@ -54,10 +54,10 @@ fn provider(world: &mut World, n: u128, credentials: Sealed) -> Result<Outcome, 
         limit: Spend::default(),
         zones: vec![zone],
     };
-    world.admin(Command::Provider(create))
+    world.apply_as_admin(Command::Provider(create))
 }
 
-fn versions(world: &World) -> Vec<u32> {
+fn key_versions(world: &World) -> Vec<u32> {
     world.state.data_keys.keys().copied().collect()
 }
 
@@ -80,7 +80,7 @@ fn there_is_one_key_and_its_version_grows() {
         let result = create(&mut world, version, None);
         let refused = result.as_ref().err().map(|refused| refused.reason);
         assert_eq!(refused, (!is_accepted).then_some(Reason::EtagMismatch), "{version}");
-        assert_eq!(versions(&world), expected, "{version}");
+        assert_eq!(key_versions(&world), expected, "{version}");
     }
 }
 
@@ -88,11 +88,11 @@ fn there_is_one_key_and_its_version_grows() {
 fn rewrapping_the_key_changes_nothing_else() {
     let mut world = World::new();
     let wrap = |version| Command::DataKey(DataKeyCommand::Wrap { version, by_authority: vec![9] });
-    assert_eq!(world.admin(wrap(1)).unwrap_err().reason, Reason::EtagMismatch);
+    assert_eq!(world.apply_as_admin(wrap(1)).unwrap_err().reason, Reason::EtagMismatch);
     create(&mut world, 1, None).unwrap();
     let old = world.state.data_key().unwrap().clone();
-    assert_eq!(world.admin(wrap(2)).unwrap_err().reason, Reason::EtagMismatch);
-    world.admin(wrap(1)).unwrap();
+    assert_eq!(world.apply_as_admin(wrap(2)).unwrap_err().reason, Reason::EtagMismatch);
+    world.apply_as_admin(wrap(1)).unwrap();
     let new = world.state.data_key().unwrap();
     assert_eq!(new.by_authority, [9]);
     assert_eq!((new.version, &new.by_recovery), (old.version, &old.by_recovery));
@@ -129,7 +129,7 @@ fn rotation_must_reseal_every_secret() {
     assert_eq!(late.unwrap_err().reason, Reason::EtagMismatch);
     let (provider, stale) = (id(1), Some(sealed(1, 1)));
     let update = ProviderCommand::Update { provider, credentials: stale, limit: None, etag: None };
-    let late = world.admin(Command::Provider(update));
+    let late = world.apply_as_admin(Command::Provider(update));
     assert_eq!(late.unwrap_err().reason, Reason::EtagMismatch);
 
     // Secrets that cannot be opened are abandoned and do not block later rotations.
@@ -137,5 +137,5 @@ fn rotation_must_reseal_every_secret() {
     assert_eq!(credentials(&world), [sealed(2, 11), sealed(2, 12)]);
     let none = resealed_now(&world, []);
     create(&mut world, 4, Some(none)).unwrap();
-    assert_eq!(versions(&world), [4]);
+    assert_eq!(key_versions(&world), [4]);
 }

@@ -18,7 +18,7 @@ fn deleted(protocol: u32) -> Vec<String> {
         start: false,
         operation: id(100),
     };
-    let own = ImageCommand::Create {
+    let create_image = ImageCommand::Create {
         image,
         name: name("own"),
         project: (protocol > 4).then(|| project.clone()),
@@ -30,11 +30,11 @@ fn deleted(protocol: u32) -> Vec<String> {
     for command in [
         Command::Project(ProjectCommand::Create { name: project }),
         Command::Vm(create),
-        Command::Image(own),
+        Command::Image(create_image),
         Command::Vm(VmCommand::Delete { vm, etag: None, operation: id(101) }),
         Command::Image(ImageCommand::Delete { image }),
     ] {
-        world.admin(command).unwrap();
+        world.apply_as_admin(command).unwrap();
     }
     let events = world.state.events.iter();
     let projects = events.flat_map(|event| {

@@ -8,7 +8,7 @@ use novacron_domain::{
     envelope::Command,
     host::HostCommand,
     id::OperationId,
-    instance::{Action, Ended, Failure, InstanceCommand, Observed, Report},
+    instance::{Action, EndReason, Failure, InstanceCommand, ObservedState, Report},
     operation::{OperationCommand, Progress, Status},
     rejected::{Reason, Rejected},
     state::NewEpoch,
@@ -18,14 +18,14 @@ use novacron_domain::{
 use proptest::prelude::*;
 
 use crate::{
-    disks::{attach, detach, report, running, running_as, volume},
+    disks::{attach, detach, report, volume, with_running_spec, with_running_vms},
     world::{World, grant, id, name, spec},
 };
 
 const VOLUME: fn() -> DiskOwner = || DiskOwner::Volume(id(1));
 const DISKS: fn() -> DiskOwner = || DiskOwner::Vm(id(1));
 
-const STOPPED: Observed = Observed::Stopped(Ended::Killed);
+const STOPPED: ObservedState = ObservedState::Stopped(EndReason::Killed);
 
 /// Gives all hosts the pools `a`, `b` and `c`.
 fn pools(world: &mut World) {
@@ -33,17 +33,17 @@ fn pools(world: &mut World) {
         let (host, fence) = (id(host), world.state.hosts[&id(host)].fence);
         let pools = [("a", 7), ("b", 8), ("c", 9)].map(|(pool, n)| (name(pool), id(n)));
         let pools = HostCommand::Pools { host, fence, pools: pools.into() };
-        world.node(Command::Host(pools)).unwrap();
+        world.apply_as_node(Command::Host(pools)).unwrap();
     }
 }
 
 /// A cluster with a volume that is attached to a VM on host 1.
 fn world() -> World {
-    let mut world = running(&[(1, 1)]);
+    let mut world = with_running_vms(&[(1, 1)]);
     pools(&mut world);
     volume(&mut world, 1, None).unwrap();
     attach(&mut world, 1, 1).unwrap();
-    report(&mut world, id(1), Observed::Running, 1);
+    report(&mut world, id(1), ObservedState::Running, 1);
     world
 }
 
@@ -56,7 +56,7 @@ fn move_to(world: &mut World, owner: DiskOwner, to: Option<&str>) -> Result<Oper
         }
         DiskOwner::Vm(vm) => Command::Vm(VmCommand::MoveDisks { vm, pool, operation }),
     };
-    world.admin(command).map(|_| operation)
+    world.apply_as_admin(command).map(|_| operation)
 }
 
 fn copies(world: &World, owner: DiskOwner) -> &Copies {
@@ -68,14 +68,14 @@ fn copies(world: &World, owner: DiskOwner) -> &Copies {
 
 fn copied(world: &mut World, owner: DiskOwner, copy: u64, copied: CopyReport) {
     let message = VolumeCommand::Copied { owner, copy, copied };
-    world.node(Command::Volume(message)).unwrap();
+    world.apply_as_node(Command::Volume(message)).unwrap();
 }
 
 fn copy_task(world: &World) -> Option<CopyTask> {
     (1..=3).flat_map(|host| world.state.files_to_copy(id(host))).next()
 }
 
-fn to_remove(world: &World) -> Vec<(DiskOwner, u64)> {
+fn copies_to_remove(world: &World) -> Vec<(DiskOwner, u64)> {
     let hosts = (1..=3).flat_map(|host| world.state.files_to_remove(id(host)));
     hosts.map(|files| (files.owner, files.copy)).collect()
 }
@@ -85,8 +85,8 @@ fn complete_changes(world: &mut World) {
     let Some(row) = world.state.instance_of(id(1)).cloned() else { return };
     let (changes, deleting) = (world.state.vms[&id(1)].changes, world.state.vms[&id(1)].deleting);
     let observed = match row.phase.is_in_memory() {
-        _ if deleting => Observed::Absent,
-        true => Observed::Running,
+        _ if deleting => ObservedState::Absent,
+        true => ObservedState::Running,
         false => STOPPED,
     };
     if world.state.is_reachable(&row) && (row.changes < changes || deleting) {
@@ -113,7 +113,7 @@ fn refused(result: Result<OperationId, Rejected>, reason: Reason, expected_text:
 fn detached_volume_moves_once_its_copy_is_complete() {
     let mut world = world();
     detach(&mut world, 1).unwrap();
-    report(&mut world, id(1), Observed::Running, 2);
+    report(&mut world, id(1), ObservedState::Running, 2);
     refused(move_to(&mut world, VOLUME(), Some("none")), Reason::Invalid, "no host has pool none");
     refused(move_to(&mut world, VOLUME(), None), Reason::Invalid, "not in a pool");
     let operation = move_to(&mut world, VOLUME(), Some("a")).unwrap();
@@ -128,8 +128,8 @@ fn detached_volume_moves_once_its_copy_is_complete() {
     copied(&mut world, VOLUME(), copy, CopyReport::Complete);
     assert_eq!(world.state.operations[&operation].status, Status::Done);
     assert_eq!(copies(&world, VOLUME()).current, copy);
-    assert_eq!((copy_task(&world), to_remove(&world)), (None, vec![(VOLUME(), 0)]));
-    assert_eq!(world.state.used_on(id(1)).disk_mib, 0);
+    assert_eq!((copy_task(&world), copies_to_remove(&world)), (None, vec![(VOLUME(), 0)]));
+    assert_eq!(world.state.allocated_on(id(1)).disk_mib, 0);
     refused(move_to(&mut world, VOLUME(), Some("a")), Reason::Invalid, "already");
     refused(move_to(&mut world, VOLUME(), None), Reason::VmState, "attach it first");
 
@@ -141,7 +141,7 @@ fn detached_volume_moves_once_its_copy_is_complete() {
     }
     assert_eq!(world.state.operations[&operation].status, Status::RolledBack);
     assert_eq!(copies(&world, VOLUME()).current, copy);
-    assert_eq!(to_remove(&world), [(VOLUME(), 0), (VOLUME(), second)]);
+    assert_eq!(copies_to_remove(&world), [(VOLUME(), 0), (VOLUME(), second)]);
 }
 
 #[test]
@@ -155,7 +155,7 @@ fn disks_move_while_their_vm_runs() {
         for to in [Some("a"), None] {
             let operation = move_to(&mut world, owner, to).unwrap();
             let stop = VmCommand::Stop { vm: id(1), force: false, operation: id(9) };
-            let stopped = world.admin(Command::Vm(stop)).map(|_| operation);
+            let stopped = world.apply_as_admin(Command::Vm(stop)).map(|_| operation);
             refused(stopped, Reason::VmBusy, "is busy with operation");
             assert_eq!(
                 world.state.next_action(world.state.instance_of(id(1)).unwrap()),
@@ -169,7 +169,7 @@ fn disks_move_while_their_vm_runs() {
             assert!(copy_task(&world).unwrap().may_pivot);
             // Only the host knows which copy is current, so the move cannot be cancelled.
             let cancel = Command::Operation(OperationCommand::Cancel { operation });
-            assert_eq!(world.admin(cancel).unwrap_err().reason, Reason::NotCancellable);
+            assert_eq!(world.apply_as_admin(cancel).unwrap_err().reason, Reason::NotCancellable);
             let disks = world.state.disks_of(&world.state.vms[&id(1)]);
             assert!(disks.may_have_pivoted());
             copied(&mut world, owner, first.to.copy, CopyReport::Complete);
@@ -191,7 +191,7 @@ fn new_move_is_refused_until_the_superseded_one_is_complete() {
     let copy = copy_task(&world).unwrap().to.copy;
     copied(&mut world, DISKS(), copy, CopyReport::InProgress(Progress::default()));
     let stop = VmCommand::Stop { vm: id(1), force: true, operation: id(9) };
-    world.admin(Command::Vm(stop)).unwrap();
+    world.apply_as_admin(Command::Vm(stop)).unwrap();
     let changes = world.state.vms[&id(1)].changes;
     report(&mut world, id(1), STOPPED, changes);
     for owner in [DISKS(), VOLUME()] {
@@ -214,9 +214,9 @@ fn invalid_or_cancelled_move_leaves_the_disks_in_place() {
     );
     let operation = move_to(&mut world, DISKS(), Some("a")).unwrap();
     let cancel = Command::Operation(OperationCommand::Cancel { operation });
-    world.admin(cancel).unwrap();
+    world.apply_as_admin(cancel).unwrap();
     let removable = copies(&world, DISKS()).unused[0].copy;
-    assert_eq!((copy_task(&world), to_remove(&world)), (None, vec![(DISKS(), removable)]));
+    assert_eq!((copy_task(&world), copies_to_remove(&world)), (None, vec![(DISKS(), removable)]));
     assert_eq!(world.state.vms[&id(1)].spec.pool, None);
     // `Failover::Restart` needs all disks in a pool.
     complete_changes(&mut world);
@@ -227,7 +227,7 @@ fn invalid_or_cancelled_move_leaves_the_disks_in_place() {
     let patch = SpecPatch { failover: Some(Failover::Restart), ..SpecPatch::default() };
     let update = VmCommand::Update { vm: id(1), patch: Box::new(patch), etag: None };
     refused(
-        world.admin(Command::Vm(update)).map(|_| id(1)),
+        world.apply_as_admin(Command::Vm(update)).map(|_| id(1)),
         Reason::VmState,
         "its volume data1 is on its host",
     );
@@ -245,7 +245,7 @@ fn copy_that_may_be_current_survives_a_recovery() {
         let node = (*world.state.nodes[&1]).clone();
         let recovery = NewEpoch { node, epoch: 2, credentials: Vec::new(), tokens: Vec::new() };
         world.state = world.state.with_single_member(recovery, 1);
-        assert_eq!(to_remove(&world), []);
+        assert_eq!(copies_to_remove(&world), []);
         let moving = copies(&world, owner).moving.as_ref().unwrap();
         assert!(moving.may_pivot && moving.to.copy == copy);
     }
@@ -253,23 +253,23 @@ fn copy_that_may_be_current_survives_a_recovery() {
 
 #[test]
 fn a_vm_that_is_rebuilt_has_no_disks_left_to_move() {
-    let mut world = running(&[(1, 1)]);
+    let mut world = with_running_vms(&[(1, 1)]);
     pools(&mut world);
     let moving = move_to(&mut world, DISKS(), Some("a")).unwrap();
     let copy = copy_task(&world).unwrap().to.copy;
     copied(&mut world, DISKS(), copy, CopyReport::InProgress(Progress::default()));
     let patch = SpecPatch { failover: Some(Failover::Rebuild), ..SpecPatch::default() };
     let update = VmCommand::Update { vm: id(1), patch: Box::new(patch), etag: None };
-    let updated = world.admin(Command::Vm(update.clone())).map(|_| id(1));
+    let updated = world.apply_as_admin(Command::Vm(update.clone())).map(|_| id(1));
     refused(updated, Reason::VmState, "are being moved to a pool");
     world.tick(600_000);
-    [2, 3].into_iter().for_each(|host| drop(world.node(grant(host)).unwrap()));
+    [2, 3].into_iter().for_each(|host| drop(world.apply_as_node(grant(host)).unwrap()));
     let confirm = HostCommand::ConfirmDead { host: id(1), boot: id(1) };
-    world.admin(Command::Host(confirm)).unwrap();
-    world.admin(Command::Vm(update)).unwrap();
+    world.apply_as_admin(Command::Host(confirm)).unwrap();
+    world.apply_as_admin(Command::Vm(update)).unwrap();
     let failover: OperationId = id(9);
     let elsewhere = InstanceCommand::FailOver(vec![(id(1), failover)]);
-    world.node(Command::Instance(elsewhere)).unwrap();
+    world.apply_as_node(Command::Instance(elsewhere)).unwrap();
     assert_eq!(world.state.operations[&moving].status, Status::RolledBack);
     assert_eq!(world.state.vms[&id(1)].operation, Some(failover));
     let failover = &world.state.operations[&failover];
@@ -278,7 +278,7 @@ fn a_vm_that_is_rebuilt_has_no_disks_left_to_move() {
 }
 
 /// Loses the host permanently when its guest may already have pivoted, then deletes the VM.
-fn orphaned_volume(from: Option<&str>, to: Option<&str>) -> World {
+fn volume_of_dead_host(from: Option<&str>, to: Option<&str>) -> World {
     let mut world = world();
     if from.is_some() {
         let copy = run_until_pivot(&mut world, VOLUME(), from);
@@ -287,12 +287,12 @@ fn orphaned_volume(from: Option<&str>, to: Option<&str>) -> World {
     }
     run_until_pivot(&mut world, VOLUME(), to);
     world.tick(600_000);
-    [2, 3].into_iter().for_each(|host| drop(world.node(grant(host)).unwrap()));
+    [2, 3].into_iter().for_each(|host| drop(world.apply_as_node(grant(host)).unwrap()));
     refused(move_to(&mut world, VOLUME(), Some("c")), Reason::VolumeInUse, "once the host is back");
     let confirm = HostCommand::ConfirmDead { host: id(1), boot: id(1) };
-    world.admin(Command::Host(confirm)).unwrap();
+    world.apply_as_admin(Command::Host(confirm)).unwrap();
     let delete = VmCommand::Delete { vm: id(1), etag: None, operation: id(9) };
-    world.admin(Command::Vm(delete)).unwrap();
+    world.apply_as_admin(Command::Vm(delete)).unwrap();
     assert!(world.state.vms.is_empty());
     world
 }
@@ -301,28 +301,32 @@ fn orphaned_volume(from: Option<&str>, to: Option<&str>) -> World {
 fn volume_survives_the_loss_of_its_host_during_a_move() {
     let remove = || Command::Host(HostCommand::Remove { host: id(1) });
     let end = |world: &mut World| {
-        if let Some(errand) = copy_task(world) {
-            copied(world, VOLUME(), errand.to.copy, CopyReport::Complete);
+        if let Some(task) = copy_task(world) {
+            copied(world, VOLUME(), task.to.copy, CopyReport::Complete);
         }
     };
-    for (from, to, then) in
+    for (from, to, final_pool) in
         [(None, Some("a"), "a"), (Some("a"), Some("b"), "b"), (Some("a"), None, "a")]
     {
-        let mut world = orphaned_volume(from, to);
+        let mut world = volume_of_dead_host(from, to);
         end(&mut world);
-        world.admin(remove()).unwrap();
+        world.apply_as_admin(remove()).unwrap();
         end(&mut world);
-        assert_eq!(world.state.volumes[&id(1)].pool, Some(name(then)), "from {from:?} to {to:?}");
+        assert_eq!(
+            world.state.volumes[&id(1)].pool,
+            Some(name(final_pool)),
+            "from {from:?} to {to:?}"
+        );
         move_to(&mut world, VOLUME(), Some("c")).unwrap();
 
         // The volume can also be deleted instead.
-        let mut world = orphaned_volume(from, to);
+        let mut world = volume_of_dead_host(from, to);
         let delete = VolumeCommand::Delete { volume: id(1), etag: None };
-        world.admin(Command::Volume(delete)).unwrap();
+        world.apply_as_admin(Command::Volume(delete)).unwrap();
         assert_eq!(copy_task(&world), None);
-        world.admin(remove()).unwrap();
-        let removable = to_remove(&world);
-        world.node(Command::Volume(VolumeCommand::Removed(removable))).unwrap();
+        world.apply_as_admin(remove()).unwrap();
+        let removable = copies_to_remove(&world);
+        world.apply_as_node(Command::Volume(VolumeCommand::Removed(removable))).unwrap();
         assert!(world.state.volumes.is_empty(), "from {from:?} to {to:?}");
     }
 }
@@ -340,13 +344,13 @@ fn restart_failover_is_refused_while_disks_leave_their_pool() {
     move_to(&mut world, DISKS(), None).unwrap();
     let patch = SpecPatch { failover: Some(Failover::Restart), ..SpecPatch::default() };
     let update = VmCommand::Update { vm: id(1), patch: Box::new(patch), etag: None };
-    let updated = world.admin(Command::Vm(update)).map(|_| id(1));
+    let updated = world.apply_as_admin(Command::Vm(update)).map(|_| id(1));
     refused(updated, Reason::VmState, "are being moved to its host");
 }
 
 fn stop(world: &mut World) {
     let stop = VmCommand::Stop { vm: id(1), force: true, operation: id(9) };
-    world.admin(Command::Vm(stop)).unwrap();
+    world.apply_as_admin(Command::Vm(stop)).unwrap();
     let changes = world.state.vms[&id(1)].changes;
     report(world, id(1), STOPPED, changes);
 }
@@ -354,7 +358,7 @@ fn stop(world: &mut World) {
 #[test]
 fn moving_disks_are_counted_once() {
     let mut world =
-        running_as(&[(1, 1)], &VmSpec { disks: vec![Disk { size_mib: 100 }], ..spec() });
+        with_running_spec(&[(1, 1)], &VmSpec { disks: vec![Disk { size_mib: 100 }], ..spec() });
     pools(&mut world);
     stop(&mut world);
     for (to, on_host_mib) in [(Some("a"), 0), (None, 100)] {
@@ -367,16 +371,16 @@ fn moving_disks_are_counted_once() {
         check(&world);
         complete_changes(&mut world);
         check(&world);
-        assert_eq!(world.state.used_on(id(1)).disk_mib, on_host_mib);
+        assert_eq!(world.state.allocated_on(id(1)).disk_mib, on_host_mib);
     }
 }
 
 /// The guest may start during the copy, and its firmware's writes would be lost.
 #[test]
 fn disks_of_a_uefi_vm_move_only_while_it_is_stopped() {
-    let mut world = running_as(&[(1, 1)], &VmSpec { firmware: Firmware::Uefi, ..spec() });
+    let mut world = with_running_spec(&[(1, 1)], &VmSpec { firmware: Firmware::Uefi, ..spec() });
     pools(&mut world);
-    for seen in [Observed::Running, Observed::Stopped(Ended::Crashed)] {
+    for seen in [ObservedState::Running, ObservedState::Stopped(EndReason::Crashed)] {
         report(&mut world, id(1), seen, 0);
         let moved = move_to(&mut world, DISKS(), Some("a"));
         refused(moved, Reason::VmState, "stop the VM first");
@@ -394,9 +398,9 @@ fn disks_do_not_move_while_a_change_of_them_fails() {
     for _ in 0..=10 {
         let row = world.state.instance_of(id(1)).unwrap().clone();
         let failure = Failure { permanent: false, message: "no room".into(), refused: false };
-        let seen = Report::new(row.id, row.fence, Observed::Running);
+        let seen = Report::new(row.id, row.fence, ObservedState::Running);
         let report = Report { starts: row.starts, failure: Some(failure), ..seen };
-        world.node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
+        world.apply_as_node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
     }
     for owner in [VOLUME(), DISKS()] {
         refused(move_to(&mut world, owner, Some("a")), Reason::VmState, "keeps failing: no room");
@@ -407,19 +411,20 @@ fn disks_do_not_move_while_a_change_of_them_fails() {
 
 /// A model of the copies on the hosts.
 #[derive(Default)]
-struct Disks {
+struct CopiesModel {
     /// The number of the last write in each copy.
-    written: BTreeMap<u64, u32>,
+    last_writes: BTreeMap<u64, u32>,
     /// The copies that lag behind their source.
-    behind: BTreeSet<u64>,
-    last: u32,
+    lagging: BTreeSet<u64>,
+    latest_write: u32,
 }
 
-impl Disks {
+impl CopiesModel {
     /// The current copy: the one that the host would start the guest with.
     fn current(&self, world: &World, owner: DiskOwner) -> u64 {
         let moving = copies(world, owner).moving.as_ref().filter(|moving| moving.may_pivot);
-        let is_ready = |copy: &u64| self.written.contains_key(copy) && !self.behind.contains(copy);
+        let is_ready =
+            |copy: &u64| self.last_writes.contains_key(copy) && !self.lagging.contains(copy);
         moving.map(|moving| moving.to.copy).filter(is_ready).unwrap_or(copies(world, owner).current)
     }
 
@@ -427,18 +432,18 @@ impl Disks {
     /// files.
     fn copy_step(&mut self, copy_task: &CopyTask, has_source: bool) -> CopyReport {
         let copy = copy_task.to.copy;
-        if self.written.contains_key(&copy) && !self.behind.contains(&copy) {
+        if self.last_writes.contains_key(&copy) && !self.lagging.contains(&copy) {
             return CopyReport::Complete;
         }
         if !has_source {
             return CopyReport::Failed("missing".to_owned());
         }
-        self.written.insert(copy, self.written[&copy_task.from.copy]);
+        self.last_writes.insert(copy, self.last_writes[&copy_task.from.copy]);
         if copy_task.vm.is_some() && !copy_task.may_pivot {
-            self.behind.insert(copy);
+            self.lagging.insert(copy);
             return CopyReport::InProgress(Progress::default());
         }
-        self.behind.remove(&copy);
+        self.lagging.remove(&copy);
         CopyReport::Complete
     }
 }
@@ -450,53 +455,53 @@ proptest! {
     /// always has the last write.
     #[test]
     fn moves_never_lose_a_write(
-        own in any::<bool>(), attached in any::<bool>(),
+        moves_vm_disks in any::<bool>(), attached in any::<bool>(),
         steps in prop::collection::vec((0_u8..10, 0_usize..4), 1..80),
     ) {
-        let owner = if own { DISKS() } else { VOLUME() };
+        let owner = if moves_vm_disks { DISKS() } else { VOLUME() };
         let mut world = world();
-        if !attached && !own {
+        if !attached && !moves_vm_disks {
             detach(&mut world, 1).unwrap();
-            report(&mut world, id(1), Observed::Running, 2);
+            report(&mut world, id(1), ObservedState::Running, 2);
         }
-        let mut disks = Disks { written: [(0, 0)].into(), ..Disks::default() };
-        let mut late = Vec::new();
-        for (verb, which) in steps {
+        let mut disks = CopiesModel { last_writes: [(0, 0)].into(), ..CopiesModel::default() };
+        let mut delayed_reports = Vec::new();
+        for (verb, variant) in steps {
             let moving = copy_task(&world);
             match (verb, moving) {
-                (0, _) => drop(move_to(&mut world, owner, [Some("a"), Some("b"), Some("c"), None][which])),
+                (0, _) => drop(move_to(&mut world, owner, [Some("a"), Some("b"), Some("c"), None][variant])),
                 // A host continues the copy and reports at once or later.
-                (1 | 2, Some(errand)) => {
+                (1 | 2, Some(task)) => {
                     let is_first = world.state.files_to_copy(id(1)).next().is_some();
-                    let has_source = errand.from.pool.is_some() || is_first;
-                    let message = (errand.to.copy, disks.copy_step(&errand, has_source));
-                    if verb == 1 { copied(&mut world, owner, message.0, message.1) } else { late.push(message) }
+                    let has_source = task.from.pool.is_some() || is_first;
+                    let message = (task.to.copy, disks.copy_step(&task, has_source));
+                    if verb == 1 { copied(&mut world, owner, message.0, message.1) } else { delayed_reports.push(message) }
                 }
-                (3, _) if !late.is_empty() => {
-                    let (copy, message) = late.remove(0);
+                (3, _) if !delayed_reports.is_empty() => {
+                    let (copy, message) = delayed_reports.remove(0);
                     copied(&mut world, owner, copy, message);
                 }
                 (4, _) => {
                     let Some(moving) = copies(&world, owner).moving.clone() else { continue };
                     let cancel = OperationCommand::Cancel { operation: moving.operation };
-                    drop(world.admin(Command::Operation(cancel)));
+                    drop(world.apply_as_admin(Command::Operation(cancel)));
                 }
                 (5, _) => {
-                    let removable = to_remove(&world);
-                    disks.written.retain(|copy, _| !removable.contains(&(owner, *copy)));
-                    world.node(Command::Volume(VolumeCommand::Removed(removable))).unwrap();
+                    let removable = copies_to_remove(&world);
+                    disks.last_writes.retain(|copy, _| !removable.contains(&(owner, *copy)));
+                    world.apply_as_node(Command::Volume(VolumeCommand::Removed(removable))).unwrap();
                 }
                 // The VM's host may return later than the others.
                 (6, _) => {
                     world.tick(600_000);
-                    let back = if which == 0 { 2..=3 } else { 1..=3 };
-                    back.for_each(|host| drop(world.node(grant(host)).unwrap()));
+                    let back = if variant == 0 { 2..=3 } else { 1..=3 };
+                    back.for_each(|host| drop(world.apply_as_node(grant(host)).unwrap()));
                 }
                 // The guest writes to the current copy.
-                (7, _) if own || world.state.volumes[&id(1)].attached.is_some() => {
-                    disks.last += 1;
+                (7, _) if moves_vm_disks || world.state.volumes[&id(1)].attached.is_some() => {
+                    disks.latest_write += 1;
                     let current = disks.current(&world, owner);
-                    disks.written.insert(current, disks.last);
+                    disks.last_writes.insert(current, disks.latest_write);
                 }
                 // The guest stops or starts, even during a move.
                 (8, _) => {
@@ -504,24 +509,24 @@ proptest! {
                     let (vm, operation) = (id(1), id(1_000 + u128::from(world.state.index)));
                     let (power, seen) = match row.phase.is_in_memory() {
                         true => (VmCommand::Stop { vm, force: true, operation }, STOPPED),
-                        false => (VmCommand::Start { vm, operation }, Observed::Running),
+                        false => (VmCommand::Start { vm, operation }, ObservedState::Running),
                     };
-                    if world.admin(Command::Vm(power)).is_ok() && world.state.is_reachable(&row) {
+                    if world.apply_as_admin(Command::Vm(power)).is_ok() && world.state.is_reachable(&row) {
                         report(&mut world, vm, seen, row.changes);
                     }
                 }
-                (9, _) if !own && which == 0 => {
+                (9, _) if !moves_vm_disks && variant == 0 => {
                     let operation = id(1_000 + u128::from(world.state.index));
                     let delete = VmCommand::Delete { vm: id(1), etag: None, operation };
-                    drop(world.admin(Command::Vm(delete)));
+                    drop(world.apply_as_admin(Command::Vm(delete)));
                 }
                 _ => {}
             }
             complete_changes(&mut world);
             let current = disks.current(&world, owner);
-            prop_assert_eq!(disks.written.get(&current), Some(&disks.last), "copy {}", current);
-            prop_assert!(!to_remove(&world).contains(&(owner, current)));
-            prop_assert!(copy_task(&world).is_none_or(|errand| errand.to.copy != copies(&world, owner).current));
+            prop_assert_eq!(disks.last_writes.get(&current), Some(&disks.latest_write), "copy {}", current);
+            prop_assert!(!copies_to_remove(&world).contains(&(owner, current)));
+            prop_assert!(copy_task(&world).is_none_or(|task| task.to.copy != copies(&world, owner).current));
         }
     }
 }

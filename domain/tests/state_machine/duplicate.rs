@@ -18,7 +18,7 @@ use crate::{
 };
 
 /// Restores the cluster from a backup of its current state, and grants all hosts new leases.
-pub fn restored(mut world: World) -> World {
+pub fn after_restore(mut world: World) -> World {
     let recovery = NewEpoch {
         node: (*world.state.nodes[&1]).clone(),
         epoch: 2,
@@ -27,7 +27,7 @@ pub fn restored(mut world: World) -> World {
     };
     world.state = world.state.with_single_member(recovery, 1);
     for host in 1..=3 {
-        world.node(grant(host)).unwrap();
+        world.apply_as_node(grant(host)).unwrap();
     }
     world
 }
@@ -44,11 +44,11 @@ fn restored_vm_waits_for_providers_that_its_project_may_use() {
             let project = name("default");
             #[rustfmt::skip]
             let withdraw = ProjectCommand::Update { name: project, quota: None, offers, isolated: None, etag: None };
-            world.admin(Command::Project(withdraw)).unwrap();
+            world.apply_as_admin(Command::Project(withdraw)).unwrap();
         }
         create(&mut world, 1, spec()).unwrap();
         place(&mut world, 1, 1);
-        let mut world = restored(world);
+        let mut world = after_restore(world);
         let check = |world: &mut World, expected: bool| {
             world.tick(HOST_INSPECTION_MS);
             let (state, vm) = (&world.state, &world.state.vms[&id(1)]);
@@ -58,7 +58,9 @@ fn restored_vm_waits_for_providers_that_its_project_may_use() {
             assert_eq!(reason.ends_with("novacron provider confirm cloud"), expected, "{reason}");
         };
         check(&mut world, is_offered);
-        world.admin(Command::Provider(ProviderCommand::Confirm { provider: id(1) })).unwrap();
+        world
+            .apply_as_admin(Command::Provider(ProviderCommand::Confirm { provider: id(1) }))
+            .unwrap();
         for zone in [11, 12] {
             grant_lease(&mut world, zone);
         }

@@ -18,14 +18,14 @@ use novacron_domain::{
 use crate::{sample::commands, world::id};
 
 /// The name of a command, such as `vm.create`, from the stored names of its two enum variants.
-fn name_of(command: &Command) -> String {
+fn command_name(command: &Command) -> String {
     let bytes = encode(command);
-    let (resource, rest) = variant(&bytes);
-    kebab_name(resource, variant(rest).0)
+    let (resource, rest) = split_variant(&bytes);
+    kebab_name(resource, split_variant(rest).0)
 }
 
 /// Splits off an encoded variant's name: a short string, alone or as the key of a map with one entry.
-fn variant(bytes: &[u8]) -> (&str, &[u8]) {
+fn split_variant(bytes: &[u8]) -> (&str, &[u8]) {
     let bytes = bytes.strip_prefix(&[0x81]).unwrap_or(bytes);
     let (name, rest) = bytes[1..].split_at(usize::from(bytes[0] & 0x1f));
     (str::from_utf8(name).unwrap(), rest)
@@ -52,7 +52,7 @@ fn envelope(command: Command) -> Envelope {
 fn golden_commands() {
     let mut golden = String::new();
     for command in commands() {
-        let (name, bytes) = (name_of(&command), encode(&command));
+        let (name, bytes) = (command_name(&command), encode(&command));
         let hex: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
         let _ = writeln!(golden, "{name} {hex}");
         assert_eq!(decode::<Command>(&bytes).unwrap(), command, "{name}");
@@ -63,7 +63,7 @@ fn golden_commands() {
 }
 
 /// The variants of `Command`, or of one resource's commands. Taken from the decoder's error about an unknown variant.
-fn variants(resource: Option<&str>) -> Vec<String> {
+fn variant_names(resource: Option<&str>) -> Vec<String> {
     let unknown = BTreeMap::from([("?", ())]);
     let bytes = match resource {
         None => encode(&unknown),
@@ -76,10 +76,11 @@ fn variants(resource: Option<&str>) -> Vec<String> {
 
 #[test]
 fn no_command_lacks_its_golden_bytes() {
-    let golden: BTreeSet<String> = commands().iter().map(name_of).collect();
+    let golden: BTreeSet<String> = commands().iter().map(command_name).collect();
     let mut missing = Vec::new();
-    for resource in variants(None) {
-        let all = variants(Some(&resource)).into_iter().map(|verb| kebab_name(&resource, &verb));
+    for resource in variant_names(None) {
+        let all =
+            variant_names(Some(&resource)).into_iter().map(|verb| kebab_name(&resource, &verb));
         missing.extend(all.filter(|name| !golden.contains(name)));
     }
     assert!(missing.is_empty(), "add one of each to sample.rs: {missing:?}");
@@ -116,9 +117,9 @@ fn unknown_fields_and_variants_are_errors() {
         let error = decode::<Command>(&bytes).unwrap_err().to_string();
         assert!(error.contains(expected), "{error}");
     }
-    let mut long = encode(&Command::Host(HostCommand::Remove { host: id(1) }));
-    long.push(0);
-    assert!(decode::<Command>(&long).unwrap_err().to_string().contains("left over"));
+    let mut with_trailing_byte = encode(&Command::Host(HostCommand::Remove { host: id(1) }));
+    with_trailing_byte.push(0);
+    assert!(decode::<Command>(&with_trailing_byte).unwrap_err().to_string().contains("left over"));
 }
 
 /// A field that an older release did not write takes its default.

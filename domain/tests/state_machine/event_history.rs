@@ -5,13 +5,13 @@ use std::sync::Arc;
 use novacron_domain::{
     State,
     event::{Change, Event, EventRing, History},
-    instance::{Ended, Observed},
+    instance::{EndReason, ObservedState},
     table::Row,
     vm::Phase,
 };
 
 use crate::{
-    disks::{report, running},
+    disks::{report, with_running_vms},
     world::{grant, id},
 };
 
@@ -21,11 +21,11 @@ fn events(state: &State) -> Vec<&Event> {
 
 #[test]
 fn events_keep_the_phase_of_a_vm_and_the_usage_of_a_host() {
-    let mut world = running(&[(1, 1)]);
+    let mut world = with_running_vms(&[(1, 1)]);
     world.tick(21_000);
     world.tick(1_000);
-    world.node(grant(1)).unwrap();
-    report(&mut world, id(1), Observed::Stopped(Ended::Shutdown), 0);
+    world.apply_as_node(grant(1)).unwrap();
+    report(&mut world, id(1), ObservedState::Stopped(EndReason::Shutdown), 0);
 
     let events = events(&world.state);
     let history = History::of(&world.state, &events);
@@ -39,7 +39,7 @@ fn events_keep_the_phase_of_a_vm_and_the_usage_of_a_host() {
                     phases.push(past.state.phase(&past.state.vms[&id(1)]));
                 }
                 Change::Host(Row::Put(host)) if host.id == id(1) => {
-                    used_mib.push(past.state.used_on(host.id).memory_mib);
+                    used_mib.push(past.state.allocated_on(host.id).memory_mib);
                 }
                 _ => {}
             }
@@ -53,9 +53,9 @@ fn events_keep_the_phase_of_a_vm_and_the_usage_of_a_host() {
 
 #[test]
 fn phase_is_unknown_if_its_events_are_no_longer_kept() {
-    let mut world = running(&[(1, 1)]);
+    let mut world = with_running_vms(&[(1, 1)]);
     world.state.events = EventRing::default();
-    report(&mut world, id(1), Observed::Stopped(Ended::Shutdown), 0);
+    report(&mut world, id(1), ObservedState::Stopped(EndReason::Shutdown), 0);
     let is_known = |state: &State| {
         let events = events(state);
         History::of(state, &events).after(events[0]).unknown_phase.is_empty()

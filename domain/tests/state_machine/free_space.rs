@@ -3,7 +3,7 @@
 use novacron_domain::{
     envelope::Command,
     host::{DiskUsage, FileSystemUsage, HostCommand},
-    instance::{InstanceCommand, Observed, Place},
+    instance::{InstanceCommand, ObservedState, PlacementProposal},
     rejected::{Reason, Rejected},
     vm::{Disk, SpecPatch, VmCommand, VmSpec},
     volume::VolumeCommand,
@@ -22,7 +22,8 @@ fn with_disk(size_mib: u32) -> VmSpec {
 fn grow(world: &mut World, target: &str) -> Result<(), Rejected> {
     let command = match target {
         "VM disk" => {
-            let patch = SpecPatch { whole: Some(Box::new(with_disk(110))), ..SpecPatch::default() };
+            let patch =
+                SpecPatch { full_spec: Some(Box::new(with_disk(110))), ..SpecPatch::default() };
             Command::Vm(VmCommand::Update { vm: id(1), patch: Box::new(patch), etag: None })
         }
         "volume" => Command::Volume(VolumeCommand::Update {
@@ -33,7 +34,7 @@ fn grow(world: &mut World, target: &str) -> Result<(), Rejected> {
         }),
         _ => return attach(world, 2, 1).map(drop),
     };
-    world.admin(command).map(drop)
+    world.apply_as_admin(command).map(drop)
 }
 
 #[test]
@@ -42,18 +43,18 @@ fn growth_beyond_the_free_space_is_refused() {
         for (protocol, free_mib, fits) in [(6, 10, true), (6, 9, false), (5, 9, true)] {
             let mut world = World::at_protocol(protocol);
             create(&mut world, 1, with_disk(100));
-            let place = Place { vm: id(1), instance: id(1), host: id(1) };
-            world.node(Command::Instance(InstanceCommand::Place(vec![place]))).unwrap();
-            report(&mut world, id(1), Observed::Running, 0);
+            let place = PlacementProposal { vm: id(1), instance: id(1), host: id(1) };
+            world.apply_as_node(Command::Instance(InstanceCommand::Place(vec![place]))).unwrap();
+            report(&mut world, id(1), ObservedState::Running, 0);
             volume(&mut world, 1, None).unwrap();
             volume(&mut world, 2, None).unwrap();
             attach(&mut world, 1, 1).unwrap();
-            report(&mut world, id(1), Observed::Running, 1);
+            report(&mut world, id(1), ObservedState::Running, 1);
 
             let (host, fence) = (id(1), world.state.hosts[&id(1)].fence);
             let disk = Some(FileSystemUsage { size_mib: 10_000, free_mib });
             let space = DiskUsage { disk, ..DiskUsage::default() };
-            world.node(Command::Host(HostCommand::Space { host, fence, space })).unwrap();
+            world.apply_as_node(Command::Host(HostCommand::Space { host, fence, space })).unwrap();
             let refusal = grow(&mut world, target).err().map(|rejected| rejected.reason);
             assert_eq!(
                 refusal,

@@ -8,7 +8,7 @@ use novacron_domain::{
     envelope::Command,
     host::{Capability, HostCommand},
     id::{HostId, VmId},
-    instance::{AddressReport, InstanceCommand, Observed, Place, Report},
+    instance::{AddressReport, InstanceCommand, ObservedState, PlacementProposal, Report},
     limit,
     operation::CopyOverrides,
     rejected::{Reason, Rejected},
@@ -25,38 +25,43 @@ fn create(world: &mut World, n: u128, spec: VmSpec) -> Result<(), Rejected> {
     let (vm, operation) = (id(n), id(n));
     let create =
         VmCommand::Create { vm, project, name: vm_name, spec: spec.into(), start: true, operation };
-    world.admin(Command::Vm(create)).map(drop)
+    world.apply_as_admin(Command::Vm(create)).map(drop)
 }
 
-fn change(world: &mut World, n: u128, spec: VmSpec) -> Result<(), Rejected> {
-    let patch = SpecPatch { whole: Some(Box::new(spec)), ..SpecPatch::default() };
+fn replace_spec(world: &mut World, n: u128, spec: VmSpec) -> Result<(), Rejected> {
+    let patch = SpecPatch { full_spec: Some(Box::new(spec)), ..SpecPatch::default() };
     let update = VmCommand::Update { vm: id(n), patch: Box::new(patch), etag: None };
-    world.admin(Command::Vm(update)).map(drop)
+    world.apply_as_admin(Command::Vm(update)).map(drop)
 }
 
 fn vm(world: &World, n: u128) -> &Vm {
     &world.state.vms[&id(n)]
 }
 
-fn send_report(world: &mut World, n: u128, own: &str, models: &[&str]) -> Result<(), Rejected> {
+fn report_cpus(
+    world: &mut World,
+    n: u128,
+    host_cpu: &str,
+    models: &[&str],
+) -> Result<(), Rejected> {
     let fence = world.state.hosts[&id(n)].fence;
     let models = models.iter().map(|model| (*model).to_owned()).collect();
-    let cpus = Cpus { own: own.to_owned(), models };
-    world.node(Command::Host(HostCommand::Cpus { host: id(n), fence, cpus })).map(drop)
+    let cpus = Cpus { own: host_cpu.to_owned(), models };
+    world.apply_as_node(Command::Host(HostCommand::Cpus { host: id(n), fence, cpus })).map(drop)
 }
 
 /// Proposes a placement and returns whether it was accepted.
 fn place(world: &mut World, vm: VmId, host: HostId) -> bool {
-    let place = Place { vm, instance: id(300 + u128::from(world.state.index)), host };
-    world.node(Command::Instance(InstanceCommand::Place(vec![place]))).unwrap();
+    let place = PlacementProposal { vm, instance: id(300 + u128::from(world.state.index)), host };
+    world.apply_as_node(Command::Instance(InstanceCommand::Place(vec![place]))).unwrap();
     world.state.instance_of(vm).is_some()
 }
 
-fn report(world: &mut World, vm: VmId, observed: Observed) {
+fn report(world: &mut World, vm: VmId, observed: ObservedState) {
     let row = world.state.instance_of(vm).unwrap().clone();
-    let starts = u32::from(observed == Observed::Running);
+    let starts = u32::from(observed == ObservedState::Running);
     let report = Report { generation: Some(1), starts, ..Report::new(row.id, row.fence, observed) };
-    world.node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
+    world.apply_as_node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
 }
 
 #[test]
@@ -71,7 +76,7 @@ fn mac_addresses_are_unique_and_survive_an_upgrade() {
     world.state.protocol_version = PROTOCOL_VERSION;
     create(&mut world, 2, with(2)).unwrap();
     assert!(vm(&world, 2).seeded);
-    change(&mut world, 1, with(3)).unwrap();
+    replace_spec(&mut world, 1, with(3)).unwrap();
     let (first, second) = (vm(&world, 1).nic_macs(), vm(&world, 2).nic_macs());
     assert_eq!((first.len(), &first[..1]), (3, &old[..]), "a NIC keeps its MAC address");
     let mut all = [first, second].concat();
@@ -80,7 +85,7 @@ fn mac_addresses_are_unique_and_survive_an_upgrade() {
     assert_eq!(all.len(), 5, "MAC addresses are unique: {all:?}");
     // An unrelated update keeps the MAC addresses.
     let before = vm(&world, 2).macs.clone();
-    change(&mut world, 2, VmSpec { memory_mib: 300, ..with(2) }).unwrap();
+    replace_spec(&mut world, 2, VmSpec { memory_mib: 300, ..with(2) }).unwrap();
     assert_eq!(vm(&world, 2).macs, before);
 }
 
@@ -90,9 +95,9 @@ fn placement_requires_the_cpu_model() {
     let mut world = World::new();
     create(&mut world, 1, spec()).unwrap();
     assert!(place(&mut world, id(1), id(1)), "a host that reported no CPUs is eligible");
-    send_report(&mut world, 1, "a", &["x86-64-v2", "Nehalem"]).unwrap();
-    send_report(&mut world, 2, "b", &["x86-64-v2", "x86-64-v3"]).unwrap();
-    send_report(&mut world, 3, "a", &[]).unwrap();
+    report_cpus(&mut world, 1, "a", &["x86-64-v2", "Nehalem"]).unwrap();
+    report_cpus(&mut world, 2, "b", &["x86-64-v2", "x86-64-v3"]).unwrap();
+    report_cpus(&mut world, 3, "a", &[]).unwrap();
     for (n, cpu, hosts) in [
         (2, "", [true, true, false]),
         (3, "x86-64-v3", [false, true, false]),
@@ -106,10 +111,10 @@ fn placement_requires_the_cpu_model() {
         }
     }
     // An update to a CPU model that the host lacks is refused.
-    let refused = change(&mut world, 1, with("x86-64-v3")).unwrap_err();
+    let refused = replace_spec(&mut world, 1, with("x86-64-v3")).unwrap_err();
     assert_eq!(refused.reason, Reason::HostUnfit);
     assert!(refused.message.contains("h1, which is without CPU x86-64-v3"), "{refused}");
-    change(&mut world, 1, with("Nehalem")).unwrap();
+    replace_spec(&mut world, 1, with("Nehalem")).unwrap();
     let refused = create(&mut world, 9, with("x86 64")).unwrap_err();
     assert!(refused.to_string().contains("spec.cpu"), "{refused}");
 }
@@ -120,7 +125,9 @@ fn placement_requires_the_firmware_and_tpm() {
     for (n, lacks) in [(1, Capability::Uefi), (2, Capability::Tpm)] {
         let (host, fence) = (id(n), world.state.hosts[&id(n)].fence);
         let lacks = [lacks].into();
-        world.node(Command::Host(HostCommand::Capabilities { host, fence, lacks })).unwrap();
+        world
+            .apply_as_node(Command::Host(HostCommand::Capabilities { host, fence, lacks }))
+            .unwrap();
     }
     let uefi = VmSpec { firmware: Firmware::Uefi, ..spec() };
     let tpm = VmSpec { tpm: true, ..spec() };
@@ -162,21 +169,21 @@ fn incompatible_hardware_options_are_refused() {
 /// A guest with the CPU model `host` migrates only to a host with the same CPU.
 #[test]
 fn guest_with_host_cpu_migrates_only_to_the_same_cpu() {
-    for (own, is_allowed) in [("a", true), ("b", false)] {
+    for (host_cpu, is_allowed) in [("a", true), ("b", false)] {
         let mut world = World::new();
-        send_report(&mut world, 1, "a", &["x86-64-v2"]).unwrap();
-        send_report(&mut world, 2, own, &["x86-64-v2"]).unwrap();
+        report_cpus(&mut world, 1, "a", &["x86-64-v2"]).unwrap();
+        report_cpus(&mut world, 2, host_cpu, &["x86-64-v2"]).unwrap();
         create(&mut world, 1, VmSpec { cpu: "host".to_owned(), ..spec() }).unwrap();
         assert!(place(&mut world, id(1), id(1)));
-        report(&mut world, id(1), Observed::Ready);
-        report(&mut world, id(1), Observed::Running);
+        report(&mut world, id(1), ObservedState::Ready);
+        report(&mut world, id(1), ObservedState::Running);
         let overrides = CopyOverrides::default();
         let migrate =
             VmCommand::Migrate { vm: id(1), to: None, overrides, priority: 0, operation: id(7) };
-        world.admin(Command::Vm(migrate)).unwrap();
-        let place = Place { vm: id(1), instance: id(900), host: id(2) };
-        world.node(Command::Instance(InstanceCommand::Reserve(vec![place]))).unwrap();
-        assert_eq!(world.state.secondary_of(id(1)).is_some(), is_allowed, "to {own}");
+        world.apply_as_admin(Command::Vm(migrate)).unwrap();
+        let place = PlacementProposal { vm: id(1), instance: id(900), host: id(2) };
+        world.apply_as_node(Command::Instance(InstanceCommand::Reserve(vec![place]))).unwrap();
+        assert_eq!(world.state.secondary_of(id(1)).is_some(), is_allowed, "to {host_cpu}");
     }
 }
 
@@ -186,24 +193,32 @@ fn ip_addresses_are_kept_only_while_the_guest_runs() {
     create(&mut world, 1, spec()).unwrap();
     place(&mut world, id(1), id(1));
     let ip = |n: u8| vec![IpAddr::from([10, 0, 0, n])];
-    let send_report = |world: &mut World, fence: Option<Fence>, addresses: Vec<IpAddr>| {
+    let report_addresses = |world: &mut World, fence: Option<Fence>, addresses: Vec<IpAddr>| {
         let instance = world.state.instance_of(id(1)).unwrap().clone();
         let row = AddressReport {
             instance: instance.id,
             fence: fence.unwrap_or(instance.fence),
             addresses,
         };
-        world.node(Command::Instance(InstanceCommand::Addresses(vec![row]))).unwrap();
+        world.apply_as_node(Command::Instance(InstanceCommand::Addresses(vec![row]))).unwrap();
         world.state.instance_of(id(1)).unwrap().addresses.clone()
     };
-    assert!(send_report(&mut world, None, ip(1)).is_empty(), "there is no guest yet");
-    report(&mut world, id(1), Observed::Ready);
-    report(&mut world, id(1), Observed::Running);
-    assert_eq!(send_report(&mut world, None, ip(2)), ip(2));
-    assert_eq!(send_report(&mut world, Some(Fence::new(1, 1)), ip(3)), ip(2), "the fence is stale");
+    assert!(report_addresses(&mut world, None, ip(1)).is_empty(), "there is no guest yet");
+    report(&mut world, id(1), ObservedState::Ready);
+    report(&mut world, id(1), ObservedState::Running);
+    assert_eq!(report_addresses(&mut world, None, ip(2)), ip(2));
+    assert_eq!(
+        report_addresses(&mut world, Some(Fence::new(1, 1)), ip(3)),
+        ip(2),
+        "the fence is stale"
+    );
     let many = (0..99).flat_map(ip).collect();
-    assert_eq!(send_report(&mut world, None, many).len(), limit::ADDRESSES_MAX);
-    report(&mut world, id(1), Observed::Stopped(novacron_domain::instance::Ended::Shutdown));
+    assert_eq!(report_addresses(&mut world, None, many).len(), limit::ADDRESSES_MAX);
+    report(
+        &mut world,
+        id(1),
+        ObservedState::Stopped(novacron_domain::instance::EndReason::Shutdown),
+    );
     assert!(world.state.instance_of(id(1)).unwrap().addresses.is_empty());
 }
 
@@ -221,7 +236,7 @@ fn new_spec_fields_require_protocol_5() {
         (VmSpec { tpm: true, ..spec() }, 5),
         (VmSpec { disk_bus: DiskBus::Sata, ..spec() }, 5),
     ] {
-        let patch = SpecPatch { whole: Some(Box::new(spec.clone())), ..SpecPatch::default() };
+        let patch = SpecPatch { full_spec: Some(Box::new(spec.clone())), ..SpecPatch::default() };
         let (vm, project, operation) = (id(1), name("default"), id(1));
         let create = VmCommand::Create {
             vm,

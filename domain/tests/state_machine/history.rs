@@ -15,16 +15,16 @@ use novacron_domain::{
 
 use crate::random_cluster::RandomCluster;
 
-fn number(variable: &str, default: u64) -> u64 {
+fn env_u64(variable: &str, default: u64) -> u64 {
     std::env::var(variable).map_or(default, |text| text.parse().unwrap())
 }
 
 #[test]
 fn hashes_of_long_histories_are_stable() {
-    let (seeds, steps) = (number("HISTORY_SEEDS", 24), number("HISTORY_STEPS", 600));
+    let (seeds, steps) = (env_u64("HISTORY_SEEDS", 24), env_u64("HISTORY_STEPS", 600));
     let mut table = String::new();
     let mut accepted: BTreeMap<&str, u32> = BTreeMap::new();
-    let mut ended: BTreeMap<String, u32> = BTreeMap::new();
+    let mut operation_counts: BTreeMap<String, u32> = BTreeMap::new();
     for protocol in PROTOCOL_OLDEST..=PROTOCOL_VERSION {
         for seed in 0..seeds {
             let mut cluster = RandomCluster::new(seed, protocol);
@@ -34,16 +34,16 @@ fn hashes_of_long_histories_are_stable() {
                     invariant::check(cluster.state()).unwrap();
                 }
             }
-            cluster.accepted.iter().for_each(|(what, n)| *accepted.entry(what).or_default() += n);
+            cluster.accepted.iter().for_each(|(label, n)| *accepted.entry(label).or_default() += n);
             for row in cluster.state().operations.values() {
-                *ended
+                *operation_counts
                     .entry(format!("{} {}", row.kind.as_str(), row.status.as_str()))
                     .or_default() += 1;
             }
             let _ = writeln!(table, "{protocol} {seed} {}", cluster.state().chain);
         }
     }
-    println!("{accepted:#?}\n{ended:#?}");
+    println!("{accepted:#?}\n{operation_counts:#?}");
     if seeds == 24 && steps == 600 {
         insta::assert_snapshot!(table);
     } else {
@@ -54,7 +54,7 @@ fn hashes_of_long_histories_are_stable() {
 /// Every third cluster starts at the oldest protocol and is upgraded halfway.
 #[test]
 fn invariants_hold_in_random_histories() {
-    let (seeds, steps) = (number("HISTORY_SEEDS", 12), number("HISTORY_STEPS", 600));
+    let (seeds, steps) = (env_u64("HISTORY_SEEDS", 12), env_u64("HISTORY_STEPS", 600));
     let mut accepted: BTreeMap<&str, u32> = BTreeMap::new();
     for seed in 0..seeds {
         let is_old = seed % 3 == 1;
@@ -76,14 +76,14 @@ fn invariants_hold_in_random_histories() {
                 });
             }
         }
-        cluster.accepted.iter().for_each(|(what, n)| *accepted.entry(what).or_default() += n);
+        cluster.accepted.iter().for_each(|(label, n)| *accepted.entry(label).or_default() += n);
     }
     println!("{accepted:#?}");
 }
 
 #[test]
 fn nothing_hangs_once_all_faults_are_healed() {
-    let (seeds, steps) = (number("HISTORY_SEEDS", 24), number("HISTORY_STEPS", 300));
+    let (seeds, steps) = (env_u64("HISTORY_SEEDS", 24), env_u64("HISTORY_STEPS", 300));
     for seed in 0..seeds {
         let mut cluster = RandomCluster::with_all_commands(seed, PROTOCOL_VERSION);
         for step in 1..=steps {

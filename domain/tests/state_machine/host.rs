@@ -6,7 +6,7 @@ use novacron_domain::{
     codec::{decode, encode},
     envelope::Command,
     host::{Capability, Capacity, Fencing, Grant, Host, HostCommand, Schedule, Status},
-    instance::{Action, InstanceCommand, Observed, Place, Report},
+    instance::{Action, InstanceCommand, ObservedState, PlacementProposal, Report},
     node::{Node, NodeCommand},
     operation::CopyOverrides,
     principal::Principal,
@@ -17,10 +17,10 @@ use novacron_domain::{
 use crate::world::{World, grant, id, name, rented_spec, spec};
 
 fn create(vm: u128) -> Command {
-    create_as(vm, spec())
+    create_with_spec(vm, spec())
 }
 
-fn create_as(vm: u128, spec: VmSpec) -> Command {
+fn create_with_spec(vm: u128, spec: VmSpec) -> Command {
     Command::Vm(VmCommand::Create {
         vm: id(vm),
         project: name("default"),
@@ -32,12 +32,12 @@ fn create_as(vm: u128, spec: VmSpec) -> Command {
 }
 
 fn place(vm: u128, host: u128) -> Command {
-    let place = Place { vm: id(vm), instance: id(200 + vm), host: id(host) };
+    let place = PlacementProposal { vm: id(vm), instance: id(200 + vm), host: id(host) };
     Command::Instance(InstanceCommand::Place(vec![place]))
 }
 
 /// The grant of a host that has rebooted with less memory than its VMs need.
-fn smaller(n: u128) -> Command {
+fn smaller_grant(n: u128) -> Command {
     let Command::Host(HostCommand::Grant(original)) = grant(n) else { panic!("no grant") };
     let capacity = Capacity { memory_mib: 128, ..original.capacity };
     let reserved = Capacity { memory_mib: 64, ..Capacity::default() };
@@ -75,7 +75,7 @@ fn rows_of_machines_keep_their_bytes() {
             "drained",
             Command::Host(HostCommand::Schedule { host, schedule: draining, operation: drain }),
         ),
-        ("smaller", smaller(1)),
+        ("smaller", smaller_grant(1)),
         ("off", Command::Host(HostCommand::ConfirmDead { host, boot: id(11) })),
     ];
     let mut golden = String::new();
@@ -102,7 +102,8 @@ fn rows_of_machines_keep_their_bytes() {
                         | HostCommand::Fencing { .. }
                 )
         );
-        let result = if by_node { world.node(command) } else { world.admin(command) };
+        let result =
+            if by_node { world.apply_as_node(command) } else { world.apply_as_admin(command) };
         result.unwrap();
         record(what, &world);
     }
@@ -110,13 +111,13 @@ fn rows_of_machines_keep_their_bytes() {
 }
 
 /// Creates a VM, places it on the host and reports it as running.
-fn run(world: &mut World, vm: u128, host: u128) {
-    world.admin(create(vm)).unwrap();
-    world.node(place(vm, host)).unwrap();
-    for observed in [Observed::Ready, Observed::Running] {
+fn run_vm(world: &mut World, vm: u128, host: u128) {
+    world.apply_as_admin(create(vm)).unwrap();
+    world.apply_as_node(place(vm, host)).unwrap();
+    for observed in [ObservedState::Ready, ObservedState::Running] {
         let row = world.state.instance_of(id(vm)).unwrap();
         let report = Report { generation: Some(1), ..Report::new(row.id, row.fence, observed) };
-        world.node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
+        world.apply_as_node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
     }
 }
 
@@ -128,7 +129,7 @@ fn expired_lease_makes_a_physical_host_lost_and_a_zone_unmanaged() {
     ];
     for (is_rented, status, phase, accepts_vms) in cases {
         let mut world = World::new();
-        run(&mut world, 1, 1);
+        run_vm(&mut world, 1, 1);
         if is_rented {
             world.make_zone(1);
         }
@@ -139,8 +140,8 @@ fn expired_lease_makes_a_physical_host_lost_and_a_zone_unmanaged() {
         assert_eq!(world.state.phase(&world.state.vms[&id(1)]), phase);
         let next = world.state.next_action(world.state.instance_of(id(1)).unwrap());
         assert_eq!(next, Action::Idle, "no node drives the host");
-        world.admin(create_as(2, rented_spec(10_000))).unwrap();
-        world.node(place(2, 1)).unwrap();
+        world.apply_as_admin(create_with_spec(2, rented_spec(10_000))).unwrap();
+        world.apply_as_node(place(2, 1)).unwrap();
         assert_eq!(world.state.instance_of(id(2)).is_some(), accepts_vms);
         // A grant to another node does not change the host's kind.
         let second = Node { id: 2, name: name("n2"), ..Node::clone(&world.state.nodes[&1]) };
@@ -161,7 +162,7 @@ fn expired_lease_makes_a_physical_host_lost_and_a_zone_unmanaged() {
 fn node_that_drives_only_zones_can_be_removed() {
     for is_rented in [false, true] {
         let mut world = World::new();
-        run(&mut world, 1, 1);
+        run_vm(&mut world, 1, 1);
         if is_rented {
             world.make_zone(1);
         }
@@ -169,14 +170,14 @@ fn node_that_drives_only_zones_can_be_removed() {
         world.state.nodes.insert(2, second.into());
         let host = Host { node: 2, ..Host::clone(&world.state.hosts[&id(1)]) };
         world.state.hosts.insert(host.id, host.into());
-        let removed = world.admin(Command::Node(NodeCommand::Remove { node: 2 }));
+        let removed = world.apply_as_admin(Command::Node(NodeCommand::Remove { node: 2 }));
         assert_eq!(removed.is_ok(), is_rented, "{removed:?}");
         if !is_rented {
             continue;
         }
-        assert_eq!(world.node(grant(1)).unwrap_err().reason, Reason::Fenced);
+        assert_eq!(world.apply_as_node(grant(1)).unwrap_err().reason, Reason::Fenced);
         world.tick(3_600_000);
-        world.node(grant(1)).unwrap();
+        world.apply_as_node(grant(1)).unwrap();
         assert_eq!(world.state.hosts[&id(1)].node, 1);
     }
 }
@@ -187,47 +188,51 @@ fn zone_cannot_be_confirmed_dead() {
     world.make_zone(1);
     world.tick(3_600_000);
     let confirm = |n| Command::Host(HostCommand::ConfirmDead { host: id(n), boot: id(n) });
-    let refused = world.admin(confirm(1)).unwrap_err();
+    let refused = world.apply_as_admin(confirm(1)).unwrap_err();
     assert_eq!(refused.message, "host h1 is rented; its VMs run even if no node drives it");
-    world.admin(confirm(2)).unwrap();
+    world.apply_as_admin(confirm(2)).unwrap();
 }
 
 fn migrate(world: &mut World, to: Option<u128>) -> Result<(), Rejected> {
     let (vm, to, overrides) = (id(1), to.map(id), CopyOverrides::default());
     let migrate = VmCommand::Migrate { vm, to, overrides, priority: 100, operation: id(900) };
-    world.admin(Command::Vm(migrate)).map(drop)
+    world.apply_as_admin(Command::Vm(migrate)).map(drop)
 }
 
 /// Hosts 1 and 3 run the simulator, and host 2 runs libvirt. A VM runs on host 1.
-fn mixed(protocol: u32) -> World {
+fn with_mixed_drivers(protocol: u32) -> World {
     let mut world = World::at_protocol(protocol);
     let Command::Host(HostCommand::Grant(second)) = grant(2) else { panic!("no grant") };
     let second = Grant { driver: name("libvirt"), ..*second };
-    world.node(Command::Host(HostCommand::Grant(Box::new(second)))).unwrap();
-    run(&mut world, 1, 1);
+    world.apply_as_node(Command::Host(HostCommand::Grant(Box::new(second)))).unwrap();
+    run_vm(&mut world, 1, 1);
     world
 }
 
 #[test]
 fn migration_requires_the_same_driver() {
     // Protocol 4 accepted another driver, and must keep doing so.
-    for (protocol, to_other) in [(4, true), (5, false)] {
-        let mut world = mixed(protocol);
+    for (protocol, accepts_libvirt) in [(4, true), (5, false)] {
+        let mut world = with_mixed_drivers(protocol);
         match migrate(&mut world, Some(2)) {
-            Ok(()) => assert!(to_other),
+            Ok(()) => assert!(accepts_libvirt),
             Err(refused) => {
                 let expected = "host h2 cannot run VM vm1: with another hypervisor (libvirt)";
-                assert_eq!((to_other, &*refused.message), (false, expected));
+                assert_eq!((accepts_libvirt, &*refused.message), (false, expected));
                 migrate(&mut world, None).unwrap();
             }
         }
         let reserve = |host| {
-            let place = Place { vm: id(1), instance: id(300), host: id(host) };
+            let place = PlacementProposal { vm: id(1), instance: id(300), host: id(host) };
             Command::Instance(InstanceCommand::Reserve(vec![place]))
         };
-        world.node(reserve(2)).unwrap();
-        assert_eq!(world.state.secondary_of(id(1)).is_some(), to_other, "protocol {protocol}");
-        world.node(reserve(3)).unwrap();
+        world.apply_as_node(reserve(2)).unwrap();
+        assert_eq!(
+            world.state.secondary_of(id(1)).is_some(),
+            accepts_libvirt,
+            "protocol {protocol}"
+        );
+        world.apply_as_node(reserve(3)).unwrap();
         assert!(world.state.secondary_of(id(1)).is_some());
     }
 }
@@ -245,19 +250,21 @@ fn command_that_needs_a_missing_capability_is_refused() {
         (1, vec![Capability::Migrate], "", no_migration),
         (3, Capability::ALL.to_vec(), "", no_target),
     ];
-    for (n, lacks, to_pause, to_migrate) in cases {
+    for (n, lacks, pause_error, migrate_error) in cases {
         let error_of = |what: fn(&mut World) -> Result<(), Rejected>| {
-            let mut world = mixed(5);
+            let mut world = with_mixed_drivers(5);
             let (host, fence) = (id(n), world.state.hosts[&id(n)].fence);
             let lacks = lacks.iter().copied().collect();
-            world.node(Command::Host(HostCommand::Capabilities { host, fence, lacks })).unwrap();
+            world
+                .apply_as_node(Command::Host(HostCommand::Capabilities { host, fence, lacks }))
+                .unwrap();
             what(&mut world).err().map(|refused| refused.message).unwrap_or_default()
         };
         let pause = |world: &mut World| {
             let pause = VmCommand::Pause { vm: id(1), operation: id(900) };
-            world.admin(Command::Vm(pause)).map(drop)
+            world.apply_as_admin(Command::Vm(pause)).map(drop)
         };
-        assert_eq!(error_of(pause), to_pause);
-        assert_eq!(error_of(|world| migrate(world, Some(3))), to_migrate);
+        assert_eq!(error_of(pause), pause_error);
+        assert_eq!(error_of(|world| migrate(world, Some(3))), migrate_error);
     }
 }

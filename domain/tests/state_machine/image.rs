@@ -5,7 +5,7 @@ use novacron_domain::{
     host::HostCommand,
     id::Digest,
     image::{File, FileKind, ImageCommand},
-    instance::{InstanceCommand, Place},
+    instance::{InstanceCommand, PlacementProposal},
     label::LabelKey,
     rejected::Rejected,
     vm::{SpecPatch, VmCommand, VmSpec},
@@ -20,12 +20,12 @@ fn world(disk_mib: u32) -> World {
         image: id(2),
         name: name("boot"),
         project: None,
-        files: vec![File { part: FileKind::Qcow2, sha256: Digest::sha256(b"b"), size_bytes: 1 }],
+        files: vec![File { kind: FileKind::Qcow2, sha256: Digest::sha256(b"b"), size_bytes: 1 }],
         disk_mib,
         origin: String::new(),
         holder: Some(1),
     };
-    world.admin(Command::Image(image)).unwrap();
+    world.apply_as_admin(Command::Image(image)).unwrap();
     world
 }
 
@@ -39,18 +39,18 @@ fn create(world: &mut World, n: u128, root_disk_mib: u32) -> Result<(), Rejected
         start: true,
         operation: id(n),
     };
-    world.admin(Command::Vm(create)).map(drop)
+    world.apply_as_admin(Command::Vm(create)).map(drop)
 }
 
 /// Proposes to place the VM on host 1 and returns whether it was accepted.
 fn place(world: &mut World, n: u128) -> bool {
-    let row = Place { vm: id(n), instance: id(n), host: id(1) };
-    world.node(Command::Instance(InstanceCommand::Place(vec![row]))).unwrap();
+    let row = PlacementProposal { vm: id(n), instance: id(n), host: id(1) };
+    world.apply_as_node(Command::Instance(InstanceCommand::Place(vec![row]))).unwrap();
     world.state.instance_of(id(n)).is_some()
 }
 
 fn disk_used(world: &World) -> u64 {
-    world.state.used_on(id(1)).disk_mib
+    world.state.allocated_on(id(1)).disk_mib
 }
 
 #[test]
@@ -88,17 +88,18 @@ fn existing_vms_are_recounted_when_their_image_is_measured() {
     assert_eq!(disk_used(&world), 0);
     let measured = ImageCommand::Measured { image: id(2), disk_mib: 6_000 };
     // Each entry updates a limited number of VMs. Once all are updated, it has no effect.
-    for known in [0, 6_000, 6_000] {
-        world.node(Command::Image(measured.clone())).unwrap();
-        assert_eq!(world.state.images[&id(2)].disk_mib, known);
+    for image_disk_mib in [0, 6_000, 6_000] {
+        world.apply_as_node(Command::Image(measured.clone())).unwrap();
+        assert_eq!(world.state.images[&id(2)].disk_mib, image_disk_mib);
     }
-    let counted = world.state.vms.values().filter(|vm| vm.needs().disk_mib == 6_000).count();
-    assert_eq!((counted, disk_used(&world)), (299, 12_000));
+    let recounted_vms =
+        world.state.vms.values().filter(|vm| vm.required_capacity().disk_mib == 6_000).count();
+    assert_eq!((recounted_vms, disk_used(&world)), (299, 12_000));
     // The disk is now overcommitted: no new VM is placed, but existing VMs can still be updated.
     assert!(!place(&mut world, 3));
     let mut update = |patch: SpecPatch| {
         let update = VmCommand::Update { vm: id(1), patch: Box::new(patch), etag: None };
-        world.admin(Command::Vm(update))
+        world.apply_as_admin(Command::Vm(update))
     };
     update(SpecPatch { memory_mib: Some(32), ..SpecPatch::default() }).unwrap();
     let refused = update(SpecPatch { memory_mib: Some(4_096), ..SpecPatch::default() });
@@ -115,7 +116,8 @@ fn new_fields_and_label_keys_require_protocol_5() {
     let vm = |change: fn(&mut VmSpec)| {
         let mut whole = spec();
         change(&mut whole);
-        let patch = Box::new(SpecPatch { whole: Some(Box::new(whole)), ..SpecPatch::default() });
+        let patch =
+            Box::new(SpecPatch { full_spec: Some(Box::new(whole)), ..SpecPatch::default() });
         Command::Vm(VmCommand::Update { vm: id(1), patch, etag: None })
     };
     let env = || LabelKey::new("Env").unwrap();
@@ -137,7 +139,7 @@ fn new_fields_and_label_keys_require_protocol_5() {
             }),
             5,
         ),
-        (crate::world::image(), 4),
+        (crate::world::create_image(), 4),
         (Command::Image(ImageCommand::Measured { image: id(1), disk_mib: 1 }), 5),
     ];
     for (command, protocol) in table {

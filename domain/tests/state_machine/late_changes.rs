@@ -7,7 +7,7 @@ use novacron_domain::{
     envelope::{Command, Envelope},
     host::HostCommand,
     id::{Digest, OperationId},
-    instance::{Action, Ended, Failure, InstanceCommand, Observed, Report},
+    instance::{Action, EndReason, Failure, InstanceCommand, ObservedState, Report},
     limit,
     operation::{OperationCommand, Status},
     principal::{Principal, Role},
@@ -19,18 +19,18 @@ use novacron_domain::{
 };
 
 use crate::{
-    disks::{action, attach, detach, report, roll_back, running, snapshot, volume},
+    disks::{attach, detach, next_action, report, roll_back, snapshot, volume, with_running_vms},
     world::{World, grant, id, name},
 };
 
-const KILLED: Observed = Observed::Stopped(Ended::Killed);
+const KILLED: ObservedState = ObservedState::Stopped(EndReason::Killed);
 
 /// Recovers the cluster from its current state, and grants all hosts new leases.
 fn recover(world: &mut World) {
     let node = (*world.state.nodes[&1]).clone();
     let recovery = NewEpoch { node, epoch: 2, credentials: Vec::new(), tokens: Vec::new() };
     world.state = world.state.with_single_member(recovery, 1);
-    (1..=3).for_each(|host| drop(world.node(grant(host)).unwrap()));
+    (1..=3).for_each(|host| drop(world.apply_as_node(grant(host)).unwrap()));
 }
 
 fn status(world: &World, operation: OperationId) -> Status {
@@ -38,46 +38,46 @@ fn status(world: &World, operation: OperationId) -> Status {
 }
 
 /// Reports that all requested disk changes of VM 1 are complete.
-fn complete_changes(world: &mut World, observed: Observed) {
+fn complete_changes(world: &mut World, observed: ObservedState) {
     let changes = world.state.vms[&id(1)].changes;
     report(world, id(1), observed, changes);
 }
 
 /// Reports failures until the operation has no retries left.
-fn fail(world: &mut World, observed: Observed) {
+fn exhaust_retries(world: &mut World, observed: ObservedState) {
     for _ in 0..=10 {
         let row = world.state.instance_of(id(1)).unwrap().clone();
         let failure = Failure { permanent: false, message: "no agent".into(), refused: false };
         let (changes, starts, failure) = (row.changes, row.starts, Some(failure));
         let report =
             Report { changes, starts, failure, ..Report::new(row.id, row.fence, observed) };
-        world.node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
+        world.apply_as_node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
     }
 }
 
 #[test]
 fn disk_changes_made_after_the_backup_do_not_complete_new_ones() {
-    for all_was_done in [true, false] {
-        let mut world = running(&[(1, 1)]);
+    for was_complete in [true, false] {
+        let mut world = with_running_vms(&[(1, 1)]);
         for n in [1, 2] {
             volume(&mut world, n, None).unwrap();
             attach(&mut world, n, 1).unwrap();
-            if n == 1 || all_was_done {
-                complete_changes(&mut world, Observed::Running);
+            if n == 1 || was_complete {
+                complete_changes(&mut world, ObservedState::Running);
             }
         }
         recover(&mut world);
-        report(&mut world, id(1), Observed::Running, 7);
-        let next = if all_was_done { Action::Idle } else { Action::Reconfigure };
-        assert_eq!(action(&world, 1), next);
-        if !all_was_done {
-            complete_changes(&mut world, Observed::Running);
+        report(&mut world, id(1), ObservedState::Running, 7);
+        let next = if was_complete { Action::Idle } else { Action::Reconfigure };
+        assert_eq!(next_action(&world, 1), next);
+        if !was_complete {
+            complete_changes(&mut world, ObservedState::Running);
         }
         let operation = detach(&mut world, 1).unwrap();
-        report(&mut world, id(1), Observed::Running, 7);
+        report(&mut world, id(1), ObservedState::Running, 7);
         assert!(world.state.volumes[&id(1)].attached.is_some(), "the guest still uses the volume");
         assert!(!status(&world, operation).is_final());
-        complete_changes(&mut world, Observed::Running);
+        complete_changes(&mut world, ObservedState::Running);
         assert_eq!(status(&world, operation), Status::Done);
         assert_eq!(world.state.volumes[&id(1)].attached, None);
     }
@@ -85,13 +85,15 @@ fn disk_changes_made_after_the_backup_do_not_complete_new_ones() {
 
 #[test]
 fn reboots_made_after_the_backup_do_not_complete_a_new_one() {
-    let mut world = running(&[(1, 1)]);
+    let mut world = with_running_vms(&[(1, 1)]);
     let row = world.state.instance_of(id(1)).unwrap().clone();
-    let report = Report::new(row.id, row.fence, Observed::Running);
+    let report = Report::new(row.id, row.fence, ObservedState::Running);
     let report = Report { reboots: 5, starts: row.starts, ..report };
-    world.node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
+    world.apply_as_node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
     for (force, operation) in [(false, id(50)), (true, id(51))] {
-        world.admin(Command::Vm(VmCommand::Reboot { vm: id(1), force, operation })).unwrap();
+        world
+            .apply_as_admin(Command::Vm(VmCommand::Reboot { vm: id(1), force, operation }))
+            .unwrap();
         assert!(!status(&world, operation).is_final(), "force: {force}");
         assert_eq!(world.state.vms[&id(1)].reboots, 6);
     }
@@ -99,48 +101,48 @@ fn reboots_made_after_the_backup_do_not_complete_a_new_one() {
 
 #[test]
 fn late_rollback_keeps_the_replaced_data_for_a_full_day() {
-    let mut world = running(&[(1, 1)]);
+    let mut world = with_running_vms(&[(1, 1)]);
     snapshot(&mut world, 1, "before").unwrap();
-    complete_changes(&mut world, Observed::Running);
+    complete_changes(&mut world, ObservedState::Running);
     roll_back(&mut world, 1, "before").unwrap();
     // The host is unreachable for five days.
-    (0..5).for_each(|_| world.tick(limit::REPLACED_KEPT_MS));
-    world.node(grant(1)).unwrap();
+    (0..5).for_each(|_| world.tick(limit::REPLACED_DISKS_RETENTION_MS));
+    world.apply_as_node(grant(1)).unwrap();
     complete_changes(&mut world, KILLED);
     let exists = |world: &World| world.state.snapshots.contains_key(&(id(1), name("replaced-1")));
-    world.tick(limit::REPLACED_KEPT_MS / 2);
+    world.tick(limit::REPLACED_DISKS_RETENTION_MS / 2);
     assert!(exists(&world));
-    (0..2).for_each(|_| world.tick(limit::REPLACED_KEPT_MS));
+    (0..2).for_each(|_| world.tick(limit::REPLACED_DISKS_RETENTION_MS));
     assert!(!exists(&world));
 }
 
 #[test]
 fn unfinished_rollback_cannot_be_abandoned() {
-    let mut world = running(&[(1, 1)]);
+    let mut world = with_running_vms(&[(1, 1)]);
     snapshot(&mut world, 1, "before").unwrap();
-    complete_changes(&mut world, Observed::Running);
+    complete_changes(&mut world, ObservedState::Running);
     let operation = roll_back(&mut world, 1, "before").unwrap();
-    fail(&mut world, KILLED);
+    exhaust_retries(&mut world, KILLED);
     assert_eq!(status(&world, operation), Status::Stuck);
     let abandon = || Command::Operation(OperationCommand::Abandon { operation });
-    let refused = world.admin(abandon()).unwrap_err();
+    let refused = world.apply_as_admin(abandon()).unwrap_err();
     assert_eq!(refused.reason, Reason::NotCancellable);
     assert!(refused.message.ends_with("retry it"), "{refused}");
-    complete_changes(&mut world, Observed::Running);
-    world.admin(abandon()).unwrap();
+    complete_changes(&mut world, ObservedState::Running);
+    world.apply_as_admin(abandon()).unwrap();
     assert_eq!(status(&world, operation), Status::Done);
 }
 
 #[test]
 fn failed_or_superseded_snapshot_blocks_nothing() {
-    type End = fn(&mut World);
-    let fails: End = |world| fail(world, Observed::Running);
-    let supersede: End = |world| {
+    type Interruption = fn(&mut World);
+    let fails: Interruption = |world| exhaust_retries(world, ObservedState::Running);
+    let supersede: Interruption = |world| {
         let stop = VmCommand::Stop { vm: id(1), force: true, operation: id(50) };
-        world.admin(Command::Vm(stop)).unwrap();
+        world.apply_as_admin(Command::Vm(stop)).unwrap();
     };
     for (end, expected_text) in [(fails, "no agent"), (supersede, "overtaken")] {
-        let mut world = running(&[(1, 1)]);
+        let mut world = with_running_vms(&[(1, 1)]);
         let operation = snapshot(&mut world, 1, "first").unwrap();
         end(&mut world);
         let ended = &world.state.operations[&operation];
@@ -158,20 +160,20 @@ fn failed_or_superseded_snapshot_blocks_nothing() {
 /// A driver finds a pool by the name that the pool has on its own host.
 #[test]
 fn pool_under_another_name_counts_as_another_pool() {
-    let mut world = running(&[(1, 1), (2, 2)]);
+    let mut world = with_running_vms(&[(1, 1), (2, 2)]);
     for (host, pool) in [(1, "quick"), (2, "fast")] {
         let (host, fence) = (id(host), world.state.hosts[&id(host)].fence);
         let pools = [(name(pool), id(7))].into();
-        world.node(Command::Host(HostCommand::Pools { host, fence, pools })).unwrap();
+        world.apply_as_node(Command::Host(HostCommand::Pools { host, fence, pools })).unwrap();
     }
     volume(&mut world, 1, Some("fast")).unwrap();
     attach(&mut world, 1, 2).unwrap();
-    report(&mut world, id(2), Observed::Running, 1);
+    report(&mut world, id(2), ObservedState::Running, 1);
     detach(&mut world, 1).unwrap();
-    report(&mut world, id(2), Observed::Running, 2);
+    report(&mut world, id(2), ObservedState::Running, 2);
     assert_eq!(attach(&mut world, 1, 1).unwrap_err().reason, Reason::HostUnfit);
     let delete = VolumeCommand::Delete { volume: id(1), etag: None };
-    world.admin(Command::Volume(delete)).unwrap();
+    world.apply_as_admin(Command::Volume(delete)).unwrap();
     let removers = [1, 2].map(|host| world.state.files_to_remove(id(host)).count());
     assert_eq!(removers, [0, 1]);
 }
@@ -187,7 +189,7 @@ fn project_gets_only_its_share_of_volumes() {
         secret_sha256: Digest::sha256(b"member"),
         expires_wall_ms: 0,
     };
-    world.admin(Command::Credential(create)).unwrap();
+    world.apply_as_admin(Command::Credential(create)).unwrap();
     // Skips the invariant checks, which are slow.
     let (mut applier, at_ms) = (Applier::new(world.state.clone()), world.now_ms);
     let mut create = |author: u128, n: usize| {

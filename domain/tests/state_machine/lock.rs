@@ -10,7 +10,7 @@ use novacron_domain::{
 
 use crate::world::{World, id, name};
 
-fn key() -> LockKey {
+fn lock_key() -> LockKey {
     (name("default"), name("disk"))
 }
 
@@ -20,21 +20,27 @@ fn acquire(
     ttl_ms: u64,
     wait_ms: u64,
 ) -> Result<Outcome, Rejected> {
-    let (lock, ticket, owner) = (key(), id(ticket), format!("owner-{ticket}"));
-    world.admin(Command::Lock(LockCommand::Acquire { lock, ticket, owner, ttl_ms, wait_ms }))
+    let (lock, ticket, owner) = (lock_key(), id(ticket), format!("owner-{ticket}"));
+    world.apply_as_admin(Command::Lock(LockCommand::Acquire {
+        lock,
+        ticket,
+        owner,
+        ttl_ms,
+        wait_ms,
+    }))
 }
 
 fn renew(world: &mut World, fence: Fence) -> Result<Outcome, Rejected> {
-    world.admin(Command::Lock(LockCommand::Renew { lock: key(), fence }))
+    world.apply_as_admin(Command::Lock(LockCommand::Renew { lock: lock_key(), fence }))
 }
 
 fn release(world: &mut World, fence: Fence) -> Result<Outcome, Rejected> {
-    world.admin(Command::Lock(LockCommand::Release { lock: key(), fence }))
+    world.apply_as_admin(Command::Lock(LockCommand::Release { lock: lock_key(), fence }))
 }
 
 /// The ticket and fence of the current holder.
 fn holder(world: &World) -> Option<(TicketId, Fence)> {
-    let lock = world.state.locks.get(&key())?;
+    let lock = world.state.locks.get(&lock_key())?;
     Some((lock.holder.ticket, lock.holder.fence))
 }
 
@@ -86,7 +92,7 @@ fn waiter_that_timed_out_is_skipped() {
     acquire(&mut world, 2, 10_000, 5_000).unwrap();
     acquire(&mut world, 3, 10_000, 60_000).unwrap();
     world.tick(6_000);
-    assert_eq!(world.state.locks[&key()].waiters.len(), 1);
+    assert_eq!(world.state.locks[&lock_key()].waiters.len(), 1);
     world.tick(15_000);
     assert_eq!(holder(&world).unwrap().0, id(3));
 }
@@ -95,13 +101,13 @@ fn waiter_that_timed_out_is_skipped() {
 fn refusal_lists_every_invalid_field() {
     let mut world = World::new();
     let lock = LockCommand::Acquire {
-        lock: key(),
+        lock: lock_key(),
         ticket: id(1),
         owner: String::new(),
         ttl_ms: 1,
         wait_ms: u64::MAX,
     };
-    let refused = world.admin(Command::Lock(lock)).unwrap_err();
+    let refused = world.apply_as_admin(Command::Lock(lock)).unwrap_err();
     let fields: Vec<&str> = refused.violations.iter().map(|found| found.field.as_str()).collect();
     assert_eq!(fields, ["ttl_ms", "wait_ms", "owner"]);
 }

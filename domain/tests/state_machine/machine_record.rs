@@ -5,66 +5,71 @@ use std::sync::Arc;
 
 use novacron_domain::{
     envelope::Command,
-    instance::{Action, Failure, InstanceCommand, Observed, Phase, Report},
+    instance::{Action, Failure, InstanceCommand, ObservedState, Phase, Report},
     provider::ProviderCommand,
     rental::MachineRecord,
     vm::{VmCommand, VmSpec},
 };
 
 use crate::{
-    rental::{grant_default_zone, machine, report_state, resize, run, with_provider},
+    rental::{grant_default_zone, machine, report_state, resize, run_rented_vm, with_provider},
     world::{World, id, rented_spec},
 };
 
-fn running(mut world: World, vcpus: u32) -> World {
+fn with_rented_vm(mut world: World, vcpus: u32) -> World {
     grant_default_zone(&mut world);
-    run(&mut world, 1, VmSpec { vcpus, ..rented_spec(90_000) });
+    run_rented_vm(&mut world, 1, VmSpec { vcpus, ..rented_spec(90_000) });
     world
 }
 
-fn record(world: &World, machine: &str) -> MachineRecord {
+fn machine_record(world: &World, machine_type: &str) -> MachineRecord {
     let since = world.state.instance_of(id(1)).unwrap().rental.as_ref().unwrap().since;
-    let (id, machine) = ("i-1".to_owned(), machine.to_owned());
-    MachineRecord { id, since, machine, disk_mib: 0, graceful_reboot: true }
+    let (id, machine_type) = ("i-1".to_owned(), machine_type.to_owned());
+    MachineRecord { id, since, machine_type, disk_mib: 0, graceful_reboot: true }
 }
 
-fn report(world: &mut World, observed: Observed, machine: MachineRecord, failure: Option<Failure>) {
+fn report(
+    world: &mut World,
+    observed: ObservedState,
+    machine: MachineRecord,
+    failure: Option<Failure>,
+) {
     let row = world.state.instance_of(id(1)).unwrap();
     let machine = Some(Arc::new(machine));
     let report = Report { machine, failure, ..Report::new(row.id, row.fence, observed) };
     let command = Command::Instance(InstanceCommand::Report(vec![report]));
     assert_eq!(command.protocol(), 6);
-    world.node(command).unwrap();
+    world.apply_as_node(command).unwrap();
 }
 
-fn cost(world: &World) -> u64 {
-    world.state.rented_from(id(1)).price_micros_per_hour
+fn hourly_spend(world: &World) -> u64 {
+    world.state.provider_spend(id(1)).price_micros_per_hour
 }
 
 #[test]
 fn missing_machine_that_reappears_is_counted_again() {
-    use novacron_domain::instance::Ended::Crashed;
+    use novacron_domain::instance::EndReason::Crashed;
     // The protocol when the machine went missing, its observed state and phase when it is found, and its price after
     // the list price has doubled.
     for (protocol, observed, phase, price) in [
-        (6, Observed::Running, Phase::Running, 10_000),
-        (6, Observed::Stopped(Crashed), Phase::Stopped, 10_000),
-        (5, Observed::Running, Phase::Running, 20_000),
+        (6, ObservedState::Running, Phase::Running, 10_000),
+        (6, ObservedState::Stopped(Crashed), Phase::Stopped, 10_000),
+        (5, ObservedState::Running, Phase::Running, 20_000),
     ] {
         let mut world = World::at_protocol(protocol);
         world.add_provider();
-        let mut world = running(world, 1);
-        let seen = record(&world, "m1");
-        report_state(&mut world, 1, Observed::Absent, None);
-        assert_eq!(cost(&world), 0);
+        let mut world = with_rented_vm(world, 1);
+        let seen = machine_record(&world, "m1");
+        report_state(&mut world, 1, ObservedState::Absent, None);
+        assert_eq!(hourly_spend(&world), 0);
         let lost = &world.state.instance_of(id(1)).unwrap().lost_rental;
         assert_eq!(lost.is_some(), protocol == 6);
         world.state.protocol_version = 6;
         let adjust = ProviderCommand::AdjustPrices { provider: id(1), percent: 100 };
-        world.admin(Command::Provider(adjust)).unwrap();
+        world.apply_as_admin(Command::Provider(adjust)).unwrap();
         report(&mut world, observed, seen.clone(), None);
         let row = world.state.instance_of(id(1)).unwrap();
-        assert_eq!((row.phase, cost(&world)), (phase, price), "{protocol} {observed:?}");
+        assert_eq!((row.phase, hourly_spend(&world)), (phase, price), "{protocol} {observed:?}");
         assert!(world.state.has_machine(id(1), seen.since));
         assert_eq!(row.machine.as_deref(), Some(&seen));
     }
@@ -74,12 +79,12 @@ fn missing_machine_that_reappears_is_counted_again() {
 fn a_reboot_stops_the_machine_only_if_the_provider_cannot_do_it() {
     for (graceful_reboot, vcpus, in_place) in [(true, 1, true), (true, 2, false), (false, 1, false)]
     {
-        let mut world = running(with_provider(), 1);
-        let seen = MachineRecord { graceful_reboot, ..record(&world, "m1") };
-        report(&mut world, Observed::Running, seen, None);
+        let mut world = with_rented_vm(with_provider(), 1);
+        let seen = MachineRecord { graceful_reboot, ..machine_record(&world, "m1") };
+        report(&mut world, ObservedState::Running, seen, None);
         resize(&mut world, vcpus).unwrap();
         let reboot = VmCommand::Reboot { vm: id(1), force: false, operation: id(900) };
-        world.admin(Command::Vm(reboot)).unwrap();
+        world.apply_as_admin(Command::Vm(reboot)).unwrap();
         let next = world.state.next_action(world.state.instance_of(id(1)).unwrap());
         assert_eq!(next == Action::Reboot, in_place, "{graceful_reboot} {vcpus}: {next:?}");
     }
@@ -95,16 +100,16 @@ fn a_new_type_must_hold_the_machines_disk() {
         (100, 500, None),
         (0, 200, Some("m1 0.01/h")),
     ] {
-        let mut world = running(with_provider(), 2);
+        let mut world = with_rented_vm(with_provider(), 2);
         let (provider, region) = (id(1), "north".to_owned());
         let mut offers = world.state.regions[&(provider, region.clone())].offers.clone();
         offers.iter_mut().for_each(|offer| offer.disk_mib = offer.vcpus * per_cpu_mib);
-        let read = ProviderCommand::Offers { provider, region, offers, priced_wall_ms: 2 };
-        let read = Command::Provider(read);
-        assert_eq!(read.protocol(), if per_cpu_mib > 0 { 6 } else { 5 });
-        world.node(read).unwrap();
-        let seen = MachineRecord { disk_mib, ..record(&world, "m2") };
-        report(&mut world, Observed::Running, seen, None);
+        let set_offers = ProviderCommand::Offers { provider, region, offers, priced_wall_ms: 2 };
+        let set_offers = Command::Provider(set_offers);
+        assert_eq!(set_offers.protocol(), if per_cpu_mib > 0 { 6 } else { 5 });
+        world.apply_as_node(set_offers).unwrap();
+        let seen = MachineRecord { disk_mib, ..machine_record(&world, "m2") };
+        report(&mut world, ObservedState::Running, seen, None);
         match resize(&mut world, 1) {
             Ok(()) => assert_eq!(machine(&world.state, 1).as_deref(), expected, "{disk_mib}"),
             Err(refused) => {
@@ -117,15 +122,15 @@ fn a_new_type_must_hold_the_machines_disk() {
 
 #[test]
 fn a_refused_resize_keeps_the_old_price() {
-    let mut world = running(with_provider(), 2);
+    let mut world = with_rented_vm(with_provider(), 2);
     resize(&mut world, 1).unwrap();
     let failure = Failure { permanent: false, message: "refused".to_owned(), refused: false };
-    let seen = record(&world, "m2");
-    report(&mut world, Observed::Running, seen, Some(failure));
+    let seen = machine_record(&world, "m2");
+    report(&mut world, ObservedState::Running, seen, Some(failure));
     let row = world.state.instance_of(id(1)).unwrap();
     let current = row.current_rental().unwrap();
-    assert_eq!((&*current.machine, current.price_micros_per_hour), ("m2", 30_000));
-    assert_eq!((cost(&world), row.failure.as_deref()), (30_000, Some("refused")));
+    assert_eq!((&*current.machine_type, current.price_micros_per_hour), ("m2", 30_000));
+    assert_eq!((hourly_spend(&world), row.failure.as_deref()), (30_000, Some("refused")));
     assert_eq!(world.state.next_action(row), Action::Idle);
     resize(&mut world, 2).unwrap();
     assert_eq!(world.state.instance_of(id(1)).unwrap().failure, None);

@@ -8,7 +8,7 @@ use novacron_domain::{
     envelope::Command,
     id::NodeId,
     limit,
-    node::{Health, Node, NodeCommand, OwnCondition},
+    node::{HealthReport, Node, NodeCommand, ReportedCondition},
     principal::Principal,
     project::ProjectCommand,
     rejected::Reason,
@@ -16,24 +16,26 @@ use novacron_domain::{
 
 use crate::world::{World, health, name};
 
-fn grow(world: &mut World) -> Option<Reason> {
+fn try_create_project(world: &mut World) -> Option<Reason> {
     let project = name(&format!("p{}", world.state.index));
     let create = Command::Project(ProjectCommand::Create { name: project });
-    world.admin(create).err().map(|refused| refused.reason)
+    world.apply_as_admin(create).err().map(|refused| refused.reason)
 }
 
 #[test]
 fn stale_report_of_a_full_disk_stops_blocking_growth() {
-    for (protocol, later) in [(PROTOCOL_OLDEST, Some(Reason::DiskFull)), (5, None)] {
+    for (protocol, after_ttl) in [(PROTOCOL_OLDEST, Some(Reason::DiskFull)), (5, None)] {
         let mut world = World::at_protocol(protocol);
         let condition =
-            OwnCondition { wall_ms: 0, slowest_sync_ms: 0, certificate_until_wall_ms: 0 };
-        let report =
-            NodeCommand::Report(Box::new(Health { condition: Some(condition), ..health(97) }));
-        world.node(Command::Node(report)).unwrap();
-        assert_eq!(grow(&mut world), Some(Reason::DiskFull));
+            ReportedCondition { wall_ms: 0, slowest_sync_ms: 0, certificate_until_wall_ms: 0 };
+        let report = NodeCommand::Report(Box::new(HealthReport {
+            condition: Some(condition),
+            ..health(97)
+        }));
+        world.apply_as_node(Command::Node(report)).unwrap();
+        assert_eq!(try_create_project(&mut world), Some(Reason::DiskFull));
         world.tick(limit::CONDITION_TTL_MS + 1);
-        assert_eq!(grow(&mut world), later, "protocol {protocol}");
+        assert_eq!(try_create_project(&mut world), after_ttl, "protocol {protocol}");
     }
 }
 
@@ -46,11 +48,11 @@ fn voter_needed_for_quorum_is_not_removed() {
     };
     assert_eq!((voters(&[]).protocol(), voters(&[1]).protocol()), (PROTOCOL_OLDEST, 5));
     let remove = || Command::Node(NodeCommand::Remove { node: 1 });
-    world.node(voters(&[1])).unwrap();
-    let refused = world.admin(remove()).unwrap_err();
+    world.apply_as_node(voters(&[1])).unwrap();
+    let refused = world.apply_as_admin(remove()).unwrap_err();
     assert!(refused.message.contains("bring them back or remove them first"), "{refused}");
-    world.node(voters(&[])).unwrap();
-    let refused = world.admin(remove()).unwrap_err();
+    world.apply_as_node(voters(&[])).unwrap();
+    let refused = world.apply_as_admin(remove()).unwrap_err();
     assert!(refused.message.contains("the last node"), "{refused}");
 }
 
@@ -72,7 +74,7 @@ fn leader_clock_is_clamped_to_that_of_the_majority() {
         (NOW + DAY, &[NOW + DAY, NOW], NOW + DAY),
         (NOW + 2 * DAY, &[NOW + DAY, NOW], NOW + DAY + SKEW_MAX),
     ];
-    for (own, reported, expected) in table {
+    for (leader_ms, reported, expected) in table {
         let mut world = World::new();
         let node = world.state.nodes[&1].clone();
         let nodes: u64 = if reported.len() == 2 { 2 } else { 3 };
@@ -81,20 +83,24 @@ fn leader_clock_is_clamped_to_that_of_the_majority() {
             world.state.nodes.insert(id, node.into());
         }
         for (id, wall_ms) in (1..).zip(reported) {
-            let condition = OwnCondition {
+            let condition = ReportedCondition {
                 wall_ms: *wall_ms,
                 slowest_sync_ms: 0,
                 certificate_until_wall_ms: 0,
             };
-            let report = Command::Node(NodeCommand::Report(Box::new(Health {
+            let report = Command::Node(NodeCommand::Report(Box::new(HealthReport {
                 condition: Some(condition),
                 ..health(0)
             })));
             world.apply(Principal::Node(id), None, report).reply.unwrap();
         }
         let state = &world.state;
-        assert_eq!(state.wall_ms(state.now_ms, own), expected, "{own} and {reported:?}");
+        assert_eq!(
+            state.wall_ms(state.now_ms, leader_ms),
+            expected,
+            "{leader_ms} and {reported:?}"
+        );
         // The reported clocks are extrapolated with lease time, the cluster's monotonic clock.
-        assert_eq!(state.wall_ms(state.now_ms + 70, own + 70), expected + 70);
+        assert_eq!(state.wall_ms(state.now_ms + 70, leader_ms + 70), expected + 70);
     }
 }

@@ -8,8 +8,8 @@ use novacron_domain::{
     host::{self, Fencing, HostCommand},
     id::{HostId, VmId},
     instance::{
-        Action, Ended, Failure, InstanceCommand, Liveness, MigrationEndpoint, Observed, Phase,
-        Place, Report, Role,
+        Action, EndReason, Failure, InstanceCommand, Liveness, MigrationEndpoint, ObservedState,
+        Phase, PlacementProposal, Report, Role,
     },
     migration_policy::MigrationPolicyCommand,
     operation::{
@@ -23,21 +23,21 @@ use crate::world::{World, grant, id, name, spec};
 
 /// The VM's actual state on a host.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Actual {
+enum ActualState {
     Nothing,
     /// Disks and no guest.
     Disks,
     /// A guest. Its incarnation number grows with each boot, and whenever it resumes after it was copied. A copy with a
     /// lower number is stale.
     Guest {
-        life: u32,
-        executes: bool,
+        incarnation: u32,
+        is_running: bool,
     },
     /// A guest that is still being received.
     Incoming,
     /// A guest that was received completely and is paused.
     Arrived {
-        life: u32,
+        incarnation: u32,
     },
     /// The guest has terminated.
     Ended,
@@ -47,7 +47,7 @@ enum Actual {
 
 /// A driver call that a host has decided on but not made yet.
 #[derive(Clone, Debug)]
-struct Call {
+struct DriverCall {
     action: Action,
     fence: Fence,
     /// The fence of the host's lease when it decided.
@@ -55,11 +55,11 @@ struct Call {
 }
 
 #[derive(Clone, Debug)]
-struct Host {
+struct HostModel {
     id: HostId,
-    actual: Actual,
+    actual: ActualState,
     fence: Fence,
-    calls: Vec<Call>,
+    calls: Vec<DriverCall>,
     /// The lease under which the guard (the process that kills guests when the lease expires) lets guests run. `None`
     /// after it has killed them.
     guard_lease: Option<Fence>,
@@ -69,12 +69,12 @@ struct Host {
 struct Model {
     world: World,
     vm: VmId,
-    hosts: [Host; 2],
+    hosts: [HostModel; 2],
     /// The source of the copy in progress.
-    copying: Option<usize>,
+    copy_source: Option<usize>,
     /// The source whose hypervisor does not know yet that the guest has arrived.
     unconfirmed_source: Option<usize>,
-    lives: u32,
+    incarnations: u32,
     boots: u32,
     crashes: u32,
     /// Whether the hosts have guards. Without them the VM never fails over, although its spec allows it.
@@ -82,7 +82,7 @@ struct Model {
     /// Whether the VM is stopped: only its disks are copied, and no guest runs.
     stopped: bool,
     /// The incarnation of the guest that ran last.
-    last_life: u32,
+    last_incarnation: u32,
     /// For each host, whether the guest fails its liveness check there.
     unresponsive: [bool; 2],
 }
@@ -96,17 +96,17 @@ impl Model {
     fn with_guards(guarded: bool) -> Model {
         let mut world = World::new();
         let vm = id(50);
-        world.node(Command::Host(HostCommand::Remove { host: id(3) })).unwrap_err();
+        world.apply_as_node(Command::Host(HostCommand::Remove { host: id(3) })).unwrap_err();
         let policy = MigrationPolicyCommand::Set {
             name: name("all"),
             project: None,
             labels: Default::default(),
-            terms: MigrationOptions {
+            options: MigrationOptions {
                 on_no_response: OnNoResponse::Return,
                 ..MigrationOptions::default()
             },
         };
-        world.admin(Command::MigrationPolicy(policy)).unwrap();
+        world.apply_as_admin(Command::MigrationPolicy(policy)).unwrap();
         let create = VmCommand::Create {
             vm,
             project: name("default"),
@@ -115,12 +115,12 @@ impl Model {
             start: true,
             operation: id(51),
         };
-        world.admin(Command::Vm(create)).unwrap();
-        let place = Place { vm, instance: id(52), host: id(1) };
-        world.node(Command::Instance(InstanceCommand::Place(vec![place]))).unwrap();
-        let host = |n| Host {
+        world.apply_as_admin(Command::Vm(create)).unwrap();
+        let place = PlacementProposal { vm, instance: id(52), host: id(1) };
+        world.apply_as_node(Command::Instance(InstanceCommand::Place(vec![place]))).unwrap();
+        let host = |n| HostModel {
             id: id(n),
-            actual: Actual::Nothing,
+            actual: ActualState::Nothing,
             fence: Fence::ZERO,
             calls: vec![],
             guard_lease: Some(Fence::ZERO),
@@ -129,18 +129,18 @@ impl Model {
             world,
             vm,
             hosts: [host(1), host(2)],
-            copying: None,
+            copy_source: None,
             unconfirmed_source: None,
-            lives: 0,
+            incarnations: 0,
             boots: 0,
             crashes: 0,
             guarded,
             stopped: false,
-            last_life: 0,
+            last_incarnation: 0,
             unresponsive: [false; 2],
         };
         model.run_healthy(40);
-        assert_eq!(model.executing(), [0]);
+        assert_eq!(model.running_hosts(), [0]);
         model
     }
 
@@ -148,33 +148,34 @@ impl Model {
     fn stopped(guarded: bool) -> Model {
         let mut model = Model::with_guards(guarded);
         let stop = VmCommand::Stop { vm: model.vm, force: true, operation: id(53) };
-        model.world.admin(Command::Vm(stop)).unwrap();
-        model.decide(0);
-        model.act(0, 0, true);
+        model.world.apply_as_admin(Command::Vm(stop)).unwrap();
+        model.queue_call(0);
+        model.make_call(0, 0, true);
         model.stopped = true;
         assert!(model.is_idle());
         model
     }
 
     /// The hosts on which the guest runs.
-    fn executing(&self) -> Vec<usize> {
-        let runs = |host: &Host| matches!(host.actual, Actual::Guest { executes: true, .. });
+    fn running_hosts(&self) -> Vec<usize> {
+        let runs =
+            |host: &HostModel| matches!(host.actual, ActualState::Guest { is_running: true, .. });
         (0..2).filter(|n| runs(&self.hosts[*n])).collect()
     }
 
     /// Queues the host's next action as a call.
-    fn decide(&mut self, n: usize) {
+    fn queue_call(&mut self, n: usize) {
         let state = &self.world.state;
         let Some(instance) = state.instance_on(self.vm, self.hosts[n].id) else { return };
         let action = state.next_action(instance);
         if !matches!(action, Action::Idle | Action::Wait(_)) && self.hosts[n].calls.len() < 3 {
             let lease = state.hosts[&self.hosts[n].id].fence;
-            self.hosts[n].calls.push(Call { action, fence: instance.fence, lease });
+            self.hosts[n].calls.push(DriverCall { action, fence: instance.fence, lease });
         }
     }
 
     /// Makes one of the host's queued calls, which may be stale, and reports the result if `is_reported`.
-    fn act(&mut self, n: usize, pick: usize, is_reported: bool) {
+    fn make_call(&mut self, n: usize, pick: usize, is_reported: bool) {
         if self.hosts[n].calls.is_empty() {
             return;
         }
@@ -187,7 +188,7 @@ impl Model {
     }
 
     /// Models the driver, which refuses a fence lower than the highest that it has seen.
-    fn execute(&mut self, n: usize, call: &Call) -> Result<(), &'static str> {
+    fn execute(&mut self, n: usize, call: &DriverCall) -> Result<(), &'static str> {
         if call.fence < self.hosts[n].fence {
             return Err("fenced");
         }
@@ -199,26 +200,30 @@ impl Model {
         let actual = self.hosts[n].actual;
         self.hosts[n].actual = match (call.action, actual) {
             // A stopped VM's disks keep the data that its guest wrote.
-            (Action::Prepare, Actual::MigratedAway) if self.stopped => Actual::Ended,
-            (Action::Prepare, Actual::Nothing | Actual::MigratedAway)
-            | (Action::Receive, Actual::Nothing) => Actual::Disks,
-            (Action::Start, Actual::Disks | Actual::Ended) => {
+            (Action::Prepare, ActualState::MigratedAway) if self.stopped => ActualState::Ended,
+            (Action::Prepare, ActualState::Nothing | ActualState::MigratedAway)
+            | (Action::Receive, ActualState::Nothing) => ActualState::Disks,
+            (Action::Start, ActualState::Disks | ActualState::Ended) => {
                 self.boots += 1;
-                self.new_life()
+                self.new_incarnation()
             }
-            (Action::Resume, Actual::Guest { .. }) => self.new_life(),
-            (Action::Resume, Actual::Arrived { life }) => Actual::Guest { life, executes: true },
-            (Action::Kill, Actual::Guest { .. } | Actual::Arrived { .. }) => Actual::Ended,
-            (Action::Release | Action::ReleaseKeepingDisks, _) => Actual::Nothing,
+            (Action::Resume, ActualState::Guest { .. }) => self.new_incarnation(),
+            (Action::Resume, ActualState::Arrived { incarnation }) => {
+                ActualState::Guest { incarnation, is_running: true }
+            }
+            (Action::Kill, ActualState::Guest { .. } | ActualState::Arrived { .. }) => {
+                ActualState::Ended
+            }
+            (Action::Release | Action::ReleaseKeepingDisks, _) => ActualState::Nothing,
             (Action::Send, actual) if self.can_be_sent(actual) => {
                 let target = &mut self.hosts[1 - n];
-                match (self.copying, target.actual) {
+                match (self.copy_source, target.actual) {
                     (Some(from), _) if from == n => {}
                     _ if self.unconfirmed_source == Some(n) => return Err("the copy is ending"),
                     // A guard whose lease has expired kills incoming guests.
-                    (None, Actual::Disks) if target.guard_lease.is_some() => {
-                        target.actual = Actual::Incoming;
-                        self.copying = Some(n);
+                    (None, ActualState::Disks) if target.guard_lease.is_some() => {
+                        target.actual = ActualState::Incoming;
+                        self.copy_source = Some(n);
                     }
                     _ => return Err("the target takes nothing"),
                 }
@@ -228,16 +233,16 @@ impl Model {
             (Action::Abort, _) if self.unconfirmed_source == Some(n) => {
                 return Err("the copy is ending");
             }
-            (Action::Abort, _) if self.copying == Some(n) => {
+            (Action::Abort, _) if self.copy_source == Some(n) => {
                 self.end_copy(false);
                 self.hosts[n].actual
             }
             (_, unchanged) => unchanged,
         };
         // The copy fails if its source or target no longer exists.
-        if let Some(from) = self.copying {
+        if let Some(from) = self.copy_source {
             let source = self.can_be_sent(self.hosts[from].actual);
-            if !source || self.hosts[1 - from].actual != Actual::Incoming {
+            if !source || self.hosts[1 - from].actual != ActualState::Incoming {
                 self.end_copy(false);
             }
         }
@@ -245,39 +250,40 @@ impl Model {
         Ok(())
     }
 
-    const fn can_be_sent(&self, actual: Actual) -> bool {
+    const fn can_be_sent(&self, actual: ActualState) -> bool {
         match actual {
-            Actual::Guest { .. } => !self.stopped,
-            Actual::Ended => self.stopped,
-            Actual::Nothing
-            | Actual::Disks
-            | Actual::Incoming
-            | Actual::Arrived { .. }
-            | Actual::MigratedAway => false,
+            ActualState::Guest { .. } => !self.stopped,
+            ActualState::Ended => self.stopped,
+            ActualState::Nothing
+            | ActualState::Disks
+            | ActualState::Incoming
+            | ActualState::Arrived { .. }
+            | ActualState::MigratedAway => false,
         }
     }
 
     /// Starts or resumes a guest as a new incarnation, which makes all copies of it stale.
-    fn new_life(&mut self) -> Actual {
-        self.lives += 1;
-        Actual::Guest { life: self.lives, executes: true }
+    fn new_incarnation(&mut self) -> ActualState {
+        self.incarnations += 1;
+        ActualState::Guest { incarnation: self.incarnations, is_running: true }
     }
 
     /// Ends the copy, successfully if `succeeds`.
     fn end_copy(&mut self, succeeds: bool) {
-        let Some(from) = self.copying.take() else { return };
+        let Some(from) = self.copy_source.take() else { return };
         let (source, target) = (self.hosts[from].actual, self.hosts[1 - from].actual);
         match (source, target, succeeds) {
-            (Actual::Guest { life, .. }, Actual::Incoming, true) => {
-                self.hosts[1 - from].actual = Actual::Arrived { life };
-                self.hosts[from].actual = Actual::Guest { life, executes: false };
+            (ActualState::Guest { incarnation, .. }, ActualState::Incoming, true) => {
+                self.hosts[1 - from].actual = ActualState::Arrived { incarnation };
+                self.hosts[from].actual = ActualState::Guest { incarnation, is_running: false };
                 self.unconfirmed_source = Some(from);
             }
-            (Actual::Ended, Actual::Incoming, true) => {
-                self.hosts[1 - from].actual = Actual::Arrived { life: self.last_life };
+            (ActualState::Ended, ActualState::Incoming, true) => {
+                self.hosts[1 - from].actual =
+                    ActualState::Arrived { incarnation: self.last_incarnation };
                 self.unconfirmed_source = Some(from);
             }
-            (_, Actual::Incoming, _) => self.hosts[1 - from].actual = Actual::Disks,
+            (_, ActualState::Incoming, _) => self.hosts[1 - from].actual = ActualState::Disks,
             _ => {}
         }
     }
@@ -290,30 +296,33 @@ impl Model {
             return;
         }
         self.hosts[n].actual = match confirmation {
-            0 if !self.stopped => self.new_life(),
+            0 if !self.stopped => self.new_incarnation(),
             0 | 1 => self.hosts[n].actual,
-            _ => Actual::MigratedAway,
+            _ => ActualState::MigratedAway,
         };
         self.check_single_guest();
     }
 
     fn crash(&mut self, n: usize) {
         match self.hosts[n].actual {
-            Actual::Guest { .. } | Actual::Arrived { .. } => {
-                self.hosts[n].actual = Actual::Ended;
+            ActualState::Guest { .. } | ActualState::Arrived { .. } => {
+                self.hosts[n].actual = ActualState::Ended;
                 self.crashes += 1;
                 self.end_copy(false);
                 self.unconfirmed_source =
                     self.unconfirmed_source.filter(|unconfirmed_source| *unconfirmed_source != n);
             }
             // The process that sends a stopped VM's disks crashes.
-            Actual::Ended if self.copying == Some(n) => self.end_copy(false),
-            Actual::Ended => {
+            ActualState::Ended if self.copy_source == Some(n) => self.end_copy(false),
+            ActualState::Ended => {
                 self.unconfirmed_source =
                     self.unconfirmed_source.filter(|unconfirmed_source| *unconfirmed_source != n)
             }
-            Actual::Incoming if self.guarded => self.end_copy(false),
-            Actual::Nothing | Actual::Disks | Actual::Incoming | Actual::MigratedAway => {}
+            ActualState::Incoming if self.guarded => self.end_copy(false),
+            ActualState::Nothing
+            | ActualState::Disks
+            | ActualState::Incoming
+            | ActualState::MigratedAway => {}
         }
     }
 
@@ -322,23 +331,25 @@ impl Model {
         let Some(row) = self.world.state.instance_on(self.vm, host.id).cloned() else { return };
         // An action done under an older fence proves nothing.
         let done = done.filter(|_| host.fence == row.fence);
-        let executes = matches!(host.actual, Actual::Guest { executes: true, .. });
+        let is_running = matches!(host.actual, ActualState::Guest { is_running: true, .. });
         let report = Report {
             instance: row.id,
             fence: row.fence,
             observed: match host.actual {
-                Actual::Nothing => Observed::Absent,
-                Actual::Disks => Observed::Ready,
-                Actual::Guest { executes: true, .. } => Observed::Running,
-                Actual::Guest { executes: false, .. } => Observed::Paused,
-                Actual::Incoming => Observed::Incoming,
-                Actual::Arrived { .. } => Observed::Arrived,
-                Actual::Ended => Observed::Stopped(Ended::Crashed),
-                Actual::MigratedAway => Observed::Stopped(Ended::Migrated),
+                ActualState::Nothing => ObservedState::Absent,
+                ActualState::Disks => ObservedState::Ready,
+                ActualState::Guest { is_running: true, .. } => ObservedState::Running,
+                ActualState::Guest { is_running: false, .. } => ObservedState::Paused,
+                ActualState::Incoming => ObservedState::Incoming,
+                ActualState::Arrived { .. } => ObservedState::Arrived,
+                ActualState::Ended => ObservedState::Stopped(EndReason::Crashed),
+                ActualState::MigratedAway => ObservedState::Stopped(EndReason::Migrated),
             },
             generation: None,
             reboots: 0,
-            starts: u32::from(host.actual != Actual::Nothing && host.actual != Actual::Disks),
+            starts: u32::from(
+                host.actual != ActualState::Nothing && host.actual != ActualState::Disks,
+            ),
             changes: 0,
             frozen: Layer::FIRST,
             // The address is known only from a successful `Receive`.
@@ -346,8 +357,8 @@ impl Model {
                 .then(|| MigrationEndpoint { address: "there".into(), definition: String::new() }),
             progress: None,
             send_aborted: done == Some(Action::Abort),
-            agent: n == 0,
-            liveness: executes.then_some(if self.unresponsive[n] {
+            agent_responded: n == 0,
+            liveness: is_running.then_some(if self.unresponsive[n] {
                 Liveness::TimedOut
             } else {
                 Liveness::Alive
@@ -362,23 +373,23 @@ impl Model {
             machine: None,
             shortage: None,
         };
-        self.world.node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
+        self.world.apply_as_node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
     }
 
     /// Checks that at most one guest runs, and that it is not a stale copy.
     fn check_single_guest(&mut self) {
-        let runs = self.executing();
-        let most = usize::from(!self.stopped);
-        assert!(runs.len() <= most, "{} guests run: {:?}", runs.len(), self.hosts);
+        let runs = self.running_hosts();
+        let guests_max = usize::from(!self.stopped);
+        assert!(runs.len() <= guests_max, "{} guests run: {:?}", runs.len(), self.hosts);
         if let [n] = runs[..]
-            && let Actual::Guest { life, .. } = self.hosts[n].actual
+            && let ActualState::Guest { incarnation, .. } = self.hosts[n].actual
         {
             assert!(
-                life >= self.last_life,
-                "a stale guest executes: {life} after {}",
-                self.last_life
+                incarnation >= self.last_incarnation,
+                "a stale guest executes: {incarnation} after {}",
+                self.last_incarnation
             );
-            self.last_life = life;
+            self.last_incarnation = incarnation;
         }
     }
 
@@ -386,7 +397,7 @@ impl Model {
         let (operation, overrides) = (id(1_000 + u128::from(count)), CopyOverrides::default());
         let command =
             VmCommand::Migrate { vm: self.vm, to: None, overrides, priority: 0, operation };
-        if self.world.admin(Command::Vm(command)).is_ok() {
+        if self.world.apply_as_admin(Command::Vm(command)).is_ok() {
             self.reserve();
         }
     }
@@ -398,22 +409,25 @@ impl Model {
         let Some(instance) = state.instance_of(self.vm).filter(|_| waits) else { return };
         let host = if instance.host == id(1) { id(2) } else { id(1) };
         let instance = id(2_000 + u128::from(self.world.state.index));
-        let place = Place { vm: self.vm, instance, host };
-        self.world.node(Command::Instance(InstanceCommand::Reserve(vec![place]))).unwrap();
+        let place = PlacementProposal { vm: self.vm, instance, host };
+        self.world.apply_as_node(Command::Instance(InstanceCommand::Reserve(vec![place]))).unwrap();
     }
 
     /// Acts as a host: releases an instance that the state does not have there.
-    fn sweep(&mut self, n: usize) {
+    fn release_stray(&mut self, n: usize) {
         if self.world.state.instance_on(self.vm, self.hosts[n].id).is_none() {
             let fence = self.hosts[n].fence;
-            let _ = self.execute(n, &Call { action: Action::Release, fence, lease: Fence::ZERO });
+            let _ =
+                self.execute(n, &DriverCall { action: Action::Release, fence, lease: Fence::ZERO });
         }
     }
 
     fn cancel(&mut self) {
         let operation = self.world.state.migration_of(self.vm).map(|(operation, _)| operation.id);
         if let Some(operation) = operation {
-            let _ = self.world.admin(Command::Operation(OperationCommand::Cancel { operation }));
+            let _ = self
+                .world
+                .apply_as_admin(Command::Operation(OperationCommand::Cancel { operation }));
         }
     }
 
@@ -425,20 +439,20 @@ impl Model {
         let ids = [self.hosts[0].id, self.hosts[1].id];
         let fences = ids.map(|id| (id, self.world.state.hosts[&id].fence));
         self.world.now_ms += 15_000;
-        self.world.node(Command::Host(HostCommand::Renew(vec![fences[1 - n]]))).unwrap();
-        self.guard(n);
+        self.world.apply_as_node(Command::Host(HostCommand::Renew(vec![fences[1 - n]]))).unwrap();
+        self.fire_guard(n);
         self.world.tick(15_000);
     }
 
     /// Advances the time by 700 s, in which no host renews its lease.
-    fn wait(&mut self) {
-        self.guard(0);
-        self.guard(1);
+    fn expire_all_leases(&mut self) {
+        self.fire_guard(0);
+        self.fire_guard(1);
         self.world.tick(700_000);
     }
 
     /// Acts as the host's guard, if it has one: kills the guest and blocks new starts.
-    fn guard(&mut self, n: usize) {
+    fn fire_guard(&mut self, n: usize) {
         if self.guarded {
             self.hosts[n].guard_lease = None;
             self.crash(n);
@@ -451,21 +465,23 @@ impl Model {
     fn fail_over(&mut self) {
         let index = u128::from(self.world.state.index);
         let rows = vec![(self.vm, id(4_000 + index))];
-        self.world.node(Command::Instance(InstanceCommand::FailOver(rows))).unwrap();
+        self.world.apply_as_node(Command::Instance(InstanceCommand::FailOver(rows))).unwrap();
         for host in [id(1), id(2)] {
-            let place = Place { vm: self.vm, instance: id(5_000 + index), host };
-            self.world.node(Command::Instance(InstanceCommand::Place(vec![place]))).unwrap();
+            let place = PlacementProposal { vm: self.vm, instance: id(5_000 + index), host };
+            self.world
+                .apply_as_node(Command::Instance(InstanceCommand::Place(vec![place])))
+                .unwrap();
         }
     }
 
     fn grant_leases(&mut self) {
         for n in 1..=2 {
-            self.world.node(grant(n)).unwrap();
+            self.world.apply_as_node(grant(n)).unwrap();
             if self.guarded {
                 let (host, fencing) = (id(n), Fencing::Guard);
                 let fence = self.world.state.hosts[&host].fence;
                 let command = HostCommand::Fencing { host, fence, fencing };
-                self.world.node(Command::Host(command)).unwrap();
+                self.world.apply_as_node(Command::Host(command)).unwrap();
             }
         }
         for host in &mut self.hosts {
@@ -484,10 +500,10 @@ impl Model {
             self.fail_over();
             self.reserve();
             for n in 0..2 {
-                self.sweep(n);
+                self.release_stray(n);
                 self.hosts[n].calls.clear();
-                self.decide(n);
-                self.act(n, 0, true);
+                self.queue_call(n);
+                self.make_call(n, 0, true);
                 self.report(n, None, None);
             }
             self.end_copy(true);
@@ -502,18 +518,20 @@ impl Model {
     /// Whether there is nothing left to do.
     fn is_idle(&self) -> bool {
         let state = &self.world.state;
-        let is_idle = |host: &Host| match state.instance_on(self.vm, host.id) {
-            Some(instance) => instance.phase == self.phase() && instance.role == Role::Active,
-            None => host.actual == Actual::Nothing,
+        let is_idle = |host: &HostModel| match state.instance_on(self.vm, host.id) {
+            Some(instance) => {
+                instance.phase == self.expected_phase() && instance.role == Role::Active
+            }
+            None => host.actual == ActualState::Nothing,
         };
         state.migration_of(self.vm).is_none()
             && state.hosts.values().take(2).all(|host| host.status == host::Status::Ready)
             && self.hosts.iter().all(is_idle)
-            && self.executing().len() == usize::from(!self.stopped)
+            && self.running_hosts().len() == usize::from(!self.stopped)
     }
 
     /// The phase that the VM's instance must end in.
-    const fn phase(&self) -> Phase {
+    const fn expected_phase(&self) -> Phase {
         if self.stopped { Phase::Stopped } else { Phase::Running }
     }
 
@@ -522,23 +540,23 @@ impl Model {
     fn assert_consistent(&self) {
         let state = &self.world.state;
         let instance = state.instance_of(self.vm).unwrap();
-        assert_eq!(instance.phase, self.phase(), "{instance:?}\n{:?}", self.hosts);
+        assert_eq!(instance.phase, self.expected_phase(), "{instance:?}\n{:?}", self.hosts);
         assert!(state.secondary_of(self.vm).is_none(), "{:?}", state.secondary_of(self.vm));
-        let has_vm = |host: &Host| match host.actual {
-            Actual::Guest { executes, .. } => executes && !self.stopped,
-            Actual::Ended => self.stopped,
-            Actual::Nothing
-            | Actual::Disks
-            | Actual::Incoming
-            | Actual::Arrived { .. }
-            | Actual::MigratedAway => false,
+        let has_vm = |host: &HostModel| match host.actual {
+            ActualState::Guest { is_running, .. } => is_running && !self.stopped,
+            ActualState::Ended => self.stopped,
+            ActualState::Nothing
+            | ActualState::Disks
+            | ActualState::Incoming
+            | ActualState::Arrived { .. }
+            | ActualState::MigratedAway => false,
         };
         let at = self.hosts.iter().position(has_vm);
         let at = at.unwrap_or_else(|| panic!("no host has the VM: {:?}", self.hosts));
         assert_eq!(self.hosts[at].id, instance.host);
         assert_eq!(
             self.hosts[1 - at].actual,
-            Actual::Nothing,
+            ActualState::Nothing,
             "the other host still has an instance"
         );
         for row in state.operations.values() {
@@ -546,11 +564,11 @@ impl Model {
             // stuck.
             let switched = row.migration.as_ref().is_some_and(|row| row.step.is_past_switch());
             // A failover is never rolled back either. Stuck only means that it is late.
-            let forward = switched || row.kind == Kind::Failover;
+            let is_irreversible = switched || row.kind == Kind::Failover;
             // A migration is also stuck if the guest could not migrate back.
             let is_returning = row.migration.as_ref().is_some_and(|row| row.back_to.is_some());
-            let is_final =
-                row.status.is_final() && (row.status != Status::Stuck || forward || is_returning);
+            let is_final = row.status.is_final()
+                && (row.status != Status::Stuck || is_irreversible || is_returning);
             assert!(is_final, "{row:?}");
         }
     }
@@ -563,7 +581,7 @@ fn a_stopped_vm_moves_with_its_disks() {
         model.migrate(count);
         model.run_healthy(20);
         model.assert_consistent();
-        assert_eq!(model.hosts[count as usize % 2].actual, Actual::Ended);
+        assert_eq!(model.hosts[count as usize % 2].actual, ActualState::Ended);
     }
     let done = model.world.state.operations.values().filter(|row| row.status == Status::Done);
     assert_eq!(done.count(), 5);
@@ -576,7 +594,7 @@ fn migration_does_not_restart_the_guest() {
         model.migrate(count);
         model.run_healthy(20);
         model.assert_consistent();
-        assert_eq!(model.executing(), [count as usize % 2]);
+        assert_eq!(model.running_hosts(), [count as usize % 2]);
         assert_eq!(model.boots, 1, "the guest was restarted");
     }
     let done = model.world.state.operations.values().filter(|row| row.status == Status::Done);
@@ -586,12 +604,12 @@ fn migration_does_not_restart_the_guest() {
 /// The guest fails its liveness check on the target and migrates back, unless that is cancelled after some rounds.
 #[test]
 fn unresponsive_guest_migrates_back() {
-    let mut ended = Vec::new();
-    for cancelled in [None, Some(4), Some(5), Some(6), Some(7), Some(8)] {
+    let mut statuses = Vec::new();
+    for cancel_after in [None, Some(4), Some(5), Some(6), Some(7), Some(8)] {
         let mut model = Model::new();
         model.unresponsive[1] = true;
         model.migrate(1);
-        if let Some(rounds) = cancelled {
+        if let Some(rounds) = cancel_after {
             model.run_healthy(rounds);
             model.cancel();
         }
@@ -599,24 +617,28 @@ fn unresponsive_guest_migrates_back() {
         model.assert_consistent();
         assert_eq!(model.boots, 1, "the guest was restarted");
         let status = model.world.state.operations[&id(1_001)].status;
-        match model.executing()[..] {
-            [0] => assert_eq!(status, Status::RolledBack, "{cancelled:?}"),
+        match model.running_hosts()[..] {
+            [0] => assert_eq!(status, Status::RolledBack, "{cancel_after:?}"),
             [1] => {
-                assert_eq!((cancelled.is_some(), status), (true, Status::Stuck), "{cancelled:?}")
+                assert_eq!(
+                    (cancel_after.is_some(), status),
+                    (true, Status::Stuck),
+                    "{cancel_after:?}"
+                )
             }
             _ => unreachable!(),
         }
-        ended.push(status);
+        statuses.push(status);
         // An admin resumes the stuck operation.
         if status == Status::Stuck {
             let resume = OperationCommand::Resume { operation: id(1_001) };
-            model.world.admin(Command::Operation(resume)).unwrap();
+            model.world.apply_as_admin(Command::Operation(resume)).unwrap();
             model.run_healthy(20);
             model.assert_consistent();
-            assert_eq!(model.executing(), [0]);
+            assert_eq!(model.running_hosts(), [0]);
         }
     }
-    assert!(ended.contains(&Status::Stuck), "no migration back was cancelled: {ended:?}");
+    assert!(statuses.contains(&Status::Stuck), "no migration back was cancelled: {statuses:?}");
 }
 
 /// The operation gets stuck before the guest migrates back, and an admin resumes it.
@@ -625,26 +647,26 @@ fn stuck_migration_back_can_be_resumed() {
     let mut model = Model::new();
     model.unresponsive[1] = true;
     model.migrate(1);
-    let retires = |model: &Model| {
+    let is_retiring = |model: &Model| {
         let migration = model.world.state.operations[&id(1_001)].migration.as_ref();
         migration.is_some_and(|migration| migration.step == Step::Retire)
     };
     for _ in 0..20 {
-        if !retires(&model) {
+        if !is_retiring(&model) {
             model.run_healthy(1);
         }
     }
-    assert!(retires(&model));
+    assert!(is_retiring(&model));
     model.unresponsive[1] = false;
     for _ in 0..=10 {
         model.report(1, Some("it fails"), None);
     }
     assert_eq!(model.world.state.operations[&id(1_001)].status, Status::Stuck);
     let resume = OperationCommand::Resume { operation: id(1_001) };
-    model.world.admin(Command::Operation(resume)).unwrap();
+    model.world.apply_as_admin(Command::Operation(resume)).unwrap();
     model.run_healthy(20);
     model.assert_consistent();
-    assert_eq!(model.executing(), [0]);
+    assert_eq!(model.running_hosts(), [0]);
     assert_eq!(model.world.state.operations[&id(1_001)].status, Status::RolledBack);
 }
 
@@ -660,7 +682,7 @@ fn unresponsive_guest_stays_if_it_cannot_migrate_back() {
     let mut model = unresponsive();
     let (host, schedule, operation) = (id(1), host::Schedule::Cordoned, None);
     let cordon = HostCommand::Schedule { host, schedule, operation };
-    model.world.admin(Command::Host(cordon)).unwrap();
+    model.world.apply_as_admin(Command::Host(cordon)).unwrap();
     model.run_healthy(8);
     let row = model.world.state.operations[&id(1_001)].clone();
     let migration = row.migration.as_ref().unwrap();
@@ -672,7 +694,7 @@ fn unresponsive_guest_stays_if_it_cannot_migrate_back() {
     // The target is lost too, so the old disks may be the only copy.
     model.expire_lease(1);
     let confirm = HostCommand::ConfirmDead { host: id(2), boot: id(2) };
-    model.world.admin(Command::Host(confirm)).unwrap();
+    model.world.apply_as_admin(Command::Host(confirm)).unwrap();
     let state = &model.world.state;
     assert_eq!(state.operations[&id(1_001)].status, Status::Stuck);
     let next = state.next_action(state.secondary_of(model.vm).unwrap());
@@ -680,13 +702,16 @@ fn unresponsive_guest_stays_if_it_cannot_migrate_back() {
 
     let mut model = unresponsive();
     while model.world.state.operations[&id(1_001)].status != Status::Queued
-        || model.executing() != [1]
+        || model.running_hosts() != [1]
     {
         model.run_healthy(1);
         assert!(model.world.now_ms < 1_000_000, "the migration back never started");
     }
     let (vm, operation) = (model.vm, id(54));
-    model.world.admin(Command::Vm(VmCommand::Stop { vm, force: true, operation })).unwrap();
+    model
+        .world
+        .apply_as_admin(Command::Vm(VmCommand::Stop { vm, force: true, operation }))
+        .unwrap();
     assert_eq!(
         model.world.state.operations[&id(1_001)].status,
         Status::Done,
@@ -700,8 +725,8 @@ fn explanation_names_the_unreachable_target() {
     let mut model = Model::new();
     model.migrate(1);
     for n in [1, 0] {
-        model.decide(n);
-        model.act(n, 0, true);
+        model.queue_call(n);
+        model.make_call(n, 0, true);
     }
     model.end_copy(true);
     model.end_source(2);
@@ -727,11 +752,11 @@ fn migration_can_be_cancelled_at_every_step() {
                 model.migrate(1);
                 for round in 0..rounds {
                     let n = round % 2;
-                    model.decide(n);
-                    model.act(n, 0, true);
+                    model.queue_call(n);
+                    model.make_call(n, 0, true);
                     if twice {
-                        model.decide(n);
-                        model.act(n, 0, true);
+                        model.queue_call(n);
+                        model.make_call(n, 0, true);
                     }
                 }
                 model.cancel();
@@ -744,13 +769,13 @@ fn migration_can_be_cancelled_at_every_step() {
 }
 
 /// Injects a sequence of actions and faults, then heals all faults and checks the result.
-fn inject(steps: &[(u8, u8)], guarded: bool, stopped: bool) -> Model {
+fn run_with_faults(steps: &[(u8, u8)], guarded: bool, stopped: bool) -> Model {
     let mut model = if stopped { Model::stopped(guarded) } else { Model::with_guards(guarded) };
     for (count, (step, argument)) in (1..).zip(steps.iter().copied()) {
         let n = usize::from(argument % 2);
         match step {
-            0..=7 => model.decide(n),
-            8..=17 => model.act(n, usize::from(argument / 4), argument % 8 > 1),
+            0..=7 => model.queue_call(n),
+            8..=17 => model.make_call(n, usize::from(argument / 4), argument % 8 > 1),
             18..=20 => model.report(n, None, None),
             21 => model.end_copy(argument % 8 > 1),
             22 | 23 => model.end_source(argument % 4),
@@ -759,7 +784,7 @@ fn inject(steps: &[(u8, u8)], guarded: bool, stopped: bool) -> Model {
             27 => model.expire_lease(n),
             28 | 29 => model.grant_leases(),
             30 if argument > 200 => model.crash(n),
-            31 if argument > 200 => model.wait(),
+            31 if argument > 200 => model.expire_all_leases(),
             32 | 33 => model.fail_over(),
             34 => model.unresponsive[n] = argument % 4 > 1,
             _ => {}
@@ -776,13 +801,16 @@ fn inject(steps: &[(u8, u8)], guarded: bool, stopped: bool) -> Model {
 /// on the source with its disks intact.
 #[test]
 fn stopped_vm_stays_on_the_source_if_the_target_is_given_up() {
-    let (migrate, cut) = ((24, 0), (27, 0));
+    let (migrate, lease_expiry) = ((24, 0), (27, 0));
     let received = [(0, 1), (8, 5)];
     let sent = [(0, 0), (8, 2), (21, 2), (22, 2)];
     let given_up = [(0, 1), (28, 0), (8, 5)];
-    let steps = [&[migrate][..], &received, &sent, &[cut], &given_up].concat();
-    let model = inject(&steps, true, true);
-    assert_eq!(model.hosts.each_ref().map(|host| host.actual), [Actual::Ended, Actual::Nothing]);
+    let steps = [&[migrate][..], &received, &sent, &[lease_expiry], &given_up].concat();
+    let model = run_with_faults(&steps, true, true);
+    assert_eq!(
+        model.hosts.each_ref().map(|host| host.actual),
+        [ActualState::Ended, ActualState::Nothing]
+    );
 }
 
 proptest! {
@@ -794,7 +822,7 @@ proptest! {
         guarded: bool,
         stopped: bool,
     ) {
-        let model = inject(&steps, guarded, stopped);
+        let model = run_with_faults(&steps, guarded, stopped);
         if model.crashes == 0 {
             prop_assert_eq!(model.boots, 1, "the guest was restarted without a crash");
         }

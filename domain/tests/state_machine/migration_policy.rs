@@ -18,10 +18,10 @@ fn labels(text: &str) -> Labels {
     pairs.map(|(label, value)| (name(label).into(), value.to_owned())).collect()
 }
 
-fn set(policy: &str, project: &str, label_text: &str, terms: MigrationOptions) -> Command {
+fn set_policy(policy: &str, project: &str, label_text: &str, options: MigrationOptions) -> Command {
     let project = (!project.is_empty()).then(|| name(project));
     let (name, labels) = (name(policy), labels(label_text));
-    Command::MigrationPolicy(MigrationPolicyCommand::Set { name, project, labels, terms })
+    Command::MigrationPolicy(MigrationPolicyCommand::Set { name, project, labels, options })
 }
 
 fn create(world: &mut World, n: u128, project: &str, label_text: &str) -> VmId {
@@ -33,14 +33,14 @@ fn create(world: &mut World, n: u128, project: &str, label_text: &str) -> VmId {
         start: true,
         operation: id(n + 500),
     };
-    world.admin(Command::Vm(create)).unwrap();
+    world.apply_as_admin(Command::Vm(create)).unwrap();
     id(n)
 }
 
 #[test]
 fn most_specific_policy_applies() {
     let mut world = World::new();
-    world.admin(Command::Project(ProjectCommand::Create { name: name("other") })).unwrap();
+    world.apply_as_admin(Command::Project(ProjectCommand::Create { name: name("other") })).unwrap();
     let vms =
         [("default", ""), ("other", ""), ("default", "tier=gold"), ("other", "tier=gold disk=big")];
     let vms: Vec<_> = (1_u128..)
@@ -58,7 +58,9 @@ fn most_specific_policy_applies() {
         ("theirs", "other", "tier=gold", ["a-all", "other", "gold", "theirs"]),
         ("big", "", "tier=gold disk=big", ["a-all", "other", "gold", "big"]),
     ] {
-        world.admin(set(policy, project, label_text, MigrationOptions::default())).unwrap();
+        world
+            .apply_as_admin(set_policy(policy, project, label_text, MigrationOptions::default()))
+            .unwrap();
         let applied = vms.iter().map(|vm| {
             let policy = world.state.migration_policy_of(&world.state.vms[vm]);
             policy.map(|policy| policy.name.to_string()).unwrap_or_default()
@@ -67,14 +69,17 @@ fn most_specific_policy_applies() {
     }
     let delete =
         |policy| Command::MigrationPolicy(MigrationPolicyCommand::Delete { name: name(policy) });
-    world.admin(delete("big")).unwrap();
-    assert_eq!(world.admin(delete("big")).unwrap_err().reason, Reason::NotFound);
+    world.apply_as_admin(delete("big")).unwrap();
+    assert_eq!(world.apply_as_admin(delete("big")).unwrap_err().reason, Reason::NotFound);
     let policy = world.state.migration_policy_of(&world.state.vms[&vms[3]]).unwrap();
     assert_eq!(policy.name, name("theirs"));
     // The options of a single migration override the policy.
-    let wish = CopyOverrides { downtime_ms: Some(50), ..CopyOverrides::default() };
-    let merged =
-        wish.apply_to(CopyPolicy { downtime_ms: 900, bandwidth_mib_s: 7, ..CopyPolicy::default() });
+    let overrides = CopyOverrides { downtime_ms: Some(50), ..CopyOverrides::default() };
+    let merged = overrides.apply_to(CopyPolicy {
+        downtime_ms: 900,
+        bandwidth_mib_s: 7,
+        ..CopyPolicy::default()
+    });
     assert_eq!((merged.downtime_ms, merged.bandwidth_mib_s), (50, 7));
 }
 
@@ -82,12 +87,15 @@ fn most_specific_policy_applies() {
 fn invalid_policy_is_refused() {
     let mut world = World::new();
     let copy = CopyPolicy::default();
-    let copies = |copy| MigrationOptions { copy, ..MigrationOptions::default() };
+    let with_copy_policy = |copy| MigrationOptions { copy, ..MigrationOptions::default() };
     for (what, terms) in [
-        ("policy.downtime_ms", copies(CopyPolicy { downtime_ms: 60_001, ..copy })),
-        ("policy.stalled_downtime_ms", copies(CopyPolicy { stalled_downtime_ms: 299, ..copy })),
-        ("policy.connections", copies(CopyPolicy { connections: 17, ..copy })),
-        ("policy.rounds_max", copies(CopyPolicy { rounds_max: 0, ..copy })),
+        ("policy.downtime_ms", with_copy_policy(CopyPolicy { downtime_ms: 60_001, ..copy })),
+        (
+            "policy.stalled_downtime_ms",
+            with_copy_policy(CopyPolicy { stalled_downtime_ms: 299, ..copy }),
+        ),
+        ("policy.connections", with_copy_policy(CopyPolicy { connections: 17, ..copy })),
+        ("policy.rounds_max", with_copy_policy(CopyPolicy { rounds_max: 0, ..copy })),
         (
             "policy.deadline_ms",
             MigrationOptions { deadline_ms: Some(999), ..MigrationOptions::default() },
@@ -100,16 +108,18 @@ fn invalid_policy_is_refused() {
             },
         ),
     ] {
-        let refused = world.admin(set("p", "", "", terms)).unwrap_err();
+        let refused = world.apply_as_admin(set_policy("p", "", "", terms)).unwrap_err();
         let fields: Vec<_> = refused.violations.iter().map(|violation| &*violation.field).collect();
         assert_eq!(fields, [what]);
     }
-    let refused = world.admin(set("p", "none", "", MigrationOptions::default())).unwrap_err();
+    let refused =
+        world.apply_as_admin(set_policy("p", "none", "", MigrationOptions::default())).unwrap_err();
     assert_eq!(refused.reason, Reason::NotFound);
     // A project cannot be deleted while a policy applies to it.
     let project = |command| Command::Project(command);
-    world.admin(project(ProjectCommand::Create { name: name("other") })).unwrap();
-    world.admin(set("p", "other", "", MigrationOptions::default())).unwrap();
-    let refused = world.admin(project(ProjectCommand::Delete { name: name("other") })).unwrap_err();
+    world.apply_as_admin(project(ProjectCommand::Create { name: name("other") })).unwrap();
+    world.apply_as_admin(set_policy("p", "other", "", MigrationOptions::default())).unwrap();
+    let refused =
+        world.apply_as_admin(project(ProjectCommand::Delete { name: name("other") })).unwrap_err();
     assert_eq!(refused.reason, Reason::ProjectInUse);
 }

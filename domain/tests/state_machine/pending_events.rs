@@ -7,7 +7,7 @@ use novacron_domain::{
     event::{Change, RowKey},
     host::{Capacity, HostCommand},
     id::VmId,
-    instance::{InstanceCommand, Observed, Place, Report},
+    instance::{InstanceCommand, ObservedState, PlacementProposal, Report},
     limit,
     table::Row,
     vm::{Phase, VmCommand, VmSpec},
@@ -28,7 +28,7 @@ fn large_grant() -> Command {
 /// A cluster with `vms` running VMs on host 1, each with this user data.
 fn world_with(protocol: u32, vms: u128, user_data: &str) -> World {
     let mut world = World::at_protocol(protocol);
-    world.node(large_grant()).unwrap();
+    world.apply_as_node(large_grant()).unwrap();
     for n in 0..vms {
         let spec = VmSpec { memory_mib: 16, user_data: user_data.to_owned().into(), ..spec() };
         let create = VmCommand::Create {
@@ -39,15 +39,16 @@ fn world_with(protocol: u32, vms: u128, user_data: &str) -> World {
             start: true,
             operation: id(10_000 + n),
         };
-        world.admin(Command::Vm(create)).unwrap();
-        let place = vec![Place { vm: id(100 + n), instance: id(1_000 + n), host: id(1) }];
-        world.node(Command::Instance(InstanceCommand::Place(place))).unwrap();
+        world.apply_as_admin(Command::Vm(create)).unwrap();
+        let place =
+            vec![PlacementProposal { vm: id(100 + n), instance: id(1_000 + n), host: id(1) }];
+        world.apply_as_node(Command::Instance(InstanceCommand::Place(place))).unwrap();
         let row = world.state.instance_of(id(100 + n)).unwrap();
         let seen =
-            Report { starts: row.starts, ..Report::new(row.id, row.fence, Observed::Running) };
-        world.node(Command::Instance(InstanceCommand::Report(vec![seen]))).unwrap();
+            Report { starts: row.starts, ..Report::new(row.id, row.fence, ObservedState::Running) };
+        world.apply_as_node(Command::Instance(InstanceCommand::Report(vec![seen]))).unwrap();
     }
-    assert!(world.state.used_on(id(1)) != Capacity::default());
+    assert!(world.state.allocated_on(id(1)) != Capacity::default());
     world
 }
 
@@ -74,7 +75,7 @@ fn vms_of_a_lost_host_get_events_on_loss_and_return() {
         assert_eq!(world.state.phase(&world.state.vms[&id(100)]), Phase::Unknown);
         assert_eq!(!vm_events(&world, start_index).is_empty(), has_event, "protocol {protocol}");
         let lost = world.state.index;
-        world.node(large_grant()).unwrap();
+        world.apply_as_node(large_grant()).unwrap();
         world.tick(SECOND);
         assert_ne!(world.state.phase(&world.state.vms[&id(100)]), Phase::Unknown);
         assert_eq!(!vm_events(&world, lost).is_empty(), has_event, "protocol {protocol}");
@@ -94,8 +95,11 @@ fn events_stay_below_the_message_size_limit() {
     let vm_events = vm_events(&world, start_index);
     let all: BTreeSet<VmId> = vm_events.iter().flatten().copied().collect();
     assert_eq!(all.len(), usize::try_from(VMS).unwrap());
-    let most = vm_events.iter().map(BTreeSet::len).max().unwrap();
-    assert!(most * user_data.len() < MESSAGE_BYTES_MAX / 2, "{most} in one message");
+    let largest_event = vm_events.iter().map(BTreeSet::len).max().unwrap();
+    assert!(
+        largest_event * user_data.len() < MESSAGE_BYTES_MAX / 2,
+        "{largest_event} in one message"
+    );
 }
 
 #[test]
@@ -103,11 +107,11 @@ fn deleted_vm_has_no_pending_event() {
     let mut world = world_with(5, 1, "");
     let confirm = HostCommand::ConfirmDead { host: id(1), boot: id(1) };
     world.tick(100 * SECOND);
-    world.node(large_grant()).unwrap();
+    world.apply_as_node(large_grant()).unwrap();
     let delete = VmCommand::Delete { vm: id(100), operation: id(50), etag: None };
-    world.admin(Command::Vm(delete)).unwrap();
+    world.apply_as_admin(Command::Vm(delete)).unwrap();
     world.tick(100 * SECOND);
-    world.admin(Command::Host(confirm)).unwrap();
+    world.apply_as_admin(Command::Host(confirm)).unwrap();
     assert!(world.state.vms.is_empty());
     world.tick(SECOND);
     assert!(world.state.pending_vm_events.is_empty());

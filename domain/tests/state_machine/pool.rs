@@ -5,7 +5,7 @@ use novacron_domain::{
     envelope::Command,
     host::{DiskUsage, FileSystemUsage, HostCommand},
     id::PoolId,
-    instance::{Action, Failure, InstanceCommand, Observed, Place, Report},
+    instance::{Action, Failure, InstanceCommand, ObservedState, PlacementProposal, Report},
     limit,
     rejected::{Reason, Rejected},
     setting::{Key, SettingCommand},
@@ -21,7 +21,7 @@ const GIB: u64 = 1_024;
 fn report_pool(world: &mut World, host: u128, pool: u128) {
     let (host, fence) = (id(host), world.state.hosts[&id(host)].fence);
     let pools = [(name("fast"), id(pool))].into();
-    world.node(Command::Host(HostCommand::Pools { host, fence, pools })).unwrap();
+    world.apply_as_node(Command::Host(HostCommand::Pools { host, fence, pools })).unwrap();
 }
 
 fn space_with(free_mib: u64) -> DiskUsage {
@@ -36,7 +36,7 @@ fn report_space(world: &mut World, host: u128, free_mib: u64) -> bool {
     let has_changed = !space.is_empty();
     if has_changed {
         let entry = HostCommand::Space { host: row.id, fence: row.fence, space };
-        world.node(Command::Host(entry)).unwrap();
+        world.apply_as_node(Command::Host(entry)).unwrap();
     }
     has_changed
 }
@@ -81,14 +81,14 @@ fn volume(world: &mut World, n: u128, gib: u64) -> Result<(), Rejected> {
         pool: Some(name("fast")),
         delete_with_vm: false,
     };
-    world.admin(Command::Volume(create)).map(drop)
+    world.apply_as_admin(Command::Volume(create)).map(drop)
 }
 
 fn resize(world: &mut World, n: u128, gib: u64) -> Result<(), Rejected> {
     let size_mib = Some(u32::try_from(gib * GIB).unwrap());
     let update =
         VolumeCommand::Update { volume: id(n), size_mib, delete_with_vm: None, etag: None };
-    world.admin(Command::Volume(update)).map(drop)
+    world.apply_as_admin(Command::Volume(update)).map(drop)
 }
 
 fn vm(world: &mut World, n: u128, gib: u64) -> Result<(), Rejected> {
@@ -102,7 +102,7 @@ fn vm(world: &mut World, n: u128, gib: u64) -> Result<(), Rejected> {
         start: true,
         operation: id(100 + n),
     };
-    world.admin(Command::Vm(create)).map(drop)
+    world.apply_as_admin(Command::Vm(create)).map(drop)
 }
 
 #[test]
@@ -110,9 +110,9 @@ fn full_pool_refuses_growth_and_keeps_existing_disks() {
     let mut world = World::new();
     report_pool(&mut world, 1, 7);
     let allocated = |world: &World| world.state.pools()[0].allocated_mib / GIB;
-    let overcommit = |world: &mut World, value| {
+    let set_overcommit = |world: &mut World, value| {
         let key = Key::PoolOvercommitPercent;
-        world.admin(Command::Setting(SettingCommand::Set { key, value })).unwrap();
+        world.apply_as_admin(Command::Setting(SettingCommand::Set { key, value })).unwrap();
     };
     let refused = |result: Result<(), Rejected>, expected_text: &str| {
         let refused = result.unwrap_err();
@@ -122,7 +122,7 @@ fn full_pool_refuses_growth_and_keeps_existing_disks() {
     volume(&mut world, 1, 900).unwrap();
     assert_eq!(allocated(&world), 900, "the pool's size is not known yet");
     let delete = VolumeCommand::Delete { volume: id(1), etag: None };
-    world.admin(Command::Volume(delete)).unwrap();
+    world.apply_as_admin(Command::Volume(delete)).unwrap();
     assert_eq!(allocated(&world), 0);
 
     report_space(&mut world, 1, 80 * GIB);
@@ -133,34 +133,34 @@ fn full_pool_refuses_growth_and_keeps_existing_disks() {
     refused(resize(&mut world, 2, 141), "needs 41984 MiB");
     refused(vm(&mut world, 4, 41), "pool fast");
     // The disks are counted once, before and after placement.
-    let place = Place { vm: id(3), instance: id(9), host: id(1) };
-    world.node(Command::Instance(InstanceCommand::Place(vec![place]))).unwrap();
+    let place = PlacementProposal { vm: id(3), instance: id(9), host: id(1) };
+    world.apply_as_node(Command::Instance(InstanceCommand::Place(vec![place]))).unwrap();
     assert_eq!((allocated(&world), world.state.vms[&id(3)].pool), (160, Some(id(7))));
-    assert_eq!(world.state.used_on(id(1)).disk_mib, 0, "disks in a pool use no host disk");
+    assert_eq!(world.state.allocated_on(id(1)).disk_mib, 0, "disks in a pool use no host disk");
     assert_eq!(world.state.usage_of(&name("default")).disk_mib, 160 * GIB);
 
-    overcommit(&mut world, 100);
-    let larger = |world: &mut World, gib: u64| {
+    set_overcommit(&mut world, 100);
+    let grow_vm_disk = |world: &mut World, gib: u64| {
         let mut whole = VmSpec::clone(&world.state.vms[&id(3)].spec);
         whole.disks[0].size_mib = u32::try_from(gib * GIB).unwrap();
-        let patch = SpecPatch { whole: Some(Box::new(whole)), ..SpecPatch::default() };
+        let patch = SpecPatch { full_spec: Some(Box::new(whole)), ..SpecPatch::default() };
         let update = VmCommand::Update { vm: id(3), patch: Box::new(patch), etag: None };
-        world.admin(Command::Vm(update)).map(drop)
+        world.apply_as_admin(Command::Vm(update)).map(drop)
     };
     refused(resize(&mut world, 2, 101), "room for 0 MiB");
     resize(&mut world, 2, 100).unwrap();
-    overcommit(&mut world, 1_000);
+    set_overcommit(&mut world, 1_000);
     // Data that others wrote to the pool also reduces its free space.
     report_space(&mut world, 1, GIB);
     refused(volume(&mut world, 4, 11), "room for 10240 MiB");
     volume(&mut world, 4, 10).unwrap();
-    report(&mut world, Observed::Running, None);
-    refused(larger(&mut world, 71), "room for 10240 MiB");
-    larger(&mut world, 70).unwrap();
+    report(&mut world, ObservedState::Running, None);
+    refused(grow_vm_disk(&mut world, 71), "room for 10240 MiB");
+    grow_vm_disk(&mut world, 70).unwrap();
 }
 
 /// Reports the observed state of VM 3.
-fn report(world: &mut World, observed: Observed, reason: Option<&str>) {
+fn report(world: &mut World, observed: ObservedState, reason: Option<&str>) {
     let row = world.state.instance_of(id(3)).unwrap();
     let failure = reason.map(|reason| Failure {
         permanent: false,
@@ -168,7 +168,7 @@ fn report(world: &mut World, observed: Observed, reason: Option<&str>) {
         refused: false,
     });
     let report = Report { failure, starts: 1, ..Report::new(row.id, row.fence, observed) };
-    world.node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
+    world.apply_as_node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
 }
 
 #[test]
@@ -176,19 +176,19 @@ fn guest_paused_by_a_full_disk_raises_an_alert_and_resumes() {
     let mut world = World::new();
     report_pool(&mut world, 1, 7);
     vm(&mut world, 3, 1).unwrap();
-    let place = Place { vm: id(3), instance: id(9), host: id(1) };
-    world.node(Command::Instance(InstanceCommand::Place(vec![place]))).unwrap();
-    report(&mut world, Observed::Running, None);
+    let place = PlacementProposal { vm: id(3), instance: id(9), host: id(1) };
+    world.apply_as_node(Command::Instance(InstanceCommand::Place(vec![place]))).unwrap();
+    report(&mut world, ObservedState::Running, None);
     let reason = "the guest is paused: no space is left for its disks";
     let next = |world: &World| world.state.next_action(world.state.instance_of(id(3)).unwrap());
-    let down = |world: &World| {
+    let is_vm_down_firing = |world: &World| {
         let rule = name("vm-down");
         let mut alerts = world.state.alerts_of(&rule);
         alerts.any(|alert| alert.state == AlertState::Firing)
     };
     // The guest is resumed with growing delays, and pauses again each time.
     for _ in 0..12 {
-        report(&mut world, Observed::Paused, Some(reason));
+        report(&mut world, ObservedState::Paused, Some(reason));
         let row = world.state.instance_of(id(3)).unwrap();
         assert_eq!(row.failure.as_deref(), Some(reason));
         assert_eq!(world.state.phase(&world.state.vms[&id(3)]), Phase::Paused);
@@ -197,14 +197,14 @@ fn guest_paused_by_a_full_disk_raises_an_alert_and_resumes() {
         while world.now_ms < until_ms {
             world.tick(5_000);
             let (host, fence) = (id(1), world.state.hosts[&id(1)].fence);
-            world.node(Command::Host(HostCommand::Renew(vec![(host, fence)]))).unwrap();
+            world.apply_as_node(Command::Host(HostCommand::Renew(vec![(host, fence)]))).unwrap();
         }
         assert_eq!(next(&world), Action::Resume);
     }
-    assert!(down(&world));
-    report(&mut world, Observed::Running, None);
+    assert!(is_vm_down_firing(&world));
+    report(&mut world, ObservedState::Running, None);
     world.tick(5_000);
-    assert!(!down(&world));
+    assert!(!is_vm_down_firing(&world));
     assert_eq!(next(&world), Action::Idle);
 }
 
@@ -230,6 +230,6 @@ fn full_disks_raise_alerts() {
         };
         assert_eq!(firing_alerts(&world, "pool-filling"), expected(pool), "{free_gib}");
         assert_eq!(firing_alerts(&world, "host-disk-filling"), expected(disk), "{free_gib}");
-        world.node(crate::world::grant(1)).unwrap();
+        world.apply_as_node(crate::world::grant(1)).unwrap();
     }
 }

@@ -15,12 +15,12 @@ use novacron_domain::{
 use crate::world::{World, id, name, spec};
 
 /// Applies the commands, deletes the project, and returns the error message, if any.
-fn refusal(commands: Vec<Command>) -> Option<String> {
+fn deletion_error(commands: Vec<Command>) -> Option<String> {
     let mut world = World::new();
-    world.admin(Command::Project(ProjectCommand::Create { name: name("p") })).unwrap();
-    commands.into_iter().for_each(|command| drop(world.admin(command).unwrap()));
+    world.apply_as_admin(Command::Project(ProjectCommand::Create { name: name("p") })).unwrap();
+    commands.into_iter().for_each(|command| drop(world.apply_as_admin(command).unwrap()));
     let delete = Command::Project(ProjectCommand::Delete { name: name("p") });
-    world.admin(delete).err().map(|refused| refused.message)
+    world.apply_as_admin(delete).err().map(|refused| refused.message)
 }
 
 #[test]
@@ -45,12 +45,12 @@ fn only_an_empty_project_can_be_deleted() {
         name: name("slow"),
         project: Some(name("p")),
         labels: Default::default(),
-        terms: MigrationOptions::default(),
+        options: MigrationOptions::default(),
     });
     let rule = Command::Alert(AlertCommand::SetRule(Box::new(Rule {
         name: name("down"),
         signal: Signal::VmDown,
-        test: RuleCondition::Above(0),
+        condition: RuleCondition::Above(0),
         for_ms: 0,
         project: Some(name("p")),
         labels: Default::default(),
@@ -78,6 +78,6 @@ fn only_an_empty_project_can_be_deleted() {
         (vec![silence], None),
     ];
     for (commands, expected) in cases {
-        assert_eq!(refusal(commands).as_deref(), expected);
+        assert_eq!(deletion_error(commands).as_deref(), expected);
     }
 }

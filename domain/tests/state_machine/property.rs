@@ -11,7 +11,7 @@ use novacron_domain::{
     host::{HostCommand, Schedule},
     id::Digest,
     image::ImageCommand,
-    instance::{Ended, Failure, InstanceCommand, Observed, Place, Report},
+    instance::{EndReason, Failure, InstanceCommand, ObservedState, PlacementProposal, Report},
     limit,
     operation::{Class, OperationCommand, Status},
     principal::{Access, Principal},
@@ -24,24 +24,24 @@ use novacron_domain::{
 use proptest::prelude::*;
 
 use crate::{
-    quota::exceeded,
-    world::{World, check_refusal, grant, id, image, name, spec},
+    quota::quota_violation,
+    world::{World, check_refusal, create_image, grant, id, name, spec},
 };
 
 /// One random step. Numbers are mapped to a few objects, so that steps often hit the same one.
 #[derive(Clone, Debug)]
 enum Step {
     Create { vm: u8, memory: u8, policy: u8, start: bool },
-    Verb { vm: u8, verb: u8 },
+    VmAction { vm: u8, verb: u8 },
     Patch { vm: u8, memory: u8 },
     Place { vm: u8, host: u8 },
     Report { vm: u8, observed: u8, failure: u8, stale: bool },
-    Cancel { back: u8 },
-    HandleStuck { back: u8, verb: u8 },
+    Cancel { nth_newest: u8 },
+    HandleStuck { nth_newest: u8, verb: u8 },
     Workers { count: u8 },
     Probe { host: u8 },
     Probed { host: u8, responds: bool },
-    Drain { host: u8, begins: bool },
+    Drain { host: u8, is_draining: bool },
     Grant { host: u8 },
     Renew { host: u8 },
     Tick { seconds: u16 },
@@ -57,18 +57,18 @@ fn step() -> impl Strategy<Value = Step> {
     prop_oneof![
         4 => (any::<u8>(), any::<u8>(), any::<u8>(), any::<bool>())
             .prop_map(|(vm, memory, policy, start)| Step::Create { vm, memory, policy, start }),
-        6 => (any::<u8>(), any::<u8>()).prop_map(|(vm, verb)| Step::Verb { vm, verb }),
+        6 => (any::<u8>(), any::<u8>()).prop_map(|(vm, verb)| Step::VmAction { vm, verb }),
         1 => (any::<u8>(), any::<u8>()).prop_map(|(vm, memory)| Step::Patch { vm, memory }),
         6 => (any::<u8>(), any::<u8>()).prop_map(|(vm, host)| Step::Place { vm, host }),
         12 => (any::<u8>(), any::<u8>(), any::<u8>(), prop::bool::weighted(0.1))
             .prop_map(|(vm, observed, failure, stale)| Step::Report { vm, observed, failure, stale }),
-        2 => any::<u8>().prop_map(|back| Step::Cancel { back }),
-        3 => (any::<u8>(), any::<u8>()).prop_map(|(back, verb)| Step::HandleStuck { back, verb }),
+        2 => any::<u8>().prop_map(|nth_newest| Step::Cancel { nth_newest }),
+        3 => (any::<u8>(), any::<u8>()).prop_map(|(nth_newest, verb)| Step::HandleStuck { nth_newest, verb }),
         2 => any::<u8>().prop_map(|count| Step::Workers { count }),
         1 => any::<u8>().prop_map(|host| Step::Probe { host }),
         2 => (any::<u8>(), any::<bool>())
             .prop_map(|(host, responds)| Step::Probed { host, responds }),
-        1 => (any::<u8>(), any::<bool>()).prop_map(|(host, begins)| Step::Drain { host, begins }),
+        1 => (any::<u8>(), any::<bool>()).prop_map(|(host, is_draining)| Step::Drain { host, is_draining }),
         2 => any::<u8>().prop_map(|host| Step::Grant { host }),
         4 => any::<u8>().prop_map(|host| Step::Renew { host }),
         3 => (0_u16..800).prop_map(|seconds| Step::Tick { seconds }),
@@ -100,7 +100,7 @@ fn command(world: &World, step: &Step, count: u128) -> Option<Command> {
             let spec = spec.into();
             Command::Vm(VmCommand::Create { vm, project, name, spec, start, operation })
         }
-        Step::Verb { vm, verb } => {
+        Step::VmAction { vm, verb } => {
             let vm = vm_of(vm)?;
             Command::Vm(match verb % 7 {
                 0 => VmCommand::Start { vm, operation },
@@ -118,7 +118,7 @@ fn command(world: &World, step: &Step, count: u128) -> Option<Command> {
             Command::Vm(VmCommand::Update { vm: vm_of(vm)?, patch, etag: None })
         }
         Step::Place { vm, host } => {
-            let place = Place {
+            let place = PlacementProposal {
                 vm: vm_of(vm)?,
                 instance: id(3_000 + count),
                 host: id(u128::from(host % 3) + 1),
@@ -128,14 +128,14 @@ fn command(world: &World, step: &Step, count: u128) -> Option<Command> {
         Step::Report { vm, observed, failure, stale } => {
             let row = state.instance_of(vm_of(vm)?)?;
             let all = [
-                Observed::Absent,
-                Observed::Ready,
-                Observed::Running,
-                Observed::Running,
-                Observed::Paused,
-                Observed::Stopped(Ended::Shutdown),
-                Observed::Stopped(Ended::Killed),
-                Observed::Stopped(Ended::Crashed),
+                ObservedState::Absent,
+                ObservedState::Ready,
+                ObservedState::Running,
+                ObservedState::Running,
+                ObservedState::Paused,
+                ObservedState::Stopped(EndReason::Shutdown),
+                ObservedState::Stopped(EndReason::Killed),
+                ObservedState::Stopped(EndReason::Crashed),
             ];
             let failure = (failure % 8 < 2).then(|| Failure {
                 permanent: failure % 8 == 0,
@@ -151,14 +151,14 @@ fn command(world: &World, step: &Step, count: u128) -> Option<Command> {
                 ..Report::new(row.id, fence, all[usize::from(observed) % all.len()])
             }]))
         }
-        Step::Cancel { back } => {
-            let operation = *state.operations.keys().rev().nth(usize::from(back % 4))?;
+        Step::Cancel { nth_newest } => {
+            let operation = *state.operations.keys().rev().nth(usize::from(nth_newest % 4))?;
             Command::Operation(OperationCommand::Cancel { operation })
         }
-        Step::HandleStuck { back, verb } => {
+        Step::HandleStuck { nth_newest, verb } => {
             let stuck = state.operations.values().rev();
             let stuck = stuck.filter(|operation| operation.status == Status::Stuck);
-            let operation = stuck.map(|operation| operation.id).nth(usize::from(back % 2))?;
+            let operation = stuck.map(|operation| operation.id).nth(usize::from(nth_newest % 2))?;
             Command::Operation(match verb % 3 {
                 0 => OperationCommand::Retry { operation },
                 1 => OperationCommand::Resume { operation },
@@ -166,7 +166,8 @@ fn command(world: &World, step: &Step, count: u128) -> Option<Command> {
             })
         }
         Step::Workers { count } => Command::Setting(SettingCommand::Set {
-            key: [Class::VmOperations, Class::MonitoringAlerts][usize::from(count & 1)].workers(),
+            key: [Class::VmOperations, Class::MonitoringAlerts][usize::from(count & 1)]
+                .workers_key(),
             value: u64::from(count) / 2 % 3,
         }),
         Step::Probe { host } => {
@@ -192,7 +193,7 @@ fn command(world: &World, step: &Step, count: u128) -> Option<Command> {
             Command::Alert(AlertCommand::SetRule(Box::new(Rule {
                 name: name(&format!("r{}", number % 2)),
                 signal,
-                test: RuleCondition::Below(1),
+                condition: RuleCondition::Below(1),
                 for_ms: u64::from(number / 2 % 2) * 5_000,
                 project: None,
                 labels: Default::default(),
@@ -214,10 +215,10 @@ fn command(world: &World, step: &Step, count: u128) -> Option<Command> {
             let operation = notification.operation;
             Command::Alert(AlertCommand::Notified { operation, result, sent: delivered })
         }
-        Step::Drain { host, begins } => Command::Host(HostCommand::Schedule {
+        Step::Drain { host, is_draining } => Command::Host(HostCommand::Schedule {
             host: id(u128::from(host % 3) + 1),
-            schedule: if begins { Schedule::Draining } else { Schedule::Open },
-            operation: begins.then_some(operation),
+            schedule: if is_draining { Schedule::Draining } else { Schedule::Open },
+            operation: is_draining.then_some(operation),
         }),
         Step::Grant { host } => grant(u128::from(host % 3) + 1),
         Step::Renew { host } => {
@@ -225,7 +226,7 @@ fn command(world: &World, step: &Step, count: u128) -> Option<Command> {
             Command::Host(HostCommand::Renew(vec![(host.id, host.fence)]))
         }
         Step::Image { delete: true } => Command::Image(ImageCommand::Delete { image: id(1) }),
-        Step::Image { delete: false } => image(),
+        Step::Image { delete: false } => create_image(),
         Step::RemoveHost { host } => {
             Command::Host(HostCommand::Remove { host: id(u128::from(host % 3) + 1) })
         }
@@ -261,32 +262,32 @@ proptest! {
                 world.tick(u64::from(*seconds) * 1000);
             } else if let Some(command) = command(&world, step, count as u128) {
                 let reply = match command {
-                    command if command.access() == Access::Node => world.node(command),
-                    command => world.admin(command),
+                    command if command.access() == Access::Node => world.apply_as_node(command),
+                    command => world.apply_as_admin(command),
                 };
                 let bug = reply.as_ref().is_err_and(|rejected| rejected.reason == Reason::Bug);
                 prop_assert!(!bug, "{step:?}");
             }
-            let violation = exceeded(&world.state, before);
+            let violation = quota_violation(&world.state, before);
             prop_assert!(violation.is_none(), "{step:?}: {violation:?}");
         }
     }
 
     /// A node that restarts from a snapshot at any point ends with the same state and history hash.
     #[test]
-    fn node_restored_from_a_snapshot_reaches_the_same_state(steps in prop::collection::vec(step(), 1..60), cut in 0_usize..60) {
+    fn node_restored_from_a_snapshot_reaches_the_same_state(steps in prop::collection::vec(step(), 1..60), restart_at in 0_usize..60) {
         let mut world = World::new();
-        let mut other = world.state.clone();
-        let mut in_place = Applier::new(world.state.clone());
+        let mut restarted = world.state.clone();
+        let mut applier = Applier::new(world.state.clone());
         for (count, step) in steps.iter().enumerate() {
-            if count == cut {
-                other = reload(&other);
+            if count == restart_at {
+                restarted = reload(&restarted);
             }
             if let Step::Tick { seconds } = step {
                 world.now_ms += u64::from(*seconds) * 1000;
             }
-            let mark = world.state.last_tick_hash;
-            let tick = Command::Cluster(ClusterCommand::Tick(mark));
+            let hash = world.state.last_tick_hash;
+            let tick = Command::Cluster(ClusterCommand::Tick(hash));
             let command = command(&world, step, count as u128).unwrap_or(tick);
             let principal = match command.access() {
                 Access::Node => Principal::Node(1),
@@ -295,12 +296,12 @@ proptest! {
             let envelope = Envelope { at_ms: world.now_ms, wall_ms: 5, principal, request: None, trace: None, command };
             let index = world.state.index + 1;
             world.state = world.state.apply(index, envelope.clone()).state;
-            other = other.apply(index, envelope.clone()).state;
-            let _ = in_place.apply(index, envelope);
-            prop_assert_eq!(world.state.chain, other.chain);
+            restarted = restarted.apply(index, envelope.clone()).state;
+            let _ = applier.apply(index, envelope);
+            prop_assert_eq!(world.state.chain, restarted.chain);
         }
-        prop_assert_eq!(&world.state, &other);
-        prop_assert_eq!(world.state, in_place.finish());
+        prop_assert_eq!(&world.state, &restarted);
+        prop_assert_eq!(world.state, applier.finish());
     }
 }
 
@@ -394,31 +395,31 @@ fn create(n: u128) -> Command {
 #[test]
 fn retry_takes_effect_once_and_gets_the_same_reply() {
     let mut world = World::new();
-    let first = world.with_request_id(1, b"create vm1", None, create(1)).unwrap();
+    let first = world.apply_request(1, b"create vm1", None, create(1)).unwrap();
     // A retry generates new ids, but gets the first reply.
-    let again = world.with_request_id(1, b"create vm1", None, create(2)).unwrap();
+    let again = world.apply_request(1, b"create vm1", None, create(2)).unwrap();
     assert_eq!(first, again);
     assert_eq!(world.state.vms.len(), 1);
 
-    let reused = world.with_request_id(1, b"create vm3", None, create(3)).unwrap_err();
+    let reused = world.apply_request(1, b"create vm3", None, create(3)).unwrap_err();
     assert_eq!(reused.reason, Reason::RequestIdReused);
 
     // Stored request ids survive a restart.
     world.state = reload(&world.state);
-    assert_eq!(world.with_request_id(1, b"create vm1", None, create(4)).unwrap(), first);
+    assert_eq!(world.apply_request(1, b"create vm1", None, create(4)).unwrap(), first);
 }
 
 #[test]
 fn request_older_than_the_window_is_refused() {
     let mut world = World::new();
     let seen = world.state.revision();
-    world.with_request_id(1, b"1", Some(seen), create(1)).unwrap();
+    world.apply_request(1, b"1", Some(seen), create(1)).unwrap();
     world.tick(novacron_domain::limit::REQUEST_WINDOW_MS + 1);
     // Request 1 has left the window, so it is unknown whether it was executed.
-    let late = world.with_request_id(1, b"1", Some(seen), create(2)).unwrap_err();
+    let late = world.apply_request(1, b"1", Some(seen), create(2)).unwrap_err();
     assert_eq!(late.reason, Reason::RequestTooOld);
     let fresh = Some(world.state.revision());
-    world.with_request_id(2, b"2", fresh, create(3)).unwrap();
+    world.apply_request(2, b"2", fresh, create(3)).unwrap();
 }
 
 /// Lease time, the cluster's clock, is monotonic, even if a new leader's clock is behind.

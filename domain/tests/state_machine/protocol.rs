@@ -6,7 +6,7 @@ use novacron_domain::{
     codec::{decode, encode},
     envelope::Command,
     id::Digest,
-    node::{Health, NodeCommand},
+    node::{HealthReport, NodeCommand},
     principal::Principal,
     rejected::Reason,
     state::{Loader, Record, RecordError},
@@ -32,15 +32,15 @@ fn join_node(world: &mut World, n: u128, protocol_max: u32) -> Result<u64, Reaso
     let token = id(n);
     let create =
         TokenCommand::Create { token, secret_sha256, node: None, expires_wall_ms: u64::MAX };
-    world.admin(Command::Token(create)).unwrap();
+    world.apply_as_admin(Command::Token(create)).unwrap();
     let joined = NodeCommand::Join(Box::new(join(n, secret_sha256, protocol_max)));
     let joined = Command::Node(joined);
     let reply = world.apply(Principal::Joiner, None, joined).reply;
     reply.map(|outcome| outcome.object.parse().unwrap()).map_err(|rejected| rejected.reason)
 }
 
-fn report(world: &mut World, node: u64, protocol_max: u32) {
-    let health = Health { protocol_max, ..health(1) };
+fn report_protocol(world: &mut World, node: u64, protocol_max: u32) {
+    let health = HealthReport { protocol_max, ..health(1) };
     let command = Command::Node(NodeCommand::Report(Box::new(health)));
     world.apply(Principal::Node(node), None, command).reply.unwrap();
 }
@@ -62,22 +62,22 @@ fn protocol_is_raised_only_if_all_nodes_support_it() {
         ([6, 5, 6], 5, false),
     ];
     let mut since = world.state.protocol_since;
-    for (maxima, to, granted) in steps {
-        for (node, max) in [1, second, third].into_iter().zip(maxima) {
-            report(&mut world, node, max);
+    for (protocol_maxima, to, is_accepted) in steps {
+        for (node, max) in [1, second, third].into_iter().zip(protocol_maxima) {
+            report_protocol(&mut world, node, max);
         }
         let before = world.state.protocol_version;
-        let reply = world.node(raise(to));
-        assert_eq!(reply.is_ok(), granted, "{maxima:?} to {to}: {reply:?}");
-        assert_eq!(world.state.protocol_version, if granted { to } else { before });
-        since = if granted { world.state.index } else { since };
+        let reply = world.apply_as_node(raise(to));
+        assert_eq!(reply.is_ok(), is_accepted, "{protocol_maxima:?} to {to}: {reply:?}");
+        assert_eq!(world.state.protocol_version, if is_accepted { to } else { before });
+        since = if is_accepted { world.state.index } else { since };
         assert_eq!(world.state.protocol_since, since);
     }
     // An older node can no longer join. Only nodes may raise the protocol.
     assert_eq!(join_node(&mut world, 4, 4), Err(Reason::Invalid));
     assert!(join_node(&mut world, 5, 5).is_ok());
-    report(&mut world, second, 6);
-    assert_eq!(world.admin(raise(6)).unwrap_err().reason, Reason::PermissionDenied);
+    report_protocol(&mut world, second, 6);
+    assert_eq!(world.apply_as_admin(raise(6)).unwrap_err().reason, Reason::PermissionDenied);
 }
 
 #[test]

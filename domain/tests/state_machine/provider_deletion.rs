@@ -2,7 +2,7 @@
 
 use novacron_domain::{
     envelope::Command,
-    instance::{Action, Observed},
+    instance::{Action, ObservedState},
     provider::ProviderCommand,
     rejected::Reason,
     vm::VmCommand,
@@ -18,7 +18,7 @@ fn delete(abandon: bool) -> Command {
 }
 
 /// A VM that is deleted while its machine runs, or while the cloud has not answered the request for it.
-fn deleting(protocol: u32, runs: bool) -> World {
+fn with_deleting_vm(protocol: u32, is_running: bool) -> World {
     let mut world = World::at_protocol(protocol);
     world.add_provider();
     grant_default_zone(&mut world);
@@ -26,27 +26,27 @@ fn deleting(protocol: u32, runs: bool) -> World {
     place(&mut world, 1, ZONE);
     let instance = world.state.instance_of(id(1)).unwrap();
     assert_eq!(world.state.next_action(instance), Action::Prepare);
-    if runs {
-        report_state(&mut world, 1, Observed::Running, None);
+    if is_running {
+        report_state(&mut world, 1, ObservedState::Running, None);
     }
-    let in_use = world.admin(delete(protocol >= 6)).unwrap_err();
+    let in_use = world.apply_as_admin(delete(protocol >= 6)).unwrap_err();
     assert_eq!(in_use.reason, Reason::ProviderInUse, "only deleted VMs are abandoned");
     let delete = VmCommand::Delete { vm: id(1), etag: None, operation: id(9) };
-    world.admin(Command::Vm(delete)).unwrap();
+    world.apply_as_admin(Command::Vm(delete)).unwrap();
     world
 }
 
 #[test]
 fn provider_stays_until_its_machines_are_released() {
-    for runs in [false, true] {
-        let mut world = deleting(6, runs);
-        let refused = world.admin(delete(false)).unwrap_err();
+    for is_running in [false, true] {
+        let mut world = with_deleting_vm(6, is_running);
+        let refused = world.apply_as_admin(delete(false)).unwrap_err();
         assert_eq!(refused.reason, Reason::ProviderInUse);
         for part in ["default/vm1 in ", "novacron provider delete cloud --abandon"] {
             assert!(refused.message.contains(part), "{}", refused.message);
         }
-        report_state(&mut world, 1, Observed::Absent, None);
-        world.admin(delete(false)).unwrap();
+        report_state(&mut world, 1, ObservedState::Absent, None);
+        world.apply_as_admin(delete(false)).unwrap();
     }
 }
 
@@ -55,8 +55,8 @@ fn provider_stays_until_its_machines_are_released() {
 fn abandoned_vms_are_deleted_with_their_provider() {
     for (protocol, abandon) in [(6, true), (5, false)] {
         assert_eq!(delete(abandon).protocol(), protocol);
-        let mut world = deleting(protocol, true);
-        world.admin(delete(abandon)).unwrap();
+        let mut world = with_deleting_vm(protocol, true);
+        world.apply_as_admin(delete(abandon)).unwrap();
         assert!(world.state.vms.is_empty() && world.state.instances.is_empty());
         assert_eq!(world.state.operations[&id(9)].status.as_str(), "done");
     }

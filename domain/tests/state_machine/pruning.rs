@@ -26,7 +26,7 @@ fn stuck_operation_is_not_pruned() {
     };
     let stuck = id(1_000_001);
     let mut world = World::new();
-    world.admin(Command::Vm(create(1))).unwrap();
+    world.apply_as_admin(Command::Vm(create(1))).unwrap();
     // The VM is never placed, so the operation misses its deadline.
     world.tick(601_000);
     assert_eq!(world.state.operations[&stuck].status, Status::Stuck);
@@ -45,5 +45,5 @@ fn stuck_operation_is_not_pruned() {
     }
     world.state = applier.finish();
     assert!(world.state.operations.len() <= limit::OPERATIONS_KEPT_MAX + 1);
-    world.admin(Command::Operation(OperationCommand::Retry { operation: stuck })).unwrap();
+    world.apply_as_admin(Command::Operation(OperationCommand::Retry { operation: stuck })).unwrap();
 }

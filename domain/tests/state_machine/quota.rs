@@ -6,7 +6,7 @@ use novacron_domain::{
     Applier, State,
     envelope::{Command, Envelope},
     host::{Capacity, Grant, HostCommand},
-    instance::{InstanceCommand, Observed, Place, Report},
+    instance::{InstanceCommand, ObservedState, PlacementProposal, Report},
     name::Name,
     operation::{Class, Kind, Operation, Status},
     principal::Principal,
@@ -24,7 +24,7 @@ fn create(n: u128, project: &str, spec: VmSpec) -> Command {
     Command::Vm(VmCommand::Create { vm, project, name, spec, start, operation })
 }
 
-fn limit(quota: Quota) -> Command {
+fn set_quota(quota: Quota) -> Command {
     let (name, quota) = (name("default"), Some(quota));
     let (offers, isolated, etag) = (None, None, None);
     Command::Project(ProjectCommand::Update { name, quota, offers, isolated, etag })
@@ -38,18 +38,18 @@ fn quota_refuses_growth_and_keeps_existing_usage() {
     };
     let place = |n, host| {
         let (vm, instance, host) = (id(n), id(n), id(host));
-        Command::Instance(InstanceCommand::Place(vec![Place { vm, instance, host }]))
+        Command::Instance(InstanceCommand::Place(vec![PlacementProposal { vm, instance, host }]))
     };
     let kill = Command::Vm(VmCommand::Stop { vm: id(1), force: true, operation: id(12) });
     let delete =
         |n| Command::Vm(VmCommand::Delete { vm: id(n), etag: None, operation: id(n + 20) });
     let large = VmSpec { vcpus: 3, ..VmSpec::new(name("tiny"), 1, 400) };
-    let two = Quota { vms: Some(2), memory_mib: Some(600), ..Quota::default() };
-    let one = Quota { operations: Some(1), ..Quota::default() };
-    let none = Quota { vms: Some(0), memory_mib: Some(0), ..Quota::default() };
+    let two_vms = Quota { vms: Some(2), memory_mib: Some(600), ..Quota::default() };
+    let one_operation = Quota { operations: Some(1), ..Quota::default() };
+    let zero_quota = Quota { vms: Some(0), memory_mib: Some(0), ..Quota::default() };
     // A sequence of commands, each with the part of the quota that it exceeds.
     let table = [
-        (limit(two), ""),
+        (set_quota(two_vms), ""),
         (create(1, "default", spec()), ""),
         (create(2, "default", large.clone()), "656 MiB of memory (256 now, 600 allowed)"),
         (create(3, "default", spec()), ""),
@@ -59,27 +59,27 @@ fn quota_refuses_growth_and_keeps_existing_usage() {
         ),
         (memory(345), "601 MiB of memory (512 now, 600 allowed)"),
         (memory(344), ""),
-        (limit(none), ""),
+        (set_quota(zero_quota), ""),
         // The VM may shrink, but its instance keeps its allocation.
         (place(1, 1), ""),
         (memory(300), ""),
         (memory(344), ""),
         (memory(345), "601 MiB of memory (600 now, 0 allowed)"),
         (delete(3), ""),
-        (limit(one), ""),
+        (set_quota(one_operation), ""),
         (create(5, "default", spec()), "2 unfinished operations (1 now, 1 allowed)"),
         // Commands that free resources are always accepted.
         (kill, ""),
         (delete(1), ""),
     ];
     let mut world = World::new();
-    for (command, exceeded) in table {
+    for (command, exceeded_part) in table {
         let reply = match &command {
-            Command::Instance(_) => world.node(command.clone()),
-            _ => world.admin(command.clone()),
+            Command::Instance(_) => world.apply_as_node(command.clone()),
+            _ => world.apply_as_admin(command.clone()),
         };
         let message = reply.err().map(|refused| refused.message).unwrap_or_default();
-        let expected = match exceeded {
+        let expected = match exceeded_part {
             "" => String::new(),
             what => format!(
                 "project default would exceed its quota with {what}; free some, or ask an admin of the cluster for more"
@@ -97,15 +97,15 @@ fn backlog_of_one_project_does_not_delay_another() {
         let mut world = World::at_protocol(protocol);
         let workers = [Key::VmOperationsWorkersMax, Key::VmOperationsWorkers];
         for key in workers {
-            world.admin(Command::Setting(SettingCommand::Set { key, value: 10 })).unwrap();
+            world.apply_as_admin(Command::Setting(SettingCommand::Set { key, value: 10 })).unwrap();
         }
         let project = ProjectCommand::Create { name: name("other") };
-        world.admin(Command::Project(project)).unwrap();
+        world.apply_as_admin(Command::Project(project)).unwrap();
         let Command::Host(HostCommand::Grant(host)) = grant(1) else { panic!("expected a grant") };
         let capacity =
             Capacity { cpu_millicores: 9_000_000, memory_mib: 9_000_000, disk_mib: 9_000_000 };
         let host = HostCommand::Grant(Box::new(Grant { capacity, ..*host }));
-        world.node(Command::Host(host)).unwrap();
+        world.apply_as_node(Command::Host(host)).unwrap();
 
         // Skips the invariant checks, which are slow.
         let (mut applier, at_ms) = (Applier::new(world.state.clone()), world.now_ms);
@@ -116,7 +116,7 @@ fn backlog_of_one_project_does_not_delay_another() {
             applier.state().clone()
         };
         let place = |rows: std::ops::Range<u128>| {
-            let rows = rows.map(|n| Place { vm: id(n), instance: id(n), host: id(1) });
+            let rows = rows.map(|n| PlacementProposal { vm: id(n), instance: id(n), host: id(1) });
             Command::Instance(InstanceCommand::Place(rows.collect()))
         };
         (0..MANY).for_each(|n| {
@@ -136,11 +136,12 @@ fn backlog_of_one_project_does_not_delay_another() {
             );
             let first = state.waiting(Class::VmOperations).next().unwrap().clone();
             assert_eq!(project(&first), name(next), "protocol {protocol}");
-            let runs = state.operations.values().find(|row| row.status == Status::Running);
-            let instance = state.instance_of(runs.unwrap().vm().unwrap()).unwrap();
+            let running_operation =
+                state.operations.values().find(|row| row.status == Status::Running);
+            let instance = state.instance_of(running_operation.unwrap().vm().unwrap()).unwrap();
             let report = Report {
                 generation: Some(1),
-                ..Report::new(instance.id, instance.fence, Observed::Running)
+                ..Report::new(instance.id, instance.fence, ObservedState::Running)
             };
             state =
                 apply(Principal::Node(1), Command::Instance(InstanceCommand::Report(vec![report])));
@@ -151,19 +152,20 @@ fn backlog_of_one_project_does_not_delay_another() {
 
 /// Returns an error message if the default project's usage has grown beyond its quota, or is less than its instances'
 /// allocations.
-pub fn exceeded(state: &State, before: Usage) -> Option<String> {
+pub fn quota_violation(state: &State, before: Usage) -> Option<String> {
     let project = name("default");
     let (quota, now) = (state.projects[&project].quota, state.usage_of(&project));
     let exceeds =
         |max: Option<u64>, before: u64, now: u64| now > before && max.is_some_and(|max| now > max);
     // Deletes, migrations and failovers are never refused.
-    let counted = |row: &&Arc<Operation>| {
+    let is_counted = |row: &&Arc<Operation>| {
         matches!(
             row.kind,
             Kind::Create | Kind::Start | Kind::Stop | Kind::Reboot | Kind::Pause | Kind::Resume
         )
     };
-    let newest = state.unfinished_operations().filter(counted).map(|row| row.accepted).max();
+    let newest =
+        state.unfinished_operations().filter(is_counted).map(|row| row.accepted_revision).max();
     let was_requested = newest == Some(state.revision());
     let allocated = state.vms.values().filter_map(|vm| state.instance_of(vm.id));
     let allocated: u64 = allocated.map(|instance| instance.allocated.memory_mib).sum();

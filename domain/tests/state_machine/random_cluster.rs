@@ -12,8 +12,8 @@ use novacron_domain::{
     host::{Evidence, Fencing, Grant, HostCommand, Schedule, Status as HostStatus},
     id::{Digest, HostId, PoolId},
     instance::{
-        Action, Ended, Failure, Instance, InstanceCommand, Liveness, MigrationEndpoint, Observed,
-        Phase, Place, Report, Role,
+        Action, EndReason, Failure, Instance, InstanceCommand, Liveness, MigrationEndpoint,
+        ObservedState, Phase, PlacementProposal, Report, Role,
     },
     name::Name,
     operation::{Class, CopyOverrides, OperationCommand, Status},
@@ -54,9 +54,9 @@ impl Rng {
 }
 
 /// A label for the statistics, and the next command. `None` stands for a tick, which only advances the cluster's clock.
-type Next = (&'static str, Option<Command>);
+type LabelledCommand = (&'static str, Option<Command>);
 
-const TICK: Next = ("tick", None);
+const TICK: LabelledCommand = ("tick", None);
 
 /// An entry, and the hash of the history up to it.
 #[allow(dead_code, reason = "upgrade-tests reads all fields")]
@@ -72,7 +72,7 @@ pub struct RandomCluster {
     now_ms: u64,
     protocol: u32,
     /// Whether it uses commands added after the first release. If not, its history is the same in every release.
-    uses_all: bool,
+    uses_all_commands: bool,
     /// Whether all actions of hosts succeed.
     is_healthy: bool,
     /// The host that cannot renew its lease.
@@ -96,7 +96,7 @@ impl RandomCluster {
             (Key::VmOperationsWorkers, 3),
             (Key::HostAwayMs, 30_000),
         ] {
-            world.admin(Command::Setting(SettingCommand::Set { key, value })).unwrap();
+            world.apply_as_admin(Command::Setting(SettingCommand::Set { key, value })).unwrap();
         }
         let (applier, now_ms) = (Applier::new(world.state), world.now_ms);
         RandomCluster {
@@ -104,7 +104,7 @@ impl RandomCluster {
             applier,
             now_ms,
             protocol,
-            uses_all: false,
+            uses_all_commands: false,
             is_healthy: false,
             unreachable_host: None,
             accepted: BTreeMap::new(),
@@ -130,7 +130,7 @@ impl RandomCluster {
             self.unreachable_host = self.rng.one_in(2).then(|| id(1 + self.rng.below(3) as u128));
         }
         self.renew();
-        let (what, command) = if self.uses_all && self.rng.one_in(3) {
+        let (label, command) = if self.uses_all_commands && self.rng.one_in(3) {
             self.newer_command()
         } else {
             match self.rng.below(100) {
@@ -143,7 +143,7 @@ impl RandomCluster {
                 _ => TICK,
             }
         };
-        self.apply(what, command);
+        self.apply(label, command);
     }
 
     fn renew(&mut self) {
@@ -156,7 +156,7 @@ impl RandomCluster {
     }
 
     /// Applies the command, or a tick if there is none.
-    fn apply(&mut self, what: &'static str, command: Option<Command>) {
+    fn apply(&mut self, label: &'static str, command: Option<Command>) {
         let tick = || Command::Cluster(ClusterCommand::Tick(self.state().last_tick_hash));
         let command = command.unwrap_or_else(tick);
         let principal = match command.access() {
@@ -171,7 +171,7 @@ impl RandomCluster {
         let index = self.state().index + 1;
         let applied = self.applier.apply(index, envelope.clone());
         match applied {
-            Ok(_) => *self.accepted.entry(what).or_default() += 1,
+            Ok(_) => *self.accepted.entry(label).or_default() += 1,
             Err(rejected) => {
                 assert_ne!(rejected.reason, Reason::Bug, "{rejected:?}: {envelope:?}");
             }
@@ -179,8 +179,8 @@ impl RandomCluster {
         self.entries.push(Entry { index, envelope, chain: self.state().chain });
     }
 
-    fn any_host(&mut self) -> HostId {
-        if self.uses_all {
+    fn random_host(&mut self) -> HostId {
+        if self.uses_all_commands {
             let hosts: Vec<_> = self.state().hosts.keys().copied().collect();
             return self.rng.choose(hosts).unwrap_or_default();
         }
@@ -188,7 +188,7 @@ impl RandomCluster {
     }
 
     fn pools(&self) -> BTreeMap<Name, PoolId> {
-        let slow = self.uses_all.then(|| (name("slow"), id(8)));
+        let slow = self.uses_all_commands.then(|| (name("slow"), id(8)));
         slow.into_iter().chain([(name("fast"), id(7))]).collect()
     }
 
@@ -198,7 +198,7 @@ impl RandomCluster {
     }
 
     /// A user's command about a VM.
-    fn user_command(&mut self) -> Next {
+    fn user_command(&mut self) -> LabelledCommand {
         let operation = self.new_id(1);
         if self.state().vms.len() < 5 && !self.rng.one_in(3) {
             let mut spec = spec();
@@ -211,7 +211,7 @@ impl RandomCluster {
             spec.pool =
                 (spec.failover == Failover::Restart || self.rng.one_in(8)).then(|| name("fast"));
             spec.memory_mib = 64 * (1 + u32::try_from(self.rng.below(6)).unwrap());
-            if self.uses_all {
+            if self.uses_all_commands {
                 self.add_options(&mut spec);
             }
             let create = VmCommand::Create {
@@ -226,7 +226,7 @@ impl RandomCluster {
         }
         let Some(row) = self.vm() else { return TICK };
         let vm = row.id;
-        let (what, command) = match self.rng.below(20) {
+        let (label, command) = match self.rng.below(20) {
             0..=2 => ("start", VmCommand::Start { vm, operation }),
             3 | 4 => ("stop", VmCommand::Stop { vm, force: false, operation }),
             5 => ("kill", VmCommand::Stop { vm, force: true, operation }),
@@ -261,11 +261,11 @@ impl RandomCluster {
                 )
             }
         };
-        (what, Some(Command::Vm(command)))
+        (label, Some(Command::Vm(command)))
     }
 
     /// An operator's command about a host or an operation.
-    fn admin_command(&mut self) -> Next {
+    fn admin_command(&mut self) -> LabelledCommand {
         let host = id(1 + self.rng.below(3) as u128);
         let operation = self.new_id(1);
         let all: Vec<_> = self.state().operations.values().rev().take(12).cloned().collect();
@@ -301,12 +301,12 @@ impl RandomCluster {
             }
             7..=9 => {
                 let Some(operation) = self.rng.choose(stuck) else { return TICK };
-                let (what, command) = match self.rng.below(3) {
+                let (label, command) = match self.rng.below(3) {
                     0 => ("retry", OperationCommand::Retry { operation }),
                     1 => ("resume operation", OperationCommand::Resume { operation }),
                     _ => ("abandon", OperationCommand::Abandon { operation }),
                 };
-                (what, Some(Command::Operation(command)))
+                (label, Some(Command::Operation(command)))
             }
             10 => {
                 let hosts = vec![(id(1), self.new_id(2)), (id(2), self.new_id(3))];
@@ -324,32 +324,32 @@ impl RandomCluster {
     }
 
     /// A command that the leader's actors would propose.
-    fn leader_command(&mut self) -> Next {
+    fn leader_command(&mut self) -> LabelledCommand {
         let state = self.state();
         let mut places = Vec::new();
         let unplaced: Vec<_> = state.unplaced().map(|vm| vm.id).collect();
         let lost: Vec<_> =
             state.vms.values().filter(|vm| awaits_failover(state, vm)).map(|vm| vm.id).collect();
-        let wait = |vm: &&Arc<Vm>| {
+        let is_queued = |vm: &&Arc<Vm>| {
             state
                 .migration_of(vm.id)
                 .is_some_and(|(operation, _)| operation.status == Status::Queued)
         };
-        let moving: Vec<_> = state.vms.values().filter(wait).map(|vm| vm.id).collect();
+        let migrating: Vec<_> = state.vms.values().filter(is_queued).map(|vm| vm.id).collect();
         let draining = |instance: &&Arc<Instance>| {
             state.hosts.get(&instance.host).is_some_and(|host| host.schedule == Schedule::Draining)
         };
-        let leaving: Vec<_> =
+        let on_draining_hosts: Vec<_> =
             state.instances.values().filter(draining).map(|instance| instance.vm).collect();
         let probes: Vec<_> =
             state.hosts.keys().flat_map(|host| state.running_probes(*host)).collect();
         let choice = self.rng.below(8);
-        let rows = if choice < 3 { unplaced.clone() } else { moving.clone() };
+        let rows = if choice < 3 { unplaced.clone() } else { migrating.clone() };
         for (n, vm) in rows.iter().enumerate() {
-            let host = self.any_host();
-            places.push(Place { vm: *vm, instance: self.new_id(50 + n as u128), host });
+            let host = self.random_host();
+            places.push(PlacementProposal { vm: *vm, instance: self.new_id(50 + n as u128), host });
         }
-        let named = |vms: Vec<_>| {
+        let with_operation_ids = |vms: Vec<_>| {
             let vms = vms.into_iter().enumerate();
             vms.map(|(n, vm)| (vm, self.new_id(100 + n as u128))).collect::<Vec<_>>()
         };
@@ -357,24 +357,28 @@ impl RandomCluster {
             0..=2 if !unplaced.is_empty() => {
                 ("place", Some(Command::Instance(InstanceCommand::Place(places))))
             }
-            3 | 4 if !moving.is_empty() => {
+            3 | 4 if !migrating.is_empty() => {
                 ("reserve", Some(Command::Instance(InstanceCommand::Reserve(places))))
             }
-            5 if !leaving.is_empty() => {
-                ("evacuate", Some(Command::Instance(InstanceCommand::Evacuate(named(leaving)))))
-            }
+            5 if !on_draining_hosts.is_empty() => (
+                "evacuate",
+                Some(Command::Instance(InstanceCommand::Evacuate(with_operation_ids(
+                    on_draining_hosts,
+                )))),
+            ),
             6 if !probes.is_empty() => {
                 let result = if self.rng.one_in(3) { Err("no answer".to_owned()) } else { Ok(3) };
                 let probed = OperationCommand::Probed { operation: probes[0], result };
                 ("probed", Some(Command::Operation(probed)))
             }
-            _ if !lost.is_empty() => {
-                ("relocate", Some(Command::Instance(InstanceCommand::FailOver(named(lost)))))
-            }
+            _ if !lost.is_empty() => (
+                "relocate",
+                Some(Command::Instance(InstanceCommand::FailOver(with_operation_ids(lost)))),
+            ),
             7 => {
                 let reasons = unplaced
                     .into_iter()
-                    .chain(moving)
+                    .chain(migrating)
                     .map(|vm| (vm, "no host fits".to_owned()))
                     .collect();
                 ("unplaceable", Some(Command::Vm(VmCommand::Unplaceable(reasons))))
@@ -384,14 +388,14 @@ impl RandomCluster {
     }
 
     /// A command about a host: a grant, a report of pools or fencing, an absence, a power-off or a removal.
-    fn host_command(&mut self) -> Next {
+    fn host_command(&mut self) -> LabelledCommand {
         let n = 1 + self.rng.below(3) as u128;
         let Some(row) = self.state().hosts.get(&id(n)).cloned() else {
             return ("grant", Some(grant(n)));
         };
         let (host, boot, fence) = (row.id, row.boot().unwrap_or_default(), row.fence);
         let ready = row.status == HostStatus::Ready;
-        let (what, command) = match self.rng.below(12) {
+        let (label, command) = match self.rng.below(12) {
             0 | 1 if ready => {
                 ("fencing", HostCommand::Fencing { host, fence, fencing: Fencing::Guard })
             }
@@ -410,7 +414,7 @@ impl RandomCluster {
             8 if !ready && self.rng.one_in(4) => ("remove", HostCommand::Remove { host }),
             _ if !ready || self.rng.one_in(6) => {
                 let Command::Host(HostCommand::Grant(again)) = grant(n) else { unreachable!() };
-                let reboots = row.ended() > Some(Evidence::Guard) || self.rng.one_in(3);
+                let reboots = row.fencing_evidence() > Some(Evidence::Guard) || self.rng.one_in(3);
                 let boot = if reboots { self.new_id(5) } else { boot };
                 self.unreachable_host =
                     self.unreachable_host.filter(|unreachable_host| *unreachable_host != host);
@@ -418,13 +422,13 @@ impl RandomCluster {
             }
             _ => return TICK,
         };
-        (what, Some(Command::Host(command)))
+        (label, Some(Command::Host(command)))
     }
 
     /// Reports the results of a few instances' next actions. Some of them fail.
-    fn host_reports(&mut self) -> Next {
+    fn host_reports(&mut self) -> LabelledCommand {
         let mut rows: Vec<_> = self.state().instances.values().cloned().collect();
-        if self.uses_all {
+        if self.uses_all_commands {
             rows.retain(|row| self.state().next_action(row) != Action::Idle);
         }
         let mut reports = Vec::new();
@@ -443,59 +447,62 @@ impl RandomCluster {
     fn report_after(&mut self, instance: &Instance, action: Action) -> Option<Report> {
         let vm = self.state().vms.get(&instance.vm)?.clone();
         let changes = if instance.rental.is_some() { 0 } else { vm.changes };
-        let seen = |what| Report {
+        let seen = |observed| Report {
             reboots: instance.reboots,
             starts: instance.starts,
-            ..Report::new(instance.id, instance.fence, what)
+            ..Report::new(instance.id, instance.fence, observed)
         };
-        let running = Report { generation: Some(vm.generation), ..seen(Observed::Running) };
+        let running = Report { generation: Some(vm.generation), ..seen(ObservedState::Running) };
         let started = Report { starts: instance.starts + 1, changes, ..running.clone() };
         let mut report = match action {
             Action::Idle | Action::Wait(_) => return None,
             Action::Prepare if instance.rental.is_none() => {
-                Report { changes, ..seen(Observed::Ready) }
+                Report { changes, ..seen(ObservedState::Ready) }
             }
             Action::Prepare | Action::Start => started,
             Action::Resume => running,
-            Action::Shutdown { .. } => seen(Observed::Stopped(self.rng.choose([
-                Ended::Shutdown,
-                Ended::Shutdown,
-                Ended::Killed,
+            Action::Shutdown { .. } => seen(ObservedState::Stopped(self.rng.choose([
+                EndReason::Shutdown,
+                EndReason::Shutdown,
+                EndReason::Killed,
             ])?)),
-            Action::Kill => seen(Observed::Stopped(Ended::Killed)),
+            Action::Kill => seen(ObservedState::Stopped(EndReason::Killed)),
             Action::Reboot => Report { reboots: vm.reboots, ..running },
-            Action::Pause => seen(Observed::Paused),
+            Action::Pause => seen(ObservedState::Paused),
             Action::Release | Action::ReleaseKeepingDisks => {
-                Report { released: vm.deleting, ..seen(Observed::Absent) }
+                Report { released: vm.deleting, ..seen(ObservedState::Absent) }
             }
             Action::Receive => {
-                let landing =
+                let endpoint =
                     MigrationEndpoint { address: "a:1".into(), definition: "<x/>".into() };
-                Report { endpoint: Some(landing), ..seen(Observed::Ready) }
+                Report { endpoint: Some(endpoint), ..seen(ObservedState::Ready) }
             }
-            Action::Observe if self.is_healthy => seen(Observed::Arrived),
+            Action::Observe if self.is_healthy => seen(ObservedState::Arrived),
             Action::Observe => seen(self.rng.choose([
-                Observed::Arrived,
-                Observed::Arrived,
-                Observed::Incoming,
-                Observed::Absent,
+                ObservedState::Arrived,
+                ObservedState::Arrived,
+                ObservedState::Incoming,
+                ObservedState::Absent,
             ])?),
-            Action::Send if self.rng.one_in(3) => seen(Observed::Running),
-            Action::Send => Report { agent: true, ..seen(Observed::Stopped(Ended::Migrated)) },
+            Action::Send if self.rng.one_in(3) => seen(ObservedState::Running),
+            Action::Send => Report {
+                agent_responded: true,
+                ..seen(ObservedState::Stopped(EndReason::Migrated))
+            },
             Action::Abort => Report {
                 send_aborted: true,
                 ..seen(match vm.desired {
-                    _ if instance.phase == Phase::Failed => Observed::Ready,
-                    Desired::Running => Observed::Running,
-                    Desired::Paused => Observed::Paused,
-                    Desired::Stopped | Desired::Killed => Observed::Ready,
+                    _ if instance.phase == Phase::Failed => ObservedState::Ready,
+                    Desired::Running => ObservedState::Running,
+                    Desired::Paused => ObservedState::Paused,
+                    Desired::Stopped | Desired::Killed => ObservedState::Ready,
                 })
             },
             Action::Reconfigure => {
                 let seen = seen(match instance.phase {
-                    Phase::Paused => Observed::Paused,
-                    phase if phase.is_in_memory() => Observed::Running,
-                    _ => Observed::Ready,
+                    Phase::Paused => ObservedState::Paused,
+                    phase if phase.is_in_memory() => ObservedState::Running,
+                    _ => ObservedState::Ready,
                 });
                 Report { changes, ..seen }
             }
@@ -510,8 +517,11 @@ impl RandomCluster {
         };
         if !self.is_healthy && self.rng.one_in(12) {
             let permanent = self.rng.one_in(3);
-            report.observed =
-                if instance.phase.is_in_memory() { Observed::Running } else { Observed::Ready };
+            report.observed = if instance.phase.is_in_memory() {
+                ObservedState::Running
+            } else {
+                ObservedState::Ready
+            };
             report.changes = instance.changes;
             report.failure =
                 Some(Failure { permanent, message: "it failed".into(), refused: false });
@@ -520,28 +530,28 @@ impl RandomCluster {
     }
 
     /// An unexpected report, as after a crash or a manual change on the host.
-    fn unexpected_report(&mut self) -> Next {
+    fn unexpected_report(&mut self) -> LabelledCommand {
         let rows: Vec<_> = self.state().instances.values().cloned().collect();
         let Some(row) = self.rng.choose(rows) else { return TICK };
         let all = [
-            Observed::Absent,
-            Observed::Ready,
-            Observed::Running,
-            Observed::Paused,
-            Observed::Arrived,
-            Observed::Incoming,
-            Observed::Stopped(Ended::Crashed),
-            Observed::Stopped(Ended::Crashed),
-            Observed::Stopped(Ended::Shutdown),
-            Observed::Stopped(Ended::Migrated),
+            ObservedState::Absent,
+            ObservedState::Ready,
+            ObservedState::Running,
+            ObservedState::Paused,
+            ObservedState::Arrived,
+            ObservedState::Incoming,
+            ObservedState::Stopped(EndReason::Crashed),
+            ObservedState::Stopped(EndReason::Crashed),
+            ObservedState::Stopped(EndReason::Shutdown),
+            ObservedState::Stopped(EndReason::Migrated),
         ];
         let observed = self.rng.choose(all).unwrap();
-        let what = if row.role == Role::Active { "odd report" } else { "odd report of a spare" };
+        let label = if row.role == Role::Active { "odd report" } else { "odd report of a spare" };
         let report = Report {
             starts: row.starts,
             reboots: row.reboots,
             ..Report::new(row.id, row.fence, observed)
         };
-        (what, Some(Command::Instance(InstanceCommand::Report(vec![report]))))
+        (label, Some(Command::Instance(InstanceCommand::Report(vec![report]))))
     }
 }

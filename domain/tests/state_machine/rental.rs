@@ -6,11 +6,11 @@ use novacron_domain::{
     cluster::PROTOCOL_OLDEST,
     envelope::Command,
     host::{Capability, Grant, HostCommand, Status},
-    instance::{Action, Failure, InstanceCommand, Observed, Phase, Place, Report},
+    instance::{Action, Failure, InstanceCommand, ObservedState, Phase, PlacementProposal, Report},
     provider::ProviderCommand,
     region::Offer,
     rejected::{Reason, Rejected},
-    rental::{Allowance, Rent, Spend, per_hour},
+    rental::{Allowance, RentalPolicy, Spend, format_per_hour},
     state::NewEpoch,
     vm::{Failover, SpecPatch, VmCommand, VmSpec},
 };
@@ -23,13 +23,13 @@ pub fn create(world: &mut World, n: u128, spec: VmSpec) -> Result<(), Rejected> 
     let (vm, project, name) = (id(n), name("default"), name(&format!("vm{n}")));
     let operation = id(100 + n);
     let create = VmCommand::Create { vm, project, name, spec: spec.into(), start: true, operation };
-    world.admin(Command::Vm(create)).map(drop)
+    world.apply_as_admin(Command::Vm(create)).map(drop)
 }
 
 pub fn place(world: &mut World, n: u128, host: u128) {
     let instance = id(200 + u128::from(world.state.index));
-    let place = Place { vm: id(n), instance, host: id(host) };
-    world.node(Command::Instance(InstanceCommand::Place(vec![place]))).unwrap();
+    let place = PlacementProposal { vm: id(n), instance, host: id(host) };
+    world.apply_as_node(Command::Instance(InstanceCommand::Place(vec![place]))).unwrap();
 }
 
 pub fn grant_default_zone(world: &mut World) {
@@ -47,31 +47,31 @@ pub fn grant_lease(world: &mut World, zone: u128) {
         boot: id(66 + zone),
         foreign: 2,
     };
-    world.node(Command::Host(HostCommand::Grant(Box::new(grant)))).unwrap();
+    world.apply_as_node(Command::Host(HostCommand::Grant(Box::new(grant)))).unwrap();
 }
 
-pub fn report_state(world: &mut World, n: u128, observed: Observed, failure: Option<Failure>) {
+pub fn report_state(world: &mut World, n: u128, observed: ObservedState, failure: Option<Failure>) {
     let row = world.state.instance_of(id(n)).unwrap();
     let released = world.state.vms[&id(n)].deleting;
     let report = Report { failure, released, ..Report::new(row.id, row.fence, observed) };
-    world.node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
+    world.apply_as_node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
 }
 
 /// Creates a VM, places it in the zone and reports it as running.
-pub fn run(world: &mut World, n: u128, spec: VmSpec) {
+pub fn run_rented_vm(world: &mut World, n: u128, spec: VmSpec) {
     create(world, n, spec).unwrap();
     place(world, n, ZONE);
-    report_state(world, n, Observed::Running, None);
+    report_state(world, n, ObservedState::Running, None);
 }
 
 pub fn machine(state: &State, n: u128) -> Option<String> {
     let rental = state.instance_of(id(n))?.rental.as_ref()?;
-    Some(format!("{} {}", rental.machine, per_hour(rental.price_micros_per_hour)))
+    Some(format!("{} {}", rental.machine_type, format_per_hour(rental.price_micros_per_hour)))
 }
 
 /// Checks the machine type that a VM gets, or the reason why it gets none. The placement must agree with
 /// `State::rental`.
-fn check(mut world: World, spec: VmSpec, expected: &str) {
+fn assert_rental(mut world: World, spec: VmSpec, expected: &str) {
     create(&mut world, 1, spec).unwrap();
     let found = world.state.rental(&world.state.vms[&id(1)], &world.state.hosts[&id(ZONE)]);
     place(&mut world, 1, ZONE);
@@ -98,8 +98,8 @@ fn unknown_provider_cannot_be_offered() {
 #[test]
 fn the_cheapest_machine_that_is_allowed_is_rented() {
     let sized = |vcpus, memory_mib| VmSpec { vcpus, memory_mib, ..rented_spec(90_000) };
-    let only = |rent: Rent| VmSpec {
-        rent: Some(Rent { price_max_micros_per_hour: 90_000, ..rent }),
+    let with_policy = |rent: RentalPolicy| VmSpec {
+        rent: Some(RentalPolicy { price_max_micros_per_hour: 90_000, ..rent }),
         ..spec()
     };
     let text = |text: &str| Some(text.to_owned());
@@ -110,35 +110,50 @@ fn the_cheapest_machine_that_is_allowed_is_rented() {
         (sized(4, 256), "too expensive (m4 costs 0.05/h)"),
         (sized(8, 256), "without a machine type of this size"),
         (rented_spec(9_999), "too expensive (m1 costs 0.01/h)"),
-        (only(Rent { machine: text("m2"), ..Rent::default() }), "m2 0.03/h"),
         (
-            only(Rent { machine: text("x9"), ..Rent::default() }),
+            with_policy(RentalPolicy { machine_type: text("m2"), ..RentalPolicy::default() }),
+            "m2 0.03/h",
+        ),
+        (
+            with_policy(RentalPolicy { machine_type: text("x9"), ..RentalPolicy::default() }),
             "without machine type x9 in this size",
         ),
         (
-            only(Rent { region: text("south"), ..Rent::default() }),
+            with_policy(RentalPolicy { region: text("south"), ..RentalPolicy::default() }),
             "not the requested provider, region or zone",
         ),
-        (only(Rent { zone: text("north-11"), ..Rent::default() }), "m1 0.01/h"),
+        (
+            with_policy(RentalPolicy { zone: text("north-11"), ..RentalPolicy::default() }),
+            "m1 0.01/h",
+        ),
     ];
     for (spec, expected) in cases {
-        check(with_provider(), spec, expected);
+        assert_rental(with_provider(), spec, expected);
     }
     let mut unpriced = World::new();
-    unpriced.admin(Command::Provider(create_provider(1, "cloud", &[ZONE]))).unwrap();
-    unpriced.allow(90_000, 90_000);
-    check(unpriced, rented_spec(90_000), "without known prices");
+    unpriced.apply_as_admin(Command::Provider(create_provider(1, "cloud", &[ZONE]))).unwrap();
+    unpriced.set_spend_limits(90_000, 90_000);
+    assert_rental(unpriced, rented_spec(90_000), "without known prices");
     let mut refused = with_provider();
     let reason = Some("expired".to_owned());
     refused
-        .node(Command::Provider(ProviderCommand::Refused { provider: id(1), why: reason }))
+        .apply_as_node(Command::Provider(ProviderCommand::Refused { provider: id(1), reason }))
         .unwrap();
-    check(refused, rented_spec(90_000), "at a provider that refuses its credentials (expired)");
+    assert_rental(
+        refused,
+        rented_spec(90_000),
+        "at a provider that refuses its credentials (expired)",
+    );
 }
 
-fn set_price(region: &str, machine: &str, price: Option<u64>) -> ProviderCommand {
-    let (region, machine) = (region.to_owned(), machine.to_owned());
-    ProviderCommand::SetPrice { provider: id(1), region, machine, price_micros_per_hour: price }
+fn set_price(region: &str, machine_type: &str, price: Option<u64>) -> ProviderCommand {
+    let (region, machine_type) = (region.to_owned(), machine_type.to_owned());
+    ProviderCommand::SetPrice {
+        provider: id(1),
+        region,
+        machine_type,
+        price_micros_per_hour: price,
+    }
 }
 
 fn adjust(percent: i32) -> ProviderCommand {
@@ -163,22 +178,25 @@ fn price_corrections_apply_and_survive_a_refresh() {
     ];
     for (corrections, expected) in cases {
         let mut world = with_provider();
-        let read = |world: &mut World, priced_wall_ms| {
+        let refresh_offers = |world: &mut World, priced_wall_ms| {
             let (provider, region) = (id(1), "north".to_owned());
             let mut offers = world.state.regions[&(provider, region.clone())].offers.clone();
-            let unpriced =
-                Offer { price_micros_per_hour: 0, machine: "m0".to_owned(), ..offers[0].clone() };
-            offers.retain(|offer| offer.machine != "m0");
+            let unpriced = Offer {
+                price_micros_per_hour: 0,
+                machine_type: "m0".to_owned(),
+                ..offers[0].clone()
+            };
+            offers.retain(|offer| offer.machine_type != "m0");
             offers.push(unpriced);
             let command = ProviderCommand::Offers { provider, region, offers, priced_wall_ms };
-            world.node(Command::Provider(command)).unwrap();
+            world.apply_as_node(Command::Provider(command)).unwrap();
         };
-        read(&mut world, 2);
+        refresh_offers(&mut world, 2);
         for correction in corrections {
-            world.admin(Command::Provider(correction)).unwrap();
+            world.apply_as_admin(Command::Provider(correction)).unwrap();
         }
-        read(&mut world, 3);
-        check(world, rented_spec(90_000), expected);
+        refresh_offers(&mut world, 3);
+        assert_rental(world, rented_spec(90_000), expected);
     }
     for (invalid, field) in [
         (adjust(-100), "percent"),
@@ -186,7 +204,7 @@ fn price_corrections_apply_and_survive_a_refresh() {
         (set_price("north", "x9", Some(1)), "machine"),
         (set_price("north", "m1", Some(0)), "price_micros_per_hour"),
     ] {
-        let refused = with_provider().admin(Command::Provider(invalid)).unwrap_err();
+        let refused = with_provider().apply_as_admin(Command::Provider(invalid)).unwrap_err();
         assert_eq!(refused.violations[0].field, field, "{refused:?}");
     }
 }
@@ -204,21 +222,21 @@ fn prices_are_in_the_currency_that_was_chosen() {
         ("EUR", 0, "dollar_micros"),
         ("USD", 920_000, "dollar_micros"),
     ] {
-        let refused = world.admin(set(code, dollar_micros)).unwrap_err();
+        let refused = world.apply_as_admin(set(code, dollar_micros)).unwrap_err();
         assert_eq!(refused.violations[0].field, field, "{refused:?}");
     }
     for code in ["JPY", "EUR"] {
-        world.admin(set(code, 920_000)).unwrap();
+        world.apply_as_admin(set(code, 920_000)).unwrap();
         assert_eq!(world.state.currencies.keys().collect::<Vec<_>>(), [code]);
     }
     world.add_provider();
     create(&mut world, 1, rented_spec(90_000)).unwrap();
     place(&mut world, 1, ZONE);
     // Another currency would change the value of the prices and limits that admins have entered.
-    let refused = world.admin(set("USD", 1_000_000)).unwrap_err();
+    let refused = world.apply_as_admin(set("USD", 1_000_000)).unwrap_err();
     let reason = "provider cloud has prices or limits in EUR; remove them first";
     assert_eq!((refused.reason, &*refused.message), (Reason::CurrencyInUse, reason));
-    world.admin(set("EUR", 950_001)).unwrap();
+    world.apply_as_admin(set("EUR", 950_001)).unwrap();
     create(&mut world, 2, rented_spec(90_000)).unwrap();
     place(&mut world, 2, ZONE);
     let machines = [1, 2].map(|n| machine(&world.state, n).unwrap());
@@ -231,13 +249,16 @@ fn only_a_provider_update_accepts_changed_prices() {
     let (provider, region) = (id(1), "north".to_owned());
     for (command, accepts) in [
         (ProviderCommand::Update { provider, credentials: None, limit: None, etag: None }, true),
-        (ProviderCommand::MapImage { provider, region, image: id(1), called: None }, false),
+        (
+            ProviderCommand::MapImage { provider, region, image: id(1), provider_image_id: None },
+            false,
+        ),
         (adjust(-12), false),
         (set_price("north", "m1", Some(1)), false),
     ] {
         let (mut world, what) = (with_provider(), format!("{command:?}"));
         let before = world.state.providers[&provider].updated;
-        world.admin(Command::Provider(command)).unwrap();
+        world.apply_as_admin(Command::Provider(command)).unwrap();
         assert_eq!(world.state.providers[&provider].updated > before, accepts, "{what}");
     }
 }
@@ -253,22 +274,23 @@ fn placements_in_one_entry_respect_the_spending_limits() {
     ];
     for (project, limit, expected) in cases {
         let mut world = with_provider();
-        world.allow(10_000, project);
+        world.set_spend_limits(10_000, project);
         let update = ProviderCommand::Update {
             provider: id(1),
             credentials: None,
             limit: Some(limit),
             etag: None,
         };
-        world.admin(Command::Provider(update)).unwrap();
+        world.apply_as_admin(Command::Provider(update)).unwrap();
         for n in 1..=5 {
             create(&mut world, n, rented_spec(10_000)).unwrap();
         }
         // One entry proposes all five placements. Each would fit by itself.
-        let rows = (1..=5).map(|n| Place { vm: id(n), instance: id(200 + n), host: id(ZONE) });
-        world.node(Command::Instance(InstanceCommand::Place(rows.collect()))).unwrap();
+        let rows =
+            (1..=5).map(|n| PlacementProposal { vm: id(n), instance: id(200 + n), host: id(ZONE) });
+        world.apply_as_node(Command::Instance(InstanceCommand::Place(rows.collect()))).unwrap();
         assert_eq!(world.state.instances_on(id(ZONE)).count(), expected, "{project} {limit:?}");
-        let rented = world.state.rented_from(id(1));
+        let rented = world.state.provider_spend(id(1));
         assert_eq!(rented.price_micros_per_hour, 10_000 * expected as u64);
     }
 }
@@ -278,7 +300,8 @@ fn placements_in_one_entry_respect_the_spending_limits() {
 fn report_of_a_refusal_requires_protocol_5() {
     for (refused, expected) in [(false, PROTOCOL_OLDEST), (true, 5)] {
         let failure = Some(Failure { permanent: false, message: "full".to_owned(), refused });
-        let report = Report { failure, ..Report::new(id(1), Revision::ZERO, Observed::Absent) };
+        let report =
+            Report { failure, ..Report::new(id(1), Revision::ZERO, ObservedState::Absent) };
         let command = Command::Instance(InstanceCommand::Report(vec![report]));
         assert_eq!(command.protocol(), expected, "refused: {refused}");
     }
@@ -293,13 +316,13 @@ fn refused_machine_is_replaced_by_another_type_or_zone() {
     let first = world.state.instance_of(id(1)).unwrap().rental.clone().unwrap();
     let message = "InsufficientInstanceCapacity".to_owned();
     let failure = Failure { permanent: false, message, refused: true };
-    report_state(&mut world, 1, Observed::Absent, Some(failure));
+    report_state(&mut world, 1, ObservedState::Absent, Some(failure));
     assert_eq!(machine(&world.state, 1), None);
-    assert_eq!(world.state.rented_from(id(1)), Spend::default());
+    assert_eq!(world.state.provider_spend(id(1)), Spend::default());
     // This zone now uses the next type, and the other zone still uses the first.
     place(&mut world, 1, ZONE);
     let second = world.state.instance_of(id(1)).unwrap().rental.clone().unwrap();
-    assert_eq!((&*second.machine, second.since > first.since), ("m2", true), "the key is new");
+    assert_eq!((&*second.machine_type, second.since > first.since), ("m2", true), "the key is new");
     create(&mut world, 2, rented_spec(90_000)).unwrap();
     place(&mut world, 2, 12);
     assert_eq!(machine(&world.state, 2).as_deref(), Some("m1 0.01/h"));
@@ -330,12 +353,12 @@ fn only_a_release_ends_a_rental() {
         create(&mut world, 1, rented_spec(90_000)).unwrap();
         place(&mut world, 1, ZONE);
         let delete = VmCommand::Delete { vm: id(1), operation: id(900), etag: None };
-        world.admin(Command::Vm(delete)).unwrap();
+        world.apply_as_admin(Command::Vm(delete)).unwrap();
         let row = world.state.instance_of(id(1)).unwrap().clone();
         let reason = failure.as_ref().map(|failure| failure.message.clone());
         let report =
-            Report { failure, released, ..Report::new(row.id, row.fence, Observed::Absent) };
-        world.node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
+            Report { failure, released, ..Report::new(row.id, row.fence, ObservedState::Absent) };
+        world.apply_as_node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
         assert_eq!(world.state.vms.get(&id(1)).is_none(), is_deleted, "{what}");
         assert_eq!(world.state.operations[&id(900)].failures, failures, "{what}");
         if !is_deleted {
@@ -350,24 +373,26 @@ fn machine_terminated_externally_is_replaced_only_on_request() {
     for (failover, expected) in [(Failover::Stay, Some(Phase::Failed)), (Failover::Rebuild, None)] {
         let mut world = with_provider();
         grant_default_zone(&mut world);
-        run(&mut world, 1, VmSpec { failover, ..rented_spec(90_000) });
+        run_rented_vm(&mut world, 1, VmSpec { failover, ..rented_spec(90_000) });
         let before = world.state.instance_of(id(1)).unwrap().rental.clone().unwrap();
         assert!(world.state.has_machine(id(1), before.since));
-        report_state(&mut world, 1, Observed::Absent, None);
+        report_state(&mut world, 1, ObservedState::Absent, None);
         assert!(!world.state.has_machine(id(1), before.since));
         let row = world.state.instance_of(id(1)).cloned();
         assert_eq!(row.as_ref().map(|row| row.phase), expected, "{failover:?}");
         let Some(row) = row else { continue };
         assert_eq!(world.state.next_action(&row), Action::Idle);
         assert_eq!(
-            world.state.rented_from(id(1)),
+            world.state.provider_spend(id(1)),
             Spend::default(),
             "the machine is no longer counted"
         );
         // A start rents another machine, if the limits still allow it.
-        world.admin(Command::Vm(VmCommand::Start { vm: id(1), operation: id(900) })).unwrap();
+        world
+            .apply_as_admin(Command::Vm(VmCommand::Start { vm: id(1), operation: id(900) }))
+            .unwrap();
         for (vm_price_max, expected) in [(9_999, None), (10_000, Some("m1 0.01/h"))] {
-            world.allow(vm_price_max, 100_000);
+            world.set_spend_limits(vm_price_max, 100_000);
             place(&mut world, 1, ZONE);
             assert_eq!(machine(&world.state, 1).as_deref(), expected, "for {vm_price_max}");
         }
@@ -386,14 +411,18 @@ fn start_chooses_a_new_machine_after_a_permanent_failure() {
     place(&mut world, 1, ZONE);
     let message = "there is no image tiny".to_owned();
     let failure = Failure { permanent: true, message, refused: false };
-    report_state(&mut world, 1, Observed::Absent, Some(failure));
+    report_state(&mut world, 1, ObservedState::Absent, Some(failure));
     assert_eq!(world.state.instance_of(id(1)).map(|row| row.phase), Some(Phase::Failed));
-    assert_eq!(world.state.rented_from(id(1)), Spend::default());
+    assert_eq!(world.state.provider_spend(id(1)), Spend::default());
     let (region, image_name) = ("north".to_owned(), Some("img-1".to_owned()));
-    let map =
-        ProviderCommand::MapImage { provider: id(1), region, image: id(1), called: image_name };
-    world.admin(Command::Provider(map)).unwrap();
-    world.admin(Command::Vm(VmCommand::Start { vm: id(1), operation: id(900) })).unwrap();
+    let map = ProviderCommand::MapImage {
+        provider: id(1),
+        region,
+        image: id(1),
+        provider_image_id: image_name,
+    };
+    world.apply_as_admin(Command::Provider(map)).unwrap();
+    world.apply_as_admin(Command::Vm(VmCommand::Start { vm: id(1), operation: id(900) })).unwrap();
     place(&mut world, 1, ZONE);
     let rental = world.state.instance_of(id(1)).unwrap().rental.clone();
     assert_eq!(rental.map(|rental| rental.image.clone()).as_deref(), Some("img-1"));
@@ -401,7 +430,7 @@ fn start_chooses_a_new_machine_after_a_permanent_failure() {
 
 pub fn resize(world: &mut World, vcpus: u32) -> Result<(), Rejected> {
     let patch = Box::new(SpecPatch { vcpus: Some(vcpus), ..SpecPatch::default() });
-    world.admin(Command::Vm(VmCommand::Update { vm: id(1), patch, etag: None })).map(drop)
+    world.apply_as_admin(Command::Vm(VmCommand::Update { vm: id(1), patch, etag: None })).map(drop)
 }
 
 /// Otherwise a project could exceed its limit by shrinking the specs of running VMs.
@@ -409,31 +438,31 @@ pub fn resize(world: &mut World, vcpus: u32) -> Result<(), Rejected> {
 fn shrunk_vm_keeps_its_price_until_it_restarts() {
     let mut world = with_provider();
     grant_default_zone(&mut world);
-    run(&mut world, 1, VmSpec { vcpus: 2, ..rented_spec(90_000) });
-    let check = |world: &World, vcpus, price_micros_per_hour, when: &str| {
+    run_rented_vm(&mut world, 1, VmSpec { vcpus: 2, ..rented_spec(90_000) });
+    let assert_spend = |world: &World, vcpus, price_micros_per_hour, when: &str| {
         let expected = Spend { vcpus, price_micros_per_hour };
-        assert_eq!(world.state.rented_from(id(1)), expected, "{when}");
+        assert_eq!(world.state.provider_spend(id(1)), expected, "{when}");
     };
     for vcpus in [1, 2, 1] {
         resize(&mut world, vcpus).unwrap();
-        check(&world, 2, 30_000, "before the start");
+        assert_spend(&world, 2, 30_000, "before the start");
     }
     let (row, vm) = (world.state.instance_of(id(1)).unwrap(), &world.state.vms[&id(1)]);
-    let seen = Report::new(row.id, row.fence, Observed::Running);
+    let seen = Report::new(row.id, row.fence, ObservedState::Running);
     let started = Report { generation: Some(vm.generation), ..seen };
-    world.node(Command::Instance(InstanceCommand::Report(vec![started]))).unwrap();
-    check(&world, 1, 10_000, "after the start");
+    world.apply_as_node(Command::Instance(InstanceCommand::Report(vec![started]))).unwrap();
+    assert_spend(&world, 1, 10_000, "after the start");
     resize(&mut world, 2).unwrap();
-    check(&world, 2, 30_000, "larger");
+    assert_spend(&world, 2, 30_000, "larger");
     resize(&mut world, 1).unwrap();
-    check(&world, 1, 10_000, "as before");
+    assert_spend(&world, 1, 10_000, "as before");
 }
 
 #[test]
 fn resizing_a_rented_vm_changes_its_machine_type() {
     let mut world = with_provider();
     grant_default_zone(&mut world);
-    run(&mut world, 1, rented_spec(90_000));
+    run_rented_vm(&mut world, 1, rented_spec(90_000));
     resize(&mut world, 2).unwrap();
     assert_eq!(machine(&world.state, 1).as_deref(), Some("m2 0.03/h"));
     let refused = resize(&mut world, 4).unwrap_err();
@@ -449,7 +478,7 @@ fn resizing_a_rented_vm_changes_its_machine_type() {
 fn after_a_recovery_nothing_is_rented_until_an_admin_confirms() {
     let mut world = with_provider();
     grant_default_zone(&mut world);
-    run(&mut world, 1, rented_spec(90_000));
+    run_rented_vm(&mut world, 1, rented_spec(90_000));
     let recovery = NewEpoch {
         node: (*world.state.nodes[&1]).clone(),
         epoch: 2,
@@ -464,14 +493,14 @@ fn after_a_recovery_nothing_is_rented_until_an_admin_confirms() {
         let (name, driver) = (host.name.clone(), host.driver.clone());
         let (boot, foreign) = (id(77), 0);
         let grant = Grant { host: host.id, name, driver, capacity, reserved, boot, foreign };
-        world.node(Command::Host(HostCommand::Grant(Box::new(grant)))).map(drop)
+        world.apply_as_node(Command::Host(HostCommand::Grant(Box::new(grant)))).map(drop)
     };
     let refused = grant(&mut world).unwrap_err().message;
     assert!(refused.ends_with("run `novacron provider confirm cloud`"), "{refused}");
     create(&mut world, 2, rented_spec(90_000)).unwrap();
     place(&mut world, 2, ZONE);
     assert_eq!(machine(&world.state, 2), None);
-    world.admin(Command::Provider(ProviderCommand::Confirm { provider: id(1) })).unwrap();
+    world.apply_as_admin(Command::Provider(ProviderCommand::Confirm { provider: id(1) })).unwrap();
     grant(&mut world).unwrap();
     place(&mut world, 2, ZONE);
     assert_eq!(machine(&world.state, 2).as_deref(), Some("m1 0.01/h"));
@@ -489,7 +518,7 @@ fn the_first_refusal_of_credentials_is_kept() {
     ] {
         let reason = reason.map(str::to_owned);
         world
-            .node(Command::Provider(ProviderCommand::Refused { provider: id(1), why: reason }))
+            .apply_as_node(Command::Provider(ProviderCommand::Refused { provider: id(1), reason }))
             .unwrap();
         assert_eq!(world.state.providers[&id(1)].refusal.as_deref(), expected);
     }
@@ -504,7 +533,7 @@ fn account_is_unique_and_can_be_deleted_only_when_empty() {
         if let ProviderCommand::Create { endpoint, .. } = &mut again {
             *endpoint = url.to_owned();
         }
-        let twice = world.admin(Command::Provider(again)).unwrap_err();
+        let twice = world.apply_as_admin(Command::Provider(again)).unwrap_err();
         assert_eq!((twice.reason, &*twice.message), (Reason::NameTaken, reason), "{url}");
     }
     let zone = &world.state.hosts[&id(ZONE)];
@@ -512,19 +541,20 @@ fn account_is_unique_and_can_be_deleted_only_when_empty() {
         !zone.supports(Capability::Migrate),
         "a zone cannot migrate before its driver has reported"
     );
-    let alone = world.admin(Command::Host(HostCommand::Remove { host: id(ZONE) })).unwrap_err();
+    let alone =
+        world.apply_as_admin(Command::Host(HostCommand::Remove { host: id(ZONE) })).unwrap_err();
     assert_eq!(alone.reason, Reason::HostInUse);
     grant_default_zone(&mut world);
     assert_eq!(world.state.hosts[&id(ZONE)].zone().unwrap().foreign, 2);
-    run(&mut world, 1, rented_spec(90_000));
+    run_rented_vm(&mut world, 1, rented_spec(90_000));
     let delete = || Command::Provider(ProviderCommand::Delete { provider: id(1), abandon: false });
-    let used = world.admin(delete()).unwrap_err();
+    let used = world.apply_as_admin(delete()).unwrap_err();
     assert_eq!(used.message, "1 VMs run at provider cloud; delete them first");
     world
-        .admin(Command::Vm(VmCommand::Delete { vm: id(1), etag: None, operation: id(9) }))
+        .apply_as_admin(Command::Vm(VmCommand::Delete { vm: id(1), etag: None, operation: id(9) }))
         .unwrap();
-    report_state(&mut world, 1, Observed::Absent, None);
-    world.admin(delete()).unwrap();
+    report_state(&mut world, 1, ObservedState::Absent, None);
+    world.apply_as_admin(delete()).unwrap();
     let left = (world.state.hosts.contains_key(&id(ZONE)), world.state.regions.len());
     assert_eq!(left, (false, 0));
     let offers = &world.state.projects[&name("default")].offers;

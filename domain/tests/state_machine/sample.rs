@@ -9,13 +9,14 @@ use novacron_domain::{
     cluster::{ClusterCommand, HistoryHash, PROTOCOL_VERSION},
     credential::{CredentialCommand, Emergency, SignIn},
     data_key::{DataKeyCommand, Resealed},
-    disk::{CopyReport, DiskOwner, Files},
+    disk::{CopyReport, DiskFiles, DiskOwner},
     envelope::Command,
     host::{Capability, DiskUsage, Fencing, FileSystemUsage, HostCommand, Schedule},
     id::Digest,
     image::ImageCommand,
     instance::{
-        AddressReport, Ended, Failure, InstanceCommand, Observed, Place, Report, StrayReport,
+        AddressReport, EndReason, Failure, InstanceCommand, ObservedState, PlacementProposal,
+        Report, StrayReport,
     },
     issuer::{Issuer, IssuerCommand},
     lock::LockCommand,
@@ -34,11 +35,13 @@ use novacron_domain::{
     setting::{Key, SettingCommand},
     snapshot::SnapshotCommand,
     token::TokenCommand,
-    vm::{Action, Adoption, Cpus, Desired, Disk, Mac, Network, Nic, SpecPatch, VmCommand},
+    vm::{Adoption, BatchAction, Cpus, Desired, Disk, Mac, Network, Nic, SpecPatch, VmCommand},
     volume::VolumeCommand,
 };
 
-use crate::world::{create_cluster, create_provider, grant, health, id, image, join, name, spec};
+use crate::world::{
+    create_cluster, create_image, create_provider, grant, health, id, join, name, spec,
+};
 
 /// A sample of every command, grouped by resource.
 pub fn commands() -> Vec<Command> {
@@ -57,7 +60,7 @@ pub fn commands() -> Vec<Command> {
     all.extend(provider().map(Command::Provider));
     all.push(grant(1));
     all.extend(host().map(Command::Host));
-    all.push(image());
+    all.push(create_image());
     all.extend(images().map(Command::Image));
     all.extend(vm().map(Command::Vm));
     all.extend(volume().map(Command::Volume));
@@ -79,8 +82,8 @@ fn secret() -> Digest {
 }
 
 fn cluster() -> [ClusterCommand; 2] {
-    let mark = HistoryHash { index: 8, chain: secret() };
-    [ClusterCommand::Tick(mark), ClusterCommand::Raise { to: 2 }]
+    let hash = HistoryHash { index: 8, chain: secret() };
+    [ClusterCommand::Tick(hash), ClusterCommand::Raise { to: 2 }]
 }
 
 fn node() -> [NodeCommand; 3] {
@@ -189,7 +192,7 @@ fn setting() -> [SettingCommand; 2] {
 }
 
 fn migration_policy() -> [MigrationPolicyCommand; 2] {
-    let terms = MigrationOptions {
+    let options = MigrationOptions {
         deadline_ms: Some(5_000),
         on_no_response: OnNoResponse::Return,
         ..MigrationOptions::default()
@@ -197,7 +200,7 @@ fn migration_policy() -> [MigrationPolicyCommand; 2] {
     let labels = [(name("tier").into(), "gold".into())].into();
     let project = Some(name("default"));
     [
-        MigrationPolicyCommand::Set { name: name("p"), project, labels, terms },
+        MigrationPolicyCommand::Set { name: name("p"), project, labels, options },
         MigrationPolicyCommand::Delete { name: name("p") },
     ]
 }
@@ -218,14 +221,14 @@ fn project() -> [ProjectCommand; 3] {
 fn provider() -> [ProviderCommand; 11] {
     let (provider, region) = (id(1), "north".to_owned());
     let (limit, priced_wall_ms) = (Some(Spend { vcpus: 4, price_micros_per_hour: 9 }), 8);
-    let machine = "m1".to_owned();
+    let machine_type = "m1".to_owned();
     let (vcpus, memory_mib) = (1, 512);
     let offer = Offer {
         price_micros_per_hour: 7,
-        machine,
+        machine_type,
         vcpus,
         memory_mib,
-        shared: true,
+        shared_cpu: true,
         arm: true,
         spot_price_micros_per_hour: 0,
         disk_mib: 0,
@@ -239,21 +242,21 @@ fn provider() -> [ProviderCommand; 11] {
             provider,
             region: region.clone(),
             image: id(1),
-            called: image_name,
+            provider_image_id: image_name,
         },
         ProviderCommand::AdjustPrices { provider, percent: -12 },
         ProviderCommand::SetPrice {
             provider,
             region: region.clone(),
-            machine: "m1".to_owned(),
+            machine_type: "m1".to_owned(),
             price_micros_per_hour: Some(5),
         },
         ProviderCommand::SetCurrency { code: "EUR".to_owned(), dollar_micros: 920_000 },
         ProviderCommand::Confirm { provider },
         ProviderCommand::Delete { provider, abandon: false },
         ProviderCommand::Offers { provider, region: region.clone(), offers, priced_wall_ms },
-        ProviderCommand::Refused { provider, why: Some("expired".to_owned()) },
-        ProviderCommand::OffersFailed { provider, region, why: "denied".to_owned() },
+        ProviderCommand::Refused { provider, reason: Some("expired".to_owned()) },
+        ProviderCommand::OffersFailed { provider, region, reason: "denied".to_owned() },
     ]
 }
 
@@ -295,7 +298,7 @@ fn volume() -> [VolumeCommand; 10] {
     let (volume, vm, operation) = (id(8), id(2), id(3));
     let (project, pool, etag) = (name("default"), Some(name("ceph")), Some(fence()));
     let (size_mib, delete_with_vm) = (9, true);
-    let files = Files { owner: DiskOwner::Vm(vm), copy: 7, pool: Some((name("fast"), id(7))) };
+    let files = DiskFiles { owner: DiskOwner::Vm(vm), copy: 7, pool: Some((name("fast"), id(7))) };
     let (name, to) = (name("data"), name("fast"));
     [
         VolumeCommand::Create { volume, project, name, size_mib, pool, delete_with_vm },
@@ -331,9 +334,9 @@ fn vm() -> [VmCommand; 14] {
     full.nics = vec![Nic { network: Network::Nat }, Nic { network: Network::Bridge(name("br0")) }];
     full.labels = [(name("tier").into(), "gold".to_owned())].into();
     full.host = Some(name("h1"));
-    let (project, whole) = (name("default"), Some(Box::new(spec())));
+    let (project, full_spec) = (name("default"), Some(Box::new(spec())));
     let spec = Arc::new(full);
-    let patch = Box::new(SpecPatch { vcpus: Some(2), whole, ..SpecPatch::default() });
+    let patch = Box::new(SpecPatch { vcpus: Some(2), full_spec, ..SpecPatch::default() });
     let overrides = CopyOverrides { downtime_ms: Some(9), ..CopyOverrides::default() };
     [
         VmCommand::Create {
@@ -376,7 +379,7 @@ fn vm() -> [VmCommand; 14] {
         VmCommand::Batch {
             operation,
             project: Some(name("default")),
-            action: Action::Stop,
+            action: BatchAction::Stop,
             vms: vec![(vm, id(4))],
         },
         VmCommand::Unplaceable([(vm, "full".into())].into()),
@@ -385,13 +388,13 @@ fn vm() -> [VmCommand; 14] {
 
 fn instance() -> [InstanceCommand; 7] {
     let (vm, instance) = (id(2), id(4));
-    let place = Place { vm, instance, host: id(1) };
+    let place = PlacementProposal { vm, instance, host: id(1) };
     let report = Report {
         generation: Some(2),
         reboots: 1,
         starts: 3,
         failure: Some(Failure { permanent: true, message: "gone".into(), refused: false }),
-        ..Report::new(instance, Revision::new(1, 9), Observed::Stopped(Ended::Crashed))
+        ..Report::new(instance, Revision::new(1, 9), ObservedState::Stopped(EndReason::Crashed))
     };
     let addresses = vec![[10, 0, 0, 1].into(), Ipv6Addr::LOCALHOST.into()];
     [
@@ -406,7 +409,7 @@ fn instance() -> [InstanceCommand; 7] {
             instance,
             host: id(1),
             fence: fence(),
-            observed: Observed::Running,
+            observed: ObservedState::Running,
             starts: 1,
         }]),
     ]
@@ -440,7 +443,7 @@ fn alert() -> [AlertCommand; 8] {
     let rule = Rule {
         name: name("full"),
         signal: Signal::VmDown,
-        test: RuleCondition::Rises { by: 1, within_ms: 60_000 },
+        condition: RuleCondition::Rises { by: 1, within_ms: 60_000 },
         for_ms: 9,
         project: Some(name("default")),
         labels: [(name("tier").into(), "gold".into())].into(),

@@ -8,7 +8,8 @@ mod probe;
 use std::collections::{BTreeMap, VecDeque};
 
 use novacron_domain::{
-    disk::Disks, envelope::Envelope, image::Image, rejected::Rejected, state::Record, vm::VmSpec,
+    disk::DesiredDisks, envelope::Envelope, image::Image, rejected::Rejected, state::Record,
+    vm::VmSpec,
 };
 
 use self::probe::{Shape, shape_at};
@@ -28,19 +29,19 @@ fn stored_formats() {
         ("rejected", shape_at::<Rejected>),
         ("spec", shape_at::<VmSpec>),
         ("image", shape_at::<Image>),
-        ("disks", shape_at::<Disks>),
+        ("disks", shape_at::<DesiredDisks>),
     ]);
     insta::with_settings!({ description => ADVICE, omit_expression => true }, {
         insta::assert_snapshot!(schema);
     });
 }
 
-type Root = fn(&[usize]) -> Shape;
+type RootProbe = fn(&[usize]) -> Shape;
 
 /// A position in a root type: as indexes for the probe, and as names for the reader.
 #[derive(Clone)]
 struct Position {
-    root: Root,
+    root: RootProbe,
     path: Vec<usize>,
     title: String,
 }
@@ -61,7 +62,7 @@ struct Schema {
 }
 
 impl Schema {
-    fn of(roots: &[(&str, Root)]) -> String {
+    fn of(roots: &[(&str, RootProbe)]) -> String {
         let mut schema = Schema::default();
         for &(title, root) in roots {
             schema.describe(&Position { root, path: Vec::new(), title: title.to_owned() });

@@ -6,7 +6,8 @@ use novacron_domain::{
     envelope::Command,
     id::{CredentialId, Digest},
     limit::{
-        SESSION_CODE_MS, SESSION_IDLE_MS, SESSION_RENEW_INTERVAL_MS, SESSIONS_OF_CREDENTIAL_MAX,
+        SESSION_CODE_TTL_MS, SESSION_IDLE_MS, SESSION_RENEW_INTERVAL_MS,
+        SESSIONS_PER_CREDENTIAL_MAX,
     },
     principal::Principal,
     rejected::Reason,
@@ -21,10 +22,10 @@ fn key(credential: u128, secret: &str) -> SessionKey {
     (id(credential), Digest::sha256(secret.as_bytes()))
 }
 
-/// Sends the command with credential `by`. Returns the reason if it is refused.
-fn send(world: &mut World, by: u128, command: SessionCommand) -> Option<Reason> {
-    let by: CredentialId = id(by);
-    let applied = world.apply(Principal::Credential(by), None, Command::Session(command));
+/// Sends the command with credential `caller`. Returns the reason if it is refused.
+fn send(world: &mut World, caller: u128, command: SessionCommand) -> Option<Reason> {
+    let caller: CredentialId = id(caller);
+    let applied = world.apply(Principal::Credential(caller), None, Command::Session(command));
     applied.reply.err().map(|refused| refused.reason)
 }
 
@@ -53,7 +54,7 @@ fn code_opens_one_session_before_it_expires() {
     assert!(is_open(&world, "one"));
     assert_eq!(open(&mut world, "two", Some("a")), unknown, "used");
     assert_eq!(open(&mut world, "two", Some("one")), unknown, "a session is not a code");
-    world.tick(SESSION_CODE_MS);
+    world.tick(SESSION_CODE_TTL_MS);
     assert_eq!(open(&mut world, "two", Some("b")), unknown, "too old");
     assert!(!is_open(&world, "two"));
 }
@@ -92,13 +93,15 @@ fn session_belongs_to_one_credential_and_ends_with_it() {
     ] {
         assert_eq!(send(&mut world, 2, command), Some(Reason::PermissionDenied));
     }
-    for n in 0..SESSIONS_OF_CREDENTIAL_MAX {
+    for n in 0..SESSIONS_PER_CREDENTIAL_MAX {
         world.tick(1);
         assert_eq!(open(&mut world, &format!("many-{n}"), None), None);
     }
-    assert_eq!(world.state.sessions.len(), SESSIONS_OF_CREDENTIAL_MAX);
+    assert_eq!(world.state.sessions.len(), SESSIONS_PER_CREDENTIAL_MAX);
     assert!(!is_open(&world, "one"), "the session that expires first is evicted");
-    world.admin(Command::Credential(CredentialCommand::Revoke { credential: id(VIEWER) })).unwrap();
+    world
+        .apply_as_admin(Command::Credential(CredentialCommand::Revoke { credential: id(VIEWER) }))
+        .unwrap();
     assert_eq!(open(&mut world, "late", None), Some(Reason::Unauthenticated));
     assert_eq!(send(&mut world, 2, SessionCommand::Invite { session: key(2, "c") }), None);
     assert_eq!(world.state.sessions.len(), 1, "the revoked credential has no sessions");

@@ -10,7 +10,7 @@ use novacron_domain::{
     host::{HostCommand, Schedule},
     id::Digest,
     image::{Image, ImageCommand},
-    instance::{Failure, InstanceCommand, Observed, Report},
+    instance::{Failure, InstanceCommand, ObservedState, Report},
     limit,
     operation::CopyOverrides,
     principal::{Principal, Role},
@@ -20,12 +20,12 @@ use novacron_domain::{
     setting::{Key, SettingCommand},
     snapshot::{Snapshot, SnapshotCommand},
     table::Row,
-    vm::{Action, Vm, VmCommand, VmSpec},
+    vm::{BatchAction, Vm, VmCommand, VmSpec},
     volume::{Volume, VolumeCommand},
 };
 
 use crate::{
-    disks::{attach, place, report, running, volume},
+    disks::{attach, place, report, volume, with_running_vms},
     world::{World, apply_as, id, name, spec, with_rows},
 };
 
@@ -56,28 +56,30 @@ fn create_volume(n: u128, project: &str) -> Command {
 }
 
 fn run_vm(world: &mut World, n: u128, project: &str, host: u128) {
-    world.admin(create_vm(n, project, spec())).unwrap();
+    world.apply_as_admin(create_vm(n, project, spec())).unwrap();
     place(world, id(n), host);
-    report(world, id(n), Observed::Running, 0);
+    report(world, id(n), ObservedState::Running, 0);
 }
 
 /// A cluster with both projects. Each has a running VM on host 1.
 fn world() -> World {
     let mut world = World::new();
     for (project, n) in [RED, BLUE] {
-        world.admin(Command::Project(ProjectCommand::Create { name: name(project) })).unwrap();
-        world.admin(create_credential(n, project)).unwrap();
+        world
+            .apply_as_admin(Command::Project(ProjectCommand::Create { name: name(project) }))
+            .unwrap();
+        world.apply_as_admin(create_credential(n, project)).unwrap();
         run_vm(&mut world, n, project, 1);
     }
     world
 }
 
-fn set(world: &mut World, key: Key, value: u64) {
-    world.admin(Command::Setting(SettingCommand::Set { key, value })).unwrap();
+fn set_setting(world: &mut World, key: Key, value: u64) {
+    world.apply_as_admin(Command::Setting(SettingCommand::Set { key, value })).unwrap();
 }
 
 /// A copy of a row under another key and name.
-fn copy(row: &Change, n: u128) -> Change {
+fn copy_row(row: &Change, n: u128) -> Change {
     fn put<R: novacron_domain::table::Resource>(row: R) -> Row<R> {
         Row::Put(Arc::new(row))
     }
@@ -128,12 +130,12 @@ fn one_project_fills_only_its_share_of_a_table() {
     for (kind, max, create) in tables {
         let mut world = world();
         world.apply(Principal::Credential(id(RED.1)), None, create(100, RED)).reply.unwrap();
-        report(&mut world, id(RED.1), Observed::Running, 1);
+        report(&mut world, id(RED.1), ObservedState::Running, 1);
         let belongs_to_red =
             |row: &Change| row.kind() == kind && row.project() == Some(&name(RED.0));
         let template = world.state.rows().find(belongs_to_red).unwrap();
         let share = max * limit::PROJECT_SHARE_PERCENT / 100;
-        let copies = (1_000_000..).take(share).map(|n| copy(&template, n));
+        let copies = (1_000_000..).take(share).map(|n| copy_row(&template, n));
         let mut applier = Applier::new(with_rows(&world.state, copies));
         let refused = apply_as(&mut applier, RED.1, create(101, RED)).unwrap_err();
         assert_eq!(refused.reason, Reason::QuotaExceeded, "{kind}: {refused}");
@@ -146,21 +148,25 @@ fn one_project_fills_only_its_share_of_a_table() {
 #[test]
 fn queue_filled_by_one_project_still_accepts_other_projects_and_host_drains() {
     let mut world = world();
-    set(&mut world, Key::MigrationsQueuedMax, 3);
+    set_setting(&mut world, Key::MigrationsQueuedMax, 3);
     (1..=3).for_each(|n| run_vm(&mut world, n, RED.0, 2));
     run_vm(&mut world, 4, BLUE.0, 2);
     let migrate = |world: &mut World, vm: u128| {
         let (overrides, to, operation) = (CopyOverrides::default(), None, id(100 + vm));
         let migrate = VmCommand::Migrate { vm: id(vm), to, overrides, priority: 0, operation };
-        world.admin(Command::Vm(migrate)).err().map(|refused| refused.reason)
+        world.apply_as_admin(Command::Vm(migrate)).err().map(|refused| refused.reason)
     };
     let full = Some(Reason::QueueFull);
     let replies = [1, 2, 3, RED.1, BLUE.1, 4].map(|vm| migrate(&mut world, vm));
     assert_eq!(replies, [None, None, None, full, None, full]);
 
     let (host, schedule, operation) = (id(1), Schedule::Draining, Some(id(71)));
-    world.admin(Command::Host(HostCommand::Schedule { host, schedule, operation })).unwrap();
-    world.node(Command::Instance(InstanceCommand::Evacuate(vec![(id(RED.1), id(72))]))).unwrap();
+    world
+        .apply_as_admin(Command::Host(HostCommand::Schedule { host, schedule, operation }))
+        .unwrap();
+    world
+        .apply_as_node(Command::Instance(InstanceCommand::Evacuate(vec![(id(RED.1), id(72))])))
+        .unwrap();
     assert_eq!(world.state.vms[&id(RED.1)].operation, Some(id(72)));
 }
 
@@ -169,15 +175,17 @@ fn a_batch_of_large_vms_leaves_watchers_time_to_read_recent_events() {
     let mut world = world();
     let user_data = "x".repeat(limit::USER_DATA_BYTES_MAX).into();
     let network_config = "x".repeat(limit::NETWORK_CONFIG_BYTES_MAX);
-    world.admin(create_vm(1, RED.0, VmSpec { user_data, network_config, ..spec() })).unwrap();
+    world
+        .apply_as_admin(create_vm(1, RED.0, VmSpec { user_data, network_config, ..spec() }))
+        .unwrap();
     let template = Change::Vm(Row::Put(world.state.vms[&id(1)].clone()));
     let vms = || (1_000_000..).take(limit::BATCH_MAX);
-    let mut applier = Applier::new(with_rows(&world.state, vms().map(|n| copy(&template, n))));
+    let mut applier = Applier::new(with_rows(&world.state, vms().map(|n| copy_row(&template, n))));
     let seen = world.state.events.iter().next().unwrap().revision;
     let batch = |applier: &mut Applier, round: u128| {
         let vms = vms().map(|n| (id(n), id(round * 10_000_000 + n))).collect();
         let (operation, project) = (id(60 + round), Some(name(RED.0)));
-        let batch = VmCommand::Batch { operation, project, action: Action::Kill, vms };
+        let batch = VmCommand::Batch { operation, project, action: BatchAction::Kill, vms };
         apply_as(applier, RED.1, Command::Vm(batch)).unwrap();
     };
     batch(&mut applier, 1);
@@ -185,30 +193,30 @@ fn a_batch_of_large_vms_leaves_watchers_time_to_read_recent_events() {
     assert!(applier.state().events.after(seen).is_ok());
 
     // The event buffer stays bounded, during a burst and after it.
-    let weight = |applier: &Applier| -> usize {
+    let event_bytes = |applier: &Applier| -> usize {
         applier.state().events.iter().map(|event| event.weight_bytes()).sum()
     };
     (2..=5).for_each(|round| batch(&mut applier, round));
-    assert!(weight(&applier) <= limit::EVENT_BURST_BYTES_MAX);
+    assert!(event_bytes(&applier) <= limit::EVENT_BURST_BYTES_MAX);
     let mut state = applier.finish();
     state.now_ms += limit::EVENT_GRACE_MS;
     let mut applier = Applier::new(state);
     apply_as(&mut applier, BLUE.1, create_volume(2, BLUE.0)).unwrap();
-    assert!(weight(&applier) <= limit::EVENT_BYTES_MAX);
+    assert!(event_bytes(&applier) <= limit::EVENT_BYTES_MAX);
 }
 
 /// Each attempt to attach a volume that keeps failing leaves a stuck operation.
 #[test]
 fn the_number_of_stuck_operations_is_limited() {
-    let mut world = running(&[(1, 1)]);
-    set(&mut world, Key::OperationRetries, 0);
+    let mut world = with_running_vms(&[(1, 1)]);
+    set_setting(&mut world, Key::OperationRetries, 0);
     volume(&mut world, 1, None).unwrap();
     attach(&mut world, 1, 1).unwrap();
     let mut applier = Applier::new(world.state);
     for n in (5_000_000..).take(limit::OPERATIONS_KEPT_MAX + 100) {
         let row = applier.state().instance_of(id(1)).unwrap().clone();
         let failure = Some(Failure { permanent: false, message: "no".into(), refused: false });
-        let seen = Report::new(row.id, row.fence, Observed::Running);
+        let seen = Report::new(row.id, row.fence, ObservedState::Running);
         let failed = InstanceCommand::Report(vec![Report { starts: row.starts, failure, ..seen }]);
         apply_as(&mut applier, 1, Command::Instance(failed)).unwrap();
         let attach = VolumeCommand::Attach { volume: id(1), vm: id(1), operation: id(n) };
@@ -221,15 +229,17 @@ fn the_number_of_stuck_operations_is_limited() {
 #[test]
 fn a_new_project_does_not_inherit_the_volumes_of_a_deleted_one() {
     let mut world = world();
-    world.admin(create_volume(1, RED.0)).unwrap();
+    world.apply_as_admin(create_volume(1, RED.0)).unwrap();
     attach(&mut world, 1, RED.1).unwrap();
-    report(&mut world, id(RED.1), Observed::Running, 1);
+    report(&mut world, id(RED.1), ObservedState::Running, 1);
     let delete = VmCommand::Delete { vm: id(RED.1), etag: None, operation: id(9) };
-    world.admin(Command::Vm(delete)).unwrap();
-    report(&mut world, id(RED.1), Observed::Absent, 1);
-    world.admin(Command::Credential(CredentialCommand::Revoke { credential: id(RED.1) })).unwrap();
-    world.admin(Command::Project(ProjectCommand::Delete { name: name(RED.0) })).unwrap();
-    world.admin(Command::Project(ProjectCommand::Create { name: name(RED.0) })).unwrap();
+    world.apply_as_admin(Command::Vm(delete)).unwrap();
+    report(&mut world, id(RED.1), ObservedState::Absent, 1);
+    world
+        .apply_as_admin(Command::Credential(CredentialCommand::Revoke { credential: id(RED.1) }))
+        .unwrap();
+    world.apply_as_admin(Command::Project(ProjectCommand::Delete { name: name(RED.0) })).unwrap();
+    world.apply_as_admin(Command::Project(ProjectCommand::Create { name: name(RED.0) })).unwrap();
     assert_eq!(world.state.usage_of(&name(RED.0)).disk_mib, 0);
     assert_eq!(world.state.files_to_remove(id(1)).count(), 1, "its files are still removed");
 }

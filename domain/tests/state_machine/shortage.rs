@@ -3,7 +3,7 @@
 use novacron_domain::{
     envelope::Command,
     host::{Shortage, Zone},
-    instance::{Failure, InstanceCommand, Observed, Report},
+    instance::{Failure, InstanceCommand, ObservedState, Report},
     provider::ProviderCommand,
 };
 
@@ -21,8 +21,9 @@ fn refused(protocol: u32, shortage: Option<Shortage>) -> World {
     place(&mut world, 1, ZONE);
     let row = world.state.instance_of(id(1)).unwrap();
     let failure = Some(Failure { permanent: false, message: "why".to_owned(), refused: true });
-    let report = Report { failure, shortage, ..Report::new(row.id, row.fence, Observed::Absent) };
-    world.node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
+    let report =
+        Report { failure, shortage, ..Report::new(row.id, row.fence, ObservedState::Absent) };
+    world.apply_as_node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
     world
 }
 
@@ -37,7 +38,7 @@ fn kind_of_shortage_decides_scope_and_duration_of_the_closure() {
     {
         let world = refused(6, shortage);
         let (zone, end_ms) = (zone(&world), world.state.now_ms + minutes * 60_000);
-        let closed = |at_ms| ["m1", "m2"].map(|machine| zone.is_closed(machine, at_ms));
+        let closed = |at_ms| ["m1", "m2"].map(|machine| zone.is_backing_off(machine, at_ms));
         assert_eq!([closed(end_ms - 1), closed(end_ms)], [[true, closes_others], [false; 2]]);
         assert_eq!([zone.refusal(end_ms - 1), zone.refusal(end_ms)], [Some("why"), None]);
     }
@@ -50,8 +51,8 @@ fn an_update_of_the_provider_reopens_its_zones() {
         assert_eq!(zone(&world).refusal(world.state.now_ms).is_some(), protocol == 6);
         let update =
             ProviderCommand::Update { provider: id(1), credentials: None, limit: None, etag: None };
-        world.admin(Command::Provider(update)).unwrap();
-        assert_eq!(zone(&world).is_closed("m1", world.state.now_ms), protocol == 5);
+        world.apply_as_admin(Command::Provider(update)).unwrap();
+        assert_eq!(zone(&world).is_backing_off("m1", world.state.now_ms), protocol == 5);
     }
 }
 
@@ -63,7 +64,7 @@ fn a_failure_to_read_machine_types_is_kept_until_they_are_read() {
     let reason = "denied".to_owned();
     for (command, failure) in [
         (
-            ProviderCommand::OffersFailed { provider, region: region.clone(), why: reason },
+            ProviderCommand::OffersFailed { provider, region: region.clone(), reason },
             Some("denied"),
         ),
         (
@@ -71,7 +72,7 @@ fn a_failure_to_read_machine_types_is_kept_until_they_are_read() {
             None,
         ),
     ] {
-        world.node(Command::Provider(command)).unwrap();
+        world.apply_as_node(Command::Provider(command)).unwrap();
         let row = &world.state.regions[&key];
         assert_eq!((row.failure.as_deref(), &row.offers), (failure, &offers));
     }

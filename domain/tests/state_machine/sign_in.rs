@@ -6,7 +6,7 @@ use novacron_domain::{
     envelope::Command,
     id::{CredentialId, Digest},
     issuer::{Issuer, IssuerCommand},
-    limit::{EMERGENCY_MS, LOGIN_MS, LOGINS_OF_USER_MAX},
+    limit::{EMERGENCY_TTL_MS, LOGIN_TTL_MS, LOGINS_PER_USER_MAX},
     member::{MemberCommand, MemberIdentity, MemberKey},
     principal::{Principal, Role},
     project::ProjectCommand,
@@ -25,17 +25,17 @@ fn scope(project: &str) -> Scope {
 }
 
 /// A group if the name begins with `#`, otherwise a user.
-fn member(project: &str, who: &str) -> MemberKey {
-    let who = match who.strip_prefix('#') {
+fn member(project: &str, identity: &str) -> MemberKey {
+    let identity = match identity.strip_prefix('#') {
         Some(group) => MemberIdentity::Group(group.to_owned()),
-        None => MemberIdentity::User(who.to_owned()),
+        None => MemberIdentity::User(identity.to_owned()),
     };
-    (scope(project), name("corp"), who)
+    (scope(project), name("corp"), identity)
 }
 
-fn set(world: &mut World, project: &str, who: &str, role: Role) {
-    let member = member(project, who);
-    world.admin(Command::Member(MemberCommand::Set { member, role })).unwrap();
+fn set_member(world: &mut World, project: &str, identity: &str, role: Role) {
+    let member = member(project, identity);
+    world.apply_as_admin(Command::Member(MemberCommand::Set { member, role })).unwrap();
 }
 
 fn issuer(issuer_name: &str) -> Command {
@@ -55,14 +55,14 @@ fn world() -> World {
     let mut world = World::new();
     for project in ["red", "blue"] {
         let name = name(project);
-        world.admin(Command::Project(ProjectCommand::Create { name })).unwrap();
+        world.apply_as_admin(Command::Project(ProjectCommand::Create { name })).unwrap();
     }
-    world.admin(issuer("corp")).unwrap();
-    set(&mut world, "", "root", ADMIN);
-    set(&mut world, "", "#staff", VIEWER);
-    set(&mut world, "red", "ann", VIEWER);
-    set(&mut world, "red", "#red-team", OPERATOR);
-    set(&mut world, "blue", "#blue-team", ADMIN);
+    world.apply_as_admin(issuer("corp")).unwrap();
+    set_member(&mut world, "", "root", ADMIN);
+    set_member(&mut world, "", "#staff", VIEWER);
+    set_member(&mut world, "red", "ann", VIEWER);
+    set_member(&mut world, "red", "#red-team", OPERATOR);
+    set_member(&mut world, "blue", "#blue-team", ADMIN);
     world
 }
 
@@ -140,7 +140,7 @@ fn login_ends_when_its_role_changes() {
     ] {
         let mut world = world();
         sign_in(&mut world, 100, "ann", &["staff"], "").unwrap();
-        world.admin(what.clone()).unwrap();
+        world.apply_as_admin(what.clone()).unwrap();
         assert_eq!(is_valid(&world, 100), !ends, "{what:?}");
     }
     // A new project does not inherit the members of a deleted one with the same name.
@@ -149,7 +149,7 @@ fn login_ends_when_its_role_changes() {
     for command in
         [ProjectCommand::Delete { name: name("red") }, ProjectCommand::Create { name: name("red") }]
     {
-        world.admin(Command::Project(command)).unwrap();
+        world.apply_as_admin(Command::Project(command)).unwrap();
     }
     assert!(!world.state.credentials.contains_key(&id(100)));
     assert_eq!(sign_in(&mut world, 101, "ann", &[], "red"), Err(Reason::PermissionDenied));
@@ -160,12 +160,12 @@ fn token_signs_in_once_and_the_login_expires() {
     let mut world = world();
     sign_in(&mut world, 100, "root", &[], "").unwrap();
     assert_eq!(sign_in(&mut world, 100, "root", &[], ""), Err(Reason::Unauthenticated));
-    world.tick(LOGIN_MS - 1_000);
+    world.tick(LOGIN_TTL_MS - 1_000);
     assert!(is_valid(&world, 100));
     assert_eq!(sign_in(&mut world, 100, "root", &[], ""), Err(Reason::Unauthenticated));
     world.tick(1_000);
     assert!(!is_valid(&world, 100));
-    for n in 1..LOGINS_OF_USER_MAX {
+    for n in 1..LOGINS_PER_USER_MAX {
         sign_in(&mut world, 100 + n as u128, "root", &[], "").unwrap();
     }
     assert_eq!(sign_in(&mut world, 999, "root", &[], ""), Err(Reason::LimitReached));
@@ -184,14 +184,18 @@ fn users_can_sign_out_only_themselves() {
     let sign_out = |n| Command::Credential(CredentialCommand::SignOut { credential: id(n) });
     let denied = Some(Reason::PermissionDenied);
     // The caller, and the credential to sign out. Credential 1 is not a login.
-    for (by, of, expected) in [(1, 1, denied), (100, 101, denied), (101, 101, None)] {
-        let applied = world.apply(Principal::Credential(id(by)), None, sign_out(of));
-        assert_eq!(applied.reply.err().map(|refused| refused.reason), expected, "{by} {of}");
+    for (caller, target, expected) in [(1, 1, denied), (100, 101, denied), (101, 101, None)] {
+        let applied = world.apply(Principal::Credential(id(caller)), None, sign_out(target));
+        assert_eq!(
+            applied.reply.err().map(|refused| refused.reason),
+            expected,
+            "{caller} {target}"
+        );
     }
     assert!(is_valid(&world, 100) && !is_valid(&world, 101));
     // A login does not count as a remaining admin, because its identity provider may be down.
     let revoke = Command::Credential(CredentialCommand::Revoke { credential: id(1) });
-    assert_eq!(world.admin(revoke).unwrap_err().reason, Reason::LastAdmin);
+    assert_eq!(world.apply_as_admin(revoke).unwrap_err().reason, Reason::LastAdmin);
 }
 
 #[test]
@@ -205,13 +209,13 @@ fn emergency_access_lasts_an_hour_and_does_not_count_as_an_admin() {
     };
     let command = Command::Credential(CredentialCommand::Emergency(Box::new(emergency)));
     // Only a node can verify that a caller is root on it, so even an admin cannot send this command.
-    assert_eq!(world.admin(command.clone()).unwrap_err().reason, Reason::PermissionDenied);
-    world.node(command).unwrap();
+    assert_eq!(world.apply_as_admin(command.clone()).unwrap_err().reason, Reason::PermissionDenied);
+    world.apply_as_node(command).unwrap();
     let row = &world.state.credentials[&id(100)];
     assert_eq!((row.role, &row.scope), (ADMIN, &Scope::Cluster));
     let revoke = Command::Credential(CredentialCommand::Revoke { credential: id(1) });
-    assert_eq!(world.admin(revoke).unwrap_err().reason, Reason::LastAdmin);
-    world.tick(EMERGENCY_MS - 1_000);
+    assert_eq!(world.apply_as_admin(revoke).unwrap_err().reason, Reason::LastAdmin);
+    world.tick(EMERGENCY_TTL_MS - 1_000);
     assert!(is_valid(&world, 100));
     world.tick(1_000);
     assert!(!is_valid(&world, 100));

@@ -2,24 +2,27 @@
 
 use novacron_domain::{
     envelope::Command,
-    instance::{Action, InstanceCommand, Observed, Phase, Report},
+    instance::{Action, InstanceCommand, ObservedState, Phase, Report},
     operation::{Kind, Status},
     provider::ProviderCommand,
     rejected::Rejected,
-    rental::{Rent, Spot},
+    rental::{RentalPolicy, SpotTerms},
     vm::{Failover, SpecPatch, VmCommand, VmSpec},
 };
 
 use crate::{
-    rental::{ZONE, create, grant_default_zone, machine, place, report_state, run, with_provider},
+    rental::{
+        ZONE, create, grant_default_zone, machine, place, report_state, run_rented_vm,
+        with_provider,
+    },
     world::{World, id, name, rented_spec},
 };
 
 /// The spot price per CPU, micros per hour. The type with four CPUs has no spot price.
-const SPOT: u64 = 4_000;
+const SPOT_PRICE_PER_CPU: u64 = 4_000;
 
 fn spec(price_max_micros_per_hour: u64) -> VmSpec {
-    let rent = Rent { price_max_micros_per_hour, spot: true, ..Rent::default() };
+    let rent = RentalPolicy { price_max_micros_per_hour, spot: true, ..RentalPolicy::default() };
     VmSpec { rent: Some(rent), ..rented_spec(1) }
 }
 
@@ -29,10 +32,10 @@ fn with_spot_offers() -> World {
     let (provider, region) = (id(1), "north".to_owned());
     let mut offers = world.state.regions[&(provider, region.clone())].offers.clone();
     for offer in offers.iter_mut().filter(|offer| offer.vcpus < 4) {
-        offer.spot_price_micros_per_hour = SPOT * u64::from(offer.vcpus);
+        offer.spot_price_micros_per_hour = SPOT_PRICE_PER_CPU * u64::from(offer.vcpus);
     }
     let command = ProviderCommand::Offers { provider, region, offers, priced_wall_ms: 2 };
-    world.node(Command::Provider(command)).unwrap();
+    world.apply_as_node(Command::Provider(command)).unwrap();
     grant_default_zone(&mut world);
     world
 }
@@ -41,11 +44,11 @@ fn preempt(world: &mut World, n: u128, operation: u128) {
     let row = world.state.instance_of(id(n)).unwrap();
     let report = Report {
         preempted: Some(id(operation)),
-        ..Report::new(row.id, row.fence, Observed::Absent)
+        ..Report::new(row.id, row.fence, ObservedState::Absent)
     };
     let command = Command::Instance(InstanceCommand::Report(vec![report]));
     assert_eq!(command.protocol(), 5);
-    world.node(command).unwrap();
+    world.apply_as_node(command).unwrap();
 }
 
 #[test]
@@ -55,8 +58,8 @@ fn a_spot_machine_is_chosen_and_counted_by_its_own_price() {
         (sized(1), Ok("m1 0.004/h")),
         (sized(2), Ok("m2 0.008/h")),
         (sized(4), Err("without a machine type of this size")),
-        (spec(SPOT), Ok("m1 0.004/h")),
-        (spec(SPOT - 1), Err("too expensive (m1 costs 0.004/h)")),
+        (spec(SPOT_PRICE_PER_CPU), Ok("m1 0.004/h")),
+        (spec(SPOT_PRICE_PER_CPU - 1), Err("too expensive (m1 costs 0.004/h)")),
         (rented_spec(90_000), Ok("m1 0.01/h")),
     ] {
         let mut world = with_spot_offers();
@@ -66,7 +69,7 @@ fn a_spot_machine_is_chosen_and_counted_by_its_own_price() {
         let placed = machine(&world.state, 1);
         assert_eq!(placed.as_deref(), expected.ok());
         assert_eq!(found.as_ref().err().map(String::as_str), expected.err());
-        let counted = world.state.rented_from(id(1)).price_micros_per_hour;
+        let counted = world.state.provider_spend(id(1)).price_micros_per_hour;
         assert_eq!(counted, found.map_or(0, |rental| rental.price_micros_per_hour));
     }
 }
@@ -79,12 +82,12 @@ fn maximum_spot_price_is_sent_in_dollars() {
     {
         let mut world = with_spot_offers();
         let adjust = ProviderCommand::AdjustPrices { provider: id(1), percent };
-        world.admin(Command::Provider(adjust)).unwrap();
+        world.apply_as_admin(Command::Provider(adjust)).unwrap();
         create(&mut world, 1, spec(price_max)).unwrap();
         place(&mut world, 1, ZONE);
         let rental = world.state.instance_of(id(1)).unwrap().rental.clone().unwrap();
-        let ordinary_micros_per_hour = 10_000 * u64::try_from(100 + percent).unwrap() / 100;
-        let terms = Spot { ordinary_micros_per_hour, dollar_max_micros_per_hour: expected };
+        let on_demand_micros_per_hour = 10_000 * u64::try_from(100 + percent).unwrap() / 100;
+        let terms = SpotTerms { on_demand_micros_per_hour, dollar_max_micros_per_hour: expected };
         assert_eq!(rental.spot, Some(terms), "{price_max} {percent}");
     }
 }
@@ -92,7 +95,7 @@ fn maximum_spot_price_is_sent_in_dollars() {
 #[test]
 fn preempted_vm_is_rebuilt_or_fails_with_a_reason() {
     let mut world = with_spot_offers();
-    run(&mut world, 1, VmSpec { failover: Failover::Rebuild, ..spec(90_000) });
+    run_rented_vm(&mut world, 1, VmSpec { failover: Failover::Rebuild, ..spec(90_000) });
     let before = world.state.instance_of(id(1)).unwrap().rental.clone().unwrap();
     preempt(&mut world, 1, 900);
     assert_eq!(machine(&world.state, 1), None, "the machine is no longer counted");
@@ -107,18 +110,18 @@ fn preempted_vm_is_rebuilt_or_fails_with_a_reason() {
     create(&mut world, 2, rented_spec(90_000)).unwrap();
     place(&mut world, 2, ZONE);
     assert_eq!(machine(&world.state, 2).as_deref(), Some("m1 0.01/h"));
-    report_state(&mut world, 1, Observed::Running, None);
+    report_state(&mut world, 1, ObservedState::Running, None);
     assert_eq!(world.state.operations[&id(900)].status, Status::Done);
 
     let mut world = with_spot_offers();
-    run(&mut world, 1, spec(90_000));
+    run_rented_vm(&mut world, 1, spec(90_000));
     preempt(&mut world, 1, 900);
     let row = world.state.instance_of(id(1)).unwrap();
     let reason = "provider cloud took its spot machine back, and its disks with it; `novacron vm start` rents a new one";
     assert_eq!((row.phase, row.failure.as_deref()), (Phase::Failed, Some(reason)));
     assert!(!world.state.operations.contains_key(&id(900)));
-    assert_eq!(world.state.rented_from(id(1)).price_micros_per_hour, 0);
-    world.admin(Command::Vm(VmCommand::Start { vm: id(1), operation: id(901) })).unwrap();
+    assert_eq!(world.state.provider_spend(id(1)).price_micros_per_hour, 0);
+    world.apply_as_admin(Command::Vm(VmCommand::Start { vm: id(1), operation: id(901) })).unwrap();
     place(&mut world, 1, ZONE);
     assert_eq!(machine(&world.state, 1).as_deref(), Some("m1 0.004/h"));
 }
@@ -127,8 +130,8 @@ fn preempted_vm_is_rebuilt_or_fails_with_a_reason() {
 #[test]
 fn spot_machine_that_ends_without_preemption_is_not_replaced() {
     let mut world = with_spot_offers();
-    run(&mut world, 1, VmSpec { failover: Failover::Rebuild, ..spec(90_000) });
-    report_state(&mut world, 1, Observed::Absent, None);
+    run_rented_vm(&mut world, 1, VmSpec { failover: Failover::Rebuild, ..spec(90_000) });
+    report_state(&mut world, 1, ObservedState::Absent, None);
     let row = world.state.instance_of(id(1)).unwrap();
     assert_eq!((row.phase, row.rental.is_none()), (Phase::Failed, true));
 }
@@ -137,9 +140,9 @@ fn spot_machine_that_ends_without_preemption_is_not_replaced() {
 fn a_spot_machine_is_rebooted_in_place() {
     for (wanted, is_spot) in [(spec(90_000), true), (rented_spec(90_000), false)] {
         let mut world = with_spot_offers();
-        run(&mut world, 1, wanted);
+        run_rented_vm(&mut world, 1, wanted);
         let reboot = VmCommand::Reboot { vm: id(1), force: false, operation: id(900) };
-        world.admin(Command::Vm(reboot)).unwrap();
+        world.apply_as_admin(Command::Vm(reboot)).unwrap();
         let next = world.state.next_action(world.state.instance_of(id(1)).unwrap());
         assert_eq!(next == Action::Reboot, is_spot, "{next:?}");
     }
@@ -149,15 +152,17 @@ fn a_spot_machine_is_rebooted_in_place() {
 fn unsupported_commands_on_spot_machines_are_refused() {
     type Attempt = fn(&mut World) -> Result<(), Rejected>;
     let update = |world: &mut World, spec: VmSpec| {
-        let patch = Box::new(SpecPatch { whole: Some(spec.into()), ..SpecPatch::default() });
-        world.admin(Command::Vm(VmCommand::Update { vm: id(1), patch, etag: None })).map(drop)
+        let patch = Box::new(SpecPatch { full_spec: Some(spec.into()), ..SpecPatch::default() });
+        world
+            .apply_as_admin(Command::Vm(VmCommand::Update { vm: id(1), patch, etag: None }))
+            .map(drop)
     };
     let stop: Attempt = |world| {
         let stop = VmCommand::Stop { vm: id(1), force: false, operation: id(900) };
-        world.admin(Command::Vm(stop)).map(drop)
+        world.apply_as_admin(Command::Vm(stop)).map(drop)
     };
     let mut world = with_spot_offers();
-    run(&mut world, 1, spec(90_000));
+    run_rented_vm(&mut world, 1, spec(90_000));
     let check = |result: Result<(), Rejected>, part: &str| {
         let refused = result.unwrap_err();
         let text = format!("{refused:?}");
@@ -181,14 +186,16 @@ fn unsupported_commands_on_spot_machines_are_refused() {
         start: false,
         operation,
     };
-    check(world.admin(Command::Vm(create_stopped)).map(drop), "spec.rent.spot");
+    check(world.apply_as_admin(Command::Vm(create_stopped)).map(drop), "spec.rent.spot");
 
     // This provider has no spot prices.
-    let mut without = with_provider();
-    let rent = Rent { provider: Some(name("cloud")), ..spec(90_000).rent.unwrap() };
+    let mut no_spot_world = with_provider();
+    let rent = RentalPolicy { provider: Some(name("cloud")), ..spec(90_000).rent.unwrap() };
     let named = VmSpec { rent: Some(rent), ..spec(90_000) };
-    check(create(&mut without, 1, named), "provider cloud has no spot machines");
-    create(&mut without, 1, spec(90_000)).unwrap();
-    let found = without.state.rental(&without.state.vms[&id(1)], &without.state.hosts[&id(ZONE)]);
+    check(create(&mut no_spot_world, 1, named), "provider cloud has no spot machines");
+    create(&mut no_spot_world, 1, spec(90_000)).unwrap();
+    let found = no_spot_world
+        .state
+        .rental(&no_spot_world.state.vms[&id(1)], &no_spot_world.state.hosts[&id(ZONE)]);
     assert_eq!(found.unwrap_err(), "at provider cloud, which has no spot machines there");
 }

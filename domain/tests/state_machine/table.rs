@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use novacron_domain::{
-    instance::{Ended, Observed, Phase},
+    instance::{EndReason, ObservedState, Phase},
     operation::Status,
     rejected::Reason,
     setting::DEFINITIONS,
@@ -15,12 +15,12 @@ use crate::world::spec;
 #[test]
 fn instance_phases() {
     let all = [
-        Observed::Absent,
-        Observed::Ready,
-        Observed::Running,
-        Observed::Paused,
-        Observed::Stopped(Ended::Shutdown),
-        Observed::Stopped(Ended::Crashed),
+        ObservedState::Absent,
+        ObservedState::Ready,
+        ObservedState::Running,
+        ObservedState::Paused,
+        ObservedState::Stopped(EndReason::Shutdown),
+        ObservedState::Stopped(EndReason::Crashed),
     ];
     let mut table = String::new();
     for phase in Phase::ALL {
@@ -56,8 +56,9 @@ fn every_field_of_a_spec_is_in_the_table() {
     let bytes = novacron_domain::codec::encode(&whole);
     let fields: std::collections::BTreeMap<String, serde::de::IgnoredAny> =
         rmp_serde::from_slice(&bytes).unwrap();
-    let listed: std::collections::BTreeSet<_> = FIELDS.iter().map(|f| f.0.to_owned()).collect();
-    assert_eq!(fields.into_keys().collect::<std::collections::BTreeSet<_>>(), listed);
+    let table_fields: std::collections::BTreeSet<_> =
+        FIELDS.iter().map(|f| f.0.to_owned()).collect();
+    assert_eq!(fields.into_keys().collect::<std::collections::BTreeSet<_>>(), table_fields);
     let _: VmSpec = spec();
 }
 

@@ -70,7 +70,7 @@ fn update(n: u128, patch: SpecPatch) -> Command {
     Command::Vm(VmCommand::Update { vm: id(n), patch: Box::new(patch), etag: None })
 }
 
-fn limits(project_name: &str, isolated: Option<bool>, offers: Option<Offers>) -> Command {
+fn update_project(project_name: &str, isolated: Option<bool>, offers: Option<Offers>) -> Command {
     let (name, quota, etag) = (name(project_name), Some(Quota::default()), None);
     Command::Project(ProjectCommand::Update { name, quota, offers, isolated, etag })
 }
@@ -91,8 +91,8 @@ fn world() -> World {
         credential(100, "them", Role::Admin, "blue"),
         lock("blue", "disk"),
     ];
-    let all = [project("red"), project("blue")].into_iter().chain(members).chain(blue);
-    all.for_each(|command| drop(world.admin(command).unwrap()));
+    let setup_commands = [project("red"), project("blue")].into_iter().chain(members).chain(blue);
+    setup_commands.for_each(|command| drop(world.apply_as_admin(command).unwrap()));
     world
 }
 
@@ -102,8 +102,8 @@ fn lock(project_name: &str, object_name: &str) -> Command {
 }
 
 /// Every command on project `project_name` or on its objects with id `n`.
-fn all(n: u128, project_name: &str) -> Vec<Command> {
-    let (vm_id, operation, held) = (id(n), id(n + 5_000), (name(project_name), name("disk")));
+fn commands_on(n: u128, project_name: &str) -> Vec<Command> {
+    let (vm_id, operation, lock_key) = (id(n), id(n + 5_000), (name(project_name), name("disk")));
     let vms = [
         VmCommand::Start { vm: vm_id, operation },
         VmCommand::Stop { vm: vm_id, force: false, operation },
@@ -140,19 +140,19 @@ fn all(n: u128, project_name: &str) -> Vec<Command> {
         vm(5_000, project_name, spec()),
         lock(project_name, "disk"),
         lock(project_name, "other"),
-        Command::Lock(LockCommand::Renew { lock: held.clone(), fence }),
-        Command::Lock(LockCommand::Release { lock: held, fence }),
+        Command::Lock(LockCommand::Renew { lock: lock_key.clone(), fence }),
+        Command::Lock(LockCommand::Release { lock: lock_key, fence }),
         image(5_000, "mine", project_name),
         Command::Image(ImageCommand::Delete { image: id(n) }),
         credential(5_000, "them", Role::Viewer, project_name),
         Command::Credential(CredentialCommand::Revoke { credential: id(n) }),
-        limits(project_name, Some(true), None),
+        update_project(project_name, Some(true), None),
         Command::Project(ProjectCommand::Delete { name: name(project_name) }),
         Command::MigrationPolicy(MigrationPolicyCommand::Set {
             name: name("p"),
             project: Some(name(project_name)),
             labels: Default::default(),
-            terms: MigrationOptions::default(),
+            options: MigrationOptions::default(),
         }),
         Command::Alert(AlertCommand::Acknowledge { alert: (name("r"), Subject::Vm(id(n))) }),
     ];
@@ -168,7 +168,9 @@ fn objects_of_other_projects_look_like_missing_ones() {
         (refused.reason, refused.message.replace(&id, "ID").replace(project_name, "PROJECT"))
     };
     for caller in [VIEWER, OPERATOR, ADMIN] {
-        for (existing, missing) in all(100, "blue").into_iter().zip(all(777, "none")) {
+        for (existing, missing) in
+            commands_on(100, "blue").into_iter().zip(commands_on(777, "none"))
+        {
             let context = format!("{caller}: {existing:?}");
             let existing =
                 text(send(&mut world, caller, existing).expect_err(&context), 100, "blue");
@@ -222,13 +224,13 @@ fn project_roles_allow_only_their_commands() {
         (credential(221, "job", Role::Viewer, ""), [denied; 3]),
         (revoke(220), [denied, denied, ok]),
         (revoke(1), [denied, denied, Some(Reason::NotFound)]),
-        (limits("red", None, None), [denied; 3]),
+        (update_project("red", None, None), [denied; 3]),
         (project("green"), [denied; 3]),
         (Command::Host(drain), [denied; 3]),
         (Command::Setting(setting), [denied; 3]),
     ];
     let mut world = world();
-    world.admin(vm(200, "red", spec())).unwrap();
+    world.apply_as_admin(vm(200, "red", spec())).unwrap();
     for (command, expected) in table {
         for (caller, expected) in [VIEWER, OPERATOR, ADMIN].into_iter().zip(expected) {
             let reply = send(&mut world, caller, command.clone());
@@ -244,13 +246,13 @@ fn project_roles_allow_only_their_commands() {
 fn recreated_project_has_no_members() {
     let mut world = world();
     let delete = Command::Project(ProjectCommand::Delete { name: name("red") });
-    world.admin(image(210, "own", "red")).unwrap();
-    let refused = world.admin(delete.clone()).unwrap_err();
+    world.apply_as_admin(image(210, "own", "red")).unwrap();
+    let refused = world.apply_as_admin(delete.clone()).unwrap_err();
     assert_eq!(refused.message, "project red has 1 image; delete it first");
-    world.admin(Command::Image(ImageCommand::Delete { image: id(210) })).unwrap();
-    world.admin(delete).unwrap();
+    world.apply_as_admin(Command::Image(ImageCommand::Delete { image: id(210) })).unwrap();
+    world.apply_as_admin(delete).unwrap();
     let deleted_at = world.state.revision();
-    world.admin(project("red")).unwrap();
+    world.apply_as_admin(project("red")).unwrap();
     // This revision hides the events of the earlier project from the new one's members.
     assert!(world.state.projects[&name("red")].created_revision > deleted_at);
     let refused = send(&mut world, ADMIN, vm(200, "red", spec())).unwrap_err();
@@ -270,31 +272,34 @@ fn project_gets_only_its_share_of_images_and_credentials() {
         let mut numbers = 10_000..=10_000 + share;
         let refused = numbers.find_map(|n| send(&mut world, ADMIN, make(n, "red")).err()).unwrap();
         assert_eq!(refused.reason, Reason::QuotaExceeded);
-        world.admin(make(20_000, "red")).unwrap();
-        world.admin(make(20_001, "blue")).unwrap();
+        world.apply_as_admin(make(20_000, "red")).unwrap();
+        world.apply_as_admin(make(20_001, "blue")).unwrap();
     }
 }
 
 #[test]
 fn project_credentials_require_an_isolated_project() {
     let mut world = World::at_protocol(4);
-    world.admin(project("old")).unwrap();
+    world.apply_as_admin(project("old")).unwrap();
     world.state.protocol_version = 5;
-    world.admin(project("new")).unwrap();
+    world.apply_as_admin(project("new")).unwrap();
     let member = |n, project_name| credential(n, "ops", Role::Viewer, project_name);
-    world.admin(member(20, "default")).unwrap();
-    world.admin(member(21, "new")).unwrap();
-    let refused = world.admin(member(22, "old")).unwrap_err();
+    world.apply_as_admin(member(20, "default")).unwrap();
+    world.apply_as_admin(member(21, "new")).unwrap();
+    let refused = world.apply_as_admin(member(22, "old")).unwrap_err();
     assert!(refused.message.contains("`novacron project update old --isolated true`"), "{refused}");
-    world.admin(limits("old", Some(true), None)).unwrap();
-    world.admin(member(22, "old")).unwrap();
-    let refused = world.admin(limits("old", Some(false), None)).unwrap_err();
+    world.apply_as_admin(update_project("old", Some(true), None)).unwrap();
+    world.apply_as_admin(member(22, "old")).unwrap();
+    let refused = world.apply_as_admin(update_project("old", Some(false), None)).unwrap_err();
     assert_eq!(refused.message, "project old has 1 credentials; revoke them first");
-    world.admin(Command::Credential(CredentialCommand::Revoke { credential: id(22) })).unwrap();
-    world.admin(limits("old", Some(false), None)).unwrap();
+    world
+        .apply_as_admin(Command::Credential(CredentialCommand::Revoke { credential: id(22) }))
+        .unwrap();
+    world.apply_as_admin(update_project("old", Some(false), None)).unwrap();
     // A project's admin does not count as a remaining admin of the cluster.
-    world.admin(credential(23, "boss", Role::Admin, "new")).unwrap();
-    let last = world.admin(Command::Credential(CredentialCommand::Revoke { credential: id(1) }));
+    world.apply_as_admin(credential(23, "boss", Role::Admin, "new")).unwrap();
+    let last =
+        world.apply_as_admin(Command::Credential(CredentialCommand::Revoke { credential: id(1) }));
     assert_eq!(last.unwrap_err().reason, Reason::LastAdmin);
 }
 
@@ -308,7 +313,7 @@ fn members_use_only_offered_bridges_and_pools() {
     };
     let (bridges, pools) = ([name("br1")].into(), [name("fast")].into());
     let offers = Offers { bridges, pools, ..Offers::default() };
-    world.admin(limits("red", None, Some(offers))).unwrap();
+    world.apply_as_admin(update_project("red", None, Some(offers))).unwrap();
     // Bridges, a pool, and the field that is refused for a member.
     let table: [(&[&str], &str, &str); 5] = [
         (&[], "", ""),
@@ -338,7 +343,7 @@ fn members_use_only_offered_bridges_and_pools() {
 fn members_select_hosts_only_by_offered_labels() {
     let mut world = world();
     let offers = Offers { host_labels: [name("zone").into()].into(), ..Offers::default() };
-    world.admin(limits("red", None, Some(offers))).unwrap();
+    world.apply_as_admin(update_project("red", None, Some(offers))).unwrap();
     let rules = |keys: &[&str], value: &str, domain: &str| PlacementRules {
         host_labels: keys.iter().map(|key| (name(key).into(), value.to_owned())).collect(),
         near: [(name("app").into(), "db".to_owned())].into(),
@@ -364,7 +369,7 @@ fn members_select_hosts_only_by_offered_labels() {
     // A member may keep a label that a cluster admin set, but not change its value, which would select another host.
     let patch = |value| {
         let whole = VmSpec { placement: rules(&["serial"], value, ""), ..spec() };
-        SpecPatch { whole: Some(whole.into()), ..SpecPatch::default() }
+        SpecPatch { full_spec: Some(whole.into()), ..SpecPatch::default() }
     };
     send(&mut world, OPERATOR, update(402, patch("a"))).unwrap();
     let refused = send(&mut world, OPERATOR, update(402, patch("b"))).unwrap_err();
@@ -377,19 +382,20 @@ fn names_are_unique_only_within_their_scope() {
     // Project blue already uses these names.
     send(&mut world, ADMIN, credential(30, "them", Role::Viewer, "red")).unwrap();
     send(&mut world, ADMIN, image(31, "mine", "red")).unwrap();
-    world.admin(vm(40, "red", spec())).unwrap();
+    world.apply_as_admin(vm(40, "red", spec())).unwrap();
     send(&mut world, ADMIN, image(32, "tiny", "red")).unwrap();
     // A project's own image takes precedence over the cluster's.
     let table =
         [("red", "mine", 31), ("blue", "mine", 100), ("red", "tiny", 32), ("blue", "tiny", 1)];
     for (n, (project_name, object_name, expected)) in (50..).zip(table) {
-        world.admin(vm(n, project_name, VmSpec::new(name(object_name), 1, 64))).unwrap();
+        world.apply_as_admin(vm(n, project_name, VmSpec::new(name(object_name), 1, 64))).unwrap();
         assert_eq!(world.state.vms[&id(n)].image, id(expected), "{project_name} {object_name}");
     }
-    let refused = world.admin(vm(60, "default", VmSpec::new(name("mine"), 1, 64))).unwrap_err();
+    let refused =
+        world.apply_as_admin(vm(60, "default", VmSpec::new(name("mine"), 1, 64))).unwrap_err();
     assert_eq!(refused.violations[0].field, "spec.image");
     // A VM keeps its image when a newer one takes the name. Only the cluster's `tiny` is a kernel.
     let cmdline = || SpecPatch { cmdline: Some("quiet".into()), ..SpecPatch::default() };
-    world.admin(update(40, cmdline())).unwrap();
-    assert_eq!(world.admin(update(52, cmdline())).unwrap_err().reason, Reason::Invalid);
+    world.apply_as_admin(update(40, cmdline())).unwrap();
+    assert_eq!(world.apply_as_admin(update(52, cmdline())).unwrap_err().reason, Reason::Invalid);
 }

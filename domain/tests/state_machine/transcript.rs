@@ -15,7 +15,7 @@ use novacron_domain::{
     host::{Fencing, Grant, HostCommand, Schedule},
     id::{InstanceId, OperationId, VmId},
     image::ImageCommand,
-    instance::{Ended, Failure, InstanceCommand, Observed, Place, Report},
+    instance::{EndReason, Failure, InstanceCommand, ObservedState, PlacementProposal, Report},
     operation::{Class, Operation, OperationCommand, Subject},
     principal::Principal,
     project::ProjectCommand,
@@ -29,15 +29,15 @@ use crate::world::{World, grant, id, name, spec};
 
 #[test]
 fn transcripts() {
-    for file in files() {
+    for file in transcript_files() {
         let text = fs::read_to_string(&file).unwrap();
         let protocol = if text.starts_with("# Protocol 5") { 5 } else { PROTOCOL_VERSION };
-        let now = play(&text, &mut Interpreter::at_protocol(protocol));
+        let actual = play(&text, &mut Interpreter::at_protocol(protocol));
         if std::env::var_os("UPDATE").is_some() {
-            fs::write(&file, &now).unwrap();
+            fs::write(&file, &actual).unwrap();
             continue;
         }
-        assert_eq!(text, now, "{}: run with UPDATE=1 and review", file.display());
+        assert_eq!(text, actual, "{}: run with UPDATE=1 and review", file.display());
     }
 }
 
@@ -46,7 +46,7 @@ fn transcripts() {
 #[test]
 fn hashes_of_transcripts_are_stable() {
     let mut table = String::new();
-    for file in files() {
+    for file in transcript_files() {
         let text = fs::read_to_string(&file).unwrap();
         let subject = file.file_stem().unwrap().to_str().unwrap();
         for protocol in PROTOCOL_OLDEST..=PROTOCOL_VERSION {
@@ -58,12 +58,13 @@ fn hashes_of_transcripts_are_stable() {
     insta::assert_snapshot!(table);
 }
 
-fn files() -> Vec<PathBuf> {
+fn transcript_files() -> Vec<PathBuf> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/transcripts");
-    let mut files: Vec<_> = fs::read_dir(&folder).unwrap().map(|f| f.unwrap().path()).collect();
-    files.sort();
-    assert!(!files.is_empty());
-    files
+    let mut transcript_files: Vec<_> =
+        fs::read_dir(&folder).unwrap().map(|f| f.unwrap().path()).collect();
+    transcript_files.sort();
+    assert!(!transcript_files.is_empty());
+    transcript_files
 }
 
 fn play(text: &str, interpreter: &mut Interpreter) -> String {
@@ -105,7 +106,9 @@ impl Interpreter {
             ["renew", host] => {
                 let host = self.world.state.host_named(&name(host)).unwrap();
                 let row = (host.id, host.fence);
-                return reply_text(self.world.node(Command::Host(HostCommand::Renew(vec![row]))));
+                return reply_text(
+                    self.world.apply_as_node(Command::Host(HostCommand::Renew(vec![row]))),
+                );
             }
             ["speak", protocol] => {
                 self.world.state.protocol_version = protocol.parse().unwrap();
@@ -116,8 +119,9 @@ impl Interpreter {
                 let (state, wall_ms) = (&self.world.state, 1_700_000_000_000);
                 let node = novacron_domain::node::Node::clone(&state.nodes[&1]);
                 let epoch = state.epoch + 1;
-                let anew = NewEpoch { node, epoch, credentials: vec![], tokens: vec![] };
-                self.world.state = state.with_single_member(anew, wall_ms).skip(state.index + 1);
+                let recovery = NewEpoch { node, epoch, credentials: vec![], tokens: vec![] };
+                self.world.state =
+                    state.with_single_member(recovery, wall_ms).skip(state.index + 1);
                 return vec!["ok".into()];
             }
             // This host's lease expires while the others renew theirs.
@@ -127,7 +131,7 @@ impl Interpreter {
                     let hosts = self.world.state.hosts.values();
                     let others = hosts.filter(|row| row.name != name(host));
                     let rows = others.map(|host| (host.id, host.fence)).collect();
-                    self.world.node(Command::Host(HostCommand::Renew(rows))).unwrap();
+                    self.world.apply_as_node(Command::Host(HostCommand::Renew(rows))).unwrap();
                 }
                 return vec!["ok".into()];
             }
@@ -137,11 +141,11 @@ impl Interpreter {
                     self.world.tick(5_000);
                     let hosts = self.world.state.hosts.values();
                     let rows = hosts.map(|host| (host.id, host.fence)).collect();
-                    self.world.node(Command::Host(HostCommand::Renew(rows))).unwrap();
+                    self.world.apply_as_node(Command::Host(HostCommand::Renew(rows))).unwrap();
                 }
                 return vec!["ok".into()];
             }
-            ["grant", n] => return reply_text(self.world.node(grant(n.parse().unwrap()))),
+            ["grant", n] => return reply_text(self.world.apply_as_node(grant(n.parse().unwrap()))),
             // The same host under another name.
             ["grant", n, new] => {
                 let Command::Host(HostCommand::Grant(row)) = grant(n.parse().unwrap()) else {
@@ -149,7 +153,7 @@ impl Interpreter {
                 };
                 let row = Grant { name: name(new), ..*row };
                 return reply_text(
-                    self.world.node(Command::Host(HostCommand::Grant(Box::new(row)))),
+                    self.world.apply_as_node(Command::Host(HostCommand::Grant(Box::new(row)))),
                 );
             }
             ["boot", n] => {
@@ -160,14 +164,14 @@ impl Interpreter {
                     }
                     other => other,
                 };
-                return reply_text(self.world.node(command));
+                return reply_text(self.world.apply_as_node(command));
             }
             [kind @ ("guard" | "watchdog"), host] => {
                 let host = self.world.state.host_named(&name(host)).unwrap();
                 let (host, fence) = (host.id, host.fence);
                 let fencing = if *kind == "guard" { Fencing::Guard } else { Fencing::Watchdog };
                 let command = HostCommand::Fencing { host, fence, fencing };
-                return reply_text(self.world.node(Command::Host(command)));
+                return reply_text(self.world.apply_as_node(Command::Host(command)));
             }
             ["pools", host, rest @ ..] => {
                 let host = self.world.state.host_named(&name(host)).unwrap();
@@ -177,19 +181,19 @@ impl Interpreter {
                     (name(pool), id(n.parse().unwrap()))
                 });
                 let command = HostCommand::Pools { host, fence, pools: pools.collect() };
-                return reply_text(self.world.node(Command::Host(command)));
+                return reply_text(self.world.apply_as_node(Command::Host(command)));
             }
             ["power-off", host] => {
                 let host = self.world.state.host_named(&name(host)).unwrap();
                 let (host, boot, fence) = (host.id, host.boot().unwrap(), host.fence);
                 let command = HostCommand::PoweredOff { host, boot, fence };
-                return reply_text(self.world.node(Command::Host(command)));
+                return reply_text(self.world.apply_as_node(Command::Host(command)));
             }
             ["relocate", vm] => {
                 self.operations += 1;
                 let rows = vec![(vm_id(vm), id(self.operations))];
                 return reply_text(
-                    self.world.node(Command::Instance(InstanceCommand::FailOver(rows))),
+                    self.world.apply_as_node(Command::Instance(InstanceCommand::FailOver(rows))),
                 );
             }
             ["why", vm] => {
@@ -203,26 +207,26 @@ impl Interpreter {
                 if self.world.state.instances.contains_key(&instance) {
                     instance = id(u128::from(self.world.state.index));
                 }
-                let place = InstanceCommand::Place(vec![Place { vm, instance, host }]);
-                return reply_text(self.world.node(Command::Instance(place)));
+                let place = InstanceCommand::Place(vec![PlacementProposal { vm, instance, host }]);
+                return reply_text(self.world.apply_as_node(Command::Instance(place)));
             }
             ["report", vm, rest @ ..] => return self.report(vm, rest),
             ["answer", n, words @ ..] => {
                 let operation = id(n.parse().unwrap());
                 let result = if words == ["ok"] { Ok(7) } else { Err(words.join(" ")) };
                 let command = OperationCommand::Probed { operation, result };
-                return reply_text(self.world.node(Command::Operation(command)));
+                return reply_text(self.world.apply_as_node(Command::Operation(command)));
             }
-            ["queue", class] => return queue(&self.world.state, class),
-            ["show", vm] => return show(&self.world.state, vm),
+            ["queue", class] => return show_queue(&self.world.state, class),
+            ["show", vm] => return show_vm(&self.world.state, vm),
             // Shows the VM's secondary instance on another host.
             ["left", vm] => {
                 let state = &self.world.state;
-                let left = state.secondary_of(vm_id(vm)).map(|instance| {
+                let secondary = state.secondary_of(vm_id(vm)).map(|instance| {
                     let host = &state.hosts[&instance.host].name;
                     format!("on {host}, next: {:?}", state.next_action(instance))
                 });
-                return vec![left.unwrap_or_else(|| "nothing".into())];
+                return vec![secondary.unwrap_or_else(|| "nothing".into())];
             }
             ["show-operations"] => {
                 let operations = self.world.state.operations.values();
@@ -248,11 +252,11 @@ impl Interpreter {
             Some((&"stranger", rest)) => (99, rest),
             _ => (1, words.as_slice()),
         };
-        let command = self.user(words);
+        let command = self.parse_user_command(words);
         reply_text(self.world.apply(Principal::Credential(id(caller)), None, command).reply)
     }
 
-    fn user(&mut self, words: &[&str]) -> Command {
+    fn parse_user_command(&mut self, words: &[&str]) -> Command {
         self.operations += 1;
         let operation: OperationId = id(self.operations);
         match words {
@@ -296,7 +300,7 @@ impl Interpreter {
                         ("image", n) => {
                             let mut whole = spec();
                             whole.image = name(n);
-                            patch.whole = Some(Box::new(whole));
+                            patch.full_spec = Some(Box::new(whole));
                         }
                         ("etag", "stale") => etag = Some(novacron_domain::Revision::new(1, 1)),
                         (other, _) => panic!("unknown word {other}"),
@@ -380,24 +384,24 @@ impl Interpreter {
         let mut report = Report {
             reboots: row.reboots,
             starts: row.starts,
-            ..Report::new(instance, row.fence, Observed::Absent)
+            ..Report::new(instance, row.fence, ObservedState::Absent)
         };
         for word in words {
             match *word {
-                "absent" => report.observed = Observed::Absent,
+                "absent" => report.observed = ObservedState::Absent,
                 "released" => {
-                    report.observed = Observed::Absent;
+                    report.observed = ObservedState::Absent;
                     report.released = true;
                 }
-                "ready" => report.observed = Observed::Ready,
+                "ready" => report.observed = ObservedState::Ready,
                 "running" => {
-                    report.observed = Observed::Running;
+                    report.observed = ObservedState::Running;
                     report.generation = Some(vm_row.generation);
                 }
-                "paused" => report.observed = Observed::Paused,
-                "shutdown" => report.observed = Observed::Stopped(Ended::Shutdown),
-                "killed" => report.observed = Observed::Stopped(Ended::Killed),
-                "crashed" => report.observed = Observed::Stopped(Ended::Crashed),
+                "paused" => report.observed = ObservedState::Paused,
+                "shutdown" => report.observed = ObservedState::Stopped(EndReason::Shutdown),
+                "killed" => report.observed = ObservedState::Stopped(EndReason::Killed),
+                "crashed" => report.observed = ObservedState::Stopped(EndReason::Crashed),
                 "rebooted" => report.reboots += 1,
                 "unseen" => report.starts += 1,
                 "stale" => report.fence = novacron_domain::Revision::new(1, 1),
@@ -415,7 +419,9 @@ impl Interpreter {
                 other => panic!("unknown word {other}"),
             }
         }
-        reply_text(self.world.node(Command::Instance(InstanceCommand::Report(vec![report]))))
+        reply_text(
+            self.world.apply_as_node(Command::Instance(InstanceCommand::Report(vec![report]))),
+        )
     }
 }
 
@@ -442,7 +448,7 @@ fn reply_text(reply: Result<Outcome, Rejected>) -> Vec<String> {
 }
 
 /// Shows a class's busy workers and waiting operations.
-fn queue(state: &State, class: &str) -> Vec<String> {
+fn show_queue(state: &State, class: &str) -> Vec<String> {
     let class = Class::ALL.into_iter().find(|known| known.as_str() == class).unwrap();
     let waiting: Vec<_> = state.waiting(class).map(|operation| subject(operation)).collect();
     let (busy, workers) = (state.busy_workers(class), state.workers(class));
@@ -460,7 +466,7 @@ fn subject(operation: &Operation) -> &str {
     }
 }
 
-fn show(state: &State, vm: &str) -> Vec<String> {
+fn show_vm(state: &State, vm: &str) -> Vec<String> {
     let Some(vm) = state.vm_named(&name("default"), &name(vm)) else {
         return vec!["gone".into()];
     };

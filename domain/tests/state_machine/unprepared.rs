@@ -3,20 +3,20 @@
 use novacron_domain::{
     envelope::Command,
     host::{Capability, HostCommand},
-    instance::{InstanceCommand, Observed, Place, Report},
+    instance::{InstanceCommand, ObservedState, PlacementProposal, Report},
     operation::Status,
     vm::{Phase, VmSpec},
 };
 
 use crate::{
     disks::{create, report},
-    duplicate::restored,
+    duplicate::after_restore,
     world::{World, grant, id, name, spec},
 };
 
 fn place(world: &mut World, instance: u128, host: u128) {
-    let place = Place { vm: id(1), instance: id(instance), host: id(host) };
-    world.node(Command::Instance(InstanceCommand::Place(vec![place]))).unwrap();
+    let place = PlacementProposal { vm: id(1), instance: id(instance), host: id(host) };
+    world.apply_as_node(Command::Instance(InstanceCommand::Place(vec![place]))).unwrap();
 }
 
 fn phase(world: &World) -> Phase {
@@ -27,12 +27,18 @@ fn phase(world: &World) -> Phase {
 fn only_a_vm_that_was_never_reported_leaves_its_lost_host() {
     let pooled = VmSpec { pool: Some(name("fast")), ..spec() };
     let pinned = VmSpec { host: Some(name("h1")), ..spec() };
-    let cases: [(&str, u32, VmSpec, &[Observed], Phase); 7] = [
+    let cases: [(&str, u32, VmSpec, &[ObservedState], Phase); 7] = [
         ("unreported", 6, spec(), &[], Phase::Pending),
         ("protocol 5", 5, spec(), &[], Phase::Unknown),
-        ("prepared", 6, spec(), &[Observed::Ready], Phase::Unknown),
-        ("prepared, then missing", 6, spec(), &[Observed::Ready, Observed::Absent], Phase::Unknown),
-        ("running", 6, spec(), &[Observed::Running], Phase::Unknown),
+        ("prepared", 6, spec(), &[ObservedState::Ready], Phase::Unknown),
+        (
+            "prepared, then missing",
+            6,
+            spec(),
+            &[ObservedState::Ready, ObservedState::Absent],
+            Phase::Unknown,
+        ),
+        ("running", 6, spec(), &[ObservedState::Running], Phase::Unknown),
         ("in a pool", 6, pooled, &[], Phase::Unknown),
         ("pinned", 6, pinned, &[], Phase::Unknown),
     ];
@@ -40,7 +46,7 @@ fn only_a_vm_that_was_never_reported_leaves_its_lost_host() {
         let mut world = World::at_protocol(protocol);
         let (host, fence) = (id(1), world.state.hosts[&id(1)].fence);
         let pools = [(name("fast"), id(7))].into();
-        world.node(Command::Host(HostCommand::Pools { host, fence, pools })).unwrap();
+        world.apply_as_node(Command::Host(HostCommand::Pools { host, fence, pools })).unwrap();
         create(&mut world, 1, spec);
         place(&mut world, 10, 1);
         reports.iter().for_each(|observed| report(&mut world, id(1), *observed, 0));
@@ -48,7 +54,7 @@ fn only_a_vm_that_was_never_reported_leaves_its_lost_host() {
         assert_eq!(phase(&world), expected, "{case}");
 
         // A VM that stayed continues on its host, and its operation gets a worker again.
-        world.node(grant(1)).unwrap();
+        world.apply_as_node(grant(1)).unwrap();
         let status = world.state.operations[&id(101)].status;
         assert_eq!(status == Status::Queued, expected == Phase::Pending, "{case}");
     }
@@ -61,10 +67,10 @@ fn a_restore_leaves_unreported_instances_on_their_hosts() {
     // On a host without this capability, a restore does not renumber the disk changes.
     let (host, fence) = (id(1), world.state.hosts[&id(1)].fence);
     let lacks = [Capability::Disks].into();
-    world.node(Command::Host(HostCommand::Capabilities { host, fence, lacks })).unwrap();
+    world.apply_as_node(Command::Host(HostCommand::Capabilities { host, fence, lacks })).unwrap();
     create(&mut world, 1, spec());
     place(&mut world, 10, 1);
-    assert_eq!(phase(&restored(world)), Phase::Creating);
+    assert_eq!(phase(&after_restore(world)), Phase::Creating);
 }
 
 #[test]
@@ -72,15 +78,15 @@ fn late_report_of_the_lost_host_starts_nothing() {
     let mut world = World::new();
     create(&mut world, 1, spec());
     place(&mut world, 10, 1);
-    let late = Report::new(id(10), world.state.instances[&id(10)].fence, Observed::Ready);
+    let late = Report::new(id(10), world.state.instances[&id(10)].fence, ObservedState::Ready);
     world.tick(21_000);
-    world.node(grant(1)).unwrap();
-    world.node(Command::Instance(InstanceCommand::Report(vec![late]))).unwrap();
+    world.apply_as_node(grant(1)).unwrap();
+    world.apply_as_node(Command::Instance(InstanceCommand::Report(vec![late]))).unwrap();
     assert!(world.state.instances.is_empty());
 
-    world.node(grant(2)).unwrap();
+    world.apply_as_node(grant(2)).unwrap();
     place(&mut world, 11, 2);
-    report(&mut world, id(1), Observed::Ready, 0);
-    report(&mut world, id(1), Observed::Running, 0);
+    report(&mut world, id(1), ObservedState::Ready, 0);
+    report(&mut world, id(1), ObservedState::Running, 0);
     assert_eq!(world.state.operations[&id(101)].status, Status::Done);
 }

@@ -12,13 +12,13 @@ use novacron_domain::{
     image::{File, FileKind, ImageCommand},
     invariant,
     name::Name,
-    node::{Health, Join},
+    node::{HealthReport, Join},
     principal::{Access, Principal, Role},
     project::{Offers, ProjectCommand},
     provider::{NewZone, ProviderCommand},
     region::Offer,
     rejected::Rejected,
-    rental::{Allowance, Rent, Spend},
+    rental::{Allowance, RentalPolicy, Spend},
     sealed::Sealed,
     state::{Loader, Record},
     vm::VmSpec,
@@ -67,12 +67,12 @@ pub fn grant(n: u128) -> Command {
     })))
 }
 
-pub fn image() -> Command {
+pub fn create_image() -> Command {
     Command::Image(ImageCommand::Create {
         image: id(1),
         name: name("tiny"),
         project: None,
-        files: vec![File { part: FileKind::Kernel, sha256: Digest::sha256(b"k"), size_bytes: 1 }],
+        files: vec![File { kind: FileKind::Kernel, sha256: Digest::sha256(b"k"), size_bytes: 1 }],
         disk_mib: 0,
         origin: "test".into(),
         holder: Some(1),
@@ -81,7 +81,10 @@ pub fn image() -> Command {
 
 /// The spec of a VM that may rent a machine up to this price.
 pub fn rented_spec(price_max_micros_per_hour: u64) -> VmSpec {
-    VmSpec { rent: Some(Rent { price_max_micros_per_hour, ..Rent::default() }), ..spec() }
+    VmSpec {
+        rent: Some(RentalPolicy { price_max_micros_per_hour, ..RentalPolicy::default() }),
+        ..spec()
+    }
 }
 
 /// A provider limited to 16 CPUs and 0.20/h in total, with these hosts as its zones.
@@ -105,8 +108,8 @@ pub fn create_provider(n: u128, provider_name: &str, hosts: &[u128]) -> Provider
 }
 
 /// A node's health report.
-pub fn health(disk_used_percent: u8) -> Health {
-    Health {
+pub fn health(disk_used_percent: u8) -> HealthReport {
+    HealthReport {
         disk_used_percent,
         condition: None,
         version: "0.1.0".into(),
@@ -135,12 +138,12 @@ pub fn check_refusal(before: &State, applied: &Applied) {
     if applied.reply.is_ok() {
         return;
     }
-    let mut same = before.clone();
-    (same.index, same.chain) = (applied.state.index, applied.state.chain);
+    let mut expected = before.clone();
+    (expected.index, expected.chain) = (applied.state.index, applied.state.chain);
     // Stored request ids may expire, but none is added.
     assert!(applied.state.requests.len() <= before.requests.len());
-    (same.now_ms, same.requests) = (applied.state.now_ms, applied.state.requests.clone());
-    assert_eq!(same, applied.state);
+    (expected.now_ms, expected.requests) = (applied.state.now_ms, applied.state.requests.clone());
+    assert_eq!(expected, applied.state);
 }
 
 /// A test cluster: the state machine's state, and the lease time (the cluster's monotonic clock) of the next command.
@@ -159,10 +162,10 @@ impl World {
     pub fn at_protocol(protocol: u32) -> World {
         let mut world = World { state: State::default(), now_ms: 1_000 };
         world.apply(Principal::Founder, None, create_cluster(protocol)).reply.unwrap();
-        world.node(grant(1)).unwrap();
-        world.node(grant(2)).unwrap();
-        world.node(grant(3)).unwrap();
-        world.admin(image()).unwrap();
+        world.apply_as_node(grant(1)).unwrap();
+        world.apply_as_node(grant(2)).unwrap();
+        world.apply_as_node(grant(3)).unwrap();
+        world.apply_as_admin(create_image()).unwrap();
         for (n, role) in [(2, Role::Operator), (3, Role::Viewer)] {
             let create = CredentialCommand::Create {
                 credential: id(n),
@@ -172,16 +175,17 @@ impl World {
                 secret_sha256: Digest::sha256(role.as_str().as_bytes()),
                 expires_wall_ms: 0,
             };
-            world.admin(Command::Credential(create)).unwrap();
+            world.apply_as_admin(Command::Credential(create)).unwrap();
         }
         world
     }
 
     /// Upgrades the only node and raises the protocol.
-    pub fn raise(&mut self, to: u32) {
-        let health = Box::new(Health { protocol_max: to, ..health(1) });
-        self.node(Command::Node(novacron_domain::node::NodeCommand::Report(health))).unwrap();
-        self.node(Command::Cluster(ClusterCommand::Raise { to })).unwrap();
+    pub fn raise_protocol(&mut self, to: u32) {
+        let health = Box::new(HealthReport { protocol_max: to, ..health(1) });
+        self.apply_as_node(Command::Node(novacron_domain::node::NodeCommand::Report(health)))
+            .unwrap();
+        self.apply_as_node(Command::Cluster(ClusterCommand::Raise { to })).unwrap();
     }
 
     /// Applies one command and checks every invariant.
@@ -201,15 +205,15 @@ impl World {
         applied
     }
 
-    pub fn node(&mut self, command: Command) -> Result<Outcome, Rejected> {
+    pub fn apply_as_node(&mut self, command: Command) -> Result<Outcome, Rejected> {
         self.apply(Principal::Node(1), None, command).reply
     }
 
-    pub fn admin(&mut self, command: Command) -> Result<Outcome, Rejected> {
+    pub fn apply_as_admin(&mut self, command: Command) -> Result<Outcome, Rejected> {
         self.apply(Principal::Credential(id(1)), None, command).reply
     }
 
-    pub fn with_request_id(
+    pub fn apply_request(
         &mut self,
         request: u128,
         body: &[u8],
@@ -224,30 +228,30 @@ impl World {
     /// Adds the provider `cloud` with the zones `z11` and `z12` of one region, which the default project may rent from:
     /// one CPU costs 0.01/h, two cost 0.03/h and four 0.05/h.
     pub fn add_provider(&mut self) {
-        self.admin(Command::Provider(create_provider(1, "cloud", &[11, 12]))).unwrap();
+        self.apply_as_admin(Command::Provider(create_provider(1, "cloud", &[11, 12]))).unwrap();
         let offer = |vcpus, price| Offer {
             price_micros_per_hour: price,
-            machine: format!("m{vcpus}"),
+            machine_type: format!("m{vcpus}"),
             vcpus,
             memory_mib: vcpus * 512,
-            shared: false,
+            shared_cpu: false,
             arm: false,
             spot_price_micros_per_hour: 0,
             disk_mib: 0,
         };
         let offers = vec![offer(4, 50_000), offer(1, 10_000), offer(2, 30_000)];
-        self.node(Command::Provider(ProviderCommand::Offers {
+        self.apply_as_node(Command::Provider(ProviderCommand::Offers {
             provider: id(1),
             region: "north".to_owned(),
             offers,
             priced_wall_ms: 1,
         }))
         .unwrap();
-        self.allow(30_000, 100_000);
+        self.set_spend_limits(30_000, 100_000);
     }
 
     /// Sets the default project's spending limits at the provider `cloud`: per VM and in total.
-    pub fn allow(&mut self, vm_price_micros_per_hour: u64, price_micros_per_hour: u64) {
+    pub fn set_spend_limits(&mut self, vm_price_micros_per_hour: u64, price_micros_per_hour: u64) {
         let allowance = Allowance { vm_price_micros_per_hour, price_micros_per_hour };
         self.offer("cloud", allowance).unwrap();
     }
@@ -255,7 +259,7 @@ impl World {
     /// Allows the default project to rent from this provider only.
     pub fn offer(&mut self, provider: &str, allowance: Allowance) -> Result<Outcome, Rejected> {
         let providers = [(name(provider), allowance)].into();
-        self.admin(Command::Project(ProjectCommand::Update {
+        self.apply_as_admin(Command::Project(ProjectCommand::Update {
             name: name("default"),
             quota: None,
             offers: Some(Offers { providers, ..Offers::default() }),
@@ -272,17 +276,17 @@ impl World {
         let zone = self.state.hosts[&id(11)].zone().unwrap().clone();
         let zone = Zone { zone: format!("north-{n}"), ..zone };
         let host = Host::clone(&self.state.hosts[&id(n)]);
-        let host = Host { kind: Kind::Rented(zone), ..host };
+        let host = Host { kind: Kind::Zone(zone), ..host };
         self.state.hosts.insert(host.id, host.into());
     }
 
     pub fn tick(&mut self, ms: u64) {
         self.now_ms += ms;
-        let mark = HistoryHash {
+        let hash = HistoryHash {
             index: self.state.last_tick_hash.index,
             chain: self.state.last_tick_hash.chain,
         };
-        self.node(Command::Cluster(ClusterCommand::Tick(mark))).unwrap();
+        self.apply_as_node(Command::Cluster(ClusterCommand::Tick(hash))).unwrap();
     }
 }
 

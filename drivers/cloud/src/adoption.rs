@@ -36,16 +36,16 @@ pub struct AdoptionInfo {
 /// The bits of an adopted VM's UUID that hold the hash of its machine's id: the upper 64, except for the version.
 const MACHINE_HASH_MASK: u128 = 0xffff_ffff_ffff_0fff << 64;
 
-fn digest(machine: &str) -> u128 {
-    let digest = Digest::of(&[machine.as_bytes()]);
+fn digest(machine_id: &str) -> u128 {
+    let digest = Digest::of(&[machine_id.as_bytes()]);
     digest.as_bytes().first_chunk().map_or(0, |half| u128::from_be_bytes(*half)) & MACHINE_HASH_MASK
 }
 
 /// Generates a VM id that contains a hash of the cloud's machine id. This finds the machine before it is tagged, and
 /// tells it from a user's copy with the same tags.
-pub(crate) fn new_adopted_id(machine: &str) -> VmId {
+pub(crate) fn new_adopted_id(machine_id: &str) -> VmId {
     let rest = Uuid::new_v4().as_u128() & !MACHINE_HASH_MASK;
-    let bytes = (digest(machine) | rest).to_be_bytes();
+    let bytes = (digest(machine_id) | rest).to_be_bytes();
     VmId::from_untyped_uuid(Builder::from_custom_bytes(bytes).into_uuid())
 }
 
@@ -55,8 +55,8 @@ pub(crate) fn is_adopted(vm: VmId) -> bool {
 }
 
 /// Whether the VM was adopted from this machine.
-pub(crate) fn is_adopted_from(vm: VmId, machine: &str) -> bool {
-    is_adopted(vm) && vm.into_untyped_uuid().as_u128() & MACHINE_HASH_MASK == digest(machine)
+pub(crate) fn is_adopted_from(vm: VmId, machine_id: &str) -> bool {
+    is_adopted(vm) && vm.into_untyped_uuid().as_u128() & MACHINE_HASH_MASK == digest(machine_id)
 }
 
 impl Key {
@@ -66,24 +66,25 @@ impl Key {
     /// If the machine belongs to another VM.
     pub(crate) fn needs_tagging(
         &self,
-        machine: &str,
+        machine_name: &str,
         existing: Option<Key>,
     ) -> Result<bool, DriverError> {
         match existing {
             None => Ok(true),
             Some(existing) if existing == *self => Ok(false),
-            Some(existing) => {
-                Err(DriverError::new(ErrorKind::Permanent, owned_message(machine, &existing)))
-            }
+            Some(existing) => Err(DriverError::new(
+                ErrorKind::Permanent,
+                already_owned_message(machine_name, &existing),
+            )),
         }
     }
 }
 
 /// The message for a machine that belongs to another VM, with the remedy.
-pub(crate) fn owned_message(machine: &str, key: &Key) -> String {
+pub(crate) fn already_owned_message(machine_name: &str, key: &Key) -> String {
     let Key { cluster, vm, .. } = key;
     format!(
-        "machine {machine} is VM {vm} of NovaCron cluster {cluster}; if it no longer is, remove its tags that begin \
+        "machine {machine_name} is VM {vm} of NovaCron cluster {cluster}; if it no longer is, remove its tags that begin \
          with novacron-"
     )
 }

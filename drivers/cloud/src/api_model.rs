@@ -68,7 +68,7 @@ fn has_type(value: &Value, kind: &str) -> bool {
         "null" => value.is_null(),
         "object" => value.is_object(),
         "string" => value.is_string(),
-        written => serde_json::from_str::<Value>(written).is_ok_and(|written| written == *value),
+        literal => serde_json::from_str::<Value>(literal).is_ok_and(|literal| literal == *value),
     }
 }
 

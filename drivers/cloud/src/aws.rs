@@ -37,7 +37,7 @@ use self::{
 use crate::{
     Account, Adoption, Cloud, Credentials, Key, Kind, Machine, MachineRequest, State,
     http::{Http, Request, Response},
-    price_list::millionths,
+    price_list::parse_micros,
 };
 
 /// Limit on the pages of one listing, against endless pagination.
@@ -54,7 +54,7 @@ struct Aws {
     endpoint: Option<Url>,
     http: Http,
     /// While AWS verifies the account: when the next launch may be tried, and the last refusal.
-    unverified: Mutex<Option<(Instant, DriverError)>>,
+    verification_backoff: Mutex<Option<(Instant, DriverError)>>,
 }
 
 /// Opens a region. An endpoint serves EC2 and STS both, as `AWS_ENDPOINT_URL` does.
@@ -81,7 +81,7 @@ pub(crate) fn open(
         region: region.to_owned(),
         endpoint,
         http,
-        unverified: Mutex::default(),
+        verification_backoff: Mutex::default(),
     }))
 }
 
@@ -159,7 +159,7 @@ impl Aws {
         let mut prices = BTreeMap::new();
         let on_page = |page: SpotPrices| {
             for item in page.spot_price_history_set.item {
-                let price = millionths(&item.spot_price).unwrap_or_default();
+                let price = parse_micros(&item.spot_price).unwrap_or_default();
                 let highest = prices.entry(item.instance_type).or_default();
                 *highest = price.max(*highest);
             }
@@ -207,13 +207,13 @@ impl Cloud for Aws {
             }));
             page.next_token
         };
-        self.for_each_page(&query::types(&names), on_page).await?;
+        self.for_each_page(&query::instance_types(&names), on_page).await?;
         offers.sort_unstable();
         Ok(offers)
     }
 
-    fn priced_wall_ms(&self) -> Option<u64> {
-        prices::for_region(&self.region).map(|prices| prices.read_wall_ms)
+    fn prices_date_ms(&self) -> Option<u64> {
+        prices::for_region(&self.region).map(|prices| prices.date_ms)
     }
 
     async fn machines(&self) -> Result<Vec<Machine>, DriverError> {
@@ -228,15 +228,18 @@ impl Cloud for Aws {
     }
 
     async fn create(&self, wanted: &MachineRequest) -> Result<Machine, DriverError> {
-        let unverified = self.unverified.lock().await.clone();
-        if let Some((_, refusal)) = unverified.filter(|(until, _)| Instant::now() < *until) {
+        let verification_backoff = self.verification_backoff.lock().await.clone();
+        if let Some((_, refusal)) =
+            verification_backoff.filter(|(until, _)| Instant::now() < *until)
+        {
             return Err(refusal);
         }
         let image = self.image(&wanted.image).await?;
-        let launched: Result<Reservation, _> = self.call(&query::run(wanted, &image)).await;
+        let launched: Result<Reservation, _> =
+            self.call(&query::run_instances(wanted, &image)).await;
         if let Some(refusal) = launched.as_ref().err().filter(|error| error::is_unverified(error)) {
             let until = Instant::now() + VERIFICATION_DELAY.mul_f64(1.0 + fastrand::f64() / 4.0);
-            *self.unverified.lock().await = Some((until, refusal.clone()));
+            *self.verification_backoff.lock().await = Some((until, refusal.clone()));
         }
         launched?.instances_set.item.into_iter().next().map(Machine::from).ok_or_else(|| {
             DriverError::new(
@@ -271,12 +274,12 @@ impl Cloud for Aws {
         error::is_subnet_full(error)
     }
 
-    async fn resize(&self, id: &str, machine: &str) -> Result<(), DriverError> {
-        self.send(&query::set_type(id, machine)).await?;
-        if !query::is_burstable(machine) {
+    async fn resize(&self, id: &str, machine_type: &str) -> Result<(), DriverError> {
+        self.send(&query::set_type(id, machine_type)).await?;
+        if !query::is_burstable(machine_type) {
             return Ok(());
         }
-        let credits: Credits = self.call(&query::set_credits(id)).await?;
+        let credits: Credits = self.call(&query::set_standard_credits(id)).await?;
         let refused = credits.unsuccessful_instance_credit_specification_set;
         match refused.and_then(|refused| refused.item.into_iter().next()) {
             None => Ok(()),
@@ -304,7 +307,7 @@ impl Cloud for Aws {
     }
 
     async fn console_log(&self, id: &str) -> Result<Vec<u8>, DriverError> {
-        let query = query::console(id);
+        let query = query::console_output(id);
         let console: Console = self.call(&query).await?;
         let text: String = console.output.unwrap_or_default().split_whitespace().collect();
         BASE64_STANDARD.decode(text).map_err(|error| {

@@ -57,19 +57,19 @@ use self::{
 use crate::{Account, Adoption, Cloud, Credentials, Images, Key, Machine, MachineRequest, State};
 
 // API versions. `model.txt` has their descriptions.
-const COMPUTE: &str = "2025-04-01";
-const DISKS: &str = "2025-01-02";
-const SKUS: &str = "2021-07-01";
-const NETWORK: &str = "2024-07-01";
-const GROUPS: &str = "2025-04-01";
-const SUBSCRIPTIONS: &str = "2022-12-01";
+const COMPUTE_API: &str = "2025-04-01";
+const DISKS_API: &str = "2025-01-02";
+const SKUS_API: &str = "2021-07-01";
+const NETWORK_API: &str = "2024-07-01";
+const GROUPS_API: &str = "2025-04-01";
+const SUBSCRIPTIONS_API: &str = "2022-12-01";
 
 /// A conflict on creation becomes permanent if it lasts this long while no machine has the name. Azure reserves a NIC
 /// for three minutes.
 const CONFLICT_TIMEOUT: Duration = Duration::from_secs(240);
 
 /// The default resource group for machines.
-const GROUP: &str = "novacron";
+const DEFAULT_GROUP: &str = "novacron";
 
 /// One region of a subscription.
 struct Azure {
@@ -120,17 +120,17 @@ impl Azure {
 
     /// The path of the resource group.
     async fn group(&self) -> Result<String, DriverError> {
-        let configured = self.credentials.field(credentials::GROUP);
-        let group = if configured.is_empty() { GROUP } else { configured };
+        let configured = self.credentials.field(credentials::GROUP_FIELD);
+        let group = if configured.is_empty() { DEFAULT_GROUP } else { configured };
         Ok(format!("{}/resourceGroups/{group}", self.subscription().await?))
     }
 
     async fn attached(&self) -> Result<AttachedResources, DriverError> {
         let network = "Microsoft.Network";
         let (nics, public, disks) = tokio::try_join!(
-            self.all("list-network-interfaces", network, "networkInterfaces", NETWORK),
-            self.all("list-public-addresses", network, "publicIPAddresses", NETWORK),
-            self.all("list-disks", "Microsoft.Compute", "disks", DISKS),
+            self.all("list-network-interfaces", network, "networkInterfaces", NETWORK_API),
+            self.all("list-public-addresses", network, "publicIPAddresses", NETWORK_API),
+            self.all("list-disks", "Microsoft.Compute", "disks", DISKS_API),
         )?;
         Ok(AttachedResources { nics, public, disks })
     }
@@ -153,9 +153,9 @@ impl Azure {
     }
 
     /// Converts a listed machine. Fetches it individually if the lists do not show whether it runs.
-    async fn listed(&self, of: Resource<Vm>, addresses: Vec<IpAddr>) -> Machine {
-        let needs_fetch = of.lacks_power_state();
-        let listed = of.machine(addresses);
+    async fn listed(&self, resource: Resource<Vm>, addresses: Vec<IpAddr>) -> Machine {
+        let needs_fetch = resource.lacks_power_state();
+        let listed = resource.machine(addresses);
         if !needs_fetch {
             return listed;
         }
@@ -167,7 +167,7 @@ impl Azure {
     }
 
     async fn subnet(&self) -> Result<String, DriverError> {
-        let configured = self.credentials.field(credentials::SUBNET);
+        let configured = self.credentials.field(credentials::SUBNET_FIELD);
         if !configured.is_empty() {
             return Ok(configured.to_owned());
         }
@@ -175,17 +175,19 @@ impl Azure {
         if let Some(subnet) = &*cached {
             return Ok(subnet.clone());
         }
-        let subnet = network::ensure(&self.session, &self.group().await?, &self.region).await?;
+        let subnet =
+            network::ensure_subnet(&self.session, &self.group().await?, &self.region).await?;
         Ok(cached.insert(subnet).clone())
     }
 
     /// Classifies a conflict when no machine has the name: either another operation is in progress, or Azure refuses
     /// permanently with a code that the driver does not know.
-    fn conflict(&self, key: Key, error: DriverError) -> DriverError {
+    fn classify_conflict(&self, key: Key, error: DriverError) -> DriverError {
         let mut since = self.conflict_since.lock().unwrap_or_else(PoisonError::into_inner);
         since.retain(|_, first| first.elapsed() < 2 * CONFLICT_TIMEOUT);
-        let lasts = since.entry(key).or_insert_with(Instant::now).elapsed() >= CONFLICT_TIMEOUT;
-        let kind = if lasts { ErrorKind::Permanent } else { ErrorKind::Transient };
+        let is_persistent =
+            since.entry(key).or_insert_with(Instant::now).elapsed() >= CONFLICT_TIMEOUT;
+        let kind = if is_persistent { ErrorKind::Permanent } else { ErrorKind::Transient };
         DriverError::new(kind, error.message)
     }
 
@@ -196,7 +198,7 @@ impl Azure {
         id: &str,
         action: &str,
     ) -> Result<(), DriverError> {
-        let path = format!("{id}/{action}?api-version={COMPUTE}");
+        let path = format!("{id}/{action}?api-version={COMPUTE_API}");
         let response = self.session.send(&Call::change(name, Method::POST, path)).await?;
         self.session.wait(response).await.map(drop)
     }
@@ -214,7 +216,7 @@ impl Cloud for Azure {
         let Some(prices) = prices::for_region(&self.region) else { return Ok(Vec::new()) };
         let filter = format!("$filter=location%20eq%20%27{}%27", self.region);
         let skus = format!("{}/providers/Microsoft.Compute/skus", self.subscription().await?);
-        let path = format!("{skus}?api-version={SKUS}&{filter}");
+        let path = format!("{skus}?api-version={SKUS_API}&{filter}");
         let skus: Vec<Sku> = self.session.list("list-skus", path).await?;
         // Not every node can reach the public price list, and on-demand machines do not need it.
         let spot = spot::prices(&self.session, &self.region).await.unwrap_or_else(|error| {
@@ -230,8 +232,8 @@ impl Cloud for Azure {
         Ok(offers)
     }
 
-    fn priced_wall_ms(&self) -> Option<u64> {
-        prices::for_region(&self.region).map(|prices| prices.read_wall_ms)
+    fn prices_date_ms(&self) -> Option<u64> {
+        prices::for_region(&self.region).map(|prices| prices.date_ms)
     }
 
     /// Lists machines after their resources. Otherwise the NIC of a machine created in between would count as a
@@ -239,9 +241,11 @@ impl Cloud for Azure {
     async fn machines(&self) -> Result<Vec<Machine>, DriverError> {
         let attached = self.attached().await?;
         let compute = format!("{}/providers/Microsoft.Compute", self.subscription().await?);
-        let here =
-            format!("{compute}/locations/{}/virtualMachines?api-version={COMPUTE}", self.region);
-        let states = format!("{compute}/virtualMachines?api-version={COMPUTE}&statusOnly=true");
+        let here = format!(
+            "{compute}/locations/{}/virtualMachines?api-version={COMPUTE_API}",
+            self.region
+        );
+        let states = format!("{compute}/virtualMachines?api-version={COMPUTE_API}&statusOnly=true");
         let machines: Vec<Resource<Vm>> = self.session.list("list-machines", here).await?;
         let states: Vec<Resource<Vm>> = self.session.list("list-machine-states", states).await?;
         let states: BTreeMap<String, InstanceView> =
@@ -253,7 +257,7 @@ impl Cloud for Azure {
         for it in machines {
             let id = it.id();
             let current = addresses.remove(&id).unwrap_or_default();
-            let current = self.listed(it.with(states.get(&id)), current).await;
+            let current = self.listed(it.with_instance_view(states.get(&id)), current).await;
             let zone = if current.zone == self.region { first.to_owned() } else { current.zone };
             all.push(Machine { zone, ..current });
         }
@@ -266,19 +270,19 @@ impl Cloud for Azure {
     /// Omits the addresses, which need other requests.
     async fn machine(&self, id: &str) -> Result<Machine, DriverError> {
         if is_machine(id) {
-            let path = format!("{id}?api-version={COMPUTE}&$expand=instanceView");
+            let path = format!("{id}?api-version={COMPUTE_API}&$expand=instanceView");
             let found: Resource<Vm> = self.session.get("get-machine", path).await?;
             return Ok(found.machine(Vec::new()));
         }
         let path = format!("{id}?api-version={}", api_version(id));
         let found: Resource<IgnoredAny> = self.session.get("get-resource", path).await?;
-        Ok(found.leftover())
+        Ok(found.to_leftover())
     }
 
     async fn create(&self, wanted: &MachineRequest) -> Result<Machine, DriverError> {
         let begun = Instant::now();
         let subnet = self.subnet().await?;
-        let is_public = self.credentials.field(credentials::SUBNET).is_empty();
+        let is_public = self.credentials.field(credentials::SUBNET_FIELD).is_empty();
         let place = Placement { region: &self.region, subnet: &subnet, is_public };
         let body = request(wanted, &place, self.credentials.field("clientSecret"))?;
         let name = wanted.machine_name();
@@ -287,7 +291,7 @@ impl Cloud for Azure {
         let call = Call {
             name: "create-machine",
             method: Method::PUT,
-            path: format!("{id}?api-version={COMPUTE}"),
+            path: format!("{id}?api-version={COMPUTE_API}"),
             body: Some(body),
             change_started: Some(begun),
             condition: Some(("if-none-match", "*".to_owned())),
@@ -299,7 +303,7 @@ impl Cloud for Azure {
                 Ok(existing) if existing.key == Some(wanted.key) => Ok(existing),
                 Ok(_) => Err(error),
                 Err(lookup) if lookup.kind == ErrorKind::NotFound => {
-                    Err(self.conflict(wanted.key, error))
+                    Err(self.classify_conflict(wanted.key, error))
                 }
                 Err(lookup) => Err(lookup),
             },
@@ -323,12 +327,12 @@ impl Cloud for Azure {
 
     /// Deallocates the machine: one that is only powered off costs as much as a running one.
     async fn stop(&self, id: &str, _force: bool) -> Result<(), DriverError> {
-        let path = format!("{id}/deallocate?api-version={COMPUTE}");
+        let path = format!("{id}/deallocate?api-version={COMPUTE_API}");
         self.session.send(&Call::change("stop-machine", Method::POST, path)).await.map(drop)
     }
 
     async fn reboot(&self, id: &str) -> Result<(), DriverError> {
-        let path = format!("{id}/restart?api-version={COMPUTE}");
+        let path = format!("{id}/restart?api-version={COMPUTE_API}");
         self.session.send(&Call::change("restart-machine", Method::POST, path)).await.map(drop)
     }
 
@@ -336,9 +340,9 @@ impl Cloud for Azure {
         true
     }
 
-    async fn resize(&self, id: &str, machine: &str) -> Result<(), DriverError> {
-        let path = format!("{id}?api-version={COMPUTE}");
-        let body = json!({ "properties": { "hardwareProfile": { "vmSize": machine } } });
+    async fn resize(&self, id: &str, machine_type: &str) -> Result<(), DriverError> {
+        let path = format!("{id}?api-version={COMPUTE_API}");
+        let body = json!({ "properties": { "hardwareProfile": { "vmSize": machine_type } } });
         let call = Call::change("resize-machine", Method::PATCH, path);
         let response = self.session.send(&Call { body: Some(body), ..call }).await?;
         self.session.wait(response).await.map(drop)
@@ -350,7 +354,7 @@ impl Cloud for Azure {
 
     /// Azure stores the log as a blob, and returns a signed URL for it.
     async fn console_log(&self, id: &str) -> Result<Vec<u8>, DriverError> {
-        let path = format!("{id}/retrieveBootDiagnosticsData?api-version={COMPUTE}");
+        let path = format!("{id}/retrieveBootDiagnosticsData?api-version={COMPUTE_API}");
         let call = Call { method: Method::POST, ..Call::get("get-console-log", path) };
         let console: Console = response::parse(&self.session.send(&call).await?)?;
         let Some(url) = console.serial_console_log_blob_uri else { return Ok(Vec::new()) };

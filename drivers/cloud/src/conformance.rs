@@ -11,12 +11,12 @@ use domain::{
     id::{ClusterId, VmId},
     image::Image,
     name::Name,
-    rental::{Rental, Spot},
+    rental::{Rental, SpotTerms},
     vm::VmSpec,
 };
 use drivers::{
     Driver, DriverError, LaunchSpec,
-    conformance::{Failure, Fixture, Renting, run_renting, run_renting_spot},
+    conformance::{Failure, Fixture, RentalFixture, run_renting, run_renting_spot},
 };
 use newtype_uuid::{GenericUuid, TypedUuid, TypedUuidKind};
 
@@ -28,11 +28,11 @@ pub struct Params<'a> {
     /// The zone in which all cases run.
     pub zone: &'a str,
     /// A machine type and an image that boot.
-    pub good: (&'a str, &'a str),
+    pub bootable: (&'a str, &'a str),
     /// A machine type and an image that the cloud refuses or fails to launch.
-    pub bad: (&'a str, &'a str),
+    pub unbootable: (&'a str, &'a str),
     /// The name of a foreign machine, which the suite adopts and deletes.
-    pub foreign: Option<&'a str>,
+    pub foreign_name: Option<&'a str>,
     /// Timeout for a machine's change of state.
     pub timeout: Duration,
 }
@@ -42,9 +42,9 @@ pub struct Params<'a> {
 /// # Errors
 /// The first case that fails.
 pub async fn run(cloud: Arc<dyn Cloud>, params: Params<'_>) -> Result<(), Failure> {
-    let cluster = id();
+    let cluster = new_id();
     let driver = new_driver(&cloud, params.zone, cluster);
-    let zone = Zone { cloud, params, cluster, driver, spot: None };
+    let zone = ZoneFixture { cloud, params, cluster, driver, spot: None };
     run_renting(&zone).await?;
     let case = "an existing machine is adopted or refused";
     adoption::check_adoption(&zone).await.map_err(|problem| Failure { case, problem })
@@ -55,21 +55,21 @@ pub async fn run(cloud: Arc<dyn Cloud>, params: Params<'_>) -> Result<(), Failur
 /// # Errors
 /// The first case that fails.
 pub async fn run_spot(cloud: Arc<dyn Cloud>, params: Params<'_>) -> Result<(), Failure> {
-    let cluster = id();
+    let cluster = new_id();
     let driver = new_driver(&cloud, params.zone, cluster);
-    let price = Spot { ordinary_micros_per_hour: 1, dollar_max_micros_per_hour: 1_000_000 };
-    run_renting_spot(&Zone { cloud, params, cluster, driver, spot: Some(price) }).await
+    let price = SpotTerms { on_demand_micros_per_hour: 1, dollar_max_micros_per_hour: 1_000_000 };
+    run_renting_spot(&ZoneFixture { cloud, params, cluster, driver, spot: Some(price) }).await
 }
 
-struct Zone<'a> {
+struct ZoneFixture<'a> {
     cloud: Arc<dyn Cloud>,
     params: Params<'a>,
     cluster: ClusterId,
     driver: ZoneDriver,
-    spot: Option<Spot>,
+    spot: Option<SpotTerms>,
 }
 
-fn id<K: TypedUuidKind>() -> TypedUuid<K> {
+fn new_id<K: TypedUuidKind>() -> TypedUuid<K> {
     TypedUuid::from_untyped_uuid(uuid::Uuid::now_v7())
 }
 
@@ -80,23 +80,27 @@ fn new_driver(cloud: &Arc<dyn Cloud>, zone: &str, cluster: ClusterId) -> ZoneDri
 }
 
 /// Builds the launch spec for a new VM that was placed by log entry `fence`.
-fn order(fence: Fence, (machine, image): (&str, &str), spot: Option<Spot>) -> LaunchSpec {
+fn build_launch_spec(
+    fence: Fence,
+    (machine_type, image): (&str, &str),
+    spot: Option<SpotTerms>,
+) -> LaunchSpec {
     let name = |text: &str| Name::new(text).expect("the literal is a name");
     let rental = Rental {
-        provider: id(),
+        provider: new_id(),
         project: name("default"),
         since: fence,
-        machine: machine.to_owned(),
+        machine_type: machine_type.to_owned(),
         image: image.to_owned(),
         vcpus: 1,
         price_micros_per_hour: 1,
         spot,
-        until_start: None,
+        spend_until_start: None,
     };
     LaunchSpec {
-        vm: id(),
+        vm: new_id(),
         fence,
-        lease: Fence::ZERO,
+        lease_fence: Fence::ZERO,
         project: name("default"),
         isolated: false,
         name: name("conforms"),
@@ -108,9 +112,9 @@ fn order(fence: Fence, (machine, image): (&str, &str), spot: Option<Spot>) -> La
         disks_created: false,
         disks: Default::default(),
         macs: Vec::new(),
-        seeded: true,
+        always_seed: true,
         image: Arc::new(Image {
-            id: id(),
+            id: new_id(),
             name: name("none"),
             project: None,
             files: Vec::new(),
@@ -119,18 +123,18 @@ fn order(fence: Fence, (machine, image): (&str, &str), spot: Option<Spot>) -> La
             holders: BTreeSet::default(),
             revision: Revision::ZERO,
         }),
-        files: Default::default(),
+        image_paths: Default::default(),
     }
 }
 
 #[async_trait]
-impl Fixture for Zone<'_> {
+impl Fixture for ZoneFixture<'_> {
     fn driver(&self) -> &dyn Driver {
         &self.driver
     }
 
     fn launch_spec(&self, fence: Fence) -> LaunchSpec {
-        order(fence, self.params.good, self.spot)
+        build_launch_spec(fence, self.params.bootable, self.spot)
     }
 
     /// Ignores errors: the suite notices if the guest keeps running.
@@ -150,20 +154,20 @@ impl Fixture for Zone<'_> {
 }
 
 #[async_trait]
-impl Renting for Zone<'_> {
-    fn another_node(&self) -> Box<dyn Driver> {
+impl RentalFixture for ZoneFixture<'_> {
+    fn other_node_driver(&self) -> Box<dyn Driver> {
         Box::new(new_driver(&self.cloud, self.params.zone, self.cluster))
     }
 
-    fn another_cluster(&self) -> Box<dyn Driver> {
-        Box::new(new_driver(&self.cloud, self.params.zone, id()))
+    fn other_cluster_driver(&self) -> Box<dyn Driver> {
+        Box::new(new_driver(&self.cloud, self.params.zone, new_id()))
     }
 
     fn impossible_launch(&self) -> LaunchSpec {
-        order(Fence::new(1, 1), self.params.bad, self.spot)
+        build_launch_spec(Fence::new(1, 1), self.params.unbootable, self.spot)
     }
 
-    async fn billed(&self) -> Result<BTreeSet<String>, DriverError> {
+    async fn billed_machines(&self) -> Result<BTreeSet<String>, DriverError> {
         let machines = self.cloud.machines().await?.into_iter();
         Ok(machines.filter(|it| it.state != State::Ended).map(|it| it.id).collect())
     }

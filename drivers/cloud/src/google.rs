@@ -43,7 +43,7 @@ struct Google {
     session: Session,
     region: String,
     /// The size of each image, GiB. Cached so that creation does not wait for it.
-    images: Mutex<BTreeMap<String, u32>>,
+    image_sizes_gib: Mutex<BTreeMap<String, u32>>,
 }
 
 /// Opens a region of the service account's project.
@@ -53,7 +53,7 @@ pub(crate) fn open(
     region: &str,
 ) -> Result<Arc<dyn Cloud>, DriverError> {
     let session = Session::new(credentials, endpoint, region)?;
-    Ok(Arc::new(Google { session, region: region.to_owned(), images: Mutex::default() }))
+    Ok(Arc::new(Google { session, region: region.to_owned(), image_sizes_gib: Mutex::default() }))
 }
 
 impl Google {
@@ -90,7 +90,7 @@ impl Google {
     }
 
     async fn image_gib(&self, id: &str, image: &Call) -> Result<u32, DriverError> {
-        let mut cache = self.images.lock().await;
+        let mut cache = self.image_sizes_gib.lock().await;
         if let Some(gib) = cache.get(id) {
             return Ok(*gib);
         }
@@ -105,7 +105,7 @@ impl Google {
         match self.session.send(call).await {
             Err(error) if matches!(error.kind, ErrorKind::NotFound | ErrorKind::Permanent) => {
                 // Drop the cached size: an image family may have a larger image now.
-                self.images.lock().await.remove(image);
+                self.image_sizes_gib.lock().await.remove(image);
                 Err(DriverError::new(ErrorKind::Permanent, error.message))
             }
             response => response,
@@ -140,17 +140,17 @@ impl Cloud for Google {
             };
             self.session.for_each_page(&request::machine_types(&zone), on_page).await?;
         }
-        let names = offers.iter().map(|offer: &Offer| offer.machine.clone()).collect();
+        let names = offers.iter().map(|offer: &Offer| offer.machine_type.clone()).collect();
         let spot = spot::prices(&self.session, &self.region, names).await;
         let with_spot = |offer: Offer| Offer {
-            spot_price_micros_per_hour: spot.get(&offer.machine).copied().unwrap_or_default(),
+            spot_price_micros_per_hour: spot.get(&offer.machine_type).copied().unwrap_or_default(),
             ..offer
         };
         Ok(offers.into_iter().map(with_spot).collect())
     }
 
-    fn priced_wall_ms(&self) -> Option<u64> {
-        prices::for_region(&self.region).map(|prices| prices.read_wall_ms)
+    fn prices_date_ms(&self) -> Option<u64> {
+        prices::for_region(&self.region).map(|prices| prices.date_ms)
     }
 
     async fn machines(&self) -> Result<Vec<Machine>, DriverError> {
@@ -181,7 +181,7 @@ impl Cloud for Google {
             call.query.clear();
             operation = self.insert(&wanted.image, &call).await?;
         }
-        let is_done = match self.session.finish(operation).await {
+        let is_done = match self.session.wait_for_operation(operation).await {
             Ok(is_done) => is_done,
             Err(refused) => {
                 // Google leaves the disk behind, and this key is not used again.
@@ -206,7 +206,7 @@ impl Cloud for Google {
     }
 
     async fn start(&self, id: &str) -> Result<(), DriverError> {
-        self.session.change(&request::start(id)).await
+        self.session.send_and_wait(&request::start(id)).await
     }
 
     /// Does not wait for the operation: the guest may be slow, and the caller polls it.
@@ -215,11 +215,11 @@ impl Cloud for Google {
     }
 
     async fn reboot(&self, id: &str) -> Result<(), DriverError> {
-        self.session.change(&request::reset(id)).await
+        self.session.send_and_wait(&request::reset(id)).await
     }
 
-    async fn resize(&self, id: &str, machine: &str) -> Result<(), DriverError> {
-        self.session.change(&request::set_machine_type(id, machine)).await
+    async fn resize(&self, id: &str, machine_type: &str) -> Result<(), DriverError> {
+        self.session.send_and_wait(&request::set_machine_type(id, machine_type)).await
     }
 
     /// A machine's disk and address are deleted with it. A failed creation may have left a disk.

@@ -46,7 +46,7 @@ pub(crate) fn open(
     region: &str,
 ) -> Result<Arc<dyn Cloud>, DriverError> {
     let endpoint = if endpoint.is_empty() { ENDPOINT } else { endpoint };
-    let api = Api::new(credentials.field(credentials::TOKEN), endpoint, region)?;
+    let api = Api::new(credentials.field(credentials::TOKEN_FIELD), endpoint, region)?;
     Ok(Arc::new(Hetzner { api, region: region.to_owned() }))
 }
 
@@ -102,17 +102,17 @@ impl Hetzner {
         if wanted.disk_mib == 0 {
             return Ok(());
         }
-        let filter = format!("&name={}", wanted.machine);
+        let filter = format!("&name={}", wanted.machine_type);
         let types: Vec<ServerType> =
             self.api.list("list-server-types", "/server_types", &filter).await?;
         match types.first().map(ServerType::disk_mib) {
             Some(disk_mib) if disk_mib >= u64::from(wanted.disk_mib) => Ok(()),
             Some(disk_mib) => Err(permanent(format!(
                 "the disk of a {} has {disk_mib} MiB, and the VM wants {}; choose a larger type with --machine",
-                wanted.machine, wanted.disk_mib
+                wanted.machine_type, wanted.disk_mib
             ))),
             None => {
-                let message = format!("Hetzner no longer has machine type {}", wanted.machine);
+                let message = format!("Hetzner no longer has machine type {}", wanted.machine_type);
                 Err(DriverError::new(ErrorKind::Capacity, message))
             }
         }
@@ -149,9 +149,8 @@ impl Hetzner {
             return Ok(());
         }
         for address in server.address_ids().filter(|_| !is_adopted(key.vm)) {
-            let (path, with_server) =
-                (format!("/primary_ips/{address}"), json!({ "auto_delete": true }));
-            match self.api.send("update-primary-ip", Method::PUT, &path, Some(&with_server)).await {
+            let (path, body) = (format!("/primary_ips/{address}"), json!({ "auto_delete": true }));
+            match self.api.send("update-primary-ip", Method::PUT, &path, Some(&body)).await {
                 Err(error) if !matches!(error.kind, ErrorKind::NotFound | ErrorKind::Permanent) => {
                     return Err(error);
                 }
@@ -168,13 +167,13 @@ impl Hetzner {
 
 /// The request for a server.
 fn request(wanted: &MachineRequest) -> Value {
-    let labels = wanted.labels.iter().filter(|(key, value)| server::is_label(key, value));
+    let labels = wanted.labels.iter().filter(|(key, value)| server::is_valid_label(key, value));
     let labels = labels.map(|(key, value)| (key.clone(), value.clone()));
-    let own = wanted.key.tags().map(|(name, value)| (name.to_owned(), value));
-    let labels: BTreeMap<_, _> = labels.chain(own).collect();
+    let key_labels = wanted.key.tags().map(|(name, value)| (name.to_owned(), value));
+    let labels: BTreeMap<_, _> = labels.chain(key_labels).collect();
     let mut server = json!({
         "name": wanted.machine_name(),
-        "server_type": wanted.machine,
+        "server_type": wanted.machine_type,
         "image": wanted.image,
         "location": wanted.zone,
         "labels": labels,
@@ -195,10 +194,10 @@ impl Cloud for Hetzner {
 
     async fn offers(&self) -> Result<Vec<Offer>, DriverError> {
         let locations = self.locations().await?;
-        let priced: PricingResponse = self.api.get("get-pricing", "/pricing").await?;
+        let pricing_response: PricingResponse = self.api.get("get-pricing", "/pricing").await?;
         let types: Vec<ServerType> =
             self.api.list("list-server-types", "/server_types", "").await?;
-        let offer = |it: &ServerType| it.offer(&locations, &priced.pricing.currency);
+        let offer = |it: &ServerType| it.offer(&locations, &pricing_response.pricing.currency);
         Ok(types.iter().filter_map(offer).collect())
     }
 
@@ -248,8 +247,8 @@ impl Cloud for Hetzner {
     }
 
     /// The disk keeps its size, since a larger one would prevent resizing back to a smaller type.
-    async fn resize(&self, id: &str, machine: &str) -> Result<(), DriverError> {
-        let body = json!({ "server_type": machine, "upgrade_disk": false });
+    async fn resize(&self, id: &str, machine_type: &str) -> Result<(), DriverError> {
+        let body = json!({ "server_type": machine_type, "upgrade_disk": false });
         self.api.run_action("resize-server", id, "change_type", Some(&body)).await
     }
 

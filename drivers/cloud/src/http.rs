@@ -4,7 +4,7 @@
 //!  Request ─► limit: rate limiter ─► breaker: circuit breaker ─► sent once ─► response: error classification
 //! ```
 //!
-//! `Http` never retries: only the caller knows whether that is safe. [`Login`] adds a token to requests.
+//! `Http` never retries: only the caller knows whether that is safe. [`TokenCache`] adds a token to requests.
 
 mod breaker;
 mod clock;
@@ -26,7 +26,7 @@ use self::{breaker::Breaker, clock::Clock, limit::RateLimiter, record::CallRecor
 use crate::Kind;
 
 pub use endpoint::{Resolver, check_endpoint};
-pub(crate) use login::{CHANGE_DELAY_MAX, Login};
+pub(crate) use login::{CHANGE_DELAY_MAX, TokenCache};
 pub use record::INVENTORY;
 pub(crate) use response::Response;
 pub use response::error_chain;
@@ -74,7 +74,7 @@ pub(crate) struct Request {
 }
 
 impl Request {
-    fn deletes(&self) -> bool {
+    fn is_delete(&self) -> bool {
         let call = self.call.to_ascii_lowercase();
         self.method == Method::DELETE || call.starts_with("delete") || call.starts_with("terminate")
     }
@@ -159,11 +159,11 @@ impl Http {
         file: Option<Upload>,
         call: &mut CallRecorder,
     ) -> Result<Response, DriverError> {
-        let (deletes, mutates, signed_s) =
-            (request.deletes(), request.mutates, self.clock.ahead_s());
+        let (is_delete, mutates, signing_offset_s) =
+            (request.is_delete(), request.mutates, self.clock.ahead_s());
         let request = self.build(request, file)?;
-        let _permit = self.limiter.acquire(deletes, mutates).await?;
-        self.breaker.check(deletes)?;
+        let _permit = self.limiter.acquire(is_delete, mutates).await?;
+        self.breaker.check(is_delete)?;
         call.mark_sent();
         let response = self.exchange(request, mutates, call).await;
         if let Ok(response) = &response {
@@ -176,7 +176,7 @@ impl Http {
         self.breaker
             .record_result(!matches!(failure, Some(ErrorKind::Transient | ErrorKind::Ambiguous)));
         let response = response?;
-        match clock::skew_refusal(response.status, self.clock.ahead_s() - signed_s) {
+        match clock::skew_refusal(response.status, self.clock.ahead_s() - signing_offset_s) {
             Some(reason) => Err(DriverError::new(ErrorKind::Transient, reason)),
             None => Ok(response),
         }

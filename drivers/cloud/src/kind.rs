@@ -70,8 +70,8 @@ impl Kind {
 /// # Errors
 /// If the file is invalid. The message contains none of its values.
 pub fn read(kind: Kind, file: &[u8], profile: &str) -> Result<Credentials, InputError> {
-    let text =
-        decode(file).ok_or_else(|| InputError("the file is not text; save it as UTF-8".into()))?;
+    let text = decode_text(file)
+        .ok_or_else(|| InputError("the file is not text; save it as UTF-8".into()))?;
     let text = text.replace("\r\n", "\n");
     match kind {
         Kind::Aws => aws::read(&text, profile),
@@ -108,7 +108,7 @@ pub fn open(
 }
 
 /// Decodes UTF-8, or UTF-16 with a byte-order mark, and strips the mark.
-fn decode(file: &[u8]) -> Option<String> {
+fn decode_text(file: &[u8]) -> Option<String> {
     let utf16 = |bytes: &[u8], unit: fn([u8; 2]) -> u16| {
         let (pairs, rest) = bytes.as_chunks::<2>();
         let units: Vec<u16> = pairs.iter().copied().map(unit).collect();

@@ -73,7 +73,7 @@ pub trait Cloud: Send + Sync + 'static {
     async fn offers(&self) -> Result<Vec<Offer>, DriverError>;
 
     /// When the prices were read, Unix milliseconds, if they are from a list that ships with the program.
-    fn priced_wall_ms(&self) -> Option<u64> {
+    fn prices_date_ms(&self) -> Option<u64> {
         None
     }
 
@@ -85,7 +85,7 @@ pub trait Cloud: Send + Sync + 'static {
     async fn machine(&self, id: &str) -> Result<Machine, DriverError>;
 
     /// Rents a machine. The API call depends only on the argument, so a retry is identical.
-    async fn create(&self, wanted: &MachineRequest) -> Result<Machine, DriverError>;
+    async fn create(&self, request: &MachineRequest) -> Result<Machine, DriverError>;
 
     /// Whether `create` is idempotent by key. If not, a retry rents a second machine.
     fn is_idempotent(&self) -> bool;
@@ -115,7 +115,7 @@ pub trait Cloud: Send + Sync + 'static {
     }
 
     /// Changes the type of a stopped machine.
-    async fn resize(&self, id: &str, machine: &str) -> Result<(), DriverError>;
+    async fn resize(&self, id: &str, machine_type: &str) -> Result<(), DriverError>;
 
     /// Deletes a machine with its attached resources. If the key has no machine, still deletes any leftover resources.
     async fn delete(&self, key: &Key, id: Option<&str>) -> Result<(), DriverError>;

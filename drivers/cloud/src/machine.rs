@@ -43,7 +43,7 @@ impl Key {
 
     /// Parses a machine's tags. None if one is missing or invalid: the machine is then foreign.
     #[must_use]
-    pub fn read<'a>(tag: impl Fn(&str) -> Option<&'a str>) -> Option<Key> {
+    pub fn from_tags<'a>(tag: impl Fn(&str) -> Option<&'a str>) -> Option<Key> {
         let since = Revision::from_u64(tag(Key::FENCE)?.parse().ok()?);
         let cluster = ClusterId::from_untyped_uuid(tag(Key::CLUSTER)?.parse().ok()?);
         let vm = VmId::from_untyped_uuid(tag(Key::VM)?.parse().ok()?);
@@ -99,7 +99,7 @@ pub struct Machine {
     /// The zone that it is in.
     pub zone: String,
     /// The machine type. Empty for a leftover resource, such as a NIC.
-    pub machine: String,
+    pub machine_type: String,
     /// Its state when it was read.
     pub state: State,
     /// Why it is broken, deleted or stopped, if the cloud reports a reason. None if its guest shut it down.
@@ -110,7 +110,7 @@ pub struct Machine {
     pub preempted: bool,
     /// The idempotency token of the request that created it, where the cloud keeps one. A deleted machine loses its
     /// tags, but keeps this.
-    pub token: Option<String>,
+    pub client_token: Option<String>,
     /// The size of the disk that came with its type, MiB. 0: the disk is independent of the type.
     pub disk_mib: u32,
 }
@@ -147,18 +147,18 @@ impl Reason {
 
 impl Machine {
     /// Describes a machine that the cloud has just begun to create under this id.
-    pub(crate) fn requested(wanted: &MachineRequest, id: String) -> Machine {
+    pub(crate) fn requested(request: &MachineRequest, id: String) -> Machine {
         Machine {
             id,
-            name: wanted.machine_name(),
-            key: Some(wanted.key),
-            zone: wanted.zone.clone(),
-            machine: wanted.machine.clone(),
+            name: request.machine_name(),
+            key: Some(request.key),
+            zone: request.zone.clone(),
+            machine_type: request.machine_type.clone(),
             state: State::Changing,
             fault: None,
             addresses: Vec::new(),
             preempted: false,
-            token: None,
+            client_token: None,
             disk_mib: 0,
         }
     }
@@ -166,7 +166,7 @@ impl Machine {
     /// Whether this is not a machine, but a resource that one left behind, such as a NIC or a disk.
     #[must_use]
     pub fn is_leftover(&self) -> bool {
-        self.state == State::Broken && self.machine.is_empty()
+        self.state == State::Broken && self.machine_type.is_empty()
     }
 
     /// Whether it is a user's copy of an adopted machine, including the tags.
@@ -177,7 +177,9 @@ impl Machine {
 
     /// Whether it was rented under this key. A rented machine that has lost its tags still has its token or its name.
     pub(crate) fn was_rented_under(&self, key: &Key) -> bool {
-        let has_token = || self.token.as_ref().is_some_and(|token| *token == key.to_string());
+        let has_token = || {
+            self.client_token.as_ref().is_some_and(|client_token| *client_token == key.to_string())
+        };
         match self.key {
             Some(own) => own == *key,
             None => !is_adopted(key.vm) && (has_token() || self.name.ends_with(&key.suffix())),
@@ -186,7 +188,7 @@ impl Machine {
 
     /// Whether it is deleted or preempted, and so will never run again.
     #[must_use]
-    pub fn is_lost(&self) -> bool {
+    pub fn is_gone(&self) -> bool {
         self.state == State::Ended || self.preempted
     }
 }
@@ -201,7 +203,7 @@ pub struct MachineRequest {
     /// The zone, as the cloud names it.
     pub zone: String,
     /// The machine type, as the cloud names it.
-    pub machine: String,
+    pub machine_type: String,
     /// The image, as the cloud names it.
     pub image: String,
     /// Disk size, MiB. 0: the size of the image.
@@ -211,7 +213,7 @@ pub struct MachineRequest {
     /// The VM's labels.
     pub labels: BTreeMap<String, String>,
     /// Maximum price of a spot machine, millionths of a US dollar an hour. None: on-demand.
-    pub spot_max: Option<u64>,
+    pub spot_max_micros: Option<u64>,
 }
 
 impl MachineRequest {

@@ -32,7 +32,7 @@ use crate::{
     machine::{Key, Machine, MachineRequest},
     size,
 };
-use failure::{CallKind, failure};
+use failure::{CallKind, to_driver_error};
 use pending::PendingVms;
 
 /// Timeout for reaching a node of the other cluster.
@@ -68,7 +68,7 @@ pub(crate) fn open(
         let message = format!("the region must be a project name of the other cluster: {error}");
         DriverError::new(ErrorKind::Permanent, message)
     })?;
-    Ok(Arc::new(Peer {
+    Ok(Arc::new(RemoteCluster {
         client: access::connect(credentials, endpoint)?,
         project: project.to_string(),
         pending: PendingVms::default(),
@@ -76,7 +76,7 @@ pub(crate) fn open(
 }
 
 /// A project of another cluster.
-struct Peer {
+struct RemoteCluster {
     client: Client,
     project: String,
     pending: PendingVms,
@@ -94,11 +94,11 @@ macro_rules! vms {
     };
 }
 
-fn read_failure(error: Error) -> DriverError {
-    failure(&error, CallKind::Read)
+fn read_error(error: Error) -> DriverError {
+    to_driver_error(&error, CallKind::Read)
 }
 
-impl Peer {
+impl RemoteCluster {
     /// Returns a client that propagates the current trace to the other cluster.
     fn client(&self) -> Client {
         let span = trace::current();
@@ -107,7 +107,7 @@ impl Peer {
 
     /// Returns the `Mutation` for a change. It may fetch the latest revision, so its errors count as those of a read.
     async fn mutation(&self) -> Result<Option<v1::Mutation>, DriverError> {
-        self.client.mutation().await.map_err(read_failure)
+        self.client.new_mutation().await.map_err(read_error)
     }
 
     /// Checks that the credential has access to the project. Without access every VM looks missing.
@@ -117,7 +117,7 @@ impl Peer {
         let found = self.client.call(request, async |channel, request| {
             ProjectsClient::new(channel).list_projects(request).await
         });
-        if !found.await.map_err(read_failure)?.projects.is_empty() {
+        if !found.await.map_err(read_error)?.projects.is_empty() {
             return Ok(());
         }
         let message = format!(
@@ -135,7 +135,7 @@ impl Peer {
         {
             return denied;
         }
-        failure(&error, call)
+        to_driver_error(&error, call)
     }
 
     /// Records a change's revision, or classifies its failure.
@@ -222,7 +222,7 @@ impl Peer {
             self.finish_change(vms!(self, delete_vm, request).await).await?.operation
         };
         let finished = self.client.wait(&operation, DELETE_TIMEOUT, |_| ()).await;
-        let finished = finished.map_err(|error| failure(&error, CallKind::Write))?;
+        let finished = finished.map_err(|error| to_driver_error(&error, CallKind::Write))?;
         if finished.status == "done" {
             return Ok(());
         }
@@ -233,18 +233,18 @@ impl Peer {
 }
 
 #[async_trait]
-impl Cloud for Peer {
+impl Cloud for RemoteCluster {
     async fn account(&self) -> Result<Account, DriverError> {
         // Discovers all of its nodes, including those newer than the access file.
-        self.client.discover(CONTACT_TIMEOUT).await.map_err(read_failure)?;
+        self.client.discover(CONTACT_TIMEOUT).await.map_err(read_error)?;
         let cluster =
             self.client.call(v1::GetClusterRequest::default(), async |channel, request| {
                 ClustersClient::new(channel).get_cluster(request).await
             });
-        let cluster = cluster.await.map_err(read_failure)?;
+        let cluster = cluster.await.map_err(read_error)?;
         self.check_project().await?;
         // An empty plan changes nothing, but needs the same role as creating VMs.
-        vms!(self, plan_vms, v1::PlanVmsRequest::default()).await.map_err(read_failure)?;
+        vms!(self, plan_vms, v1::PlanVmsRequest::default()).await.map_err(read_error)?;
         Ok(Account { id: cluster.id, zones: vec![self.project.clone()] })
     }
 
@@ -307,8 +307,8 @@ impl Cloud for Peer {
         self.finish_change(vms!(self, reboot_vm, request).await).await.map(drop)
     }
 
-    async fn resize(&self, id: &str, machine: &str) -> Result<(), DriverError> {
-        let size = vm::size(machine)?;
+    async fn resize(&self, id: &str, machine_type: &str) -> Result<(), DriverError> {
+        let size = vm::size(machine_type)?;
         self.update(self.vm(id).await?, |spec| {
             (spec.vcpus, spec.memory_mib) = (size.vcpus, size.memory_mib);
         })

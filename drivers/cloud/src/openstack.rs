@@ -47,10 +47,10 @@ pub(crate) fn open(
     endpoint: &str,
     region: &str,
 ) -> Result<Arc<dyn Cloud>, DriverError> {
-    let network = credentials.field(credentials::NETWORK).to_owned();
+    let network = credentials.field(credentials::NETWORK_FIELD).to_owned();
     let session = Session::new(credentials, endpoint, region)?;
-    let (params, volumes) = (Mutex::default(), Mutex::default());
-    Ok(Arc::new(OpenStack { session, network, params, volumes }))
+    let (params, volume_sizes_gib) = (Mutex::default(), Mutex::default());
+    Ok(Arc::new(OpenStack { session, network, params, volume_sizes_gib }))
 }
 
 struct OpenStack {
@@ -61,7 +61,7 @@ struct OpenStack {
     /// zone expires.
     params: Mutex<BTreeMap<String, LaunchParams>>,
     /// The volume size that each image needs, GiB. Cached for the same reason.
-    volumes: Mutex<BTreeMap<String, u32>>,
+    volume_sizes_gib: Mutex<BTreeMap<String, u32>>,
 }
 
 /// The lookups needed before creating a server.
@@ -101,7 +101,7 @@ struct Created {
 }
 
 #[derive(Deserialize)]
-struct Output {
+struct ConsoleOutput {
     output: String,
 }
 
@@ -114,19 +114,19 @@ impl OpenStack {
         Ok(all)
     }
 
-    async fn params(&self, machine: &str) -> Result<LaunchParams, DriverError> {
+    async fn params(&self, machine_type: &str) -> Result<LaunchParams, DriverError> {
         let mut cache = self.params.lock().await;
-        if let Some(params) = cache.get(machine) {
+        if let Some(params) = cache.get(machine_type) {
             return Ok(params.clone());
         }
-        let flavor = self.flavors().await?.into_iter().find(|flavor| flavor.name == machine);
+        let flavor = self.flavors().await?.into_iter().find(|flavor| flavor.name == machine_type);
         let flavor = flavor.ok_or_else(|| {
-            let message = format!("the cloud no longer has flavor {machine}");
+            let message = format!("the cloud no longer has flavor {machine_type}");
             DriverError::new(ErrorKind::Capacity, message)
         })?;
-        let networks = network::choose(&self.session, &self.network).await?;
+        let networks = network::choose_network(&self.session, &self.network).await?;
         let params = LaunchParams { flavor, networks };
-        cache.insert(machine.to_owned(), params.clone());
+        cache.insert(machine_type.to_owned(), params.clone());
         Ok(params)
     }
 
@@ -166,8 +166,8 @@ fn request(
     // Keys in nova's metadata have no slash, and at most 255 characters.
     let labels = wanted.labels.iter().filter(|(key, _)| key.len() <= 255);
     let labels = labels.map(|(key, value)| (key.replace('/', ":"), value.clone()));
-    let own = wanted.key.tags().map(|(name, value)| (name.to_owned(), value));
-    let metadata: BTreeMap<_, _> = labels.chain(own).collect();
+    let key_tags = wanted.key.tags().map(|(name, value)| (name.to_owned(), value));
+    let metadata: BTreeMap<_, _> = labels.chain(key_tags).collect();
     let mut server = json!({
         "name": wanted.machine_name(),
         "flavorRef": flavor.id,
@@ -226,7 +226,7 @@ impl Cloud for OpenStack {
 
     async fn create(&self, wanted: &MachineRequest) -> Result<Machine, DriverError> {
         let begun = Instant::now();
-        let params = self.params(&wanted.machine).await?;
+        let params = self.params(&wanted.machine_type).await?;
         let volume_gib = match wanted.disk_mib.div_ceil(1024) {
             // Only the cloud's operators may boot a diskless flavor directly from an image.
             0 if params.flavor.disk == 0 => Some(self.volume_gib(&wanted.image).await?),
@@ -243,9 +243,9 @@ impl Cloud for OpenStack {
         let response = self.session.send(&call).await;
         if response.as_ref().is_err_and(|error| error.kind == ErrorKind::Permanent) {
             // Drop the cached ids: an operator may have recreated the flavor or the network.
-            self.params.lock().await.remove(&wanted.machine);
+            self.params.lock().await.remove(&wanted.machine_type);
         }
-        let response = response.map_err(network::explain)?;
+        let response = response.map_err(network::add_remedy)?;
         let created: ServerResponse<Created> = response::parse(&response, true)?;
         Ok(Machine::requested(wanted, created.server.id))
     }
@@ -278,9 +278,10 @@ impl Cloud for OpenStack {
 
     /// A resize must be confirmed, and nova reserves the old type's capacity until then. Meanwhile the machine shows no
     /// type, so the caller repeats this call, which confirms it.
-    async fn resize(&self, id: &str, machine: &str) -> Result<(), DriverError> {
+    async fn resize(&self, id: &str, machine_type: &str) -> Result<(), DriverError> {
         let begun = Instant::now();
-        let action = json!({ "resize": { "flavorRef": self.params(machine).await?.flavor.id } });
+        let action =
+            json!({ "resize": { "flavorRef": self.params(machine_type).await?.flavor.id } });
         match self.session.run_action("resize-server", id, action, Some(begun)).await {
             Err(error) if error.kind == ErrorKind::Conflict => {
                 self.change("confirm-resize", id, json!({ "confirmResize": null })).await
@@ -306,7 +307,7 @@ impl Cloud for OpenStack {
     async fn console_log(&self, id: &str) -> Result<Vec<u8>, DriverError> {
         let action = json!({ "os-getConsoleOutput": {} });
         let response = self.session.run_action("get-console-log", id, action, None).await?;
-        response::parse::<Output>(&response, false).map(|it| it.output.into_bytes())
+        response::parse::<ConsoleOutput>(&response, false).map(|it| it.output.into_bytes())
     }
 
     fn adoption(&self) -> Option<&dyn Adoption> {

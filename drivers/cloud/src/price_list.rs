@@ -9,7 +9,7 @@ use jiff::Timestamp;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Prices {
     /// The day on which they were read, Unix milliseconds.
-    pub read_wall_ms: u64,
+    pub date_ms: u64,
     /// Millionths of a US dollar an hour, by machine type.
     pub micros_per_hour: BTreeMap<&'static str, u64>,
 }
@@ -25,8 +25,8 @@ impl Prices {
             let (name, price) = words?;
             Some((name, price.parse().ok()?))
         });
-        let read_wall_ms = read.as_millisecond().try_into().ok()?;
-        Some(Prices { read_wall_ms, micros_per_hour: types.collect() })
+        let date_ms = read.as_millisecond().try_into().ok()?;
+        Some(Prices { date_ms, micros_per_hour: types.collect() })
     }
 
     /// The regions of a list.
@@ -38,7 +38,7 @@ impl Prices {
 }
 
 /// Parses a decimal number into millionths, rounded down.
-pub(crate) fn millionths(text: &str) -> Option<u64> {
+pub(crate) fn parse_micros(text: &str) -> Option<u64> {
     let (whole, part) = text.split_once('.').unwrap_or((text, ""));
     let part: String = part.chars().chain("000000".chars()).take(6).collect();
     whole.parse::<u64>().ok()?.checked_mul(1_000_000)?.checked_add(part.parse().ok()?)
@@ -60,7 +60,7 @@ mod tests {
             ("1.x", None),
             ("99999999999999999999", None),
         ] {
-            assert_eq!(millionths(text), expected, "{text}");
+            assert_eq!(parse_micros(text), expected, "{text}");
         }
     }
 }

@@ -35,11 +35,11 @@ use tokio::time::Instant;
 use self::{
     create::{path, size, size_options},
     disk::{Config, option},
-    guest::{Guest, into_abandoned, is_ours, read_key, vmid_of},
-    index::Index,
-    response::number,
+    guest::{Resource, into_abandoned, is_ours, read_key, vmid_of},
+    index::ResourceList,
+    response::lenient_u64,
     session::{Change, Session, encode},
-    untagged::Untagged,
+    untagged::UntaggedVms,
 };
 use crate::{
     Account, Adoption, Cloud, Credentials, Images, Key, Machine, MachineRequest, State,
@@ -56,7 +56,7 @@ const SHUTDOWN_SECONDS: u64 = 5;
 /// How long a node may take to list its VMs.
 const LIST_TIMEOUT: Duration = Duration::from_secs(10);
 /// The privileges that the API token needs on all VMs.
-const PRIVILEGES: [&str; 9] = [
+const REQUIRED_PRIVILEGES: [&str; 9] = [
     "VM.Allocate",
     "VM.Audit",
     "VM.Clone",
@@ -75,23 +75,23 @@ pub(crate) fn open(
     region: &str,
 ) -> Result<Arc<dyn Cloud>, DriverError> {
     let session = Session::new(credentials, endpoint, region)?;
-    let (region, untagged) = (region.to_owned(), Untagged::default());
+    let (region, untagged) = (region.to_owned(), UntaggedVms::default());
     Ok(Arc::new(Proxmox { session, region, untagged }))
 }
 
 struct Proxmox {
     session: Session,
     region: String,
-    untagged: Untagged,
+    untagged: UntaggedVms,
 }
 
 /// The cluster, or a node of it.
 #[derive(Deserialize)]
-struct Member {
+struct ClusterMember {
     #[serde(rename = "type")]
     kind: String,
     name: String,
-    #[serde(default, deserialize_with = "number")]
+    #[serde(default, deserialize_with = "lenient_u64")]
     local: u64,
 }
 
@@ -105,27 +105,30 @@ struct Certificate {
 
 impl Proxmox {
     /// Refuses a token that lacks privileges. Lists would silently omit VMs, which would then count as deleted.
-    async fn check_privileges(&self, on: &str, rights: &[&str]) -> Result<(), DriverError> {
-        let path = format!("/access/permissions?path={}", encode(on));
+    async fn check_privileges(&self, acl_path: &str, required: &[&str]) -> Result<(), DriverError> {
+        let path = format!("/access/permissions?path={}", encode(acl_path));
         let all: BTreeMap<String, Config> = self.session.get("get-permissions", &path).await?;
         // 1 means that the privilege propagates below the path.
-        let holds =
-            |right: &str, of: &Config| of.get(right).and_then(response::to_integer) == Some(1);
-        let has = |right: &&str| all.values().any(|of| holds(right, of));
-        let missing: Vec<&str> = rights.iter().copied().filter(|right| !has(right)).collect();
+        let holds = |privilege: &str, of: &Config| {
+            of.get(privilege).and_then(response::to_integer) == Some(1)
+        };
+        let has = |privilege: &&str| all.values().any(|of| holds(privilege, of));
+        let missing: Vec<&str> =
+            required.iter().copied().filter(|privilege| !has(privilege)).collect();
         if missing.is_empty() {
             return Ok(());
         }
-        let message = format!("the API token lacks privileges on {on}: {}", missing.join(", "));
+        let message =
+            format!("the API token lacks privileges on {acl_path}: {}", missing.join(", "));
         Err(DriverError::new(ErrorKind::Auth, message))
     }
 
-    async fn index(&self) -> Result<Index, DriverError> {
-        self.session.get("list-resources", "/cluster/resources").await.map(Index)
+    async fn index(&self) -> Result<ResourceList, DriverError> {
+        self.session.get("list-resources", "/cluster/resources").await.map(ResourceList)
     }
 
     /// Finds a VM and its node by id.
-    async fn find(&self, id: &str) -> Result<Guest, DriverError> {
+    async fn find(&self, id: &str) -> Result<Resource, DriverError> {
         let index = self.index().await?;
         if let Some(found) = id.parse().ok().and_then(|vmid| index.find(vmid)) {
             return Ok(found.clone());
@@ -140,7 +143,7 @@ impl Proxmox {
 
     /// Lists the VMs of a node; empty if it does not respond. A node counts as online while corosync sees it, even if
     /// its API hangs.
-    async fn guests_on(&self, node: &str) -> Result<Vec<Guest>, DriverError> {
+    async fn guests_on(&self, node: &str) -> Result<Vec<Resource>, DriverError> {
         let path = format!("/nodes/{}/qemu", encode(node));
         let timed_out = |_| Err(DriverError::new(ErrorKind::Transient, "no response"));
         let listed = tokio::time::timeout(LIST_TIMEOUT, self.session.get("list-vms", &path)).await;
@@ -155,7 +158,7 @@ impl Proxmox {
 
     /// Finds untagged VMs whose creation was abandoned, so that they can be listed and deleted. Returns the key and the
     /// notes of each.
-    async fn find_abandoned(&self, index: &Index) -> BTreeMap<u64, (Key, String)> {
+    async fn find_abandoned(&self, index: &ResourceList) -> BTreeMap<u64, (Key, String)> {
         let untagged = index.guests().filter(|it| is_ours(it.vmid) && it.key().is_none());
         let mut found = BTreeMap::new();
         for vmid in self.untagged.abandoned(&untagged.map(|guest| guest.vmid).collect()) {
@@ -174,16 +177,16 @@ impl Proxmox {
         &self,
         name: &'static str,
         id: &str,
-        to: &str,
+        action: &str,
         fields: &[(&str, String)],
     ) -> Result<(), DriverError> {
         let guest = self.find(id).await?;
-        let path = format!("{}/status/{to}", path(&guest.node, guest.vmid));
+        let path = format!("{}/status/{action}", path(&guest.node, guest.vmid));
         let change = Change { name, method: Method::POST, path, fields };
-        match to {
+        match action {
             // Do not wait for the task, which waits for the guest.
             "shutdown" => self.session.change(change).await.map(drop),
-            _ => self.session.finish(change, Instant::now() + STEP_TIMEOUT).await,
+            _ => self.session.send_and_wait(change, Instant::now() + STEP_TIMEOUT).await,
         }
     }
 }
@@ -192,18 +195,20 @@ impl Proxmox {
 impl Cloud for Proxmox {
     /// The id includes the fingerprint of the cluster's CA, since clusters may share a name.
     async fn account(&self) -> Result<Account, DriverError> {
-        self.check_privileges("/vms", &PRIVILEGES).await?;
-        let members: Vec<Member> = self.session.get("get-cluster", "/cluster/status").await?;
+        self.check_privileges("/vms", &REQUIRED_PRIVILEGES).await?;
+        let members: Vec<ClusterMember> =
+            self.session.get("get-cluster", "/cluster/status").await?;
         let nodes = || members.iter().filter(|member| member.kind == "node");
-        let here = nodes().max_by_key(|node| node.local).map_or("", |node| node.name.as_str());
+        let local_node =
+            nodes().max_by_key(|node| node.local).map_or("", |node| node.name.as_str());
         // A standalone node counts as a cluster.
         let cluster = members.iter().find(|member| member.kind == "cluster");
-        let name = cluster.map_or(here, |cluster| cluster.name.as_str());
+        let name = cluster.map_or(local_node, |cluster| cluster.name.as_str());
         if name != self.region {
             let message = format!("region: this cluster is called {name}; use that as the region");
             return Err(DriverError::new(ErrorKind::Permanent, message));
         }
-        let path = format!("/nodes/{}/certificates/info", encode(here));
+        let path = format!("/nodes/{}/certificates/info", encode(local_node));
         let known: Vec<Certificate> = self.session.get("list-certificates", &path).await?;
         let authority = known.iter().find(|of| of.filename == "pve-root-ca.pem");
         let authority = authority.map_or("", |of| of.fingerprint.as_str()).replace(':', "");
@@ -233,12 +238,12 @@ impl Cloud for Proxmox {
         let nodes: BTreeSet<&str> = ours().map(|guest| guest.node.as_str()).collect();
         let queried = index.nodes().filter(|it| it.status == "online" && nodes.contains(&*it.node));
         let lists = future::try_join_all(queried.map(|node| self.guests_on(&node.node))).await?;
-        let mut newest: BTreeMap<u64, Guest> =
+        let mut current: BTreeMap<u64, Resource> =
             lists.into_iter().flatten().map(|guest| (guest.vmid, guest)).collect();
         let abandoned = self.find_abandoned(&index).await;
         let machines = index.guests().map(|guest| {
             let known =
-                newest.remove(&guest.vmid).map(|it| Guest { node: guest.node.clone(), ..it });
+                current.remove(&guest.vmid).map(|it| Resource { node: guest.node.clone(), ..it });
             let machine = known.as_ref().unwrap_or(guest).machine();
             // If its node did not list it, it is migrating, or the node is off or unreachable.
             let is_seen = known.is_some() || machine.key.is_none();
@@ -253,21 +258,21 @@ impl Cloud for Proxmox {
     }
 
     async fn machine(&self, id: &str) -> Result<Machine, DriverError> {
-        let Guest { node, vmid, .. } = self.find(id).await?;
+        let Resource { node, vmid, .. } = self.find(id).await?;
         let path = format!("{}/status/current", path(&node, vmid));
-        let guest: Guest = self.session.get("get-vm", &path).await?;
-        Ok(Guest { node, ..guest }.machine())
+        let guest: Resource = self.session.get("get-vm", &path).await?;
+        Ok(Resource { node, ..guest }.machine())
     }
 
     async fn create(&self, wanted: &MachineRequest) -> Result<Machine, DriverError> {
-        let made = self.create_vm(wanted).await;
-        if let Err(error) = &made
+        let created = self.create_vm(wanted).await;
+        if let Err(error) = &created
             && matches!(error.kind, ErrorKind::Capacity | ErrorKind::Quota)
         {
             // This key is not used again, so delete the partial VM.
             self.delete(&wanted.key, None).await?;
         }
-        made?;
+        created?;
         Ok(Machine::requested(wanted, vmid_of(&wanted.key).to_string()))
     }
 
@@ -292,10 +297,10 @@ impl Cloud for Proxmox {
         self.power_action("reset-vm", id, "reset", &[]).await
     }
 
-    async fn resize(&self, id: &str, machine: &str) -> Result<(), DriverError> {
-        let (size, guest) = (size(machine)?, self.find(id).await?);
+    async fn resize(&self, id: &str, machine_type: &str) -> Result<(), DriverError> {
+        let (size, guest) = (size(machine_type)?, self.find(id).await?);
         let config = self.config(&guest.node, guest.vmid).await?;
-        self.set(&path(&guest.node, guest.vmid), &size_options(size, &config)).await
+        self.set_options(&path(&guest.node, guest.vmid), &size_options(size, &config)).await
     }
 
     async fn delete(&self, key: &Key, id: Option<&str>) -> Result<(), DriverError> {

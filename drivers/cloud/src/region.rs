@@ -25,15 +25,15 @@ pub struct RentedRegion {
     cloud: Arc<dyn Cloud>,
     changes: Mutex<Changes>,
     /// The last result. Locked during a request, so concurrent callers share one.
-    last: tokio::sync::Mutex<Option<Result<Arc<Listing>, DriverError>>>,
-    responses: AtomicU64,
+    last_listing: tokio::sync::Mutex<Option<Result<Arc<Listing>, DriverError>>>,
+    response_count: AtomicU64,
 }
 
 /// Counts this node's mutating requests. A listing that began before the last one is stale.
 #[derive(Clone, Copy, Default)]
 struct Changes {
     count: u64,
-    last: Option<Instant>,
+    last_at: Option<Instant>,
 }
 
 /// All machines of a region, ours or not.
@@ -43,7 +43,7 @@ pub(crate) struct Listing {
     /// Sorted by key, then oldest first.
     pub(crate) machines: Vec<Machine>,
     /// `Changes::count` when the request began.
-    changes: u64,
+    change_count: u64,
     /// Whether a machine of ours is changing.
     busy: bool,
 }
@@ -65,7 +65,7 @@ impl Drop for ChangeGuard<'_> {
     fn drop(&mut self) {
         let mut changes = self.0.changes();
         changes.count += 1;
-        changes.last = Some(Instant::now());
+        changes.last_at = Some(Instant::now());
     }
 }
 
@@ -73,8 +73,8 @@ impl RentedRegion {
     /// Wraps `cloud`, with an empty cache.
     #[must_use]
     pub fn new(cloud: Arc<dyn Cloud>) -> RentedRegion {
-        let (changes, last) = (Mutex::default(), tokio::sync::Mutex::default());
-        RentedRegion { cloud, changes, last, responses: AtomicU64::new(0) }
+        let (changes, last_listing) = (Mutex::default(), tokio::sync::Mutex::default());
+        RentedRegion { cloud, changes, last_listing, response_count: AtomicU64::new(0) }
     }
 
     /// The client for the region's API.
@@ -84,45 +84,46 @@ impl RentedRegion {
     }
 
     /// Returns a guard to hold during a change.
-    pub(crate) fn change(&self) -> ChangeGuard<'_> {
+    pub(crate) fn begin_change(&self) -> ChangeGuard<'_> {
         ChangeGuard(self)
     }
 
     /// Returns a complete listing that began after this node's last change. An error goes to all callers that waited
     /// for the request, and is not cached.
     pub(crate) async fn machines(&self) -> Result<Arc<Listing>, DriverError> {
-        let responses = self.responses.load(Ordering::Relaxed);
-        let mut last = self.last.lock().await;
-        let waited = self.responses.load(Ordering::Relaxed) != responses;
-        match &*last {
+        let response_count = self.response_count.load(Ordering::Relaxed);
+        let mut last_listing = self.last_listing.lock().await;
+        let waited = self.response_count.load(Ordering::Relaxed) != response_count;
+        match &*last_listing {
             Some(Ok(listing)) if self.is_fresh(listing) => return Ok(listing.clone()),
             Some(Err(error)) if waited => return Err(error.clone()),
             Some(Ok(_) | Err(_)) | None => {}
         }
-        let (requested_at, changes) = (Instant::now(), self.changes().count);
+        let (requested_at, change_count) = (Instant::now(), self.changes().count);
         let response = self.cloud.machines().await.map(|mut machines| {
             // A user's copy of an adopted machine has its tags, but is foreign.
             machines.iter_mut().filter(|it| it.is_copy()).for_each(|it| it.key = None);
             machines.sort_by_key(|machine| machine.key);
             let changing = |it: &Machine| it.key.is_some() && it.state == State::Changing;
             let busy = machines.iter().any(changing);
-            Arc::new(Listing { requested_at, machines, changes, busy })
+            Arc::new(Listing { requested_at, machines, change_count, busy })
         });
-        self.responses.fetch_add(1, Ordering::Relaxed);
-        *last = Some(response.clone());
+        self.response_count.fetch_add(1, Ordering::Relaxed);
+        *last_listing = Some(response.clone());
         response
     }
 
     /// Marks the region as busy, because an unlisted machine may appear.
     pub(crate) fn mark_busy(&self) {
-        self.changes().last = Some(Instant::now());
+        self.changes().last_at = Some(Instant::now());
     }
 
     fn is_fresh(&self, listing: &Listing) -> bool {
         let changes = *self.changes();
-        let busy = listing.busy || changes.last.is_some_and(|last| last.elapsed() < IDLE_TTL);
+        let busy =
+            listing.busy || changes.last_at.is_some_and(|last_at| last_at.elapsed() < IDLE_TTL);
         let age_max = if busy { BUSY_TTL } else { IDLE_TTL };
-        listing.changes == changes.count && listing.requested_at.elapsed() < age_max
+        listing.change_count == changes.count && listing.requested_at.elapsed() < age_max
     }
 
     fn changes(&self) -> MutexGuard<'_, Changes> {
@@ -150,12 +151,12 @@ mod tests {
             name: String::new(),
             key,
             zone: String::new(),
-            machine: String::new(),
+            machine_type: String::new(),
             state: State::Running,
             fault: None,
             addresses: Vec::new(),
             preempted: false,
-            token: None,
+            client_token: None,
             disk_mib: 0,
         }
     }

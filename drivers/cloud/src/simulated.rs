@@ -34,7 +34,7 @@ pub struct Simulated {
 }
 
 /// The simulated clouds of this process, by endpoint and region.
-static OPENED: Mutex<BTreeMap<(String, String), Arc<Simulated>>> = Mutex::new(BTreeMap::new());
+static REGIONS: Mutex<BTreeMap<(String, String), Arc<Simulated>>> = Mutex::new(BTreeMap::new());
 
 /// Locks a mutex and ignores poisoning. That is safe because each change is a single assignment.
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -51,11 +51,11 @@ impl Simulated {
 
     /// Returns the process-wide region for this endpoint and name, creating it if needed.
     #[must_use]
-    pub fn at(endpoint: &str, region: &str) -> Arc<Simulated> {
+    pub fn shared(endpoint: &str, region: &str) -> Arc<Simulated> {
         let account = if endpoint.is_empty() { "simulated" } else { endpoint };
         let key = (account.to_owned(), region.to_owned());
         let new = || Arc::new(Simulated::new(account, region));
-        lock(&OPENED).entry(key).or_insert_with(new).clone()
+        lock(&REGIONS).entry(key).or_insert_with(new).clone()
     }
 
     /// Queues a fault, to be injected after those queued earlier.
@@ -92,8 +92,8 @@ impl Simulated {
     }
 
     /// Refuses every resize to this machine type.
-    pub fn refuse_resize(&self, machine: &str, kind: ErrorKind) {
-        lock(&self.world).refused_types.insert(machine.to_owned(), kind);
+    pub fn refuse_resize(&self, machine_type: &str, kind: ErrorKind) {
+        lock(&self.world).refused_types.insert(machine_type.to_owned(), kind);
     }
 
     /// Sets whether deleting a machine leaves a resource behind that is billed until it is deleted too.
@@ -108,8 +108,8 @@ impl Simulated {
     }
 
     /// Sets whether the credentials are refused as expired.
-    pub fn expire(&self, expired: bool) {
-        lock(&self.world).expired = expired;
+    pub fn set_credentials_expired(&self, expired: bool) {
+        lock(&self.world).credentials_expired = expired;
     }
 
     /// Sets a machine's state directly, as if its guest shut down or a user deleted it.
@@ -128,7 +128,7 @@ impl Simulated {
 
     /// The ids of the running spot machines.
     #[must_use]
-    pub fn spot(&self) -> Vec<String> {
+    pub fn running_spot_ids(&self) -> Vec<String> {
         let mut world = lock(&self.world);
         let running = |entry: &&mut Entry| entry.is_spot && entry.machine.state == State::Running;
         world.entries().filter(running).map(|entry| entry.machine.id.clone()).collect()
@@ -148,25 +148,25 @@ impl Simulated {
 
     /// The machines that cost money, in the order in which they were rented.
     #[must_use]
-    pub fn billed(&self) -> Vec<Machine> {
+    pub fn billed_machines(&self) -> Vec<Machine> {
         let mut world = lock(&self.world);
         world.machines().filter(|machine| machine.state != State::Ended).cloned().collect()
     }
 
     /// How many machines were rented while a live machine had the same key.
     #[must_use]
-    pub fn duplicates(&self) -> u64 {
-        lock(&self.world).duplicates
+    pub fn duplicate_count(&self) -> u64 {
+        lock(&self.world).duplicate_count
     }
 
     /// How many requests to list machines there were.
     #[must_use]
-    pub fn listings(&self) -> u64 {
-        lock(&self.world).listings
+    pub fn listing_count(&self) -> u64 {
+        lock(&self.world).listing_count
     }
 }
 
-fn address(number: u64) -> IpAddr {
+fn machine_address(number: u64) -> IpAddr {
     let [.., a, b, c] = number.to_be_bytes();
     IpAddr::from([10, a, b, c])
 }
@@ -190,5 +190,5 @@ pub(crate) fn open(
     if Remote::is_url(endpoint) {
         return Ok(Arc::new(Remote::open(endpoint, region)?));
     }
-    Ok(Simulated::at(endpoint, region))
+    Ok(Simulated::shared(endpoint, region))
 }

@@ -31,10 +31,10 @@ impl Size {
             // A nominal price, as for the cluster's own hosts. It grows with the size, so the smallest that fits is
             // chosen.
             price_micros_per_hour: u64::from(self.vcpus) + u64::from(self.memory_mib / 1024),
-            machine: self.to_string(),
+            machine_type: self.to_string(),
             vcpus: self.vcpus,
             memory_mib: self.memory_mib,
-            shared: false,
+            shared_cpu: false,
             arm: false,
             spot_price_micros_per_hour: 0,
             disk_mib: 0,
@@ -63,7 +63,11 @@ mod tests {
         let check = |vcpus: u32, memory_mib: u32, expected: Option<&str>| {
             let fits = |offer: &&Offer| offer.vcpus >= vcpus && offer.memory_mib >= memory_mib;
             let found = offers.iter().find(fits);
-            assert_eq!(found.map(|offer| offer.machine.as_str()), expected, "{vcpus} {memory_mib}");
+            assert_eq!(
+                found.map(|offer| offer.machine_type.as_str()),
+                expected,
+                "{vcpus} {memory_mib}"
+            );
         };
         check(1, 64, Some("1x1024"));
         check(2, 4096, Some("2x4096"));
@@ -72,7 +76,7 @@ mod tests {
         check(32, 256 << 10, Some("32x262144"));
         check(33, 1024, None);
         for offer in &offers {
-            let size = Size::parse(&offer.machine).unwrap();
+            let size = Size::parse(&offer.machine_type).unwrap();
             assert_eq!((size.vcpus, size.memory_mib), (offer.vcpus, offer.memory_mib));
         }
         for bad in ["", "x", "2", "2x", "m7i.large", "2x4096x1", "-1x1024"] {

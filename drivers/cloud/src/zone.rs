@@ -20,13 +20,13 @@ use domain::{
     Fence,
     host::{Capability, Capacity, Shortage},
     id::{BootId, ClusterId, PoolId, VmId},
-    instance::Ended,
+    instance::EndReason,
     name::Name,
     region::Offer,
     rental::MachineRecord,
 };
 use drivers::{
-    Adoptable, Driver, DriverError, ErrorKind, ExpectedMachine, FOREIGN_MAX, Foreign,
+    Adoptable, Driver, DriverError, ErrorKind, ExpectedMachine, FOREIGN_MAX, ForeignVm,
     HostObservation, Inventory, LaunchSpec, Market, Observation, Orphan, Owner, Ownership,
     ReleaseRequest, Usage,
 };
@@ -63,7 +63,7 @@ impl ZoneDriver {
         lease_left: Arc<dyn Fn() -> Duration + Send + Sync>,
     ) -> ZoneDriver {
         // Invalidate the cached listing: another node may have rented something since.
-        drop(region.change());
+        drop(region.begin_change());
         let (cache, changes) = (Cache::default(), broadcast::Sender::new(1));
         ZoneDriver { region, zone, cluster, lease_left, cache, changes }
     }
@@ -76,8 +76,8 @@ impl ZoneDriver {
     async fn foreign_machines(&self) -> Result<Vec<Machine>, DriverError> {
         let listing = self.region.machines().await?;
         let is_ours = |it: &Machine| it.key.is_some_and(|key| key.cluster == self.cluster);
-        let here = |it: &&Machine| it.zone == self.zone && it.state != State::Ended;
-        Ok(listing.machines.iter().filter(here).filter(|it| !is_ours(it)).cloned().collect())
+        let is_in_zone = |it: &&Machine| it.zone == self.zone && it.state != State::Ended;
+        Ok(listing.machines.iter().filter(is_in_zone).filter(|it| !is_ours(it)).cloned().collect())
     }
 }
 
@@ -86,13 +86,13 @@ impl Driver for ZoneDriver {
     /// A zone reports no capacity, since the provider's limits in the cluster's state bound what is rented. Its boot id
     /// is constant, since a zone never reboots.
     async fn inventory(&self) -> Result<Inventory, DriverError> {
-        let foreign = u32::try_from(self.foreign_machines().await?.len()).unwrap_or(u32::MAX);
+        let foreign_count = u32::try_from(self.foreign_machines().await?.len()).unwrap_or(u32::MAX);
         Ok(Inventory {
             kind: Name::new("cloud").expect("the literal is a name"),
             capacity: Capacity::default(),
-            boot: BootId::from_untyped_uuid(uuid::Uuid::nil()),
-            foreign,
-            guard: None,
+            boot_id: BootId::from_untyped_uuid(uuid::Uuid::nil()),
+            foreign_count,
+            guard_socket: None,
             ownership: Ownership::Stateless,
         })
     }
@@ -102,26 +102,26 @@ impl Driver for ZoneDriver {
     }
 
     async fn observe_all(&self) -> Result<HostObservation, DriverError> {
-        self.overview().await
+        self.observe_zone().await
     }
 
     /// Also starts the machine, since clouds cannot create a stopped one. An adopted machine keeps its state.
-    async fn prepare(&self, order: &LaunchSpec) -> Result<(), DriverError> {
-        self.rent(order).await
+    async fn prepare(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
+        self.rent(launch).await
     }
 
-    async fn start(&self, order: &LaunchSpec) -> Result<(), DriverError> {
-        self.start_machine(order).await
+    async fn start(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
+        self.start_machine(launch).await
     }
 
     async fn shutdown(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
         self.cache.raise_fence(vm, fence)?;
-        self.stop(vm, Ended::Shutdown).await
+        self.stop(vm, EndReason::Shutdown).await
     }
 
     async fn kill(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
         self.cache.raise_fence(vm, fence)?;
-        self.stop(vm, Ended::Killed).await
+        self.stop(vm, EndReason::Killed).await
     }
 
     async fn reboot(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
@@ -132,7 +132,7 @@ impl Driver for ZoneDriver {
     /// Guests are never paused here.
     async fn resume(&self, vm: VmId, fence: Fence, _: Fence) -> Result<(), DriverError> {
         self.cache.raise_fence(vm, fence)?;
-        self.running(vm).await.map(drop)
+        self.running_machine(vm).await.map(drop)
     }
 
     async fn release(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
@@ -143,17 +143,17 @@ impl Driver for ZoneDriver {
     /// Stops the VM's machine and keeps it as an orphan.
     async fn release_keep_disks(
         &self,
-        aside: &ReleaseRequest,
+        request: &ReleaseRequest,
         fence: Fence,
     ) -> Result<(), DriverError> {
-        self.cache.mark_given_up(aside.vm, fence)?;
-        match self.lookup(aside.vm).await? {
+        self.cache.mark_given_up(request.vm, fence)?;
+        match self.lookup(request.vm).await? {
             Lookup::Absent(_) => return Ok(()),
-            Lookup::Unconfirmed => return Err(lookup::unconfirmed_error(aside.vm)),
-            Lookup::Found(_) => self.stop(aside.vm, Ended::Killed).await?,
+            Lookup::Unconfirmed => return Err(lookup::unconfirmed_error(request.vm)),
+            Lookup::Found(_) => self.stop(request.vm, EndReason::Killed).await?,
         }
-        self.cache.with_entry(aside.vm, |entry| {
-            entry.orphaned = entry.since;
+        self.cache.with_entry(request.vm, |entry| {
+            entry.orphaned_up_to = entry.since;
             entry.status = MachineStatus::Absent(None);
         });
         Ok(())
@@ -203,12 +203,18 @@ impl Driver for ZoneDriver {
         self.guest_addresses(vm).await
     }
 
-    async fn foreign(&self) -> Result<Vec<Foreign>, DriverError> {
+    async fn foreign(&self) -> Result<Vec<ForeignVm>, DriverError> {
         let foreign_machines = self.foreign_machines().await?.into_iter().take(FOREIGN_MAX);
         let foreign = |it: Machine| {
             let running = matches!(it.state, State::Running | State::Changing);
             let cluster = it.key.map(|key| key.cluster);
-            Foreign { name: it.name, uuid: it.id, running, machine: it.machine, cluster }
+            ForeignVm {
+                name: it.name,
+                uuid: it.id,
+                running,
+                machine_type: it.machine_type,
+                cluster,
+            }
         };
         Ok(foreign_machines.map(foreign).collect())
     }
@@ -236,7 +242,7 @@ impl Market for ZoneDriver {
         let offers = self.cloud().offers().await?;
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         let now_wall_ms = u64::try_from(now.as_millis()).unwrap_or(u64::MAX);
-        Ok((offers, self.cloud().priced_wall_ms().unwrap_or(now_wall_ms)))
+        Ok((offers, self.cloud().prices_date_ms().unwrap_or(now_wall_ms)))
     }
 
     fn was_preempted(&self, vm: VmId) -> bool {
@@ -255,7 +261,7 @@ impl Market for ZoneDriver {
     }
 
     fn status_message(&self, vm: VmId) -> Option<String> {
-        self.cache.with_entry(vm, |entry| match entry.guest.up {
+        self.cache.with_entry(vm, |entry| match entry.guest.is_running {
             true => entry.guest.resize_refusal.clone(),
             false => entry.guest.stop_reason.clone(),
         })

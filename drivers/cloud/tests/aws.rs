@@ -26,10 +26,11 @@ use uuid::Uuid;
 const REGION: &str = "eu-central-1";
 /// One of moto's images. Its volume has 15 GiB, and by default outlives the machine.
 const IMAGE: &str = "ami-12c6146b";
-const FILE: &[u8] = b"[default]\naws_access_key_id = any\naws_secret_access_key = any\n";
+const CREDENTIALS_FILE: &[u8] =
+    b"[default]\naws_access_key_id = any\naws_secret_access_key = any\n";
 
 /// A boto3 script that prints a machine's settings, volume and tags.
-const READ_BACK: &str = r#"
+const READ_BACK_SCRIPT: &str = r#"
 import sys, boto3
 url, region, id = sys.argv[1:]
 ec2 = boto3.client("ec2", endpoint_url=url, region_name=region, aws_access_key_id="a", aws_secret_access_key="a")
@@ -65,16 +66,16 @@ fn wanted(since: u64) -> MachineRequest {
         key,
         name: "web".to_owned(),
         zone: format!("{REGION}b"),
-        machine: "m6a.large".to_owned(),
+        machine_type: "m6a.large".to_owned(),
         image: IMAGE.to_owned(),
         disk_mib: 20 << 10,
         user_data: b"#cloud-config".to_vec(),
         labels: BTreeMap::from([("team".to_owned(), "a & b".to_owned())]),
-        spot_max: None,
+        spot_max_micros: None,
     }
 }
 
-async fn ours(cloud: &dyn Cloud, key: &Key) -> Vec<Machine> {
+async fn machines_with_key(cloud: &dyn Cloud, key: &Key) -> Vec<Machine> {
     let machines = cloud.machines().await.unwrap().into_iter();
     machines.filter(|of| of.key.as_ref() == Some(key) && of.state != State::Ended).collect()
 }
@@ -82,7 +83,7 @@ async fn ours(cloud: &dyn Cloud, key: &Key) -> Vec<Machine> {
 /// Prints a machine with boto3. It queries moto directly, since the proxy runs on this thread, which is blocked
 /// meanwhile.
 fn read_back(id: &str) -> String {
-    boto3(READ_BACK, &[REGION, id])
+    boto3(READ_BACK_SCRIPT, &[REGION, id])
 }
 
 fn boto3(program: &str, arguments: &[&str]) -> String {
@@ -102,7 +103,7 @@ async fn open(region: &str) -> Option<Arc<dyn Cloud>> {
         return None;
     };
     let url = ec2::start_proxy(moto).await;
-    let credentials = cloud::read(Kind::Aws, FILE, "").unwrap();
+    let credentials = cloud::read(Kind::Aws, CREDENTIALS_FILE, "").unwrap();
     Some(cloud::open(Kind::Aws, &credentials, &url, region).unwrap())
 }
 
@@ -111,15 +112,15 @@ async fn zone_passes_the_conformance_suite() {
     // Use a separate region, since the other test rents machines concurrently.
     let Some(cloud) = open("eu-west-1").await else { return };
     boto3(CREATE_SCRIPT, &["eu-west-1", IMAGE]);
-    let terms = Params {
+    let params = Params {
         zone: "eu-west-1a",
-        good: ("m6a.large", IMAGE),
-        bad: ("m6a.large", "ami-0123456789abcdef0"),
-        foreign: Some("legacy"),
+        bootable: ("m6a.large", IMAGE),
+        unbootable: ("m6a.large", "ami-0123456789abcdef0"),
+        foreign_name: Some("legacy"),
         timeout: Duration::from_secs(30),
     };
-    conformance::run(cloud.clone(), terms).await.unwrap();
-    conformance::run_spot(cloud, terms).await.unwrap();
+    conformance::run(cloud.clone(), params).await.unwrap();
+    conformance::run_spot(cloud, params).await.unwrap();
 }
 
 #[tokio::test]
@@ -130,8 +131,11 @@ async fn machine_is_rented_once_and_deleted() {
     assert_eq!(account.id, "123456789012");
     assert_eq!(account.zones, ["a", "b", "c"].map(|zone| format!("{REGION}{zone}")));
     let offers = cloud.offers().await.unwrap();
-    let offer = offers.iter().find(|offer| offer.machine == "m6a.large").unwrap();
-    assert_eq!((offer.vcpus, offer.memory_mib, offer.shared, offer.arm), (2, 8192, false, false));
+    let offer = offers.iter().find(|offer| offer.machine_type == "m6a.large").unwrap();
+    assert_eq!(
+        (offer.vcpus, offer.memory_mib, offer.shared_cpu, offer.arm),
+        (2, 8192, false, false)
+    );
     assert_eq!((offer.price_micros_per_hour, offer.spot_price_micros_per_hour), (103_500, 10));
     assert!(offers.len() > 20 && offers.is_sorted(), "{offers:?}");
 
@@ -139,17 +143,17 @@ async fn machine_is_rented_once_and_deleted() {
     let plain = |since| MachineRequest { disk_mib: 0, ..wanted(since) };
     let others: Vec<MachineRequest> = (1..8).map(plain).collect();
     for other in &others {
-        let made = cloud.create(other).await.unwrap();
-        assert!(read_back(&made.id).contains("\n15 True "), "{}", read_back(&made.id));
+        let created = cloud.create(other).await.unwrap();
+        assert!(read_back(&created.id).contains("\n15 True "), "{}", read_back(&created.id));
     }
     let wanted = wanted(8);
-    let made = cloud.create(&wanted).await.unwrap();
-    assert_eq!(made.key, Some(wanted.key));
-    assert_eq!(cloud.create(&wanted).await.unwrap().id, made.id);
+    let created = cloud.create(&wanted).await.unwrap();
+    assert_eq!(created.key, Some(wanted.key));
+    assert_eq!(cloud.create(&wanted).await.unwrap().id, created.id);
     let changed = MachineRequest { labels: BTreeMap::new(), ..wanted.clone() };
     assert_eq!(cloud.create(&changed).await.unwrap_err().kind, ErrorKind::Ambiguous);
-    let found = ours(&*cloud, &wanted.key).await;
-    assert_eq!(found.iter().map(|of| &of.id).collect::<Vec<_>>(), [&made.id]);
+    let found = machines_with_key(&*cloud, &wanted.key).await;
+    assert_eq!(found.iter().map(|of| &of.id).collect::<Vec<_>>(), [&created.id]);
     assert_eq!((found[0].state, found[0].zone.as_str()), (State::Running, "eu-central-1b"));
     assert!(found[0].addresses.len() > 1, "{found:?}");
 
@@ -163,9 +167,9 @@ async fn machine_is_rented_once_and_deleted() {
     let actual = format!(
         "m6a.large eu-central-1b required\n20 True I2Nsb3VkLWNvbmZpZw==\nstop\n{tags}\n{tags}\n"
     );
-    assert_eq!(read_back(&made.id), actual);
+    assert_eq!(read_back(&created.id), actual);
 
-    let id = made.id.as_str();
+    let id = created.id.as_str();
     cloud.reboot(id).await.unwrap();
     cloud.console_log(id).await.unwrap();
     cloud.stop(id, false).await.unwrap();
@@ -174,7 +178,7 @@ async fn machine_is_rented_once_and_deleted() {
     cloud.resize(id, "r6a.large").await.unwrap();
     cloud.start(id).await.unwrap();
     let machine = cloud.machine(id).await.unwrap();
-    assert_eq!((machine.state, machine.machine.as_str()), (State::Running, "r6a.large"));
+    assert_eq!((machine.state, machine.machine_type.as_str()), (State::Running, "r6a.large"));
 
     cloud.delete(&key, Some(id)).await.unwrap();
     cloud.delete(&key, None).await.unwrap();
@@ -183,7 +187,7 @@ async fn machine_is_rented_once_and_deleted() {
     for other in &others {
         // Delete by key alone, as after a lost create response.
         cloud.delete(&other.key, None).await.unwrap();
-        assert_eq!(ours(&*cloud, &other.key).await, []);
+        assert_eq!(machines_with_key(&*cloud, &other.key).await, []);
     }
     let unknown = cloud.machine("i-0123456789abcdef0").await.unwrap_err();
     assert_eq!(unknown.kind, ErrorKind::NotFound, "{unknown}");

@@ -28,7 +28,7 @@ use newtype_uuid::GenericUuid;
 use uuid::Uuid;
 
 const IMAGE: &str = "Debian:debian-12:12-gen2:latest";
-const SIZE: &str = "Standard_D2as_v5";
+const MACHINE_TYPE: &str = "Standard_D2as_v5";
 
 /// Runs Microsoft's clients: to validate the mock, or to print the machine or resource group `id`.
 fn run_clients(url: &str, id: Option<&str>) -> String {
@@ -64,7 +64,7 @@ async fn wait_for(cloud: &dyn Cloud, id: &str, state: Option<State>) -> Option<M
     }
 }
 
-async fn ours(cloud: &dyn Cloud, key: &Key) -> Vec<Machine> {
+async fn machines_with_key(cloud: &dyn Cloud, key: &Key) -> Vec<Machine> {
     let machines = cloud.machines().await.unwrap().into_iter();
     machines.filter(|of| of.key.as_ref() == Some(key)).collect()
 }
@@ -76,12 +76,12 @@ fn wanted(machine: &str) -> MachineRequest {
         key: Key { cluster, vm, since: Revision::from_u64(8) },
         name: "web".to_owned(),
         zone: "northeurope-2".to_owned(),
-        machine: machine.to_owned(),
+        machine_type: machine.to_owned(),
         image: IMAGE.to_owned(),
         disk_mib: 40 << 10,
         user_data: b"#cloud-config".to_vec(),
         labels: BTreeMap::from([("example.org/team".to_owned(), "a & b".to_owned())]),
-        spot_max: None,
+        spot_max_micros: None,
     }
 }
 
@@ -95,27 +95,27 @@ async fn the_driver_and_microsofts_clients_agree() {
     run_clients(&url, None);
     let refused = open(&url, "northeurope", "wrong").account().await.unwrap_err();
     assert!(refused.kind == ErrorKind::Auth && refused.message.contains("AADSTS"), "{refused}");
-    rents_a_machine_once_and_ends_it(&url).await;
-    a_machine_has_a_disk_that_was_uploaded(&url).await;
+    check_machine_lifecycle(&url).await;
+    check_uploaded_image_boots(&url).await;
 
-    let terms = Params {
+    let params = Params {
         zone: "westeurope-1",
-        good: (SIZE, IMAGE),
+        bootable: (MACHINE_TYPE, IMAGE),
         // The mock has no capacity for this type, and leaves resources behind.
-        bad: ("Standard_D96as_v5", IMAGE),
-        foreign: Some("legacy"),
+        unbootable: ("Standard_D96as_v5", IMAGE),
+        foreign_name: Some("legacy"),
         timeout: Duration::from_secs(30),
     };
-    conformance::run(open(&url, "westeurope", "secret"), terms).await.unwrap();
+    conformance::run(open(&url, "westeurope", "secret"), params).await.unwrap();
     // The driver keeps those resources of the adopted machine that Azure does not delete with it.
     assert_eq!(run_clients(&url, Some("shop")), "legacy-card legacy-data legacy-ip\n");
-    conformance::run_spot(open(&url, "westeurope", "secret"), terms).await.unwrap();
+    conformance::run_spot(open(&url, "westeurope", "secret"), params).await.unwrap();
 }
 
-async fn a_machine_has_a_disk_that_was_uploaded(url: &str) {
+async fn check_uploaded_image_boots(url: &str) {
     let cloud = open(url, "northeurope", "secret");
     let bytes = vec![7; 5 << 20];
-    let disk = File { part: FileKind::Raw, sha256: Digest::sha256(&bytes), size_bytes: 5 << 20 };
+    let disk = File { kind: FileKind::Raw, sha256: Digest::sha256(&bytes), size_bytes: 5 << 20 };
     let upload = async |bytes: &[u8]| {
         let content = Box::pin(Cursor::new(bytes.to_vec()));
         cloud.images().unwrap().upload("tiny", &disk, content).await.unwrap()
@@ -124,32 +124,35 @@ async fn a_machine_has_a_disk_that_was_uploaded(url: &str) {
     // The image exists, so the content is not read.
     assert_eq!(upload(b"").await, image);
     assert_eq!(run_clients(url, Some("novacron")), "\n", "the disk of the upload is left");
-    let wanted = MachineRequest { image, ..wanted(SIZE) };
+    let wanted = MachineRequest { image, ..wanted(MACHINE_TYPE) };
     let id = cloud.create(&wanted).await.unwrap().id;
     wait_for(&*cloud, &id, Some(State::Running)).await;
     cloud.delete(&wanted.key, Some(&id)).await.unwrap();
     wait_for(&*cloud, &id, None).await;
 }
 
-async fn rents_a_machine_once_and_ends_it(url: &str) {
+async fn check_machine_lifecycle(url: &str) {
     let cloud = open(url, "northeurope", "secret");
     let account = cloud.account().await.unwrap();
     assert_eq!(account.zones, ["1", "2", "3"].map(|zone| format!("northeurope-{zone}")));
     let offers = cloud.offers().await.unwrap();
-    let offer = offers.iter().find(|offer| offer.machine == SIZE).unwrap();
-    assert_eq!((offer.vcpus, offer.memory_mib, offer.shared, offer.arm), (2, 8192, false, false));
+    let offer = offers.iter().find(|offer| offer.machine_type == MACHINE_TYPE).unwrap();
+    assert_eq!(
+        (offer.vcpus, offer.memory_mib, offer.shared_cpu, offer.arm),
+        (2, 8192, false, false)
+    );
     assert_eq!(offer.spot_price_micros_per_hour, 21_630);
 
-    let wanted = wanted(SIZE);
+    let wanted = wanted(MACHINE_TYPE);
     // The first request also creates the network, which may take longer than the driver lets a create request wait.
-    let made = match cloud.create(&wanted).await {
+    let created = match cloud.create(&wanted).await {
         Err(error) if error.kind == ErrorKind::Transient => cloud.create(&wanted).await,
-        made => made,
+        created => created,
     };
-    let id = made.unwrap().id;
+    let id = created.unwrap().id;
     assert_eq!(cloud.create(&wanted).await.unwrap().id, id);
     wait_for(&*cloud, &id, Some(State::Running)).await;
-    let found = ours(&*cloud, &wanted.key).await;
+    let found = machines_with_key(&*cloud, &wanted.key).await;
     assert_eq!(found.iter().map(|it| &it.id).collect::<Vec<_>>(), [&id]);
     assert_eq!((found[0].state, found[0].zone.as_str()), (State::Running, "northeurope-2"));
     assert!(found[0].addresses[0].to_string().starts_with("203.0.113."), "{found:?}");
@@ -159,7 +162,7 @@ async fn rents_a_machine_once_and_ends_it(url: &str) {
         "example.org:team=a & b novacron-cluster={} novacron-fence=8 novacron-vm={} novacron-zone=northeurope-2\n",
         key.cluster, key.vm
     );
-    let machine = format!("{SIZE} northeurope 2 40 Standard\nI2Nsb3VkLWNvbmZpZw== True\n");
+    let machine = format!("{MACHINE_TYPE} northeurope 2 40 Standard\nI2Nsb3VkLWNvbmZpZw== True\n");
     assert_eq!(run_clients(url, Some(&id)), machine + &tags.repeat(4));
 
     cloud.reboot(&id).await.unwrap();
@@ -173,9 +176,9 @@ async fn rents_a_machine_once_and_ends_it(url: &str) {
     cloud.resize(&id, "Standard_E2as_v5").await.unwrap();
     cloud.start(&id).await.unwrap();
     let machine = wait_for(&*cloud, &id, Some(State::Running)).await.unwrap();
-    assert_eq!(machine.machine, "Standard_E2as_v5");
+    assert_eq!(machine.machine_type, "Standard_E2as_v5");
     // Delete by key alone, as after a lost create response.
     cloud.delete(&key, None).await.unwrap();
     wait_for(&*cloud, &id, None).await;
-    assert_eq!(ours(&*cloud, &key).await, []);
+    assert_eq!(machines_with_key(&*cloud, &key).await, []);
 }

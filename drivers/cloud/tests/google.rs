@@ -25,24 +25,24 @@ const DEBIAN: &str = "projects/debian-cloud/global/images/debian-12-bookworm-v20
 /// Maximum polls of a machine, 100 ms apart.
 const POLLS_MAX: u32 = 300;
 
-fn wanted(since: u64, machine: &str) -> MachineRequest {
+fn wanted(since: u64, machine_type: &str) -> MachineRequest {
     let (cluster, vm) = (Uuid::new_v4(), Uuid::new_v4());
     let (cluster, vm) = (ClusterId::from_untyped_uuid(cluster), VmId::from_untyped_uuid(vm));
     MachineRequest {
         key: Key { cluster, vm, since: Revision::from_u64(since) },
         name: "web".to_owned(),
         zone: format!("{REGION}-b"),
-        machine: machine.to_owned(),
+        machine_type: machine_type.to_owned(),
         image: DEBIAN.to_owned(),
         disk_mib: 20 << 10,
         user_data: b"#cloud-config".to_vec(),
         labels: BTreeMap::from([("example.org/tier".to_owned(), "Front".to_owned())]),
-        spot_max: None,
+        spot_max_micros: None,
     }
 }
 
 /// Runs Google's client and returns its output.
-fn client(arguments: &[&str]) -> String {
+fn run_client(arguments: &[&str]) -> String {
     let variable = |name| std::env::var(name).unwrap();
     let program = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/google/client.py");
     let actual = Command::new(variable("CLOUDS_PYTHON"))
@@ -104,7 +104,7 @@ fn assert_refused<T: std::fmt::Debug>(
 #[test]
 fn googles_own_client_accepts_the_mock() {
     if open("us-central1").is_some() {
-        client(&["use", "us-central1-a"]);
+        run_client(&["use", "us-central1-a"]);
     }
 }
 
@@ -112,17 +112,17 @@ fn googles_own_client_accepts_the_mock() {
 async fn zone_passes_the_conformance_suite() {
     // Use a separate region, since the other tests rent machines concurrently.
     let Some(cloud) = open("europe-west4") else { return };
-    client(&["copy", "europe-west4-a", "legacy"]);
-    let terms = Params {
+    run_client(&["copy", "europe-west4-a", "legacy"]);
+    let params = Params {
         zone: "europe-west4-a",
-        good: ("e2-small", DEBIAN),
+        bootable: ("e2-small", DEBIAN),
         // The zone has no capacity for this type, which Google reports in the operation.
-        bad: ("n2d-standard-48", DEBIAN),
-        foreign: Some("legacy"),
+        unbootable: ("n2d-standard-48", DEBIAN),
+        foreign_name: Some("legacy"),
         timeout: Duration::from_secs(60),
     };
-    conformance::run(cloud.clone(), terms).await.unwrap();
-    conformance::run_spot(cloud, terms).await.unwrap();
+    conformance::run(cloud.clone(), params).await.unwrap();
+    conformance::run_spot(cloud, params).await.unwrap();
 }
 
 #[tokio::test]
@@ -133,8 +133,11 @@ async fn machine_is_rented_once_and_deleted() {
     assert_eq!(account.id, "shop-1");
     assert_eq!(account.zones, ["a", "b", "c"].map(|zone| format!("{REGION}-{zone}")));
     let offers = cloud.offers().await.unwrap();
-    let offer = offers.iter().find(|offer| offer.machine == "e2-small").unwrap();
-    assert_eq!((offer.vcpus, offer.memory_mib, offer.shared, offer.arm), (2, 2048, true, false));
+    let offer = offers.iter().find(|offer| offer.machine_type == "e2-small").unwrap();
+    assert_eq!(
+        (offer.vcpus, offer.memory_mib, offer.shared_cpu, offer.arm),
+        (2, 2048, true, false)
+    );
     assert_eq!((offer.price_micros_per_hour, offer.spot_price_micros_per_hour), (21_584, 6_000));
     assert!(offers.len() > 3, "not all pages of {offers:?}");
 
@@ -145,13 +148,13 @@ async fn machine_is_rented_once_and_deleted() {
         cloud.create(other).await.unwrap();
     }
     let wanted = wanted(8, "e2-small");
-    let made = cloud.create(&wanted).await.unwrap();
-    assert_eq!(cloud.create(&wanted).await.unwrap().id, made.id);
+    let created = cloud.create(&wanted).await.unwrap();
+    assert_eq!(cloud.create(&wanted).await.unwrap().id, created.id);
     let found = cloud.machines().await.unwrap();
     assert_eq!(found.iter().filter(|of| of.key == Some(wanted.key)).count(), 1);
     assert!(others.iter().all(|other| found.iter().any(|of| of.key == Some(other.key))));
     assert_eq!(
-        (made.state, made.zone.as_str(), made.addresses.len()),
+        (created.state, created.zone.as_str(), created.addresses.len()),
         (State::Running, "europe-west3-b", 2)
     );
 
@@ -162,9 +165,9 @@ async fn machine_is_rented_once_and_deleted() {
     let actual = format!(
         "RUNNING e2-small user-data=#cloud-config\n20 pd-balanced True\n{labels}\n{labels}\n"
     );
-    assert_eq!(client(&["read", &made.zone, &made.name]), actual);
+    assert_eq!(run_client(&["read", &created.zone, &created.name]), actual);
 
-    let id = made.id.as_str();
+    let id = created.id.as_str();
     cloud.reboot(id).await.unwrap();
     assert!(!cloud.console_log(id).await.unwrap().is_empty());
     assert_refused(
@@ -177,7 +180,7 @@ async fn machine_is_rented_once_and_deleted() {
     wait_for(cloud, id, State::Stopped).await;
     cloud.resize(id, "e2-standard-2").await.unwrap();
     cloud.start(id).await.unwrap();
-    assert_eq!(wait_for(cloud, id, State::Running).await.machine, "e2-standard-2");
+    assert_eq!(wait_for(cloud, id, State::Running).await.machine_type, "e2-standard-2");
 
     delete_all(cloud, &wanted.key).await;
     cloud.delete(&wanted.key, Some(id)).await.unwrap();
@@ -191,17 +194,17 @@ async fn machine_is_rented_once_and_deleted() {
 #[tokio::test]
 async fn preempted_spot_machine_is_distinguished_from_a_stopped_one() {
     let Some(cloud) = open("us-central1") else { return };
-    for taken_back in [true, false] {
+    for is_preempted in [true, false] {
         let zone = "us-central1-c".to_owned();
-        let spot = MachineRequest { zone, spot_max: Some(50_000), ..wanted(1, "e2-small") };
-        let made = cloud.create(&spot).await.unwrap();
-        assert!(!made.preempted, "{made:?}");
-        match taken_back {
-            true => drop(client(&["preempt", &made.zone, &made.name])),
-            false => cloud.stop(&made.id, false).await.unwrap(),
+        let spot = MachineRequest { zone, spot_max_micros: Some(50_000), ..wanted(1, "e2-small") };
+        let created = cloud.create(&spot).await.unwrap();
+        assert!(!created.preempted, "{created:?}");
+        match is_preempted {
+            true => drop(run_client(&["preempt", &created.zone, &created.name])),
+            false => cloud.stop(&created.id, false).await.unwrap(),
         }
-        let machine = wait_for(&*cloud, &made.id, State::Stopped).await;
-        assert_eq!(machine.preempted, taken_back);
+        let machine = wait_for(&*cloud, &created.id, State::Stopped).await;
+        assert_eq!(machine.preempted, is_preempted);
         assert!(cloud.machines().await.unwrap().contains(&machine));
         delete_all(&*cloud, &spot.key).await;
     }
@@ -210,23 +213,24 @@ async fn preempted_spot_machine_is_distinguished_from_a_stopped_one() {
 #[tokio::test]
 async fn refusals_have_a_reason_and_leave_no_resources() {
     let Some(cloud) = open("us-central1") else { return };
-    let of =
+    let request_for =
         |machine: &str, zone: &str| MachineRequest { zone: zone.to_owned(), ..wanted(1, machine) };
-    let lost = MachineRequest { image: "none".to_owned(), ..of("e2-small", "us-central1-a") };
-    assert_refused(cloud.create(&lost).await, ErrorKind::Permanent, "map the image");
-    let elsewhere = of("t2a-standard-1", "us-central1-b");
+    let missing_image =
+        MachineRequest { image: "none".to_owned(), ..request_for("e2-small", "us-central1-a") };
+    assert_refused(cloud.create(&missing_image).await, ErrorKind::Permanent, "map the image");
+    let elsewhere = request_for("t2a-standard-1", "us-central1-b");
     assert_refused(cloud.create(&elsewhere).await, ErrorKind::Capacity, "does not exist in zone");
-    let large = of("n2d-standard-224", "us-central1-b");
+    let large = request_for("n2d-standard-224", "us-central1-b");
     assert_refused(cloud.create(&large).await, ErrorKind::Quota, "Quota 'CPUS' exceeded");
 
     // Google leaves the disk, which the driver deletes. The retry must fail afresh, although Google would replay the
     // first response.
-    let full = of("n2d-standard-48", "us-central1-b");
+    let sold_out = request_for("n2d-standard-48", "us-central1-b");
     for _ in 0..2 {
-        assert_refused(cloud.create(&full).await, ErrorKind::Capacity, "enough resources");
+        assert_refused(cloud.create(&sold_out).await, ErrorKind::Capacity, "enough resources");
     }
-    let MachineRequest { zone, .. } = &full;
-    client(&["gone", zone, &full.machine_name()]);
+    let MachineRequest { zone, .. } = &sold_out;
+    run_client(&["gone", zone, &sold_out.machine_name()]);
 
     assert_refused(open("mars-1").unwrap().account().await, ErrorKind::Permanent, "region: ");
 }

@@ -21,7 +21,7 @@ use domain::{
 };
 use drivers::ErrorKind;
 use newtype_uuid::GenericUuid;
-use project::Project;
+use project::ProjectProxy;
 use tokio::{
     process::Command,
     sync::{Mutex, MutexGuard},
@@ -36,7 +36,7 @@ const IMAGE: &str = "debian-13";
 const POLLS_MAX: usize = 200;
 
 /// An hcloud script that prints a machine.
-const READ_BACK: &str = r#"
+const READ_BACK_SCRIPT: &str = r#"
 import sys, hcloud
 url, name = sys.argv[1:]
 server = hcloud.Client(token="any", api_endpoint=url).servers.get_by_name(name)
@@ -47,23 +47,23 @@ print(*sorted(key + "=" + value for key, value in server.labels.items()))
 /// Serializes the tests, which share one project.
 static SERIAL: Mutex<()> = Mutex::const_new(());
 
-struct Test {
-    _turn: MutexGuard<'static, ()>,
-    project: Arc<Project>,
+struct Fixture {
+    _serial_guard: MutexGuard<'static, ()>,
+    project: Arc<ProjectProxy>,
     cloud: Arc<dyn Cloud>,
 }
 
 /// Opens the project, if cloudalone is running.
-async fn start() -> Option<Test> {
+async fn start() -> Option<Fixture> {
     let Ok(cloudalone) = std::env::var("CLOUDS_HETZNER") else {
         println!("SKIPPED: the driver for Hetzner Cloud: run `make clouds`");
         return None;
     };
-    let turn = SERIAL.lock().await;
-    let project = Project::start_proxy(&cloudalone).await;
+    let guard = SERIAL.lock().await;
+    let project = ProjectProxy::start_proxy(&cloudalone).await;
     let credentials = cloud::read(Kind::Hetzner, b"any", "").unwrap();
     let cloud = cloud::open(Kind::Hetzner, &credentials, &project.url, REGION).unwrap();
-    Some(Test { _turn: turn, project, cloud })
+    Some(Fixture { _serial_guard: guard, project, cloud })
 }
 
 fn wanted(since: u64) -> MachineRequest {
@@ -76,16 +76,16 @@ fn wanted(since: u64) -> MachineRequest {
         key,
         name: "web".to_owned(),
         zone: ZONE.to_owned(),
-        machine: "small".to_owned(),
+        machine_type: "small".to_owned(),
         image: IMAGE.to_owned(),
         disk_mib: 10 << 10,
         user_data: b"#cloud-config".to_vec(),
         labels: BTreeMap::from([("team".to_owned(), "a".to_owned())]),
-        spot_max: None,
+        spot_max_micros: None,
     }
 }
 
-impl Test {
+impl Fixture {
     async fn wait_for(&self, id: &str, state: State) -> Machine {
         for _ in 0..POLLS_MAX {
             let machine = self.cloud.machine(id).await.unwrap();
@@ -107,7 +107,8 @@ impl Test {
 
     async fn read_back(&self, name: &str) -> String {
         let python = std::env::var("CLOUDS_PYTHON").unwrap_or_else(|_| "python3".to_owned());
-        let actual = Command::new(python).args(["-c", READ_BACK, &self.project.url, name]).output();
+        let actual =
+            Command::new(python).args(["-c", READ_BACK_SCRIPT, &self.project.url, name]).output();
         let actual = actual.await.unwrap();
         let error = String::from_utf8_lossy(&actual.stderr);
         assert!(actual.status.success(), "CLOUDS_PYTHON must be a Python with hcloud: {error}");
@@ -118,14 +119,14 @@ impl Test {
 #[tokio::test]
 async fn zone_passes_the_conformance_suite() {
     let Some(test) = start().await else { return };
-    let terms = Params {
+    let params = Params {
         zone: ZONE,
-        good: ("small", IMAGE),
-        bad: ("small", "none"),
-        foreign: None,
+        bootable: ("small", IMAGE),
+        unbootable: ("small", "none"),
+        foreign_name: None,
         timeout: Duration::from_secs(30),
     };
-    conformance::run(test.cloud.clone(), terms).await.unwrap();
+    conformance::run(test.cloud.clone(), params).await.unwrap();
     assert_eq!(test.project.addresses(), 0, "addresses are left that cost money");
 }
 
@@ -138,8 +139,11 @@ async fn machine_is_rented_once_and_deleted() {
         assert_eq!((account.id.as_str(), account.zones), ("70", vec![ZONE.to_owned()]));
     }
     let offers = cloud.offers().await.unwrap();
-    let offer = offers.iter().find(|offer| offer.machine == "small").unwrap();
-    assert_eq!((offer.vcpus, offer.memory_mib, offer.shared, offer.arm), (1, 2048, true, false));
+    let offer = offers.iter().find(|offer| offer.machine_type == "small").unwrap();
+    assert_eq!(
+        (offer.vcpus, offer.memory_mib, offer.shared_cpu, offer.arm),
+        (1, 2048, true, false)
+    );
     assert_eq!(offer.price_micros_per_hour, 11_133);
 
     // Create more machines than fit on one page.
@@ -148,14 +152,14 @@ async fn machine_is_rented_once_and_deleted() {
         cloud.create(other).await.unwrap();
     }
     let wanted = wanted(8);
-    let made = cloud.create(&wanted).await.unwrap();
+    let created = cloud.create(&wanted).await.unwrap();
     // A retry, as after a lost response.
-    assert_eq!(cloud.create(&wanted).await.unwrap().id, made.id);
+    assert_eq!(cloud.create(&wanted).await.unwrap().id, created.id);
     let machines = cloud.machines().await.unwrap();
     let ours = machines.iter().filter(|machine| machine.key == Some(wanted.key));
     assert_eq!((machines.len(), ours.count()), (8, 1), "{machines:?}");
 
-    let id = made.id.as_str();
+    let id = created.id.as_str();
     let running = test.wait_for(id, State::Running).await;
     assert_eq!((running.addresses.len(), running.zone.as_str()), (2, ZONE));
     let key = wanted.key;
@@ -170,7 +174,7 @@ async fn machine_is_rented_once_and_deleted() {
     test.wait_for(id, State::Stopped).await;
     cloud.resize(id, "medium").await.unwrap();
     cloud.start(id).await.unwrap();
-    assert_eq!(test.wait_for(id, State::Running).await.machine, "medium");
+    assert_eq!(test.wait_for(id, State::Running).await.machine_type, "medium");
 
     cloud.delete(&key, Some(id)).await.unwrap();
     for other in &others {

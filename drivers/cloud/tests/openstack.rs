@@ -32,40 +32,40 @@ use uuid::Uuid;
 /// Maximum polls of a machine, 100 ms apart.
 const POLLS_MAX: u32 = 600;
 
-struct Account {
-    _turn: MutexGuard<'static, ()>,
+struct Fixture {
+    _serial_guard: MutexGuard<'static, ()>,
     directory: PathBuf,
     cloud: Arc<dyn Cloud>,
     image: String,
 }
 
-impl Account {
+impl Fixture {
     /// Evaluates a Python expression with OpenStack's client.
-    fn client(&self, expression: &str) -> Value {
+    fn eval_with_client(&self, expression: &str) -> Value {
         let program = "import json, sys, openstack; cloud = openstack.connect(cloud='local'); \
                        print(json.dumps(eval(sys.argv[1])))";
         let python = self.directory.join("venv/bin/python");
-        let message = Command::new(python)
+        let output = Command::new(python)
             .args(["-W", "ignore", "-c", program, expression])
             .output()
             .unwrap();
-        assert!(message.status.success(), "{}", String::from_utf8_lossy(&message.stderr));
-        serde_json::from_slice(&message.stdout).unwrap()
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        serde_json::from_slice(&output.stdout).unwrap()
     }
 
-    fn wanted(&self, fence: u64, machine: &str) -> MachineRequest {
+    fn wanted(&self, fence: u64, machine_type: &str) -> MachineRequest {
         let cluster = ClusterId::from_untyped_uuid(Uuid::now_v7());
         let vm = VmId::from_untyped_uuid(Uuid::now_v7());
         MachineRequest {
             key: Key { cluster, vm, since: Revision::from_u64(fence) },
             name: "web".to_owned(),
             zone: "nova".to_owned(),
-            machine: machine.to_owned(),
+            machine_type: machine_type.to_owned(),
             image: self.image.clone(),
             disk_mib: 1000,
             user_data: b"#cloud-config\n".to_vec(),
             labels: BTreeMap::from([("example.org/tier".to_owned(), "front".to_owned())]),
-            spot_max: None,
+            spot_max_micros: None,
         }
     }
 
@@ -98,15 +98,15 @@ impl Account {
 static SERIAL: Mutex<()> = Mutex::const_new(());
 
 /// Opens the account, if the services are running.
-async fn account() -> Option<Account> {
+async fn account() -> Option<Fixture> {
     let Some(directory) = std::env::var_os("CLOUDS").map(PathBuf::from) else {
         println!("SKIPPED: the driver for OpenStack: run `make clouds`");
         return None;
     };
     let cloud = open(&directory, |text| text, "RegionOne");
     let mut account =
-        Account { _turn: SERIAL.lock().await, directory, cloud, image: String::new() };
-    let image = account.client("cloud.image.find_image('empty').id");
+        Fixture { _serial_guard: SERIAL.lock().await, directory, cloud, image: String::new() };
+    let image = account.eval_with_client("cloud.image.find_image('empty').id");
     account.image = image.as_str().unwrap().to_owned();
     Some(account)
 }
@@ -144,28 +144,28 @@ async fn machine_is_rented_changed_and_deleted() {
     let Some(account) = account().await else { return };
     let cloud = &account.cloud;
     let known = cloud.account().await.unwrap();
-    assert_eq!(json!(known.id), account.client("cloud.current_project_id"));
+    assert_eq!(json!(known.id), account.eval_with_client("cloud.current_project_id"));
     assert_eq!(known.zones, ["nova"]);
     let mut offers = cloud.offers().await.unwrap();
     offers.sort();
-    let names: Vec<_> = offers.iter().map(|offer| offer.machine.as_str()).collect();
+    let names: Vec<_> = offers.iter().map(|offer| offer.machine_type.as_str()).collect();
     assert_eq!(names, ["small", "large", "enormous"]);
 
     // A second request rents a second machine. Both are listed at once, and deleting by key removes both.
     let wanted = account.wanted(7, "small");
-    let made = rent(&**cloud, &wanted).await.unwrap();
+    let created = rent(&**cloud, &wanted).await.unwrap();
     let second = cloud.create(&wanted).await.unwrap();
-    assert_ne!(made.id, second.id);
+    assert_ne!(created.id, second.id);
     let listed = cloud.machines().await.unwrap();
     assert_eq!(listed.iter().filter(|machine| machine.key == Some(wanted.key)).count(), 2);
 
-    let mut machine = account.wait_for(&made.id, State::Running).await;
+    let mut machine = account.wait_for(&created.id, State::Running).await;
     assert_eq!((&machine.name, &machine.zone), (&wanted.machine_name(), &wanted.zone));
     assert_eq!(machine.addresses.len(), 1, "{machine:?}");
-    let seen = account.client(&format!(
+    let seen = account.eval_with_client(&format!(
         "[(s.name, s.flavor.name, s.metadata, s.user_data, s.image.id) \
          for s in [cloud.compute.get_server('{}')]][0]",
-        made.id
+        created.id
     ));
     let mut metadata = json!({ "example.org:tier": "front" });
     for (name, value) in wanted.key.tags() {
@@ -176,44 +176,44 @@ async fn machine_is_rented_changed_and_deleted() {
         json!([wanted.machine_name(), "small", metadata, "I2Nsb3VkLWNvbmZpZwo=", account.image])
     );
 
-    assert!(!cloud.console_log(&made.id).await.unwrap().is_empty());
-    cloud.reboot(&made.id).await.unwrap();
-    account.wait_for(&made.id, State::Running).await;
-    cloud.stop(&made.id, false).await.unwrap();
-    account.wait_for(&made.id, State::Stopped).await;
+    assert!(!cloud.console_log(&created.id).await.unwrap().is_empty());
+    cloud.reboot(&created.id).await.unwrap();
+    account.wait_for(&created.id, State::Running).await;
+    cloud.stop(&created.id, false).await.unwrap();
+    account.wait_for(&created.id, State::Stopped).await;
     assert_refused(
-        cloud.stop(&made.id, true).await,
+        cloud.stop(&created.id, true).await,
         ErrorKind::Conflict,
         "while it is in vm_state stopped",
     );
 
     // The first request changes the type, the second confirms it. nova returns a conflict while it is still resizing.
-    let mut asked = 0;
-    while asked < 2 {
-        match cloud.resize(&made.id, "large").await {
-            Ok(()) => asked += 1,
+    let mut accepted_requests = 0;
+    while accepted_requests < 2 {
+        match cloud.resize(&created.id, "large").await {
+            Ok(()) => accepted_requests += 1,
             Err(error) => {
                 let is_busy = matches!(error.kind, ErrorKind::Conflict | ErrorKind::Transient);
                 assert!(is_busy, "{error}");
             }
         }
-        machine = account.wait_for(&made.id, State::Stopped).await;
+        machine = account.wait_for(&created.id, State::Stopped).await;
     }
     let deadline = Instant::now() + Duration::from_secs(30);
-    while machine.machine != "large" {
+    while machine.machine_type != "large" {
         assert!(Instant::now() < deadline, "two requests were not enough");
-        machine = account.wait_for(&made.id, State::Stopped).await;
+        machine = account.wait_for(&created.id, State::Stopped).await;
     }
-    cloud.resize(&made.id, "large").await.expect("it has this type already");
-    cloud.start(&made.id).await.unwrap();
-    account.wait_for(&made.id, State::Running).await;
+    cloud.resize(&created.id, "large").await.expect("it has this type already");
+    cloud.start(&created.id).await.unwrap();
+    account.wait_for(&created.id, State::Running).await;
 
     cloud.delete(&wanted.key, None).await.unwrap();
     account.wait_until_deleted(wanted.key).await;
     cloud.delete(&wanted.key, None).await.unwrap();
-    cloud.delete(&wanted.key, Some(&made.id)).await.unwrap();
-    assert_refused(cloud.machine(&made.id).await, ErrorKind::NotFound, "could not be found");
-    assert_eq!(account.client("len(list(cloud.network.ports()))"), 0);
+    cloud.delete(&wanted.key, Some(&created.id)).await.unwrap();
+    assert_refused(cloud.machine(&created.id).await, ErrorKind::NotFound, "could not be found");
+    assert_eq!(account.eval_with_client("len(list(cloud.network.ports()))"), 0);
 }
 
 /// A machine without its key would count as foreign, and its VM would get a second one.
@@ -227,7 +227,7 @@ async fn a_machine_is_never_listed_without_its_key() {
             rent(cloud, wanted).await.unwrap();
         }
     };
-    let look = async {
+    let poll_listings = async {
         for _ in 0..POLLS_MAX {
             let machines = cloud.machines().await.unwrap();
             assert!(machines.iter().all(|machine| machine.key.is_some()), "{machines:?}");
@@ -238,7 +238,7 @@ async fn a_machine_is_never_listed_without_its_key() {
         }
         panic!("they do not all run");
     };
-    tokio::join!(rent_all, look);
+    tokio::join!(rent_all, poll_listings);
     for wanted in wanted {
         cloud.delete(&wanted.key, None).await.unwrap();
         account.wait_until_deleted(wanted.key).await;
@@ -251,15 +251,15 @@ async fn zone_passes_the_conformance_suite() {
     let image = account.image.as_str();
     let timeout = Duration::from_secs(120);
     // Lift the quota, so that nova accepts the enormous machine and then fails to build it.
-    account.client("cloud.set_compute_quotas('admin', cores=-1, ram=-1)");
-    let terms = Params {
+    account.eval_with_client("cloud.set_compute_quotas('admin', cores=-1, ram=-1)");
+    let params = Params {
         zone: "nova",
-        good: ("small", image),
-        bad: ("enormous", image),
-        foreign: None,
+        bootable: ("small", image),
+        unbootable: ("enormous", image),
+        foreign_name: None,
         timeout,
     };
-    conformance::run(account.cloud.clone(), terms).await.unwrap();
+    conformance::run(account.cloud.clone(), params).await.unwrap();
 }
 
 #[tokio::test]
@@ -271,26 +271,27 @@ async fn refusals_have_a_reason() {
         ErrorKind::Capacity,
         "no longer has flavor tiny",
     );
-    let lost = MachineRequest { image: Uuid::nil().to_string(), ..account.wanted(1, "small") };
-    assert_refused(rent(&**cloud, &lost).await, ErrorKind::Permanent, "image");
+    let missing_image =
+        MachineRequest { image: Uuid::nil().to_string(), ..account.wanted(1, "small") };
+    assert_refused(rent(&**cloud, &missing_image).await, ErrorKind::Permanent, "image");
 
     // nova accepts the request, and later finds no host.
-    account.client("cloud.set_compute_quotas('admin', cores=-1, ram=-1)");
+    account.eval_with_client("cloud.set_compute_quotas('admin', cores=-1, ram=-1)");
     let wanted = account.wanted(1, "enormous");
-    let made = rent(&**cloud, &wanted).await.unwrap();
-    let broken = account.wait_for(&made.id, State::Broken).await;
+    let created = rent(&**cloud, &wanted).await.unwrap();
+    let broken = account.wait_for(&created.id, State::Broken).await;
     assert_eq!(broken.fault.unwrap().cause, cloud::Cause::Capacity);
     assert_eq!((broken.key, broken.zone), (Some(wanted.key), wanted.zone));
-    cloud.delete(&wanted.key, Some(&made.id)).await.unwrap();
+    cloud.delete(&wanted.key, Some(&created.id)).await.unwrap();
     account.wait_until_deleted(wanted.key).await;
 
-    account.client("cloud.set_compute_quotas('admin', cores=0)");
+    account.eval_with_client("cloud.set_compute_quotas('admin', cores=0)");
     assert_refused(
         rent(&**cloud, &account.wanted(1, "small")).await,
         ErrorKind::Quota,
         "Quota exceeded for cores",
     );
-    account.client("cloud.set_compute_quotas('admin', cores=-1)");
+    account.eval_with_client("cloud.set_compute_quotas('admin', cores=-1)");
 }
 
 #[tokio::test]
@@ -298,7 +299,7 @@ async fn a_disk_is_uploaded_once_and_boots() {
     let Some(mut account) = account().await else { return };
     let bytes = vec![7_u8; 3 << 20];
     let disk = File {
-        part: FileKind::Raw,
+        kind: FileKind::Raw,
         sha256: Digest::sha256(&bytes),
         size_bytes: bytes.len() as u64,
     };
@@ -311,7 +312,7 @@ async fn a_disk_is_uploaded_once_and_boots() {
     assert_eq!(upload(&bytes[..1 << 20]).await.unwrap_err().kind, ErrorKind::Ambiguous);
     account.image = upload(&bytes).await.unwrap();
     assert_eq!(upload(&bytes).await.unwrap(), account.image);
-    let seen = account.client(
+    let seen = account.eval_with_client(
         "[(i.id, i.status, i.size, i.properties['owner_specified.openstack.sha256']) \
          for i in cloud.image.images(name='tiny')]",
     );
@@ -319,9 +320,9 @@ async fn a_disk_is_uploaded_once_and_boots() {
     assert_eq!(seen, json!([[account.image, "active", bytes.len(), sha256]]));
 
     let wanted = account.wanted(1, "small");
-    let made = rent(&*cloud, &wanted).await.unwrap();
-    account.wait_for(&made.id, State::Running).await;
-    cloud.delete(&wanted.key, Some(&made.id)).await.unwrap();
+    let created = rent(&*cloud, &wanted).await.unwrap();
+    account.wait_for(&created.id, State::Running).await;
+    cloud.delete(&wanted.key, Some(&created.id)).await.unwrap();
     account.wait_until_deleted(wanted.key).await;
 }
 
@@ -332,7 +333,7 @@ async fn project_with_several_networks_needs_a_default_one() {
     let subnet = format!(
         "cloud.network.create_subnet(network_id={network}, ip_version=4, cidr='10.8.0.0/24').id"
     );
-    account.client(&subnet);
+    account.eval_with_client(&subnet);
     let wanted = account.wanted(1, "small");
     assert_refused(
         rent(&*account.cloud, &wanted).await,
@@ -343,12 +344,12 @@ async fn project_with_several_networks_needs_a_default_one() {
     let mark = r#""networks": [{"name": "one"}, {"name": "two", "default_interface": true}], "region_name""#;
     let marked =
         open(&account.directory, |text| text.replace(r#""region_name""#, mark), "RegionOne");
-    let made = rent(&*marked, &wanted).await.unwrap();
-    let machine = account.wait_for(&made.id, State::Running).await;
+    let created = rent(&*marked, &wanted).await.unwrap();
+    let machine = account.wait_for(&created.id, State::Running).await;
     assert!(machine.addresses[0].to_string().starts_with("10.8.0."), "{machine:?}");
-    marked.delete(&wanted.key, Some(&made.id)).await.unwrap();
+    marked.delete(&wanted.key, Some(&created.id)).await.unwrap();
     account.wait_until_deleted(wanted.key).await;
-    account.client("cloud.delete_network('two')");
+    account.eval_with_client("cloud.delete_network('two')");
 }
 
 #[tokio::test]
@@ -357,12 +358,12 @@ async fn login_errors_name_the_wrong_setting() {
     let open = |edit: fn(String) -> String, region| open(&account.directory, edit, region);
     for (edit, region, kind, message) in [
         (
-            password as fn(String) -> String,
+            with_wrong_password as fn(String) -> String,
             "RegionOne",
             ErrorKind::Auth,
             "correct username, user_domain_name or password",
         ),
-        (project, "RegionOne", ErrorKind::Auth, "correct project_name"),
+        (with_wrong_project, "RegionOne", ErrorKind::Auth, "correct project_name"),
         (|text| text, "south", ErrorKind::Permanent, "it has one in: RegionOne"),
         (
             |text| text.replace("/v3", "/v3/users"),
@@ -375,10 +376,10 @@ async fn login_errors_name_the_wrong_setting() {
     }
 }
 
-fn password(text: String) -> String {
+fn with_wrong_password(text: String) -> String {
     text.replace(r#""password": "admin""#, r#""password": "wrong""#)
 }
 
-fn project(text: String) -> String {
+fn with_wrong_project(text: String) -> String {
     text.replace(r#""project_name": "admin""#, r#""project_name": "wrong""#)
 }

@@ -27,7 +27,7 @@ use domain::{
 };
 use drivers::ErrorKind;
 use newtype_uuid::GenericUuid;
-use pve::{Pve, TOKEN};
+use pve::{PveProxy, TOKEN};
 use rustls::pki_types::{CertificateDer, pem::PemObject};
 use serde_json::Value;
 use uuid::Uuid;
@@ -36,7 +36,7 @@ const REGION: &str = "fakecluster";
 const USER_DATA: &[u8] =
     b"#cloud-config\nuser: ann\nssh_authorized_keys: [ssh-ed25519 AAAA ann@home]\n";
 
-const READ_BACK: &str = r#"
+const READ_BACK_SCRIPT: &str = r#"
 import json, os, sys, urllib.parse, proxmoxer
 url = urllib.parse.urlsplit(os.environ["CLOUDS_PROXMOX"])
 pve = proxmoxer.ProxmoxAPI(url.hostname, port=url.port, user="root@pam", password="pw",
@@ -45,7 +45,7 @@ print(json.dumps(pve.nodes("pve1").qemu(sys.argv[1]).config.get()))
 "#;
 
 /// A script that tags a VM as if a user had cloned it from a NovaCron machine.
-const COPY: &str = r#"
+const TAG_AS_CLONE_SCRIPT: &str = r#"
 import os, sys, urllib.parse, uuid, proxmoxer
 url = urllib.parse.urlsplit(os.environ["CLOUDS_PROXMOX"])
 pve = proxmoxer.ProxmoxAPI(url.hostname, port=url.port, user="root@pam", password="pw",
@@ -74,7 +74,7 @@ fn upstream() -> Option<String> {
 }
 
 /// Runs a proxmoxer script on a VM, and parses its output.
-fn client(program: &str, id: &str) -> Value {
+fn run_client(program: &str, id: &str) -> Value {
     let python = std::env::var("CLOUDS_PYTHON").unwrap_or_else(|_| "python3".to_owned());
     let actual = Command::new(python).args(["-c", program, id]).output().unwrap();
     let error = String::from_utf8_lossy(&actual.stderr);
@@ -89,16 +89,16 @@ fn wanted(since: u64) -> MachineRequest {
         key: Key { cluster, vm, since: Revision::from_u64(since) },
         name: "web".to_owned(),
         zone: "pve1".to_owned(),
-        machine: "2x2048".to_owned(),
+        machine_type: "2x2048".to_owned(),
         image: "debian-12".to_owned(),
         disk_mib: 20 << 10,
         user_data: USER_DATA.to_vec(),
         labels: BTreeMap::new(),
-        spot_max: None,
+        spot_max_micros: None,
     }
 }
 
-async fn ours(cloud: &dyn Cloud, key: &Key) -> Vec<Machine> {
+async fn machines_with_key(cloud: &dyn Cloud, key: &Key) -> Vec<Machine> {
     let machines = cloud.machines().await.unwrap().into_iter();
     machines.filter(|machine| machine.key.as_ref() == Some(key)).collect()
 }
@@ -108,7 +108,7 @@ async fn create_with_retry(cloud: &dyn Cloud, wanted: &MachineRequest) -> Machin
     for _ in 0..100 {
         match cloud.create(wanted).await {
             Err(error) if error.kind == ErrorKind::Conflict => {}
-            made => return made.unwrap(),
+            created => return created.unwrap(),
         }
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
@@ -118,26 +118,26 @@ async fn create_with_retry(cloud: &dyn Cloud, wanted: &MachineRequest) -> Machin
 #[tokio::test]
 async fn machines_are_rented_once_and_deleted() {
     let Some(upstream) = upstream() else { return };
-    let pve = Pve::start_proxy(upstream, &certificate()).await;
-    client(COPY, "101");
-    let terms = Params {
+    let pve = PveProxy::start_proxy(upstream, &certificate()).await;
+    run_client(TAG_AS_CLONE_SCRIPT, "101");
+    let params = Params {
         zone: "pve2",
-        good: ("1x1024", "small"),
-        bad: ("1x1024", "nothing"),
-        foreign: Some("legacy"),
+        bootable: ("1x1024", "small"),
+        unbootable: ("1x1024", "nothing"),
+        foreign_name: Some("legacy"),
         timeout: Duration::from_secs(30),
     };
-    conformance::run(open(&pve.url, TOKEN), terms).await.unwrap();
+    conformance::run(open(&pve.url, TOKEN), params).await.unwrap();
     // These run after the conformance suite, not beside it, because it counts all machines.
-    rents_one(&pve).await;
-    rents_one_of_an_uploaded_disk(&pve).await;
+    check_machine_lifecycle(&pve).await;
+    check_uploaded_image_boots(&pve).await;
 }
 
-async fn rents_one_of_an_uploaded_disk(pve: &Pve) {
+async fn check_uploaded_image_boots(pve: &PveProxy) {
     let cloud = open(&pve.url, TOKEN);
     let bytes = b"a disk";
     let disk =
-        File { part: FileKind::Raw, sha256: Digest::sha256(bytes), size_bytes: bytes.len() as u64 };
+        File { kind: FileKind::Raw, sha256: Digest::sha256(bytes), size_bytes: bytes.len() as u64 };
     let upload = async || {
         let uploaded = cloud.images().unwrap().upload("tiny", &disk, Box::pin(&bytes[..])).await;
         uploaded.unwrap()
@@ -146,57 +146,57 @@ async fn rents_one_of_an_uploaded_disk(pve: &Pve) {
     assert_eq!(upload().await, image);
     // No user data: fakepve does not name its cloud-init drives as Proxmox VE does.
     let wanted = MachineRequest { image, user_data: Vec::new(), ..wanted(9) };
-    let made = create_with_retry(&*cloud, &wanted).await;
-    let found = ours(&*cloud, &wanted.key).await;
+    let created = create_with_retry(&*cloud, &wanted).await;
+    let found = machines_with_key(&*cloud, &wanted.key).await;
     assert_eq!(
         found.iter().map(|of| (&of.id, of.state)).collect::<Vec<_>>(),
-        [(&made.id, State::Running)]
+        [(&created.id, State::Running)]
     );
     cloud.delete(&wanted.key, None).await.unwrap();
 }
 
-async fn rents_one(pve: &Pve) {
+async fn check_machine_lifecycle(pve: &PveProxy) {
     let cloud = open(&pve.url, TOKEN);
     let account = cloud.account().await.unwrap();
     assert!(account.id.starts_with("fakecluster-"), "{account:?}");
     assert_eq!(account.zones, ["pve1", "pve2"]);
 
     let wanted = wanted(8);
-    pve.loses.store(true, Ordering::Relaxed);
+    pve.lose_next_clone.store(true, Ordering::Relaxed);
     assert_eq!(cloud.create(&wanted).await.unwrap_err().kind, ErrorKind::Ambiguous);
     // The VM is cloned but not tagged yet, so it is not listed with its key.
-    assert_eq!(ours(&*cloud, &wanted.key).await, []);
-    let made = create_with_retry(&*cloud, &wanted).await;
-    assert_eq!(cloud.create(&wanted).await.unwrap().id, made.id);
-    let found = ours(&*cloud, &wanted.key).await;
-    assert_eq!(found.iter().map(|of| &of.id).collect::<Vec<_>>(), [&made.id]);
+    assert_eq!(machines_with_key(&*cloud, &wanted.key).await, []);
+    let created = create_with_retry(&*cloud, &wanted).await;
+    assert_eq!(cloud.create(&wanted).await.unwrap().id, created.id);
+    let found = machines_with_key(&*cloud, &wanted.key).await;
+    assert_eq!(found.iter().map(|of| &of.id).collect::<Vec<_>>(), [&created.id]);
     assert_eq!((found[0].state, found[0].zone.as_str()), (State::Running, "pve1"));
 
-    let seen = client(READ_BACK, &made.id);
-    let is_text = |name: &str, expected: &str| {
+    let seen = run_client(READ_BACK_SCRIPT, &created.id);
+    let assert_option = |name: &str, expected: &str| {
         let seen = seen[name].as_str().map_or_else(|| seen[name].to_string(), str::to_owned);
         assert_eq!(seen, expected, "{name}");
     };
-    is_text("name", &wanted.machine_name());
-    is_text("cores", "2");
-    is_text("memory", "2048");
-    is_text("ciuser", "ann");
-    is_text("sshkeys", "ssh-ed25519%20AAAA%20ann%40home");
+    assert_option("name", &wanted.machine_name());
+    assert_option("cores", "2");
+    assert_option("memory", "2048");
+    assert_option("ciuser", "ann");
+    assert_option("sshkeys", "ssh-ed25519%20AAAA%20ann%40home");
     let key = wanted.key.tags().map(|(name, value)| format!("{name}.{value}"));
-    is_text("tags", &key.join(";"));
+    assert_option("tags", &key.join(";"));
     assert!(seen["description"].as_str().unwrap().starts_with(&key.join(" ")), "{seen}");
 
-    let id = made.id.as_str();
+    let id = created.id.as_str();
     cloud.stop(id, true).await.unwrap();
     cloud.resize(id, "4x4096").await.unwrap();
     cloud.start(id).await.unwrap();
     let machine = cloud.machine(id).await.unwrap();
-    assert_eq!((machine.state, machine.machine.as_str()), (State::Running, "4x4096"));
+    assert_eq!((machine.state, machine.machine_type.as_str()), (State::Running, "4x4096"));
     cloud.delete(&wanted.key, None).await.unwrap();
     cloud.delete(&wanted.key, Some(id)).await.unwrap();
     assert_eq!(cloud.machine(id).await.unwrap_err().kind, ErrorKind::NotFound);
-    let theirs = cloud.machine("100").await.unwrap();
-    assert_eq!((theirs.name.as_str(), theirs.key), ("theirs", None));
+    let foreign = cloud.machine("100").await.unwrap();
+    assert_eq!((foreign.name.as_str(), foreign.key), ("theirs", None));
 }
 
 /// The token is sent only to a trusted certificate. fakepve knows no tokens, so `Auth` shows that it was sent.

@@ -27,7 +27,7 @@ use crate::{
     guest::{process::Process, xml},
     host::CallContext,
     libvirt::{
-        error::{io, is_missing},
+        error::{io, is_no_domain},
         live, observe,
     },
     record::{Record, Records},
@@ -48,10 +48,10 @@ impl Record {
 impl Records {
     /// Checks and raises the fence of a foreign domain, so that a late call cannot adopt it after its VM was deleted.
     fn claim_foreign(&self, id: VmId, fence: Fence, blank: bool) -> Result<Record, DriverError> {
-        let known = self.read(id)?.unwrap_or_default();
-        if fence < known.fence || known.released && fence == known.fence {
+        let stored = self.read(id)?.unwrap_or_default();
+        if fence < stored.fence || stored.released && fence == stored.fence {
             let message =
-                format!("fence {fence} is not above {}, which was seen before", known.fence);
+                format!("fence {fence} is not above {}, which was seen before", stored.fence);
             return Err(DriverError::new(ErrorKind::Fenced, message));
         }
         let record = Record { fence, blank, foreign: true, ..Record::default() };
@@ -62,21 +62,21 @@ impl Records {
 
 impl CallContext {
     /// Looks up a domain by id, foreign or not.
-    fn find_any(&self, id: VmId) -> Result<Option<Domain>, DriverError> {
+    fn find_any_domain(&self, id: VmId) -> Result<Option<Domain>, DriverError> {
         match self.connect()?.lookup_domain_by_uuid_string(&id.to_string()) {
             Ok(domain) => Ok(Some(domain)),
-            Err(error) if is_missing(&error) => Ok(None),
+            Err(error) if is_no_domain(&error) => Ok(None),
             Err(error) => Err(self.failed(&error)),
         }
     }
 
     /// Looks up an instance's domain. `None` if the domain is missing or foreign.
-    pub(crate) fn find(&self, id: VmId) -> Result<Option<Domain>, DriverError> {
-        Ok(self.find_any(id)?.filter(|domain| self.is_ours(id, domain)))
+    pub(crate) fn find_domain(&self, id: VmId) -> Result<Option<Domain>, DriverError> {
+        Ok(self.find_any_domain(id)?.filter(|domain| self.is_instance(id, domain)))
     }
 
     /// Whether a domain is an instance. Without a record, or with a released one, the domain's metadata decides.
-    pub(crate) fn is_ours(&self, id: VmId, domain: &Domain) -> bool {
+    pub(crate) fn is_instance(&self, id: VmId, domain: &Domain) -> bool {
         match self.records.read(id) {
             Ok(Some(record)) if record.foreign => false,
             Ok(Some(record)) if !record.released => true,
@@ -93,34 +93,34 @@ impl CallContext {
 
     /// Raises the fence of an instance that is about to be released. If nothing was ever created for it, a domain with
     /// its id was only about to be adopted, and stays foreign.
-    pub(crate) fn claim_to_end(&self, id: VmId, fence: Fence) -> Result<Record, DriverError> {
-        if !self.records.has(id) && self.find(id)?.is_none() {
+    pub(crate) fn claim_to_release(&self, id: VmId, fence: Fence) -> Result<Record, DriverError> {
+        if !self.records.has(id) && self.find_domain(id)?.is_none() {
             return self.claim_foreign(id, fence);
         }
         self.records.claim(id, fence)
     }
 
     /// Finds a foreign domain by name or id, and describes the VM that it would become.
-    pub(crate) fn adoptable(&self, text: &str) -> Result<Adoptable, DriverError> {
+    pub(crate) fn adoptable(&self, name_or_id: &str) -> Result<Adoptable, DriverError> {
         let missing =
-            || DriverError::new(ErrorKind::NotFound, format!("there is no domain {text}"));
-        let domain = match text.parse::<VmId>() {
-            Ok(id) => self.find_any(id)?,
-            Err(_) => match self.connect()?.lookup_domain_by_name(text) {
+            || DriverError::new(ErrorKind::NotFound, format!("there is no domain {name_or_id}"));
+        let domain = match name_or_id.parse::<VmId>() {
+            Ok(id) => self.find_any_domain(id)?,
+            Err(_) => match self.connect()?.lookup_domain_by_name(name_or_id) {
                 Ok(domain) => Some(domain),
-                Err(error) if is_missing(&error) => None,
+                Err(error) if is_no_domain(&error) => None,
                 Err(error) => return Err(self.failed(&error)),
             },
         };
         let domain = domain.ok_or_else(missing)?;
         let id = VmId::from_untyped_uuid(domain.uuid().map_err(|error| self.failed(&error))?);
-        if self.records.has(id) && self.is_ours(id, &domain) {
+        if self.records.has(id) && self.is_instance(id, &domain) {
             return Err(missing());
         }
-        self.describe(id, &domain)
+        self.describe_as_vm(id, &domain)
     }
 
-    fn describe(&self, id: VmId, domain: &Domain) -> Result<Adoptable, DriverError> {
+    fn describe_as_vm(&self, id: VmId, domain: &Domain) -> Result<Adoptable, DriverError> {
         let failed = |error| self.failed(&error);
         let desired = match domain.is_active().map_err(failed)? {
             false => Desired::Stopped,
@@ -128,7 +128,7 @@ impl CallContext {
             true => Desired::Running,
         };
         let definition = domain.xml_desc(0).map_err(failed)?;
-        let mut adoptable = foreign::read(&definition, id, desired, self)?;
+        let mut adoptable = foreign::to_adoptable(&definition, id, desired, self)?;
         if domain.has_managed_save(0).map_err(failed)? {
             adoptable.obstacles.push(
                 "it has a managed save image; start it, or run `virsh managedsave-remove`"
@@ -141,12 +141,16 @@ impl CallContext {
                 "libvirt has {snapshots} snapshots of it; delete them with `virsh snapshot-delete`"
             ));
         }
-        adoptable.obstacles.extend(self.shared_disks(id, &adoptable.disks)?);
+        adoptable.obstacles.extend(self.shared_disk_obstacles(id, &adoptable.disk_paths)?);
         Ok(adoptable)
     }
 
     /// Returns an obstacle for each disk that another domain also uses. VMs cannot share disks.
-    fn shared_disks(&self, id: VmId, files: &[String]) -> Result<Vec<String>, DriverError> {
+    fn shared_disk_obstacles(
+        &self,
+        id: VmId,
+        files: &[String],
+    ) -> Result<Vec<String>, DriverError> {
         let mut shared = Vec::new();
         for (other, domain) in self.domains()? {
             if other == id {
@@ -166,8 +170,8 @@ impl CallContext {
     /// Adopts the domain with the VM's id, unless it is already adopted.
     pub(crate) fn adopt(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
         let id = launch.vm;
-        let known = self.records.read(id)?;
-        if known.is_some_and(|record| !record.foreign && !record.released) {
+        let stored = self.records.read(id)?;
+        if stored.is_some_and(|record| !record.foreign && !record.released) {
             return Ok(());
         }
         let refuse = |reason: &str| {
@@ -176,24 +180,26 @@ impl CallContext {
             Err(DriverError::new(ErrorKind::Permanent, message))
         };
         let record = self.claim_foreign(id, launch.fence)?;
-        let Some(domain) = self.find_any(id)? else { return refuse("its domain no longer exists") };
-        let adoptable = self.describe(id, &domain)?;
+        let Some(domain) = self.find_any_domain(id)? else {
+            return refuse("its domain no longer exists");
+        };
+        let adoptable = self.describe_as_vm(id, &domain)?;
         if let Some(reason) = adoptable.obstacles.first() {
             return refuse(reason);
         }
         let directory = self.directory(id);
         let own = disk::own_disks(launch, &directory);
-        if own.len() != adoptable.disks.len() {
+        if own.len() != adoptable.disk_paths.len() {
             return refuse("its disks have changed");
         }
         std::fs::create_dir_all(&directory).map_err(io("the VM's directory"))?;
-        for (disk, old) in own.iter().zip(&adoptable.disks) {
-            link(Path::new(old), &disk.first)?;
+        for (disk, old) in own.iter().zip(&adoptable.disk_paths) {
+            link_disk(Path::new(old), &disk.first)?;
         }
         sync(&directory)?;
-        sync(&self.instances)?;
+        sync(&self.instances_dir)?;
         let is_active = adoptable.desired != Desired::Stopped;
-        let process = if is_active { Process::of(id) } else { None };
+        let process = if is_active { Process::find_qemu(id) } else { None };
         let starts = u32::from(is_active);
         let record = Record { foreign: false, blank: false, starts, process, ..record };
         self.records.write(id, &record)?;
@@ -217,14 +223,14 @@ impl CallContext {
         }
         let kind = i32::try_from(sys::VIR_DOMAIN_METADATA_ELEMENT).unwrap_or_default();
         let (text, key) = (xml::metadata_element(launch)?, Some(xml::PREFIX));
-        let marked = domain.set_metadata(kind, Some(&text), key, Some(xml::NAMESPACE), flags);
-        marked.map_err(failed)
+        let tagged = domain.set_metadata(kind, Some(&text), key, Some(xml::NAMESPACE), flags);
+        tagged.map_err(failed)
     }
 
     /// Renames an inactive domain to the driver's name for it. libvirt refuses to define one id under two names.
-    pub(crate) fn rename(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
+    pub(crate) fn rename_domain(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
         let failed = |error| self.failed(&error);
-        let Some(domain) = self.find(launch.vm)? else { return Ok(()) };
+        let Some(domain) = self.find_domain(launch.vm)? else { return Ok(()) };
         let name = xml::name(launch);
         if domain.name().map_err(failed)? == name {
             return Ok(());
@@ -254,8 +260,8 @@ impl HostLookup for CallContext {
     }
 
     fn disk(&self, file: &Path) -> Result<u32, String> {
-        let metadata = self.instances.metadata().map_err(|error| error.to_string())?;
-        check_disk(file, &self.instances, metadata.dev())
+        let metadata = self.instances_dir.metadata().map_err(|error| error.to_string())?;
+        check_disk(file, &self.instances_dir, metadata.dev())
     }
 }
 
@@ -271,7 +277,7 @@ fn check_disk(file: &Path, directory: &Path, device: u64) -> Result<u32, String>
              shut the guest down and move it by hand"
         ));
     }
-    if let Some(backing) = qcow2::backing(&opened).map_err(unreadable)? {
+    if let Some(backing) = qcow2::backing_file(&opened).map_err(unreadable)? {
         return Err(format!(
             "({file_name}) has the backing file {}; merge that into it while the guest runs, with \
              `virsh blockpull --wait`",
@@ -288,7 +294,7 @@ fn is_same_file(one: &Metadata, other: &Metadata) -> bool {
 }
 
 /// Hard-links a disk and records its original path. Idempotent.
-fn link(old: &Path, new: &Path) -> Result<(), DriverError> {
+fn link_disk(old: &Path, new: &Path) -> Result<(), DriverError> {
     let metadata = old.metadata().map_err(io("the guest's disk"))?;
     match new.metadata() {
         Ok(existing) if is_same_file(&existing, &metadata) => {}
@@ -376,13 +382,13 @@ mod tests {
         disk(&old, false);
         assert_eq!(original_path(&new), None);
         for _ in 0..2 {
-            link(&old, &new).unwrap();
+            link_disk(&old, &new).unwrap();
         }
         assert_eq!(original_path(&new), Some(old.clone()));
         // A different file at the original path is not the VM's disk.
         std::fs::remove_file(&old).unwrap();
         disk(&old, false);
         assert_eq!(original_path(&new), None);
-        assert_eq!(link(&old, &new).unwrap_err().kind, ErrorKind::Permanent);
+        assert_eq!(link_disk(&old, &new).unwrap_err().kind, ErrorKind::Permanent);
     }
 }

@@ -35,7 +35,7 @@ const CONCURRENCY_MAX: usize = 4;
 pub(crate) struct BackgroundTasks {
     due: Mutex<BTreeMap<VmId, Instant>>,
     /// VMs whose guests the driver has paused or frozen. Each is polled by its own task.
-    held: Mutex<BTreeSet<VmId>>,
+    held_guests: Mutex<BTreeSet<VmId>>,
 }
 
 impl BackgroundTasks {
@@ -89,7 +89,7 @@ impl LibvirtHost {
         let is_held = move |host: &Host| {
             host.records.read(vm).is_ok_and(|record| record.is_some_and(|it| it.held.is_some()))
         };
-        if !is_held(&self.host) || !lock(&self.host.background.held).insert(vm) {
+        if !is_held(&self.host) || !lock(&self.host.background.held_guests).insert(vm) {
             return;
         }
         let this = self.clone();
@@ -98,7 +98,7 @@ impl LibvirtHost {
                 this.run_cleanup(vm).await;
                 tokio::time::sleep(POLL_INTERVAL).await;
             }
-            lock(&this.host.background.held).remove(&vm);
+            lock(&this.host.background.held_guests).remove(&vm);
         });
     }
 

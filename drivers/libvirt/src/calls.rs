@@ -16,7 +16,7 @@ use crate::{
     instance_locks::InstanceLock,
     libvirt::{
         connections::{is_alive, unreachable},
-        error::libvirt,
+        error::from_libvirt,
     },
 };
 
@@ -105,7 +105,7 @@ impl LibvirtHost {
     }
 
     /// Runs a call that needs neither an instance's lock nor a response from QEMU.
-    pub(crate) async fn blocking<T: Send + 'static>(
+    pub(crate) async fn run_read_only<T: Send + 'static>(
         &self,
         call: impl FnOnce(&CallContext) -> Result<T, DriverError> + Send + 'static,
     ) -> Result<T, DriverError> {
@@ -133,7 +133,7 @@ impl LibvirtHost {
     ) -> Result<T, DriverError> {
         const TIMEOUT: Duration = Duration::from_secs(10);
         if tokio::time::timeout(TIMEOUT, self.host.locks.take(id)).await.is_err() {
-            self.blocking(move |ctx| ctx.kill_hung(id, fence)).await?;
+            self.run_read_only(move |ctx| ctx.kill_hung_qemu(id, fence)).await?;
         }
         self.with_lock(id, call).await
     }
@@ -185,7 +185,7 @@ impl CallContext {
     /// Converts a libvirt error. Drops the connection if it is broken, so that the next use reconnects.
     pub(crate) fn failed(&self, error: &virt::error::Error) -> DriverError {
         self.drop_broken_connection();
-        libvirt(error)
+        from_libvirt(error)
     }
 
     pub(crate) fn drop_broken_connection(&self) {
@@ -193,10 +193,10 @@ impl CallContext {
     }
 
     /// Kills a QEMU that blocks a call, unless `fence` is stale.
-    fn kill_hung(&self, id: VmId, fence: Fence) -> Result<(), DriverError> {
+    fn kill_hung_qemu(&self, id: VmId, fence: Fence) -> Result<(), DriverError> {
         let record = self.records.read(id)?.filter(|record| !record.foreign);
         if record.is_some_and(|record| fence >= record.fence)
-            && let Some(process) = Process::of(id)
+            && let Some(process) = Process::find_qemu(id)
         {
             tracing::warn!(vm = %id, "a call for the guest hangs; killing its QEMU");
             process.kill();

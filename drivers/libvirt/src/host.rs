@@ -18,9 +18,9 @@ use domain::{
     vm::Cpus,
 };
 use drivers::{
-    Adoptable, Console, Driver, DriverError, ErrorKind, Foreign, Halt, HostObservation, Inventory,
-    LaunchSpec, Migration, Observation, Orphan, Owner, Pause, Reconfigure, ReleaseRequest, Screen,
-    Usage,
+    Adoptable, Console, Driver, DriverError, ErrorKind, ForeignVm, HaltReason, HostObservation,
+    Inventory, LaunchSpec, Migration, Observation, Orphan, Owner, Pause, Reconfigure,
+    ReleaseRequest, Screen, Usage,
 };
 use tokio::sync::broadcast;
 
@@ -29,10 +29,10 @@ use crate::{
     background::BackgroundTasks,
     calls::{CallKind, CallLimits},
     disk::{
-        commit::Commit,
+        commit::OfflineMerge,
         copy::{self, CopyJob},
         pool::Pools,
-        user::User,
+        user::QemuUser,
     },
     guest::firmware,
     instance_locks::InstanceLocks,
@@ -56,31 +56,31 @@ pub(crate) struct Host {
     /// The URI at which other hosts reach this host's libvirt.
     pub(crate) migration_address: Option<String>,
     /// The socket of the host's guard, if any: the process that kills guests when the host's lease expires.
-    pub(crate) guard: Option<PathBuf>,
+    pub(crate) guard_socket: Option<PathBuf>,
     pub(crate) pools: Pools,
     pub(crate) connections: Connections,
     pub(crate) events: Arc<EventHandler>,
     listener: Mutex<Option<Listener>>,
     pub(crate) records: Records,
-    pub(crate) idle: Mutex<IdleRecords>,
-    pub(crate) instances: PathBuf,
+    pub(crate) idle_records: Mutex<IdleRecords>,
+    pub(crate) instances_dir: PathBuf,
     pub(crate) limits: CallLimits,
     /// Serialises the changes to each instance.
     pub(crate) locks: InstanceLocks,
     /// Serialises the queries to each QEMU.
     pub(crate) query_locks: InstanceLocks,
     /// The user that QEMU runs as, cached on first use.
-    pub(crate) user: OnceLock<Option<User>>,
+    pub(crate) qemu_user_cache: OnceLock<Option<QemuUser>>,
     /// Held while a network is created or removed.
-    pub(crate) networks: Mutex<()>,
+    pub(crate) network_lock: Mutex<()>,
     /// Outgoing migrations that this process started.
     migrations: Mutex<HashMap<VmId, Arc<MigrationJob>>>,
     /// The queue of VMs with layers to merge or a guest to resume.
     pub(crate) background: BackgroundTasks,
     /// Layer merges of stopped guests.
-    pub(crate) commits: Mutex<HashMap<VmId, Arc<Commit>>>,
+    pub(crate) offline_merges: Mutex<HashMap<VmId, Arc<OfflineMerge>>>,
     /// Disk copies in progress.
-    pub(crate) copies: Mutex<HashMap<copy::CopyKey, Arc<CopyJob>>>,
+    pub(crate) copy_jobs: Mutex<HashMap<copy::CopyKey, Arc<CopyJob>>>,
 }
 
 pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -93,7 +93,7 @@ impl LibvirtHost {
         state: &Path,
         virt_type: &str,
         migration_address: Option<String>,
-        guard: Option<PathBuf>,
+        guard_socket: Option<PathBuf>,
         pools: Pools,
     ) -> Result<LibvirtHost> {
         let instances = state.join("bodies");
@@ -102,23 +102,23 @@ impl LibvirtHost {
         let host = Host {
             virt_type: virt_type.to_owned(),
             migration_address,
-            guard,
+            guard_socket,
             pools,
             connections: Connections::new(uri),
             events: Arc::new(EventHandler::new()),
             listener: Mutex::default(),
             records: Records::open(state)?,
-            idle: Mutex::default(),
-            instances: instances.canonicalize()?,
+            idle_records: Mutex::default(),
+            instances_dir: instances.canonicalize()?,
             limits: CallLimits::new(),
             locks: InstanceLocks::default(),
             query_locks: InstanceLocks::default(),
-            user: OnceLock::new(),
-            networks: Mutex::default(),
+            qemu_user_cache: OnceLock::new(),
+            network_lock: Mutex::default(),
             migrations: Mutex::default(),
             background: BackgroundTasks::default(),
-            commits: Mutex::default(),
-            copies: Mutex::default(),
+            offline_merges: Mutex::default(),
+            copy_jobs: Mutex::default(),
         };
         Ok(LibvirtHost { host: Arc::new(host) })
     }
@@ -128,16 +128,16 @@ impl LibvirtHost {
         self.host.listen().map_err(|error| anyhow::anyhow!("{error}"))
     }
 
-    /// Refines a disk error to `Halt::NoSpace` if QEMU reports a full disk within 2 s.
+    /// Refines a disk error to `HaltReason::NoSpace` if QEMU reports a full disk within 2 s.
     async fn with_halt_reason(&self, observation: Observation) -> Observation {
         const TIMEOUT: Duration = Duration::from_secs(2);
-        if observation.halted != Some(Halt::DiskError) {
+        if observation.halt_reason != Some(HaltReason::DiskError) {
             return observation;
         }
         let vm = observation.vm;
         let result = self.query_qemu(vm, move |ctx| ctx.lacks_space(vm));
         match tokio::time::timeout(TIMEOUT, result).await {
-            Ok(Ok(true)) => Observation { halted: Some(Halt::NoSpace), ..observation },
+            Ok(Ok(true)) => Observation { halt_reason: Some(HaltReason::NoSpace), ..observation },
             Ok(Ok(false) | Err(_)) | Err(_) => observation,
         }
     }
@@ -157,13 +157,13 @@ impl Host {
 
     /// Asks the guard whether a guest may run under this host lease. Call it while the guest exists and is paused, so
     /// that the guard can find and kill it if the lease expires.
-    pub(crate) fn admit(&self, id: VmId, lease: Fence) -> Result<(), DriverError> {
-        let Some(guard) = &self.guard else { return Ok(()) };
+    pub(crate) fn check_guard_allows(&self, id: VmId, lease: Fence) -> Result<(), DriverError> {
+        let Some(guard_socket) = &self.guard_socket else { return Ok(()) };
         if guard::InjectedBug::IgnoresFence.is_active() {
             return Ok(());
         }
         let result =
-            guard::send(guard, &guard::Request::MayExecute(lease.as_u64(), id.to_string()));
+            guard::send(guard_socket, &guard::Request::MayExecute(lease.as_u64(), id.to_string()));
         result.map(drop).map_err(|error| DriverError::new(ErrorKind::Transient, error.to_string()))
     }
 
@@ -175,7 +175,7 @@ impl Host {
 #[async_trait]
 impl Driver for LibvirtHost {
     async fn inventory(&self) -> Result<Inventory, DriverError> {
-        self.blocking(CallContext::inventory).await
+        self.run_read_only(CallContext::inventory).await
     }
 
     async fn observe(&self, vm: VmId) -> Result<Observation, DriverError> {
@@ -184,7 +184,7 @@ impl Driver for LibvirtHost {
     }
 
     async fn observe_all(&self) -> Result<HostObservation, DriverError> {
-        let (mut all, leftover) = self.blocking(CallContext::observe_all).await?;
+        let (mut all, leftover) = self.run_read_only(CallContext::observe_all).await?;
         for vm in leftover {
             // End the leftover QEMU in the background.
             let host = self.clone();
@@ -241,25 +241,25 @@ impl Driver for LibvirtHost {
 
     async fn orphans(&self, placed: &BTreeSet<VmId>) -> Result<Vec<Orphan>, DriverError> {
         let placed = placed.clone();
-        self.blocking(move |ctx| ctx.orphans(&placed)).await
+        self.run_read_only(move |ctx| ctx.orphans(&placed)).await
     }
 
     async fn delete_orphan(&self, id: &str) -> Result<(), DriverError> {
         let id = id.to_owned();
-        self.blocking(move |ctx| ctx.delete_orphan(&id)).await
+        self.run_read_only(move |ctx| ctx.delete_orphan(&id)).await
     }
 
     async fn set_owner(&self, owner: &Owner) -> Result<(), DriverError> {
         let owner = *owner;
-        self.blocking(move |ctx| ctx.set_owner(&owner)).await
+        self.run_read_only(move |ctx| ctx.set_owner(&owner)).await
     }
 
     async fn pools(&self) -> Result<BTreeMap<Name, PoolId>, DriverError> {
-        self.blocking(|ctx| ctx.pools.identities()).await
+        self.run_read_only(|ctx| ctx.pools.mounted_ids()).await
     }
 
     async fn space(&self) -> Result<DiskUsage, DriverError> {
-        self.blocking(CallContext::space).await
+        self.run_read_only(CallContext::disk_usage).await
     }
 
     async fn discard(
@@ -287,7 +287,7 @@ impl Driver for LibvirtHost {
         offset: u64,
         bytes_max: usize,
     ) -> Result<(Vec<u8>, u64), DriverError> {
-        self.blocking(move |ctx| ctx.console(vm, offset, bytes_max)).await
+        self.run_read_only(move |ctx| ctx.read_console_log(vm, offset, bytes_max)).await
     }
 
     async fn usage(&self, vm: VmId) -> Result<Usage, DriverError> {
@@ -303,24 +303,24 @@ impl Driver for LibvirtHost {
     }
 
     async fn cpus(&self) -> Result<Cpus, DriverError> {
-        self.blocking(CallContext::cpus).await
+        self.run_read_only(CallContext::cpus).await
     }
 
     async fn lacks(&self) -> Result<BTreeSet<Capability>, DriverError> {
-        self.blocking(|_| Ok(firmware::missing())).await
+        self.run_read_only(|_| Ok(firmware::missing_capabilities())).await
     }
 
     async fn addresses(&self, vm: VmId) -> Result<Vec<IpAddr>, DriverError> {
         self.query_qemu(vm, move |ctx| ctx.addresses(vm)).await
     }
 
-    async fn foreign(&self) -> Result<Vec<Foreign>, DriverError> {
-        self.blocking(CallContext::foreign).await
+    async fn foreign(&self) -> Result<Vec<ForeignVm>, DriverError> {
+        self.run_read_only(CallContext::foreign).await
     }
 
     async fn adoptable(&self, domain: &str) -> Result<Adoptable, DriverError> {
         let domain = domain.to_owned();
-        self.blocking(move |ctx| ctx.adoptable(&domain)).await
+        self.run_read_only(move |ctx| ctx.adoptable(&domain)).await
     }
 
     fn migration(&self) -> Result<&dyn Migration, DriverError> {
@@ -354,14 +354,14 @@ impl Pause for LibvirtHost {
 #[async_trait]
 impl Console for LibvirtHost {
     async fn console_socket(&self, vm: VmId) -> Result<PathBuf, DriverError> {
-        self.blocking(move |ctx| ctx.console_socket(vm)).await
+        self.run_read_only(move |ctx| ctx.console_socket(vm)).await
     }
 }
 
 #[async_trait]
 impl Screen for LibvirtHost {
     async fn screen_socket(&self, vm: VmId) -> Result<PathBuf, DriverError> {
-        self.blocking(move |ctx| ctx.screen_socket(vm)).await
+        self.run_read_only(move |ctx| ctx.screen_socket(vm)).await
     }
 
     async fn screenshot(&self, vm: VmId) -> Result<Vec<u8>, DriverError> {

@@ -5,7 +5,7 @@
 
 use domain::{
     id::VmId,
-    instance::{Ended, Observed},
+    instance::{EndReason, ObservedState},
 };
 use drivers::{DriverError, ErrorKind};
 use virt::{domain::Domain, error::ErrorNumber};
@@ -15,13 +15,13 @@ use crate::{
     host::CallContext,
     host_shutdown,
     libvirt::{
-        error::is_missing,
+        error::is_no_domain,
         observe::{self, DomainState},
     },
-    record::{Held, Record},
+    record::{HoldReason, Record},
 };
 
-fn still_running() -> DriverError {
+fn still_running_error() -> DriverError {
     let message = "libvirt reports that the guest has ended, but its QEMU process still exists";
     DriverError::new(ErrorKind::Transient, message)
 }
@@ -29,7 +29,11 @@ fn still_running() -> DriverError {
 impl CallContext {
     /// Observes an instance, and ends a leftover QEMU: one whose guest has crashed, or that was started only to send a
     /// stopped instance's disks. Runs under the instance's lock.
-    pub(crate) fn inspect(&self, id: VmId, record: &mut Record) -> Result<Observed, DriverError> {
+    pub(crate) fn inspect(
+        &self,
+        id: VmId,
+        record: &mut Record,
+    ) -> Result<ObservedState, DriverError> {
         self.inspect_details(id, record).map(|state| state.observed)
     }
 
@@ -40,17 +44,19 @@ impl CallContext {
         record: &mut Record,
     ) -> Result<DomainState, DriverError> {
         // An earlier driver process died while it had the guest paused.
-        if matches!(record.held, Some(Held::MergePivot(_) | Held::CopyPivot(_) | Held::Repair(_)))
-            && let Err(error) = self.resume_held(id, record)
+        if matches!(
+            record.held,
+            Some(HoldReason::MergePivot(_) | HoldReason::CopyPivot(_) | HoldReason::Repair(_))
+        ) && let Err(error) = self.resume_held_guest(id, record)
         {
             tracing::warn!(vm = %id, %error, "the guest stays paused until its disks are merged or moved");
         }
-        let domain = self.find(id)?;
+        let domain = self.find_domain(id)?;
         let state = self.domain_state(id, domain.as_ref(), record)?;
         self.record_state(id, record, &state)?;
         if let Some(domain) = domain.filter(|_| state.has_leftover_qemu) {
             if !record.offline {
-                record.ended = Some(Ended::Crashed);
+                record.ended = Some(EndReason::Crashed);
                 self.records.write(id, record)?;
                 self.end_guest(id, Some(&domain), record)?;
             } else if !self.is_sending(id, &domain)? {
@@ -62,8 +68,12 @@ impl CallContext {
     }
 
     /// Observes an instance without changing anything.
-    pub(crate) fn peek(&self, id: VmId, record: &Record) -> Result<Observed, DriverError> {
-        let state = self.domain_state(id, self.find(id)?.as_ref(), record)?;
+    pub(crate) fn observe_read_only(
+        &self,
+        id: VmId,
+        record: &Record,
+    ) -> Result<ObservedState, DriverError> {
+        let state = self.domain_state(id, self.find_domain(id)?.as_ref(), record)?;
         self.check_process_ended(&state, record)?;
         Ok(state.observed)
     }
@@ -78,7 +88,7 @@ impl CallContext {
     ) -> Result<DomainState, DriverError> {
         let state = match domain.map(|domain| observe::observed(domain, record)) {
             None => return Ok(self.state_without_domain(id, record)),
-            Some(Err(error)) if is_missing(&error) => {
+            Some(Err(error)) if is_no_domain(&error) => {
                 return Ok(self.state_without_domain(id, record));
             }
             Some(Err(error)) => return Err(self.failed(&error)),
@@ -92,14 +102,17 @@ impl CallContext {
             // The node shuts its guests down before it stops, and must see that they have ended. Report a crash, as
             // below, so that they are started again.
             if self.events.was_shutdown_requested(id) {
-                return Ok(DomainState { observed: Observed::Stopped(Ended::Crashed), ..state });
+                return Ok(DomainState {
+                    observed: ObservedState::Stopped(EndReason::Crashed),
+                    ..state
+                });
             }
             let message = "the host is shutting down, and its guests with it";
             return Err(DriverError::new(ErrorKind::Transient, message));
         }
         let by_host = self.events.was_ended_by_host(id);
         Ok(if by_host {
-            DomainState { observed: Observed::Stopped(Ended::Crashed), ..state }
+            DomainState { observed: ObservedState::Stopped(EndReason::Crashed), ..state }
         } else {
             state
         })
@@ -109,11 +122,11 @@ impl CallContext {
     fn state_without_domain(&self, id: VmId, record: &Record) -> DomainState {
         // libvirt removes a domain by itself only when it knows that the guest has arrived on the target.
         DomainState::without_domain(if record.sending {
-            Observed::Stopped(Ended::Migrated)
+            ObservedState::Stopped(EndReason::Migrated)
         } else if record.receiving && self.directory(id).exists() {
-            Observed::Ready
+            ObservedState::Ready
         } else {
-            Observed::Absent
+            ObservedState::Absent
         })
     }
 
@@ -126,14 +139,19 @@ impl CallContext {
     ) -> Result<(), DriverError> {
         let mut updated = record.clone();
         match state.observed {
-            Observed::Running | Observed::Paused | Observed::Incoming | Observed::Arrived => {
+            ObservedState::Running
+            | ObservedState::Paused
+            | ObservedState::Incoming
+            | ObservedState::Arrived => {
                 updated.ended = None;
                 if !record.process.is_some_and(Process::is_alive) {
-                    updated.process = Process::of(id);
+                    updated.process = Process::find_qemu(id);
                 }
             }
-            Observed::Stopped(Ended::Migrated) | Observed::Absent | Observed::Ready => {}
-            Observed::Stopped(ended) => updated.ended = Some(ended),
+            ObservedState::Stopped(EndReason::Migrated)
+            | ObservedState::Absent
+            | ObservedState::Ready => {}
+            ObservedState::Stopped(ended) => updated.ended = Some(ended),
         }
         if updated != *record {
             self.records.write(id, &updated)?;
@@ -150,13 +168,16 @@ impl CallContext {
     ) -> Result<(), DriverError> {
         let ended = match state.observed {
             // A QEMU that was started only to send a stopped instance's disks runs no guest code.
-            Observed::Absent | Observed::Ready | Observed::Stopped(_) => {
+            ObservedState::Absent | ObservedState::Ready | ObservedState::Stopped(_) => {
                 !(state.has_leftover_qemu && record.offline)
             }
-            Observed::Running | Observed::Paused | Observed::Incoming | Observed::Arrived => false,
+            ObservedState::Running
+            | ObservedState::Paused
+            | ObservedState::Incoming
+            | ObservedState::Arrived => false,
         };
         if ended && record.process.is_some_and(Process::is_alive) {
-            return Err(still_running());
+            return Err(still_running_error());
         }
         Ok(())
     }
@@ -173,13 +194,13 @@ impl CallContext {
         let active = domain.map_or(Ok(false), Domain::is_active);
         let is_active = active.map_err(|error| self.failed(&error))?;
         if is_active && !record.process.is_some_and(Process::is_alive) {
-            record.process = Process::of(id);
+            record.process = Process::find_qemu(id);
             self.records.write(id, record)?;
         }
         // Signal the process directly. libvirt keeps the domain locked while it waits for the process, which blocks
         // every listing of domains.
         if !record.process.is_none_or(Process::terminate) {
-            return Err(still_running());
+            return Err(still_running_error());
         }
         match domain.filter(|_| is_active).map(Domain::destroy) {
             Some(Err(error)) if !has_ended(&error) => Err(self.failed(&error)),
@@ -190,5 +211,5 @@ impl CallContext {
 
 /// Whether `destroy` failed because the domain had already ended.
 fn has_ended(error: &virt::error::Error) -> bool {
-    is_missing(error) || error.code().is_known_and(|code| code == ErrorNumber::OperationInvalid)
+    is_no_domain(error) || error.code().is_known_and(|code| code == ErrorNumber::OperationInvalid)
 }

@@ -6,7 +6,7 @@ use domain::{
     Fence,
     id::VmId,
     image::FileKind,
-    instance::{Ended, Observed},
+    instance::{EndReason, ObservedState},
 };
 use drivers::{DriverError, ErrorKind, LaunchSpec};
 use virt::{domain::Domain, sys};
@@ -19,18 +19,18 @@ use crate::{
         xml::{self, InstanceFiles},
     },
     host::CallContext,
-    libvirt::error::{io, is_missing},
-    record::{Held, Record},
+    libvirt::error::{io, is_no_domain},
+    record::{HoldReason, Record},
 };
 
 impl CallContext {
     pub(crate) fn directory(&self, id: VmId) -> PathBuf {
-        self.instances.join(id.to_string())
+        self.instances_dir.join(id.to_string())
     }
 
-    pub(crate) fn existing(&self, id: VmId) -> Result<Domain, DriverError> {
+    pub(crate) fn require_domain(&self, id: VmId) -> Result<Domain, DriverError> {
         let missing = || DriverError::new(ErrorKind::NotFound, format!("there is no domain {id}"));
-        self.find(id)?.ok_or_else(missing)
+        self.find_domain(id)?.ok_or_else(missing)
     }
 
     pub(crate) fn prepare(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
@@ -47,7 +47,7 @@ impl CallContext {
             self.records.write(launch.vm, &record)?;
         }
         self.record_network(launch, &mut record)?;
-        let domain = self.find(launch.vm)?;
+        let domain = self.find_domain(launch.vm)?;
         let is_active = domain.as_ref().map_or(Ok(false), Domain::is_active);
         let offline = !is_active.map_err(|error| self.failed(&error))?;
         let instance_files = self.instance_files(launch, offline)?;
@@ -71,9 +71,9 @@ impl CallContext {
         let directory = self.directory(launch.vm);
         firmware::check_installed(&launch.spec)?;
         self.create_qemu_directory(&directory)?;
-        let kernel = launch.file(&[FileKind::Kernel])?;
-        let initrd = launch.file(&[FileKind::Initrd])?;
-        let base = launch.file(&[FileKind::Qcow2, FileKind::Raw])?;
+        let kernel = launch.image_file(&[FileKind::Kernel])?;
+        let initrd = launch.image_file(&[FileKind::Initrd])?;
+        let base = launch.image_file(&[FileKind::Qcow2, FileKind::Raw])?;
         if kernel.is_none() && base.is_none() && !launch.disks.adopted {
             let name = &launch.image.name;
             let message = format!("image {name} has no files; it works only on simulated hosts");
@@ -99,7 +99,7 @@ impl CallContext {
         instance_files: &InstanceFiles,
     ) -> Result<Domain, DriverError> {
         let text = xml::domain(launch, instance_files, &self.virt_type)?;
-        self.rename(launch)?;
+        self.rename_domain(launch)?;
         let connect = self.connect()?;
         connect.define_domain_xml(&text).map_err(|error| self.failed(&error))
     }
@@ -107,15 +107,17 @@ impl CallContext {
     pub(crate) fn start(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
         let id = launch.vm;
         let mut record = self.records.claim_to_create(id, launch.fence)?;
-        self.existing(id)?;
+        self.require_domain(id)?;
         match self.inspect(id, &mut record)? {
-            Observed::Running => return Ok(()),
-            Observed::Paused | Observed::Incoming | Observed::Arrived => {
+            ObservedState::Running => return Ok(()),
+            ObservedState::Paused | ObservedState::Incoming | ObservedState::Arrived => {
                 return Err(DriverError::new(ErrorKind::Conflict, "the guest is paused"));
             }
-            Observed::Absent | Observed::Ready | Observed::Stopped(_) => {}
+            ObservedState::Absent | ObservedState::Ready | ObservedState::Stopped(_) => {}
         }
-        if record.offline && self.existing(id)?.is_active().map_err(|error| self.failed(&error))? {
+        if record.offline
+            && self.require_domain(id)?.is_active().map_err(|error| self.failed(&error))?
+        {
             return Err(DriverError::new(
                 ErrorKind::Conflict,
                 "its disks are being copied to another host",
@@ -153,13 +155,13 @@ impl CallContext {
             }
             return Err(self.failed(&error));
         }
-        record.process = Process::of(id);
+        record.process = Process::find_qemu(id);
         self.records.write(id, &record)?;
         if let Err(fenced) = self.records.claim(id, launch.fence) {
             let _ = self.end_guest(id, Some(&domain), &mut record);
             return Err(fenced);
         }
-        if let Err(refused) = self.admit(id, launch.lease) {
+        if let Err(refused) = self.check_guard_allows(id, launch.lease_fence) {
             // The guest has not run, so record neither a start nor an end.
             self.end_guest(id, Some(&domain), &mut record)?;
             self.records.write(id, &before)?;
@@ -171,17 +173,17 @@ impl CallContext {
     pub(crate) fn shutdown(&self, id: VmId, fence: Fence) -> Result<(), DriverError> {
         let mut record = self.records.claim(id, fence)?;
         match self.inspect(id, &mut record)? {
-            Observed::Running => {
-                let domain = self.existing(id)?;
+            ObservedState::Running => {
+                let domain = self.require_domain(id)?;
                 self.events.record_shutdown_request(id);
                 let pressed = domain.shutdown_flags(sys::VIR_DOMAIN_SHUTDOWN_ACPI_POWER_BTN);
                 pressed.map_err(|error| self.failed(&error))
             }
-            Observed::Paused | Observed::Incoming | Observed::Arrived => {
+            ObservedState::Paused | ObservedState::Incoming | ObservedState::Arrived => {
                 Err(DriverError::new(ErrorKind::Conflict, "the guest is paused"))
             }
-            Observed::Absent => self.existing(id).map(drop),
-            Observed::Ready | Observed::Stopped(_) => Ok(()),
+            ObservedState::Absent => self.require_domain(id).map(drop),
+            ObservedState::Ready | ObservedState::Stopped(_) => Ok(()),
         }
     }
 
@@ -190,10 +192,13 @@ impl CallContext {
         let state = self.inspect(id, &mut record)?;
         if matches!(
             state,
-            Observed::Running | Observed::Paused | Observed::Incoming | Observed::Arrived
+            ObservedState::Running
+                | ObservedState::Paused
+                | ObservedState::Incoming
+                | ObservedState::Arrived
         ) {
-            let domain = self.existing(id)?;
-            record.ended = Some(Ended::Killed);
+            let domain = self.require_domain(id)?;
+            record.ended = Some(EndReason::Killed);
             self.records.write(id, &record)?;
             self.end_guest(id, Some(&domain), &mut record)?;
             if record.receiving {
@@ -201,7 +206,7 @@ impl CallContext {
                 self.records.write(id, &record)?;
             }
         } else {
-            self.existing(id)?;
+            self.require_domain(id)?;
         }
         Ok(())
     }
@@ -211,10 +216,10 @@ impl CallContext {
         /// does on QEMU 7.2.
         const FIRMWARE_DELAY: Duration = Duration::from_millis(250);
         let mut record = self.records.claim(id, fence)?;
-        if self.inspect(id, &mut record)? != Observed::Running {
+        if self.inspect(id, &mut record)? != ObservedState::Running {
             return Err(DriverError::new(ErrorKind::Conflict, "the guest is not running"));
         }
-        let domain = self.existing(id)?;
+        let domain = self.require_domain(id)?;
         // A hard reset, because the commonest reason to reboot is a guest that does not respond.
         std::thread::sleep(FIRMWARE_DELAY);
         domain.reset().map_err(|error| self.failed(&error))?;
@@ -224,15 +229,17 @@ impl CallContext {
 
     pub(crate) fn pause(&self, id: VmId, fence: Fence) -> Result<(), DriverError> {
         let mut record = self.records.claim(id, fence)?;
-        let domain = self.existing(id)?;
+        let domain = self.require_domain(id)?;
         match self.inspect(id, &mut record)? {
-            Observed::Paused => Ok(()),
-            Observed::Running => domain.suspend().map(drop).map_err(|error| self.failed(&error)),
-            Observed::Absent
-            | Observed::Ready
-            | Observed::Stopped(_)
-            | Observed::Incoming
-            | Observed::Arrived => {
+            ObservedState::Paused => Ok(()),
+            ObservedState::Running => {
+                domain.suspend().map(drop).map_err(|error| self.failed(&error))
+            }
+            ObservedState::Absent
+            | ObservedState::Ready
+            | ObservedState::Stopped(_)
+            | ObservedState::Incoming
+            | ObservedState::Arrived => {
                 Err(DriverError::new(ErrorKind::Conflict, "the guest is not running"))
             }
         }
@@ -240,21 +247,21 @@ impl CallContext {
 
     pub(crate) fn resume(&self, id: VmId, fence: Fence, lease: Fence) -> Result<(), DriverError> {
         let mut record = self.records.claim(id, fence)?;
-        let domain = self.existing(id)?;
+        let domain = self.require_domain(id)?;
         // Until a repair is complete, the guest may lack its newest layers.
-        if matches!(record.held, Some(Held::Repair(_))) {
-            self.resume_held(id, &mut record)?;
+        if matches!(record.held, Some(HoldReason::Repair(_))) {
+            self.resume_held_guest(id, &mut record)?;
         }
         let state = self.inspect_details(id, &mut record)?;
         match state.observed {
-            Observed::Running => Ok(()),
+            ObservedState::Running => Ok(()),
             // The guest stays paused. The next observation shows why.
-            Observed::Paused if self.waits_for_space(id, &domain, &state)? => Ok(()),
-            Observed::Paused | Observed::Arrived => {
+            ObservedState::Paused if self.waits_for_space(id, &domain, &state)? => Ok(()),
+            ObservedState::Paused | ObservedState::Arrived => {
                 // The guard (which kills guests when the host's lease expires) does not know an adopted guest before
                 // its next start, so there is nothing to ask it.
                 if !record.runs_as_adopted() {
-                    self.admit(id, lease)?;
+                    self.check_guard_allows(id, lease)?;
                 }
                 if record.receiving {
                     record.receiving = false;
@@ -262,7 +269,10 @@ impl CallContext {
                 }
                 domain.resume().map(drop).map_err(|error| self.failed(&error))
             }
-            Observed::Absent | Observed::Ready | Observed::Stopped(_) | Observed::Incoming => {
+            ObservedState::Absent
+            | ObservedState::Ready
+            | ObservedState::Stopped(_)
+            | ObservedState::Incoming => {
                 Err(DriverError::new(ErrorKind::Conflict, "the guest is not running"))
             }
         }
@@ -271,8 +281,8 @@ impl CallContext {
     /// Ends the guest and removes the instance with its disks. Succeeds when libvirt has reported twice that the domain
     /// is missing. Files are removed first, so that a missing instance never leaves files behind.
     pub(crate) fn release(&self, id: VmId, fence: Fence) -> Result<(), DriverError> {
-        let mut record = self.claim_to_end(id, fence)?;
-        let domain = self.find(id)?;
+        let mut record = self.claim_to_release(id, fence)?;
+        let domain = self.find_domain(id)?;
         self.end_guest(id, domain.as_ref(), &mut record)?;
         if !record.foreign && !record.sending {
             self.remove_original_paths(id)?;
@@ -286,14 +296,14 @@ impl CallContext {
                 | sys::VIR_DOMAIN_UNDEFINE_SNAPSHOTS_METADATA
                 | sys::VIR_DOMAIN_UNDEFINE_CHECKPOINTS_METADATA;
             match domain.undefine_flags(flags) {
-                Err(error) if !is_missing(&error) => {
+                Err(error) if !is_no_domain(&error) => {
                     return Err(self.failed(&error));
                 }
                 Ok(()) | Err(_) => {}
             }
         }
         for _ in 0..2 {
-            if self.find(id)?.is_some() {
+            if self.find_domain(id)?.is_some() {
                 let message = "libvirt still has the domain after removing it";
                 return Err(DriverError::new(ErrorKind::Transient, message));
             }

@@ -90,7 +90,7 @@ fn run(options: Options) -> Result<()> {
             options.state.display()
         )
     })?;
-    event::start()?;
+    event::start_event_loop()?;
     let host = LibvirtHost::open(
         &options.uri,
         &options.state,
@@ -111,7 +111,7 @@ fn run(options: Options) -> Result<()> {
     // Remove unused project networks: an earlier driver process may have died before it did.
     runtime.spawn(async move {
         cleanup_host
-            .blocking(|ctx| {
+            .run_read_only(|ctx| {
                 ctx.remove_idle_networks();
                 Ok(())
             })

@@ -22,7 +22,7 @@ use async_trait::async_trait;
 use domain::{
     Fence,
     id::VmId,
-    instance::{Ended, MigrationEndpoint, Observed},
+    instance::{EndReason, MigrationEndpoint, ObservedState},
     operation::Progress,
 };
 use drivers::{DriverError, ErrorKind, LaunchSpec, Migration, OutgoingMigration};
@@ -66,7 +66,7 @@ impl MigrationJob {
 
 /// Which call performs an outgoing migration.
 enum StartedBy<'a> {
-    ThisCall(Registered<'a>),
+    ThisCall(JobRegistration<'a>),
     /// An earlier call to this process.
     EarlierCall,
     /// A call of an earlier driver process, which libvirt still executes.
@@ -74,13 +74,13 @@ enum StartedBy<'a> {
 }
 
 /// Makes an outgoing migration visible to other calls until it is dropped.
-struct Registered<'a> {
+struct JobRegistration<'a> {
     ctx: &'a CallContext,
     vm: VmId,
-    sending: Arc<MigrationJob>,
+    job: Arc<MigrationJob>,
 }
 
-impl Drop for Registered<'_> {
+impl Drop for JobRegistration<'_> {
     fn drop(&mut self) {
         self.ctx.migrations().remove(&self.vm);
     }
@@ -93,7 +93,7 @@ impl CallContext {
             return Err(DriverError::new(ErrorKind::Permanent, message));
         };
         let mut record = self.records.claim_to_create(launch.vm, launch.fence)?;
-        if self.find(launch.vm)?.is_some() {
+        if self.find_domain(launch.vm)?.is_some() {
             let message = "the host already has an instance of the VM";
             return Err(DriverError::new(ErrorKind::Conflict, message));
         }
@@ -111,11 +111,11 @@ impl CallContext {
             };
             self.records.write(launch.vm, &record)?;
         }
-        self.create_networks(launch, &mut record)?;
-        let parts = self.instance_files(launch, false)?;
-        self.record_stacks(launch, &mut record)?;
+        self.create_incoming_networks(launch, &mut record)?;
+        let files = self.instance_files(launch, false)?;
+        self.record_merge_work(launch, &mut record)?;
         self.records.write(launch.vm, &record)?;
-        Ok(MigrationEndpoint { address, definition: TargetPaths::of(launch, &parts).write()? })
+        Ok(MigrationEndpoint { address, definition: TargetPaths::of(launch, &files).to_json()? })
     }
 
     /// Migrates a guest, or waits for the migration that is already running.
@@ -126,9 +126,9 @@ impl CallContext {
             self.begin_migration(outgoing)?
         };
         let sent = match started {
-            StartedBy::ThisCall(sending) => {
-                let sent = self.run_migration(outgoing, &sending.sending);
-                drop(sending);
+            StartedBy::ThisCall(job) => {
+                let sent = self.run_migration(outgoing, &job.job);
+                drop(job);
                 if let Err(error) = self.end_migration(vm) {
                     tracing::warn!(%vm, %error, "cannot record the end of the migration");
                 }
@@ -163,20 +163,20 @@ impl CallContext {
         if self.migrations().contains_key(&vm) {
             return Ok(StartedBy::EarlierCall);
         }
-        let domain = self.existing(vm)?;
+        let domain = self.require_domain(vm)?;
         let observed = self.inspect(vm, &mut record)?;
-        if observed == Observed::Arrived {
+        if observed == ObservedState::Arrived {
             // QEMU has not opened the disks yet, and before 9.2 it crashes if asked to send them.
             let message = "the guest arrived paused; resume it first, then migrate it";
             return Err(DriverError::new(ErrorKind::Conflict, message));
         }
         let can_send = match observed {
-            Observed::Running | Observed::Paused => !outgoing.offline,
-            Observed::Stopped(Ended::Migrated)
-            | Observed::Absent
-            | Observed::Incoming
-            | Observed::Arrived => false,
-            Observed::Ready | Observed::Stopped(_) => outgoing.offline,
+            ObservedState::Running | ObservedState::Paused => !outgoing.offline,
+            ObservedState::Stopped(EndReason::Migrated)
+            | ObservedState::Absent
+            | ObservedState::Incoming
+            | ObservedState::Arrived => false,
+            ObservedState::Ready | ObservedState::Stopped(_) => outgoing.offline,
         };
         if !can_send {
             let message = format!("the instance is {observed:?} and cannot be migrated");
@@ -190,7 +190,7 @@ impl CallContext {
         }
         self.check_migratable(&domain)?;
         record.sending = true;
-        if let Observed::Stopped(ended) = observed {
+        if let ObservedState::Stopped(ended) = observed {
             record.ended = Some(ended);
         }
         if outgoing.offline {
@@ -198,11 +198,11 @@ impl CallContext {
             self.records.write(vm, &record)?;
             self.start_for_offline_migration(&domain, &record)?;
         }
-        record.process = Process::of(vm);
+        record.process = Process::find_qemu(vm);
         self.records.write(vm, &record)?;
-        let sending = Arc::new(MigrationJob::default());
-        self.migrations().insert(vm, sending.clone());
-        Ok(StartedBy::ThisCall(Registered { ctx: self, vm, sending }))
+        let job = Arc::new(MigrationJob::default());
+        self.migrations().insert(vm, job.clone());
+        Ok(StartedBy::ThisCall(JobRegistration { ctx: self, vm, job }))
     }
 
     /// Runs and monitors the migration. The libvirt call has its own thread, which only the exit of the process
@@ -210,15 +210,15 @@ impl CallContext {
     fn run_migration(
         &self,
         outgoing: &OutgoingMigration,
-        sending: &MigrationJob,
+        job: &MigrationJob,
     ) -> Result<(), DriverError> {
-        let domain = self.existing(outgoing.vm)?;
+        let domain = self.require_domain(outgoing.vm)?;
         let migrating = self.connections.open()?;
         let id = outgoing.vm.to_string();
         let migrating =
             migrating.lookup_domain_by_uuid_string(&id).map_err(|error| self.failed(&error))?;
         let (flags, parameters) = self.migration_parameters(outgoing, &domain)?;
-        let address = outgoing.landing.address.clone();
+        let address = outgoing.target.address.clone();
         let (sender, ended) = mpsc::channel();
         std::thread::spawn(move || {
             let _ = sender.send(migrating.migrate_to_uri3(Some(&address), parameters, flags));
@@ -237,7 +237,7 @@ impl CallContext {
                     return Err(DriverError::new(ErrorKind::Ambiguous, message));
                 }
             }
-            if sending.aborted.load(Ordering::SeqCst) || failure.is_some() {
+            if job.aborted.load(Ordering::SeqCst) || failure.is_some() {
                 job::abort(&domain);
                 continue;
             }
@@ -247,7 +247,7 @@ impl CallContext {
                 applied_ms = if is_set { allowed_ms } else { applied_ms };
             }
             let progress = Progress { downtime_max_ms: allowed_ms, ..progress };
-            sending.set_progress(progress);
+            job.set_progress(progress);
             if !detector.is_stalled(progress) {
                 continue;
             }
@@ -278,7 +278,7 @@ impl CallContext {
     /// Records the end of a migration. A guest that is still here has not been migrated.
     fn end_migration(&self, vm: VmId) -> Result<(), DriverError> {
         let _lock = self.locks.take_blocking(vm);
-        let Some(domain) = self.find(vm)? else { return Ok(()) };
+        let Some(domain) = self.find_domain(vm)? else { return Ok(()) };
         if has_job(&domain).map_err(|error| self.failed(&error))? {
             return Ok(());
         }
@@ -315,7 +315,7 @@ impl CallContext {
 
     /// Waits for a migration that another call or driver process started.
     fn await_job(&self, vm: VmId) -> Result<(), DriverError> {
-        while let Some(domain) = self.find(vm)? {
+        while let Some(domain) = self.find_domain(vm)? {
             if !has_job(&domain).map_err(|error| self.failed(&error))? {
                 let message = "the migration has ended, but the guest is still on this host";
                 return Err(DriverError::new(ErrorKind::Transient, message));
@@ -328,18 +328,19 @@ impl CallContext {
     fn abort(&self, vm: VmId) -> Result<(), DriverError> {
         let started = Instant::now();
         // A call from a dead driver process may still be on its way to libvirt.
-        let mut late = self.records.read(vm)?.is_some_and(|record| record.sending);
+        let mut may_start_late = self.records.read(vm)?.is_some_and(|record| record.sending);
         while started.elapsed() < ABORT_TIMEOUT {
             let local = self.migrations().get(&vm).cloned();
             if let Some(sending) = &local {
                 sending.aborted.store(true, Ordering::SeqCst);
-                late = false;
+                may_start_late = false;
             }
-            let Some(domain) = self.find(vm)? else { return Ok(()) };
+            let Some(domain) = self.find_domain(vm)? else { return Ok(()) };
             let job = has_job(&domain).map_err(|error| self.failed(&error))?;
             if job {
                 job::abort(&domain);
-            } else if local.is_none() && (!late || started.elapsed() > LATE_CALL_TIMEOUT) {
+            } else if local.is_none() && (!may_start_late || started.elapsed() > LATE_CALL_TIMEOUT)
+            {
                 return self.end_migration(vm);
             }
             std::thread::sleep(POLL_INTERVAL);
@@ -348,7 +349,7 @@ impl CallContext {
     }
 
     fn migration_progress(&self, vm: VmId) -> Result<Option<Progress>, DriverError> {
-        let Some(domain) = self.find(vm)? else { return Ok(None) };
+        let Some(domain) = self.find_domain(vm)? else { return Ok(None) };
         job::progress(&domain).map_err(|error| self.failed(&error))
     }
 }
@@ -377,8 +378,8 @@ impl Migration for LibvirtHost {
     }
 
     async fn progress(&self, vm: VmId) -> Result<Option<Progress>, DriverError> {
-        if let Some(sending) = self.host.migrations().get(&vm) {
-            return Ok(sending.progress());
+        if let Some(job) = self.host.migrations().get(&vm) {
+            return Ok(job.progress());
         }
         self.query_qemu(vm, move |ctx| ctx.migration_progress(vm)).await
     }

@@ -24,9 +24,9 @@ impl CallContext {
         launch: &LaunchSpec,
         record: &mut Record,
     ) -> Result<(), DriverError> {
-        let own = nat::name(launch).filter(|_| launch.isolated);
-        if record.network != own {
-            record.network = own;
+        let project_network = nat::name(launch).filter(|_| launch.isolated);
+        if record.network != project_network {
+            record.network = project_network;
             self.records.write(launch.vm, record)?;
         }
         Ok(())
@@ -44,7 +44,7 @@ impl CallContext {
 
     /// Creates the networks of an incoming guest. This includes the shared one, which the guest still uses if it was
     /// started before its project was isolated.
-    pub(crate) fn create_networks(
+    pub(crate) fn create_incoming_networks(
         &self,
         launch: &LaunchSpec,
         record: &mut Record,
@@ -66,7 +66,7 @@ impl CallContext {
 
     /// Ensures that a network exists and is active.
     fn ensure_network(&self, name: &str) -> Result<(), DriverError> {
-        let network = self.defined_network(name)?;
+        let network = self.lookup_or_define_network(name)?;
         let is_active = || network.is_active().map_err(|error| self.failed(&error));
         if !is_active()?
             && let Err(error) = network.create()
@@ -79,8 +79,8 @@ impl CallContext {
     }
 
     /// Looks up a network, or defines it. A defined network keeps its subnet across restarts.
-    fn defined_network(&self, name: &str) -> Result<Network, DriverError> {
-        let _guard = lock(&self.networks);
+    fn lookup_or_define_network(&self, name: &str) -> Result<Network, DriverError> {
+        let _guard = lock(&self.network_lock);
         let connect = self.connect()?;
         if let Ok(network) = connect.lookup_network_by_name(name) {
             return Ok(network);
@@ -92,7 +92,7 @@ impl CallContext {
     /// The subnets of the host's routes and of all libvirt networks, including inactive ones.
     fn taken_subnets(&self) -> Result<Vec<Subnet>, DriverError> {
         let routes = std::fs::read_to_string("/proc/net/fib_trie");
-        let mut taken = subnet::routes(&routes.map_err(io("the host's routes"))?);
+        let mut taken = subnet::parse_routes(&routes.map_err(io("the host's routes"))?);
         for network in self.all_networks()? {
             // Skip a network that was removed meanwhile.
             taken.extend(self.network_info(&network).iter().flat_map(NetworkInfo::subnets));
@@ -117,7 +117,7 @@ impl CallContext {
 
     fn try_remove_idle_networks(&self) -> Result<(), DriverError> {
         // No race: a call that needs a network records that before it checks whether the network exists.
-        let _guard = lock(&self.networks);
+        let _guard = lock(&self.network_lock);
         let failed = |error| self.failed(&error);
         let needed = self.records.networks()?;
         for network in self.all_networks()? {

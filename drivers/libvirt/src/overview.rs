@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use domain::{host::Capacity, id::VmId, instance::Observed, name::Name};
+use domain::{host::Capacity, id::VmId, instance::ObservedState, name::Name};
 use drivers::{
-    DriverError, ErrorKind, FOREIGN_MAX, Foreign, HostObservation, Inventory, Observation,
+    DriverError, ErrorKind, FOREIGN_MAX, ForeignVm, HostObservation, Inventory, Observation,
 };
 use newtype_uuid::GenericUuid;
 use virt::domain::Domain;
@@ -13,7 +13,7 @@ use crate::{
     disk::disk_space,
     host::{CallContext, lock},
     libvirt::{
-        error::{io, libvirt},
+        error::{from_libvirt, io},
         event,
         observe::DomainState,
     },
@@ -39,7 +39,9 @@ impl CallContext {
         let (mut all, mut leftover) = (HostObservation::default(), Vec::new());
         for id in &ids {
             match self.observe_nonblocking(*id, domains.get(id), &mut leftover) {
-                Ok(state) if state.observed != Observed::Absent || self.directory(*id).exists() => {
+                Ok(state)
+                    if state.observed != ObservedState::Absent || self.directory(*id).exists() =>
+                {
                     all.instances.push(state);
                 }
                 Ok(_) => {}
@@ -58,7 +60,7 @@ impl CallContext {
     ) -> Result<Observation, DriverError> {
         let instance_lock = self.locks.try_take(id);
         let mut record = self.records.read(id)?.unwrap_or_default();
-        let found = if domain.is_none() { self.find(id)? } else { None };
+        let found = if domain.is_none() { self.find_domain(id)? } else { None };
         let state = self.domain_state(id, domain.or(found.as_ref()), &record)?;
         if instance_lock.is_some() {
             self.record_state(id, &mut record, &state)?;
@@ -72,7 +74,7 @@ impl CallContext {
 
     /// The instances that have files here.
     fn ids_with_files(&self) -> Result<BTreeSet<VmId>, DriverError> {
-        let files = std::fs::read_dir(&self.instances).map_err(io("the directory of VMs"))?;
+        let files = std::fs::read_dir(&self.instances_dir).map_err(io("the directory of VMs"))?;
         let mut ids = BTreeSet::new();
         for file in files {
             let name = file.map_err(io("the directory of VMs"))?.file_name();
@@ -84,15 +86,19 @@ impl CallContext {
     /// All domains that libvirt knows.
     pub(crate) fn domains(&self) -> Result<BTreeMap<VmId, Domain>, DriverError> {
         let domains = self.connect()?.list_all_domains(0).map_err(|error| self.failed(&error))?;
-        let named = |domain: Domain| -> Result<_, virt::error::Error> {
+        let with_id = |domain: Domain| -> Result<_, virt::error::Error> {
             Ok((VmId::from_untyped_uuid(domain.uuid()?), domain))
         };
-        domains.into_iter().map(named).collect::<Result<_, _>>().map_err(|error| libvirt(&error))
+        domains
+            .into_iter()
+            .map(with_id)
+            .collect::<Result<_, _>>()
+            .map_err(|error| from_libvirt(&error))
     }
 
     /// Deletes the records of instances that were removed long ago.
     fn delete_idle_records(&self, existing: &BTreeSet<VmId>) {
-        let expired = lock(&self.idle).sweep(&self.records, existing);
+        let expired = lock(&self.idle_records).sweep(&self.records, existing);
         for id in expired {
             if let Some(_lock) = self.locks.try_take(id)
                 && !self.directory(id).exists()
@@ -104,7 +110,7 @@ impl CallContext {
 
     /// Whether a domain is an instance and has a record.
     fn is_managed(&self, id: VmId, domain: &Domain) -> bool {
-        self.records.has(id) && self.is_ours(id, domain)
+        self.records.has(id) && self.is_instance(id, domain)
     }
 
     fn foreign_domains(&self) -> Result<Vec<Domain>, DriverError> {
@@ -113,33 +119,33 @@ impl CallContext {
         Ok(domains.into_values().collect())
     }
 
-    pub(crate) fn foreign(&self) -> Result<Vec<Foreign>, DriverError> {
-        let to_observation = |domain: Domain| -> Result<Foreign, virt::error::Error> {
+    pub(crate) fn foreign(&self) -> Result<Vec<ForeignVm>, DriverError> {
+        let to_foreign = |domain: Domain| -> Result<ForeignVm, virt::error::Error> {
             let (name, uuid) = (domain.name()?, domain.uuid_string()?);
-            Ok(Foreign { name, uuid, running: domain.is_active()?, ..Foreign::default() })
+            Ok(ForeignVm { name, uuid, running: domain.is_active()?, ..ForeignVm::default() })
         };
         // Skip a domain that has disappeared meanwhile.
         let domains = self.foreign_domains()?.into_iter().take(FOREIGN_MAX);
-        Ok(domains.filter_map(|domain| to_observation(domain).ok()).collect())
+        Ok(domains.filter_map(|domain| to_foreign(domain).ok()).collect())
     }
 
     pub(crate) fn inventory(&self) -> Result<Inventory, DriverError> {
         let connect = self.connect()?;
-        let node = connect.node_info().map_err(|error| libvirt(&error))?;
-        let foreign = u32::try_from(self.foreign_domains()?.len()).unwrap_or(u32::MAX);
+        let node = connect.node_info().map_err(|error| from_libvirt(&error))?;
+        let foreign_count = u32::try_from(self.foreign_domains()?.len()).unwrap_or(u32::MAX);
         let boot = event::boot_id().map_err(crate::libvirt::error::io("the machine's boot id"))?;
         Ok(Inventory {
             kind: Name::new("libvirt").expect("the literal is a name"),
             capacity: Capacity {
                 cpu_millicores: u64::from(node.cpus) * 1_000,
                 memory_mib: node.memory / 1_024,
-                disk_mib: disk_space::file_system_space(&self.instances)?.size_mib,
+                disk_mib: disk_space::file_system_space(&self.instances_dir)?.size_mib,
             },
-            boot: boot.parse().map_err(|_| {
+            boot_id: boot.parse().map_err(|_| {
                 DriverError::new(ErrorKind::Protocol, "the machine's boot id is not a UUID")
             })?,
-            foreign,
-            guard: self.guard.clone(),
+            foreign_count,
+            guard_socket: self.guard_socket.clone(),
             ownership: self.ownership()?,
         })
     }
@@ -153,8 +159,8 @@ fn to_observation(id: VmId, record: &Record, state: &DomainState) -> Observation
         generation: record.generation,
         reboots: record.reboots,
         starts: record.starts,
-        changes: record.changes,
-        frozen: record.frozen,
-        halted: state.halted,
+        applied_changes: record.changes,
+        frozen_layer: record.frozen,
+        halt_reason: state.halt_reason,
     }
 }

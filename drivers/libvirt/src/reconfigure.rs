@@ -4,8 +4,8 @@
 
 use async_trait::async_trait;
 use domain::{
-    disk::{CopyTask, Files},
-    instance::{Ended, Observed},
+    disk::{CopyTask, DiskFiles},
+    instance::{EndReason, ObservedState},
     operation::Progress,
 };
 use drivers::{DriverError, ErrorKind, LaunchSpec, Reconfigure};
@@ -16,8 +16,8 @@ use crate::{
     disk::{
         self, layer,
         reconcile::DesiredDisk,
-        snapshot::attached_top,
-        volume::{self, Device, serial},
+        snapshot::top_and_target,
+        volume::{self, DiskDevice, serial},
     },
     host::{CallContext, LibvirtHost},
     libvirt::{block_job, live},
@@ -33,25 +33,32 @@ impl CallContext {
         if record.stacks.take().is_some() {
             self.records.write(launch.vm, &record)?;
         }
-        if self.find(launch.vm)?.is_none() {
+        if self.find_domain(launch.vm)?.is_none() {
             self.stop_merging(launch.vm)?;
         }
-        let domain = self.existing(launch.vm)?;
+        let domain = self.require_domain(launch.vm)?;
         match self.inspect(launch.vm, &mut record)? {
-            seen @ (Observed::Running | Observed::Paused) => {
+            seen @ (ObservedState::Running | ObservedState::Paused) => {
                 if launch.disks.rollback.is_some() {
                     return conflict("the guest must be stopped before its disks are rolled back");
                 }
                 if record.sending {
                     return conflict("the guest is being migrated");
                 }
-                self.reconfigure_live(launch, &mut record, &domain, seen == Observed::Running)?;
+                self.reconfigure_live(
+                    launch,
+                    &mut record,
+                    &domain,
+                    seen == ObservedState::Running,
+                )?;
             }
-            Observed::Incoming | Observed::Arrived => {
+            ObservedState::Incoming | ObservedState::Arrived => {
                 return conflict("the guest has only just arrived; resume it first");
             }
-            Observed::Stopped(Ended::Migrated) => return conflict("the guest has been migrated"),
-            Observed::Absent | Observed::Ready | Observed::Stopped(_) => {
+            ObservedState::Stopped(EndReason::Migrated) => {
+                return conflict("the guest has been migrated");
+            }
+            ObservedState::Absent | ObservedState::Ready | ObservedState::Stopped(_) => {
                 if record.offline {
                     return conflict("its disks are being copied to another host");
                 }
@@ -71,7 +78,7 @@ impl CallContext {
     /// first.
     fn redefine(&self, launch: &LaunchSpec, domain: &Domain) {
         let define = || {
-            if has(&live::disks(domain)?, &self.desired_disks(launch)?) {
+            if matches_desired_disks(&live::disks(domain)?, &self.desired_disks(launch)?) {
                 return Ok(());
             }
             self.define(launch, &self.instance_files(launch, true)?).map(drop)
@@ -90,7 +97,7 @@ impl CallContext {
         record.changes = launch.disks.changes;
         // Disks of a clone, and those that came from a pool, hold data before the first start.
         record.blank &= launch.disks.origin.is_none() && launch.disks.copy == 0;
-        self.record_stacks(launch, record)
+        self.record_merge_work(launch, record)
     }
 
     /// Reconfigures a running or paused guest.
@@ -103,7 +110,7 @@ impl CallContext {
     ) -> Result<(), DriverError> {
         // Record this first: even after a crash, a snapshot layer that exists on one disk must not be merged before it
         // exists on the others.
-        self.record_stacks(launch, record)?;
+        self.record_merge_work(launch, record)?;
         self.records.write(launch.vm, record)?;
         self.repair_layers(launch.vm, record, domain)?;
         if !launch.disks.may_have_pivoted() {
@@ -111,70 +118,76 @@ impl CallContext {
             self.stop_mirrors(domain)?;
         }
         // A volume that the guest does not release must not block the other changes.
-        let released = self.detach(launch, record, domain);
-        self.attach(launch, domain)?;
+        let detached = self.detach_volumes(launch, record, domain);
+        self.attach_volumes(launch, domain)?;
         self.take_snapshots(launch, record, domain, is_running)?;
-        self.grow(launch, domain)?;
+        self.grow_disks(launch, domain)?;
         let changed = self.reconcile_nics(launch, record, domain);
-        released.and(changed)
+        detached.and(changed)
     }
 
-    fn detach(
+    fn detach_volumes(
         &self,
         launch: &LaunchSpec,
         record: &Record,
         domain: &Domain,
     ) -> Result<(), DriverError> {
-        let kept: Vec<String> =
+        let desired_serials: Vec<String> =
             launch.disks.volumes.iter().map(|attachment| serial(attachment.volume)).collect();
-        let mut released = Ok(());
+        let mut detached = Ok(());
         for disk in live::disks(domain)? {
-            let serial =
-                disk.serial.filter(|it| volume::is_volume(&disk.file) && !kept.contains(it));
+            let serial = disk
+                .serial
+                .filter(|it| volume::is_volume(&disk.file) && !desired_serials.contains(it));
             let Some(serial) = serial else { continue };
             block_job::cancel_merge(domain, &disk.target)?;
             let source = self.source(disk.file.clone())?;
-            let device = Device::new(serial.clone(), disk.target, source, false).to_xml()?;
+            let device = DiskDevice::new(serial.clone(), disk.target, source, false).to_xml()?;
             let is_attached = || {
-                let has = |disk: &live::AttachedDisk| disk.serial.as_ref() == Some(&serial);
-                Ok(live::disks(domain)?.iter().any(has)
+                let has_serial = |disk: &live::AttachedDisk| disk.serial.as_ref() == Some(&serial);
+                Ok(live::disks(domain)?.iter().any(has_serial)
                     || record.process.is_some_and(|process| process.has_open(&disk.file)))
             };
-            released = released.and(self.unplug(
+            detached = detached.and(self.unplug(
                 domain,
                 &device,
                 &format!("volume {serial}"),
                 is_attached,
             ));
         }
-        released
+        detached
     }
 
-    fn attach(&self, launch: &LaunchSpec, domain: &Domain) -> Result<(), DriverError> {
+    fn attach_volumes(&self, launch: &LaunchSpec, domain: &Domain) -> Result<(), DriverError> {
         for attachment in &launch.disks.volumes {
             let attached = live::disks(domain)?;
-            let number = serial(attachment.volume);
-            if attached.iter().any(|disk| disk.serial.as_ref() == Some(&number)) {
+            let volume_serial = serial(attachment.volume);
+            if attached.iter().any(|disk| disk.serial.as_ref() == Some(&volume_serial)) {
                 continue;
             }
             let file = self.ensure_volume(launch, attachment)?.top_file()?;
             disk::grow(&file, attachment.size_mib)?;
             let is_free = |name: &String| !attached.iter().any(|disk| disk.target == *name);
-            let target = volume::targets().find(is_free).ok_or_else(|| {
+            let target = volume::target_names().find(is_free).ok_or_else(|| {
                 DriverError::new(ErrorKind::Permanent, "the guest has too many volumes")
             })?;
-            let device = Device::new(number, target, self.source(file)?, attachment.pool.is_some());
+            let device = DiskDevice::new(
+                volume_serial,
+                target,
+                self.source(file)?,
+                attachment.pool.is_some(),
+            );
             self.plug(domain, &device.to_xml()?)?;
         }
         Ok(())
     }
 
     /// Grows disks. Checks the size first, because libvirt would also shrink a disk and cut off its data.
-    fn grow(&self, launch: &LaunchSpec, domain: &Domain) -> Result<(), DriverError> {
+    fn grow_disks(&self, launch: &LaunchSpec, domain: &Domain) -> Result<(), DriverError> {
         let failed = |error| self.failed(&error);
         let attached = live::disks(domain)?;
         for desired in self.desired_disks(launch)? {
-            let Some((_, target)) = attached_top(&attached, &desired.disk) else { continue };
+            let Some((_, target)) = top_and_target(&attached, &desired.disk) else { continue };
             let bytes = u64::from(desired.size_mib) << 20;
             if domain.block_info(&target, 0).map_err(failed)?.capacity < bytes {
                 block_job::cancel_merge(domain, &target)?;
@@ -187,12 +200,12 @@ impl CallContext {
 }
 
 /// Whether a definition has all desired disks and no other volume, which another VM may be using by now.
-fn has(attached: &[live::AttachedDisk], desired: &[DesiredDisk]) -> bool {
+fn matches_desired_disks(attached: &[live::AttachedDisk], desired: &[DesiredDisk]) -> bool {
     let is_wanted = |disk: &live::AttachedDisk| {
         let first = layer::split_path(&disk.file).0;
         desired.iter().any(|desired| desired.disk.first == first)
     };
-    desired.iter().all(|desired| attached_top(attached, &desired.disk).is_some())
+    desired.iter().all(|desired| top_and_target(attached, &desired.disk).is_some())
         && attached.iter().all(|disk| !volume::is_volume(&disk.file) || is_wanted(disk))
 }
 
@@ -203,7 +216,7 @@ impl Reconfigure for LibvirtHost {
         self.with_lock(launch.vm, move |ctx| ctx.reconfigure(&launch)).await
     }
 
-    async fn remove_volume(&self, files: &Files) -> Result<(), DriverError> {
+    async fn remove_volume(&self, files: &DiskFiles) -> Result<(), DriverError> {
         let files = files.clone();
         self.call(CallKind::Change, None, move |ctx| ctx.remove_copy(&files)).await
     }
@@ -226,15 +239,22 @@ mod tests {
     fn definition_matches_only_with_all_desired_disks_and_no_other_volume() {
         let (root, data) = ("/vm/root.qcow2", "/state/volumes/1/disk.qcow2");
         let check = |attached: &[&str], desired: &[&str], expected: bool| {
-            let attached = attached.iter().zip(volume::targets()).map(|(file, target)| {
-                let (file, serial, mirror, below) = (file.into(), None, None, Vec::new());
-                live::AttachedDisk { target, file, serial, is_writable: true, mirror, below }
+            let attached = attached.iter().zip(volume::target_names()).map(|(file, target)| {
+                let (file, serial, mirror, backing_indexes) = (file.into(), None, None, Vec::new());
+                live::AttachedDisk {
+                    target,
+                    file,
+                    serial,
+                    is_writable: true,
+                    mirror,
+                    backing_indexes,
+                }
             });
             let desired = desired
                 .iter()
-                .map(|file| DesiredDisk { disk: Disk::own(file.into()), size_mib: 1 });
+                .map(|file| DesiredDisk { disk: Disk::from_first_file(file.into()), size_mib: 1 });
             let (attached, desired): (Vec<_>, Vec<_>) = (attached.collect(), desired.collect());
-            assert_eq!(has(&attached, &desired), expected, "{attached:?}");
+            assert_eq!(matches_desired_disks(&attached, &desired), expected, "{attached:?}");
         };
         check(&[root, data], &[root, data], true);
         check(&["/vm/root.4.qcow2", "/state/volumes/1/disk.9.qcow2"], &[root, data], true);

@@ -9,7 +9,7 @@ use std::{
     time::{Duration, Instant, SystemTime},
 };
 
-use domain::{Fence, disk::Layer, id::VmId, instance::Ended};
+use domain::{Fence, disk::Layer, id::VmId, instance::EndReason};
 use drivers::{DriverError, ErrorKind};
 use serde::{Deserialize, Serialize};
 
@@ -26,7 +26,7 @@ use crate::{
 /// |---|---|
 /// | 1, absent | the fields of the first release |
 /// | 2 | `blank`, `network`, `changes`, `frozen`, `stacks`, `held`, `foreign` |
-/// | 3 | `Held::Repair` |
+/// | 3 | `HoldReason::Repair` |
 const VERSION: u32 = 3;
 
 /// State of an instance that is kept independently of libvirt.
@@ -42,7 +42,7 @@ pub(crate) struct Record {
     pub(crate) starts: u32,
     pub(crate) reboots: u32,
     /// How the guest ended, in case libvirt reports it differently or forgets it.
-    pub(crate) ended: Option<Ended>,
+    pub(crate) ended: Option<EndReason>,
     pub(crate) released: bool,
     /// The disks were created under this record and the guest has not started since, so they are unwritten.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -70,17 +70,17 @@ pub(crate) struct Record {
     pub(crate) frozen: Layer,
     /// The disks, while any of them has layers that may be merged.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) stacks: Option<Stacks>,
+    pub(crate) stacks: Option<MergeWork>,
     /// Why the driver has briefly paused or frozen the guest. Written before and cleared afterwards, so that a later
     /// call or driver process resumes the guest.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) held: Option<Held>,
+    pub(crate) held: Option<HoldReason>,
 }
 
 /// Input of the background merge: the VM's disks, and the layers that must not be merged.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Stacks {
+pub(crate) struct MergeWork {
     /// The layer that each snapshot added on top. The layers below it hold the snapshot's content.
     pub(crate) kept: Vec<Layer>,
     pub(crate) disks: Vec<Disk>,
@@ -89,7 +89,7 @@ pub(crate) struct Stacks {
 /// Why the driver has paused or frozen a guest.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) enum Held {
+pub(crate) enum HoldReason {
     /// Its file systems are frozen.
     Frozen,
     /// Paused for a merge's pivot, until this layer is removed or the guest is known to still write it.
@@ -102,14 +102,14 @@ pub(crate) enum Held {
     Repair(Repair),
 }
 
-impl Held {
+impl HoldReason {
     /// Whether the driver paused the guest and will resume it, so that it is still reported as running.
     pub(crate) const fn is_transient_pause(&self) -> bool {
         match self {
-            Held::MergePivot(_) => true,
-            Held::CopyPivot(pivot) => pivot.resumes(),
-            Held::Repair(repair) => repair.resumes,
-            Held::Frozen => false,
+            HoldReason::MergePivot(_) => true,
+            HoldReason::CopyPivot(pivot) => pivot.resumes(),
+            HoldReason::Repair(repair) => repair.resumes,
+            HoldReason::Frozen => false,
         }
     }
 }
@@ -167,14 +167,14 @@ impl Records {
 
     /// Checks the fence and raises it durably. Must precede any action under that fence.
     pub(crate) fn claim(&self, id: VmId, fence: Fence) -> Result<Record, DriverError> {
-        let known = self.read(id)?;
-        let mut record = known.clone().unwrap_or_default();
+        let stored = self.read(id)?;
+        let mut record = stored.clone().unwrap_or_default();
         if fence < record.fence && !guard::InjectedBug::IgnoresFence.is_active() {
             let message =
                 format!("fence {fence} is lower than {}, which was seen before", record.fence);
             return Err(DriverError::new(ErrorKind::Fenced, message));
         }
-        if known.is_none() || fence > record.fence {
+        if stored.is_none() || fence > record.fence {
             record.fence = fence;
             self.write(id, &record)?;
         }
@@ -185,11 +185,11 @@ impl Records {
     /// late call cannot recreate it.
     pub(crate) fn claim_to_create(&self, id: VmId, fence: Fence) -> Result<Record, DriverError> {
         match self.read(id)? {
-            Some(known) if !known.released => return self.claim(id, fence),
-            Some(known)
-                if fence <= known.fence && !guard::InjectedBug::IgnoresFence.is_active() =>
+            Some(stored) if !stored.released => return self.claim(id, fence),
+            Some(stored)
+                if fence <= stored.fence && !guard::InjectedBug::IgnoresFence.is_active() =>
             {
-                let message = format!("the instance was removed under fence {}", known.fence);
+                let message = format!("the instance was removed under fence {}", stored.fence);
                 return Err(DriverError::new(ErrorKind::Fenced, message));
             }
             Some(_) | None => {}
@@ -205,32 +205,32 @@ impl Records {
     pub(crate) fn write(&self, id: VmId, record: &Record) -> Result<(), DriverError> {
         let path = self.path(id);
         let temporary = path.with_extension("tmp");
-        let is_new = record.blank
+        let has_newer_fields = record.blank
             || record.foreign
             || record.network.is_some()
             || record.changes > 0
             || record.frozen > Layer::FIRST
             || record.stacks.is_some()
             || record.held.is_some();
-        let is_repair = matches!(record.held, Some(Held::Repair(_)));
+        let is_repair = matches!(record.held, Some(HoldReason::Repair(_)));
         let version = if is_repair { 3 } else { 2 };
-        let record = Record { version: is_new.then_some(version), ..record.clone() };
+        let record = Record { version: has_newer_fields.then_some(version), ..record.clone() };
         let text = serde_json::to_vec(&record).map_err(|error| {
             DriverError::new(ErrorKind::Permanent, format!("the record of {id}: {error}"))
         })?;
-        let written = File::create(&temporary)
+        let result = File::create(&temporary)
             .and_then(|mut file| {
                 file.write_all(&text)?;
                 file.sync_data()
             })
             .and_then(|()| std::fs::rename(&temporary, &path))
             .and_then(|()| File::open(&self.0)?.sync_all());
-        written.map_err(io("the record"))
+        result.map_err(io("the record"))
     }
 
     /// The instances that have a record.
     pub(crate) fn ids(&self) -> Vec<VmId> {
-        self.written().map(|(id, _)| id).collect()
+        self.modified_at().map(|(id, _)| id).collect()
     }
 
     /// Whether an instance has a record, even a damaged one.
@@ -257,7 +257,7 @@ impl Records {
     }
 
     /// The modification time of each record.
-    fn written(&self) -> impl Iterator<Item = (VmId, SystemTime)> {
+    fn modified_at(&self) -> impl Iterator<Item = (VmId, SystemTime)> {
         let files = std::fs::read_dir(&self.0).into_iter().flatten().flatten();
         files.filter_map(|file| {
             let id = file.file_name().to_str()?.strip_suffix(".json")?.parse().ok()?;
@@ -278,22 +278,22 @@ const RETENTION: Duration = Duration::from_secs(3_600);
 /// times are only compared for equality.
 #[derive(Default)]
 pub(crate) struct IdleRecords {
-    since: Option<Instant>,
-    written: HashMap<VmId, SystemTime>,
+    last_sweep: Option<Instant>,
+    modified_at: HashMap<VmId, SystemTime>,
 }
 
 impl IdleRecords {
     /// Returns the records to delete: without an instance, and unchanged since the last sweep, at least `RETENTION`
     /// ago.
     pub(crate) fn sweep(&mut self, records: &Records, existing: &BTreeSet<VmId>) -> Vec<VmId> {
-        if self.since.is_some_and(|since| since.elapsed() < RETENTION) {
+        if self.last_sweep.is_some_and(|last_sweep| last_sweep.elapsed() < RETENTION) {
             return Vec::new();
         }
-        self.since = Some(Instant::now());
-        let written = records.written().filter(|(id, _)| !existing.contains(id)).collect();
-        let before = std::mem::replace(&mut self.written, written);
+        self.last_sweep = Some(Instant::now());
+        let modified_at = records.modified_at().filter(|(id, _)| !existing.contains(id)).collect();
+        let before = std::mem::replace(&mut self.modified_at, modified_at);
         let same = |(id, at): (&VmId, &SystemTime)| (before.get(id) == Some(at)).then_some(*id);
-        self.written.iter().filter_map(same).collect()
+        self.modified_at.iter().filter_map(same).collect()
     }
 }
 

@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use domain::{
     Revision,
-    disk::{AttachedVolume, CopyTask, DiskOwner, Disks, Files, Layer, Rollback},
+    disk::{AttachedVolume, CopyTask, DesiredDisks, DiskFiles, DiskOwner, Layer, Rollback},
     host::Capability,
     id::VolumeId,
-    instance::Observed,
+    instance::ObservedState,
     operation::Progress,
     vm::{Disk, VmSpec},
 };
@@ -17,12 +17,12 @@ use super::{Fixture, await_instance, expect_error, fence, ok, supports};
 use crate::{Driver, DriverError, ErrorKind, LaunchSpec};
 
 /// A `LaunchSpec` that the test changes step by step.
-struct LaunchSpecBuilder<'a> {
+struct DiskScenario<'a> {
     fixture: &'a dyn Fixture,
     launch: LaunchSpec,
 }
 
-impl LaunchSpecBuilder<'_> {
+impl DiskScenario<'_> {
     async fn reconfigure(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
         self.fixture.driver().reconfiguring()?.reconfigure(launch).await
     }
@@ -39,8 +39,11 @@ impl LaunchSpecBuilder<'_> {
         for _ in 0..2 {
             self.retry_reconfigure().await.map_err(|reason| format!("{what}: {reason}"))?;
             let seen = ok(self.fixture.driver().observe(self.launch.vm).await)?;
-            if seen.changes != wanted {
-                return Err(format!("{what}: {} of {wanted} changes are done", seen.changes));
+            if seen.applied_changes != wanted {
+                return Err(format!(
+                    "{what}: {} of {wanted} changes are done",
+                    seen.applied_changes
+                ));
             }
             self.fixture.restart().await;
         }
@@ -49,7 +52,7 @@ impl LaunchSpecBuilder<'_> {
 
     /// Moves disks that are attached to a VM.
     async fn relocate(&mut self, owner: DiskOwner, to: u64) -> Result<(), String> {
-        let files = |copy| Files { owner, copy, pool: None };
+        let files = |copy| DiskFiles { owner, copy, pool: None };
         let from = files(*copy_fields(&mut self.launch.disks, owner).0);
         let (vm, fence) = (Some(self.launch.vm), self.launch.fence);
         let task = CopyTask {
@@ -72,8 +75,8 @@ impl LaunchSpecBuilder<'_> {
             self.fixture.restart().await;
         }
         self.change("use the copy", |launch| {
-            let (copy, may_count) = copy_fields(&mut launch.disks, owner);
-            (*copy, *may_count) = (to, None);
+            let (copy, pivot_target) = copy_fields(&mut launch.disks, owner);
+            (*copy, *pivot_target) = (to, None);
         })
         .await?;
         ok(ok(self.fixture.driver().reconfiguring())?.remove_volume(&from).await)
@@ -115,32 +118,34 @@ impl LaunchSpecBuilder<'_> {
 }
 
 /// The fields for the current copy of the disks, and for the copy that may have become current.
-fn copy_fields(disks: &mut Disks, owner: DiskOwner) -> (&mut u64, &mut Option<Files>) {
+fn copy_fields(disks: &mut DesiredDisks, owner: DiskOwner) -> (&mut u64, &mut Option<DiskFiles>) {
     match (owner, disks.volumes.first_mut()) {
-        (DiskOwner::Volume(_), Some(plugged)) => (&mut plugged.copy, &mut plugged.pivot_target),
+        (DiskOwner::Volume(_), Some(attachment)) => {
+            (&mut attachment.copy, &mut attachment.pivot_target)
+        }
         (DiskOwner::Vm(_) | DiskOwner::Volume(_), _) => (&mut disks.copy, &mut disks.pivot_target),
     }
 }
 
-pub(super) async fn reconfigured(fixture: &dyn Fixture) -> Result<(), String> {
+pub(super) async fn disks_change_live(fixture: &dyn Fixture) -> Result<(), String> {
     let driver = fixture.driver();
     if !supports(driver, Capability::Disks).await? {
         return Ok(());
     }
     let launch = fixture.launch_spec(fence(2));
-    let sized = |size_mib| vec![Disk { size_mib }];
-    let spec = VmSpec { disks: sized(1), ..VmSpec::clone(&launch.spec) };
-    let mut builder =
-        LaunchSpecBuilder { fixture, launch: LaunchSpec { spec: Arc::new(spec), ..launch } };
-    let vm = builder.launch.vm;
-    expect_error(builder.reconfigure(&builder.launch).await, ErrorKind::NotFound)?;
-    ok(driver.prepare(&builder.launch).await)?;
-    ok(driver.start(&builder.launch).await)?;
-    await_instance(fixture, vm, |seen| seen == Observed::Running).await?;
+    let disks_of_size = |size_mib| vec![Disk { size_mib }];
+    let spec = VmSpec { disks: disks_of_size(1), ..VmSpec::clone(&launch.spec) };
+    let mut scenario =
+        DiskScenario { fixture, launch: LaunchSpec { spec: Arc::new(spec), ..launch } };
+    let vm = scenario.launch.vm;
+    expect_error(scenario.reconfigure(&scenario.launch).await, ErrorKind::NotFound)?;
+    ok(driver.prepare(&scenario.launch).await)?;
+    ok(driver.start(&scenario.launch).await)?;
+    await_instance(fixture, vm, |seen| seen == ObservedState::Running).await?;
 
     let volume = VolumeId::from_untyped_uuid(uuid::Uuid::now_v7());
     let (since, pool) = (Layer::FIRST, None);
-    let plugged = AttachedVolume {
+    let attachment = AttachedVolume {
         volume,
         size_mib: 1,
         pool,
@@ -148,55 +153,55 @@ pub(super) async fn reconfigured(fixture: &dyn Fixture) -> Result<(), String> {
         pivot_target: None,
         created: false,
         since,
-        earlier: Vec::new(),
+        earlier_layers: Vec::new(),
     };
-    let [first, second] = [5, 6].map(|entry| Layer::begun(Revision::from_u64(entry)));
-    builder.change("attach", |launch| launch.disks.volumes.push(plugged)).await?;
-    builder
+    let [first, second] = [5, 6].map(|entry| Layer::for_revision(Revision::from_u64(entry)));
+    scenario.change("attach", |launch| launch.disks.volumes.push(attachment)).await?;
+    scenario
         .change("grow", |launch| {
             launch.disks.volumes[0].created = true;
             launch.disks.volumes[0].size_mib = 2;
-            Arc::make_mut(&mut launch.spec).disks = sized(2);
+            Arc::make_mut(&mut launch.spec).disks = disks_of_size(2);
         })
         .await?;
-    let files = Files { owner: DiskOwner::Volume(volume), copy: 0, pool: None };
+    let files = DiskFiles { owner: DiskOwner::Volume(volume), copy: 0, pool: None };
     let removed = ok(driver.reconfiguring())?.remove_volume(&files).await;
     expect_error(removed, ErrorKind::Transient)
         .map_err(|reason| format!("a volume in use: {reason}"))?;
-    builder.relocate(DiskOwner::Volume(volume), 9).await?;
-    builder.change("take a snapshot", |launch| launch.disks.kept.push(first)).await?;
-    builder.relocate(DiskOwner::Vm(vm), 7).await?;
-    builder.relocate(DiskOwner::Volume(volume), 10).await?;
-    builder.change("detach", |launch| launch.disks.volumes.clear()).await?;
+    scenario.relocate(DiskOwner::Volume(volume), 9).await?;
+    scenario.change("take a snapshot", |launch| launch.disks.kept_layers.push(first)).await?;
+    scenario.relocate(DiskOwner::Vm(vm), 7).await?;
+    scenario.relocate(DiskOwner::Volume(volume), 10).await?;
+    scenario.change("detach", |launch| launch.disks.volumes.clear()).await?;
 
-    let mut rolled_back = builder.launch.clone();
-    rolled_back.disks.kept.push(second);
+    let mut rolled_back = scenario.launch.clone();
+    rolled_back.disks.kept_layers.push(second);
     rolled_back.disks.rollback = Some(Rollback { layer: second.next(), to: first });
-    expect_error(builder.reconfigure(&rolled_back).await, ErrorKind::Conflict)?;
+    expect_error(scenario.reconfigure(&rolled_back).await, ErrorKind::Conflict)?;
     expect_error(
-        builder.reconfigure(&LaunchSpec { fence: fence(1), ..rolled_back.clone() }).await,
+        scenario.reconfigure(&LaunchSpec { fence: fence(1), ..rolled_back.clone() }).await,
         ErrorKind::Fenced,
     )?;
-    ok(driver.kill(vm, builder.launch.fence).await)?;
-    builder.relocate(DiskOwner::Vm(vm), 8).await?;
-    (rolled_back.disks.copy, rolled_back.disks.changes) = (8, builder.launch.disks.changes);
-    builder.change("roll back", |launch| *launch = rolled_back).await?;
-    builder.launch.disks.rollback = None;
-    builder
+    ok(driver.kill(vm, scenario.launch.fence).await)?;
+    scenario.relocate(DiskOwner::Vm(vm), 8).await?;
+    (rolled_back.disks.copy, rolled_back.disks.changes) = (8, scenario.launch.disks.changes);
+    scenario.change("roll back", |launch| *launch = rolled_back).await?;
+    scenario.launch.disks.rollback = None;
+    scenario
         .change("delete a snapshot of a stopped guest", |launch| {
-            launch.disks.kept.remove(0);
+            launch.disks.kept_layers.remove(0);
         })
         .await?;
-    ok(driver.start(&builder.launch).await)?;
-    await_instance(fixture, vm, |seen| seen == Observed::Running).await?;
-    builder.change("delete the last snapshot", |launch| launch.disks.kept.clear()).await?;
-    ok(driver.release(vm, builder.launch.fence).await)?;
+    ok(driver.start(&scenario.launch).await)?;
+    await_instance(fixture, vm, |seen| seen == ObservedState::Running).await?;
+    scenario.change("delete the last snapshot", |launch| launch.disks.kept_layers.clear()).await?;
+    ok(driver.release(vm, scenario.launch.fence).await)?;
     copy_detached(driver, volume).await
 }
 
 /// Copies an unattached volume and removes the copies. Each call is made twice.
 async fn copy_detached(driver: &dyn Driver, volume: VolumeId) -> Result<(), String> {
-    let files = |copy| Files { owner: DiskOwner::Volume(volume), copy, pool: None };
+    let files = |copy| DiskFiles { owner: DiskOwner::Volume(volume), copy, pool: None };
     let (from, to, fence) = (files(10), files(11), fence(9));
     let task = CopyTask { from, to, created: true, fence, vm: None, may_pivot: false };
     let driver = ok(driver.reconfiguring())?;

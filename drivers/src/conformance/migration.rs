@@ -7,7 +7,7 @@ use std::{
 
 use domain::{
     id::VmId,
-    instance::{Ended, Observed},
+    instance::{EndReason, ObservedState},
     operation::CopyPolicy,
 };
 
@@ -20,10 +20,13 @@ use crate::{DriverError, ErrorKind, LaunchSpec, Migration, OutgoingMigration};
 /// The first case that fails.
 pub async fn run_migration(from: &dyn Fixture, to: &dyn Fixture) -> Result<(), Failure> {
     let cases: [(&'static str, CaseFuture<'_>); 5] = [
-        ("a guest migrates, and stays paused until it is resumed", Box::pin(moves(from, to))),
-        ("a paused guest migrates, and stays paused", Box::pin(moves_paused(from, to))),
-        ("only a stopped instance migrates offline", Box::pin(moves_offline(from, to))),
-        ("nothing is sent under a lower fence", Box::pin(fenced(from, to))),
+        (
+            "a guest migrates, and stays paused until it is resumed",
+            Box::pin(running_guest_migrates(from, to)),
+        ),
+        ("a paused guest migrates, and stays paused", Box::pin(paused_guest_migrates(from, to))),
+        ("only a stopped instance migrates offline", Box::pin(stopped_guest_migrates(from, to))),
+        ("nothing is sent under a lower fence", Box::pin(stale_fence_is_refused(from, to))),
         ("an aborted migration leaves one guest", Box::pin(aborted(from, to))),
     ];
     for (case, outcome) in cases {
@@ -38,95 +41,101 @@ fn migration(fixture: &dyn Fixture) -> Result<&dyn Migration, String> {
 
 /// Starts a guest on the source and prepares the target. Returns the target's `LaunchSpec` and the migration's
 /// parameters.
-async fn prepared(
+async fn prepare_migration(
     from: &dyn Fixture,
     to: &dyn Fixture,
 ) -> Result<(LaunchSpec, OutgoingMigration), String> {
     let launch = from.launch_spec(fence(1));
     ok(from.driver().prepare(&launch).await)?;
     ok(from.driver().start(&launch).await)?;
-    await_instance(from, launch.vm, |seen| seen == Observed::Running).await?;
+    await_instance(from, launch.vm, |seen| seen == ObservedState::Running).await?;
     // The project may have been isolated since the start. The guest keeps its old network.
     let target = LaunchSpec { fence: fence(2), isolated: true, ..launch };
-    let landing = ok(migration(to)?.receive(&target).await)?;
-    if ok(migration(to)?.receive(&target).await)? != landing {
+    let endpoint = ok(migration(to)?.receive(&target).await)?;
+    if ok(migration(to)?.receive(&target).await)? != endpoint {
         return Err("a repeated `receive` returned a different target".into());
     }
-    await_instance(to, target.vm, |seen| seen == Observed::Ready).await?;
+    await_instance(to, target.vm, |seen| seen == ObservedState::Ready).await?;
     let (vm, policy) = (target.vm, CopyPolicy::default());
-    let outgoing =
-        OutgoingMigration { vm, fence: fence(3), landing, policy, offline: false, pooled: false };
+    let outgoing = OutgoingMigration {
+        vm,
+        fence: fence(3),
+        target: endpoint,
+        policy,
+        offline: false,
+        pooled: false,
+    };
     Ok((target, outgoing))
 }
 
 async fn clean_up(from: &dyn Fixture, to: &dyn Fixture, vm: VmId) -> Result<(), String> {
     for fixture in [from, to] {
         ok(fixture.driver().release(vm, fence(9)).await)?;
-        await_instance(fixture, vm, |seen| seen == Observed::Absent).await?;
+        await_instance(fixture, vm, |seen| seen == ObservedState::Absent).await?;
     }
     Ok(())
 }
 
-async fn moves(from: &dyn Fixture, to: &dyn Fixture) -> Result<(), String> {
-    let (LaunchSpec { vm, .. }, outgoing) = prepared(from, to).await?;
+async fn running_guest_migrates(from: &dyn Fixture, to: &dyn Fixture) -> Result<(), String> {
+    let (LaunchSpec { vm, .. }, outgoing) = prepare_migration(from, to).await?;
     ok(migration(from)?.send(&outgoing).await)?;
-    await_instance(from, vm, |seen| seen == Observed::Stopped(Ended::Migrated)).await?;
-    await_instance(to, vm, |seen| seen == Observed::Arrived).await?;
+    await_instance(from, vm, |seen| seen == ObservedState::Stopped(EndReason::Migrated)).await?;
+    await_instance(to, vm, |seen| seen == ObservedState::Arrived).await?;
     tokio::time::sleep(Duration::from_millis(300)).await;
-    await_instance(to, vm, |seen| seen == Observed::Arrived).await?;
+    await_instance(to, vm, |seen| seen == ObservedState::Arrived).await?;
     ok(to.driver().resume(vm, fence(4), domain::Fence::ZERO).await)?;
-    await_instance(to, vm, |seen| seen == Observed::Running).await?;
+    await_instance(to, vm, |seen| seen == ObservedState::Running).await?;
     // The source must still report the guest as migrated. Only `prepare` would turn it into an instance that never ran.
     let seen = ok(from.driver().observe(vm).await)?.observed;
-    if seen != Observed::Stopped(Ended::Migrated) {
+    if seen != ObservedState::Stopped(EndReason::Migrated) {
         return Err(format!("the source is {seen:?} afterwards"));
     }
     clean_up(from, to, vm).await
 }
 
-async fn moves_paused(from: &dyn Fixture, to: &dyn Fixture) -> Result<(), String> {
-    let (LaunchSpec { vm, .. }, outgoing) = prepared(from, to).await?;
+async fn paused_guest_migrates(from: &dyn Fixture, to: &dyn Fixture) -> Result<(), String> {
+    let (LaunchSpec { vm, .. }, outgoing) = prepare_migration(from, to).await?;
     ok(pause(from.driver(), vm, fence(3)).await)?;
     ok(migration(from)?.send(&outgoing).await)?;
-    await_instance(from, vm, |seen| seen == Observed::Stopped(Ended::Migrated)).await?;
-    await_instance(to, vm, |seen| seen == Observed::Arrived).await?;
+    await_instance(from, vm, |seen| seen == ObservedState::Stopped(EndReason::Migrated)).await?;
+    await_instance(to, vm, |seen| seen == ObservedState::Arrived).await?;
     // It cannot migrate again before it has been resumed.
     let onward = OutgoingMigration { fence: fence(4), ..outgoing };
     expect_error(migration(to)?.send(&onward).await, ErrorKind::Conflict)?;
     ok(to.driver().resume(vm, fence(4), domain::Fence::ZERO).await)?;
-    await_instance(to, vm, |seen| seen == Observed::Running).await?;
+    await_instance(to, vm, |seen| seen == ObservedState::Running).await?;
     clean_up(from, to, vm).await
 }
 
-async fn moves_offline(from: &dyn Fixture, to: &dyn Fixture) -> Result<(), String> {
-    let (launch, running) = prepared(from, to).await?;
+async fn stopped_guest_migrates(from: &dyn Fixture, to: &dyn Fixture) -> Result<(), String> {
+    let (launch, running) = prepare_migration(from, to).await?;
     let vm = launch.vm;
     let outgoing = OutgoingMigration { offline: true, ..running.clone() };
     expect_error(migration(from)?.send(&outgoing).await, ErrorKind::Conflict)?;
     ok(from.driver().kill(vm, fence(3)).await)?;
-    await_instance(from, vm, |seen| seen == Observed::Stopped(Ended::Killed)).await?;
+    await_instance(from, vm, |seen| seen == ObservedState::Stopped(EndReason::Killed)).await?;
     expect_error(migration(from)?.send(&running).await, ErrorKind::Conflict)?;
     ok(migration(from)?.send(&outgoing).await)?;
-    await_instance(from, vm, |seen| seen == Observed::Stopped(Ended::Migrated)).await?;
-    await_instance(to, vm, |seen| seen == Observed::Arrived).await?;
+    await_instance(from, vm, |seen| seen == ObservedState::Stopped(EndReason::Migrated)).await?;
+    await_instance(to, vm, |seen| seen == ObservedState::Arrived).await?;
     ok(to.driver().kill(vm, fence(4)).await)?;
-    await_instance(to, vm, |seen| matches!(seen, Observed::Stopped(_))).await?;
+    await_instance(to, vm, |seen| matches!(seen, ObservedState::Stopped(_))).await?;
     ok(to.driver().start(&LaunchSpec { fence: fence(5), ..launch }).await)?;
-    await_instance(to, vm, |seen| seen == Observed::Running).await?;
+    await_instance(to, vm, |seen| seen == ObservedState::Running).await?;
     clean_up(from, to, vm).await
 }
 
-async fn fenced(from: &dyn Fixture, to: &dyn Fixture) -> Result<(), String> {
-    let (LaunchSpec { vm, .. }, outgoing) = prepared(from, to).await?;
+async fn stale_fence_is_refused(from: &dyn Fixture, to: &dyn Fixture) -> Result<(), String> {
+    let (LaunchSpec { vm, .. }, outgoing) = prepare_migration(from, to).await?;
     ok(migration(from)?.abort(vm, fence(4)).await)?;
     expect_error(migration(from)?.send(&outgoing).await, ErrorKind::Fenced)?;
-    await_instance(from, vm, |seen| seen == Observed::Running).await?;
-    await_instance(to, vm, |seen| seen == Observed::Ready).await?;
+    await_instance(from, vm, |seen| seen == ObservedState::Running).await?;
+    await_instance(to, vm, |seen| seen == ObservedState::Ready).await?;
     clean_up(from, to, vm).await
 }
 
 async fn aborted(from: &dyn Fixture, to: &dyn Fixture) -> Result<(), String> {
-    let (LaunchSpec { vm, .. }, outgoing) = prepared(from, to).await?;
+    let (LaunchSpec { vm, .. }, outgoing) = prepare_migration(from, to).await?;
     let source = migration(from)?;
     // The lowest bandwidth, so that the migration is still running at the abort.
     let policy = CopyPolicy { bandwidth_mib_s: 1, ..outgoing.policy };
@@ -150,13 +159,14 @@ async fn aborted(from: &dyn Fixture, to: &dyn Fixture) -> Result<(), String> {
     }
     match sent {
         Err(_) => {
-            await_instance(from, vm, |seen| seen == Observed::Running).await?;
-            await_instance(to, vm, |seen| seen == Observed::Ready).await?;
+            await_instance(from, vm, |seen| seen == ObservedState::Running).await?;
+            await_instance(to, vm, |seen| seen == ObservedState::Ready).await?;
         }
         // The abort came too late.
         Ok(()) => {
-            await_instance(from, vm, |seen| seen == Observed::Stopped(Ended::Migrated)).await?;
-            await_instance(to, vm, |seen| seen == Observed::Arrived).await?;
+            await_instance(from, vm, |seen| seen == ObservedState::Stopped(EndReason::Migrated))
+                .await?;
+            await_instance(to, vm, |seen| seen == ObservedState::Arrived).await?;
         }
     }
     clean_up(from, to, vm).await

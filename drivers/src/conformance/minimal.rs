@@ -25,7 +25,7 @@ pub fn launch_spec(n: u64, fence: Fence) -> LaunchSpec {
     LaunchSpec {
         vm: VmId::from_untyped_uuid(Uuid::from_u128(n.into())),
         fence,
-        lease: Fence::ZERO,
+        lease_fence: Fence::ZERO,
         project: name("default"),
         isolated: false,
         name: name(&format!("vm{n}")),
@@ -37,7 +37,7 @@ pub fn launch_spec(n: u64, fence: Fence) -> LaunchSpec {
         disks_created: false,
         disks: Default::default(),
         macs: Vec::new(),
-        seeded: true,
+        always_seed: true,
         image: Arc::new(Image {
             id: ImageId::from_untyped_uuid(Uuid::from_u128(1)),
             name: name("none"),
@@ -48,6 +48,6 @@ pub fn launch_spec(n: u64, fence: Fence) -> LaunchSpec {
             holders: Default::default(),
             revision: Revision::ZERO,
         }),
-        files: Default::default(),
+        image_paths: Default::default(),
     }
 }

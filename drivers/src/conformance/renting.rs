@@ -3,37 +3,38 @@
 use std::{collections::BTreeSet, time::Duration};
 
 use async_trait::async_trait;
-use domain::instance::Observed;
+use domain::instance::ObservedState;
 use tokio::time::Instant;
 
 use super::{CaseFuture, Failure, Fixture, await_instance, fence, ok, run};
-use crate::{Driver, DriverError, ErrorKind, Foreign, LaunchSpec};
+use crate::{Driver, DriverError, ErrorKind, ForeignVm, LaunchSpec};
 
 /// A cloud provider's zone under test, which the cluster treats as a host, and other drivers that use the same account.
 #[async_trait]
-pub trait Renting: Fixture {
+pub trait RentalFixture: Fixture {
     /// The zone's driver on another node, without any cached state.
-    fn another_node(&self) -> Box<dyn Driver>;
+    fn other_node_driver(&self) -> Box<dyn Driver>;
     /// Another cluster's driver of the same zone.
-    fn another_cluster(&self) -> Box<dyn Driver>;
+    fn other_cluster_driver(&self) -> Box<dyn Driver>;
     /// A `LaunchSpec` for a machine that the cloud refuses or fails to create.
     fn impossible_launch(&self) -> LaunchSpec;
     /// The cloud's names of all billed machines, whichever cluster rented them.
-    async fn billed(&self) -> Result<BTreeSet<String>, DriverError>;
+    async fn billed_machines(&self) -> Result<BTreeSet<String>, DriverError>;
 }
 
 /// Runs every case of [`run`] and the renting cases, and checks that another cluster's machine is not touched.
 ///
 /// # Errors
 /// The first case that fails.
-pub async fn run_renting(fixture: &dyn Renting) -> Result<(), Failure> {
+pub async fn run_renting(fixture: &dyn RentalFixture) -> Result<(), Failure> {
     let cases: [(&'static str, CaseFuture<'_>); 3] = [
-        ("a node dies during a request", Box::pin(rented_once(fixture, 1))),
-        ("two nodes die during requests", Box::pin(rented_once(fixture, 2))),
-        ("a refused request leaves nothing", Box::pin(refused_permanently(fixture))),
+        ("a node dies during a request", Box::pin(one_machine_remains(fixture, 1))),
+        ("two nodes die during requests", Box::pin(one_machine_remains(fixture, 2))),
+        ("a refused request leaves nothing", Box::pin(refusal_leaves_no_machine(fixture))),
     ];
     let failure = |problem| Failure { case: "only its own machines are touched", problem };
-    let (other_cluster, other_launch) = (fixture.another_cluster(), fixture.launch_spec(fence(1)));
+    let (other_cluster, other_launch) =
+        (fixture.other_cluster_driver(), fixture.launch_spec(fence(1)));
     ok(prepare_with_retry(&*other_cluster, &other_launch, fixture.timeout()).await)
         .map_err(failure)?;
     let before = foreign_machines(fixture).await.map_err(failure)?;
@@ -55,16 +56,16 @@ pub async fn run_renting(fixture: &dyn Renting) -> Result<(), Failure> {
 ///
 /// # Errors
 /// If the case fails.
-pub async fn run_renting_spot(fixture: &dyn Renting) -> Result<(), Failure> {
+pub async fn run_renting_spot(fixture: &dyn RentalFixture) -> Result<(), Failure> {
     let case = "two nodes die during requests for a spot machine";
-    rented_once(fixture, 2).await.map_err(|problem| Failure { case, problem })
+    one_machine_remains(fixture, 2).await.map_err(|problem| Failure { case, problem })
 }
 
 /// The foreign machines according to the driver, and the billed machines according to the cloud.
 async fn foreign_machines(
-    fixture: &dyn Renting,
-) -> Result<(Vec<Foreign>, BTreeSet<String>), String> {
-    Ok((ok(fixture.driver().foreign().await)?, ok(fixture.billed().await)?))
+    fixture: &dyn RentalFixture,
+) -> Result<(Vec<ForeignVm>, BTreeSet<String>), String> {
+    Ok((ok(fixture.driver().foreign().await)?, ok(fixture.billed_machines().await)?))
 }
 
 /// Rents a machine, and retries transient errors.
@@ -86,47 +87,47 @@ async fn prepare_with_retry(
 }
 
 /// Waits until exactly `count` machines are billed.
-async fn await_billed(fixture: &dyn Renting, count: usize) -> Result<(), String> {
+async fn await_billed(fixture: &dyn RentalFixture, count: usize) -> Result<(), String> {
     let deadline = Instant::now() + fixture.timeout();
     loop {
         // `observe_all` is the call that deletes duplicate machines.
         ok(fixture.driver().observe_all().await)?;
-        let billed = ok(fixture.billed().await)?;
-        if billed.len() == count {
+        let billed_machines = ok(fixture.billed_machines().await)?;
+        if billed_machines.len() == count {
             return Ok(());
         }
         if Instant::now() > deadline {
-            return Err(format!("expected {count} billed machines, found {billed:?}"));
+            return Err(format!("expected {count} billed machines, found {billed_machines:?}"));
         }
         tokio::time::sleep(Duration::from_secs(1)).await;
     }
 }
 
 /// Other nodes have requested a VM's machine, and the responses were lost. Exactly one machine must remain.
-async fn rented_once(fixture: &dyn Renting, requests: u64) -> Result<(), String> {
+async fn one_machine_remains(fixture: &dyn RentalFixture, requests: u64) -> Result<(), String> {
     let driver = fixture.driver();
-    let before = ok(fixture.billed().await)?.len();
+    let before = ok(fixture.billed_machines().await)?.len();
     let launch = fixture.launch_spec(fence(1));
     for _ in 0..requests {
-        ok(prepare_with_retry(&*fixture.another_node(), &launch, fixture.timeout()).await)?;
+        ok(prepare_with_retry(&*fixture.other_node_driver(), &launch, fixture.timeout()).await)?;
     }
     // A newer lease: another node has taken over the zone since the VM was placed there.
-    let launch = LaunchSpec { lease: fence(1 + requests), ..launch };
+    let launch = LaunchSpec { lease_fence: fence(1 + requests), ..launch };
     ok(prepare_with_retry(driver, &launch, fixture.timeout()).await)?;
     await_billed(fixture, before + 1).await?;
-    await_instance(fixture, launch.vm, |seen| seen == Observed::Running).await?;
+    await_instance(fixture, launch.vm, |seen| seen == ObservedState::Running).await?;
     ok(driver.release(launch.vm, launch.fence).await)?;
     await_billed(fixture, before).await
 }
 
-async fn refused_permanently(fixture: &dyn Renting) -> Result<(), String> {
+async fn refusal_leaves_no_machine(fixture: &dyn RentalFixture) -> Result<(), String> {
     let driver = fixture.driver();
-    let before = ok(fixture.billed().await)?.len();
+    let before = ok(fixture.billed_machines().await)?.len();
     let launch = fixture.impossible_launch();
     if prepare_with_retry(driver, &launch, fixture.timeout()).await.is_ok() {
         return Err("the impossible request was not refused".to_owned());
     }
-    await_instance(fixture, launch.vm, |seen| seen == Observed::Absent).await?;
+    await_instance(fixture, launch.vm, |seen| seen == ObservedState::Absent).await?;
     await_billed(fixture, before).await?;
     ok(driver.release(launch.vm, launch.fence).await)
 }

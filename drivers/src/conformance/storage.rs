@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use domain::{
     id::VmId,
-    instance::Observed,
+    instance::ObservedState,
     rental::Rental,
     vm::{Disk, VmSpec},
 };
@@ -14,7 +14,7 @@ use super::{Fixture, await_instance, expect_error, fence, is_cloud, ok};
 use crate::{ErrorKind, LaunchSpec, Orphan, Owner, Ownership, ReleaseRequest};
 
 /// A `LaunchSpec` for an instance with one data disk.
-fn with_disk(fixture: &dyn Fixture) -> LaunchSpec {
+fn launch_with_disk(fixture: &dyn Fixture) -> LaunchSpec {
     let launch = fixture.launch_spec(fence(1));
     let spec = VmSpec { disks: vec![Disk { size_mib: 1 }], ..VmSpec::clone(&launch.spec) };
     LaunchSpec { spec: Arc::new(spec), ..launch }
@@ -35,7 +35,7 @@ async fn orphans_of(
     Ok(all.into_iter().filter(|orphan| orphan.vm == vm.to_string()).collect())
 }
 
-pub(super) async fn owned(fixture: &dyn Fixture) -> Result<(), String> {
+pub(super) async fn owner_is_stored(fixture: &dyn Fixture) -> Result<(), String> {
     fn id<K: TypedUuidKind>() -> TypedUuid<K> {
         TypedUuid::from_untyped_uuid(uuid::Uuid::now_v7())
     }
@@ -54,7 +54,7 @@ pub(super) async fn owned(fixture: &dyn Fixture) -> Result<(), String> {
 }
 
 /// The `LaunchSpec` for a second placement of the VM on the same host.
-fn placed_again(launch: &LaunchSpec) -> LaunchSpec {
+fn second_placement(launch: &LaunchSpec) -> LaunchSpec {
     let fence = fence(5);
     let rental = launch.rental.as_deref().cloned();
     let rental = rental.map(|rental| Arc::new(Rental { since: fence, ..rental }));
@@ -62,17 +62,17 @@ fn placed_again(launch: &LaunchSpec) -> LaunchSpec {
 }
 
 /// Disks are kept only if a guest may have written to them.
-pub(super) async fn orphaned(fixture: &dyn Fixture) -> Result<(), String> {
+pub(super) async fn written_disks_are_orphaned(fixture: &dyn Fixture) -> Result<(), String> {
     let driver = fixture.driver();
     let none = BTreeSet::new();
     let is_cloud = is_cloud(driver);
     for started in [is_cloud, true] {
-        let launch = with_disk(fixture);
+        let launch = launch_with_disk(fixture);
         let vm = launch.vm;
         ok(driver.prepare(&launch).await)?;
         if started {
             ok(driver.start(&launch).await)?;
-            await_instance(fixture, vm, |seen| seen == Observed::Running).await?;
+            await_instance(fixture, vm, |seen| seen == ObservedState::Running).await?;
         }
         if !orphans_of(fixture, vm, &[vm].into()).await?.is_empty() {
             return Err("an instance that is placed here is an orphan".into());
@@ -90,7 +90,7 @@ pub(super) async fn orphaned(fixture: &dyn Fixture) -> Result<(), String> {
         for _ in 0..2 {
             ok(driver.release_keep_disks(&release_request(&launch), launch.fence).await)?;
         }
-        await_instance(fixture, vm, |seen| seen == Observed::Absent).await?;
+        await_instance(fixture, vm, |seen| seen == ObservedState::Absent).await?;
         if ok(driver.observe_all().await)?.instances.iter().any(|seen| seen.vm == vm) {
             return Err("observe_all shows an instance whose disks were orphaned".into());
         }
@@ -100,7 +100,7 @@ pub(super) async fn orphaned(fixture: &dyn Fixture) -> Result<(), String> {
             return Err(format!("started: {started}, unexpected orphans: {orphans:?}"));
         }
         // The VM may be placed on this host again, and be orphaned a second time.
-        let again = placed_again(&launch);
+        let again = second_placement(&launch);
         ok(driver.prepare(&again).await)?;
         ok(driver.start(&again).await)?;
         ok(driver.release_keep_disks(&release_request(&again), again.fence).await)?;
@@ -129,12 +129,12 @@ pub(super) async fn orphaned(fixture: &dyn Fixture) -> Result<(), String> {
 }
 
 /// A guest never starts with a blank disk in place of its own.
-pub(super) async fn missing(fixture: &dyn Fixture) -> Result<(), String> {
+pub(super) async fn missing_disks_are_not_recreated(fixture: &dyn Fixture) -> Result<(), String> {
     let driver = fixture.driver();
     if is_cloud(driver) {
         return Ok(());
     }
-    let launch = with_disk(fixture);
+    let launch = launch_with_disk(fixture);
     ok(driver.prepare(&launch).await)?;
     ok(driver.start(&launch).await)?;
     ok(driver.kill(launch.vm, launch.fence).await)?;
@@ -144,10 +144,10 @@ pub(super) async fn missing(fixture: &dyn Fixture) -> Result<(), String> {
     fixture.hide_disks(launch.vm, false).await;
     ok(driver.prepare(&launch).await)?;
     ok(driver.start(&launch).await)?;
-    await_instance(fixture, launch.vm, |seen| seen == Observed::Running).await?;
+    await_instance(fixture, launch.vm, |seen| seen == ObservedState::Running).await?;
     ok(driver.release(launch.vm, launch.fence).await)?;
     // The cluster knows that the disks were written, but the driver has no record of them.
-    let lost = LaunchSpec { disks_created: true, ..with_disk(fixture) };
+    let lost = LaunchSpec { disks_created: true, ..launch_with_disk(fixture) };
     fixture.hide_disks(lost.vm, true).await;
     expect_error(driver.prepare(&lost).await, ErrorKind::Permanent)?;
     fixture.hide_disks(lost.vm, false).await;

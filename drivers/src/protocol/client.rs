@@ -10,7 +10,7 @@ use std::{
 use async_trait::async_trait;
 use domain::{
     Fence,
-    disk::{CopyTask, Files},
+    disk::{CopyTask, DiskFiles},
     host::{Capability, Capacity, DiskUsage},
     id::{PoolId, VmId},
     instance::MigrationEndpoint,
@@ -26,15 +26,15 @@ use tonic::transport::{Channel, Endpoint};
 use super::{
     PROTOCOL,
     foreign::read_adoptable,
-    from_status, parse_kind, protocol_error, read_observation,
+    from_status, parse_kind, parse_vm, protocol_error, read_observation,
     storage::{
         read_orphan, read_owner, read_progress, read_space, write_copy_task, write_files,
         write_owner,
     },
-    vm, write_departure, write_order,
+    write_launch, write_outgoing,
 };
 use crate::{
-    Adoptable, Console, Driver, DriverError, ErrorKind, FOREIGN_MAX, Foreign, HostObservation,
+    Adoptable, Console, Driver, DriverError, ErrorKind, FOREIGN_MAX, ForeignVm, HostObservation,
     Inventory, LaunchSpec, Migration, ORPHANS_MAX, Observation, Orphan, OutgoingMigration, Owner,
     Ownership, Pause, Reconfigure, ReleaseRequest, SCREENSHOT_BYTES_MAX, Screen, Usage,
 };
@@ -43,7 +43,7 @@ use crate::{
 pub struct RemoteDriver {
     client: DriverClient<Channel>,
     changes: broadcast::Sender<VmId>,
-    listening: tokio::task::JoinHandle<()>,
+    listener: tokio::task::JoinHandle<()>,
 }
 
 /// Changes buffered for a slow subscriber. After an overflow it must observe all instances.
@@ -65,8 +65,8 @@ impl RemoteDriver {
         // Screenshots are the largest responses.
         let client = DriverClient::new(channel).max_decoding_message_size(2 * SCREENSHOT_BYTES_MAX);
         let (changes, _) = broadcast::channel(CHANGES_MAX);
-        let listening = tokio::spawn(listen(client.clone(), changes.clone()));
-        RemoteDriver { client, changes, listening }
+        let listener = tokio::spawn(listen(client.clone(), changes.clone()));
+        RemoteDriver { client, changes, listener }
     }
 
     fn call(vm: VmId, fence: Fence) -> pb::Call {
@@ -76,7 +76,7 @@ impl RemoteDriver {
 
 impl Drop for RemoteDriver {
     fn drop(&mut self) {
-        self.listening.abort();
+        self.listener.abort();
     }
 }
 
@@ -126,9 +126,9 @@ impl Driver for RemoteDriver {
                 memory_mib: inventory.memory_mib,
                 disk_mib: inventory.disk_mib,
             },
-            boot: inventory.boot.parse().map_err(protocol_error)?,
-            foreign: inventory.foreign,
-            guard: Some(inventory.guard).filter(|guard| !guard.is_empty()).map(Into::into),
+            boot_id: inventory.boot.parse().map_err(protocol_error)?,
+            foreign_count: inventory.foreign,
+            guard_socket: Some(inventory.guard).filter(|guard| !guard.is_empty()).map(Into::into),
             ownership: match (inventory.owner, inventory.keeps_nothing) {
                 (Some(owner), _) => Ownership::Marked(read_owner(&owner)?),
                 (None, true) => Ownership::Stateless,
@@ -145,7 +145,7 @@ impl Driver for RemoteDriver {
     async fn observe_all(&self) -> Result<HostObservation, DriverError> {
         let seen = call!(self.observe_all(pb::ObserveAllRequest { knows_unseen: true }))?;
         let unseen = |unseen: pb::Unseen| {
-            Ok((vm(&unseen.vm)?, DriverError::new(parse_kind(&unseen.kind), unseen.message)))
+            Ok((parse_vm(&unseen.vm)?, DriverError::new(parse_kind(&unseen.kind), unseen.message)))
         };
         Ok(HostObservation {
             instances: seen.bodies.iter().map(read_observation).collect::<Result<_, _>>()?,
@@ -153,12 +153,12 @@ impl Driver for RemoteDriver {
         })
     }
 
-    async fn prepare(&self, order: &LaunchSpec) -> Result<(), DriverError> {
-        call!(self.prepare(write_order(order))).map(drop)
+    async fn prepare(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
+        call!(self.prepare(write_launch(launch))).map(drop)
     }
 
-    async fn start(&self, order: &LaunchSpec) -> Result<(), DriverError> {
-        call!(self.start(write_order(order))).map(drop)
+    async fn start(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
+        call!(self.start(write_launch(launch))).map(drop)
     }
 
     async fn shutdown(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
@@ -270,13 +270,13 @@ impl Driver for RemoteDriver {
         found.map(|address| address.parse().map_err(protocol_error)).collect()
     }
 
-    async fn foreign(&self) -> Result<Vec<Foreign>, DriverError> {
+    async fn foreign(&self) -> Result<Vec<ForeignVm>, DriverError> {
         let foreign = call!(self.list_foreign(pb::ForeignRequest {}))?.domains.into_iter();
-        let foreign = foreign.map(|pb::Foreign { name, uuid, running }| Foreign {
+        let foreign = foreign.map(|pb::Foreign { name, uuid, running }| ForeignVm {
             name,
             uuid,
             running,
-            ..Foreign::default()
+            ..ForeignVm::default()
         });
         Ok(foreign.take(FOREIGN_MAX).collect())
     }
@@ -332,21 +332,21 @@ impl Console for RemoteDriver {
 
 #[async_trait]
 impl Reconfigure for RemoteDriver {
-    async fn reconfigure(&self, order: &LaunchSpec) -> Result<(), DriverError> {
-        call!(self.reconfigure(write_order(order))).map(drop)
+    async fn reconfigure(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
+        call!(self.reconfigure(write_launch(launch))).map(drop)
     }
 
-    async fn remove_volume(&self, files: &Files) -> Result<(), DriverError> {
+    async fn remove_volume(&self, files: &DiskFiles) -> Result<(), DriverError> {
         call!(self.remove_volume(write_files(files))).map(drop)
     }
 
     async fn copy_volume(
         &self,
         task: &CopyTask,
-        order: Option<&LaunchSpec>,
+        launch: Option<&LaunchSpec>,
     ) -> Result<Option<Progress>, DriverError> {
-        let order = order.map(write_order);
-        let request = pb::CopyVolumeRequest { order, ..write_copy_task(task) };
+        let launch = launch.map(write_launch);
+        let request = pb::CopyVolumeRequest { order: launch, ..write_copy_task(task) };
         call!(self.copy_volume(request)).map(|seen| read_progress(&seen))
     }
 }
@@ -366,13 +366,13 @@ impl Screen for RemoteDriver {
 
 #[async_trait]
 impl Migration for RemoteDriver {
-    async fn receive(&self, order: &LaunchSpec) -> Result<MigrationEndpoint, DriverError> {
-        let landing = call!(self.receive(write_order(order)))?;
-        Ok(MigrationEndpoint { address: landing.address, definition: landing.definition })
+    async fn receive(&self, launch: &LaunchSpec) -> Result<MigrationEndpoint, DriverError> {
+        let endpoint = call!(self.receive(write_launch(launch)))?;
+        Ok(MigrationEndpoint { address: endpoint.address, definition: endpoint.definition })
     }
 
     async fn send(&self, outgoing: &OutgoingMigration) -> Result<(), DriverError> {
-        call!(self.send(write_departure(outgoing))).map(drop)
+        call!(self.send(write_outgoing(outgoing))).map(drop)
     }
 
     async fn abort(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {

@@ -3,7 +3,7 @@
 use domain::{codec, vm::Desired};
 use proto::driver as pb;
 
-use super::{protocol_error, vm};
+use super::{parse_vm, protocol_error};
 use crate::{Adoptable, DriverError};
 
 const STATES: [(&str, Desired); 3] =
@@ -17,8 +17,8 @@ pub(super) fn write_adoptable(adoptable: Adoptable) -> pb::Adoptable {
         state: state.map_or("stopped", |(name, _)| *name).to_owned(),
         spec: codec::encode(&adoptable.spec).into(),
         macs: adoptable.macs.iter().map(ToString::to_string).collect(),
-        disks: adoptable.disks,
-        lost: adoptable.lost,
+        disks: adoptable.disk_paths,
+        lost: adoptable.lost_settings,
         obstacles: adoptable.obstacles,
     }
 }
@@ -26,7 +26,7 @@ pub(super) fn write_adoptable(adoptable: Adoptable) -> pb::Adoptable {
 pub(super) fn read_adoptable(adoptable: pb::Adoptable) -> Result<Adoptable, DriverError> {
     let state = STATES.iter().find(|(name, _)| *name == adoptable.state);
     Ok(Adoptable {
-        vm: vm(&adoptable.vm)?,
+        vm: parse_vm(&adoptable.vm)?,
         name: adoptable.name,
         desired: state.ok_or_else(|| protocol_error("an unknown state"))?.1,
         spec: codec::decode(&adoptable.spec).map_err(protocol_error)?,
@@ -35,8 +35,8 @@ pub(super) fn read_adoptable(adoptable: pb::Adoptable) -> Result<Adoptable, Driv
             .iter()
             .map(|mac| mac.parse().map_err(protocol_error))
             .collect::<Result<_, _>>()?,
-        disks: adoptable.disks,
-        lost: adoptable.lost,
+        disk_paths: adoptable.disks,
+        lost_settings: adoptable.lost,
         obstacles: adoptable.obstacles,
     })
 }

@@ -36,7 +36,7 @@ pub(super) fn write_machine(launch: &LaunchSpec) -> pb::Machine {
         placement: _,
         rent: _,
     } = &*launch.spec;
-    let first = file(launch, &[FileKind::Raw, FileKind::Qcow2]).map(|(image, part)| {
+    let root_disk = file(launch, &[FileKind::Raw, FileKind::Qcow2]).map(|(image, part)| {
         let format = part.as_str().to_owned();
         pb::Disk { size_mib: *root_disk_mib, image, format }
     });
@@ -53,7 +53,7 @@ pub(super) fn write_machine(launch: &LaunchSpec) -> pb::Machine {
     pb::Machine {
         vcpus: *vcpus,
         memory_mib: *memory_mib,
-        disks: first.into_iter().chain(data_disks).collect(),
+        disks: root_disk.into_iter().chain(data_disks).collect(),
         cards: cards.collect(),
         kernel: path(FileKind::Kernel),
         initrd: path(FileKind::Initrd),
@@ -71,9 +71,9 @@ pub(super) fn write_machine(launch: &LaunchSpec) -> pb::Machine {
 
 /// Finds the image's file of one of these kinds. The path is empty if no call has needed the file yet.
 fn file(launch: &LaunchSpec, wanted: &[FileKind]) -> Option<(String, FileKind)> {
-    let file = launch.image.files.iter().find(|file| wanted.contains(&file.part))?;
-    let path = launch.files.get(&file.sha256);
-    Some((path.map(|path| path_text(path)).unwrap_or_default(), file.part))
+    let file = launch.image.files.iter().find(|file| wanted.contains(&file.kind))?;
+    let path = launch.image_paths.get(&file.sha256);
+    Some((path.map(|path| path_text(path)).unwrap_or_default(), file.kind))
 }
 
 #[cfg(test)]
@@ -96,14 +96,14 @@ mod tests {
         let name = |text: &str| Name::new(text).unwrap();
         let file = |part: &FileKind| {
             let sha256 = Digest::sha256(part.as_str().as_bytes());
-            File { part: *part, sha256, size_bytes: 1 }
+            File { kind: *part, sha256, size_bytes: 1 }
         };
         let files: Vec<File> = parts.iter().map(file).collect();
-        let path = |file: &File| (file.sha256, format!("/images/{}", file.part.as_str()).into());
+        let path = |file: &File| (file.sha256, format!("/images/{}", file.kind.as_str()).into());
         LaunchSpec {
             vm: VmId::from_untyped_uuid(uuid::Uuid::nil()),
             fence: Fence::ZERO,
-            lease: Fence::ZERO,
+            lease_fence: Fence::ZERO,
             project: name("red"),
             isolated: false,
             name: name("web"),
@@ -115,8 +115,8 @@ mod tests {
             disks_created: false,
             disks: Default::default(),
             macs: vec!["52:54:00:00:00:01".parse().unwrap()],
-            seeded: true,
-            files: files.iter().map(path).collect(),
+            always_seed: true,
+            image_paths: files.iter().map(path).collect(),
             image: Arc::new(Image {
                 id: TypedUuid::from_untyped_uuid(uuid::Uuid::nil()),
                 name: name("debian"),

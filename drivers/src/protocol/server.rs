@@ -15,14 +15,14 @@ use tonic::{Request, Response, Status};
 use super::{
     PROTOCOL,
     foreign::write_adoptable,
-    path_text, protocol_error, read_departure, read_order, status,
+    parse_vm, path_text, protocol_error, read_launch, read_outgoing, status,
     storage::{
         read_copy_task, read_files, read_owner, write_orphan, write_owner, write_progress,
         write_space,
     },
-    vm, write_observation,
+    write_observation,
 };
-use crate::{Driver, DriverError, Foreign, Migration, Ownership, ReleaseRequest};
+use crate::{Driver, DriverError, ForeignVm, Migration, Ownership, ReleaseRequest};
 
 /// Serves `driver` on a Unix socket that only this user may use, until the process ends.
 ///
@@ -34,31 +34,31 @@ pub async fn serve(driver: Arc<dyn Driver>, socket: &Path) -> std::io::Result<()
     let listener = UnixListener::bind(socket)?;
     std::fs::set_permissions(socket, std::fs::Permissions::from_mode(0o600))?;
     tonic::transport::Server::builder()
-        .add_service(DriverServer::new(Adapter(driver)))
+        .add_service(DriverServer::new(DriverService(driver)))
         .serve_with_incoming(UnixListenerStream::new(listener))
         .await
         .map_err(std::io::Error::other)
 }
 
-struct Adapter(Arc<dyn Driver>);
+struct DriverService(Arc<dyn Driver>);
 
 fn done(result: Result<(), DriverError>) -> Result<Response<pb::Done>, Status> {
     result.map(|()| Response::new(pb::Done {})).map_err(|error| status(&error))
 }
 
-fn target(call: &pb::Call) -> Result<(VmId, Fence), Status> {
-    let id = vm(&call.vm).map_err(|error| status(&error))?;
+fn vm_and_fence(call: &pb::Call) -> Result<(VmId, Fence), Status> {
+    let id = parse_vm(&call.vm).map_err(|error| status(&error))?;
     Ok((id, Fence::from_u64(call.fence)))
 }
 
-impl Adapter {
+impl DriverService {
     fn migration(&self) -> Result<&dyn Migration, Status> {
         self.0.migration().map_err(|error| status(&error))
     }
 }
 
 #[tonic::async_trait]
-impl Service for Adapter {
+impl Service for DriverService {
     async fn handshake(
         &self,
         request: Request<pb::HandshakeRequest>,
@@ -87,9 +87,12 @@ impl Service for Adapter {
             cpu_millicores: inventory.capacity.cpu_millicores,
             memory_mib: inventory.capacity.memory_mib,
             disk_mib: inventory.capacity.disk_mib,
-            boot: inventory.boot.to_string(),
-            foreign: inventory.foreign,
-            guard: inventory.guard.map(|guard| guard.display().to_string()).unwrap_or_default(),
+            boot: inventory.boot_id.to_string(),
+            foreign: inventory.foreign_count,
+            guard: inventory
+                .guard_socket
+                .map(|guard| guard.display().to_string())
+                .unwrap_or_default(),
             owner,
             keeps_nothing,
             lacks: lacks.into_iter().map(|it| it.as_str().to_owned()).collect(),
@@ -100,7 +103,7 @@ impl Service for Adapter {
         &self,
         request: Request<pb::ObserveRequest>,
     ) -> Result<Response<pb::Observation>, Status> {
-        let id = vm(&request.into_inner().vm).map_err(|error| status(&error))?;
+        let id = parse_vm(&request.into_inner().vm).map_err(|error| status(&error))?;
         let seen = self.0.observe(id).await.map_err(|error| status(&error))?;
         Ok(Response::new(write_observation(&seen)))
     }
@@ -125,29 +128,29 @@ impl Service for Adapter {
     }
 
     async fn prepare(&self, request: Request<pb::Order>) -> Result<Response<pb::Done>, Status> {
-        let order = read_order(request.get_ref()).map_err(|error| status(&error))?;
-        done(self.0.prepare(&order).await)
+        let launch = read_launch(request.get_ref()).map_err(|error| status(&error))?;
+        done(self.0.prepare(&launch).await)
     }
 
     async fn start(&self, request: Request<pb::Order>) -> Result<Response<pb::Done>, Status> {
-        let order = read_order(request.get_ref()).map_err(|error| status(&error))?;
-        done(self.0.start(&order).await)
+        let launch = read_launch(request.get_ref()).map_err(|error| status(&error))?;
+        done(self.0.start(&launch).await)
     }
 
     async fn receive(&self, request: Request<pb::Order>) -> Result<Response<pb::Landing>, Status> {
-        let order = read_order(request.get_ref()).map_err(|error| status(&error))?;
-        let landing = self.migration()?.receive(&order).await.map_err(|error| status(&error))?;
-        let (address, definition) = (landing.address, landing.definition);
+        let launch = read_launch(request.get_ref()).map_err(|error| status(&error))?;
+        let endpoint = self.migration()?.receive(&launch).await.map_err(|error| status(&error))?;
+        let (address, definition) = (endpoint.address, endpoint.definition);
         Ok(Response::new(pb::Landing { address, definition }))
     }
 
     async fn send(&self, request: Request<pb::Departure>) -> Result<Response<pb::Done>, Status> {
-        let outgoing = read_departure(request.into_inner()).map_err(|error| status(&error))?;
+        let outgoing = read_outgoing(request.into_inner()).map_err(|error| status(&error))?;
         done(self.migration()?.send(&outgoing).await)
     }
 
     async fn abort(&self, request: Request<pb::Call>) -> Result<Response<pb::Done>, Status> {
-        let (id, fence) = target(request.get_ref())?;
+        let (id, fence) = vm_and_fence(request.get_ref())?;
         done(self.migration()?.abort(id, fence).await)
     }
 
@@ -155,7 +158,7 @@ impl Service for Adapter {
         &self,
         request: Request<pb::ProgressRequest>,
     ) -> Result<Response<pb::Progress>, Status> {
-        let id = vm(&request.get_ref().vm).map_err(|error| status(&error))?;
+        let id = parse_vm(&request.get_ref().vm).map_err(|error| status(&error))?;
         let seen = self.migration()?.progress(id).await.map_err(|error| status(&error))?;
         Ok(Response::new(write_progress(seen)))
     }
@@ -164,56 +167,57 @@ impl Service for Adapter {
         &self,
         request: Request<pb::AnswerRequest>,
     ) -> Result<Response<pb::Answer>, Status> {
-        let id = vm(&request.get_ref().vm).map_err(|error| status(&error))?;
+        let id = parse_vm(&request.get_ref().vm).map_err(|error| status(&error))?;
         let ping = self.migration()?.ping_agent(id).await.map_err(|error| status(&error))?;
         let (has_agent, answers) = (ping.is_some(), ping.unwrap_or_default());
         Ok(Response::new(pb::Answer { has_agent, answers }))
     }
 
     async fn shutdown(&self, request: Request<pb::Call>) -> Result<Response<pb::Done>, Status> {
-        let (id, fence) = target(request.get_ref())?;
+        let (id, fence) = vm_and_fence(request.get_ref())?;
         done(self.0.shutdown(id, fence).await)
     }
 
     async fn kill(&self, request: Request<pb::Call>) -> Result<Response<pb::Done>, Status> {
-        let (id, fence) = target(request.get_ref())?;
+        let (id, fence) = vm_and_fence(request.get_ref())?;
         done(self.0.kill(id, fence).await)
     }
 
     async fn reboot(&self, request: Request<pb::Call>) -> Result<Response<pb::Done>, Status> {
-        let (id, fence) = target(request.get_ref())?;
+        let (id, fence) = vm_and_fence(request.get_ref())?;
         done(self.0.reboot(id, fence).await)
     }
 
     async fn pause(&self, request: Request<pb::Call>) -> Result<Response<pb::Done>, Status> {
-        let (id, fence) = target(request.get_ref())?;
+        let (id, fence) = vm_and_fence(request.get_ref())?;
         let pausing = self.0.pausing().map_err(|error| status(&error))?;
         done(pausing.pause(id, fence).await)
     }
 
     async fn resume(&self, request: Request<pb::Resumption>) -> Result<Response<pb::Done>, Status> {
         let pb::Resumption { vm, fence, lease } = request.into_inner();
-        let (id, fence) = target(&pb::Call { vm, fence })?;
+        let (id, fence) = vm_and_fence(&pb::Call { vm, fence })?;
         done(self.0.resume(id, fence, Fence::from_u64(lease)).await)
     }
 
     async fn release(&self, request: Request<pb::Call>) -> Result<Response<pb::Done>, Status> {
-        let (id, fence) = target(request.get_ref())?;
+        let (id, fence) = vm_and_fence(request.get_ref())?;
         done(self.0.release(id, fence).await)
     }
 
     async fn set_aside(&self, request: Request<pb::Aside>) -> Result<Response<pb::Done>, Status> {
         let pb::Aside { vm: id, fence, project, name, why: reason } = request.into_inner();
-        let vm = vm(&id).map_err(|error| status(&error))?;
-        let aside = ReleaseRequest { vm, project, name, reason };
-        done(self.0.release_keep_disks(&aside, Fence::from_u64(fence)).await)
+        let vm = parse_vm(&id).map_err(|error| status(&error))?;
+        let release = ReleaseRequest { vm, project, name, reason };
+        done(self.0.release_keep_disks(&release, Fence::from_u64(fence)).await)
     }
 
     async fn list_orphans(
         &self,
         request: Request<pb::OrphansRequest>,
     ) -> Result<Response<pb::Orphans>, Status> {
-        let placed = request.get_ref().placed.iter().map(|id| vm(id)).collect::<Result<_, _>>();
+        let placed =
+            request.get_ref().placed.iter().map(|id| parse_vm(id)).collect::<Result<_, _>>();
         let placed = placed.map_err(|error| status(&error))?;
         let orphans = self.0.orphans(&placed).await.map_err(|error| status(&error))?;
         let orphans = orphans.into_iter().map(write_orphan).collect();
@@ -248,7 +252,7 @@ impl Service for Adapter {
         request: Request<pb::DiscardRequest>,
     ) -> Result<Response<pb::Done>, Status> {
         let request = request.into_inner();
-        let id = vm(&request.vm).map_err(|error| status(&error))?;
+        let id = parse_vm(&request.vm).map_err(|error| status(&error))?;
         let pool = domain::name::Name::new(&request.pool)
             .map_err(|error| status(&protocol_error(error)))?;
         let identity = request.identity.parse().map_err(|error| status(&protocol_error(error)))?;
@@ -256,9 +260,9 @@ impl Service for Adapter {
     }
 
     async fn reconfigure(&self, request: Request<pb::Order>) -> Result<Response<pb::Done>, Status> {
-        let order = read_order(request.get_ref()).map_err(|error| status(&error))?;
+        let launch = read_launch(request.get_ref()).map_err(|error| status(&error))?;
         let driver = self.0.reconfiguring().map_err(|error| status(&error))?;
-        done(driver.reconfigure(&order).await)
+        done(driver.reconfigure(&launch).await)
     }
 
     async fn remove_volume(
@@ -275,11 +279,11 @@ impl Service for Adapter {
         request: Request<pb::CopyVolumeRequest>,
     ) -> Result<Response<pb::Progress>, Status> {
         let task = read_copy_task(request.get_ref()).map_err(|error| status(&error))?;
-        let order = request.get_ref().order.as_ref().map(read_order).transpose();
-        let order = order.map_err(|error| status(&error))?;
+        let launch = request.get_ref().order.as_ref().map(read_launch).transpose();
+        let launch = launch.map_err(|error| status(&error))?;
         let driver = self.0.reconfiguring().map_err(|error| status(&error))?;
         let seen =
-            driver.copy_volume(&task, order.as_ref()).await.map_err(|error| status(&error))?;
+            driver.copy_volume(&task, launch.as_ref()).await.map_err(|error| status(&error))?;
         Ok(Response::new(write_progress(seen)))
     }
 
@@ -301,7 +305,7 @@ impl Service for Adapter {
         request: Request<pb::ConsoleLogRequest>,
     ) -> Result<Response<pb::ConsoleLog>, Status> {
         let request = request.into_inner();
-        let id = vm(&request.vm).map_err(|error| status(&error))?;
+        let id = parse_vm(&request.vm).map_err(|error| status(&error))?;
         let bytes_max = usize::try_from(request.bytes_max).unwrap_or(usize::MAX);
         let read = self.0.console_log(id, request.offset, bytes_max).await;
         let (data, next_offset) = read.map_err(|error| status(&error))?;
@@ -312,7 +316,7 @@ impl Service for Adapter {
         &self,
         request: Request<pb::ConsoleSocketRequest>,
     ) -> Result<Response<pb::ConsoleSocket>, Status> {
-        let id = vm(&request.get_ref().vm).map_err(|error| status(&error))?;
+        let id = parse_vm(&request.get_ref().vm).map_err(|error| status(&error))?;
         let console = self.0.console().map_err(|error| status(&error))?;
         let path = console.console_socket(id).await.map_err(|error| status(&error))?;
         Ok(Response::new(pb::ConsoleSocket { path: path_text(&path) }))
@@ -322,7 +326,7 @@ impl Service for Adapter {
         &self,
         request: Request<pb::ScreenSocketRequest>,
     ) -> Result<Response<pb::ScreenSocket>, Status> {
-        let id = vm(&request.get_ref().vm).map_err(|error| status(&error))?;
+        let id = parse_vm(&request.get_ref().vm).map_err(|error| status(&error))?;
         let screen = self.0.screen().map_err(|error| status(&error))?;
         let path = screen.screen_socket(id).await.map_err(|error| status(&error))?;
         Ok(Response::new(pb::ScreenSocket { path: path_text(&path) }))
@@ -332,7 +336,7 @@ impl Service for Adapter {
         &self,
         request: Request<pb::PictureRequest>,
     ) -> Result<Response<pb::Picture>, Status> {
-        let id = vm(&request.get_ref().vm).map_err(|error| status(&error))?;
+        let id = parse_vm(&request.get_ref().vm).map_err(|error| status(&error))?;
         let screen = self.0.screen().map_err(|error| status(&error))?;
         let png = screen.screenshot(id).await.map_err(|error| status(&error))?;
         Ok(Response::new(pb::Picture { png: png.into() }))
@@ -342,7 +346,7 @@ impl Service for Adapter {
         &self,
         request: Request<pb::UsageRequest>,
     ) -> Result<Response<pb::Usage>, Status> {
-        let id = vm(&request.get_ref().vm).map_err(|error| status(&error))?;
+        let id = parse_vm(&request.get_ref().vm).map_err(|error| status(&error))?;
         let usage = self.0.usage(id).await.map_err(|error| status(&error))?;
         Ok(Response::new(pb::Usage {
             cpu_ns: usage.cpu_ns,
@@ -363,7 +367,7 @@ impl Service for Adapter {
         &self,
         request: Request<pb::AddressesRequest>,
     ) -> Result<Response<pb::Addresses>, Status> {
-        let id = vm(&request.get_ref().vm).map_err(|error| status(&error))?;
+        let id = parse_vm(&request.get_ref().vm).map_err(|error| status(&error))?;
         let found = self.0.addresses(id).await.map_err(|error| status(&error))?;
         let addresses = found.iter().map(ToString::to_string).collect();
         Ok(Response::new(pb::Addresses { addresses }))
@@ -374,8 +378,11 @@ impl Service for Adapter {
         _: Request<pb::ForeignRequest>,
     ) -> Result<Response<pb::Foreigners>, Status> {
         let domains = self.0.foreign().await.map_err(|error| status(&error))?.into_iter();
-        let domains =
-            domains.map(|Foreign { name, uuid, running, .. }| pb::Foreign { name, uuid, running });
+        let domains = domains.map(|ForeignVm { name, uuid, running, .. }| pb::Foreign {
+            name,
+            uuid,
+            running,
+        });
         Ok(Response::new(pb::Foreigners { domains: domains.collect() }))
     }
 

@@ -2,7 +2,7 @@
 
 use domain::{
     Fence,
-    disk::{CopyTask, DiskOwner, Files},
+    disk::{CopyTask, DiskFiles, DiskOwner},
     host::{DiskUsage, FileSystemUsage},
     name::Name,
     operation::Progress,
@@ -49,7 +49,7 @@ pub(super) fn read_space(space: pb::Space) -> Result<DiskUsage, DriverError> {
     Ok(DiskUsage { disk: space.disk.map(size), pools: pools.collect::<Result<_, DriverError>>()? })
 }
 
-pub(super) fn write_files(files: &Files) -> pb::VolumeFiles {
+pub(super) fn write_files(files: &DiskFiles) -> pb::VolumeFiles {
     let pool = files.pool.as_ref().map(|(name, id)| (name.to_string(), id.to_string()));
     let (pool, identity) = pool.unwrap_or_default();
     let (volume, vm) = match files.owner {
@@ -59,7 +59,7 @@ pub(super) fn write_files(files: &Files) -> pb::VolumeFiles {
     pb::VolumeFiles { volume, vm, pool, identity, copy: files.copy }
 }
 
-pub(super) fn read_files(files: &pb::VolumeFiles) -> Result<Files, DriverError> {
+pub(super) fn read_files(files: &pb::VolumeFiles) -> Result<DiskFiles, DriverError> {
     let pool = match files.pool.as_str() {
         "" => None,
         pool => Some((
@@ -71,7 +71,7 @@ pub(super) fn read_files(files: &pb::VolumeFiles) -> Result<Files, DriverError> 
         "" => DiskOwner::Volume(files.volume.parse().map_err(protocol_error)?),
         vm => DiskOwner::Vm(vm.parse().map_err(protocol_error)?),
     };
-    Ok(Files { owner, copy: files.copy, pool })
+    Ok(DiskFiles { owner, copy: files.copy, pool })
 }
 
 pub(super) fn write_copy_task(task: &CopyTask) -> pb::CopyVolumeRequest {

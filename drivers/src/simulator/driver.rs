@@ -9,10 +9,10 @@ use std::{
 use async_trait::async_trait;
 use domain::{
     Fence,
-    disk::{CopyTask, Files, Layer},
+    disk::{CopyTask, DiskFiles, Layer},
     host::DiskUsage,
     id::{PoolId, VmId},
-    instance::{Ended, Observed},
+    instance::{EndReason, ObservedState},
     name::Name,
     operation::Progress,
     vm::Cpus,
@@ -25,7 +25,7 @@ use super::{
     world::{Domain, volumes},
 };
 use crate::{
-    Adoptable, Driver, DriverError, ErrorKind, Foreign, Halt, HostObservation, Inventory,
+    Adoptable, Driver, DriverError, ErrorKind, ForeignVm, HaltReason, HostObservation, Inventory,
     LaunchSpec, Migration, Observation, Orphan, Owner, Pause, Reconfigure, ReleaseRequest, Usage,
 };
 
@@ -35,13 +35,13 @@ impl Driver for Simulator {
         let kind = Name::new("simulator").expect("the literal is a name");
         let capacity = self.options.capacity;
         // A separate statement: inside the struct literal, the lock would still be held when `ownership` takes it.
-        let foreign = u32::from(lock(&self.shared.world).foreign.is_some());
+        let foreign_count = u32::from(lock(&self.shared.state).foreign_vm.is_some());
         Ok(Inventory {
             kind,
             capacity,
-            boot: self.boot,
-            foreign,
-            guard: self.options.guard.clone(),
+            boot_id: self.boot,
+            foreign_count,
+            guard_socket: self.options.guard_socket.clone(),
             ownership: self.ownership()?,
         })
     }
@@ -50,26 +50,26 @@ impl Driver for Simulator {
         if let Some(kind) = self.faults().take(Call::Observe) {
             return Err(DriverError::new(kind, "injected into Observe"));
         }
-        let mut world = lock(&self.shared.world);
-        world.expire();
-        let domain = world.domains.get(&vm);
+        let mut state = lock(&self.shared.state);
+        state.enforce_deadline();
+        let domain = state.domains.get(&vm);
         Ok(Observation {
             vm,
-            fence: world.fences.get(&vm).copied().unwrap_or_default(),
-            observed: domain.map_or(Observed::Absent, |domain| domain.state),
+            fence: state.fences.get(&vm).copied().unwrap_or_default(),
+            observed: domain.map_or(ObservedState::Absent, |domain| domain.state),
             generation: domain.and_then(|domain| domain.generation),
             reboots: domain.map_or(0, |domain| domain.reboots),
             starts: domain.map_or(0, |domain| domain.starts),
-            changes: domain.map_or(0, |domain| domain.changes),
-            frozen: domain.map_or(Layer::FIRST, |domain| domain.frozen),
-            halted: domain
-                .filter(|domain| domain.halted && domain.state == Observed::Paused)
-                .map(|_| Halt::NoSpace),
+            applied_changes: domain.map_or(0, |domain| domain.changes),
+            frozen_layer: domain.map_or(Layer::FIRST, |domain| domain.frozen),
+            halt_reason: domain
+                .filter(|domain| domain.halted && domain.state == ObservedState::Paused)
+                .map(|_| HaltReason::NoSpace),
         })
     }
 
     async fn observe_all(&self) -> Result<HostObservation, DriverError> {
-        let ids: Vec<VmId> = lock(&self.shared.world).domains.keys().copied().collect();
+        let ids: Vec<VmId> = lock(&self.shared.state).domains.keys().copied().collect();
         let mut all = HostObservation::default();
         for id in ids {
             match self.observe(id).await {
@@ -82,14 +82,14 @@ impl Driver for Simulator {
 
     async fn prepare(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
         let launch = launch.clone();
-        self.call(Call::Prepare, launch.vm, launch.fence, move |world| {
-            world.check_not_released(launch.vm, launch.fence)?;
-            world.check_disks_exist(&launch)?;
-            world.adopt(&launch)?;
-            let domain = world.domains.entry(launch.vm).or_insert_with(|| Domain::new(&launch));
+        self.call(Call::Prepare, launch.vm, launch.fence, move |state| {
+            state.check_not_released(launch.vm, launch.fence)?;
+            state.check_disks_exist(&launch)?;
+            state.adopt(&launch)?;
+            let domain = state.domains.entry(launch.vm).or_insert_with(|| Domain::new(&launch));
             // The disks of a guest that migrated away are reused as new ones.
-            if domain.state == Observed::Stopped(Ended::Migrated) {
-                domain.state = Observed::Ready;
+            if domain.state == ObservedState::Stopped(EndReason::Migrated) {
+                domain.state = ObservedState::Ready;
             }
             Ok(())
         })
@@ -98,18 +98,18 @@ impl Driver for Simulator {
 
     async fn start(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
         let launch = launch.clone();
-        self.call(Call::Start, launch.vm, launch.fence, move |world| {
-            world.admit(launch.lease)?;
-            world.check_disks_exist(&launch)?;
-            let domain = world.domain(launch.vm)?;
-            domain.check_not_leaving("start")?;
+        self.call(Call::Start, launch.vm, launch.fence, move |state| {
+            state.check_guard_allows(launch.lease_fence)?;
+            state.check_disks_exist(&launch)?;
+            let domain = state.domain(launch.vm)?;
+            domain.check_no_handover("start")?;
             match domain.state {
-                Observed::Running => {}
-                Observed::Paused | Observed::Incoming | Observed::Arrived => {
+                ObservedState::Running => {}
+                ObservedState::Paused | ObservedState::Incoming | ObservedState::Arrived => {
                     return Err(conflict(domain.state, "start"));
                 }
-                Observed::Absent | Observed::Ready | Observed::Stopped(_) => {
-                    domain.state = Observed::Running;
+                ObservedState::Absent | ObservedState::Ready | ObservedState::Stopped(_) => {
+                    domain.state = ObservedState::Running;
                     domain.generation = Some(launch.generation);
                     domain.starts += 1;
                     domain.reboots = domain.reboots.max(launch.reboots);
@@ -127,14 +127,16 @@ impl Driver for Simulator {
     }
 
     async fn shutdown(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
-        self.call(Call::Shutdown, vm, fence, move |world| {
-            let domain = world.domain(vm)?;
+        self.call(Call::Shutdown, vm, fence, move |state| {
+            let domain = state.domain(vm)?;
             match domain.state {
-                Observed::Running => domain.state = Observed::Stopped(Ended::Shutdown),
-                Observed::Paused | Observed::Incoming | Observed::Arrived => {
+                ObservedState::Running => {
+                    domain.state = ObservedState::Stopped(EndReason::Shutdown)
+                }
+                ObservedState::Paused | ObservedState::Incoming | ObservedState::Arrived => {
                     return Err(conflict(domain.state, "shut down"));
                 }
-                Observed::Absent | Observed::Ready | Observed::Stopped(_) => {}
+                ObservedState::Absent | ObservedState::Ready | ObservedState::Stopped(_) => {}
             }
             Ok(())
         })
@@ -144,10 +146,13 @@ impl Driver for Simulator {
     }
 
     async fn kill(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
-        self.call(Call::Kill, vm, fence, move |world| {
-            let domain = world.domain(vm)?;
-            if matches!(domain.state, Observed::Running | Observed::Paused | Observed::Arrived) {
-                domain.state = Observed::Stopped(Ended::Killed);
+        self.call(Call::Kill, vm, fence, move |state| {
+            let domain = state.domain(vm)?;
+            if matches!(
+                domain.state,
+                ObservedState::Running | ObservedState::Paused | ObservedState::Arrived
+            ) {
+                domain.state = ObservedState::Stopped(EndReason::Killed);
             }
             Ok(())
         })
@@ -155,9 +160,9 @@ impl Driver for Simulator {
     }
 
     async fn reboot(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
-        self.call(Call::Reboot, vm, fence, move |world| {
-            let domain = world.domain(vm)?;
-            if domain.state != Observed::Running {
+        self.call(Call::Reboot, vm, fence, move |state| {
+            let domain = state.domain(vm)?;
+            if domain.state != ObservedState::Running {
                 return Err(conflict(domain.state, "reboot"));
             }
             domain.reboots += 1;
@@ -167,17 +172,20 @@ impl Driver for Simulator {
     }
 
     async fn resume(&self, vm: VmId, fence: Fence, lease: Fence) -> Result<(), DriverError> {
-        self.call(Call::Resume, vm, fence, move |world| {
-            world.admit(lease)?;
-            let full = world.full;
-            let domain = world.domain(vm)?;
-            domain.check_not_leaving("resume")?;
+        self.call(Call::Resume, vm, fence, move |state| {
+            state.check_guard_allows(lease)?;
+            let full = state.is_disk_full;
+            let domain = state.domain(vm)?;
+            domain.check_no_handover("resume")?;
             match domain.state {
-                Observed::Paused if full && domain.halted => {}
-                Observed::Running | Observed::Paused | Observed::Arrived => {
-                    (domain.state, domain.halted) = (Observed::Running, false);
+                ObservedState::Paused if full && domain.halted => {}
+                ObservedState::Running | ObservedState::Paused | ObservedState::Arrived => {
+                    (domain.state, domain.halted) = (ObservedState::Running, false);
                 }
-                Observed::Absent | Observed::Ready | Observed::Stopped(_) | Observed::Incoming => {
+                ObservedState::Absent
+                | ObservedState::Ready
+                | ObservedState::Stopped(_)
+                | ObservedState::Incoming => {
                     return Err(conflict(domain.state, "resume"));
                 }
             }
@@ -187,8 +195,8 @@ impl Driver for Simulator {
     }
 
     async fn release(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
-        self.call(Call::Release, vm, fence, move |world| {
-            world.release(vm, fence);
+        self.call(Call::Release, vm, fence, move |state| {
+            state.release(vm, fence);
             Ok(())
         })
         .await
@@ -200,8 +208,8 @@ impl Driver for Simulator {
         fence: Fence,
     ) -> Result<(), DriverError> {
         let request = request.clone();
-        self.call(Call::SetAside, request.vm, fence, move |world| {
-            world.release_keep_disks(request, fence);
+        self.call(Call::ReleaseKeepDisks, request.vm, fence, move |state| {
+            state.release_keep_disks(request, fence);
             Ok(())
         })
         .await
@@ -248,22 +256,22 @@ impl Driver for Simulator {
         offset: u64,
         bytes_max: usize,
     ) -> Result<(Vec<u8>, u64), DriverError> {
-        let mut world = lock(&self.shared.world);
-        let console = &world.domain(vm)?.console;
+        let mut state = lock(&self.shared.state);
+        let console = &state.domain(vm)?.console;
         let from = usize::try_from(offset).unwrap_or(usize::MAX).min(console.len());
         let upto = from.saturating_add(bytes_max).min(console.len());
         Ok((console[from..upto].to_vec(), upto as u64))
     }
 
     async fn usage(&self, vm: VmId) -> Result<Usage, DriverError> {
-        let mut world = lock(&self.shared.world);
-        let domain = world.domain(vm)?;
-        if domain.state != Observed::Running {
+        let mut state = lock(&self.shared.state);
+        let domain = state.domain(vm)?;
+        if domain.state != ObservedState::Running {
             return Ok(Usage::default());
         }
         // A simulated guest is always busy. Its CPU time advances in steps.
         const STEP: Duration = Duration::from_millis(100);
-        let steps = self.booted.elapsed().as_millis() / STEP.as_millis();
+        let steps = self.booted_at.elapsed().as_millis() / STEP.as_millis();
         let cpu_ns = u64::try_from(steps * STEP.as_nanos()).unwrap_or(u64::MAX);
         let memory_mib = domain.memory_mib;
         Ok(Usage { cpu_ns, memory_mib, ..Usage::default() })
@@ -276,14 +284,14 @@ impl Driver for Simulator {
 
     /// Derived from the VM's id, so the address is the same on every host and rarely collides.
     async fn addresses(&self, vm: VmId) -> Result<Vec<IpAddr>, DriverError> {
-        let mut world = lock(&self.shared.world);
-        let domain = world.domain(vm)?;
+        let mut state = lock(&self.shared.state);
+        let domain = state.domain(vm)?;
         let [.., a, b, c] = vm.into_untyped_uuid().into_bytes();
-        let is_reachable = domain.state == Observed::Running && domain.has_network;
+        let is_reachable = domain.state == ObservedState::Running && domain.has_network;
         Ok(is_reachable.then(|| IpAddr::from([10, a, b, c])).into_iter().collect())
     }
 
-    async fn foreign(&self) -> Result<Vec<Foreign>, DriverError> {
+    async fn foreign(&self) -> Result<Vec<ForeignVm>, DriverError> {
         Ok(self.foreign_domain().into_iter().collect())
     }
 
@@ -309,14 +317,14 @@ impl Driver for Simulator {
 impl Reconfigure for Simulator {
     async fn reconfigure(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
         let launch = launch.clone();
-        self.call(Call::Reconfigure, launch.vm, launch.fence, move |world| {
-            let domain = world.domain(launch.vm)?;
-            domain.check_not_leaving("change the disks of")?;
-            let executes = domain.executes();
+        self.call(Call::Reconfigure, launch.vm, launch.fence, move |state| {
+            let domain = state.domain(launch.vm)?;
+            domain.check_no_handover("change the disks of")?;
+            let executes = domain.is_executing();
             if launch.disks.rollback.is_some() && executes {
                 return Err(conflict(domain.state, "roll back"));
             }
-            let newest = launch.disks.kept.last().copied().unwrap_or_default();
+            let newest = launch.disks.kept_layers.last().copied().unwrap_or_default();
             if executes && newest > domain.frozen {
                 domain.frozen = newest;
             }
@@ -328,13 +336,13 @@ impl Reconfigure for Simulator {
         .await
     }
 
-    async fn remove_volume(&self, files: &Files) -> Result<(), DriverError> {
+    async fn remove_volume(&self, files: &DiskFiles) -> Result<(), DriverError> {
         if let Some(kind) = self.faults().take(Call::RemoveVolume) {
             return Err(DriverError::new(kind, "injected into RemoveVolume"));
         }
-        let mut world = lock(&self.shared.world);
-        world.expire();
-        let mut guests = world.domains.values().filter(|domain| domain.executes());
+        let mut state = lock(&self.shared.state);
+        state.enforce_deadline();
+        let mut guests = state.domains.values().filter(|domain| domain.is_executing());
         match guests.find(|domain| domain.volumes.contains(files)) {
             Some(domain) => {
                 let message = format!("guest {} still has the volume", domain.name);
@@ -350,11 +358,11 @@ impl Reconfigure for Simulator {
         launch: Option<&LaunchSpec>,
     ) -> Result<Option<Progress>, DriverError> {
         let Some(launch) = launch else { return Ok(None) };
-        let (vm, waits) = (launch.vm, !task.may_pivot);
-        self.call(Call::Reconfigure, vm, launch.fence, move |world| {
-            world.domain(vm)?.check_not_leaving("move the disks of")?;
+        let (vm, awaits_pivot) = (launch.vm, !task.may_pivot);
+        self.call(Call::Reconfigure, vm, launch.fence, move |state| {
+            state.domain(vm)?.check_no_handover("move the disks of")?;
             // Nothing remains to be copied.
-            Ok(waits.then(Progress::default))
+            Ok(awaits_pivot.then(Progress::default))
         })
         .await
     }
@@ -363,15 +371,17 @@ impl Reconfigure for Simulator {
 #[async_trait]
 impl Pause for Simulator {
     async fn pause(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
-        self.call(Call::Pause, vm, fence, move |world| {
-            let domain = world.domain(vm)?;
+        self.call(Call::Pause, vm, fence, move |state| {
+            let domain = state.domain(vm)?;
             match domain.state {
-                Observed::Running | Observed::Paused => domain.state = Observed::Paused,
-                Observed::Absent
-                | Observed::Ready
-                | Observed::Stopped(_)
-                | Observed::Incoming
-                | Observed::Arrived => {
+                ObservedState::Running | ObservedState::Paused => {
+                    domain.state = ObservedState::Paused
+                }
+                ObservedState::Absent
+                | ObservedState::Ready
+                | ObservedState::Stopped(_)
+                | ObservedState::Incoming
+                | ObservedState::Arrived => {
                     return Err(conflict(domain.state, "pause"));
                 }
             }

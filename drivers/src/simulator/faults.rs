@@ -26,7 +26,7 @@ pub enum Call {
     /// See [`crate::Driver::release`].
     Release,
     /// See [`crate::Driver::release_keep_disks`].
-    SetAside,
+    ReleaseKeepDisks,
     /// See [`crate::Driver::discard`].
     Discard,
     /// See [`crate::Reconfigure::reconfigure`].

@@ -2,7 +2,7 @@
 
 use domain::{
     id::VmId,
-    instance::Observed,
+    instance::ObservedState,
     name::Name,
     vm::{Desired, Mac, Network, Nic, VmSpec},
 };
@@ -11,23 +11,23 @@ use super::{
     Simulator, lock,
     world::{Domain, HostState},
 };
-use crate::{ADOPTED, Adoptable, DriverError, ErrorKind, Foreign, LaunchSpec};
+use crate::{ADOPTED_IMAGE, Adoptable, DriverError, ErrorKind, ForeignVm, LaunchSpec};
 
 const NAME: &str = "legacy";
 
 impl Simulator {
-    pub(super) fn foreign_domain(&self) -> Option<Foreign> {
-        let uuid = lock(&self.shared.world).foreign?.to_string();
-        Some(Foreign { name: NAME.to_owned(), uuid, running: true, ..Foreign::default() })
+    pub(super) fn foreign_domain(&self) -> Option<ForeignVm> {
+        let uuid = lock(&self.shared.state).foreign_vm?.to_string();
+        Some(ForeignVm { name: NAME.to_owned(), uuid, running: true, ..ForeignVm::default() })
     }
 
     pub(super) fn adoptable_domain(&self, domain: &str) -> Result<Adoptable, DriverError> {
         let is_match = |vm: &VmId| domain == NAME || domain == vm.to_string();
-        let vm = lock(&self.shared.world).foreign.filter(is_match);
+        let vm = lock(&self.shared.state).foreign_vm.filter(is_match);
         let missing =
             || DriverError::new(ErrorKind::NotFound, format!("there is no domain {domain}"));
         let vm = vm.ok_or_else(missing)?;
-        let image = Name::new(ADOPTED).expect("the literal is a name");
+        let image = Name::new(ADOPTED_IMAGE).expect("the literal is a name");
         Ok(Adoptable {
             vm,
             name: NAME.to_owned(),
@@ -38,8 +38,8 @@ impl Simulator {
                 ..VmSpec::new(image, 1, 256)
             },
             macs: vec![Mac::legacy(vm, 0)],
-            disks: vec![format!("/var/lib/libvirt/images/{NAME}.qcow2")],
-            lost: vec!["its sound card: the VM has none".to_owned()],
+            disk_paths: vec![format!("/var/lib/libvirt/images/{NAME}.qcow2")],
+            lost_settings: vec!["its sound card: the VM has none".to_owned()],
             obstacles: Vec::new(),
         })
     }
@@ -51,13 +51,13 @@ impl HostState {
         if !launch.disks.are_adopted_originals() || self.domains.contains_key(&launch.vm) {
             return Ok(());
         }
-        if self.foreign != Some(launch.vm) {
+        if self.foreign_vm != Some(launch.vm) {
             let message = format!("the host has no domain {} to adopt; delete the VM", launch.vm);
             return Err(DriverError::new(ErrorKind::Permanent, message));
         }
-        let domain = Domain { state: Observed::Running, starts: 1, ..Domain::new(launch) };
+        let domain = Domain { state: ObservedState::Running, starts: 1, ..Domain::new(launch) };
         self.domains.insert(launch.vm, domain);
-        self.foreign = None;
+        self.foreign_vm = None;
         Ok(())
     }
 }

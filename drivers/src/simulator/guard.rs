@@ -3,11 +3,11 @@
 
 use std::time::Duration;
 
-use ::guard::{InjectedBug, Level, Renewal, deadline, since_boot};
+use ::guard::{FencingLevel, InjectedBug, Renewal, deadline, since_boot};
 use async_trait::async_trait;
 use domain::{
     Fence,
-    instance::{Ended, Observed},
+    instance::{EndReason, ObservedState},
 };
 
 use serde::{Deserialize, Serialize};
@@ -22,32 +22,35 @@ use crate::{DriverError, ErrorKind, Guard};
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub(super) struct GuardLease {
     lease: u64,
-    pub(super) until: Duration,
+    #[serde(rename = "until")]
+    pub(super) expires_at: Duration,
 }
 
 impl HostState {
     /// Ends the guests if the deadline has passed.
-    pub(super) fn expire(&mut self) {
-        let expired = self.held.filter(|held| since_boot() >= held.until);
-        if let Some(held) = expired {
-            self.end(false, held.until);
+    pub(super) fn enforce_deadline(&mut self) {
+        let expired = self.guard_lease.filter(|guard_lease| since_boot() >= guard_lease.expires_at);
+        if let Some(guard_lease) = expired {
+            self.kill_guests(false, guard_lease.expires_at);
         }
     }
 
     /// Ends guests as of the time `at`: all of them, or only those that fail over.
-    fn end(&mut self, all: bool, at: Duration) {
+    fn kill_guests(&mut self, all: bool, at: Duration) {
         let HostState { domains, records, changes, .. } = self;
         for (vm, domain) in domains {
             if !all && !domain.failover.is_enabled() {
                 continue;
             }
             match domain.state {
-                Observed::Running | Observed::Paused | Observed::Arrived => {
-                    domain.state = Observed::Stopped(Ended::Crashed);
+                ObservedState::Running | ObservedState::Paused | ObservedState::Arrived => {
+                    domain.state = ObservedState::Stopped(EndReason::Crashed);
                     domain.leaving = false;
                 }
-                Observed::Incoming => domain.state = Observed::Ready,
-                Observed::Absent | Observed::Ready | Observed::Stopped(_) => continue,
+                ObservedState::Incoming => domain.state = ObservedState::Ready,
+                ObservedState::Absent | ObservedState::Ready | ObservedState::Stopped(_) => {
+                    continue;
+                }
             }
             if let Some(records) = records {
                 abort_on_error(records.write_at(*vm, Some(domain), None, at));
@@ -58,18 +61,19 @@ impl HostState {
         }
     }
 
-    fn hold(&mut self, held: GuardLease) {
-        self.held = Some(held);
+    fn set_guard_lease(&mut self, guard_lease: GuardLease) {
+        self.guard_lease = Some(guard_lease);
         if let Some(records) = &self.records {
-            abort_on_error(records.write_held(self.held));
+            abort_on_error(records.write_guard_lease(self.guard_lease));
         }
     }
 
     /// Fails unless a guest may begin to run under this lease. Always succeeds on a host without a guard.
-    pub(super) fn admit(&self, lease: Fence) -> Result<(), DriverError> {
-        match self.held {
-            Some(held)
-                if (held.lease != lease.as_u64() || since_boot() >= held.until)
+    pub(super) fn check_guard_allows(&self, lease: Fence) -> Result<(), DriverError> {
+        match self.guard_lease {
+            Some(guard_lease)
+                if (guard_lease.lease != lease.as_u64()
+                    || since_boot() >= guard_lease.expires_at)
                     && !InjectedBug::IgnoresFence.is_active() =>
             {
                 let message = "the host's lease has expired, or a new one was granted since";
@@ -82,31 +86,33 @@ impl HostState {
 
 #[async_trait]
 impl Guard for Simulator {
-    async fn hold(
+    async fn renew(
         &self,
         Renewal { lease, requested_at, ttl }: Renewal,
-    ) -> Result<Level, DriverError> {
-        let mut world = lock(&self.shared.world);
-        world.expire();
-        let until = deadline(requested_at, ttl);
-        let held = match world.held {
-            Some(held) if held.lease > lease => {
+    ) -> Result<FencingLevel, DriverError> {
+        let mut state = lock(&self.shared.state);
+        state.enforce_deadline();
+        let expires_at = deadline(requested_at, ttl);
+        let guard_lease = match state.guard_lease {
+            Some(guard_lease) if guard_lease.lease > lease => {
                 let message = "the host was given a new lease since";
                 return Err(DriverError::new(ErrorKind::Fenced, message));
             }
-            Some(held) if held.lease == lease => GuardLease { until: until.max(held.until), lease },
-            Some(_) | None => GuardLease { lease, until },
+            Some(guard_lease) if guard_lease.lease == lease => {
+                GuardLease { expires_at: expires_at.max(guard_lease.expires_at), lease }
+            }
+            Some(_) | None => GuardLease { lease, expires_at },
         };
-        world.hold(held);
-        Ok(Level::Guard)
+        state.set_guard_lease(guard_lease);
+        Ok(FencingLevel::Guard)
     }
 
-    async fn end(&self) -> Result<(), DriverError> {
-        let mut world = lock(&self.shared.world);
-        world.expire();
-        world.end(true, since_boot());
-        if let Some(held) = world.held {
-            world.hold(GuardLease { until: Duration::ZERO, ..held });
+    async fn kill_all(&self) -> Result<(), DriverError> {
+        let mut state = lock(&self.shared.state);
+        state.enforce_deadline();
+        state.kill_guests(true, since_boot());
+        if let Some(guard_lease) = state.guard_lease {
+            state.set_guard_lease(GuardLease { expires_at: Duration::ZERO, ..guard_lease });
         }
         Ok(())
     }

@@ -13,7 +13,7 @@ use ::guard::InjectedBug;
 use async_trait::async_trait;
 use domain::{
     id::{BootId, VmId},
-    instance::Observed,
+    instance::ObservedState,
 };
 use serde::{Deserialize, Serialize};
 use tokio::{
@@ -23,7 +23,7 @@ use tokio::{
 
 use super::{
     lock,
-    migration::{HOSTS, Shared, boot_of, transient},
+    migration::{HOSTS, SharedHost, boot_of, transient},
     world::Domain,
 };
 use crate::DriverError;
@@ -44,48 +44,48 @@ struct Transfer {
 }
 
 /// A byte stream that carries a migration.
-pub trait Wire: AsyncRead + AsyncWrite + Send + Unpin {}
-impl<T: AsyncRead + AsyncWrite + Send + Unpin> Wire for T {}
+pub trait ByteStream: AsyncRead + AsyncWrite + Send + Unpin {}
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> ByteStream for T {}
 
-type Stream = BufStream<Box<dyn Wire>>;
+type Stream = BufStream<Box<dyn ByteStream>>;
 
 /// Connects to simulated hosts in other processes.
 #[async_trait]
-pub trait Links: fmt::Debug + Send + Sync {
+pub trait PeerConnector: fmt::Debug + Send + Sync {
     /// Connects to the process that has the host with this boot id, which passes the connection to [`receive_guest`].
     /// `None` if the host is in this process.
     ///
     /// # Errors
     /// If the host is unknown, or its process is unreachable.
-    async fn connect(&self, boot: BootId) -> io::Result<Option<Box<dyn Wire>>>;
+    async fn connect(&self, boot: BootId) -> io::Result<Option<Box<dyn ByteStream>>>;
 }
 
 /// A connection to the target host.
-pub(super) enum Link {
-    InProcess(Arc<Shared>),
+pub(super) enum TargetConnection {
+    InProcess(Arc<SharedHost>),
     Remote(Stream),
 }
 
-impl Link {
+impl TargetConnection {
     /// Connects to the host at `address` and announces the guest.
     pub(super) async fn open(
-        links: Option<&dyn Links>,
+        connector: Option<&dyn PeerConnector>,
         address: &str,
         vm: VmId,
-    ) -> Result<Link, DriverError> {
+    ) -> Result<TargetConnection, DriverError> {
         let unreachable =
             |error: io::Error| transient(&format!("cannot reach the target host: {error}"));
-        if let (Some(links), Some(boot)) = (links, boot_of(address))
-            && let Some(wire) = links.connect(boot).await.map_err(unreachable)?
+        if let (Some(connector), Some(boot)) = (connector, boot_of(address))
+            && let Some(byte_stream) = connector.connect(boot).await.map_err(unreachable)?
         {
-            let mut stream = BufStream::new(wire);
+            let mut stream = BufStream::new(byte_stream);
             request(&mut stream, &address).await?;
             request(&mut stream, &vm).await?;
-            return Ok(Link::Remote(stream));
+            return Ok(TargetConnection::Remote(stream));
         }
         if let Some(target) = lock(&HOSTS).get(address).and_then(Weak::upgrade) {
             target.set_incoming(vm);
-            return Ok(Link::InProcess(target));
+            return Ok(TargetConnection::InProcess(target));
         }
         let address: SocketAddr =
             address.parse().map_err(|_| transient("the target host no longer exists"))?;
@@ -93,23 +93,23 @@ impl Link {
         let stream = connected.map_err(io::Error::from).flatten().map_err(unreachable)?;
         let mut stream: Stream = BufStream::new(Box::new(stream));
         request(&mut stream, &vm).await?;
-        Ok(Link::Remote(stream))
+        Ok(TargetConnection::Remote(stream))
     }
 
     /// Sends a paused guest. After an error it may still have arrived, and then stays paused on the target.
     pub(super) async fn hand_over(&mut self, vm: VmId, guest: Domain) -> Result<(), DriverError> {
         match self {
-            Link::InProcess(target) => target.arrive(vm, guest),
-            Link::Remote(stream) => request(stream, &Transfer { vm, guest }).await,
+            TargetConnection::InProcess(target) => target.store_arrived(vm, guest),
+            TargetConnection::Remote(stream) => request(stream, &Transfer { vm, guest }).await,
         }
     }
 
     /// Cancels the announced migration.
     pub(super) fn close(self, vm: VmId) {
         match self {
-            Link::InProcess(target) => target.clear_incoming(vm),
+            TargetConnection::InProcess(target) => target.clear_incoming(vm),
             // The target sees the connection close.
-            Link::Remote(_) => {}
+            TargetConnection::Remote(_) => {}
         }
     }
 }
@@ -145,7 +145,7 @@ async fn read_line(stream: &mut Stream) -> io::Result<String> {
 }
 
 /// Receives guests on connections.
-pub(super) async fn serve(host: Arc<Shared>, listener: TcpListener) -> io::Result<()> {
+pub(super) async fn serve(host: Arc<SharedHost>, listener: TcpListener) -> io::Result<()> {
     loop {
         let (stream, _) = listener.accept().await?;
         let host = host.clone();
@@ -156,12 +156,12 @@ pub(super) async fn serve(host: Arc<Shared>, listener: TcpListener) -> io::Resul
     }
 }
 
-/// Receives a guest for a host of this process, on a connection from another process's [`Links`].
+/// Receives a guest for a host of this process, on a connection from another process's [`PeerConnector`].
 ///
 /// # Errors
 /// If the connection breaks or a message is invalid. The sender sees the failure too.
-pub async fn receive_guest(wire: Box<dyn Wire>) -> io::Result<()> {
-    let mut stream = BufStream::new(wire);
+pub async fn receive_guest(byte_stream: Box<dyn ByteStream>) -> io::Result<()> {
+    let mut stream = BufStream::new(byte_stream);
     let address: String = serde_json::from_str(&read_line_timed(&mut stream).await?)?;
     let host = lock(&HOSTS).get(&address).and_then(Weak::upgrade);
     let Some(host) = host else {
@@ -176,18 +176,18 @@ async fn read_line_timed(stream: &mut Stream) -> io::Result<String> {
     received.map_err(io::Error::from).flatten()
 }
 
-async fn receive(host: &Shared, mut stream: Stream) -> io::Result<()> {
+async fn receive(host: &SharedHost, mut stream: Stream) -> io::Result<()> {
     let vm: VmId = serde_json::from_str(&read_line_timed(&mut stream).await?)?;
     host.set_incoming(vm);
     write_line(&mut stream, DONE).await?;
     let received = tokio::time::timeout(COPY_TIMEOUT, read_line(&mut stream)).await;
     let transfer = received.map_err(io::Error::from).flatten();
     let arrived = transfer.and_then(|line| {
-        let Transfer { vm: same, guest } = serde_json::from_str(&line)?;
-        if same != vm {
+        let Transfer { vm: received_vm, guest } = serde_json::from_str(&line)?;
+        if received_vm != vm {
             return Err(io::Error::other("another guest has arrived"));
         }
-        host.arrive(vm, guest).map_err(io::Error::other)
+        host.store_arrived(vm, guest).map_err(io::Error::other)
     });
     match arrived {
         Ok(()) => write_line(&mut stream, DONE).await,
@@ -198,38 +198,42 @@ async fn receive(host: &Shared, mut stream: Stream) -> io::Result<()> {
     }
 }
 
-impl Shared {
+impl SharedHost {
     /// Marks the instance as incoming.
     fn set_incoming(&self, vm: VmId) {
-        self.transition(vm, Observed::Ready, Observed::Incoming);
+        self.transition(vm, ObservedState::Ready, ObservedState::Incoming);
     }
 
     /// Undoes `set_incoming`.
     fn clear_incoming(&self, vm: VmId) {
-        self.transition(vm, Observed::Incoming, Observed::Ready);
+        self.transition(vm, ObservedState::Incoming, ObservedState::Ready);
     }
 
-    fn transition(&self, vm: VmId, from: Observed, to: Observed) {
-        let mut world = lock(&self.world);
-        if let Some(domain) = world.domains.get_mut(&vm).filter(|domain| domain.state == from) {
+    fn transition(&self, vm: VmId, from: ObservedState, to: ObservedState) {
+        let mut host_state = lock(&self.state);
+        if let Some(domain) = host_state.domains.get_mut(&vm).filter(|domain| domain.state == from)
+        {
             domain.state = to;
-            world.persist(vm, None);
+            host_state.persist(vm, None);
         }
     }
 
     /// Stores an arrived guest, which stays paused until it is resumed.
-    fn arrive(&self, vm: VmId, guest: Domain) -> Result<(), DriverError> {
-        let mut world = lock(&self.world);
-        world.expire();
-        let domain = world.domains.get_mut(&vm).filter(|domain| domain.state == Observed::Incoming);
+    fn store_arrived(&self, vm: VmId, guest: Domain) -> Result<(), DriverError> {
+        let mut host_state = lock(&self.state);
+        host_state.enforce_deadline();
+        let domain = host_state
+            .domains
+            .get_mut(&vm)
+            .filter(|domain| domain.state == ObservedState::Incoming);
         let Some(domain) = domain else {
             return Err(transient("the target host no longer expects the guest"));
         };
-        let resumes = guest.state == Observed::Running && InjectedBug::NoPause.is_active();
-        let state = if resumes { Observed::Running } else { Observed::Arrived };
+        let resumes = guest.state == ObservedState::Running && InjectedBug::NoPause.is_active();
+        let state = if resumes { ObservedState::Running } else { ObservedState::Arrived };
         *domain = Domain { state, leaving: false, ..guest };
-        world.persist(vm, None);
-        drop(world);
+        host_state.persist(vm, None);
+        drop(host_state);
         self.notify(vm);
         Ok(())
     }

@@ -13,22 +13,22 @@ use async_trait::async_trait;
 use domain::{
     Fence,
     id::{BootId, VmId},
-    instance::{Ended, MigrationEndpoint, Observed},
+    instance::{EndReason, MigrationEndpoint, ObservedState},
     operation::Progress,
 };
 use tokio::sync::{broadcast, watch};
 
 use super::{
     Call, Simulator,
-    link::{Link, Links},
+    link::{PeerConnector, TargetConnection},
     lock,
     world::{Domain, HostState},
 };
 use crate::{DriverError, ErrorKind, LaunchSpec, Migration, OutgoingMigration};
 
 /// The part of a host that other hosts access.
-pub(super) struct Shared {
-    pub(super) world: Mutex<HostState>,
+pub(super) struct SharedHost {
+    pub(super) state: Mutex<HostState>,
     pub(super) changes: broadcast::Sender<VmId>,
     pub(super) address: String,
 }
@@ -43,19 +43,19 @@ pub(super) fn boot_of(address: &str) -> Option<BootId> {
 }
 
 /// The simulated hosts of this process, by address.
-pub(super) static HOSTS: Mutex<BTreeMap<String, Weak<Shared>>> = Mutex::new(BTreeMap::new());
+pub(super) static HOSTS: Mutex<BTreeMap<String, Weak<SharedHost>>> = Mutex::new(BTreeMap::new());
 
-impl Shared {
-    /// Creates a host that is reachable at `address`, or without one, within this process and over [`Links`].
-    pub(super) fn new(address: Option<String>, boot: BootId, world: HostState) -> Arc<Shared> {
+impl SharedHost {
+    /// Creates a host that is reachable at `address`, or without one, within this process and over [`PeerConnector`].
+    pub(super) fn new(address: Option<String>, boot: BootId, state: HostState) -> Arc<SharedHost> {
         static COUNT: AtomicU64 = AtomicU64::new(1);
         let local_address =
             || format!("{LOCAL_PREFIX}{boot}/{}", COUNT.fetch_add(1, Ordering::Relaxed));
         let (changes, _) = broadcast::channel(1024);
         let is_local = address.is_none();
         let address = address.unwrap_or_else(local_address);
-        let world = Mutex::new(HostState { changes: Some(changes.clone()), ..world });
-        let shared = Arc::new(Shared { world, changes, address });
+        let state = Mutex::new(HostState { changes: Some(changes.clone()), ..state });
+        let shared = Arc::new(SharedHost { state, changes, address });
         if is_local {
             lock(&HOSTS).insert(shared.address.clone(), Arc::downgrade(&shared));
         }
@@ -67,7 +67,7 @@ impl Shared {
     }
 }
 
-impl Drop for Shared {
+impl Drop for SharedHost {
     fn drop(&mut self) {
         lock(&HOSTS).remove(&self.address);
     }
@@ -84,18 +84,18 @@ pub(super) struct MigrationJob {
 
 impl MigrationJob {
     /// Whether an instance in this state can be sent.
-    fn can_send(&self, observed: Observed) -> bool {
+    fn can_send(&self, observed: ObservedState) -> bool {
         match observed {
-            Observed::Running | Observed::Paused => !self.offline,
-            Observed::Stopped(Ended::Migrated)
-            | Observed::Absent
-            | Observed::Incoming
-            | Observed::Arrived => false,
-            Observed::Ready | Observed::Stopped(_) => self.offline,
+            ObservedState::Running | ObservedState::Paused => !self.offline,
+            ObservedState::Stopped(EndReason::Migrated)
+            | ObservedState::Absent
+            | ObservedState::Incoming
+            | ObservedState::Arrived => false,
+            ObservedState::Ready | ObservedState::Stopped(_) => self.offline,
         }
     }
 
-    async fn end(&self) -> Result<(), DriverError> {
+    async fn wait_for_end(&self) -> Result<(), DriverError> {
         let mut ended = self.ended.subscribe();
         let result = ended.wait_for(Option::is_some).await.map(|ended| ended.clone());
         result.ok().flatten().unwrap_or_else(|| Err(transient("the migration was interrupted")))
@@ -107,25 +107,25 @@ pub(super) fn transient(reason: &str) -> DriverError {
 }
 
 /// Copies in rounds, and moves the guest at the end.
-async fn run_migration(from: Arc<Shared>, params: MigrationParams) {
-    let (vm, sending) = (params.vm, params.sending.clone());
+async fn run_migration(from: Arc<SharedHost>, params: MigrationParams) {
+    let (vm, job) = (params.vm, params.job.clone());
     let result = copy_and_hand_over(&from, params).await;
-    lock(&from.world).migrations.remove(&vm);
+    lock(&from.state).migrations.remove(&vm);
     from.notify(vm);
-    sending.ended.send_replace(Some(result));
+    job.ended.send_replace(Some(result));
 }
 
-async fn copy_and_hand_over(from: &Shared, params: MigrationParams) -> Result<(), DriverError> {
+async fn copy_and_hand_over(from: &SharedHost, params: MigrationParams) -> Result<(), DriverError> {
     const ROUNDS: u32 = 4;
-    let MigrationParams { vm, address, links, copy_ms, fence, sending } = params;
-    let mut link = Link::open(links.as_deref(), &address, vm).await?;
+    let MigrationParams { vm, address, connector, migration_ms, fence, job } = params;
+    let mut link = TargetConnection::open(connector.as_deref(), &address, vm).await?;
     for round in 1..=ROUNDS {
-        tokio::time::sleep(Duration::from_millis(copy_ms / u64::from(ROUNDS))).await;
-        let mut progress = lock(&sending.progress);
+        tokio::time::sleep(Duration::from_millis(migration_ms / u64::from(ROUNDS))).await;
+        let mut progress = lock(&job.progress);
         progress.rounds = round;
         progress.remaining_bytes = progress.total_bytes / u64::from(round + 1);
     }
-    match from.begin_handover(vm, &sending) {
+    match from.begin_handover(vm, &job) {
         Ok(guest) => {
             let handed_over = link.hand_over(vm, guest).await;
             from.end_handover(vm, fence, handed_over.is_ok());
@@ -142,39 +142,39 @@ async fn copy_and_hand_over(from: &Shared, params: MigrationParams) -> Result<()
 struct MigrationParams {
     vm: VmId,
     address: String,
-    links: Option<Arc<dyn Links>>,
-    copy_ms: u64,
+    connector: Option<Arc<dyn PeerConnector>>,
+    migration_ms: u64,
     fence: Fence,
-    sending: Arc<MigrationJob>,
+    job: Arc<MigrationJob>,
 }
 
-impl Shared {
+impl SharedHost {
     /// Pauses the guest for the handover and returns a copy of it.
-    fn begin_handover(&self, vm: VmId, sending: &MigrationJob) -> Result<Domain, DriverError> {
-        if sending.aborted.load(Ordering::SeqCst) {
+    fn begin_handover(&self, vm: VmId, job: &MigrationJob) -> Result<Domain, DriverError> {
+        if job.aborted.load(Ordering::SeqCst) {
             return Err(transient("the migration was aborted"));
         }
-        let mut world = lock(&self.world);
-        world.expire();
-        let guest = world.domains.get_mut(&vm).filter(|guest| sending.can_send(guest.state));
+        let mut state = lock(&self.state);
+        state.enforce_deadline();
+        let guest = state.domains.get_mut(&vm).filter(|guest| job.can_send(guest.state));
         let Some(guest) = guest else { return Err(transient("the guest no longer exists")) };
         guest.leaving = true;
-        let taken = guest.clone();
-        world.persist(vm, None);
-        Ok(taken)
+        let guest_copy = guest.clone();
+        state.persist(vm, None);
+        Ok(guest_copy)
     }
 
     /// Ends the handover. After a failure the guest resumes here, which is safe because a copy on the target stays
     /// paused.
     fn end_handover(&self, vm: VmId, fence: Fence, has_left: bool) {
-        let mut world = lock(&self.world);
-        world.expire();
-        let Some(guest) = world.domains.get_mut(&vm).filter(|guest| guest.leaving) else { return };
+        let mut state = lock(&self.state);
+        state.enforce_deadline();
+        let Some(guest) = state.domains.get_mut(&vm).filter(|guest| guest.leaving) else { return };
         guest.leaving = false;
         if has_left {
-            guest.state = Observed::Stopped(Ended::Migrated);
+            guest.state = ObservedState::Stopped(EndReason::Migrated);
         }
-        world.persist(vm, Some(fence));
+        state.persist(vm, Some(fence));
     }
 }
 
@@ -182,9 +182,9 @@ impl Shared {
 impl Migration for Simulator {
     async fn receive(&self, launch: &LaunchSpec) -> Result<MigrationEndpoint, DriverError> {
         let launch = launch.clone();
-        self.call(Call::Receive, launch.vm, launch.fence, move |world| {
-            world.check_not_released(launch.vm, launch.fence)?;
-            world
+        self.call(Call::Receive, launch.vm, launch.fence, move |state| {
+            state.check_not_released(launch.vm, launch.fence)?;
+            state
                 .domains
                 .entry(launch.vm)
                 .or_insert_with(|| Domain { reboots: launch.reboots, ..Domain::new(&launch) });
@@ -196,51 +196,52 @@ impl Migration for Simulator {
 
     async fn send(&self, outgoing: &OutgoingMigration) -> Result<(), DriverError> {
         let OutgoingMigration { vm, fence, offline, .. } = *outgoing;
-        let address = outgoing.landing.address.clone();
-        let (from, copy_ms) = (self.shared.clone(), self.options.copy_ms);
-        let links = self.options.links.clone();
-        let sending = self
-            .call(Call::Send, vm, fence, move |world| {
-                if let Some(sending) = world.migrations.get(&vm) {
-                    return Ok(sending.clone());
+        let address = outgoing.target.address.clone();
+        let (from, migration_ms) = (self.shared.clone(), self.options.migration_ms);
+        let connector = self.options.connector.clone();
+        let job = self
+            .call(Call::Send, vm, fence, move |state| {
+                if let Some(job) = state.migrations.get(&vm) {
+                    return Ok(job.clone());
                 }
-                let guest = world.domain(vm)?;
+                let guest = state.domain(vm)?;
                 let (observed, total_bytes) = (guest.state, guest.memory_mib << 20);
                 let progress =
                     Progress { total_bytes, remaining_bytes: total_bytes, ..Progress::default() };
-                let sending = Arc::new(MigrationJob {
+                let job = Arc::new(MigrationJob {
                     offline,
                     aborted: AtomicBool::new(false),
                     progress: Mutex::new(progress),
                     ended: watch::Sender::new(None),
                 });
-                if !sending.can_send(observed) {
+                if !job.can_send(observed) {
                     return Err(super::conflict(observed, "send"));
                 }
-                world.migrations.insert(vm, sending.clone());
-                let sent = sending.clone();
-                let params = MigrationParams { vm, address, links, copy_ms, fence, sending: sent };
+                state.migrations.insert(vm, job.clone());
+                let task_job = job.clone();
+                let params =
+                    MigrationParams { vm, address, connector, migration_ms, fence, job: task_job };
                 tokio::spawn(run_migration(from, params));
-                Ok(sending)
+                Ok(job)
             })
             .await?;
-        sending.end().await
+        job.wait_for_end().await
     }
 
     async fn abort(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
-        let sending = self
-            .call(Call::Abort, vm, fence, move |world| Ok(world.migrations.get(&vm).cloned()))
+        let job = self
+            .call(Call::Abort, vm, fence, move |state| Ok(state.migrations.get(&vm).cloned()))
             .await?;
-        if let Some(sending) = sending {
-            sending.aborted.store(true, Ordering::SeqCst);
-            let _ = sending.end().await;
+        if let Some(job) = job {
+            job.aborted.store(true, Ordering::SeqCst);
+            let _ = job.wait_for_end().await;
         }
         Ok(())
     }
 
     async fn progress(&self, vm: VmId) -> Result<Option<Progress>, DriverError> {
-        let sending = lock(&self.shared.world).migrations.get(&vm).cloned();
-        Ok(sending.map(|sending| *lock(&sending.progress)))
+        let job = lock(&self.shared.state).migrations.get(&vm).cloned();
+        Ok(job.map(|job| *lock(&job.progress)))
     }
 
     async fn ping_agent(&self, _: VmId) -> Result<Option<bool>, DriverError> {

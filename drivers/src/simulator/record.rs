@@ -14,7 +14,7 @@ use ::guard::{InjectedBug, since_boot};
 use domain::{
     Fence,
     id::VmId,
-    instance::{Ended, Observed},
+    instance::{EndReason, ObservedState},
 };
 use serde::{Deserialize, Serialize};
 
@@ -58,10 +58,10 @@ impl Record {
         }
     }
 
-    fn record_execution(&mut self, executes: bool, at: Duration, fence: Option<Fence>) {
+    fn record_execution(&mut self, is_running: bool, at: Duration, fence: Option<Fence>) {
         let at_ns = nanoseconds(at);
         let open = self.executions.last_mut().filter(|last| last.ended_ns.is_none());
-        match (open, executes) {
+        match (open, is_running) {
             (Some(open), false) => open.ended_ns = Some(at_ns.max(open.begun_ns)),
             (None, true) => {
                 let fence = fence.map(Fence::as_u64);
@@ -84,24 +84,26 @@ fn nanoseconds(time: Duration) -> u64 {
 pub fn records(volatile: &Path) -> io::Result<BTreeMap<VmId, Record>> {
     let mut all = read_instances(volatile)?;
     // Read the deadline after the instances: a later deadline can only lengthen executions.
-    if let Some(held) = read_held(volatile)?.filter(|held| since_boot() >= held.until) {
+    if let Some(guard_lease) =
+        read_guard_lease(volatile)?.filter(|guard_lease| since_boot() >= guard_lease.expires_at)
+    {
         for record in all.values_mut() {
             let ends = record.domain.as_ref().is_some_and(|it| it.failover.is_enabled());
             if ends {
-                record.record_execution(false, held.until, None);
+                record.record_execution(false, guard_lease.expires_at, None);
             }
         }
     }
     Ok(all)
 }
 
-const INSTANCES: &str = "bodies";
-const HELD: &str = "held.json";
-const ORPHANS: &str = "orphans.json";
+const INSTANCES_DIR: &str = "bodies";
+const GUARD_LEASE_FILE: &str = "held.json";
+const ORPHANS_FILE: &str = "orphans.json";
 
 fn read_instances(volatile: &Path) -> io::Result<BTreeMap<VmId, Record>> {
     let mut all = BTreeMap::new();
-    for file in std::fs::read_dir(volatile.join(INSTANCES))? {
+    for file in std::fs::read_dir(volatile.join(INSTANCES_DIR))? {
         let file = file?;
         if let Some(id) = file.file_name().to_str().and_then(|name| name.parse().ok()) {
             all.insert(id, serde_json::from_slice(&std::fs::read(file.path())?)?);
@@ -110,8 +112,8 @@ fn read_instances(volatile: &Path) -> io::Result<BTreeMap<VmId, Record>> {
     Ok(all)
 }
 
-fn read_held(volatile: &Path) -> io::Result<Option<GuardLease>> {
-    match std::fs::read(volatile.join(HELD)) {
+fn read_guard_lease(volatile: &Path) -> io::Result<Option<GuardLease>> {
+    match std::fs::read(volatile.join(GUARD_LEASE_FILE)) {
         Ok(bytes) => Ok(serde_json::from_slice(&bytes)?),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
         Err(error) => Err(error),
@@ -130,13 +132,13 @@ pub(super) struct LoadedState {
     pub(super) records: Records,
     pub(super) domains: BTreeMap<VmId, Domain>,
     pub(super) fences: BTreeMap<VmId, Fence>,
-    pub(super) held: Option<GuardLease>,
+    pub(super) guard_lease: Option<GuardLease>,
     pub(super) orphans: BTreeMap<String, Orphan>,
 }
 
 impl Records {
     pub(super) fn open(directories: StateDirectories) -> io::Result<LoadedState> {
-        std::fs::create_dir_all(directories.volatile.join(INSTANCES))?;
+        std::fs::create_dir_all(directories.volatile.join(INSTANCES_DIR))?;
         std::fs::create_dir_all(&directories.durable)?;
         let mut fences = BTreeMap::new();
         for file in std::fs::read_dir(&directories.durable)? {
@@ -152,7 +154,7 @@ impl Records {
             }
         }
         let all = read_instances(&directories.volatile)?;
-        let held = read_held(&directories.volatile)?;
+        let guard_lease = read_guard_lease(&directories.volatile)?;
         let mut records = Records { directories, all };
         let mut domains = BTreeMap::new();
         let known: Vec<VmId> = records.all.keys().copied().collect();
@@ -169,12 +171,12 @@ impl Records {
             // A guest that was being handed over resumes.
             records.write(vm, domain.as_ref(), fences.get(&vm).copied())?;
         }
-        let orphans = match std::fs::read(records.directories.volatile.join(ORPHANS)) {
+        let orphans = match std::fs::read(records.directories.volatile.join(ORPHANS_FILE)) {
             Ok(bytes) => serde_json::from_slice(&bytes)?,
             Err(error) if error.kind() == io::ErrorKind::NotFound => BTreeMap::new(),
             Err(error) => return Err(error),
         };
-        Ok(LoadedState { records, domains, fences, held, orphans })
+        Ok(LoadedState { records, domains, fences, guard_lease, orphans })
     }
 
     /// Raises a fence durably. Must precede any action under that fence.
@@ -215,23 +217,26 @@ impl Records {
         at: Duration,
     ) -> io::Result<()> {
         let record = self.all.entry(vm).or_default();
-        record.record_execution(domain.is_some_and(Domain::executes), at, fence);
+        record.record_execution(domain.is_some_and(Domain::is_executing), at, fence);
         record.domain = domain.cloned();
         let bytes = serde_json::to_vec(record)?;
-        replace(&self.directories.volatile.join(INSTANCES).join(vm.to_string()), &bytes)
+        replace_file(&self.directories.volatile.join(INSTANCES_DIR).join(vm.to_string()), &bytes)
     }
 
     pub(super) fn write_orphans(&self, orphans: &BTreeMap<String, Orphan>) -> io::Result<()> {
-        replace(&self.directories.volatile.join(ORPHANS), &serde_json::to_vec(orphans)?)
+        replace_file(&self.directories.volatile.join(ORPHANS_FILE), &serde_json::to_vec(orphans)?)
     }
 
-    pub(super) fn write_held(&self, held: Option<GuardLease>) -> io::Result<()> {
-        replace(&self.directories.volatile.join(HELD), &serde_json::to_vec(&held)?)
+    pub(super) fn write_guard_lease(&self, guard_lease: Option<GuardLease>) -> io::Result<()> {
+        replace_file(
+            &self.directories.volatile.join(GUARD_LEASE_FILE),
+            &serde_json::to_vec(&guard_lease)?,
+        )
     }
 }
 
 /// Replaces a file atomically.
-fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
+fn replace_file(path: &Path, bytes: &[u8]) -> io::Result<()> {
     let temporary = path.with_extension("new");
     std::fs::write(&temporary, bytes)?;
     std::fs::rename(temporary, path)
@@ -246,19 +251,22 @@ pub fn lose_power(volatile: &Path) -> io::Result<()> {
     let all = read_instances(volatile)?;
     let now = since_boot();
     // The guard's deadline may have ended guests earlier, without a record of it.
-    let until = read_held(volatile)?.map_or(now, |held| held.until.min(now));
+    let until =
+        read_guard_lease(volatile)?.map_or(now, |guard_lease| guard_lease.expires_at.min(now));
     let mut records = Records { directories, all };
     let domains = records.all.iter().filter_map(|(vm, record)| Some((*vm, record.domain.clone()?)));
     for (vm, mut domain) in domains.collect::<Vec<_>>() {
         domain.state = match domain.state {
-            Observed::Running | Observed::Paused | Observed::Arrived => {
-                Observed::Stopped(Ended::Crashed)
+            ObservedState::Running | ObservedState::Paused | ObservedState::Arrived => {
+                ObservedState::Stopped(EndReason::Crashed)
             }
-            Observed::Incoming => Observed::Ready,
-            state @ (Observed::Absent | Observed::Ready | Observed::Stopped(_)) => state,
+            ObservedState::Incoming => ObservedState::Ready,
+            state @ (ObservedState::Absent | ObservedState::Ready | ObservedState::Stopped(_)) => {
+                state
+            }
         };
         let at = if domain.failover.is_enabled() { until } else { now };
         records.write_at(vm, Some(&domain), None, at)?;
     }
-    records.write_held(None)
+    records.write_guard_lease(None)
 }

@@ -11,7 +11,7 @@ use domain::{
     Fence,
     host::{DiskUsage, FileSystemUsage},
     id::VmId,
-    instance::Observed,
+    instance::ObservedState,
 };
 
 use super::{
@@ -26,73 +26,72 @@ use crate::{
 impl Simulator {
     /// Hides a VM's disks, like an unmounted file system, or restores them.
     pub fn hide_disks(&self, vm: VmId, hidden: bool) {
-        let vms = &mut lock(&self.shared.world).hidden_disks;
+        let vms = &mut lock(&self.shared.state).hidden_disks;
         let _ = if hidden { vms.insert(vm) } else { vms.remove(&vm) };
     }
 
     /// Fills the host's disk, which pauses all running guests, or frees it again.
     pub fn set_disk_full(&self, full: bool) {
-        let mut world = lock(&self.shared.world);
-        world.full = full;
-        let runs = world.domains.iter().filter(|(_, domain)| full && domain.executes());
+        let mut state = lock(&self.shared.state);
+        state.is_disk_full = full;
+        let runs = state.domains.iter().filter(|(_, domain)| full && domain.is_executing());
         let halted: Vec<VmId> = runs.map(|(vm, _)| *vm).collect();
         for vm in &halted {
-            if let Some(domain) = world.domains.get_mut(vm) {
-                (domain.state, domain.halted) = (Observed::Paused, true);
+            if let Some(domain) = state.domains.get_mut(vm) {
+                (domain.state, domain.halted) = (ObservedState::Paused, true);
             }
-            world.persist(*vm, None);
+            state.persist(*vm, None);
         }
-        drop(world);
+        drop(state);
         halted.iter().for_each(|vm| drop(self.shared.changes.send(*vm)));
     }
 
     /// The disk and each pool are as large as the host's disk.
     pub(super) fn disk_space(&self) -> DiskUsage {
         let size_mib = self.options.capacity.disk_mib;
-        let free_mib = if lock(&self.shared.world).full { 0 } else { size_mib };
+        let free_mib = if lock(&self.shared.state).is_disk_full { 0 } else { size_mib };
         let space = FileSystemUsage { size_mib, free_mib };
         let pools = self.options.pools.values().map(|pool| (*pool, space));
         DiskUsage { disk: Some(space), pools: pools.collect() }
     }
 
     pub(super) fn ownership(&self) -> Result<Ownership, DriverError> {
-        match &lock(&self.shared.world).records {
+        match &lock(&self.shared.state).records {
             None => Ok(Ownership::Stateless),
             Some(records) => {
-                owner::read(&records.directories.durable).map_err(|error| failed(&error))
+                owner::read(&records.directories.durable).map_err(|error| owner_file_error(&error))
             }
         }
     }
 
     pub(super) fn write_owner(&self, owner: &Owner) -> Result<(), DriverError> {
-        match &lock(&self.shared.world).records {
+        match &lock(&self.shared.state).records {
             None => Ok(()),
-            Some(records) => {
-                owner::write(&records.directories.durable, owner).map_err(|error| failed(&error))
-            }
+            Some(records) => owner::write(&records.directories.durable, owner)
+                .map_err(|error| owner_file_error(&error)),
         }
     }
 
     pub(super) fn list_orphans(&self, placed: &BTreeSet<VmId>) -> Vec<Orphan> {
-        let world = lock(&self.shared.world);
-        let strays = world.domains.iter().filter(|(vm, _)| !placed.contains(vm));
-        let strays = strays.map(|(vm, domain)| Orphan {
+        let state = lock(&self.shared.state);
+        let unplaced = state.domains.iter().filter(|(vm, _)| !placed.contains(vm));
+        let unplaced = unplaced.map(|(vm, domain)| Orphan {
             id: vm.to_string(),
             reason: owner::NOT_PLACED.to_owned(),
             running: domain.has_guest(),
             ..orphan_of(*vm, domain)
         });
-        world.orphans.values().cloned().chain(strays).take(ORPHANS_MAX).collect()
+        state.orphans.values().cloned().chain(unplaced).take(ORPHANS_MAX).collect()
     }
 
     pub(super) fn remove_orphan(&self, id: &str) {
-        let mut world = lock(&self.shared.world);
-        world.orphans.remove(id);
-        world.persist_orphans();
+        let mut state = lock(&self.shared.state);
+        state.orphans.remove(id);
+        state.persist_orphans();
     }
 }
 
-fn failed(error: &io::Error) -> DriverError {
+fn owner_file_error(error: &io::Error) -> DriverError {
     DriverError::new(ErrorKind::Transient, format!("the owner file: {error}"))
 }
 
@@ -104,8 +103,11 @@ impl Domain {
     /// Whether the instance has a guest, even a paused one.
     fn has_guest(&self) -> bool {
         match self.state {
-            Observed::Running | Observed::Paused | Observed::Incoming | Observed::Arrived => true,
-            Observed::Absent | Observed::Ready | Observed::Stopped(_) => false,
+            ObservedState::Running
+            | ObservedState::Paused
+            | ObservedState::Incoming
+            | ObservedState::Arrived => true,
+            ObservedState::Absent | ObservedState::Ready | ObservedState::Stopped(_) => false,
         }
     }
 }
@@ -114,7 +116,7 @@ impl HostState {
     /// Refuses to create an instance that was removed under this fence or a higher one, so that a late call cannot
     /// recreate it.
     pub(super) fn check_not_released(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
-        match self.released.get(&vm) {
+        match self.release_fences.get(&vm) {
             Some(released) if fence <= *released && !InjectedBug::IgnoresFence.is_active() => {
                 let message = format!("the instance was removed under fence {released}");
                 Err(DriverError::new(ErrorKind::Fenced, message))
@@ -135,7 +137,7 @@ impl HostState {
     }
 
     pub(super) fn release(&mut self, vm: VmId, fence: Fence) -> Option<Domain> {
-        self.released.insert(vm, fence);
+        self.release_fences.insert(vm, fence);
         self.domains.remove(&vm)
     }
 

@@ -9,9 +9,9 @@ use std::{
 use ::guard::InjectedBug;
 use domain::{
     Fence,
-    disk::{AttachedVolume, Files, Layer},
+    disk::{AttachedVolume, DiskFiles, Layer},
     id::VmId,
-    instance::Observed,
+    instance::ObservedState,
     name::Name,
     vm::Failover,
 };
@@ -25,7 +25,7 @@ use crate::{DriverError, ErrorKind, LaunchSpec, Orphan};
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Domain {
     #[serde(rename = "body")]
-    pub(super) state: Observed,
+    pub(super) state: ObservedState,
     /// Whether the guest is paused for the handover of a migration.
     #[serde(default)]
     pub(super) leaving: bool,
@@ -45,21 +45,21 @@ pub(super) struct Domain {
     pub(super) frozen: Layer,
     /// The attached volumes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(super) volumes: Vec<Files>,
+    pub(super) volumes: Vec<DiskFiles>,
     /// Whether the guest is paused because the disk is full.
     #[serde(default)]
     pub(super) halted: bool,
 }
 
 /// The files of the volumes in `launch`.
-pub(super) fn volumes(launch: &LaunchSpec) -> Vec<Files> {
+pub(super) fn volumes(launch: &LaunchSpec) -> Vec<DiskFiles> {
     launch.disks.volumes.iter().map(AttachedVolume::files).collect()
 }
 
 impl Domain {
     pub(super) fn new(launch: &LaunchSpec) -> Domain {
         Domain {
-            state: Observed::Ready,
+            state: ObservedState::Ready,
             leaving: false,
             generation: None,
             reboots: 0,
@@ -77,12 +77,12 @@ impl Domain {
     }
 
     /// Whether its guest runs.
-    pub(super) fn executes(&self) -> bool {
-        self.state == Observed::Running && !self.leaving
+    pub(super) fn is_executing(&self) -> bool {
+        self.state == ObservedState::Running && !self.leaving
     }
 
     /// Fails while the guest is being handed over. `verb` is the verb for the message.
-    pub(super) fn check_not_leaving(&self, verb: &str) -> Result<(), DriverError> {
+    pub(super) fn check_no_handover(&self, verb: &str) -> Result<(), DriverError> {
         let message = format!("cannot {verb} a guest that is being migrated");
         if self.leaving { Err(DriverError::new(ErrorKind::Conflict, message)) } else { Ok(()) }
     }
@@ -90,8 +90,8 @@ impl Domain {
     /// Cancels any migration from or to this instance. A guest that ran here resumes.
     pub(super) fn cancel_migration(&mut self) {
         self.leaving = false;
-        if self.state == Observed::Incoming {
-            self.state = Observed::Ready;
+        if self.state == ObservedState::Incoming {
+            self.state = ObservedState::Ready;
         }
     }
 }
@@ -102,18 +102,18 @@ pub(super) struct HostState {
     pub(super) domains: BTreeMap<VmId, Domain>,
     pub(super) fences: BTreeMap<VmId, Fence>,
     /// The fence of each instance's last removal.
-    pub(super) released: BTreeMap<VmId, Fence>,
+    pub(super) release_fences: BTreeMap<VmId, Fence>,
     /// Orphaned disks, by id.
     pub(super) orphans: BTreeMap<String, Orphan>,
     /// Whether no space is left for disks.
-    pub(super) full: bool,
+    pub(super) is_disk_full: bool,
     /// VMs whose disks are missing.
     pub(super) hidden_disks: BTreeSet<VmId>,
     /// The foreign guest, if any.
-    pub(super) foreign: Option<VmId>,
+    pub(super) foreign_vm: Option<VmId>,
     pub(super) migrations: BTreeMap<VmId, Arc<MigrationJob>>,
     /// The lease and deadline of the guard, which kills guests when the lease expires. `None` without a guard.
-    pub(super) held: Option<GuardLease>,
+    pub(super) guard_lease: Option<GuardLease>,
     /// Announces guests that the guard ends.
     pub(super) changes: Option<broadcast::Sender<VmId>>,
     /// `None` if the state is only in memory.

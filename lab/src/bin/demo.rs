@@ -58,9 +58,9 @@ fn main() -> ExitCode {
 }
 
 /// Prints each step with its duration.
-struct Steps(Instant);
+struct StepPrinter(Instant);
 
-impl Steps {
+impl StepPrinter {
     fn done(&mut self, what: &str) {
         println!("  {:>6.1} s  {what}", self.0.elapsed().as_secs_f64());
         self.0 = Instant::now();
@@ -93,7 +93,7 @@ async fn demo(&Arguments { simulated, once, .. }: &Arguments) -> Result<()> {
     };
     let programs = std::env::current_exe()?.parent().context("no directory")?.to_owned();
     let begun = Instant::now();
-    let mut steps = Steps(begun);
+    let mut steps = StepPrinter(begun);
     println!("A NovaCron cluster of three nodes on this machine:\n");
     let guest = real.then(|| Guest::build(&programs)).transpose()?;
     if real {
@@ -121,7 +121,7 @@ async fn demo(&Arguments { simulated, once, .. }: &Arguments) -> Result<()> {
     steps.done("the image `tiny` is imported");
     let mut operations = Vec::new();
     for name in VMS {
-        operations.push(create(&client, name).await?);
+        operations.push(create_vm(&client, name).await?);
     }
     for operation in operations {
         await_operation(&client, &operation).await?;
@@ -129,7 +129,7 @@ async fn demo(&Arguments { simulated, once, .. }: &Arguments) -> Result<()> {
     steps.done("three VMs run");
     if real {
         for name in VMS {
-            let vm = get(&client, name).await?;
+            let vm = get_vm(&client, name).await?;
             await_console(&client, name, &format!("GUEST-UP id={}", vm.id)).await?;
         }
         steps.done("each guest has booted and printed its id on its serial console");
@@ -154,7 +154,7 @@ async fn demo(&Arguments { simulated, once, .. }: &Arguments) -> Result<()> {
     let survivor = (leader + 1) % 3;
     let client = cluster.client()?;
     let vm = v1::VmSpec { host: format!("h{}", survivor + 1), ..spec() };
-    let operation = create_with(&client, "after", vm).await?;
+    let operation = create_vm_with(&client, "after", vm).await?;
     await_operation(&client, &operation).await?;
     steps.done("another node leads, and a new VM runs");
     if real {
@@ -164,7 +164,7 @@ async fn demo(&Arguments { simulated, once, .. }: &Arguments) -> Result<()> {
         }
         println!("            no guest was affected: {} keep running", before.len());
     }
-    cluster.run(leader)?;
+    cluster.start_node(leader)?;
     cluster.await_ready(leader).await?;
     steps.done("the killed node is back and has caught up");
     println!("\nAll of it took {:.0} s.", begun.elapsed().as_secs_f64());
@@ -197,13 +197,13 @@ fn spec() -> v1::VmSpec {
     v1::VmSpec { vcpus: 1, memory_mib: 96, image: "tiny".to_owned(), ..Default::default() }
 }
 
-async fn create(client: &Client, name: &str) -> Result<String> {
-    create_with(client, name, spec()).await
+async fn create_vm(client: &Client, name: &str) -> Result<String> {
+    create_vm_with(client, name, spec()).await
 }
 
-async fn create_with(client: &Client, name: &str, spec: v1::VmSpec) -> Result<String> {
+async fn create_vm_with(client: &Client, name: &str, spec: v1::VmSpec) -> Result<String> {
     let request = v1::CreateVmRequest {
-        mutation: client.mutation().await?,
+        mutation: client.new_mutation().await?,
         name: name.to_owned(),
         spec: Some(spec),
         ..Default::default()
@@ -221,7 +221,7 @@ async fn await_operation(client: &Client, operation: &str) -> Result<()> {
     Ok(())
 }
 
-async fn get(client: &Client, name: &str) -> Result<v1::Vm> {
+async fn get_vm(client: &Client, name: &str) -> Result<v1::Vm> {
     let request = v1::GetVmRequest { vm: name.to_owned(), ..Default::default() };
     let call = client
         .call(request, async |channel, request| VmsClient::new(channel).get_vm(request).await);
@@ -248,5 +248,5 @@ async fn await_console(client: &Client, name: &str, text: &str) -> Result<()> {
 }
 
 fn all_guests(cluster: &Cluster) -> Vec<i32> {
-    (0..3).flat_map(|node| cluster.guests(node)).collect()
+    (0..3).flat_map(|node| cluster.guest_pids(node)).collect()
 }

@@ -55,7 +55,7 @@ const SLOW_WITHOUT_FENCES_PER_MILLE: u64 = 250;
 const COPY_MS: u64 = 1_000;
 
 /// The start of the log line with the number of crashed guests.
-const CRASHED: &str = "guests that crashed: ";
+const CRASH_LOG_PREFIX: &str = "guests that crashed: ";
 
 #[tokio::main]
 async fn main() -> ExitCode {
@@ -87,21 +87,21 @@ async fn run(arguments: Arguments) -> Result<()> {
             true => SLOW_WITHOUT_FENCES_PER_MILLE,
             false => SLOW_PER_MILLE,
         },
-        copy_ms: COPY_MS,
+        migration_ms: COPY_MS,
         address: Some(address.to_string()),
-        guard: Some(arguments.guard.clone()),
+        guard_socket: Some(arguments.guard.clone()),
         // Enough for all the VMs that hours of a fault test leave behind.
         capacity: Capacity { cpu_millicores: 4_000_000, ..defaults.capacity },
         ..defaults
     };
-    let places = StateDirectories { volatile: arguments.state, durable };
-    let host = Arc::new(Simulator::open(options, boot, places)?);
-    let guests = TcpListener::bind(address).await?;
+    let directories = StateDirectories { volatile: arguments.state, durable };
+    let host = Arc::new(Simulator::open(options, boot, directories)?);
+    let migrations = TcpListener::bind(address).await?;
     let _ = std::fs::remove_file(&arguments.guard);
     let guard_listener = UnixListener::bind(&arguments.guard)?;
     tokio::select! {
         ended = protocol::serve(host.clone(), &arguments.socket) => ended?,
-        ended = host.receive_guests(guests) => ended?,
+        ended = host.receive_guests(migrations) => ended?,
         ended = serve_guard(&host, guard_listener) => ended?,
         ended = crash_guests(&host) => ended?,
         () = enforce_leases(&host) => {}
@@ -121,7 +121,7 @@ async fn enforce_leases(host: &Simulator) {
 async fn crash_guests(host: &Simulator) -> std::io::Result<()> {
     let mut signals = signal(SignalKind::user_defined1())?;
     while signals.recv().await.is_some() {
-        eprintln!("{CRASHED}{}", host.crash_all());
+        eprintln!("{CRASH_LOG_PREFIX}{}", host.crash_all());
     }
     Ok(())
 }
@@ -145,15 +145,15 @@ async fn respond(host: &Simulator, stream: UnixStream) -> std::io::Result<()> {
     let done = match line.trim_end().parse::<Request>() {
         Ok(Request::Ready) => Ok(String::new()),
         Ok(Request::Hold(warrant)) => {
-            let held = host.hold(warrant).await;
+            let held = host.renew(warrant).await;
             held.map(|level| level.as_str().to_owned()).map_err(|error| error.to_string())
         }
         Ok(Request::MayExecute(lease, _)) => {
-            let admitted = host.admits(Fence::from_u64(lease));
+            let admitted = host.check_guard_allows(Fence::from_u64(lease));
             admitted.map(|()| String::new()).map_err(|error| error.to_string())
         }
         Ok(Request::KillAll) => {
-            host.end().await.map(|()| String::new()).map_err(|error| error.to_string())
+            host.kill_all().await.map(|()| String::new()).map_err(|error| error.to_string())
         }
         Ok(Request::Dismiss(lease)) => {
             let dismissed = host.dismiss(lease).await;

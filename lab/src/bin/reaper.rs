@@ -29,10 +29,10 @@ fn main() -> ExitCode {
     let Ok(mut exits) = exits else { return ExitCode::FAILURE };
     let arguments: Vec<OsString> = arguments.collect();
     let me = rustix::process::getpid();
-    let ready = rustix::process::set_child_subreaper(Some(me));
+    let subreaper = rustix::process::set_child_subreaper(Some(me));
     // If the lab is killed, its hypervisors die too.
-    let tied = rustix::process::set_parent_process_death_signal(Some(Signal::KILL));
-    if ready.is_err() || tied.is_err() {
+    let death_signal = rustix::process::set_parent_process_death_signal(Some(Signal::KILL));
+    if subreaper.is_err() || death_signal.is_err() {
         return ExitCode::FAILURE;
     }
     let start = || Command::new(&program).args(&arguments).spawn().ok();

@@ -29,8 +29,8 @@ use tokio_rustls::{TlsAcceptor, TlsConnector};
 /// The state that all connections share.
 struct Proxy {
     daemon: SocketAddr,
-    accept: TlsAcceptor,
-    connect: TlsConnector,
+    acceptor: TlsAcceptor,
+    connector: TlsConnector,
     injection: FaultInjection,
     injected: AtomicBool,
     evidence: PathBuf,
@@ -44,12 +44,12 @@ async fn main() -> Result<()> {
     };
     // Die with the lab.
     rustix::process::set_parent_process_death_signal(Some(rustix::process::Signal::KILL))?;
-    let (accept, connect) = tls_configs(Path::new(pki))?;
+    let (acceptor, connector) = tls_configs(Path::new(pki))?;
     let injection = std::fs::read_to_string(injection)?.parse()?;
     let proxy = Arc::new(Proxy {
         daemon: daemon.parse()?,
-        accept,
-        connect,
+        acceptor,
+        connector,
         injection,
         injected: AtomicBool::new(false),
         evidence: evidence.into(),
@@ -90,8 +90,8 @@ impl Proxy {
         caller.set_nodelay(true)?;
         daemon.set_nodelay(true)?;
         let name = ServerName::IpAddress(self.daemon.ip().into());
-        let daemon = self.connect.connect(name, daemon).await?;
-        let caller = self.accept.accept(caller).await?;
+        let daemon = self.connector.connect(name, daemon).await?;
+        let caller = self.acceptor.accept(caller).await?;
         let (mut calls, mut to_caller) = tokio::io::split(caller);
         let (mut replies, mut to_daemon) = tokio::io::split(daemon);
         // Before any message, the daemon sends one byte to accept the caller's certificate.

@@ -23,7 +23,7 @@ impl Cluster {
     ///
     /// # Errors
     /// As [`Cluster::client_of`].
-    pub fn patient_client_of(&self, node: usize) -> Result<Client> {
+    pub fn long_wait_client_of(&self, node: usize) -> Result<Client> {
         self.client_with(vec![self.access.endpoints[node].clone()], READY_TIMEOUT)
     }
 
@@ -53,7 +53,7 @@ impl Cluster {
         let access = self.access.clone();
         Ok(Client::new(Options {
             endpoints,
-            authority: access.authority,
+            ca_pem: access.authority,
             server_name: access.server_name,
             bearer: access.bearer,
             deadline,
@@ -124,7 +124,7 @@ pub async fn status(client: &Client) -> Result<v1::Cluster, client::Error> {
 
 /// Returns when a step of an operation began, microseconds since 1970; `None` if it has not.
 #[must_use]
-pub fn begun_us(operation: &v1::Operation, step: &str) -> Option<u64> {
+pub fn step_start_us(operation: &v1::Operation, step: &str) -> Option<u64> {
     let begun = operation.steps.iter().find(|begun| begun.name == step)?;
     begun.begun_at.parse::<jiff::Timestamp>().ok()?.as_microsecond().try_into().ok()
 }

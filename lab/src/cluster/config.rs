@@ -83,13 +83,13 @@ impl Config<'_> {
         match (self.host_process, self.real) {
             (Some(host_process), None) => text.push_str(&host_process.config_text()),
             (Some(host_process), Some(real)) => {
-                let real = self.real_text(real);
+                let real = self.libvirt_settings(real);
                 text.push_str(&format!(
                     "{}\n[[host]]\nname = \"r{me}\"\n{real}",
                     host_process.config_text()
                 ));
             }
-            (None, Some(real)) => text.push_str(&self.real_text(real)),
+            (None, Some(real)) => text.push_str(&self.libvirt_settings(real)),
             (None, None) => text.push_str(&format!("driver = \"simulator\"{capacity}\n")),
         }
         for more in 2..self.more_hosts + 2 {
@@ -112,7 +112,7 @@ impl Config<'_> {
         text
     }
 
-    fn real_text(&self, RealHost { hypervisor, state, program }: RealHost<'_>) -> String {
+    fn libvirt_settings(&self, RealHost { hypervisor, state, program }: RealHost<'_>) -> String {
         let program = program.map(|program| format!("program = \"{}\"\n", program.display()));
         format!(
             "driver = \"libvirt\"\nvirt_type = \"qemu\"\nuri = \"{}\"\n\

@@ -19,13 +19,13 @@ impl Cluster {
 
     /// Whether a node uses the previous version's binary.
     #[must_use]
-    pub fn is_previous(&self, node: usize) -> bool {
-        self.nodes[node].previous.is_some()
+    pub fn runs_old_version(&self, node: usize) -> bool {
+        self.nodes[node].previous_binary.is_some()
     }
 
     /// Switches a stopped node to the current binary.
     pub fn upgrade_binary(&mut self, node: usize) {
-        self.nodes[node].previous = None;
+        self.nodes[node].previous_binary = None;
     }
 
     /// Returns the extra node's number and name.
@@ -53,25 +53,25 @@ impl Cluster {
     pub fn stop_extra_node(&mut self) -> Result<()> {
         let (number, _) = self.extra_node();
         self.kill(number)?;
-        if self.nodes[number].data().exists() { self.wipe(number) } else { Ok(()) }
+        if self.nodes[number].data().exists() { self.wipe_data(number) } else { Ok(()) }
     }
 }
 
 impl Node {
     /// Returns the node's binary.
     pub(crate) fn program(&self) -> PathBuf {
-        self.previous.clone().unwrap_or_else(|| self.programs.join("novacron"))
+        self.previous_binary.clone().unwrap_or_else(|| self.programs.join("novacron"))
     }
 
     /// Starts one process that joins and then runs the node, so that the caller need not wait.
     fn join_and_run(&mut self, token: &str, environment: Option<(&str, &str)>) -> Result<()> {
-        const BOTH: &str = r#""$0" join "$1" && exec "$0" run"#;
+        const JOIN_AND_RUN: &str = r#""$0" join "$1" && exec "$0" run"#;
         let log = OpenOptions::new().create(true).append(true).open(self.log_file())?;
         let mut command = self.command("/bin/sh");
         command
             .current_dir(&self.directory)
             .envs(self.wall_clock.iter().flat_map(WallClock::environment));
-        command.arg("-c").arg(BOTH).arg(self.program()).arg(token);
+        command.arg("-c").arg(JOIN_AND_RUN).arg(self.program()).arg(token);
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log);
         // Its own process group, so that a kill also ends a running join.
         command.process_group(0).envs(environment);

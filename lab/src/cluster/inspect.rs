@@ -21,8 +21,8 @@ impl Cluster {
 
     /// The pids of a node's guests.
     #[must_use]
-    pub fn guests(&self, node: usize) -> Vec<i32> {
-        self.nodes[node].hypervisor.as_ref().map(Hypervisor::guests).unwrap_or_default()
+    pub fn guest_pids(&self, node: usize) -> Vec<i32> {
+        self.nodes[node].hypervisor.as_ref().map(Hypervisor::guest_pids).unwrap_or_default()
     }
 
     /// Returns the path of a VM's console log on a host. Hosts are called `h1`, `h2` ….
@@ -41,7 +41,7 @@ impl Cluster {
     /// Returns the directory of a VM's instance on a node's host.
     #[must_use]
     pub fn instance_directory(&self, node: usize, vm: &str) -> PathBuf {
-        self.nodes[node].instances().join(vm)
+        self.nodes[node].instances_dir().join(vm)
     }
 
     /// Returns the directory of the guests' [`Ledger`] files, which is outside all hosts.
@@ -75,42 +75,42 @@ impl Cluster {
 
     /// Returns the number of instance directories on a node's host.
     #[must_use]
-    pub fn instances(&self, node: usize) -> usize {
-        std::fs::read_dir(self.nodes[node].instances()).map_or(0, Iterator::count)
+    pub fn instance_count(&self, node: usize) -> usize {
+        std::fs::read_dir(self.nodes[node].instances_dir()).map_or(0, Iterator::count)
     }
 
     /// A node's log.
     #[must_use]
     pub fn log(&self, node: usize) -> String {
-        read(&self.nodes[node].log_file())
+        read_lossy(&self.nodes[node].log_file())
     }
 
     /// Returns the log of a host's guard.
     #[must_use]
     pub fn guard_log(&self, node: usize) -> String {
-        read(&self.nodes[node].directory.join("guard.log"))
+        read_lossy(&self.nodes[node].directory.join("guard.log"))
     }
 
     /// Returns the log of the driver of a node's host.
     #[must_use]
     pub fn driver_log(&self, node: usize) -> String {
-        read(&self.nodes[node].directory.join("d/driver.log"))
+        read_lossy(&self.nodes[node].directory.join("d/driver.log"))
     }
 
     /// Returns the log of the driver of a node's hypervisor.
     #[must_use]
     pub fn real_driver_log(&self, node: usize) -> String {
-        read(&self.nodes[node].real_state.join("driver.log"))
+        read_lossy(&self.nodes[node].real_state.join("driver.log"))
     }
 
     /// Returns the pid of a node's libvirtd, if it is running.
     #[must_use]
-    pub fn libvirtd(&self, node: usize) -> Option<i32> {
+    pub fn libvirtd_pid(&self, node: usize) -> Option<i32> {
         self.nodes[node].hypervisor.as_ref().and_then(Hypervisor::daemon)
     }
 }
 
 /// Reads a file, replacing invalid UTF-8; empty if it is missing.
-fn read(file: &Path) -> String {
+fn read_lossy(file: &Path) -> String {
     String::from_utf8_lossy(&std::fs::read(file).unwrap_or_default()).into_owned()
 }

@@ -22,7 +22,7 @@ pub struct ClusterOptions {
     /// The bug to inject on purpose.
     pub bug: InjectedBug,
     /// The real host whose clock runs 10 % slow, for its node and its guard.
-    pub slow_clock: Option<usize>,
+    pub slow_clock_host: Option<usize>,
     /// Whether the wall clock of each node can be moved.
     pub movable_clocks: bool,
     /// Cluster settings that differ from their defaults.
@@ -38,7 +38,7 @@ pub struct ClusterOptions {
     /// Where nodes export traces, if they do.
     pub traces: Option<Traces>,
     /// The binary of an earlier version, which each node runs until it is upgraded.
-    pub previous: Option<PathBuf>,
+    pub previous_binary: Option<PathBuf>,
     /// Whether to prepare an extra node without a host, which can join and leave.
     pub extra_node: bool,
 }
@@ -55,7 +55,7 @@ impl ClusterOptions {
             snapshot_entries: None,
             fencing: Fencing::default(),
             bug: InjectedBug::default(),
-            slow_clock: None,
+            slow_clock_host: None,
             movable_clocks: false,
             settings: Vec::new(),
             profile: Profile::default(),
@@ -63,7 +63,7 @@ impl ClusterOptions {
             with_hypervisors: false,
             json_log: None,
             traces: None,
-            previous: None,
+            previous_binary: None,
             extra_node: false,
         }
     }

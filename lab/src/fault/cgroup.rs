@@ -55,7 +55,7 @@ pub fn is_possible() -> Result<(), String> {
 }
 
 /// A process that is limited until this is ended or dropped.
-pub struct Limited {
+pub struct LimitedProcess {
     limit: Limit,
     group: PathBuf,
     /// The process's original cgroup.
@@ -69,8 +69,8 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 /// The period of the CPU quota, microseconds.
 const PERIOD_US: u64 = 100_000;
 
-impl Limited {
-    pub(crate) fn begin(pid: u32, limit: Limit) -> Result<Limited> {
+impl LimitedProcess {
+    pub(crate) fn begin(pid: u32, limit: Limit) -> Result<LimitedProcess> {
         let v1 = Path::new(ROOT).join(limit.controller());
         let is_v1 = v1.join("cgroup.procs").exists();
         let root = if is_v1 { v1 } else { PathBuf::from(ROOT) };
@@ -81,7 +81,7 @@ impl Limited {
         let original = root.join(cgroup_of(pid, is_v1.then(|| limit.controller()))?);
         let group = root.join(format!("{PREFIX}{pid}-{}", limit.controller()));
         fs::create_dir(&group).with_context(|| format!("cannot create {}", group.display()))?;
-        let limited = Limited { limit, group, original, is_v1, pid };
+        let limited = LimitedProcess { limit, group, original, is_v1, pid };
         limited.move_into(&limited.group)?;
         limited.apply()?;
         Ok(limited)
@@ -176,7 +176,7 @@ impl Limited {
     }
 }
 
-impl Drop for Limited {
+impl Drop for LimitedProcess {
     fn drop(&mut self) {
         self.release();
     }
@@ -184,7 +184,7 @@ impl Drop for Limited {
 
 /// Removes all limits of a cgroup.
 fn lift(group: &Path) {
-    let lift_leftovers = [
+    let unlimited = [
         ("freezer.state", "THAWED"),
         ("cgroup.freeze", "0"),
         ("cpu.cfs_quota_us", "-1"),
@@ -192,7 +192,7 @@ fn lift(group: &Path) {
         ("cpu.max", "max"),
         ("memory.max", "max"),
     ];
-    for (file, value) in lift_leftovers {
+    for (file, value) in unlimited {
         // A cgroup has only its own controller's files. Do not create the others.
         if let Ok(mut file) = fs::OpenOptions::new().write(true).open(group.join(file)) {
             let _ = file.write_all(value.as_bytes());

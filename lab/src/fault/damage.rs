@@ -70,7 +70,7 @@ struct Segment {
     /// The offset of the last frame's end.
     end: usize,
     /// The next sequence number.
-    next: u64,
+    next_sequence: u64,
 }
 
 impl Segment {
@@ -80,7 +80,8 @@ impl Segment {
             let path = file?.path();
             if path.extension().is_some_and(|extension| extension == "wal") {
                 let segment = Segment::read(path)?;
-                if newest.as_ref().is_none_or(|newest| newest.next < segment.next) {
+                if newest.as_ref().is_none_or(|newest| newest.next_sequence < segment.next_sequence)
+                {
                     newest = Some(segment);
                 }
             }
@@ -91,17 +92,17 @@ impl Segment {
     /// Scans the frames. Files are reused, so a frame that is out of sequence is a leftover.
     fn read(path: PathBuf) -> Result<Segment> {
         let bytes = std::fs::read(&path)?;
-        let mut segment = Segment { path, frames: Vec::new(), end: 0, next: 0 };
+        let mut segment = Segment { path, frames: Vec::new(), end: 0, next_sequence: 0 };
         while let Some(header) = bytes.get(segment.end..segment.end + HEADER_BYTES) {
             let sequence = u64::from_le_bytes(header[8..16].try_into()?);
-            let follows = segment.frames.is_empty() || sequence == segment.next;
+            let follows = segment.frames.is_empty() || sequence == segment.next_sequence;
             if !MAGICS.contains(&&header[..4]) || !follows {
                 break;
             }
             let length = usize::try_from(u32::from_le_bytes(header[4..8].try_into()?))?;
             segment.frames.push(segment.end);
             segment.end += (HEADER_BYTES + length).next_multiple_of(ALIGNMENT);
-            segment.next = sequence + 1;
+            segment.next_sequence = sequence + 1;
         }
         Ok(segment)
     }

@@ -12,14 +12,14 @@ impl Cluster {
     /// # Errors
     /// If a process does not exit.
     pub fn power_off_host(&mut self, node: usize) -> Result<usize> {
-        let row = &mut self.nodes[node];
-        let ended = power::cut(&row.directory)?;
-        row.kill()?;
-        row.kill_guard()?;
-        if let Some(watchdog) = &row.watchdog {
+        let host = &mut self.nodes[node];
+        let killed = power::cut(&host.directory)?;
+        host.kill()?;
+        host.kill_guard()?;
+        if let Some(watchdog) = &host.watchdog {
             watchdog.power_off();
         }
-        Ok(ended)
+        Ok(killed)
     }
 
     /// How often the watchdog of a node's host has cut its power.
@@ -34,10 +34,10 @@ impl Cluster {
     /// If its guard or its node cannot be started.
     pub fn boot_host(&mut self, node: usize) -> Result<()> {
         self.power_off_host(node)?;
-        let row = &mut self.nodes[node];
-        row.boot.as_ref().context("the host has no boot id of its own")?.renew()?;
-        row.run_guard()?;
-        self.run(node)
+        let host = &mut self.nodes[node];
+        host.boot_id.as_ref().context("the host has no boot id of its own")?.renew()?;
+        host.start_guard()?;
+        self.start_node(node)
     }
 
     /// Kills the guard of a node's host.
@@ -61,7 +61,7 @@ impl Cluster {
     ///
     /// # Errors
     /// If it cannot be started.
-    pub fn run_guard(&mut self, node: usize) -> Result<()> {
-        self.nodes[node].run_guard()
+    pub fn start_guard(&mut self, node: usize) -> Result<()> {
+        self.nodes[node].start_guard()
     }
 }

@@ -58,7 +58,7 @@ impl Cluster {
     ///
     /// # Errors
     /// If the host has no libvirtd.
-    pub fn intercept(&self, node: usize, injection: FaultInjection) -> Result<Proxy> {
+    pub fn inject_rpc_fault(&self, node: usize, injection: FaultInjection) -> Result<Proxy> {
         let hypervisor = self.hypervisor(node)?;
         let program = self.nodes[node].programs.join("novacron-lab-rpc-proxy");
         let netns = self.network()?.netns(node);
@@ -70,7 +70,7 @@ impl Cluster {
     /// # Errors
     /// If one cannot be killed.
     pub fn kill_guest(&self, node: usize, vm: &str) -> Result<usize> {
-        kill_all(self.guests_of(node, vm))
+        kill_all(self.guest_pids_of(node, vm))
     }
 
     /// Kills the QEMU processes of all guests on a host. Returns their number.
@@ -78,17 +78,17 @@ impl Cluster {
     /// # Errors
     /// If one cannot be killed.
     pub fn kill_guests(&self, node: usize) -> Result<usize> {
-        kill_all(self.guests(node))
+        kill_all(self.guest_pids(node))
     }
 
     /// Returns the pids of a VM's QEMU processes on a host, including one that waits for a migration.
     #[must_use]
-    pub fn guests_of(&self, node: usize, vm: &str) -> Vec<i32> {
+    pub fn guest_pids_of(&self, node: usize, vm: &str) -> Vec<i32> {
         let executes = |pid: &i32| {
             let arguments = std::fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
             arguments.split(|byte| *byte == 0).any(|argument| argument == vm.as_bytes())
         };
-        self.guests(node).into_iter().filter(executes).collect()
+        self.guest_pids(node).into_iter().filter(executes).collect()
     }
 
     /// Pauses a node's driver process with SIGSTOP.
@@ -96,7 +96,7 @@ impl Cluster {
     /// # Errors
     /// If there is no driver process.
     pub fn pause_driver(&self, node: usize) -> Result<()> {
-        let pid = self.nodes[node].driver().context("there is no driver process")?;
+        let pid = self.nodes[node].driver_pid().context("there is no driver process")?;
         Ok(kill_process(pid, Signal::STOP)?)
     }
 
@@ -105,20 +105,20 @@ impl Cluster {
     /// # Errors
     /// If there is no driver process.
     pub fn resume_driver(&self, node: usize) -> Result<()> {
-        let pid = self.nodes[node].driver().context("there is no driver process")?;
+        let pid = self.nodes[node].driver_pid().context("there is no driver process")?;
         Ok(kill_process(pid, Signal::CONT)?)
     }
 
     /// The driver process of a node, if there is one.
     #[must_use]
-    pub fn driver(&self, node: usize) -> Option<Pid> {
-        self.nodes[node].driver()
+    pub fn driver_pid(&self, node: usize) -> Option<Pid> {
+        self.nodes[node].driver_pid()
     }
 
     /// The driver process of a node's hypervisor, if there is one.
     #[must_use]
-    pub fn real_driver(&self, node: usize) -> Option<Pid> {
-        self.nodes[node].real_driver()
+    pub fn real_driver_pid(&self, node: usize) -> Option<Pid> {
+        self.nodes[node].real_driver_pid()
     }
 
     /// Crashes all guests of a simulated host that has its own driver process.
@@ -126,7 +126,7 @@ impl Cluster {
     /// # Errors
     /// If the driver is not running.
     pub fn crash_guests(&self, node: usize) -> Result<()> {
-        let pid = self.driver(node).context("there is no driver process")?;
+        let pid = self.driver_pid(node).context("there is no driver process")?;
         Ok(kill_process(pid, Signal::USR1)?)
     }
 
@@ -143,7 +143,7 @@ impl Cluster {
     /// # Errors
     /// If it cannot be killed.
     pub fn kill_real_driver(&self, node: usize) -> Result<()> {
-        kill_all(self.real_driver(node).map(|pid| pid.as_raw_nonzero().get())).map(drop)
+        kill_all(self.real_driver_pid(node).map(|pid| pid.as_raw_nonzero().get())).map(drop)
     }
 
     /// Kills the driver process of a node.
@@ -151,7 +151,7 @@ impl Cluster {
     /// # Errors
     /// If there is no driver process.
     pub fn kill_driver(&self, node: usize) -> Result<()> {
-        let pid = self.driver(node).context("there is no driver process")?;
+        let pid = self.driver_pid(node).context("there is no driver process")?;
         // It may just have ended.
         let _ = kill_process(pid, Signal::KILL);
         Ok(())

@@ -24,7 +24,7 @@ use crate::network::{BRIDGE, Netns};
 /// The queue's number. The host's namespace has no other queue.
 const QUEUE: u16 = 0;
 /// The queue's capacity. Further packets are dropped.
-const WAITING_MAX: u32 = 16_384;
+const QUEUE_LEN_MAX: u32 = 16_384;
 /// The polling interval.
 const POLL_INTERVAL: Duration = Duration::from_millis(1);
 /// The timeout for setting up the queue.
@@ -67,7 +67,7 @@ impl PacketDelay {
             move_into_link_name_space(netns.0.as_fd(), Some(LinkNameSpaceType::Network))?;
             let mut queue = Queue::open()?;
             queue.bind(QUEUE)?;
-            queue.set_queue_max_len(QUEUE, WAITING_MAX)?;
+            queue.set_queue_max_len(QUEUE, QUEUE_LEN_MAX)?;
             queue.set_nonblocking(true);
             rule(&netns, "-A")?;
             let _ = ready.send(());
@@ -87,10 +87,10 @@ impl PacketDelay {
                 held.receive(&mut queue, || Duration::ZERO)?;
                 held.deliver(&mut queue, None)
             };
-            let deliver = flush();
+            let flushed = flush();
             // Unbind explicitly: processes started meanwhile have inherited the socket, and keep it open.
             queue.unbind(QUEUE)?;
-            delayed.and(deliver)?;
+            delayed.and(flushed)?;
             Ok(held.stats)
         };
         let worker = std::thread::Builder::new().name("lab-late".to_owned()).spawn(work)?;
@@ -125,10 +125,10 @@ impl Drop for PacketDelay {
 
 /// Adds or removes the rule that queues packets from other hosts. It exempts the forwarded ports, through which the lab
 /// observes its nodes.
-fn rule(netns: &Netns, change: &str) -> Result<()> {
+fn rule(netns: &Netns, action: &str) -> Result<()> {
     let (bridge, queue) = (BRIDGE.to_string(), QUEUE.to_string());
     let rule = ["-i", "eth0", "!", "-s", &bridge, "-j", "NFQUEUE", "--queue-num", &queue];
-    let command = [["iptables", "-w", "-t", "mangle", change, "INPUT"].as_slice(), &rule].concat();
+    let command = [["iptables", "-w", "-t", "mangle", action, "INPUT"].as_slice(), &rule].concat();
     netns.run(&command, "").map(drop)
 }
 
@@ -169,12 +169,12 @@ struct DelayQueue {
 
 impl DelayQueue {
     /// Receives the packets that have arrived.
-    fn receive(&mut self, queue: &mut Queue, mut late: impl FnMut() -> Duration) -> Result<()> {
+    fn receive(&mut self, queue: &mut Queue, mut delay: impl FnMut() -> Duration) -> Result<()> {
         loop {
             match queue.recv() {
                 Ok(message) => {
                     self.stats.packets += 1;
-                    let (due, number) = (Instant::now() + late(), self.stats.packets);
+                    let (due, number) = (Instant::now() + delay(), self.stats.packets);
                     self.packets.push(Reverse(Packet { due, number, message }));
                 }
                 Err(error) if error.kind() == ErrorKind::WouldBlock => return Ok(()),
@@ -216,9 +216,9 @@ mod tests {
         let netns = Arc::new(Netns::create().unwrap());
         let mut started = Vec::new();
         for _ in 0..2 {
-            let late = PacketDelay::begin(netns.clone(), Duration::from_millis(1)).unwrap();
+            let delay = PacketDelay::begin(netns.clone(), Duration::from_millis(1)).unwrap();
             started.push(Command::new("sleep").arg("60").spawn().unwrap());
-            late.end().unwrap();
+            delay.end().unwrap();
         }
         for mut process in started {
             process.kill().unwrap();

@@ -21,7 +21,7 @@ pub enum SyncFault {
 }
 
 impl SyncFault {
-    fn injection(self) -> String {
+    fn strace_option(self) -> String {
         match self {
             SyncFault::Fail => "error=EIO".to_owned(),
             SyncFault::Delay(by) => format!("delay_exit={}", by.as_micros()),
@@ -40,7 +40,7 @@ pub fn is_possible() -> Result<(), String> {
 /// Injects faults into syncs until it is ended or dropped.
 pub struct SyncFaultInjector {
     tracer: Child,
-    record: PathBuf,
+    trace_file: PathBuf,
 }
 
 /// The timeout for strace to attach.
@@ -50,19 +50,19 @@ const DETACH_TIMEOUT: Duration = Duration::from_secs(2);
 
 impl SyncFaultInjector {
     pub(crate) fn begin(pid: u32, fault: SyncFault, directory: &Path) -> Result<SyncFaultInjector> {
-        let record = directory.join("tampered-syncs");
-        let _ = std::fs::remove_file(&record);
+        let trace_file = directory.join("tampered-syncs");
+        let _ = std::fs::remove_file(&trace_file);
         let tracer = Command::new("strace")
             .env("PATH", programs::path())
             .args(["-f", "-qq", "-p", &pid.to_string(), "-e", "trace=fsync,fdatasync"])
-            .args(["-e", &format!("inject=fsync,fdatasync:{}", fault.injection()), "-o"])
-            .arg(&record)
+            .args(["-e", &format!("inject=fsync,fdatasync:{}", fault.strace_option()), "-o"])
+            .arg(&trace_file)
             .stdin(Stdio::null())
             .stdout(Stdio::null())
             .stderr(Stdio::null())
             .spawn()
             .context("cannot run strace")?;
-        let syncs = SyncFaultInjector { tracer, record };
+        let syncs = SyncFaultInjector { tracer, trace_file };
         let begun = Instant::now();
         while !is_traced(pid) {
             ensure!(begun.elapsed() < ATTACH_TIMEOUT, "strace did not attach to process {pid}");
@@ -77,8 +77,8 @@ impl SyncFaultInjector {
     /// If strace's output cannot be read.
     pub fn end(mut self) -> Result<usize> {
         self.detach();
-        let record = std::fs::read_to_string(&self.record)?;
-        Ok(record
+        let trace_file = std::fs::read_to_string(&self.trace_file)?;
+        Ok(trace_file
             .lines()
             .filter(|line| line.contains("(INJECTED)") || line.contains("(DELAYED)"))
             .count())

@@ -20,13 +20,13 @@ pub fn is_possible() -> Result<(), String> {
 ///
 /// # Errors
 /// As [`is_possible`].
-pub fn stopped_clocks() -> Result<[(&'static str, &'static str); 2], String> {
+pub fn frozen_clock_env() -> Result<[(&'static str, &'static str); 2], String> {
     is_possible()?;
     Ok([("LD_PRELOAD", LIBRARY), ("FAKETIME", "2027-01-01 00:00:00")])
 }
 
 /// Removes the shared memory that libfaketime leaves when a process is killed.
-pub(crate) fn sweep(pid: u32) {
+pub(crate) fn remove_shared_memory(pid: u32) {
     for name in [format!("faketime_shm_{pid}"), format!("sem.faketime_sem_{pid}")] {
         let _ = std::fs::remove_file(Path::new("/dev/shm").join(name));
     }

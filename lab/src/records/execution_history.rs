@@ -44,17 +44,17 @@ pub struct ExecutionHistory {
 
 /// A recorded change of the run state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Change {
+struct RunStateChange {
     at_us: u64,
     runs: bool,
 }
 
 /// The record of one process.
-struct Record {
+struct ProcessRecord {
     host: usize,
     pid: i32,
     started_us: u64,
-    changes: Vec<Change>,
+    changes: Vec<RunStateChange>,
 }
 
 impl ExecutionHistory {
@@ -75,7 +75,7 @@ impl ExecutionHistory {
         let mut all: BTreeMap<String, ExecutionHistory> = BTreeMap::new();
         for (host, directory) in hosts.iter().enumerate() {
             let exits = std::fs::read_to_string(qemu::exits_file(directory))?;
-            for file in std::fs::read_dir(qemu::records(directory))? {
+            for file in std::fs::read_dir(qemu::records_directory(directory))? {
                 let path = file?.path();
                 let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
                 let Some((vm, pid, started_us)) = parse_name(name) else { continue };
@@ -88,7 +88,7 @@ impl ExecutionHistory {
                     changes(&text).with_context(|| format!("{} is damaged", path.display()))?;
                 let history = all.entry(vm.to_owned()).or_default();
                 history.processes.push((host, started_us));
-                let record = Record { host, pid, started_us, changes };
+                let record = ProcessRecord { host, pid, started_us, changes };
                 history.intervals.extend(record.intervals(exit_time(&exits, pid, started_us)?)?);
             }
         }
@@ -114,7 +114,7 @@ impl ExecutionHistory {
 
     /// Returns a host's first interval that began at or after `since_us`.
     #[must_use]
-    pub fn begun_since(&self, host: usize, since_us: u64) -> Option<Interval> {
+    pub fn first_since(&self, host: usize, since_us: u64) -> Option<Interval> {
         let on_host = |interval: &&Interval| interval.host == host && interval.begun_us >= since_us;
         self.intervals.iter().find(on_host).copied()
     }
@@ -137,14 +137,15 @@ fn parse_name(name: &str) -> Option<(&str, i32, u64)> {
 
 /// Parses a record. A partial last line can be ignored: if it was a start, the guest never ran, and if it was a stop,
 /// the process's exit ends the interval.
-fn changes(text: &str) -> Result<Vec<Change>> {
-    let whole = text.rsplit_once('\n').map_or("", |(whole, _)| whole);
-    let lines = whole.lines().map(|line| change(line).with_context(|| format!("{line:?}")));
+fn changes(text: &str) -> Result<Vec<RunStateChange>> {
+    let complete_lines = text.rsplit_once('\n').map_or("", |(complete_lines, _)| complete_lines);
+    let lines =
+        complete_lines.lines().map(|line| change(line).with_context(|| format!("{line:?}")));
     lines.collect()
 }
 
 /// `THREAD@SECONDS.MICROSECONDS:vm_state_notify running 1 reason 9 (running)`
-fn change(line: &str) -> Result<Change> {
+fn change(line: &str) -> Result<RunStateChange> {
     let (head, event) = line.split_once(':').context("no time")?;
     let (_, time) = head.split_once('@').context("no time")?;
     let (seconds, micros) = time.split_once('.').context("no time")?;
@@ -156,7 +157,7 @@ fn change(line: &str) -> Result<Change> {
         Some("0") => false,
         Some(_) | None => bail!("unknown run state"),
     };
-    Ok(Change { at_us, runs })
+    Ok(RunStateChange { at_us, runs })
 }
 
 /// Returns when a process was reaped, if it was. Pids are reused, so this is the first entry after its start.
@@ -172,9 +173,9 @@ fn exit_time(exits: &str, pid: i32, started_us: u64) -> Result<Option<u64>> {
     Ok(None)
 }
 
-impl Record {
+impl ProcessRecord {
     fn intervals(&self, ended_us: Option<u64>) -> Result<Vec<Interval>> {
-        let Record { host, pid, started_us, changes } = self;
+        let ProcessRecord { host, pid, started_us, changes } = self;
         let mut intervals: Vec<Interval> = Vec::new();
         let mut before = *started_us;
         for change in changes {
@@ -209,9 +210,10 @@ mod tests {
         let mut intervals = Vec::new();
         for (host, pid, ended_us, changes) in records {
             let changes = changes.iter();
-            let changes = changes.map(|at| Change { at_us: at.unsigned_abs(), runs: *at > 0 });
+            let changes =
+                changes.map(|at| RunStateChange { at_us: at.unsigned_abs(), runs: *at > 0 });
             let record =
-                Record { host: *host, pid: *pid, started_us: 0, changes: changes.collect() };
+                ProcessRecord { host: *host, pid: *pid, started_us: 0, changes: changes.collect() };
             intervals.extend(record.intervals(*ended_us)?);
         }
         intervals.sort_unstable();
@@ -257,8 +259,8 @@ mod tests {
         let seen = history(&[(0, 1, None, &[10, -50]), (1, 2, None, &[57, -60, 61])]).unwrap();
         let gaps: Vec<_> = seen.intervals.iter().map(|one| seen.gap_before_us(one)).collect();
         assert_eq!(gaps, [None, Some(7), Some(1)]);
-        assert_eq!(seen.begun_since(1, 58).unwrap().begun_us, 61);
-        assert_eq!(seen.begun_since(0, 58), None);
+        assert_eq!(seen.first_since(1, 58).unwrap().begun_us, 61);
+        assert_eq!(seen.first_since(0, 58), None);
     }
 
     #[test]
@@ -266,7 +268,7 @@ mod tests {
         let text = "21537@1795543896.553563:vm_state_notify running 1 reason 9 (running)\n\
                     21537@1795543898.479972:vm_state_notify running 0 reason 11 (shutdown)\n\
                     21537@17955";
-        let at = |at_us, runs| Change { at_us, runs };
+        let at = |at_us, runs| RunStateChange { at_us, runs };
         let wanted = [at(1_795_543_896_553_563, true), at(1_795_543_898_479_972, false)];
         assert_eq!(changes(text).unwrap(), wanted);
         assert_eq!(changes("").unwrap(), []);

@@ -64,9 +64,9 @@ impl Ledger {
         for (at, boot) in self.0.iter().enumerate() {
             let repeated = self.0[..at].iter().any(|before| before.id == boot.id);
             ensure!(!repeated, "boot {} continues after another one began", boot.id);
-            let wrong = boot.ticks.iter().zip(1..).find(|(tick, wanted)| *tick != wanted);
-            if let Some((tick, wanted)) = wrong {
-                anyhow::bail!("boot {} has tick {tick} instead of {wanted}", boot.id);
+            let wrong = boot.ticks.iter().zip(1..).find(|(tick, expected)| *tick != expected);
+            if let Some((tick, expected)) = wrong {
+                anyhow::bail!("boot {} has tick {tick} instead of {expected}", boot.id);
             }
         }
         Ok(())

@@ -39,79 +39,80 @@ impl Consoles {
     }
 
     /// Splits each file's ticks into sequences at each boot. Only a migrated guest begins a sequence without a boot.
-    fn runs(&mut self) -> Vec<Run> {
-        let mut runs = Vec::new();
+    fn sequences(&mut self) -> Vec<TickSequence> {
+        let mut sequences = Vec::new();
         for (path, text) in self.texts() {
-            for (n, part) in without_kernel(&text).split("GUEST-UP").enumerate() {
-                let run = Run::of(path.to_owned(), n == 0, part);
-                runs.extend(Some(run).filter(|run| !run.ticks.is_empty()));
+            for (n, part) in strip_kernel_messages(&text).split("GUEST-UP").enumerate() {
+                let run = TickSequence::of(path.to_owned(), n == 0, part);
+                sequences.extend(Some(run).filter(|run| !run.ticks.is_empty()));
             }
         }
-        runs
+        sequences
     }
 
     /// Returns the number of migrations. Fails unless each sequence counts without gaps or repeats, and each sequence
     /// after a migration continues exactly where another one ended.
     pub fn migrations(&mut self) -> Result<usize, String> {
-        let runs = self.runs();
-        for run in &runs {
+        let sequences = self.sequences();
+        for run in &sequences {
             if let Some(pair) = run.ticks.windows(2).find(|pair| pair[1] != pair[0] + 1) {
                 return Err(format!("ticks are missing or repeated: {pair:?} in {run:?}"));
             }
-            if run.migrated && !runs.iter().any(|other| run.follows(other)) {
-                return Err(format!("{run:?} follows none of {runs:#?}"));
+            if run.migrated && !sequences.iter().any(|other| run.follows(other)) {
+                return Err(format!("{run:?} follows none of {sequences:#?}"));
             }
         }
-        Ok(runs.iter().filter(|run| run.migrated).count())
+        Ok(sequences.iter().filter(|run| run.migrated).count())
     }
 
     pub fn boots(&mut self) -> usize {
-        self.runs().iter().filter(|run| !run.migrated).count()
+        self.sequences().iter().filter(|run| !run.migrated).count()
     }
 
     /// Returns the kernel message about corrupt memory or a crash, if any host's console has one.
-    pub fn crash(&mut self) -> Option<String> {
-        const WORDS: [&str; 5] =
+    pub fn crash_message(&mut self) -> Option<String> {
+        const CRASH_MARKERS: [&str; 5] =
             ["general protection fault", "BUG: ", "Oops: ", "Kernel panic", "segfault at"];
         self.texts().rev().find_map(|(_, text)| {
-            let lines_after =
-                text.lines().find(|line| WORDS.iter().any(|word| line.contains(word)));
-            lines_after.map(str::to_owned)
+            let crash_line =
+                text.lines().find(|line| CRASH_MARKERS.iter().any(|word| line.contains(word)));
+            crash_line.map(str::to_owned)
         })
     }
 
     /// Counts the occurrences of a text in all consoles.
-    pub fn count(&mut self, words: &str) -> usize {
-        self.texts().map(|(_, text)| text.matches(words).count()).sum()
+    pub fn count(&mut self, needle: &str) -> usize {
+        self.texts().map(|(_, text)| text.matches(needle).count()).sum()
     }
 
     /// Returns the rest of each complete line that begins with this prefix and ends with a full stop.
-    pub fn lines_after(&mut self, word: &str) -> Vec<String> {
-        let texts: Vec<String> = self.texts().map(|(_, text)| without_kernel(&text)).collect();
+    pub fn lines_after(&mut self, prefix: &str) -> Vec<String> {
+        let texts: Vec<String> =
+            self.texts().map(|(_, text)| strip_kernel_messages(&text)).collect();
         let lines = texts.iter().flat_map(|text| text.lines());
         let lines_after =
-            lines.filter_map(|line| line.trim().strip_prefix(word)?.strip_suffix('.'));
+            lines.filter_map(|line| line.trim().strip_prefix(prefix)?.strip_suffix('.'));
         lines_after.map(|rest| rest.trim().to_owned()).collect()
     }
 
     /// The last lines of each console.
     pub fn last_lines(&mut self) -> String {
-        let mut words = String::new();
+        let mut report = String::new();
         for (path, text) in self.texts() {
             let last: Vec<_> = text.lines().rev().take(8).collect();
-            words += &path.display().to_string();
-            words.extend(last.iter().rev().flat_map(|line| ["\n  ", line]));
-            words.push('\n');
+            report += &path.display().to_string();
+            report.extend(last.iter().rev().flat_map(|line| ["\n  ", line]));
+            report.push('\n');
         }
-        words
+        report
     }
 
     pub fn ticks(&mut self) -> usize {
-        self.runs().iter().map(|run| run.ticks.len()).sum()
+        self.sequences().iter().map(|run| run.ticks.len()).sum()
     }
 }
 
-struct Run {
+struct TickSequence {
     path: PathBuf,
     migrated: bool,
     /// After a migration, the rest of a line that began on the previous host.
@@ -122,54 +123,54 @@ struct Run {
 }
 
 /// Removes kernel messages from console output, even from the middle of a line.
-fn without_kernel(text: &str) -> String {
+fn strip_kernel_messages(text: &str) -> String {
     let mut lines = String::new();
     let mut rest = text;
-    while let Some((before, lines_after)) = rest.split_once('[') {
+    while let Some((before, after_bracket)) = rest.split_once('[') {
         lines += before;
         let time =
-            lines_after.split_once(']').map(|(time, _)| time.trim_start()).unwrap_or_default();
+            after_bracket.split_once(']').map(|(time, _)| time.trim_start()).unwrap_or_default();
         let is_time = time.split_once('.').is_some_and(|(seconds, micros)| {
             micros.len() == 6 && seconds.parse::<u64>().is_ok() && micros.parse::<u64>().is_ok()
         });
         if is_time {
-            rest = lines_after.split_once('\n').map_or("", |(_, after)| after);
+            rest = after_bracket.split_once('\n').map_or("", |(_, after)| after);
         } else {
             lines.push('[');
-            rest = lines_after;
+            rest = after_bracket;
         }
     }
     lines + rest
 }
 
-fn tick(line: &str) -> Option<u32> {
+fn parse_tick(line: &str) -> Option<u32> {
     line.trim().strip_prefix("tick ")?.parse().ok()
 }
 
-impl Run {
-    fn of(path: PathBuf, migrated: bool, text: &str) -> Run {
+impl TickSequence {
+    fn of(path: PathBuf, migrated: bool, text: &str) -> TickSequence {
         let (whole, tail) = text.rsplit_once('\n').unwrap_or(("", text));
         let (head, lines) =
             if migrated { whole.split_once('\n').unwrap_or((whole, "")) } else { ("", whole) };
-        let ticks = lines.lines().filter_map(tick).collect();
-        Run { path, migrated, head: head.to_owned(), ticks, tail: tail.to_owned() }
+        let ticks = lines.lines().filter_map(parse_tick).collect();
+        TickSequence { path, migrated, head: head.to_owned(), ticks, tail: tail.to_owned() }
     }
 
     /// Whether this sequence continues where another one ended. A migration can split a line.
-    fn follows(&self, other: &Run) -> bool {
+    fn follows(&self, other: &TickSequence) -> bool {
         let (Some(first), Some(last)) = (self.ticks.first(), other.ticks.last()) else {
             return false;
         };
-        match tick(&format!("{}{}", other.tail, self.head)) {
+        match parse_tick(&format!("{}{}", other.tail, self.head)) {
             Some(between) => between == last + 1 && *first == between + 1,
             None => *first == last + 1,
         }
     }
 }
 
-impl fmt::Debug for Run {
+impl fmt::Debug for TickSequence {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Run { path, migrated, head, ticks, tail } = self;
+        let TickSequence { path, migrated, head, ticks, tail } = self;
         let (first, last) = (ticks.first(), ticks.last());
         write!(f, "{} came={migrated} {head:?} {first:?}..{last:?} {tail:?}", path.display())
     }
@@ -184,7 +185,7 @@ fn kernel_message_inside_a_line_hides_no_tick() {
         ("up\ntick 1[2.000001] a\r\n[2.000002] [b] c\r\n0\r\ntick 11\n", &[10, 11]),
         ("up [1.5]\ntick 1\n", &[1]),
     ] {
-        let run = Run::of("a".into(), false, &without_kernel(text));
+        let run = TickSequence::of("a".into(), false, &strip_kernel_messages(text));
         assert_eq!(run.ticks, ticks, "{text:?}");
     }
 }
@@ -202,8 +203,10 @@ fn migration_inside_a_line_loses_no_tick() {
         ("up\ntick 1\ntick 2\ntick 1", "0\ntick 11\n", false),
     ];
     for (source, target, good) in rows {
-        let (source, target) =
-            (Run::of("a".into(), false, source), Run::of("b".into(), true, target));
+        let (source, target) = (
+            TickSequence::of("a".into(), false, source),
+            TickSequence::of("b".into(), true, target),
+        );
         assert_eq!(target.follows(&source), good, "{source:?} {target:?}");
     }
 }

@@ -13,7 +13,7 @@ use crate::{
 const TIMEOUT_S: &str = "600";
 
 /// Returns the first program that the browser tests need and that is missing.
-fn missing() -> Option<OsString> {
+fn missing_program() -> Option<OsString> {
     let chromium = std::env::var_os("CHROMIUM").unwrap_or_else(|| "/usr/bin/chromium".into());
     let runs = |program: &OsString| Command::new(program).arg("--version").output().is_ok();
     [chromium, "node".into(), "npm".into()].into_iter().find(|program| !runs(program))
@@ -25,7 +25,7 @@ async fn a_real_guest_is_used_in_the_dashboard() {
     if !can_run("the dashboard with a real guest") {
         return;
     }
-    if let Some(program) = missing() {
+    if let Some(program) = missing_program() {
         println!("SKIPPED the dashboard with a real guest: {} is missing", program.display());
         return;
     }

@@ -9,7 +9,7 @@ use std::{
 use novacron_lab::Hosts;
 
 use crate::{
-    harness::{cluster_of, console, get},
+    harness::{cluster_of, console_log, get},
     ticking_guest::can_run,
 };
 
@@ -46,7 +46,7 @@ async fn an_ordinary_debian_is_reached_over_ssh() {
         let vm = get(&client, "web").await.unwrap();
         if let [address, ..] = vm.addresses.as_slice() {
             let output = cluster
-                .on_host(0, "ssh")
+                .host_command(0, "ssh")
                 .args(["-i", key.to_str().unwrap(), "-o", "BatchMode=yes"])
                 .args(["-o", "ConnectTimeout=30", "-o", "StrictHostKeyChecking=no"])
                 .args(["-o", "UserKnownHostsFile=/dev/null"])
@@ -61,7 +61,7 @@ async fn an_ordinary_debian_is_reached_over_ssh() {
             }
         }
         if begun.elapsed() > TIMEOUT {
-            panic!("{} {}\n{}", vm.phase, vm.message, console(&client, "web").await);
+            panic!("{} {}\n{}", vm.phase, vm.message, console_log(&client, "web").await);
         }
         tokio::time::sleep(Duration::from_secs(5)).await;
     }

@@ -22,13 +22,15 @@ impl TickingGuest {
     /// # Errors
     /// If another cause is possible, with that cause.
     pub fn diagnose(&mut self, cluster: &Cluster) -> Result<String, String> {
-        if let Some(output) = self.consoles.crash() {
+        if let Some(output) = self.consoles.crash_message() {
             return Ok(output);
         }
         let hosts = 0..cluster.access.endpoints.len();
-        let here: Vec<usize> =
-            hosts.filter(|node| !cluster.guests_of(*node, &self.id).is_empty()).collect();
-        let &[host] = &*here else { return Err(format!("its QEMUs are on hosts {here:?}")) };
+        let running_on: Vec<usize> =
+            hosts.filter(|node| !cluster.guest_pids_of(*node, &self.id).is_empty()).collect();
+        let &[host] = &*running_on else {
+            return Err(format!("its QEMUs are on hosts {running_on:?}"));
+        };
         let processes =
             cluster.execution_history(&self.id).map_err(|reason| format!("{reason:#}"))?.processes;
         if processes.len() < 2 {

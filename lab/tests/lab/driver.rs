@@ -21,7 +21,7 @@ use domain::{
     disk::{CloneSource, Layer, Rollback},
     id::{Digest, VmId},
     image::{File, FileKind, Image},
-    instance::{Ended, Observed},
+    instance::{EndReason, ObservedState},
     name::Name,
     vm::{Disk, Network, Nic, RunPolicy, VmSpec},
 };
@@ -40,12 +40,12 @@ use crate::{
 };
 
 /// A host with a driver, and the image for its guests.
-pub struct Libvirt {
+pub struct LibvirtFixture {
     pub host: DriverHost,
     pub driver: RemoteDriver,
     image: Arc<Image>,
     files: BTreeMap<Digest, std::path::PathBuf>,
-    next: AtomicU64,
+    next_vm: AtomicU64,
 }
 
 fn id<K: TypedUuidKind>(n: u64) -> TypedUuid<K> {
@@ -56,14 +56,14 @@ pub fn name(text: &str) -> Name {
     Name::new(text).unwrap()
 }
 
-fn file(part: FileKind, path: &Path) -> File {
+fn file(kind: FileKind, path: &Path) -> File {
     let content = std::fs::read(path).unwrap();
-    File { part, sha256: Digest::sha256(&content), size_bytes: content.len() as u64 }
+    File { kind, sha256: Digest::sha256(&content), size_bytes: content.len() as u64 }
 }
 
-impl Libvirt {
+impl LibvirtFixture {
     /// Connects to a host's driver, and waits until it responds.
-    pub async fn connect(host: DriverHost) -> Libvirt {
+    pub async fn connect(host: DriverHost) -> LibvirtFixture {
         let Guest { kernel, initrd, .. } = guest().clone();
         let files = vec![file(FileKind::Kernel, &kernel), file(FileKind::Initrd, &initrd)];
         let paths = [files[0].sha256, files[1].sha256].into_iter().zip([kernel, initrd]).collect();
@@ -81,19 +81,19 @@ impl Libvirt {
         while driver.inventory().await.is_err() {
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
-        let next = AtomicU64::new(1);
-        Libvirt { driver, host, image: Arc::new(image), files: paths, next }
+        let next_vm = AtomicU64::new(1);
+        LibvirtFixture { driver, host, image: Arc::new(image), files: paths, next_vm }
     }
 }
 
 #[async_trait]
-impl Fixture for Libvirt {
+impl Fixture for LibvirtFixture {
     fn driver(&self) -> &dyn Driver {
         &self.driver
     }
 
     fn launch_spec(&self, fence: Fence) -> LaunchSpec {
-        let n = self.next.fetch_add(1, Ordering::Relaxed);
+        let n = self.next_vm.fetch_add(1, Ordering::Relaxed);
         LaunchSpec {
             vm: id(n),
             project: name("red"),
@@ -108,7 +108,7 @@ impl Fixture for Libvirt {
             }),
             generation: 1,
             image: self.image.clone(),
-            files: self.files.clone(),
+            image_paths: self.files.clone(),
             ..conformance::launch_spec(n, fence)
         }
     }
@@ -139,19 +139,19 @@ async fn libvirt_conforms() {
     if !can_run("the libvirt driver's conformance") {
         return;
     }
-    let libvirt = Libvirt::connect(DriverHost::start(&programs()).unwrap()).await;
+    let libvirt = LibvirtFixture::connect(DriverHost::start(&programs()).unwrap()).await;
     // The stream of changes is opened in the background.
     tokio::time::sleep(Duration::from_secs(1)).await;
     conformance::run(&libvirt).await.unwrap();
 }
 
-impl Libvirt {
+impl LibvirtFixture {
     fn signal(&self, vm: VmId, signal: Signal) {
-        let pid = self.host.guest(&vm.to_string()).expect("its QEMU runs");
+        let pid = self.host.guest_pid(&vm.to_string()).expect("its QEMU runs");
         kill_process(Pid::from_raw(pid).unwrap(), signal).unwrap();
     }
 
-    async fn await_instance(&self, vm: VmId, expected: impl Fn(Observed) -> bool) {
+    async fn await_instance(&self, vm: VmId, expected: impl Fn(ObservedState) -> bool) {
         let begun = Instant::now();
         loop {
             let seen = self.driver.observe(vm).await;
@@ -207,26 +207,26 @@ async fn libvirt_driver_tolerates_outside_interference() {
     if !can_run("outside interference with the libvirt driver") {
         return;
     }
-    let libvirt = Libvirt::connect(DriverHost::start(&programs()).unwrap()).await;
+    let libvirt = LibvirtFixture::connect(DriverHost::start(&programs()).unwrap()).await;
     let driver = &libvirt.driver;
-    let mut order = libvirt.launch_spec(Fence::new(1, 1));
-    order.spec =
-        Arc::new(VmSpec { disks: vec![Disk { size_mib: 16 }], ..VmSpec::clone(&order.spec) });
-    let (vm, fence) = (order.vm, order.fence);
+    let mut launch = libvirt.launch_spec(Fence::new(1, 1));
+    launch.spec =
+        Arc::new(VmSpec { disks: vec![Disk { size_mib: 16 }], ..VmSpec::clone(&launch.spec) });
+    let (vm, fence) = (launch.vm, launch.fence);
     let domain = vm.to_string();
-    driver.prepare(&order).await.unwrap();
-    driver.start(&order).await.unwrap();
+    driver.prepare(&launch).await.unwrap();
+    driver.start(&launch).await.unwrap();
     libvirt.await_boots(vm, 1).await;
 
     // SIGTERM to QEMU counts as a crash: the guest did not shut itself down.
     libvirt.signal(vm, Signal::TERM);
-    libvirt.await_instance(vm, |seen| seen == Observed::Stopped(Ended::Crashed)).await;
+    libvirt.await_instance(vm, |seen| seen == ObservedState::Stopped(EndReason::Crashed)).await;
 
     // A start boots the guest, and ignores a managed save.
-    driver.start(&order).await.unwrap();
+    driver.start(&launch).await.unwrap();
     libvirt.await_boots(vm, 2).await;
     libvirt.host.virsh(&["managedsave", &domain]).unwrap();
-    driver.start(&order).await.unwrap();
+    driver.start(&launch).await.unwrap();
     libvirt.await_boots(vm, 3).await;
 
     // A hanging QEMU blocks only its own calls, and can be killed.
@@ -242,20 +242,20 @@ async fn libvirt_driver_tolerates_outside_interference() {
         assert!(begun.elapsed() < Duration::from_secs(2), "observing took {:?}", begun.elapsed());
     }
     // An instance with a corrupt record neither hides the others nor counts as absent.
-    let damaged = libvirt.launch_spec(Fence::new(1, 1));
-    driver.prepare(&damaged).await.unwrap();
-    std::fs::write(libvirt.host.record(&damaged.vm.to_string()), "{").unwrap();
+    let corrupt = libvirt.launch_spec(Fence::new(1, 1));
+    driver.prepare(&corrupt).await.unwrap();
+    std::fs::write(libvirt.host.record_path(&corrupt.vm.to_string()), "{").unwrap();
     let all = driver.observe_all().await.unwrap();
     assert!(all.instances.iter().any(|seen| seen.vm == vm), "{all:?}");
-    assert!(all.errors.keys().eq([&damaged.vm]), "{all:?}");
+    assert!(all.errors.keys().eq([&corrupt.vm]), "{all:?}");
 
     driver.kill(vm, fence).await.unwrap();
-    libvirt.await_instance(vm, |seen| matches!(seen, Observed::Stopped(_))).await;
+    libvirt.await_instance(vm, |seen| matches!(seen, ObservedState::Stopped(_))).await;
 
     // A libvirt snapshot that a backup tool has left does not block the release.
     libvirt.host.virsh(&["snapshot-create-as", &domain, "left"]).unwrap();
     driver.release(vm, fence).await.unwrap();
-    libvirt.await_instance(vm, |seen| seen == Observed::Absent).await;
+    libvirt.await_instance(vm, |seen| seen == ObservedState::Absent).await;
 }
 
 /// A guest counts its boots on its disk.
@@ -264,34 +264,34 @@ async fn libvirt_rollbacks_and_clones_have_the_snapshots_data() {
     if !can_run("snapshots of the libvirt driver's guests") {
         return;
     }
-    let libvirt = Libvirt::connect(DriverHost::start(&programs()).unwrap()).await;
+    let libvirt = LibvirtFixture::connect(DriverHost::start(&programs()).unwrap()).await;
     let driver = &libvirt.driver;
-    let reconfigure = async |order: &LaunchSpec| {
-        driver.reconfiguring().unwrap().reconfigure(order).await.unwrap();
+    let reconfigure = async |launch: &LaunchSpec| {
+        driver.reconfiguring().unwrap().reconfigure(launch).await.unwrap();
     };
-    let layer = |entry| Layer::begun(Revision::from_u64(entry));
-    let mut order = counting(libvirt.launch_spec(Fence::new(1, 1)), 16);
-    let (vm, fence) = (order.vm, order.fence);
-    driver.prepare(&order).await.unwrap();
-    driver.start(&order).await.unwrap();
+    let layer = |entry| Layer::for_revision(Revision::from_u64(entry));
+    let mut launch = with_boot_counter(libvirt.launch_spec(Fence::new(1, 1)), 16);
+    let (vm, fence) = (launch.vm, launch.fence);
+    driver.prepare(&launch).await.unwrap();
+    driver.start(&launch).await.unwrap();
     libvirt.await_console(vm, "disk-count 1", 1).await;
 
     // Take a snapshot while the guest runs.
-    order.disks.kept = vec![layer(5)];
-    reconfigure(&order).await;
+    launch.disks.kept_layers = vec![layer(5)];
+    reconfigure(&launch).await;
     driver.kill(vm, fence).await.unwrap();
-    driver.start(&order).await.unwrap();
+    driver.start(&launch).await.unwrap();
     libvirt.await_console(vm, "disk-count 2", 1).await;
 
     driver.kill(vm, fence).await.unwrap();
-    order.disks.kept.push(layer(6));
-    order.disks.rollback = Some(Rollback { layer: layer(6).next(), to: layer(5) });
-    driver.start(&order).await.unwrap();
+    launch.disks.kept_layers.push(layer(6));
+    launch.disks.rollback = Some(Rollback { layer: layer(6).next(), to: layer(5) });
+    driver.start(&launch).await.unwrap();
     libvirt.await_console(vm, "disk-count 2", 2).await;
-    order.disks.rollback = None;
+    launch.disks.rollback = None;
 
     let origin = Some(CloneSource { vm, to: layer(6), layer: layer(7), copy: 0 });
-    let mut clone = counting(libvirt.launch_spec(Fence::new(1, 1)), 16);
+    let mut clone = with_boot_counter(libvirt.launch_spec(Fence::new(1, 1)), 16);
     clone.disks.origin = origin;
     driver.prepare(&clone).await.unwrap();
     driver.start(&clone).await.unwrap();
@@ -299,20 +299,23 @@ async fn libvirt_rollbacks_and_clones_have_the_snapshots_data() {
     driver.release(clone.vm, clone.fence).await.unwrap();
 
     // Without snapshots, one layer with the latest data is left.
-    order.disks.kept.clear();
-    reconfigure(&order).await;
+    launch.disks.kept_layers.clear();
+    reconfigure(&launch).await;
     libvirt.await_layers(vm, 1).await;
     driver.kill(vm, fence).await.unwrap();
-    driver.start(&order).await.unwrap();
+    driver.start(&launch).await.unwrap();
     libvirt.await_console(vm, "disk-count 3", 1).await;
     driver.release(vm, fence).await.unwrap();
 }
 
 /// Returns a launch spec whose guest counts its boots on its disk.
-fn counting(order: LaunchSpec, size_mib: u32) -> LaunchSpec {
+fn with_boot_counter(launch: LaunchSpec, size_mib: u32) -> LaunchSpec {
     let cmdline = "g.noshell=1 g.count=1".to_owned();
     let disks = vec![Disk { size_mib }];
-    LaunchSpec { spec: Arc::new(VmSpec { cmdline, disks, ..VmSpec::clone(&order.spec) }), ..order }
+    LaunchSpec {
+        spec: Arc::new(VmSpec { cmdline, disks, ..VmSpec::clone(&launch.spec) }),
+        ..launch
+    }
 }
 
 /// A snapshot is taken while a layer is being merged, and is then cloned.
@@ -321,14 +324,14 @@ async fn libvirt_clones_a_snapshot_taken_during_a_merge() {
     if !can_run("clones of the libvirt driver's guests") {
         return;
     }
-    let libvirt = Libvirt::connect(DriverHost::start(&programs()).unwrap()).await;
+    let libvirt = LibvirtFixture::connect(DriverHost::start(&programs()).unwrap()).await;
     let driver = &libvirt.driver;
-    let layer = |entry| Layer::begun(Revision::from_u64(entry));
-    let mut order = counting(libvirt.launch_spec(Fence::new(1, 1)), 256);
-    let (vm, fence) = (order.vm, order.fence);
-    driver.prepare(&order).await.unwrap();
-    order.disks.kept = vec![layer(5)];
-    driver.start(&order).await.unwrap();
+    let layer = |entry| Layer::for_revision(Revision::from_u64(entry));
+    let mut launch = with_boot_counter(libvirt.launch_spec(Fence::new(1, 1)), 256);
+    let (vm, fence) = (launch.vm, launch.fence);
+    driver.prepare(&launch).await.unwrap();
+    launch.disks.kept_layers = vec![layer(5)];
+    driver.start(&launch).await.unwrap();
     libvirt.await_console(vm, "disk-count 1", 1).await;
     driver.kill(vm, fence).await.unwrap();
     // This much data takes seconds to merge.
@@ -340,23 +343,23 @@ async fn libvirt_clones_a_snapshot_taken_during_a_merge() {
     let newest = files.find(is_newer).unwrap();
     let written = Command::new("qemu-io").args(["-c", "write 20M 200M"]).arg(&newest).output();
     assert!(written.unwrap().status.success(), "{}", newest.display());
-    driver.start(&order).await.unwrap();
+    driver.start(&launch).await.unwrap();
     libvirt.await_console(vm, "disk-count 2", 1).await;
 
-    let reconfigure = async |order: &LaunchSpec| {
-        driver.reconfiguring().unwrap().reconfigure(order).await.unwrap();
+    let reconfigure = async |launch: &LaunchSpec| {
+        driver.reconfiguring().unwrap().reconfigure(launch).await.unwrap();
     };
-    order.disks.kept.clear();
-    reconfigure(&order).await;
+    launch.disks.kept_layers.clear();
+    reconfigure(&launch).await;
     let domain = libvirt.host.virsh(&["list", "--name"]).unwrap().trim().to_owned();
     let begun = Instant::now();
     while !libvirt.host.virsh(&["blockjob", &domain, "vda", "--raw"]).unwrap().contains("Commit") {
         assert!(begun.elapsed() < libvirt.timeout(), "nothing is merged");
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
-    order.disks.kept.push(layer(6));
-    reconfigure(&order).await;
-    let mut clone = counting(libvirt.launch_spec(Fence::new(1, 1)), 256);
+    launch.disks.kept_layers.push(layer(6));
+    reconfigure(&launch).await;
+    let mut clone = with_boot_counter(libvirt.launch_spec(Fence::new(1, 1)), 256);
     clone.disks.origin = Some(CloneSource { vm, to: layer(6), layer: layer(7), copy: 0 });
     driver.prepare(&clone).await.unwrap();
     driver.start(&clone).await.unwrap();
@@ -371,6 +374,6 @@ async fn libvirt_conforms_in_migrations() {
         return;
     }
     let [from, to] = DriverHost::start_pair(&programs()).unwrap();
-    let (from, to) = (Libvirt::connect(from).await, Libvirt::connect(to).await);
+    let (from, to) = (LibvirtFixture::connect(from).await, LibvirtFixture::connect(to).await);
     conformance::run_migration(&from, &to).await.unwrap();
 }

@@ -54,13 +54,13 @@ const FAILURES: &[HostFailure] = &[
 ];
 
 /// Records the first and last time that a guest's console log grew on each host.
-struct Consoles {
+struct ConsoleGrowth {
     stop: Arc<AtomicBool>,
     watch: JoinHandle<Vec<Option<(Instant, Instant)>>>,
 }
 
-impl Consoles {
-    fn watch(files: Vec<PathBuf>) -> Consoles {
+impl ConsoleGrowth {
+    fn watch(files: Vec<PathBuf>) -> ConsoleGrowth {
         let stop = Arc::new(AtomicBool::new(false));
         let stopped = stop.clone();
         let watch = std::thread::spawn(move || {
@@ -81,7 +81,7 @@ impl Consoles {
             }
             grew
         });
-        Consoles { stop, watch }
+        ConsoleGrowth { stop, watch }
     }
 
     fn end(self) -> Vec<Option<(Instant, Instant)>> {
@@ -91,16 +91,16 @@ impl Consoles {
 }
 
 /// Collects QEMU's RESUME events from a host's libvirt.
-struct Resumes {
+struct ResumeEvents {
     events: Child,
     output: PathBuf,
 }
 
-impl Resumes {
-    fn watch(cluster: &Cluster, node: usize) -> Resumes {
+impl ResumeEvents {
+    fn watch(cluster: &Cluster, node: usize) -> ResumeEvents {
         let output = std::env::temp_dir().join(format!("resumes-{}", fastrand::u64(..)));
         let events = cluster
-            .on_host(node, "virsh")
+            .host_command(node, "virsh")
             .args(["-c", &cluster.libvirt_uri(node).unwrap()])
             .args(["qemu-monitor-event", "--event", "RESUME", "--loop"])
             .stdin(Stdio::piped())
@@ -108,7 +108,7 @@ impl Resumes {
             .stderr(Stdio::null())
             .spawn()
             .unwrap();
-        Resumes { events, output }
+        ResumeEvents { events, output }
     }
 
     /// Stops, and returns how often a VM's guest was started or resumed.
@@ -121,7 +121,7 @@ impl Resumes {
     }
 }
 
-fn number(host: &str) -> usize {
+fn host_index(host: &str) -> usize {
     host.trim_start_matches('h').parse::<usize>().unwrap() - 1
 }
 
@@ -132,11 +132,11 @@ async fn hosts(client: &Client) -> Vec<v1::Host> {
     call.await.unwrap().hosts
 }
 
-pub async fn await_hosts(client: &Client, what: &str, good: impl Fn(&v1::Host) -> bool) {
+pub async fn await_hosts(client: &Client, what: &str, condition: impl Fn(&v1::Host) -> bool) {
     let begun = Instant::now();
     loop {
         let hosts = hosts(client).await;
-        if hosts.iter().all(&good) {
+        if hosts.iter().all(&condition) {
             return;
         }
         assert!(begun.elapsed() < TIMEOUT, "not {what}: {hosts:?}");
@@ -146,7 +146,7 @@ pub async fn await_hosts(client: &Client, what: &str, good: impl Fn(&v1::Host) -
 
 async fn delete(client: &Client, name: &str) {
     let request = v1::DeleteVmRequest {
-        mutation: client.mutation().await.unwrap(),
+        mutation: client.new_mutation().await.unwrap(),
         vm: name.to_owned(),
         ..Default::default()
     };
@@ -156,8 +156,8 @@ async fn delete(client: &Client, name: &str) {
     client.wait(&outcome.operation, TIMEOUT, |_| ()).await.unwrap();
 }
 
-pub async fn act(client: &Client, name: &str, verb: &str) {
-    let mutation = client.mutation().await.unwrap();
+pub async fn start_or_stop(client: &Client, name: &str, verb: &str) {
+    let mutation = client.new_mutation().await.unwrap();
     let (vm, project) = (name.to_owned(), String::new());
     let outcome = if verb == "start" {
         let request = v1::VmActionRequest { mutation, project, vm };
@@ -175,7 +175,7 @@ pub async fn act(client: &Client, name: &str, verb: &str) {
 }
 
 /// Returns the spec of a VM that prints a tick ten times a second.
-fn ticking(failover: &str) -> v1::VmSpec {
+fn ticking_spec(failover: &str) -> v1::VmSpec {
     let cmdline = "g.tick=0.1 g.noshell=1".to_owned();
     v1::VmSpec { cmdline, failover: failover.to_owned(), ..spec("tiny") }
 }
@@ -201,23 +201,23 @@ async fn lose_host(
     let level = if fencing == Fencing::Watchdogs { "watchdog" } else { "guard" };
     await_hosts(&client, level, |host| host.status == "ready" && host.fencing == level).await;
     let web = get(&client, "web").await.unwrap();
-    let victim = number(&web.host);
+    let victim = host_index(&web.host);
     let stays = format!("stays{round}");
-    create(&client, &stays, v1::VmSpec { host: web.host.clone(), ..ticking("stay") })
+    create(&client, &stays, v1::VmSpec { host: web.host.clone(), ..ticking_spec("stay") })
         .await
         .unwrap();
     await_phase(&client, &stays, "running", TIMEOUT).await;
     let stays_id = get(&client, &stays).await.unwrap().id;
-    let stays_pids = cluster.guests_of(victim, &stays_id);
+    let stays_pids = cluster.guest_pids_of(victim, &stays_id);
     assert_eq!(stays_pids.len(), 1);
     let files = (1..=3).map(|host| cluster.console_file(&format!("h{host}"), &web.id));
-    let consoles = Consoles::watch(files.collect());
+    let consoles = ConsoleGrowth::watch(files.collect());
     tokio::time::sleep(Duration::from_secs(1)).await;
 
-    let resumes = Resumes::watch(cluster, victim);
+    let resumes = ResumeEvents::watch(cluster, victim);
     let others = cluster.client_without(victim).unwrap();
     let resets = cluster.watchdog_resets(victim);
-    let lost = Instant::now();
+    let lost_at = Instant::now();
     match failure {
         HostFailure::Power => assert!(cluster.power_off_host(victim).unwrap() >= 4),
         HostFailure::NodeKilled => {
@@ -225,10 +225,10 @@ async fn lose_host(
         }
         HostFailure::NodePaused => cluster.pause(victim).unwrap(),
         HostFailure::DriverPaused => {
-            act(&client, "web", "stop").await;
+            start_or_stop(&client, "web", "stop").await;
             await_phase(&client, "web", "stopped", TIMEOUT).await;
             cluster.pause_driver(victim).unwrap();
-            act(&client, "web", "start").await;
+            start_or_stop(&client, "web", "start").await;
             // By then the node has sent the call.
             tokio::time::sleep(Duration::from_secs(2)).await;
             cluster.pause(victim).unwrap();
@@ -245,13 +245,13 @@ async fn lose_host(
             cluster.pause_guard(victim).unwrap();
         }
     }
-    let downtime = await_elsewhere(&others, "web", &web.host, lost).await;
+    let downtime = await_failover(&others, "web", &web.host, lost_at).await;
     if failure == HostFailure::Cut {
-        assert!(cluster.dropped().unwrap() > 0, "nothing was dropped");
+        assert!(cluster.dropped_packets().unwrap() > 0, "nothing was dropped");
     }
     let elsewhere = get(&others, "web").await.unwrap();
     await_tick(cluster, &elsewhere.host, &web.id).await;
-    let left = cluster.guests_of(victim, &web.id);
+    let left = cluster.guest_pids_of(victim, &web.id);
     assert!(left.is_empty(), "{left:?} runs on the lost host:\n{}", cluster.guard_log(victim));
     let guard_paused = matches!(failure, HostFailure::GuardPaused | HostFailure::GuardPausedLate);
     let survives = failure != HostFailure::Power && !guard_paused && !agents;
@@ -261,19 +261,19 @@ async fn lose_host(
     let was_reset = fencing == Fencing::Watchdogs && guard_paused;
     assert_eq!(cluster.watchdog_resets(victim) - resets, usize::from(was_reset), "{failure:?}");
     if survives {
-        assert_eq!(cluster.guests_of(victim, &stays_id), stays_pids, "the `stay` VM was ended");
+        assert_eq!(cluster.guest_pids_of(victim, &stays_id), stays_pids, "the `stay` VM was ended");
         assert_eq!(get(&others, &stays).await.unwrap().phase, "unknown");
     }
 
     match failure {
         _ if agents => {
-            cluster.heal().unwrap();
+            cluster.heal_partitions().unwrap();
             cluster.boot_host(victim).unwrap();
         }
         HostFailure::Power | HostFailure::GuardPaused | HostFailure::GuardPausedLate => {
             cluster.boot_host(victim).unwrap()
         }
-        HostFailure::NodeKilled => cluster.run(victim).unwrap(),
+        HostFailure::NodeKilled => cluster.start_node(victim).unwrap(),
         HostFailure::NodePaused => cluster.resume(victim).unwrap(),
         HostFailure::DriverPaused => {
             cluster.resume(victim).unwrap();
@@ -281,7 +281,7 @@ async fn lose_host(
             tokio::time::sleep(Duration::from_secs(3)).await;
             cluster.resume_driver(victim).unwrap();
         }
-        HostFailure::Cut => cluster.heal().unwrap(),
+        HostFailure::Cut => cluster.heal_partitions().unwrap(),
     }
     let back = await_hosts(&client, "ready", |host| host.status == "ready");
     if tokio::time::timeout(TIMEOUT / 2, back).await.is_err() {
@@ -290,19 +290,23 @@ async fn lose_host(
     }
     await_phase(&client, &stays, "running", TIMEOUT).await;
     if survives {
-        assert_eq!(cluster.guests_of(victim, &stays_id), stays_pids, "the `stay` VM was restarted");
+        assert_eq!(
+            cluster.guest_pids_of(victim, &stays_id),
+            stays_pids,
+            "the `stay` VM was restarted"
+        );
     }
-    await_gone(cluster, victim, &web.id).await;
+    await_instance_removed(cluster, victim, &web.id).await;
     let (grew, resumed) = (consoles.end(), resumes.end("web"));
     assert_eq!(resumed, 0, "{failure:?}: its guest was started on the lost host too");
     let (_, last) = grew[victim].expect("it ticked");
-    let (first, _) = grew[number(&elsewhere.host)].expect("it ticks");
+    let (first, _) = grew[host_index(&elsewhere.host)].expect("it ticks");
     assert!(last < first, "{failure:?}: two instances ran at one time, for {:?}", last - first);
     let history = cluster.execution_history(&web.id).unwrap();
     assert_eq!(history.overlaps(), [], "{failure:?}");
     println!(
         "{failure:?}: last tick after {:.1} s, runs elsewhere after {:.1} s, gap {:.1} s",
-        (last - lost).as_secs_f64(),
+        (last - lost_at).as_secs_f64(),
         downtime.as_secs_f64(),
         (first - last).as_secs_f64(),
     );
@@ -310,13 +314,13 @@ async fn lose_host(
     downtime
 }
 
-pub async fn await_elsewhere(client: &Client, vm: &str, host: &str, lost: Instant) -> Duration {
+pub async fn await_failover(client: &Client, vm: &str, host: &str, lost_at: Instant) -> Duration {
     loop {
         let vm = get(client, vm).await.unwrap();
         if vm.phase == "running" && vm.host != host {
-            return lost.elapsed();
+            return lost_at.elapsed();
         }
-        assert!(lost.elapsed() < TIMEOUT, "not started elsewhere: {vm:?}");
+        assert!(lost_at.elapsed() < TIMEOUT, "not started elsewhere: {vm:?}");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
 }
@@ -330,13 +334,13 @@ async fn await_tick(cluster: &Cluster, host: &str, vm: &str) {
 }
 
 /// Waits until the lost host has removed the old instance, and checks that no late call has restarted it.
-async fn await_gone(cluster: &Cluster, node: usize, vm: &str) {
+async fn await_instance_removed(cluster: &Cluster, node: usize, vm: &str) {
     let begun = Instant::now();
     while cluster.instance_directory(node, vm).exists() {
         assert!(begun.elapsed() < TIMEOUT, "the old instance was not removed");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
-    assert!(cluster.guests_of(node, vm).is_empty());
+    assert!(cluster.guest_pids_of(node, vm).is_empty());
 }
 
 /// `FAILOVER_ROUNDS=20` sets the rounds for each kind of failure, and `FAILOVER_WAYS=Cut,Power` selects kinds.
@@ -347,19 +351,19 @@ async fn lose_hosts(fencing: Fencing, failures: &[HostFailure]) {
     let rounds = std::env::var("FAILOVER_ROUNDS").map_or(1, |rounds| rounds.parse().unwrap());
     let mut cluster = real_cluster(fencing, InjectedBug::Nothing).await;
     let client = cluster.client().unwrap();
-    create(&client, "web", ticking("rebuild")).await.unwrap();
+    create(&client, "web", ticking_spec("rebuild")).await.unwrap();
     await_phase(&client, "web", "running", TIMEOUT).await;
     let only = std::env::var("FAILOVER_WAYS").unwrap_or_default();
     let wanted = |failure: &&HostFailure| {
         only.is_empty() || only.split(',').any(|name| name == format!("{failure:?}"))
     };
     for failure in failures.iter().filter(wanted) {
-        let mut took = Vec::new();
+        let mut downtimes = Vec::new();
         for round in 0..rounds {
-            took.push(lose_host(&mut cluster, *failure, fencing, round).await);
+            downtimes.push(lose_host(&mut cluster, *failure, fencing, round).await);
         }
-        took.sort();
-        let at = |percent: usize| took[(took.len() * percent).div_ceil(100).max(1) - 1];
+        downtimes.sort();
+        let at = |percent: usize| downtimes[(downtimes.len() * percent).div_ceil(100).max(1) - 1];
         println!("{failure:?} × {rounds}, {fencing:?}: p50 {:.1?}, p95 {:.1?}", at(50), at(95));
     }
 }
@@ -375,15 +379,18 @@ async fn host_with_a_slow_clock_fails_over_without_duplicate_guests() {
     if !can_run("a lost host whose clock is slow") {
         return;
     }
-    let slow =
-        ClusterOptions { slow_clock: Some(2), fencing: Fencing::Guards, ..options(Hosts::Real) };
+    let slow = ClusterOptions {
+        slow_clock_host: Some(2),
+        fencing: Fencing::Guards,
+        ..options(Hosts::Real)
+    };
     let mut cluster = real_cluster_of(slow).await;
     let client = cluster.client().unwrap();
     let others = ["h1", "h2"];
     for host in others {
         cluster.novacron(0, &["host", "cordon", host]).unwrap();
     }
-    create(&client, "web", ticking("rebuild")).await.unwrap();
+    create(&client, "web", ticking_spec("rebuild")).await.unwrap();
     await_phase(&client, "web", "running", TIMEOUT).await;
     for host in others {
         cluster.novacron(0, &["host", "uncordon", host]).unwrap();
@@ -416,11 +423,11 @@ async fn a_planned_upgrade_costs_no_guest() {
     let mut cluster = real_cluster_of(agents).await;
     let client = cluster.client().unwrap();
     await_hosts(&client, "guard", |host| host.status == "ready" && host.fencing == "guard").await;
-    create(&client, "web", ticking("rebuild")).await.unwrap();
+    create(&client, "web", ticking_spec("rebuild")).await.unwrap();
     await_phase(&client, "web", "running", TIMEOUT).await;
     let web = get(&client, "web").await.unwrap();
-    let victim = number(&web.host);
-    let guests = cluster.guests_of(victim, &web.id);
+    let victim = host_index(&web.host);
+    let guests = cluster.guest_pids_of(victim, &web.id);
     assert_eq!(guests.len(), 1);
 
     cluster.terminate(victim).unwrap();
@@ -428,12 +435,12 @@ async fn a_planned_upgrade_costs_no_guest() {
     let others = cluster.client_without(victim).unwrap();
     let row = hosts(&others).await.into_iter().find(|host| host.name == web.host).unwrap();
     assert!(row.status == "ready" && row.away_ms > 0, "{row:?}");
-    assert_eq!(cluster.guests_of(victim, &web.id), guests, "its guest has ended");
+    assert_eq!(cluster.guest_pids_of(victim, &web.id), guests, "its guest has ended");
     assert_eq!(cluster.kill(victim).unwrap().and_then(|ended| ended.code()), Some(0));
     // An upgrade also replaces the driver.
     cluster.kill_driver(victim).unwrap();
-    cluster.run(victim).unwrap();
+    cluster.start_node(victim).unwrap();
     await_hosts(&others, "back", |host| host.status == "ready" && host.away_ms == 0).await;
-    assert_eq!(cluster.guests_of(victim, &web.id), guests, "its guest has ended");
+    assert_eq!(cluster.guest_pids_of(victim, &web.id), guests, "its guest has ended");
     await_phase(&others, "web", "running", TIMEOUT).await;
 }

@@ -10,7 +10,7 @@ use client::{Client, v1};
 use novacron_lab::{Cluster, Fencing, Guest, Hosts, InjectedBug};
 
 use crate::{
-    harness::{await_phase, cluster_of, console, create, get, guest, spec},
+    harness::{await_phase, cluster_of, console_log, create, get, guest, spec},
     ticking_guest::{can_run, migrate, real_cluster},
 };
 
@@ -26,7 +26,7 @@ async fn guest_sees_its_cpu_model_and_mac_address() {
     let client = cluster.client().unwrap();
     guest().import(&cluster, "tiny").unwrap();
     let bridge = ["link", "add", "lan0", "up", "type", "bridge"];
-    assert!(cluster.on_host(0, "ip").args(bridge).status().unwrap().success());
+    assert!(cluster.host_command(0, "ip").args(bridge).status().unwrap().success());
     let nics = vec![v1::Nic { network: "bridge:lan0".to_owned() }];
     let v2: &[&str] = &["ssse3", "sse4_1", "sse4_2", "popcnt", "cx16", "lahf_lm"];
     let v3: &[&str] = &["avx2", "bmi2", "fma", "movbe"];
@@ -47,12 +47,12 @@ async fn guest_sees_its_cpu_model_and_mac_address() {
             if !vm.addresses.is_empty() {
                 break vm;
             }
-            let output = console(&client, name).await;
+            let output = console_log(&client, name).await;
             assert!(begun.elapsed() < TIMEOUT, "{name}: {} {}\n{output}", vm.phase, vm.message);
             tokio::time::sleep(Duration::from_millis(200)).await;
         };
         assert_eq!(vm.addresses, [format!("10.9.8.{number}")]);
-        let output = console(&client, name).await;
+        let output = console_log(&client, name).await;
         let flags = output.lines().find_map(|line| line.split_once("guest-cpu ")).unwrap().1;
         let flags: Vec<&str> = flags.split_whitespace().collect();
         assert!(has.iter().all(|flag| flags.contains(flag)), "{name}: {flags:?}");
@@ -67,7 +67,7 @@ async fn guest_sees_its_cpu_model_and_mac_address() {
 async fn await_boot(client: &Client, name: &str) -> bool {
     let begun = Instant::now();
     loop {
-        let (vm, output) = (get(client, name).await.unwrap(), console(client, name).await);
+        let (vm, output) = (get(client, name).await.unwrap(), console_log(client, name).await);
         if output.contains("GUEST-UP") {
             return true;
         }
@@ -81,11 +81,11 @@ async fn await_boot(client: &Client, name: &str) -> bool {
 }
 
 /// Returns the first bytes that a guest's VNC socket sends.
-fn greeting(cluster: &Cluster, vm: &v1::Vm) -> String {
+fn vnc_greeting(cluster: &Cluster, vm: &v1::Vm) -> String {
     let screen = cluster.console_file(&vm.host, &vm.id).with_file_name("qemu").join("screen");
-    let mut greeting = [0; 4];
-    UnixStream::connect(screen).unwrap().read_exact(&mut greeting).unwrap();
-    String::from_utf8_lossy(&greeting).into_owned()
+    let mut vnc_greeting = [0; 4];
+    UnixStream::connect(screen).unwrap().read_exact(&mut vnc_greeting).unwrap();
+    String::from_utf8_lossy(&vnc_greeting).into_owned()
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -109,17 +109,17 @@ async fn firmware_tpm_and_screen_survive_a_migration() {
     if !await_boot(&client, "efi").await {
         return;
     }
-    let output = console(&client, "efi").await;
+    let output = console_log(&client, "efi").await;
     assert!(output.contains("efi: EFI v") && output.contains("ACPI: TPM2"), "{output}");
     let before = get(&client, "efi").await.unwrap();
-    assert_eq!(greeting(&cluster, &before), "RFB ");
+    assert_eq!(vnc_greeting(&cluster, &before), "RFB ");
 
     let operation = migrate(&client, "efi", "", 0).await;
     let ended = client.wait(&operation, TIMEOUT, |_| ()).await.unwrap();
     assert_eq!(ended.status, "done", "{}", ended.message);
     let after = get(&client, "efi").await.unwrap();
     assert_ne!(after.host, before.host);
-    assert_eq!(greeting(&cluster, &after), "RFB ");
+    assert_eq!(vnc_greeting(&cluster, &after), "RFB ");
 
     // It must also restart on the new host, with the migrated state.
     cluster.novacron(0, &["vm", "stop", "efi", "--force"]).unwrap();
@@ -128,6 +128,6 @@ async fn firmware_tpm_and_screen_survive_a_migration() {
     assert!(await_boot(&client, "efi").await);
     cluster.novacron(0, &["vm", "delete", "efi"]).unwrap();
     for node in 0..3 {
-        assert_eq!(cluster.instances(node), 0, "node {node} still has an instance's files");
+        assert_eq!(cluster.instance_count(node), 0, "node {node} still has an instance's files");
     }
 }

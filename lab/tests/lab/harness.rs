@@ -39,17 +39,17 @@ pub async fn start(options: ClusterOptions) -> Cluster {
 
 /// Returns the tiny guest, which is built on first use.
 pub fn guest() -> &'static Guest {
-    static MADE: OnceLock<Guest> = OnceLock::new();
-    MADE.get_or_init(|| Guest::build(&programs()).unwrap())
+    static GUEST: OnceLock<Guest> = OnceLock::new();
+    GUEST.get_or_init(|| Guest::build(&programs()).unwrap())
 }
 
 pub fn spec(image: &str) -> v1::VmSpec {
     v1::VmSpec { vcpus: 1, memory_mib: 96, image: image.to_owned(), ..Default::default() }
 }
 
-pub async fn simulated_image(client: &Client) {
+pub async fn create_simulated_image(client: &Client) {
     let request = v1::CreateImageRequest {
-        mutation: client.mutation().await.unwrap(),
+        mutation: client.new_mutation().await.unwrap(),
         name: "none".to_owned(),
         ..Default::default()
     };
@@ -65,7 +65,7 @@ pub async fn create(
     spec: v1::VmSpec,
 ) -> Result<v1::Outcome, client::Error> {
     let request = v1::CreateVmRequest {
-        mutation: client.mutation().await?,
+        mutation: client.new_mutation().await?,
         name: name.to_owned(),
         spec: Some(spec),
         ..Default::default()
@@ -84,7 +84,7 @@ pub async fn get(client: &Client, name: &str) -> Result<v1::Vm, client::Error> {
         .await
 }
 
-pub async fn console(client: &Client, name: &str) -> String {
+pub async fn console_log(client: &Client, name: &str) -> String {
     let request =
         v1::GetConsoleLogRequest { vm: name.to_owned(), bytes_max: 1 << 20, ..Default::default() };
     let log = client.call(request, async |channel, request| {

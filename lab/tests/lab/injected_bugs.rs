@@ -5,13 +5,13 @@ use std::time::{Duration, Instant, SystemTime};
 use client::Client;
 use novacron_lab::{
     Cluster, Fencing, InjectedBug,
-    rpc::{FaultInjection, Message, MessageFault, Procedure, Side},
+    rpc::{Direction, FaultInjection, Message, MessageFault, Procedure},
 };
 
 use crate::{
-    failover::{act, await_elsewhere, await_hosts},
+    failover::{await_failover, await_hosts, start_or_stop},
     harness::await_phase,
-    ticking_guest::{TIMEOUT, TickingGuest, can_run, migrate, operation_of, real_cluster},
+    ticking_guest::{TIMEOUT, TickingGuest, can_run, get_operation, migrate, real_cluster},
 };
 
 /// Whether two executions of a guest overlap before the timeout.
@@ -42,7 +42,7 @@ async fn guest_that_resumes_before_the_switch_is_detected() {
     let operation = migrate(&client, "hasty", &format!("h{}", target + 1), 0).await;
     let begun = Instant::now();
     let detected = loop {
-        let seen = operation_of(&client, &operation).await.unwrap();
+        let seen = get_operation(&client, &operation).await.unwrap();
         if let Some(detected) = guest.ran_before_switch(&cluster, &seen, target) {
             break detected;
         }
@@ -54,9 +54,10 @@ async fn guest_that_resumes_before_the_switch_is_detected() {
     let mut guest = TickingGuest::create(&client, "double", "", vec![]).await;
     assert!(guest.keeps_ticking(&cluster, 5).await);
     let target = (guest.host(&client).await + 1) % 3;
-    let message = Message { procedure: Procedure::Finish, side: Side::Reply };
-    let proxy =
-        cluster.intercept(target, FaultInjection { fault: MessageFault::Drop, message }).unwrap();
+    let message = Message { procedure: Procedure::Finish, direction: Direction::Reply };
+    let proxy = cluster
+        .inject_rpc_fault(target, FaultInjection { fault: MessageFault::Drop, message })
+        .unwrap();
     migrate(&client, "double", &format!("h{}", target + 1), 0).await;
     assert!(runs_twice(&cluster, &mut guest, TIMEOUT).await, "nothing was detected");
     assert!(proxy.injected().unwrap().is_some());
@@ -99,7 +100,7 @@ async fn a_late_call_is_refused() {
     assert!(late.guest.keeps_ticking(&cluster, 20).await, "it stopped ticking on its new host");
     let history = cluster.execution_history(&late.guest.id).unwrap();
     assert_eq!(
-        history.begun_since(late.old_host, late.unblocked_us),
+        history.first_since(late.old_host, late.unblocked_us),
         None,
         "it was started on the old host too"
     );
@@ -122,20 +123,20 @@ async fn call_late(cluster: &Cluster) -> LateCall {
     const NAME: &str = "web";
     let client = cluster.client().unwrap();
     await_guarded(&client).await;
-    let mut guest = TickingGuest::create_rebuilt(&client, NAME).await;
+    let mut guest = TickingGuest::create_with_failover(&client, NAME).await;
     assert!(guest.keeps_ticking(cluster, 5).await);
     let old_host = guest.host(&client).await;
-    act(&client, NAME, "stop").await;
+    start_or_stop(&client, NAME, "stop").await;
     await_phase(&client, NAME, "stopped", TIMEOUT).await;
 
     // The start needs the network again.
     cluster.virsh(old_host, &["net-destroy", "novacron-nat"]).unwrap();
     cluster.block_networks(old_host).unwrap();
-    act(&client, NAME, "start").await;
+    start_or_stop(&client, NAME, "start").await;
     cluster.await_blocked_network(old_host).await.unwrap();
     cluster.pause(old_host).unwrap();
     let others = cluster.client_without(old_host).unwrap();
-    await_elsewhere(&others, NAME, &format!("h{}", old_host + 1), Instant::now()).await;
+    await_failover(&others, NAME, &format!("h{}", old_host + 1), Instant::now()).await;
     cluster.resume(old_host).unwrap();
     await_guarded(&client).await;
     let since_1970 = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap();

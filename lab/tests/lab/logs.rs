@@ -12,7 +12,7 @@ use client::{
 use novacron_lab::{Cluster, ClusterOptions, Hosts, status};
 use serde_json::Value;
 
-use crate::harness::{await_phase, create, options, simulated_image, spec, start};
+use crate::harness::{await_phase, create, create_simulated_image, options, spec, start};
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 const USER_DATA: &str = "#cloud-config\npassword: hunter2\n";
@@ -30,20 +30,20 @@ async fn log_lines_are_json_without_secrets() {
     let cluster = start(options).await;
     cluster.await_voters(3).await.unwrap();
     let client = cluster.client().unwrap();
-    simulated_image(&client).await;
+    create_simulated_image(&client).await;
     // Create secrets of every kind, and use credentials.
     let vm = v1::VmSpec { user_data: USER_DATA.to_owned(), ..spec("none") };
     create(&client, "web", vm).await.unwrap();
     await_phase(&client, "web", "running", TIMEOUT).await;
     cluster.novacron(0, &["vm", "stop", "web"]).unwrap();
-    let mutation = client.mutation().await.unwrap();
+    let mutation = client.new_mutation().await.unwrap();
     let request = v1::CreateTokenRequest { mutation, ..Default::default() };
     let token = client.call(request, async |channel, request| {
         TokensClient::new(channel).create_token(request).await
     });
     let token = token.await.unwrap().token;
     let request = v1::CreateCredentialRequest {
-        mutation: client.mutation().await.unwrap(),
+        mutation: client.new_mutation().await.unwrap(),
         name: "reader".to_owned(),
         role: "viewer".to_owned(),
         ..Default::default()
@@ -55,7 +55,7 @@ async fn log_lines_are_json_without_secrets() {
     let access = cluster.access.clone();
     let reader = Client::new(Options {
         endpoints: access.endpoints,
-        authority: access.authority,
+        ca_pem: access.authority,
         server_name: access.server_name,
         bearer: bearer.clone(),
         deadline: TIMEOUT,

@@ -4,7 +4,7 @@
 use std::time::Instant;
 
 use client::{Client, v1};
-use novacron_lab::{Cluster, Fencing, InjectedBug, begun_us};
+use novacron_lab::{Cluster, Fencing, InjectedBug, step_start_us};
 
 use crate::{
     harness::{await_phase, get},
@@ -77,9 +77,9 @@ async fn migrate_inactive(cluster: &Cluster, client: &Client, vm: &v1::Vm) -> v1
     let after = get(client, &vm.name).await.unwrap();
     assert_ne!(after.host, vm.host);
     assert_eq!(after.phase, vm.phase);
-    let since = begun_us(&ended, "reserve").unwrap();
+    let since = step_start_us(&ended, "reserve").unwrap();
     let history = cluster.execution_history(&vm.id).unwrap();
-    let executed: Vec<_> = (0..3).filter_map(|host| history.begun_since(host, since)).collect();
+    let executed: Vec<_> = (0..3).filter_map(|host| history.first_since(host, since)).collect();
     assert!(executed.is_empty(), "it was executed: {executed:?}");
     println!("{}: {} -> {} in {:.1?}", vm.phase, vm.host, after.host, begun.elapsed());
     after

@@ -8,7 +8,7 @@ use client::{
 };
 use novacron_lab::{
     Cluster,
-    rpc::{FaultInjection, Message, MessageFault, Procedure, Side},
+    rpc::{Direction, FaultInjection, Message, MessageFault, Procedure},
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -81,7 +81,7 @@ impl Case {
         let timed =
             FAULTS.iter().flat_map(|fault| MOMENTS.map(|when| Case { fault: *fault, when }));
         let messages = [Procedure::Prepare, Procedure::Finish].into_iter().flat_map(|procedure| {
-            [Side::Call, Side::Reply].map(|side| Message { procedure, side })
+            [Direction::Call, Direction::Reply].map(|direction| Message { procedure, direction })
         });
         let injections = messages.flat_map(|message| {
             [MessageFault::Drop, DELAY, MessageFault::Blackhole]
@@ -94,7 +94,7 @@ impl Case {
 
     /// Returns the fault for the proxy, if this case needs one.
     pub fn message(self) -> Option<FaultInjection> {
-        let message = Message { procedure: Procedure::Finish, side: Side::Reply };
+        let message = Message { procedure: Procedure::Finish, direction: Direction::Reply };
         match (self.fault, self.when) {
             (Fault::Message(injection), _) => Some(injection),
             (_, When::Switch) => Some(FaultInjection { fault: DELAY, message }),
@@ -140,18 +140,18 @@ impl fmt::Display for Fault {
 
 /// The nodes involved in a migration.
 #[derive(Clone, Copy, Debug)]
-pub struct Roles {
+pub struct MigrationNodes {
     pub source: usize,
     pub target: usize,
     pub leader: usize,
 }
 
 /// The result of an injection.
-pub struct Injected {
+pub struct InjectionResult {
     /// Whether the fault had a target.
     pub hit: bool,
     /// A node that must be restarted.
-    pub node: Option<usize>,
+    pub killed_node: Option<usize>,
 }
 
 impl Fault {
@@ -161,12 +161,12 @@ impl Fault {
         cluster: &mut Cluster,
         client: &Client,
         vm: &str,
-        Roles { source, target, leader }: Roles,
+        MigrationNodes { source, target, leader }: MigrationNodes,
         operation: &str,
-    ) -> Injected {
-        let kill = |cluster: &mut Cluster, node| {
-            cluster.kill(node).unwrap();
-            Injected { hit: true, node: Some(node) }
+    ) -> InjectionResult {
+        let kill = |cluster: &mut Cluster, killed_node| {
+            cluster.kill(killed_node).unwrap();
+            InjectionResult { hit: true, killed_node: Some(killed_node) }
         };
         let hit = match self {
             Fault::SourceNode => return kill(cluster, source),
@@ -179,18 +179,18 @@ impl Fault {
             // The host may have no QEMU for it at the moment.
             Fault::SourceGuest => cluster.kill_guest(source, vm).is_ok_and(|count| count > 0),
             Fault::TargetGuest => cluster.kill_guest(target, vm).is_ok_and(|count| count > 0),
-            Fault::Link => cluster.cut(&[(source, target), (target, source)]).is_ok(),
+            Fault::Link => cluster.cut_links(&[(source, target), (target, source)]).is_ok(),
             Fault::Cancel => cancel(client, operation).await.is_ok(),
             // The proxy has injected it already.
             Fault::Message(_) => true,
         };
-        Injected { hit, node: None }
+        InjectionResult { hit, killed_node: None }
     }
 }
 
 async fn cancel(client: &Client, operation: &str) -> Result<v1::Outcome, client::Error> {
     let request = v1::CancelOperationRequest {
-        mutation: client.mutation().await?,
+        mutation: client.new_mutation().await?,
         operation: operation.to_owned(),
     };
     client

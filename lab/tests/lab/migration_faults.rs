@@ -7,20 +7,20 @@ use novacron_lab::{Cluster, Fencing, InjectedBug, Proxy};
 
 use crate::{
     harness::get,
-    migration_cases::{Case, Roles, When},
+    migration_cases::{Case, MigrationNodes, When},
     tally::{Failure, Tally},
-    ticking_guest::{TIMEOUT, TickingGuest, can_run, migrate, operation_of, real_cluster},
+    ticking_guest::{TIMEOUT, TickingGuest, can_run, get_operation, migrate, real_cluster},
 };
 
 /// The number of trials on one cluster with the same guests.
-const SEGMENT: usize = 40;
+const TRIALS_PER_CLUSTER: usize = 40;
 /// Slow enough for a fault to hit the copy, MiB/s.
 const BANDWIDTH: u32 = 24;
 /// The busy guest keeps rewriting 16 MiB.
-const DIRTY: &str = "g.dirty=16";
+const BUSY_CMDLINE: &str = "g.dirty=16";
 
 /// The monitor commands for diagnosing a stalled guest.
-const EXECUTION: [&str; 4] = ["info status", "info registers", "info lapic", "info pic"];
+const MONITOR_COMMANDS: [&str; 4] = ["info status", "info registers", "info lapic", "info pic"];
 
 struct Trials {
     cluster: Cluster,
@@ -29,33 +29,34 @@ struct Trials {
 }
 
 /// A failure with its diagnostics.
-type Failed = (Failure, String);
+type TrialFailure = (Failure, String);
 
 impl Trials {
     /// Runs one migration with one fault. Returns a summary of how it ended.
-    async fn run(&mut self, guest: &mut TickingGuest, case: Case) -> Result<String, Failed> {
+    async fn run(&mut self, guest: &mut TickingGuest, case: Case) -> Result<String, TrialFailure> {
         if !guest.keeps_ticking(&self.cluster, 3).await {
             return Err(self.classify_stall(guest, "no ticks before the migration".to_owned()));
         }
         let (moves_before, boots_before) = (moves(guest)?, guest.consoles.boots());
         let source = guest.host(&self.client).await;
         let target = (source + 1 + fastrand::usize(0..2)) % 3;
-        let at = Roles {
+        let at = MigrationNodes {
             source,
             target,
             leader: self.cluster.leader().await.unwrap().unwrap_or(source),
         };
-        let proxy =
-            case.message().map(|injection| self.cluster.intercept(target, injection).unwrap());
+        let proxy = case
+            .message()
+            .map(|injection| self.cluster.inject_rpc_fault(target, injection).unwrap());
         let to = format!("h{}", target + 1);
         let operation = migrate(&self.client, &guest.name, &to, BANDWIDTH).await;
         let (seen, reached) = match case.when {
-            When::Step(step, later) => {
+            When::Step(step, delay_ms) => {
                 let mut seen = self.await_step(guest, &operation, step).await?;
                 // Without a delay, inject at once: some steps are short.
-                if later > 0 {
-                    tokio::time::sleep(Duration::from_millis(later)).await;
-                    seen = operation_of(&self.client, &operation).await.unwrap_or(seen);
+                if delay_ms > 0 {
+                    tokio::time::sleep(Duration::from_millis(delay_ms)).await;
+                    seen = get_operation(&self.client, &operation).await.unwrap_or(seen);
                 }
                 (seen, true)
             }
@@ -67,14 +68,14 @@ impl Trials {
         let fault = case.fault;
         let injected =
             fault.inject(&mut self.cluster, &self.client, &guest.id, at, &operation).await;
-        let place = match case.when {
+        let hit_step = match case.when {
             When::Switch if reached => Some("switch"),
             When::Switch | When::Message | When::Step(..) => {
                 Some(&*seen.step).filter(|_| !seen.done)
             }
         };
-        self.tally.record_hit(fault, place, injected.hit && reached);
-        let ended = self.await_end(guest, case, (injected.node, proxy), &operation).await?;
+        self.tally.record_hit(fault, hit_step, injected.hit && reached);
+        let ended = self.await_end(guest, case, (injected.killed_node, proxy), &operation).await?;
         self.tally.record_end(&ended.status);
         self.await_one_instance(guest, &operation).await?;
         if !guest.keeps_ticking(&self.cluster, 3).await {
@@ -94,7 +95,7 @@ impl Trials {
     }
 
     /// Classifies a guest that has stopped ticking.
-    fn classify_stall(&self, guest: &mut TickingGuest, diagnostics: String) -> Failed {
+    fn classify_stall(&self, guest: &mut TickingGuest, diagnostics: String) -> TrialFailure {
         match guest.diagnose(&self.cluster) {
             Ok(output) => (Failure::Corrupted, output),
             Err(reason) => (Failure::Lost, format!("{reason}\n{diagnostics}")),
@@ -109,24 +110,24 @@ impl Trials {
         case: Case,
         to_heal: (Option<usize>, Option<Proxy>),
         operation: &str,
-    ) -> Result<v1::Operation, Failed> {
+    ) -> Result<v1::Operation, TrialFailure> {
         let (watching, mut to_heal) = (Instant::now(), Some(to_heal));
         loop {
             guest.consoles.open_new(&self.cluster, &guest.id);
-            let processes = (0..3).map(|node| self.cluster.guests_of(node, &guest.id).len());
+            let processes = (0..3).map(|node| self.cluster.guest_pids_of(node, &guest.id).len());
             let processes: usize = processes.sum();
             if processes > 2 {
                 return Err((Failure::Duplicated, format!("{processes} processes of one guest")));
             }
-            let seen = operation_of(&self.client, operation).await;
+            let seen = get_operation(&self.client, operation).await;
             let ended = seen.as_ref().is_some_and(|seen| seen.done);
             if (watching.elapsed() > case.duration() || ended)
                 && let Some((node, proxy)) = to_heal.take()
             {
                 drop(proxy);
-                self.cluster.heal().unwrap();
+                self.cluster.heal_partitions().unwrap();
                 if let Some(node) = node {
-                    self.cluster.run(node).unwrap();
+                    self.cluster.start_node(node).unwrap();
                     self.cluster.await_ready(node).await.unwrap();
                 }
             }
@@ -155,11 +156,11 @@ impl Trials {
         guest: &TickingGuest,
         operation: &str,
         proxy: &Proxy,
-    ) -> Result<(v1::Operation, bool), Failed> {
+    ) -> Result<(v1::Operation, bool), TrialFailure> {
         let started = Instant::now();
         loop {
             let reached = proxy.injected().unwrap().is_some();
-            let seen = operation_of(&self.client, operation).await;
+            let seen = get_operation(&self.client, operation).await;
             if let Some(seen) = seen.filter(|seen| reached || seen.done) {
                 return Ok((seen, reached));
             }
@@ -178,10 +179,10 @@ impl Trials {
         guest: &TickingGuest,
         operation: &str,
         step: &str,
-    ) -> Result<v1::Operation, Failed> {
+    ) -> Result<v1::Operation, TrialFailure> {
         let started = Instant::now();
         while started.elapsed() < TIMEOUT {
-            if let Some(seen) = operation_of(&self.client, operation).await
+            if let Some(seen) = get_operation(&self.client, operation).await
                 && (seen.done || seen.steps.iter().any(|begun| begun.name == step))
             {
                 return Ok(seen);
@@ -197,18 +198,18 @@ impl Trials {
         &self,
         guest: &TickingGuest,
         operation: &str,
-    ) -> Result<(), Failed> {
+    ) -> Result<(), TrialFailure> {
         let started = Instant::now();
         loop {
             let vm = get(&self.client, &guest.name).await.unwrap();
             let host = vm.host.trim_start_matches('h').parse::<usize>().map_or(0, |n| n - 1);
-            let count = |node| self.cluster.guests_of(node, &guest.id).len();
+            let count = |node| self.cluster.guest_pids_of(node, &guest.id).len();
             let guests: Vec<usize> = (0..3).map(count).collect();
             let files =
                 |node| usize::from(self.cluster.instance_directory(node, &guest.id).exists());
             let instances: Vec<usize> = (0..3).map(files).collect();
-            let right = |seen: &[usize]| seen.iter().sum::<usize>() == 1 && seen[host] == 1;
-            if vm.phase == "running" && right(&guests) && right(&instances) {
+            let only_on_host = |seen: &[usize]| seen.iter().sum::<usize>() == 1 && seen[host] == 1;
+            if vm.phase == "running" && only_on_host(&guests) && only_on_host(&instances) {
                 return Ok(());
             }
             if started.elapsed() > TIMEOUT {
@@ -222,19 +223,19 @@ impl Trials {
 
     /// Collects diagnostics for a failed migration.
     async fn diagnostics(&self, guest: &TickingGuest, operation: &str) -> String {
-        let mut text = format!("{:#?}\n", operation_of(&self.client, operation).await);
+        let mut text = format!("{:#?}\n", get_operation(&self.client, operation).await);
         text += &format!("{:#?}\n", self.cluster.execution_history(&guest.id));
         for node in 0..3 {
             let uri = self.cluster.libvirt_uri(node).unwrap();
             let ask = |command: &[&str]| {
-                let mut virsh = self.cluster.on_host(node, "timeout");
+                let mut virsh = self.cluster.host_command(node, "timeout");
                 let output =
                     virsh.args(["10", "virsh", "-c", &uri]).args(command).output().unwrap();
                 String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
             };
             text += &(ask(&["list", "--all"]) + &ask(&["domjobinfo", &guest.id]));
             // Ask twice: only a difference shows whether its CPU makes progress.
-            for command in EXECUTION.repeat(2) {
+            for command in MONITOR_COMMANDS.repeat(2) {
                 text += &ask(&["qemu-monitor-command", &guest.id, "--hmp", command]);
             }
             let log = self.cluster.log(node) + &self.cluster.driver_log(node);
@@ -246,7 +247,7 @@ impl Trials {
     }
 }
 
-fn moves(guest: &mut TickingGuest) -> Result<usize, Failed> {
+fn moves(guest: &mut TickingGuest) -> Result<usize, TrialFailure> {
     guest.consoles.migrations().map_err(|reason| (Failure::Duplicated, reason))
 }
 
@@ -258,7 +259,7 @@ async fn run_segment(cases: &[Case], tally: Tally) -> (usize, Tally) {
     let disk = || vec![v1::Disk { size_mib: 32 }];
     let mut guests = [
         TickingGuest::create(&client, "idle", "", disk()).await,
-        TickingGuest::create(&client, "busy", DIRTY, disk()).await,
+        TickingGuest::create(&client, "busy", BUSY_CMDLINE, disk()).await,
     ];
     let mut trials = Trials { cluster, client, tally };
     let mut done = 0;
@@ -278,7 +279,7 @@ async fn run_segment(cases: &[Case], tally: Tally) -> (usize, Tally) {
             Ok(ended) => println!("  {ended} ({:.1?})", started.elapsed()),
             Err((mut failure, mut what)) => {
                 if failure == Failure::Lost
-                    && let Some(output) = guest.consoles.crash()
+                    && let Some(output) = guest.consoles.crash_message()
                 {
                     (failure, what) = (Failure::Corrupted, output);
                 }
@@ -323,7 +324,7 @@ async fn exactly_one_guest_is_left_after_any_fault() {
     let mut rest = &cases[..];
     while !rest.is_empty() {
         let done;
-        (done, tally) = run_segment(&rest[..rest.len().min(SEGMENT)], tally).await;
+        (done, tally) = run_segment(&rest[..rest.len().min(TRIALS_PER_CLUSTER)], tally).await;
         rest = &rest[done..];
         println!("{tally}");
     }

@@ -55,12 +55,12 @@ async fn guests_outlive_their_cluster() {
     cluster.novacron(0, &["vm", "start", "db"]).unwrap();
 
     // Create a new cluster on the same machine.
-    let guests = cluster.guests(0);
+    let guests = cluster.guest_pids(0);
     assert_eq!(guests.len(), 2);
     cluster.kill(0).unwrap();
     cluster.novacron(0, &["node", "reset", "--yes"]).unwrap();
     cluster.novacron(0, &["init", "--access-out", "new.json"]).unwrap();
-    cluster.run(0).unwrap();
+    cluster.start_node(0).unwrap();
     let begun = Instant::now();
     while !cluster.log(0).contains("novacron node adopt-host h1") {
         assert!(begun.elapsed() < TIMEOUT, "{}", cluster.log(0));
@@ -71,20 +71,20 @@ async fn guests_outlive_their_cluster() {
     cluster.kill(0).unwrap();
     let output = cluster.novacron(0, &["node", "adopt-host", "h1"]).unwrap();
     assert!(output.contains("2 VMs (2 running)"), "{output}");
-    cluster.run(0).unwrap();
+    cluster.start_node(0).unwrap();
     let access = cluster.access_of(0, "new.json").unwrap();
     cluster.write_access(&access).unwrap();
     let output = await_output(&cluster, &["host", "orphans", "h1"], "web").await;
     assert!(output.contains("db") && output.contains(&web), "{output}");
     // Longer than the interval at which the node checks all instances.
     tokio::time::sleep(Duration::from_secs(12)).await;
-    assert_eq!(cluster.guests(0), guests);
+    assert_eq!(cluster.guest_pids(0), guests);
 
     let delete = ["host", "delete-orphan", "h1", web.as_str()];
     let output = cluster.novacron(0, &delete).unwrap_err().to_string();
     assert!(output.contains("is running"), "{output}");
     cluster.novacron(0, &[&delete[..], &["--end-guest"]].concat()).unwrap();
-    assert_eq!(cluster.guests(0).len(), 1);
+    assert_eq!(cluster.guest_pids(0).len(), 1);
     assert!(!cluster.instance_directory(0, &web).exists());
     assert!(disk.exists());
 
@@ -116,7 +116,7 @@ async fn vms_that_were_migrated_after_the_backup_survive_a_restore() {
     ] {
         run(&cluster, 0, line);
     }
-    let guests = cluster.guests(1);
+    let guests = cluster.guest_pids(1);
     assert_eq!(guests.len(), 1);
 
     for node in 0..3 {
@@ -124,17 +124,17 @@ async fn vms_that_were_migrated_after_the_backup_survive_a_restore() {
         run(&cluster, node, "node reset --yes");
     }
     run(&cluster, 0, "init --restore night.backup --access-out new.json");
-    cluster.run(0).unwrap();
+    cluster.start_node(0).unwrap();
     cluster.write_access(&cluster.access_of(0, "new.json").unwrap()).unwrap();
     for node in 1..3 {
         let join = run(&cluster, 0, &format!("token create --node n{}", node + 1));
         run(&cluster, node, join.trim().strip_prefix("novacron ").unwrap());
-        cluster.run(node).unwrap();
+        cluster.start_node(node).unwrap();
     }
     // In the backup both should run. `db` starts only when all hosts have been back for 30 s.
     let list = ["vm", "list", "-o", "csv", "--columns", "name,phase,host"];
     await_output(&cluster, &list, "db,running,h2\nweb,running,h2").await;
-    assert!(cluster.guests(1).contains(&guests[0]), "the guest of web was ended");
-    assert_eq!([0, 1, 2].map(|node| cluster.guests(node).len()), [0, 2, 0]);
+    assert!(cluster.guest_pids(1).contains(&guests[0]), "the guest of web was ended");
+    assert_eq!([0, 1, 2].map(|node| cluster.guest_pids(node).len()), [0, 2, 0]);
     assert_eq!(run(&cluster, 0, "host orphans h2 -o json").trim(), "[]");
 }

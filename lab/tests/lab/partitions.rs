@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use client::{Client, Code};
 use novacron_lab::{Cluster, Hosts, bridges_are_possible, status};
 
-use crate::harness::{cluster, create, get, simulated_image, spec};
+use crate::harness::{cluster, create, create_simulated_image, get, spec};
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -31,19 +31,19 @@ impl Fault {
             Fault::Deaf => others.map(|node| (node, leader)).collect(),
             Fault::Mute => others.map(|node| (leader, node)).collect(),
         };
-        cluster.cut(&links).unwrap();
+        cluster.cut_links(&links).unwrap();
     }
 
     fn heal(self, cluster: &Cluster, leader: usize) {
         match self {
             Fault::Paused => cluster.resume(leader).unwrap(),
-            Fault::Alone | Fault::Deaf | Fault::Mute => cluster.heal().unwrap(),
+            Fault::Alone | Fault::Deaf | Fault::Mute => cluster.heal_partitions().unwrap(),
         }
     }
 }
 
 /// Creates a VM, retrying until these nodes accept it. Returns how long that took.
-async fn write(client: &Client, name: &str) -> Duration {
+async fn create_vm_retrying(client: &Client, name: &str) -> Duration {
     let begun = Instant::now();
     while let Err(error) = create(client, name, spec("none")).await {
         if error.code() == Some(Code::AlreadyExists) {
@@ -88,19 +88,19 @@ async fn a_leader_that_is_cut_off_is_replaced_and_serves_nothing_stale() {
         return;
     }
     let cluster = cluster(Hosts::Bridged).await;
-    simulated_image(&cluster.client().unwrap()).await;
+    create_simulated_image(&cluster.client().unwrap()).await;
     cluster.await_voters(3).await.unwrap();
     for fault in [Fault::Alone, Fault::Deaf, Fault::Mute, Fault::Paused] {
         let leader = cluster.leader().await.unwrap().unwrap();
         let others = cluster.client_without(leader).unwrap();
         let cut_off = cluster.client_of(leader).unwrap();
-        let dropped = cluster.dropped().unwrap();
+        let dropped = cluster.dropped_packets().unwrap();
         fault.inject(&cluster, leader);
         let name = format!("{fault:?}").to_lowercase();
-        let after = write(&others, &name).await;
+        let after = create_vm_retrying(&others, &name).await;
         println!("{fault:?}: n{} was replaced, and a write took {after:.1?}", leader + 1);
         if !matches!(fault, Fault::Paused) {
-            assert!(cluster.dropped().unwrap() > dropped, "{fault:?} did not happen");
+            assert!(cluster.dropped_packets().unwrap() > dropped, "{fault:?} did not happen");
             assert_not_stale(&cut_off, &name).await;
         }
         fault.heal(&cluster, leader);

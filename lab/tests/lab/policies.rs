@@ -8,14 +8,14 @@ use novacron_lab::{Cluster, Fencing, InjectedBug};
 use crate::{
     harness::get,
     ticking_guest::{
-        ATTEMPTS, TIMEOUT, TickingGuest, can_run, migrate, operation_of, real_cluster,
+        ATTEMPTS, TIMEOUT, TickingGuest, can_run, get_operation, migrate, real_cluster,
     },
 };
 
 /// A guest that rewrites 12 MiB as fast as it can. Copying them takes two seconds, and by then they are dirty again.
-const BUSY: &str = "g.dirty=12 g.rush=1";
+const BUSY_CMDLINE: &str = "g.dirty=12 g.rush=1";
 
-fn set(cluster: &Cluster, words: &[&str]) {
+fn set_policy(cluster: &Cluster, words: &[&str]) {
     cluster.novacron(0, &[&["migration-policy", "set"], words].concat()).unwrap();
 }
 
@@ -45,9 +45,9 @@ async fn policy_decides_the_outcome_of_a_stalled_migration() {
 
 /// Migrates a guest under one policy after another. Returns false if QEMU corrupted it.
 async fn follows_its_policy(cluster: &Cluster, client: &Client, vm: &str) -> bool {
-    let mut guest = TickingGuest::create(client, vm, BUSY, vec![]).await;
+    let mut guest = TickingGuest::create(client, vm, BUSY_CMDLINE, vec![]).await;
     let slow = ["-l", "pace=slow", "--bandwidth", "6", "--rounds", "3", "--never-slow-down"];
-    set(cluster, &[&["patient"], &slow[2..], &["-p", "default"]].concat());
+    set_policy(cluster, &[&["patient"], &slow[2..], &["-p", "default"]].concat());
     cluster.novacron(0, &["vm", "update", vm, "--label", "pace=slow"]).unwrap();
     let cases = [
         // A policy for labels takes precedence over one for a project.
@@ -56,7 +56,7 @@ async fn follows_its_policy(cluster: &Cluster, client: &Client, vm: &str) -> boo
     ];
     for (name, stalled_ms, status, reason) in cases {
         let words = ["--stalled-downtime", stalled_ms, "--connections", "2"];
-        set(cluster, &[&[name], &slow[..], &words].concat());
+        set_policy(cluster, &[&[name], &slow[..], &words].concat());
         assert!(guest.keeps_ticking(cluster, 5).await);
         let (begun, before) = (Instant::now(), get(client, vm).await.unwrap());
         let operation = migrate(client, vm, "", 0).await;
@@ -87,7 +87,7 @@ async fn guest_whose_agent_does_not_respond_migrates_back() {
     }
     let cluster = real_cluster(Fencing::None, InjectedBug::Nothing).await;
     let client = cluster.client().unwrap();
-    set(&cluster, &["careful", "--when-silent", "return"]);
+    set_policy(&cluster, &["careful", "--when-silent", "return"]);
     for attempt in 1..=ATTEMPTS {
         if migrates_back(&cluster, &client, &format!("quiet-{attempt}")).await {
             return;
@@ -113,12 +113,12 @@ async fn migrates_back(cluster: &Cluster, client: &Client, name: &str) -> bool {
     let source = guest.host(client).await;
     let begun = Instant::now();
     let operation = migrate(client, name, "", 12).await;
-    while operation_of(client, &operation).await.is_none_or(|seen| seen.progress.is_none()) {
+    while get_operation(client, &operation).await.is_none_or(|seen| seen.progress.is_none()) {
         assert!(begun.elapsed() < TIMEOUT, "it is not copied");
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
     send_to_agent(cluster, source, &guest.id, "guest-hush").await;
-    let current = operation_of(client, &operation).await;
+    let current = get_operation(client, &operation).await;
     let in_time =
         current.is_some_and(|seen| seen.steps.last().is_some_and(|step| step.name == "copy"));
     let ended = client
@@ -133,7 +133,7 @@ async fn migrates_back(cluster: &Cluster, client: &Client, name: &str) -> bool {
     }
     if ended.status != "rolled_back" {
         let (message, words) = (&ended.message, guest.consoles.last_lines());
-        assert!(guest.consoles.crash().is_some(), "{}: {message}\n{words}", ended.status);
+        assert!(guest.consoles.crash_message().is_some(), "{}: {message}\n{words}", ended.status);
         return false;
     }
     assert_eq!(guest.host(client).await, source);

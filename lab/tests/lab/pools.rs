@@ -6,13 +6,13 @@ use client::{Client, v1};
 use novacron_lab::{Cluster, Fencing, InjectedBug};
 
 use crate::{
-    failover::{await_elsewhere, await_hosts},
+    failover::{await_failover, await_hosts},
     harness::{self, await_phase, create, get, spec},
     ticking_guest::{ATTEMPTS, TIMEOUT, TickingGuest, can_run, migrate, real_cluster},
 };
 
 /// Returns the boot count on the guest's disk, from its console on its current host.
-fn boots(cluster: &Cluster, vm: &v1::Vm) -> Option<u32> {
+fn boot_count(cluster: &Cluster, vm: &v1::Vm) -> Option<u32> {
     let output = std::fs::read_to_string(cluster.console_file(&vm.host, &vm.id)).ok()?;
     output
         .lines()
@@ -25,7 +25,7 @@ fn boots(cluster: &Cluster, vm: &v1::Vm) -> Option<u32> {
 async fn await_boots(cluster: &Cluster, client: &Client, name: &str, count: u32) {
     let begun = Instant::now();
     loop {
-        let seen = boots(cluster, &get(client, name).await.unwrap());
+        let seen = boot_count(cluster, &get(client, name).await.unwrap());
         if seen == Some(count) {
             return;
         }
@@ -54,9 +54,9 @@ async fn disks_in_a_pool_outlive_their_host() {
         host.fencing == "guard" && host.pools == ["shared"]
     })
     .await;
-    let words = "g.tick=0.1 g.noshell=1 g.witness=1 g.count=1";
+    let cmdline = "g.tick=0.1 g.noshell=1 g.witness=1 g.count=1";
     let wanted = v1::VmSpec {
-        cmdline: words.to_owned(),
+        cmdline: cmdline.to_owned(),
         pool: "shared".to_owned(),
         failover: "restart".to_owned(),
         disks: vec![v1::Disk { size_mib: 64 }],
@@ -96,7 +96,7 @@ async fn disks_in_a_pool_outlive_their_host() {
     let others = cluster.client_without(victim).unwrap();
     let lost = Instant::now();
     cluster.power_off_host(victim).unwrap();
-    let downtime = await_elsewhere(&others, "db", &before.host, lost).await;
+    let downtime = await_failover(&others, "db", &before.host, lost).await;
     await_boots(&cluster, &others, "db", 3).await;
     println!(
         "started elsewhere with its disk {:.1} s after its host lost power",

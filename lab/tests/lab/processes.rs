@@ -15,7 +15,7 @@ use client::{
 use novacron_lab::{Hosts, status};
 
 use crate::{
-    harness::{await_phase, cluster, create, get, programs, simulated_image, spec},
+    harness::{await_phase, cluster, create, create_simulated_image, get, programs, spec},
     ticking_guest::can_run,
 };
 
@@ -25,7 +25,7 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 async fn any_process_may_be_killed_and_wiped() {
     let mut cluster = cluster(Hosts::Simulated).await;
     let client = cluster.client().unwrap();
-    simulated_image(&client).await;
+    create_simulated_image(&client).await;
     cluster.await_voters(3).await.unwrap();
 
     // Kill each node in turn, including the leader. The others continue, and it catches up.
@@ -35,9 +35,9 @@ async fn any_process_may_be_killed_and_wiped() {
         let spec = v1::VmSpec { host: format!("h{}", (node + 1) % 3 + 1), ..spec("none") };
         create(&client, &name, spec).await.unwrap();
         await_phase(&client, &name, "running", TIMEOUT).await;
-        cluster.run(node).unwrap();
+        cluster.start_node(node).unwrap();
         cluster.await_ready(node).await.unwrap();
-        get(&cluster.patient_client_of(node).unwrap(), &name).await.unwrap();
+        get(&cluster.long_wait_client_of(node).unwrap(), &name).await.unwrap();
     }
 
     // A node that has lost its disk is removed and joins with a new id. Under its old id, its peers would detect the
@@ -59,22 +59,24 @@ async fn any_process_may_be_killed_and_wiped() {
     cluster.novacron(0, &["host", "confirm-dead", "h3"]).unwrap();
     cluster.novacron(0, &["cluster", "remove", "n3"]).unwrap();
     cluster.await_voters(2).await.unwrap();
-    cluster.wipe(lost).unwrap();
-    let request =
-        v1::CreateTokenRequest { mutation: client.mutation().await.unwrap(), ..Default::default() };
+    cluster.wipe_data(lost).unwrap();
+    let request = v1::CreateTokenRequest {
+        mutation: client.new_mutation().await.unwrap(),
+        ..Default::default()
+    };
     let token = client.call(request, async |channel, request| {
         TokensClient::new(channel).create_token(request).await
     });
     let token = token.await.unwrap().token;
     cluster.novacron(0, &["host", "remove", "h3"]).unwrap();
     cluster.novacron(lost, &["join", &token]).unwrap();
-    cluster.run(lost).unwrap();
+    cluster.start_node(lost).unwrap();
     cluster.await_ready(lost).await.unwrap();
     cluster.await_voters(3).await.unwrap();
     let after = status(&client).await.unwrap();
     let new = after.nodes.iter().find(|node| node.name == "n3").unwrap().id;
     assert!(new > old, "an id was reused: {new}");
-    get(&cluster.patient_client_of(lost).unwrap(), "meanwhile").await.unwrap();
+    get(&cluster.long_wait_client_of(lost).unwrap(), "meanwhile").await.unwrap();
     for node in 0..3 {
         assert!(!cluster.log(node).contains("panicked"), "{}", cluster.log(node));
     }

@@ -11,7 +11,7 @@ use client::{Client, v1, v1::vms_client::VmsClient};
 use novacron_lab::{Cluster, Hosts, is_possible};
 
 use crate::harness::{
-    await_phase, cluster, cluster_of, console, create, get, guest, programs, spec,
+    await_phase, cluster, cluster_of, console_log, create, get, guest, programs, spec,
 };
 
 const TIMEOUT: Duration = Duration::from_secs(120);
@@ -20,7 +20,7 @@ const TIMEOUT: Duration = Duration::from_secs(120);
 async fn await_console(client: &Client, name: &str, text: &str, count: usize) -> Duration {
     let begun = Instant::now();
     loop {
-        let seen = console(client, name).await;
+        let seen = console_log(client, name).await;
         if seen.matches(text).count() >= count {
             return begun.elapsed();
         }
@@ -55,7 +55,7 @@ macro_rules! act {
 }
 
 async fn action(client: &Client, vm: &str) -> v1::VmActionRequest {
-    let mutation = client.mutation().await.unwrap();
+    let mutation = client.new_mutation().await.unwrap();
     v1::VmActionRequest { mutation, project: String::new(), vm: vm.to_owned() }
 }
 
@@ -85,62 +85,62 @@ async fn real_guest_goes_through_its_whole_lifecycle() {
     let vm = get(&client, "web").await.unwrap();
     await_console(&client, "web", &format!("GUEST-UP id={}", vm.id), 1).await;
     println!("create -> running {running:.1?}, -> guest up {:.1?}", begun.elapsed());
-    let output = console(&client, "web").await;
+    let output = console_log(&client, "web").await;
     let cmdline_line = output.lines().find(|line| line.contains("Kernel command line"));
     assert!(cmdline_line.is_some_and(|line| line.trim_end().ends_with(NOTE)), "{output}");
     let vm_node: usize = vm.host.trim_start_matches('h').parse::<usize>().unwrap() - 1;
-    let pid = cluster.guests(vm_node);
+    let pid = cluster.guest_pids(vm_node);
     assert_eq!(pid.len(), 1);
 
     // Kill node and driver: the guest keeps running, and the restarted node takes it over.
     cluster.kill(vm_node).unwrap();
     cluster.kill_driver(vm_node).unwrap();
-    assert_eq!(cluster.guests(vm_node), pid);
-    cluster.run(vm_node).unwrap();
+    assert_eq!(cluster.guest_pids(vm_node), pid);
+    cluster.start_node(vm_node).unwrap();
     cluster.await_ready(vm_node).await.unwrap();
     await_phase(&client, "web", "running", TIMEOUT).await;
-    assert_eq!(cluster.guests(vm_node), pid, "the guest was started again");
-    let ticks = console(&client, "web").await.matches("tick ").count();
+    assert_eq!(cluster.guest_pids(vm_node), pid, "the guest was started again");
+    let ticks = console_log(&client, "web").await.matches("tick ").count();
     await_console(&client, "web", "tick ", ticks + 2).await;
-    let output = console(&client, "web").await;
+    let output = console_log(&client, "web").await;
     assert_eq!(output.matches("GUEST-UP").count(), 1, "{output}");
 
     // A paused guest prints nothing.
     act!(&client, pause_vm, action(&client, "web").await);
-    let before = console(&client, "web").await;
+    let before = console_log(&client, "web").await;
     tokio::time::sleep(Duration::from_secs(3)).await;
-    assert_eq!(console(&client, "web").await, before, "a paused guest kept running");
+    assert_eq!(console_log(&client, "web").await, before, "a paused guest kept running");
     act!(&client, resume_vm, action(&client, "web").await);
     await_console(&client, "web", "tick ", before.matches("tick ").count() + 1).await;
 
     // A reset keeps the QEMU process. A reboot shuts the guest down and starts a new one.
     let reboot = async |force| v1::RebootVmRequest {
-        mutation: client.mutation().await.unwrap(),
+        mutation: client.new_mutation().await.unwrap(),
         vm: "web".to_owned(),
         force,
         ..Default::default()
     };
     act!(&client, reboot_vm, reboot(true).await);
     await_console(&client, "web", "GUEST-UP", 2).await;
-    assert_eq!(cluster.guests(vm_node), pid);
+    assert_eq!(cluster.guest_pids(vm_node), pid);
     act!(&client, reboot_vm, reboot(false).await);
     await_phase(&client, "web", "running", TIMEOUT).await;
-    assert_ne!(cluster.guests(vm_node), pid, "it was not shut down");
+    assert_ne!(cluster.guest_pids(vm_node), pid, "it was not shut down");
     await_console(&client, "web", "GUEST-UP", 3).await;
     let stop = async |force| v1::StopVmRequest {
-        mutation: client.mutation().await.unwrap(),
+        mutation: client.new_mutation().await.unwrap(),
         project: String::new(),
         vm: "web".to_owned(),
         force,
     };
     let stopped = act!(&client, stop_vm, stop(false).await);
     assert_eq!(stopped.message, "the guest shut itself down");
-    assert!(cluster.guests(vm_node).is_empty());
+    assert!(cluster.guest_pids(vm_node).is_empty());
     act!(&client, start_vm, action(&client, "web").await);
     await_console(&client, "web", "GUEST-UP", 4).await;
 
     // Killing QEMU counts as a crash, after which the run policy restarts the guest.
-    let pid = cluster.guests(vm_node)[0];
+    let pid = cluster.guest_pids(vm_node)[0];
     let pid = rustix::process::Pid::from_raw(pid).unwrap();
     rustix::process::kill_process(pid, rustix::process::Signal::KILL).unwrap();
     let crashed = Instant::now();
@@ -159,7 +159,7 @@ async fn real_guest_goes_through_its_whole_lifecycle() {
     await_console(&client, "panics", "GUEST-UP", 2).await;
     await_phase(&client, "panics-once", "stopped", TIMEOUT).await;
     await_phase(&client, "leaves", "stopped", TIMEOUT).await;
-    assert_eq!(console(&client, "panics-once").await.matches("GUEST-UP").count(), 1);
+    assert_eq!(console_log(&client, "panics-once").await.matches("GUEST-UP").count(), 1);
 
     // A failed start reports libvirt's error, and does not count as a guest that has ended.
     let nics = vec![v1::Nic { network: "bridge:nowhere".to_owned() }];
@@ -170,15 +170,15 @@ async fn real_guest_goes_through_its_whole_lifecycle() {
     // Deleting leaves no process, definition or file.
     for name in ["web", "panics", "panics-once", "leaves", "unplugged"] {
         let delete = v1::DeleteVmRequest {
-            mutation: client.mutation().await.unwrap(),
+            mutation: client.new_mutation().await.unwrap(),
             vm: name.to_owned(),
             ..Default::default()
         };
         act!(&client, delete_vm, delete);
     }
     for node in 0..3 {
-        assert!(cluster.guests(node).is_empty(), "node {node} still runs a guest");
-        assert_eq!(cluster.instances(node), 0, "node {node} still has an instance's files");
+        assert!(cluster.guest_pids(node).is_empty(), "node {node} still runs a guest");
+        assert_eq!(cluster.instance_count(node), 0, "node {node} still has an instance's files");
     }
 }
 
@@ -197,20 +197,20 @@ async fn a_guest_has_disks_networks_and_a_seed() {
     let run = |arguments: &[&str]| cluster.novacron(0, arguments).unwrap();
     run(&["image", "create", "disk", "--raw", disk.to_str().unwrap()]);
     let bridge = ["link", "add", "lan0", "up", "type", "bridge"];
-    assert!(cluster.on_host(0, "ip").args(bridge).status().unwrap().success());
+    assert!(cluster.host_command(0, "ip").args(bridge).status().unwrap().success());
 
     // A foreign domain.
-    let theirs = std::env::temp_dir().join(format!("theirs-{}.xml", std::process::id()));
+    let foreign = std::env::temp_dir().join(format!("theirs-{}.xml", std::process::id()));
     let xml = "<domain type='qemu'><name>theirs</name><memory unit='MiB'>16</memory>\
                <os><type>hvm</type></os></domain>";
-    std::fs::write(&theirs, xml).unwrap();
+    std::fs::write(&foreign, xml).unwrap();
     let virsh = |arguments: &[&str]| cluster.virsh(0, arguments).unwrap();
-    virsh(&["define", theirs.to_str().unwrap()]);
+    virsh(&["define", foreign.to_str().unwrap()]);
     virsh(&["start", "theirs"]);
-    std::fs::remove_file(&theirs).unwrap();
+    std::fs::remove_file(&foreign).unwrap();
 
     let nic = |network: &str| v1::Nic { network: network.to_owned() };
-    let whole = v1::VmSpec {
+    let full_spec = v1::VmSpec {
         nics: vec![nic("nat"), nic("bridge:lan0")],
         disks: vec![v1::Disk { size_mib: 64 }],
         root_disk_mib: 100,
@@ -219,11 +219,11 @@ async fn a_guest_has_disks_networks_and_a_seed() {
         ..spec("disk")
     };
     let begun = Instant::now();
-    create(&client, "web", whole).await.unwrap();
+    create(&client, "web", full_spec).await.unwrap();
     await_console(&client, "web", "GUEST-UP", 1).await;
     println!("create -> guest up from its disk {:.1?}", begun.elapsed());
     await_console(&client, "web", "guest-ip 192.168.222.", 1).await;
-    let output = console(&client, "web").await;
+    let output = console_log(&client, "web").await;
     // The host's DHCP server knows the guest's address.
     let begun = Instant::now();
     loop {
@@ -239,7 +239,8 @@ async fn a_guest_has_disks_networks_and_a_seed() {
     assert!(id.is_some(), "no seed of this instance: {output}");
     assert!(output.contains("meta-data network-config user-data"), "{output}");
     assert!(output.contains("blk=vda,vdb,vdc, net=eth0,eth1,lo,"), "{output}");
-    let members = cluster.on_host(0, "ip").args(["-o", "link", "show", "master", "lan0"]).output();
+    let members =
+        cluster.host_command(0, "ip").args(["-o", "link", "show", "master", "lan0"]).output();
     assert_eq!(members.unwrap().stdout.iter().filter(|byte| **byte == b'\n').count(), 1);
     // The overlay has the requested size, not that of the image.
     let size = virsh(&["domblkinfo", id.unwrap(), "vda"]);
@@ -256,7 +257,7 @@ async fn a_guest_has_disks_networks_and_a_seed() {
     // Console input reaches the guest, and its output comes back.
     let begun = Instant::now();
     loop {
-        let typed = type_at(&cluster, "web", "echo typed-$((40 + 2))\n");
+        let typed = type_at_console(&cluster, "web", "echo typed-$((40 + 2))\n");
         if typed.contains("typed-42") {
             break;
         }
@@ -287,7 +288,7 @@ fn processes_of(lab: &Path) -> usize {
 }
 
 /// Returns the output of `vm console` for this input.
-pub fn type_at(cluster: &Cluster, vm: &str, keys: &str) -> String {
+pub fn type_at_console(cluster: &Cluster, vm: &str, keys: &str) -> String {
     let mut child = Command::new(programs().join("novacron"))
         .args(["vm", "console", vm])
         .env("NOVACRON_ACCESS", cluster.access_file())

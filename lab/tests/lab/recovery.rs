@@ -12,13 +12,13 @@ use crate::harness::{await_phase, cluster, create, get, spec};
 
 const TIMEOUT: Duration = Duration::from_secs(90);
 
-async fn vm(client: &Client, name: &str) {
+async fn create_running_vm(client: &Client, name: &str) {
     create(client, name, spec("none")).await.unwrap();
     await_phase(client, name, "running", TIMEOUT).await;
 }
 
 /// Runs a command that must fail, and returns its error.
-fn refused(cluster: &Cluster, node: usize, arguments: &[&str]) -> String {
+fn expect_error(cluster: &Cluster, node: usize, arguments: &[&str]) -> String {
     cluster.novacron(node, arguments).unwrap_err().to_string()
 }
 
@@ -40,19 +40,20 @@ async fn cluster_is_recovered_with_one_node_and_restored_from_a_backup() {
     cluster.await_voters(3).await.unwrap();
     cluster.novacron(0, &["image", "create", "none"]).unwrap();
     let client = cluster.client().unwrap();
-    vm(&client, "saved").await;
+    create_running_vm(&client, "saved").await;
     cluster.novacron(0, &["cluster", "backup", "--out", "saved.backup"]).unwrap();
-    let again = refused(&cluster, 0, &["cluster", "backup", "--out", "saved.backup"]);
+    let again = expect_error(&cluster, 0, &["cluster", "backup", "--out", "saved.backup"]);
     assert!(again.contains("exists already"), "{again}");
-    vm(&client, "later").await;
+    create_running_vm(&client, "later").await;
     let before = status(&client).await.unwrap();
 
     // Lose two of three nodes. A write that two nodes commit is on both their disks, with all earlier ones.
     let survivor = 2;
-    let running = refused(&cluster, survivor, &["node", "recover", "--lost", "n1", "--lost", "n2"]);
+    let running =
+        expect_error(&cluster, survivor, &["node", "recover", "--lost", "n1", "--lost", "n2"]);
     assert!(running.contains("in use"), "{running}");
     cluster.kill(0).unwrap();
-    let mutation = client.mutation().await.unwrap();
+    let mutation = client.new_mutation().await.unwrap();
     let request = v1::CreateProjectRequest { mutation, name: "decided".to_owned() };
     let made = client.call(request, async |channel, request| {
         ProjectsClient::new(channel).create_project(request).await
@@ -60,7 +61,7 @@ async fn cluster_is_recovered_with_one_node_and_restored_from_a_backup() {
     made.await.unwrap();
     cluster.kill(1).unwrap();
     // The remaining node reports the missing quorum as soon as it knows.
-    let output = refused(&cluster, survivor, &["cluster", "status"]);
+    let output = expect_error(&cluster, survivor, &["cluster", "status"]);
     assert!(output.contains("has no quorum"), "{output}");
     cluster.kill(survivor).unwrap();
     for (flags, expected) in [
@@ -68,25 +69,25 @@ async fn cluster_is_recovered_with_one_node_and_restored_from_a_backup() {
         (&["--lost", "n1", "--lost", "n9"], "n9 is not another node"),
         (&["--lost", "n1", "--lost", "n2"], "Add --yes"),
     ] {
-        let output = refused(&cluster, survivor, &[&["node", "recover"], flags].concat());
+        let output = expect_error(&cluster, survivor, &[&["node", "recover"], flags].concat());
         assert!(output.contains(expected), "{output}");
     }
     let yes = ["node", "recover", "--lost", "n1", "--lost", "n2", "--yes"];
     cluster.novacron(survivor, &yes).unwrap();
-    cluster.run(survivor).unwrap();
+    cluster.start_node(survivor).unwrap();
     cluster.await_ready(survivor).await.unwrap();
-    let alone = cluster.patient_client_of(survivor).unwrap();
+    let alone = cluster.long_wait_client_of(survivor).unwrap();
     let after = status(&alone).await.unwrap();
     assert!(after.revision >> 48 == (before.revision >> 48) + 1, "the epoch is the next one");
     assert_eq!((after.nodes.len(), &*after.leader), (1, "n3"));
     for name in ["saved", "later"] {
         get(&alone, name).await.unwrap();
     }
-    vm(&alone, "alone").await;
+    create_running_vm(&alone, "alone").await;
 
     // The lost nodes are a majority of the old group. When they return, they learn that they were removed.
     for node in 0..2 {
-        cluster.run(node).unwrap();
+        cluster.start_node(node).unwrap();
     }
     for node in 0..2 {
         assert_eq!(cluster.await_exit(node).await.unwrap(), Some(1), "{}", cluster.log(node));
@@ -100,16 +101,16 @@ async fn cluster_is_recovered_with_one_node_and_restored_from_a_backup() {
         let access = cluster.novacron(survivor, &["token", "create", "--node", &name]).unwrap();
         let token = access.trim().strip_prefix("novacron join ").unwrap().to_owned();
         cluster.novacron(node, &["join", &token]).unwrap();
-        cluster.run(node).unwrap();
+        cluster.start_node(node).unwrap();
         cluster.await_ready(node).await.unwrap();
     }
     cluster.await_voters(3).await.unwrap();
     await_hosts(&alone, 3).await;
     // A node that has joined since then keeps the new membership across a restart.
     cluster.kill(0).unwrap();
-    cluster.run(0).unwrap();
+    cluster.start_node(0).unwrap();
     cluster.await_ready(0).await.unwrap();
-    assert_eq!(status(&cluster.patient_client_of(0).unwrap()).await.unwrap().nodes.len(), 3);
+    assert_eq!(status(&cluster.long_wait_client_of(0).unwrap()).await.unwrap().nodes.len(), 3);
     assert_eq!(status(&alone).await.unwrap().hosts, hosts, "a host came back as another");
     for name in ["saved", "later", "alone"] {
         await_phase(&alone, name, "running", TIMEOUT).await;
@@ -118,19 +119,20 @@ async fn cluster_is_recovered_with_one_node_and_restored_from_a_backup() {
     // Only the backup is left.
     for node in 0..3 {
         cluster.kill(node).unwrap();
-        cluster.wipe(node).unwrap();
+        cluster.wipe_data(node).unwrap();
     }
     let corrupt = cluster.corrupt_copy(0, "saved.backup").unwrap();
-    let output = refused(&cluster, 0, &["init", "--restore", &corrupt, "--access-out", "new.json"]);
+    let output =
+        expect_error(&cluster, 0, &["init", "--restore", &corrupt, "--access-out", "new.json"]);
     assert!(output.contains("damaged"), "{output}");
     let restore = ["init", "--restore", "saved.backup", "--access-out", "new.json"];
     let output = cluster.novacron(0, &restore).unwrap();
     assert!(output.contains("novacron join"), "{output}");
-    cluster.run(0).unwrap();
+    cluster.start_node(0).unwrap();
     let access = cluster.access_of(0, "new.json").unwrap();
     let client = Client::new(Options {
         endpoints: access.endpoints.clone(),
-        authority: access.authority.clone(),
+        ca_pem: access.authority.clone(),
         server_name: access.server_name.clone(),
         bearer: access.bearer.clone(),
         deadline: TIMEOUT,
@@ -149,5 +151,5 @@ async fn cluster_is_recovered_with_one_node_and_restored_from_a_backup() {
     }
     cluster.novacron(0, &["vm", "delete", "saved"]).unwrap();
     cluster.novacron(0, &["host", "remove", "h1"]).unwrap();
-    vm(&client, "new").await;
+    create_running_vm(&client, "new").await;
 }

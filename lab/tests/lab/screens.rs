@@ -21,7 +21,7 @@ use tokio_tungstenite::{WebSocketStream, client_async, tungstenite::Message};
 
 use crate::{
     harness::{await_phase, cluster_of, create, get, guest, spec},
-    picture::Picture,
+    picture::Screenshot,
     ticking_guest::{can_run, migrate},
 };
 
@@ -90,7 +90,7 @@ impl Viewer {
     }
 
     /// Fetches the whole screen (RFC 6143).
-    async fn picture(mut self) -> Picture {
+    async fn screenshot(mut self) -> Screenshot {
         assert_eq!(self.receive(12).await, b"RFB 003.008\n");
         self.send(b"RFB 003.008\n").await;
         let kinds = usize::from(self.receive(1).await[0]);
@@ -123,16 +123,16 @@ impl Viewer {
                 lit[(y + at / w) * width + x + at % w] = pixel[..3] != [0; 3];
             }
         }
-        Picture { width, lit }
+        Screenshot { width, lit }
     }
 }
 
 /// Takes a screenshot of a VM through the API.
-pub async fn picture(client: &Client, vm: &str) -> Picture {
+pub async fn screenshot(client: &Client, vm: &str) -> Screenshot {
     let request = v1::GetPictureRequest { vm: vm.to_owned(), ..Default::default() };
     let taken = client
         .call(request, async |channel, request| VmsClient::new(channel).get_picture(request).await);
-    Picture::from_png(&taken.await.unwrap().png)
+    Screenshot::from_png(&taken.await.unwrap().png)
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -141,7 +141,7 @@ async fn screen_shows_the_login_before_and_after_a_migration() {
         return;
     }
     let cluster = cluster_of(2, Hosts::Real).await;
-    let client = cluster.patient_client_of(NODE).unwrap();
+    let client = cluster.long_wait_client_of(NODE).unwrap();
     // Only a kernel that starts in real mode finds the graphics card in text mode.
     let kernel = guest().kernel.with_file_name("vmlinuz");
     Guest { kernel, ..guest().clone() }.import(&cluster, "tiny").unwrap();
@@ -152,7 +152,7 @@ async fn screen_shows_the_login_before_and_after_a_migration() {
     let before = get(&client, "web").await.unwrap();
     let (login, begun) = (format!("{} login: ", before.id), Instant::now());
     loop {
-        let text = picture(&client, "web").await.text();
+        let text = screenshot(&client, "web").await.text();
         if text.contains(&login) {
             break;
         }
@@ -164,8 +164,8 @@ async fn screen_shows_the_login_before_and_after_a_migration() {
     let ended = client.wait(&operation, TIMEOUT, |_| ()).await.unwrap();
     assert_eq!(ended.status, "done", "{}", ended.message);
     assert_ne!(get(&client, "web").await.unwrap().host, before.host);
-    let taken = picture(&client, "web").await.text();
+    let taken = screenshot(&client, "web").await.text();
     assert!(taken.contains(&login), "{taken}");
-    let seen = Viewer::open(&cluster, &client, "web").await.picture().await.text();
+    let seen = Viewer::open(&cluster, &client, "web").await.screenshot().await.text();
     assert!(seen.contains(&login), "{seen}");
 }

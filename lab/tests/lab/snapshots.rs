@@ -5,9 +5,9 @@ use std::time::{Duration, Instant};
 use novacron_lab::Hosts;
 
 use crate::{
-    harness::{await_phase, cluster_of, console, guest},
-    real::type_at,
-    screens::picture,
+    harness::{await_phase, cluster_of, console_log, guest},
+    real::type_at_console,
+    screens::screenshot,
     ticking_guest::can_run,
 };
 
@@ -40,7 +40,7 @@ async fn rollback_restores_a_vm_that_was_broken_from_inside() {
     run(&["vm", "create", "db", "--image", "disk", "--memory", "128"]);
     let boots = async |count: usize| {
         let begun = Instant::now();
-        while console(&client, "db").await.matches("GUEST-UP").count() < count {
+        while console_log(&client, "db").await.matches("GUEST-UP").count() < count {
             assert!(begun.elapsed() < TIMEOUT, "it does not boot");
             tokio::time::sleep(POLL_INTERVAL).await;
         }
@@ -50,12 +50,12 @@ async fn rollback_restores_a_vm_that_was_broken_from_inside() {
 
     let begun = Instant::now();
     let destroy = "dd if=/dev/zero of=/dev/vda bs=1M count=8 && sync && echo broken-$((40 + 2))\n";
-    while !type_at(&cluster, "db", destroy).contains("broken-42") {
+    while !type_at_console(&cluster, "db", destroy).contains("broken-42") {
         assert!(begun.elapsed() < TIMEOUT, "the console does not respond");
     }
     run(&["vm", "reboot", "db", "--force"]);
     loop {
-        let shown = picture(&client, "db").await.text();
+        let shown = screenshot(&client, "db").await.text();
         if shown.contains("No bootable device") {
             break;
         }
@@ -79,7 +79,7 @@ async fn a_rollback_restores_a_volume_that_was_attached_again() {
     let shell = |command: &str, expected: &str| {
         let begun = Instant::now();
         loop {
-            let printed = type_at(&cluster, "db", &format!("{command}\n"));
+            let printed = type_at_console(&cluster, "db", &format!("{command}\n"));
             if printed.contains(expected) {
                 return;
             }

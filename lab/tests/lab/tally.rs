@@ -27,7 +27,7 @@ pub enum Failure {
 pub struct Tally {
     hits: BTreeMap<(String, &'static str), usize>,
     /// The number of migrations by final status.
-    ended: BTreeMap<String, usize>,
+    final_statuses: BTreeMap<String, usize>,
     recorded: Vec<(Failure, String)>,
 }
 
@@ -40,7 +40,7 @@ impl Tally {
     }
 
     pub fn record_end(&mut self, status: &str) {
-        *self.ended.entry(status.to_owned()).or_default() += 1;
+        *self.final_statuses.entry(status.to_owned()).or_default() += 1;
     }
 
     pub fn record_failure(&mut self, failure: Failure, what: String) {
@@ -51,9 +51,9 @@ impl Tally {
     /// since a switch to an incomplete copy looks the same.
     pub fn failures(&self) -> Vec<&(Failure, String)> {
         let trials: usize = self.hits.values().sum();
-        let blamed =
+        let corrupted =
             self.recorded.iter().filter(|(failure, _)| *failure == Failure::Corrupted).count();
-        let too_often = blamed > 1 + trials / 5;
+        let too_often = corrupted > 1 + trials / 5;
         self.recorded
             .iter()
             .filter(|(failure, _)| too_often || *failure != Failure::Corrupted)
@@ -82,7 +82,7 @@ impl fmt::Display for Tally {
         }
         let count = |failure| self.recorded.iter().filter(|(of, _)| *of == failure).count();
         let trials: usize = self.hits.values().sum();
-        write!(f, "migrations {trials}, ended {:?}", self.ended)?;
+        write!(f, "migrations {trials}, ended {:?}", self.final_statuses)?;
         let (lost, doubled) = (count(Failure::Lost), count(Failure::Duplicated));
         write!(f, ", lost {lost}, doubled {doubled}, stuck {}", count(Failure::Stuck))?;
         write!(f, "; damaged by QEMU {}", count(Failure::Corrupted))

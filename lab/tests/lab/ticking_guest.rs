@@ -6,7 +6,9 @@ use client::{
     Client,
     v1::{self, operations_client::OperationsClient, vms_client::VmsClient},
 };
-use novacron_lab::{Cluster, ClusterOptions, Fencing, Hosts, InjectedBug, begun_us, is_possible};
+use novacron_lab::{
+    Cluster, ClusterOptions, Fencing, Hosts, InjectedBug, is_possible, step_start_us,
+};
 
 use crate::{
     consoles::Consoles,
@@ -42,7 +44,7 @@ pub async fn real_cluster_of(options: ClusterOptions) -> Cluster {
 /// Requests a migration and returns its operation. A bandwidth limit, MiB/s, makes it last longer.
 pub async fn migrate(client: &Client, vm: &str, host: &str, bandwidth: u32) -> String {
     let request = v1::MigrateVmRequest {
-        mutation: client.mutation().await.unwrap(),
+        mutation: client.new_mutation().await.unwrap(),
         vm: vm.to_owned(),
         host: host.to_owned(),
         bandwidth_mib_per_second: bandwidth,
@@ -55,7 +57,7 @@ pub async fn migrate(client: &Client, vm: &str, host: &str, bandwidth: u32) -> S
     outcome.operation
 }
 
-pub async fn operation_of(client: &Client, operation: &str) -> Option<v1::Operation> {
+pub async fn get_operation(client: &Client, operation: &str) -> Option<v1::Operation> {
     let request = v1::GetOperationRequest { operation: operation.to_owned(), ..Default::default() };
     let seen = client.call(request, async |channel, request| {
         OperationsClient::new(channel).get_operation(request).await
@@ -89,7 +91,7 @@ impl TickingGuest {
     }
 
     /// Creates one that fails over with `rebuild`, and has a NIC on `nat`.
-    pub async fn create_rebuilt(client: &Client, name: &str) -> TickingGuest {
+    pub async fn create_with_failover(client: &Client, name: &str) -> TickingGuest {
         let (cmdline, failover) =
             ("g.tick=0.1 g.noshell=1 g.witness=1".to_owned(), "rebuild".to_owned());
         let nics = vec![v1::Nic { network: "nat".to_owned() }];
@@ -117,8 +119,9 @@ impl TickingGuest {
         while self.consoles.ticks() < before + count {
             let waited = begun.elapsed();
             // A crashed guest will not tick again.
-            if waited > TIMEOUT || (waited > TIMEOUT / 9 && self.consoles.crash().is_some()) {
-                let message = self.consoles.crash();
+            if waited > TIMEOUT || (waited > TIMEOUT / 9 && self.consoles.crash_message().is_some())
+            {
+                let message = self.consoles.crash_message();
                 println!("the guest has stalled; kernel message: {message:?}; executions:");
                 println!(
                     "{:?}",
@@ -135,7 +138,7 @@ impl TickingGuest {
     /// Checks that a guest ticks after a migration. Returns false if QEMU corrupted it.
     pub async fn arrived_intact(&mut self, cluster: &Cluster) -> bool {
         let keeps_ticking = self.keeps_ticking(cluster, 5).await;
-        if keeps_ticking && self.consoles.crash().is_none() {
+        if keeps_ticking && self.consoles.crash_message().is_none() {
             return true;
         }
         match self.diagnose(cluster) {
@@ -167,8 +170,9 @@ impl TickingGuest {
         target: usize,
     ) -> Option<String> {
         let on_target = cluster.execution_history(&self.id).unwrap();
-        let on_target = on_target.begun_since(target, begun_us(migration, "reserve").unwrap())?;
-        let switched = begun_us(migration, "validate");
+        let on_target =
+            on_target.first_since(target, step_start_us(migration, "reserve").unwrap())?;
+        let switched = step_start_us(migration, "validate");
         let after_switch = switched.is_some_and(|at| at <= on_target.begun_us);
         (!after_switch).then(|| format!("{on_target:?}, and the switch was at {switched:?}"))
     }

@@ -20,7 +20,7 @@ use opentelemetry_proto::tonic::{
 use tokio_stream::wrappers::TcpListenerStream;
 use tonic::{Request, Response, Status};
 
-use crate::harness::{await_phase, get, options, simulated_image, start};
+use crate::harness::{await_phase, create_simulated_image, get, options, start};
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -85,27 +85,30 @@ fn hex(bytes: &[u8]) -> String {
 }
 
 /// Formats a trace as a tree, with each span's node, start and duration.
-fn tree(spans: &[NodeSpan]) -> String {
+fn format_tree(spans: &[NodeSpan]) -> String {
     let begun = spans.iter().map(|exported| exported.span.start_time_unix_nano).min().unwrap_or(0);
     let ids: BTreeSet<&[u8]> = spans.iter().map(|exported| &exported.span.span_id[..]).collect();
-    let mut below: BTreeMap<&[u8], Vec<&NodeSpan>> = BTreeMap::new();
+    let mut children_of: BTreeMap<&[u8], Vec<&NodeSpan>> = BTreeMap::new();
     for exported in spans {
         let parent = &exported.span.parent_span_id[..];
-        below.entry(if ids.contains(parent) { parent } else { &[] }).or_default().push(exported);
+        children_of
+            .entry(if ids.contains(parent) { parent } else { &[] })
+            .or_default()
+            .push(exported);
     }
     let mut out = String::new();
-    write(&mut out, &below, &[], 0, begun);
+    write_subtree(&mut out, &children_of, &[], 0, begun);
     out
 }
 
-fn write(
+fn write_subtree(
     out: &mut String,
-    below: &BTreeMap<&[u8], Vec<&NodeSpan>>,
+    children_of: &BTreeMap<&[u8], Vec<&NodeSpan>>,
     of: &[u8],
     depth: usize,
     begun: u64,
 ) {
-    let mut children = below.get(of).cloned().unwrap_or_default();
+    let mut children = children_of.get(of).cloned().unwrap_or_default();
     children.sort_by_key(|exported| exported.span.start_time_unix_nano);
     for NodeSpan { node, span } in children {
         let ms = |ns: u64| ns / 1_000_000;
@@ -115,7 +118,7 @@ fn write(
         );
         let name = format!("{:1$}{2}", "", 2 * depth, span.name);
         writeln!(out, "{name:<36} {node:<3} {:>6} ms {:>6} ms", ms(at), ms(took)).unwrap();
-        write(out, below, &span.span_id, depth + 1, begun);
+        write_subtree(out, children_of, &span.span_id, depth + 1, begun);
     }
 }
 
@@ -131,21 +134,21 @@ fn nodes(spans: &[NodeSpan]) -> BTreeSet<&str> {
 }
 
 /// Checks the spans' parents, that several nodes exported spans, and that no span failed.
-fn check(spans: &[NodeSpan], expected: &[(&str, &str)]) {
-    println!("{}", tree(spans));
+fn check_trace(spans: &[NodeSpan], expected: &[(&str, &str)]) {
+    println!("{}", format_tree(spans));
     for (name, parent) in expected {
         assert_eq!(
             parent_of(spans, name),
             Some(*parent),
             "the parent of {name} in:\n{}",
-            tree(spans)
+            format_tree(spans)
         );
     }
     let nodes = nodes(spans);
-    assert!(nodes.len() > 1, "only {nodes:?} exported spans:\n{}", tree(spans));
+    assert!(nodes.len() > 1, "only {nodes:?} exported spans:\n{}", format_tree(spans));
     let failed =
         |exported: &&NodeSpan| exported.span.status.as_ref().is_some_and(|status| status.code == 2);
-    assert!(!spans.iter().any(|exported| failed(&exported)), "{}", tree(spans));
+    assert!(!spans.iter().any(|exported| failed(&exported)), "{}", format_tree(spans));
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -165,7 +168,7 @@ async fn creation_and_migration_each_give_one_trace() {
     let serving = tokio::spawn(serving);
     cluster.await_voters(3).await.unwrap();
     let client = cluster.client().unwrap();
-    simulated_image(&client).await;
+    create_simulated_image(&client).await;
     let leader = cluster.leader().await.unwrap().unwrap();
     // Create the VM on a host whose node is not the leader.
     let host = |number: usize| format!("h{}", (leader + number) % 3 + 1);
@@ -198,7 +201,7 @@ async fn creation_and_migration_each_give_one_trace() {
         ("driver.start", "step start"),
         ("report", "step prepare"),
     ];
-    check(&collector.trace(&trace_of("create"), &expected).await, &expected);
+    check_trace(&collector.trace(&trace_of("create"), &expected).await, &expected);
     assert_eq!(trace_of("migrate"), "0af7651916cd43dd8448eb211c80319c", "the caller's trace id");
     let expected = [
         ("operation migrate", "Vms/MigrateVm"),
@@ -208,6 +211,6 @@ async fn creation_and_migration_each_give_one_trace() {
         ("driver.resume", "step validate"),
         ("driver.release", "step retire"),
     ];
-    check(&collector.trace(&trace_of("migrate"), &expected).await, &expected);
+    check_trace(&collector.trace(&trace_of("migrate"), &expected).await, &expected);
     serving.abort();
 }

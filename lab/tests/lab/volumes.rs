@@ -48,7 +48,7 @@ const FAULTS: [Fault; 5] =
 const DELAY_MAX_MS: u64 = 600;
 
 /// The printed numbers, by disk.
-type Numbers = BTreeMap<String, Vec<u32>>;
+type NumbersByDisk = BTreeMap<String, Vec<u32>>;
 
 struct Trial {
     cluster: Cluster,
@@ -58,9 +58,9 @@ struct Trial {
 
 impl Trial {
     /// Returns the numbers that the guest has printed, in order.
-    fn numbers(&mut self) -> Numbers {
+    fn numbers(&mut self) -> NumbersByDisk {
         self.guest.consoles.open_new(&self.cluster, &self.guest.id);
-        let mut numbers = Numbers::new();
+        let mut numbers = NumbersByDisk::new();
         for line in self.guest.consoles.lines_after("flushed ") {
             let (disk, number) = line.split_once(' ').unwrap();
             numbers.entry(disk.to_owned()).or_default().push(number.parse().unwrap());
@@ -69,7 +69,7 @@ impl Trial {
     }
 
     /// Waits until the guest has written more numbers to `disks` disks. Returns all numbers so far.
-    async fn await_writes(&mut self, disks: usize) -> Numbers {
+    async fn await_writes(&mut self, disks: usize) -> NumbersByDisk {
         let (begun, before) = (Instant::now(), self.numbers());
         loop {
             let now = self.numbers();
@@ -104,7 +104,7 @@ impl Trial {
         };
         if let Some(node) = node {
             self.cluster.kill(node).unwrap();
-            self.cluster.run(node).unwrap();
+            self.cluster.start_node(node).unwrap();
             self.cluster.await_ready(node).await.unwrap();
         }
         // A change that completes in its own log entry has no operation.
@@ -123,7 +123,7 @@ impl Trial {
 }
 
 /// Returns the numbers at which each disk's count jumped back.
-fn jumps_back(numbers: &Numbers) -> Numbers {
+fn jumps_back(numbers: &NumbersByDisk) -> NumbersByDisk {
     let back = |all: &[u32]| -> Vec<u32> {
         let pairs = all.windows(2).filter(|pair| pair[1] <= pair[0]);
         pairs.map(|pair| pair[1]).collect()
@@ -145,7 +145,7 @@ async fn flushed_writes_survive_every_kill() {
     let wanted = v1::VmSpec { cmdline, disks, ..spec("tiny") };
     let guest = TickingGuest::create_from(&client, "db", wanted).await;
     let mut trial = Trial { cluster, client, guest };
-    let (mut before, mut kept) = (trial.await_writes(1).await, Vec::new());
+    let (mut before, mut snapshot_ranges) = (trial.await_writes(1).await, Vec::new());
     for (turn, fault) in FAULTS.into_iter().enumerate() {
         for (command, disks) in COMMANDS {
             println!("{command}; {fault:?}");
@@ -155,16 +155,19 @@ async fn flushed_writes_survive_every_kill() {
             let now = trial.await_writes(disks).await;
             let mut expected = jumps_back(&before);
             if command == SNAPSHOT {
-                let moment = |(disk, all): (&String, &Vec<u32>)| {
+                let snapshot_range = |(disk, all): (&String, &Vec<u32>)| {
                     let earliest = before[disk].last().unwrap() + 1;
                     (disk.clone(), earliest..=all.last().unwrap() + 1)
                 };
-                kept = now.iter().map(moment).collect();
+                snapshot_ranges = now.iter().map(snapshot_range).collect();
             }
             if command == ROLLBACK {
-                for (disk, moment) in kept.drain(..) {
+                for (disk, snapshot_range) in snapshot_ranges.drain(..) {
                     let to = *jumps_back(&now)[&disk].last().unwrap();
-                    assert!(moment.contains(&to), "{disk} went back to {to} and not to {moment:?}");
+                    assert!(
+                        snapshot_range.contains(&to),
+                        "{disk} went back to {to} and not to {snapshot_range:?}"
+                    );
                     expected.entry(disk).or_default().push(to);
                 }
             }
@@ -194,7 +197,8 @@ async fn a_snapshot_restores_a_volume_that_another_vm_has_written_to() {
     run(&trial.cluster, &["volume create data --size 64M", "vm attach db data"]);
     let (disk, before) = trial.await_writes(1).await.pop_first().unwrap();
     run(&trial.cluster, &["snapshot create db kept"]);
-    let moment = before[before.len() - 1]..=*trial.await_writes(1).await[&disk].last().unwrap();
+    let snapshot_range =
+        before[before.len() - 1]..=*trial.await_writes(1).await[&disk].last().unwrap();
     run(&trial.cluster, &["vm detach db data", "vm attach other data"]);
 
     // The other VM's host merges all layers that no snapshot keeps.
@@ -208,7 +212,10 @@ async fn a_snapshot_restores_a_volume_that_another_vm_has_written_to() {
     trial.await_writes(1).await;
     run(&trial.cluster, &["vm rollback db kept"]);
     let back = jumps_back(&trial.await_writes(1).await).remove(&disk).unwrap_or_default();
-    assert!(matches!(back[..], [to] if moment.contains(&to)), "{back:?} is not in {moment:?}");
+    assert!(
+        matches!(back[..], [to] if snapshot_range.contains(&to)),
+        "{back:?} is not in {snapshot_range:?}"
+    );
 }
 
 /// A volume was attached after the backup. The restored cluster considers it free, and the guest keeps it.
@@ -231,17 +238,17 @@ async fn a_volume_attached_after_the_backup_is_attached_again() {
     run(&cluster, "vm attach db data");
     let mut trial = Trial { cluster, client, guest };
     trial.await_writes(1).await;
-    let guests = trial.cluster.guests(0);
+    let guests = trial.cluster.guest_pids(0);
 
     trial.cluster.kill(0).unwrap();
     run(&trial.cluster, "node reset --yes");
     run(&trial.cluster, "init --restore saved.backup --access-out new.json");
     trial.cluster.write_access(&trial.cluster.access_of(0, "new.json").unwrap()).unwrap();
-    trial.cluster.run(0).unwrap();
+    trial.cluster.start_node(0).unwrap();
     assert!(!run(&trial.cluster, "volume list --columns name,vm").contains("db"));
     run(&trial.cluster, "vm attach db data");
     assert!(run(&trial.cluster, "volume list --columns name,vm").contains("db"));
     trial.await_writes(1).await;
-    assert_eq!(trial.cluster.guests(0), guests, "the guest was restarted");
+    assert_eq!(trial.cluster.guest_pids(0), guests, "the guest was restarted");
     run(&trial.cluster, "vm detach db data");
 }

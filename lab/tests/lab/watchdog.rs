@@ -23,7 +23,7 @@ pub fn has_watchdog() -> bool {
     Watchdog::is_possible()
 }
 
-fn run(host: &Path, device: &Path) -> Child {
+fn spawn_guard(host: &Path, device: &Path) -> Child {
     Command::new(programs().join("novacron-guard"))
         .arg("--socket")
         .arg(host.join("guard.sock"))
@@ -51,18 +51,18 @@ fn guest(host: &Path) -> Child {
     guest
 }
 
-fn eventually(what: &str, good: impl Fn() -> bool) {
+fn eventually(what: &str, condition: impl Fn() -> bool) {
     let begun = Instant::now();
-    while !good() {
+    while !condition() {
         assert!(begun.elapsed() < TIMEOUT, "not: {what}");
         std::thread::sleep(Duration::from_millis(10));
     }
 }
 
 /// Gives the guard a lease, and returns the fencing level that it guarantees.
-fn hold(host: &Path, lease: u64, ttl_s: u64) -> String {
-    let warrant = Renewal { lease, requested_at: since_boot(), ttl: Duration::from_secs(ttl_s) };
-    send(&host.join("guard.sock"), &Request::Hold(warrant)).unwrap()
+fn renew_lease(host: &Path, lease: u64, ttl_s: u64) -> String {
+    let renewal = Renewal { lease, requested_at: since_boot(), ttl: Duration::from_secs(ttl_s) };
+    send(&host.join("guard.sock"), &Request::Hold(renewal)).unwrap()
 }
 
 fn stop(guard: &mut Child) {
@@ -79,20 +79,20 @@ fn stopped_guard_keeps_its_watchdog_armed_only_if_guests_run() {
     let watchdog = Watchdog::create(host.path()).unwrap();
     let (host, socket) = (host.path(), host.path().join("guard.sock"));
     assert!(!watchdog.is_armed());
-    let mut guard = run(host, watchdog.path());
+    let mut guard = spawn_guard(host, watchdog.path());
     eventually("it listens", || socket.exists());
     assert!(watchdog.is_armed());
     // A short lease leaves the watchdog no time to wait for a renewal.
-    assert_eq!(hold(host, 1, 10), "guard");
-    assert_eq!(hold(host, 2, 20), "watchdog");
+    assert_eq!(renew_lease(host, 1, 10), "guard");
+    assert_eq!(renew_lease(host, 2, 20), "watchdog");
     stop(&mut guard);
     // The kernel reports a closed file asynchronously, possibly after the process has exited.
     eventually("it is disarmed, since no guest runs", || !watchdog.is_armed());
 
     std::fs::remove_file(&socket).unwrap();
-    let mut guard = run(host, watchdog.path());
+    let mut guard = spawn_guard(host, watchdog.path());
     eventually("it listens", || socket.exists());
-    assert_eq!(hold(host, 2, 20), "watchdog");
+    assert_eq!(renew_lease(host, 2, 20), "watchdog");
     let mut guest = guest(host);
     stop(&mut guard);
     assert!(watchdog.is_armed(), "the guest runs unguarded");
@@ -109,9 +109,9 @@ fn watchdog_without_magic_close_is_not_relied_on() {
     }
     let host = tempfile::tempdir().unwrap();
     let watchdog = Watchdog::without_magic_close(host.path()).unwrap();
-    let mut guard = run(host.path(), watchdog.path());
+    let mut guard = spawn_guard(host.path(), watchdog.path());
     eventually("it listens", || host.path().join("guard.sock").exists());
-    assert_eq!(hold(host.path(), 1, 20), "guard");
+    assert_eq!(renew_lease(host.path(), 1, 20), "guard");
     guard.kill().unwrap();
     guard.wait().unwrap();
     eventually("it is disarmed", || !watchdog.is_armed());
@@ -120,6 +120,6 @@ fn watchdog_without_magic_close_is_not_relied_on() {
 #[test]
 fn device_that_is_not_a_watchdog_is_refused() {
     let host = tempfile::tempdir().unwrap();
-    let mut guard = run(host.path(), Path::new("/dev/null"));
+    let mut guard = spawn_guard(host.path(), Path::new("/dev/null"));
     assert!(!guard.wait().unwrap().success());
 }

@@ -108,9 +108,9 @@ pub(crate) async fn authenticate<F: Future<Output = Response>>(
     let address =
         request.extensions().get::<TcpConnectInfo>().and_then(TcpConnectInfo::remote_addr);
     let address = address.map_or(IpAddr::V4(Ipv4Addr::UNSPECIFIED), |address| address.ip());
-    let grpc = is_grpc(request.headers());
+    let is_grpc_call = is_grpc(request.headers());
     let refuse = |status: Status| {
-        if grpc { status.into_http::<Body>() } else { rest::response(&status) }
+        if is_grpc_call { status.into_http::<Body>() } else { rest::response(&status) }
     };
     cookie::copy_to_header(&mut request);
     let mut identified = identify(&store.view(), request.headers());
@@ -118,21 +118,21 @@ pub(crate) async fn authenticate<F: Future<Output = Response>>(
         return refuse(status);
     }
     let access_rule = access_rule(request.method(), request.uri().path(), address.is_loopback());
-    let has_secret = matches!(access_rule, Needs::JoinToken | Needs::SignIn);
-    let is_public = has_secret || access_rule == Needs::Nothing;
+    let carries_secret = matches!(access_rule, Needs::JoinToken | Needs::SignIn);
+    let is_public = carries_secret || access_rule == Needs::Nothing;
     // Join tokens and sign-in secrets can be guessed too, so the stricter limit applies.
-    if has_secret && let Err(status) = limits.count_failed(address) {
+    if carries_secret && let Err(status) = limits.count_failed_auth(address) {
         return refuse(status);
     }
     // Prevents login CSRF: another site must not sign a browser in.
-    if access_rule == Needs::SignIn && !grpc && !cookie::is_from_dashboard(&request) {
+    if access_rule == Needs::SignIn && !is_grpc_call && !cookie::is_from_dashboard(&request) {
         return refuse(errors::denied(
             "send the header `x-novacron-ui: 1`, and from a browser only the page's own origin",
         ));
     }
     // This node may not have the credential yet, if it has just started or is behind.
     if matches!(identified, Err(AuthError::Unknown(_))) && !is_public {
-        if let Err(status) = limits.count_failed(address) {
+        if let Err(status) = limits.count_failed_auth(address) {
             return refuse(status);
         }
         let newest = Box::pin(store.read(Consistency::Linearizable));
@@ -184,14 +184,14 @@ pub(crate) async fn enforce_deadline<F: Future<Output = Response>>(
     request: Request,
     next: impl FnOnce(Request) -> F,
 ) -> Response {
-    let Some(limit) = timeout_of(request.headers()) else { return next(request).await };
+    let Some(limit) = grpc_timeout(request.headers()) else { return next(request).await };
     match tokio::time::timeout(limit, next(request)).await {
         Ok(response) => response,
         Err(_) => Status::deadline_exceeded("the caller's deadline passed").into_http::<Body>(),
     }
 }
 
-fn timeout_of(headers: &HeaderMap) -> Option<Duration> {
+fn grpc_timeout(headers: &HeaderMap) -> Option<Duration> {
     let text = headers.get("grpc-timeout")?.to_str().ok()?;
     let (number, unit) = text.split_at_checked(text.len().checked_sub(1)?)?;
     let number: u64 = if number.len() <= 8 { number.parse().ok()? } else { return None };

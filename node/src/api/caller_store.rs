@@ -14,14 +14,14 @@ use domain::{
     envelope::{Command, Outcome, Request},
     id::{Digest, NodeId},
 };
-use raft_store::{Consistency, Fetch, Status as Group, Store, View};
+use raft_store::{Consistency, Download, Status as Group, Store, View};
 use tokio::sync::watch;
 use tonic::Status;
 
 use super::{
     auth::{self, Caller},
     errors,
-    visible::Visible,
+    visible::CallerView,
 };
 
 /// The store, restricted to the current caller's rights.
@@ -34,20 +34,20 @@ impl CallerStore {
     }
 
     /// Reads the state that the caller may see, with this consistency.
-    pub(super) async fn read(&self, consistency: Consistency) -> Result<Visible, Status> {
+    pub(super) async fn read(&self, consistency: Consistency) -> Result<CallerView, Status> {
         let caller = auth::caller()?;
         let view = self.0.read(consistency).await.map_err(errors::read_failed)?;
-        Ok(Visible::new(view, caller))
+        Ok(CallerView::new(view, caller))
     }
 
     /// Returns the local state that the caller may see, which may be stale.
-    pub(super) fn latest(&self) -> Result<Visible, Status> {
-        Ok(Visible::new(self.0.view(), auth::caller()?))
+    pub(super) fn latest(&self) -> Result<CallerView, Status> {
+        Ok(CallerView::new(self.0.view(), auth::caller()?))
     }
 
     /// Subscribes to the state that the caller may see.
-    pub(super) fn views(&self) -> Result<Views, Status> {
-        Ok(Views { views: self.0.views(), caller: auth::caller()? })
+    pub(super) fn views(&self) -> Result<CallerViews, Status> {
+        Ok(CallerViews { views: self.0.views(), caller: auth::caller()? })
     }
 
     /// Proposes a command as the caller and waits for the outcome.
@@ -95,35 +95,39 @@ impl CallerStore {
     }
 
     /// See [`Store::fetch`].
-    pub(super) async fn fetch(&self, from: NodeId, file: Digest) -> Result<Option<Fetch>, String> {
+    pub(super) async fn fetch(
+        &self,
+        from: NodeId,
+        file: Digest,
+    ) -> Result<Option<Download>, String> {
         self.0.fetch(from, file).await
     }
 }
 
 /// A subscription to the state that a caller may see.
-pub(super) struct Views {
+pub(super) struct CallerViews {
     views: watch::Receiver<Arc<View>>,
     caller: Caller,
 }
 
-impl Views {
+impl CallerViews {
     /// Waits until the predicate holds, or the node stops.
-    pub(super) async fn wait_for(&mut self, mut predicate: impl FnMut(&Visible) -> bool) {
+    pub(super) async fn wait_for(&mut self, mut predicate: impl FnMut(&CallerView) -> bool) {
         let caller = self.caller.clone();
-        let holds = |view: &Arc<View>| predicate(&Visible::new(view.clone(), caller.clone()));
+        let holds = |view: &Arc<View>| predicate(&CallerView::new(view.clone(), caller.clone()));
         let _ = self.views.wait_for(holds).await;
     }
 
-    /// Waits for a change since [`Views::newest`].
+    /// Waits for a change since [`CallerViews::newest`].
     pub(super) async fn changed(&mut self) {
         let _ = self.views.changed().await;
     }
 
-    pub(super) fn newest(&mut self) -> Visible {
-        Visible::new(self.views.borrow_and_update().clone(), self.caller.clone())
+    pub(super) fn newest(&mut self) -> CallerView {
+        CallerView::new(self.views.borrow_and_update().clone(), self.caller.clone())
     }
 
-    /// Makes [`Views::changed`] return at once, because the current view is not fully processed.
+    /// Makes [`CallerViews::changed`] return at once, because the current view is not fully processed.
     pub(super) fn mark_changed(&mut self) {
         self.views.mark_changed();
     }

@@ -11,7 +11,7 @@ use proto::{ChangeRequest, v1};
 use raft_store::Consistency;
 use tonic::{Response, Status};
 
-use super::{Api, Reply, errors, visible::Visible};
+use super::{Api, Reply, errors, visible::CallerView};
 
 /// Generates a UUIDv7.
 pub(crate) fn new_id<K: TypedUuidKind>() -> TypedUuid<K> {
@@ -23,21 +23,21 @@ impl Api {
     pub(super) async fn change<M: ChangeRequest>(
         &self,
         request: tonic::Request<M>,
-        build: impl Fn(&M, &Visible, OperationId) -> Result<Command, Rejected> + Send + Sync,
+        build: impl Fn(&M, &CallerView, OperationId) -> Result<Command, Rejected> + Send + Sync,
     ) -> Reply {
         let mut message = request.into_inner();
         let mutation = message.take_mutation();
-        self.change_named(M::DIGEST_NAME, mutation, &message, build).await
+        self.change_with_digest(M::DIGEST_NAME, mutation, &message, build).await
     }
 
     /// Like [`Api::change`], for calls that share a request message. The digest of `name` and `message` distinguishes a
     /// retry from another request with the same id. Digests are stored, so neither may change between releases.
-    pub(super) async fn change_named<M: prost::Message>(
+    pub(super) async fn change_with_digest<M: prost::Message>(
         &self,
         name: &str,
         mutation: Option<v1::Mutation>,
         message: &M,
-        build: impl Fn(&M, &Visible, OperationId) -> Result<Command, Rejected> + Send + Sync,
+        build: impl Fn(&M, &CallerView, OperationId) -> Result<Command, Rejected> + Send + Sync,
     ) -> Reply {
         let mutation = mutation.unwrap_or_default();
         let request = request(&mutation, name, message).map_err(errors::rejected)?;
@@ -79,7 +79,7 @@ impl Api {
     async fn build(
         &self,
         since: Revision,
-        build: &(impl Fn(&Visible, OperationId) -> Result<Command, Rejected> + Send + Sync),
+        build: &(impl Fn(&CallerView, OperationId) -> Result<Command, Rejected> + Send + Sync),
     ) -> Result<Command, Status> {
         let operation = new_id();
         if let Ok(view) = self.store.read(Consistency::AtLeast(since)).await

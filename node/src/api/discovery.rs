@@ -14,7 +14,7 @@ use super::{caller_store::CallerStore, errors, rest};
 
 pub(super) const PATH: &str = "/v1/prometheus/sd";
 /// The VM label with the address of the VM's own exporter.
-const ADDRESS: &str = "metrics-address";
+const ADDRESS_LABEL: &str = "metrics-address";
 
 /// The query string.
 #[derive(Deserialize)]
@@ -35,8 +35,8 @@ fn list_targets(store: &CallerStore, of: &str) -> Result<Vec<Value>, Status> {
     let view = store.latest()?;
     let state = view.full_state()?;
     match of {
-        "" | "nodes" => Ok(nodes(state)),
-        "vms" => Ok(vms(state)),
+        "" | "nodes" => Ok(node_targets(state)),
+        "vms" => Ok(vm_targets(state)),
         other => Err(unknown_kind(other)),
     }
 }
@@ -47,32 +47,32 @@ fn unknown_kind(of: &str) -> Status {
 }
 
 /// The cluster's name, as a label: one Prometheus may scrape several clusters.
-fn cluster(state: &State) -> &str {
-    state.cluster.as_ref().map_or("", |cluster| cluster.name.as_str())
+fn cluster_label(state: &State) -> &str {
+    state.cluster.as_ref().map_or("", |cluster_label| cluster_label.name.as_str())
 }
 
-fn nodes(state: &State) -> Vec<Value> {
-    let cluster = cluster(state);
-    let group = |node: &domain::node::Node| {
+fn node_targets(state: &State) -> Vec<Value> {
+    let name = cluster_label(state);
+    let target_group = |node: &domain::node::Node| {
         json!({
             "targets": [node.api_address],
             "labels": {
                 "__scheme__": "https",
                 "__metrics_path__": "/metrics",
-                "cluster": cluster,
+                "cluster": name,
                 "node": node.name.as_str(),
             },
         })
     };
-    state.nodes.values().map(|node| group(node)).collect()
+    state.nodes.values().map(|node| target_group(node)).collect()
 }
 
-/// Returns the VMs that have the [`ADDRESS`] label.
-fn vms(state: &State) -> Vec<Value> {
-    let group = |vm: &domain::vm::Vm| {
-        let address = vm.spec.labels.iter().find(|(name, _)| name.as_str() == ADDRESS)?.1;
+/// Returns the VMs that have the [`ADDRESS_LABEL`] label.
+fn vm_targets(state: &State) -> Vec<Value> {
+    let target_group = |vm: &domain::vm::Vm| {
+        let address = vm.spec.labels.iter().find(|(name, _)| name.as_str() == ADDRESS_LABEL)?.1;
         let mut labels: Map<String, Value> = Map::new();
-        labels.insert("cluster".to_owned(), cluster(state).into());
+        labels.insert("cluster".to_owned(), cluster_label(state).into());
         labels.insert("vm".to_owned(), vm.name.as_str().into());
         labels.insert("project".to_owned(), vm.project.as_str().into());
         labels.insert("__meta_novacron_vm_id".to_owned(), vm.id.to_string().into());
@@ -88,5 +88,5 @@ fn vms(state: &State) -> Vec<Value> {
         }
         Some(json!({ "targets": [address], "labels": labels }))
     };
-    state.vms.values().filter_map(|vm| group(vm)).collect()
+    state.vms.values().filter_map(|vm| target_group(vm)).collect()
 }

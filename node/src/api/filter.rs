@@ -158,9 +158,9 @@ fn hint(field: &str, message: &str) -> String {
 fn path(field: &str, message: &str) -> Result<Vec<String>, String> {
     let mut schema = &OPENAPI["components"]["schemas"][message];
     // Hosts have labels of their own, VMs have them in their spec.
-    let is_short = field.starts_with("labels.") && schema["properties"]["labels"].is_null();
-    let mut path = if is_short { vec!["spec".to_owned()] } else { Vec::new() };
-    if is_short {
+    let is_shorthand = field.starts_with("labels.") && schema["properties"]["labels"].is_null();
+    let mut path = if is_shorthand { vec!["spec".to_owned()] } else { Vec::new() };
+    if is_shorthand {
         schema = &schema["properties"]["spec"];
     }
     let mut rest = Some(field);
@@ -255,13 +255,13 @@ mod tests {
     /// `novacron … list --help` has examples for each resource.
     #[test]
     fn filters_in_help_texts_are_understood() {
-        let nouns =
+        let commands =
             <cli::Command as clap::Subcommand>::augment_subcommands(clap::Command::new("novacron"));
-        let mut known = 0;
-        for noun in nouns.get_subcommands() {
-            let (first, rest) = noun.get_name().split_at(1);
+        let mut examples_checked = 0;
+        for resource in commands.get_subcommands() {
+            let (first, rest) = resource.get_name().split_at(1);
             let message = format!("novacron.v1.{}{rest}", first.to_uppercase());
-            let options = noun.get_subcommands().flat_map(clap::Command::get_arguments);
+            let options = resource.get_subcommands().flat_map(clap::Command::get_arguments);
             let is_filter = |option: &&clap::Arg| {
                 option
                     .get_value_names()
@@ -271,12 +271,16 @@ mod tests {
                 let help = option.get_help().map(ToString::to_string).unwrap_or_default();
                 for example in help.split('`').skip(1).step_by(2) {
                     let found = Filter::parse(example, &message).map_err(|refused| refused.message);
-                    assert!(found.is_ok(), "{} list -l '{example}': {found:?}", noun.get_name());
-                    known += 1;
+                    assert!(
+                        found.is_ok(),
+                        "{} list -l '{example}': {found:?}",
+                        resource.get_name()
+                    );
+                    examples_checked += 1;
                 }
             }
         }
-        assert!(known >= 7, "only {known} examples were found");
+        assert!(examples_checked >= 7, "only {examples_checked} examples were found");
     }
 
     #[test]

@@ -26,7 +26,7 @@ use tonic::{Code, Status, metadata::MetadataMap};
 use super::{
     Api, auth, errors,
     relay::{HostLocation, NODE_TIMEOUT, PeerClient, call_driver, refused},
-    visible::Visible,
+    visible::CallerView,
 };
 
 /// Interval between checks that the caller's credential is still valid.
@@ -38,42 +38,42 @@ const BUFFERED_CHUNKS: usize = 16;
 
 /// The guest device to connect to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Port {
+pub(super) enum GuestPort {
     Console,
     Screen,
 }
 
-impl Port {
-    pub(super) const ALL: [Port; 2] = [Port::Console, Port::Screen];
+impl GuestPort {
+    pub(super) const ALL: [GuestPort; 2] = [GuestPort::Console, GuestPort::Screen];
 
     /// The name in the API.
     pub(super) const fn as_str(self) -> &'static str {
         match self {
-            Port::Console => "console",
-            Port::Screen => "screen",
+            GuestPort::Console => "console",
+            GuestPort::Screen => "screen",
         }
     }
 
     pub(super) const fn capability(self) -> Capability {
         match self {
-            Port::Console => Capability::Console,
-            Port::Screen => Capability::Screen,
+            GuestPort::Console => Capability::Console,
+            GuestPort::Screen => Capability::Screen,
         }
     }
 
     /// Most connections to this port of one guest. A serial console would mix the input of several users.
     const fn connections_max(self) -> usize {
         match self {
-            Port::Console => 1,
-            Port::Screen => 8,
+            GuestPort::Console => 1,
+            GuestPort::Screen => 8,
         }
     }
 
     async fn socket(self, host: Arc<LocalHost>, vm: VmId) -> Result<PathBuf, Status> {
         call_driver(async {
             match self {
-                Port::Console => host.driver.console()?.console_socket(vm).await,
-                Port::Screen => host.driver.screen()?.screen_socket(vm).await,
+                GuestPort::Console => host.driver.console()?.console_socket(vm).await,
+                GuestPort::Screen => host.driver.screen()?.screen_socket(vm).await,
             }
         })
         .await
@@ -82,23 +82,23 @@ impl Port {
 
 /// Open connections through this node, by VM and port.
 #[derive(Clone, Default)]
-pub(crate) struct GuestConnections(Arc<Mutex<BTreeMap<(VmId, Port), usize>>>);
+pub(crate) struct GuestConnections(Arc<Mutex<BTreeMap<(VmId, GuestPort), usize>>>);
 
 /// A permit for one connection; released when dropped.
 struct Permit {
     connections: GuestConnections,
-    target: (VmId, Port),
+    target: (VmId, GuestPort),
 }
 
 impl GuestConnections {
-    fn acquire(&self, vm: VmId, port: Port) -> Result<Permit, Status> {
+    fn acquire(&self, vm: VmId, port: GuestPort) -> Result<Permit, Status> {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let (total, on_port) = (all.values().sum::<usize>(), all.get(&(vm, port)).copied());
         let on_port = on_port.unwrap_or_default();
         if on_port >= port.connections_max() {
             return Err(Status::failed_precondition(match port {
-                Port::Console => "another client is attached to the console",
-                Port::Screen => "too many clients are connected to the screen",
+                GuestPort::Console => "another client is attached to the console",
+                GuestPort::Screen => "too many clients are connected to the screen",
             }));
         }
         if total >= CONNECTIONS_MAX {
@@ -129,7 +129,7 @@ type OutputSender = mpsc::Sender<Result<v1::AttachConsoleResponse, Status>>;
 
 /// Returns a VM's instance, if its host's driver has this capability.
 pub(super) fn find_instance<'a>(
-    view: &'a Visible,
+    view: &'a CallerView,
     project: &str,
     vm: &str,
     capability: Capability,
@@ -146,7 +146,7 @@ impl Api {
     /// compiler cannot otherwise prove that it is `Send`.
     pub(super) fn open_connection<'a>(
         &'a self,
-        port: Port,
+        port: GuestPort,
         first: v1::AttachConsoleRequest,
         input: impl Stream<Item = v1::AttachConsoleRequest> + Send + 'static,
         metadata: &'a MetadataMap,
@@ -167,12 +167,12 @@ impl Api {
                 let what = port.as_str();
                 Status::failed_precondition(format!("the {what} cannot be reached: {error}"))
             })?;
-            self.connect(guest, input, permit)
+            self.spawn_copy(guest, input, permit)
         })
     }
 
     /// Copies bytes between a guest and the caller, as long as the caller's credential is valid.
-    fn connect(
+    fn spawn_copy(
         &self,
         guest: UnixStream,
         input: impl Stream<Item = v1::AttachConsoleRequest> + Send + 'static,
@@ -182,15 +182,15 @@ impl Api {
         let (output, receiver) = mpsc::channel(BUFFERED_CHUNKS);
         let store = self.store.clone();
         tokio::spawn(async move {
-            let valid = async {
+            let until_invalid = async {
                 while store.ensure_valid(&caller).is_ok() {
                     tokio::time::sleep(CHECK_INTERVAL).await;
                 }
             };
             // Ends when the guest or the client disconnects, or the credential becomes invalid.
             let revoked = tokio::select! {
-                () = copy_streams(guest, input, &output) => false,
-                () = valid => true,
+                () = copy_both_ways(guest, input, &output) => false,
+                () = until_invalid => true,
                 () = output.closed() => false,
             };
             drop(permit);
@@ -207,7 +207,7 @@ impl Api {
 /// Forwards the connection to the node that drives the guest's host.
 async fn forward(
     node: PeerClient,
-    port: Port,
+    port: GuestPort,
     first: v1::AttachConsoleRequest,
     input: impl Stream<Item = v1::AttachConsoleRequest> + Send + 'static,
     permit: Permit,
@@ -217,8 +217,8 @@ async fn forward(
     let mut client = ConsolesClient::new(channel);
     let call = async {
         match port {
-            Port::Console => client.attach_console(request).await,
-            Port::Screen => client.attach_screen(request).await,
+            GuestPort::Console => client.attach_console(request).await,
+            GuestPort::Screen => client.attach_screen(request).await,
         }
     };
     let timed_out = |_| Status::deadline_exceeded("the node that drives the host does not respond");
@@ -231,7 +231,7 @@ async fn forward(
 }
 
 /// Copies input to the guest and output to the client, until either side disconnects.
-async fn copy_streams(
+async fn copy_both_ways(
     guest: UnixStream,
     input: impl Stream<Item = v1::AttachConsoleRequest>,
     output: &OutputSender,
@@ -251,7 +251,7 @@ async fn copy_streams(
             }
         }
     };
-    let copy_streams = async {
+    let copy_input = async {
         while let Some(message) = input.next().await {
             if to.write_all(&message.data).await.is_err() {
                 return;
@@ -262,6 +262,6 @@ async fn copy_streams(
     };
     tokio::select! {
         () = copy_output => {}
-        () = copy_streams => {}
+        () = copy_input => {}
     }
 }

@@ -40,13 +40,13 @@ pub(super) fn page_after<'a, T: Serialize, R: Iterator<Item = LazyRow<'a, T>>>(
     let page = page.unwrap_or_default();
     let filter = Filter::parse(&page.filter, message).map_err(errors::rejected)?;
     let order = Order::parse(&page.order_by, message).map_err(errors::rejected)?;
-    let list = Digest::of(&[
+    let list_digest = Digest::of(&[
         message.as_bytes(),
         scope.as_bytes(),
         page.filter.as_bytes(),
         page.order_by.as_bytes(),
     ]);
-    let after = read_token(&page.page_token, list).map_err(errors::rejected)?;
+    let after = read_token(&page.page_token, list_digest).map_err(errors::rejected)?;
     let size = match page.page_size {
         0 => PAGE_DEFAULT,
         size => size.min(PAGE_MAX),
@@ -68,7 +68,7 @@ pub(super) fn page_after<'a, T: Serialize, R: Iterator<Item = LazyRow<'a, T>>>(
             sorted_page(rows(None), size, &order, matches, is_after_cursor)
         }
     };
-    Ok((found, more_after.map_or_else(String::new, |key| write_token(&key, list))))
+    Ok((found, more_after.map_or_else(String::new, |key| write_token(&key, list_digest))))
 }
 
 /// Returns the first matching rows in key order, and the last key if there are more. A page may have a megabyte, so
@@ -140,12 +140,15 @@ pub(super) fn page<'a, T: Serialize>(
     page_after(page, message, scope, |_| rows)
 }
 
-fn write_token(after: &str, list: Digest) -> String {
-    let check = Digest::of(&[list.as_bytes(), after.as_bytes()]);
-    URL_SAFE_NO_PAD.encode([&check.as_bytes()[..8], after.as_bytes()].concat())
+fn write_token(after: &str, list_digest: Digest) -> String {
+    let checksum = Digest::of(&[list_digest.as_bytes(), after.as_bytes()]);
+    URL_SAFE_NO_PAD.encode([&checksum.as_bytes()[..8], after.as_bytes()].concat())
 }
 
-fn read_token(token: &str, list: Digest) -> Result<Option<String>, domain::rejected::Rejected> {
+fn read_token(
+    token: &str,
+    list_digest: Digest,
+) -> Result<Option<String>, domain::rejected::Rejected> {
     if token.is_empty() {
         return Ok(None);
     }
@@ -155,8 +158,8 @@ fn read_token(token: &str, list: Digest) -> Result<Option<String>, domain::rejec
         invalid("page.page_token", message)
     };
     let bytes = URL_SAFE_NO_PAD.decode(token).map_err(|_| invalid_token())?;
-    let (check, after) = bytes.split_first_chunk::<8>().ok_or_else(invalid_token)?;
-    if Digest::of(&[list.as_bytes(), after]).as_bytes()[..8] != check[..] {
+    let (checksum, after) = bytes.split_first_chunk::<8>().ok_or_else(invalid_token)?;
+    if Digest::of(&[list_digest.as_bytes(), after]).as_bytes()[..8] != checksum[..] {
         return Err(invalid_token());
     }
     String::from_utf8(after.to_vec()).map(Some).map_err(|_| invalid_token())

@@ -23,20 +23,21 @@ impl RequestCopy {
         let Some(call) = self.call() else { return problems };
         let body = &call["requestBody"]["content"]["application/json"]["schema"];
         if let Ok(value) = serde_json::from_slice(&self.body) {
-            check(body, &value, "", &mut problems);
+            check_value(body, &value, "", &mut problems);
         }
         let pairs = Query::<Vec<(String, String)>>::try_from_uri(&self.uri);
         for (name, text) in pairs.map(|Query(pairs)| pairs).unwrap_or_default() {
-            let mut known = call["parameters"].as_array().into_iter().flatten();
-            let known = known.find(|it| it["in"] == "query" && it["name"] == camel_case(&name));
+            let mut parameter = call["parameters"].as_array().into_iter().flatten();
+            let parameter =
+                parameter.find(|it| it["in"] == "query" && it["name"] == camel_case(&name));
             let name = snake_case(&name);
-            match known.map(|it| &it["schema"]) {
+            match parameter.map(|it| &it["schema"]) {
                 Some(schema) if schema["type"] == "boolean" && is_boolean(&text) => {}
                 // A repeated parameter has one item in each occurrence.
                 Some(schema) if schema["type"] == "array" => {
-                    check(&schema["items"], &text.into(), &name, &mut problems);
+                    check_value(&schema["items"], &text.into(), &name, &mut problems);
                 }
-                Some(schema) => check(schema, &text.into(), &name, &mut problems),
+                Some(schema) => check_value(schema, &text.into(), &name, &mut problems),
                 None => problems.push(unknown_field(&name)),
             }
         }
@@ -61,10 +62,10 @@ fn unknown_field(field: &str) -> Violation {
 }
 
 /// Checks a value against its schema, recursively.
-fn check(schema: &Value, value: &Value, field: &str, problems: &mut Vec<Violation>) {
+fn check_value(schema: &Value, value: &Value, field: &str, problems: &mut Vec<Violation>) {
     if let Some(reference) = schema["$ref"].as_str() {
         let name = reference.rsplit('/').next().unwrap_or_default();
-        return check(&OPENAPI["components"]["schemas"][name], value, field, problems);
+        return check_value(&OPENAPI["components"]["schemas"][name], value, field, problems);
     }
     let child_path = |name: &str| match field {
         "" => name.to_owned(),
@@ -79,22 +80,22 @@ fn check(schema: &Value, value: &Value, field: &str, problems: &mut Vec<Violatio
         (_, Value::Null) | (None, _) => return,
         (Some("object"), Value::Object(fields)) => {
             for (name, value) in fields {
-                let (of, property) =
+                let (map_values, property) =
                     (&schema["additionalProperties"], &schema["properties"][camel_case(name)]);
-                if of.is_object() {
+                if map_values.is_object() {
                     // The keys of a map are user data, so their case is not converted.
-                    check(of, value, &child_path(name), problems);
+                    check_value(map_values, value, &child_path(name), problems);
                 } else if property.is_null() {
                     problems.push(unknown_field(&child_path(&snake_case(name))));
                 } else {
-                    check(property, value, &child_path(&snake_case(name)), problems);
+                    check_value(property, value, &child_path(&snake_case(name)), problems);
                 }
             }
             return;
         }
         (Some("array"), Value::Array(items)) => {
             for (index, item) in items.iter().enumerate() {
-                check(&schema["items"], item, &format!("{field}[{index}]"), problems);
+                check_value(&schema["items"], item, &format!("{field}[{index}]"), problems);
             }
             return;
         }
@@ -143,7 +144,7 @@ mod tests {
 
     #[test]
     fn each_invalid_field_is_named() {
-        let check = |verb: Verb, uri: &str, body: Value, expected: &[(&str, &str)]| {
+        let assert_problems = |verb: Verb, uri: &str, body: Value, expected: &[(&str, &str)]| {
             let body = if body.is_null() { Bytes::new() } else { body.to_string().into() };
             let request = RequestCopy { verb, uri: uri.parse().unwrap(), body };
             let found = request.problems();
@@ -152,7 +153,7 @@ mod tests {
             found.sort_unstable();
             assert_eq!(found, expected, "{uri}");
         };
-        check(
+        assert_problems(
             Verb::POST,
             "/v1/projects/default/vms",
             json!({"name": 7, "colour": "red", "stopped": "yes", "spec": {"vcpus": "two",
@@ -169,13 +170,13 @@ mod tests {
                 ("stopped", "is \"yes\"; it must be true or false"),
             ],
         );
-        check(
+        assert_problems(
             Verb::POST,
             "/v1/projects/p/vms",
             json!([1]),
             &[("body", "is [1]; it must be an object")],
         );
-        check(
+        assert_problems(
             Verb::GET,
             "/v1/projects/p/vms?page.pageSize=many&freshness.stale=true&page.colour=1",
             Value::Null,
@@ -184,12 +185,12 @@ mod tests {
                 ("page.page_size", "is \"many\"; it must be a whole number"),
             ],
         );
-        check(
+        assert_problems(
             Verb::GET,
             "/v1/events?kinds=vm&limit=x",
             Value::Null,
             &[("limit", "is \"x\"; it must be a whole number")],
         );
-        check(Verb::GET, "/v1/nowhere?a=b", Value::Null, &[]);
+        assert_problems(Verb::GET, "/v1/nowhere?a=b", Value::Null, &[]);
     }
 }

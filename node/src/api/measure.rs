@@ -15,7 +15,7 @@ use super::auth;
 use crate::metrics;
 
 /// The method label for unknown paths. Using the path itself would let callers create any number of series.
-const OTHER: &str = "other";
+const OTHER_METHOD: &str = "other";
 /// Paths that are not API methods.
 pub(super) const PLAIN_PATHS: &[&str] = &[
     "/healthz",
@@ -29,9 +29,9 @@ pub(super) const PLAIN_PATHS: &[&str] = &[
 /// The metric series of all methods and paths.
 pub(super) struct MethodMetrics {
     /// By method name: REST, then gRPC.
-    calls: HashMap<&'static str, [Arc<Series>; 2]>,
-    plain: Vec<Arc<Series>>,
-    other: [Arc<Series>; 2],
+    calls: HashMap<&'static str, [Arc<MethodSeries>; 2]>,
+    plain: Vec<Arc<MethodSeries>>,
+    other: [Arc<MethodSeries>; 2],
     in_flight: [UpDownSeries; 2],
 }
 
@@ -41,16 +41,16 @@ const REST: &str = "rest";
 pub(super) const STREAM: &str = "stream";
 
 /// One method's metric handles, cached to avoid a lookup for each request.
-pub(super) struct Series {
+pub(super) struct MethodSeries {
     protocol: &'static str,
     method: &'static str,
     ok: telemetry::series::Counter,
     latency: telemetry::series::Histogram,
 }
 
-impl Series {
-    pub(super) fn new(protocol: &'static str, method: &'static str) -> Arc<Series> {
-        Arc::new(Series {
+impl MethodSeries {
+    pub(super) fn new(protocol: &'static str, method: &'static str) -> Arc<MethodSeries> {
+        Arc::new(MethodSeries {
             protocol,
             method,
             ok: metrics::REQUESTS.of([protocol, method, "OK"]),
@@ -63,19 +63,22 @@ impl MethodMetrics {
     /// Creates the series of the public API.
     pub(super) fn new() -> MethodMetrics {
         let calls = METHODS.iter().map(|method| {
-            (method.name, [Series::new(REST, method.name), Series::new(GRPC, method.name)])
+            (
+                method.name,
+                [MethodSeries::new(REST, method.name), MethodSeries::new(GRPC, method.name)],
+            )
         });
         let calls = calls.collect();
-        let plain = PLAIN_PATHS.iter().map(|path| Series::new(REST, path)).collect();
-        let other = [Series::new(REST, OTHER), Series::new(GRPC, OTHER)];
+        let plain = PLAIN_PATHS.iter().map(|path| MethodSeries::new(REST, path)).collect();
+        let other = [MethodSeries::new(REST, OTHER_METHOD), MethodSeries::new(GRPC, OTHER_METHOD)];
         let in_flight = [REST, GRPC].map(|protocol| metrics::REQUESTS_IN_FLIGHT.of([protocol]));
         MethodMetrics { calls, plain, other, in_flight }
     }
 
-    fn series_for(&self, request: &Request, grpc: bool) -> &Arc<Series> {
+    fn series_for(&self, request: &Request, grpc: bool) -> &Arc<MethodSeries> {
         let (protocol, path) = (usize::from(grpc), request.uri().path());
-        let called = Method::of(request.method().as_str(), path);
-        if let Some(series) = called.and_then(|method| self.calls.get(method.name)) {
+        let api_method = Method::of(request.method().as_str(), path);
+        if let Some(series) = api_method.and_then(|method| self.calls.get(method.name)) {
             return &series[protocol];
         }
         let plain = self.plain.iter().find(|plain| !grpc && plain.method == path);
@@ -102,7 +105,7 @@ pub(super) async fn measure<F: Future<Output = Response>>(
 
 /// A request in progress. It is recorded on drop, so cancelled requests count too.
 pub(super) struct RequestTimer {
-    series: Arc<Series>,
+    series: Arc<MethodSeries>,
     code: &'static str,
     started: Instant,
     span: Option<Span>,
@@ -112,12 +115,12 @@ pub(super) struct RequestTimer {
 impl RequestTimer {
     /// Starts measuring a request, and returns its trace context.
     pub(super) fn start(
-        series: Arc<Series>,
+        series: Arc<MethodSeries>,
         parent_trace: Option<Trace>,
         in_flight: Option<CountGuard>,
     ) -> (Trace, RequestTimer) {
         let (context, parent) = trace::enter(parent_trace);
-        let is_method = !series.method.starts_with('/') && series.method != OTHER;
+        let is_method = !series.method.starts_with('/') && series.method != OTHER_METHOD;
         let span = is_method.then(|| Span::at(context, parent, series.method)).flatten();
         let timer = RequestTimer {
             series,
@@ -130,8 +133,8 @@ impl RequestTimer {
     }
 
     /// Sets the result; `None` means success.
-    pub(super) fn set_result(&mut self, failed: Option<Code>) {
-        self.code = name(failed.unwrap_or(Code::Ok));
+    pub(super) fn set_result(&mut self, error_code: Option<Code>) {
+        self.code = code_name(error_code.unwrap_or(Code::Ok));
     }
 }
 
@@ -146,7 +149,7 @@ impl Drop for RequestTimer {
                 code => span.fail(code),
             }
         }
-        let Series { protocol, method, ok, latency } = &*self.series;
+        let MethodSeries { protocol, method, ok, latency } = &*self.series;
         latency.record(self.started.elapsed().as_secs_f64());
         match self.code {
             "OK" => ok.increment(1),
@@ -158,10 +161,10 @@ impl Drop for RequestTimer {
 /// An immediate error has `grpc-status` in the headers; otherwise the response began successfully.
 fn grpc_code(response: &Response) -> &'static str {
     let status = response.headers().get("grpc-status");
-    name(status.map_or(Code::Ok, |status| Code::from_bytes(status.as_bytes())))
+    code_name(status.map_or(Code::Ok, |status| Code::from_bytes(status.as_bytes())))
 }
 
-fn name(code: Code) -> &'static str {
+fn code_name(code: Code) -> &'static str {
     match code {
         Code::Ok => "OK",
         Code::Cancelled => "CANCELLED",
@@ -212,7 +215,7 @@ mod tests {
     #[test]
     fn requests_are_labelled_by_method_or_as_other() {
         let methods = MethodMetrics::new();
-        let name = |verb: &str, path: &str, grpc: bool| {
+        let method_label = |verb: &str, path: &str, grpc: bool| {
             let request = http::Request::builder().method(verb).uri(path);
             let kind = if grpc { "application/grpc" } else { "application/json" };
             let request = request.header("content-type", kind).body(Body::empty()).unwrap();
@@ -221,19 +224,19 @@ mod tests {
         for (verb, path, grpc, expected) in [
             ("POST", "/novacron.v1.Vms/CreateVm", true, "Vms/CreateVm"),
             ("POST", "/novacron.v1.Uploads/UploadImageFile", true, "Uploads/UploadImageFile"),
-            ("POST", "/novacron.v1.Vms/MadeUp", true, OTHER),
+            ("POST", "/novacron.v1.Vms/MadeUp", true, OTHER_METHOD),
             // The content type is ignored: the call is served either way.
             ("POST", "/novacron.v1.Vms/CreateVm", false, "Vms/CreateVm"),
             ("GET", "/v1/projects/p/vms", false, "Vms/ListVms"),
             ("POST", "/v1/projects/p/vms", false, "Vms/CreateVm"),
             ("GET", "/v1/projects/p/vms/web", false, "Vms/GetVm"),
             ("POST", "/v1/projects/p/vms/web:start", false, "Vms/StartVm"),
-            ("GET", "/v1/projects/p/vms/web:start", false, OTHER),
-            ("POST", "/v1/projects/p/vms/web:madeUp", false, OTHER),
+            ("GET", "/v1/projects/p/vms/web:start", false, OTHER_METHOD),
+            ("POST", "/v1/projects/p/vms/web:madeUp", false, OTHER_METHOD),
             ("GET", "/metrics", false, "/metrics"),
-            ("GET", "/whatever", false, OTHER),
+            ("GET", "/whatever", false, OTHER_METHOD),
         ] {
-            assert_eq!(name(verb, path, grpc), expected, "{verb} {path}");
+            assert_eq!(method_label(verb, path, grpc), expected, "{verb} {path}");
         }
     }
 }

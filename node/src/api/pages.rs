@@ -43,11 +43,11 @@ pub(super) async fn serve(request: Request, next: Next) -> Response {
 /// Finds the file for a path. Client-side routes, which have no extension, get `index.html`.
 fn file(path: &str) -> Option<&'static File> {
     let path = path.trim_start_matches('/');
-    let named = |wanted: &str| FILES.iter().find(|file| file.path == wanted);
+    let find_exact = |wanted: &str| FILES.iter().find(|file| file.path == wanted);
     let is_route = !path.rsplit('/').next().is_some_and(|name| name.contains('.'));
-    named(path)
-        .or_else(|| named(&format!("{path}.html")))
-        .or_else(|| named("index.html").filter(|_| is_route))
+    find_exact(path)
+        .or_else(|| find_exact(&format!("{path}.html")))
+        .or_else(|| find_exact("index.html").filter(|_| is_route))
 }
 
 fn file_response(file: &'static File, request_headers: &HeaderMap) -> Response {
@@ -62,7 +62,8 @@ fn file_response(file: &'static File, request_headers: &HeaderMap) -> Response {
     let client_etag =
         request_headers.get(header::IF_NONE_MATCH).and_then(|value| value.to_str().ok());
     if client_etag.is_some_and(|client_etag| client_etag.contains(file.etag)) {
-        return (StatusCode::NOT_MODIFIED, HeaderMap::from_iter(fields(headers))).into_response();
+        return (StatusCode::NOT_MODIFIED, HeaderMap::from_iter(header_pairs(headers)))
+            .into_response();
     }
     headers.push((header::CONTENT_TYPE, content_type(file.path)));
     let body = if gzip::is_accepted(request_headers) {
@@ -75,10 +76,10 @@ fn file_response(file: &'static File, request_headers: &HeaderMap) -> Response {
         }
         Body::from(content)
     };
-    (HeaderMap::from_iter(fields(headers)), body).into_response()
+    (HeaderMap::from_iter(header_pairs(headers)), body).into_response()
 }
 
-fn fields(
+fn header_pairs(
     headers: Vec<(HeaderName, &'static str)>,
 ) -> impl Iterator<Item = (HeaderName, http::HeaderValue)> {
     headers.into_iter().map(|(name, value)| (name, http::HeaderValue::from_static(value)))

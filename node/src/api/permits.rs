@@ -35,23 +35,24 @@ impl PermitPool {
         let project = caller.rights.scope.project().cloned();
         let mut in_use = self.in_use();
         let same_group = in_use.iter().filter(|(other, _)| other.is_some() == project.is_some());
-        let all: u32 = same_group.map(|(_, count)| count).sum();
-        let own = in_use.get(&project).copied().unwrap_or_default();
+        let total_in_use: u32 = same_group.map(|(_, count)| count).sum();
+        let own_in_use = in_use.get(&project).copied().unwrap_or_default();
         let noun = self.noun;
-        let full = match &project {
-            Some(project) if own >= project_share(self.max) => Some(format!(
-                "project {project} has {own} {noun} open on this node, the limit for one project"
+        let limit_reached = match &project {
+            Some(project) if own_in_use >= project_share(self.max) => Some(format!(
+                "project {project} has {own_in_use} {noun} open on this node, the limit for one project"
             )),
-            _ if all >= self.max => {
-                Some(format!("this node has {all} {noun} open, which is its limit"))
+            _ if total_in_use >= self.max => {
+                Some(format!("this node has {total_in_use} {noun} open, which is its limit"))
             }
             _ => None,
         };
-        if let Some(full) = full {
-            let message = format!("{full}; close one, try again later, or use another node");
+        if let Some(limit_reached) = limit_reached {
+            let message =
+                format!("{limit_reached}; close one, try again later, or use another node");
             return Err(errors::status(Code::ResourceExhausted, &message, "NODE_BUSY"));
         }
-        in_use.insert(project.clone(), own + 1);
+        in_use.insert(project.clone(), own_in_use + 1);
         Ok(Permit { pool: self.clone(), project })
     }
 
@@ -71,8 +72,8 @@ impl Drop for Permit {
 }
 
 /// Returns one project's share of a node's limit, rounded up.
-pub(super) const fn project_share(of: u32) -> u32 {
-    of.div_ceil(limit::NODE_SHARES)
+pub(super) const fn project_share(node_limit: u32) -> u32 {
+    node_limit.div_ceil(limit::NODE_SHARES)
 }
 
 #[cfg(test)]

@@ -18,7 +18,7 @@ use tonic::{
     transport::Channel,
 };
 
-use super::{Api, errors, visible::Visible};
+use super::{Api, errors, visible::CallerView};
 
 /// Timeout for a call to a host's driver.
 const HOST_TIMEOUT: Duration = Duration::from_secs(10);
@@ -34,7 +34,7 @@ pub(super) enum HostLocation {
 }
 
 /// Connections to other nodes, by their addresses.
-pub(crate) type Connections = Arc<Mutex<HashMap<String, Client>>>;
+pub(crate) type PeerClientCache = Arc<Mutex<HashMap<String, Client>>>;
 
 /// A client for another node, with the caller's credential.
 pub(super) struct PeerClient(Client);
@@ -43,39 +43,39 @@ impl Api {
     /// Finds the node that drives a host.
     pub(super) fn locate_host(
         &self,
-        view: &Visible,
+        view: &CallerView,
         host: HostId,
-        caller: &MetadataMap,
+        metadata: &MetadataMap,
     ) -> Result<HostLocation, Status> {
         let node = view.node_of_host(host);
         if node == Some(self.store.node()) {
             let machine = self.hosts.iter().find(|local| local.id == host).cloned();
             let local = machine.or_else(|| self.zones.get(host));
-            let missing = || unreachable("this node drives no such host");
+            let missing = || host_unreachable("this node drives no such host");
             return local.map(HostLocation::Local).ok_or_else(missing);
         }
-        if is_forwarded(caller) {
+        if is_forwarded(metadata) {
             let moved = "the host has moved to another node; try again";
-            return Err(unreachable(moved));
+            return Err(host_unreachable(moved));
         }
         let node = node.and_then(|node| view.node(node));
-        let node = node.ok_or_else(|| unreachable("the host has no node"))?;
-        self.peer_client(node, caller, NODE_TIMEOUT).map(HostLocation::Remote)
+        let node = node.ok_or_else(|| host_unreachable("the host has no node"))?;
+        self.peer_client(node, metadata, NODE_TIMEOUT).map(HostLocation::Remote)
     }
 
     /// Returns clients for the other nodes that drive hosts, with their names. Empty if the request was forwarded.
     pub(super) fn peer_clients(
         &self,
-        view: &Visible,
-        caller: &MetadataMap,
+        view: &CallerView,
+        metadata: &MetadataMap,
         timeout: Duration,
     ) -> Vec<(String, PeerClient)> {
-        if is_forwarded(caller) {
+        if is_forwarded(metadata) {
             return Vec::new();
         }
         let others = view.host_nodes().filter(|node| node.id != self.store.node());
         let others = others.filter_map(|node| {
-            Some((node.name.to_string(), self.peer_client(node, caller, timeout).ok()?))
+            Some((node.name.to_string(), self.peer_client(node, metadata, timeout).ok()?))
         });
         others.collect()
     }
@@ -84,10 +84,10 @@ impl Api {
     pub(super) fn peer_client(
         &self,
         node: &Node,
-        caller: &MetadataMap,
+        metadata: &MetadataMap,
         timeout: Duration,
     ) -> Result<PeerClient, Status> {
-        let bearer = caller.get("authorization").and_then(|value| value.to_str().ok());
+        let bearer = metadata.get("authorization").and_then(|value| value.to_str().ok());
         let bearer = bearer.and_then(|value| value.strip_prefix("Bearer ")).unwrap_or_default();
         let traceparent = telemetry::trace::current().map(|context| context.to_string());
         let client = self.cached_client(&node.api_address);
@@ -98,13 +98,13 @@ impl Api {
 
     /// Returns the cached client for an address. It reconnects by itself.
     fn cached_client(&self, address: &str) -> Result<Client, client::Error> {
-        let mut cache = self.connections.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut cache = self.peer_client_cache.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(client) = cache.get(address) {
             return Ok(client.clone());
         }
         let client = Client::new(client::Options {
             endpoints: vec![address.to_owned()],
-            authority: self.files.authority.certificate_pem().to_owned(),
+            ca_pem: self.files.authority.certificate_pem().to_owned(),
             server_name: identity::cluster_name(self.files.node.cluster),
             bearer: String::new(),
             deadline: NODE_TIMEOUT,
@@ -155,18 +155,18 @@ pub(super) use forward;
 pub(super) fn refused(error: client::Error) -> Status {
     match error {
         client::Error::Refused(status) if status.code() == Code::Unimplemented => {
-            unreachable("the node that drives the host runs an older version; upgrade it")
+            host_unreachable("the node that drives the host runs an older version; upgrade it")
         }
         client::Error::Refused(status) => *status,
-        client::Error::Options(_) | client::Error::Unreachable(_) | client::Error::Timeout(_) => {
-            unreachable(&error.to_string())
-        }
+        client::Error::InvalidOption(_)
+        | client::Error::Unreachable(_)
+        | client::Error::Timeout(_) => host_unreachable(&error.to_string()),
     }
 }
 
 /// Whether another node forwarded the request.
-pub(super) fn is_forwarded(caller: &MetadataMap) -> bool {
-    caller.contains_key(FORWARDED_HEADER)
+pub(super) fn is_forwarded(metadata: &MetadataMap) -> bool {
+    metadata.contains_key(FORWARDED_HEADER)
 }
 
 pub(super) fn mark<Q>(request: &mut Request<Q>) {
@@ -196,10 +196,10 @@ pub(super) async fn call_driver<T>(
         | ErrorKind::Auth
         | ErrorKind::Fenced
         | ErrorKind::Protocol
-        | ErrorKind::Ambiguous => unreachable(&error.message),
+        | ErrorKind::Ambiguous => host_unreachable(&error.message),
     })
 }
 
-fn unreachable(message: &str) -> Status {
+fn host_unreachable(message: &str) -> Status {
     errors::status(Code::FailedPrecondition, message, "HOST_UNREACHABLE")
 }

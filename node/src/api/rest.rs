@@ -19,7 +19,8 @@ use tonic::{Code, Status};
 use tonic_types::{ErrorDetail, StatusExt};
 
 use super::{
-    Api, BODY_BYTES_MAX, Node, auth, discovery, errors, gzip, malformed::RequestCopy, websocket,
+    Api, BODY_BYTES_MAX, ScrapeSources, auth, discovery, errors, gzip, malformed::RequestCopy,
+    websocket,
 };
 
 /// Adds all calls with an HTTP annotation, as the router's fallback.
@@ -32,8 +33,9 @@ pub(super) fn with_rest(router: Router, api: &Api) -> Router {
 /// Returns the routes that are not API methods: health, metrics, service discovery, websockets and the OpenAPI
 /// document.
 pub(super) fn plain_routes(api: &Api, store: &Store) -> Router {
-    let (ready, discovered, relay) = (store.clone(), api.store.clone(), api.clone());
-    let node = Arc::new(Node {
+    let (ready_store, discovery_store, websocket_api) =
+        (store.clone(), api.store.clone(), api.clone());
+    let sources = Arc::new(ScrapeSources {
         store: store.clone(),
         hosts: api.hosts.clone(),
         files: api.files.clone(),
@@ -41,13 +43,16 @@ pub(super) fn plain_routes(api: &Api, store: &Store) -> Router {
     });
     Router::new()
         .route("/healthz", get(|| async { "ok\n" }))
-        .route("/readyz", get(move || readiness(ready.clone())))
-        .route("/metrics", get(move || metrics(node.clone())))
-        .route(discovery::PATH, get(move |query| discovery::targets(discovered.clone(), query)))
+        .route("/readyz", get(move || readiness(ready_store.clone())))
+        .route("/metrics", get(move || metrics(sources.clone())))
+        .route(
+            discovery::PATH,
+            get(move |query| discovery::targets(discovery_store.clone(), query)),
+        )
         .route(
             websocket::PATH,
             get(move |query, upgrade, headers| {
-                websocket::open(relay.clone(), query, upgrade, headers)
+                websocket::open(websocket_api.clone(), query, upgrade, headers)
             }),
         )
         .route(
@@ -57,9 +62,9 @@ pub(super) fn plain_routes(api: &Api, store: &Store) -> Router {
 }
 
 /// Serves `/metrics`.
-async fn metrics(node: Arc<Node>) -> Response {
+async fn metrics(sources: Arc<ScrapeSources>) -> Response {
     // Collecting metrics reads files.
-    match tokio::task::spawn_blocking(move || node.render()).await {
+    match tokio::task::spawn_blocking(move || sources.render()).await {
         Ok(text) => ([(header::CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8")], text)
             .into_response(),
         Err(_) => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
@@ -115,10 +120,10 @@ pub(super) async fn serve<F: Future<Output = Response>>(
 
 /// Compresses large responses, and tells proxies not to buffer or cache streams.
 async fn finish_response(mut response: Response, compress: bool) -> Response {
-    const LARGE: u64 = 2 << 10;
+    const COMPRESS_BYTES_MIN: u64 = 2 << 10;
     let is_compressed = response.headers().contains_key(header::CONTENT_ENCODING);
     match response.body().size_hint().exact() {
-        Some(LARGE..) if compress && !is_compressed => gzip::compress(response).await,
+        Some(COMPRESS_BYTES_MIN..) if compress && !is_compressed => gzip::compress(response).await,
         Some(_) => response,
         None => {
             let headers = response.headers_mut();
@@ -184,11 +189,11 @@ async fn expand_error(response: Response, request: &RequestCopy) -> Response {
     };
     let details = body["details"].take();
     let details = details.as_array().cloned().unwrap_or_default().into_iter();
-    let mut details: Vec<Value> = details.flat_map(expand).collect();
-    if let (false, Some(reason)) = (details.iter().any(is_info), reason_of(status)) {
-        details.insert(0, info(reason));
+    let mut details: Vec<Value> = details.flat_map(expand_detail).collect();
+    if let (false, Some(reason)) = (details.iter().any(is_error_info), reason_of(status)) {
+        details.insert(0, error_info(reason));
         if reason == MALFORMED
-            && let Err(rejected) = Rejected::unless_empty(request.problems())
+            && let Err(rejected) = Rejected::check_violations(request.problems())
         {
             body["message"] = rejected.message.into();
             let fields = rejected.violations.iter();
@@ -197,7 +202,7 @@ async fn expand_error(response: Response, request: &RequestCopy) -> Response {
     }
     body["details"] = details.into();
     if let Some(message) = body["message"].as_str() {
-        body["message"] = domain::limit::clip(message).into();
+        body["message"] = domain::limit::truncate(message).into();
     }
     if body["code"] == Code::OutOfRange as i32 {
         parts.status = StatusCode::GONE;
@@ -219,18 +224,18 @@ fn reason_of(status: StatusCode) -> Option<&'static str> {
     }
 }
 
-fn info(reason: &str) -> Value {
+fn error_info(reason: &str) -> Value {
     json!({
         "@type": "type.googleapis.com/google.rpc.ErrorInfo",
         "reason": reason, "domain": errors::DOMAIN,
     })
 }
 
-fn is_info(detail: &Value) -> bool {
+fn is_error_info(detail: &Value) -> bool {
     detail["@type"] == "type.googleapis.com/google.rpc.ErrorInfo"
 }
 
-fn expand(value: Value) -> Vec<Value> {
+fn expand_detail(value: Value) -> Vec<Value> {
     use prost::Message;
     use tonic_types::RpcStatusExt;
     if value["kind"] != "grpc-status-details-bin" {
@@ -258,7 +263,7 @@ fn bad_request<'a>(fields: impl Iterator<Item = (&'a String, &'a String)>) -> Va
 #[expect(clippy::wildcard_enum_match_arm, reason = "the enum belongs to another crate")]
 fn detail(detail: ErrorDetail) -> Option<Value> {
     match detail {
-        ErrorDetail::ErrorInfo(found) => Some(info(&found.reason)),
+        ErrorDetail::ErrorInfo(found) => Some(error_info(&found.reason)),
         ErrorDetail::BadRequest(request) => {
             let fields = request.field_violations.iter();
             Some(bad_request(fields.map(|field| (&field.field, &field.description))))
@@ -299,8 +304,8 @@ mod tests {
             (Body::from_stream(chunk().chain(chunk()).chain(chunk())), 413, "TOO_LARGE"),
             (Body::from_stream(chunk().chain(stream::pending())), 408, "TOO_SLOW"),
         ] {
-            let asked = http::Request::post("/").body(body).unwrap();
-            let response = router.clone().oneshot(asked).await.unwrap();
+            let http_request = http::Request::post("/").body(body).unwrap();
+            let response = router.clone().oneshot(http_request).await.unwrap();
             assert_eq!(response.status().as_u16(), expected);
             let text = axum::body::to_bytes(response.into_body(), 1_000).await.unwrap();
             let text = String::from_utf8(text.to_vec()).unwrap();

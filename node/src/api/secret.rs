@@ -16,14 +16,14 @@ pub fn random_secret() -> String {
 
 /// Formats a credential as `nct.ID.SECRET`. The prefix lets secret scanners recognise it.
 #[must_use]
-pub fn bearer(credential: CredentialId, secret: &str) -> String {
+pub fn format_bearer(credential: CredentialId, secret: &str) -> String {
     let id = URL_SAFE_NO_PAD.encode(credential.into_untyped_uuid().as_bytes());
     format!("nct.{id}.{secret}")
 }
 
 /// Formats a session or sign-in code as `ncs.ID.SECRET`.
-pub(super) fn session_secret(credential: CredentialId, secret: &str) -> String {
-    bearer(credential, secret).replacen("nct", "ncs", 1)
+pub(super) fn format_session_secret(credential: CredentialId, secret: &str) -> String {
+    format_bearer(credential, secret).replacen("nct", "ncs", 1)
 }
 
 /// A presented credential or session, with the hash of its secret.
@@ -34,7 +34,7 @@ pub(super) enum PresentedSecret {
 }
 
 impl PresentedSecret {
-    /// Reads what [`bearer`] or [`session_secret`] wrote.
+    /// Reads what [`format_bearer`] or [`format_session_secret`] wrote.
     pub(super) fn parse(text: &str) -> Option<PresentedSecret> {
         let (kind, rest) = text.split_once('.')?;
         let (id, secret) = rest.split_once('.')?;
@@ -53,7 +53,7 @@ impl PresentedSecret {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct JoinSecret {
     /// SHA-256 of the cluster's CA certificate, with which the joining node verifies the cluster.
-    pub pin: Digest,
+    pub ca_pin: Digest,
     /// API addresses of the nodes to join through, `host:port`.
     pub addresses: Vec<String>,
     /// The token's secret.
@@ -72,13 +72,13 @@ impl JoinSecret {
                 .to_owned()
         };
         let parts: Vec<&str> = text.trim().split('.').collect();
-        let ["ncj", pin, addresses, secret] = parts.as_slice() else { return Err(malformed()) };
-        let pin = URL_SAFE_NO_PAD.decode(pin).map_err(|_| malformed())?;
-        let pin: [u8; 32] = pin.try_into().map_err(|_| malformed())?;
+        let ["ncj", ca_pin, addresses, secret] = parts.as_slice() else { return Err(malformed()) };
+        let ca_pin = URL_SAFE_NO_PAD.decode(ca_pin).map_err(|_| malformed())?;
+        let ca_pin: [u8; 32] = ca_pin.try_into().map_err(|_| malformed())?;
         let addresses = URL_SAFE_NO_PAD.decode(addresses).map_err(|_| malformed())?;
         let addresses = String::from_utf8(addresses).map_err(|_| malformed())?;
         Ok(JoinSecret {
-            pin: Digest::from_bytes(pin),
+            ca_pin: Digest::from_bytes(ca_pin),
             addresses: addresses.split(',').map(str::to_owned).collect(),
             secret: (*secret).to_owned(),
         })
@@ -87,9 +87,9 @@ impl JoinSecret {
 
 impl std::fmt::Display for JoinSecret {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let pin = URL_SAFE_NO_PAD.encode(self.pin.as_bytes());
+        let ca_pin = URL_SAFE_NO_PAD.encode(self.ca_pin.as_bytes());
         let addresses = URL_SAFE_NO_PAD.encode(self.addresses.join(","));
-        write!(f, "ncj.{pin}.{addresses}.{}", self.secret)
+        write!(f, "ncj.{ca_pin}.{addresses}.{}", self.secret)
     }
 }
 
@@ -103,15 +103,15 @@ mod tests {
         let secret = random_secret();
         let hash = Digest::sha256(secret.as_bytes());
         assert_eq!(
-            PresentedSecret::parse(&bearer(id, &secret)),
+            PresentedSecret::parse(&format_bearer(id, &secret)),
             Some(PresentedSecret::Credential(id, hash))
         );
         assert_eq!(
-            PresentedSecret::parse(&session_secret(id, &secret)),
+            PresentedSecret::parse(&format_session_secret(id, &secret)),
             Some(PresentedSecret::Session((id, hash)))
         );
         let token = JoinSecret {
-            pin: Digest::sha256(b"x"),
+            ca_pin: Digest::sha256(b"x"),
             addresses: vec!["10.0.0.1:7400".into(), "[::1]:7400".into()],
             secret,
         };

@@ -15,7 +15,7 @@ use super::{
     Api, Reply,
     auth::{self, Caller},
     errors,
-    guest_connection::{Port, find_instance},
+    guest_connection::{GuestPort, find_instance},
     secret,
 };
 
@@ -33,7 +33,7 @@ pub(super) struct Ticket {
     pub(super) metadata: MetadataMap,
     pub(super) vm: VmId,
     pub(super) project: String,
-    pub(super) port: Port,
+    pub(super) port: GuestPort,
 }
 
 /// Unused tickets and their expiry times, by hash.
@@ -45,8 +45,9 @@ impl Tickets {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         all.retain(|_, (expiry, _)| *expiry > now);
         let principal = &ticket.caller.principal;
-        let same = all.values().filter(|(_, other)| other.caller.principal == *principal).count();
-        if all.len() >= TICKETS_MAX || same >= TICKETS_PER_CALLER_MAX {
+        let caller_tickets =
+            all.values().filter(|(_, other)| other.caller.principal == *principal).count();
+        if all.len() >= TICKETS_MAX || caller_tickets >= TICKETS_PER_CALLER_MAX {
             let message = format!("too many tickets are unused; try again in {LIFETIME:?}");
             return Err(Status::resource_exhausted(message));
         }
@@ -69,7 +70,7 @@ impl Api {
         request: Request<v1::CreateTicketRequest>,
     ) -> Reply<v1::Ticket> {
         let (metadata, _, message) = request.into_parts();
-        let port = Port::ALL.into_iter().find(|port| port.as_str() == message.to);
+        let port = GuestPort::ALL.into_iter().find(|port| port.as_str() == message.to);
         let unknown = || errors::rejected(invalid("to", "must be console or screen"));
         let port = port.ok_or_else(unknown)?;
         let view = self.view(None).await?;
@@ -100,7 +101,7 @@ mod tests {
             metadata: MetadataMap::new(),
             vm: TypedUuid::nil(),
             project: String::new(),
-            port: Port::Screen,
+            port: GuestPort::Screen,
         }
     }
 

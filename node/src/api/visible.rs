@@ -38,14 +38,14 @@ use super::{
 
 /// A view of the state, restricted to one caller's rights.
 #[derive(Clone)]
-pub(super) struct Visible {
+pub(super) struct CallerView {
     view: Arc<View>,
     caller: Caller,
 }
 
-impl Visible {
-    pub(super) fn new(view: Arc<View>, caller: Caller) -> Visible {
-        Visible { view, caller }
+impl CallerView {
+    pub(super) fn new(view: Arc<View>, caller: Caller) -> CallerView {
+        CallerView { view, caller }
     }
 
     /// The revision of the view.
@@ -55,7 +55,7 @@ impl Visible {
 
     /// Returns the whole state. Needs a cluster role.
     pub(super) fn full_state(&self) -> Result<&State, Refused> {
-        let Some(project) = self.own_project() else { return Ok(&self.view.state) };
+        let Some(project) = self.caller_project() else { return Ok(&self.view.state) };
         Err(Rejected::new(Reason::PermissionDenied, needs_cluster_role(project)).into())
     }
 
@@ -74,7 +74,7 @@ impl Visible {
     }
 
     /// The caller's project; `None` for a cluster role.
-    fn own_project(&self) -> Option<&Name> {
+    fn caller_project(&self) -> Option<&Name> {
         match &self.caller.rights.scope {
             Scope::Cluster => None,
             Scope::Project(project) => Some(project),
@@ -82,37 +82,37 @@ impl Visible {
     }
 
     /// Whether the caller may see this project's objects.
-    fn sees(&self, project: &Name) -> bool {
-        self.own_project().is_none_or(|own| own == project)
+    fn sees_project(&self, project: &Name) -> bool {
+        self.caller_project().is_none_or(|own| own == project)
     }
 
     /// Whether the caller may see a row. Rows without a project need a cluster role.
     fn sees_row<R: Resource>(&self, row: &R) -> bool {
-        self.own_project().is_none_or(|own| row.project() == Some(own))
+        self.caller_project().is_none_or(|own| row.project() == Some(own))
     }
 
     /// The revision at which the caller's project was created. Older data belongs to a deleted project of the same
     /// name.
     fn project_created_at(&self) -> Revision {
-        let row = self.own_project().and_then(|own| self.state().projects.get(own));
+        let row = self.caller_project().and_then(|own| self.state().projects.get(own));
         row.map_or(Revision::ZERO, |row| row.created_revision)
     }
 
     /// Removes details about hosts from a VM's or operation's message. A project must not learn how full hosts are.
     fn redact_message(&self, text: &mut String) {
-        if self.own_project().is_some() {
+        if self.caller_project().is_some() {
             *text = redact_hosts(text);
         }
     }
 
     /// Resolves a request's project. Empty means the caller's project or, for a cluster role, the default project.
     pub(super) fn project(&self, text: &str) -> Result<Name, Refused> {
-        let project = match (text, self.own_project()) {
+        let project = match (text, self.caller_project()) {
             ("", Some(own)) => own.clone(),
             ("", None) => Name::default_project(),
             (text, _) => convert::name("project", text)?,
         };
-        if self.sees(&project) {
+        if self.sees_project(&project) {
             return Ok(project);
         }
         Err(Rejected::not_found("project", project).into())
@@ -121,7 +121,11 @@ impl Visible {
     /// Resolves the owner of an object that may belong to a project or to the cluster. Returns `None` for the cluster,
     /// which is the owner if a caller with a cluster role names no project.
     fn owner(&self, text: &str) -> Result<Option<Name>, Refused> {
-        if text.is_empty() { Ok(self.own_project().cloned()) } else { self.project(text).map(Some) }
+        if text.is_empty() {
+            Ok(self.caller_project().cloned())
+        } else {
+            self.project(text).map(Some)
+        }
     }
 
     /// The visible projects, ordered by name.

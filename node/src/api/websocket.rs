@@ -15,7 +15,7 @@ use axum::{
     },
     response::Response,
 };
-use domain::{id::InstanceId, limit::clip_to};
+use domain::{id::InstanceId, limit::truncate_to};
 use futures_util::{Sink, SinkExt, Stream, StreamExt};
 use http::{
     HeaderMap, Uri,
@@ -121,38 +121,39 @@ async fn relay(api: Api, ticket: Ticket, socket: WebSocket) {
     let (input, messages) = mpsc::channel(1);
     let input_stream = ReceiverStream::new(messages);
     let mut stopped = api.stopped.clone();
-    let end = match api.open_connection(ticket.port, first, input_stream, &ticket.metadata).await {
-        Ok(output) => {
-            // Read after connecting: until then this node's state may have been stale.
-            let initial = instance(&api, &ticket);
-            let end = tokio::select! {
-                end = copy_streams(&mut to, &mut from, &input, output) => end,
-                _ = stopped.wait_for(|stopped| *stopped) => CloseReason::NodeStopping,
-            };
-            let has_moved =
-                matches!(end, CloseReason::GuestEnded) && has_moved(&api, &ticket, initial);
-            if has_moved { CloseReason::Moved } else { end }
-        }
-        Err(refusal) => CloseReason::Refused(refusal),
-    };
+    let close_reason =
+        match api.open_connection(ticket.port, first, input_stream, &ticket.metadata).await {
+            Ok(output) => {
+                // Read after connecting: until then this node's state may have been stale.
+                let initial_instance = current_instance(&api, &ticket);
+                let close_reason = tokio::select! {
+                    close_reason = copy_streams(&mut to, &mut from, &input, output) => close_reason,
+                    _ = stopped.wait_for(|stopped| *stopped) => CloseReason::NodeStopping,
+                };
+                let has_moved = matches!(close_reason, CloseReason::GuestEnded)
+                    && has_moved(&api, &ticket, initial_instance);
+                if has_moved { CloseReason::Moved } else { close_reason }
+            }
+            Err(refusal) => CloseReason::Refused(refusal),
+        };
     let close = async {
-        let _ = to.send(Message::Close(close_frame(end))).await;
+        let _ = to.send(Message::Close(close_frame(close_reason))).await;
         while let Some(Ok(_)) = from.next().await {}
     };
     let _ = tokio::time::timeout(CLOSE_TIMEOUT, close).await;
 }
 
 /// Returns the current instance of the ticket's VM.
-fn instance(api: &Api, ticket: &Ticket) -> Option<InstanceId> {
+fn current_instance(api: &Api, ticket: &Ticket) -> Option<InstanceId> {
     let view = api.store.latest().ok()?;
     Some(view.instance(view.vm_by_id(ticket.vm)?)?.id)
 }
 
 /// Whether the VM is migrating or has another instance by now.
-fn has_moved(api: &Api, ticket: &Ticket, initial: Option<InstanceId>) -> bool {
+fn has_moved(api: &Api, ticket: &Ticket, initial_instance: Option<InstanceId>) -> bool {
     let Ok(view) = api.store.latest() else { return false };
     let is_migrating = view.vm_by_id(ticket.vm).is_some_and(|vm| view.is_migrating(vm));
-    is_migrating || instance(api, ticket).is_some_and(|now| Some(now) != initial)
+    is_migrating || current_instance(api, ticket).is_some_and(|now| Some(now) != initial_instance)
 }
 
 /// Copies bytes in both directions until either side ends.
@@ -200,14 +201,14 @@ async fn copy_streams<E>(
         }
     };
     tokio::select! {
-        end = from_browser => end,
-        end = to_browser => end,
+        close_reason = from_browser => close_reason,
+        close_reason = to_browser => close_reason,
     }
 }
 
 /// Returns the close frame: a code for the page and a reason for the user.
-fn close_frame(end: CloseReason) -> Option<CloseFrame> {
-    let (code, reason) = match end {
+fn close_frame(close_reason: CloseReason) -> Option<CloseFrame> {
+    let (code, reason) = match close_reason {
         CloseReason::Disconnected => return None,
         CloseReason::TimedOut => {
             (close_code::AWAY, format!("the browser sent nothing for {IDLE_TIMEOUT:?}"))
@@ -226,7 +227,7 @@ fn close_frame(end: CloseReason) -> Option<CloseFrame> {
             (if is_denied { close_code::POLICY } else { close_code::ERROR }, message)
         }
     };
-    Some(CloseFrame { code, reason: clip_to(&reason, REASON_BYTES_MAX).into() })
+    Some(CloseFrame { code, reason: truncate_to(&reason, REASON_BYTES_MAX).into() })
 }
 
 #[cfg(test)]
@@ -266,7 +267,7 @@ mod tests {
     async fn browser_is_disconnected_after_a_minute_without_pongs() {
         // Number of pongs, and seconds until the disconnect.
         for (pongs, expected) in [(0, 60), (4, 140)] {
-            let initial = tokio::time::Instant::now();
+            let started_at = tokio::time::Instant::now();
             let (sent, mut pings) = mpsc::unbounded_channel();
             let send = |sent: mpsc::UnboundedSender<Message>, message| async move {
                 sent.send(message).unwrap();
@@ -279,9 +280,10 @@ mod tests {
             });
             let mut from = Box::pin(pongs.chain(stream::pending()));
             let (input, _messages) = mpsc::channel(1);
-            let end = copy_streams(&mut to, &mut from, &input, Box::pin(stream::pending())).await;
-            assert!(matches!(end, CloseReason::TimedOut), "{end:?}");
-            assert_eq!(initial.elapsed().as_secs(), expected);
+            let close_reason =
+                copy_streams(&mut to, &mut from, &input, Box::pin(stream::pending())).await;
+            assert!(matches!(close_reason, CloseReason::TimedOut), "{close_reason:?}");
+            assert_eq!(started_at.elapsed().as_secs(), expected);
             for _ in 0..2 {
                 assert_eq!(pings.try_recv(), Ok(Message::Ping(Bytes::new())));
             }

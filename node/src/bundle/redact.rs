@@ -44,7 +44,7 @@ pub(super) fn redacted(text: &str) -> String {
             }
             continue;
         }
-        out.push_str(&without_url_logins(&without_tokens(&without_fields(line))));
+        out.push_str(&without_url_logins(&without_tokens(&without_secret_fields(line))));
     }
     out
 }
@@ -74,11 +74,11 @@ fn is_secret_field(field: &str) -> bool {
 }
 
 /// Cuts a line of `field = value`, `"field": value` or `field=value` after the first field name that may hold a secret.
-fn without_fields(line: &str) -> String {
+fn without_secret_fields(line: &str) -> String {
     for (at, _) in line.match_indices(['=', ':']) {
         let before = line[..at].trim_end_matches(['"', '\'', ' ', '\\']);
-        let part = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-');
-        let start = before.rfind(|c: char| !part(c)).map_or(0, |last| last + 1);
+        let is_name_char = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-');
+        let start = before.rfind(|c: char| !is_name_char(c)).map_or(0, |last| last + 1);
         // The letter of an escape such as `\n` is not part of the name.
         let start = if line[..start].ends_with('\\') { start + 1 } else { start };
         if before.get(start..).is_some_and(is_secret_field) {
@@ -96,12 +96,12 @@ fn without_tokens(line: &str) -> String {
         // An escape such as `\n` counts as a word boundary.
         let before = rest[..at].strip_suffix(['n', 't', 'r']).filter(|it| it.ends_with('\\'));
         let before = before.unwrap_or(&rest[..at]);
-        let begins = !before.ends_with(|c: char| c.is_ascii_alphanumeric());
+        let starts_word = !before.ends_with(|c: char| c.is_ascii_alphanumeric());
         let length = rest[at..]
             .find(|c: char| !(c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '_')))
             .unwrap_or(rest.len() - at);
         out.push_str(&rest[..at]);
-        out.push_str(if begins { REDACTED } else { &rest[at..at + length] });
+        out.push_str(if starts_word { REDACTED } else { &rest[at..at + length] });
         rest = &rest[at + length..];
     }
     out + rest
@@ -117,9 +117,9 @@ fn without_url_logins(line: &str) -> String {
         let ends = |c: char| c.is_whitespace() || matches!(c, '"' | '\'' | '<' | '>');
         let url = &rest[..rest.find(ends).unwrap_or(rest.len())];
         // Up to the last `@`: a password may contain a slash.
-        if let Some(sign) = url.rfind('@') {
+        if let Some(at_sign) = url.rfind('@') {
             out.push_str(REDACTED);
-            rest = &rest[sign..];
+            rest = &rest[at_sign..];
         }
     }
     out + rest

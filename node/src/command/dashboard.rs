@@ -36,12 +36,12 @@ pub(super) struct Dashboard {
 /// The state of the proxy.
 struct Proxy {
     client: Client,
-    common: cli::Common,
+    common: cli::GlobalOptions,
     /// Accepted values of the `Host` header.
-    hosts: [String; 2],
+    allowed_hosts: [String; 2],
 }
 
-pub(super) async fn run(options: Dashboard, common: &cli::Common) -> Result<()> {
+pub(super) async fn run(options: Dashboard, common: &cli::GlobalOptions) -> Result<()> {
     let client = common.client()?;
     client.discover(CONNECT_TIMEOUT).await?;
     let call = client.call(v1::CreateSessionCodeRequest {}, async |channel, request| {
@@ -51,8 +51,8 @@ pub(super) async fn run(options: Dashboard, common: &cli::Common) -> Result<()> 
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, options.port)).await;
     let listener = listener.with_context(|| format!("cannot listen on port {}", options.port))?;
     let port = listener.local_addr()?.port();
-    let hosts = ["127.0.0.1", "localhost"].map(|name| format!("{name}:{port}"));
-    let address = format!("http://{}/#code={code}", hosts[0]);
+    let allowed_hosts = ["127.0.0.1", "localhost"].map(|name| format!("{name}:{port}"));
+    let address = format!("http://{}/#code={code}", allowed_hosts[0]);
     println!("{address}");
     eprintln!(
         "It signs in one browser, within two minutes. The dashboard works until you press Ctrl-C."
@@ -63,7 +63,7 @@ pub(super) async fn run(options: Dashboard, common: &cli::Common) -> Result<()> 
     let proxy = Arc::new(Proxy {
         client: client.with_timeout(REQUEST_TIMEOUT),
         common: common.clone(),
-        hosts,
+        allowed_hosts,
     });
     let router = Router::new().fallback(forward).with_state(proxy);
     axum::serve(listener, router).await.context("the dashboard cannot be served")
@@ -83,17 +83,20 @@ async fn forward(State(proxy): State<Arc<Proxy>>, request: Request) -> Response 
     let (mut parts, body) = request.into_parts();
     // Prevents DNS rebinding: another site's name may resolve to this address.
     let host = parts.headers.get(HOST).and_then(|host| host.to_str().ok()).unwrap_or_default();
-    if !proxy.hosts.iter().any(|own| own == host) {
-        return refuse(StatusCode::FORBIDDEN, "the `Host` header does not match this proxy");
+    if !proxy.allowed_hosts.iter().any(|own_origin| own_origin == host) {
+        return error_response(
+            StatusCode::FORBIDDEN,
+            "the `Host` header does not match this proxy",
+        );
     }
-    let own = format!("http://{host}");
+    let own_origin = format!("http://{host}");
     let is_upgrade = parts.headers.contains_key(UPGRADE);
-    strip_headers(&mut parts.headers, &own);
+    strip_headers(&mut parts.headers, &own_origin);
     if is_upgrade {
         return forward_websocket(&proxy, Request::from_parts(parts, body)).await;
     }
     let Ok(body) = axum::body::to_bytes(body, BODY_BYTES_MAX).await else {
-        return refuse(
+        return error_response(
             StatusCode::PAYLOAD_TOO_LARGE,
             "the request is truncated, or larger than 1 MiB",
         );
@@ -109,7 +112,7 @@ async fn forward(State(proxy): State<Arc<Proxy>>, request: Request) -> Response 
     });
     match response.await {
         Ok(response) => response.map(Body::new),
-        Err(error) => refuse(StatusCode::BAD_GATEWAY, &error.to_string()),
+        Err(error) => error_response(StatusCode::BAD_GATEWAY, &error.to_string()),
     }
 }
 
@@ -119,18 +122,18 @@ async fn forward_websocket(proxy: &Proxy, mut request: Request) -> Response {
     let (parts, _) = request.into_parts();
     let path = parts.uri.path_and_query().map_or("/", |path| path.as_str());
     let call = async {
-        let call = proxy.common.get(&proxy.client.address(), path).await?;
+        let call = proxy.common.http_get(&proxy.client.address(), path).await?;
         let call = call.headers(parts.headers).header(CONNECTION, "upgrade");
         let response = call.header(UPGRADE, "websocket").send().await;
         anyhow::Ok(response.map_err(|error| error.without_url())?)
     };
     let response = match tokio::time::timeout(CONNECT_TIMEOUT, call).await {
         Ok(Ok(response)) => response,
-        Ok(Err(error)) => return refuse(StatusCode::BAD_GATEWAY, &error.to_string()),
-        Err(_) => return refuse(StatusCode::GATEWAY_TIMEOUT, "the node does not respond"),
+        Ok(Err(error)) => return error_response(StatusCode::BAD_GATEWAY, &error.to_string()),
+        Err(_) => return error_response(StatusCode::GATEWAY_TIMEOUT, "the node does not respond"),
     };
     if response.status() != StatusCode::SWITCHING_PROTOCOLS {
-        return refuse(response.status(), "the node refuses the connection");
+        return error_response(response.status(), "the node refuses the connection");
     }
     let head = (response.status(), response.headers().clone());
     tokio::spawn(async move {
@@ -143,13 +146,13 @@ async fn forward_websocket(proxy: &Proxy, mut request: Request) -> Response {
 
 /// Removes hop-by-hop headers. Removes the proxy's own `Origin` too, so that the node treats the request as
 /// same-origin.
-fn strip_headers(headers: &mut HeaderMap, own: &str) {
+fn strip_headers(headers: &mut HeaderMap, own_origin: &str) {
     let others =
         [HeaderName::from_static("keep-alive"), HeaderName::from_static("proxy-connection")];
     for name in [HOST, CONNECTION, TE, TRANSFER_ENCODING, UPGRADE].into_iter().chain(others) {
         headers.remove(name);
     }
-    if headers.get(ORIGIN).is_some_and(|origin| origin == own) {
+    if headers.get(ORIGIN).is_some_and(|origin| origin == own_origin) {
         headers.remove(ORIGIN);
     }
 }
@@ -161,7 +164,7 @@ fn has_request_id(body: &Bytes) -> bool {
 }
 
 /// Builds an error in the API's format.
-fn refuse(status: StatusCode, message: &str) -> Response {
+fn error_response(status: StatusCode, message: &str) -> Response {
     let body = serde_json::json!({"code": 14, "message": message, "details": []});
     (status, axum::Json(body)).into_response()
 }

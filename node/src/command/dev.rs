@@ -55,7 +55,7 @@ pub(super) async fn run(options: Dev) -> Result<()> {
         timing: Timing::relaxed(),
         host_hook: None,
         receivers: std::sync::Arc::default(),
-        agents: std::sync::Arc::default(),
+        fencing_agents: std::sync::Arc::default(),
     })
     .await?;
     let access = directory.join("access.json");

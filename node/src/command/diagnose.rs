@@ -41,7 +41,7 @@ pub(super) fn check(file: &ConfigFile) -> Result<()> {
     Ok(())
 }
 
-pub(super) async fn doctor(file: &ConfigFile, common: &cli::Common) -> Result<()> {
+pub(super) async fn doctor(file: &ConfigFile, common: &cli::GlobalOptions) -> Result<()> {
     let client = common.client().map_err(|error| format!("{error:#}"));
     let findings = match file.find() {
         Ok(file) => doctor::check_all(&file, client).await,
@@ -55,7 +55,11 @@ pub(super) async fn doctor(file: &ConfigFile, common: &cli::Common) -> Result<()
     cli::report(&findings, common)
 }
 
-pub(super) async fn bundle(file: &ConfigFile, out: &Path, common: &cli::Common) -> Result<()> {
+pub(super) async fn bundle(
+    file: &ConfigFile,
+    out: &Path,
+    common: &cli::GlobalOptions,
+) -> Result<()> {
     // A bundle is useful even without a configuration.
     let file = file.find().unwrap_or_else(|_| location::SYSTEM.into());
     let parts = bundle::collect(&file, common).await;

@@ -7,15 +7,18 @@ use clap::Args;
 use domain::name::Name;
 use novacron::{
     config::Config,
-    files::Files,
-    node_setup::{self, InitResult, Setup},
+    files::IdentityFiles,
+    node_setup::{self, InitResult, NodeSetup},
 };
 
 use super::{
     ConfigFile,
     run::stop_signal,
     service,
-    setup::{AddressSource, MachineOptions, MachineSetup, NEW, create_parent, write_atomically},
+    setup::{
+        AddressSource, MachineOptions, MachineSetup, NEW_MACHINE_HEADING, create_parent,
+        write_atomically,
+    },
 };
 
 #[derive(Args)]
@@ -35,7 +38,7 @@ pub(super) struct Init {
     #[arg(long, value_name = "N", requires = "restore")]
     epoch: Option<u16>,
     /// The name of the cluster. Default: novacron.
-    #[arg(long, value_name = "NAME", value_parser = Name::new, conflicts_with = "restore", help_heading = NEW)]
+    #[arg(long, value_name = "NAME", value_parser = Name::new, conflicts_with = "restore", help_heading = NEW_MACHINE_HEADING)]
     name: Option<Name>,
     #[command(flatten)]
     machine: MachineOptions,
@@ -51,8 +54,8 @@ pub(super) struct Join {
     machine: MachineOptions,
 }
 
-fn setup(config: &Config) -> Setup<'_> {
-    Setup {
+fn setup(config: &Config) -> NodeSetup<'_> {
+    NodeSetup {
         directory: &config.node.data_directory,
         name: config.node_name(),
         peer_address: config.node.peer_address.get_ref(),
@@ -63,23 +66,23 @@ fn setup(config: &Config) -> Setup<'_> {
 
 pub(super) async fn init(options: Init) -> Result<()> {
     let Init { config, access_out, restore, epoch, name, machine } = options;
-    let prepared =
+    let machine_setup =
         MachineSetup::prepare(&config, &machine, name.as_ref(), AddressSource::DefaultRoute)
             .await?;
-    let is_drafted = prepared.config.is_drafted;
+    let is_drafted = machine_setup.config.is_drafted;
     let default_path = if is_drafted { cli::Access::SYSTEM } else { "novacron-access.json" };
     let access_out = access_out.unwrap_or_else(|| default_path.into());
-    let result = create_cluster(&prepared, &access_out, restore.as_deref(), epoch).await;
-    let result = result.inspect_err(|_| prepared.roll_back())?;
-    let data = prepared.config.node.data_directory.clone();
+    let result = create_cluster(&machine_setup, &access_out, restore.as_deref(), epoch).await;
+    let result = result.inspect_err(|_| machine_setup.roll_back())?;
+    let data = machine_setup.config.node.data_directory.clone();
     match restore {
         Some(file) => {
             println!("The cluster is restored from {}.", file.display());
-            prepared.set_cluster_name(&Files::load(&data)?.node.cluster_name)?;
+            machine_setup.set_cluster_name(&IdentityFiles::load(&data)?.node.cluster_name)?;
         }
-        None => println!("Cluster {} is created.", prepared.config.cluster.name.get_ref()),
+        None => println!("Cluster {} is created.", machine_setup.config.cluster.name.get_ref()),
     }
-    prepared.describe();
+    machine_setup.print_summary();
     println!();
     println!("The admin credential is in {}; keep it safe.", access_out.display());
     println!(
@@ -87,7 +90,7 @@ pub(super) async fn init(options: Init) -> Result<()> {
         data.display()
     );
     println!();
-    let started = start(&prepared).await;
+    let started = start_node(&machine_setup).await;
     for (name, token) in result.tokens {
         match name {
             Some(name) => println!("To add {name}, run this there within an hour:"),
@@ -116,12 +119,12 @@ pub(super) async fn init(options: Init) -> Result<()> {
 
 /// Creates or restores the cluster, and writes the access file. Skips the steps that an interrupted attempt completed.
 async fn create_cluster(
-    prepared: &MachineSetup,
+    machine_setup: &MachineSetup,
     access_out: &Path,
     restore: Option<&Path>,
     epoch: Option<u16>,
 ) -> Result<InitResult> {
-    let config = &prepared.config;
+    let config = &machine_setup.config;
     let data = &config.node.data_directory;
     let saved = InitResult::load(data)?;
     let existing = cli::read_text(access_out).ok();
@@ -141,7 +144,7 @@ async fn create_cluster(
             "{} holds a cluster that another `novacron init` created; `novacron node reset` deletes it",
             data.display()
         ),
-        None => create_or_restore(prepared, access_out, restore, epoch).await?,
+        None => create_or_restore(machine_setup, access_out, restore, epoch).await?,
     };
     if !is_written {
         let access = cli::Access {
@@ -157,35 +160,36 @@ async fn create_cluster(
 }
 
 async fn create_or_restore(
-    prepared: &MachineSetup,
+    machine_setup: &MachineSetup,
     access_out: &Path,
     restore: Option<&Path>,
     epoch: Option<u16>,
 ) -> Result<InitResult> {
-    let config = &prepared.config;
-    let expect = config.cluster.expect.iter().map(|name| Name::new(name.get_ref()).map(Some));
-    let mut expect = expect.collect::<Result<Vec<_>, _>>()?;
+    let config = &machine_setup.config;
+    let expected_nodes =
+        config.cluster.expect.iter().map(|name| Name::new(name.get_ref()).map(Some));
+    let mut expected_nodes = expected_nodes.collect::<Result<Vec<_>, _>>()?;
     if config.is_drafted {
         create_parent(access_out)?;
         // No further nodes are named, so create a token that any name can use.
-        expect.push(None);
+        expected_nodes.push(None);
     }
     match restore {
-        Some(file) => node_setup::restore(&setup(config), file, epoch, &expect).await,
+        Some(file) => node_setup::restore(&setup(config), file, epoch, &expected_nodes).await,
         None => {
             let name = Name::new(config.cluster.name.get_ref())?;
-            node_setup::init(&setup(config), name, &expect).await
+            node_setup::init(&setup(config), name, &expected_nodes).await
         }
     }
 }
 
 /// Starts the systemd service, or prints how to start the node by hand.
-async fn start(prepared: &MachineSetup) -> Result<()> {
-    if !prepared.is_service {
-        println!("Start this node:         {}", prepared.run_command());
+async fn start_node(machine_setup: &MachineSetup) -> Result<()> {
+    if !machine_setup.is_service {
+        println!("Start this node:         {}", machine_setup.run_command());
         return Ok(());
     }
-    let started = service::start(&prepared.config).await;
+    let started = service::start(&machine_setup.config).await;
     match &started {
         Ok(()) => println!("The node is running, and starts when the machine boots."),
         Err(_) => println!("The node is not running yet; the error below says why."),
@@ -205,22 +209,23 @@ pub(super) fn write_secret(path: &Path, text: &str) -> Result<()> {
 
 pub(super) async fn join(options: Join) -> Result<()> {
     let Join { token, config, machine } = options;
-    let prepared =
+    let machine_setup =
         MachineSetup::prepare(&config, &machine, None, AddressSource::RouteToCluster(&token))
             .await?;
-    let cluster =
-        join_cluster(&prepared.config, &token).await.inspect_err(|_| prepared.roll_back())?;
-    let data = prepared.config.node.data_directory.clone();
-    if !prepared.config.is_drafted {
+    let cluster = join_cluster(&machine_setup.config, &token)
+        .await
+        .inspect_err(|_| machine_setup.roll_back())?;
+    let data = machine_setup.config.node.data_directory.clone();
+    if !machine_setup.config.is_drafted {
         println!("This machine belongs to cluster {cluster} now. Start it: novacron run");
         explain_access();
         return node_setup::finish(&data);
     }
     println!("This machine belongs to cluster {cluster} now.");
-    prepared.set_cluster_name(&cluster)?;
-    prepared.describe();
+    machine_setup.set_cluster_name(&cluster)?;
+    machine_setup.print_summary();
     println!();
-    start(&prepared).await?;
+    start_node(&machine_setup).await?;
     println!("On the first machine:    novacron cluster status");
     explain_access();
     node_setup::finish(&data)
@@ -268,10 +273,10 @@ mod tests {
         );
         std::fs::create_dir(&data).unwrap();
         let config = Config::parse(&text).unwrap();
-        let prepared =
+        let machine_setup =
             MachineSetup { config, file, is_new: false, is_service: false, no_host_reason: None };
         let attempt = async |access_out: &Path| {
-            let result = create_cluster(&prepared, access_out, None, None).await;
+            let result = create_cluster(&machine_setup, access_out, None, None).await;
             result.map(|it| (it.bearer, it.tokens)).map_err(|error| error.to_string())
         };
 

@@ -84,7 +84,7 @@ pub(super) enum Node {
     },
 }
 
-pub(super) async fn run(verb: Node, common: cli::Common) -> Result<()> {
+pub(super) async fn run(verb: Node, common: cli::GlobalOptions) -> Result<()> {
     match verb {
         Node::List => cli::run(cli::Command::Status, common).await,
         Node::Reset { config, yes } => reset(&config, yes),
@@ -97,7 +97,7 @@ pub(super) async fn run(verb: Node, common: cli::Common) -> Result<()> {
         Node::EmptyHost { name, config, yes } => empty_host(&config, &name, yes).await,
         Node::EmergencyAccess { config, reason, access_out } => {
             let config = Config::read(&config.find()?)?;
-            let file = cli::NewAccess::prepare(access_out)?;
+            let file = cli::NewAccessFile::prepare(access_out)?;
             let file = file.write(&emergency::access(&config, &reason).await?)?;
             println!("Commands with --access {} have admin rights for an hour.", file.display());
             Ok(())
@@ -134,18 +134,23 @@ async fn empty_host(file: &ConfigFile, name: &str, yes: bool) -> Result<()> {
 async fn recover(file: &ConfigFile, lost: &[String], yes: bool) -> Result<()> {
     let config = Config::read(&file.find()?)?;
     let plan = node_setup::RecoveryPlan::load(&config.node.data_directory)?;
-    let named = |name: &&Name| lost.iter().any(|lost| lost == name.as_str());
-    let unnamed: Vec<_> = plan.others.iter().filter(|name| !named(name)).collect();
-    let is_unknown = |lost: &&String| plan.others.iter().all(|name| name.as_str() != lost.as_str());
+    let is_declared_lost = |name: &&Name| lost.iter().any(|lost| lost == name.as_str());
+    let undeclared: Vec<_> =
+        plan.other_nodes.iter().filter(|name| !is_declared_lost(name)).collect();
+    let is_unknown =
+        |lost: &&String| plan.other_nodes.iter().all(|name| name.as_str() != lost.as_str());
     // An interrupted recovery has already removed the other nodes, so accept any names.
-    if !plan.others.is_empty()
+    if !plan.other_nodes.is_empty()
         && let Some(unknown) = lost.iter().find(is_unknown)
     {
         bail!("{unknown} is not another node of this cluster");
     }
-    println!("This node has revision {} of the cluster, with {} VMs.", plan.revision, plan.vms);
-    if !unnamed.is_empty() {
-        let flags: Vec<_> = plan.others.iter().map(|name| format!("--lost {name}")).collect();
+    println!(
+        "This node has revision {} of the cluster, with {} VMs.",
+        plan.revision, plan.vm_count
+    );
+    if !undeclared.is_empty() {
+        let flags: Vec<_> = plan.other_nodes.iter().map(|name| format!("--lost {name}")).collect();
         bail!(
             "if other nodes still run, there will be two clusters. Make sure that they are all off, then run: \
              novacron node recover {}",

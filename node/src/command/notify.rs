@@ -18,7 +18,7 @@ pub(super) const READY: &str = "READY=1";
 /// The node is shutting down.
 pub(super) const STOPPING: &str = "STOPPING=1";
 
-pub(super) fn report(state: &str) {
+pub(super) fn send_state(state: &str) {
     let Some(socket) = std::env::var_os("NOTIFY_SOCKET") else { return };
     if let Err(error) = send(&socket, state) {
         tracing::warn!(%error, state, "cannot notify systemd");

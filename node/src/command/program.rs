@@ -7,7 +7,7 @@ use clap::CommandFactory;
 
 use super::Cli;
 
-pub(super) async fn version(common: cli::Common) -> Result<()> {
+pub(super) async fn version(common: cli::GlobalOptions) -> Result<()> {
     println!(
         "novacron {} (protocol {})",
         env!("CARGO_PKG_VERSION"),
@@ -22,7 +22,7 @@ pub(super) async fn version(common: cli::Common) -> Result<()> {
     Ok(())
 }
 
-pub(super) fn complete(shell: clap_complete::Shell) -> Result<()> {
+pub(super) fn print_completion(shell: clap_complete::Shell) -> Result<()> {
     let mut script = Vec::new();
     clap_complete::generate(shell, &mut Cli::command(), "novacron", &mut script);
     print!("{}{}", String::from_utf8(script)?, cli::name_completion(&shell.to_string()));

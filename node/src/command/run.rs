@@ -7,7 +7,7 @@ use anyhow::Result;
 use novacron::{
     config::Config,
     daemon::{Daemon, DaemonOptions},
-    files::Files,
+    files::IdentityFiles,
     hosts,
     links::PeerLinks,
     logs,
@@ -21,7 +21,7 @@ pub(super) async fn run(file: &ConfigFile) -> Result<()> {
     let config = Config::read(&file.find()?)?;
     logs::start(&config.log);
     let data = config.node.data_directory.clone();
-    let files = Files::load(&data)?;
+    let files = IdentityFiles::load(&data)?;
     logs::set_node_name(files.node.name.as_str());
     if let Some(traces) = &config.traces {
         let options_or_error = traces.export_options(files.node.name.as_str());
@@ -36,11 +36,11 @@ pub(super) async fn run(file: &ConfigFile) -> Result<()> {
         api_listen: config.api_listen(),
         api_address: config.node.api_address.get_ref().clone(),
         timing: config.timing(),
-        wal: wal(),
+        wal: wal_options(),
         hosts: hosts::local_hosts(&data, &config.host, &links)?,
         links,
-        rents: config.node.rents,
-        agents: config.agents(),
+        drives_zones: config.node.rents,
+        fencing_agents: config.fencing_agents(),
         receivers: config.receivers().map_err(anyhow::Error::msg)?,
         api: config.api,
         directory: data,
@@ -49,7 +49,7 @@ pub(super) async fn run(file: &ConfigFile) -> Result<()> {
     let daemon = Daemon::start(options, files).await?;
     let node = daemon.store.node();
     tracing::info!(node_id = node, "the node is running");
-    notify::report(notify::READY);
+    notify::send_state(notify::READY);
     let mut removed = daemon.store.removed();
     let end = tokio::select! {
         signal = stop_signal() => signal.map(|name| tracing::info!(signal = name, "stopping")),
@@ -58,12 +58,12 @@ pub(super) async fn run(file: &ConfigFile) -> Result<()> {
         )),
         error = daemon.store.stopped() => Err(anyhow::Error::new(error).context("the store has stopped")),
     };
-    notify::report(notify::STOPPING);
+    notify::send_state(notify::STOPPING);
     match &end {
         Ok(()) if is_shutting_down(Command::new("systemctl")).await => {
-            daemon.leave(StopReason::Machine).await
+            daemon.stop_for_maintenance(StopReason::Machine).await
         }
-        Ok(()) => daemon.leave(StopReason::Node).await,
+        Ok(()) => daemon.stop_for_maintenance(StopReason::Node).await,
         Err(_) => daemon.stop().await,
     }
     // Flush pending spans.
@@ -72,7 +72,7 @@ pub(super) async fn run(file: &ConfigFile) -> Result<()> {
 }
 
 /// Returns the options of the write-ahead log.
-fn wal() -> WalOptions {
+fn wal_options() -> WalOptions {
     // Release builds lack this sync policy.
     #[cfg(debug_assertions)]
     if raft_store::InjectedBug::NeverSyncs.is_active() {

@@ -25,22 +25,22 @@ use super::{ConfigFile, service};
 #[derive(clap::Args)]
 pub(super) struct MachineOptions {
     /// The name of this node and of its host. Default: the machine's host name.
-    #[arg(long, value_name = "NAME", value_parser = Name::new, help_heading = NEW)]
+    #[arg(long, value_name = "NAME", value_parser = Name::new, help_heading = NEW_MACHINE_HEADING)]
     node: Option<Name>,
     /// The IP address at which other nodes and clients reach this machine. Default: for `init` the address of the
     /// default route, for `join` the one that reaches the cluster.
-    #[arg(long, value_name = "IP", help_heading = NEW)]
+    #[arg(long, value_name = "IP", help_heading = NEW_MACHINE_HEADING)]
     address: Option<IpAddr>,
     /// The port of the API. Nodes reach each other at the next port. Default: 7400.
-    #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..65535), help_heading = NEW)]
+    #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..65535), help_heading = NEW_MACHINE_HEADING)]
     port: Option<u16>,
     /// The driver that runs VMs on this machine. Default: libvirt if it and its driver are installed, else none.
-    #[arg(long, value_name = "DRIVER", help_heading = NEW)]
+    #[arg(long, value_name = "DRIVER", help_heading = NEW_MACHINE_HEADING)]
     driver: Option<Driver>,
 }
 
 /// The `--help` heading of these options.
-pub(super) const NEW: &str = "Options for a machine without a configuration file";
+pub(super) const NEW_MACHINE_HEADING: &str = "Options for a machine without a configuration file";
 
 #[derive(Clone, Copy, ValueEnum)]
 enum Driver {
@@ -88,10 +88,10 @@ impl MachineSetup {
         };
         let is_new = existing.is_none();
         let (config, file) = match existing {
-            Some(file) => (read(&file, machine, cluster).await?, file),
+            Some(file) => (read_config(&file, machine, cluster).await?, file),
             None => {
                 let file = file.config.clone().unwrap_or_else(|| location::SYSTEM.into());
-                (generate(&file, machine, cluster, source).await?, file)
+                (generate_config(&file, machine, cluster, source).await?, file)
             }
         };
         let is_service = config.is_drafted && is_service_config(&file).await;
@@ -135,12 +135,12 @@ impl MachineSetup {
     }
 
     /// Prints a summary of the configuration, if it was generated.
-    pub(super) fn describe(&self) {
+    pub(super) fn print_summary(&self) {
         let Config { node, host, is_drafted, .. } = &self.config;
         if !is_drafted {
             return;
         }
-        let runs = match host.first() {
+        let vm_support = match host.first() {
             None => "runs no VMs",
             Some(host) if host.driver.get_ref() == "simulator" => "simulates VMs",
             Some(host) => match host.virt_type {
@@ -149,7 +149,7 @@ impl MachineSetup {
             },
         };
         println!(
-            "This machine is node {} at {}. It {runs}.",
+            "This machine is node {} at {}. It {vm_support}.",
             node.name.get_ref(),
             node.api_address.get_ref()
         );
@@ -164,10 +164,14 @@ impl MachineSetup {
 }
 
 /// Reads an existing configuration. The machine is checked only if it is not set up yet.
-async fn read(file: &Path, machine: &MachineOptions, cluster: Option<&Name>) -> Result<Config> {
+async fn read_config(
+    file: &Path,
+    machine: &MachineOptions,
+    cluster: Option<&Name>,
+) -> Result<Config> {
     let config = Config::read_for_setup(file)?;
     let other_name = cluster.is_some_and(|name| name.as_str() != config.cluster.name.get_ref());
-    if let Some(option) = machine.contradicts(&config).or(other_name.then_some("--name")) {
+    if let Some(option) = machine.contradicting_option(&config).or(other_name.then_some("--name")) {
         bail!("{} contradicts {option}; edit the file instead", file.display());
     }
     if !files::is_set_up(&config.node.data_directory) {
@@ -177,7 +181,7 @@ async fn read(file: &Path, machine: &MachineOptions, cluster: Option<&Name>) -> 
 }
 
 /// Generates, checks and writes a configuration.
-async fn generate(
+async fn generate_config(
     file: &Path,
     machine: &MachineOptions,
     cluster: Option<&Name>,
@@ -201,14 +205,14 @@ async fn is_service_config(file: &Path) -> bool {
 
 impl MachineOptions {
     /// Returns the first option that contradicts the configuration.
-    fn contradicts(&self, config: &Config) -> Option<&'static str> {
+    fn contradicting_option(&self, config: &Config) -> Option<&'static str> {
         let MachineOptions { node, address, port, driver } = self;
         let api = config.node.api_address.get_ref().parse::<SocketAddr>().ok();
-        let runs = config.host.first().map(|host| host.driver.get_ref().as_str());
+        let configured_driver = config.host.first().map(|host| host.driver.get_ref().as_str());
         let is_driver = |driver: &Driver| match driver {
-            Driver::Libvirt => runs == Some("libvirt"),
-            Driver::Simulator => runs == Some("simulator"),
-            Driver::None => runs.is_none(),
+            Driver::Libvirt => configured_driver == Some("libvirt"),
+            Driver::Simulator => configured_driver == Some("simulator"),
+            Driver::None => configured_driver.is_none(),
         };
         [
             (
@@ -316,7 +320,7 @@ mod tests {
             ("--driver none", Some("--driver")),
         ] {
             let flags = Flags::parse_from(["x"].into_iter().chain(flags.split_whitespace()));
-            assert_eq!(flags.machine.contradicts(&config), expected);
+            assert_eq!(flags.machine.contradicting_option(&config), expected);
         }
     }
 

@@ -2,7 +2,7 @@
 
 use std::{net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
 
-use actors::{FencingAgent, Receiver};
+use actors::{AlertReceiver, FencingAgent};
 use domain::{host::Capacity, name::Name};
 use raft_store::Timing;
 
@@ -45,35 +45,35 @@ impl Config {
     /// # Panics
     /// Never: names were checked when the file was read.
     #[must_use]
-    pub fn agents(&self) -> Arc<[FencingAgent]> {
-        let agents = self.fencing.iter().map(|section| FencingAgent {
+    pub fn fencing_agents(&self) -> Arc<[FencingAgent]> {
+        let fencing_agents = self.fencing.iter().map(|section| FencingAgent {
             host: Name::new(section.host.get_ref()).expect("checked when the file was read"),
             program: section.program.clone(),
             arguments: section.arguments.clone(),
             timeout: Duration::from_secs(section.timeout_seconds.get().into()),
         });
-        agents.collect()
+        fencing_agents.collect()
     }
 
     /// Returns the receivers of alert notifications.
     ///
     /// # Errors
     /// If a receiver's token or CA file cannot be read.
-    pub fn receivers(&self) -> Result<Arc<[Receiver]>, String> {
+    pub fn receivers(&self) -> Result<Arc<[AlertReceiver]>, String> {
         let read = |path: &PathBuf| {
             cli::read_text(path).map_err(|error| format!("{}: {error}", path.display()))
         };
         let receivers = self.receiver.iter().map(|section| {
             let bearer = section.bearer_file.as_ref().map(read).transpose()?;
-            Ok(Receiver {
+            Ok(AlertReceiver {
                 name: Name::new(section.name.get_ref()).expect("checked when the file was read"),
                 kind: match section.kind {
                     ReceiverKind::Alertmanager => actors::ReceiverKind::Alertmanager,
                     ReceiverKind::Webhook => actors::ReceiverKind::Webhook,
                 },
                 url: section.url.get_ref().clone(),
-                bearer: bearer.map(|bearer| bearer.trim().to_owned()),
-                authority: section.authority.as_ref().map(read).transpose()?,
+                bearer_token: bearer.map(|bearer| bearer.trim().to_owned()),
+                ca_pem: section.authority.as_ref().map(read).transpose()?,
                 min_severity: section.least,
             })
         });
@@ -123,8 +123,8 @@ impl TracesSection {
         };
         Ok(telemetry::trace::Options {
             endpoint: self.endpoint.get_ref().clone(),
-            authority: self.authority.as_ref().map(read).transpose()?,
-            percent: self.sample_percent,
+            ca_pem: self.authority.as_ref().map(read).transpose()?,
+            sample_percent: self.sample_percent,
             node: Some(node.to_owned()),
             version: env!("CARGO_PKG_VERSION"),
         })

@@ -38,10 +38,10 @@ fn node_name_from(hostname: &str) -> Option<Name> {
 pub fn address() -> Result<IpAddr, String> {
     // Addresses reserved for documentation use the default route. Nothing is sent: connecting a UDP socket only makes
     // the kernel choose a source address.
-    let ipv4 = source(Ipv4Addr::UNSPECIFIED.into(), Ipv4Addr::new(192, 0, 2, 1).into());
+    let ipv4 = source_address(Ipv4Addr::UNSPECIFIED.into(), Ipv4Addr::new(192, 0, 2, 1).into());
     let ipv6 = || {
         let remote = Ipv6Addr::new(0x2001, 0xdb8, 0, 0, 0, 0, 0, 1);
-        source(Ipv6Addr::UNSPECIFIED.into(), remote.into())
+        source_address(Ipv6Addr::UNSPECIFIED.into(), remote.into())
     };
     ipv4.or_else(|_| ipv6()).map_err(|_| {
         "cannot determine this machine's address, since it has no default route; give the address at which the other \
@@ -50,7 +50,7 @@ pub fn address() -> Result<IpAddr, String> {
     })
 }
 
-fn source(any: IpAddr, remote: IpAddr) -> std::io::Result<IpAddr> {
+fn source_address(any: IpAddr, remote: IpAddr) -> std::io::Result<IpAddr> {
     let socket = UdpSocket::bind((any, 0))?;
     socket.connect((remote, 9))?;
     Ok(socket.local_addr()?.ip())
@@ -87,7 +87,7 @@ pub fn memory_mib() -> u64 {
 /// # Errors
 /// If the driver is not installed or libvirt is not running.
 pub fn hypervisor() -> Result<Hypervisor, String> {
-    let program = driver().ok_or_else(|| format!("{DRIVER} is not installed"))?;
+    let program = find_driver().ok_or_else(|| format!("{DRIVER} is not installed"))?;
     if !crate::doctor::LIBVIRT_SOCKETS.iter().any(|socket| Path::new(socket).exists()) {
         return Err("libvirt is not running on this machine".to_owned());
     }
@@ -97,7 +97,7 @@ pub fn hypervisor() -> Result<Hypervisor, String> {
 /// Returns a libvirt host without checking that libvirt and its driver are installed.
 #[must_use]
 pub fn libvirt_host() -> Hypervisor {
-    libvirt(driver().flatten())
+    libvirt(find_driver().flatten())
 }
 
 fn libvirt(program: Option<PathBuf>) -> Hypervisor {
@@ -105,7 +105,7 @@ fn libvirt(program: Option<PathBuf>) -> Hypervisor {
 }
 
 /// Finds the libvirt driver. `Some(None)`: it is beside this program, so no path needs to be configured.
-fn driver() -> Option<Option<PathBuf>> {
+fn find_driver() -> Option<Option<PathBuf>> {
     let beside = std::env::current_exe().ok()?.with_file_name(DRIVER);
     if beside.is_file() {
         return Some(None);

@@ -26,13 +26,13 @@ pub(crate) fn toml_error(error: &toml::de::Error, text: &str) -> String {
 /// [`ConfigError`] with all problems at once.
 pub(super) fn check(config: &Config, text: &str) -> Result<(), ConfigError> {
     let mut problems = Problems { text, report: String::new() };
-    problems.name("cluster.name", &config.cluster.name);
+    problems.check_name("cluster.name", &config.cluster.name);
     for name in &config.cluster.expect {
-        problems.name("cluster.expect", name);
+        problems.check_name("cluster.expect", name);
     }
-    problems.name("node.name", &config.node.name);
-    problems.address("node.peer_address", &config.node.peer_address);
-    problems.address("node.api_address", &config.node.api_address);
+    problems.check_name("node.name", &config.node.name);
+    problems.check_host_port("node.peer_address", &config.node.peer_address);
+    problems.check_host_port("node.api_address", &config.node.api_address);
     if config.node.peer_address.get_ref() == config.node.api_address.get_ref() {
         problems.add(
             "node.api_address",
@@ -41,20 +41,20 @@ pub(super) fn check(config: &Config, text: &str) -> Result<(), ConfigError> {
         );
     }
     let peer = config.node.peer_listen.as_ref().unwrap_or(&config.node.peer_address);
-    problems.socket("node.peer_listen", peer);
+    problems.check_ip_port("node.peer_listen", peer);
     let api = config.node.api_listen.as_ref().unwrap_or(&config.node.api_address);
-    problems.socket("node.api_listen", api);
+    problems.check_ip_port("node.api_listen", api);
     check_hosts(&mut problems, &config.host);
-    let mut fenced = BTreeSet::new();
+    let mut fenced_hosts = BTreeSet::new();
     for agent in &config.fencing {
-        problems.name("fencing.host", &agent.host);
-        if !fenced.insert(agent.host.get_ref()) {
+        problems.check_name("fencing.host", &agent.host);
+        if !fenced_hosts.insert(agent.host.get_ref()) {
             problems.add("fencing.host", &agent.host, "has two fencing agents; remove one");
         }
     }
     let mut receivers = BTreeSet::new();
     for receiver in &config.receiver {
-        problems.name("receiver.name", &receiver.name);
+        problems.check_name("receiver.name", &receiver.name);
         if !receivers.insert(receiver.name.get_ref()) {
             problems.add("receiver.name", &receiver.name, "is used twice; choose another name");
         }
@@ -89,7 +89,7 @@ pub(super) fn check(config: &Config, text: &str) -> Result<(), ConfigError> {
 fn check_hosts(problems: &mut Problems, hosts: &[HostSection]) {
     let mut names = BTreeSet::new();
     for host in hosts {
-        problems.name("host.name", &host.name);
+        problems.check_name("host.name", &host.name);
         if !names.insert(host.name.get_ref()) {
             problems.add("host.name", &host.name, "is used twice; choose another name");
         }
@@ -173,13 +173,13 @@ impl Problems<'_> {
         let _ = writeln!(self.report, "  line {line}: {field} = {:?} {problem}", value.get_ref());
     }
 
-    fn name(&mut self, field: &str, value: &Spanned<String>) {
+    fn check_name(&mut self, field: &str, value: &Spanned<String>) {
         if Name::new(value.get_ref()).is_err() {
             self.add(field, value, "is not a valid name; use 1 to 63 of a-z, 0-9 and '-'");
         }
     }
 
-    fn address(&mut self, field: &str, value: &Spanned<String>) {
+    fn check_host_port(&mut self, field: &str, value: &Spanned<String>) {
         let parts = value.get_ref().rsplit_once(':');
         let good =
             parts.is_some_and(|(host, port)| !host.is_empty() && port.parse::<u16>().is_ok());
@@ -188,7 +188,7 @@ impl Problems<'_> {
         }
     }
 
-    fn socket(&mut self, field: &str, value: &Spanned<String>) {
+    fn check_ip_port(&mut self, field: &str, value: &Spanned<String>) {
         if value.get_ref().parse::<SocketAddr>().is_err() {
             let problem = "is not ip:port; set it to the IP address to listen on if the node's address is a host name";
             self.add(field, value, problem);

@@ -28,20 +28,20 @@ pub(super) async fn check(client: &Client) -> Vec<Finding> {
             )];
         }
     };
-    let mut findings = vec![quorum(&cluster), hosts(&cluster)];
+    let mut findings = vec![check_quorum(&cluster), check_hosts(&cluster)];
     for node in &cluster.nodes {
-        findings.extend(node_health(node));
-        findings.extend(undriven_hosts(node));
+        findings.extend(check_node_health(node));
+        findings.extend(check_undriven_hosts(node));
     }
-    findings.extend(versions(&cluster));
-    findings.extend(stuck(client).await);
-    findings.extend(providers(client).await);
-    findings.extend(secrets(client).await);
-    findings.extend(clock(client).await);
+    findings.extend(check_versions(&cluster));
+    findings.extend(check_stuck_operations(client).await);
+    findings.extend(check_providers(client).await);
+    findings.extend(check_secrets(client).await);
+    findings.extend(check_clock(client).await);
     findings
 }
 
-fn quorum(cluster: &v1::Cluster) -> Finding {
+fn check_quorum(cluster: &v1::Cluster) -> Finding {
     const CHECK: &str = "cluster.votes";
     if cluster.leader.is_empty() {
         let remedy = "start a majority of the voters and check the network between them; if they are lost for good, see `novacron node recover`";
@@ -69,7 +69,7 @@ fn quorum(cluster: &v1::Cluster) -> Finding {
     Finding::good(CHECK, found)
 }
 
-fn hosts(cluster: &v1::Cluster) -> Finding {
+fn check_hosts(cluster: &v1::Cluster) -> Finding {
     let found = format!("{} of {} hosts are ready", cluster.hosts_ready, cluster.hosts);
     if cluster.hosts_ready < cluster.hosts {
         return Finding::bad(
@@ -82,7 +82,7 @@ fn hosts(cluster: &v1::Cluster) -> Finding {
 }
 
 /// Reports a node that is unreachable, behind or short of disk space. Only the leader knows the first two.
-fn node_health(node: &v1::Node) -> Vec<Finding> {
+fn check_node_health(node: &v1::Node) -> Vec<Finding> {
     let check = format!("node.{}", node.name);
     let mut findings = Vec::new();
     if let Some(silent_ms @ 5_000..) = node.silent_ms {
@@ -109,22 +109,22 @@ fn node_health(node: &v1::Node) -> Vec<Finding> {
 }
 
 /// Reports hosts that a node has in its configuration but does not drive.
-fn undriven_hosts(node: &v1::Node) -> Vec<Finding> {
-    let hosts = node.hosts_not_taken_up.iter().map(|(host, reason)| {
+fn check_undriven_hosts(node: &v1::Node) -> Vec<Finding> {
+    let findings = node.hosts_not_taken_up.iter().map(|(host, reason)| {
         let found = format!("{} does not drive it: {reason}", node.name);
         let remedy = "if the name is taken, change it in [[host]]; if the driver does not respond, run `novacron doctor` on that node and read its driver.log";
         Finding::bad(&format!("host.{host}"), found, remedy)
     });
-    hosts.collect()
+    findings.collect()
 }
 
-fn versions(cluster: &v1::Cluster) -> Option<Finding> {
-    let mut versions: Vec<&str> = cluster.nodes.iter().map(|node| node.version.as_str()).collect();
-    versions.retain(|version| !version.is_empty());
-    versions.sort_unstable();
-    versions.dedup();
-    (versions.len() > 1).then(|| {
-        let found = format!("the nodes run different versions: {}", versions.join(" and "));
+fn check_versions(cluster: &v1::Cluster) -> Option<Finding> {
+    let mut distinct: Vec<&str> = cluster.nodes.iter().map(|node| node.version.as_str()).collect();
+    distinct.retain(|version| !version.is_empty());
+    distinct.sort_unstable();
+    distinct.dedup();
+    (distinct.len() > 1).then(|| {
+        let found = format!("the nodes run different versions: {}", distinct.join(" and "));
         Finding::warning(
             "cluster.versions",
             found,
@@ -133,7 +133,7 @@ fn versions(cluster: &v1::Cluster) -> Option<Finding> {
     })
 }
 
-async fn stuck(client: &Client) -> Option<Finding> {
+async fn check_stuck_operations(client: &Client) -> Option<Finding> {
     let request = v1::ListOperationsRequest {
         page: Some(v1::Page {
             page_size: 1_000,
@@ -145,9 +145,9 @@ async fn stuck(client: &Client) -> Option<Finding> {
     let call = client.call(request, async |channel, request| {
         OperationsClient::new(channel).list_operations(request).await
     });
-    let stuck = call.await.ok()?.operations.len();
-    (stuck > 0).then(|| {
-        let found = format!("stuck operations: {stuck}");
+    let stuck_count = call.await.ok()?.operations.len();
+    (stuck_count > 0).then(|| {
+        let found = format!("stuck operations: {stuck_count}");
         let remedy =
             "list them with `novacron operation list -l status=stuck`, then retry, resume or abandon them";
         Finding::warning("cluster.operations", found, remedy)
@@ -156,7 +156,7 @@ async fn stuck(client: &Client) -> Option<Finding> {
 
 /// Reports providers that refuse their credentials, or are on hold until an admin confirms them after a restore or
 /// recovery. An error is ignored: an older cluster lacks the call, and a project's credential may not use it.
-async fn providers(client: &Client) -> Vec<Finding> {
+async fn check_providers(client: &Client) -> Vec<Finding> {
     let request = v1::ListProvidersRequest::default();
     let call = client.call(request, async |channel, request| {
         ProvidersClient::new(channel).list_providers(request).await
@@ -174,7 +174,7 @@ async fn providers(client: &Client) -> Vec<Finding> {
 }
 
 /// Reports secrets that are locked until the recovery key is entered. Needs an admin credential.
-async fn secrets(client: &Client) -> Option<Finding> {
+async fn check_secrets(client: &Client) -> Option<Finding> {
     let call = client.call(v1::GetDataKeyRequest::default(), async |channel, request| {
         SecretsClient::new(channel).get_data_key(request).await
     });
@@ -187,7 +187,7 @@ async fn secrets(client: &Client) -> Option<Finding> {
 }
 
 /// Compares this machine's clock with a node's `Date` header, which has a resolution of 1 s.
-async fn clock(client: &Client) -> Option<Finding> {
+async fn check_clock(client: &Client) -> Option<Finding> {
     const CHECK: &str = "clock";
     let call = client.call(v1::GetVersionRequest {}, async |channel, request| {
         let response = ClustersClient::new(channel).get_version(request).await?;

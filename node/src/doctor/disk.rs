@@ -19,14 +19,14 @@ const NFS: i64 = 0x6969;
 const OVERLAY: i64 = 0x794C_7630;
 
 pub(super) fn check(data: &Path) -> Vec<Finding> {
-    let mut findings = vec![directory(data)];
+    let mut findings = vec![check_directory(data)];
     let place = place(data);
     if !place.is_dir() {
         return findings;
     }
-    findings.extend(kind(place));
-    findings.push(free_space(place));
-    findings.push(sync_latency(place));
+    findings.extend(check_file_system(place));
+    findings.push(check_free_space(place));
+    findings.push(check_sync_latency(place));
     findings
 }
 
@@ -36,7 +36,7 @@ fn place(data: &Path) -> &Path {
     data.ancestors().find(|place| place.exists()).unwrap_or(Path::new("."))
 }
 
-pub(super) fn directory(data: &Path) -> Finding {
+pub(super) fn check_directory(data: &Path) -> Finding {
     let place = place(data);
     if !place.is_dir() {
         let found = format!("{} is not a directory", place.display());
@@ -45,11 +45,11 @@ pub(super) fn directory(data: &Path) -> Finding {
     if !data.is_dir() {
         return Finding::good("data", format!("{} will be created", data.display()));
     }
-    let open = |path: &Path| {
+    let is_exposed = |path: &Path| {
         path.metadata().is_ok_and(|metadata| metadata.permissions().mode() & 0o077 != 0)
     };
     let keys = data.join("identity");
-    if open(&keys) {
+    if is_exposed(&keys) {
         let found =
             format!("other users can access {}, which holds the cluster's key", keys.display());
         return Finding::bad("data", found, format!("chmod 700 {}", keys.display()));
@@ -57,22 +57,22 @@ pub(super) fn directory(data: &Path) -> Finding {
     Finding::good("data", format!("{} exists", data.display()))
 }
 
-fn kind(place: &Path) -> Option<Finding> {
-    let kind = rustix::fs::statfs(place).ok()?.f_type;
-    let local = "move node.data_directory to a local disk";
-    Some(match kind {
+fn check_file_system(place: &Path) -> Option<Finding> {
+    let fs_type = rustix::fs::statfs(place).ok()?.f_type;
+    let remedy = "move node.data_directory to a local disk";
+    Some(match fs_type {
         TMPFS | RAMFS => Finding::bad(
             "disk.kind",
             format!(
                 "{} is in memory: its contents are lost when the machine restarts",
                 place.display()
             ),
-            local,
+            remedy,
         ),
         NFS => Finding::warning(
             "disk.kind",
             format!("{} is on NFS: when the server hangs, so does this node", place.display()),
-            local,
+            remedy,
         ),
         OVERLAY => Finding::warning(
             "disk.kind",
@@ -86,7 +86,7 @@ fn kind(place: &Path) -> Option<Finding> {
     })
 }
 
-fn free_space(place: &Path) -> Finding {
+fn check_free_space(place: &Path) -> Finding {
     let disk = match rustix::fs::statvfs(place) {
         Ok(disk) => disk,
         Err(error) => {
@@ -106,9 +106,9 @@ fn free_space(place: &Path) -> Finding {
 }
 
 /// Measures the latency of `fdatasync` on a preallocated file, which is how the Raft log writes.
-fn sync_latency(place: &Path) -> Finding {
+fn check_sync_latency(place: &Path) -> Finding {
     const CHECK: &str = "disk.sync";
-    let mut durations = match measure(place) {
+    let mut durations = match measure_syncs(place) {
         Ok(durations) => durations,
         Err(error) => {
             let found = format!("cannot write and sync in {}: {error}", place.display());
@@ -136,7 +136,7 @@ fn sync_latency(place: &Path) -> Finding {
     }
 }
 
-fn measure(place: &Path) -> io::Result<Vec<Duration>> {
+fn measure_syncs(place: &Path) -> io::Result<Vec<Duration>> {
     const SYNC_COUNT: usize = 200;
     const BYTES: usize = 4_096;
     const TIME_LIMIT: Duration = Duration::from_secs(5);

@@ -25,17 +25,17 @@ pub(super) fn check_host(config: &Config, host: &HostSection) -> Vec<Finding> {
     if host.driver.get_ref() == "simulator" {
         return vec![Finding::good(check("driver"), "simulated: nothing to check")];
     }
-    let mut findings = prerequisites(config, host);
+    let mut findings = check_prerequisites(config, host);
     let is_libvirt = host.driver.get_ref() == "libvirt";
     if is_libvirt && host.virt_type == VirtType::Kvm {
-        findings.push(kvm(&check("kvm")));
+        findings.push(check_kvm(&check("kvm")));
     }
     if is_libvirt || host.guard.is_some() {
-        findings.push(guard(&check("guard"), name, host.guard.as_deref()));
+        findings.push(check_guard(&check("guard"), name, host.guard.as_deref()));
     }
-    findings.extend(owner(&check("owner"), &config.node.data_directory, host));
+    findings.extend(check_owner(&check("owner"), &config.node.data_directory, host));
     for (pool, at) in &host.pools {
-        findings.push(match drivers::pool::identity(at) {
+        findings.push(match drivers::pool::read_id(at) {
             Ok(id) => Finding::good(
                 check(&format!("pool.{pool}")),
                 format!("{} is pool {id}", at.display()),
@@ -48,19 +48,20 @@ pub(super) fn check_host(config: &Config, host: &HostSection) -> Vec<Finding> {
         });
     }
     let agents = config.fencing.iter().filter(|agent| agent.host.get_ref() == name);
-    findings
-        .extend(agents.map(|agent| program(&check("fencing"), &agent.program, "fencing.program")));
+    findings.extend(
+        agents.map(|agent| check_program(&check("fencing"), &agent.program, "fencing.program")),
+    );
     findings
 }
 
 /// Checks the prerequisites for running any guest.
-pub(super) fn prerequisites(config: &Config, host: &HostSection) -> Vec<Finding> {
+pub(super) fn check_prerequisites(config: &Config, host: &HostSection) -> Vec<Finding> {
     let check = |what: &str| format!("host.{}.{what}", host.name.get_ref());
     if host.driver.get_ref() == "simulator" {
         return Vec::new();
     }
     let driver = match crate::hosts::program(host) {
-        Ok(path) => program(&check("driver"), &path, "host.program"),
+        Ok(path) => check_program(&check("driver"), &path, "host.program"),
         Err(error) => {
             Finding::bad(&check("driver"), error.to_string(), "set host.program to its path")
         }
@@ -68,22 +69,22 @@ pub(super) fn prerequisites(config: &Config, host: &HostSection) -> Vec<Finding>
     if host.driver.get_ref() == "program" {
         return vec![driver];
     }
-    let mut findings = vec![driver, hypervisor(&check("libvirt"), host)];
-    findings.extend(qemu_access(&check("disks"), &config.node.data_directory, host));
+    let mut findings = vec![driver, check_libvirt(&check("libvirt"), host)];
+    findings.extend(check_qemu_access(&check("disks"), &config.node.data_directory, host));
     findings
 }
 
 /// Checks that the disks belong to this host. `None` if they have no owner yet.
-fn owner(check: &str, data: &Path, host: &HostSection) -> Option<Finding> {
+fn check_owner(check: &str, data: &Path, host: &HostSection) -> Option<Finding> {
     let name = host.name.get_ref();
-    let node = crate::files::Files::load(data).ok()?.node;
+    let node = crate::files::IdentityFiles::load(data).ok()?.node;
     let directory = crate::hosts::state_directory(data, host);
     let stored_id = std::fs::read_to_string(data.join("hosts").join(name)).ok()?;
     let found = match drivers::owner::read(&directory) {
-        Ok(Ownership::Marked(owner)) if owner.cluster != node.cluster => {
+        Ok(Ownership::Marked(disk_owner)) if disk_owner.cluster != node.cluster => {
             format!("{} belongs to another cluster", directory.display())
         }
-        Ok(Ownership::Marked(owner)) if owner.host.to_string() != stored_id.trim() => {
+        Ok(Ownership::Marked(disk_owner)) if disk_owner.host.to_string() != stored_id.trim() => {
             format!("{} belongs to another host of this cluster", directory.display())
         }
         Ok(Ownership::Marked(_)) => {
@@ -101,7 +102,7 @@ fn owner(check: &str, data: &Path, host: &HostSection) -> Option<Finding> {
     Some(Finding::bad(check, found, remedy))
 }
 
-fn program(check: &str, path: &Path, field: &str) -> Finding {
+fn check_program(check: &str, path: &Path, field: &str) -> Finding {
     let is_executable =
         path.metadata().is_ok_and(|it| it.is_file() && it.permissions().mode() & 0o111 != 0);
     if is_executable {
@@ -111,7 +112,7 @@ fn program(check: &str, path: &Path, field: &str) -> Finding {
     Finding::bad(check, format!("{} is not an executable file", path.display()), remedy)
 }
 
-fn kvm(check: &str) -> Finding {
+fn check_kvm(check: &str) -> Finding {
     match OpenOptions::new().read(true).write(true).open("/dev/kvm") {
         Ok(_) => Finding::good(check, "/dev/kvm is available"),
         Err(error) if error.kind() == std::io::ErrorKind::PermissionDenied => {
@@ -125,7 +126,7 @@ fn kvm(check: &str) -> Finding {
     }
 }
 
-fn hypervisor(check: &str, host: &HostSection) -> Finding {
+fn check_libvirt(check: &str, host: &HostSection) -> Finding {
     // Only the driver can reach a remote libvirt, or one with another socket.
     if host.uri != SYSTEM_LIBVIRT {
         return Finding::skipped(
@@ -134,10 +135,11 @@ fn hypervisor(check: &str, host: &HostSection) -> Finding {
             "not the local system libvirt: check it with `novacron host probe`",
         );
     }
-    let reached = LIBVIRT_SOCKETS.iter().map(|socket| UnixStream::connect(socket).map(|_| *socket));
+    let connection =
+        LIBVIRT_SOCKETS.iter().map(|socket| UnixStream::connect(socket).map(|_| *socket));
     let mut errors = Vec::new();
-    for reached in reached {
-        match reached {
+    for connection in connection {
+        match connection {
             Ok(socket) => return Finding::good(check, format!("{socket} accepts connections")),
             Err(error) => errors.push(error.to_string()),
         }
@@ -151,7 +153,7 @@ fn hypervisor(check: &str, host: &HostSection) -> Finding {
 }
 
 /// Checks that QEMU, which the system's libvirt runs as its own user, can reach the disks.
-fn qemu_access(check: &str, data: &Path, host: &HostSection) -> Option<Finding> {
+fn check_qemu_access(check: &str, data: &Path, host: &HostSection) -> Option<Finding> {
     let is_system_libvirt = host.uri == SYSTEM_LIBVIRT;
     let Ok(metadata) = data.metadata() else {
         // The node would create it with mode 0700.
@@ -185,7 +187,7 @@ fn qemu_access(check: &str, data: &Path, host: &HostSection) -> Option<Finding> 
     })
 }
 
-fn guard(check: &str, host: &str, socket: Option<&Path>) -> Finding {
+fn check_guard(check: &str, host: &str, socket: Option<&Path>) -> Finding {
     let Some(socket) = socket else {
         return Finding::warning(
             check,
@@ -220,7 +222,7 @@ mod tests {
                     [[host]]\nname = \"h1\"\ndriver = \"libvirt\"\n";
         let config = Config::parse(text).unwrap();
         let check = |verdict: CheckStatus, remedy: &str| {
-            let finding = qemu_access("disks", &data, &config.host[0]).unwrap();
+            let finding = check_qemu_access("disks", &data, &config.host[0]).unwrap();
             assert_eq!(finding.verdict, verdict, "{finding:?}");
             assert!(finding.remedy.contains(remedy), "{finding:?}");
         };

@@ -4,7 +4,7 @@ use cli::Finding;
 
 use crate::{
     config::Config,
-    files::{self, Files},
+    files::{self, IdentityFiles},
 };
 
 const CHECK: &str = "certificate";
@@ -24,7 +24,7 @@ fn format_duration(seconds: i64) -> String {
 }
 
 /// Grades a certificate by the seconds until its validity begins and ends.
-fn certificate(begins_in_s: i64, remaining_s: i64) -> Finding {
+fn check_certificate(begins_in_s: i64, remaining_s: i64) -> Finding {
     let days = |seconds: i64| seconds / 86_400;
     match remaining_s {
         _ if begins_in_s > 0 => Finding::bad(
@@ -66,7 +66,7 @@ pub(super) fn check(config: &Config) -> Vec<Finding> {
             "create a cluster with `novacron init`, or join one with `novacron join TOKEN`",
         )];
     }
-    let files = match Files::load(data) {
+    let files = match IdentityFiles::load(data) {
         Ok(files) => files,
         Err(error) if is_denied(&error) => {
             return vec![Finding::skipped(
@@ -101,7 +101,7 @@ pub(super) fn check(config: &Config) -> Vec<Finding> {
             let remedy = "start the node: it issues itself a new one";
             Finding::bad(CHECK, format!("{error:#}"), remedy)
         },
-        |(begins_s, ends_s)| certificate(begins_s - now_s, ends_s - now_s),
+        |(begins_s, ends_s)| check_certificate(begins_s - now_s, ends_s - now_s),
     ));
     findings
 }
@@ -120,7 +120,7 @@ mod tests {
             (-80 * DAY_S, 10 * DAY_S, "it expires in 10 days"),
             (-100 * DAY_S, -10 * DAY_S, "it expired 10 days ago"),
         ] {
-            let finding = certificate(begins_in_s, remaining_s);
+            let finding = check_certificate(begins_in_s, remaining_s);
             assert!(finding.found.contains(expected), "{finding:?}");
             let good = expected.starts_with("valid");
             assert_eq!(finding.verdict == cli::CheckStatus::Good, good, "{finding:?}");

@@ -7,33 +7,38 @@ use client::{Client, Options, v1};
 
 use crate::{
     config::Config,
-    files::{self, Files},
+    files::{self, IdentityFiles},
 };
 
 pub(super) async fn check_ports(config: &Config) -> Vec<Finding> {
-    let running = running_version(config).await;
-    listeners(config, running.as_ref())
+    let node_version = running_version(config).await;
+    check_listeners(config, node_version.as_ref())
 }
 
-/// Checks both ports. `running` is this node's version, if it is running.
-pub(super) fn listeners(config: &Config, running: Option<&String>) -> Vec<Finding> {
+/// Checks both ports. `node_version` is this node's version, if it is running.
+pub(super) fn check_listeners(config: &Config, node_version: Option<&String>) -> Vec<Finding> {
     [
         ("port.peer", "node.peer_listen", config.peer_listen()),
         ("port.api", "node.api_listen", config.api_listen()),
     ]
-    .map(|(check, field, address)| port(check, field, address, running))
+    .map(|(check, field, address)| check_port(check, field, address, node_version))
     .into()
 }
 
-fn port(check: &str, field: &str, address: SocketAddr, running: Option<&String>) -> Finding {
+fn check_port(
+    check: &str,
+    field: &str,
+    address: SocketAddr,
+    node_version: Option<&String>,
+) -> Finding {
     match std::net::TcpListener::bind(address) {
-        Ok(_) if running.is_some() => Finding::bad(
+        Ok(_) if node_version.is_some() => Finding::bad(
             check,
             format!("this node is running, but does not listen on {address}"),
             format!("restart the node: {field} has changed since it started"),
         ),
         Ok(_) => Finding::good(check, format!("{address} is free")),
-        Err(error) if error.kind() == ErrorKind::AddrInUse => match running {
+        Err(error) if error.kind() == ErrorKind::AddrInUse => match node_version {
             Some(version) => {
                 Finding::good(check, format!("this node listens on {address} ({version})"))
             }
@@ -57,10 +62,10 @@ fn port(check: &str, field: &str, address: SocketAddr, running: Option<&String>)
 /// Returns this node's version, if it is running and responds.
 pub async fn running_version(config: &Config) -> Option<String> {
     let data = &config.node.data_directory;
-    let files = files::is_set_up(data).then(|| Files::load(data).ok()).flatten()?;
+    let files = files::is_set_up(data).then(|| IdentityFiles::load(data).ok()).flatten()?;
     let client = Client::new(Options {
         endpoints: vec![config.node.api_address.get_ref().clone()],
-        authority: files.authority.certificate_pem().to_owned(),
+        ca_pem: files.authority.certificate_pem().to_owned(),
         server_name: raft_store::identity::cluster_name(files.node.cluster),
         bearer: String::new(),
         deadline: Duration::from_secs(3),

@@ -13,13 +13,13 @@ use domain::name::Name;
 use drivers::GuardProcess;
 
 /// Returns the host's previous guard if it differs from `socket`. It stays on record until it has been dismissed.
-pub(super) fn former(
+pub(super) fn former_guard(
     data: &Path,
     host: &Name,
     socket: Option<&Path>,
 ) -> Result<Option<FormerGuard>> {
     let file = data.join("guards").join(host.as_str());
-    let record = {
+    let record_current = {
         let (file, socket) = (file.clone(), socket.map(Path::to_owned));
         move || match &socket {
             Some(socket) => {
@@ -37,14 +37,14 @@ pub(super) fn former(
     match recorded {
         Some(recorded) if Some(&*recorded) != socket => {
             let forget = Box::new(move || {
-                if let Err(error) = record() {
+                if let Err(error) = record_current() {
                     tracing::warn!(file = %file.display(), %error, "cannot update the record of a replaced guard; the guard is dismissed again after a restart");
                 }
             });
             Ok(Some(FormerGuard::new(Arc::new(GuardProcess::new(recorded)), forget)))
         }
         None if socket.is_some() => {
-            record().with_context(|| format!("cannot write {}", file.display()))?;
+            record_current().with_context(|| format!("cannot write {}", file.display()))?;
             Ok(None)
         }
         Some(_) | None => Ok(None),
@@ -59,15 +59,15 @@ mod tests {
     fn replaced_guard_is_remembered_until_dismissed() {
         let data = tempfile::tempdir().unwrap();
         let host = Name::new("h1").unwrap();
-        let former = |socket: Option<&str>| {
-            former(data.path(), &host, socket.map(Path::new)).unwrap().is_some()
+        let has_former = |socket: Option<&str>| {
+            former_guard(data.path(), &host, socket.map(Path::new)).unwrap().is_some()
         };
         let steps = [(None, false), (Some("/a"), false), (Some("/a"), false), (Some("/b"), true)];
         for (socket, is_former) in steps {
-            assert_eq!(former(socket), is_former, "{socket:?}");
+            assert_eq!(has_former(socket), is_former, "{socket:?}");
         }
         // The first guard has not been dismissed yet.
-        assert!(former(None));
-        assert!(!former(Some("/a")));
+        assert!(has_former(None));
+        assert!(!has_former(Some("/a")));
     }
 }

@@ -1,7 +1,7 @@
 //! Metrics of providers: rented machines, cost and status. The crate `cloud` counts the requests to them.
 
 use domain::State;
-use proto::convert::provider::{condition, machines};
+use proto::convert::provider::{machine_count, status_and_remedy};
 use telemetry::{Gauge, Label, MetricDesc, Number};
 
 const PROVIDER: Label = Label { name: "provider", values: "the provider's name" };
@@ -26,25 +26,25 @@ static STATUS: Gauge<2> = Gauge::new(
         },
     ],
 );
-static UNATTENDED: Gauge<1> = Gauge::new(
+static UNMANAGED_ZONES: Gauge<1> = Gauge::new(
     "novacron_provider_zones_unattended",
     "Zones of a provider that no node drives. Their VMs keep running.",
     [PROVIDER],
 );
 
 pub(super) static INVENTORY: &[MetricDesc] =
-    &[MACHINES.desc(), VCPUS.desc(), COST.desc(), STATUS.desc(), UNATTENDED.desc()];
+    &[MACHINES.desc(), VCPUS.desc(), COST.desc(), STATUS.desc(), UNMANAGED_ZONES.desc()];
 
 pub(super) fn sample(state: &State) {
     for provider in state.providers.values() {
         let name = || [provider.name.to_string()];
-        let rented = state.rented_from(provider.id);
-        MACHINES.set(name(), machines(state, provider));
-        VCPUS.set(name(), rented.vcpus);
-        COST.set(name(), rented.price_micros_per_hour.to_f64() / 1e6);
-        let (status, _) = condition(state, provider);
+        let spend = state.provider_spend(provider.id);
+        MACHINES.set(name(), machine_count(state, provider));
+        VCPUS.set(name(), spend.vcpus);
+        COST.set(name(), spend.price_micros_per_hour.to_f64() / 1e6);
+        let (status, _) = status_and_remedy(state, provider);
         STATUS.set([provider.name.to_string(), status.to_owned()], 1_u32);
-        let unattended = state.zones_of(provider.id).filter(|zone| !zone.is_reachable());
-        UNATTENDED.set(name(), unattended.count());
+        let unmanaged = state.zones_of(provider.id).filter(|zone| !zone.is_reachable());
+        UNMANAGED_ZONES.set(name(), unmanaged.count());
     }
 }

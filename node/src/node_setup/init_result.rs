@@ -59,12 +59,12 @@ impl InitResult {
 /// # Errors
 /// If they cannot be removed.
 pub fn finish(data: &Path) -> Result<()> {
-    remove(&data.join(INIT_RESULT_FILE))?;
-    remove(&data.join(JOIN_DIRECTORY))
+    remove_if_exists(&data.join(INIT_RESULT_FILE))?;
+    remove_if_exists(&data.join(JOIN_DIRECTORY))
 }
 
 /// Removes a file or a directory, if it is there.
-pub(super) fn remove(path: &Path) -> Result<()> {
+pub(super) fn remove_if_exists(path: &Path) -> Result<()> {
     let removed =
         if path.is_dir() { std::fs::remove_dir_all(path) } else { std::fs::remove_file(path) };
     match removed {

@@ -5,17 +5,17 @@ use std::{net::IpAddr, path::Path, time::Duration};
 use anyhow::{Context, Result, bail};
 use domain::{cluster::PROTOCOL_VERSION, id::StoreId, name::Name};
 use proto::v1;
-use raft_store::identity::{self, Authority};
+use raft_store::identity::{self, CertAuthority};
 use tokio::net::TcpStream;
 
-use super::{Setup, init_result::INIT_RESULT_FILE, new_id, reset};
+use super::{NodeSetup, init_result::INIT_RESULT_FILE, new_id, reset};
 use crate::{
     api::JoinSecret,
-    files::{self, Files, NodeFile},
+    files::{self, IdentityFiles, NodeFile},
     hosts, pinning,
 };
 
-/// The subdirectory with the key and store id for joining. It is kept until the setup is [finished](super::finish), so
+/// The subdirectory with the key and store id for joining. It is kept until the setup is [finished](super::write_identity), so
 /// that a retry after a lost response uses the same key and gets the same result.
 pub(super) const JOIN_DIRECTORY: &str = "joining";
 
@@ -25,11 +25,11 @@ pub(super) const JOIN_DIRECTORY: &str = "joining";
 /// # Errors
 /// If the token is malformed, unknown, used, expired or for another name; if no node is reachable or another cluster
 /// responds; or if the clocks differ.
-pub async fn join(setup: &Setup<'_>, token: &str) -> Result<Name> {
+pub async fn join(setup: &NodeSetup<'_>, token: &str) -> Result<Name> {
     let token = JoinSecret::parse(token).map_err(anyhow::Error::msg)?;
     if files::is_set_up(setup.directory) {
-        let Files { node, authority, .. } = Files::load(setup.directory)?;
-        let is_same = identity::pin(authority.certificate_pem())? == token.pin;
+        let IdentityFiles { node, authority, .. } = IdentityFiles::load(setup.directory)?;
+        let is_same = identity::pin(authority.certificate_pem())? == token.ca_pin;
         if is_same && setup.directory.join(JOIN_DIRECTORY).exists() {
             return Ok(node.cluster_name);
         }
@@ -44,10 +44,12 @@ pub async fn join(setup: &Setup<'_>, token: &str) -> Result<Name> {
     let mut failures = Vec::new();
     for address in &token.addresses {
         match request_join(setup, &token, address, &request, store_id).await {
-            Ok(joined) => return finish(setup, &joined, store_id, &key_pem),
+            Ok(joined) => return write_identity(setup, &joined, store_id, &key_pem),
             // A refusal is final: all nodes have the same state.
-            Err(Failure::Refused(reason)) => bail!("{address} refuses: {reason}"),
-            Err(Failure::Unreachable(reason)) => failures.push(format!("  {address}: {reason}")),
+            Err(JoinFailure::Refused(reason)) => bail!("{address} refuses: {reason}"),
+            Err(JoinFailure::Unreachable(reason)) => {
+                failures.push(format!("  {address}: {reason}"))
+            }
         }
     }
     Err(unreachable_error(&failures))
@@ -79,29 +81,31 @@ fn unreachable_error(failures: &[String]) -> anyhow::Error {
     )
 }
 
-enum Failure {
+enum JoinFailure {
     Refused(String),
     Unreachable(String),
 }
 
 async fn request_join(
-    setup: &Setup<'_>,
+    setup: &NodeSetup<'_>,
     token: &JoinSecret,
     address: &str,
     request: &str,
     store_id: StoreId,
-) -> Result<v1::JoinResponse, Failure> {
-    let unreachable = |error: &dyn std::fmt::Display| Failure::Unreachable(error.to_string());
-    let (authority, cluster) = match pinning::fetch_authority(address, token.pin).await {
+) -> Result<v1::JoinResponse, JoinFailure> {
+    let unreachable = |error: &dyn std::fmt::Display| JoinFailure::Unreachable(error.to_string());
+    let (ca_pem, cluster) = match pinning::fetch_authority(address, token.ca_pin).await {
         Ok(found) => found,
-        Err(pinning::PinError::Unreachable(reason)) => return Err(Failure::Unreachable(reason)),
+        Err(pinning::PinError::Unreachable(reason)) => {
+            return Err(JoinFailure::Unreachable(reason));
+        }
         Err(error @ pinning::PinError::OtherCluster) => {
-            return Err(Failure::Refused(error.to_string()));
+            return Err(JoinFailure::Refused(error.to_string()));
         }
     };
     let client = client::Client::new(client::Options {
         endpoints: vec![address.to_owned()],
-        authority,
+        ca_pem,
         server_name: identity::cluster_name(cluster),
         bearer: String::new(),
         deadline: Duration::from_secs(20),
@@ -131,23 +135,23 @@ async fn request_join(
         v1::clusters_client::ClustersClient::new(channel).join(request).await
     });
     joined.await.map_err(|error| match error {
-        client::Error::Refused(_) if error.reason() == "NAME_TAKEN" => Failure::Refused(format!(
+        client::Error::Refused(_) if error.reason() == "NAME_TAKEN" => JoinFailure::Refused(format!(
             "{error}. Change node.name or host.name in the configuration; without one, give --node NAME"
         )),
-        client::Error::Refused(_) => Failure::Refused(error.to_string()),
-        client::Error::Options(_) | client::Error::Unreachable(_) | client::Error::Timeout(_) => {
+        client::Error::Refused(_) => JoinFailure::Refused(error.to_string()),
+        client::Error::InvalidOption(_) | client::Error::Unreachable(_) | client::Error::Timeout(_) => {
             unreachable(&error)
         }
     })
 }
 
-fn finish(
-    setup: &Setup<'_>,
+fn write_identity(
+    setup: &NodeSetup<'_>,
     joined: &v1::JoinResponse,
     store: StoreId,
     key_pem: &str,
 ) -> Result<Name> {
-    let authority = Authority::load(&joined.authority, &joined.authority_key)?;
+    let authority = CertAuthority::load(&joined.authority, &joined.authority_key)?;
     let node_file = NodeFile {
         cluster: joined.cluster_id.parse()?,
         cluster_name: Name::new(&joined.cluster_name)?,
@@ -155,7 +159,7 @@ fn finish(
         name: setup.name.clone(),
         store,
     };
-    Files::create(setup.directory, &node_file, &authority, &joined.certificate, key_pem)?;
+    IdentityFiles::create(setup.directory, &node_file, &authority, &joined.certificate, key_pem)?;
     Ok(node_file.cluster_name)
 }
 
@@ -167,8 +171,8 @@ fn load_or_create_request(data: &Path) -> Result<(String, String)> {
         return Ok((request, key));
     }
     let (request, key) = identity::signing_request()?;
-    save(data, "request", &request)?;
-    save(data, "key", &key)?;
+    save_join_file(data, "request", &request)?;
+    save_join_file(data, "key", &key)?;
     Ok((request, key))
 }
 
@@ -177,11 +181,11 @@ fn load_or_create_store_id(data: &Path) -> Result<StoreId> {
         return text.parse().context("the file joining/store is damaged; remove the directory");
     }
     let store: StoreId = new_id();
-    save(data, "store", &store.to_string())?;
+    save_join_file(data, "store", &store.to_string())?;
     Ok(store)
 }
 
-fn save(data: &Path, name: &str, text: &str) -> Result<()> {
+fn save_join_file(data: &Path, name: &str, text: &str) -> Result<()> {
     let directory = data.join(JOIN_DIRECTORY);
     files::make_directory(&directory)?;
     files::write(&directory.join(name), text)

@@ -6,16 +6,16 @@ use anyhow::{Context, Result};
 use domain::{Revision, name::Name, node::Node};
 use raft_store::offline::OfflineDirectory;
 
-use crate::files::Files;
+use crate::files::IdentityFiles;
 
 /// A stopped node from which a cluster that has lost its quorum can be recovered.
 pub struct RecoveryPlan {
-    stopped: OfflineDirectory,
+    offline_directory: OfflineDirectory,
     node: Node,
     /// The names of the other nodes, which the recovery removes.
-    pub others: Vec<Name>,
+    pub other_nodes: Vec<Name>,
     /// Number of VMs in its state.
-    pub vms: usize,
+    pub vm_count: usize,
     /// The newest revision that it knows.
     pub revision: Revision,
 }
@@ -26,20 +26,20 @@ impl RecoveryPlan {
     /// # Errors
     /// If the node is running or not set up, or its data is damaged.
     pub fn load(data: &Path) -> Result<RecoveryPlan> {
-        let files = Files::load(data)?;
-        let stopped = OfflineDirectory::open(data)?;
-        let state = stopped.state();
+        let files = IdentityFiles::load(data)?;
+        let offline_directory = OfflineDirectory::open(data)?;
+        let state = offline_directory.state();
         let node = state.nodes.get(&files.node.node);
         let node =
             node.context("this node is not a member of its cluster, so it cannot recover it")?;
         let node = Node::clone(node);
-        let others = state.nodes.values().filter(|row| row.id != node.id);
+        let other_nodes = state.nodes.values().filter(|row| row.id != node.id);
         Ok(RecoveryPlan {
-            others: others.map(|row| row.name.clone()).collect(),
-            vms: state.vms.len(),
+            other_nodes: other_nodes.map(|row| row.name.clone()).collect(),
+            vm_count: state.vms.len(),
             revision: state.revision(),
             node,
-            stopped,
+            offline_directory,
         })
     }
 
@@ -48,7 +48,7 @@ impl RecoveryPlan {
     /// # Errors
     /// If the directory cannot be written.
     pub async fn recover(self) -> Result<()> {
-        self.stopped.recover_alone(self.node).await?;
+        self.offline_directory.recover_as_single_node(self.node).await?;
         Ok(())
     }
 }

@@ -7,9 +7,12 @@ use domain::{
     issuer::Issuer,
     rejected::Rejected,
 };
-use proto::convert::{invalid, time};
+use proto::convert::{format_time, invalid};
 
-use super::{DATA_KEY, SECRET, Sealer, key_for, locked, random, seal, unwrap_key, wrap_key};
+use super::{
+    DATA_KEY_LABEL, SECRET_LABEL, Sealer, derive_aead_key, locked_error, random, seal, unwrap_key,
+    wrap_key,
+};
 
 /// Prefix of recovery keys, which lets secret scanners recognise them.
 const PREFIX: &str = "ncr.";
@@ -31,17 +34,17 @@ impl Sealer {
         let resealed = match self.data_key(state) {
             Ok(_) => Some(self.reseal(state, version, &data_key)?),
             Err(_) if discard || state.data_key().is_none() => None,
-            Err(reason) => return Err(locked(reason)),
+            Err(reason) => return Err(locked_error(reason)),
         };
         let by_authority = wrap_key(&self.wrapping_key, version, &data_key);
-        let by_recovery = wrap_key(&key_for(&recovery, DATA_KEY), version, &data_key);
+        let by_recovery = wrap_key(&derive_aead_key(&recovery, DATA_KEY_LABEL), version, &data_key);
         let create = DataKeyCommand::Create { version, by_authority, by_recovery, resealed };
         Ok((create, format!("{PREFIX}{}", URL_SAFE_NO_PAD.encode(recovery))))
     }
 
     /// All secrets, sealed with the next data key.
     fn reseal(&self, state: &State, version: u32, data_key: &[u8]) -> Result<Resealed, Rejected> {
-        let new = key_for(data_key, SECRET);
+        let new = derive_aead_key(data_key, SECRET_LABEL);
         let (providers, issuers) = Default::default();
         let mut resealed = Resealed { seen: state.revision(), providers, issuers };
         // Secrets under an older key were discarded earlier.
@@ -49,17 +52,17 @@ impl Sealer {
         for provider in state.providers.values().filter(|row| Some(row.credentials.key) == old) {
             let id = provider.id.to_string();
             let text = self.open(state, &provider.credentials, &id);
-            let text =
-                text.map_err(|reason| locked(format!("provider {}: {reason}", provider.name)))?;
+            let text = text
+                .map_err(|reason| locked_error(format!("provider {}: {reason}", provider.name)))?;
             resealed.providers.insert(provider.id, seal(&new, version, &text, &id));
         }
         for issuer in state.issuers.values() {
             let secret = issuer.client_secret.as_ref();
             let Some(secret) = secret.filter(|secret| Some(secret.key) == old) else { continue };
-            let binding = Issuer::secret_of(&issuer.name);
+            let binding = Issuer::secret_context(&issuer.name);
             let text = self.open(state, secret, &binding);
             let text =
-                text.map_err(|reason| locked(format!("issuer {}: {reason}", issuer.name)))?;
+                text.map_err(|reason| locked_error(format!("issuer {}: {reason}", issuer.name)))?;
             resealed.issuers.insert(issuer.name.clone(), seal(&new, version, &text, &binding));
         }
         Ok(resealed)
@@ -73,16 +76,19 @@ impl Sealer {
     pub fn unlock(&self, state: &State, recovery_key: &str) -> Result<DataKeyCommand, Rejected> {
         let invalid_key = |message: &str| invalid("recovery_key", message);
         let Some(row) = state.data_key() else {
-            return Err(locked("the cluster has no secrets, and so no recovery key".to_owned()));
+            return Err(locked_error(
+                "the cluster has no secrets, and so no recovery key".to_owned(),
+            ));
         };
         let recovery = recovery_key.trim().strip_prefix(PREFIX);
         let recovery = recovery.and_then(|text| URL_SAFE_NO_PAD.decode(text).ok());
         let recovery = recovery
             .filter(|bytes| bytes.len() == 32)
             .ok_or_else(|| invalid_key("is not a recovery key: expected `ncr.…`, 47 characters"))?;
-        let data_key = unwrap_key(&key_for(&recovery, DATA_KEY), row.version, &row.by_recovery);
+        let data_key =
+            unwrap_key(&derive_aead_key(&recovery, DATA_KEY_LABEL), row.version, &row.by_recovery);
         let data_key = data_key.ok_or_else(|| {
-            let (version, created) = (row.version, time(row.created_wall_ms));
+            let (version, created) = (row.version, format_time(row.created_wall_ms));
             invalid_key(&format!(
                 "does not match; use the one for data key {version}, created at {created}"
             ))

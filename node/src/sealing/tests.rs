@@ -11,7 +11,7 @@ use super::*;
 const TEXT: &[u8] = b"hunter2";
 
 fn sealer() -> Sealer {
-    Sealer::new(&Authority::create("c").unwrap())
+    Sealer::new(&CertAuthority::create("c").unwrap())
 }
 
 /// Returns the state that the state machine would have after the command.
@@ -182,7 +182,7 @@ fn new_key_reseals_secrets_of_issuers() {
     let (first, _) = sealer.create_key(&State::default(), 0, false).unwrap();
     let mut state = after(&State::default(), first);
     let name = Name::new("corp").unwrap();
-    let binding = Issuer::secret_of(&name);
+    let binding = Issuer::secret_context(&name);
     let issuer = Issuer {
         name: name.clone(),
         url: "https://id.example".to_owned(),

@@ -13,10 +13,10 @@ use tokio::time::Instant;
 use super::http;
 
 /// How long a configuration is cached.
-pub(super) const AGE_MAX: Duration = Duration::from_secs(3600);
+pub(super) const CACHE_TTL: Duration = Duration::from_secs(3600);
 /// Minimum age of the cached keys before an unknown key id causes a refetch, so that such tokens cannot cause constant
 /// requests.
-pub(super) const AGE_MIN: Duration = Duration::from_secs(60);
+pub(super) const REFETCH_AGE_MIN: Duration = Duration::from_secs(60);
 /// How long a failure is cached.
 const FAILURE_TTL: Duration = Duration::from_secs(5);
 
@@ -37,14 +37,14 @@ pub(super) struct Configuration {
 }
 
 #[derive(Deserialize)]
-struct Keys {
+struct JwkSet {
     keys: Vec<serde_json::Value>,
 }
 
 impl Configuration {
     /// Fetches a provider's configuration and keys. Trailing slashes of the URL are ignored.
     pub(super) async fn fetch(url: &str) -> Result<Configuration, String> {
-        http::check(url)?;
+        http::check_url(url)?;
         let bare = url.trim_end_matches('/');
         let discovery_url = format!("{bare}/.well-known/openid-configuration");
         let mut found: Configuration = http::get(&discovery_url, None).await?;
@@ -52,7 +52,7 @@ impl Configuration {
             return Err(format!("{discovery_url} names the issuer {}; use that URL", found.issuer));
         }
         found.check()?;
-        let keys: Keys = http::get(&found.jwks_uri, None).await?;
+        let keys: JwkSet = http::get(&found.jwks_uri, None).await?;
         // Skip keys of unknown types.
         let known = keys.keys.into_iter().filter_map(|key| serde_json::from_value(key).ok());
         found.keys = known.collect();
@@ -64,7 +64,8 @@ impl Configuration {
         let needed = [&self.authorization_endpoint, &self.token_endpoint, &self.jwks_uri];
         let others = [&self.device_authorization_endpoint, &self.userinfo_endpoint];
         for url in needed.into_iter().chain(others.into_iter().flatten()) {
-            http::check(url).map_err(|reason| format!("{} names {url}: {reason}", self.issuer))?;
+            http::check_url(url)
+                .map_err(|reason| format!("{} names {url}: {reason}", self.issuer))?;
             if self.issuer.starts_with("https:") && !url.starts_with("https:") {
                 return Err(format!("{} names {url}, which has no TLS", self.issuer));
             }
@@ -90,9 +91,9 @@ type CacheSlot = Arc<tokio::sync::Mutex<LastFetch>>;
 
 /// Cached configurations, by URL.
 #[derive(Default)]
-pub(super) struct Configurations(Mutex<BTreeMap<String, CacheSlot>>);
+pub(super) struct ConfigurationCache(Mutex<BTreeMap<String, CacheSlot>>);
 
-impl Configurations {
+impl ConfigurationCache {
     fn slot(&self, url: &str) -> CacheSlot {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         all.entry(url.to_owned()).or_default().clone()

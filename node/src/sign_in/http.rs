@@ -16,7 +16,7 @@ const TIMEOUT: Duration = Duration::from_secs(8);
 const BODY_BYTES_MAX: usize = 1 << 20;
 
 /// Refuses a URL that is not allowed for a provider.
-pub(super) fn check(url: &str) -> Result<(), String> {
+pub(super) fn check_url(url: &str) -> Result<(), String> {
     // Strip the field's name; the caller adds its own.
     let field = "endpoint: ";
     check_endpoint(url).map_err(|problem| problem.to_string().replacen(field, "", 1))
@@ -58,24 +58,26 @@ pub(super) async fn get<T: DeserializeOwned>(url: &str, token: Option<&str>) -> 
 pub(super) async fn post(
     url: &str,
     form: &[(&str, &str)],
-    login: Option<(&str, &str)>,
+    basic_auth: Option<(&str, &str)>,
 ) -> Result<JsonResponse, String> {
-    let request = client(url)?.post(url).body(encoded(form));
+    let request = client(url)?.post(url).body(encode_form(form));
     let request = request.header(CONTENT_TYPE, "application/x-www-form-urlencoded");
-    let request = match login {
-        Some((name, secret)) => request.basic_auth(escaped(name), Some(escaped(secret))),
+    let request = match basic_auth {
+        Some((name, secret)) => {
+            request.basic_auth(percent_escape(name), Some(percent_escape(secret)))
+        }
         None => request,
     };
     send(request).await.map_err(|reason| format!("{url} {reason}"))
 }
 
 /// Encodes pairs as `application/x-www-form-urlencoded`.
-pub(super) fn encoded(form: &[(&str, &str)]) -> String {
-    let pairs = form.iter().map(|(name, value)| format!("{name}={}", escaped(value)));
+pub(super) fn encode_form(form: &[(&str, &str)]) -> String {
+    let pairs = form.iter().map(|(name, value)| format!("{name}={}", percent_escape(value)));
     pairs.collect::<Vec<_>>().join("&")
 }
 
-fn escaped(text: &str) -> String {
+fn percent_escape(text: &str) -> String {
     const RESERVED: &AsciiSet =
         &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
     utf8_percent_encode(text, RESERVED).to_string()
@@ -83,7 +85,7 @@ fn escaped(text: &str) -> String {
 
 /// Builds a client for one request; sign-ins are too rare for connection pooling.
 fn client(url: &str) -> Result<Client, String> {
-    check(url).map_err(|reason| format!("{url}: {reason}"))?;
+    check_url(url).map_err(|reason| format!("{url}: {reason}"))?;
     client_builder(TIMEOUT).build().map_err(|error| {
         format!("cannot prepare a connection: {error}; install this machine's package of certificate authorities")
     })

@@ -10,12 +10,12 @@ use ring::{
 };
 use serde_json::{Value, json};
 
-use self::identity::{Provider, SECRET};
+use self::identity::{MockIssuer, SECRET};
 use super::{
-    Client, DeviceAuthorization, SignInSecrets, SignIns,
-    configuration::{AGE_MIN, Configuration},
+    Client, DeviceAuthorization, SignInFlows, SignInSecrets,
+    configuration::{Configuration, REFETCH_AGE_MIN},
     signature,
-    token::{Claims, Expected, Refusal, check},
+    token::{Claims, ExpectedClaims, TokenError, verify_token},
 };
 use crate::clock::wall_ms;
 
@@ -90,14 +90,14 @@ fn claims(others: Value) -> Value {
 /// Returns why a token is refused; empty if it is valid.
 fn refusal(token: &str, keys: &[Jwk]) -> String {
     let expected =
-        Expected { issuer: "https://id.example", client_id: "novacron", nonce: Some("n") };
-    match check(token, keys, &expected) {
+        ExpectedClaims { issuer: "https://id.example", client_id: "novacron", nonce: Some("n") };
+    match verify_token(token, keys, &expected) {
         Ok(claims) => {
             assert_eq!(claims.sub, "42");
             String::new()
         }
-        Err(Refusal::UnknownKey) => "unknown key".to_owned(),
-        Err(Refusal::Invalid(reason)) => reason,
+        Err(TokenError::UnknownKey) => "unknown key".to_owned(),
+        Err(TokenError::Invalid(reason)) => reason,
     }
 }
 
@@ -259,7 +259,7 @@ fn rs256_signatures_are_verified() {
 
 #[tokio::test]
 async fn unknown_key_causes_a_rate_limited_refetch() {
-    let provider = Provider::start().await;
+    let provider = MockIssuer::start().await;
     let issuer = Issuer {
         name: Name::new("corp").unwrap(),
         url: provider.url.clone(),
@@ -270,7 +270,7 @@ async fn unknown_key_causes_a_rate_limited_refetch() {
         revision: Revision::ZERO,
     };
     let client = Client { issuer: &issuer, secret: Some(SECRET.to_owned()) };
-    let (sign_ins, redirect) = (SignIns::default(), "https://n1:7400/signed-in");
+    let (sign_ins, redirect) = (SignInFlows::default(), "https://n1:7400/signed-in");
     let [state, nonce, verifier] = ["s", "n", "v"].map(str::to_owned);
     let secrets = SignInSecrets { state, nonce, verifier };
     let works = async || {
@@ -282,7 +282,7 @@ async fn unknown_key_causes_a_rate_limited_refetch() {
     provider.replace_key();
     assert!(!works().await);
     tokio::time::pause();
-    tokio::time::advance(AGE_MIN).await;
+    tokio::time::advance(REFETCH_AGE_MIN).await;
     tokio::time::resume();
     assert!(works().await && works().await);
     assert_eq!(provider.key_requests(), 2);

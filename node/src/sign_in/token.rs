@@ -17,7 +17,7 @@ const LEEWAY_S: u64 = 60;
 const AGE_S_MAX: u64 = 600;
 
 /// The required values of a token's claims.
-pub(super) struct Expected<'a> {
+pub(super) struct ExpectedClaims<'a> {
     pub(super) issuer: &'a str,
     pub(super) client_id: &'a str,
     /// The sign-in's nonce; `None` in the device flow.
@@ -33,24 +33,28 @@ pub(super) struct Claims {
     azp: Option<String>,
     /// All other claims, such as name and groups.
     #[serde(flatten)]
-    pub(super) others: Map<String, Value>,
+    pub(super) other_claims: Map<String, Value>,
 }
 
 /// Why a token is refused.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Refusal {
+pub(super) enum TokenError {
     /// No known key matches. The provider may have rotated its keys.
     UnknownKey,
     /// The problem, as words that follow "the ID token".
     Invalid(String),
 }
 
-fn invalid(reason: impl Into<String>) -> Refusal {
-    Refusal::Invalid(reason.into())
+fn invalid(reason: impl Into<String>) -> TokenError {
+    TokenError::Invalid(reason.into())
 }
 
 /// Verifies a token's signature against these keys, checks its claims, and returns them.
-pub(super) fn check(token: &str, keys: &[Jwk], expected: &Expected) -> Result<Claims, Refusal> {
+pub(super) fn verify_token(
+    token: &str,
+    keys: &[Jwk],
+    expected: &ExpectedClaims,
+) -> Result<Claims, TokenError> {
     signature::install();
     // Refuse `none` and HMAC algorithms.
     let algorithm =
@@ -72,10 +76,10 @@ pub(super) fn check(token: &str, keys: &[Jwk], expected: &Expected) -> Result<Cl
             Err(error) => return Err(invalid(describe(&error))),
         }
     }
-    Err(Refusal::UnknownKey)
+    Err(TokenError::UnknownKey)
 }
 
-fn validation(algorithm: Algorithm, expected: &Expected) -> Validation {
+fn validation(algorithm: Algorithm, expected: &ExpectedClaims) -> Validation {
     let mut validation = Validation::new(algorithm);
     validation.leeway = LEEWAY_S;
     validation.validate_nbf = true;
@@ -103,7 +107,7 @@ fn describe(error: &Error) -> String {
 
 impl Claims {
     /// Checks what the library does not.
-    fn check_remaining(self, expected: &Expected) -> Result<Claims, Refusal> {
+    fn check_remaining(self, expected: &ExpectedClaims) -> Result<Claims, TokenError> {
         if expected.nonce.is_some() && self.nonce.as_deref() != expected.nonce {
             return Err(invalid("is for another sign-in"));
         }

@@ -3,7 +3,7 @@
 use client::{Client, Error, v1};
 use v1::{hosts_client::HostsClient, vms_client::VmsClient};
 
-use crate::harness::{Lab, get, wait_done};
+use crate::harness::{Lab, get_vm, wait_done};
 
 macro_rules! call {
     ($client:expr, $service:path, $method:ident, $request:expr) => {
@@ -15,7 +15,7 @@ macro_rules! call {
     };
 }
 
-async fn foreign(client: &Client) -> Vec<String> {
+async fn foreign_vm_names(client: &Client) -> Vec<String> {
     let request = v1::ListForeignVmsRequest { host: "host-0001".to_owned() };
     let found = call!(client, HostsClient<_>, list_foreign_vms, request).unwrap();
     found.vms.into_iter().map(|vm| vm.name).collect()
@@ -30,44 +30,44 @@ async fn foreign_vm_is_adopted_on_its_host() {
     // Two of the three nodes do not drive the VM's host.
     let lab = Lab::start(3, 3, 0).await;
     let client = &lab.client();
-    assert_eq!(foreign(client).await, ["legacy"]);
+    assert_eq!(foreign_vm_names(client).await, ["legacy"]);
     let (host, domain) = ("host-0001".to_owned(), "legacy".to_owned());
     let request = v1::GetAdoptableVmRequest { host: host.clone(), domain: domain.clone() };
     let found = call!(client, VmsClient<_>, get_adoptable_vm, request).unwrap();
     assert_eq!((&*found.phase, found.lost.len()), ("running", 1));
 
     // Features that the VM loses by adoption must be accepted explicitly, and a dry run changes nothing.
-    let mutation = client.mutation().await.unwrap();
+    let mutation = client.new_mutation().await.unwrap();
     let request = v1::AdoptVmRequest { mutation, host, domain, ..Default::default() };
     let refused = adopt(client, &request).await.unwrap_err();
     assert!(
         refused.reason() == "INVALID" && refused.to_string().contains("sound card"),
         "{refused}"
     );
-    let mutation = client.mutation().await.unwrap();
+    let mutation = client.new_mutation().await.unwrap();
     let request = v1::AdoptVmRequest { mutation, accept_losses: true, ..request };
     let dry_run = request.mutation.clone().map(|it| v1::Mutation { validate_only: true, ..it });
     adopt(client, &v1::AdoptVmRequest { mutation: dry_run, ..request.clone() }).await.unwrap();
-    assert_eq!(foreign(client).await, ["legacy"]);
+    assert_eq!(foreign_vm_names(client).await, ["legacy"]);
 
     let outcome = adopt(client, &request).await.unwrap();
     let ended = wait_done(client, &outcome).await;
     assert_eq!(ended.status, "done", "{}", ended.message);
     assert_eq!(adopt(client, &request).await.unwrap(), outcome, "a retry gets the same response");
-    let vm = get(client, "legacy").await.unwrap();
+    let vm = get_vm(client, "legacy").await.unwrap();
     assert_eq!((&vm.id, &vm.macs, &*vm.phase), (&found.uuid, &found.macs, "running"));
     assert!(vm.adopted && vm.restart_needed && vm.host == "host-0001", "{vm:?}");
-    assert_eq!(foreign(client).await, [""; 0]);
+    assert_eq!(foreign_vm_names(client).await, [""; 0]);
 
     // After its next start it is like any other VM.
     let reboot = v1::RebootVmRequest {
-        mutation: client.mutation().await.unwrap(),
+        mutation: client.new_mutation().await.unwrap(),
         vm: "legacy".to_owned(),
         ..Default::default()
     };
     let rebooted = call!(client, VmsClient<_>, reboot_vm, reboot).unwrap();
     assert_eq!(wait_done(client, &rebooted).await.status, "done");
-    let vm = get(client, "legacy").await.unwrap();
+    let vm = get_vm(client, "legacy").await.unwrap();
     assert!(vm.phase == "running" && !vm.restart_needed, "{vm:?}");
     lab.cluster.stop().await;
 }

@@ -8,7 +8,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use actors::{Receiver, ReceiverKind};
+use actors::{AlertReceiver, ReceiverKind};
 use axum::{Router, body::Bytes, http::StatusCode, routing::post};
 use client::{Client, v1};
 use domain::{alert::Severity, name::Name, operation::Kind};
@@ -22,10 +22,10 @@ use v1::{alerts_client::AlertsClient, operations_client::OperationsClient};
 use crate::{
     doctor::free_address,
     fault_env::{NODES, TIMEOUT},
-    harness::{Lab, create, spec},
-    kinds::act,
+    harness::{Lab, create_vm, spec},
+    kinds::request_vm_action,
     scripted::Fault,
-    tally::Tally,
+    tally::FaultTally,
 };
 
 /// A received alert: its rule, subject and state.
@@ -33,20 +33,20 @@ type Received = (String, String, String);
 
 /// A webhook receiver that records notifications and can inject faults.
 #[derive(Clone, Default)]
-struct Hook(Arc<Mutex<HookState>>);
+struct Webhook(Arc<Mutex<WebhookState>>);
 
 #[derive(Default)]
-struct HookState {
+struct WebhookState {
     received: Vec<Received>,
     /// By rule, the fault for the next notification about it.
     faults: BTreeMap<String, Fault>,
-    injected: u32,
-    held: bool,
+    injected_count: u32,
+    has_held_call: bool,
 }
 
-impl Hook {
-    async fn start() -> (Hook, String) {
-        let hook = Hook::default();
+impl Webhook {
+    async fn start() -> (Webhook, String) {
+        let hook = Webhook::default();
         let handler = hook.clone();
         let router = Router::new().route(
             "/told",
@@ -75,8 +75,8 @@ impl Hook {
         let fault = {
             let mut shared = self.0.lock().unwrap();
             let fault = reported.iter().find_map(|(rule, ..)| shared.faults.remove(rule));
-            shared.injected += u32::from(fault.is_some());
-            shared.held |= fault == Some(Fault::Holds);
+            shared.injected_count += u32::from(fault.is_some());
+            shared.has_held_call |= fault == Some(Fault::Holds);
             if !matches!(fault, Some(Fault::Fails)) {
                 shared.received.extend(reported);
             }
@@ -102,9 +102,16 @@ impl Hook {
     }
 }
 
-fn receiver(name: &str, kind: ReceiverKind, url: String) -> Receiver {
+fn receiver(name: &str, kind: ReceiverKind, url: String) -> AlertReceiver {
     let name = Name::new(name).unwrap();
-    Receiver { name, kind, url, bearer: None, authority: None, min_severity: Severity::Info }
+    AlertReceiver {
+        name,
+        kind,
+        url,
+        bearer_token: None,
+        ca_pem: None,
+        min_severity: Severity::Info,
+    }
 }
 
 async fn until(what: &str, mut condition: impl AsyncFnMut() -> bool) {
@@ -116,7 +123,7 @@ async fn until(what: &str, mut condition: impl AsyncFnMut() -> bool) {
 }
 
 async fn set_rule(client: &Client, name: &str, rule: v1::AlertRule) {
-    let mutation = client.mutation().await.unwrap();
+    let mutation = client.new_mutation().await.unwrap();
     let request =
         v1::SetAlertRuleRequest { mutation, alert_rule: name.to_owned(), rule: Some(rule) };
     let call = client.call(request, async |channel, request| {
@@ -126,7 +133,7 @@ async fn set_rule(client: &Client, name: &str, rule: v1::AlertRule) {
 }
 
 async fn delete_rule(client: &Client, name: &str) {
-    let mutation = client.mutation().await.unwrap();
+    let mutation = client.new_mutation().await.unwrap();
     let request = v1::DeleteAlertRuleRequest { mutation, alert_rule: name.to_owned() };
     let call = client.call(request, async |channel, request| {
         AlertsClient::new(channel).delete_alert_rule(request).await
@@ -200,17 +207,17 @@ impl Alertmanager {
 async fn a_stopped_guest_is_an_alert_in_alertmanager_until_it_runs_again() {
     let directory = tempfile::tempdir().unwrap();
     let alertmanager = Alertmanager::start(directory.path());
-    let (hook, url) = Hook::start().await;
+    let (hook, url) = Webhook::start().await;
     let receivers = vec![
         receiver("people", ReceiverKind::Alertmanager, format!("http://{}", alertmanager.address)),
         receiver("chat", ReceiverKind::Webhook, url),
     ];
     let lab = Lab::start_with_receivers(1, 1, receivers).await;
     let client = lab.client();
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     let labels = [("role".to_owned(), "db".to_owned())];
     let db = v1::VmSpec { labels: labels.clone().into(), ..spec() };
-    let created = create(&client, "db", db).await.unwrap();
+    let created = create_vm(&client, "db", db).await.unwrap();
     client.wait(&created.operation, TIMEOUT, |_| ()).await.unwrap();
     let rule = v1::AlertRule {
         signal: "vm-running".to_owned(),
@@ -222,7 +229,7 @@ async fn a_stopped_guest_is_an_alert_in_alertmanager_until_it_runs_again() {
         ..Default::default()
     };
     set_rule(&client, "db-down", rule).await;
-    act(&client, Kind::Kill, "db", "").await.unwrap();
+    request_vm_action(&client, Kind::Kill, "db", "").await.unwrap();
     until("the alert", async || !alertmanager.firing().await.is_empty()).await;
     let firing = alertmanager.firing().await;
     let labels = &firing[0]["labels"];
@@ -237,7 +244,7 @@ async fn a_stopped_guest_is_an_alert_in_alertmanager_until_it_runs_again() {
     })
     .await;
 
-    act(&client, Kind::Start, "db", "").await.unwrap();
+    request_vm_action(&client, Kind::Start, "db", "").await.unwrap();
     until("the resolution", async || alertmanager.firing().await.is_empty()).await;
     until("the notification of the resolution", async || {
         alerts(&client, "db-down").await.first().is_some_and(|alert| alert.told == "nothing")
@@ -277,10 +284,10 @@ async fn default_rules_are_documented() {
 }
 
 /// Injects faults into notifications: the receiver refuses, loses its response or hangs, or the leader is lost.
-pub async fn inject_faults(tally: &Arc<Tally>) {
-    let (hook, url) = Hook::start().await;
+pub async fn inject_faults(tally: &Arc<FaultTally>) {
+    let (hook, url) = Webhook::start().await;
     // A healthy receiver, which is notified after the faulty one.
-    let (healthy, healthy_url) = Hook::start().await;
+    let (healthy, healthy_url) = Webhook::start().await;
     let receivers = vec![
         receiver("chat", ReceiverKind::Webhook, url),
         receiver("log", ReceiverKind::Webhook, healthy_url),
@@ -288,7 +295,7 @@ pub async fn inject_faults(tally: &Arc<Tally>) {
     let mut lab = Lab::start_with_receivers(NODES, 1, receivers).await;
     lab.await_voters(NODES).await;
     let client = lab.client();
-    let always = || v1::AlertRule {
+    let always_firing = || v1::AlertRule {
         signal: "losable-voters".to_owned(),
         test: "below".to_owned(),
         value: 100,
@@ -307,7 +314,7 @@ pub async fn inject_faults(tally: &Arc<Tally>) {
     ] {
         let rule = format!("rule-{}", received.len() + usize::from(fault == Fault::Holds));
         hook.0.lock().unwrap().faults.insert(rule.clone(), fault);
-        set_rule(&client, &rule, always()).await;
+        set_rule(&client, &rule, always_firing()).await;
         notified(&rule, "firing").await;
         delete_rule(&client, &rule).await;
         notified(&rule, "nothing").await;
@@ -315,13 +322,13 @@ pub async fn inject_faults(tally: &Arc<Tally>) {
         assert_eq!(healthy.received(&rule), ["firing", "resolved"], "{fault:?}: notified once");
         tally.record("notify", "tell".to_owned(), &format!("{fault:?}"));
     }
-    assert_eq!(hook.0.lock().unwrap().injected, 3);
+    assert_eq!(hook.0.lock().unwrap().injected_count, 3);
 
     // The new leader does not know that the notification was sent, and repeats it.
-    hook.0.lock().unwrap().held = false;
+    hook.0.lock().unwrap().has_held_call = false;
     hook.0.lock().unwrap().faults.insert("lost".to_owned(), Fault::Holds);
-    set_rule(&client, "lost", always()).await;
-    until("the notification", async || hook.0.lock().unwrap().held).await;
+    set_rule(&client, "lost", always_firing()).await;
+    until("the notification", async || hook.0.lock().unwrap().has_held_call).await;
     let leader = lab.leader().await;
     lab.cluster.stop_node(leader).await;
     notified("lost", "firing").await;

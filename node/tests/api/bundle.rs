@@ -5,12 +5,12 @@ use std::path::Path;
 use clap::Parser;
 use novacron::bundle::{collect, write};
 
-use crate::harness::{Lab, create, spec, wait_done};
+use crate::harness::{Lab, create_vm, spec, wait_done};
 
 #[derive(Parser)]
 struct Cli {
     #[command(flatten)]
-    common: cli::Common,
+    common: cli::GlobalOptions,
 }
 
 const SECRETS: [&str; 3] = ["hunter2", "of-the-agent", "of-the-hook"];
@@ -18,13 +18,13 @@ const SECRETS: [&str; 3] = ["hunter2", "of-the-agent", "of-the-hook"];
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_bundle_has_everything_but_secrets() {
     let lab = Lab::start(2, 2, 0).await;
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     let client = lab.client();
     let spec = client::v1::VmSpec {
         user_data: format!("#cloud-config\npassword: {}\n", SECRETS[0]),
         ..spec()
     };
-    let outcome = create(&client, "web", spec).await.unwrap();
+    let outcome = create_vm(&client, "web", spec).await.unwrap();
     wait_done(&client, &outcome).await;
     let directory = tempfile::tempdir().unwrap();
     let file = |name: &str| directory.path().join(name);

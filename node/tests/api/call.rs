@@ -26,7 +26,7 @@ pub struct Call {
 
 impl Call {
     /// Reads the HTTP annotation; `None` for a gRPC-only method.
-    pub fn read(method: &MethodDescriptor) -> Option<Call> {
+    pub fn from_method(method: &MethodDescriptor) -> Option<Call> {
         let pool = method.parent_pool();
         let annotation = pool.get_extension_by_name("google.api.http")?;
         let options = method.options();
@@ -52,7 +52,7 @@ impl Call {
             let mut grpc = tonic::client::Grpc::new(channel);
             grpc.ready().await.map_err(|error| Status::unavailable(error.to_string()))?;
             let path = self.grpc.parse().unwrap();
-            grpc.unary(request, path, Dynamic(self.output.clone())).await
+            grpc.unary(request, path, DynamicCodec(self.output.clone())).await
         });
         match result.await {
             Ok(response) => {
@@ -155,24 +155,24 @@ impl Reply {
 
 /// A gRPC codec for messages of any type.
 #[derive(Clone)]
-pub struct Dynamic(pub MessageDescriptor);
+pub struct DynamicCodec(pub MessageDescriptor);
 
-impl Codec for Dynamic {
+impl Codec for DynamicCodec {
     type Encode = DynamicMessage;
     type Decode = DynamicMessage;
-    type Encoder = Dynamic;
-    type Decoder = Dynamic;
+    type Encoder = DynamicCodec;
+    type Decoder = DynamicCodec;
 
-    fn encoder(&mut self) -> Dynamic {
+    fn encoder(&mut self) -> DynamicCodec {
         self.clone()
     }
 
-    fn decoder(&mut self) -> Dynamic {
+    fn decoder(&mut self) -> DynamicCodec {
         self.clone()
     }
 }
 
-impl Encoder for Dynamic {
+impl Encoder for DynamicCodec {
     type Item = DynamicMessage;
     type Error = Status;
 
@@ -181,7 +181,7 @@ impl Encoder for Dynamic {
     }
 }
 
-impl Decoder for Dynamic {
+impl Decoder for DynamicCodec {
     type Item = DynamicMessage;
     type Error = Status;
 

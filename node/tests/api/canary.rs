@@ -25,7 +25,7 @@ async fn metric_value(lab: &Lab, series: &str) -> f64 {
     line.map_or(0.0, |value| value.trim().parse().unwrap())
 }
 
-async fn failing(client: &Client) -> Vec<String> {
+async fn failing_hosts(client: &Client) -> Vec<String> {
     let filter = "rule=canary-failing AND state=firing".to_owned();
     let page = Some(v1::Page { filter, ..Default::default() });
     let request = v1::ListAlertsRequest { page, freshness: None };
@@ -40,7 +40,7 @@ async fn canaries_succeed_on_healthy_hosts() {
     let lab = Lab::start(1, 2, 0).await;
     let client = lab.client();
     set(&client, "canary-interval-ms", 1).await;
-    lab.image("canary").await;
+    lab.create_image("canary").await;
     for what in ["create", "delete"] {
         let series = format!(
             "novacron_canary_duration_seconds_count{{provider=\"simulator\",what=\"{what}\"}}"
@@ -51,6 +51,6 @@ async fn canaries_succeed_on_healthy_hosts() {
         let series = format!("novacron_canary_failures{{host=\"{host}\"}}");
         assert!(metric_value(&lab, &series).await < 1.0, "{host}");
     }
-    assert_eq!(failing(&client).await, [""; 0]);
+    assert_eq!(failing_hosts(&client).await, [""; 0]);
     lab.cluster.stop().await;
 }

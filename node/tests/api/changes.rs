@@ -7,11 +7,11 @@ use client::{ChangeStream, Client, Error, v1};
 use futures_util::future::join_all;
 use v1::{make_changes_request::Change, make_changes_response::Answer};
 
-use crate::harness::{Lab, get, spec, wait_done};
+use crate::harness::{Lab, get_vm, spec, wait_done};
 
 async fn create(client: &Client, name: &str, vcpus: u32) -> Change {
     Change::CreateVm(v1::CreateVmRequest {
-        mutation: client.mutation().await.unwrap(),
+        mutation: client.new_mutation().await.unwrap(),
         name: name.to_owned(),
         spec: Some(v1::VmSpec { vcpus, ..spec() }),
         stopped: true,
@@ -21,7 +21,7 @@ async fn create(client: &Client, name: &str, vcpus: u32) -> Change {
 
 async fn acquire(client: &Client, lock: &str) -> Change {
     Change::AcquireLock(v1::AcquireLockRequest {
-        mutation: client.mutation().await.unwrap(),
+        mutation: client.new_mutation().await.unwrap(),
         lock: lock.to_owned(),
         owner: "somebody".to_owned(),
         ttl_ms: 60_000,
@@ -31,7 +31,7 @@ async fn acquire(client: &Client, lock: &str) -> Change {
 
 async fn release(client: &Client, lock: &str, fence: u64) -> Change {
     Change::ReleaseLock(v1::HeldLockRequest {
-        mutation: client.mutation().await.unwrap(),
+        mutation: client.new_mutation().await.unwrap(),
         lock: lock.to_owned(),
         fence,
         ..Default::default()
@@ -55,7 +55,7 @@ async fn fence(changes: &ChangeStream, change: Change) -> u64 {
 }
 
 /// The error's reason and its invalid fields.
-fn refused(response: Result<Answer, Error>) -> (String, Vec<String>) {
+fn error_details(response: Result<Answer, Error>) -> (String, Vec<String>) {
     let error = response.unwrap_err();
     (error.reason(), error.violations().into_iter().map(|(field, _)| field).collect())
 }
@@ -63,7 +63,7 @@ fn refused(response: Result<Answer, Error>) -> (String, Vec<String>) {
 #[tokio::test(flavor = "multi_thread")]
 async fn streamed_change_behaves_like_its_unary_call() {
     let lab = Lab::start(1, 1, 0).await;
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     let client = lab.client();
     let changes = client.changes();
 
@@ -71,35 +71,35 @@ async fn streamed_change_behaves_like_its_unary_call() {
     let created = outcome(&changes, request.clone()).await;
     assert_eq!(outcome(&changes, request.clone()).await, created, "a retry gets the same response");
     wait_done(&client, &created).await;
-    assert_eq!(get(&client, "web").await.unwrap().id, created.object);
+    assert_eq!(get_vm(&client, "web").await.unwrap().id, created.object);
     let mut other = request;
     if let Change::CreateVm(other) = &mut other {
         other.name = "other".to_owned();
     }
-    assert_eq!(refused(changes.make(other).await).0, "REQUEST_ID_REUSED");
+    assert_eq!(error_details(changes.make(other).await).0, "REQUEST_ID_REUSED");
     let taken = create(&client, "web", 1).await;
-    assert_eq!(refused(changes.make(taken).await).0, "NAME_TAKEN");
+    assert_eq!(error_details(changes.make(taken).await).0, "NAME_TAKEN");
     let invalid = create(&client, "bent", 0).await;
-    let (reason, fields) = refused(changes.make(invalid).await);
+    let (reason, fields) = error_details(changes.make(invalid).await);
     assert_eq!((reason.as_str(), &fields[..]), ("INVALID", &["spec.vcpus".to_owned()][..]));
 
     let held = fence(&changes, acquire(&client, "one").await).await;
-    let late = release(&client, "one", held - 1).await;
-    assert_eq!(refused(changes.make(late).await).0, "FENCED");
+    let stale_release = release(&client, "one", held - 1).await;
+    assert_eq!(error_details(changes.make(stale_release).await).0, "FENCED");
     // A waiter gets an immediate response without the lock, and has to ask again.
-    let mut waits = acquire(&client, "one").await;
-    if let Change::AcquireLock(request) = &mut waits {
+    let mut waiting_request = acquire(&client, "one").await;
+    if let Change::AcquireLock(request) = &mut waiting_request {
         request.wait_ms = 60_000;
     }
-    assert!(!lock(&changes, waits.clone()).await.held);
+    assert!(!lock(&changes, waiting_request.clone()).await.held);
     outcome(&changes, release(&client, "one", held).await).await;
-    let granted = lock(&changes, waits).await;
+    let granted = lock(&changes, waiting_request).await;
     assert!(granted.held && granted.fence > held, "{granted:?}");
 
     // A caller without permission gets that error, not a connection error.
     let (viewer, _) = lab.client_as("viewer", "looker").await;
     let request = create(&client, "next", 1).await;
-    assert_eq!(refused(viewer.changes().make(request).await).0, "PERMISSION_DENIED");
+    assert_eq!(error_details(viewer.changes().make(request).await).0, "PERMISSION_DENIED");
     lab.cluster.stop().await;
 }
 

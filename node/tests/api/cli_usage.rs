@@ -6,14 +6,14 @@ use client::v1::{self, events_client::EventsClient};
 use serde_json::{Value, json};
 
 use crate::{
-    harness::{Lab, create, get, spec, wait_done},
+    harness::{Lab, create_vm, get_vm, spec, wait_done},
     shell::{Shell, captured},
 };
 
 #[tokio::test(flavor = "multi_thread")]
 async fn commands_print_json_and_readable_output() {
     let lab = Lab::start(1, 1, 0).await;
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     let shell = Shell::new(&lab);
 
     // Checks a command's exit code, and its JSON output at some pointers. A failed command writes its JSON to stderr.
@@ -102,9 +102,9 @@ async fn commands_print_json_and_readable_output() {
 #[tokio::test(flavor = "multi_thread")]
 async fn watch_filtered_by_author_matches_the_list() {
     let lab = Lab::start(1, 1, 0).await;
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     let (alice, _) = lab.client_as("operator", "alice").await;
-    wait_done(&alice, &create(&alice, "web", spec()).await.unwrap()).await;
+    wait_done(&alice, &create_vm(&alice, "web", spec()).await.unwrap()).await;
     let client = lab.client();
     let list = async |by: &str| {
         let request =
@@ -135,11 +135,11 @@ async fn watch_filtered_by_author_matches_the_list() {
 #[tokio::test(flavor = "multi_thread")]
 async fn interrupted_command_lists_the_operations_that_continue() {
     let lab = Lab::start(1, 1, 0).await;
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     let shell = Shell::new(&lab);
     let check = async |line: &str, vm: &str, parts: &[&str]| {
         let child = shell.command(line).spawn().unwrap();
-        while !vm.is_empty() && get(&lab.client(), vm).await.is_err() {
+        while !vm.is_empty() && get_vm(&lab.client(), vm).await.is_err() {
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
         // The CLI gets its response a moment after the VM exists.

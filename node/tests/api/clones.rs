@@ -1,7 +1,7 @@
 //! A clone does not inherit settings that must be unique, or the user gets a warning.
 
 use crate::{
-    harness::{Lab, get},
+    harness::{Lab, get_vm},
     shell::Shell,
 };
 
@@ -12,7 +12,7 @@ const FIXED: &str = "version: 2\nethernets:\n  eth0: {addresses: [192.0.2.10/24]
 #[tokio::test(flavor = "multi_thread")]
 async fn clone_does_not_take_the_addresses_of_its_origin() {
     let lab = Lab::start(1, 1, 0).await;
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     let (shell, client) = (Shell::new(&lab), lab.client());
     let version_1 = "network:\n  version: 1\n  config:\n  - {type: nameserver, address: [192.0.2.53]}\n  \
                      - {type: physical, name: eth0, subnets: [{type: static, address: 192.0.2.11}]}\n";
@@ -32,7 +32,7 @@ async fn clone_does_not_take_the_addresses_of_its_origin() {
             .ok(&format!("vm create a{n} --image tiny --nic bridge:br0 --network-config net.yaml"));
         shell.ok(&format!("snapshot create a{n} golden"));
         let output = shell.ok(&format!("vm create b{n} --from a{n}/golden")).err;
-        let cloned = get(&client, &format!("b{n}")).await.unwrap().spec.unwrap().network_config;
+        let cloned = get_vm(&client, &format!("b{n}")).await.unwrap().spec.unwrap().network_config;
         assert_eq!(cloned, if address.is_empty() { config } else { "" });
         let warning = format!("has {address}; give it addresses of its own with --network-config");
         assert_eq!(output.contains(&warning), !address.is_empty(), "{output}");
@@ -66,15 +66,15 @@ async fn clone_does_not_take_the_addresses_of_its_origin() {
         assert_eq!(output.matches("warning:").count(), warnings.len(), "{line}: {output}");
         assert!(warnings.iter().all(|warning| output.contains(warning)), "{line}: {output}");
     }
-    assert!(get(&client, "c1").await.unwrap().spec.unwrap().labels.is_empty());
-    assert_eq!(get(&client, "c3").await.unwrap().spec.unwrap().network_config, FIXED);
+    assert!(get_vm(&client, "c1").await.unwrap().spec.unwrap().labels.is_empty());
+    assert_eq!(get_vm(&client, "c3").await.unwrap().spec.unwrap().network_config, FIXED);
     lab.cluster.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn clone_rollback_and_move_warn_about_skipped_volumes() {
     let lab = Lab::start(1, 1, 0).await;
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     let shell = Shell::new(&lab);
     for line in [
         "vm create db --image tiny",

@@ -70,11 +70,11 @@ fn create(name: &str, options: &str) -> String {
 async fn vm_gets_a_rented_machine_when_no_local_host_fits() {
     let mut lab = Lab::start(3, 1, 0).await;
     lab.await_voters(3).await;
-    let (shell, cloud) = (Shell::of(&lab), Simulated::at(ENDPOINT, REGION));
-    let good = create("cloud", "--credentials token --price-max 1.00/h");
+    let (shell, cloud) = (Shell::of(&lab), Simulated::shared(ENDPOINT, REGION));
+    let create_line = create("cloud", "--credentials token --price-max 1.00/h");
 
     shell.check("image create tiny", 0, "").await;
-    shell.check(&good, 1, "novacron secret init").await;
+    shell.check(&create_line, 1, "novacron secret init").await;
     shell.check("secret init", 0, "").await;
     let refused = [
         (create("cloud", "--credentials token --price-max 0/h"), "such as 0.10/h or 72/month"),
@@ -84,12 +84,16 @@ async fn vm_gets_a_rented_machine_when_no_local_host_fits() {
     for (line, expected) in refused {
         shell.check(&line, 2, expected).await;
     }
-    cloud.expire(true);
+    cloud.set_credentials_expired(true);
     shell
-        .check(&good, 2, "simulator refuses them in region sim-1: the credentials have expired")
+        .check(
+            &create_line,
+            2,
+            "simulator refuses them in region sim-1: the credentials have expired",
+        )
         .await;
-    cloud.expire(false);
-    shell.check(&good, 0, "provider cloud created").await;
+    cloud.set_credentials_expired(false);
+    shell.check(&create_line, 0, "provider cloud created").await;
     let again = create("other", "--credentials token --price-max 1.00/h");
     shell.check(&again, 5, "belongs to provider cloud already").await;
     until("prices", async || shell.run("provider offers cloud").await.1.contains("small-1")).await;
@@ -141,10 +145,10 @@ async fn vm_gets_a_rented_machine_when_no_local_host_fits() {
     for (line, code, expected) in table {
         shell.check(line, code, expected).await;
     }
-    assert_eq!(cloud.billed().len(), 0, "a machine was rented too early");
+    assert_eq!(cloud.billed_machines().len(), 0, "a machine was rented too early");
 
     shell.check("vm create web --image tiny --rent 0.05/h", 0, "").await;
-    let rented = cloud.billed();
+    let rented = cloud.billed_machines();
     assert_eq!(rented.len(), 1, "{rented:?}");
     for (line, expected) in [
         ("vm get web", "small-1"),
@@ -160,22 +164,22 @@ async fn vm_gets_a_rented_machine_when_no_local_host_fits() {
 
     // The node that manages the provider's zone (stored as a host) stops, and another node takes over the same machine.
     let host = format!("host get cloud-{} -o json", rented[0].zone);
-    let driver = async || {
+    let managing_node = async || {
         let text = shell.run(&host).await.1;
         let row: serde_json::Value = serde_json::from_str(&text).unwrap();
         assert!(!text.contains(&u64::MAX.to_string()), "a zone has no size: {text}");
         (row["status"] == "ready").then(|| row["node"].as_str().unwrap().to_owned())
     };
-    let first = driver().await.unwrap();
+    let first = managing_node().await.unwrap();
     let number: usize = first.trim_start_matches('n').parse().unwrap();
     // The new driver does not find the machine in listings and has to get it by id.
     cloud.hide_machines(true);
     lab.cluster.stop_node(number - 1).await;
-    until("another driver", async || driver().await.is_some_and(|node| node != first)).await;
+    until("another driver", async || managing_node().await.is_some_and(|node| node != first)).await;
     shell.check("vm get web", 0, "running").await;
     shell.check("vm reboot web", 0, "").await;
     cloud.hide_machines(false);
-    assert_eq!(cloud.billed().len(), 1);
+    assert_eq!(cloud.billed_machines().len(), 1);
 
     // The provider refuses a resize, so the guest restarts on its old machine type.
     cloud.refuse_resize("medium-2", ErrorKind::Permanent);
@@ -190,7 +194,7 @@ async fn vm_gets_a_rented_machine_when_no_local_host_fits() {
     }
 
     shell.check("vm delete web --yes", 0, "").await;
-    assert_eq!(cloud.billed().len(), 0, "the deleted VM's machine is still billed");
+    assert_eq!(cloud.billed_machines().len(), 0, "the deleted VM's machine is still billed");
     // A leftover machine blocks the deletion of the provider, because nothing would delete it afterwards.
     let key = Key { since: domain::Fence::new(1, 1), ..rented[0].key.unwrap() };
     let (id, state) = ("m-99".to_owned(), State::Running);
@@ -206,18 +210,18 @@ async fn vm_gets_a_rented_machine_when_no_local_host_fits() {
 async fn existing_cloud_machine_is_adopted() {
     let lab = Lab::start(1, 1, 0).await;
     let (endpoint, zone) = ("cloud-of-adopted-machines", "cloud-sim-1a");
-    let (shell, cloud) = (Shell::of(&lab), Simulated::at(endpoint, REGION));
+    let (shell, cloud) = (Shell::of(&lab), Simulated::shared(endpoint, REGION));
     let foreign = |id: &str, name: &str, machine: &str| Machine {
         id: id.to_owned(),
         name: name.to_owned(),
         key: None,
         zone: format!("{REGION}a"),
-        machine: machine.to_owned(),
+        machine_type: machine.to_owned(),
         state: State::Running,
         fault: None,
         addresses: Vec::new(),
         preempted: false,
-        token: None,
+        client_token: None,
         disk_mib: 0,
     };
     cloud.add_machine(foreign("m-1", "Old_Web", "medium-2"));
@@ -237,8 +241,8 @@ async fn existing_cloud_machine_is_adopted() {
     shell.check(&create, 0, "provider cloud created").await;
     until("prices", async || shell.run("provider offers cloud").await.1.contains("small-1")).await;
     until("a driver", async || shell.run(&format!("host foreign {zone}")).await.0 == 0).await;
-    let adopts = async || !shell.run("provider get cloud").await.1.contains("tpm, adopt");
-    until("the driver's capabilities", adopts).await;
+    let can_adopt = async || !shell.run("provider get cloud").await.1.contains("tpm, adopt");
+    until("the driver's capabilities", can_adopt).await;
     let table = [
         ("host foreign ZONE", 0, "0.024/h"),
         ("host foreign ZONE -o wide", 0, "0197f6a0-0000-7000-8000-000000000001"),
@@ -273,10 +277,11 @@ async fn existing_cloud_machine_is_adopted() {
         shell.check(&line.replace("ZONE", zone), code, expected).await;
     }
     let machine = cloud.machine("m-1").await.unwrap();
-    assert_eq!((machine.name.as_str(), machine.machine.as_str()), ("Old_Web", "small-1"));
-    assert_eq!(cloud.billed().len(), 3, "a machine was created or terminated");
+    assert_eq!((machine.name.as_str(), machine.machine_type.as_str()), ("Old_Web", "small-1"));
+    assert_eq!(cloud.billed_machines().len(), 3, "a machine was created or terminated");
     shell.check("vm delete web --yes", 0, "").await;
-    let left: Vec<_> = cloud.billed().into_iter().map(|machine| machine.id).collect();
-    assert_eq!(left, ["m-2", "m-3"]);
+    let billed_ids: Vec<_> =
+        cloud.billed_machines().into_iter().map(|machine| machine.id).collect();
+    assert_eq!(billed_ids, ["m-2", "m-3"]);
     lab.cluster.stop().await;
 }

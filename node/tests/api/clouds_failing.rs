@@ -11,7 +11,7 @@ use cloud::{Fault, Simulated};
 use drivers::ErrorKind;
 
 use crate::{
-    harness::{Lab, create, get, spec, wait_done},
+    harness::{Lab, create_vm, get_vm, spec, wait_done},
     migration::set,
     scripted::until,
 };
@@ -28,13 +28,13 @@ fn endpoint(provider: &str) -> String {
 
 /// Adds providers by name and endpoint, and offers them to the default project.
 pub async fn add_providers(client: &Client, accounts: &[(&str, String)]) {
-    let mutation = client.mutation().await.unwrap();
+    let mutation = client.new_mutation().await.unwrap();
     let request = v1::CreateDataKeyRequest { mutation, ..Default::default() };
     let call = async |channel, request| SecretsClient::new(channel).create_data_key(request).await;
     client.call(request, call).await.unwrap();
     for (provider, endpoint) in accounts {
         let request = v1::CreateProviderRequest {
-            mutation: client.mutation().await.unwrap(),
+            mutation: client.new_mutation().await.unwrap(),
             name: (*provider).to_owned(),
             kind: "simulator".to_owned(),
             endpoint: endpoint.clone(),
@@ -54,7 +54,7 @@ pub async fn add_providers(client: &Client, accounts: &[(&str, String)]) {
         price_max_micros_per_hour: 1_000_000,
     });
     let request = v1::UpdateProjectRequest {
-        mutation: client.mutation().await.unwrap(),
+        mutation: client.new_mutation().await.unwrap(),
         project: "default".to_owned(),
         offers: Some(v1::Offers { providers: providers.collect(), ..Default::default() }),
         ..Default::default()
@@ -80,31 +80,31 @@ async fn failing_provider_does_not_delay_other_vms() {
     let lab = Lab::start(3, 1, 0).await;
     lab.await_voters(3).await;
     let client = lab.client();
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     for setting in ["vm-operations-workers", "vm-operations-workers-max"] {
         set(&client, setting, 1).await;
     }
     add_providers(&client, &[HEALTHY, FAILING].map(|name| (name, endpoint(name)))).await;
 
-    let failing = Simulated::at(&endpoint(FAILING), REGION);
+    let failing = Simulated::shared(&endpoint(FAILING), REGION);
     // More faults than the test makes calls.
     (0..1_000).for_each(|_| failing.inject(Fault::Refuse(ErrorKind::Transient)));
     let mut waiting = Vec::new();
     for name in ["ill-1", "ill-2", "ill-3"] {
-        waiting.push(create(&client, name, spec_at(FAILING)).await.unwrap());
+        waiting.push(create_vm(&client, name, spec_at(FAILING)).await.unwrap());
         // Placement waits until the provider's prices are read.
-        until("a zone", async || !get(&client, name).await.unwrap().host.is_empty()).await;
+        until("a zone", async || !get_vm(&client, name).await.unwrap().host.is_empty()).await;
     }
     for (name, spec) in [("own", spec()), ("rented", spec_at(HEALTHY))] {
-        let created = create(&client, name, spec).await.unwrap();
+        let created = create_vm(&client, name, spec).await.unwrap();
         assert_eq!(wait_done(&client, &created).await.status, "done", "{name}");
     }
-    assert_eq!(failing.billed(), []);
+    assert_eq!(failing.billed_machines(), []);
 
     failing.clear_faults();
     for created in &waiting {
         assert_eq!(wait_done(&client, created).await.status, "done");
     }
-    assert_eq!(failing.billed().len(), waiting.len());
+    assert_eq!(failing.billed_machines().len(), waiting.len());
     lab.cluster.stop().await;
 }

@@ -11,7 +11,7 @@ use drivers::ErrorKind;
 
 use crate::{
     clouds_failing::{REGION, add_providers, spec_at},
-    harness::{Lab, create, wait_done},
+    harness::{Lab, create_vm, wait_done},
     scripted::until,
 };
 
@@ -20,23 +20,23 @@ const PROVIDER: &str = "cloud";
 /// A cluster with one VM, `web`, at the simulated cloud with this endpoint.
 async fn with_rented_vm(endpoint: &str) -> Lab {
     let lab = Lab::start(1, 1, 0).await;
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     let client = lab.client();
     add_providers(&client, &[(PROVIDER, endpoint.to_owned())]).await;
-    let created = create(&client, "web", spec_at(PROVIDER)).await.unwrap();
+    let created = create_vm(&client, "web", spec_at(PROVIDER)).await.unwrap();
     assert_eq!(wait_done(&client, &created).await.status, "done");
     lab
 }
 
 async fn delete_vm(client: &Client) -> v1::Outcome {
-    let mutation = client.mutation().await.unwrap();
+    let mutation = client.new_mutation().await.unwrap();
     let request = v1::DeleteVmRequest { mutation, vm: "web".to_owned(), ..Default::default() };
     let call = async |channel, request| VmsClient::new(channel).delete_vm(request).await;
     client.call(request, call).await.unwrap()
 }
 
 async fn delete_provider(client: &Client, abandon: Option<bool>) -> Result<v1::Outcome, Error> {
-    let mutation = client.mutation().await.unwrap();
+    let mutation = client.new_mutation().await.unwrap();
     let request = v1::DeleteProviderRequest { mutation, provider: PROVIDER.to_owned(), abandon };
     let call =
         async |channel, request| ProvidersClient::new(channel).delete_provider(request).await;
@@ -46,17 +46,17 @@ async fn delete_provider(client: &Client, abandon: Option<bool>) -> Result<v1::O
 #[tokio::test(flavor = "multi_thread")]
 async fn one_refusal_does_not_close_a_provider() {
     let endpoint = "cloud-that-refuses-once";
-    let (lab, cloud) = (with_rented_vm(endpoint).await, Simulated::at(endpoint, REGION));
+    let (lab, cloud) = (with_rented_vm(endpoint).await, Simulated::shared(endpoint, REGION));
     let (client, store) = (lab.client(), &lab.cluster.daemons[0].as_ref().unwrap().store);
     let row = || store.view().state.providers.values().next().unwrap().clone();
     let before = row();
     (0..2).for_each(|_| cloud.inject(Fault::Refuse(ErrorKind::Auth)));
     let changes =
-        [create(&client, "db", spec_at(PROVIDER)).await.unwrap(), delete_vm(&client).await];
+        [create_vm(&client, "db", spec_at(PROVIDER)).await.unwrap(), delete_vm(&client).await];
     for change in &changes {
         assert_eq!(wait_done(&client, change).await.status, "done");
     }
-    assert_eq!((cloud.pending_faults().len(), cloud.billed().len()), (0, 1));
+    assert_eq!((cloud.pending_faults().len(), cloud.billed_machines().len()), (0, 1));
     assert_eq!(row(), before, "the provider was closed");
     lab.cluster.stop().await;
 }
@@ -64,15 +64,15 @@ async fn one_refusal_does_not_close_a_provider() {
 #[tokio::test(flavor = "multi_thread")]
 async fn closed_provider_reopens_when_the_cloud_accepts_the_credentials() {
     let endpoint = "cloud-that-recovers";
-    let (lab, cloud) = (with_rented_vm(endpoint).await, Simulated::at(endpoint, REGION));
+    let (lab, cloud) = (with_rented_vm(endpoint).await, Simulated::shared(endpoint, REGION));
     let (client, store) = (lab.client(), &lab.cluster.daemons[0].as_ref().unwrap().store);
     let provider = *store.view().state.providers.keys().next().unwrap();
-    let refused = ProviderCommand::Refused { provider, why: Some("expired".to_owned()) };
+    let refused = ProviderCommand::Refused { provider, reason: Some("expired".to_owned()) };
     store.propose_as_node(Command::Provider(refused)).await.unwrap();
     let deleted = delete_vm(&client).await;
     until("it reopens", async || store.view().state.providers[&provider].refusal.is_none()).await;
     assert_eq!(wait_done(&client, &deleted).await.status, "done");
-    assert_eq!(cloud.billed(), []);
+    assert_eq!(cloud.billed_machines(), []);
     lab.cluster.stop().await;
 }
 
@@ -87,10 +87,10 @@ async fn unreleased_machines_are_abandoned_only_on_request() {
         (false, None, true),
     ] {
         let endpoint = format!("cloud-that-keeps-machines-{responds}-{is_deleted}");
-        let (lab, cloud) = (with_rented_vm(&endpoint).await, Simulated::at(&endpoint, REGION));
+        let (lab, cloud) = (with_rented_vm(&endpoint).await, Simulated::shared(&endpoint, REGION));
         let client = lab.client();
         (0..1_000).for_each(|_| cloud.inject(Fault::Refuse(ErrorKind::Transient)));
-        cloud.expire(!responds);
+        cloud.set_credentials_expired(!responds);
         delete_vm(&client).await;
         let deleted = delete_provider(&client, abandon).await;
         assert_eq!(deleted.is_ok(), is_deleted, "{responds} {abandon:?}: {deleted:?}");

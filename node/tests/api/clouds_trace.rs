@@ -23,7 +23,7 @@ use tonic::{Request, Response, Status};
 
 use crate::{
     clouds_failing::{REGION, add_providers, spec_at},
-    harness::{Lab, create, get, spec, wait_done},
+    harness::{Lab, create_vm, get_vm, spec, wait_done},
     scripted::until,
 };
 
@@ -60,8 +60,8 @@ impl Collector {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
         let options = telemetry::trace::Options {
             endpoint: format!("http://{}", listener.local_addr().unwrap()),
-            authority: None,
-            percent: 0.0,
+            ca_pem: None,
+            sample_percent: 0.0,
             node: None,
             version: "test",
         };
@@ -84,7 +84,7 @@ impl Collector {
         let (mut path, mut next) = (Vec::new(), spans.iter().find(has_id));
         while let Some(span) = next {
             path.push(span.name.clone());
-            next = spans.iter().find(|above| above.span_id == span.parent_span_id);
+            next = spans.iter().find(|parent| parent.span_id == span.parent_span_id);
         }
         path
     }
@@ -92,9 +92,9 @@ impl Collector {
 
 /// Serves a simulated cloud that gives each request an id. Returns its URL, and a cell for the id of the create
 /// request.
-async fn serve() -> (String, Arc<Mutex<String>>) {
-    let (cloud, rented) = (Arc::new(Simulated::new(PROVIDER, REGION)), Arc::default());
-    let recorded: Arc<Mutex<String>> = Arc::clone(&rented);
+async fn serve_cloud() -> (String, Arc<Mutex<String>>) {
+    let (cloud, create_request_id) = (Arc::new(Simulated::new(PROVIDER, REGION)), Arc::default());
+    let recorded: Arc<Mutex<String>> = Arc::clone(&create_request_id);
     let handler = move |request: Bytes| async move {
         let id = uuid::Uuid::new_v4().to_string();
         if request.starts_with(br#"{"Create":"#) {
@@ -107,27 +107,27 @@ async fn serve() -> (String, Arc<Mutex<String>>) {
     let endpoint = format!("http://{}", listener.local_addr().unwrap());
     let router = Router::new().route(&format!("/{REGION}"), post(handler));
     tokio::spawn(async move { axum::serve(listener, router).await });
-    (endpoint, rented)
+    (endpoint, create_request_id)
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn trace_links_the_api_call_to_the_cloud_request() {
     let collector = Collector::start().await;
-    let (endpoint, rented) = serve().await;
+    let (endpoint, create_request_id) = serve_cloud().await;
     let lab = Lab::start(1, 1, 0).await;
     let client = lab.client().with_traceparent(&traceparent(1));
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     add_providers(&lab.client(), &[(PROVIDER, endpoint)]).await;
 
-    let created = create(&client, "web", spec_at(PROVIDER)).await.unwrap();
+    let created = create_vm(&client, "web", spec_at(PROVIDER)).await.unwrap();
     // Placement waits until the provider's prices are read.
-    until("a zone", async || !get(&client, "web").await.unwrap().host.is_empty()).await;
+    until("a zone", async || !get_vm(&client, "web").await.unwrap().host.is_empty()).await;
     assert_eq!(wait_done(&client, &created).await.status, "done");
-    let request_id = rented.lock().unwrap().clone();
+    let request_id = create_request_id.lock().unwrap().clone();
     let expected =
         ["cloud.Create", "driver.prepare", "step prepare", "operation create", "Vms/CreateVm"];
-    let awaited = format!("{expected:?} of request {request_id:?}");
-    until(&awaited, async || collector.path(&request_id) == expected).await;
+    let description = format!("{expected:?} of request {request_id:?}");
+    until(&description, async || collector.path(&request_id) == expected).await;
     lab.cluster.stop().await;
     tokio::task::spawn_blocking(telemetry::trace::stop).await.unwrap();
 }
@@ -136,8 +136,8 @@ async fn trace_links_the_api_call_to_the_cloud_request() {
 async fn trace_continues_in_a_peer_cluster() {
     let lab = Lab::start(1, 1, 0).await;
     let client = lab.client();
-    lab.image("tiny").await;
-    let created = create(&client, "web", spec()).await.unwrap();
+    lab.create_image("tiny").await;
+    let created = create_vm(&client, "web", spec()).await.unwrap();
     assert_eq!(wait_done(&client, &created).await.status, "done");
 
     let access = serde_json::to_vec(&lab.cluster.access).unwrap();

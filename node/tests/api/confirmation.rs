@@ -5,7 +5,7 @@ use crate::{harness::Lab, shell::Shell};
 #[tokio::test(flavor = "multi_thread")]
 async fn deleting_data_asks_on_a_terminal() {
     let lab = Lab::start(1, 1, 0).await;
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     let shell = Shell::new(&lab);
     for line in [
         "image create spare",
@@ -31,21 +31,25 @@ async fn deleting_data_asks_on_a_terminal() {
         ("volume delete data", "volume data of project default", "volume get data"),
         ("image delete spare", "Delete image spare? [y/N]", "image get spare"),
     ];
-    for (line, question, find) in cases {
+    for (line, question, get_line) in cases {
         let declined = shell.on_terminal(line, "n\n");
         let screen = declined.out.replace('\r', "");
         assert!(screen.contains(question), "{line}: {screen}");
-        assert_eq!((declined.code, shell.run(find).code), (Some(1), Some(0)), "{line}: {screen}");
+        assert_eq!(
+            (declined.code, shell.run(get_line).code),
+            (Some(1), Some(0)),
+            "{line}: {screen}"
+        );
         let agreed = shell.on_terminal(line, "y\n");
-        assert_eq!((agreed.code, shell.run(find).code), (Some(0), Some(4)), "{}", agreed.out);
+        assert_eq!((agreed.code, shell.run(get_line).code), (Some(0), Some(4)), "{}", agreed.out);
     }
     let orphan = shell.on_terminal("host delete-orphan host-0001 x", "n\n").out;
     assert!(orphan.contains("[y/N]") && orphan.contains("nothing was deleted"), "{orphan}");
 
     // One mistyped name fails the whole command.
     assert_eq!(shell.on_terminal("vm delete old nosuch", "y\n").code, Some(4));
-    let unasked = shell.on_terminal("vm delete old --yes", "");
-    assert!(unasked.code == Some(0) && !unasked.out.contains("[y/N]"), "{}", unasked.out);
+    let forced = shell.on_terminal("vm delete old --yes", "");
+    assert!(forced.code == Some(0) && !forced.out.contains("[y/N]"), "{}", forced.out);
     shell.ok("vm create web --image tiny");
     assert!(!shell.ok("vm delete web").err.contains("[y/N]"));
     assert_eq!(shell.ok("vm list -o name").out, "");

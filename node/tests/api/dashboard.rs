@@ -10,7 +10,7 @@ use tokio::{
 };
 
 use crate::{
-    harness::{Lab, create, get, spec, wait_done},
+    harness::{Lab, create_vm, get_vm, spec, wait_done},
     transports::{rest, send_with},
 };
 
@@ -30,18 +30,18 @@ impl HttpResponse {
     }
 }
 
-/// Sends a request with these headers. Reads until the response ends or `enough` accepts the bytes read so far.
+/// Sends a request with these headers. Reads until the response ends or `is_enough` accepts the bytes read so far.
 async fn send_until(
     lab: &Lab,
     node: usize,
     (method, path): (Method, &str),
     headers: &str,
     body: Option<Value>,
-    enough: impl Fn(&[u8]) -> bool,
+    is_enough: impl Fn(&[u8]) -> bool,
 ) -> HttpResponse {
     let mut tls = send_with(lab, node, headers, method, path, body).await;
     let mut read = Vec::new();
-    while !enough(&read) && matches!(tls.read_buf(&mut read).await, Ok(1..)) {}
+    while !is_enough(&read) && matches!(tls.read_buf(&mut read).await, Ok(1..)) {}
     let end = read.windows(4).position(|end| end == b"\r\n\r\n").unwrap();
     let head = std::str::from_utf8(&read[..end]).unwrap();
     let fields = head.lines().skip(1).map(|line| line.split_once(": ").unwrap());
@@ -149,23 +149,24 @@ async fn session_works_on_every_node(lab: &Lab) {
         cookies.push(cookie.split(';').next().unwrap_or_default().to_owned());
     }
     for node in [0, 1] {
-        let own = format!("cookie: {}\r\n", cookies[0]);
-        let response = fetch(lab, node, session.clone(), &own, None).await;
+        let own_cookie = format!("cookie: {}\r\n", cookies[0]);
+        let response = fetch(lab, node, session.clone(), &own_cookie, None).await;
         let shown = response.json();
         assert_eq!((&shown["credential"], &shown["role"]), (&json!("admin"), &json!("admin")));
         // The browser also sends the cookie for pages of other origins.
-        let other = format!("{own}origin: https://elsewhere\r\n");
+        let other = format!("{own_cookie}origin: https://elsewhere\r\n");
         assert_eq!(fetch(lab, node, session.clone(), &other, None).await.status, 401);
     }
     // A request that is forwarded to the leader keeps the session's identity.
-    let own = format!("cookie: {}\r\n", cookies[1]);
+    let own_cookie = format!("cookie: {}\r\n", cookies[1]);
     for node in [0, 1] {
-        let cluster = fetch(lab, node, (Method::GET, "/v1/cluster"), &own, None).await.json();
+        let cluster =
+            fetch(lab, node, (Method::GET, "/v1/cluster"), &own_cookie, None).await.json();
         assert_eq!(cluster["fromLeader"], true, "{cluster}");
     }
-    let ended = fetch(lab, 0, (Method::DELETE, "/v1/session"), &own, None).await;
+    let ended = fetch(lab, 0, (Method::DELETE, "/v1/session"), &own_cookie, None).await;
     assert!(ended.header("set-cookie").contains("Max-Age=0"), "{}", ended.status);
-    assert_eq!(fetch(lab, 1, session, &own, None).await.status, 401);
+    assert_eq!(fetch(lab, 1, session, &own_cookie, None).await.status, 401);
     // The event log shows that sessions were opened.
     let (_, events) = rest(lab, Method::GET, "/v1/events?kinds=session", None).await;
     let changes = events["events"].as_array().unwrap().iter().map(|event| &event["changes"][0]);
@@ -176,10 +177,10 @@ async fn session_works_on_every_node(lab: &Lab) {
 /// Checks counts and queries in the VM list, and the search across all resources.
 async fn lists_are_searched_and_counted(lab: &Lab) {
     let client = lab.client();
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     for (name, tier) in [("web-1", "Gold"), ("web-2", "iron"), ("db", "gold")] {
         let labels = [("tier".to_owned(), tier.to_owned())].into();
-        let created = create(&client, name, v1::VmSpec { labels, ..spec() }).await.unwrap();
+        let created = create_vm(&client, name, v1::VmSpec { labels, ..spec() }).await.unwrap();
         wait_done(&client, &created).await;
     }
     for (query, total) in
@@ -198,7 +199,7 @@ async fn lists_are_searched_and_counted(lab: &Lab) {
         rest(lab, Method::GET, "/v1/projects/default/vms?counts=true&page.filter=name%3Ddb", None)
             .await;
     assert_eq!(list["counts"]["projects"], json!({"default": 1}), "{list}");
-    let id = get(&client, "db").await.unwrap().id;
+    let id = get_vm(&client, "db").await.unwrap().id;
     for (q, expected) in [
         ("WEB", vec!["vm web-1", "vm web-2"]),
         ("web-2", vec!["vm web-2"]),
@@ -248,10 +249,10 @@ async fn dashboard_command_proxies_the_cluster_on_localhost() {
     let lab = Lab::start(1, 1, 0).await;
     let directory = tempfile::tempdir().unwrap();
     let access = directory.path().join("access.json");
-    let mut known = lab.cluster.access.clone();
+    let mut cluster_access = lab.cluster.access.clone();
     // A closed port.
-    known.endpoints.insert(0, "127.0.0.1:1".to_owned());
-    std::fs::write(&access, serde_json::to_vec(&known).unwrap()).unwrap();
+    cluster_access.endpoints.insert(0, "127.0.0.1:1".to_owned());
+    std::fs::write(&access, serde_json::to_vec(&cluster_access).unwrap()).unwrap();
     let mut command = tokio::process::Command::new(env!("CARGO_BIN_EXE_novacron"));
     let command = command.args(["dashboard", "--print"]).env("NOVACRON_ACCESS", &access);
     let command = command.env("XDG_CONFIG_HOME", directory.path()).kill_on_drop(true);

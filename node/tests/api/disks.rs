@@ -11,7 +11,7 @@ use v1::{
 };
 
 use crate::{
-    harness::{Lab, create, get, spec, wait_done},
+    harness::{Lab, create_vm, get_vm, spec, wait_done},
     scripted::until,
 };
 
@@ -30,7 +30,7 @@ const SNAPSHOT: &str = "moment";
 
 pub async fn snapshot(client: &Client, vm: &str) -> Result<v1::Outcome, Error> {
     let request = v1::CreateSnapshotRequest {
-        mutation: client.mutation().await?,
+        mutation: client.new_mutation().await?,
         vm: vm.to_owned(),
         name: SNAPSHOT.to_owned(),
         ..Default::default()
@@ -40,7 +40,7 @@ pub async fn snapshot(client: &Client, vm: &str) -> Result<v1::Outcome, Error> {
 
 pub async fn roll_back(client: &Client, vm: &str) -> Result<v1::Outcome, Error> {
     let request = v1::SnapshotRequest {
-        mutation: client.mutation().await?,
+        mutation: client.new_mutation().await?,
         vm: vm.to_owned(),
         snapshot: SNAPSHOT.to_owned(),
         ..Default::default()
@@ -51,7 +51,7 @@ pub async fn roll_back(client: &Client, vm: &str) -> Result<v1::Outcome, Error> 
 /// Attaches a new volume, which has the VM's name.
 pub async fn attach(client: &Client, vm: &str) -> Result<v1::Outcome, Error> {
     let request = v1::CreateVolumeRequest {
-        mutation: client.mutation().await?,
+        mutation: client.new_mutation().await?,
         name: vm.to_owned(),
         size_mib: 1,
         ..Default::default()
@@ -59,7 +59,7 @@ pub async fn attach(client: &Client, vm: &str) -> Result<v1::Outcome, Error> {
     let outcome = call!(client, VolumesClient<_>, create_volume, request)?;
     client.record_revision(outcome.revision);
     let request = v1::AttachVolumeRequest {
-        mutation: client.mutation().await?,
+        mutation: client.new_mutation().await?,
         volume: vm.to_owned(),
         vm: vm.to_owned(),
         ..Default::default()
@@ -68,14 +68,14 @@ pub async fn attach(client: &Client, vm: &str) -> Result<v1::Outcome, Error> {
 }
 
 pub async fn detach(client: &Client, vm: &str) -> Result<v1::Outcome, Error> {
-    let mutation = client.mutation().await?;
+    let mutation = client.new_mutation().await?;
     let request = v1::DetachVolumeRequest { mutation, volume: vm.to_owned(), ..Default::default() };
     call!(client, VolumesClient<_>, detach_volume, request)
 }
 
 async fn move_volume(client: &Client, name: &str, pool: &str) -> Result<v1::Outcome, Error> {
     let request = v1::MoveVolumeRequest {
-        mutation: client.mutation().await?,
+        mutation: client.new_mutation().await?,
         volume: name.to_owned(),
         pool: pool.to_owned(),
         ..Default::default()
@@ -97,11 +97,11 @@ async fn assert_done(client: &Client, outcome: Result<v1::Outcome, Error>) {
 async fn volumes_and_clones_survive_the_deletion_of_their_vm() {
     let lab = Lab::start(1, 2, 0).await;
     let client = &lab.client();
-    lab.image("tiny").await;
-    assert_done(client, create(client, "web", spec()).await).await;
+    lab.create_image("tiny").await;
+    assert_done(client, create_vm(client, "web", spec()).await).await;
     assert_done(client, attach(client, "web").await).await;
     let found = volume(client, "web").await.unwrap();
-    let host = get(client, "web").await.unwrap().host;
+    let host = get_vm(client, "web").await.unwrap().host;
     assert_eq!((&*found.state, &*found.vm, &found.host), ("attached", "web", &host));
     assert_done(client, snapshot(client, "web").await).await;
 
@@ -110,41 +110,42 @@ async fn volumes_and_clones_survive_the_deletion_of_their_vm() {
         let moved = move_volume(client, "web", pool).await;
         assert_done(client, moved).await;
         let request = v1::MoveVmDisksRequest {
-            mutation: client.mutation().await.unwrap(),
+            mutation: client.new_mutation().await.unwrap(),
             vm: "web".to_owned(),
             pool: pool.to_owned(),
             ..Default::default()
         };
         assert_done(client, call!(client, VmsClient<_>, move_vm_disks, request)).await;
-        let (disk, vm) = (volume(client, "web").await.unwrap(), get(client, "web").await.unwrap());
+        let (disk, vm) =
+            (volume(client, "web").await.unwrap(), get_vm(client, "web").await.unwrap());
         assert_eq!((&*disk.state, &*disk.pool, &*vm.phase), ("attached", pool, "running"));
         assert_eq!(vm.spec.unwrap().pool, pool);
     }
 
     // A VM with a volume on its host cannot migrate, and the error says why.
-    let mutation = client.mutation().await.unwrap();
+    let mutation = client.new_mutation().await.unwrap();
     let migrate = v1::MigrateVmRequest { mutation, vm: "web".to_owned(), ..Default::default() };
     let refused = call!(client, VmsClient<_>, migrate_vm, migrate).unwrap_err().to_string();
     assert!(refused.contains("volume web is on the host"), "{refused}");
 
     let clone = v1::CreateVmRequest {
-        mutation: client.mutation().await.unwrap(),
+        mutation: client.new_mutation().await.unwrap(),
         name: "copy".to_owned(),
         from: Some(v1::SnapshotOfVm { vm: "web".to_owned(), snapshot: SNAPSHOT.to_owned() }),
         ..Default::default()
     };
     assert_done(client, call!(client, VmsClient<_>, create_vm, clone)).await;
-    let copy = get(client, "copy").await.unwrap();
+    let copy = get_vm(client, "copy").await.unwrap();
     assert_eq!((copy.host, copy.spec.unwrap().memory_mib), (host, spec().memory_mib));
 
     assert_done(client, roll_back(client, "web").await).await;
-    assert_eq!(get(client, "web").await.unwrap().phase, "running");
+    assert_eq!(get_vm(client, "web").await.unwrap().phase, "running");
     let list = v1::ListSnapshotsRequest { vm: "-".to_owned(), ..Default::default() };
     let list = call!(client, SnapshotsClient<_>, list_snapshots, list).unwrap().snapshots;
     let names: Vec<_> = list.iter().map(|row| (&*row.name, row.expires_in_seconds > 0)).collect();
     assert_eq!(names, [(SNAPSHOT, false), ("replaced-1", true)]);
 
-    let mutation = client.mutation().await.unwrap();
+    let mutation = client.new_mutation().await.unwrap();
     let delete = v1::DeleteVmRequest { mutation, vm: "web".to_owned(), ..Default::default() };
     assert_done(client, call!(client, VmsClient<_>, delete_vm, delete)).await;
     assert_eq!(volume(client, "web").await.unwrap().state, "available");
@@ -159,7 +160,7 @@ async fn volumes_and_clones_survive_the_deletion_of_their_vm() {
         pool.free_mib.is_some_and(|free_mib| Some(free_mib) == pool.size_mib)
     })
     .await;
-    let mutation = client.mutation().await.unwrap();
+    let mutation = client.new_mutation().await.unwrap();
     let delete =
         v1::DeleteVolumeRequest { mutation, volume: "web".to_owned(), ..Default::default() };
     call!(client, VolumesClient<_>, delete_volume, delete).unwrap();
@@ -173,8 +174,8 @@ async fn volumes_and_clones_survive_the_deletion_of_their_vm() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn guest_pauses_on_a_full_disk_and_resumes_when_space_is_free() {
-    let kept = Arc::new(OnceLock::new());
-    let simulator = kept.clone();
+    let simulator_cell = Arc::new(OnceLock::new());
+    let simulator = simulator_cell.clone();
     let lab = Lab::start_with_hook(
         1,
         1,
@@ -186,16 +187,17 @@ async fn guest_pauses_on_a_full_disk_and_resumes_when_space_is_free() {
         }),
     )
     .await;
-    let (client, simulator) = (&lab.client(), kept.get().unwrap());
-    lab.image("tiny").await;
-    assert_done(client, create(client, "web", spec()).await).await;
+    let (client, simulator) = (&lab.client(), simulator_cell.get().unwrap());
+    lab.create_image("tiny").await;
+    assert_done(client, create_vm(client, "web", spec()).await).await;
     simulator.set_disk_full(true);
     until("the guest is paused, and the VM says why", async || {
-        let vm = get(client, "web").await.unwrap();
+        let vm = get_vm(client, "web").await.unwrap();
         vm.phase == "paused" && vm.message.contains("no space is left for its disks")
     })
     .await;
     simulator.set_disk_full(false);
-    until("the guest resumes", async || get(client, "web").await.unwrap().phase == "running").await;
+    until("the guest resumes", async || get_vm(client, "web").await.unwrap().phase == "running")
+        .await;
     lab.cluster.stop().await;
 }

@@ -44,13 +44,13 @@ fn root() -> &'static Path {
 }
 
 /// The directory of the built binaries.
-fn programs() -> &'static Path {
+fn binary_dir() -> &'static Path {
     Path::new(env!("CARGO_BIN_EXE_novacron")).parent().unwrap()
 }
 
 /// A `PATH` that includes the built binaries.
 fn path() -> String {
-    format!("{}:{}", programs().display(), std::env::var("PATH").unwrap())
+    format!("{}:{}", binary_dir().display(), std::env::var("PATH").unwrap())
 }
 
 fn pages() -> Vec<PathBuf> {
@@ -104,7 +104,7 @@ async fn shell_examples_in_the_docs_work() {
 #[test]
 fn console_examples_use_existing_commands() {
     // Each of these ends the `novacron` command in a line.
-    const ENDS: [&str; 7] = [" #", " >", " | ", "; ", " && ", " || ", " -- "];
+    const TERMINATORS: [&str; 7] = [" #", " >", " | ", "; ", " && ", " || ", " -- "];
     let mut pages = pages();
     pages.push(root().join("README.md"));
     let mut checked = 0;
@@ -113,7 +113,7 @@ fn console_examples_use_existing_commands() {
         for block in blocks(&text, "console") {
             let all = commands_in(&block, "$ ").into_iter().chain(commands_in(&block, "# "));
             for line in all.filter(|line| line.starts_with("novacron ")) {
-                let ends = ENDS.iter().filter_map(|end| line.find(*end));
+                let ends = TERMINATORS.iter().filter_map(|end| line.find(*end));
                 let end = ends.min().unwrap_or(line.len());
                 let help = format!("{} --help", &line[..end]);
                 let output =
@@ -138,7 +138,7 @@ async fn the_readme_works_in_a_fresh_shell() {
 
     let directory = tempfile::tempdir().unwrap();
     std::fs::create_dir(directory.path().join("target")).unwrap();
-    std::os::unix::fs::symlink(programs(), directory.path().join("target/debug")).unwrap();
+    std::os::unix::fs::symlink(binary_dir(), directory.path().join("target/debug")).unwrap();
     let shell = |text: &str| {
         let mut shell = tokio::process::Command::new("bash");
         shell

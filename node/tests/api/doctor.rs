@@ -20,7 +20,7 @@ use novacron::{
     config::Config,
     dev::Access,
     doctor::check_all,
-    node_setup::{RecoveryPlan, Setup, init},
+    node_setup::{NodeSetup, RecoveryPlan, init},
 };
 
 use crate::{
@@ -34,7 +34,7 @@ struct Machine {
     directory: tempfile::TempDir,
     config: String,
     /// Occupies a port, as another program would.
-    taken: Option<TcpListener>,
+    occupied_port: Option<TcpListener>,
 }
 
 /// Returns an unused address that it has not returned before. The port is below the ephemeral range, where the kernel
@@ -60,7 +60,7 @@ impl Machine {
             free_address(),
             free_address(),
         );
-        Machine { directory, config, taken: None }
+        Machine { directory, config, occupied_port: None }
     }
 
     fn data(&self) -> PathBuf {
@@ -75,7 +75,7 @@ impl Machine {
         self.config.push_str(text);
     }
 
-    fn libvirt(&mut self, options: &str) {
+    fn add_libvirt_host(&mut self, options: &str) {
         self.append(&format!("[[host]]\nname = \"h1\"\ndriver = \"libvirt\"\n{options}\n"));
     }
 
@@ -84,7 +84,7 @@ impl Machine {
         std::fs::write(self.file(), &self.config).unwrap();
         let config = Config::read(&self.file()).unwrap();
         let data = self.data();
-        let setup = Setup {
+        let setup = NodeSetup {
             directory: &data,
             name: Name::new("n1").unwrap(),
             peer_address: config.node.peer_address.get_ref(),
@@ -94,7 +94,7 @@ impl Machine {
         init(&setup, Name::new("c").unwrap(), &[]).await.unwrap();
     }
 
-    async fn examine(&self) -> Vec<Finding> {
+    async fn run_doctor(&self) -> Vec<Finding> {
         std::fs::write(self.file(), &self.config).unwrap();
         check_all(&self.file(), Err("no cluster is chosen".to_owned())).await
     }
@@ -121,12 +121,12 @@ async fn healthy_machine_passes_all_checks() {
             assert_eq!(finding.verdict, expected, "{finding:?}");
         }
     };
-    check(machine.examine().await, CheckStatus::Skipped);
+    check(machine.run_doctor().await, CheckStatus::Skipped);
     assert!(!machine.data().exists(), "the doctor created the data directory");
     machine.create_cluster().await;
     let file_count = |at: &Path| std::fs::read_dir(at).unwrap().count();
     let before = file_count(&machine.data());
-    check(machine.examine().await, CheckStatus::Good);
+    check(machine.run_doctor().await, CheckStatus::Good);
     assert_eq!(file_count(&machine.data()), before, "the doctor left a file behind");
 }
 
@@ -139,7 +139,7 @@ const FAULTS: &[FaultCase] = &[
         |it| {
             let address = it.config.split("api_address = \"").nth(1).unwrap();
             let address = address.split('"').next().unwrap();
-            it.taken = Some(TcpListener::bind(address).unwrap());
+            it.occupied_port = Some(TcpListener::bind(address).unwrap());
         },
         "port.api",
         CheckStatus::Bad,
@@ -186,28 +186,28 @@ const FAULTS: &[FaultCase] = &[
         "node.data_directory",
     ),
     (
-        |it| it.libvirt("program = \"/nowhere/driver\""),
+        |it| it.add_libvirt_host("program = \"/nowhere/driver\""),
         "host.h1.driver",
         CheckStatus::Bad,
         "/nowhere/driver is not an executable file",
         "host.program",
     ),
     (
-        |it| it.libvirt("guard = \"/nowhere/guard.sock\""),
+        |it| it.add_libvirt_host("guard = \"/nowhere/guard.sock\""),
         "host.h1.guard",
         CheckStatus::Bad,
         "/nowhere/guard.sock",
         "systemctl start novacron-guard@h1",
     ),
     (
-        |it| it.libvirt(""),
+        |it| it.add_libvirt_host(""),
         "host.h1.guard",
         CheckStatus::Warning,
         "no guard is configured",
         "novacron-guard",
     ),
     (
-        |it| it.libvirt("pools = { fast = \"/nowhere\" }"),
+        |it| it.add_libvirt_host("pools = { fast = \"/nowhere\" }"),
         "host.h1.pool.fast",
         CheckStatus::Bad,
         "/nowhere",
@@ -220,7 +220,7 @@ async fn each_fault_is_found_and_has_a_remedy() {
     for (inject, check, result, found, remedy) in FAULTS {
         let mut machine = Machine::new();
         inject(&mut machine);
-        let findings = machine.examine().await;
+        let findings = machine.run_doctor().await;
         let finding = finding_of(&findings, check);
         assert_eq!(finding.verdict, *result, "{finding:?}");
         assert!(finding.found.contains(found), "{found:?}: {finding:?}");
@@ -236,7 +236,7 @@ async fn a_node_without_its_identity_is_found() {
     let machine = Machine::new();
     machine.create_cluster().await;
     std::fs::write(machine.data().join("identity/ca.crt"), "no certificate").unwrap();
-    let findings = machine.examine().await;
+    let findings = machine.run_doctor().await;
     assert_eq!(finding_of(&findings, "node").verdict, CheckStatus::Bad, "{findings:?}");
 }
 
@@ -281,7 +281,7 @@ async fn problems_that_block_renting_are_found() {
 
     let store = &lab.cluster.daemons[0].as_ref().unwrap().store;
     let provider = *store.view().state.providers.keys().next().unwrap();
-    let refused = ProviderCommand::Refused { provider, why: Some("expired".to_owned()) };
+    let refused = ProviderCommand::Refused { provider, reason: Some("expired".to_owned()) };
     store.propose_as_node(Command::Provider(refused)).await.unwrap();
     // As after a restore, the data key is encrypted for another certificate authority, so the cluster's secrets are
     // locked.
@@ -293,14 +293,14 @@ async fn problems_that_block_renting_are_found() {
 
     lab.cluster.stop_node(0).await;
     let data = lab.directory().join("n1");
-    let mut survivor = None;
+    let mut recovery_plan = None;
     // The stopped node's last task holds the data directory a moment longer, so this is retried.
     until("the node's directory", async || {
-        survivor = RecoveryPlan::load(&data).ok();
-        survivor.is_some()
+        recovery_plan = RecoveryPlan::load(&data).ok();
+        recovery_plan.is_some()
     })
     .await;
-    survivor.unwrap().recover().await.unwrap();
+    recovery_plan.unwrap().recover().await.unwrap();
     lab.cluster.start_node(0).await.unwrap();
     lab.await_voters(1).await;
     check(&lab, "provider.cloud", "recovered", "novacron provider confirm cloud").await;

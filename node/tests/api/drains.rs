@@ -14,12 +14,15 @@ use domain::operation::Kind;
 use v1::operations_client::OperationsClient;
 
 use crate::{
-    fault_env::{Expected, FAULTS, FaultEnv, NODES, RUNNING, STOPPED, TIMEOUT, all, host_name},
-    harness::{create, get, spec, wait_done},
-    kinds::act,
-    migration::{cancel, host, migrate, schedule},
+    fault_env::{
+        ExpectedState, FAULTS, FaultEnv, NODES, RUNNING, STOPPED, TIMEOUT, host_name,
+        run_concurrently,
+    },
+    harness::{create_vm, get_vm, spec, wait_done},
+    kinds::request_vm_action,
+    migration::{cancel, host, migrate, schedule_host},
     scripted::{Fault, until},
-    tally::Tally,
+    tally::FaultTally,
 };
 
 /// Enough to give each trial of the largest round its own host.
@@ -32,7 +35,7 @@ const KINDS: [Kind; 2] = [Kind::Drain, Kind::Restore];
 /// One of the two VMs on a trial's host: a running and a stopped one.
 struct VmSlot {
     suffix: &'static str,
-    expected: Expected,
+    expected: ExpectedState,
 }
 
 const SLOTS: [VmSlot; 2] =
@@ -43,7 +46,7 @@ const SLOTS: [VmSlot; 2] =
 struct Trial {
     kind: Kind,
     number: usize,
-    at: usize,
+    call_index: usize,
     fault: Fault,
     /// The fault for the next call after a cancellation.
     rollback_fault: Fault,
@@ -51,8 +54,15 @@ struct Trial {
 }
 
 impl Trial {
-    fn new(kind: Kind, at: usize, fault: Fault, label: &str) -> Trial {
-        Trial { kind, number: 0, at, fault, rollback_fault: Fault::None, label: label.to_owned() }
+    fn new(kind: Kind, call_index: usize, fault: Fault, label: &str) -> Trial {
+        Trial {
+            kind,
+            number: 0,
+            call_index,
+            fault,
+            rollback_fault: Fault::None,
+            label: label.to_owned(),
+        }
     }
 
     fn host(&self) -> String {
@@ -64,7 +74,7 @@ impl Trial {
     }
 
     /// The name of this VM's rows in the tally.
-    fn row(&self, slot: &VmSlot) -> &'static str {
+    fn tally_row(&self, slot: &VmSlot) -> &'static str {
         match (self.kind, slot.expected) {
             (Kind::Drain, STOPPED) => "drain-stopped",
             (Kind::Restore, STOPPED) => "restore-stopped",
@@ -73,7 +83,13 @@ impl Trial {
     }
 
     fn describe(&self) -> String {
-        format!("{} of {} at call {} {}", self.kind.as_str(), self.host(), self.at, self.label)
+        format!(
+            "{} of {} at call {} {}",
+            self.kind.as_str(),
+            self.host(),
+            self.call_index,
+            self.label
+        )
     }
 }
 
@@ -87,25 +103,26 @@ fn targets() -> Vec<String> {
     TARGETS.map(host_name).collect()
 }
 
-struct Drains {
+struct DrainSuite {
     env: FaultEnv,
     /// The number of VMs in cancelled operations, by kind and by whether the VM had moved.
     cancelled: Mutex<BTreeMap<(&'static str, bool), u32>>,
 }
 
-pub async fn inject_faults(tally: &Arc<Tally>) {
+pub async fn inject_faults(tally: &Arc<FaultTally>) {
     let env = FaultEnv::start(HOSTS, tally).await;
-    let mut drains = Drains { env, cancelled: Mutex::default() };
+    let mut drains = DrainSuite { env, cancelled: Mutex::default() };
     let calls = drains.calls().await;
 
     // Injects each fault into each call.
     for kind in KINDS {
-        let trials = (0..calls)
-            .flat_map(|at| FAULTS.map(|fault| Trial::new(kind, at, fault, &format!("{fault:?}"))));
+        let trials = (0..calls).flat_map(|call_index| {
+            FAULTS.map(|fault| Trial::new(kind, call_index, fault, &format!("{fault:?}")))
+        });
         let trials = assign_hosts(trials.collect());
         drains.create_vms(&trials).await;
         drains.drain(trials.iter().filter(|_| kind == Kind::Restore)).await;
-        all(trials.iter().collect(), async |trial| {
+        run_concurrently(trials.iter().collect(), async |trial| {
             let before = drains.request_operation(trial).await;
             drains.check(trial, &before).await;
         })
@@ -113,11 +130,13 @@ pub async fn inject_faults(tally: &Arc<Tally>) {
         drains.delete_vms(&trials).await;
     }
 
-    let steps: Vec<(Kind, usize)> =
-        KINDS.into_iter().flat_map(|kind| (0..calls).map(move |at| (kind, at))).collect();
+    let steps: Vec<(Kind, usize)> = KINDS
+        .into_iter()
+        .flat_map(|kind| (0..calls).map(move |call_index| (kind, call_index)))
+        .collect();
     // Cancels at each call. A migration off a drained host continues. One of a restore is rolled back, with faults in
     // the rollback too.
-    let trials = steps.iter().flat_map(|(kind, at)| {
+    let trials = steps.iter().flat_map(|(kind, call_index)| {
         const ROLLBACK_FAULTS: [Fault; 5] =
             [Fault::None, Fault::Fails, Fault::ResponseLost, Fault::Twice, Fault::Panics];
         let rollback_faults =
@@ -126,7 +145,7 @@ pub async fn inject_faults(tally: &Arc<Tally>) {
             let label = format!("cancelled, {rollback_fault:?}");
             Trial {
                 rollback_fault: *rollback_fault,
-                ..Trial::new(*kind, *at, Fault::Holds, &label)
+                ..Trial::new(*kind, *call_index, Fault::Holds, &label)
             }
         })
     });
@@ -134,14 +153,14 @@ pub async fn inject_faults(tally: &Arc<Tally>) {
     drains.create_vms(&trials).await;
     drains.drain(trials.iter().filter(|trial| trial.kind == Kind::Restore)).await;
     drains.env.script.hold();
-    let requested = all(trials.iter().collect(), async |trial| {
+    let requested = run_concurrently(trials.iter().collect(), async |trial| {
         let before = drains.request_operation(trial).await;
         drains.cancel_trial(trial, &before.operation).await;
         (trial, before)
     })
     .await;
     drains.env.script.release();
-    all(requested, async |(trial, before)| drains.check(trial, &before).await).await;
+    run_concurrently(requested, async |(trial, before)| drains.check(trial, &before).await).await;
     drains.delete_vms(&trials).await;
     drains.assert_cancelled();
 
@@ -151,25 +170,29 @@ pub async fn inject_faults(tally: &Arc<Tally>) {
     drains.lose_node(&steps, leader, false).await;
     drains.lose_node(&steps, (leader + 1) % NODES, true).await;
     for (kind, slot) in KINDS.into_iter().flat_map(|kind| SLOTS.iter().map(move |p| (kind, p))) {
-        let row = Trial::new(kind, 0, Fault::None, "").row(slot);
+        let tally_row = Trial::new(kind, 0, Fault::None, "").tally_row(slot);
         for label in FAULTS
             .iter()
             .map(|fault| format!("{fault:?}"))
             .chain(["leader lost", "host lost (from)", "host lost (to)"].map(str::to_owned))
         {
-            assert_eq!(drains.env.tally.injected_calls(row, &label).len(), calls, "{row} {label}");
+            assert_eq!(
+                drains.env.tally.injected_calls(tally_row, &label).len(),
+                calls,
+                "{tally_row} {label}"
+            );
         }
     }
     drains.env.lab.cluster.stop().await;
 }
 
 /// The requested operation, and each VM's host before it.
-struct Before {
+struct RequestedOperation {
     operation: String,
     origins: Vec<String>,
 }
 
-impl Drains {
+impl DrainSuite {
     /// The number of driver calls in one VM's migration without faults.
     async fn calls(&self) -> usize {
         let mut counts = Vec::new();
@@ -181,7 +204,7 @@ impl Drains {
             self.check(&trials[0], &before).await;
             for slot in &SLOTS {
                 let calls = self.env.script.calls(&trials[0].vm(slot));
-                println!("{}: {calls:?}", trials[0].row(slot));
+                println!("{}: {calls:?}", trials[0].tally_row(slot));
                 counts.push(calls.len());
             }
             self.delete_vms(&trials).await;
@@ -196,15 +219,15 @@ impl Drains {
         let hosts: Vec<String> = (0..HOSTS).map(host_name).collect();
         self.env.set_schedulable(&hosts, |_| true).await;
         let slots = trials.iter().flat_map(|trial| SLOTS.iter().map(move |slot| (trial, slot)));
-        all(slots.collect(), async |(trial, slot)| {
+        run_concurrently(slots.collect(), async |(trial, slot)| {
             let vm = trial.vm(slot);
-            let outcome = create(client, &vm, spec()).await.unwrap();
+            let outcome = create_vm(client, &vm, spec()).await.unwrap();
             assert_eq!(wait_done(client, &outcome).await.status, "done");
             if slot.expected == STOPPED {
-                let outcome = act(client, Kind::Kill, &vm, "").await.unwrap();
+                let outcome = request_vm_action(client, Kind::Kill, &vm, "").await.unwrap();
                 assert_eq!(wait_done(client, &outcome).await.status, "done");
             }
-            if get(client, &vm).await.unwrap().host != trial.host() {
+            if get_vm(client, &vm).await.unwrap().host != trial.host() {
                 let outcome = migrate(client, &vm, &trial.host(), 0).await.unwrap();
                 assert_eq!(wait_done(client, &outcome).await.status, "done");
             }
@@ -217,35 +240,35 @@ impl Drains {
 
     /// Drains the trials' hosts, in preparation for a restore.
     async fn drain(&self, trials: impl Iterator<Item = &Trial>) {
-        all(trials.collect(), async |trial| {
-            let outcome = schedule(&self.env.client, &trial.host(), "drain").await;
+        run_concurrently(trials.collect(), async |trial| {
+            let outcome = schedule_host(&self.env.client, &trial.host(), "drain").await;
             assert_eq!(wait_done(&self.env.client, &outcome).await.status, "done");
         })
         .await;
     }
 
     /// Schedules the trial's faults and requests the drain or restore.
-    async fn request_operation(&self, trial: &Trial) -> Before {
+    async fn request_operation(&self, trial: &Trial) -> RequestedOperation {
         let (client, script) = (&self.env.client, &self.env.script);
         let mut origins = Vec::new();
         for slot in &SLOTS {
-            origins.push(get(client, &trial.vm(slot)).await.unwrap().host);
-            script.arm(&trial.vm(slot), trial.at, trial.fault);
+            origins.push(get_vm(client, &trial.vm(slot)).await.unwrap().host);
+            script.arm(&trial.vm(slot), trial.call_index, trial.fault);
         }
         let verb = if trial.kind == Kind::Drain { "drain" } else { "restore" };
-        let operation = schedule(client, &trial.host(), verb).await.operation;
+        let operation = schedule_host(client, &trial.host(), verb).await.operation;
         if trial.fault == Fault::Holds {
             for slot in &SLOTS {
                 until("the held call", async || script.injected_call(&trial.vm(slot)).is_some())
                     .await;
             }
         }
-        Before { operation, origins }
+        RequestedOperation { operation, origins }
     }
 
     async fn cancel_trial(&self, trial: &Trial, operation: &str) {
         if trial.kind == Kind::Drain {
-            schedule(&self.env.client, &trial.host(), "uncordon").await;
+            schedule_host(&self.env.client, &trial.host(), "uncordon").await;
         } else {
             cancel(&self.env.client, operation).await.unwrap();
         }
@@ -277,8 +300,8 @@ impl Drains {
     }
 
     /// Checks that the result is an allowed one, both in the cluster's state and on the hosts.
-    async fn check(&self, trial: &Trial, before: &Before) {
-        let (home, what) = (trial.host(), trial.describe());
+    async fn check(&self, trial: &Trial, before: &RequestedOperation) {
+        let (trial_host, what) = (trial.host(), trial.describe());
         let ended = self.env.client.wait(&before.operation, TIMEOUT, |_| ()).await.unwrap();
         let what = format!("{what}, {}", ended.status);
         let cancelled = trial.label.starts_with("cancelled");
@@ -293,7 +316,7 @@ impl Drains {
             _ => panic!("{what}: {}", ended.message),
         }
         if ended.status == "done" && trial.kind == Kind::Drain {
-            assert_eq!(host(&self.env.client, &home).await.schedule, "drained", "{what}");
+            assert_eq!(host(&self.env.client, &trial_host).await.schedule, "drained", "{what}");
         }
         for (slot, origin) in SLOTS.iter().zip(&before.origins) {
             let vm = trial.vm(slot);
@@ -301,8 +324,8 @@ impl Drains {
                 ended.status != "rolled_back" || self.has_moved(&before.operation, &vm).await;
             let may_be_on = |host: &str| match (moved, trial.kind) {
                 (false, _) => host == origin,
-                (true, Kind::Drain) => host != home,
-                (true, _) => host == home,
+                (true, Kind::Drain) => host != trial_host,
+                (true, _) => host == trial_host,
             };
             self.env.await_vm(&vm, slot.expected, may_be_on, &what).await;
             if ended.status == "rolled_back" {
@@ -312,13 +335,13 @@ impl Drains {
             if let Some(call) =
                 self.env.script.injected_call(&vm).filter(|_| trial.fault != Fault::None)
             {
-                self.env.tally.record(trial.row(slot), call, &trial.label);
+                self.env.tally.record(trial.tally_row(slot), call, &trial.label);
             }
         }
     }
 
     /// Checks that the migrations of the VMs that stayed were rolled back, and restores the host again.
-    async fn restore_again(&self, trial: &Trial, before: &Before) {
+    async fn restore_again(&self, trial: &Trial, before: &RequestedOperation) {
         let client = &self.env.client;
         let mut stayed = 0;
         for (slot, origin) in SLOTS.iter().zip(&before.origins) {
@@ -333,12 +356,12 @@ impl Drains {
         assert!(stayed > 0, "{}: stuck, but all VMs have returned", trial.describe());
         // A restore skips a VM whose old instance is still being removed, so it may take several.
         until("the VMs return", async || {
-            let again = schedule(client, &trial.host(), "restore").await;
+            let again = schedule_host(client, &trial.host(), "restore").await;
             let ended = client.wait(&again.operation, TIMEOUT, |_| ()).await.unwrap();
             assert_eq!(ended.status, "done", "{} again: {}", trial.describe(), ended.message);
             let mut hosts = Vec::new();
             for slot in &SLOTS {
-                hosts.push(get(client, &trial.vm(slot)).await.unwrap().host);
+                hosts.push(get_vm(client, &trial.vm(slot)).await.unwrap().host);
             }
             hosts.iter().all(|host| *host == trial.host())
         })
@@ -349,8 +372,8 @@ impl Drains {
     async fn delete_vms(&self, trials: &[Trial]) {
         let client = &self.env.client;
         let vms = trials.iter().flat_map(|trial| SLOTS.iter().map(|slot| trial.vm(slot)));
-        all(vms.collect(), async |vm| {
-            let outcome = act(client, Kind::Delete, &vm, "").await.unwrap();
+        run_concurrently(vms.collect(), async |vm| {
+            let outcome = request_vm_action(client, Kind::Delete, &vm, "").await.unwrap();
             assert_eq!(wait_done(client, &outcome).await.status, "done");
         })
         .await;

@@ -35,18 +35,18 @@ async fn unreachable_nodes_are_skipped_quickly_and_reported() {
         client(&Access { endpoints, ..access.clone() })
     };
     // One endpoint accepts connections and never responds, and the other refuses them.
-    let (silent, closed) = (TcpListener::bind("127.0.0.1:0").unwrap(), free_address());
-    let silent = silent.local_addr().map(|address| (silent, address.to_string())).unwrap();
-    let unreachable = client_of(&[&silent.1, &closed]);
+    let (hanging, closed) = (TcpListener::bind("127.0.0.1:0").unwrap(), free_address());
+    let hanging = hanging.local_addr().map(|address| (hanging, address.to_string())).unwrap();
+    let unreachable = client_of(&[&hanging.1, &closed]);
     let started = Instant::now();
     let error = unreachable.discover(Duration::from_secs(2)).await.unwrap_err().to_string();
     assert!(started.elapsed() < TIMEOUT, "{:?}", started.elapsed());
-    for part in [format!("{}: no answer in 2s", silent.1), format!("{closed}: Connection refused")]
+    for part in [format!("{}: no answer in 2s", hanging.1), format!("{closed}: Connection refused")]
     {
         assert!(error.contains(&part), "{part:?} is missing in {error:?}");
     }
     // The third endpoint responds, and the client learns all nodes from it.
-    let user = client_of(&[&silent.1, &closed, &all[0]]);
+    let user = client_of(&[&hanging.1, &closed, &all[0]]);
     let started = Instant::now();
     let contact = user.discover(TIMEOUT).await.unwrap();
     assert!(contact.has_leader && started.elapsed() < TIMEOUT, "{:?}", started.elapsed());
@@ -85,13 +85,17 @@ async fn unreachable_nodes_are_skipped_quickly_and_reported() {
         tokio::time::sleep(Duration::from_millis(200)).await;
     }
     assert!(!cluster(&last, true).await.from_leader);
-    let reached = last.probe_all(TIMEOUT).await;
-    let responded = |node: &String| reached.get(node).is_some_and(Option::is_none);
-    assert_eq!(all.iter().map(responded).collect::<Vec<_>>(), [false, false, true], "{reached:?}");
+    let probe_errors = last.probe_all(TIMEOUT).await;
+    let responded = |node: &String| probe_errors.get(node).is_some_and(Option::is_none);
+    assert_eq!(
+        all.iter().map(responded).collect::<Vec<_>>(),
+        [false, false, true],
+        "{probe_errors:?}"
+    );
     let list = async |freshness: Option<v1::Freshness>| {
         let request = v1::ListVmsRequest { freshness, ..Default::default() };
-        let impatient = last.clone().with_timeout(Duration::from_secs(2));
-        let call = impatient.call(request, async |channel, request| {
+        let short_timeout_client = last.clone().with_timeout(Duration::from_secs(2));
+        let call = short_timeout_client.call(request, async |channel, request| {
             VmsClient::new(channel).list_vms(request).await
         });
         call.await

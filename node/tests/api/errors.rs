@@ -13,10 +13,10 @@ use v1::{
     events_client::EventsClient, operations_client::OperationsClient, vms_client::VmsClient,
 };
 
-use crate::harness::{Lab, client, create, get, spec, wait_done};
+use crate::harness::{Lab, client, create_vm, get_vm, spec, wait_done};
 
 /// The reason and message of an error.
-fn reason<T: std::fmt::Debug>(result: Result<T, client::Error>) -> (String, String) {
+fn reason_and_message<T: std::fmt::Debug>(result: Result<T, client::Error>) -> (String, String) {
     let error = result.unwrap_err();
     (error.reason(), error.to_string())
 }
@@ -24,28 +24,28 @@ fn reason<T: std::fmt::Debug>(result: Result<T, client::Error>) -> (String, Stri
 #[tokio::test(flavor = "multi_thread")]
 async fn invalid_requests_get_specific_errors() {
     let lab = Lab::start(3, 3, 0).await;
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     let admin = lab.client();
     let (viewer, _) = lab.client_as("viewer", "looker").await;
 
     // Credentials that are wrong, revoked or lack the role.
     let wrong = Access { bearer: "nct.AAAA.bbbb".to_owned(), ..lab.cluster.access.clone() };
-    assert_eq!(reason(get(&client(&wrong), "web").await).0, "UNAUTHENTICATED");
+    assert_eq!(reason_and_message(get_vm(&client(&wrong), "web").await).0, "UNAUTHENTICATED");
     let forged = format!("{}x", lab.cluster.access.bearer);
     let forged = Access { bearer: forged, ..lab.cluster.access.clone() };
-    let (code, message) = reason(get(&client(&forged), "web").await);
+    let (code, message) = reason_and_message(get_vm(&client(&forged), "web").await);
     assert_eq!(
         (code.as_str(), message.as_str()),
         ("UNAUTHENTICATED", "the credential is unknown here")
     );
     let none = Access { bearer: String::new(), ..lab.cluster.access.clone() };
-    assert_eq!(reason(get(&client(&none), "web").await).0, "UNAUTHENTICATED");
-    let (code, message) = reason(create(&viewer, "web", spec()).await);
+    assert_eq!(reason_and_message(get_vm(&client(&none), "web").await).0, "UNAUTHENTICATED");
+    let (code, message) = reason_and_message(create_vm(&viewer, "web", spec()).await);
     assert_eq!(code, "PERMISSION_DENIED");
     assert!(message.contains("needs the role operator; the credential has viewer"), "{message}");
     let (revoked, _) = lab.client_as("operator", "short-lived").await;
     let revoke = v1::RevokeCredentialRequest {
-        mutation: admin.mutation().await.unwrap(),
+        mutation: admin.new_mutation().await.unwrap(),
         credential: "short-lived".to_owned(),
         ..Default::default()
     };
@@ -58,7 +58,7 @@ async fn invalid_requests_get_specific_errors() {
     let mut last = String::new();
     // Other nodes learn of the revocation a moment later, but a change is checked when it is applied, so none succeeds.
     for _ in 0..50 {
-        match create(&revoked, "web", spec()).await {
+        match create_vm(&revoked, "web", spec()).await {
             Ok(_) => panic!("a revoked credential was accepted"),
             Err(error) => last = error.to_string(),
         }
@@ -73,22 +73,22 @@ async fn invalid_requests_get_specific_errors() {
         run_policy: "sometimes".to_owned(),
         ..Default::default()
     };
-    let error = create(&admin, "web", bad).await.unwrap_err();
+    let error = create_vm(&admin, "web", bad).await.unwrap_err();
     let fields: Vec<String> = error.violations().into_iter().map(|(field, _)| field).collect();
     assert_eq!(fields, ["spec.image", "spec.run_policy"]);
     let bad = v1::VmSpec { vcpus: 0, memory_mib: 1, ..spec() };
-    let error = create(&admin, "web", bad).await.unwrap_err();
+    let error = create_vm(&admin, "web", bad).await.unwrap_err();
     let fields: Vec<String> = error.violations().into_iter().map(|(field, _)| field).collect();
     assert_eq!(fields, ["spec.vcpus", "spec.memory_mib"]);
-    let (code, message) = reason(create(&admin, "../web", spec()).await);
+    let (code, message) = reason_and_message(create_vm(&admin, "../web", spec()).await);
     assert_eq!(code, "INVALID");
     assert!(message.contains("use 1 to 63 of a-z, 0-9 and '-'"), "{message}");
     let long = v1::VmSpec { user_data: "x".repeat(20_000), ..spec() };
-    assert_eq!(reason(create(&admin, "web", long).await).0, "INVALID");
+    assert_eq!(reason_and_message(create_vm(&admin, "web", long).await).0, "INVALID");
 
     // The same request twice has one effect; the same id for another request is refused.
     let request = v1::CreateVmRequest {
-        mutation: admin.mutation().await.unwrap(),
+        mutation: admin.new_mutation().await.unwrap(),
         name: "web".to_owned(),
         spec: Some(spec()),
         ..Default::default()
@@ -103,14 +103,14 @@ async fn invalid_requests_get_specific_errors() {
     let first = send(request.clone()).await.unwrap();
     assert_eq!(send(request.clone()).await.unwrap(), first);
     let other = v1::CreateVmRequest { name: "other".to_owned(), ..request };
-    assert_eq!(reason(send(other).await).0, "REQUEST_ID_REUSED");
-    assert_eq!(reason(create(&admin, "web", spec()).await).0, "NAME_TAKEN");
+    assert_eq!(reason_and_message(send(other).await).0, "REQUEST_ID_REUSED");
+    assert_eq!(reason_and_message(create_vm(&admin, "web", spec()).await).0, "NAME_TAKEN");
     wait_done(&admin, &first).await;
 
     // The same id and fields for another method are a different request.
     let huge = v1::VmSpec { memory_mib: 4 << 20, ..spec() };
-    let operation = create(&admin, "huge", huge).await.unwrap().operation;
-    let mutation = admin.mutation().await.unwrap();
+    let operation = create_vm(&admin, "huge", huge).await.unwrap().operation;
+    let mutation = admin.new_mutation().await.unwrap();
     let cancel =
         v1::CancelOperationRequest { mutation: mutation.clone(), operation: operation.clone() };
     let cancelled = admin.call(cancel, async |channel, request| {
@@ -121,10 +121,10 @@ async fn invalid_requests_get_specific_errors() {
     let abandoned = admin.call(abandon, async |channel, request| {
         OperationsClient::new(channel).abandon_operation(request).await
     });
-    assert_eq!(reason(abandoned.await).0, "REQUEST_ID_REUSED");
+    assert_eq!(reason_and_message(abandoned.await).0, "REQUEST_ID_REUSED");
 
     // A dry run changes nothing.
-    let mut mutation = admin.mutation().await.unwrap().unwrap();
+    let mut mutation = admin.new_mutation().await.unwrap().unwrap();
     mutation.validate_only = true;
     let dry = v1::CreateVmRequest {
         mutation: Some(mutation),
@@ -133,16 +133,16 @@ async fn invalid_requests_get_specific_errors() {
         ..Default::default()
     };
     send(dry).await.unwrap();
-    assert_eq!(reason(get(&admin, "dry").await).0, "NOT_FOUND");
+    assert_eq!(reason_and_message(get_vm(&admin, "dry").await).0, "NOT_FOUND");
 
     // A new client first fetches a revision, because a request id without one is refused once any request id has
     // expired.
-    let first = lab.client().mutation().await.unwrap().unwrap();
+    let first = lab.client().new_mutation().await.unwrap().unwrap();
     assert!(first.since_revision > 0);
 
     // Etags and immutable fields.
     let update = async |etag: u64, spec: v1::VmSpec| v1::UpdateVmRequest {
-        mutation: admin.mutation().await.unwrap(),
+        mutation: admin.new_mutation().await.unwrap(),
         vm: "web".to_owned(),
         spec: Some(spec),
         etag,
@@ -155,13 +155,13 @@ async fn invalid_requests_get_specific_errors() {
             })
             .await
     };
-    assert_eq!(reason(send(update(1, spec()).await).await).0, "ETAG_MISMATCH");
+    assert_eq!(reason_and_message(send(update(1, spec()).await).await).0, "ETAG_MISMATCH");
     let moved = v1::VmSpec { host: "host-0001".to_owned(), ..spec() };
-    assert_eq!(reason(send(update(0, moved).await).await).0, "FIELD_IMMUTABLE");
+    assert_eq!(reason_and_message(send(update(0, moved).await).await).0, "FIELD_IMMUTABLE");
 
     // Page tokens belong to their list.
     for n in 0..5 {
-        create(&admin, &format!("page-{n}"), spec()).await.unwrap();
+        create_vm(&admin, &format!("page-{n}"), spec()).await.unwrap();
     }
     let list = async |filter: &str, page_token: String| {
         let page =
@@ -175,10 +175,10 @@ async fn invalid_requests_get_specific_errors() {
     assert_eq!(first.vms.len(), 2);
     let second = list("name:page", first.next_page_token.clone()).await.unwrap();
     assert_eq!(second.vms[0].name, "page-2");
-    let (code, message) = reason(list("name:web", first.next_page_token).await);
+    let (code, message) = reason_and_message(list("name:web", first.next_page_token).await);
     assert_eq!(code, "INVALID");
     assert!(message.contains("belongs to another list"), "{message}");
-    assert_eq!(reason(list("colour=red", String::new()).await).0, "INVALID");
+    assert_eq!(reason_and_message(list("colour=red", String::new()).await).0, "INVALID");
 
     // A watch from a revision of another epoch (cluster generation) is refused.
     let watch = v1::WatchRequest { since_revision: 9 << 48, ..Default::default() };
@@ -200,10 +200,10 @@ async fn invalid_requests_get_specific_errors() {
 #[tokio::test(flavor = "multi_thread")]
 async fn queued_operation_explains_why_it_waits() {
     let lab = Lab::start(1, 2, 0).await;
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     let client = lab.client();
     let big = v1::VmSpec { vcpus: 512, ..spec() };
-    let outcome = create(&client, "big", big).await.unwrap();
+    let outcome = create_vm(&client, "big", big).await.unwrap();
     let mut message = v1::Operation::default();
     let (started, timeout) = (Instant::now(), Duration::from_secs(30));
     // At first the message may be that there is no host yet.
@@ -219,7 +219,7 @@ async fn queued_operation_explains_why_it_waits() {
 }
 
 /// Collects VM events after a revision until a VM is deleted.
-async fn until_deleted(client: client::Client, since: u64) -> Vec<(u64, Vec<String>)> {
+async fn watch_until_deleted(client: client::Client, since: u64) -> Vec<(u64, Vec<String>)> {
     let mut watch = client.watch(v1::WatchRequest {
         since_revision: since,
         kinds: vec!["vm".to_owned()],
@@ -242,13 +242,13 @@ async fn until_deleted(client: client::Client, since: u64) -> Vec<(u64, Vec<Stri
 async fn late_watch_gets_the_same_events() {
     const TIMEOUT: Duration = Duration::from_secs(60);
     let lab = Lab::start(1, 1, 0).await;
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     let client = lab.client();
-    let created = create(&client, "brief", spec()).await.unwrap();
-    let live = tokio::spawn(until_deleted(lab.client(), created.revision));
+    let created = create_vm(&client, "brief", spec()).await.unwrap();
+    let live = tokio::spawn(watch_until_deleted(lab.client(), created.revision));
     wait_done(&client, &created).await;
     let delete = v1::DeleteVmRequest {
-        mutation: client.mutation().await.unwrap(),
+        mutation: client.new_mutation().await.unwrap(),
         vm: "brief".to_owned(),
         ..Default::default()
     };
@@ -256,7 +256,7 @@ async fn late_watch_gets_the_same_events() {
         .call(delete, async |channel, request| VmsClient::new(channel).delete_vm(request).await);
     wait_done(&client, &delete.await.unwrap()).await;
     let live = tokio::time::timeout(TIMEOUT, live).await.unwrap().unwrap();
-    let late = tokio::time::timeout(TIMEOUT, until_deleted(lab.client(), created.revision));
+    let late = tokio::time::timeout(TIMEOUT, watch_until_deleted(lab.client(), created.revision));
     assert_eq!(late.await.unwrap(), live);
     assert!(live.len() > 2, "too few events: {live:?}");
     lab.cluster.stop().await;
@@ -266,10 +266,10 @@ async fn late_watch_gets_the_same_events() {
 #[tokio::test(flavor = "multi_thread")]
 async fn watch_resumes_without_a_gap_and_ends_on_revocation() {
     let mut lab = Lab::start(3, 3, 0).await;
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     let admin = lab.client();
     let (watcher, _) = lab.client_as("viewer", "watcher").await;
-    let started = create(&admin, "vm-0", spec()).await.unwrap();
+    let started = create_vm(&admin, "vm-0", spec()).await.unwrap();
     wait_done(&admin, &started).await;
     let mut watch = watcher.watch(v1::WatchRequest {
         since_revision: started.revision,
@@ -293,7 +293,7 @@ async fn watch_resumes_without_a_gap_and_ends_on_revocation() {
         }
     });
     for n in 1..10 {
-        let outcome = create(&admin, &format!("vm-{n}"), spec()).await.unwrap();
+        let outcome = create_vm(&admin, &format!("vm-{n}"), spec()).await.unwrap();
         wait_done(&admin, &outcome).await;
         if n == 5 {
             lab.cluster.stop_node(0).await;
@@ -311,7 +311,7 @@ async fn watch_resumes_without_a_gap_and_ends_on_revocation() {
         }
     }
     let revoke = v1::RevokeCredentialRequest {
-        mutation: admin.mutation().await.unwrap(),
+        mutation: admin.new_mutation().await.unwrap(),
         credential: "watcher".to_owned(),
         ..Default::default()
     };
@@ -333,13 +333,13 @@ async fn guessed_tokens_are_not_proposed() {
     /// More entries than a cluster without VMs writes by itself in 15 s.
     const GUESSES: u64 = 100;
     let lab = Lab::start(1, 1, 0).await;
-    let entries = || {
+    let log_index = || {
         let daemon = lab.cluster.daemons[0].as_ref().unwrap();
-        daemon.store.view().at.unwrap().index
+        daemon.store.view().last_applied.unwrap().index
     };
     let (signing_request, _) = raft_store::identity::signing_request().unwrap();
     let client = client(&Access { bearer: String::new(), ..lab.cluster.access.clone() });
-    let before = entries();
+    let before = log_index();
     for guess in 0..GUESSES {
         let request = v1::JoinRequest {
             secret: format!("guess-{guess}"),
@@ -354,9 +354,9 @@ async fn guessed_tokens_are_not_proposed() {
         let joined = client.call(request, async |channel, request| {
             ClustersClient::new(channel).join(request).await
         });
-        assert_eq!(reason(joined.await).0, "TOKEN_UNKNOWN");
+        assert_eq!(reason_and_message(joined.await).0, "TOKEN_UNKNOWN");
     }
-    let written = entries() - before;
-    assert!(written < GUESSES, "{GUESSES} guesses wrote {written} log entries");
+    let new_entries = log_index() - before;
+    assert!(new_entries < GUESSES, "{GUESSES} guesses wrote {new_entries} log entries");
     lab.cluster.stop().await;
 }

@@ -3,10 +3,10 @@
 use http::Method;
 use serde_json::{Value, json};
 
-use crate::{harness::Lab, identity::Provider, shell::Shell, transports::rest_at};
+use crate::{harness::Lab, identity::MockIssuer, shell::Shell, transports::rest_at};
 
 /// Returns the VMs and hosts of all events, oldest first.
-fn objects(shell: &Shell) -> Vec<Value> {
+fn event_objects(shell: &Shell) -> Vec<Value> {
     let events = shell.ok("event list --kind vm,host --limit 1000 -o json").out;
     let events: Vec<Value> = serde_json::from_str(&events).unwrap();
     let changes = events.iter().flat_map(|event| event["changes"].as_array().unwrap());
@@ -16,7 +16,7 @@ fn objects(shell: &Shell) -> Vec<Value> {
 #[tokio::test(flavor = "multi_thread")]
 async fn later_changes_do_not_alter_listed_events() {
     let lab = Lab::start(1, 2, 0).await;
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     let shell = Shell::new(&lab);
     let mut before = Vec::new();
     for line in [
@@ -30,7 +30,7 @@ async fn later_changes_do_not_alter_listed_events() {
         "vm delete web",
     ] {
         shell.ok(line);
-        let after = objects(&shell);
+        let after = event_objects(&shell);
         assert_eq!(after[..before.len()], before[..], "after {line}");
         before = after;
     }
@@ -53,7 +53,7 @@ async fn later_changes_do_not_alter_listed_events() {
 }
 
 /// Makes a change, and checks that its event has exactly one change with the outcome's kind and key. Returns the key.
-async fn key_of(lab: &Lab, path: &str, body: Value) -> Value {
+async fn change_and_get_key(lab: &Lab, path: &str, body: Value) -> Value {
     let (_, outcome) = rest_at(lab, 0, Method::POST, path, Some(body)).await;
     let (_, listed) = rest_at(lab, 0, Method::GET, "/v1/events", None).await;
     let mut events = listed["events"].as_array().unwrap().iter();
@@ -68,21 +68,21 @@ async fn key_of(lab: &Lab, path: &str, body: Value) -> Value {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_outcome_and_its_change_have_the_same_key() {
     let lab = Lab::start(1, 1, 0).await;
-    let provider = Provider::start().await;
-    assert!(key_of(&lab, "/v1/images", json!({"name": "tiny"})).await.is_string());
+    let provider = MockIssuer::start().await;
+    assert!(change_and_get_key(&lab, "/v1/images", json!({"name": "tiny"})).await.is_string());
     Shell::new(&lab).ok("vm create web --image tiny");
     let snapshots = "/v1/projects/default/vms/web/snapshots";
-    assert_eq!(key_of(&lab, snapshots, json!({"name": "nightly"})).await, "nightly");
+    assert_eq!(change_and_get_key(&lab, snapshots, json!({"name": "nightly"})).await, "nightly");
 
     let issuer = json!({"name": "corp", "url": provider.url, "clientId": "novacron"});
-    assert_eq!(key_of(&lab, "/v1/issuers", issuer).await, "corp");
+    assert_eq!(change_and_get_key(&lab, "/v1/issuers", issuer).await, "corp");
     let member = json!({"issuer": "corp", "group": "it/ops", "role": "viewer"});
-    assert_eq!(key_of(&lab, "/v1/members", member).await, "it/ops");
+    assert_eq!(change_and_get_key(&lab, "/v1/members", member).await, "it/ops");
 
     let lock = "/v1/projects/default/locks/deploy";
     let acquire = Some(json!({"owner": "ci", "ttlMs": 60_000}));
     let (_, held) = rest_at(&lab, 0, Method::POST, &format!("{lock}:acquire"), acquire).await;
     let release = json!({"fence": held["fence"]});
-    assert_eq!(key_of(&lab, &format!("{lock}:release"), release).await, "deploy");
+    assert_eq!(change_and_get_key(&lab, &format!("{lock}:release"), release).await, "deploy");
     lab.cluster.stop().await;
 }

@@ -427,13 +427,13 @@ async fn every_call_has_the_same_response_over_grpc_and_rest() {
     let mut called = BTreeSet::new();
     for (name, message, expected) in calls() {
         let method = methods.iter().find(|method| method.name() == name).unwrap();
-        let call = Call::read(method).unwrap();
+        let call = Call::from_method(method).unwrap();
         called.insert(name);
         let mut message: Value = substitute(message, &variables);
         let mutates = call.input.get_field_by_name("mutation").is_some();
         if mutates {
             // The same request id goes over both transports, so it takes effect once and both get its outcome.
-            let mutation = client.mutation().await.unwrap().unwrap();
+            let mutation = client.new_mutation().await.unwrap().unwrap();
             message["mutation"] = serde_json::to_value(mutation).unwrap();
         }
         if unprivileged.are_refused(name, &call, &message).await {
@@ -443,9 +443,9 @@ async fn every_call_has_the_same_response_over_grpc_and_rest() {
         let response = loop {
             let (status, by_rest) = call.over_rest(&lab, &access.bearer, &message).await;
             // A new leader counts a voter as reachable only after it has responded.
-            let is_new =
+            let is_leader_new =
                 matches!(&by_rest, Reply::Refused { reason, .. } if reason == "LAST_VOTER");
-            if is_new && started.elapsed() < Duration::from_secs(20) {
+            if is_leader_new && started.elapsed() < Duration::from_secs(20) {
                 tokio::time::sleep(Duration::from_millis(200)).await;
                 continue;
             }
@@ -464,24 +464,24 @@ async fn every_call_has_the_same_response_over_grpc_and_rest() {
             assert!(may_retry, "{name} {message}\nREST: {by_rest:?}\ngRPC: {by_grpc:?}");
         };
         if let Reply::Done(response) = response {
-            remember(&client, name, &response, &mut variables).await;
+            store_variables(&client, name, &response, &mut variables).await;
         }
     }
     let missing: Vec<&str> = methods
         .iter()
-        .filter(|method| Call::read(method).is_some() && !called.contains(method.name()))
+        .filter(|method| Call::from_method(method).is_some() && !called.contains(method.name()))
         .map(MethodDescriptor::name)
         .collect();
     assert!(missing.is_empty(), "not compared: {missing:?}");
-    let served: Vec<_> = called.difference(&refused).collect();
-    assert!(served.is_empty(), "unauthorized callers were not refused: {served:?}");
-    watch_both(&lab, &client).await;
+    let unprotected: Vec<_> = called.difference(&refused).collect();
+    assert!(unprotected.is_empty(), "unauthorized callers were not refused: {unprotected:?}");
+    compare_watches(&lab, &client).await;
     println!("{} calls of {} methods had equal responses", calls().len(), called.len());
     lab.cluster.stop().await;
 }
 
 /// Compares the first messages of `Watch`, the only stream with a REST route, over both transports.
-async fn watch_both(lab: &Lab, client: &Client) {
+async fn compare_watches(lab: &Lab, client: &Client) {
     let path = format!("/v1/events:watch?sinceRevision={FIRST_REVISION}&kinds=project");
     let (status, body) = watch(lab, &path, 2).await;
     assert_eq!(status, StatusCode::OK);
@@ -508,7 +508,7 @@ fn substitute(message: Value, variables: &Value) -> Value {
 }
 
 /// Stores the values that later calls refer to, and waits for the call's operation.
-async fn remember(client: &Client, name: &str, response: &Value, variables: &mut Value) {
+async fn store_variables(client: &Client, name: &str, response: &Value, variables: &mut Value) {
     let outcome = if response["outcome"].is_object() { &response["outcome"] } else { response };
     let resource = match name {
         "CreateCredential" => "credential",

@@ -18,8 +18,8 @@ use v1::{
 };
 
 use crate::{
-    harness::{Lab, create, get, spec, wait_done},
-    migration::{host, schedule},
+    harness::{Lab, create_vm, get_vm, spec, wait_done},
+    migration::{host, schedule_host},
 };
 
 const TIMEOUT: Duration = Duration::from_secs(90);
@@ -43,7 +43,7 @@ pub async fn await_host(
 pub async fn await_vm(client: &Client, name: &str, condition: impl Fn(&v1::Vm) -> bool) -> v1::Vm {
     let started = Instant::now();
     loop {
-        let vm = get(client, name).await.unwrap();
+        let vm = get_vm(client, name).await.unwrap();
         if condition(&vm) {
             return vm;
         }
@@ -53,7 +53,7 @@ pub async fn await_vm(client: &Client, name: &str, condition: impl Fn(&v1::Vm) -
 }
 
 async fn confirm_dead(client: &Client, name: &str) -> Result<v1::Outcome, Error> {
-    let mutation = client.mutation().await?;
+    let mutation = client.new_mutation().await?;
     let request = v1::ConfirmHostDeadRequest { mutation, host: name.to_owned() };
     let call = client.call(request, async |channel, request| {
         HostsClient::new(channel).confirm_host_dead(request).await
@@ -75,21 +75,21 @@ pub async fn failover_of(client: &Client, vm: &str) -> Option<v1::Operation> {
 async fn vms_of_a_lost_host_follow_their_failover_policy() {
     let mut lab = Lab::start(3, 3, 0).await;
     lab.await_voters(3).await;
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     let client = lab.client();
     let lost = "host-0003";
     await_host(&client, lost, |host| host.fencing == "guard").await;
     for name in ["host-0001", "host-0002"] {
-        schedule(&client, name, "cordon").await;
+        schedule_host(&client, name, "cordon").await;
     }
     let rebuilt = v1::VmSpec { failover: "rebuild".to_owned(), ..spec() };
     for (name, spec) in [("web", &rebuilt), ("db", &spec()), ("off", &rebuilt)] {
-        let outcome = create(&client, name, spec.clone()).await.unwrap();
+        let outcome = create_vm(&client, name, spec.clone()).await.unwrap();
         assert_eq!(wait_done(&client, &outcome).await.status, "done");
-        assert_eq!(get(&client, name).await.unwrap().host, lost);
+        assert_eq!(get_vm(&client, name).await.unwrap().host, lost);
     }
     let request = v1::StopVmRequest {
-        mutation: client.mutation().await.unwrap(),
+        mutation: client.new_mutation().await.unwrap(),
         vm: "off".to_owned(),
         force: true,
         ..Default::default()
@@ -107,12 +107,12 @@ async fn vms_of_a_lost_host_follow_their_failover_policy() {
     let web = await_vm(&client, "web", |vm| vm.message.contains("cordoned")).await;
     assert_eq!((&*web.phase, &*web.host), ("unknown", lost), "{web:?}");
     assert!(web.message.contains("its guard has ended the guest"), "{}", web.message);
-    let db = get(&client, "db").await.unwrap();
+    let db = get_vm(&client, "db").await.unwrap();
     assert!(db.message.contains("failover is stay"), "{}", db.message);
     assert!(db.message.contains("novacron host confirm-dead host-0003"), "{}", db.message);
 
     for name in ["host-0001", "host-0002"] {
-        schedule(&client, name, "uncordon").await;
+        schedule_host(&client, name, "uncordon").await;
     }
     let web = await_vm(&client, "web", |vm| vm.phase == "running").await;
     assert_ne!(web.host, lost);
@@ -120,13 +120,13 @@ async fn vms_of_a_lost_host_follow_their_failover_policy() {
     assert_eq!(failover.status, "done");
     assert!(failover.message.contains("its disks are made anew"), "{}", failover.message);
     for (name, phase) in [("db", "unknown"), ("off", "unknown")] {
-        let vm = get(&client, name).await.unwrap();
+        let vm = get_vm(&client, name).await.unwrap();
         assert_eq!((&*vm.phase, &*vm.host), (phase, lost));
     }
     // An admin confirms that the host is off. A VM with the failover policy `stay` still waits for the host.
     confirm_dead(&client, lost).await.unwrap();
     assert_eq!(await_host(&client, lost, |_| true).await.ended, "person");
-    let db = get(&client, "db").await.unwrap();
+    let db = get_vm(&client, "db").await.unwrap();
     assert!(db.message.contains("an operator has confirmed that it is off"), "{}", db.message);
     assert!(db.message.contains("novacron vm update db --failover rebuild"), "{}", db.message);
 
@@ -156,23 +156,27 @@ async fn refused_host_is_retried_with_a_backoff() {
         }),
     )
     .await;
-    let entries = async |lab: &Lab| {
+    let current_revision = async |lab: &Lab| {
         let call = lab.client();
         let call = call.call(v1::GetClusterRequest::default(), async |channel, request| {
             ClustersClient::new(channel).get_cluster(request).await
         });
         call.await.unwrap().revision
     };
-    let known = host(&lab.client(), "host-0001").await.id;
+    let original_id = host(&lab.client(), "host-0001").await.id;
     lab.cluster.stop_node(0).await;
     changes_id.store(true, Ordering::Relaxed);
     lab.cluster.start_node(0).await.unwrap();
-    let before = entries(&lab).await;
+    let before = current_revision(&lab).await;
     tokio::time::sleep(WINDOW).await;
-    let count = entries(&lab).await - before;
+    let count = current_revision(&lab).await - before;
     // The leader writes one entry per second. Without the backoff there were a hundred per second.
     assert!(count < 25, "{count} entries in {WINDOW:?}");
-    assert_eq!(host(&lab.client(), "host-0001").await.id, known, "the host's id was replaced");
+    assert_eq!(
+        host(&lab.client(), "host-0001").await.id,
+        original_id,
+        "the host's id was replaced"
+    );
     // The cluster's status gives the reason.
     let started = Instant::now();
     let client = lab.client();

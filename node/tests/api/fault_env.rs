@@ -6,23 +6,23 @@ use std::{
 };
 
 use client::Client;
-use domain::instance::Observed;
+use domain::instance::ObservedState;
 use futures_util::{StreamExt, stream};
 
 use crate::{
-    harness::{Lab, get},
-    migration::{schedule, set},
+    harness::{Lab, get_vm},
+    migration::{schedule_host, set},
     scripted::{Fault, Script},
-    tally::Tally,
+    tally::FaultTally,
 };
 
 /// A VM's expected phase and number of instances.
-pub type Expected = (&'static str, usize);
+pub type ExpectedState = (&'static str, usize);
 
-pub const DELETED: Expected = ("gone", 0);
-pub const RUNNING: Expected = ("running", 1);
-pub const STOPPED: Expected = ("stopped", 1);
-pub const PAUSED: Expected = ("paused", 1);
+pub const DELETED: ExpectedState = ("gone", 0);
+pub const RUNNING: ExpectedState = ("running", 1);
+pub const STOPPED: ExpectedState = ("stopped", 1);
+pub const PAUSED: ExpectedState = ("paused", 1);
 
 pub const FAULTS: [Fault; 4] = [Fault::Fails, Fault::ResponseLost, Fault::Twice, Fault::Panics];
 /// The number of nodes. Host `n` is driven by node `n % NODES`.
@@ -33,7 +33,7 @@ pub struct FaultEnv {
     pub lab: Lab,
     pub client: Client,
     pub script: Arc<Script>,
-    pub tally: Arc<Tally>,
+    pub tally: Arc<FaultTally>,
 }
 
 pub fn host_name(number: usize) -> String {
@@ -41,12 +41,12 @@ pub fn host_name(number: usize) -> String {
 }
 
 impl FaultEnv {
-    pub async fn start(hosts: usize, tally: &Arc<Tally>) -> FaultEnv {
+    pub async fn start(hosts: usize, tally: &Arc<FaultTally>) -> FaultEnv {
         let script = Script::new();
         let hook = script.clone();
         let lab = Lab::start_with_hook(NODES, hosts, Arc::new(move |host| hook.wrap(host))).await;
         lab.await_voters(NODES).await;
-        lab.image("tiny").await;
+        lab.create_image("tiny").await;
         let client = lab.client();
         for (setting, value) in [
             ("migrations-workers", 200),
@@ -62,9 +62,9 @@ impl FaultEnv {
     /// Uncordons the hosts that `is_open` accepts, and cordons the rest.
     pub async fn set_schedulable(&self, hosts: &[String], is_open: impl Fn(&str) -> bool) {
         let verbs = hosts.iter().map(|host| (host, is_open(host))).collect();
-        all(verbs, async |(host, is_open)| {
+        run_concurrently(verbs, async |(host, is_open)| {
             let verb = if is_open { "uncordon" } else { "cordon" };
-            schedule(&self.client, host, verb).await
+            schedule_host(&self.client, host, verb).await
         })
         .await;
     }
@@ -73,19 +73,19 @@ impl FaultEnv {
     pub async fn await_vm(
         &self,
         vm: &str,
-        expected: Expected,
+        expected: ExpectedState,
         may_be_on: impl Fn(&str) -> bool,
         what: &str,
     ) {
         let started = Instant::now();
         loop {
-            let row = get(&self.client, vm).await;
+            let row = get_vm(&self.client, vm).await;
             let phase = row.as_ref().map_or("gone", |row| row.phase.as_str()).to_owned();
             let instances = self.script.instances(vm).await;
             let is_in_state = instances.values().all(|observed| match expected.0 {
-                "running" => *observed == Observed::Running,
-                "paused" => matches!(observed, Observed::Paused | Observed::Arrived),
-                _ => matches!(observed, Observed::Ready | Observed::Stopped(_)),
+                "running" => *observed == ObservedState::Running,
+                "paused" => matches!(observed, ObservedState::Paused | ObservedState::Arrived),
+                _ => matches!(observed, ObservedState::Ready | ObservedState::Stopped(_)),
             });
             let host = row.map(|row| row.host).unwrap_or_default();
             let is_on_host = instances.keys().all(|at| *at == host && may_be_on(at));
@@ -102,6 +102,9 @@ impl FaultEnv {
 }
 
 /// Runs `make` for all items, 64 at a time, and returns the results in order.
-pub async fn all<T, F: Future>(items: Vec<T>, make: impl Fn(T) -> F) -> Vec<F::Output> {
+pub async fn run_concurrently<T, F: Future>(
+    items: Vec<T>,
+    make: impl Fn(T) -> F,
+) -> Vec<F::Output> {
     stream::iter(items).map(make).buffered(64).collect().await
 }

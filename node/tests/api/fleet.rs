@@ -8,7 +8,7 @@ use std::{
 use client::{Client, v1};
 use v1::vms_client::VmsClient;
 
-use crate::harness::{Lab, create, get, spec, wait_done};
+use crate::harness::{Lab, create_vm, get_vm, spec, wait_done};
 
 /// Lists the VMs that match the filter. Also returns a revision from which a watch misses no later change.
 async fn list(client: &Client, filter: &str) -> (Vec<v1::Vm>, u64) {
@@ -36,16 +36,16 @@ async fn list(client: &Client, filter: &str) -> (Vec<v1::Vm>, u64) {
 }
 
 #[derive(Debug, Default)]
-struct WatchSeen {
+struct WatchStats {
     events: usize,
-    relisted: usize,
+    relists: usize,
 }
 
 /// Watches from before the first VM until all were seen running. If its events are compacted, it lists the VMs and
 /// resumes from there.
-async fn watch_until_running(client: Client, count: usize) -> WatchSeen {
+async fn watch_until_running(client: Client, count: usize) -> WatchStats {
     let (_, since_revision) = list(&client, "").await;
-    let mut seen = WatchSeen::default();
+    let mut seen = WatchStats::default();
     let mut running = HashSet::new();
     let request =
         v1::WatchRequest { since_revision, kinds: vec!["vm".to_owned()], ..Default::default() };
@@ -62,7 +62,7 @@ async fn watch_until_running(client: Client, count: usize) -> WatchSeen {
             }
             Err(error) => {
                 assert_eq!(error.code(), Some(tonic::Code::OutOfRange), "{error}");
-                seen.relisted += 1;
+                seen.relists += 1;
                 let (rows, revision) = list(&client, "phase=running").await;
                 running.extend(rows.into_iter().map(|vm| vm.name));
                 last = revision;
@@ -106,9 +106,9 @@ async fn assert_same_state(lab: &Lab) {
     loop {
         let views: Vec<_> =
             lab.cluster.daemons.iter().flatten().map(|daemon| daemon.store.view()).collect();
-        if views.windows(2).all(|pair| pair[0].at == pair[1].at) {
+        if views.windows(2).all(|pair| pair[0].last_applied == pair[1].last_applied) {
             for pair in views.windows(2) {
-                assert_eq!(pair[0].chain(), pair[1].chain());
+                assert_eq!(pair[0].history_hash(), pair[1].history_hash());
                 assert!(pair[0].state == pair[1].state, "equal chains, different states");
             }
             return;
@@ -129,9 +129,9 @@ async fn a_fleet_runs_although_drivers_fail() {
     let watcher = tokio::spawn(watch_until_running(lab.client(), size));
     let started = Instant::now();
     novacron::dev::seed(&lab.cluster.access, count).await.unwrap();
-    let accepted = started.elapsed();
+    let accept_duration = started.elapsed();
     let after = await_running(&lab, size, Duration::from_secs(600)).await;
-    println!("{count} VMs: accepted in {accepted:.1?}, all running {after:.1?} later");
+    println!("{count} VMs: accepted in {accept_duration:.1?}, all running {after:.1?} later");
     let timeout = Duration::from_secs(60);
     let seen = tokio::time::timeout(timeout, watcher).await.unwrap().unwrap();
     println!("a watch saw each running: {seen:?}");
@@ -164,17 +164,17 @@ async fn a_fleet_runs_although_drivers_fail() {
 #[tokio::test(flavor = "multi_thread")]
 async fn operations_complete_when_any_actor_is_killed() {
     let lab = Lab::start(3, 3, 0).await;
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     let client = lab.client();
     for round in 0..3 {
         for daemon in lab.cluster.daemons.iter().flatten() {
             for name in daemon.actors().names().await {
                 let vm = format!("vm-{round}-{}-{name}", daemon.store.node()).replace('_', "-");
-                let outcome = create(&client, &vm, spec()).await.unwrap();
+                let outcome = create_vm(&client, &vm, spec()).await.unwrap();
                 daemon.actors().kill(&name).await;
                 let ended = wait_done(&client, &outcome).await;
                 assert_eq!(ended.status, "done", "after {name} was killed: {}", ended.message);
-                assert_eq!(get(&client, &vm).await.unwrap().phase, "running");
+                assert_eq!(get_vm(&client, &vm).await.unwrap().phase, "running");
             }
         }
     }
@@ -186,12 +186,12 @@ async fn operations_complete_when_any_actor_is_killed() {
 #[tokio::test(flavor = "multi_thread")]
 async fn operations_complete_while_nodes_restart() {
     let mut lab = Lab::start(3, 3, 0).await;
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     let client = lab.client();
     lab.await_voters(3).await;
     for number in 0..3 {
         lab.cluster.stop_node(number).await;
-        let outcome = create(&client, &format!("without-{number}"), spec()).await.unwrap();
+        let outcome = create_vm(&client, &format!("without-{number}"), spec()).await.unwrap();
         let host = lab.cluster.daemons.iter().flatten().count();
         assert_eq!(host, 2);
         lab.cluster.start_node(number).await.unwrap();

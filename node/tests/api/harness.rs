@@ -5,7 +5,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use actors::{FencingAgent, Receiver};
+use actors::{AlertReceiver, FencingAgent};
 use client::{Client, Error, Options, v1};
 use novacron::dev::{Access, DevCluster, DevOptions, HostHook};
 use raft_store::Timing;
@@ -31,7 +31,11 @@ impl Lab {
     }
 
     /// Like `start`, with alert receivers.
-    pub async fn start_with_receivers(nodes: usize, hosts: usize, receivers: Vec<Receiver>) -> Lab {
+    pub async fn start_with_receivers(
+        nodes: usize,
+        hosts: usize,
+        receivers: Vec<AlertReceiver>,
+    ) -> Lab {
         Lab::launch(nodes, hosts, 0, None, receivers, Vec::new()).await
     }
 
@@ -45,7 +49,7 @@ impl Lab {
         hosts: usize,
         failures_per_mille: u64,
         hook: Option<HostHook>,
-        receivers: Vec<Receiver>,
+        receivers: Vec<AlertReceiver>,
         agents: Vec<FencingAgent>,
     ) -> Lab {
         let directory = tempfile::tempdir().unwrap();
@@ -57,7 +61,7 @@ impl Lab {
             timing: Timing::relaxed(),
             host_hook: hook,
             receivers: receivers.into(),
-            agents: agents.into(),
+            fencing_agents: agents.into(),
         };
         let cluster = DevCluster::start(options).await.unwrap();
         Lab { cluster, directory }
@@ -94,8 +98,8 @@ impl Lab {
                 })
                 .await
                 .unwrap();
-            let votes = |node: &&v1::Node| matches!(node.role.as_str(), "leader" | "voter");
-            if cluster.nodes.iter().filter(votes).count() == count {
+            let is_voter = |node: &&v1::Node| matches!(node.role.as_str(), "leader" | "voter");
+            if cluster.nodes.iter().filter(is_voter).count() == count {
                 return;
             }
             assert!(Instant::now() < deadline, "not {count} voters: {:?}", cluster.nodes);
@@ -124,7 +128,7 @@ impl Lab {
     ) -> v1::CreateCredentialResponse {
         let admin = self.client();
         let request = v1::CreateCredentialRequest {
-            mutation: admin.mutation().await.unwrap(),
+            mutation: admin.new_mutation().await.unwrap(),
             name: name.to_owned(),
             role: role.to_owned(),
             project: project.to_owned(),
@@ -136,15 +140,15 @@ impl Lab {
         created.await.unwrap()
     }
 
-    pub async fn image(&self, name: &str) {
-        self.image_in("", name).await;
+    pub async fn create_image(&self, name: &str) {
+        self.create_image_in("", name).await;
     }
 
     /// Creates an image in a project and returns its id.
-    pub async fn image_in(&self, project: &str, name: &str) -> String {
+    pub async fn create_image_in(&self, project: &str, name: &str) -> String {
         let client = self.client();
         let request = v1::CreateImageRequest {
-            mutation: client.mutation().await.unwrap(),
+            mutation: client.new_mutation().await.unwrap(),
             name: name.to_owned(),
             project: project.to_owned(),
             ..Default::default()
@@ -159,7 +163,7 @@ impl Lab {
 pub fn client(access: &Access) -> Client {
     let options = Options {
         endpoints: access.endpoints.clone(),
-        authority: access.authority.clone(),
+        ca_pem: access.authority.clone(),
         server_name: access.server_name.clone(),
         bearer: access.bearer.clone(),
         deadline: Duration::from_secs(60),
@@ -172,9 +176,13 @@ pub fn spec() -> v1::VmSpec {
     v1::VmSpec { vcpus: 1, memory_mib: 64, image: "tiny".to_owned(), ..Default::default() }
 }
 
-pub async fn create(client: &Client, name: &str, spec: v1::VmSpec) -> Result<v1::Outcome, Error> {
+pub async fn create_vm(
+    client: &Client,
+    name: &str,
+    spec: v1::VmSpec,
+) -> Result<v1::Outcome, Error> {
     let request = v1::CreateVmRequest {
-        mutation: client.mutation().await?,
+        mutation: client.new_mutation().await?,
         project: String::new(),
         name: name.to_owned(),
         spec: Some(spec),
@@ -188,7 +196,7 @@ pub async fn create(client: &Client, name: &str, spec: v1::VmSpec) -> Result<v1:
     Ok(outcome)
 }
 
-pub async fn get(client: &Client, name: &str) -> Result<v1::Vm, Error> {
+pub async fn get_vm(client: &Client, name: &str) -> Result<v1::Vm, Error> {
     let request = v1::GetVmRequest { vm: name.to_owned(), ..Default::default() };
     client
         .call(request, async |channel, request| VmsClient::new(channel).get_vm(request).await)

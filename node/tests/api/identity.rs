@@ -25,7 +25,7 @@ use tokio::{net::TcpListener, task::JoinHandle};
 pub const SECRET: &str = "s3cret-of-novacron";
 const DEVICE: &str = "device-1";
 
-pub struct Provider {
+pub struct MockIssuer {
     pub url: String,
     inner: Arc<Mutex<Inner>>,
     server: JoinHandle<()>,
@@ -35,11 +35,11 @@ struct Inner {
     url: String,
     key: Ed25519KeyPair,
     /// The key's id, which grows with each rotation.
-    number: usize,
+    key_id: usize,
     /// For each authorization code, the token's claims and the PKCE challenge.
     codes: BTreeMap<String, (Value, String)>,
     /// The claims of the user who confirmed the device.
-    confirmed: Option<Value>,
+    device_claims: Option<Value>,
     key_requests: usize,
     /// Whether the next token request fails with 502.
     fails_next: bool,
@@ -52,16 +52,16 @@ fn new_key() -> Ed25519KeyPair {
 
 type Shared = State<Arc<Mutex<Inner>>>;
 
-impl Provider {
-    pub async fn start() -> Provider {
+impl MockIssuer {
+    pub async fn start() -> MockIssuer {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
         let inner = Arc::new(Mutex::new(Inner {
             url: url.clone(),
             key: new_key(),
-            number: 1,
+            key_id: 1,
             codes: BTreeMap::new(),
-            confirmed: None,
+            device_claims: None,
             key_requests: 0,
             fails_next: false,
         }));
@@ -72,7 +72,7 @@ impl Provider {
             .route("/token", post(token))
             .with_state(inner.clone());
         let server = tokio::spawn(async { axum::serve(listener, router).await.unwrap() });
-        Provider { url, inner, server }
+        MockIssuer { url, inner, server }
     }
 
     fn inner(&self) -> MutexGuard<'_, Inner> {
@@ -97,7 +97,7 @@ impl Provider {
 
     /// Confirms the device as the user with these claims.
     pub fn confirm(&self, claims: Value) {
-        self.inner().confirmed = Some(claims);
+        self.inner().device_claims = Some(claims);
     }
 
     /// Makes the next token request fail with 502, as if at a proxy.
@@ -107,7 +107,7 @@ impl Provider {
 
     pub fn replace_key(&self) {
         let mut inner = self.inner();
-        (inner.key, inner.number) = (new_key(), inner.number + 1);
+        (inner.key, inner.key_id) = (new_key(), inner.key_id + 1);
     }
 
     pub fn key_requests(&self) -> usize {
@@ -134,7 +134,7 @@ async fn keys(State(inner): Shared) -> Json<Value> {
     let mut inner = inner.lock().unwrap();
     inner.key_requests += 1;
     let x = URL_SAFE_NO_PAD.encode(inner.key.public_key().as_ref());
-    let key = json!({"kid": inner.number.to_string(), "kty": "OKP", "crv": "Ed25519", "x": x});
+    let key = json!({"kid": inner.key_id.to_string(), "kty": "OKP", "crv": "Ed25519", "x": x});
     // A key of an unknown type must be ignored.
     Json(json!({"keys": [{"kty": "moon", "kid": 7}, key]}))
 }
@@ -172,7 +172,7 @@ async fn token(
             found.filter(|(_, hash)| *hash == challenge).map(|(claims, _)| claims)
         }
         "urn:ietf:params:oauth:grant-type:device_code" if form["device_code"] == DEVICE => {
-            let Some(claims) = inner.confirmed.take() else {
+            let Some(claims) = inner.device_claims.take() else {
                 return refusal("authorization_pending");
             };
             Some(claims)
@@ -197,7 +197,7 @@ impl Inner {
         let now_s = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_secs();
         let mut all = json!({"iss": self.url, "aud": "novacron", "iat": now_s, "exp": now_s + 60});
         all.as_object_mut().unwrap().extend(claims.as_object().unwrap().clone());
-        let header = json!({"alg": "EdDSA", "kid": self.number.to_string()});
+        let header = json!({"alg": "EdDSA", "kid": self.key_id.to_string()});
         let parts = [header, all].map(|part| URL_SAFE_NO_PAD.encode(part.to_string()));
         let message = parts.join(".");
         let signature = URL_SAFE_NO_PAD.encode(self.key.sign(message.as_bytes()));

@@ -14,7 +14,7 @@ use domain::id::Digest;
 use v1::images_client::ImagesClient;
 
 use crate::{
-    harness::{Lab, client, create, get, spec, wait_done},
+    harness::{Lab, client, create_vm, get_vm, spec, wait_done},
     isolation::project,
 };
 
@@ -47,7 +47,7 @@ async fn create_image_with(
     holder: &str,
 ) -> Result<v1::Outcome, Error> {
     let request = v1::CreateImageRequest {
-        mutation: client.mutation().await.unwrap(),
+        mutation: client.new_mutation().await.unwrap(),
         name: name.to_owned(),
         files: vec![v1::ImageFile {
             part: part.to_owned(),
@@ -85,7 +85,7 @@ async fn await_holders(client: &Client, name: &str, count: usize) -> Vec<String>
 }
 
 /// For each node, whether it has an intact copy of the file.
-fn copies(directory: &Path, file: &Upload) -> Vec<bool> {
+fn intact_copies(directory: &Path, file: &Upload) -> Vec<bool> {
     let is_intact = |node: &PathBuf| {
         std::fs::read(node.join("images").join(&file.sha256))
             .is_ok_and(|content| Digest::sha256(&content).to_string() == file.sha256)
@@ -129,12 +129,12 @@ async fn an_image_survives_its_first_holder_and_reaches_every_host() {
         .collect();
     for host in hosts {
         let on = v1::VmSpec { image: "disk".to_owned(), host: host.clone(), ..spec() };
-        let outcome = create(&admin, &format!("on-{host}"), on).await.unwrap();
+        let outcome = create_vm(&admin, &format!("on-{host}"), on).await.unwrap();
         assert_eq!(wait_done(&admin, &outcome).await.status, "done", "on {host}");
-        assert_eq!(get(&admin, &format!("on-{host}")).await.unwrap().phase, "running");
+        assert_eq!(get_vm(&admin, &format!("on-{host}")).await.unwrap().phase, "running");
     }
     assert_eq!(await_holders(&admin, "disk", 3).await.len(), 3);
-    assert_eq!(copies(lab.directory(), &file), [true; 3]);
+    assert_eq!(intact_copies(lab.directory(), &file), [true; 3]);
     lab.cluster.stop().await;
 }
 
@@ -148,16 +148,16 @@ async fn upload_that_differs_from_its_description_is_refused() {
     let other = Upload { sha256: "0".repeat(64), ..file.clone() };
     let longer = Upload { size_bytes: file.size_bytes - 1, ..file.clone() };
     let shorter = Upload { size_bytes: file.size_bytes + 1, ..file.clone() };
-    let endless = Upload { size_bytes: 1 << 50, ..file.clone() };
+    let over_size_limit = Upload { size_bytes: 1 << 50, ..file.clone() };
     let too_large = Upload { size_bytes: 1 << 40, ..file.clone() };
-    let nameless = Upload { sha256: "../../etc/passwd".to_owned(), ..file.clone() };
+    let bad_digest = Upload { sha256: "../../etc/passwd".to_owned(), ..file.clone() };
     let table = [
         (&admin, &other, Code::InvalidArgument, "SHA-256"),
         (&admin, &longer, Code::InvalidArgument, "longer"),
         (&admin, &shorter, Code::InvalidArgument, "too early"),
-        (&admin, &endless, Code::InvalidArgument, "size_bytes"),
+        (&admin, &over_size_limit, Code::InvalidArgument, "size_bytes"),
         (&admin, &too_large, Code::ResourceExhausted, "disk"),
-        (&admin, &nameless, Code::InvalidArgument, "sha256"),
+        (&admin, &bad_digest, Code::InvalidArgument, "sha256"),
         (&viewer, &file, Code::PermissionDenied, ""),
     ];
     for (caller, upload, code, expected_text) in table {
@@ -192,7 +192,7 @@ async fn checksum_alone_gives_no_access_to_a_file_of_another_project() {
     let admin = lab.client();
     project(&admin, "red").await;
     project(&admin, "blue").await;
-    let at = |node: usize, bearer: &str| {
+    let client_at = |node: usize, bearer: &str| {
         client(&novacron::dev::Access {
             endpoints: vec![lab.cluster.access.endpoints[node].clone()],
             bearer: bearer.to_owned(),
@@ -202,40 +202,44 @@ async fn checksum_alone_gives_no_access_to_a_file_of_another_project() {
     let (_, blue) = lab.client_in("blue", "operator", "blue").await;
     let (_, red) = lab.client_in("red", "operator", "red").await;
     let (_, colleague) = lab.client_in("red", "operator", "colleague").await;
-    let blue = at(0, &blue);
+    let blue = client_at(0, &blue);
     let holder = blue.upload(std::slice::from_ref(&file), |_| ()).await.unwrap();
     create_image(&blue, "disk", &file, &holder).await.unwrap();
     let copy = lab.directory().join("n1/images").join(&file.sha256);
     let inode = std::fs::metadata(&copy).unwrap().ino();
 
     // The response is the same from the holder and from a node that has to ask the holder.
-    let refused = async |bearer: &str| {
+    let assert_refused = async |bearer: &str| {
         for node in [0, 1] {
-            let error = create_image(&at(node, bearer), "disk", &file, &holder).await.unwrap_err();
+            let error =
+                create_image(&client_at(node, bearer), "disk", &file, &holder).await.unwrap_err();
             assert_eq!(error.code(), Some(Code::InvalidArgument), "{error}");
             assert!(error.to_string().contains("does not hold"), "{error}");
         }
     };
-    refused(&red).await;
+    assert_refused(&red).await;
     let guess = Upload { path: other.path.clone(), ..file.clone() };
-    let error = at(0, &red).upload(std::slice::from_ref(&guess), |_| ()).await.unwrap_err();
+    let error = client_at(0, &red).upload(std::slice::from_ref(&guess), |_| ()).await.unwrap_err();
     assert!(error.to_string().contains("SHA-256"), "{error}");
-    refused(&red).await;
+    assert_refused(&red).await;
     // A caller that uploaded the file may use it. So may its whole project, once that has an image with the file.
-    assert_eq!(at(0, &red).upload(std::slice::from_ref(&file), |_| ()).await.unwrap(), holder);
+    assert_eq!(
+        client_at(0, &red).upload(std::slice::from_ref(&file), |_| ()).await.unwrap(),
+        holder
+    );
     assert_eq!(std::fs::metadata(&copy).unwrap().ino(), inode, "the backing file was replaced");
-    refused(&colleague).await;
-    create_image(&at(1, &red), "disk", &file, &holder).await.unwrap();
-    create_image(&at(1, &colleague), "again", &file, &holder).await.unwrap();
+    assert_refused(&colleague).await;
+    create_image(&client_at(1, &red), "disk", &file, &holder).await.unwrap();
+    create_image(&client_at(1, &colleague), "again", &file, &holder).await.unwrap();
     // Every project may use the files of cluster-wide images.
     let holder = admin.upload(std::slice::from_ref(&shared), |_| ()).await.unwrap();
     create_image(&admin, "shared", &shared, &holder).await.unwrap();
-    create_image(&at(1, &red), "own", &shared, &holder).await.unwrap();
+    create_image(&client_at(1, &red), "own", &shared, &holder).await.unwrap();
     lab.cluster.stop().await;
 }
 
 /// Serves `content` for every request, and returns the URL.
-fn serve(content: Vec<u8>) -> String {
+fn serve_file(content: Vec<u8>) -> String {
     let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap();
     std::thread::spawn(move || {
@@ -254,7 +258,7 @@ async fn image_create_accepts_files_and_urls() {
     let lab = Lab::start(1, 1, 0).await;
     let directory = tempfile::tempdir().unwrap();
     let file = file(directory.path(), 300_000);
-    let url = serve(std::fs::read(&file.path).unwrap());
+    let url = serve_file(std::fs::read(&file.path).unwrap());
     let access = directory.path().join("access.json");
     std::fs::write(&access, serde_json::to_vec(&lab.cluster.access).unwrap()).unwrap();
     let folder = directory.path().to_str().unwrap();
@@ -274,7 +278,7 @@ async fn image_create_accepts_files_and_urls() {
     header[..8].copy_from_slice(b"QFI\xfb\0\0\0\x03");
     header[24..32].copy_from_slice(&(48_u64 << 20).to_be_bytes());
     let qcow2 = write("disk.qcow2", &header);
-    let mirror = serve(header.clone());
+    let mirror = serve_file(header.clone());
     let mirror = mirror.strip_suffix("/disk.raw").unwrap();
     let header_sum = Digest::sha256(&header).to_string();
     let vmdk = write("disk.vmdk", b"KDMV and more");
@@ -316,7 +320,7 @@ async fn image_create_accepts_files_and_urls() {
         assert_eq!(output.status.success(), expected_error.is_empty(), "{arguments:?}: {stderr}");
         assert!(stderr.contains(expected_error), "{arguments:?}: {stderr}");
     }
-    assert!(copies(lab.directory(), &file)[0]);
+    assert!(intact_copies(lab.directory(), &file)[0]);
     for (name, part, disk_mib) in [("one", "raw", 1), ("packed", "raw", 5), ("header", "qcow2", 48)]
     {
         let image = image(&lab.client(), name).await;

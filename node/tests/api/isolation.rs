@@ -14,7 +14,7 @@ use tonic::Status;
 use v1::{locks_client::LocksClient, projects_client::ProjectsClient, vms_client::VmsClient};
 
 use crate::{
-    call::{Call, Dynamic, Reply},
+    call::{Call, DynamicCodec, Reply},
     harness::{Lab, spec, wait_done},
     transports::rest_as,
 };
@@ -37,7 +37,7 @@ impl Caller {
     /// Makes the call over each transport that applies, and returns all responses.
     async fn responses(&self, lab: &Lab, method: &MethodDescriptor, target: &Target) -> Vec<Reply> {
         let streams = method.is_client_streaming() || method.is_server_streaming();
-        match Call::read(method).filter(|_| !streams) {
+        match Call::from_method(method).filter(|_| !streams) {
             Some(call) => {
                 let message = target.message(&call.input);
                 let mut responses = vec![call.over_grpc(&self.client, &message).await];
@@ -57,17 +57,17 @@ impl Caller {
         &self,
         lab: &Lab,
         method: &MethodDescriptor,
-        [real, missing]: &[Target; 2],
+        [existing, missing]: &[Target; 2],
         secrets: &[&str],
     ) -> usize {
-        let what = format!("{} by {} of {real:?}", method.name(), self.role);
-        let found = self.responses(lab, method, real).await;
+        let what = format!("{} by {} of {existing:?}", method.name(), self.role);
+        let found = self.responses(lab, method, existing).await;
         let expected = self.responses(lab, method, missing).await;
         assert_eq!(found.len(), expected.len(), "{what}");
         for (found, expected) in found.iter().zip(&expected) {
-            let same = is_same((real, found), (missing, expected));
+            let same = is_same((existing, found), (missing, expected));
             assert!(same, "{what}: {found:?}, but a missing object gets {expected:?}");
-            let text = real.without_echo(found);
+            let text = existing.mask_names(found);
             let leaked: Vec<_> = secrets.iter().filter(|secret| text.contains(**secret)).collect();
             assert!(leaked.is_empty(), "{what} leaks {leaked:?}: {text}");
         }
@@ -85,7 +85,7 @@ impl Caller {
         let mut grpc = tonic::client::Grpc::new(channel);
         grpc.ready().await.unwrap();
         let path = format!("/{}/{}", method.parent_service().full_name(), method.name());
-        let codec = Dynamic(method.output());
+        let codec = DynamicCodec(method.output());
         let responses = match grpc.streaming(request, path.parse().unwrap(), codec).await {
             Ok(responses) => responses.into_inner().take(count).collect().await,
             Err(status) => vec![Err(status)],
@@ -126,13 +126,13 @@ fn to_reply(response: Result<DynamicMessage, Status>) -> Reply {
 fn is_same(one: (&Target, &Reply), other: (&Target, &Reply)) -> bool {
     match (one.1, other.1) {
         (Reply::Done(a), Reply::Done(b)) => a["refusal"].is_null() == b["refusal"].is_null(),
-        _ => one.0.without_echo(one.1) == other.0.without_echo(other.1),
+        _ => one.0.mask_names(one.1) == other.0.mask_names(other.1),
     }
 }
 
 pub async fn project(client: &Client, name: &str) {
     let request = v1::CreateProjectRequest {
-        mutation: client.mutation().await.unwrap(),
+        mutation: client.new_mutation().await.unwrap(),
         name: name.to_owned(),
     };
     let created = client.call(request, async |channel, request| {
@@ -144,7 +144,7 @@ pub async fn project(client: &Client, name: &str) {
 /// Creates a VM in a project. The VM and its image have the project's name.
 pub async fn vm(client: &Client, project: &str) -> v1::Outcome {
     let request = v1::CreateVmRequest {
-        mutation: client.mutation().await.unwrap(),
+        mutation: client.new_mutation().await.unwrap(),
         project: project.to_owned(),
         name: project.to_owned(),
         spec: Some(v1::VmSpec { image: project.to_owned(), ..spec() }),
@@ -160,7 +160,7 @@ pub async fn vm(client: &Client, project: &str) -> v1::Outcome {
 
 pub async fn delete_vm(client: &Client, project: &str) {
     let request = v1::DeleteVmRequest {
-        mutation: client.mutation().await.unwrap(),
+        mutation: client.new_mutation().await.unwrap(),
         project: project.to_owned(),
         vm: project.to_owned(),
         etag: 0,
@@ -171,13 +171,13 @@ pub async fn delete_vm(client: &Client, project: &str) {
 }
 
 /// Creates a project with one of each object. Returns the ids of its VM, image, operation and credential.
-async fn populate(lab: &Lab, name: &str) -> [String; 4] {
+async fn populate_project(lab: &Lab, name: &str) -> [String; 4] {
     let admin = lab.client();
     project(&admin, name).await;
-    let image = lab.image_in(name, name).await;
+    let image = lab.create_image_in(name, name).await;
     let created = vm(&admin, name).await;
     let lock = v1::AcquireLockRequest {
-        mutation: admin.mutation().await.unwrap(),
+        mutation: admin.new_mutation().await.unwrap(),
         project: name.to_owned(),
         lock: name.to_owned(),
         owner: name.to_owned(),
@@ -201,8 +201,8 @@ fn methods() -> Vec<MethodDescriptor> {
 async fn no_call_reveals_objects_of_another_project() {
     let lab = Lab::start(2, 2, 0).await;
     lab.await_voters(2).await;
-    let other_ids = populate(&lab, OTHER_PROJECT).await;
-    populate(&lab, OWN_PROJECT).await;
+    let other_ids = populate_project(&lab, OTHER_PROJECT).await;
+    populate_project(&lab, OWN_PROJECT).await;
     let unused_ids = [(); 4].map(|()| uuid::Uuid::new_v4().to_string());
     let pairs = [
         [Target::named(OTHER_PROJECT, OTHER_PROJECT), Target::named(UNUSED_NAME, UNUSED_NAME)],
@@ -220,9 +220,9 @@ async fn no_call_reveals_objects_of_another_project() {
     let methods: Vec<_> = methods().into_iter().filter(|method| method.name() != "Watch").collect();
     let all = methods.iter().flat_map(|method| callers.iter().map(move |caller| (method, caller)));
     let all = all.flat_map(|(method, caller)| pairs.iter().map(move |pair| (method, caller, pair)));
-    let tried = stream::iter(all)
+    let checks = stream::iter(all)
         .map(|(method, caller, pair)| caller.assert_hidden(&lab, method, pair, &secrets));
-    let count: usize = tried.buffer_unordered(16).collect::<Vec<_>>().await.into_iter().sum();
+    let count: usize = checks.buffer_unordered(16).collect::<Vec<_>>().await.into_iter().sum();
     println!("{count} responses to {} calls leak nothing", methods.len());
     requests_reach_their_objects(&lab, &methods, &pairs[0]).await;
     watch_leaks_nothing(&lab, &callers[0], &secrets).await;
@@ -239,7 +239,7 @@ async fn no_call_reveals_objects_of_another_project() {
 async fn requests_reach_their_objects(
     lab: &Lab,
     methods: &[MethodDescriptor],
-    [real, missing]: &[Target; 2],
+    [existing, missing]: &[Target; 2],
 ) {
     let bearer = lab.cluster.access.bearer.clone();
     let admin = Caller { role: "admin".to_owned(), client: lab.client(), bearer };
@@ -249,10 +249,10 @@ async fn requests_reach_their_objects(
         if ["TransferLeader", "BackUp", "AttachConsole", "AttachScreen"].contains(&method.name()) {
             continue;
         }
-        let found = admin.responses(lab, method, real).await;
+        let found = admin.responses(lab, method, existing).await;
         let expected = admin.responses(lab, method, missing).await;
         let mut both = found.iter().zip(&expected);
-        if both.any(|(found, expected)| !is_same((real, found), (missing, expected))) {
+        if both.any(|(found, expected)| !is_same((existing, found), (missing, expected))) {
             reached.insert(method.name());
         }
     }
@@ -281,7 +281,7 @@ async fn requests_reach_their_objects(
 /// A project's watch gets its own events and no trace of other projects.
 async fn watch_leaks_nothing(lab: &Lab, viewer: &Caller, secrets: &[&str]) {
     let admin = lab.client();
-    let since_revision = admin.mutation().await.unwrap().unwrap().since_revision;
+    let since_revision = admin.new_mutation().await.unwrap().unwrap().since_revision;
     delete_vm(&admin, OTHER_PROJECT).await;
     let again = vm(&admin, OTHER_PROJECT).await;
     delete_vm(&admin, OTHER_PROJECT).await;

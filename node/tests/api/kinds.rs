@@ -14,26 +14,26 @@ use crate::{
     alerts, disks, drains,
     failover::failover_of,
     fault_env::{
-        DELETED, Expected, FAULTS, FaultEnv, NODES, PAUSED, RUNNING, STOPPED, TIMEOUT, all,
-        host_name,
+        DELETED, ExpectedState, FAULTS, FaultEnv, NODES, PAUSED, RUNNING, STOPPED, TIMEOUT,
+        host_name, run_concurrently,
     },
-    harness::{Lab, create, spec, wait_done},
+    harness::{Lab, create_vm, spec, wait_done},
     migration::{cancel, migrate},
     probes,
     scripted::{Fault, Script, until},
-    tally::Tally,
+    tally::FaultTally,
 };
 
 /// A kind of operation, and its VM's state before and after it succeeds.
 struct Case {
     kind: Kind,
-    before: Expected,
-    after: Expected,
+    before: ExpectedState,
+    after: ExpectedState,
     /// Whether the VM's disks are in a pool.
     pool: bool,
 }
 
-const fn case(kind: Kind, before: Expected, after: Expected) -> Case {
+const fn case(kind: Kind, before: ExpectedState, after: ExpectedState) -> Case {
     Case { kind, before, after, pool: false }
 }
 
@@ -85,13 +85,18 @@ struct Suite {
 struct Trial<'a> {
     case: &'a Case,
     vm: String,
-    at: usize,
+    call_index: usize,
     fault: Fault,
     operation: String,
 }
 
-pub async fn act(client: &Client, kind: Kind, vm: &str, to: &str) -> Result<v1::Outcome, Error> {
-    let mutation = client.mutation().await?;
+pub async fn request_vm_action(
+    client: &Client,
+    kind: Kind,
+    vm: &str,
+    to: &str,
+) -> Result<v1::Outcome, Error> {
+    let mutation = client.new_mutation().await?;
     let (vm, project) = (vm.to_owned(), String::new());
     let action = v1::VmActionRequest {
         mutation: mutation.clone(),
@@ -115,7 +120,7 @@ pub async fn act(client: &Client, kind: Kind, vm: &str, to: &str) -> Result<v1::
         };
     }
     let outcome = match kind {
-        Kind::Create => return create(client, &vm, spec()).await,
+        Kind::Create => return create_vm(client, &vm, spec()).await,
         Kind::Migrate => return migrate(client, &vm, to, 0).await,
         Kind::Start => call!(start_vm, action),
         Kind::Stop | Kind::Kill => call!(stop_vm, stop),
@@ -123,7 +128,7 @@ pub async fn act(client: &Client, kind: Kind, vm: &str, to: &str) -> Result<v1::
         Kind::Pause => call!(pause_vm, action),
         Kind::Resume => call!(resume_vm, action),
         Kind::Delete => {
-            let mutation = client.mutation().await?;
+            let mutation = client.new_mutation().await?;
             call!(delete_vm, v1::DeleteVmRequest { mutation, vm: vm.clone(), ..Default::default() })
         }
         Kind::Snapshot => disks::snapshot(client, &vm).await,
@@ -150,7 +155,7 @@ impl Suite {
         if case.before == DELETED {
             return;
         }
-        let outcome = create(&self.env.client, vm, spec).await.unwrap();
+        let outcome = create_vm(&self.env.client, vm, spec).await.unwrap();
         assert_eq!(wait_done(&self.env.client, &outcome).await.status, "done");
         let first = match (case.before.0, case.kind) {
             ("stopped", _) => Kind::Kill,
@@ -159,7 +164,7 @@ impl Suite {
             (_, Kind::Detach) => Kind::Attach,
             _ => return,
         };
-        let outcome = act(&self.env.client, first, vm, "").await.unwrap();
+        let outcome = request_vm_action(&self.env.client, first, vm, "").await.unwrap();
         assert_eq!(wait_done(&self.env.client, &outcome).await.status, "done");
     }
 
@@ -168,37 +173,44 @@ impl Suite {
         &self,
         case: &'a Case,
         vm: String,
-        at: usize,
+        call_index: usize,
         fault: Fault,
     ) -> Trial<'a> {
-        self.request_to(case, vm, at, fault, "").await
+        self.request_to(case, vm, call_index, fault, "").await
     }
 
     async fn request_to<'a>(
         &self,
         case: &'a Case,
         vm: String,
-        at: usize,
+        call_index: usize,
         fault: Fault,
         to: &str,
     ) -> Trial<'a> {
-        self.env.script.arm(&vm, at, fault);
-        let operation = act(&self.env.client, case.kind, &vm, to).await.unwrap().operation;
+        self.env.script.arm(&vm, call_index, fault);
+        let operation =
+            request_vm_action(&self.env.client, case.kind, &vm, to).await.unwrap().operation;
         if fault == Fault::Holds {
             until("the held call", async || self.env.script.injected_call(&vm).is_some()).await;
         }
-        Trial { case, vm, at, fault, operation }
+        Trial { case, vm, call_index, fault, operation }
     }
 
-    async fn begin<'a>(&self, case: &'a Case, vm: String, at: usize, fault: Fault) -> Trial<'a> {
+    async fn begin<'a>(
+        &self,
+        case: &'a Case,
+        vm: String,
+        call_index: usize,
+        fault: Fault,
+    ) -> Trial<'a> {
         self.prepare_vm(case, &vm, case.spec()).await;
-        self.request_operation(case, vm, at, fault).await
+        self.request_operation(case, vm, call_index, fault).await
     }
 
     /// Checks that the operation is done or rolled back, and that the cluster's state and the hosts agree with that.
     async fn check(&self, trial: &Trial<'_>, label: &str) {
         let Trial { case, vm, operation, .. } = trial;
-        let what = format!("{} at call {} {label}", case.name(), trial.at);
+        let what = format!("{} at call {} {label}", case.name(), trial.call_index);
         let ended = self.env.client.wait(operation, TIMEOUT, |_| ()).await.unwrap();
         let expected = match ended.status.as_str() {
             "done" => case.after,
@@ -227,39 +239,43 @@ impl Suite {
     /// Checks that every fault hit every call, and that every kind that supports it was rolled back at least once.
     fn assert_coverage(&self, steps: &[(&Case, usize)]) {
         for fault in FAULTS {
-            let way = format!("{fault:?}");
+            let fault_name = format!("{fault:?}");
             for (case, _) in steps {
                 let name = case.name();
                 let calls = steps.iter().filter(|(other, _)| other.name() == name).count();
-                assert_eq!(self.env.tally.injected_calls(name, &way).len(), calls, "{name} {way}");
+                assert_eq!(
+                    self.env.tally.injected_calls(name, &fault_name).len(),
+                    calls,
+                    "{name} {fault_name}"
+                );
             }
         }
         let rolled_back = self.rolled_back.lock().unwrap();
-        for (case, _) in steps.iter().filter(|(case, _)| undoable(case.kind)) {
+        for (case, _) in steps.iter().filter(|(case, _)| is_undoable(case.kind)) {
             assert!(rolled_back.contains(case.name()), "{} was never rolled back", case.name());
         }
     }
 }
 
-fn undoable(kind: Kind) -> bool {
+fn is_undoable(kind: Kind) -> bool {
     kind.definition().is_undoable || kind == Kind::Migrate
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_operation_completes_or_rolls_back_under_faults() {
-    let tally = Arc::new(Tally::default());
+    let tally = Arc::new(FaultTally::default());
     tokio::join!(
-        of_vms(&tally),
+        inject_vm_faults(&tally),
         drains::inject_faults(&tally),
         probes::inject_faults(&tally),
         alerts::inject_faults(&tally)
     );
     println!("{}", tally.table());
-    let kinds = tally.kinds();
+    let injected_kinds = tally.kinds();
     // A batch only runs child operations, and disk copies bypass the fault injection.
-    let of_vms = |kind: &Kind| !matches!(kind, Kind::Batch | Kind::Move);
-    for kind in Kind::ALL.into_iter().filter(of_vms) {
-        assert!(kinds.contains(kind.as_str()), "no fault was injected into {kind:?}");
+    let is_injectable = |kind: &Kind| !matches!(kind, Kind::Batch | Kind::Move);
+    for kind in Kind::ALL.into_iter().filter(is_injectable) {
+        assert!(injected_kinds.contains(kind.as_str()), "no fault was injected into {kind:?}");
     }
 }
 
@@ -270,120 +286,139 @@ async fn a_driver_without_volumes_is_asked_to_discard_a_deleted_vms_disks() {
         script.lacks_disks.store(lacks_disks, std::sync::atomic::Ordering::Relaxed);
         let hook = script.clone();
         let lab = Lab::start_with_hook(1, 1, Arc::new(move |host| hook.wrap(host))).await;
-        lab.image("tiny").await;
+        lab.create_image("tiny").await;
         let env = FaultEnv { client: lab.client(), lab, script, tally: Arc::default() };
-        let kinds = Suite { env, rolled_back: Mutex::default() };
-        let calls = kinds.calls(&Case { pool: true, ..case(Kind::Delete, RUNNING, DELETED) }).await;
+        let suite = Suite { env, rolled_back: Mutex::default() };
+        let calls = suite.calls(&Case { pool: true, ..case(Kind::Delete, RUNNING, DELETED) }).await;
         let removals = calls.iter().filter(|call| ["removevolume", "discard"].contains(&&***call));
         assert_eq!(removals.collect::<BTreeSet<_>>(), [&expected.to_owned()].into(), "{calls:?}");
-        kinds.env.lab.cluster.stop().await;
+        suite.env.lab.cluster.stop().await;
     }
 }
 
-async fn of_vms(tally: &Arc<Tally>) {
+async fn inject_vm_faults(tally: &Arc<FaultTally>) {
     let env = FaultEnv::start(NODES, tally).await;
-    let mut kinds = Suite { env, rolled_back: Mutex::default() };
+    let mut suite = Suite { env, rolled_back: Mutex::default() };
     let mut steps = Vec::new();
     for case in CASES {
-        let calls = kinds.calls(case).await;
+        let calls = suite.calls(case).await;
         assert!(!calls.is_empty(), "{:?} makes no driver calls", case.kind);
         println!("{}: {calls:?}", case.name());
-        steps.extend((0..calls.len()).map(|at| (case, at)));
+        steps.extend((0..calls.len()).map(|call_index| (case, call_index)));
     }
 
     // Injects each fault into each call.
-    let trials: Vec<_> =
-        steps.iter().flat_map(|(case, at)| FAULTS.map(|fault| (*case, *at, fault))).collect();
-    let this = &kinds;
-    all(trials, async |(case, at, fault)| {
-        let vm = format!("{}-{at}-{fault:?}", case.name()).to_lowercase();
-        let trial = this.begin(case, vm, at, fault).await;
+    let trials: Vec<_> = steps
+        .iter()
+        .flat_map(|(case, call_index)| FAULTS.map(|fault| (*case, *call_index, fault)))
+        .collect();
+    let this = &suite;
+    run_concurrently(trials, async |(case, call_index, fault)| {
+        let vm = format!("{}-{call_index}-{fault:?}", case.name()).to_lowercase();
+        let trial = this.begin(case, vm, call_index, fault).await;
         this.check(&trial, &format!("{fault:?}")).await;
     })
     .await;
 
     // Cancels at each call, and injects faults into the rollback too.
-    kinds.env.script.hold();
+    suite.env.script.hold();
     let trials: Vec<_> = steps
         .iter()
-        .filter(|(case, _)| undoable(case.kind))
-        .flat_map(|(case, at)| {
+        .filter(|(case, _)| is_undoable(case.kind))
+        .flat_map(|(case, call_index)| {
             [Fault::None, Fault::Fails, Fault::ResponseLost, Fault::Twice, Fault::Panics]
-                .map(|undo| (*case, *at, undo))
+                .map(|rollback_fault| (*case, *call_index, rollback_fault))
         })
         .collect();
-    let trials = all(trials, async |(case, at, undo)| {
-        let vm = format!("{}-{at}-off-{undo:?}", case.name()).to_lowercase();
-        let trial = this.begin(case, vm, at, Fault::Holds).await;
+    let trials = run_concurrently(trials, async |(case, call_index, rollback_fault)| {
+        let vm = format!("{}-{call_index}-off-{rollback_fault:?}", case.name()).to_lowercase();
+        let trial = this.begin(case, vm, call_index, Fault::Holds).await;
         // Cancelling may fail: a migration cannot be cancelled after the switch to its target.
         let _ = cancel(&this.env.client, &trial.operation).await;
-        this.env.script.add(&trial.vm, undo);
-        (trial, undo)
+        this.env.script.add(&trial.vm, rollback_fault);
+        (trial, rollback_fault)
     })
     .await;
-    kinds.env.script.release();
-    all(trials, async |(trial, undo)| {
-        this.check(&trial, &format!("cancelled, {undo:?}")).await;
+    suite.env.script.release();
+    run_concurrently(trials, async |(trial, rollback_fault)| {
+        this.check(&trial, &format!("cancelled, {rollback_fault:?}")).await;
     })
     .await;
 
     // Loses the leader while each driver call is blocked.
-    kinds.env.script.hold();
-    let trials = all(steps.clone(), async |(case, at)| {
-        let vm = format!("{}-{at}-leader", case.name());
-        this.begin(case, vm, at, Fault::Holds).await
+    suite.env.script.hold();
+    let trials = run_concurrently(steps.clone(), async |(case, call_index)| {
+        let vm = format!("{}-{call_index}-leader", case.name());
+        this.begin(case, vm, call_index, Fault::Holds).await
     })
     .await;
-    let leader = kinds.env.lab.leader().await;
-    kinds.env.lab.cluster.stop_node(leader).await;
-    kinds.env.script.release();
-    kinds.env.lab.cluster.start_node(leader).await.unwrap();
-    let this = &kinds;
-    all(trials, async |trial| this.check(&trial, "leader lost").await).await;
+    let leader = suite.env.lab.leader().await;
+    suite.env.lab.cluster.stop_node(leader).await;
+    suite.env.script.release();
+    suite.env.lab.cluster.start_node(leader).await.unwrap();
+    let this = &suite;
+    run_concurrently(trials, async |trial| this.check(&trial, "leader lost").await).await;
 
     // Loses the host and its guests at each call: briefly, and for longer than its lease.
     for (lost, lease_expires) in [("host-0003", false), ("host-0002", true)] {
-        lose_host(&mut kinds, &steps, lost, lease_expires).await;
+        lose_host(&mut suite, &steps, lost, lease_expires).await;
     }
-    kinds.assert_coverage(&steps);
-    kinds.env.lab.cluster.stop().await;
+    suite.assert_coverage(&steps);
+    suite.env.lab.cluster.stop().await;
 }
 
 /// Loses a host while driver calls are blocked. If its lease expires, VMs with the failover policy `rebuild` are
 /// recreated, with faults in those calls too.
 async fn lose_host(
-    kinds: &mut Suite,
+    suite: &mut Suite,
     steps: &[(&'static Case, usize)],
     lost: &str,
     lease_expires: bool,
 ) {
-    kinds.env.lab.await_voters(NODES).await;
-    let this = &*kinds;
+    suite.env.lab.await_voters(NODES).await;
+    let this = &*suite;
     let hosts: Vec<String> = (0..NODES).map(host_name).collect();
     // A migration is tested both from and to that host.
-    let ways =
+    let host_roles =
         |case: &Case| if case.kind == Kind::Migrate { vec!["from", "to"] } else { vec!["on"] };
     let rows: Vec<_> = steps
         .iter()
-        .flat_map(|(case, at)| ways(case).into_iter().map(move |way| (*case, *at, way)))
-        .map(|(case, at, way)| (case, at, way, format!("{}-{at}-{way}-{lost}", case.name())))
+        .flat_map(|(case, call_index)| {
+            host_roles(case).into_iter().map(move |host_role| (*case, *call_index, host_role))
+        })
+        .map(|(case, call_index, host_role)| {
+            (
+                case,
+                call_index,
+                host_role,
+                format!("{}-{call_index}-{host_role}-{lost}", case.name()),
+            )
+        })
         .collect();
     let create_on = async |on_lost_host: bool| {
         this.env.set_schedulable(&hosts, |host| (host == lost) == on_lost_host).await;
-        let here = rows.iter().filter(|(_, _, way, _)| (*way != "to") == on_lost_host).collect();
-        all(here, async |(case, _, _, vm)| this.prepare_vm(case, vm, case.spec()).await).await;
+        let here = rows
+            .iter()
+            .filter(|(_, _, host_role, _)| (*host_role != "to") == on_lost_host)
+            .collect();
+        run_concurrently(here, async |(case, _, _, vm)| {
+            this.prepare_vm(case, vm, case.spec()).await
+        })
+        .await;
     };
     create_on(false).await;
     create_on(true).await;
     let rebuilt = v1::VmSpec { failover: "rebuild".to_owned(), ..spec() };
     let failovers: Vec<_> = (0..2)
-        .flat_map(|at| FAULTS.map(|fault| (at, fault)))
-        .map(|(at, fault)| (at, fault, format!("failover-{at}-{fault:?}").to_lowercase()))
+        .flat_map(|call_index| FAULTS.map(|fault| (call_index, fault)))
+        .map(|(call_index, fault)| {
+            (call_index, fault, format!("failover-{call_index}-{fault:?}").to_lowercase())
+        })
         .filter(|_| lease_expires)
         .collect();
     let running = &CASES[1];
-    all(failovers.iter().collect(), async |(_, _, vm): &(usize, Fault, String)| {
-        let outcome = create(&this.env.client, vm, rebuilt.clone()).await.unwrap();
+    run_concurrently(failovers.iter().collect(), async |(_, _, vm): &(usize, Fault, String)| {
+        let outcome = create_vm(&this.env.client, vm, rebuilt.clone()).await.unwrap();
         assert_eq!(wait_done(&this.env.client, &outcome).await.status, "done");
     })
     .await;
@@ -391,24 +426,25 @@ async fn lose_host(
     // New VMs are placed on that host, the only one that is not cordoned.
     let (creates, others): (Vec<_>, Vec<_>) =
         rows.into_iter().partition(|(case, ..)| case.kind == Kind::Create);
-    let ask = async |(case, at, way, vm): (&'static Case, usize, &str, String)| {
-        let to = if way == "to" { lost } else { "" };
-        let trial = this.request_to(case, vm, at, Fault::Holds, to).await;
-        (trial, format!("host lost ({way})"))
-    };
-    let mut trials = all(creates, ask).await;
+    let request =
+        async |(case, call_index, host_role, vm): (&'static Case, usize, &str, String)| {
+            let to = if host_role == "to" { lost } else { "" };
+            let trial = this.request_to(case, vm, call_index, Fault::Holds, to).await;
+            (trial, format!("host lost ({host_role})"))
+        };
+    let mut trials = run_concurrently(creates, request).await;
     this.env.set_schedulable(&hosts, |_| true).await;
-    trials.extend(all(others, ask).await);
-    for (at, fault, vm) in &failovers {
-        this.env.script.arm(vm, *at, *fault);
+    trials.extend(run_concurrently(others, request).await);
+    for (call_index, fault, vm) in &failovers {
+        this.env.script.arm(vm, *call_index, *fault);
     }
 
     let number = usize::from(lost.as_bytes()[8] - b'1');
-    kinds.env.lab.cluster.stop_node(number).await;
-    kinds.env.script.power_off(lost);
-    kinds.env.script.release();
-    let this = &*kinds;
-    let again = all(failovers, async |(at, fault, vm)| {
+    suite.env.lab.cluster.stop_node(number).await;
+    suite.env.script.power_off(lost);
+    suite.env.script.release();
+    let this = &*suite;
+    let again = run_concurrently(failovers, async |(call_index, fault, vm)| {
         let mut operation = None;
         until("a failover", async || {
             operation = failover_of(&this.env.client, &vm).await.map(|row| row.id);
@@ -417,10 +453,10 @@ async fn lose_host(
         .await;
         let operation = operation.unwrap();
         let case = &Case { kind: Kind::Failover, ..*running };
-        this.check(&Trial { case, vm, at, fault, operation }, &format!("{fault:?}")).await;
+        this.check(&Trial { case, vm, call_index, fault, operation }, &format!("{fault:?}")).await;
     });
     again.await;
-    kinds.env.lab.cluster.start_node(number).await.unwrap();
-    let this = &*kinds;
-    all(trials, async |(trial, label)| this.check(&trial, &label).await).await;
+    suite.env.lab.cluster.start_node(number).await.unwrap();
+    let this = &*suite;
+    run_concurrently(trials, async |(trial, label)| this.check(&trial, &label).await).await;
 }

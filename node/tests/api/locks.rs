@@ -17,7 +17,7 @@ async fn lock_request(
     wait_ms: u64,
 ) -> v1::AcquireLockRequest {
     v1::AcquireLockRequest {
-        mutation: client.mutation().await.unwrap(),
+        mutation: client.new_mutation().await.unwrap(),
         lock: "disk".to_owned(),
         owner: owner.to_owned(),
         ttl_ms,
@@ -39,7 +39,7 @@ async fn acquire(
 
 async fn renew_or_release(client: &Client, fence: u64, renews: bool) -> Result<v1::Outcome, Error> {
     let request = v1::HeldLockRequest {
-        mutation: client.mutation().await?,
+        mutation: client.new_mutation().await?,
         lock: "disk".to_owned(),
         fence,
         ..Default::default()

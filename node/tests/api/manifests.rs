@@ -4,8 +4,8 @@ use std::{path::Path, process::Command};
 
 use crate::harness::Lab;
 
-/// Runs `novacron` in `directory`. Returns the exit code, and stdout followed by stderr.
-fn novacron(directory: &Path, arguments: &str) -> (i32, String) {
+/// Runs `run_cli` in `directory`. Returns the exit code, and stdout followed by stderr.
+fn run_cli(directory: &Path, arguments: &str) -> (i32, String) {
     let output = Command::new(env!("CARGO_BIN_EXE_novacron"))
         .args(arguments.split(' '))
         .current_dir(directory)
@@ -19,7 +19,7 @@ fn novacron(directory: &Path, arguments: &str) -> (i32, String) {
 #[tokio::test(flavor = "multi_thread")]
 async fn valid_files_are_applied_and_invalid_ones_change_nothing() {
     let lab = Lab::start(1, 1, 0).await;
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     let directory = tempfile::tempdir().unwrap();
     let access = serde_json::to_vec(&lab.cluster.access).unwrap();
     let files: [(&str, &[u8]); 7] = [
@@ -54,7 +54,7 @@ async fn valid_files_are_applied_and_invalid_ones_change_nothing() {
         ("host list -o manifest", 2, "only VMs"),
     ];
     for (arguments, code, expected_text) in table {
-        let (exit_code, text) = novacron(directory.path(), arguments);
+        let (exit_code, text) = run_cli(directory.path(), arguments);
         assert!(
             exit_code == code && text.contains(expected_text),
             "{arguments}: {exit_code} {text}"
@@ -62,9 +62,9 @@ async fn valid_files_are_applied_and_invalid_ones_change_nothing() {
     }
     for (from, to) in [("manifest", "unchanged"), ("yaml", "-o manifest"), ("json", "-o manifest")]
     {
-        let (_, printed) = novacron(directory.path(), &format!("vm list -o {from}"));
+        let (_, printed) = run_cli(directory.path(), &format!("vm list -o {from}"));
         std::fs::write(directory.path().join("again.yaml"), &printed).unwrap();
-        let (_, text) = novacron(directory.path(), "apply -f again.yaml");
+        let (_, text) = run_cli(directory.path(), "apply -f again.yaml");
         assert_eq!(text.matches(to).count(), 2, "{printed}\n{text}");
     }
     lab.cluster.stop().await;

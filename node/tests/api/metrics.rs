@@ -20,19 +20,19 @@ use v1::{locks_client::LocksClient, vms_client::VmsClient};
 
 use crate::{
     doctor::free_address,
-    harness::{Lab, create, spec, wait_done},
+    harness::{Lab, create_vm, spec, wait_done},
     transports::{rest, watch},
 };
 
 /// The type and labels of each metric family in a scrape.
-struct Scraped {
+struct Scrape {
     kinds: BTreeMap<String, String>,
     /// The label names, by family.
     labels: BTreeMap<String, BTreeSet<String>>,
 }
 
-fn parse_scrape(text: &str) -> Scraped {
-    let mut scraped = Scraped { kinds: BTreeMap::new(), labels: BTreeMap::new() };
+fn parse_scrape(text: &str) -> Scrape {
+    let mut scraped = Scrape { kinds: BTreeMap::new(), labels: BTreeMap::new() };
     for line in text.lines().filter(|line| !line.is_empty()) {
         if let Some(kind) = line.strip_prefix("# TYPE ") {
             let (name, kind) = kind.split_once(' ').unwrap();
@@ -79,7 +79,7 @@ const OPTIONAL: &[&str] = &[
 async fn scraped_metrics_match_the_inventory() {
     let lab = Lab::start(3, 2, 0).await;
     lab.await_voters(3).await;
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     generate_activity(&lab).await;
     let mut texts = Vec::new();
     // All nodes are scraped, because some metrics exist only on the leader.
@@ -133,10 +133,10 @@ async fn scraped_metrics_match_the_inventory() {
 /// Generates activity for all regular metrics.
 async fn generate_activity(lab: &Lab) {
     let client = lab.client();
-    let outcome = create(&client, "vm1", spec()).await.unwrap();
+    let outcome = create_vm(&client, "vm1", spec()).await.unwrap();
     assert_eq!(wait_done(&client, &outcome).await.status, "done");
     let request = v1::MigrateVmRequest {
-        mutation: client.mutation().await.unwrap(),
+        mutation: client.new_mutation().await.unwrap(),
         vm: "vm1".to_owned(),
         ..Default::default()
     };
@@ -146,7 +146,7 @@ async fn generate_activity(lab: &Lab) {
         .unwrap();
     assert_eq!(wait_done(&client, &outcome).await.status, "done");
     let request = v1::AcquireLockRequest {
-        mutation: client.mutation().await.unwrap(),
+        mutation: client.new_mutation().await.unwrap(),
         lock: "lock".to_owned(),
         owner: "test".to_owned(),
         ttl_ms: 60_000,
@@ -170,7 +170,7 @@ pub async fn scrape(lab: &Lab, node: usize) -> String {
     text.as_str().unwrap().to_owned()
 }
 
-fn packaging(file: &str) -> PathBuf {
+fn packaging_path(file: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../packaging").join(file)
 }
 
@@ -212,9 +212,9 @@ fn promtool(arguments: &[&str], input: &str) {
 
 #[test]
 fn rules_and_dashboards_use_only_existing_metrics() {
-    let rules = packaging("prometheus/rules.yml");
+    let rules = packaging_path("prometheus/rules.yml");
     promtool(&["check", "rules", rules.to_str().unwrap()], "");
-    promtool(&["test", "rules", packaging("prometheus/rules.test.yml").to_str().unwrap()], "");
+    promtool(&["test", "rules", packaging_path("prometheus/rules.test.yml").to_str().unwrap()], "");
     let known: BTreeSet<&str> = novacron::metrics::inventory()
         .iter()
         .copied()
@@ -222,9 +222,9 @@ fn rules_and_dashboards_use_only_existing_metrics() {
         .map(|metric| metric.name)
         .collect();
     let rules = std::fs::read_to_string(rules).unwrap();
-    let dashboards = dashboards();
-    assert!(dashboards.len() > 20);
-    let texts = dashboards.iter().map(String::as_str).chain([rules.as_str()]);
+    let queries = dashboard_queries();
+    assert!(queries.len() > 20);
+    let texts = queries.iter().map(String::as_str).chain([rules.as_str()]);
     for text in texts {
         let words = text.split(|c: char| !(c.is_ascii_alphanumeric() || c == '_'));
         let named = words.filter(|word| {
@@ -243,11 +243,11 @@ fn rules_and_dashboards_use_only_existing_metrics() {
 }
 
 /// The queries of the Grafana dashboards.
-fn dashboards() -> Vec<String> {
+fn dashboard_queries() -> Vec<String> {
     let mut queries = Vec::new();
     for file in ["grafana/novacron-cluster.json", "grafana/novacron-nodes.json"] {
         let board: Value =
-            serde_json::from_slice(&std::fs::read(packaging(file)).unwrap()).unwrap();
+            serde_json::from_slice(&std::fs::read(packaging_path(file)).unwrap()).unwrap();
         for panel in board["panels"].as_array().unwrap() {
             for target in panel["targets"].as_array().unwrap() {
                 let query = target["expr"].as_str().unwrap();
@@ -278,8 +278,11 @@ impl Prometheus {
         let write = |file: &str, text: &str| std::fs::write(directory.join(file), text).unwrap();
         write("novacron.token", &access.bearer);
         write("novacron-ca.crt", &access.authority);
-        write("rules.yml", &std::fs::read_to_string(packaging("prometheus/rules.yml")).unwrap());
-        let config = std::fs::read_to_string(packaging("prometheus/prometheus.yml")).unwrap();
+        write(
+            "rules.yml",
+            &std::fs::read_to_string(packaging_path("prometheus/rules.yml")).unwrap(),
+        );
+        let config = std::fs::read_to_string(packaging_path("prometheus/prometheus.yml")).unwrap();
         let config = config
             .replace("127.0.0.1:7400", &access.endpoints[0])
             .replace("_interval: 15s", "_interval: 1s");
@@ -303,11 +306,8 @@ impl Prometheus {
             .args(["query", "instant", "--format=json", &url, query])
             .output();
         let output = tool.await.unwrap();
-        let refused = String::from_utf8_lossy(&output.stderr).into_owned();
-        assert!(
-            !refused.contains("bad_data") && !refused.contains("execution"),
-            "{query}: {refused}"
-        );
+        let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
+        assert!(!stderr.contains("bad_data") && !stderr.contains("execution"), "{query}: {stderr}");
         serde_json::from_slice(&output.stdout).unwrap_or_default()
     }
 
@@ -348,7 +348,7 @@ async fn a_prometheus_server_evaluates_the_dashboards_and_rules() {
     }
     let lab = Lab::start(3, 2, 0).await;
     lab.await_voters(3).await;
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     let directory = tempfile::tempdir().unwrap();
     let prometheus = Prometheus::start(&lab, directory.path());
     prometheus.await_series(r#"up{job="novacron"} == 1"#, 3).await;
@@ -358,7 +358,7 @@ async fn a_prometheus_server_evaluates_the_dashboards_and_rules() {
     prometheus.await_series("novacron_raft_follower_lag_entries", 2).await;
     let migrated = "sum(migration_duration_seconds_count) > 0";
     prometheus.await_series(migrated, 1).await;
-    for query in dashboards() {
+    for query in dashboard_queries() {
         let may_be_empty = MAY_BE_EMPTY.iter().any(|part| query.contains(part));
         if may_be_empty {
             // Only checks that the query is valid.

@@ -10,8 +10,8 @@ use v1::{
 };
 
 use crate::{
-    harness::{Lab, create, get, spec, wait_done},
-    kinds::act,
+    harness::{Lab, create_vm, get_vm, spec, wait_done},
+    kinds::request_vm_action,
 };
 
 pub async fn migrate(
@@ -21,7 +21,7 @@ pub async fn migrate(
     priority: u32,
 ) -> Result<v1::Outcome, Error> {
     let request = v1::MigrateVmRequest {
-        mutation: client.mutation().await?,
+        mutation: client.new_mutation().await?,
         vm: vm.to_owned(),
         host: host.to_owned(),
         priority,
@@ -36,7 +36,7 @@ pub async fn migrate(
 
 pub async fn set(client: &Client, setting: &str, value: u64) {
     let request = v1::SetSettingRequest {
-        mutation: client.mutation().await.unwrap(),
+        mutation: client.new_mutation().await.unwrap(),
         setting: setting.to_owned(),
         value: Some(value),
     };
@@ -48,7 +48,7 @@ pub async fn set(client: &Client, setting: &str, value: u64) {
 
 pub async fn cancel(client: &Client, operation: &str) -> Result<v1::Outcome, Error> {
     let request = v1::CancelOperationRequest {
-        mutation: client.mutation().await?,
+        mutation: client.new_mutation().await?,
         operation: operation.to_owned(),
     };
     client
@@ -62,38 +62,38 @@ pub async fn cancel(client: &Client, operation: &str) -> Result<v1::Outcome, Err
 async fn migrations_run_queue_and_can_be_cancelled() {
     let lab = Lab::start(3, 3, 0).await;
     lab.await_voters(3).await;
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     let client = lab.client();
     for n in 0..4 {
-        let outcome = create(&client, &format!("vm{n}"), spec()).await.unwrap();
+        let outcome = create_vm(&client, &format!("vm{n}"), spec()).await.unwrap();
         wait_done(&client, &outcome).await;
     }
 
     // Migrates to a named host, then to any other.
-    let from = get(&client, "vm0").await.unwrap();
+    let from = get_vm(&client, "vm0").await.unwrap();
     let to = ["host-0001", "host-0002"].into_iter().find(|host| *host != from.host).unwrap();
     let outcome = migrate(&client, "vm0", to, 0).await.unwrap();
     let ended = wait_done(&client, &outcome).await;
     assert_eq!((ended.status.as_str(), ended.message.as_str()), ("done", ""));
     let steps: Vec<&str> = ended.steps.iter().map(|step| step.name.as_str()).collect();
     assert_eq!(steps, ["reserve", "prepare", "copy", "validate", "retire"]);
-    let moved = get(&client, "vm0").await.unwrap();
+    let moved = get_vm(&client, "vm0").await.unwrap();
     assert_eq!((moved.host.as_str(), moved.phase.as_str()), (to, "running"));
     assert_ne!(moved.instance, from.instance);
     let outcome = migrate(&client, "vm0", "", 0).await.unwrap();
     assert_eq!(wait_done(&client, &outcome).await.status, "done");
-    assert_ne!(get(&client, "vm0").await.unwrap().host, to);
+    assert_ne!(get_vm(&client, "vm0").await.unwrap().host, to);
 
     // Invalid requests.
-    let here = get(&client, "vm0").await.unwrap().host;
-    let refused = migrate(&client, "vm0", &here, 0).await.unwrap_err();
+    let current_host = get_vm(&client, "vm0").await.unwrap().host;
+    let refused = migrate(&client, "vm0", &current_host, 0).await.unwrap_err();
     assert_eq!(refused.reason(), "HOST_UNFIT", "{refused}");
-    let other = ["host-0001", "host-0002"].into_iter().find(|host| *host != here).unwrap();
-    schedule(&client, other, "cordon").await;
+    let other = ["host-0001", "host-0002"].into_iter().find(|host| *host != current_host).unwrap();
+    schedule_host(&client, other, "cordon").await;
     let refused = migrate(&client, "vm0", other, 0).await.unwrap_err();
     let expected = format!("host {other} cannot run VM vm0: cordoned");
     assert_eq!((refused.reason(), refused.to_string()), ("HOST_UNFIT".to_owned(), expected));
-    schedule(&client, other, "uncordon").await;
+    schedule_host(&client, other, "uncordon").await;
     let refused = migrate(&client, "vm0", "nowhere", 0).await.unwrap_err();
     assert_eq!(refused.reason(), "NOT_FOUND", "{refused}");
     let refused = migrate(&client, "vm0", "", 101).await.unwrap_err();
@@ -108,7 +108,7 @@ async fn migrations_run_queue_and_can_be_cancelled() {
     let refused = migrate(&client, "vm0", "", 0).await.unwrap_err();
     assert_eq!(refused.reason(), "VM_BUSY", "{refused}");
     set(&client, "migrations-queued-max", 4).await;
-    let outcome = create(&client, "vm4", spec()).await.unwrap();
+    let outcome = create_vm(&client, "vm4", spec()).await.unwrap();
     wait_done(&client, &outcome).await;
     let refused = migrate(&client, "vm4", "", 0).await.unwrap_err();
     assert_eq!(refused.reason(), "QUEUE_FULL", "{refused}");
@@ -126,10 +126,10 @@ async fn migrations_run_queue_and_can_be_cancelled() {
 
     // If no host fits, the operation says why and can be cancelled.
     let big = v1::VmSpec { memory_mib: 700_000, ..spec() };
-    let outcome = create(&client, "big", big.clone()).await.unwrap();
+    let outcome = create_vm(&client, "big", big.clone()).await.unwrap();
     wait_done(&client, &outcome).await;
     for n in 0..2 {
-        let outcome = create(&client, &format!("big{n}"), big.clone()).await.unwrap();
+        let outcome = create_vm(&client, &format!("big{n}"), big.clone()).await.unwrap();
         wait_done(&client, &outcome).await;
     }
     let outcome = migrate(&client, "big", "", 0).await.unwrap();
@@ -148,13 +148,13 @@ async fn migrations_run_queue_and_can_be_cancelled() {
     }
     cancel(&client, &outcome.operation).await.unwrap();
     assert_eq!(wait_done(&client, &outcome).await.status, "rolled_back");
-    assert_eq!(get(&client, "big").await.unwrap().phase, "running");
+    assert_eq!(get_vm(&client, "big").await.unwrap().phase, "running");
     lab.cluster.stop().await;
 }
 
 /// Cordons, drains, restores or uncordons a host.
-pub async fn schedule(client: &Client, host: &str, verb: &str) -> v1::Outcome {
-    let mutation = client.mutation().await.unwrap();
+pub async fn schedule_host(client: &Client, host: &str, verb: &str) -> v1::Outcome {
+    let mutation = client.new_mutation().await.unwrap();
     let request = v1::ScheduleHostRequest { mutation, host: host.to_owned() };
     let call = client.call(request, async |channel, request| {
         let mut hosts = HostsClient::new(channel);
@@ -189,10 +189,10 @@ async fn drain_preview(client: &Client, name: &str) -> Vec<(String, String)> {
 async fn drain_moves_every_vm_that_can_migrate() {
     let lab = Lab::start(3, 3, 0).await;
     lab.await_voters(3).await;
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     let client = lab.client();
     for n in 0..12 {
-        let outcome = create(&client, &format!("vm{n}"), spec()).await.unwrap();
+        let outcome = create_vm(&client, &format!("vm{n}"), spec()).await.unwrap();
         wait_done(&client, &outcome).await;
     }
     let name = "host-0001";
@@ -200,17 +200,17 @@ async fn drain_moves_every_vm_that_can_migrate() {
     assert!(before >= 3, "only {before} VMs were placed on the host");
     let mut original_vms = Vec::new();
     for n in 0..12 {
-        let vm = get(&client, &format!("vm{n}")).await.unwrap();
+        let vm = get_vm(&client, &format!("vm{n}")).await.unwrap();
         original_vms.extend((vm.host == name).then_some(vm.name));
     }
     let pinned = v1::VmSpec { host: name.to_owned(), ..spec() };
-    let outcome = create(&client, "pinned", pinned).await.unwrap();
+    let outcome = create_vm(&client, "pinned", pinned).await.unwrap();
     wait_done(&client, &outcome).await;
     let previewed = drain_preview(&client, name).await;
-    let leave = previewed.iter().filter(|(_, fate)| fate == "leaves").count();
-    assert_eq!(leave, usize::try_from(before).unwrap(), "{previewed:?}");
+    let leaving_count = previewed.iter().filter(|(_, fate)| fate == "leaves").count();
+    assert_eq!(leaving_count, usize::try_from(before).unwrap(), "{previewed:?}");
 
-    let drain = schedule(&client, name, "drain").await;
+    let drain = schedule_host(&client, name, "drain").await;
     let started = std::time::Instant::now();
     while drain_preview(&client, name).await != [("pinned".to_owned(), "stays".to_owned())] {
         assert!(
@@ -224,7 +224,7 @@ async fn drain_moves_every_vm_that_can_migrate() {
     println!("{before} guests left in {:.1?}", started.elapsed());
     for n in 0..12 {
         let vm = loop {
-            let vm = get(&client, &format!("vm{n}")).await.unwrap();
+            let vm = get_vm(&client, &format!("vm{n}")).await.unwrap();
             if vm.phase == "running" {
                 break vm;
             }
@@ -237,7 +237,7 @@ async fn drain_moves_every_vm_that_can_migrate() {
     let refused = migrate(&client, "pinned", "", 0).await.unwrap_err();
     assert_eq!(refused.reason(), "VM_STATE", "{refused}");
     let delete = v1::DeleteVmRequest {
-        mutation: client.mutation().await.unwrap(),
+        mutation: client.new_mutation().await.unwrap(),
         vm: "pinned".to_owned(),
         ..Default::default()
     };
@@ -246,35 +246,35 @@ async fn drain_moves_every_vm_that_can_migrate() {
     wait_done(&client, &deleted.await.unwrap()).await;
     assert_eq!(host(&client, name).await.schedule, "drained");
     assert_eq!(wait_done(&client, &drain).await.status, "done");
-    let outcome = create(&client, "late", spec()).await.unwrap();
+    let outcome = create_vm(&client, "late", spec()).await.unwrap();
     wait_done(&client, &outcome).await;
-    assert_ne!(get(&client, "late").await.unwrap().host, name);
+    assert_ne!(get_vm(&client, "late").await.unwrap().host, name);
 
     // Restoring the host brings back the VMs that the drain moved away, except one that was migrated manually since.
     let moved = original_vms.pop().unwrap();
     let outcome = migrate(&client, &moved, "", 0).await.unwrap();
     assert_eq!(wait_done(&client, &outcome).await.status, "done");
     let restored = std::time::Instant::now();
-    let restore = schedule(&client, name, "restore").await;
+    let restore = schedule_host(&client, name, "restore").await;
     let ended = wait_done(&client, &restore).await;
     assert_eq!((ended.kind.as_str(), ended.status.as_str()), ("restore", "done"), "{ended:?}");
     for n in 0..12 {
-        let vm = get(&client, &format!("vm{n}")).await.unwrap();
+        let vm = get_vm(&client, &format!("vm{n}")).await.unwrap();
         assert_eq!(vm.host == name, original_vms.contains(&vm.name), "{vm:?}");
     }
-    let again = schedule(&client, name, "restore").await;
+    let again = schedule_host(&client, name, "restore").await;
     assert_eq!(wait_done(&client, &again).await.message, "no VM is to come back to it");
 
     // A VM that has just returned leaves again at once, even if stopped. Only a failed evacuation causes a delay.
-    let stopped = act(&client, Kind::Stop, &original_vms[0], "").await.unwrap();
+    let stopped = request_vm_action(&client, Kind::Stop, &original_vms[0], "").await.unwrap();
     assert_eq!(wait_done(&client, &stopped).await.status, "done");
-    let pause = Duration::from_millis(limit::EVACUATION_RETRY_MS);
-    let drain = schedule(&client, name, "drain").await;
+    let retry_delay = Duration::from_millis(limit::EVACUATION_RETRY_MS);
+    let drain = schedule_host(&client, name, "drain").await;
     // If the delay applied after a return, the drain would miss this timeout.
-    let within = pause.saturating_sub(restored.elapsed()).max(pause / 2);
-    let drained = client.wait(&drain.operation, within, |_| ()).await.unwrap();
+    let timeout = retry_delay.saturating_sub(restored.elapsed()).max(retry_delay / 2);
+    let drained = client.wait(&drain.operation, timeout, |_| ()).await.unwrap();
     assert_eq!(drained.status, "done");
-    let left = get(&client, &original_vms[0]).await.unwrap();
+    let left = get_vm(&client, &original_vms[0]).await.unwrap();
     assert_eq!(left.phase, "stopped");
     assert_ne!(left.host, name);
     lab.cluster.stop().await;

@@ -7,8 +7,8 @@ use domain::operation::Kind;
 use v1::monitoring_client::MonitoringClient;
 
 use crate::{
-    harness::{Lab, client, create, get, spec, wait_done},
-    kinds::act,
+    harness::{Lab, client, create_vm, get_vm, spec, wait_done},
+    kinds::request_vm_action,
 };
 
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -56,7 +56,7 @@ async fn until(what: &str, mut condition: impl AsyncFnMut() -> bool) {
 }
 
 /// A simulated guest keeps one processor busy.
-fn check(samples: &[v1::Sample]) {
+fn assert_samples(samples: &[v1::Sample]) {
     for sample in samples {
         assert!((0.8..1.2).contains(&sample.cpus), "{sample:?}");
         assert!((sample.memory_bytes - 67_108_864.0).abs() < 1.0, "{sample:?}");
@@ -67,12 +67,12 @@ fn check(samples: &[v1::Sample]) {
 async fn every_node_serves_the_usage_of_vms_and_hosts() {
     let mut lab = Lab::start(3, 3, 0).await;
     lab.await_voters(3).await;
-    lab.image("tiny").await;
-    let all = lab.client();
-    let created = create(&all, "web", spec()).await.unwrap();
-    assert_eq!(wait_done(&all, &created).await.status, "done");
-    let first = get(&all, "web").await.unwrap().host;
-    until("a sample", async || vm_usage(&all).await.uses.len() == 1).await;
+    lab.create_image("tiny").await;
+    let any_node = lab.client();
+    let created = create_vm(&any_node, "web", spec()).await.unwrap();
+    assert_eq!(wait_done(&any_node, &created).await.status, "done");
+    let first = get_vm(&any_node, "web").await.unwrap().host;
+    until("a sample", async || vm_usage(&any_node).await.uses.len() == 1).await;
     // Queries each node separately.
     for endpoint in &lab.cluster.access.endpoints {
         let mut access = lab.cluster.access.clone();
@@ -86,7 +86,7 @@ async fn every_node_serves_the_usage_of_vms_and_hosts() {
             let Some(web) = found.uses.first() else { return false };
             let named = (web.name.as_str(), web.project.as_str(), &web.host);
             assert_eq!((found.uses.len(), named), (1, ("web", "default", &first)));
-            check(std::slice::from_ref(web.sample.as_ref().unwrap()));
+            assert_samples(std::slice::from_ref(web.sample.as_ref().unwrap()));
             true
         })
         .await;
@@ -100,27 +100,31 @@ async fn every_node_serves_the_usage_of_vms_and_hosts() {
         let series = complete_series(&one, "web").await;
         assert_eq!(series.step_seconds, 10);
         assert!(!series.samples.is_empty());
-        check(&series.samples);
+        assert_samples(&series.samples);
     }
 
     // After a migration the series still has the earlier samples.
-    let past = complete_series(&all, "web").await.samples.last().unwrap().at;
+    let last_sample_at = complete_series(&any_node, "web").await.samples.last().unwrap().at;
     let to = (1..=3).map(|number| format!("host-{number:04}")).find(|host| *host != first);
-    let moved = act(&all, Kind::Migrate, "web", &to.clone().unwrap()).await.unwrap();
-    assert_eq!(wait_done(&all, &moved).await.status, "done");
+    let moved =
+        request_vm_action(&any_node, Kind::Migrate, "web", &to.clone().unwrap()).await.unwrap();
+    assert_eq!(wait_done(&any_node, &moved).await.status, "done");
     until("a sample from the target", async || {
-        let uses = vm_usage(&all).await.uses;
+        let uses = vm_usage(&any_node).await.uses;
         uses.iter().any(|row| Some(&row.host) == to.as_ref() && row.sample.is_some())
     })
     .await;
-    let both = complete_series(&all, "web").await;
-    assert!(both.samples.iter().any(|sample| sample.at == past), "the earlier samples are missing");
+    let both = complete_series(&any_node, "web").await;
+    assert!(
+        both.samples.iter().any(|sample| sample.at == last_sample_at),
+        "the earlier samples are missing"
+    );
     let times: Vec<u64> = both.samples.iter().map(|sample| sample.at).collect();
     assert!(
         times.is_sorted_by(|one, other| one < other),
         "times repeat or are unsorted: {times:?}"
     );
-    assert!(both.samples.last().unwrap().at > past);
+    assert!(both.samples.last().unwrap().at > last_sample_at);
 
     // The response names an unreachable node.
     let number = |host: &str| host.rsplit('-').next().unwrap().parse::<usize>().unwrap() - 1;

@@ -23,11 +23,15 @@ fn check_at(schemas: &Value, name: &str, value: &Value) {
             );
         }
         let is_list = property["type"] == "array";
-        let of = if is_list { &property["items"]["$ref"] } else { &property["$ref"] };
-        let Some(of) = of.as_str().and_then(|of| of.rsplit('/').next()) else { continue };
+        let schema_ref = if is_list { &property["items"]["$ref"] } else { &property["$ref"] };
+        let Some(schema_ref) =
+            schema_ref.as_str().and_then(|schema_ref| schema_ref.rsplit('/').next())
+        else {
+            continue;
+        };
         let values = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
         for value in values.iter().filter(|value| value.is_object()) {
-            check_at(schemas, of, value);
+            check_at(schemas, schema_ref, value);
         }
     }
 }

@@ -19,14 +19,14 @@ use uuid::Uuid;
 use v1::projects_client::ProjectsClient;
 
 use crate::{
-    harness::{Lab, create, spec},
+    harness::{Lab, create_vm, spec},
     scripted::until,
 };
 
 const PROJECT: &str = "red";
 
 /// Opens the cluster as a cloud, with this credential.
-fn open(lab: &Lab, bearer: &str, region: &str) -> Arc<dyn Cloud> {
+fn open_as_cloud(lab: &Lab, bearer: &str, region: &str) -> Arc<dyn Cloud> {
     let access = &lab.cluster.access;
     let file = json!({
         "endpoints": access.endpoints,
@@ -40,7 +40,7 @@ fn open(lab: &Lab, bearer: &str, region: &str) -> Arc<dyn Cloud> {
     cloud::open(Kind::NovaCron, &credentials, "", region).unwrap()
 }
 
-fn wanted(vm: u128) -> MachineRequest {
+fn machine_request(vm: u128) -> MachineRequest {
     MachineRequest {
         key: Key {
             cluster: ClusterId::from_untyped_uuid(Uuid::from_u128(1)),
@@ -49,12 +49,12 @@ fn wanted(vm: u128) -> MachineRequest {
         },
         name: "web".to_owned(),
         zone: PROJECT.to_owned(),
-        machine: "1x1024".to_owned(),
+        machine_type: "1x1024".to_owned(),
         image: "tiny".to_owned(),
         disk_mib: 0,
         user_data: b"#cloud-config".to_vec(),
         labels: BTreeMap::from([("tier".to_owned(), "gold".to_owned())]),
-        spot_max: None,
+        spot_max_micros: None,
     }
 }
 
@@ -63,7 +63,7 @@ async fn await_state(cloud: &dyn Cloud, id: &str, state: State) {
 }
 
 async fn create_project(client: &Client) {
-    let mutation = client.mutation().await.unwrap();
+    let mutation = client.new_mutation().await.unwrap();
     let request = v1::CreateProjectRequest { mutation, name: PROJECT.to_owned() };
     let created = client.call(request, async |channel, request| {
         ProjectsClient::new(channel).create_project(request).await
@@ -71,9 +71,9 @@ async fn create_project(client: &Client) {
     client.record_revision(created.await.unwrap().revision);
 }
 
-async fn allow_vms(client: &Client, vms: u64) {
+async fn set_vm_quota(client: &Client, vms: u64) {
     let request = v1::UpdateProjectRequest {
-        mutation: client.mutation().await.unwrap(),
+        mutation: client.new_mutation().await.unwrap(),
         project: PROJECT.to_owned(),
         quota: Some(v1::Quota { vms: Some(vms), ..Default::default() }),
         ..Default::default()
@@ -87,11 +87,11 @@ async fn allow_vms(client: &Client, vms: u64) {
 #[tokio::test(flavor = "multi_thread")]
 async fn vms_of_a_peer_cluster_behave_as_rented_machines() {
     let lab = Lab::start(1, 2, 0).await;
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     create_project(&lab.client()).await;
     let bearer = async |name: &str| lab.credential(PROJECT, "operator", name).await.bearer;
-    let cloud = open(&lab, &bearer("one").await, PROJECT);
-    let other = open(&lab, &bearer("two").await, PROJECT);
+    let cloud = open_as_cloud(&lab, &bearer("one").await, PROJECT);
+    let other = open_as_cloud(&lab, &bearer("two").await, PROJECT);
 
     let account = cloud.account().await.unwrap();
     assert_eq!(account.zones, [PROJECT]);
@@ -101,7 +101,7 @@ async fn vms_of_a_peer_cluster_behave_as_rented_machines() {
     assert!(cloud::check_other_cluster(&account, elsewhere).is_ok());
 
     // A machine's key is an idempotency key: it gets only one machine, even if another credential repeats the request.
-    let web = wanted(1);
+    let web = machine_request(1);
     let id = cloud.create(&web).await.unwrap().id;
     assert_eq!(cloud.create(&web).await.unwrap().id, id);
     assert_eq!(other.create(&web).await.unwrap().id, id);
@@ -116,10 +116,10 @@ async fn vms_of_a_peer_cluster_behave_as_rented_machines() {
     cloud.resize(&id, "2x2048").await.unwrap();
     cloud.start(&id).await.unwrap();
     await_state(&*cloud, &id, State::Running).await;
-    assert_eq!(cloud.machine(&id).await.unwrap().machine, "2x2048");
+    assert_eq!(cloud.machine(&id).await.unwrap().machine_type, "2x2048");
 
     // Deletes one machine by id and one by key, then repeats both deletions.
-    let db = wanted(2);
+    let db = machine_request(2);
     let second = cloud.create(&db).await.unwrap().id;
     cloud.delete(&web.key, Some(&id)).await.unwrap();
     cloud.delete(&db.key, None).await.unwrap();
@@ -138,18 +138,18 @@ async fn vms_of_a_peer_cluster_behave_as_rented_machines() {
 #[tokio::test(flavor = "multi_thread")]
 async fn peer_cluster_passes_the_conformance_suite() {
     let lab = Lab::start(1, 1, 0).await;
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     create_project(&lab.client()).await;
     let (client, bearer) = lab.client_in(PROJECT, "operator", "operator").await;
-    create(&client, "legacy", spec()).await.unwrap();
-    let terms = Params {
+    create_vm(&client, "legacy", spec()).await.unwrap();
+    let params = Params {
         zone: PROJECT,
-        good: ("1x1024", "tiny"),
-        bad: ("1x1024", "none"),
-        foreign: Some("legacy"),
+        bootable: ("1x1024", "tiny"),
+        unbootable: ("1x1024", "none"),
+        foreign_name: Some("legacy"),
         timeout: Duration::from_secs(60),
     };
-    conformance::run(open(&lab, &bearer, PROJECT), terms).await.unwrap();
+    conformance::run(open_as_cloud(&lab, &bearer, PROJECT), params).await.unwrap();
     lab.cluster.stop().await;
 }
 
@@ -158,27 +158,27 @@ async fn a_disk_is_uploaded_once_for_a_project() {
     let lab = Lab::start(1, 1, 0).await;
     create_project(&lab.client()).await;
     let bearer = lab.credential(PROJECT, "operator", "operator").await.bearer;
-    let cloud = open(&lab, &bearer, PROJECT);
+    let cloud = open_as_cloud(&lab, &bearer, PROJECT);
     let mut bytes = vec![0; (1 << 20) + 7];
     bytes[510..512].copy_from_slice(&[0x55, 0xaa]);
     let (sha256, size_bytes) = (Digest::sha256(&bytes), bytes.len() as u64);
-    let disk = File { part: FileKind::Raw, sha256, size_bytes };
+    let disk = File { kind: FileKind::Raw, sha256, size_bytes };
     let upload = async |cloud: &dyn Cloud, bytes: &[u8]| {
         let content = Box::pin(Cursor::new(bytes.to_vec()));
         cloud.images().unwrap().upload("debian", &disk, content).await
     };
-    let cut = upload(&*cloud, &bytes[..600_000]).await.unwrap_err();
-    assert_eq!(cut.kind, ErrorKind::Transient, "{cut}");
+    let truncated = upload(&*cloud, &bytes[..600_000]).await.unwrap_err();
+    assert_eq!(truncated.kind, ErrorKind::Transient, "{truncated}");
     let image = upload(&*cloud, &bytes).await.unwrap();
     assert_eq!(image, format!("debian-{}", &sha256.to_string()[..8]));
     // The image exists already, so the content is not read.
     assert_eq!(upload(&*cloud, b"").await.unwrap(), image);
     // Another project must upload its own copy, although an admin can see the first.
-    let admin = open(&lab, &lab.cluster.access.bearer, "default");
+    let admin = open_as_cloud(&lab, &lab.cluster.access.bearer, "default");
     assert_eq!(upload(&*admin, b"").await.unwrap_err().kind, ErrorKind::Transient);
     assert_eq!(upload(&*admin, &bytes).await.unwrap(), image);
 
-    let id = cloud.create(&MachineRequest { image, ..wanted(1) }).await.unwrap().id;
+    let id = cloud.create(&MachineRequest { image, ..machine_request(1) }).await.unwrap().id;
     await_state(&*cloud, &id, State::Running).await;
     lab.cluster.stop().await;
 }
@@ -186,7 +186,7 @@ async fn a_disk_is_uploaded_once_for_a_project() {
 #[tokio::test(flavor = "multi_thread")]
 async fn peer_errors_have_the_right_kind_and_a_remedy() {
     let lab = Lab::start(1, 1, 0).await;
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     create_project(&lab.client()).await;
     let viewer = lab.credential(PROJECT, "viewer", "viewer").await.bearer;
     let operator = lab.credential(PROJECT, "operator", "operator").await.bearer;
@@ -195,24 +195,24 @@ async fn peer_errors_have_the_right_kind_and_a_remedy() {
         ("nct.unknown", PROJECT, "novacron credential create"),
         (&*operator, "default", "opens no project default"),
     ] {
-        let refused = open(&lab, bearer, region).account().await.unwrap_err();
+        let refused = open_as_cloud(&lab, bearer, region).account().await.unwrap_err();
         assert_eq!(refused.kind, ErrorKind::Auth, "{refused}");
         assert!(refused.message.contains(expected_text), "{refused}");
     }
 
     // Without access to the project, the error is `Auth` and never `NotFound`.
-    let closed = open(&lab, &operator, "default");
+    let closed = open_as_cloud(&lab, &operator, "default");
     let unknown_id = Uuid::from_u128(1).to_string();
     assert_eq!(closed.machine(&unknown_id).await.unwrap_err().kind, ErrorKind::Auth);
     assert_eq!(closed.stop(&unknown_id, false).await.unwrap_err().kind, ErrorKind::Auth);
 
-    let cloud = open(&lab, &operator, PROJECT);
-    let image = MachineRequest { image: "none".to_owned(), ..wanted(1) };
+    let cloud = open_as_cloud(&lab, &operator, PROJECT);
+    let image = MachineRequest { image: "none".to_owned(), ..machine_request(1) };
     let refused = cloud.create(&image).await.unwrap_err();
     assert_eq!(refused.kind, ErrorKind::Permanent, "{refused}");
     assert!(refused.message.contains("none"), "{refused}");
-    allow_vms(&lab.client(), 0).await;
-    let refused = cloud.create(&wanted(1)).await.unwrap_err();
+    set_vm_quota(&lab.client(), 0).await;
+    let refused = cloud.create(&machine_request(1)).await.unwrap_err();
     assert_eq!(refused.kind, ErrorKind::Quota, "{refused}");
     lab.cluster.stop().await;
 }

@@ -4,13 +4,13 @@ use client::{Client, Error, v1};
 use v1::{hosts_client::HostsClient, vms_client::VmsClient};
 
 use crate::{
-    harness::{Lab, create, get, spec, wait_done},
+    harness::{Lab, create_vm, get_vm, spec, wait_done},
     scripted::until,
 };
 
-async fn label(client: &Client, host: &str, rack: &str) {
+async fn set_rack(client: &Client, host: &str, rack: &str) {
     let request = v1::LabelHostRequest {
-        mutation: client.mutation().await.unwrap(),
+        mutation: client.new_mutation().await.unwrap(),
         host: host.to_owned(),
         set: [("rack".to_owned(), rack.to_owned())].into(),
         remove: Vec::new(),
@@ -51,10 +51,10 @@ async fn plan(client: &Client, vms: Vec<(&str, v1::VmSpec)>) -> Result<Vec<Strin
 #[tokio::test(flavor = "multi_thread")]
 async fn plan_predicts_placements_and_updates() {
     let lab = Lab::start(1, 3, 0).await;
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     let client = lab.client();
     for (host, rack) in [("host-0001", "a"), ("host-0002", "a"), ("host-0003", "b")] {
-        label(&client, host, rack).await;
+        set_rack(&client, host, rack).await;
     }
     let labels = |app: &str| [("app".to_owned(), app.to_owned())].into();
     let db = v1::VmSpec {
@@ -74,22 +74,22 @@ async fn plan_predicts_placements_and_updates() {
         ["db1 create host-0001", "db2 create host-0003", &format!("db3 create {unplaceable}")];
     assert_eq!(planned, expected);
     assert_eq!(
-        get(&client, "db1").await.unwrap_err().reason(),
+        get_vm(&client, "db1").await.unwrap_err().reason(),
         "NOT_FOUND",
         "a plan changes nothing"
     );
 
     for (name, spec) in wanted().into_iter().take(2) {
-        let outcome = create(&client, name, spec).await.unwrap();
+        let outcome = create_vm(&client, name, spec).await.unwrap();
         assert_eq!(wait_done(&client, &outcome).await.status, "done");
     }
-    create(&client, "db3", db.clone()).await.unwrap();
+    create_vm(&client, "db3", db.clone()).await.unwrap();
     until("the reason", async || {
-        get(&client, "db3").await.unwrap().message.contains("anti-affinity to VM")
+        get_vm(&client, "db3").await.unwrap().message.contains("anti-affinity to VM")
     })
     .await;
     for (name, host) in [("db1", "host-0001"), ("db2", "host-0003"), ("db3", "")] {
-        assert_eq!(get(&client, name).await.unwrap().host, host, "{name}");
+        assert_eq!(get_vm(&client, name).await.unwrap().host, host, "{name}");
     }
     // A plan compares existing VMs with the wanted specs, and reports refusals.
     let bigger = v1::VmSpec { memory_mib: 128, labels: labels("data"), ..db.clone() };
@@ -115,7 +115,7 @@ async fn plan_predicts_placements_and_updates() {
 #[tokio::test(flavor = "multi_thread")]
 async fn manifest_changes_only_the_fields_that_it_has() {
     let lab = Lab::start(1, 1, 0).await;
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     let directory = tempfile::tempdir().unwrap();
     let (access, file) = (directory.path().join("access.json"), directory.path().join("vms.yaml"));
     std::fs::write(&access, serde_json::to_vec(&lab.cluster.access).unwrap()).unwrap();
@@ -127,9 +127,9 @@ async fn manifest_changes_only_the_fields_that_it_has() {
         labels: [("tier".to_owned(), "gold".to_owned())].into(),
         ..spec()
     };
-    let created = create(&client, "web", old).await.unwrap();
+    let created = create_vm(&client, "web", old).await.unwrap();
     assert_eq!(wait_done(&client, &created).await.status, "done");
-    let old = get(&client, "web").await.unwrap().spec.unwrap();
+    let old = get_vm(&client, "web").await.unwrap().spec.unwrap();
 
     // A command, the spec in its manifest, and a part of its output.
     let table = [
@@ -152,6 +152,6 @@ async fn manifest_changes_only_the_fields_that_it_has() {
     }
     let labels = [("app.kubernetes.io/name".to_owned(), "web".to_owned())].into();
     let expected = v1::VmSpec { memory_mib: 128, labels, ..old };
-    assert_eq!(get(&client, "web").await.unwrap().spec, Some(expected));
+    assert_eq!(get_vm(&client, "web").await.unwrap().spec, Some(expected));
     lab.cluster.stop().await;
 }

@@ -9,7 +9,7 @@ use std::{
 use actors::{FencingAgent, StopReason};
 use client::{Client, v1};
 use domain::{
-    instance::{Ended, Observed},
+    instance::{EndReason, ObservedState},
     name::Name,
 };
 use drivers::Driver;
@@ -17,18 +17,18 @@ use v1::{clusters_client::ClustersClient, vms_client::VmsClient};
 
 use crate::{
     failover::await_host,
-    harness::{Lab, create, get, spec, wait_done},
+    harness::{Lab, create_vm, get_vm, spec, wait_done},
     migration::{host, set},
 };
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A fencing agent that only creates this file and reports success.
-fn agent(host: &str, sent: &Path) -> FencingAgent {
+fn agent(host: &str, marker_file: &Path) -> FencingAgent {
     FencingAgent {
         host: Name::new(host).unwrap(),
         program: "touch".into(),
-        arguments: vec![sent.display().to_string()],
+        arguments: vec![marker_file.display().to_string()],
         timeout: Duration::from_secs(10),
     }
 }
@@ -36,7 +36,7 @@ fn agent(host: &str, sent: &Path) -> FencingAgent {
 async fn await_phase(client: &Client, name: &str, phase: &str) {
     let started = Instant::now();
     loop {
-        let vm = get(client, name).await.unwrap();
+        let vm = get_vm(client, name).await.unwrap();
         if vm.phase == phase {
             return;
         }
@@ -49,34 +49,36 @@ async fn await_phase(client: &Client, name: &str, phase: &str) {
 async fn a_node_that_is_stopped_for_a_while_is_not_fenced() {
     const FENCED_AFTER: Duration = Duration::from_secs(3);
     let directory = tempfile::tempdir().unwrap();
-    let sent = directory.path().join("sent");
+    let marker_file = directory.path().join("sent");
     let absent_host = "host-0003";
-    let mut lab = Lab::start_with_fencing(3, 3, vec![agent(absent_host, &sent)]).await;
+    let mut lab = Lab::start_with_fencing(3, 3, vec![agent(absent_host, &marker_file)]).await;
     lab.await_voters(3).await;
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     let client = lab.client();
     set(&client, "fencing-after-ms", 3_000).await;
     // Placement picks the emptiest host, so each host gets one VM.
     let mut web = String::new();
     for name in ["a", "b", "c"] {
-        let moves = v1::VmSpec { failover: "rebuild".into(), ..spec() };
-        let created = create(&client, name, moves).await.unwrap();
+        let rebuild_spec = v1::VmSpec { failover: "rebuild".into(), ..spec() };
+        let created = create_vm(&client, name, rebuild_spec).await.unwrap();
         assert_eq!(wait_done(&client, &created).await.status, "done");
-        if get(&client, name).await.unwrap().host == absent_host {
+        if get_vm(&client, name).await.unwrap().host == absent_host {
             web = name.to_owned();
         }
     }
 
-    lab.cluster.leave_node(2, StopReason::Node).await;
+    lab.cluster.stop_node_for_maintenance(2, StopReason::Node).await;
     tokio::time::sleep(3 * FENCED_AFTER).await;
     let row = host(&client, absent_host).await;
-    assert!(!sent.exists(), "the host was fenced: {row:?}");
+    assert!(!marker_file.exists(), "the host was fenced: {row:?}");
     assert_eq!(row.status, "ready");
     assert!((60_000..140_000).contains(&row.away_ms), "{row:?}");
-    assert_eq!(get(&client, &web).await.unwrap().phase, "running");
+    assert_eq!(get_vm(&client, &web).await.unwrap().phase, "running");
     // While one voter is absent, neither of the others can be removed.
-    let request =
-        v1::RemoveNodeRequest { mutation: client.mutation().await.unwrap(), node: "n2".to_owned() };
+    let request = v1::RemoveNodeRequest {
+        mutation: client.new_mutation().await.unwrap(),
+        node: "n2".to_owned(),
+    };
     let removed = client.call(request, async |channel, request| {
         ClustersClient::new(channel).remove_node(request).await
     });
@@ -89,7 +91,7 @@ async fn a_node_that_is_stopped_for_a_while_is_not_fenced() {
     // A node that stops without an announcement is fenced.
     lab.cluster.stop_node(2).await;
     let started = Instant::now();
-    while !sent.exists() {
+    while !marker_file.exists() {
         assert!(started.elapsed() < TIMEOUT, "the fencing agent did not run");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
@@ -104,26 +106,26 @@ async fn reboot_of_a_machine_shuts_down_and_restarts_its_guests() {
         captured.lock().unwrap().push(host.driver.clone());
     });
     let mut lab = Lab::start_with_hook(1, 1, hook).await;
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     let client = lab.client();
     for name in ["web", "db", "off", "still"] {
-        let created = create(&client, name, spec()).await.unwrap();
+        let created = create_vm(&client, name, spec()).await.unwrap();
         assert_eq!(wait_done(&client, &created).await.status, "done");
     }
-    let (mutation, vm) = (client.mutation().await.unwrap(), "still".to_owned());
+    let (mutation, vm) = (client.new_mutation().await.unwrap(), "still".to_owned());
     let request = v1::VmActionRequest { mutation, vm, ..Default::default() };
     let paused = client
         .call(request, async |channel, request| VmsClient::new(channel).pause_vm(request).await);
     wait_done(&client, &paused.await.unwrap()).await;
-    let (mutation, vm) = (client.mutation().await.unwrap(), "off".to_owned());
+    let (mutation, vm) = (client.new_mutation().await.unwrap(), "off".to_owned());
     let request = v1::StopVmRequest { mutation, vm, force: true, ..Default::default() };
     let stopped = client
         .call(request, async |channel, request| VmsClient::new(channel).stop_vm(request).await);
     wait_done(&client, &stopped.await.unwrap()).await;
 
-    lab.cluster.leave_node(0, StopReason::Machine).await;
+    lab.cluster.stop_node_for_maintenance(0, StopReason::Machine).await;
     let driver = drivers.lock().unwrap()[0].clone();
-    let mut instances: Vec<Observed> = driver
+    let mut instances: Vec<ObservedState> = driver
         .observe_all()
         .await
         .unwrap()
@@ -131,8 +133,12 @@ async fn reboot_of_a_machine_shuts_down_and_restarts_its_guests() {
         .into_iter()
         .map(|seen| seen.observed)
         .collect();
-    instances.retain(|observed| *observed != Observed::Stopped(Ended::Killed));
-    assert_eq!(instances, [Observed::Stopped(Ended::Shutdown); 3], "not all guests were shut down");
+    instances.retain(|observed| *observed != ObservedState::Stopped(EndReason::Killed));
+    assert_eq!(
+        instances,
+        [ObservedState::Stopped(EndReason::Shutdown); 3],
+        "not all guests were shut down"
+    );
 
     lab.cluster.start_node(0).await.unwrap();
     for (name, phase) in

@@ -8,10 +8,10 @@ use v1::operations_client::OperationsClient;
 
 use crate::{
     failover::await_host,
-    fault_env::{FAULTS, FaultEnv, NODES, TIMEOUT, all, host_name},
+    fault_env::{FAULTS, FaultEnv, NODES, TIMEOUT, host_name, run_concurrently},
     migration::{cancel, host},
     scripted::{Fault, until},
-    tally::Tally,
+    tally::FaultTally,
 };
 
 /// The number of failed calls after which a probe is stuck.
@@ -24,18 +24,19 @@ const HEALTHY: usize = 0;
 /// A probe of `host` and the healthy host. On `host`, one driver call gets the fault and all earlier calls fail.
 struct Trial {
     host: String,
-    at: usize,
+    call_index: usize,
     fault: Fault,
     operation: String,
 }
 
 fn trials(first: usize, faults: &[Fault]) -> Vec<(usize, usize, Fault)> {
-    let rows = (0..TRIES).flat_map(|at| faults.iter().map(move |fault| (at, *fault)));
-    rows.enumerate().map(|(n, (at, fault))| (first + n, at, fault)).collect()
+    let rows =
+        (0..TRIES).flat_map(|call_index| faults.iter().map(move |fault| (call_index, *fault)));
+    rows.enumerate().map(|(n, (call_index, fault))| (first + n, call_index, fault)).collect()
 }
 
 async fn probe(client: &Client, hosts: Vec<String>) -> v1::Outcome {
-    let mutation = client.mutation().await.unwrap();
+    let mutation = client.new_mutation().await.unwrap();
     let request = v1::ProbeHostsRequest { mutation, hosts, class: "monitoring-alerts".to_owned() };
     let call = client.call(request, async |channel, request| {
         OperationsClient::new(channel).probe_hosts(request).await
@@ -46,7 +47,7 @@ async fn probe(client: &Client, hosts: Vec<String>) -> v1::Outcome {
 }
 
 async fn retry(client: &Client, operation: &str) -> v1::Outcome {
-    let mutation = client.mutation().await.unwrap();
+    let mutation = client.new_mutation().await.unwrap();
     let request = v1::RetryOperationRequest { mutation, operation: operation.to_owned() };
     let call = client.call(request, async |channel, request| {
         OperationsClient::new(channel).retry_operation(request).await
@@ -67,7 +68,7 @@ async fn child_of(client: &Client, operation: &str, host: &str) -> v1::Operation
     children.remove(0)
 }
 
-pub async fn inject_faults(tally: &Arc<Tally>) {
+pub async fn inject_faults(tally: &Arc<FaultTally>) {
     let mut env = FaultEnv::start(HOSTS, tally).await;
     for number in 0..HOSTS {
         await_host(&env.client, &host_name(number), |host| host.fencing == "guard").await;
@@ -76,8 +77,8 @@ pub async fn inject_faults(tally: &Arc<Tally>) {
     env.script.hold();
     let mut faults = FAULTS.to_vec();
     faults.push(Fault::Holds);
-    all(trials(1, &faults), async |(number, at, fault)| {
-        let trial = start_trial(&env, number, at, fault).await;
+    run_concurrently(trials(1, &faults), async |(number, call_index, fault)| {
+        let trial = start_trial(&env, number, call_index, fault).await;
         check(&env, &trial).await;
     })
     .await;
@@ -85,15 +86,16 @@ pub async fn inject_faults(tally: &Arc<Tally>) {
 
     // Cancels during a call, whose response then arrives late.
     env.script.hold();
-    let started = all(trials(1, &[Fault::Holds]), async |(number, at, fault)| {
-        let trial = start_trial(&env, number, at, fault).await;
-        await_injected(&env, &trial).await;
-        cancel(&env.client, &trial.operation).await.unwrap();
-        trial
-    })
-    .await;
+    let started =
+        run_concurrently(trials(1, &[Fault::Holds]), async |(number, call_index, fault)| {
+            let trial = start_trial(&env, number, call_index, fault).await;
+            await_injected(&env, &trial).await;
+            cancel(&env.client, &trial.operation).await.unwrap();
+            trial
+        })
+        .await;
     env.script.release();
-    all(started, async |trial| check_cancelled(&env, &trial).await).await;
+    run_concurrently(started, async |trial| check_cancelled(&env, &trial).await).await;
 
     // Loses the leader while another node's hosts are probed. Then loses the probed hosts: briefly, and for longer than
     // their lease.
@@ -104,12 +106,12 @@ pub async fn inject_faults(tally: &Arc<Tally>) {
     env.lab.cluster.stop().await;
 }
 
-async fn start_trial(env: &FaultEnv, number: usize, at: usize, fault: Fault) -> Trial {
+async fn start_trial(env: &FaultEnv, number: usize, call_index: usize, fault: Fault) -> Trial {
     let host = host_name(number);
-    env.script.arm_after(&host, at, fault, Fault::Fails);
+    env.script.arm_after(&host, call_index, fault, Fault::Fails);
     let hosts = vec![host.clone(), host_name(HEALTHY)];
     let operation = probe(&env.client, hosts).await.operation;
-    Trial { host, at, fault, operation }
+    Trial { host, call_index, fault, operation }
 }
 
 async fn await_injected(env: &FaultEnv, trial: &Trial) {
@@ -119,17 +121,17 @@ async fn await_injected(env: &FaultEnv, trial: &Trial) {
 
 fn record(env: &FaultEnv, trial: &Trial, label: &str) {
     let call = env.script.injected_call(&trial.host).expect("the call with the fault was made");
-    env.tally.record("probe", format!("{call}-{}", trial.at + 1), label);
+    env.tally.record("probe", format!("{call}-{}", trial.call_index + 1), label);
 }
 
 /// Checks that the probe is done, or that it is stuck with a reason and succeeds when retried.
 async fn check(env: &FaultEnv, trial: &Trial) {
-    let Trial { host, at, fault, operation } = trial;
-    let what = format!("probe of {host} at call {at} {fault:?}");
+    let Trial { host, call_index, fault, operation } = trial;
+    let what = format!("probe of {host} at call {call_index} {fault:?}");
     let parent = env.client.wait(operation, TIMEOUT, |_| ()).await.unwrap();
     let child = child_of(&env.client, operation, host).await;
     let is_failure = matches!(fault, Fault::Fails | Fault::ResponseLost | Fault::Holds);
-    let failures = at + usize::from(is_failure);
+    let failures = call_index + usize::from(is_failure);
     assert_eq!(child.failures as usize, failures, "{what}: {child:?}");
     if failures == TRIES {
         assert_eq!((&*child.status, &*parent.status), ("stuck", "stuck"), "{what}: {child:?}");
@@ -149,14 +151,14 @@ async fn check(env: &FaultEnv, trial: &Trial) {
     let healthy = child_of(&env.client, operation, &host_name(HEALTHY)).await;
     assert_eq!((&*healthy.status, healthy.failures), ("done", 0), "{what}: {healthy:?}");
     // A call that panics is repeated. A host that gets a new lease also makes this call, so there may be more.
-    let more = usize::from(is_failure || *fault == Fault::Panics);
-    assert!(env.script.calls(host).len() > at + more, "{what}");
+    let extra_calls = usize::from(is_failure || *fault == Fault::Panics);
+    assert!(env.script.calls(host).len() > call_index + extra_calls, "{what}");
     record(env, trial, &format!("{fault:?}"));
 }
 
 /// Checks that the probe stays cancelled after the late response, and that the next probe succeeds.
 async fn check_cancelled(env: &FaultEnv, trial: &Trial) {
-    let Trial { host, at, operation, .. } = trial;
+    let Trial { host, call_index, operation, .. } = trial;
     let next = probe(&env.client, vec![host.clone()]).await.operation;
     let next = env.client.wait(&next, TIMEOUT, |_| ()).await.unwrap();
     assert_eq!(next.status, "done", "{host}: {next:?}");
@@ -165,7 +167,7 @@ async fn check_cancelled(env: &FaultEnv, trial: &Trial) {
     for row in [&parent, &child] {
         assert_eq!((&*row.status, &*row.message), ("rolled_back", "cancelled"), "{row:?}");
     }
-    assert!(env.script.calls(host).len() > at + 1, "{host}: the second probe made no call");
+    assert!(env.script.calls(host).len() > call_index + 1, "{host}: the second probe made no call");
     record(env, trial, "cancelled, None");
 }
 
@@ -175,11 +177,14 @@ async fn lose_node(env: &mut FaultEnv, lost: usize, probed_node: usize, label: &
     env.script.hold();
     let numbers: Vec<usize> =
         (1..HOSTS).filter(|number| number % NODES == probed_node).take(TRIES).collect();
-    let trials = all(numbers.into_iter().enumerate().collect(), async |(at, number)| {
-        let trial = start_trial(env, number, at, Fault::Holds).await;
-        await_injected(env, &trial).await;
-        trial
-    })
+    let trials = run_concurrently(
+        numbers.into_iter().enumerate().collect(),
+        async |(call_index, number)| {
+            let trial = start_trial(env, number, call_index, Fault::Holds).await;
+            await_injected(env, &trial).await;
+            trial
+        },
+    )
     .await;
     env.lab.cluster.stop_node(lost).await;
     env.script.release();
@@ -190,12 +195,12 @@ async fn lose_node(env: &mut FaultEnv, lost: usize, probed_node: usize, label: &
     }
     env.lab.cluster.start_node(lost).await.unwrap();
     let env = &*env;
-    all(trials, async |trial| {
+    run_concurrently(trials, async |trial| {
         let parent = env.client.wait(&trial.operation, TIMEOUT, |_| ()).await.unwrap();
         let child = child_of(&env.client, &trial.operation, &trial.host).await;
         assert_eq!(parent.status, "done", "{label}: {child:?}");
         assert!(child.message.starts_with("answered in"), "{label}: {child:?}");
-        assert_eq!(child.failures as usize, trial.at, "{label}: {child:?}");
+        assert_eq!(child.failures as usize, trial.call_index, "{label}: {child:?}");
         record(env, &trial, label);
     })
     .await;

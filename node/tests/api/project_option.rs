@@ -8,7 +8,7 @@ use crate::{
 #[tokio::test(flavor = "multi_thread")]
 async fn manifest_then_option_then_variable_choose_the_project() {
     let lab = Lab::start(1, 1, 0).await;
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     let shell = Shell::new(&lab);
     for project in ["red", "green", "blue"] {
         shell.ok(&format!("project create {project}"));

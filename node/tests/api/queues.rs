@@ -22,15 +22,15 @@ use tokio::sync::Mutex;
 use v1::operations_client::OperationsClient;
 
 use crate::{
-    fault_env::all,
-    harness::{Lab, create, spec, wait_done},
-    kinds::act,
+    fault_env::run_concurrently,
+    harness::{Lab, create_vm, spec, wait_done},
+    kinds::request_vm_action,
     migration::set,
 };
 
 async fn probe(client: &Client, class: &str) -> Result<v1::Outcome, Error> {
     let request = v1::ProbeHostsRequest {
-        mutation: client.mutation().await?,
+        mutation: client.new_mutation().await?,
         hosts: Vec::new(),
         class: class.to_owned(),
     };
@@ -45,7 +45,7 @@ async fn act_when_free(client: &Client, kind: Kind, vm: &str) -> Option<String> 
     const TIMEOUT: Duration = Duration::from_secs(60);
     let started = Instant::now();
     loop {
-        match act(client, kind, vm, "").await {
+        match request_vm_action(client, kind, vm, "").await {
             Ok(outcome) => return Some(outcome.operation),
             Err(error) if error.reason() == "VM_BUSY" && started.elapsed() < TIMEOUT => {
                 tokio::time::sleep(Duration::from_millis(50)).await;
@@ -59,8 +59,12 @@ async fn act_when_free(client: &Client, kind: Kind, vm: &str) -> Option<String> 
 
 /// An operation's position in the queue of its class.
 fn queue_position(operation: &Operation) -> (u64, Revision, OperationId) {
-    let handicap = u64::from(limit::PRIORITY_MAX - operation.priority);
-    (operation.accepted_ms + handicap * limit::PRIORITY_POINT_MS, operation.accepted, operation.id)
+    let priority_gap = u64::from(limit::PRIORITY_MAX - operation.priority);
+    (
+        operation.accepted_ms + priority_gap * limit::PRIORITY_POINT_MS,
+        operation.accepted_revision,
+        operation.id,
+    )
 }
 
 /// Checks over all events that every operation that got a worker was ahead of all that kept waiting. Returns how many
@@ -104,12 +108,12 @@ async fn every_operation_ends_although_workers_and_leaders_die() {
     let total: usize = std::env::var("OPERATIONS").map_or(1_000, |text| text.parse().unwrap());
     let lab = Lab::start(3, 9, 10).await;
     lab.await_voters(3).await;
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     let client = lab.client();
     // Few workers, so that operations queue.
     for class in Class::ALL {
-        set(&client, class.workers().definition().name, 3).await;
-        set(&client, class.workers_max().definition().name, 6).await;
+        set(&client, class.workers_key().definition().name, 3).await;
+        set(&client, class.workers_max_key().definition().name, 6).await;
     }
     let lab = Arc::new(Mutex::new(lab));
     let is_finished = Arc::new(AtomicBool::new(false));
@@ -118,9 +122,9 @@ async fn every_operation_ends_although_workers_and_leaders_die() {
     let started = Instant::now();
     // Each VM goes through about six operations. Each probe has a child for each of the nine hosts.
     let (vms, probes) = (total / 9, total / 40);
-    let lifecycles = all((0..vms).collect(), async |n: usize| {
+    let lifecycles = run_concurrently((0..vms).collect(), async |n: usize| {
         let vm = format!("vm{n:04}");
-        let outcome = create(&client, &vm, spec()).await.unwrap();
+        let outcome = create_vm(&client, &vm, spec()).await.unwrap();
         let mut operations = vec![outcome.operation];
         let middle = [Kind::Stop, Kind::Kill, Kind::Reboot, Kind::Pause, Kind::Migrate];
         for step in 0..4 {
@@ -133,31 +137,31 @@ async fn every_operation_ends_although_workers_and_leaders_die() {
         operations.extend(act_when_free(&client, Kind::Delete, &vm).await);
         operations
     });
-    let probes = all((0..probes).collect(), async |n: usize| {
+    let probes = run_concurrently((0..probes).collect(), async |n: usize| {
         let class = [Class::MonitoringAlerts, Class::CostAnalysis][n % 2];
         vec![probe(&client, class.as_str()).await.unwrap().operation]
     });
     let (lifecycles, probes) = tokio::join!(lifecycles, probes);
     let operations: Vec<String> = lifecycles.into_iter().chain(probes).flatten().collect();
-    let ended = all(operations, async |operation| {
+    let ended = run_concurrently(operations, async |operation| {
         let outcome = v1::Outcome { operation, ..Default::default() };
         wait_done(&client, &outcome).await
     });
-    let mut ends: BTreeMap<(String, String), u32> = BTreeMap::new();
+    let mut end_counts: BTreeMap<(String, String), u32> = BTreeMap::new();
     for row in ended.await {
-        *ends.entry((row.class, row.status)).or_default() += 1;
+        *end_counts.entry((row.class, row.status)).or_default() += 1;
     }
-    let took = started.elapsed();
+    let elapsed = started.elapsed();
     is_finished.store(true, Ordering::Relaxed);
     let (actors, leaders) = killer.await.unwrap();
 
     let lab = Arc::into_inner(lab).unwrap().into_inner();
     let view = lab.cluster.daemons[0].as_ref().unwrap().store.view();
     let state = &view.state;
-    assert_eq!(state.open_operations(), 0);
+    assert_eq!(state.unfinished_operation_count(), 0);
     let all = state.operations.values().count();
     println!(
-        "{all} operations in {took:.1?}; {actors} actors and {leaders} leaders died; {ends:?}"
+        "{all} operations in {elapsed:.1?}; {actors} actors and {leaders} leaders died; {end_counts:?}"
     );
     for class in Class::ALL {
         // Migrations may run out of order, because one whose host is busy is skipped.
@@ -171,8 +175,8 @@ async fn every_operation_ends_although_workers_and_leaders_die() {
         assert!(count > 0, "no operation waited in {class:?}");
     }
     let stuck =
-        ends.iter().filter(|((_, status), _)| status == "stuck").map(|(_, n)| n).sum::<u32>();
-    assert_eq!(stuck, 0, "{ends:?}");
+        end_counts.iter().filter(|((_, status), _)| status == "stuck").map(|(_, n)| n).sum::<u32>();
+    assert_eq!(stuck, 0, "{end_counts:?}");
     assert!(all >= total && actors > 0 && leaders > 0);
     lab.cluster.stop().await;
 }

@@ -28,7 +28,7 @@ async fn visible_history(lab: &Lab, credential: &str) -> String {
 async fn recreated_project_inherits_no_history() {
     let lab = Lab::start(1, 1, 0).await;
     let admin = lab.client();
-    lab.image(NAME).await;
+    lab.create_image(NAME).await;
     project(&admin, NAME).await;
     let created = vm(&admin, NAME).await;
     delete_vm(&admin, NAME).await;
@@ -36,7 +36,7 @@ async fn recreated_project_inherits_no_history() {
     let before = visible_history(&lab, "before").await;
     assert!(secrets.iter().all(|secret| before.contains(secret)), "{before}");
     let delete = v1::DeleteProjectRequest {
-        mutation: admin.mutation().await.unwrap(),
+        mutation: admin.new_mutation().await.unwrap(),
         project: NAME.to_owned(),
     };
     let deleted = admin.call(delete, async |channel, request| {

@@ -10,15 +10,15 @@ use std::{collections::HashSet, fmt::Write, path::Path, process::Command};
 
 use domain::alert::Signal;
 
-const HEAD: &str = "# The commands\n\nWhat `novacron … --help` prints. Options that every command has are listed once, at the top.\n";
+const CLI_HEADER: &str = "# The commands\n\nWhat `novacron … --help` prints. Options that every command has are listed once, at the top.\n";
 
 #[test]
 fn the_commands_are_documented() {
     let top_level = help(&[]);
-    let common: HashSet<&str> = parts(&top_level).collect();
-    let mut page = format!("{HEAD}\n## novacron\n\n```text\n{}\n```\n", top_level.trim_end());
+    let common: HashSet<&str> = paragraphs(&top_level).collect();
+    let mut page = format!("{CLI_HEADER}\n## novacron\n\n```text\n{}\n```\n", top_level.trim_end());
     for subcommand in subcommands(&top_level) {
-        describe(&[&subcommand], &common, &mut page);
+        render_command(&[&subcommand], &common, &mut page);
     }
     check("cli.md", &page);
 }
@@ -64,7 +64,7 @@ fn metrics_are_documented() {
 fn signals_of_alerts_are_documented() {
     let mut rows = "| signal | one for each | value |\n|---|---|---|\n".to_owned();
     for signal in Signal::ALL.map(Signal::definition) {
-        writeln!(rows, "| `{}` | {} | {} |", signal.name, signal.subject_kind, signal.meaning)
+        writeln!(rows, "| `{}` | {} | {} |", signal.name, signal.subject_kind, signal.description)
             .unwrap();
     }
     check_part("alerts.md", &rows);
@@ -118,14 +118,14 @@ fn the_configuration_is_documented() {
     check("configuration.md", &page);
 }
 
-fn describe(command: &[&str], common: &HashSet<&str>, page: &mut String) {
+fn render_command(command: &[&str], common: &HashSet<&str>, page: &mut String) {
     let text = help(command);
-    let own: Vec<&str> = parts(&text).filter(|part| !common.contains(part)).collect();
+    let own: Vec<&str> = paragraphs(&text).filter(|part| !common.contains(part)).collect();
     let (level, name) = ("#".repeat(command.len() + 1), command.join(" "));
     let own = own.join("\n\n");
     write!(page, "\n{level} novacron {name}\n\n```text\n{}\n```\n", own.trim_end()).unwrap();
     for verb in subcommands(&text) {
-        describe(&[command, &[&verb]].concat(), common, page);
+        render_command(&[command, &[&verb]].concat(), common, page);
     }
 }
 
@@ -154,7 +154,7 @@ fn closed_stdout_is_not_an_error() {
     }
 }
 
-fn parts(help: &str) -> impl Iterator<Item = &str> {
+fn paragraphs(help: &str) -> impl Iterator<Item = &str> {
     help.split("\n\n").map(|part| part.strip_prefix("Options:\n").unwrap_or(part))
 }
 

@@ -25,7 +25,7 @@ use tokio_tungstenite::{
 };
 
 use crate::{
-    harness::{Lab, create, get, spec, wait_done},
+    harness::{Lab, create_vm, get_vm, spec, wait_done},
     isolation::project,
     migration::migrate,
     scripted::Script,
@@ -52,7 +52,7 @@ impl Fixture {
         let script = Script::with_sockets(Some(directory.path()));
         let lab = Lab::start_with_hook(2, 2, Arc::new(move |host| script.wrap(host))).await;
         lab.await_voters(2).await;
-        lab.image("tiny").await;
+        lab.create_image("tiny").await;
         let mut fixture = Fixture { lab, directory, guests: BTreeMap::new() };
         for (vm, host) in [("near", "host-0002"), ("far", "host-0001")] {
             fixture.create(vm, host).await;
@@ -62,9 +62,9 @@ impl Fixture {
 
     async fn create(&mut self, vm: &'static str, host: &str) {
         let client = self.lab.client();
-        let created = create(&client, vm, spec()).await.unwrap();
+        let created = create_vm(&client, vm, spec()).await.unwrap();
         wait_done(&client, &created).await;
-        if get(&client, vm).await.unwrap().host != host {
+        if get_vm(&client, vm).await.unwrap().host != host {
             let moved = migrate(&client, vm, host, 0).await.unwrap();
             assert_eq!(wait_done(&client, &moved).await.status, "done");
         }
@@ -72,7 +72,7 @@ impl Fixture {
         for of in ["console", "screen"] {
             let socket = self.directory.path().join(format!("{}.{of}", created.object));
             let listener = UnixListener::bind(socket).unwrap();
-            tokio::spawn(answer(listener, format!("{of} of {vm}"), alive.subscribe()));
+            tokio::spawn(serve_guest(listener, format!("{of} of {vm}"), alive.subscribe()));
         }
         self.guests.insert(vm, alive);
     }
@@ -142,7 +142,7 @@ impl Fixture {
 }
 
 /// Serves the guest's side of a console or screen until `alive` is false.
-async fn answer(listener: UnixListener, name: String, alive: watch::Receiver<bool>) {
+async fn serve_guest(listener: UnixListener, name: String, alive: watch::Receiver<bool>) {
     while let Ok((mut guest, _)) = listener.accept().await {
         let (name, mut alive) = (name.clone(), alive.clone());
         tokio::spawn(async move {
@@ -218,15 +218,15 @@ async fn ticket_opens_one_connection_to_one_guest() {
     }
 
     // The credential, the VM, the kind of connection, and the expected status.
-    let operators = fixture.lab.client_as("operator", "doer").await.1;
-    let viewers = fixture.lab.client_as("viewer", "looker").await.1;
+    let operator_token = fixture.lab.client_as("operator", "doer").await.1;
+    let viewer_token = fixture.lab.client_as("viewer", "looker").await.1;
     project(&fixture.lab.client(), "blue").await;
     let blue = fixture.lab.client_in("blue", "admin", "blue").await.1;
     for (bearer, vm, to, expected) in [
-        (&operators, "near", "screen", 200),
-        (&operators, "near", "keyboard", 400),
-        (&operators, "none", "screen", 404),
-        (&viewers, "near", "screen", 403),
+        (&operator_token, "near", "screen", 200),
+        (&operator_token, "near", "keyboard", 400),
+        (&operator_token, "none", "screen", 404),
+        (&viewer_token, "near", "screen", 403),
         (&blue, "near", "screen", 404),
     ] {
         let (status, response) = fixture.request_ticket(bearer, vm, to).await;
@@ -237,7 +237,7 @@ async fn ticket_opens_one_connection_to_one_guest() {
     for vm in ["near", "far"] {
         let path = format!("/v1/projects/default/vms/{vm}:picture");
         let picture = rest_as(&fixture.lab, bearer, Method::GET, &path, None).await.1;
-        let id = get(&fixture.lab.client(), vm).await.unwrap().id;
+        let id = get_vm(&fixture.lab.client(), vm).await.unwrap().id;
         assert_eq!(picture, json!({"png": STANDARD.encode(format!("picture of {id}"))}));
     }
     fixture.lab.cluster.stop().await;
@@ -283,7 +283,7 @@ async fn vnc_viewer_reaches_the_screen_through_a_local_port() {
     let fixture = Fixture::open().await;
     let picture = fixture.command("vm screen far --picture far.png").status().unwrap();
     assert!(picture.success());
-    let id = get(&fixture.lab.client(), "far").await.unwrap().id;
+    let id = get_vm(&fixture.lab.client(), "far").await.unwrap().id;
     let saved = std::fs::read_to_string(fixture.directory.path().join("far.png")).unwrap();
     assert_eq!(saved, format!("picture of {id}"));
 

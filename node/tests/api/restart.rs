@@ -10,7 +10,7 @@ use domain::{host::Capacity, name::Name};
 
 use crate::{
     failover::await_host,
-    harness::{Lab, create, get, spec, wait_done},
+    harness::{Lab, create_vm, get_vm, spec, wait_done},
 };
 
 /// A change to the host's section in `cluster.toml`.
@@ -27,7 +27,7 @@ async fn start(edit: Arc<Mutex<Edit>>, has_guard: bool) -> Lab {
         edit.lock().unwrap()(host);
     };
     let lab = Lab::start_with_hook(1, 1, Arc::new(hook)).await;
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     lab
 }
 
@@ -41,14 +41,14 @@ async fn restart_applies_the_name_and_size_of_a_host() {
     let edit = unchanged();
     let mut lab = start(edit.clone(), true).await;
     let client = lab.client();
-    wait_done(&client, &create(&client, "web", spec()).await.unwrap()).await;
-    let instance = get(&client, "web").await.unwrap().instance;
+    wait_done(&client, &create_vm(&client, "web", spec()).await.unwrap()).await;
+    let instance = get_vm(&client, "web").await.unwrap().instance;
     // An edit, and the host's name and memory afterwards. The cluster refuses the last edit.
     let cases: [(Edit, &str, u64); 4] = [
-        (|host| host.offered = Box::new(|_| SIZE), "host-0001", 9_000),
+        (|host| host.allocatable = Box::new(|_| SIZE), "host-0001", 9_000),
         (
             |host| {
-                host.offered = Box::new(|_| SIZE);
+                host.allocatable = Box::new(|_| SIZE);
                 host.reserved.memory_mib = 1_000;
             },
             "host-0001",
@@ -56,7 +56,7 @@ async fn restart_applies_the_name_and_size_of_a_host() {
         ),
         (
             |host| {
-                host.offered = Box::new(|_| SIZE);
+                host.allocatable = Box::new(|_| SIZE);
                 host.reserved.memory_mib = 1_000;
                 host.name = Name::new("rack1-h1").unwrap();
             },
@@ -70,9 +70,9 @@ async fn restart_applies_the_name_and_size_of_a_host() {
         // The node stops without announcing an absence, so only the edit can cause a new lease grant.
         lab.cluster.stop_node(0).await;
         lab.cluster.start_node(0).await.unwrap();
-        let created = create(&client, &format!("vm{n}"), spec()).await.unwrap();
+        let created = create_vm(&client, &format!("vm{n}"), spec()).await.unwrap();
         assert_eq!(wait_done(&client, &created).await.status, "done", "edit {n}");
-        let web = get(&client, "web").await.unwrap();
+        let web = get_vm(&client, "web").await.unwrap();
         assert_eq!((&*web.phase, &*web.host, &web.instance), ("running", name, &instance));
         let host = await_host(&client, name, |host| host.fencing == "guard").await;
         assert_eq!(
@@ -87,11 +87,11 @@ async fn restart_applies_the_name_and_size_of_a_host() {
 async fn absence_ends_when_the_node_is_back() {
     for has_guard in [true, false] {
         let mut lab = start(unchanged(), has_guard).await;
-        lab.cluster.leave_node(0, StopReason::Node).await;
+        lab.cluster.stop_node_for_maintenance(0, StopReason::Node).await;
         lab.cluster.start_node(0).await.unwrap();
         let client = lab.client();
         // Once this change is done, the node has applied its own announcement of the absence.
-        wait_done(&client, &create(&client, "web", spec()).await.unwrap()).await;
+        wait_done(&client, &create_vm(&client, "web", spec()).await.unwrap()).await;
         let store = &lab.cluster.daemons[0].as_ref().unwrap().store;
         let started = Instant::now();
         while store.view().state.leases.values().any(|lease| lease.absence.is_some()) {

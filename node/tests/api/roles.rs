@@ -4,7 +4,7 @@ use client::{Client, v1};
 use tonic::Code;
 use v1::{events_client::EventsClient, vms_client::VmsClient};
 
-use crate::harness::{Lab, create, get, spec, wait_done};
+use crate::harness::{Lab, create_vm, get_vm, spec, wait_done};
 
 const SECRET: &str = "hunter2";
 
@@ -23,18 +23,18 @@ async fn list_vms(client: &Client, filter: String) -> Vec<v1::Vm> {
 #[tokio::test(flavor = "multi_thread")]
 async fn viewers_read_no_secrets() {
     let lab = Lab::start(1, 1, 0).await;
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     let admin = lab.client();
     let operator = lab.client_as("operator", "doer").await.0;
     let viewer = lab.client_as("viewer", "looker").await.0;
     let spec = v1::VmSpec { user_data: format!("password: {SECRET}"), ..spec() };
-    let outcome = create(&admin, "web", spec).await.unwrap();
+    let outcome = create_vm(&admin, "web", spec).await.unwrap();
     wait_done(&admin, &outcome).await;
 
     for (caller, may_read, is_admin) in
         [(&admin, true, true), (&operator, true, false), (&viewer, false, false)]
     {
-        let one = get(caller, "web").await.unwrap();
+        let one = get_vm(caller, "web").await.unwrap();
         assert_eq!((one.name.as_str(), format!("{one:?}").contains(SECRET)), ("web", may_read));
         let all = list_vms(caller, String::new()).await;
         assert_eq!((all.len(), format!("{all:?}").contains(SECRET)), (1, may_read));

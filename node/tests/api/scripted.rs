@@ -14,15 +14,15 @@ use std::{
 use actors::LocalHost;
 use domain::{
     Fence,
-    disk::{CopyTask, DiskOwner, Files},
+    disk::{CopyTask, DiskFiles, DiskOwner},
     host::DiskUsage,
     id::{PoolId, VmId},
-    instance::{MigrationEndpoint, Observed},
+    instance::{MigrationEndpoint, ObservedState},
     name::Name,
     operation::Progress,
 };
 use drivers::{
-    Console, Driver, DriverError, ErrorKind, Foreign, HostObservation, Inventory, LaunchSpec,
+    Console, Driver, DriverError, ErrorKind, ForeignVm, HostObservation, Inventory, LaunchSpec,
     Migration, Observation, Orphan, OutgoingMigration, Owner, Pause, Reconfigure, ReleaseRequest,
     Screen, Usage, simulator::Call,
 };
@@ -46,12 +46,12 @@ pub enum Fault {
 }
 
 /// The faults for the calls of one VM, or for the inventory calls of one host.
-struct Plan {
+struct FaultPlan {
     /// The index of the call that gets `fault`, from 0.
-    at: usize,
+    call_index: usize,
     fault: Fault,
     /// The fault for all earlier calls.
-    before: Fault,
+    earlier_fault: Fault,
     /// The index and fault of one more call.
     next: Option<(usize, Fault)>,
     /// The names of the calls so far.
@@ -60,11 +60,11 @@ struct Plan {
 
 /// The fault plans, shared by the drivers of all hosts.
 pub struct Script {
-    plans: Mutex<BTreeMap<String, Plan>>,
+    plans: Mutex<BTreeMap<String, FaultPlan>>,
     names: Mutex<BTreeMap<VmId, String>>,
     /// The wrapped drivers, by host. A restarted host has a new one.
     inner: Mutex<BTreeMap<String, Arc<dyn Driver>>>,
-    open: watch::Sender<bool>,
+    released: watch::Sender<bool>,
     /// The directory of the sockets `VM.console` and `VM.screen`, if guests have them.
     sockets: Option<PathBuf>,
     /// Whether the drivers report that they lack the capability `disks`.
@@ -83,7 +83,7 @@ impl Script {
             plans: Mutex::default(),
             names: Mutex::default(),
             inner: Mutex::default(),
-            open: watch::channel(true).0,
+            released: watch::channel(true).0,
         })
     }
 
@@ -96,13 +96,13 @@ impl Script {
     }
 
     /// Starts counting the VM's driver calls, and injects the fault into the call with this index.
-    pub fn arm(&self, vm: &str, at: usize, fault: Fault) {
-        self.arm_after(vm, at, fault, Fault::None);
+    pub fn arm(&self, vm: &str, call_index: usize, fault: Fault) {
+        self.arm_after(vm, call_index, fault, Fault::None);
     }
 
     /// Like `arm`, for a VM or a host, and injects a second fault into all earlier calls.
-    pub fn arm_after(&self, target: &str, at: usize, fault: Fault, before: Fault) {
-        let plan = Plan { at, fault, before, next: None, calls: Vec::new() };
+    pub fn arm_after(&self, target: &str, call_index: usize, fault: Fault, earlier_fault: Fault) {
+        let plan = FaultPlan { call_index, fault, earlier_fault, next: None, calls: Vec::new() };
         self.plans.lock().unwrap().insert(target.to_owned(), plan);
     }
 
@@ -120,21 +120,21 @@ impl Script {
 
     /// The name of the call that got the fault; `None` until it is made.
     pub fn injected_call(&self, vm: &str) -> Option<String> {
-        self.plans.lock().unwrap().get(vm).and_then(|plan| plan.calls.get(plan.at).cloned())
+        self.plans.lock().unwrap().get(vm).and_then(|plan| plan.calls.get(plan.call_index).cloned())
     }
 
     /// Blocks calls with [`Fault::Holds`] until [`Script::release`].
     pub fn hold(&self) {
-        self.open.send_replace(false);
+        self.released.send_replace(false);
     }
 
     async fn wait(&self) {
-        let mut open = self.open.subscribe();
-        open.wait_for(|open| *open).await.unwrap();
+        let mut released = self.released.subscribe();
+        released.wait_for(|released| *released).await.unwrap();
     }
 
     pub fn release(&self) {
-        self.open.send_replace(true);
+        self.released.send_replace(true);
     }
 
     /// Marks a host as powered off, so that `instances` ignores it.
@@ -143,7 +143,7 @@ impl Script {
     }
 
     /// The VM's actual state on each host that has it.
-    pub async fn instances(&self, vm: &str) -> BTreeMap<String, Observed> {
+    pub async fn instances(&self, vm: &str) -> BTreeMap<String, ObservedState> {
         let names = self.names.lock().unwrap().clone();
         let ids = names.into_iter().filter(|(_, name)| name == vm).map(|(id, _)| id);
         let inner = self.inner.lock().unwrap().clone();
@@ -151,7 +151,7 @@ impl Script {
         for id in ids {
             for (host, driver) in &inner {
                 let seen = driver.observe(id).await.unwrap().observed;
-                if seen != Observed::Absent {
+                if seen != ObservedState::Absent {
                     instances.insert(host.clone(), seen);
                 }
             }
@@ -171,22 +171,23 @@ impl Script {
         let Some(plan) = plans.get_mut(target) else { return Fault::None };
         let number = plan.calls.len();
         plan.calls.push(call);
-        if number < plan.at {
-            return plan.before;
+        if number < plan.call_index {
+            return plan.earlier_fault;
         }
-        let applies =
-            |at: usize, fault: Fault| number == at || (fault == Fault::Twice && number > at);
-        if applies(plan.at, plan.fault) {
+        let applies = |call_index: usize, fault: Fault| {
+            number == call_index || (fault == Fault::Twice && number > call_index)
+        };
+        if applies(plan.call_index, plan.fault) {
             return plan.fault;
         }
         match plan.next {
-            Some((at, fault)) if applies(at, fault) => fault,
+            Some((call_index, fault)) if applies(call_index, fault) => fault,
             Some(_) | None => Fault::None,
         }
     }
 
-    fn remember_name(&self, order: &LaunchSpec) {
-        self.names.lock().unwrap().insert(order.vm, order.name.to_string());
+    fn remember_name(&self, spec: &LaunchSpec) {
+        self.names.lock().unwrap().insert(spec.vm, spec.name.to_string());
     }
 }
 
@@ -250,12 +251,12 @@ impl Driver for Scripted {
     async fn observe_all(&self) -> Result<HostObservation, DriverError> {
         self.inner.observe_all().await
     }
-    async fn prepare(&self, order: &LaunchSpec) -> Result<(), DriverError> {
-        self.script.remember_name(order);
-        call!(self, order.vm, Call::Prepare, self.inner.prepare(order))
+    async fn prepare(&self, spec: &LaunchSpec) -> Result<(), DriverError> {
+        self.script.remember_name(spec);
+        call!(self, spec.vm, Call::Prepare, self.inner.prepare(spec))
     }
-    async fn start(&self, order: &LaunchSpec) -> Result<(), DriverError> {
-        call!(self, order.vm, Call::Start, self.inner.start(order))
+    async fn start(&self, spec: &LaunchSpec) -> Result<(), DriverError> {
+        call!(self, spec.vm, Call::Start, self.inner.start(spec))
     }
     async fn shutdown(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
         call!(self, vm, Call::Shutdown, self.inner.shutdown(vm, fence))
@@ -274,10 +275,15 @@ impl Driver for Scripted {
     }
     async fn release_keep_disks(
         &self,
-        orphaned: &ReleaseRequest,
+        request: &ReleaseRequest,
         fence: Fence,
     ) -> Result<(), DriverError> {
-        call!(self, orphaned.vm, Call::SetAside, self.inner.release_keep_disks(orphaned, fence))
+        call!(
+            self,
+            request.vm,
+            Call::ReleaseKeepDisks,
+            self.inner.release_keep_disks(request, fence)
+        )
     }
     async fn orphans(&self, placed: &BTreeSet<VmId>) -> Result<Vec<Orphan>, DriverError> {
         self.inner.orphans(placed).await
@@ -317,7 +323,7 @@ impl Driver for Scripted {
     async fn usage(&self, vm: VmId) -> Result<Usage, DriverError> {
         self.inner.usage(vm).await
     }
-    async fn foreign(&self) -> Result<Vec<Foreign>, DriverError> {
+    async fn foreign(&self) -> Result<Vec<ForeignVm>, DriverError> {
         self.inner.foreign().await
     }
     fn migration(&self) -> Result<&dyn Migration, DriverError> {
@@ -342,10 +348,10 @@ impl Driver for Scripted {
 
 #[tonic::async_trait]
 impl Reconfigure for Scripted {
-    async fn reconfigure(&self, order: &LaunchSpec) -> Result<(), DriverError> {
-        call!(self, order.vm, Call::Reconfigure, self.inner.reconfiguring()?.reconfigure(order))
+    async fn reconfigure(&self, spec: &LaunchSpec) -> Result<(), DriverError> {
+        call!(self, spec.vm, Call::Reconfigure, self.inner.reconfiguring()?.reconfigure(spec))
     }
-    async fn remove_volume(&self, files: &Files) -> Result<(), DriverError> {
+    async fn remove_volume(&self, files: &DiskFiles) -> Result<(), DriverError> {
         let inner = self.inner.reconfiguring()?;
         match files.owner {
             DiskOwner::Vm(vm) => call!(self, vm, Call::RemoveVolume, inner.remove_volume(files)),
@@ -354,10 +360,10 @@ impl Reconfigure for Scripted {
     }
     async fn copy_volume(
         &self,
-        errand: &CopyTask,
-        order: Option<&LaunchSpec>,
+        task: &CopyTask,
+        spec: Option<&LaunchSpec>,
     ) -> Result<Option<Progress>, DriverError> {
-        self.inner.reconfiguring()?.copy_volume(errand, order).await
+        self.inner.reconfiguring()?.copy_volume(task, spec).await
     }
 }
 
@@ -387,12 +393,12 @@ impl Pause for Scripted {
 
 #[tonic::async_trait]
 impl Migration for Scripted {
-    async fn receive(&self, order: &LaunchSpec) -> Result<MigrationEndpoint, DriverError> {
-        self.script.remember_name(order);
-        call!(self, order.vm, Call::Receive, self.inner_migration().receive(order))
+    async fn receive(&self, spec: &LaunchSpec) -> Result<MigrationEndpoint, DriverError> {
+        self.script.remember_name(spec);
+        call!(self, spec.vm, Call::Receive, self.inner_migration().receive(spec))
     }
-    async fn send(&self, departure: &OutgoingMigration) -> Result<(), DriverError> {
-        call!(self, departure.vm, Call::Send, self.inner_migration().send(departure))
+    async fn send(&self, migration: &OutgoingMigration) -> Result<(), DriverError> {
+        call!(self, migration.vm, Call::Send, self.inner_migration().send(migration))
     }
     async fn abort(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
         call!(self, vm, Call::Abort, self.inner_migration().abort(vm, fence))

@@ -10,7 +10,7 @@ use clap::Parser;
 use client::{Client, Error, v1};
 use domain::{codec, data_key::DataKeyCommand};
 use novacron::{bundle, sealing::Sealer};
-use raft_store::{identity::Authority, offline};
+use raft_store::{identity::CertAuthority, offline};
 use v1::{
     events_client::EventsClient, providers_client::ProvidersClient, secrets_client::SecretsClient,
 };
@@ -23,7 +23,7 @@ const MARKER: &str = "planted-4c1dd5";
 #[derive(Parser)]
 struct Cli {
     #[command(flatten)]
-    common: cli::Common,
+    common: cli::GlobalOptions,
 }
 
 /// Captures this process's log output.
@@ -44,7 +44,7 @@ pub async fn create_key(
     client: &Client,
     replaces: u32,
 ) -> Result<v1::CreateDataKeyResponse, Error> {
-    let mutation = client.mutation().await?;
+    let mutation = client.new_mutation().await?;
     let request = v1::CreateDataKeyRequest { mutation, replaces, discard_secrets: false };
     let create = client.call(request, async |channel, request| {
         SecretsClient::new(channel).create_data_key(request).await
@@ -54,7 +54,7 @@ pub async fn create_key(
 
 pub async fn create_provider(client: &Client, name: &str) -> Result<v1::Outcome, Error> {
     let request = v1::CreateProviderRequest {
-        mutation: client.mutation().await?,
+        mutation: client.new_mutation().await?,
         name: name.to_owned(),
         kind: "simulator".to_owned(),
         regions: vec![format!("region-of-{name}")],
@@ -94,11 +94,11 @@ async fn api_responses(client: &Client) -> Vec<(&'static str, String)> {
 }
 
 /// Reads all files under a directory, recursively.
-fn files(directory: &Path, all: &mut Vec<(String, Vec<u8>)>) {
+fn read_all_files(directory: &Path, all: &mut Vec<(String, Vec<u8>)>) {
     for entry in std::fs::read_dir(directory).unwrap().flatten() {
         let path = entry.path();
         if path.is_dir() {
-            files(&path, all);
+            read_all_files(&path, all);
         } else if let Ok(bytes) = std::fs::read(&path) {
             all.push((path.display().to_string(), bytes));
         }
@@ -136,23 +136,23 @@ async fn secret_never_appears_in_plain_text() {
     let cli = Cli::parse_from([Path::new("x"), Path::new("--access"), &access_file]);
     let bundle = bundle::collect(&directory.path().join("none.toml"), &cli.common).await;
 
-    let mut seen: Vec<(String, Vec<u8>)> = Vec::new();
-    seen.extend(
+    let mut outputs: Vec<(String, Vec<u8>)> = Vec::new();
+    outputs.extend(
         api_responses(&client).await.into_iter().map(|(what, text)| (what.into(), text.into())),
     );
-    seen.extend(state.rows().map(|row| ("the backup".into(), codec::encode(&row))));
-    seen.extend(bundle.into_iter().map(|part| (part.name, part.text.into())));
-    files(lab.directory(), &mut seen);
-    seen.push(("the log".into(), log.0.lock().unwrap().clone()));
+    outputs.extend(state.rows().map(|row| ("the backup".into(), codec::encode(&row))));
+    outputs.extend(bundle.into_iter().map(|part| (part.name, part.text.into())));
+    read_all_files(lab.directory(), &mut outputs);
+    outputs.push(("the log".into(), log.0.lock().unwrap().clone()));
     for secret in [MARKER, &first, &second] {
-        for (what, bytes) in &seen {
+        for (what, bytes) in &outputs {
             let is_leaked = bytes.windows(secret.len()).any(|part| part == secret.as_bytes());
             assert!(!is_leaked, "{secret} is in {what}");
         }
     }
 
     // The secret is in the backup, sealed: the current recovery key opens it.
-    let sealer = Sealer::new(&Authority::create("another").unwrap());
+    let sealer = Sealer::new(&CertAuthority::create("another").unwrap());
     assert_eq!(sealer.status(&state), "locked");
     assert!(sealer.unlock(&state, &first).is_err());
     let DataKeyCommand::Wrap { version, by_authority } = sealer.unlock(&state, &second).unwrap()

@@ -4,7 +4,7 @@ use client::v1::{self, tokens_client::TokensClient};
 use domain::name::Name;
 use novacron::{
     api::JoinSecret,
-    node_setup::{Setup, finish, join},
+    node_setup::{NodeSetup, finish, join},
 };
 
 use crate::harness::Lab;
@@ -15,7 +15,7 @@ async fn a_failed_join_names_its_cause() {
     let client = lab.client();
     let directory = tempfile::tempdir().unwrap();
     let token = async |node: &str, ttl_seconds: u32| {
-        let mutation = client.mutation().await.unwrap();
+        let mutation = client.new_mutation().await.unwrap();
         let request = v1::CreateTokenRequest { mutation, node: node.to_owned(), ttl_seconds };
         let created = client.call(request, async |channel, request| {
             TokensClient::new(channel).create_token(request).await
@@ -23,7 +23,7 @@ async fn a_failed_join_names_its_cause() {
         created.await.unwrap().token
     };
     let join_with = async |host: &str, name: &str, token: &str| {
-        let setup = Setup {
+        let setup = NodeSetup {
             directory: &directory.path().join(name),
             name: Name::new(name).unwrap(),
             peer_address: "127.0.0.1:1",
@@ -52,7 +52,7 @@ async fn a_failed_join_names_its_cause() {
     check(join_as("a", &unknown.to_string()).await, "does not know the join token");
     // A token of another cluster.
     let mut other = JoinSecret::parse(&token("", 60).await).unwrap();
-    other.pin = domain::id::Digest::sha256(b"another authority");
+    other.ca_pin = domain::id::Digest::sha256(b"another authority");
     check(join_as("a", &other.to_string()).await, "belongs to another cluster");
     // No node responds.
     let mut unreachable = JoinSecret::parse(&token("", 60).await).unwrap();

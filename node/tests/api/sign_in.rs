@@ -12,16 +12,16 @@ use tokio::{
 use crate::{
     dashboard::{HttpResponse, fetch},
     harness::Lab,
-    identity::{Provider, SECRET},
+    identity::{MockIssuer, SECRET},
     secrets::create_key,
     transports::{rest, rest_as},
 };
 
 /// A cluster with an issuer, and roles for two of its groups and one user.
-async fn start() -> (Lab, Provider) {
+async fn start() -> (Lab, MockIssuer) {
     let lab = Lab::start(2, 1, 0).await;
     lab.await_voters(2).await;
-    let provider = Provider::start().await;
+    let provider = MockIssuer::start().await;
     create_key(&lab.client(), 0).await.unwrap();
     let issuer = json!({
         // A trailing slash is tolerated.
@@ -42,7 +42,7 @@ async fn start() -> (Lab, Provider) {
 }
 
 /// Begins a browser sign-in at the first node. Returns the redirect URL and the cookie header.
-async fn begin(lab: &Lab, project: &str) -> (String, String) {
+async fn begin_sign_in(lab: &Lab, project: &str) -> (String, String) {
     let body = json!({"issuer": "corp", "origin": "https://n1:7400", "project": project});
     let response = fetch(lab, 0, (Method::POST, "/v1/session:begin"), "", Some(body)).await;
     assert_eq!(response.status, 200, "{}", response.json());
@@ -51,7 +51,7 @@ async fn begin(lab: &Lab, project: &str) -> (String, String) {
 }
 
 /// Finishes the sign-in at the second node.
-async fn finish(lab: &Lab, cookie: &str, callback: &Value) -> HttpResponse {
+async fn finish_sign_in(lab: &Lab, cookie: &str, callback: &Value) -> HttpResponse {
     let call = (Method::POST, "/v1/session:finish");
     fetch(lab, 1, call, cookie, Some(callback.clone())).await
 }
@@ -59,8 +59,8 @@ async fn finish(lab: &Lab, cookie: &str, callback: &Value) -> HttpResponse {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_browser_signs_in_and_has_the_role_of_a_member() {
     let (lab, provider) = start().await;
-    let (_, named) = rest_as(&lab, "", Method::GET, "/v1/session/issuers", None).await;
-    assert_eq!(named, json!({"issuers": ["corp"]}));
+    let (_, issuers) = rest_as(&lab, "", Method::GET, "/v1/session/issuers", None).await;
+    assert_eq!(issuers, json!({"issuers": ["corp"]}));
 
     let mut session = String::new();
     // The token's claims, the chosen project, the status, and a part of the response.
@@ -74,36 +74,37 @@ async fn a_browser_signs_in_and_has_the_role_of_a_member() {
         (json!({"sub": "7", "iss": "https://id.example"}), "", 401, "another issuer"),
         (json!({"sub": "8", "groups": ["x", "ops"]}), "", 200, r#""role":"operator""#),
     ] {
-        let (url, cookie) = begin(&lab, project).await;
+        let (url, cookie) = begin_sign_in(&lab, project).await;
         let callback = provider.authorize(&url, claims.clone());
-        let response = finish(&lab, &cookie, &callback).await;
+        let response = finish_sign_in(&lab, &cookie, &callback).await;
         let text = String::from_utf8(response.body.clone()).unwrap();
         assert_eq!(response.status, status, "{claims}: {text}");
         assert!(text.contains(part), "{claims}: {text}");
         response.header("set-cookie").split(';').next().unwrap().clone_into(&mut session);
         // A code works only once.
-        assert_eq!(finish(&lab, &cookie, &callback).await.status, 401);
+        assert_eq!(finish_sign_in(&lab, &cookie, &callback).await.status, 401);
     }
 
     // A callback without the cookie, or with that of another sign-in, is refused.
-    let (url, cookie) = begin(&lab, "").await;
-    let (_, other) = begin(&lab, "").await;
+    let (url, cookie) = begin_sign_in(&lab, "").await;
+    let (_, other) = begin_sign_in(&lab, "").await;
     let callback = provider.authorize(&url, json!({"sub": "7"}));
     for wrong in ["", &other, "cookie: __Host-novacron-sign-in=x\r\n"] {
-        assert_eq!(finish(&lab, wrong, &callback).await.status, 401, "{wrong}");
+        assert_eq!(finish_sign_in(&lab, wrong, &callback).await.status, 401, "{wrong}");
     }
-    assert_eq!(finish(&lab, &cookie, &callback).await.status, 200);
+    assert_eq!(finish_sign_in(&lab, &cookie, &callback).await.status, 200);
 
     // Fetching keys is rate-limited, so not every token with an unknown key triggers it.
-    let asked = provider.key_requests();
+    let key_requests = provider.key_requests();
     provider.replace_key();
     for _ in 0..2 {
-        let (url, cookie) = begin(&lab, "").await;
-        let response = finish(&lab, &cookie, &provider.authorize(&url, json!({"sub": "7"}))).await;
+        let (url, cookie) = begin_sign_in(&lab, "").await;
+        let response =
+            finish_sign_in(&lab, &cookie, &provider.authorize(&url, json!({"sub": "7"}))).await;
         assert_eq!(response.status, 401);
         assert!(response.json()["message"].as_str().unwrap().contains("does not publish"));
     }
-    assert_eq!(provider.key_requests(), asked);
+    assert_eq!(provider.key_requests(), key_requests);
 
     // A session survives an outage of the provider, and ends when its role is removed.
     provider.stop();

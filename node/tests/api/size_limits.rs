@@ -38,12 +38,12 @@ const EXCEPTIONS: &[&str] = &[
 ];
 
 /// Collects the items of one crate that exceed a limit, with their sizes.
-struct Oversized<'a> {
+struct SizeChecker<'a> {
     member: &'a str,
     found: &'a mut Vec<(String, usize)>,
 }
 
-impl Oversized<'_> {
+impl SizeChecker<'_> {
     fn folder(&mut self, path: &Path) {
         let name = |path: &Path| path.strip_prefix(root()).unwrap().display().to_string();
         let mut files = 0;
@@ -78,7 +78,7 @@ impl Oversized<'_> {
     }
 }
 
-impl Visit<'_> for Oversized<'_> {
+impl Visit<'_> for SizeChecker<'_> {
     fn visit_item_mod(&mut self, module: &ItemMod) {
         if module.ident != "tests" {
             visit::visit_item_mod(self, module);
@@ -113,7 +113,7 @@ fn only_the_known_exceptions_exceed_the_size_limits() {
         let member = member.as_str().unwrap();
         let sources = root().join(member).join("src");
         if sources.exists() {
-            Oversized { member, found: &mut found }.folder(&sources);
+            SizeChecker { member, found: &mut found }.folder(&sources);
         }
     }
     let mut problems = Vec::new();

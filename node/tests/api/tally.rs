@@ -7,9 +7,9 @@ use std::{
 
 /// How often an operation ended correctly despite a fault, by kind, call and fault.
 #[derive(Default)]
-pub struct Tally(Mutex<BTreeMap<(&'static str, String, String), u32>>);
+pub struct FaultTally(Mutex<BTreeMap<(&'static str, String, String), u32>>);
 
-impl Tally {
+impl FaultTally {
     /// Records that an operation ended correctly with this fault in this call.
     pub fn record(&self, kind: &'static str, call: String, label: &str) {
         *self.0.lock().unwrap().entry((kind, call, label.to_owned())).or_default() += 1;

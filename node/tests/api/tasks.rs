@@ -8,11 +8,11 @@ use std::{
     time::Duration,
 };
 
-use actors::{NodeContext, PeriodicTask, RunsOn, TASKS, Task};
+use actors::{NodeContext, PeriodicTask, RunsOn, TASKS, TaskEntry};
 use domain::id::NodeId;
 
 use crate::{
-    harness::{Lab, create, spec, wait_done},
+    harness::{Lab, create_vm, spec, wait_done},
     scripted::until,
 };
 
@@ -55,10 +55,10 @@ impl<const ON_LEADER: bool> PeriodicTask for Blocker<ON_LEADER> {
 #[tokio::test]
 async fn blocked_tasks_delay_neither_lease_renewal_nor_placement() {
     let lab = Lab::start(1, 1, 0).await;
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     let daemon = lab.cluster.daemons[0].as_ref().unwrap();
-    daemon.actors().add(Task::of::<Blocker<true>>());
-    daemon.actors().add(Task::of::<Blocker<false>>());
+    daemon.actors().add(TaskEntry::of::<Blocker<true>>());
+    daemon.actors().add(TaskEntry::of::<Blocker<false>>());
     until("both tasks block", async || {
         assert!(!*RELEASED.0.lock().unwrap(), "a task has blocked the runtime");
         BLOCKED.load(SeqCst) == 2
@@ -66,7 +66,7 @@ async fn blocked_tasks_delay_neither_lease_renewal_nor_placement() {
     .await;
 
     let client = lab.client();
-    let created = create(&client, "web", spec()).await.unwrap();
+    let created = create_vm(&client, "web", spec()).await.unwrap();
     assert_eq!(wait_done(&client, &created).await.status, "done");
     let blocked_at_ms = daemon.store.view().state.now_ms;
     until("the lease is renewed", async || {
@@ -110,7 +110,7 @@ async fn a_leader_task_follows_the_leadership_and_needs_a_quorum() {
     let mut lab = Lab::start(3, 0, 0).await;
     lab.await_voters(3).await;
     let daemons: Vec<_> = lab.cluster.daemons.iter().flatten().collect();
-    daemons.iter().for_each(|daemon| daemon.actors().add(Task::of::<Counter>()));
+    daemons.iter().for_each(|daemon| daemon.actors().add(TaskEntry::of::<Counter>()));
     let first = lab.leader().await;
     let (second, third) = ((first + 1) % 3, (first + 2) % 3);
     let store = daemons[first].store.clone();

@@ -19,7 +19,7 @@ use tokio_rustls::{
     },
 };
 
-use crate::harness::{Lab, create, get, spec, wait_done};
+use crate::harness::{Lab, create_vm, get_vm, spec, wait_done};
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -170,7 +170,7 @@ fn unchunk(mut body: &str) -> String {
 #[tokio::test(flavor = "multi_thread")]
 async fn grpc_and_rest_give_the_same_response() {
     let lab = Lab::start(3, 3, 0).await;
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     let client = lab.client();
     let vms = "/v1/projects/default/vms";
 
@@ -183,7 +183,7 @@ async fn grpc_and_rest_give_the_same_response() {
     wait_done(&client, &outcome).await;
     let (status, shown) = rest(&lab, Method::GET, &format!("{vms}/web"), None).await;
     assert_eq!(status, StatusCode::OK);
-    assert_eq!(shown, serde_json::to_value(get(&client, "web").await.unwrap()).unwrap());
+    assert_eq!(shown, serde_json::to_value(get_vm(&client, "web").await.unwrap()).unwrap());
     let (_, list) =
         rest(&lab, Method::GET, &format!("{vms}?page.filter=labels.tier%3Dgold"), None).await;
     assert_eq!(list["vms"], json!([shown]));
@@ -192,7 +192,7 @@ async fn grpc_and_rest_give_the_same_response() {
     assert_eq!(status, StatusCode::OK);
 
     // Errors have the same reason, message and fields.
-    let by_grpc = create(&client, "bad", v1::VmSpec { vcpus: 0, ..spec() }).await.unwrap_err();
+    let by_grpc = create_vm(&client, "bad", v1::VmSpec { vcpus: 0, ..spec() }).await.unwrap_err();
     let body = json!({"name": "bad", "spec": {"memoryMib": 64, "image": "tiny"}});
     let (status, failure) = rest(&lab, Method::POST, vms, Some(body)).await;
     assert_eq!(status, StatusCode::BAD_REQUEST);
@@ -205,7 +205,7 @@ async fn grpc_and_rest_give_the_same_response() {
         labels: labels.iter().map(|(key, value)| (key.clone(), (*value).to_owned())).collect(),
         ..spec()
     };
-    let refused = create(&client, "bad", spec).await.unwrap_err();
+    let refused = create_vm(&client, "bad", spec).await.unwrap_err();
     assert_eq!(refused.reason(), "INVALID", "{refused}");
     let many_labels = json!({"name": "bad", "spec": {"vcpus": 1, "memoryMib": 64, "image": "tiny",
         "labels": labels}});

@@ -6,7 +6,7 @@ use crate::{
     endpoints::cluster,
     failover::{await_host, await_vm},
     fault_env::host_name,
-    harness::{Lab, create, spec},
+    harness::{Lab, create_vm, spec},
     migration::host,
 };
 
@@ -14,7 +14,7 @@ use crate::{
 async fn new_vms_avoid_the_host_of_a_dead_leader() {
     let mut lab = Lab::start(3, 3, 0).await;
     lab.await_voters(3).await;
-    lab.image("tiny").await;
+    lab.create_image("tiny").await;
     let client = lab.client();
     let leader = lab.leader().await;
     let dead = host_name(leader);
@@ -33,7 +33,7 @@ async fn new_vms_avoid_the_host_of_a_dead_leader() {
     }
     let names = ["a", "b", "c", "d"];
     for name in names {
-        create(&client, name, spec()).await.unwrap();
+        create_vm(&client, name, spec()).await.unwrap();
     }
     for name in names {
         assert_ne!(await_vm(&client, name, |vm| !vm.host.is_empty()).await.host, dead);

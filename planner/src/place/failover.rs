@@ -27,15 +27,15 @@ pub fn failover(state: &State) -> Placement {
     if waiting.is_empty() {
         return placement;
     }
-    let mut queues = queues(state, waiting);
-    let in_progress: u64 = queues.values().map(|queue| queue.in_progress).sum();
+    let mut project_queues = project_queues(state, waiting);
+    let in_progress: u64 = project_queues.values().map(|queue| queue.in_progress).sum();
     let free_slots = state.setting(Key::FailoversParallel).saturating_sub(in_progress);
     let mut hosts: Vec<Candidate> =
         state.hosts.values().map(|host| Candidate::of(state, host)).collect();
     while (placement.placed.len() as u64) < free_slots {
-        let ranks = queues.values_mut().filter_map(|queue| Some((queue.rank()?, queue)));
+        let ranks = project_queues.values_mut().filter_map(|queue| Some((queue.rank()?, queue)));
         let Some((_, queue)) = ranks.min_by_key(|(rank, _)| *rank) else { break };
-        let Some(vm) = queue.next().pop_front() else { break };
+        let Some(vm) = queue.next_queue().pop_front() else { break };
         let Some(instance) = state.instance_of(vm.id) else { continue };
         let request = PlacementRequest {
             excluded_host: Some(instance.host),
@@ -58,7 +58,7 @@ pub fn failover(state: &State) -> Placement {
 struct ProjectQueue<'a> {
     in_progress: u64,
     /// The revision at which the project's latest failover was accepted.
-    latest: Revision,
+    last_failover: Revision,
     ready: VecDeque<&'a Vm>,
     /// VMs that wait for others in their `failover_after`.
     blocked: VecDeque<&'a Vm>,
@@ -69,29 +69,29 @@ type Rank = (u64, Revision, VmId);
 
 impl<'a> ProjectQueue<'a> {
     fn rank(&mut self) -> Option<Rank> {
-        let first = self.next().front()?.id;
-        Some((self.in_progress, self.latest, first))
+        let first = self.next_queue().front()?.id;
+        Some((self.in_progress, self.last_failover, first))
     }
 
     /// Returns the queue whose first VM is next. VMs that wait for each other would deadlock, so they go once no other
     /// VM of the project is ready or failing over.
-    fn next(&mut self) -> &mut VecDeque<&'a Vm> {
+    fn next_queue(&mut self) -> &mut VecDeque<&'a Vm> {
         let is_idle = self.ready.is_empty() && self.in_progress == 0;
         if is_idle { &mut self.blocked } else { &mut self.ready }
     }
 }
 
 /// Builds a queue of waiting VMs for each project. Before protocol 5 all projects share one.
-fn queues<'a>(
+fn project_queues<'a>(
     state: &'a State,
     mut waiting: Vec<&'a Arc<Vm>>,
 ) -> BTreeMap<Option<&'a Name>, ProjectQueue<'a>> {
     let is_fair = state.has(Feature::FairQueues);
-    let mut queues: BTreeMap<_, ProjectQueue> = BTreeMap::new();
+    let mut project_queues: BTreeMap<_, ProjectQueue> = BTreeMap::new();
     let mut pending: BTreeSet<VmId> = waiting.iter().map(|vm| vm.id).collect();
     for failover in failovers(state) {
-        let queue = queues.entry(failover.project().filter(|_| is_fair)).or_default();
-        queue.latest = queue.latest.max(failover.accepted);
+        let queue = project_queues.entry(failover.project().filter(|_| is_fair)).or_default();
+        queue.last_failover = queue.last_failover.max(failover.accepted_revision);
         if !failover.status.is_final() {
             queue.in_progress += 1;
             pending.extend(failover.vm());
@@ -99,17 +99,17 @@ fn queues<'a>(
     }
     waiting.sort_by_key(|vm| (Reverse(vm.spec.failover_priority), vm.id));
     for vm in waiting {
-        let queue = queues.entry(is_fair.then_some(&vm.project)).or_default();
+        let queue = project_queues.entry(is_fair.then_some(&vm.project)).or_default();
         match waits_for_another(state, vm, &pending) {
             true => queue.blocked.push_back(vm),
             false => queue.ready.push_back(vm),
         }
     }
-    queues
+    project_queues
 }
 
 fn waiting(state: &State) -> Vec<&Arc<Vm>> {
-    let ended = state.hosts.values().filter(|host| host.ended().is_some());
+    let ended = state.hosts.values().filter(|host| host.fencing_evidence().is_some());
     let instances = ended.flat_map(|host| state.instances_on(host.id));
     let vms = instances.filter_map(|instance| Some((instance, state.vms.get(&instance.vm)?)));
     vms.filter(|(instance, vm)| {

@@ -1,9 +1,9 @@
 //! Filters: the reasons why a host cannot take a VM.
 
 use domain::{
-    disk::{missing_disks, missing_pool},
-    host::{Schedule, Status, missing_migration},
-    vm::{missing_cpu, missing_label},
+    disk::{disk_refusal, pool_refusal},
+    host::{Schedule, Status, migration_refusal},
+    vm::{hardware_refusal, label_refusal},
 };
 
 use super::{Candidate, PlacementRequest};
@@ -65,7 +65,7 @@ fn elsewhere(candidate: &Candidate, request: &PlacementRequest) -> Option<String
 }
 
 fn can_migrate(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {
-    missing_migration(request.from?, candidate.host)
+    migration_refusal(request.source_host?, candidate.host)
 }
 
 fn pinned(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {
@@ -74,19 +74,19 @@ fn pinned(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {
 }
 
 fn labels(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {
-    missing_label(&request.vm.spec.placement, candidate.host)
+    label_refusal(&request.vm.spec.placement, candidate.host)
 }
 
 fn pool(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {
-    missing_pool(request.vm, candidate.host)
+    pool_refusal(request.vm, candidate.host)
 }
 
 fn disks(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {
-    missing_disks(request.state, request.vm, candidate.host)
+    disk_refusal(request.state, request.vm, candidate.host)
 }
 
 fn cpu(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {
-    missing_cpu(request.spec, request.from, candidate.host)
+    hardware_refusal(request.spec, request.source_host, candidate.host)
 }
 
 fn affinity(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {
@@ -105,7 +105,7 @@ fn capacity(candidate: &Candidate, request: &PlacementRequest) -> Option<String>
 
 fn reserve(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {
     let reserve = request.reserve.as_ref()?;
-    let allowed = reserve.allows(candidate.host.id, request.allocation, request.movable);
+    let allowed = reserve.allows(candidate.host.id, request.allocation, request.fails_over);
     (!allowed).then(|| "with no free capacity beyond the failover reserve".to_owned())
 }
 

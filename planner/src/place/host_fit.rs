@@ -12,7 +12,7 @@ pub struct HostFit {
     /// The host.
     pub host: HostId,
     /// Whether the VM's instance is on it.
-    pub here: bool,
+    pub is_current: bool,
     /// Every reason why it cannot take the VM; empty if it can.
     pub refusals: Vec<String>,
     /// The free share of the scarcer of its CPU and memory, parts per million. Placement takes the suitable machine
@@ -36,16 +36,16 @@ pub fn host_fits(state: &State, vm: &Vm) -> Vec<HostFit> {
         .values()
         .enumerate()
         .map(|(index, host)| {
-            let here = instance.filter(|instance| instance.host == host.id);
-            let used = state.used_on(host.id);
-            let used = here.map_or(used, |instance| used.minus(instance.allocated));
+            let is_current = instance.filter(|instance| instance.host == host.id);
+            let used = state.allocated_on(host.id);
+            let used = is_current.map_or(used, |instance| used.minus(instance.allocated));
             let candidate = Candidate { used, ..Candidate::of(state, host) };
             let fit = HostFit {
                 host: host.id,
-                here: here.is_some(),
+                is_current: is_current.is_some(),
                 refusals: filter::refusals(&candidate, &request).collect(),
                 free_ppm: score::free(&candidate),
-                rental: match here {
+                rental: match is_current {
                     Some(instance) => instance.rental.as_deref().cloned(),
                     None => state.rental(vm, host).ok(),
                 },

@@ -18,7 +18,7 @@ pub(super) enum Score {
 
 /// Scores a host for a VM.
 pub(super) fn score(candidate: &Candidate, request: &PlacementRequest) -> Score {
-    match (request.vm.spec.placement.scoring, spread(candidate)) {
+    match (request.vm.spec.placement.scoring, spread_score(candidate)) {
         (_, Score::Price(_)) => {
             let rental = request.state.rental(request.vm, candidate.host);
             Score::Price(Reverse(rental.map_or(u64::MAX, |rental| rental.price_micros_per_hour)))
@@ -29,11 +29,11 @@ pub(super) fn score(candidate: &Candidate, request: &PlacementRequest) -> Score 
 }
 
 /// Scores a host for the default strategy: the emptiest machine wins, so that losing one affects the fewest VMs.
-pub(super) fn spread(candidate: &Candidate) -> Score {
+pub(super) fn spread_score(candidate: &Candidate) -> Score {
     match &candidate.host.kind {
         Kind::Machine(_) => Score::FreeShare(free(candidate)),
         // The price depends on the VM.
-        Kind::Rented(_) => Score::Price(Reverse(u64::MAX)),
+        Kind::Zone(_) => Score::Price(Reverse(u64::MAX)),
     }
 }
 

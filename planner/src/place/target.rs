@@ -17,11 +17,11 @@ use super::{Candidate, Placement, PlacementRequest, explain, filter, score};
 /// Plans targets for the queued migrations in queue order, at most one for each free worker. Unplaceable VMs do not
 /// block others.
 #[must_use]
-pub fn targets(state: &State) -> Placement {
+pub fn plan_migration_targets(state: &State) -> Placement {
     let mut hosts: Vec<Candidate> =
         state.hosts.values().map(|host| Candidate::of(state, host)).collect();
     let mut placement = Placement::default();
-    let in_progress = state.migrating().count() as u64;
+    let in_progress = state.migrating_instances().count() as u64;
     let free = state.workers(Class::Migrations).saturating_sub(in_progress);
     for operation in state.waiting(Class::Migrations) {
         if placement.placed.len() as u64 >= free {
@@ -31,8 +31,8 @@ pub fn targets(state: &State) -> Placement {
             continue;
         };
         let Some(instance) = state.instance_of(vm) else { continue };
-        let named = migration.to.map(|to| state.hosts.get(&to));
-        if named == Some(None) {
+        let requested_host = migration.to.map(|to| state.hosts.get(&to));
+        if requested_host == Some(None) {
             placement.unplaceable.insert(vm, "the target host no longer exists".into());
             continue;
         }
@@ -40,7 +40,7 @@ pub fn targets(state: &State) -> Placement {
             placement.unplaceable.insert(vm, "its host is unreachable".into());
             continue;
         }
-        let pinned_host = named.flatten().map(|host| &host.name);
+        let pinned_host = requested_host.flatten().map(|host| &host.name);
         let Some(row) = state.vms.get(&vm) else { continue };
         let request =
             PlacementRequest::of(state, row, &placement.placed).for_migration(state, instance);
@@ -52,7 +52,7 @@ pub fn targets(state: &State) -> Placement {
             continue;
         }
         // If all suitable hosts are busy with other migrations, the VM waits and is not reported as unplaceable.
-        let free = |host: &Candidate| state.has_slot(instance.host, host.host.id);
+        let free = |host: &Candidate| state.has_migration_slot(instance.host, host.host.id);
         if let Some(best) = best(&hosts, &request, free) {
             hosts[best].allocate(&request);
             placement.placed.push((vm, hosts[best].host.id));
@@ -76,7 +76,7 @@ pub enum DrainOutcome {
 
 /// Plans the drain of `host`. Previews and the real drain both use this plan.
 #[must_use]
-pub fn evacuation(state: &State, host: HostId) -> Vec<(VmId, DrainOutcome)> {
+pub fn plan_drain(state: &State, host: HostId) -> Vec<(VmId, DrainOutcome)> {
     let mut hosts: Vec<Candidate> =
         state.hosts.values().map(|host| Candidate::of(state, host)).collect();
     let mut outcomes = Vec::new();
@@ -113,7 +113,7 @@ pub fn evacuation(state: &State, host: HostId) -> Vec<(VmId, DrainOutcome)> {
 #[must_use]
 pub fn next_evacuations(state: &State, limit: usize) -> Vec<VmId> {
     let draining = state.hosts.values().filter(|host| host.schedule == Schedule::Draining);
-    let outcomes = draining.flat_map(|host| evacuation(state, host.id));
+    let outcomes = draining.flat_map(|host| plan_drain(state, host.id));
     let may_retry = |vm: &VmId| {
         state.vms.get(vm).is_some_and(|vm| {
             vm.migration_failed_ms == 0
@@ -132,14 +132,14 @@ pub fn next_evacuations(state: &State, limit: usize) -> Vec<VmId> {
 pub(super) fn best(
     hosts: &[Candidate],
     request: &PlacementRequest,
-    also: impl Fn(&Candidate) -> bool,
+    extra_filter: impl Fn(&Candidate) -> bool,
 ) -> Option<usize> {
     let pick = |rented: bool| {
         let hosts = hosts.iter().enumerate();
         let fits = hosts.filter(|(_, host)| {
             host.host.zone().is_some() == rented && filter::refusal(host, request).is_none()
         });
-        fits.filter(|(_, host)| also(host))
+        fits.filter(|(_, host)| extra_filter(host))
             .max_by_key(|(index, host)| (score::score(host, request), std::cmp::Reverse(*index)))
             .map(|(index, _)| index)
     };

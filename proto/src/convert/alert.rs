@@ -9,13 +9,13 @@ use domain::{
     table::{Resource, RowId},
 };
 
-use super::{invalid, name, time};
+use super::{format_time, invalid, name};
 use crate::v1;
 
 /// A rule as the API shows it.
 #[must_use]
 pub fn rule(rule: &Rule) -> v1::AlertRule {
-    let (test, value, within_ms) = match rule.test {
+    let (test, value, within_ms) = match rule.condition {
         RuleCondition::Above(value) => ("above", value, 0),
         RuleCondition::Below(value) => ("below", value, 0),
         RuleCondition::Absent => ("absent", 0, 0),
@@ -28,7 +28,7 @@ pub fn rule(rule: &Rule) -> v1::AlertRule {
         value,
         within_ms,
         for_ms: rule.for_ms,
-        project: text(rule.project.as_ref()),
+        project: name_or_empty(rule.project.as_ref()),
         labels: rule
             .labels
             .iter()
@@ -48,14 +48,14 @@ pub fn alert(state: &State, alert: &Alert, wall_ms: u64) -> v1::Alert {
         rule: alert.rule.to_string(),
         of: alert.subject.kind().to_owned(),
         name: alert.name.clone(),
-        project: text(alert.project.as_ref()),
+        project: name_or_empty(alert.project.as_ref()),
         state: alert.state.as_str().to_owned(),
         severity: alert.severity.as_str().to_owned(),
         value: alert.value,
         summary: rule.map(|rule| rule.summary.clone()).unwrap_or_default(),
-        began_at: time(alert.began_wall_ms),
-        fired_at: time(alert.fired_wall_ms),
-        resolved_at: time(alert.resolved_wall_ms),
+        began_at: format_time(alert.began_wall_ms),
+        fired_at: format_time(alert.fired_wall_ms),
+        resolved_at: format_time(alert.resolved_wall_ms),
         acknowledged_by: alert
             .acknowledged
             .as_ref()
@@ -63,7 +63,7 @@ pub fn alert(state: &State, alert: &Alert, wall_ms: u64) -> v1::Alert {
             .unwrap_or_default(),
         told: alert.notified.as_str().to_owned(),
         notice: alert.notification.map(|operation| operation.to_string()).unwrap_or_default(),
-        silence: text(state.silence_of(alert, wall_ms).map(|silence| &silence.name)),
+        silence: name_or_empty(state.silence_of(alert, wall_ms).map(|silence| &silence.name)),
         etag: alert.revision.as_u64(),
         id: alert.key().text(),
     }
@@ -74,17 +74,17 @@ pub fn alert(state: &State, alert: &Alert, wall_ms: u64) -> v1::Alert {
 pub fn silence(state: &State, silence: &Silence) -> v1::Silence {
     v1::Silence {
         name: silence.name.to_string(),
-        rule: text(silence.rule.as_ref()),
-        project: text(silence.project.as_ref()),
-        of: text(silence.subject.as_ref()),
-        until: time(silence.until_wall_ms),
+        rule: name_or_empty(silence.rule.as_ref()),
+        project: name_or_empty(silence.project.as_ref()),
+        of: name_or_empty(silence.subject.as_ref()),
+        until: format_time(silence.until_wall_ms),
         reason: silence.reason.clone(),
         author: author(state, &silence.author),
         etag: silence.revision.as_u64(),
     }
 }
 
-fn text(name: Option<&Name>) -> String {
+fn name_or_empty(name: Option<&Name>) -> String {
     name.map(ToString::to_string).unwrap_or_default()
 }
 
@@ -104,13 +104,13 @@ fn author(state: &State, principal: &Principal) -> String {
 ///
 /// # Errors
 /// If a name, a label, the signal, the test or the severity is invalid.
-pub fn read_rule(named: &str, rule: v1::AlertRule) -> Result<AlertCommand, Rejected> {
+pub fn read_rule(name_text: &str, rule: v1::AlertRule) -> Result<AlertCommand, Rejected> {
     let signal = Signal::ALL.into_iter().find(|signal| signal.as_str() == rule.signal);
     let signal = signal.ok_or_else(|| {
         let all: Vec<&str> = Signal::ALL.iter().map(|signal| signal.as_str()).collect();
         invalid("rule.signal", format!("is not a signal; use one of {}", all.join(", ")))
     })?;
-    let test = match rule.test.as_str() {
+    let condition = match rule.test.as_str() {
         "above" => RuleCondition::Above(rule.value),
         "below" => RuleCondition::Below(rule.value),
         "absent" => RuleCondition::Absent,
@@ -119,18 +119,18 @@ pub fn read_rule(named: &str, rule: v1::AlertRule) -> Result<AlertCommand, Rejec
     };
     let severity = match rule.severity.as_str() {
         "" => Severity::Warning,
-        text => Severity::ALL
+        severity_text => Severity::ALL
             .into_iter()
-            .find(|severity| severity.as_str() == text)
+            .find(|severity| severity.as_str() == severity_text)
             .ok_or_else(|| invalid("rule.severity", "use info, warning or critical"))?,
     };
     let labels = super::labels("rule.labels", rule.labels)?;
     Ok(AlertCommand::SetRule(Box::new(Rule {
-        name: name("alert_rule", named)?,
+        name: name("alert_rule", name_text)?,
         signal,
-        test,
+        condition,
         for_ms: rule.for_ms,
-        project: optional("rule.project", &rule.project)?,
+        project: optional_name("rule.project", &rule.project)?,
         labels,
         severity,
         summary: rule.summary,
@@ -142,22 +142,22 @@ pub fn read_rule(named: &str, rule: v1::AlertRule) -> Result<AlertCommand, Rejec
 ///
 /// # Errors
 /// If a name or the end time is invalid.
-pub fn read_silence(named: &str, what: v1::Silence) -> Result<AlertCommand, Rejected> {
-    let until = what.until.parse::<jiff::Timestamp>();
+pub fn read_silence(name_text: &str, silence: v1::Silence) -> Result<AlertCommand, Rejected> {
+    let until = silence.until.parse::<jiff::Timestamp>();
     let until =
         until.map_err(|_| invalid("what.until", "use a time such as 2026-01-31T18:00:00Z"))?;
     Ok(AlertCommand::SetSilence(Box::new(Silence {
-        name: name("silence", named)?,
-        rule: optional("what.rule", &what.rule)?,
-        project: optional("what.project", &what.project)?,
-        subject: optional("what.of", &what.of)?,
+        name: name("silence", name_text)?,
+        rule: optional_name("what.rule", &silence.rule)?,
+        project: optional_name("what.project", &silence.project)?,
+        subject: optional_name("what.of", &silence.of)?,
         until_wall_ms: u64::try_from(until.as_millisecond()).unwrap_or(0),
-        reason: what.reason,
+        reason: silence.reason,
         author: Principal::Founder,
         revision: Revision::ZERO,
     })))
 }
 
-fn optional(field: &str, text: &str) -> Result<Option<Name>, Rejected> {
-    if text.is_empty() { Ok(None) } else { name(field, text).map(Some) }
+fn optional_name(field: &str, input: &str) -> Result<Option<Name>, Rejected> {
+    if input.is_empty() { Ok(None) } else { name(field, input).map(Some) }
 }

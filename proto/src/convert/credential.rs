@@ -2,7 +2,7 @@
 
 use domain::{credential::Credential, principal::Role, rejected::Rejected};
 
-use super::{invalid, time};
+use super::{format_time, invalid};
 use crate::v1;
 
 /// A credential as the API shows it.
@@ -12,7 +12,7 @@ pub fn credential(credential: &Credential) -> v1::Credential {
         id: credential.id.to_string(),
         name: credential.name.to_string(),
         role: credential.role.to_string(),
-        expires_at: time(credential.expires_wall_ms),
+        expires_at: format_time(credential.expires_wall_ms),
         revoked: credential.revoked,
         project: credential.scope.project().map(ToString::to_string).unwrap_or_default(),
         issuer: credential.login.as_ref().map_or_else(String::new, |it| it.issuer().to_string()),

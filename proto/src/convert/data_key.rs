@@ -2,7 +2,7 @@
 
 use domain::State;
 
-use super::time;
+use super::format_time;
 use crate::v1;
 
 /// The data key of the cluster, in this status.
@@ -12,11 +12,11 @@ pub fn data_key(state: &State, status: &str) -> v1::DataKey {
     let Some(key) = state.data_key() else { return v1::DataKey { status, ..Default::default() } };
     let issuers = state.issuers.values().filter_map(|row| row.client_secret.as_ref());
     let secrets = state.providers.values().map(|row| &row.credentials).chain(issuers);
-    let sealed = secrets.filter(|secret| secret.key == key.version).count();
+    let secret_count = secrets.filter(|secret| secret.key == key.version).count();
     v1::DataKey {
         status,
         version: key.version,
-        created_at: time(key.created_wall_ms),
-        secrets: u32::try_from(sealed).unwrap_or(u32::MAX),
+        created_at: format_time(key.created_wall_ms),
+        secrets: u32::try_from(secret_count).unwrap_or(u32::MAX),
     }
 }

@@ -12,7 +12,7 @@ use domain::{
     vm::Vm,
 };
 
-use super::{alert, host, image, lock, operation, time, vm};
+use super::{alert, format_time, host, image, lock, operation, vm};
 use crate::v1;
 
 /// An event as the API shows it, with only the changes that `include` accepts. Values derived from other rows, such as
@@ -40,7 +40,7 @@ pub fn event(
     });
     v1::Event {
         revision: event.revision.as_u64(),
-        at: time(event.wall_ms),
+        at: format_time(event.wall_ms),
         author: author(&event.principal),
         changes: changes.collect(),
     }

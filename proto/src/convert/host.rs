@@ -11,7 +11,8 @@ use crate::v1;
 #[must_use]
 pub fn host(state: &State, host: &Host) -> v1::Host {
     let node = state.nodes.get(&host.node);
-    let (total, used) = (host.size().unwrap_or_default(), state.used_on(host.id));
+    let (total, used) =
+        (host.machine_allocatable().unwrap_or_default(), state.allocated_on(host.id));
     let capabilities = Capability::ALL.into_iter().filter(|it| host.supports(*it));
     v1::Host {
         id: host.id.to_string(),
@@ -27,8 +28,8 @@ pub fn host(state: &State, host: &Host) -> v1::Host {
         used_disk_mib: used.disk_mib,
         vms: u32::try_from(state.instances_on(host.id).count()).unwrap_or(u32::MAX),
         foreign: match &host.kind {
-            Kind::Machine(machine) => machine.foreign,
-            Kind::Rented(zone) => zone.foreign,
+            Kind::Machine(machine) => machine.foreign_vms,
+            Kind::Zone(zone) => zone.foreign,
         },
         etag: host.revision.as_u64(),
         schedule: match host.schedule {
@@ -37,13 +38,13 @@ pub fn host(state: &State, host: &Host) -> v1::Host {
         }
         .to_owned(),
         fencing: host.fencing().as_str().to_owned(),
-        ended: host.ended().map(|ended| ended.as_str().to_owned()).unwrap_or_default(),
+        ended: host.fencing_evidence().map(|ended| ended.as_str().to_owned()).unwrap_or_default(),
         pools: host.pools().keys().map(ToString::to_string).collect(),
         cpu: host.cpus().own.clone(),
         cpu_models: host.cpus().models.iter().cloned().collect(),
         capabilities: capabilities.map(|it| it.as_str().to_owned()).collect(),
         labels: host.labels.iter().map(|(k, v)| (k.to_string(), v.clone())).collect(),
         free_disk_mib: host.space().and_then(|space| space.disk).map(|disk| disk.free_mib),
-        away_ms: state.away_for_ms(host.id).unwrap_or_default(),
+        away_ms: state.absence_left_ms(host.id).unwrap_or_default(),
     }
 }

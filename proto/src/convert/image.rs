@@ -29,7 +29,7 @@ pub fn image(state: &State, image: &Image) -> v1::Image {
 
 fn file(file: &File) -> v1::ImageFile {
     v1::ImageFile {
-        part: file.part.as_str().to_owned(),
+        part: file.kind.as_str().to_owned(),
         sha256: file.sha256.to_string(),
         size_bytes: file.size_bytes,
     }
@@ -40,9 +40,9 @@ fn file(file: &File) -> v1::ImageFile {
 /// # Errors
 /// If its part or its SHA-256 is invalid.
 pub fn read_file(file: &v1::ImageFile) -> Result<File, Rejected> {
-    let part = FileKind::named(&file.part)
+    let kind = FileKind::from_name(&file.part)
         .ok_or_else(|| invalid("files.part", "use qcow2, raw, kernel or initrd"))?;
     let sha256 = Digest::from_hex(&file.sha256)
         .ok_or_else(|| invalid("files.sha256", "must be 64 hexadecimal digits"))?;
-    Ok(File { part, sha256, size_bytes: file.size_bytes })
+    Ok(File { kind, sha256, size_bytes: file.size_bytes })
 }

@@ -11,8 +11,8 @@ use crate::v1;
 /// A member as the API shows it.
 #[must_use]
 pub fn member(member: &Member) -> v1::Member {
-    let (scope, issuer, who) = &member.key;
-    let (user, group) = match who {
+    let (scope, issuer, identity) = &member.key;
+    let (user, group) = match identity {
         MemberIdentity::User(user) => (user.clone(), String::new()),
         MemberIdentity::Group(group) => (String::new(), group.clone()),
     };
@@ -29,7 +29,7 @@ pub fn member(member: &Member) -> v1::Member {
 ///
 /// # Errors
 /// Unless exactly one of them is given.
-pub fn read_who(user: &str, group: &str) -> Result<MemberIdentity, Rejected> {
+pub fn read_identity(user: &str, group: &str) -> Result<MemberIdentity, Rejected> {
     match (user, group) {
         ("", "") => Err(invalid("user", "name a user here, or a group in `group`")),
         (user, "") => Ok(MemberIdentity::User(user.to_owned())),

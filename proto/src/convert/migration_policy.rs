@@ -13,7 +13,8 @@ use crate::v1;
 /// A policy as the API shows it.
 #[must_use]
 pub fn migration_policy(policy: &MigrationPolicy) -> v1::MigrationPolicy {
-    let MigrationOptions { copy, deadline_ms, deadline_ms_per_gib, on_no_response } = policy.terms;
+    let MigrationOptions { copy, deadline_ms, deadline_ms_per_gib, on_no_response } =
+        policy.options;
     let labels = policy.labels.iter();
     v1::MigrationPolicy {
         name: policy.name.to_string(),
@@ -36,7 +37,10 @@ pub fn migration_policy(policy: &MigrationPolicy) -> v1::MigrationPolicy {
 ///
 /// # Errors
 /// If a name, a label or `when_silent` is invalid, or `connections` exceeds 255.
-pub fn read(named: &str, policy: v1::MigrationPolicy) -> Result<MigrationPolicyCommand, Rejected> {
+pub fn read(
+    name_text: &str,
+    policy: v1::MigrationPolicy,
+) -> Result<MigrationPolicyCommand, Rejected> {
     let project = match policy.project.as_str() {
         "" => None,
         text => Some(name("policy.project", text)?),
@@ -50,26 +54,26 @@ pub fn read(named: &str, policy: v1::MigrationPolicy) -> Result<MigrationPolicyC
             .ok_or_else(|| invalid("policy.when_silent", "use stay or return"))?,
     };
     let default = CopyPolicy::default();
-    let or = |value: u32, default: u32| if value == 0 { default } else { value };
-    let connections = or(policy.connections, default.connections.into());
+    let or_default = |value: u32, default: u32| if value == 0 { default } else { value };
+    let connections = or_default(policy.connections, default.connections.into());
     let connections = u8::try_from(connections).map_err(|_| {
         let max = MIGRATION_CONNECTIONS_MAX;
         invalid("policy.connections", format!("is {connections}; it must be 1 to {max}"))
     })?;
     let copy = CopyPolicy {
         bandwidth_mib_s: policy.bandwidth_mib_per_second,
-        downtime_ms: or(policy.downtime_ms, default.downtime_ms),
+        downtime_ms: or_default(policy.downtime_ms, default.downtime_ms),
         auto_converge: !policy.never_slow_down,
         connections,
-        rounds_max: or(policy.rounds_max, default.rounds_max),
+        rounds_max: or_default(policy.rounds_max, default.rounds_max),
         stalled_downtime_ms: policy.stalled_downtime_ms,
     };
     let (deadline_ms, deadline_ms_per_gib) = (policy.deadline_ms, policy.deadline_ms_per_gib);
-    let terms = MigrationOptions { copy, deadline_ms, deadline_ms_per_gib, on_no_response };
+    let options = MigrationOptions { copy, deadline_ms, deadline_ms_per_gib, on_no_response };
     Ok(MigrationPolicyCommand::Set {
-        name: name("migration_policy", named)?,
+        name: name("migration_policy", name_text)?,
         project,
         labels,
-        terms,
+        options,
     })
 }

@@ -7,7 +7,7 @@ use domain::{
     rejected::Rejected,
 };
 
-use super::{time, vm::problem};
+use super::{format_time, vm::problem};
 use crate::v1;
 
 /// An operation as the API shows it.
@@ -15,7 +15,7 @@ use crate::v1;
 pub fn operation(operation: &Operation) -> v1::Operation {
     let migration = operation.migration.as_deref();
     let empty = v1::Operation::default;
-    let of = match &operation.subject {
+    let subject_fields = match &operation.subject {
         Subject::Vm { project, name, .. } => {
             v1::Operation { project: project.to_string(), vm: name.to_string(), ..empty() }
         }
@@ -29,7 +29,7 @@ pub fn operation(operation: &Operation) -> v1::Operation {
         }
         Subject::Cluster | Subject::Alerts { .. } => empty(),
     };
-    let copied = migration.and_then(|migration| migration.progress).or(operation.progress);
+    let copy_progress = migration.and_then(|migration| migration.progress).or(operation.progress);
     let steps = &operation.steps;
     v1::Operation {
         id: operation.id.to_string(),
@@ -42,24 +42,24 @@ pub fn operation(operation: &Operation) -> v1::Operation {
         status: operation.status.as_str().to_owned(),
         done: operation.status.is_final(),
         message: operation.message.clone(),
-        created_at: time(operation.created_wall_ms),
-        ended_at: time(operation.ended_wall_ms),
+        created_at: format_time(operation.created_wall_ms),
+        ended_at: format_time(operation.ended_wall_ms),
         etag: operation.revision.as_u64(),
         step: steps.last().map(|(step, _)| step.as_str().to_owned()).unwrap_or_default(),
         steps: steps
             .iter()
             .map(|(step, wall_ms)| v1::OperationStep {
                 name: step.as_str().to_owned(),
-                begun_at: time(*wall_ms),
+                begun_at: format_time(*wall_ms),
             })
             .collect(),
         migration_policy: migration
             .and_then(|migration| migration.policy.as_ref())
             .map(ToString::to_string)
             .unwrap_or_default(),
-        progress: copied.map(progress),
+        progress: copy_progress.map(progress),
         priority: u32::from(operation.priority),
-        ..of
+        ..subject_fields
     }
 }
 
@@ -77,12 +77,12 @@ fn progress(progress: Progress) -> v1::CopyProgress {
 /// Like [`operation`], but an unfinished operation's message says what it is waiting for.
 #[must_use]
 pub fn operation_with_reason(state: &State, row: &Operation) -> v1::Operation {
-    let unattended = || {
-        let provider = unattended(state, row)?;
+    let unmanaged_reason = || {
+        let provider = unmanaged_provider(state, row)?;
         Some(format!("no node drives its zone; `novacron provider get {provider}` says why"))
     };
     with_reason(state, row, || {
-        queue_position(state, row).or_else(|| drain_failure(state, row)).or_else(unattended)
+        queue_position(state, row).or_else(|| drain_failure(state, row)).or_else(unmanaged_reason)
     })
 }
 
@@ -90,7 +90,7 @@ pub fn operation_with_reason(state: &State, row: &Operation) -> v1::Operation {
 #[must_use]
 pub fn operation_for_project(state: &State, row: &Operation) -> v1::Operation {
     with_reason(state, row, || {
-        let waits_for = match (waits_for_worker(row), unattended(state, row)) {
+        let waits_for = match (waits_for_worker(row), unmanaged_provider(state, row)) {
             (true, _) => "its turn",
             (false, Some(_)) => "its provider",
             (false, None) => return None,
@@ -133,8 +133,8 @@ pub fn queue(state: &State, class: Class) -> v1::Queue {
         class: class.as_str().to_owned(),
         urgency: class.urgency().to_owned(),
         workers: state.workers(class),
-        workers_min: state.setting(class.workers()),
-        workers_max: state.setting(class.workers_max()),
+        workers_min: state.setting(class.workers_key()),
+        workers_max: state.setting(class.workers_max_key()),
         running: state.busy_workers(class),
         waiting: state.waiting_count(class) as u64,
         next_waited_ms: next.map_or(0, |next| state.now_ms.saturating_sub(next.accepted_ms)),
@@ -143,7 +143,7 @@ pub fn queue(state: &State, class: Class) -> v1::Queue {
 }
 
 /// The provider of the operation's VM, if the operation is blocked because no node drives the VM's zone.
-fn unattended<'a>(state: &'a State, row: &Operation) -> Option<&'a Name> {
+fn unmanaged_provider<'a>(state: &'a State, row: &Operation) -> Option<&'a Name> {
     let host = state.host_of(state.vms.get(&row.vm()?)?)?;
     let zone = host.zone().filter(|_| !host.is_reachable())?;
     state.providers.get(&zone.provider).map(|provider| &provider.name)
@@ -171,11 +171,15 @@ fn queue_position(state: &State, row: &Operation) -> Option<String> {
     // Bound the cost of counting a long queue for a message.
     const COUNTED_MAX: usize = 1_000;
     let class = row.class;
-    let before = state.waiting(class).take(COUNTED_MAX).position(|other| other.id == row.id);
+    let ahead = state.waiting(class).take(COUNTED_MAX).position(|other| other.id == row.id);
     let workers = state.workers(class);
-    let before = before.map_or_else(|| format!("over {COUNTED_MAX}"), |n| n.to_string());
+    let ahead = ahead.map_or_else(|| format!("over {COUNTED_MAX}"), |n| n.to_string());
     Some(match workers {
-        0 => format!("{} are stopped: {} is 0", class.as_str(), class.workers().definition().name),
-        n => format!("waits for one of {n} workers of {}; {before} before it", class.as_str()),
+        0 => format!(
+            "{} are stopped: {} is 0",
+            class.as_str(),
+            class.workers_key().definition().name
+        ),
+        n => format!("waits for one of {n} workers of {}; {ahead} before it", class.as_str()),
     })
 }

@@ -7,15 +7,15 @@ use domain::{
     region,
 };
 
-use super::time;
+use super::format_time;
 use crate::v1;
 
 /// A provider as the API shows it, with what is rented there.
 #[must_use]
 pub fn provider(state: &State, provider: &Provider) -> v1::Provider {
-    let foreign = state.zones_of(provider.id).filter_map(|host| host.zone());
-    let (status, message) = condition(state, provider);
-    let rented = state.rented_from(provider.id);
+    let zones = state.zones_of(provider.id).filter_map(|host| host.zone());
+    let (status, message) = status_and_remedy(state, provider);
+    let spend = state.provider_spend(provider.id);
     v1::Provider {
         id: provider.id.to_string(),
         name: provider.name.to_string(),
@@ -26,33 +26,34 @@ pub fn provider(state: &State, provider: &Provider) -> v1::Provider {
         message,
         vcpus_max: provider.limit.vcpus,
         price_max_micros_per_hour: provider.limit.price_micros_per_hour,
-        vcpus: rented.vcpus,
-        price_micros_per_hour: rented.price_micros_per_hour,
-        machines: u32::try_from(machines(state, provider)).unwrap_or(u32::MAX),
-        foreign: foreign.map(|zone| zone.foreign).sum(),
+        vcpus: spend.vcpus,
+        price_micros_per_hour: spend.price_micros_per_hour,
+        machines: u32::try_from(machine_count(state, provider)).unwrap_or(u32::MAX),
+        foreign: zones.map(|zone| zone.foreign).sum(),
         zones: state.zones_of(provider.id).filter_map(|host| zone(state, provider, host)).collect(),
         images: images(state, provider),
         etag: provider.revision.as_u64(),
         price_percent: provider.prices.percent,
         prices: prices(provider),
-        credentials_at: time(provider.credentials_wall_ms),
+        credentials_at: format_time(provider.credentials_wall_ms),
         currency: state.currency().code.clone(),
     }
 }
 
 /// How many machines are rented from a provider.
 #[must_use]
-pub fn machines(state: &State, provider: &Provider) -> usize {
+pub fn machine_count(state: &State, provider: &Provider) -> usize {
     let instances = state.zones_of(provider.id).flat_map(|host| state.instances_on(host.id));
     instances.filter(|instance| instance.rental.is_some()).count()
 }
 
 fn prices(provider: &Provider) -> Vec<v1::CorrectedPrice> {
-    let regions = provider.prices.set.iter();
-    let all = regions.flat_map(|(region, machines)| machines.iter().map(move |it| (region, it)));
-    let prices = all.map(|(region, (machine, price))| v1::CorrectedPrice {
+    let regions = provider.prices.overrides.iter();
+    let all =
+        regions.flat_map(|(region, type_prices)| type_prices.iter().map(move |it| (region, it)));
+    let prices = all.map(|(region, (machine_type, price))| v1::CorrectedPrice {
         region: region.clone(),
-        machine: machine.clone(),
+        machine: machine_type.clone(),
         price_micros_per_hour: *price,
     });
     prices.collect()
@@ -60,7 +61,7 @@ fn prices(provider: &Provider) -> Vec<v1::CorrectedPrice> {
 
 /// A provider's status, and the remedy if it is not `ready`.
 #[must_use]
-pub fn condition(state: &State, provider: &Provider) -> (&'static str, String) {
+pub fn status_and_remedy(state: &State, provider: &Provider) -> (&'static str, String) {
     let name = &provider.name;
     if provider.is_on_hold(state) {
         let message = format!(
@@ -85,25 +86,28 @@ fn zone(state: &State, provider: &Provider, host: &Host) -> Option<v1::Zone> {
     let zone = host.zone()?;
     let region = state.regions.get(&(zone.provider, zone.region.clone()));
     let currency = state.currency();
-    let price = |offer| provider.prices.of(&zone.region, offer, &currency);
-    let priced = region.map_or(0, |region| region.offers.iter().filter(|it| price(it) > 0).count());
-    let spot = region.map_or(0, |region| {
+    let price = |offer| provider.prices.on_demand_price(&zone.region, offer, &currency);
+    let priced_types =
+        region.map_or(0, |region| region.offers.iter().filter(|it| price(it) > 0).count());
+    let spot_types = region.map_or(0, |region| {
         region.offers.iter().filter(|offer| offer.spot_price_micros_per_hour > 0).count()
     });
-    let closed = zone.closed.keys().filter(|machine| zone.is_closed(machine, state.now_ms));
-    let unpriced = || (priced == 0).then(|| "no machine type has a known price".to_owned());
-    let offers_failure = region.and_then(|region| region.failure.clone().or_else(unpriced));
+    let closed =
+        zone.backoffs.keys().filter(|machine_type| zone.is_backing_off(machine_type, state.now_ms));
+    let no_price_reason =
+        || (priced_types == 0).then(|| "no machine type has a known price".to_owned());
+    let offers_failure = region.and_then(|region| region.failure.clone().or_else(no_price_reason));
     let lacks = Capability::ALL.into_iter().filter(|it| !host.supports(*it));
     Some(v1::Zone {
         host: host.name.to_string(),
         region: zone.region.clone(),
         zone: zone.zone.clone(),
         status: host.status.as_str().to_owned(),
-        machine_types: u32::try_from(priced).unwrap_or(u32::MAX),
-        priced_at: time(region.map_or(0, |region| region.priced_wall_ms)),
+        machine_types: u32::try_from(priced_types).unwrap_or(u32::MAX),
+        priced_at: format_time(region.map_or(0, |region| region.priced_wall_ms)),
         closed: closed.cloned().collect(),
         lacks: lacks.map(|it| it.as_str().to_owned()).collect(),
-        spot_types: u32::try_from(spot).unwrap_or(u32::MAX),
+        spot_types: u32::try_from(spot_types).unwrap_or(u32::MAX),
         refusal: zone.refusal(state.now_ms).unwrap_or_default().to_owned(),
         offers_failure: offers_failure.unwrap_or_default(),
     })
@@ -132,13 +136,13 @@ pub fn offer(
 ) -> v1::Offer {
     v1::Offer {
         region: region.to_owned(),
-        machine: offer.machine.clone(),
+        machine: offer.machine_type.clone(),
         vcpus: offer.vcpus,
         memory_mib: offer.memory_mib,
-        price_micros_per_hour: provider.prices.of(region, offer, currency),
-        shared: offer.shared,
+        price_micros_per_hour: provider.prices.on_demand_price(region, offer, currency),
+        shared: offer.shared_cpu,
         arm: offer.arm,
-        spot_price_micros_per_hour: provider.prices.of_spot(offer, currency),
+        spot_price_micros_per_hour: provider.prices.spot_price(offer, currency),
     }
 }
 
@@ -148,6 +152,6 @@ pub fn currency(currency: &Currency) -> v1::Currency {
     v1::Currency {
         code: currency.code.clone(),
         dollar_micros: currency.dollar_micros,
-        rated_at: time(currency.rated_wall_ms),
+        rated_at: format_time(currency.rated_wall_ms),
     }
 }

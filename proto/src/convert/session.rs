@@ -2,7 +2,7 @@
 
 use domain::{credential::Credential, session::Session};
 
-use super::time;
+use super::format_time;
 use crate::v1;
 
 /// The caller's credential, and its session if it uses one, as the API shows them.
@@ -15,7 +15,7 @@ pub fn session(credential: &Credential, session: Option<&Session>) -> v1::Sessio
         credential_id: credential.id.to_string(),
         role: credential.role.to_string(),
         project: credential.scope.project().map(ToString::to_string).unwrap_or_default(),
-        expires_at: time(ends.unwrap_or(0)),
+        expires_at: format_time(ends.unwrap_or(0)),
         issuer: credential.login.as_ref().map_or_else(String::new, |it| it.issuer().to_string()),
     }
 }

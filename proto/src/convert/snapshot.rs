@@ -2,10 +2,10 @@
 
 use domain::{
     State,
-    snapshot::{Coverage, Snapshot},
+    snapshot::{RollbackCoverage, Snapshot},
 };
 
-use super::{time, vm};
+use super::{format_time, vm};
 use crate::v1;
 
 /// A snapshot as the API shows it.
@@ -16,7 +16,7 @@ pub fn snapshot(state: &State, snapshot: &Snapshot) -> v1::Snapshot {
     let (mut volumes, mut skipped_volumes) = (Vec::new(), Vec::new());
     for (name, coverage) in state.coverage(snapshot) {
         let name = name.to_string();
-        match skipped(coverage) {
+        match skip_reason(coverage) {
             None => volumes.push(name),
             Some((reason, message)) => {
                 let (reason, message) = (reason.to_owned(), message.to_owned());
@@ -33,20 +33,20 @@ pub fn snapshot(state: &State, snapshot: &Snapshot) -> v1::Snapshot {
         state: if snapshot.taken { "ready" } else { "taking" }.to_owned(),
         frozen: snapshot.frozen,
         spec: Some(vm::spec(&snapshot.spec)),
-        created_at: time(snapshot.created_wall_ms),
+        created_at: format_time(snapshot.created_wall_ms),
         expires_in_seconds: if snapshot.until_ms > 0 { left_ms.div_ceil(1_000).max(1) } else { 0 },
         etag: snapshot.revision.as_u64(),
     }
 }
 
 /// Returns why a rollback skips a volume: a stable reason code, and a message for users.
-const fn skipped(coverage: Coverage) -> Option<(&'static str, &'static str)> {
+const fn skip_reason(coverage: RollbackCoverage) -> Option<(&'static str, &'static str)> {
     Some(match coverage {
-        Coverage::Restored => return None,
-        Coverage::AttachedLater => ("attached_later", "it was attached after the snapshot"),
-        Coverage::Detached => {
+        RollbackCoverage::Restored => return None,
+        RollbackCoverage::AttachedLater => ("attached_later", "it was attached after the snapshot"),
+        RollbackCoverage::Detached => {
             ("detached", "the VM does not have it; attach it before the rollback")
         }
-        Coverage::Deleted => ("deleted", "it was deleted"),
+        RollbackCoverage::Deleted => ("deleted", "it was deleted"),
     })
 }

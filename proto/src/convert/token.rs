@@ -2,7 +2,7 @@
 
 use domain::token::JoinToken;
 
-use super::time;
+use super::format_time;
 use crate::v1;
 
 /// A token as the API shows it at this wall time.
@@ -16,7 +16,7 @@ pub fn token(token: &JoinToken, wall_ms: u64) -> v1::Token {
     v1::Token {
         id: token.id.to_string(),
         node: token.node.as_ref().map(ToString::to_string).unwrap_or_default(),
-        expires_at: time(token.expires_wall_ms),
+        expires_at: format_time(token.expires_wall_ms),
         status: status.to_owned(),
     }
 }

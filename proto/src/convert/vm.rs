@@ -8,7 +8,7 @@ use domain::{
     name::Name,
     operation::CopyOverrides,
     rejected::{Rejected, Violation},
-    rental::{Rent, Rental},
+    rental::{Rental, RentalPolicy},
     vm::{
         Disk, DiskBus, FIELDS, Failover, Firmware, Network, Nic, PlacementRules, RunPolicy,
         Scoring, TakesEffect, UserData, Vm, VmSpec, default_priority, is_down_with_host,
@@ -16,7 +16,7 @@ use domain::{
     },
 };
 
-use super::time;
+use super::format_time;
 use crate::v1;
 
 /// A VM as the API shows it.
@@ -39,7 +39,7 @@ pub fn vm(state: &State, vm: &Vm) -> v1::Vm {
             (instance.is_freshly_adopted() && instance.phase.is_in_memory())
                 || instance.generation != vm.generation && needs_restart(&instance.spec, &vm.spec)
         }),
-        created_at: time(vm.created_wall_ms),
+        created_at: format_time(vm.created_wall_ms),
         etag: vm.revision.as_u64(),
         macs: vm.nic_macs().iter().map(ToString::to_string).collect(),
         addresses: instance.map(|instance| addresses(instance)).unwrap_or_default(),
@@ -50,9 +50,9 @@ pub fn vm(state: &State, vm: &Vm) -> v1::Vm {
 
 /// Whether a guest needs a restart to match its spec. A change that was reverted needs none.
 fn needs_restart(guest: &VmSpec, desired: &VmSpec) -> bool {
-    FIELDS
-        .iter()
-        .any(|(_, takes, differs)| *takes == TakesEffect::NextStart && differs(guest, desired))
+    FIELDS.iter().any(|(_, takes_effect, differs)| {
+        *takes_effect == TakesEffect::NextStart && differs(guest, desired)
+    })
 }
 
 /// A rented machine as the API shows it.
@@ -61,10 +61,10 @@ pub fn rental(state: &State, rental: &Rental) -> v1::Rental {
     let provider = state.providers.get(&rental.provider);
     v1::Rental {
         provider: provider.map(|provider| provider.name.to_string()).unwrap_or_default(),
-        machine: rental.machine.clone(),
+        machine: rental.machine_type.clone(),
         price_micros_per_hour: rental.price_micros_per_hour,
         spot: rental.spot.is_some(),
-        ordinary_price_micros_per_hour: rental.spot.map_or(0, |it| it.ordinary_micros_per_hour),
+        ordinary_price_micros_per_hour: rental.spot.map_or(0, |it| it.on_demand_micros_per_hour),
     }
 }
 
@@ -78,7 +78,7 @@ fn addresses(instance: &Instance) -> Vec<String> {
 #[must_use]
 pub fn problem(state: &State, vm: &Vm) -> Option<String> {
     let instance = state.instance_of(vm.id);
-    let down = || {
+    let shutdown_reason = || {
         let host = state.hosts.get(&instance?.host).filter(|_| is_down_with_host(state, vm))?;
         let name = &host.name;
         Some(format!(
@@ -90,7 +90,7 @@ pub fn problem(state: &State, vm: &Vm) -> Option<String> {
             Some(failure) => format!("{reason}; {failure}"),
             None => reason,
         })
-        .or_else(down)
+        .or_else(shutdown_reason)
         .or_else(|| instance.and_then(|instance| instance.failure.clone()))
         .or_else(|| vm.placement_failure.clone())
 }
@@ -135,14 +135,14 @@ pub fn spec(spec: &VmSpec) -> v1::VmSpec {
     }
 }
 
-fn rent(rent: &Rent) -> v1::Rent {
+fn rent(rent: &RentalPolicy) -> v1::Rent {
     v1::Rent {
         price_max_micros_per_hour: rent.price_max_micros_per_hour,
         provider: rent.provider.as_ref().map(ToString::to_string).unwrap_or_default(),
         region: rent.region.clone().unwrap_or_default(),
         zone: rent.zone.clone().unwrap_or_default(),
-        machine: rent.machine.clone().unwrap_or_default(),
-        shared_cpus: rent.shared,
+        machine: rent.machine_type.clone().unwrap_or_default(),
+        shared_cpus: rent.allow_shared_cpu,
         spot: rent.spot,
     }
 }
@@ -191,10 +191,10 @@ pub fn read_spec(spec: Option<v1::VmSpec>) -> Result<VmSpec, Rejected> {
     let image = problems.name("spec.image", &spec.image);
     let host = problems.optional_name("spec.host", &spec.host);
     let pool = problems.optional_name("spec.pool", &spec.pool);
-    let run_policy = problems.word("spec.run_policy", &spec.run_policy, RUN_POLICIES);
-    let failover = problems.word("spec.failover", &spec.failover, FAILOVERS);
-    let firmware = problems.word("spec.firmware", &spec.firmware, FIRMWARES);
-    let disk_bus = problems.word("spec.disk_bus", &spec.disk_bus, DISK_BUSES);
+    let run_policy = problems.choice("spec.run_policy", &spec.run_policy, RUN_POLICIES);
+    let failover = problems.choice("spec.failover", &spec.failover, FAILOVERS);
+    let firmware = problems.choice("spec.firmware", &spec.firmware, FIRMWARES);
+    let disk_bus = problems.choice("spec.disk_bus", &spec.disk_bus, DISK_BUSES);
     let priority = spec.failover_priority.map_or(Ok(default_priority()), u8::try_from);
     let failover_priority = priority.unwrap_or_else(|_| {
         problems.add("spec.failover_priority", &format!("must be 0 to {PRIORITY_MAX}"));
@@ -262,15 +262,15 @@ fn read_nics(problems: &mut Problems, desired: &[v1::Nic]) -> Vec<Nic> {
     nics
 }
 
-fn read_rent(problems: &mut Problems, rent: v1::Rent) -> Rent {
+fn read_rent(problems: &mut Problems, rent: v1::Rent) -> RentalPolicy {
     let text = |text: String| Some(text).filter(|text| !text.is_empty());
-    Rent {
+    RentalPolicy {
         price_max_micros_per_hour: rent.price_max_micros_per_hour,
         provider: problems.optional_name("spec.rent.provider", &rent.provider),
         region: text(rent.region),
         zone: text(rent.zone),
-        machine: text(rent.machine),
-        shared: rent.shared_cpus,
+        machine_type: text(rent.machine),
+        allow_shared_cpu: rent.shared_cpus,
         spot: rent.spot,
     }
 }
@@ -314,11 +314,11 @@ impl Problems {
     }
 
     /// Looks `text` up in `choices`. `None` if it is empty, or if it is unknown, which is a problem.
-    fn word<T: Copy>(&mut self, field: &str, text: &str, choices: &[(&str, T)]) -> Option<T> {
-        let found = choices.iter().find(|(word, _)| *word == text);
+    fn choice<T: Copy>(&mut self, field: &str, text: &str, choices: &[(&str, T)]) -> Option<T> {
+        let found = choices.iter().find(|(choice, _)| *choice == text);
         if found.is_none() && !text.is_empty() {
             let ((last, _), others) = choices.split_last()?;
-            let others: Vec<&str> = others.iter().map(|(word, _)| *word).collect();
+            let others: Vec<&str> = others.iter().map(|(choice, _)| *choice).collect();
             self.add(field, &format!("use {} or {last}", others.join(", ")));
         }
         found.map(|(_, value)| *value)
@@ -343,7 +343,7 @@ impl Problems {
     }
 
     fn into_rejected(self) -> Rejected {
-        match Rejected::unless_empty(self.0) {
+        match Rejected::check_violations(self.0) {
             Err(rejected) => rejected,
             Ok(()) => super::invalid("spec", "is not valid"),
         }
@@ -362,10 +362,10 @@ pub fn read_migration(message: &v1::MigrateVmRequest) -> Result<(CopyOverrides, 
     if message.downtime_ms > DOWNTIME_MS_MAX {
         return Err(super::invalid("downtime_ms", format!("must be at most {DOWNTIME_MS_MAX}")));
     }
-    let given = |value: u32| (value > 0).then_some(value);
+    let nonzero = |value: u32| (value > 0).then_some(value);
     let overrides = CopyOverrides {
-        bandwidth_mib_s: given(message.bandwidth_mib_per_second),
-        downtime_ms: given(message.downtime_ms),
+        bandwidth_mib_s: nonzero(message.bandwidth_mib_per_second),
+        downtime_ms: nonzero(message.downtime_ms),
         auto_converge: message.never_slow_down.then_some(false),
     };
     Ok((overrides, priority))

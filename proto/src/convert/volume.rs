@@ -1,16 +1,16 @@
 //! Volumes.
 
-use domain::{State, disk::Place, volume::Volume};
+use domain::{State, disk::DiskPlace, volume::Volume};
 
-use super::time;
+use super::format_time;
 use crate::v1;
 
 /// A volume as the API shows it.
 #[must_use]
 pub fn volume(state: &State, volume: &Volume) -> v1::Volume {
     let host = match volume.place {
-        Some(Place::Host(host)) => state.hosts.get(&host).map(|host| host.name.to_string()),
-        Some(Place::Pool(_)) | None => None,
+        Some(DiskPlace::Host(host)) => state.hosts.get(&host).map(|host| host.name.to_string()),
+        Some(DiskPlace::Pool(_)) | None => None,
     };
     let vm = volume.attached.and_then(|attached| state.vms.get(&attached.vm));
     v1::Volume {
@@ -23,7 +23,7 @@ pub fn volume(state: &State, volume: &Volume) -> v1::Volume {
         vm: vm.map(|vm| vm.name.to_string()).unwrap_or_default(),
         state: status(state, volume).to_owned(),
         delete_with_vm: volume.delete_with_vm,
-        created_at: time(volume.created_wall_ms),
+        created_at: format_time(volume.created_wall_ms),
         etag: volume.revision.as_u64(),
     }
 }
@@ -36,11 +36,11 @@ fn status(state: &State, volume: &Volume) -> &'static str {
             (false, None) => "available",
         };
     };
-    let done = state.instance_of(attached.vm).map_or(0, |instance| instance.changes);
+    let changes_applied = state.instance_of(attached.vm).map_or(0, |instance| instance.changes);
     match attached.detach_change {
         Some(_) => "detaching",
         None if volume.copies.moving.is_some() => "moving",
-        None if attached.change > done => "attaching",
+        None if attached.change > changes_applied => "attaching",
         None => "attached",
     }
 }

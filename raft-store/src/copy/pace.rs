@@ -12,10 +12,10 @@ const BATCH_ENTRIES_MIN: u64 = 512;
 const IDLE_FACTOR: u32 = 9;
 
 /// Rate limit for the writer thread.
-pub(super) struct Pace {
+pub(super) struct WriteThrottle {
     /// Longest wait for a small batch to grow.
-    wait: Duration,
-    worked_at: Instant,
+    max_wait: Duration,
+    last_write_at: Instant,
     idle_until: Instant,
 }
 
@@ -25,15 +25,15 @@ pub(super) struct Backlog {
     /// Number of pending entries.
     pub(super) entries: u64,
     /// Number of most recent entries whose events are still in the ring buffer.
-    pub(super) known: u64,
+    pub(super) retained: u64,
     /// Whether the ring buffer has dropped older events.
     pub(super) has_dropped: bool,
 }
 
-impl Pace {
-    pub(super) fn new(wait: Duration) -> Pace {
+impl WriteThrottle {
+    pub(super) fn new(max_wait: Duration) -> WriteThrottle {
         let now = Instant::now();
-        Pace { wait, worked_at: now, idle_until: now }
+        WriteThrottle { max_wait, last_write_at: now, idle_until: now }
     }
 
     /// Whether it is time to write.
@@ -42,17 +42,18 @@ impl Pace {
     }
 
     fn is_due_at(&self, now: Instant, backlog: Backlog) -> bool {
-        let waited = now.saturating_duration_since(self.worked_at);
-        let due = backlog.is_urgent() || waited >= self.wait;
+        let waited = now.saturating_duration_since(self.last_write_at);
+        let due = backlog.is_urgent() || waited >= self.max_wait;
         due && now >= self.idle_until
     }
 
     /// Runs `work` and computes the pause that follows it.
     pub(super) fn work<T>(&mut self, work: impl FnOnce() -> T) -> T {
-        let before = processor_time();
+        let before = thread_cpu_time();
         let done = work();
-        self.worked_at = Instant::now();
-        self.idle_until = self.worked_at + IDLE_FACTOR * processor_time().saturating_sub(before);
+        self.last_write_at = Instant::now();
+        self.idle_until =
+            self.last_write_at + IDLE_FACTOR * thread_cpu_time().saturating_sub(before);
         done
     }
 }
@@ -61,15 +62,16 @@ impl Backlog {
     /// Whether to write now: many entries are pending, or the ring buffer is full and may soon drop their events. Once
     /// it has dropped them, the whole copy must be rewritten. That is not urgent, as the machine is evidently busy.
     fn is_urgent(self) -> bool {
-        let Backlog { entries, known, has_dropped } = self;
-        let is_at_risk =
-            has_dropped && 4 * entries >= known && entries >= BATCH_ENTRIES_MIN.min(known / 2);
-        (entries >= BATCH_ENTRIES || is_at_risk) && entries <= known
+        let Backlog { entries, retained, has_dropped } = self;
+        let is_at_risk = has_dropped
+            && 4 * entries >= retained
+            && entries >= BATCH_ENTRIES_MIN.min(retained / 2);
+        (entries >= BATCH_ENTRIES || is_at_risk) && entries <= retained
     }
 }
 
 /// CPU time used by this thread.
-fn processor_time() -> Duration {
+fn thread_cpu_time() -> Duration {
     let spent = rustix::time::clock_gettime(rustix::time::ClockId::ThreadCPUTime);
     spent.try_into().unwrap_or_default()
 }
@@ -81,7 +83,7 @@ mod tests {
     #[test]
     fn entries_are_batched_until_their_events_are_at_risk() {
         let many = BATCH_ENTRIES;
-        for (entries, known, has_dropped, urgent) in [
+        for (entries, retained, has_dropped, urgent) in [
             // A new cluster: the ring buffer has dropped nothing.
             (0, 0, false, false),
             (600, 600, false, false),
@@ -96,28 +98,28 @@ mod tests {
             (101, 100, true, false),
             (many, many - 1, true, false),
         ] {
-            let backlog = Backlog { entries, known, has_dropped };
+            let backlog = Backlog { entries, retained, has_dropped };
             assert_eq!(backlog.is_urgent(), urgent, "{backlog:?}");
         }
     }
 
     #[test]
     fn writer_pauses_for_nine_times_its_cpu_time() {
-        let mut pace = Pace::new(Duration::ZERO);
-        let backlog = Backlog { entries: 0, known: 0, has_dropped: false };
+        let mut pace = WriteThrottle::new(Duration::ZERO);
+        let backlog = Backlog { entries: 0, retained: 0, has_dropped: false };
         assert!(pace.is_due(backlog));
         pace.work(|| {
-            let begun = processor_time();
-            while processor_time() < begun + Duration::from_millis(10) {}
+            let begun = thread_cpu_time();
+            while thread_cpu_time() < begun + Duration::from_millis(10) {}
         });
         // Use fixed instants, not the clock: the machine may stall for longer than the pause.
-        for now in [pace.worked_at, pace.idle_until - Duration::from_millis(1)] {
+        for now in [pace.last_write_at, pace.idle_until - Duration::from_millis(1)] {
             assert!(!pace.is_due_at(now, backlog));
         }
         assert!(pace.is_due_at(pace.idle_until, backlog));
-        assert!(pace.idle_until - pace.worked_at >= Duration::from_millis(90));
+        assert!(pace.idle_until - pace.last_write_at >= Duration::from_millis(90));
         // Sleeping uses no CPU time.
         pace.work(|| std::thread::sleep(Duration::from_millis(50)));
-        assert!(pace.idle_until - pace.worked_at < Duration::from_millis(90));
+        assert!(pace.idle_until - pace.last_write_at < Duration::from_millis(90));
     }
 }

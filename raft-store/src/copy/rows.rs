@@ -46,21 +46,24 @@ impl Key {
 }
 
 /// Encodes a value and prefixes its checksum.
-pub(super) fn seal<T: Serialize>(key: &Key, value: &T) -> Vec<u8> {
+pub(super) fn encode_with_crc<T: Serialize>(key: &Key, value: &T) -> Vec<u8> {
     let encoded = codec::encode(value);
     [&checksum(&key.bytes(), &encoded), encoded.as_slice()].concat()
 }
 
-pub(super) fn unseal<T: DeserializeOwned>(key: &Key, sealed: &[u8]) -> Result<T, String> {
-    unseal_raw(&key.bytes(), sealed)
+pub(super) fn decode_checked<T: DeserializeOwned>(key: &Key, stored: &[u8]) -> Result<T, String> {
+    decode_checked_raw(&key.bytes(), stored)
 }
 
-pub(super) fn unseal_raw<T: DeserializeOwned>(key: &[u8], sealed: &[u8]) -> Result<T, String> {
-    codec::decode(checked(key, sealed)?).map_err(|error| error.to_string())
+pub(super) fn decode_checked_raw<T: DeserializeOwned>(
+    key: &[u8],
+    stored: &[u8],
+) -> Result<T, String> {
+    codec::decode(verify_crc(key, stored)?).map_err(|error| error.to_string())
 }
 
-fn checked<'a>(key: &[u8], sealed: &'a [u8]) -> Result<&'a [u8], String> {
-    let (crc, value) = sealed.split_first_chunk::<4>().ok_or("a value is truncated")?;
+fn verify_crc<'a>(key: &[u8], stored: &'a [u8]) -> Result<&'a [u8], String> {
+    let (crc, value) = stored.split_first_chunk::<4>().ok_or("a value is truncated")?;
     if checksum(key, value) != *crc {
         return Err("a checksum does not match".to_owned());
     }
@@ -68,27 +71,32 @@ fn checked<'a>(key: &[u8], sealed: &'a [u8]) -> Result<&'a [u8], String> {
 }
 
 /// Compresses and checksums values. For repetitive values that are rarely read.
-pub(super) struct Packer(zstd::bulk::Compressor<'static>);
+pub(super) struct RowCompressor(zstd::bulk::Compressor<'static>);
 
-impl Packer {
-    pub(super) fn new() -> Packer {
+impl RowCompressor {
+    pub(super) fn new() -> RowCompressor {
         // Creating a compressor and compressing fail only when out of memory.
-        Packer(zstd::bulk::Compressor::new(PACKED_LEVEL).expect("creating a compressor succeeds"))
+        RowCompressor(
+            zstd::bulk::Compressor::new(ZSTD_LEVEL).expect("creating a compressor succeeds"),
+        )
     }
 
-    pub(super) fn seal<T: Serialize>(&mut self, key: &Key, value: &T) -> Vec<u8> {
+    pub(super) fn encode_with_crc<T: Serialize>(&mut self, key: &Key, value: &T) -> Vec<u8> {
         let encoded = codec::encode(value);
-        let packed = self.0.compress(&encoded).expect("compressing in memory succeeds");
-        [&checksum(&key.bytes(), &packed), packed.as_slice()].concat()
+        let compressed = self.0.compress(&encoded).expect("compressing in memory succeeds");
+        [&checksum(&key.bytes(), &compressed), compressed.as_slice()].concat()
     }
 }
 
 /// zstd level, chosen for speed.
-const PACKED_LEVEL: i32 = 1;
+const ZSTD_LEVEL: i32 = 1;
 
-pub(super) fn unseal_packed<T: DeserializeOwned>(key: &[u8], sealed: &[u8]) -> Result<T, String> {
-    let packed = checked(key, sealed)?;
-    let encoded = zstd::decode_all(packed).map_err(|error| error.to_string())?;
+pub(super) fn decode_compressed<T: DeserializeOwned>(
+    key: &[u8],
+    stored: &[u8],
+) -> Result<T, String> {
+    let compressed = verify_crc(key, stored)?;
+    let encoded = zstd::decode_all(compressed).map_err(|error| error.to_string())?;
     codec::decode(&encoded).map_err(|error| error.to_string())
 }
 

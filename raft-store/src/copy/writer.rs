@@ -11,12 +11,12 @@ use domain::{Revision, event::Event, request::CompletedRequest};
 use tokio::sync::watch;
 
 use super::{
-    CopyError, Summary, THREAD, catch_panic, open,
-    pace::{Backlog, Pace},
-    ring_begin, rows,
+    CopyError, Summary, THREAD_NAME, catch_panic, first_events_key, open,
+    pace::{Backlog, WriteThrottle},
+    rows,
 };
 use crate::{environment, metrics, snapshot::Header, view::View};
-use rows::{Fingerprint, Key, Packer};
+use rows::{Fingerprint, Key, RowCompressor};
 
 /// Interval between checks for new entries.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
@@ -53,7 +53,7 @@ impl Copier {
     ) -> std::io::Result<Copier> {
         let (stop, stopped) = mpsc::channel();
         let (end, ended) = mpsc::channel();
-        std::thread::Builder::new().name(THREAD.to_owned()).spawn(move || {
+        std::thread::Builder::new().name(THREAD_NAME.to_owned()).spawn(move || {
             environment::lower_priority();
             run_writer(&directory, views, written, wait, &stopped);
             drop(end);
@@ -103,7 +103,7 @@ fn follow(
     stopped: &mpsc::Receiver<()>,
 ) -> Result<(), CopyError> {
     let db = open(directory)?;
-    let mut copy = Copy { db, fingerprint: Fingerprint::default(), written: None };
+    let mut copy = SledCopy { db, fingerprint: Fingerprint::default(), written: None };
     let resumed = written.map_or(Ok(()), |written| copy.resume(written));
     let ended = resumed.and_then(|()| copy.follow(views, wait, stopped));
     // sled syncs on drop, and panics if that fails.
@@ -113,18 +113,19 @@ fn follow(
     })
 }
 
-struct Copy {
+struct SledCopy {
     db: sled::Db,
     fingerprint: Fingerprint,
     written: Option<Arc<View>>,
 }
 
-impl Copy {
+impl SledCopy {
     /// Resumes from a copy that was just loaded.
     fn resume(&mut self, written: Arc<View>) -> Result<(), CopyError> {
         let summary = catch_panic(|| Ok(self.db.get(Key::Summary.bytes())?))?;
         let summary = summary.ok_or(CopyError::Absent)?;
-        let summary: Summary = rows::unseal(&Key::Summary, &summary).map_err(CopyError::Invalid)?;
+        let summary: Summary =
+            rows::decode_checked(&Key::Summary, &summary).map_err(CopyError::Invalid)?;
         self.fingerprint = summary.fingerprint;
         self.written = Some(written);
         Ok(())
@@ -137,12 +138,12 @@ impl Copy {
         stopped: &mpsc::Receiver<()>,
     ) -> Result<(), CopyError> {
         let took = metrics::COPY.of::<&str>([]);
-        let mut pace = Pace::new(wait);
+        let mut pace = WriteThrottle::new(wait);
         loop {
             let newest = views.borrow_and_update().clone();
             if self.written.is_none() || pace.is_due(self.backlog(&newest)) {
-                let written = self.written.as_ref().and_then(|written| written.at);
-                let is_new = self.written.is_none() || written != newest.at;
+                let written = self.written.as_ref().and_then(|written| written.last_applied);
+                let is_new = self.written.is_none() || written != newest.last_applied;
                 let begun = Instant::now();
                 pace.work(|| self.catch_up(newest))?;
                 if is_new {
@@ -162,21 +163,21 @@ impl Copy {
         let expired = newest.state.events.floor().index();
         Backlog {
             entries: index.saturating_sub(self.written_index()),
-            known: index.saturating_sub(expired),
+            retained: index.saturating_sub(expired),
             has_dropped: expired > 0,
         }
     }
 
     fn catch_up(&mut self, view: Arc<View>) -> Result<(), CopyError> {
         let Some(before) = &self.written else { return self.write_all(view) };
-        if before.at == view.at {
+        if before.last_applied == view.last_applied {
             return Ok(());
         }
         // An incremental update needs all events. Some are missing after a snapshot was installed or after a long
         // pause, and a recovery changes rows without events.
         let since = before.revision();
-        let same = since.epoch() == view.revision().epoch();
-        let events: Option<Vec<Arc<Event>>> = (same && since <= view.revision())
+        let is_same_epoch = since.epoch() == view.revision().epoch();
+        let events: Option<Vec<Arc<Event>>> = (is_same_epoch && since <= view.revision())
             .then(|| view.state.events.after(since).ok().map(|events| events.cloned().collect()))
             .flatten();
         match events {
@@ -200,7 +201,10 @@ impl Copy {
         }
         for (key, change) in changed {
             let key = Key::Row(key);
-            last.insert(key.bytes(), (!change.is_delete()).then(|| rows::seal(&key, change)));
+            last.insert(
+                key.bytes(),
+                (!change.is_delete()).then(|| rows::encode_with_crc(&key, change)),
+            );
         }
         for key in self.expired(view.state.requests.floor())? {
             last.insert(key, None);
@@ -259,7 +263,7 @@ impl Copy {
         let mut fingerprint = Fingerprint::default();
         let rows = view.state.rows().map(|change| {
             let key = Key::Row(change.key());
-            (key.bytes(), rows::seal(&key, &change), true)
+            (key.bytes(), rows::encode_with_crc(&key, &change), true)
         });
         let requests = request_rows(view.state.requests.since(0));
         let requests = requests.map(|(key, value)| (key, value, true));
@@ -267,8 +271,8 @@ impl Copy {
         let events = event_rows(&events).map(|(key, value)| (key, value, false));
         let mut batch = sled::Batch::default();
         let mut bytes = 0;
-        for (key, value, counts) in rows.chain(requests).chain(events) {
-            if counts {
+        for (key, value, is_fingerprinted) in rows.chain(requests).chain(events) {
+            if is_fingerprinted {
                 fingerprint.toggle(&key, &value);
             }
             bytes += key.len() + value.len();
@@ -291,7 +295,7 @@ impl Copy {
     ) -> Result<(), CopyError> {
         let summary = Summary {
             header: Header {
-                at: view.at,
+                at: view.last_applied,
                 members: view.members.clone(),
                 members_at: view.members_at,
             },
@@ -299,7 +303,7 @@ impl Copy {
             fingerprint,
             events: view.state.events.len() as u64,
         };
-        batch.insert(Key::Summary.bytes(), rows::seal(&Key::Summary, &summary));
+        batch.insert(Key::Summary.bytes(), rows::encode_with_crc(&Key::Summary, &summary));
         catch_panic(|| Ok(self.db.apply_batch(batch)?))?;
         self.fingerprint = fingerprint;
         self.written = Some(view);
@@ -309,7 +313,7 @@ impl Copy {
     /// Drops the oldest history, but no event that is still in the ring buffer.
     fn trim_history(&mut self, ring_floor: Revision) -> Result<(), CopyError> {
         catch_panic(|| {
-            let old = self.db.range(Key::EVENTS.to_vec()..ring_begin(&self.db, ring_floor)?);
+            let old = self.db.range(Key::EVENTS.to_vec()..first_events_key(&self.db, ring_floor)?);
             let mut batch = sled::Batch::default();
             let mut events = 0;
             for row in old.rev() {
@@ -334,22 +338,22 @@ fn collect_garbage() {
 
 /// Packs consecutive events into rows.
 fn event_rows(events: &[Arc<Event>]) -> impl Iterator<Item = (Vec<u8>, Vec<u8>)> {
-    let (mut rest, mut packer) = (events, Packer::new());
-    let mut most = EVENT_ROW_MEMORY_BYTES;
+    let (mut rest, mut compressor) = (events, RowCompressor::new());
+    let mut memory_bytes_max = EVENT_ROW_MEMORY_BYTES;
     std::iter::from_fn(move || {
         loop {
             let mut bytes = 0;
             let fits = rest.iter().take_while(|event| {
                 bytes += event.weight_bytes();
-                bytes <= most
+                bytes <= memory_bytes_max
             });
             let count = fits.count().max(1).min(rest.len());
             let (row, after) = rest.split_at(count);
             let key = Key::Events(row.first()?.revision, u32::try_from(count).ok()?);
-            let value = packer.seal(&key, &row);
+            let value = compressor.encode_with_crc(&key, &row);
             if value.len() > EVENT_ROW_BYTES && count > 1 {
                 // These events compress poorly: try fewer.
-                most /= 2;
+                memory_bytes_max /= 2;
                 continue;
             }
             rest = after;
@@ -365,6 +369,6 @@ fn request_rows(
     std::iter::from_fn(move || {
         let row: Vec<CompletedRequest> = requests.by_ref().take(REQUESTS_PER_ROW).collect();
         let key = Key::Requests(row.first()?.index);
-        Some((key.bytes(), rows::seal(&key, &row)))
+        Some((key.bytes(), rows::encode_with_crc(&key, &row)))
     })
 }

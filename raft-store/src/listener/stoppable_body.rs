@@ -91,7 +91,7 @@ mod tests {
 
     use super::*;
     use crate::{
-        identity::{self, Authority, Identity, Subject, signing_request},
+        identity::{self, CertAuthority, Identity, Subject, signing_request},
         listener::{Limits, serve},
     };
 
@@ -135,7 +135,7 @@ mod tests {
 
     #[tokio::test]
     async fn listener_stops_without_waiting_for_endless_streams() {
-        let authority = Authority::create("test").unwrap();
+        let authority = CertAuthority::create("test").unwrap();
         let (request, key) = signing_request().unwrap();
         let (cluster, addresses) = (TypedUuid::nil(), vec!["127.0.0.1:1".to_owned()]);
         let subject = Subject { cluster, node: 1, addresses };
@@ -148,10 +148,10 @@ mod tests {
             Ok::<_, Infallible>(endless("text/event-stream"))
         });
         let (stop, stopped) = watch::channel(false);
-        let limits = Limits { drain: Duration::from_secs(60), ..Limits::default() };
-        let tls = identity.server(false).unwrap();
+        let limits = Limits { drain_timeout: Duration::from_secs(60), ..Limits::default() };
+        let tls = identity.server_config(false).unwrap();
         let serving = tokio::spawn(serve(listener, tls, service, limits, stopped));
-        let mut config = identity.client().unwrap();
+        let mut config = identity.client_config().unwrap();
         config.alpn_protocols.clear();
         let tcp = TcpStream::connect(address).await.unwrap();
         let name = identity::server_name(cluster, 1).unwrap();

@@ -21,8 +21,8 @@ use tonic::Status;
 
 use crate::{
     transport::{
-        Pool,
-        wire::{self, Confirm, Confirmed},
+        PeerPool,
+        wire::{self, ConfirmRequest, ConfirmResponse},
     },
     types::Ballot,
     wal::Journal,
@@ -33,7 +33,7 @@ const TIMEOUT: Duration = Duration::from_millis(250);
 /// Delay before reconnecting to an unreachable peer.
 const RECONNECT_DELAY: Duration = Duration::from_millis(100);
 /// Most queued checks. Further reads fall back to ReadIndex.
-const WAITING_MAX: usize = 4_096;
+const QUEUED_MAX: usize = 4_096;
 /// Most queued requests per peer. Rounds run one at a time, so few are outstanding.
 const PEER_QUEUE_MAX: usize = 8;
 
@@ -49,10 +49,12 @@ struct Check {
 
 impl LeadershipCheck {
     /// Starts the task, which ends when the handle is dropped.
-    pub(crate) fn start(me: NodeId, pool: Arc<Pool>, log: Arc<dyn Journal>) -> LeadershipCheck {
-        let (sender, checks) = mpsc::channel(WAITING_MAX);
-        let (links, responses, number) = (BTreeMap::new(), SelectAll::new(), 0);
-        tokio::spawn(Rounds { me, pool, log, links, responses, number }.run(checks));
+    pub(crate) fn start(me: NodeId, pool: Arc<PeerPool>, log: Arc<dyn Journal>) -> LeadershipCheck {
+        let (sender, checks) = mpsc::channel(QUEUED_MAX);
+        let (streams, responses, round_number) = (BTreeMap::new(), SelectAll::new(), 0);
+        tokio::spawn(
+            ConfirmationTask { me, pool, log, streams, responses, round_number }.run(checks),
+        );
         LeadershipCheck(sender)
     }
 
@@ -70,26 +72,26 @@ impl LeadershipCheck {
 }
 
 /// A peer's response.
-type PeerResponse = (NodeId, Result<Confirmed, Status>);
+type PeerResponse = (NodeId, Result<ConfirmResponse, Status>);
 
-struct Rounds {
+struct ConfirmationTask {
     me: NodeId,
-    pool: Arc<Pool>,
+    pool: Arc<PeerPool>,
     log: Arc<dyn Journal>,
-    links: BTreeMap<NodeId, Link>,
+    streams: BTreeMap<NodeId, PeerStream>,
     responses: SelectAll<BoxStream<'static, PeerResponse>>,
     /// Number of the current round.
-    number: u64,
+    round_number: u64,
 }
 
 /// The stream to a peer.
-enum Link {
+enum PeerStream {
     Open(mpsc::Sender<Frame>),
     /// Failed. Do not reconnect before this time.
     Broken(Instant),
 }
 
-impl Rounds {
+impl ConfirmationTask {
     async fn run(mut self, mut checks: mpsc::Receiver<Check>) {
         loop {
             let first = tokio::select! {
@@ -111,10 +113,10 @@ impl Rounds {
             let ballot = waiting[0].ballot;
             let sets = waiting.iter_mut().flat_map(|check| std::mem::take(&mut check.voter_sets));
             let round = self.poll_voters(ballot, sets.collect());
-            let held = tokio::time::timeout(TIMEOUT, round).await.unwrap_or(false);
+            let is_confirmed = tokio::time::timeout(TIMEOUT, round).await.unwrap_or(false);
             for check in waiting {
                 // The caller may have given up.
-                let _ = check.reply.send(held && check.ballot == ballot);
+                let _ = check.reply.send(is_confirmed && check.ballot == ballot);
             }
         }
     }
@@ -123,10 +125,10 @@ impl Rounds {
     async fn poll_voters(&mut self, ballot: Ballot, voters: BTreeSet<BTreeSet<NodeId>>) -> bool {
         let others: BTreeSet<NodeId> =
             voters.iter().flatten().copied().filter(|node| *node != self.me).collect();
-        self.number += 1;
-        let frame = wire::pack(&Confirm { number: self.number, ballot });
+        self.round_number += 1;
+        let frame = wire::encode(&ConfirmRequest { number: self.round_number, ballot });
         // Close the streams to nodes that are no longer voters.
-        self.links.retain(|node, _| others.contains(node));
+        self.streams.retain(|node, _| others.contains(node));
         let mut failed = BTreeSet::new();
         for node in others {
             if !self.send_to(node, frame.clone()) {
@@ -144,7 +146,9 @@ impl Rounds {
             }
             let Some((node, response)) = self.responses.next().await else { return false };
             match response {
-                Ok(Confirmed { number, holds }) if number == self.number => {
+                Ok(ConfirmResponse { number: round_number, holds })
+                    if round_number == self.round_number =>
+                {
                     let side = if holds { &mut agree } else { &mut failed };
                     side.insert(node);
                 }
@@ -159,19 +163,19 @@ impl Rounds {
 
     /// Sends a request to a peer. Returns false if it cannot be sent.
     fn send_to(&mut self, node: NodeId, frame: Frame) -> bool {
-        if let Some(Link::Broken(until)) = self.links.get(&node)
+        if let Some(PeerStream::Broken(until)) = self.streams.get(&node)
             && Instant::now() < *until
         {
             return false;
         }
-        if let Some(Link::Open(sender)) = self.links.get(&node) {
+        if let Some(PeerStream::Open(sender)) = self.streams.get(&node) {
             // If the queue is full, the peer would not respond to this request either.
             return sender.try_send(frame).is_ok();
         }
         let Some(address) = self.pool.address(node) else { return false };
         let (sender, frames) = mpsc::channel(PEER_QUEUE_MAX);
         let _ = sender.try_send(frame);
-        self.links.insert(node, Link::Open(sender));
+        self.streams.insert(node, PeerStream::Open(sender));
         self.responses.push(responses(&self.pool, node, &address, frames));
         true
     }
@@ -180,14 +184,14 @@ impl Rounds {
     fn mark_broken(&mut self, node: NodeId, broken: Option<Status>) {
         if let Some(status) = broken {
             self.pool.inspect_refusal(&status);
-            self.links.insert(node, Link::Broken(Instant::now() + RECONNECT_DELAY));
+            self.streams.insert(node, PeerStream::Broken(Instant::now() + RECONNECT_DELAY));
         }
     }
 }
 
 /// Opens a stream to a peer and returns its responses. The last item is always an error.
 fn responses(
-    pool: &Pool,
+    pool: &PeerPool,
     node: NodeId,
     address: &str,
     frames: mpsc::Receiver<Frame>,
@@ -197,15 +201,15 @@ fn responses(
     let mut client = pool.client(node, address);
     let opened = async move { client.confirm(request).await.map(tonic::Response::into_inner) };
     let responses = stream::once(opened).try_flatten();
-    let responses = responses.map(|frame| wire::unpack(&frame?));
+    let responses = responses.map(|frame| wire::decode(&frame?));
     let ended = stream::once(future::ready(Err(Status::unavailable("the peer closed the stream"))));
     until_broken(responses.chain(ended)).map(move |response| (node, response)).boxed()
 }
 
 /// Ends a stream after its first error, which is included.
 fn until_broken(
-    responses: impl Stream<Item = Result<Confirmed, Status>> + Send,
-) -> impl Stream<Item = Result<Confirmed, Status>> + Send {
+    responses: impl Stream<Item = Result<ConfirmResponse, Status>> + Send,
+) -> impl Stream<Item = Result<ConfirmResponse, Status>> + Send {
     responses.scan(false, |broken, response| {
         let before = std::mem::replace(broken, response.is_err());
         future::ready((!before).then_some(response))

@@ -20,10 +20,10 @@ use super::{StoreError, Timing, confirm::LeadershipCheck, read::CachedReadIndex}
 use crate::{
     clock::LeaseClock,
     environment::Environment,
-    error::DamageError,
-    metrics::{LeaderChecks, Proposals},
+    error::DataDirError,
+    metrics::{LeaderCheckMetrics, ProposalMetrics},
     state_machine::StateMachine,
-    transport::{LocalNode, Pool},
+    transport::{LocalNode, PeerPool},
     types::{Ballot, TypeConfig},
     view::View,
     wal::Journal,
@@ -44,19 +44,19 @@ pub(crate) struct Core {
     pub(crate) me: LocalNode,
     pub(crate) raft: Raft,
     pub(crate) views: watch::Receiver<Arc<View>>,
-    pub(crate) pool: Arc<Pool>,
+    pub(crate) pool: Arc<PeerPool>,
     pub(crate) directories: Directories,
     pub(crate) environment: Environment,
     pub(super) timing: Timing,
     pub(super) cached_read_index: CachedReadIndex,
     pub(crate) log: Arc<dyn Journal>,
     pub(super) leadership_check: LeadershipCheck,
-    pub(super) checks: LeaderChecks,
+    pub(super) check_metrics: LeaderCheckMetrics,
     /// Time of the last message from a leader, ms since boot.
     leader_contact_ms: AtomicU64,
     /// Receives the connections that peers open to this node's drivers.
-    pub(crate) connections: OnceLock<mpsc::Sender<DuplexStream>>,
-    pub(super) proposals: Proposals,
+    pub(crate) driver_connections: OnceLock<mpsc::Sender<DuplexStream>>,
+    pub(super) proposal_metrics: ProposalMetrics,
     pub(super) clock: LeaseClock,
 }
 
@@ -65,7 +65,7 @@ impl Core {
         me: LocalNode,
         raft: Raft,
         views: watch::Receiver<Arc<View>>,
-        pool: Arc<Pool>,
+        pool: Arc<PeerPool>,
         directories: Directories,
         timing: Timing,
         log: Arc<dyn Journal>,
@@ -74,7 +74,7 @@ impl Core {
         let leadership_check = LeadershipCheck::start(me.node, pool.clone(), log.clone());
         let (cached_read_index, clock) =
             (CachedReadIndex::default(), LeaseClock::new(environment.clocks));
-        let proposals = Proposals::new();
+        let proposal_metrics = ProposalMetrics::new();
         Core {
             me,
             raft,
@@ -86,10 +86,10 @@ impl Core {
             cached_read_index,
             log,
             leadership_check,
-            checks: LeaderChecks::new(),
+            check_metrics: LeaderCheckMetrics::new(),
             leader_contact_ms: AtomicU64::new(0),
-            connections: OnceLock::new(),
-            proposals,
+            driver_connections: OnceLock::new(),
+            proposal_metrics,
             clock,
         }
     }
@@ -143,7 +143,7 @@ impl Core {
         let mut server_metrics = self.raft.server_metrics();
         while server_metrics.changed().await.is_ok() {}
         if *self.pool.ack_tracker.lost_data.borrow() {
-            return DamageError::lost_data(&self.directories.root).into();
+            return DataDirError::lost_data(&self.directories.root).into();
         }
         StoreError::Raft(match &self.raft.metrics().borrow_watched().running_state {
             Err(fatal) => fatal.to_string(),

@@ -12,7 +12,7 @@ use crate::environment::until_next_interval;
 const INTERVAL: Duration = Duration::from_secs(1);
 
 /// Checks the log's size periodically until the node stops.
-pub(super) async fn watch(core: Arc<Core>, mut stopped: watch::Receiver<bool>) {
+pub(super) async fn purge_by_size(core: Arc<Core>, mut stopped: watch::Receiver<bool>) {
     // The index to purge up to. It stays fixed until that purge is done: a purge waits for replication in progress,
     // which might never reach a moving target.
     let mut target = None;
@@ -50,7 +50,7 @@ pub(super) async fn watch(core: Arc<Core>, mut stopped: watch::Receiver<bool>) {
 /// `applied`, since a snapshot must cover it.
 fn purge_target(core: &Core, applied: Option<u64>) -> Option<u64> {
     let index = core.log.index();
-    let is_large = index.bytes() > core.timing.log_bytes;
-    let beyond = is_large.then(|| index.purge_index(core.timing.log_bytes / 4)).flatten()?;
+    let is_large = index.bytes() > core.timing.log_bytes_max;
+    let beyond = is_large.then(|| index.purge_index(core.timing.log_bytes_max / 4)).flatten()?;
     Some(beyond.min(applied?))
 }

@@ -30,7 +30,7 @@ pub struct Status {
     /// with a majority.
     pub leader: Option<NodeId>,
     /// Whether this node is the leader.
-    pub leads: bool,
+    pub is_leader: bool,
     /// The current term.
     pub term: u64,
     /// The newest entry of this node's log.
@@ -47,7 +47,7 @@ pub struct Status {
     /// is committed.
     pub voter_sets: BTreeSet<BTreeSet<NodeId>>,
     /// The new voter set, if the group is in joint consensus.
-    pub unfinished: Option<BTreeSet<NodeId>>,
+    pub pending_voters: Option<BTreeSet<NodeId>>,
     /// The nodes that replicate the log but do not vote.
     pub learners: BTreeSet<NodeId>,
     /// Replication status by node. Empty unless this node is the leader.
@@ -66,11 +66,11 @@ impl Status {
                 self.followers.get(voter).and_then(|follower| follower.last_contact_ms);
             *voter == self.node || last_contact_ms.is_some_and(|ms| ms <= UNREACHABLE_AFTER_MS)
         };
-        let spare = self.voter_sets.iter().map(|voters| {
+        let margins = self.voter_sets.iter().map(|voters| {
             let quorum = voters.len() / 2 + 1;
             voters.iter().filter(|voter| responded(voter)).count().saturating_sub(quorum)
         });
-        spare.min().unwrap_or(0)
+        margins.min().unwrap_or(0)
     }
 }
 
@@ -113,7 +113,7 @@ impl Store {
     /// but did not finish. The membership shows which.
     async fn change(&self, change: ChangeMembers<NodeId, Peer>) -> Result<(), ProposeError> {
         let changed = self.core.raft.change_membership(change, true);
-        match tokio::time::timeout(self.core.timing.deadline, changed).await {
+        match tokio::time::timeout(self.core.timing.request_timeout, changed).await {
             Ok(Ok(_)) => Ok(()),
             // Joint consensus has two steps. If only the first succeeded, the next attempt completes it.
             Ok(Err(error)) => Err(ProposeError::Unknown(error.to_string())),
@@ -136,14 +136,14 @@ impl Store {
         let Some(address) = self.core.pool.address(leader) else {
             return refuse(format!("the address of node {leader} is unknown"));
         };
-        let mut request = self.core.pool.request(leader, wire::pack(&to));
-        request.set_timeout(self.core.timing.deadline);
+        let mut request = self.core.pool.request(leader, wire::encode(&to));
+        request.set_timeout(self.core.timing.request_timeout);
         let response = self.core.pool.client(leader, &address).hand_over(request).await;
-        let handed: Result<(), String> = match response {
-            Ok(response) => wire::unpack(response.get_ref()).unwrap_or_else(|s| Err(s.to_string())),
+        let transferred: Result<(), String> = match response {
+            Ok(response) => wire::decode(response.get_ref()).unwrap_or_else(|s| Err(s.to_string())),
             Err(status) => return Err(ProposeError::Unknown(status.message().to_owned())),
         };
-        handed.or_else(refuse)
+        transferred.or_else(refuse)
     }
 
     /// Triggers a snapshot, after which older log entries can be purged.
@@ -171,7 +171,7 @@ impl Core {
             let matched = matched.as_ref().map(|at| Position::from(*at));
             (*node, Follower { matched, last_contact_ms: since_contact(node) })
         });
-        let leads = metrics.state == openraft::ServerState::Leader;
+        let is_leader = metrics.state == openraft::ServerState::Leader;
         let voter_sets = self.voter_sets_with(sets);
         let is_reachable = |node: &NodeId| {
             *node == self.me.node
@@ -181,11 +181,12 @@ impl Core {
             let responded = voters.iter().filter(|node| is_reachable(node)).count();
             2 * responded > voters.len()
         });
-        let has_leader_contact = if leads { has_quorum_contact } else { self.has_leader_contact() };
+        let has_leader_contact =
+            if is_leader { has_quorum_contact } else { self.has_leader_contact() };
         Status {
             node: self.me.node,
             leader: metrics.current_leader.filter(|_| has_leader_contact),
-            leads,
+            is_leader,
             term: metrics.current_term,
             last_index: metrics.last_log_index,
             applied_index: metrics.last_applied.as_ref().map(|at| at.index),
@@ -193,7 +194,7 @@ impl Core {
             purged_index: metrics.purged.as_ref().map(|at| at.index),
             voters: membership.voter_ids().collect(),
             voter_sets,
-            unfinished: match sets.as_slice() {
+            pending_voters: match sets.as_slice() {
                 [_, newest] => Some(newest.clone()),
                 _ => None,
             },
@@ -225,7 +226,7 @@ impl Core {
     pub(crate) async fn transfer_leader_here(&self, to: NodeId) -> Result<(), ProposeError> {
         let refuse = |reason: &str| Err(ProposeError::Unavailable(reason.to_owned()));
         let status = self.status();
-        if !status.leads {
+        if !status.is_leader {
             return refuse("this node is not the leader");
         }
         if to == status.node {
@@ -245,8 +246,8 @@ impl Core {
         if !caught_up || !responded {
             return refuse("the node is lagging or unreachable");
         }
-        let handed = self.raft.trigger().transfer_leader(to).await;
-        if let Err(error) = handed {
+        let transferred = self.raft.trigger().transfer_leader(to).await;
+        if let Err(error) = transferred {
             return refuse(&error.to_string());
         }
         let wait = self.raft.wait(Some(self.timing.transfer_timeout()));

@@ -29,7 +29,7 @@ pub struct Options {
     /// The address on which to listen for peers.
     pub peer_address: SocketAddr,
     /// The directory from which peers may fetch files. Each is named by the hexadecimal SHA-256 of its content.
-    pub shared: PathBuf,
+    pub shared_files_dir: PathBuf,
     /// Raft's timeouts and snapshot thresholds.
     pub timing: Timing,
     /// Segment size and sync policy of the log.
@@ -52,9 +52,9 @@ pub struct Timing {
     pub kept_entries: u64,
     /// Log size that triggers a snapshot regardless of the number of entries. The log is then purged to a quarter of
     /// it.
-    pub log_bytes: usize,
+    pub log_bytes_max: usize,
     /// Total timeout of a proposal or a read, including retries.
-    pub deadline: Duration,
+    pub request_timeout: Duration,
 }
 
 impl Default for Timing {
@@ -66,8 +66,8 @@ impl Default for Timing {
             election_ms_max: 400,
             snapshot_entries: 50_000,
             kept_entries: 5_000,
-            log_bytes: 256 << 20,
-            deadline: Duration::from_secs(15),
+            log_bytes_max: 256 << 20,
+            request_timeout: Duration::from_secs(15),
         }
     }
 }
@@ -80,7 +80,7 @@ impl Timing {
             heartbeat_ms: 250,
             election_ms_min: 1_000,
             election_ms_max: 1_500,
-            deadline: Duration::from_secs(30),
+            request_timeout: Duration::from_secs(30),
             ..Timing::default()
         }
     }
@@ -88,8 +88,8 @@ impl Timing {
     /// Returns the timeout of a leadership transfer. A live target starts an election at once. One that has just failed
     /// never responds, and must not delay a node that is stopping.
     pub(crate) fn transfer_timeout(&self) -> Duration {
-        const ELECTIONS: u64 = 3;
-        Duration::from_millis(ELECTIONS * self.election_ms_max)
+        const ELECTION_TIMEOUTS: u64 = 3;
+        Duration::from_millis(ELECTION_TIMEOUTS * self.election_ms_max)
     }
 
     pub(crate) fn raft_config(&self) -> Result<Arc<Config>, String> {

@@ -18,7 +18,7 @@ use tokio::time::Instant;
 
 use super::Core;
 use crate::{
-    transport::wire::{self, Propose, Proposed},
+    transport::wire::{self, ProposeRequest, ProposeResponse},
     types::{ApplyResult, Ballot, Proposal, Vote},
 };
 
@@ -41,20 +41,22 @@ struct UnknownAttempts {
     cause: String,
     /// The newest leader to which an attempt was pinned, meaning that no other leader may append it. `None` if any
     /// leader may still append one.
-    only_by: Option<Ballot>,
+    pinned_leader: Option<Ballot>,
 }
 
 impl UnknownAttempts {
     fn after(
         earlier: Option<UnknownAttempts>,
         cause: String,
-        only_by: Option<Ballot>,
+        pinned_leader: Option<Ballot>,
     ) -> UnknownAttempts {
-        let only_by = match earlier {
-            Some(earlier) => earlier.only_by.zip(only_by).map(|(one, other)| one.max(other)),
-            None => only_by,
+        let pinned_leader = match earlier {
+            Some(earlier) => {
+                earlier.pinned_leader.zip(pinned_leader).map(|(one, other)| one.max(other))
+            }
+            None => pinned_leader,
         };
-        UnknownAttempts { cause, only_by }
+        UnknownAttempts { cause, pinned_leader }
     }
 
     /// Returns the final outcome, given that the leader `by` refused a retry. `None` if an earlier attempt may still be
@@ -65,7 +67,7 @@ impl UnknownAttempts {
             return Some(ProposeError::Unknown(rejected.to_string()));
         }
         // In a later leader's log, these attempts either precede its own entries or never appear.
-        let is_decided = self.only_by.zip(by).is_some_and(|(unknown, by)| unknown < by);
+        let is_decided = self.pinned_leader.zip(by).is_some_and(|(unknown, by)| unknown < by);
         is_decided.then_some(rejected.into())
     }
 }
@@ -79,15 +81,16 @@ impl Core {
         command: Command,
     ) -> Result<Outcome, ProposeError> {
         self.check_protocol(&command)?;
-        let deadline = Instant::now() + self.timing.deadline;
+        let deadline = Instant::now() + self.timing.request_timeout;
         let safe_to_repeat = request.is_some();
         let trace = telemetry::trace::current();
-        let mut propose = Propose { principal, request, trace, only_by: None, command };
+        let mut propose =
+            ProposeRequest { principal, request, trace, pinned_leader: None, command };
         let mut hint = None;
         let mut retry_delays = retry_delays();
         let mut unknown: Option<UnknownAttempts> = None;
         loop {
-            let (leader, only_by) = match hint.take() {
+            let (leader, pinned_leader) = match hint.take() {
                 // A peer's hint names the leader but not its ballot, so this attempt cannot be pinned.
                 Some(leader) => (Some(leader), None),
                 None => {
@@ -96,34 +99,34 @@ impl Core {
                     (ballot.map(|ballot| ballot.node), ballot.filter(|_| is_pinned))
                 }
             };
-            propose.only_by = only_by;
+            propose.pinned_leader = pinned_leader;
             let attempt = self.propose_once(propose.clone(), leader);
             let proposed = match tokio::time::timeout_at(deadline, attempt).await {
                 Ok(proposed) => proposed,
-                Err(_) => Proposed::Unknown("the proposal timed out".to_owned()),
+                Err(_) => ProposeResponse::Unknown("the proposal timed out".to_owned()),
             };
             let cause = match proposed {
-                Proposed::Accepted(outcome) => return Ok(outcome),
-                Proposed::Rejected(rejected) => {
+                ProposeResponse::Accepted(outcome) => return Ok(outcome),
+                ProposeResponse::Rejected(rejected) => {
                     let Some(unknown) = &mut unknown else { return Err(rejected.into()) };
                     let cause = rejected.to_string();
-                    if let Some(outcome) = unknown.outcome(rejected, only_by) {
+                    if let Some(outcome) = unknown.outcome(rejected, pinned_leader) {
                         return Err(outcome);
                     }
                     unknown.cause =
                         format!("an attempt got no response, and the retry was refused: {cause}");
                     cause
                 }
-                Proposed::NotLeader(leader) => {
+                ProposeResponse::NotLeader(leader) => {
                     hint = leader;
                     "there is no leader".to_owned()
                 }
-                Proposed::Unavailable(cause) => cause,
-                Proposed::Unknown(cause) if safe_to_repeat => {
-                    unknown = Some(UnknownAttempts::after(unknown, cause.clone(), only_by));
+                ProposeResponse::Unavailable(cause) => cause,
+                ProposeResponse::Unknown(cause) if safe_to_repeat => {
+                    unknown = Some(UnknownAttempts::after(unknown, cause.clone(), pinned_leader));
                     cause
                 }
-                Proposed::Unknown(cause) => return Err(ProposeError::Unknown(cause)),
+                ProposeResponse::Unknown(cause) => return Err(ProposeError::Unknown(cause)),
             };
             let next = Instant::now() + retry_delays.next().unwrap_or_default();
             if next >= deadline {
@@ -150,60 +153,66 @@ impl Core {
         Err(Rejected::new(Reason::UpgradeFirst, message))
     }
 
-    async fn propose_once(&self, propose: Propose, leader: Option<NodeId>) -> Proposed {
+    async fn propose_once(
+        &self,
+        propose: ProposeRequest,
+        leader: Option<NodeId>,
+    ) -> ProposeResponse {
         match leader {
-            Some(leader) if leader == self.me.node => self.propose_here(propose).await,
-            Some(leader) => self.propose_at(leader, &propose).await,
-            None => Proposed::NotLeader(None),
+            Some(leader) if leader == self.me.node => self.propose_as_leader(propose).await,
+            Some(leader) => self.forward_to_leader(leader, &propose).await,
+            None => ProposeResponse::NotLeader(None),
         }
     }
 
     /// Forwards a proposal to the leader.
     #[expect(clippy::wildcard_enum_match_arm, reason = "the enum belongs to another crate")]
-    async fn propose_at(&self, leader: NodeId, propose: &Propose) -> Proposed {
-        let Some(address) = self.pool.address(leader) else { return Proposed::NotLeader(None) };
-        let mut request = self.pool.request(leader, wire::pack(propose));
-        request.set_timeout(self.timing.deadline);
+    async fn forward_to_leader(&self, leader: NodeId, propose: &ProposeRequest) -> ProposeResponse {
+        let Some(address) = self.pool.address(leader) else {
+            return ProposeResponse::NotLeader(None);
+        };
+        let mut request = self.pool.request(leader, wire::encode(propose));
+        request.set_timeout(self.timing.request_timeout);
         match self.pool.client(leader, &address).propose(request).await {
-            Ok(response) => wire::unpack(response.get_ref())
-                .unwrap_or_else(|status| Proposed::Unknown(status.message().to_owned())),
+            Ok(response) => wire::decode(response.get_ref())
+                .unwrap_or_else(|status| ProposeResponse::Unknown(status.message().to_owned())),
             Err(status) => {
                 self.pool.inspect_refusal(&status);
                 let cause = format!("node {leader}: {}", status.message());
                 // A refused request was not executed. But a connection may have broken after the command arrived.
                 match status.code() {
                     tonic::Code::PermissionDenied | tonic::Code::InvalidArgument => {
-                        Proposed::Unavailable(cause)
+                        ProposeResponse::Unavailable(cause)
                     }
-                    _ => Proposed::Unknown(cause),
+                    _ => ProposeResponse::Unknown(cause),
                 }
             }
         }
     }
 
     /// Proposes as the leader.
-    pub(crate) async fn propose_here(&self, propose: Propose) -> Proposed {
+    pub(crate) async fn propose_as_leader(&self, propose: ProposeRequest) -> ProposeResponse {
         let begun = std::time::Instant::now();
         let mut span = propose.trace.and_then(|asked| Span::child_of(asked, "raft.commit"));
-        let proposed = self.decide(propose).await;
-        self.proposals.record(&proposed, begun.elapsed());
+        let proposed = self.append_and_apply(propose).await;
+        self.proposal_metrics.record(&proposed, begun.elapsed());
         if let Some(span) = &mut span {
             record_outcome(span, &proposed);
         }
         proposed
     }
 
-    async fn decide(&self, propose: Propose) -> Proposed {
+    async fn append_and_apply(&self, propose: ProposeRequest) -> ProposeResponse {
         let Some((ballot, at_ms, wall_ms)) = self.stamp() else {
             return match self.leader() {
                 Some(leader) if leader == self.me.node => {
-                    Proposed::Unavailable("a new leader is taking over".to_owned())
+                    ProposeResponse::Unavailable("a new leader is taking over".to_owned())
                 }
-                leader => Proposed::NotLeader(leader),
+                leader => ProposeResponse::NotLeader(leader),
             };
         };
-        if propose.only_by.is_some_and(|asked| asked != ballot) {
-            return Proposed::NotLeader(Some(ballot.node));
+        if propose.pinned_leader.is_some_and(|asked| asked != ballot) {
+            return ProposeResponse::NotLeader(Some(ballot.node));
         }
         let envelope = Envelope {
             at_ms,
@@ -220,31 +229,31 @@ impl Core {
                 bytes.len(),
                 limit::COMMAND_BYTES_MAX
             );
-            return Proposed::Rejected(Rejected::new(Reason::TooLarge, message));
+            return ProposeResponse::Rejected(Rejected::new(Reason::TooLarge, message));
         }
         // Copy without spare capacity: the entry stays in memory until it is purged.
         let proposal = Proposal(Bytes::copy_from_slice(&bytes));
         let (responder, written) = ProgressResponder::complete_only();
         let write = self.raft.write(proposal).with_leader(Vote::from(ballot).leader_id);
         if let Err(error) = write.responder(responder).await {
-            return Proposed::Unknown(error.to_string());
+            return ProposeResponse::Unknown(error.to_string());
         }
         let Ok(written) = written.await else {
-            return Proposed::Unknown("the node is stopping".to_owned());
+            return ProposeResponse::Unknown("the node is stopping".to_owned());
         };
         match written {
             Ok(response) => match response.data {
-                ApplyResult(Some(Ok(outcome))) => Proposed::Accepted(outcome),
-                ApplyResult(Some(Err(rejected))) => Proposed::Rejected(rejected),
+                ApplyResult(Some(Ok(outcome))) => ProposeResponse::Accepted(outcome),
+                ApplyResult(Some(Err(rejected))) => ProposeResponse::Rejected(rejected),
                 ApplyResult(None) => {
-                    Proposed::Unknown("the log has another entry in its place".to_owned())
+                    ProposeResponse::Unknown("the log has another entry in its place".to_owned())
                 }
             },
             Err(ClientWriteError::ForwardToLeader(forward)) => match forward.leader_id {
-                Some(leader) => Proposed::NotLeader(Some(leader)),
-                None => Proposed::Unavailable("the leader has no quorum".to_owned()),
+                Some(leader) => ProposeResponse::NotLeader(Some(leader)),
+                None => ProposeResponse::Unavailable("the leader has no quorum".to_owned()),
             },
-            Err(error) => Proposed::Unknown(error.to_string()),
+            Err(error) => ProposeResponse::Unknown(error.to_string()),
         }
     }
 
@@ -254,7 +263,8 @@ impl Core {
     fn stamp(&self) -> Option<(Ballot, u64, u64)> {
         let term = self.leading_term()?;
         let view = self.views.borrow().clone();
-        let applied = view.at.is_some_and(|at| (at.term, at.node) == (term, self.me.node));
+        let applied =
+            view.last_applied.is_some_and(|at| (at.term, at.node) == (term, self.me.node));
         applied.then(|| {
             let at_ms = self.clock.stamp(term, view.state.now_ms);
             let ballot = Ballot { term, node: self.me.node, committed: true };
@@ -264,15 +274,15 @@ impl Core {
 }
 
 /// Records a proposal's outcome in a span.
-fn record_outcome(span: &mut Span, proposed: &Proposed) {
+fn record_outcome(span: &mut Span, proposed: &ProposeResponse) {
     match proposed {
-        Proposed::Accepted(outcome) => {
+        ProposeResponse::Accepted(outcome) => {
             span.set_attribute("novacron.revision", outcome.revision.to_string())
         }
-        Proposed::Rejected(rejected) => span.fail(rejected.reason.code()),
-        Proposed::NotLeader(_) => span.fail("not_leader"),
-        Proposed::Unavailable(_) => span.fail("unavailable"),
-        Proposed::Unknown(_) => span.fail("unknown"),
+        ProposeResponse::Rejected(rejected) => span.fail(rejected.reason.code()),
+        ProposeResponse::NotLeader(_) => span.fail("not_leader"),
+        ProposeResponse::Unavailable(_) => span.fail("unavailable"),
+        ProposeResponse::Unknown(_) => span.fail("unknown"),
     }
 }
 
@@ -294,10 +304,12 @@ mod tests {
     /// Attempts at the leaders of terms 1 and 2 have unknown outcomes. Then a retry is refused.
     #[test]
     fn refusal_after_an_unknown_attempt_is_final_only_from_a_later_leader() {
-        let led = |term| Some(Ballot { term, node: 1, committed: true });
+        let ballot_in = |term| Some(Ballot { term, node: 1, committed: true });
         let unknown = |by| UnknownAttempts::after(None, String::new(), by);
-        let (known, by_anyone) =
-            (UnknownAttempts::after(Some(unknown(led(2))), String::new(), led(1)), unknown(None));
+        let (known, by_anyone) = (
+            UnknownAttempts::after(Some(unknown(ballot_in(2))), String::new(), ballot_in(1)),
+            unknown(None),
+        );
         let check = |unknown: &UnknownAttempts, reason, by, expected: &str| {
             let outcome = match unknown.outcome(Rejected::new(reason, "no"), by) {
                 Some(ProposeError::Rejected(_)) => "refused",
@@ -307,11 +319,11 @@ mod tests {
             };
             assert_eq!(outcome, expected, "{reason:?} by {by:?}");
         };
-        check(&known, Reason::NotFound, led(3), "refused");
-        check(&known, Reason::NotFound, led(2), "ask again");
+        check(&known, Reason::NotFound, ballot_in(3), "refused");
+        check(&known, Reason::NotFound, ballot_in(2), "ask again");
         check(&known, Reason::NotFound, None, "ask again");
-        check(&by_anyone, Reason::NotFound, led(3), "ask again");
-        check(&known, Reason::RequestTooOld, led(3), "unknown");
+        check(&by_anyone, Reason::NotFound, ballot_in(3), "ask again");
+        check(&known, Reason::RequestTooOld, ballot_in(3), "unknown");
         check(&by_anyone, Reason::RequestTooOld, None, "unknown");
     }
 }

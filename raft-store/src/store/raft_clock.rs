@@ -15,19 +15,19 @@ enum Role {
     /// The leader of a group with other members.
     Leader,
     /// The leader and only member.
-    Alone,
+    SoleMember,
     /// Not the leader. Holds the time since the last message from one.
     Follower(Duration),
 }
 
 /// The timer actions for a role.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Due {
+struct TimerActions {
     heartbeat: bool,
     /// Whether to enable openraft's tick.
     ticks: bool,
     /// Time until the next check, unless the role changes first.
-    next: Duration,
+    next_check: Duration,
 }
 
 /// Triggers heartbeats and switches openraft's tick on and off, until the node stops.
@@ -42,23 +42,29 @@ pub(super) async fn drive(core: Arc<Core>, mut stopped: watch::Receiver<bool>) {
             return;
         }
         tokio::select! {
-            () = tokio::time::sleep(due.next) => {}
+            () = tokio::time::sleep(due.next_check) => {}
             changed = changes.changed() => if changed.is_err() { return },
             _ = stopped.wait_for(|stopped| *stopped) => return,
         }
     }
 }
 
-fn due(role: Role, timing: &Timing) -> Due {
+fn due(role: Role, timing: &Timing) -> TimerActions {
     let heartbeats = Duration::from_millis(timing.heartbeat_ms);
     match role {
-        Role::Leader => Due { heartbeat: true, ticks: false, next: heartbeats },
-        Role::Alone => Due { heartbeat: false, ticks: false, next: Duration::MAX },
-        Role::Follower(silence) => {
+        Role::Leader => TimerActions { heartbeat: true, ticks: false, next_check: heartbeats },
+        Role::SoleMember => {
+            TimerActions { heartbeat: false, ticks: false, next_check: Duration::MAX }
+        }
+        Role::Follower(since_contact) => {
             // No election is due sooner.
-            let left = Duration::from_millis(timing.election_ms_min).saturating_sub(silence);
+            let left = Duration::from_millis(timing.election_ms_min).saturating_sub(since_contact);
             let ticks = left.is_zero();
-            Due { heartbeat: false, ticks, next: if ticks { heartbeats } else { left } }
+            TimerActions {
+                heartbeat: false,
+                ticks,
+                next_check: if ticks { heartbeats } else { left },
+            }
         }
     }
 }
@@ -69,7 +75,7 @@ impl Core {
         let metrics = metrics.borrow_watched();
         let mut nodes = metrics.membership_config.membership().nodes();
         match metrics.state == openraft::ServerState::Leader {
-            true if nodes.all(|(node, _)| *node == self.me.node) => Role::Alone,
+            true if nodes.all(|(node, _)| *node == self.me.node) => Role::SoleMember,
             true => Role::Leader,
             false => Role::Follower(self.since_leader_contact()),
         }
@@ -87,14 +93,18 @@ mod tests {
         // Role, heartbeat due, tick enabled, and time until the next check.
         for (role, heartbeat, ticks, next_ms) in [
             (Role::Leader, true, false, Some(100)),
-            (Role::Alone, false, false, None),
+            (Role::SoleMember, false, false, None),
             (silent(0), false, false, Some(300)),
             (silent(299), false, false, Some(1)),
             (silent(300), false, true, Some(100)),
             (silent(1_000_000), false, true, Some(100)),
         ] {
-            let next = next_ms.map_or(Duration::MAX, Duration::from_millis);
-            assert_eq!(due(role, &timing), Due { heartbeat, ticks, next }, "{role:?}");
+            let next_check = next_ms.map_or(Duration::MAX, Duration::from_millis);
+            assert_eq!(
+                due(role, &timing),
+                TimerActions { heartbeat, ticks, next_check },
+                "{role:?}"
+            );
         }
     }
 }

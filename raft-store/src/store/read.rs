@@ -12,7 +12,7 @@ use tokio::time::Instant;
 use super::{Store, core::Core, propose::retry_delays};
 use crate::{
     InjectedBug,
-    transport::wire::{self, ReadFrom},
+    transport::wire::{self, ReadIndexResponse},
     types::{Ballot, Position},
     view::View,
 };
@@ -50,7 +50,7 @@ impl Store {
     /// # Errors
     /// [`ReadError`] if the deadline passes first, or the revision is from another epoch.
     pub async fn read(&self, consistency: Consistency) -> Result<Arc<View>, ReadError> {
-        let deadline = Instant::now() + self.core.timing.deadline;
+        let deadline = Instant::now() + self.core.timing.request_timeout;
         match consistency {
             Consistency::Linearizable => self.core.read_newest(deadline).await,
             Consistency::AtLeast(revision) => self.core.await_revision(revision, deadline).await,
@@ -74,9 +74,9 @@ impl Core {
         loop {
             let response = tokio::time::timeout_at(deadline, self.read_index_once()).await;
             let reason = match response {
-                Ok(ReadFrom::Entry(at)) => return Ok(at),
-                Ok(ReadFrom::NotLeader(_)) => "there is no leader".to_owned(),
-                Ok(ReadFrom::Unavailable(reason)) => reason,
+                Ok(ReadIndexResponse::Entry(at)) => return Ok(at),
+                Ok(ReadIndexResponse::NotLeader(_)) => "there is no leader".to_owned(),
+                Ok(ReadIndexResponse::Unavailable(reason)) => reason,
                 Err(_) => "the leader did not respond in time".to_owned(),
             };
             let next = Instant::now() + delays.next().unwrap_or_default();
@@ -87,43 +87,43 @@ impl Core {
         }
     }
 
-    async fn read_index_once(&self) -> ReadFrom {
+    async fn read_index_once(&self) -> ReadIndexResponse {
         match self.leader() {
-            Some(leader) if leader == self.me.node => self.read_index_here().await,
+            Some(leader) if leader == self.me.node => self.read_index_as_leader().await,
             Some(leader) => {
                 let Some(address) = self.pool.address(leader) else {
-                    return ReadFrom::NotLeader(None);
+                    return ReadIndexResponse::NotLeader(None);
                 };
                 let unavailable = |status: tonic::Status| {
                     self.pool.inspect_refusal(&status);
-                    ReadFrom::Unavailable(format!("node {leader}: {}", status.message()))
+                    ReadIndexResponse::Unavailable(format!("node {leader}: {}", status.message()))
                 };
-                let mut request = self.pool.request(leader, wire::pack(&()));
+                let mut request = self.pool.request(leader, wire::encode(&()));
                 request.set_timeout(Duration::from_secs(2));
                 match self.pool.client(leader, &address).read_index(request).await {
-                    Ok(response) => wire::unpack(response.get_ref()).unwrap_or_else(unavailable),
+                    Ok(response) => wire::decode(response.get_ref()).unwrap_or_else(unavailable),
                     Err(status) => unavailable(status),
                 }
             }
-            None => ReadFrom::NotLeader(None),
+            None => ReadIndexResponse::NotLeader(None),
         }
     }
 
     /// Returns a read index as the leader, after confirming its leadership.
-    pub(crate) async fn read_index_here(&self) -> ReadFrom {
-        if let Some(at) = self.confirmed().await {
-            self.checks.by_promises.increment(1);
-            return ReadFrom::Entry(Some(at));
+    pub(crate) async fn read_index_as_leader(&self) -> ReadIndexResponse {
+        if let Some(at) = self.confirmed_read_index().await {
+            self.check_metrics.by_promises.increment(1);
+            return ReadIndexResponse::Entry(Some(at));
         }
-        self.checks.by_heartbeats.increment(1);
+        self.check_metrics.by_heartbeats.increment(1);
         match self.raft.get_read_linearizer(ReadPolicy::ReadIndex).await {
             Ok(linearizer) => {
                 let at = *linearizer.read_log_id().log_id();
-                ReadFrom::Entry(Some(at.into()))
+                ReadIndexResponse::Entry(Some(at.into()))
             }
             Err(error) => match error.forward_to_leader() {
-                Some(forward) => ReadFrom::NotLeader(forward.leader_id),
-                None => ReadFrom::Unavailable(error.to_string()),
+                Some(forward) => ReadIndexResponse::NotLeader(forward.leader_id),
+                None => ReadIndexResponse::Unavailable(error.to_string()),
             },
         }
     }
@@ -131,10 +131,10 @@ impl Core {
     /// Returns a read index: the newest entry that any client can have read or written. Requires that this node is the
     /// leader and has applied an entry of its own, and that no later leader can have been elected. `None` proves
     /// nothing.
-    async fn confirmed(&self) -> Option<Position> {
+    async fn confirmed_read_index(&self) -> Option<Position> {
         let term = self.leading_term()?;
         let view = self.views.borrow().clone();
-        let at = view.at.filter(|at| (at.term, at.node) == (term, self.me.node))?;
+        let at = view.last_applied.filter(|at| (at.term, at.node) == (term, self.me.node))?;
         // A follower may have applied and served a committed entry before this node applied it.
         let at = Position { index: at.index.max(self.pool.sent_commit()), ..at };
         let ballot = Ballot { term, node: self.me.node, committed: true };
@@ -148,7 +148,7 @@ impl Core {
     ) -> Result<Arc<View>, ReadError> {
         let index = at.map(|at| at.index);
         let mut views = self.views.clone();
-        let reached = views.wait_for(|view| view.at.map(|at| at.index) >= index);
+        let reached = views.wait_for(|view| view.last_applied.map(|at| at.index) >= index);
         match tokio::time::timeout_at(deadline, reached).await {
             Ok(Ok(view)) => Ok(view.clone()),
             Ok(Err(_)) => Err(ReadError::Unavailable("the node is stopping".to_owned())),
@@ -185,20 +185,21 @@ impl Core {
     /// Receiving a heartbeat proves nothing about age.
     async fn read_max_age(&self, age: Duration, deadline: Instant) -> Result<Arc<View>, ReadError> {
         let known = *self.cached_read_index.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((sent, at)) = known
-            && (self.environment.clocks.since_boot)().saturating_sub(sent) <= age
+        if let Some((requested_at, at)) = known
+            && (self.environment.clocks.since_boot)().saturating_sub(requested_at) <= age
         {
             let view = self.views.borrow().clone();
-            if view.at.map(|at| at.index) >= at.map(|at| at.index) {
+            if view.last_applied.map(|at| at.index) >= at.map(|at| at.index) {
                 return Ok(view);
             }
         }
-        let sent = (self.environment.clocks.since_boot)();
+        let requested_at = (self.environment.clocks.since_boot)();
         let at =
             self.read_index(deadline.min(Instant::now() + age.max(READ_INDEX_TIMEOUT_MIN))).await?;
-        *self.cached_read_index.0.lock().unwrap_or_else(PoisonError::into_inner) = Some((sent, at));
+        *self.cached_read_index.0.lock().unwrap_or_else(PoisonError::into_inner) =
+            Some((requested_at, at));
         let view = self.await_entry(at, deadline).await?;
-        if (self.environment.clocks.since_boot)().saturating_sub(sent) <= age {
+        if (self.environment.clocks.since_boot)().saturating_sub(requested_at) <= age {
             return Ok(view);
         }
         Err(ReadError::Unavailable(format!(

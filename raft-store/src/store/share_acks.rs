@@ -17,7 +17,7 @@ use crate::{
     ack_tracker::Acks,
     directory::{Directory, Integrity},
     environment::until_next_interval,
-    error::DamageError,
+    error::DataDirError,
     transport::wire,
     wal::Record,
 };
@@ -74,7 +74,7 @@ impl Core {
             let (random, ..) = uuid::Uuid::new_v4().as_fields();
             let random = NonZeroU32::new(random);
             directory.update_marker(|marker| marker.seal = marker.seal.or(random))?;
-            Ok::<_, DamageError>(directory.marker().seal)
+            Ok::<_, DataDirError>(directory.marker().seal)
         });
         match sealed.await {
             Ok(Ok(seal)) => seal.into_iter().for_each(|seal| self.log.seal(seal)),
@@ -87,20 +87,21 @@ impl Core {
 
     async fn share_acks(&self, directory: &Weak<Directory>) {
         let tracker = &self.pool.ack_tracker;
-        let (leads, needs_confirmation) = (self.leading_term(), tracker.is_unconfirmed());
-        let shares = leads.is_some() && self.views.borrow().state.has(Feature::Witnesses);
-        if !shares && !needs_confirmation {
+        let (term_as_leader, needs_confirmation) = (self.leading_term(), tracker.is_unconfirmed());
+        let should_share =
+            term_as_leader.is_some() && self.views.borrow().state.has(Feature::Witnesses);
+        if !should_share && !needs_confirmation {
             return;
         }
         let sets = self.voter_sets();
         let voters: BTreeSet<NodeId> = sets.iter().flatten().copied().collect();
-        if let Some(term) = leads.filter(|_| shares) {
+        if let Some(term) = term_as_leader.filter(|_| should_share) {
             let own = tracker.position();
             let acks = Record::Remembered(tracker.acks_of(&voters));
             let written = self.log.write_durably(vec![acks]).await;
             // The sync made all earlier entries durable too, and a leader never truncates its own log.
-            if written.is_ok() && own.is_of(term, self.me.node) {
-                tracker.record_ack(self.me.node, Some(tracker.run), own);
+            if written.is_ok() && own.is_vote_for(term, self.me.node) {
+                tracker.record_ack(self.me.node, Some(tracker.run_id), own);
             }
         }
         let acks = tracker.acks_of(&voters);
@@ -108,8 +109,8 @@ impl Core {
         let sent = others.map(|node| self.send_acks(node, &acks));
         let confirmed: BTreeSet<NodeId> =
             future::join_all(sent).await.into_iter().flatten().collect();
-        let is_enough = |set| is_enough(set, self.me.node, &confirmed);
-        if needs_confirmation && !voters.is_empty() && sets.iter().all(is_enough) {
+        let covers_all_quorums = |set| covers_all_quorums(set, self.me.node, &confirmed);
+        if needs_confirmation && !voters.is_empty() && sets.iter().all(covers_all_quorums) {
             self.set_integrity(directory, Integrity::Complete).await;
             tracker.confirm();
             tracing::info!(
@@ -127,7 +128,7 @@ impl Core {
     /// Sends the known acknowledgements to a peer. Returns its id if it detects no lost data.
     async fn send_acks(&self, node: NodeId, acks: &Acks) -> Option<NodeId> {
         let address = self.pool.address(node)?;
-        let request = self.pool.request_with_hello(node, wire::pack(acks));
+        let request = self.pool.request_with_hello(node, wire::encode(acks));
         let mut client = self.pool.client(node, &address);
         let sent = tokio::time::timeout(TIMEOUT, client.remember(request)).await.ok()?;
         sent.inspect_err(|status| self.pool.inspect_refusal(status)).ok().map(|_| node)
@@ -163,7 +164,7 @@ impl Core {
 }
 
 /// Whether every majority that includes this node also includes another node that is in `confirmed`.
-fn is_enough(voters: &BTreeSet<NodeId>, me: NodeId, confirmed: &BTreeSet<NodeId>) -> bool {
+fn covers_all_quorums(voters: &BTreeSet<NodeId>, me: NodeId, confirmed: &BTreeSet<NodeId>) -> bool {
     let others = voters.iter().filter(|node| **node != me).count();
     let confirmed = voters.intersection(confirmed).count();
     confirmed * 2 > voters.len() || confirmed == others

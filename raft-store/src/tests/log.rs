@@ -4,7 +4,7 @@ use std::{num::NonZeroU32, path::Path};
 
 use super::{at, entry};
 use crate::{
-    DamageError,
+    DataDirError,
     types::{Ballot, LogEntry},
     wal::{Index, Journal, LogInfo, Record, Wal, WalOptions},
 };
@@ -12,7 +12,7 @@ use crate::{
 /// A log in the current format, whose frame checksums are seeded with a random number, the seal.
 const SEALED: LogInfo = LogInfo { begun: false, seal: NonZeroU32::new(0x0009_1ce5) };
 /// A log in the format before protocol 5.
-const PLAIN: LogInfo = LogInfo { begun: false, seal: None };
+const UNSEALED: LogInfo = LogInfo { begun: false, seal: None };
 
 fn options() -> WalOptions {
     WalOptions { segment_bytes: 4 << 10, ..WalOptions::default() }
@@ -36,7 +36,7 @@ fn segments(directory: &Path) -> Vec<std::path::PathBuf> {
 
 /// A log as releases before protocol 5 wrote it: a vote and two entries.
 #[rustfmt::skip]
-const OF_PROTOCOL_4: &[u8] = b"NCF1,\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\xbe\xc8AC(\0\0\0\x81\xaaCheckpoint\x83\xa6ballot\xc0\xa6purged\xc0\xa9co\
+const PROTOCOL_4_LOG: &[u8] = b"NCF1,\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\xbe\xc8AC(\0\0\0\x81\xaaCheckpoint\x83\xa6ballot\xc0\xa6purged\xc0\xa9co\
     mmitted\xc0\0\0\0\0NCF1$\0\0\0\x01\0\0\0\0\0\0\0\xbe\xc8AC,V\xb2Q \0\0\0\x81\xa6Ballot\x83\xa4term\x03\xa4no\
     de\x02\xa9committed\xc3\0\0\0\0NCF1|\0\0\0\x02\0\0\0\0\0\0\0,V\xb2Q\xc3\x03(\xe9:\0\0\0\x81\xa5Entry\x82\xa2\
     at\x83\xa4term\x01\xa4node\x01\xa5index\0\xa7payload\x81\xa8Proposal\xc4\x07entry 0:\0\0\0\x81\xa5Entry\x82\
@@ -46,26 +46,26 @@ const OF_PROTOCOL_4: &[u8] = b"NCF1,\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\xbe\xc8AC(\0\
 async fn unsealed_log_is_read_and_continued_with_a_seal() {
     let (old, directory) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let ballot = Ballot { term: 3, node: 2, committed: true };
-    let wal = Wal::open(old.path(), options(), PLAIN).unwrap();
+    let wal = Wal::open(old.path(), options(), UNSEALED).unwrap();
     write(&wal, vec![Record::Ballot(ballot)]).await;
     write(&wal, vec![Record::Entry(entry(0)), Record::Entry(entry(1))]).await;
     drop(wal);
     let file = segments(old.path()).remove(0);
     // Without a seal the bytes are unchanged, so a downgrade is possible.
     let written = std::fs::read(&file).unwrap();
-    assert!(written.starts_with(OF_PROTOCOL_4), "{}", written.escape_ascii());
+    assert!(written.starts_with(PROTOCOL_4_LOG), "{}", written.escape_ascii());
 
-    let mut bytes = OF_PROTOCOL_4.to_vec();
+    let mut bytes = PROTOCOL_4_LOG.to_vec();
     bytes.resize(4 << 10, 0);
     std::fs::write(directory.path().join(file.file_name().unwrap()), bytes).unwrap();
-    let wal = Wal::open(directory.path(), options(), PLAIN).unwrap();
+    let wal = Wal::open(directory.path(), options(), UNSEALED).unwrap();
     assert_eq!((indexes(&wal), wal.index().ballot), (vec![0, 1], Some(ballot)));
     wal.seal(SEALED.seal.unwrap());
     for index in 2..100 {
         write(&wal, vec![Record::Entry(entry(index))]).await;
     }
     drop(wal);
-    assert!(Wal::open(directory.path(), options(), PLAIN).is_err());
+    assert!(Wal::open(directory.path(), options(), UNSEALED).is_err());
     let wal = Wal::open(directory.path(), options(), SEALED).unwrap();
     assert_eq!((indexes(&wal), wal.index().ballot), ((0..100).collect(), Some(ballot)));
 }
@@ -177,7 +177,7 @@ async fn flip_bits(log_info: LogInfo, step: usize) {
             corrupted[byte] ^= 1 << (byte % 8);
             std::fs::write(file, &corrupted).unwrap();
             match Wal::open(directory.path(), options(), log_info) {
-                Err(DamageError::Damaged { file: named, .. }) => {
+                Err(DataDirError::Damaged { file: named, .. }) => {
                     assert!(files.contains(&named));
                     refused += 1;
                 }
@@ -199,7 +199,7 @@ async fn flip_bits(log_info: LogInfo, step: usize) {
 #[tokio::test]
 async fn corrupted_entry_is_never_returned() {
     flip_bits(SEALED, 3).await;
-    flip_bits(PLAIN, 11).await;
+    flip_bits(UNSEALED, 11).await;
 }
 
 /// A torn last frame is discarded and overwritten.
@@ -264,10 +264,10 @@ async fn missing_first_segment_is_detected_without_entries() {
 /// not.
 #[tokio::test]
 async fn entry_content_is_not_mistaken_for_a_frame_in_a_sealed_log() {
-    for (log_info, is_fooled) in [(SEALED, false), (PLAIN, true)] {
+    for (log_info, is_fooled) in [(SEALED, false), (UNSEALED, true)] {
         // A valid frame from another log, with a higher sequence number than any in this one.
         let other = tempfile::tempdir().unwrap();
-        let wal = Wal::open(other.path(), options(), PLAIN).unwrap();
+        let wal = Wal::open(other.path(), options(), UNSEALED).unwrap();
         for _ in 0..20 {
             write(&wal, vec![Record::Committed(at(1))]).await;
         }

@@ -4,13 +4,13 @@ use domain::{
     cluster::{ClusterCommand, PROTOCOL_VERSION},
     codec,
     envelope::{Command, Envelope},
-    node::{Health, NodeCommand},
+    node::{HealthReport, NodeCommand},
     principal::Principal,
 };
 
 use super::{at, command, view};
 use crate::{
-    DamageError,
+    DataDirError,
     snapshot::{Header, list, read, write},
     state_machine::ViewBuilder,
     types::{ApplyResult, LogEntry, Members, Payload},
@@ -19,9 +19,13 @@ use crate::{
 
 const NEWER: u32 = PROTOCOL_VERSION + 1;
 
-fn take(after: &mut ViewBuilder, index: u64, envelope: &Envelope) -> std::io::Result<ApplyResult> {
+fn apply_entry(
+    builder: &mut ViewBuilder,
+    index: u64,
+    envelope: &Envelope,
+) -> std::io::Result<ApplyResult> {
     let payload = Payload::Proposal(codec::encode(envelope).into());
-    after.apply(LogEntry { at: at(index), payload })
+    builder.apply(LogEntry { at: at(index), payload })
 }
 
 fn by_node(command: Command) -> Envelope {
@@ -40,14 +44,14 @@ fn node_stops_at_the_entry_that_starts_a_newer_protocol() {
     if let Command::Cluster(ClusterCommand::Create(founding)) = &mut created.command {
         founding.protocol_version = NEWER;
     }
-    assert!(has_remedy(&take(&mut ViewBuilder::of(View::default()), 1, &created)));
+    assert!(has_remedy(&apply_entry(&mut ViewBuilder::of(View::default()), 1, &created)));
 
     // A refused command to raise the protocol changes nothing and does not stop the node.
     let raise = by_node(Command::Cluster(ClusterCommand::Raise { to: NEWER }));
-    let mut after = ViewBuilder::of(view(3));
-    let refused = take(&mut after, 4, &raise).unwrap();
+    let mut builder = ViewBuilder::of(view(3));
+    let refused = apply_entry(&mut builder, 4, &raise).unwrap();
     assert!(matches!(refused, ApplyResult(Some(Err(_)))), "{refused:?}");
-    let report = Health {
+    let report = HealthReport {
         disk_used_percent: 1,
         condition: None,
         version: "0.9.0".to_owned(),
@@ -57,8 +61,8 @@ fn node_stops_at_the_entry_that_starts_a_newer_protocol() {
         refused_hosts: Default::default(),
     };
     let report = by_node(Command::Node(NodeCommand::Report(Box::new(report))));
-    take(&mut after, 5, &report).unwrap().0.unwrap().unwrap();
-    assert!(has_remedy(&take(&mut after, 6, &raise)));
+    apply_entry(&mut builder, 5, &report).unwrap().0.unwrap().unwrap();
+    assert!(has_remedy(&apply_entry(&mut builder, 6, &raise)));
 }
 
 #[test]
@@ -69,7 +73,7 @@ fn snapshot_of_a_newer_protocol_is_refused_and_kept() {
     let header = Header { at: Some(at(30)), members: Members::default(), members_at: None };
     let file = write(directory.path(), header, &state).unwrap();
     let refused = read(&file.path).unwrap_err();
-    assert!(matches!(refused, DamageError::Newer { .. }), "{refused}");
+    assert!(matches!(refused, DataDirError::NewerFormat { .. }), "{refused}");
     assert!(refused.to_string().contains("install the newer program"), "{refused}");
     assert_eq!(list(directory.path()).unwrap(), [file.path]);
 }

@@ -2,7 +2,7 @@
 
 use super::{at, view};
 use crate::{
-    DamageError,
+    DataDirError,
     snapshot::{Header, list, read, write},
     types::Members,
 };
@@ -46,10 +46,10 @@ fn a_flipped_bit_or_a_missing_byte_is_noticed() {
         let mut corrupted = good.clone();
         corrupted[byte] ^= 1 << (byte % 8);
         std::fs::write(&file.path, &corrupted).unwrap();
-        assert!(matches!(read(&file.path), Err(DamageError::Damaged { .. })), "byte {byte}");
+        assert!(matches!(read(&file.path), Err(DataDirError::Damaged { .. })), "byte {byte}");
     }
     for end in (0..good.len()).step_by(7) {
         std::fs::write(&file.path, &good[..end]).unwrap();
-        assert!(matches!(read(&file.path), Err(DamageError::Damaged { .. })), "cut at {end}");
+        assert!(matches!(read(&file.path), Err(DataDirError::Damaged { .. })), "cut at {end}");
     }
 }

@@ -23,9 +23,9 @@ use proto::peer::{Frame, peer_client::PeerClient};
 use tokio_stream::Stream;
 use tonic::{Request, Status, transport::Channel};
 
-use super::{Pool, commit_notice, heartbeat::HeartbeatStream, run_of, wire};
+use super::{PeerPool, commit_notice, heartbeat::HeartbeatStream, run_id_of, wire};
 use crate::{
-    ack_tracker::LogPosition,
+    ack_tracker::NodeProgress,
     state_machine::SnapshotContent,
     types::{Ballot, Peer, Position, TypeConfig, Vote},
 };
@@ -33,10 +33,10 @@ use crate::{
 /// Size of a snapshot chunk.
 const CHUNK_BYTES: usize = 1 << 20;
 
-type Rpc = RPCError<TypeConfig>;
+type RpcError = RPCError<TypeConfig>;
 
 /// Makes connections for openraft.
-pub(crate) struct Network(pub(crate) Arc<Pool>);
+pub(crate) struct Network(pub(crate) Arc<PeerPool>);
 
 impl RaftNetworkFactory<TypeConfig> for Network {
     type Network = Connection;
@@ -62,7 +62,7 @@ enum Purpose {
 
 /// openraft's connection to one peer.
 pub(crate) struct Connection {
-    pool: Arc<Pool>,
+    pool: Arc<PeerPool>,
     node: NodeId,
     address: String,
     /// Consecutive failures to open a stream.
@@ -86,20 +86,22 @@ impl Connection {
 
     /// Records that the peer's process `run` has acknowledged the log up to `last` under `ballot`.
     fn record_ack(&self, run: Option<u64>, ballot: Ballot, last: Option<Position>) {
-        self.pool.ack_tracker.record_ack(self.node, run, LogPosition::new(ballot, last));
+        self.pool.ack_tracker.record_ack(self.node, run, NodeProgress::new(ballot, last));
     }
 
-    /// Sends a heartbeat over the stream `kept`, or over a new one if that is missing or broken.
+    /// Sends a heartbeat over the stream `open_stream`, or over a new one if that is missing or broken.
     async fn send_heartbeat(
         &mut self,
-        kept: Option<Box<HeartbeatStream>>,
+        open_stream: Option<Box<HeartbeatStream>>,
         heartbeat: AppendEntriesRequest<TypeConfig>,
     ) -> Result<StreamAppendResult<TypeConfig>, Status> {
         self.pool.record_sent_commit(&heartbeat);
         let ballot = Ballot::from(heartbeat.vote);
-        let frame = wire::pack(&wire::Append::of(heartbeat));
-        let reused = match kept {
-            Some(mut kept) => kept.send(frame.clone()).await.ok().map(|response| (kept, response)),
+        let frame = wire::encode(&wire::AppendRequest::of(heartbeat));
+        let reused = match open_stream {
+            Some(mut open_stream) => {
+                open_stream.send(frame.clone()).await.ok().map(|response| (open_stream, response))
+            }
             None => None,
         };
         let (heartbeats, response) = match reused {
@@ -110,10 +112,10 @@ impl Connection {
                 (Box::new(begun.0), begun.1)
             }
         };
-        let response: wire::Appended = wire::unpack(&response)?;
+        let response: wire::AppendResponse = wire::decode(&response)?;
         // After any other response the peer closes the stream.
-        if let wire::Appended::Upto(last) = response {
-            self.record_ack(heartbeats.run, ballot, last);
+        if let wire::AppendResponse::Upto(last) = response {
+            self.record_ack(heartbeats.run_id, ballot, last);
             self.purpose = Purpose::Heartbeats(Some(heartbeats));
         }
         Ok(response.into_result())
@@ -121,7 +123,7 @@ impl Connection {
 
     /// Reports a failed call as `Unreachable`, from which openraft backs off. It would retry a network error at once,
     /// many times.
-    fn failed(&self, status: &Status) -> Rpc {
+    fn to_unreachable(&self, status: &Status) -> RpcError {
         self.pool.inspect_refusal(status);
         RPCError::Unreachable(Unreachable::new(status))
     }
@@ -131,26 +133,27 @@ impl Connection {
     async fn back_off(&mut self) {
         const DELAY_MS_MIN: u64 = 10;
         const DELAY_MS_MAX: u64 = 500;
-        let most_ms = (DELAY_MS_MIN << self.failures.min(10)).min(DELAY_MS_MAX);
+        let max_ms = (DELAY_MS_MIN << self.failures.min(10)).min(DELAY_MS_MAX);
         self.failures = self.failures.saturating_add(1);
-        tokio::time::sleep(Duration::from_millis(fastrand::u64(most_ms / 2..=most_ms))).await;
+        tokio::time::sleep(Duration::from_millis(fastrand::u64(max_ms / 2..=max_ms))).await;
     }
 
-    async fn vote_as(
+    async fn request_vote(
         &self,
         request: &VoteRequest<TypeConfig>,
-        pre: bool,
+        is_pre_vote: bool,
         option: &RPCOption,
-    ) -> Result<VoteResponse<TypeConfig>, Rpc> {
-        let frame = wire::pack(&wire::AskVote::of(request, pre));
-        let mut rpc = self.request(frame).map_err(|status| self.failed(&status))?;
+    ) -> Result<VoteResponse<TypeConfig>, RpcError> {
+        let frame = wire::encode(&wire::VoteRequestBody::of(request, is_pre_vote));
+        let mut rpc = self.request(frame).map_err(|status| self.to_unreachable(&status))?;
         rpc.set_timeout(option.hard_ttl());
-        let response = self.client().vote(rpc).await.map_err(|status| self.failed(&status))?;
-        let voted: wire::Voted =
-            wire::unpack(response.get_ref()).map_err(|status| self.failed(&status))?;
+        let response =
+            self.client().vote(rpc).await.map_err(|status| self.to_unreachable(&status))?;
+        let voted: wire::VoteResponseBody =
+            wire::decode(response.get_ref()).map_err(|status| self.to_unreachable(&status))?;
         let voted = voted.into_response();
-        if voted.vote_granted && !pre {
-            self.record_ack(run_of(response.metadata()), request.vote.into(), None);
+        if voted.vote_granted && !is_pre_vote {
+            self.record_ack(run_id_of(response.metadata()), request.vote.into(), None);
         }
         Ok(voted)
     }
@@ -164,7 +167,7 @@ impl RaftNetworkV2<TypeConfig> for Connection {
         &mut self,
         request: AppendEntriesRequest<TypeConfig>,
         option: RPCOption,
-    ) -> Result<AppendEntriesResponse<TypeConfig>, Rpc> {
+    ) -> Result<AppendEntriesResponse<TypeConfig>, RpcError> {
         let mut responses = self.stream_append(stream::iter([request]), option).await?;
         match responses.next().await {
             Some(Ok(Ok(upto))) => Ok(AppendEntriesResponse::PartialSuccess(upto)),
@@ -183,33 +186,39 @@ impl RaftNetworkV2<TypeConfig> for Connection {
         &'s mut self,
         mut input: S,
         _option: RPCOption,
-    ) -> BoxFuture<'s, Result<BoxStream<'s, Result<StreamAppendResult<TypeConfig>, Rpc>>, Rpc>>
+    ) -> BoxFuture<
+        's,
+        Result<BoxStream<'s, Result<StreamAppendResult<TypeConfig>, RpcError>>, RpcError>,
+    >
     where
         S: Stream<Item = AppendEntriesRequest<TypeConfig>> + OptionalSend + Unpin + 'static,
     {
         Box::pin(async move {
-            if let Purpose::Heartbeats(kept) = &mut self.purpose {
+            if let Purpose::Heartbeats(open_stream) = &mut self.purpose {
                 // Take the stream, so that it is not reused if this future is dropped before the response.
-                let kept = kept.take();
+                let open_stream = open_stream.take();
                 let Some(heartbeat) = input.next().await else {
                     return Ok(stream::empty().boxed());
                 };
-                let response = self.send_heartbeat(kept, heartbeat).await;
-                let response = response.map_err(|status| self.failed(&status))?;
+                let response = self.send_heartbeat(open_stream, heartbeat).await;
+                let response = response.map_err(|status| self.to_unreachable(&status))?;
                 return Ok(stream::iter([Ok(response)]).boxed());
             }
             let pool = self.pool.clone();
-            let awaited = pool.awaited(self.node);
+            let awaited = pool.commit_awaited(self.node);
             // A request without entries only carries the commit index.
-            let requests =
-                commit_notice::with_entries(input, |request| request.entries.is_empty(), awaited);
+            let requests = commit_notice::piggyback_notices(
+                input,
+                |request| request.entries.is_empty(),
+                awaited,
+            );
             // All requests of a stream have the same ballot.
             let ballot = Arc::new(OnceLock::new());
-            let of_stream = ballot.clone();
+            let stream_ballot = ballot.clone();
             let frames = requests.map(move |request| {
                 pool.record_sent_commit(&request);
-                of_stream.get_or_init(|| Ballot::from(request.vote));
-                wire::pack(&wire::Append::of(request))
+                stream_ballot.get_or_init(|| Ballot::from(request.vote));
+                wire::encode(&wire::AppendRequest::of(request))
             });
             let responses = match self.request(frames) {
                 Ok(request) => self.client().append(request).await,
@@ -218,19 +227,20 @@ impl RaftNetworkV2<TypeConfig> for Connection {
             let responses = match responses {
                 Ok(responses) => responses,
                 Err(status) => {
-                    let error = self.failed(&status);
+                    let error = self.to_unreachable(&status);
                     self.back_off().await;
                     return Err(error);
                 }
             };
             self.failures = 0;
             let this = &*self;
-            let run = run_of(responses.metadata());
+            let run = run_id_of(responses.metadata());
             let responses = responses.into_inner().map(move |response| {
-                let frame = response.map_err(|status| this.failed(&status))?;
-                let response: wire::Appended =
-                    wire::unpack(&frame).map_err(|status| this.failed(&status))?;
-                if let (wire::Appended::Upto(last), Some(ballot)) = (&response, ballot.get()) {
+                let frame = response.map_err(|status| this.to_unreachable(&status))?;
+                let response: wire::AppendResponse =
+                    wire::decode(&frame).map_err(|status| this.to_unreachable(&status))?;
+                if let (wire::AppendResponse::Upto(last), Some(ballot)) = (&response, ballot.get())
+                {
                     this.record_ack(run, *ballot, *last);
                 }
                 Ok(response.into_result())
@@ -243,16 +253,16 @@ impl RaftNetworkV2<TypeConfig> for Connection {
         &mut self,
         request: VoteRequest<TypeConfig>,
         option: RPCOption,
-    ) -> Result<VoteResponse<TypeConfig>, Rpc> {
-        self.vote_as(&request, false, &option).await
+    ) -> Result<VoteResponse<TypeConfig>, RpcError> {
+        self.request_vote(&request, false, &option).await
     }
 
     async fn pre_vote(
         &mut self,
         request: VoteRequest<TypeConfig>,
         option: RPCOption,
-    ) -> Result<VoteResponse<TypeConfig>, Rpc> {
-        self.vote_as(&request, true, &option).await
+    ) -> Result<VoteResponse<TypeConfig>, RpcError> {
+        self.request_vote(&request, true, &option).await
     }
 
     async fn full_snapshot(
@@ -280,18 +290,18 @@ impl RaftNetworkV2<TypeConfig> for Connection {
             let (chunk, reader) = read.await.ok()?.ok()??;
             Some((Frame { body: chunk.into() }, reader))
         });
-        let frames = stream::iter([wire::pack(&first)]).chain(chunks);
-        let mut request = self.request(frames).map_err(|status| self.failed(&status))?;
+        let frames = stream::iter([wire::encode(&first)]).chain(chunks);
+        let mut request = self.request(frames).map_err(|status| self.to_unreachable(&status))?;
         request.set_timeout(option.hard_ttl());
         let mut client = self.client();
         let response = tokio::select! {
             closed = cancel => return Err(StreamingError::Closed(closed)),
-            response = client.snapshot(request) => response.map_err(|status| self.failed(&status))?,
+            response = client.snapshot(request) => response.map_err(|status| self.to_unreachable(&status))?,
         };
         let ballot: Ballot =
-            wire::unpack(response.get_ref()).map_err(|status| self.failed(&status))?;
+            wire::decode(response.get_ref()).map_err(|status| self.to_unreachable(&status))?;
         if (ballot.term, ballot.node) == (first.ballot.term, first.ballot.node) {
-            self.record_ack(run_of(response.metadata()), ballot, first.header.at);
+            self.record_ack(run_id_of(response.metadata()), ballot, first.header.at);
         }
         Ok(SnapshotResponse::new(ballot.into()))
     }
@@ -300,14 +310,17 @@ impl RaftNetworkV2<TypeConfig> for Connection {
         &mut self,
         request: TransferLeaderRequest<TypeConfig>,
         option: RPCOption,
-    ) -> Result<TransferLeaderResponse<TypeConfig>, Rpc> {
-        let frame = wire::pack(&wire::TransferLeader::of(&request));
+    ) -> Result<TransferLeaderResponse<TypeConfig>, RpcError> {
+        let frame = wire::encode(&wire::TransferLeader::of(&request));
         let mut request = self.pool.request(self.node, frame);
         request.set_timeout(option.hard_ttl());
-        let response =
-            self.client().transfer_leader(request).await.map_err(|status| self.failed(&status))?;
+        let response = self
+            .client()
+            .transfer_leader(request)
+            .await
+            .map_err(|status| self.to_unreachable(&status))?;
         let accepted: bool =
-            wire::unpack(response.get_ref()).map_err(|status| self.failed(&status))?;
+            wire::decode(response.get_ref()).map_err(|status| self.to_unreachable(&status))?;
         if accepted {
             return Ok(Ok(()));
         }

@@ -15,21 +15,21 @@ const DELAY: Duration = Duration::from_millis(5);
 
 /// Drops notices (requests that only carry the commit index) if another request follows soon enough. A notice is sent
 /// at once when the `Notify` signals that a caller on the follower is waiting for it.
-pub(super) fn with_entries<T>(
+pub(super) fn piggyback_notices<T>(
     requests: impl Stream<Item = T> + Unpin,
     is_notice: fn(&T) -> bool,
-    awaited: Arc<Notify>,
+    commit_awaited: Arc<Notify>,
 ) -> impl Stream<Item = T> {
     // The last two fields: when entries were last sent, and whether that was soon after the previous ones.
-    let begun = (requests.fuse(), awaited, Box::pin(sleep(DELAY)), None::<Instant>, false);
+    let begun = (requests.fuse(), commit_awaited, Box::pin(sleep(DELAY)), None::<Instant>, false);
     stream::unfold(begun, move |state| async move {
-        let (mut requests, awaited, mut timer, mut last, mut busy) = state;
+        let (mut requests, commit_awaited, mut timer, mut last, mut busy) = state;
         let mut request = requests.next().await?;
         if busy && is_notice(&request) {
             let next = tokio::select! {
                 biased;
                 next = requests.next() => next,
-                () = awaited.notified() => None,
+                () = commit_awaited.notified() => None,
                 () = wait(timer.as_mut(), DELAY) => None,
             };
             request = next.unwrap_or(request);
@@ -38,7 +38,7 @@ pub(super) fn with_entries<T>(
             let before = last.replace(Instant::now());
             busy = before.is_some_and(|before| before.elapsed() < DELAY);
         }
-        Some((request, (requests, awaited, timer, last, busy)))
+        Some((request, (requests, commit_awaited, timer, last, busy)))
     })
 }
 
@@ -66,8 +66,8 @@ mod tests {
     async fn check(inputs: &[(u64, char)], sent: &[(u64, char)]) {
         let begun = Instant::now();
         let (requests, receiver) = mpsc::channel(1);
-        let (inputs, awaited) = (inputs.to_vec(), Arc::new(Notify::new()));
-        let waits = awaited.clone();
+        let (inputs, commit_awaited) = (inputs.to_vec(), Arc::new(Notify::new()));
+        let waits = commit_awaited.clone();
         tokio::spawn(async move {
             for (at_ms, what) in inputs {
                 sleep_until(begun + Duration::from_millis(at_ms)).await;
@@ -78,7 +78,7 @@ mod tests {
             }
         });
         let requests = ReceiverStream::new(receiver);
-        let sends = with_entries(requests, |request| *request == 'n', awaited);
+        let sends = piggyback_notices(requests, |request| *request == 'n', commit_awaited);
         let seen = sends.map(|request| (begun.elapsed().as_millis(), request));
         let sent: Vec<_> = sent.iter().map(|(at_ms, what)| (u128::from(*at_ms), *what)).collect();
         assert_eq!(seen.collect::<Vec<_>>().await, sent);
@@ -87,13 +87,13 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn commit_notice_is_delayed_only_during_bursts() {
         // Low load: notices are sent at once.
-        let seldom = [(0, 'e'), (1, 'n'), (50, 'e'), (51, 'n')];
-        check(&seldom, &seldom).await;
+        let low_load = [(0, 'e'), (1, 'n'), (50, 'e'), (51, 'n')];
+        check(&low_load, &low_load).await;
         // A burst: its last notice is sent separately, after the delay.
-        let row =
+        let burst =
             [(0, 'e'), (1, 'n'), (2, 'e'), (3, 'n'), (4, 'e'), (5, 'n'), (50, 'e'), (51, 'n')];
         let fewer = [(0, 'e'), (1, 'n'), (2, 'e'), (4, 'e'), (10, 'n'), (50, 'e'), (51, 'n')];
-        check(&row, &fewer).await;
+        check(&burst, &fewer).await;
         // A caller starts waiting, before the notice or during its delay.
         let waits =
             [(0, 'e'), (1, 'e'), (2, 'w'), (3, 'n'), (4, 'e'), (5, 'n'), (6, 'w'), (9, 'e')];

@@ -9,7 +9,7 @@ use proto::peer::Frame;
 use tokio::io::AsyncReadExt;
 use tonic::Status;
 
-use super::{Pool, pool::Traffic, wire};
+use super::{PeerPool, pool::Traffic, wire};
 
 /// Size of a chunk.
 const CHUNK_BYTES: usize = 512 << 10;
@@ -38,20 +38,20 @@ pub(super) async fn read(path: &std::path::Path) -> Result<Chunks, Status> {
 }
 
 /// A download from a peer.
-pub struct Fetch(tonic::Streaming<Frame>);
+pub struct Download(tonic::Streaming<Frame>);
 
-impl Fetch {
+impl Download {
     pub(crate) async fn begin(
-        pool: &Pool,
+        pool: &PeerPool,
         from: NodeId,
         file: Digest,
-    ) -> Result<Option<Fetch>, String> {
+    ) -> Result<Option<Download>, String> {
         let address =
             pool.address(from).ok_or_else(|| format!("the address of node {from} is unknown"))?;
         let mut client = pool.client_for(Traffic::Files, from, &address);
-        let call = client.fetch(pool.request(from, wire::pack(&file)));
+        let call = client.fetch(pool.request(from, wire::encode(&file)));
         match tokio::time::timeout(IDLE_TIMEOUT, call).await {
-            Ok(Ok(response)) => Ok(Some(Fetch(response.into_inner()))),
+            Ok(Ok(response)) => Ok(Some(Download(response.into_inner()))),
             Ok(Err(status)) if status.code() == tonic::Code::NotFound => Ok(None),
             Ok(Err(status)) => Err(message_of(&status)),
             Err(_) => Err(timed_out()),

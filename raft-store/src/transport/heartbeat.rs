@@ -6,14 +6,14 @@ use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Status, Streaming, transport::Channel};
 
-use super::run_of;
+use super::run_id_of;
 
 /// An open heartbeat stream.
 pub(super) struct HeartbeatStream {
     heartbeats: mpsc::Sender<Frame>,
     responses: Streaming<Frame>,
     /// The id of the peer's process.
-    pub(super) run: Option<u64>,
+    pub(super) run_id: Option<u64>,
 }
 
 impl HeartbeatStream {
@@ -30,8 +30,8 @@ impl HeartbeatStream {
         let (heartbeats, sent) = mpsc::channel(1);
         heartbeats.send(first).await.map_err(|_| closed())?;
         let responses = client.append(build_request(ReceiverStream::new(sent))?).await?;
-        let run = run_of(responses.metadata());
-        let mut stream = HeartbeatStream { heartbeats, responses: responses.into_inner(), run };
+        let run_id = run_id_of(responses.metadata());
+        let mut stream = HeartbeatStream { heartbeats, responses: responses.into_inner(), run_id };
         let response = stream.response().await?;
         Ok((stream, response))
     }

@@ -62,9 +62,9 @@ impl PeerAuth {
             return Err(denied("the node's data directory is not the one it joined with"));
         }
         // A node that has just joined has no state yet, so it does not know the epoch.
-        let (mine, fresh) = (u32::from(view.state.epoch), view.state.cluster.is_none());
-        let joined = header.epoch < mine && view.state.nodes.contains_key(&node);
-        if header.epoch != mine && !fresh && !joined {
+        let (own_epoch, has_no_state) = (u32::from(view.state.epoch), view.state.cluster.is_none());
+        let caller_just_joined = header.epoch < own_epoch && view.state.nodes.contains_key(&node);
+        if header.epoch != own_epoch && !has_no_state && !caller_just_joined {
             return Err(denied("the caller is in another recovery epoch"));
         }
         let mut boots = self.boots.lock().unwrap_or_else(PoisonError::into_inner);

@@ -9,24 +9,24 @@ use proto::peer::Frame;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, DuplexStream, WriteHalf};
 use tonic::{Code, Streaming};
 
-use super::{Pool, pool::Traffic};
+use super::{PeerPool, pool::Traffic};
 
 /// Buffer size in each direction.
-const WAITING_BYTES_MAX: usize = 64 << 10;
+const BUFFER_BYTES: usize = 64 << 10;
 /// Longest wait for the peer to accept the connection.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Returns the local end, a writer for the data from the peer, and the frames to send to the peer. Dropping the local
 /// end closes the other two.
 pub(super) fn pipe() -> (DuplexStream, WriteHalf<DuplexStream>, impl Stream<Item = Frame>) {
-    let (end, inner) = tokio::io::duplex(WAITING_BYTES_MAX);
+    let (local_end, inner) = tokio::io::duplex(BUFFER_BYTES);
     let (reader, incoming) = tokio::io::split(inner);
     let frames = stream::unfold(reader, |mut reader| async move {
-        let mut chunk = BytesMut::with_capacity(WAITING_BYTES_MAX);
+        let mut chunk = BytesMut::with_capacity(BUFFER_BYTES);
         let read = reader.read_buf(&mut chunk).await.unwrap_or_default();
         (read > 0).then(|| (Frame { body: chunk.freeze() }, reader))
     });
-    (end, incoming, frames)
+    (local_end, incoming, frames)
 }
 
 /// Copies data from the peer to the local end, until either side closes.
@@ -43,15 +43,15 @@ pub(super) async fn copy_from_peer(
 }
 
 /// Opens a connection to a node.
-pub(crate) async fn connect(pool: &Pool, to: NodeId) -> Result<DuplexStream, String> {
+pub(crate) async fn connect(pool: &PeerPool, to: NodeId) -> Result<DuplexStream, String> {
     let address = pool.address(to).ok_or_else(|| format!("the address of node {to} is unknown"))?;
-    let (end, into, frames) = pipe();
+    let (local_end, into, frames) = pipe();
     let mut client = pool.client_for(Traffic::Files, to, &address);
     let call = client.connect_to_driver(pool.request(to, frames));
     match tokio::time::timeout(TIMEOUT, call).await {
         Ok(Ok(response)) => {
             tokio::spawn(copy_from_peer(response.into_inner(), into));
-            Ok(end)
+            Ok(local_end)
         }
         Ok(Err(status)) if status.code() == Code::Unimplemented => {
             Err(format!("node {to} runs an older version that cannot receive guests; upgrade it"))

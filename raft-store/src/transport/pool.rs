@@ -35,7 +35,7 @@ pub(crate) enum Traffic {
 }
 
 /// Connections to other nodes, one per node, kind of traffic and address.
-pub(crate) struct Pool {
+pub(crate) struct PeerPool {
     me: LocalNode,
     pub(crate) environment: Environment,
     channels: Mutex<BTreeMap<(NodeId, Traffic), (String, Channel)>>,
@@ -44,22 +44,31 @@ pub(crate) struct Pool {
     /// The highest commit index that this node has sent to any follower.
     sent_commit: AtomicU64,
     /// By peer: notified when a caller there is waiting for the commit index.
-    awaited: Mutex<BTreeMap<NodeId, Arc<Notify>>>,
+    commit_awaited: Mutex<BTreeMap<NodeId, Arc<Notify>>>,
     views: watch::Receiver<Arc<View>>,
     pub(crate) ack_tracker: Arc<AckTracker>,
 }
 
-impl Pool {
+impl PeerPool {
     pub(crate) fn new(
         me: LocalNode,
         environment: Environment,
         views: watch::Receiver<Arc<View>>,
         ack_tracker: Arc<AckTracker>,
-    ) -> Pool {
+    ) -> PeerPool {
         let removed = watch::Sender::new(false);
         let (channels, sent_commit) = (Mutex::default(), AtomicU64::new(0));
-        let awaited = Mutex::default();
-        Pool { me, environment, channels, removed, sent_commit, awaited, views, ack_tracker }
+        let commit_awaited = Mutex::default();
+        PeerPool {
+            me,
+            environment,
+            channels,
+            removed,
+            sent_commit,
+            commit_awaited,
+            views,
+            ack_tracker,
+        }
     }
 
     /// Returns a peer's address: the one that it last reported, or else the one with which it joined.
@@ -142,9 +151,9 @@ impl Pool {
     }
 
     /// Returns the signal that a caller on `node` is waiting for the commit index.
-    pub(super) fn awaited(&self, node: NodeId) -> Arc<Notify> {
-        let mut awaited = self.awaited.lock().unwrap_or_else(PoisonError::into_inner);
-        awaited.entry(node).or_default().clone()
+    pub(super) fn commit_awaited(&self, node: NodeId) -> Arc<Notify> {
+        let mut commit_awaited = self.commit_awaited.lock().unwrap_or_else(PoisonError::into_inner);
+        commit_awaited.entry(node).or_default().clone()
     }
 
     /// Checks whether a refusal says that this node was removed or has lost acknowledged data.

@@ -24,7 +24,7 @@ use proto::peer::{
 use tokio::{net::TcpListener, sync::watch};
 use tonic::{Request, Response, Status, Streaming, metadata::MetadataValue};
 
-use super::{MESSAGE_BYTES_MAX, RUN, file, peer_auth::PeerAuth, pipe, wire};
+use super::{MESSAGE_BYTES_MAX, RUN_ID, file, peer_auth::PeerAuth, pipe, wire};
 use crate::{
     listener::{self, Limits},
     snapshot,
@@ -63,16 +63,16 @@ impl Service {
     /// Builds a response to a Raft request, with the id of this process.
     fn raft_response<T>(&self, body: T) -> Response<T> {
         let mut response = Response::new(body);
-        let run = MetadataValue::from(self.core.pool.ack_tracker.run);
-        response.metadata_mut().insert(RUN, run);
+        let run = MetadataValue::from(self.core.pool.ack_tracker.run_id);
+        response.metadata_mut().insert(RUN_ID, run);
         response
     }
 
     /// Writes the chunks of a snapshot to a new temporary file and syncs it.
-    async fn receive(&self, mut chunks: Streaming<Frame>) -> Result<Received, Status> {
+    async fn receive_snapshot(&self, mut chunks: Streaming<Frame>) -> Result<ReceivedFile, Status> {
         let number = self.received.fetch_add(1, Ordering::Relaxed);
         let received =
-            Received(self.core.directories.snapshots.join(format!("received-{number}.tmp")));
+            ReceivedFile(self.core.directories.snapshots.join(format!("received-{number}.tmp")));
         let io = |error: std::io::Error| Status::internal(error.to_string());
         let (blocking, path) = (self.core.environment.blocking, received.0.clone());
         let opened = blocking.run(move || File::create(path)).await.and_then(|opened| opened);
@@ -89,9 +89,9 @@ impl Service {
 }
 
 /// A received file. It is deleted on drop, unless it has been renamed.
-struct Received(PathBuf);
+struct ReceivedFile(PathBuf);
 
-impl Drop for Received {
+impl Drop for ReceivedFile {
     fn drop(&mut self) {
         let _ = std::fs::remove_file(&self.0);
     }
@@ -114,16 +114,16 @@ impl Peer for Service {
         // End the stream at an unreadable frame; the sender then retries. Also end it when this node learns that it has
         // lost data, so that it acknowledges nothing more.
         let requests = request.into_inner().scan((), move |(), frame| {
-            let request = frame
-                .ok()
-                .filter(|_| tracker.check_may_vote().is_ok())
-                .and_then(|frame| wire::unpack::<wire::Append>(&frame).ok()?.into_request().ok());
+            let request =
+                frame.ok().filter(|_| tracker.check_may_vote().is_ok()).and_then(|frame| {
+                    wire::decode::<wire::AppendRequest>(&frame).ok()?.into_request().ok()
+                });
             std::future::ready(request)
         });
         let core = self.core.clone();
         let requests = requests.inspect(move |_| core.record_leader_contact());
         let responses = self.core.raft.stream_append(requests).map(|answer| match answer {
-            Ok(result) => Ok(wire::pack(&wire::Appended::of(result))),
+            Ok(result) => Ok(wire::encode(&wire::AppendResponse::of(result))),
             Err(error) => Err(fatal(error)),
         });
         Ok(self.raft_response(Box::pin(responses)))
@@ -131,12 +131,12 @@ impl Peer for Service {
 
     async fn vote(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
         self.peer_auth.member(&request)?;
-        let ask: wire::AskVote = wire::unpack(request.get_ref())?;
+        let ask: wire::VoteRequestBody = wire::decode(request.get_ref())?;
         let pre = ask.pre;
         let ask = ask.into_request();
         let result =
             if pre { self.core.raft.pre_vote(ask).await } else { self.core.raft.vote(ask).await };
-        Ok(self.raft_response(wire::pack(&wire::Voted::of(&result.map_err(fatal)?))))
+        Ok(self.raft_response(wire::encode(&wire::VoteResponseBody::of(&result.map_err(fatal)?))))
     }
 
     async fn snapshot(
@@ -148,8 +148,8 @@ impl Peer for Service {
         let first = chunks.message().await?;
         let first =
             first.ok_or_else(|| Status::invalid_argument("the snapshot stream is empty"))?;
-        let first: wire::AnnounceSnapshot = wire::unpack(&first)?;
-        let received = self.receive(chunks).await?;
+        let first: wire::AnnounceSnapshot = wire::decode(&first)?;
+        let received = self.receive_snapshot(chunks).await?;
         let path = received.0.clone();
         let read = self.core.environment.blocking.run(move || snapshot::read(&path));
         let (file, state) = read.await.map_err(fatal)?.map_err(fatal)?;
@@ -171,46 +171,46 @@ impl Peer for Service {
             // The snapshot arrived late, and the log already contains its last entry. openraft would go back to that
             // entry, and panics in a debug build. Sync the log instead: what is acknowledged must be on disk.
             self.core.log.write_durably(Vec::new()).await.map_err(fatal)?;
-            return Ok(self.raft_response(wire::pack(&first.ballot)));
+            return Ok(self.raft_response(wire::encode(&first.ballot)));
         }
         let content = SnapshotContent { file, state: Some(Arc::new(state)) };
         let snapshot = openraft::Snapshot { meta, snapshot: content };
         let installed = self.core.raft.install_full_snapshot(first.ballot.into(), snapshot).await;
         let SnapshotResponse { vote } = installed.map_err(fatal)?;
-        Ok(self.raft_response(wire::pack(&Ballot::from(vote))))
+        Ok(self.raft_response(wire::encode(&Ballot::from(vote))))
     }
 
     async fn transfer_leader(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
         self.peer_auth.caller(&request)?;
-        let transfer: wire::TransferLeader = wire::unpack(request.get_ref())?;
+        let transfer: wire::TransferLeader = wire::decode(request.get_ref())?;
         let result = self.core.raft.handle_transfer_leader(transfer.into_request()).await;
-        Ok(Response::new(wire::pack(&result.map_err(fatal)?.is_ok())))
+        Ok(Response::new(wire::encode(&result.map_err(fatal)?.is_ok())))
     }
 
     async fn hand_over(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
         self.peer_auth.caller(&request)?;
-        let to: NodeId = wire::unpack(request.get_ref())?;
+        let to: NodeId = wire::decode(request.get_ref())?;
         let handed = self.core.transfer_leader_here(to).await.map_err(|error| error.to_string());
-        Ok(Response::new(wire::pack(&handed)))
+        Ok(Response::new(wire::encode(&handed)))
     }
 
     async fn propose(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
         let caller = self.peer_auth.caller(&request)?;
-        let propose: wire::Propose = wire::unpack(request.get_ref())?;
+        let propose: wire::ProposeRequest = wire::decode(request.get_ref())?;
         if matches!(propose.principal, Principal::Node(node) if node != caller) {
             return Err(Status::permission_denied("a node may not propose as another node"));
         }
-        let proposed = self.core.propose_here(propose).await;
+        let proposed = self.core.propose_as_leader(propose).await;
         // The caller waits for this commit, so send it the commit index without delay.
-        self.core.pool.awaited(caller).notify_one();
-        Ok(Response::new(wire::pack(&proposed)))
+        self.core.pool.commit_awaited(caller).notify_one();
+        Ok(Response::new(wire::encode(&proposed)))
     }
 
     type FetchStream = file::Chunks;
 
     async fn fetch(&self, request: Request<Frame>) -> Result<Response<file::Chunks>, Status> {
         self.peer_auth.caller(&request)?;
-        let file: Digest = wire::unpack(request.get_ref())?;
+        let file: Digest = wire::decode(request.get_ref())?;
         let path = self.core.directories.shared.join(file.to_string());
         Ok(Response::new(file::read(&path).await?))
     }
@@ -224,8 +224,11 @@ impl Peer for Service {
         self.peer_auth.member(&request)?;
         let log = self.core.log.clone();
         let responses = request.into_inner().map(move |frame| {
-            let wire::Confirm { number, ballot } = wire::unpack(&frame?)?;
-            Ok(wire::pack(&wire::Confirmed { number, holds: confirm::holds(&*log, ballot) }))
+            let wire::ConfirmRequest { number, ballot } = wire::decode(&frame?)?;
+            Ok(wire::encode(&wire::ConfirmResponse {
+                number,
+                holds: confirm::holds(&*log, ballot),
+            }))
         });
         // End the stream when Raft stops, so that shutdown does not wait for the next request.
         let core = self.core.clone();
@@ -235,7 +238,7 @@ impl Peer for Service {
 
     async fn remember(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
         self.peer_auth.checked_caller(&request)?;
-        self.core.merge_acks(wire::unpack(request.get_ref())?);
+        self.core.merge_acks(wire::decode(request.get_ref())?);
         Ok(self.raft_response(Frame::default()))
     }
 
@@ -247,7 +250,8 @@ impl Peer for Service {
     ) -> Result<Response<Self::ConnectToDriverStream>, Status> {
         self.peer_auth.caller(&request)?;
         let (end, into, frames) = pipe::pipe();
-        let taken = self.core.connections.get().is_some_and(|taker| taker.try_send(end).is_ok());
+        let taken =
+            self.core.driver_connections.get().is_some_and(|taker| taker.try_send(end).is_ok());
         if !taken {
             return Err(Status::unavailable("the node is not accepting driver connections"));
         }
@@ -257,8 +261,8 @@ impl Peer for Service {
 
     async fn read_index(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
         let caller = self.peer_auth.caller(&request)?;
-        let from = self.core.read_index_here().await;
-        self.core.pool.awaited(caller).notify_one();
-        Ok(Response::new(wire::pack(&from)))
+        let from = self.core.read_index_as_leader().await;
+        self.core.pool.commit_awaited(caller).notify_one();
+        Ok(Response::new(wire::encode(&from)))
     }
 }

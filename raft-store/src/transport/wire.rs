@@ -22,26 +22,26 @@ use crate::{
     types::{Ballot, LogEntry, Position, TypeConfig},
 };
 
-pub(crate) fn pack<T: Serialize>(body: &T) -> Frame {
+pub(crate) fn encode<T: Serialize>(body: &T) -> Frame {
     Frame { body: Bytes::from(codec::encode(body)) }
 }
 
-pub(crate) fn unpack<T: DeserializeOwned>(frame: &Frame) -> Result<T, Status> {
+pub(crate) fn decode<T: DeserializeOwned>(frame: &Frame) -> Result<T, Status> {
     codec::decode(&frame.body).map_err(|error| Status::invalid_argument(error.to_string()))
 }
 
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Append {
+pub(crate) struct AppendRequest {
     ballot: Ballot,
     previous: Option<Position>,
     entries: Vec<LogEntry>,
     committed: Option<Position>,
 }
 
-impl Append {
-    pub(crate) fn of(request: AppendEntriesRequest<TypeConfig>) -> Append {
-        Append {
+impl AppendRequest {
+    pub(crate) fn of(request: AppendEntriesRequest<TypeConfig>) -> AppendRequest {
+        AppendRequest {
             ballot: request.vote.into(),
             previous: request.prev_log_id.map(Into::into),
             entries: request.entries.into_iter().map(LogEntry::of).collect(),
@@ -62,42 +62,42 @@ impl Append {
 }
 
 #[derive(Serialize, Deserialize)]
-pub(crate) enum Appended {
+pub(crate) enum AppendResponse {
     Upto(Option<Position>),
     Conflict(Position),
     HigherVote(Ballot),
 }
 
-impl Appended {
-    pub(crate) fn of(result: StreamAppendResult<TypeConfig>) -> Appended {
+impl AppendResponse {
+    pub(crate) fn of(result: StreamAppendResult<TypeConfig>) -> AppendResponse {
         match result {
-            Ok(upto) => Appended::Upto(upto.map(Into::into)),
-            Err(StreamAppendError::Conflict(at)) => Appended::Conflict(at.into()),
-            Err(StreamAppendError::HigherVote(vote)) => Appended::HigherVote(vote.into()),
+            Ok(upto) => AppendResponse::Upto(upto.map(Into::into)),
+            Err(StreamAppendError::Conflict(at)) => AppendResponse::Conflict(at.into()),
+            Err(StreamAppendError::HigherVote(vote)) => AppendResponse::HigherVote(vote.into()),
         }
     }
 
     pub(crate) fn into_result(self) -> StreamAppendResult<TypeConfig> {
         match self {
-            Appended::Upto(upto) => Ok(upto.map(Into::into)),
-            Appended::Conflict(at) => Err(StreamAppendError::Conflict(at.into())),
-            Appended::HigherVote(ballot) => Err(StreamAppendError::HigherVote(ballot.into())),
+            AppendResponse::Upto(upto) => Ok(upto.map(Into::into)),
+            AppendResponse::Conflict(at) => Err(StreamAppendError::Conflict(at.into())),
+            AppendResponse::HigherVote(ballot) => Err(StreamAppendError::HigherVote(ballot.into())),
         }
     }
 }
 
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct AskVote {
+pub(crate) struct VoteRequestBody {
     pub(crate) pre: bool,
     ballot: Ballot,
     last: Option<Position>,
     transfer: bool,
 }
 
-impl AskVote {
-    pub(crate) fn of(request: &VoteRequest<TypeConfig>, pre: bool) -> AskVote {
-        AskVote {
+impl VoteRequestBody {
+    pub(crate) fn of(request: &VoteRequest<TypeConfig>, pre: bool) -> VoteRequestBody {
+        VoteRequestBody {
             pre,
             ballot: request.vote.into(),
             last: request.last_log_id.map(Into::into),
@@ -114,15 +114,15 @@ impl AskVote {
 
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Voted {
+pub(crate) struct VoteResponseBody {
     ballot: Ballot,
     granted: bool,
     last: Option<Position>,
 }
 
-impl Voted {
-    pub(crate) fn of(response: &VoteResponse<TypeConfig>) -> Voted {
-        Voted {
+impl VoteResponseBody {
+    pub(crate) fn of(response: &VoteResponse<TypeConfig>) -> VoteResponseBody {
+        VoteResponseBody {
             ballot: response.vote.into(),
             granted: response.vote_granted,
             last: response.last_log_id.map(Into::into),
@@ -170,21 +170,21 @@ impl TransferLeader {
 /// A command forwarded to the leader, which adds the timestamps.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Propose {
+pub(crate) struct ProposeRequest {
     pub(crate) principal: Principal,
     pub(crate) request: Option<Request>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) trace: Option<Trace>,
     /// The ballot of the only leader that may append it, so that an attempt lost with one leader is not executed by a
     /// later one. Since protocol 5.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) only_by: Option<Ballot>,
+    #[serde(rename = "only_by", default, skip_serializing_if = "Option::is_none")]
+    pub(crate) pinned_leader: Option<Ballot>,
     pub(crate) command: Command,
 }
 
 /// The outcome of a proposal.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) enum Proposed {
+pub(crate) enum ProposeResponse {
     Accepted(Outcome),
     Rejected(Rejected),
     /// Not executed. Holds the leader to try instead, if known.
@@ -198,15 +198,15 @@ pub(crate) enum Proposed {
 /// Asks whether a node's vote is still `ballot`.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Confirm {
+pub(crate) struct ConfirmRequest {
     pub(crate) number: u64,
     pub(crate) ballot: Ballot,
 }
 
-/// The response to `Confirm`.
+/// The response to `ConfirmRequest`.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Confirmed {
+pub(crate) struct ConfirmResponse {
     /// The number of the request.
     pub(crate) number: u64,
     pub(crate) holds: bool,
@@ -214,7 +214,7 @@ pub(crate) struct Confirmed {
 
 /// The response to a request for a read index.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) enum ReadFrom {
+pub(crate) enum ReadIndexResponse {
     Entry(Option<Position>),
     NotLeader(Option<NodeId>),
     Unavailable(String),

@@ -18,22 +18,22 @@ use super::Record;
 pub(super) const HEADER_BYTES: usize = 24;
 const ALIGNMENT: usize = 8;
 /// Magic of an unsealed frame, the only kind before protocol 5.
-const PLAIN: u32 = u32::from_le_bytes(*b"NCF1");
+const UNSEALED: u32 = u32::from_le_bytes(*b"NCF1");
 pub(super) const SEALED: u32 = u32::from_le_bytes(*b"NCF2");
 /// Longest valid payload, for writing and reading.
 pub(super) const PAYLOAD_BYTES_MAX: usize = 64 << 20;
 
 /// Determines which frames are valid in this log.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Key {
+pub(super) struct FrameRules {
     pub(super) seal: Option<NonZeroU32>,
     /// Whether unsealed frames are valid. False after the first sealed one.
-    pub(super) plain: bool,
+    pub(super) allows_unsealed: bool,
 }
 
 /// Chains a frame to the previous one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Link {
+pub(super) struct ChainLink {
     /// The number of the next frame.
     pub(super) sequence: u64,
     /// The checksum of the frame before.
@@ -46,7 +46,7 @@ pub(super) enum Decoded {
     Valid {
         records: Vec<Record>,
         bytes: usize,
-        next: Link,
+        next: ChainLink,
         previous_crc: u32,
         sequence: u64,
         sealed: bool,
@@ -58,7 +58,11 @@ pub(super) enum Decoded {
 }
 
 /// Encodes `records` as a frame. Also returns the link for the next frame.
-pub(super) fn encode(records: &[Record], link: Link, seal: Option<NonZeroU32>) -> (Vec<u8>, Link) {
+pub(super) fn encode(
+    records: &[Record],
+    link: ChainLink,
+    seal: Option<NonZeroU32>,
+) -> (Vec<u8>, ChainLink) {
     let weight_bytes = records.iter().map(Record::weight_bytes).sum::<usize>();
     let mut bytes = Vec::with_capacity(HEADER_BYTES + weight_bytes + ALIGNMENT);
     bytes.resize(HEADER_BYTES, 0);
@@ -71,7 +75,7 @@ pub(super) fn encode(records: &[Record], link: Link, seal: Option<NonZeroU32>) -
         bytes[length_at..begin].copy_from_slice(&length.to_le_bytes());
     }
     let length = bytes.len() - HEADER_BYTES;
-    let magic = if seal.is_some() { SEALED } else { PLAIN };
+    let magic = if seal.is_some() { SEALED } else { UNSEALED };
     bytes[0..4].copy_from_slice(&magic.to_le_bytes());
     bytes[4..8].copy_from_slice(&u32_of(length).to_le_bytes());
     bytes[8..16].copy_from_slice(&link.sequence.to_le_bytes());
@@ -79,7 +83,7 @@ pub(super) fn encode(records: &[Record], link: Link, seal: Option<NonZeroU32>) -
     let crc = checksum(&bytes, seal);
     bytes[20..24].copy_from_slice(&crc.to_le_bytes());
     bytes.resize(bytes.len().next_multiple_of(ALIGNMENT), 0);
-    (bytes, Link { sequence: link.sequence + 1, crc })
+    (bytes, ChainLink { sequence: link.sequence + 1, crc })
 }
 
 /// Computes the checksum of an unpadded frame, skipping the checksum field.
@@ -95,14 +99,14 @@ fn u32_of(length: usize) -> u32 {
 }
 
 /// Decodes the frame at the start of `bytes`.
-pub(super) fn decode(bytes: &[u8], key: Key) -> Decoded {
+pub(super) fn decode(bytes: &[u8], rules: FrameRules) -> Decoded {
     let word = |at: usize| -> Option<u32> {
         Some(u32::from_le_bytes(bytes.get(at..at + 4)?.try_into().ok()?))
     };
     let parse = || -> Option<Decoded> {
         let seal = match word(0)? {
-            PLAIN if key.plain => None,
-            SEALED => Some(key.seal?),
+            UNSEALED if rules.allows_unsealed => None,
+            SEALED => Some(rules.seal?),
             _ => return None,
         };
         let length = usize::try_from(word(4)?).ok()?;
@@ -119,7 +123,7 @@ pub(super) fn decode(bytes: &[u8], key: Key) -> Decoded {
             return Some(Decoded::Unknown { sequence });
         };
         let bytes = (HEADER_BYTES + length).next_multiple_of(ALIGNMENT);
-        let next = Link { sequence: sequence + 1, crc };
+        let next = ChainLink { sequence: sequence + 1, crc };
         let sealed = seal.is_some();
         Some(Decoded::Valid { records, bytes, next, previous_crc, sequence, sealed })
     };
@@ -140,15 +144,20 @@ pub(crate) fn records(mut payload: &[u8]) -> Option<Vec<Record>> {
 
 /// Whether `bytes` contains a valid unsealed frame anywhere.
 pub(crate) fn contains_frame(bytes: &[u8]) -> bool {
-    find_later(bytes, 0, 0, Key { seal: None, plain: true }).is_some()
+    find_later(bytes, 0, 0, FrameRules { seal: None, allows_unsealed: true }).is_some()
 }
 
 /// Returns the offset of the first valid frame at or after `from` whose sequence number is at least `sequence`.
-pub(super) fn find_later(bytes: &[u8], from: usize, sequence: u64, key: Key) -> Option<usize> {
+pub(super) fn find_later(
+    bytes: &[u8],
+    from: usize,
+    sequence: u64,
+    rules: FrameRules,
+) -> Option<usize> {
     let mut at = from.next_multiple_of(ALIGNMENT);
     while at + HEADER_BYTES <= bytes.len() {
         if let Decoded::Valid { sequence: found, .. } | Decoded::Unknown { sequence: found } =
-            decode(&bytes[at..], key)
+            decode(&bytes[at..], rules)
             && found >= sequence
         {
             return Some(at);
@@ -164,7 +173,7 @@ mod tests {
     use crate::types::Ballot;
 
     const SEAL: Option<NonZeroU32> = NonZeroU32::new(0x0009_1ce5);
-    const KEY: Key = Key { seal: SEAL, plain: true };
+    const RULES: FrameRules = FrameRules { seal: SEAL, allows_unsealed: true };
 
     fn ballot(term: u64) -> Record {
         Record::Ballot(Ballot { term, node: 1, committed: false })
@@ -172,11 +181,11 @@ mod tests {
 
     #[test]
     fn a_frame_is_read_as_it_was_written() {
-        let link = Link { sequence: 5, crc: 77 };
+        let link = ChainLink { sequence: 5, crc: 77 };
         for seal in [None, SEAL] {
             let (bytes, after) = encode(&[ballot(1), ballot(2)], link, seal);
             let Decoded::Valid { records, bytes: length, next, previous_crc, sequence, sealed } =
-                decode(&bytes, KEY)
+                decode(&bytes, RULES)
             else {
                 panic!("not whole")
             };
@@ -188,28 +197,28 @@ mod tests {
 
     #[test]
     fn frame_of_another_log_is_invalid() {
-        let (plain, _) = encode(&[ballot(1)], Link::default(), None);
-        let (sealed, _) = encode(&[ballot(1)], Link::default(), SEAL);
-        let reads = |bytes: &[u8], key| matches!(decode(bytes, key), Decoded::Valid { .. });
-        let other = Key { seal: NonZeroU32::new(1), ..KEY };
-        assert!(!reads(&plain, Key { plain: false, ..KEY }));
-        assert!(!reads(&sealed, other) && !reads(&sealed, Key { seal: None, ..KEY }));
+        let (plain, _) = encode(&[ballot(1)], ChainLink::default(), None);
+        let (sealed, _) = encode(&[ballot(1)], ChainLink::default(), SEAL);
+        let reads = |bytes: &[u8], rules| matches!(decode(bytes, rules), Decoded::Valid { .. });
+        let other = FrameRules { seal: NonZeroU32::new(1), ..RULES };
+        assert!(!reads(&plain, FrameRules { allows_unsealed: false, ..RULES }));
+        assert!(!reads(&sealed, other) && !reads(&sealed, FrameRules { seal: None, ..RULES }));
     }
 
     #[test]
     fn every_flipped_bit_and_every_missing_byte_is_noticed() {
         for seal in [None, SEAL] {
-            let (bytes, _) = encode(&[ballot(1)], Link::default(), seal);
-            let Decoded::Valid { records, .. } = decode(&bytes, KEY) else { panic!("not whole") };
+            let (bytes, _) = encode(&[ballot(1)], ChainLink::default(), seal);
+            let Decoded::Valid { records, .. } = decode(&bytes, RULES) else { panic!("not whole") };
             let payload = 4 + domain::codec::encode(&records[0]).len();
             let end = HEADER_BYTES + payload;
             for bit in 0..end * 8 {
                 let mut corrupted = bytes.clone();
                 corrupted[bit / 8] ^= 1 << (bit % 8);
-                assert!(matches!(decode(&corrupted, KEY), Decoded::Invalid), "bit {bit}");
+                assert!(matches!(decode(&corrupted, RULES), Decoded::Invalid), "bit {bit}");
             }
             for end in 0..end {
-                assert!(matches!(decode(&bytes[..end], KEY), Decoded::Invalid), "cut at {end}");
+                assert!(matches!(decode(&bytes[..end], RULES), Decoded::Invalid), "cut at {end}");
             }
         }
     }

@@ -47,7 +47,7 @@ impl Index {
             }
             Record::Purge(upto) => self.purge(*upto),
             Record::Committed(at) => self.committed = Some(*at),
-            Record::Remembered(memory) => self.remembered.clone_from(memory),
+            Record::Remembered(peer_acks) => self.remembered.clone_from(peer_acks),
         }
     }
 

@@ -4,10 +4,10 @@ use std::{num::NonZeroU32, path::Path};
 
 use super::{
     Index, Record,
-    frame::{self, Decoded, Key, Link},
+    frame::{self, ChainLink, Decoded, FrameRules},
     segment,
 };
-use crate::error::DamageError;
+use crate::error::DataDirError;
 
 /// The position at which writing resumes.
 #[derive(Clone, Copy, Debug, Default)]
@@ -15,10 +15,10 @@ pub(super) struct Tail {
     /// The newest segment; 0 when there is none.
     pub(super) segment: u64,
     /// Offset of its last valid frame.
-    pub(super) last: u64,
+    pub(super) last_offset: u64,
     /// Offset after its last valid frame.
     pub(super) end: u64,
-    pub(super) link: Link,
+    pub(super) link: ChainLink,
 }
 
 pub(super) struct Recovered {
@@ -31,27 +31,27 @@ pub(super) struct Recovered {
 pub(super) fn recover(
     directory: &Path,
     seal: Option<NonZeroU32>,
-) -> Result<Recovered, DamageError> {
-    let numbers = segment::list(directory).map_err(DamageError::io(directory))?;
+) -> Result<Recovered, DataDirError> {
+    let numbers = segment::list(directory).map_err(DataDirError::io(directory))?;
     let mut index = Index::default();
     let mut tail = Tail::default();
-    let mut key = Key { seal, plain: true };
+    let mut rules = FrameRules { seal, allows_unsealed: true };
     // The sequence number of the first frame found.
-    let mut begun = None;
+    let mut first_sequence = None;
     for number in &numbers {
         let path = segment::path(directory, *number);
-        let bytes = std::fs::read(&path).map_err(DamageError::io(&path))?;
-        let damaged = |offset: usize, what: &str| DamageError::Damaged {
+        let bytes = std::fs::read(&path).map_err(DataDirError::io(&path))?;
+        let damaged = |offset: usize, what: &str| DataDirError::Damaged {
             file: path.clone(),
             offset: offset as u64,
             what: what.to_owned(),
         };
         let mut at = 0;
         while let Decoded::Valid { records, bytes: length, next, previous_crc, sequence, sealed } =
-            frame::decode(&bytes[at..], key)
+            frame::decode(&bytes[at..], rules)
         {
             let first = at == 0;
-            if begun.is_none() {
+            if first_sequence.is_none() {
                 if !first || !matches!(records.first(), Some(Record::Checkpoint { .. })) {
                     return Err(damaged(at, "the oldest segment does not begin with a checkpoint"));
                 }
@@ -61,18 +61,18 @@ pub(super) fn recover(
             } else if sequence > tail.link.sequence || previous_crc != tail.link.crc {
                 return Err(damaged(at, "a frame before this one is missing"));
             }
-            begun.get_or_insert(sequence);
-            key.plain &= !sealed;
+            first_sequence.get_or_insert(sequence);
+            rules.allows_unsealed &= !sealed;
             records.iter().for_each(|record| index.apply(record));
-            let last = at as u64;
+            let last_offset = at as u64;
             at += length;
-            tail = Tail { segment: *number, last, end: at as u64, link: next };
+            tail = Tail { segment: *number, last_offset, end: at as u64, link: next };
         }
-        if let Decoded::Unknown { sequence } = frame::decode(&bytes[at..], key)
-            && (begun.is_none() || sequence >= tail.link.sequence)
+        if let Decoded::Unknown { sequence } = frame::decode(&bytes[at..], rules)
+            && (first_sequence.is_none() || sequence >= tail.link.sequence)
         {
             let what = "a newer program wrote this log: install the newer program".to_owned();
-            return Err(DamageError::Newer { file: path.clone(), what });
+            return Err(DataDirError::NewerFormat { file: path.clone(), what });
         }
         if seal.is_none() && bytes[at..].starts_with(&frame::SEALED.to_le_bytes()) {
             return Err(damaged(
@@ -81,24 +81,24 @@ pub(super) fn recover(
             ));
         }
         // If no frame has been read yet, any later valid frame shows that the start of the log is lost.
-        let wanted = if begun.is_some() { tail.link.sequence } else { 0 };
-        if let Some(later) = frame::find_later(&bytes, at, wanted, key) {
+        let min_sequence = if first_sequence.is_some() { tail.link.sequence } else { 0 };
+        if let Some(later) = frame::find_later(&bytes, at, min_sequence, rules) {
             let what = format!("a broken frame is followed by a valid one at byte {later}");
             return Err(damaged(at, &what));
         }
-        let cut =
+        let is_torn =
             bytes.get(at..at + frame::HEADER_BYTES).is_some_and(|header| header[..4] != [0; 4]);
-        if cut && tail.segment == *number {
+        if is_torn && tail.segment == *number {
             tracing::info!(file = %path.display(), offset = at, "the log ends with an incomplete write, which was never acknowledged; ignoring it");
         }
     }
     let inconsistent =
-        |what| Err(DamageError::Inconsistent { directory: directory.to_owned(), what });
+        |what| Err(DataDirError::Inconsistent { directory: directory.to_owned(), what });
     if let Some(missing) = index.first_gap() {
         return inconsistent(format!("entry {missing} is missing from the log"));
     }
     // Segments are removed only after a purge.
-    if begun > Some(0) && index.purged.is_none() {
+    if first_sequence > Some(0) && index.purged.is_none() {
         return inconsistent("the log's first segment is missing".to_owned());
     }
     Ok(Recovered { index, tail })

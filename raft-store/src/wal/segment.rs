@@ -79,8 +79,8 @@ pub(super) fn create(directory: &Path, number: u64, capacity: u64) -> io::Result
 pub(super) fn retire(directory: &Path, number: u64, capacity: u64) -> io::Result<()> {
     const SPARES_MAX: usize = 2;
     let file = path(directory, number);
-    let usual = file.metadata()?.len() == capacity;
-    if usual && spares(directory)?.len() < SPARES_MAX {
+    let has_standard_size = file.metadata()?.len() == capacity;
+    if has_standard_size && spares(directory)?.len() < SPARES_MAX {
         std::fs::rename(&file, spare_path(directory, number))
     } else {
         std::fs::remove_file(&file)

@@ -16,7 +16,7 @@ use std::{
 
 use super::{
     Index, Record, WalOptions, Write,
-    frame::{self, Link},
+    frame::{self, ChainLink},
     recovery::Tail,
     segment::{self, Segment},
 };
@@ -41,14 +41,14 @@ pub(super) struct Writer {
     directory: PathBuf,
     options: WalOptions,
     segment: Segment,
-    link: Link,
+    link: ChainLink,
     index: Arc<RwLock<Index>>,
     /// By older segment: an upper bound of the entry indexes in it.
-    older: BTreeMap<u64, u64>,
+    older_segments: BTreeMap<u64, u64>,
     failed: bool,
-    syncs: telemetry::series::Histogram,
+    sync_durations: telemetry::series::Histogram,
     slowest_ms: Arc<AtomicU32>,
-    written: telemetry::series::Counter,
+    written_bytes: telemetry::series::Counter,
     seal: Arc<AtomicU32>,
 }
 
@@ -62,7 +62,7 @@ impl Writer {
         seal: Arc<AtomicU32>,
     ) -> io::Result<Writer> {
         let last = index.read().unwrap_or_else(PoisonError::into_inner).last();
-        let older: BTreeMap<u64, u64> = segment::list(directory)?
+        let older_segments: BTreeMap<u64, u64> = segment::list(directory)?
             .into_iter()
             .filter(|number| *number < tail.segment)
             // Their entries are not read again. They are retired once the log is purged up to its current end.
@@ -87,17 +87,17 @@ impl Writer {
             segment,
             link: tail.link,
             index,
-            older,
+            older_segments,
             failed: false,
-            syncs: metrics::SYNC.of::<&str>([]),
+            sync_durations: metrics::SYNC.of::<&str>([]),
             slowest_ms: Arc::default(),
-            written: metrics::WRITTEN.of::<&str>([]),
+            written_bytes: metrics::WRITTEN_BYTES.of::<&str>([]),
             seal,
         };
         // A crashed process's last write may be only in the page cache, and after a failed sync the kernel marks those
         // pages clean. From now on that write counts as acknowledged. So rewrite and sync the last frame, the only one
         // that can be unsynced.
-        writer.rewrite(tail)?;
+        writer.rewrite_last_frame(tail)?;
         if fresh {
             let checkpoint = writer.checkpoint();
             writer.frame(&[checkpoint])?;
@@ -105,11 +105,11 @@ impl Writer {
         Ok(writer)
     }
 
-    fn rewrite(&self, tail: Tail) -> io::Result<()> {
-        let length = usize::try_from(tail.end - tail.last).map_err(io::Error::other)?;
+    fn rewrite_last_frame(&self, tail: Tail) -> io::Result<()> {
+        let length = usize::try_from(tail.end - tail.last_offset).map_err(io::Error::other)?;
         let mut frame = vec![0; length];
-        self.segment.file.read_exact_at(&mut frame, tail.last)?;
-        self.segment.file.write_all_at(&frame, tail.last)?;
+        self.segment.file.read_exact_at(&mut frame, tail.last_offset)?;
+        self.segment.file.write_all_at(&frame, tail.last_offset)?;
         self.segment.file.sync_data()
     }
 
@@ -183,10 +183,10 @@ impl Writer {
             SyncPolicy::NeverForTests => {}
         }
         let took = begun.elapsed();
-        self.syncs.record(took.as_secs_f64());
+        self.sync_durations.record(took.as_secs_f64());
         let took_ms = u32::try_from(took.as_millis()).unwrap_or(u32::MAX);
         self.slowest_ms.fetch_max(took_ms, Ordering::Relaxed);
-        self.written.increment(bytes.len() as u64);
+        self.written_bytes.increment(bytes.len() as u64);
         self.segment.end += bytes.len() as u64;
         self.link = after;
         Ok(())
@@ -196,7 +196,7 @@ impl Writer {
     fn rotate(&mut self, bytes: u64) -> io::Result<()> {
         const CHECKPOINT_BYTES: u64 = 1024;
         let last = self.index.read().unwrap_or_else(PoisonError::into_inner).last();
-        self.older.insert(self.segment.number, last.map_or(0, |last| last.index));
+        self.older_segments.insert(self.segment.number, last.map_or(0, |last| last.index));
         let capacity = self.options.segment_bytes.max(bytes + CHECKPOINT_BYTES);
         self.segment = segment::create(&self.directory, self.segment.number + 1, capacity)?;
         Ok(())
@@ -226,12 +226,14 @@ impl Writer {
             | Record::Remembered(_) => None,
         });
         let Some(purged) = purged.max() else { return Ok(()) };
-        while let Some((number, newest)) = self.older.first_key_value().map(|(n, e)| (*n, *e)) {
+        while let Some((number, newest)) =
+            self.older_segments.first_key_value().map(|(n, e)| (*n, *e))
+        {
             if newest > purged {
                 break;
             }
             segment::retire(&self.directory, number, self.options.segment_bytes)?;
-            self.older.remove(&number);
+            self.older_segments.remove(&number);
         }
         segment::sync_directory(&self.directory)
     }

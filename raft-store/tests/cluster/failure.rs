@@ -3,18 +3,18 @@
 use domain::{envelope::Command, node::NodeCommand, principal::Principal};
 use novacron_raft_store::{Consistency, ProposeError, StoreError, Timing};
 
-use crate::harness::{Cluster, TIMEOUT, create, id, name};
+use crate::harness::{Cluster, TIMEOUT, create_project, id, name};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_lost_leader_is_replaced() {
-    let mut cluster = Cluster::of(3, Timing::relaxed()).await;
-    create(&cluster.leader().await, "before", 1).await.unwrap();
+    let mut cluster = Cluster::with_voters(3, Timing::relaxed()).await;
+    create_project(&cluster.leader().await, "before", 1).await.unwrap();
     let leader = cluster.leader().await.node();
     cluster.stop(leader).await;
     // Propose at once: the survivor retries until there is a new leader.
     let survivor = cluster.running.values().next().unwrap().clone();
     let (after, taken) =
-        tokio::join!(create(&survivor, "after", 2), create(&survivor, "before", 3));
+        tokio::join!(create_project(&survivor, "after", 2), create_project(&survivor, "before", 3));
     after.unwrap();
     // An attempt pinned to the lost leader cannot be executed later, so the new leader's refusal is final.
     assert!(matches!(taken, Err(ProposeError::Rejected(_))), "{taken:?}");
@@ -26,7 +26,7 @@ async fn a_lost_leader_is_replaced() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn removed_node_learns_of_its_removal() {
-    let mut cluster = Cluster::of(3, Timing::relaxed()).await;
+    let mut cluster = Cluster::with_voters(3, Timing::relaxed()).await;
     let leader = cluster.leader().await;
     let node = *cluster.running.keys().find(|node| **node != leader.node()).unwrap();
     cluster.stop(node).await;
@@ -40,7 +40,7 @@ async fn removed_node_learns_of_its_removal() {
     let store = cluster.open(node).await;
     let mut removed = store.removed();
     tokio::time::timeout(TIMEOUT, removed.wait_for(|removed| *removed)).await.unwrap().unwrap();
-    let refused = create(&store, "by-a-ghost", 9).await;
+    let refused = create_project(&store, "by-a-ghost", 9).await;
     assert!(refused.is_err());
     cluster.stop(node).await;
     cluster.await_agreement().await;
@@ -50,7 +50,7 @@ async fn removed_node_learns_of_its_removal() {
 #[tokio::test(flavor = "multi_thread")]
 async fn directory_in_use_or_without_its_log_is_refused() {
     let mut cluster = Cluster::init(Timing::relaxed()).await;
-    create(&cluster.leader().await, "something", 1).await.unwrap();
+    create_project(&cluster.leader().await, "something", 1).await.unwrap();
     let error = cluster.try_open(1).await.err().unwrap().to_string();
     assert!(error.contains("in use by another process"), "{error}");
     cluster.stop(1).await;
@@ -77,7 +77,7 @@ async fn damaged_copy_or_snapshot_is_recovered_from_the_other() {
     let timing = Timing { snapshot_entries: 50, kept_entries: 10, ..Timing::relaxed() };
     let mut cluster = Cluster::init(timing).await;
     for n in 0..200 {
-        create(&cluster.leader().await, &format!("p{n}"), n).await.unwrap();
+        create_project(&cluster.leader().await, &format!("p{n}"), n).await.unwrap();
     }
     let directory = cluster.nodes[&1].directory.clone();
     cluster.stop(1).await;
@@ -128,7 +128,7 @@ async fn damaged_copy_or_snapshot_is_recovered_from_the_other() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn node_stopped_before_its_first_vote_restarts() {
-    let mut cluster = Cluster::of(1, Timing::relaxed()).await;
+    let mut cluster = Cluster::with_voters(1, Timing::relaxed()).await;
     let node = cluster.admit().await;
     for _ in 0..2 {
         cluster.open(node).await;

@@ -21,7 +21,7 @@ use domain::{
 use newtype_uuid::{GenericUuid, TypedUuid, TypedUuidKind};
 use novacron_raft_store::{
     Founder, Options, ProposeError, Store, Timing, WalOptions,
-    identity::{Authority, Identity, Subject, request_key_digest, signing_request},
+    identity::{CertAuthority, Identity, Subject, request_key_digest, signing_request},
 };
 
 pub fn id<K: TypedUuidKind>(n: u128) -> TypedUuid<K> {
@@ -55,7 +55,7 @@ pub struct Node {
 pub struct Cluster {
     pub id: ClusterId,
     root: tempfile::TempDir,
-    authority: Authority,
+    authority: CertAuthority,
     pub timing: Timing,
     pub nodes: BTreeMap<NodeId, Node>,
     pub running: BTreeMap<NodeId, Store>,
@@ -74,7 +74,7 @@ impl Cluster {
         let mut cluster = Cluster {
             id: id(7),
             root: tempfile::tempdir().unwrap(),
-            authority: Authority::create("test").unwrap(),
+            authority: CertAuthority::create("test").unwrap(),
             timing,
             nodes: BTreeMap::new(),
             running: BTreeMap::new(),
@@ -110,11 +110,11 @@ impl Cluster {
     }
 
     /// Creates a cluster with `count` voters.
-    pub async fn of(count: usize, timing: Timing) -> Cluster {
+    pub async fn with_voters(count: usize, timing: Timing) -> Cluster {
         let mut cluster = Cluster::init(timing).await;
         for _ in 1..count {
             let node = cluster.join().await;
-            cluster.vote(node).await;
+            cluster.promote_to_voter(node).await;
         }
         cluster
     }
@@ -149,7 +149,7 @@ impl Cluster {
             cluster: self.id,
             node,
             peer_address: row.address,
-            shared: row.directory.join("shared"),
+            shared_files_dir: row.directory.join("shared"),
             timing: self.timing,
             wal: WalOptions { segment_bytes: 1 << 20, ..WalOptions::default() },
         };
@@ -190,7 +190,7 @@ impl Cluster {
     }
 
     /// Waits until a node has caught up and promotes it to voter.
-    pub async fn vote(&mut self, node: NodeId) {
+    pub async fn promote_to_voter(&mut self, node: NodeId) {
         self.await_agreement().await;
         let leader = self.leader().await;
         let mut voters = leader.status().voters;
@@ -210,7 +210,7 @@ impl Cluster {
             }
             for (leader, count) in votes {
                 if let Some(store) = self.running.get(&leader)
-                    && store.status().leads
+                    && store.status().is_leader
                     && count * 2 > self.running.len()
                 {
                     return store.clone();
@@ -235,14 +235,18 @@ impl Cluster {
         let deadline = tokio::time::Instant::now() + TIMEOUT;
         loop {
             let views: Vec<_> = self.running.values().map(Store::view).collect();
-            if views.windows(2).all(|pair| pair[0].at == pair[1].at) {
+            if views.windows(2).all(|pair| pair[0].last_applied == pair[1].last_applied) {
                 for pair in views.windows(2) {
-                    assert_eq!(pair[0].chain(), pair[1].chain(), "the histories differ");
+                    assert_eq!(
+                        pair[0].history_hash(),
+                        pair[1].history_hash(),
+                        "the histories differ"
+                    );
                     assert_eq!(pair[0].state, pair[1].state, "the states differ");
                 }
                 return;
             }
-            let seen: Vec<_> = views.iter().map(|view| view.at).collect();
+            let seen: Vec<_> = views.iter().map(|view| view.last_applied).collect();
             assert!(tokio::time::Instant::now() < deadline, "they do not agree: {seen:?}");
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
@@ -256,14 +260,18 @@ impl Cluster {
     }
 }
 
-pub fn project(text: &str) -> Command {
+pub fn create_project_command(text: &str) -> Command {
     Command::Project(ProjectCommand::Create { name: name(text) })
 }
 
 /// Creates a project through this node, under a request id of its own.
-pub async fn create(store: &Store, text: &str, request: u128) -> Result<Outcome, ProposeError> {
+pub async fn create_project(
+    store: &Store,
+    text: &str,
+    request: u128,
+) -> Result<Outcome, ProposeError> {
     let request_id: RequestId = id(request);
     let digest = Digest::sha256(text.as_bytes());
     let request = Request { id: request_id, digest, since: None };
-    store.propose(Principal::Credential(id(1)), Some(request), project(text)).await
+    store.propose(Principal::Credential(id(1)), Some(request), create_project_command(text)).await
 }

@@ -8,15 +8,15 @@ use std::{
 use domain::{envelope::Command, lock::LockCommand, principal::Principal, rejected::Reason};
 use novacron_raft_store::{Consistency, ProposeError, ReadError, Timing};
 
-use crate::harness::{Cluster, TIMEOUT, create, id, name};
+use crate::harness::{Cluster, TIMEOUT, create_project, id, name};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_node_proposes_and_reads() {
-    let cluster = Cluster::of(3, Timing::relaxed()).await;
+    let cluster = Cluster::with_voters(3, Timing::relaxed()).await;
     let stores: Vec<_> = cluster.running.values().cloned().collect();
     for (n, store) in stores.iter().enumerate() {
         let text = format!("through-{n}");
-        let outcome = create(store, &text, n as u128).await.unwrap();
+        let outcome = create_project(store, &text, n as u128).await.unwrap();
         for reader in &stores {
             let view = reader.read(Consistency::Linearizable).await.unwrap();
             assert!(view.state.projects.contains_key(&name(&text)));
@@ -31,7 +31,7 @@ async fn every_node_proposes_and_reads() {
     }
     // A refusal keeps its reason, also when the proposal was forwarded.
     for store in &stores {
-        match create(store, "through-0", 77).await {
+        match create_project(store, "through-0", 77).await {
             Err(ProposeError::Rejected(rejected)) => {
                 assert_eq!(rejected.reason, Reason::NameTaken);
             }
@@ -47,20 +47,20 @@ async fn every_node_proposes_and_reads() {
 /// Raft publishes its metrics after every entry. Reading the status at the same time must not block it.
 #[tokio::test(flavor = "multi_thread")]
 async fn reading_the_status_does_not_block_raft() {
-    let cluster = Cluster::of(1, Timing::relaxed()).await;
+    let cluster = Cluster::with_voters(1, Timing::relaxed()).await;
     let store = cluster.running[&1].clone();
     let (polled, stop) = (store.clone(), std::sync::Arc::new(AtomicBool::new(false)));
     let stopped = stop.clone();
     let looks = std::thread::spawn(move || {
         let mut looks = 0;
         while !stopped.load(Ordering::Relaxed) {
-            looks += u64::from(polled.status().leads);
+            looks += u64::from(polled.status().is_leader);
         }
         looks
     });
     let proposals = async {
         for n in 0..500 {
-            create(&store, &format!("p{n}"), n).await.unwrap();
+            create_project(&store, &format!("p{n}"), n).await.unwrap();
         }
     };
     let done = tokio::time::timeout(Duration::from_secs(60), proposals).await;
@@ -72,12 +72,12 @@ async fn reading_the_status_does_not_block_raft() {
 /// The same request, sent many times to all nodes at once, has one effect and gets equal responses.
 #[tokio::test(flavor = "multi_thread")]
 async fn retried_request_is_applied_once() {
-    let cluster = Cluster::of(3, Timing::relaxed()).await;
+    let cluster = Cluster::with_voters(3, Timing::relaxed()).await;
     let mut calls = tokio::task::JoinSet::new();
     for _ in 0..10 {
         for store in cluster.running.values() {
             let store = store.clone();
-            calls.spawn(async move { create(&store, "once", 5).await.unwrap() });
+            calls.spawn(async move { create_project(&store, "once", 5).await.unwrap() });
         }
     }
     let responses = calls.join_all().await;
@@ -88,16 +88,20 @@ async fn retried_request_is_applied_once() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn restarted_nodes_keep_all_data() {
-    let mut cluster = Cluster::of(3, Timing::relaxed()).await;
+    let mut cluster = Cluster::with_voters(3, Timing::relaxed()).await;
     for n in 0..50 {
-        create(&cluster.leader().await, &format!("p{n}"), n).await.unwrap();
+        create_project(&cluster.leader().await, &format!("p{n}"), n).await.unwrap();
     }
     let nodes: Vec<_> = cluster.running.keys().copied().collect();
     for node in &nodes {
         cluster.stop(*node).await;
-        create(&cluster.leader().await, &format!("while-{node}-was-away"), 100 + u128::from(*node))
-            .await
-            .unwrap();
+        create_project(
+            &cluster.leader().await,
+            &format!("while-{node}-was-away"),
+            100 + u128::from(*node),
+        )
+        .await
+        .unwrap();
         cluster.open(*node).await;
         cluster.await_agreement().await;
     }
@@ -117,11 +121,11 @@ async fn restarted_nodes_keep_all_data() {
 #[tokio::test(flavor = "multi_thread")]
 async fn node_that_joins_late_gets_a_snapshot() {
     let timing = Timing { snapshot_entries: 100, kept_entries: 20, ..Timing::relaxed() };
-    let mut cluster = Cluster::of(3, timing).await;
+    let mut cluster = Cluster::with_voters(3, timing).await;
     let away = *cluster.running.keys().last().unwrap();
     cluster.stop(away).await;
     for n in 0..400 {
-        create(&cluster.leader().await, &format!("p{n}"), n).await.unwrap();
+        create_project(&cluster.leader().await, &format!("p{n}"), n).await.unwrap();
     }
     // Wait until all nodes have purged, so that no leader can send these entries.
     let purged = await_purged(&cluster, 100).await;
@@ -142,8 +146,8 @@ async fn node_that_joins_late_gets_a_snapshot() {
 /// would.
 #[tokio::test(flavor = "multi_thread")]
 async fn large_entries_do_not_fill_the_memory() {
-    let timing = Timing { log_bytes: 2 << 20, ..Timing::relaxed() };
-    let cluster = Cluster::of(3, timing).await;
+    let timing = Timing { log_bytes_max: 2 << 20, ..Timing::relaxed() };
+    let cluster = Cluster::with_voters(3, timing).await;
     let leader = cluster.leader().await;
     for n in 0..40 {
         let acquire = LockCommand::Acquire {
@@ -173,7 +177,7 @@ async fn await_purged(cluster: &Cluster, beyond: u64) -> Option<u64> {
         }
         assert!(begun.elapsed() < TIMEOUT, "the log was not purged: {purged:?}");
         // A due snapshot starts only with the next entry.
-        create(&cluster.leader().await, &format!("p{n}"), n).await.unwrap();
+        create_project(&cluster.leader().await, &format!("p{n}"), n).await.unwrap();
         n += 1;
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
@@ -181,7 +185,7 @@ async fn await_purged(cluster: &Cluster, beyond: u64) -> Option<u64> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn cluster_grows_to_five_and_shrinks_to_three_under_load() {
-    let mut cluster = Cluster::of(3, Timing::relaxed()).await;
+    let mut cluster = Cluster::with_voters(3, Timing::relaxed()).await;
     let (stop, mut stopped) = tokio::sync::watch::channel(false);
     let store = cluster.leader().await;
     let load = tokio::spawn(async move {
@@ -191,7 +195,7 @@ async fn cluster_grows_to_five_and_shrinks_to_three_under_load() {
                 break;
             }
             let text = format!("load-{n}");
-            create(&store, &text, 1_000 + n).await.unwrap();
+            create_project(&store, &text, 1_000 + n).await.unwrap();
             acknowledged.push(text);
         }
         acknowledged
@@ -227,7 +231,7 @@ async fn cluster_grows_to_five_and_shrinks_to_three_under_load() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn leadership_is_handed_over() {
-    let cluster = Cluster::of(3, Timing::relaxed()).await;
+    let cluster = Cluster::with_voters(3, Timing::relaxed()).await;
     let leader = cluster.leader().await;
     let to = *cluster.running.keys().find(|node| **node != leader.node()).unwrap();
     leader.transfer_leader(to).await.unwrap();

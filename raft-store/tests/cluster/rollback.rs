@@ -6,7 +6,7 @@ use std::{path::Path, process::Command, time::Duration};
 use domain::id::NodeId;
 use novacron_raft_store::{Store, StoreError, Timing};
 
-use crate::harness::{Cluster, TIMEOUT, create, name};
+use crate::harness::{Cluster, TIMEOUT, create_project, name};
 
 /// Longer than an election, and than the interval at which the leader shares acknowledgements.
 const DETECTION_TIME: Duration = Duration::from_secs(4);
@@ -16,8 +16,8 @@ fn run(program: &str, arguments: &[&Path]) {
 }
 
 /// Creates a cluster of three. Returns the node to roll back, and the other two with the leader first.
-async fn three() -> (Cluster, NodeId, [NodeId; 2]) {
-    let cluster = Cluster::of(3, Timing::relaxed()).await;
+async fn three_node_cluster() -> (Cluster, NodeId, [NodeId; 2]) {
+    let cluster = Cluster::with_voters(3, Timing::relaxed()).await;
     cluster.await_agreement().await;
     let leader = cluster.leader().await.node();
     let mut others = cluster.nodes.keys().copied().filter(|node| *node != leader);
@@ -29,7 +29,7 @@ async fn write(cluster: &Cluster, text: &str) {
     for n in 0..5 {
         let text = format!("{text}-{n}");
         let request = text.bytes().fold(0, |sum, byte| sum * 256 + u128::from(byte));
-        create(&cluster.leader().await, &text, request).await.unwrap();
+        create_project(&cluster.leader().await, &text, request).await.unwrap();
     }
 }
 
@@ -61,7 +61,7 @@ async fn assert_nothing_lost(cluster: &Cluster) {
 /// Rolls a node's disk back, so that the directory itself shows no sign of it. Only one peer is up, after a restart:
 /// the leader that saw the acknowledgements (0), or the follower that it shared them with (1).
 async fn roll_back_disk(survivor: usize) {
-    let (mut cluster, node, others) = three().await;
+    let (mut cluster, node, others) = three_node_cluster().await;
     let directory = cluster.nodes[&node].directory.clone();
     let old_copy = directory.with_extension("aside");
     cluster.stop(node).await;
@@ -81,7 +81,7 @@ async fn roll_back_disk(survivor: usize) {
     let store = cluster.try_open(node).await.unwrap();
     assert_refused(&cluster, node, store).await;
     tokio::time::sleep(DETECTION_TIME).await;
-    assert!(!left.status().leads);
+    assert!(!left.status().is_leader);
     drop(left);
     cluster.open(others[1 - survivor]).await;
     assert_nothing_lost(&cluster).await;
@@ -100,7 +100,7 @@ async fn follower_detects_a_rolled_back_disk() {
 /// A backup of the directory is restored. The only running peer was down throughout, so it cannot detect the loss.
 #[tokio::test(flavor = "multi_thread")]
 async fn copied_directory_waits_for_confirmation_by_peers() {
-    let (mut cluster, node, [leader, away]) = three().await;
+    let (mut cluster, node, [leader, away]) = three_node_cluster().await;
     let directory = cluster.nodes[&node].directory.clone();
     let backup = directory.with_extension("backup");
     write(&cluster, "before").await;
@@ -118,7 +118,7 @@ async fn copied_directory_waits_for_confirmation_by_peers() {
     let other = cluster.open(away).await;
     let store = cluster.try_open(node).await.unwrap();
     tokio::time::sleep(DETECTION_TIME).await;
-    assert!(!other.status().leads && !store.status().leads);
+    assert!(!other.status().is_leader && !store.status().is_leader);
     drop(other);
     cluster.open(leader).await;
     assert_refused(&cluster, node, store).await;
@@ -128,7 +128,7 @@ async fn copied_directory_waits_for_confirmation_by_peers() {
 /// A directory that was moved to another disk while its node was stopped is complete.
 #[tokio::test(flavor = "multi_thread")]
 async fn moved_directory_is_accepted() {
-    let (mut cluster, node, _) = three().await;
+    let (mut cluster, node, _) = three_node_cluster().await;
     let directory = cluster.nodes[&node].directory.clone();
     let elsewhere = directory.with_extension("elsewhere");
     write(&cluster, "before").await;

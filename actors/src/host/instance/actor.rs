@@ -5,7 +5,7 @@ use ractor::{Actor, ActorProcessingErr, ActorRef};
 use telemetry::CountGuard;
 use tracing::Instrument;
 
-use super::{FINISHED, NAME, SHUTDOWN_REQUESTED, Task};
+use super::{FINISHED, InstanceTask, NAME, SHUTDOWN_REQUESTED};
 use crate::{
     injected_panic,
     metrics::{self, Wake},
@@ -24,14 +24,14 @@ impl InstanceActor {
 impl Actor for InstanceActor {
     type Msg = Wake;
     /// Boxed, because it is large and is moved through several futures while the actor starts.
-    type State = Box<Task>;
-    type Arguments = Box<Task>;
+    type State = Box<InstanceTask>;
+    type Arguments = Box<InstanceTask>;
 
     async fn pre_start(
         &self,
         me: ActorRef<Wake>,
-        task: Box<Task>,
-    ) -> Result<Box<Task>, ActorProcessingErr> {
+        task: Box<InstanceTask>,
+    ) -> Result<Box<InstanceTask>, ActorProcessingErr> {
         me.cast(Wake::now())?;
         Ok(task)
     }
@@ -40,7 +40,7 @@ impl Actor for InstanceActor {
         &self,
         me: ActorRef<Wake>,
         wake: Wake,
-        task: &mut Box<Task>,
+        task: &mut Box<InstanceTask>,
     ) -> Result<(), ActorProcessingErr> {
         wake.record_age(NAME);
         injected_panic::may_panic();

@@ -32,7 +32,7 @@ impl Payload {
     }
 
     /// Returns the idempotency key: the operation and a hash of the alerts.
-    pub(super) fn key(&self, operation: OperationId) -> String {
+    pub(super) fn idempotency_key(&self, operation: OperationId) -> String {
         let entries = self.alerts.iter().map(|(alert, _)| {
             let state = alert.state.as_str();
             format!(
@@ -78,8 +78,8 @@ impl Payload {
             json!({
                 "labels": labels,
                 "annotations": annotations,
-                "startsAt": time(alert.fired_wall_ms),
-                "endsAt": time(ends_ms),
+                "startsAt": rfc3339(alert.fired_wall_ms),
+                "endsAt": rfc3339(ends_ms),
             })
         });
         entries.collect()
@@ -97,9 +97,9 @@ impl Payload {
                 "project": alert.project,
                 "value": alert.value,
                 "summary": summary,
-                "began_at": time(alert.began_wall_ms),
-                "fired_at": time(alert.fired_wall_ms),
-                "resolved_at": time(alert.resolved_wall_ms),
+                "began_at": rfc3339(alert.began_wall_ms),
+                "fired_at": rfc3339(alert.fired_wall_ms),
+                "resolved_at": rfc3339(alert.resolved_wall_ms),
                 "acknowledged": alert.acknowledged.is_some(),
             })
         });
@@ -114,7 +114,7 @@ fn pool_id(alert: &Alert) -> Option<String> {
 }
 
 /// RFC 3339; null for never.
-fn time(wall_ms: u64) -> Value {
+fn rfc3339(wall_ms: u64) -> Value {
     let at = i64::try_from(wall_ms).ok().filter(|ms| *ms > 0);
     let at = at.and_then(|ms| jiff::Timestamp::from_millisecond(ms).ok());
     at.map_or(Value::Null, |at| at.to_string().into())

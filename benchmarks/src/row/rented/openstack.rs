@@ -59,8 +59,8 @@ impl Fault {
 /// The mock server, which runs until it is dropped.
 pub(super) struct OpenStack {
     address: SocketAddr,
-    world: Arc<Mutex<MockState>>,
-    serving: JoinHandle<std::io::Result<()>>,
+    state: Arc<Mutex<MockState>>,
+    server_task: JoinHandle<std::io::Result<()>>,
 }
 
 #[derive(Default)]
@@ -73,16 +73,16 @@ struct Server {
     /// The `server` object of the create request.
     spec: Value,
     status: &'static str,
-    changed: Instant,
+    changed_at: Instant,
 }
 
 impl OpenStack {
     pub(super) async fn start() -> Result<OpenStack> {
         let listener = TcpListener::bind("127.0.0.1:0").await?;
-        let (address, world) = (listener.local_addr()?, Arc::new(Mutex::<MockState>::default()));
-        let router = Router::new().fallback(respond).with_state((address, world.clone()));
-        let serving = tokio::spawn(async move { axum::serve(listener, router).await });
-        Ok(OpenStack { address, world, serving })
+        let (address, state) = (listener.local_addr()?, Arc::new(Mutex::<MockState>::default()));
+        let router = Router::new().fallback(respond).with_state((address, state.clone()));
+        let server_task = tokio::spawn(async move { axum::serve(listener, router).await });
+        Ok(OpenStack { address, state, server_task })
     }
 
     /// Returns the openrc file of its only user.
@@ -96,27 +96,27 @@ impl OpenStack {
 
     /// Injects a fault, or heals it with `None`.
     pub(super) fn inject(&self, fault: Option<Fault>) {
-        lock(&self.world).fault = fault;
+        lock(&self.state).fault = fault;
     }
 }
 
 impl Drop for OpenStack {
     fn drop(&mut self) {
-        self.serving.abort();
+        self.server_task.abort();
     }
 }
 
-fn lock(world: &Mutex<MockState>) -> MutexGuard<'_, MockState> {
-    world.lock().unwrap_or_else(PoisonError::into_inner)
+fn lock(state: &Mutex<MockState>) -> MutexGuard<'_, MockState> {
+    state.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 async fn respond(
-    State((address, world)): State<(SocketAddr, Arc<Mutex<MockState>>)>,
+    State((address, state)): State<(SocketAddr, Arc<Mutex<MockState>>)>,
     method: Method,
     uri: Uri,
     body: Bytes,
 ) -> Response {
-    let fault = lock(&world).fault;
+    let fault = lock(&state).fault;
     if let Some(fault) = fault {
         return fault.respond().await;
     }
@@ -126,7 +126,7 @@ async fn respond(
         return (StatusCode::CREATED, head, Json(token(address))).into_response();
     }
     let request: Value = serde_json::from_slice(&body).unwrap_or_default();
-    match lock(&world).nova(method.as_str(), path.get(1..).unwrap_or_default(), &request) {
+    match lock(&state).nova(method.as_str(), path.get(1..).unwrap_or_default(), &request) {
         Some(respond) => Json(respond).into_response(),
         None => StatusCode::NOT_FOUND.into_response(),
     }
@@ -165,8 +165,8 @@ impl MockState {
             }
             ("POST", ["servers"]) => {
                 let id = self.servers.len().to_string();
-                let (spec, changed) = (request["server"].clone(), Instant::now());
-                self.servers.insert(id.clone(), Server { spec, status: "ACTIVE", changed });
+                let (spec, changed_at) = (request["server"].clone(), Instant::now());
+                self.servers.insert(id.clone(), Server { spec, status: "ACTIVE", changed_at });
                 Some(json!({ "server": { "id": id } }))
             }
             ("GET", ["servers", id]) => {
@@ -175,7 +175,7 @@ impl MockState {
             ("POST", ["servers", id, "action"]) => {
                 let server = self.servers.get_mut(*id)?;
                 server.status = if request.get("os-stop").is_some() { "SHUTOFF" } else { "ACTIVE" };
-                server.changed = Instant::now();
+                server.changed_at = Instant::now();
                 Some(Value::Null)
             }
             _ => None,
@@ -185,7 +185,7 @@ impl MockState {
 
 impl Server {
     fn to_json(&self, id: &str) -> Value {
-        let task = (self.changed.elapsed() < ACTION_TIME).then_some("changing");
+        let task = (self.changed_at.elapsed() < ACTION_TIME).then_some("changing");
         json!({
             "id": id,
             "name": self.spec["name"],

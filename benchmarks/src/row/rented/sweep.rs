@@ -9,14 +9,14 @@ use domain::{
     State,
     envelope::Command,
     host::{Capacity, Grant, HostCommand},
-    instance::{InstanceCommand, Place, Report},
+    instance::{InstanceCommand, PlacementProposal, Report},
     limit,
     name::Name,
     principal::Principal,
     project::{Offers, ProjectCommand},
     provider::{NewZone, ProviderCommand},
     region::Offer,
-    rental::{Allowance, Rent, Spend},
+    rental::{Allowance, RentalPolicy, Spend},
     sealed::Sealed,
     vm::{VmCommand, VmSpec},
 };
@@ -43,7 +43,7 @@ pub(super) async fn measure(config: &RunConfig, results: &mut Results) -> Result
     for _ in 0..config.rounds {
         let (zone, mut state) = (zone(&rented)?, rented.clone());
         let begun = cpu_time()?;
-        let reports = compare(&state, &zone).await?;
+        let reports = collect_reports(&state, &zone).await?;
         for batch in reports.chunks(limit::BATCH_MAX) {
             let report = Command::Instance(InstanceCommand::Report(batch.to_vec()));
             apply(&mut state, Principal::Node(1), report)?;
@@ -63,7 +63,7 @@ fn cpu_time() -> Result<Duration> {
 }
 
 /// Returns reports for the machines that differ from the state, as the host's actor would.
-async fn compare(state: &State, zone: &ZoneDriver) -> Result<Vec<Report>> {
+async fn collect_reports(state: &State, zone: &ZoneDriver) -> Result<Vec<Report>> {
     let seen = zone.observe_all().await?;
     let reports = seen.instances.iter().filter_map(|seen| {
         let row = state.instance_of(seen.vm)?;
@@ -85,12 +85,12 @@ fn zone(state: &State) -> Result<ZoneDriver> {
             name: String::new(),
             key: Some(key),
             zone: ZONE.to_owned(),
-            machine: rental.machine.clone(),
+            machine_type: rental.machine_type.clone(),
             state: cloud::State::Running,
             fault: None,
             addresses: Vec::new(),
             preempted: false,
-            token: None,
+            client_token: None,
             disk_mib: 0,
         });
     }
@@ -109,7 +109,7 @@ fn rent(vms: u64) -> Result<State> {
     for command in [offer(), grant_lease()?] {
         apply(&mut state, node.clone(), command)?;
     }
-    let rent = Rent { price_max_micros_per_hour: PRICE, ..Rent::default() };
+    let rent = RentalPolicy { price_max_micros_per_hour: PRICE, ..RentalPolicy::default() };
     let spec = VmSpec { rent: Some(rent), ..VmSpec::new(Name::new(IMAGE)?, 1, 128) };
     let spec = Arc::new(spec);
     for number in 1..=vms {
@@ -123,8 +123,8 @@ fn rent(vms: u64) -> Result<State> {
         };
         apply(&mut state, admin.clone(), Command::Vm(create))?;
     }
-    let place = |number| Place { vm: id(number), instance: id(number), host: id(1) };
-    let places: Vec<Place> = (1..=vms).map(place).collect();
+    let place = |number| PlacementProposal { vm: id(number), instance: id(number), host: id(1) };
+    let places: Vec<PlacementProposal> = (1..=vms).map(place).collect();
     for batch in places.chunks(limit::BATCH_MAX) {
         let place = Command::Instance(InstanceCommand::Place(batch.to_vec()));
         apply(&mut state, node.clone(), place)?;
@@ -162,10 +162,10 @@ fn allow_provider() -> Result<Command> {
 fn offer() -> Command {
     let offer = Offer {
         price_micros_per_hour: PRICE,
-        machine: "small-1".to_owned(),
+        machine_type: "small-1".to_owned(),
         vcpus: 1,
         memory_mib: 512,
-        shared: false,
+        shared_cpu: false,
         arm: false,
         spot_price_micros_per_hour: 0,
         disk_mib: 0,

@@ -26,11 +26,11 @@ fn with_element(xml: &str, name: &str, content: &str) -> String {
 }
 
 /// Changes how EC2 describes the first machine of a VM. Returns the rule, and a cell that gets that machine's id.
-fn describe(
+fn edit_description(
     vm: &Vm<'_>,
     edit: impl Fn(&str) -> String + Send + Sync + 'static,
 ) -> (Arc<Rule>, Arc<OnceLock<String>>) {
-    let (name, id) = (vm.machine_name(), Arc::new(OnceLock::new()));
+    let (name, id) = (vm.machine_name_prefix(), Arc::new(OnceLock::new()));
     let first = id.clone();
     let edit_all = move |response: &str| {
         let machines = response.split(RESERVATION).map(|machine| {
@@ -53,7 +53,7 @@ async fn machine_id(vm: &Vm<'_>) -> Option<String> {
 }
 
 /// EC2 accepts the launch, and then ends the machine. Only reasons about capacity may lead to further launches.
-pub async fn ended_at_launch(run: &Run) {
+pub async fn terminated_at_launch(run: &Run) {
     let table = [
         ("Client.InternalError", true),
         ("Client.InvalidSnapshot.NotFound", true),
@@ -61,10 +61,10 @@ pub async fn ended_at_launch(run: &Run) {
     ];
     let scenarios = table.into_iter().enumerate().map(async |(number, (code, fails))| {
         let vm = Vm::new(run, "aws", &format!("ended-{number}"));
-        let launch = ["Action=RunInstances&", &vm.machine_name()];
+        let launch = ["Action=RunInstances&", &vm.machine_name_prefix()];
         let launches = vm.cloud.proxy.script.always(&launch, Action::Count);
         let reason = format!("<code>{code}</code><message>{code}: Error on launch</message>");
-        let (rule, id) = describe(&vm, move |machine| {
+        let (rule, id) = edit_description(&vm, move |machine| {
             let machine = with_element(machine, "stateReason", &reason);
             with_element(&machine, "instanceState", "<code>48</code><name>terminated</name>")
         });
@@ -96,8 +96,10 @@ pub async fn stopped_and_restarted(run: &Run) {
     vm.await_phase("running").await;
     assert_eq!((reboots.count(), stops.count()), (1, 0));
 
-    let (retired, _) = describe(&vm, |machine| machine.replace(BY_USER, "Server.ScheduledStop"));
-    let full = vm.cloud.vendor.refusal("InsufficientInstanceCapacity", "Insufficient capacity.");
+    let (retired, _) =
+        edit_description(&vm, |machine| machine.replace(BY_USER, "Server.ScheduledStop"));
+    let full =
+        vm.cloud.vendor.refusal_body("InsufficientInstanceCapacity", "Insufficient capacity.");
     let full = script.once(&["Action=StartInstances&", &id], Action::Respond(500, full));
     vm.cloud.query(&format!("Action=StopInstances&InstanceId.1={id}")).await;
     vm.await_rule(&retired, "Server.ScheduledStop").await;
@@ -110,14 +112,14 @@ pub async fn stopped_and_restarted(run: &Run) {
 /// Makes EC2 refuse requests for spot prices. The on-demand machine types must be offered all the same.
 pub fn refuse_spot_prices(run: &Run) -> Arc<Rule> {
     let cloud = run.cloud("aws");
-    let body = cloud.vendor.refusal("InvalidParameterValue", "Invalid value for StartTime.");
+    let body = cloud.vendor.refusal_body("InvalidParameterValue", "Invalid value for StartTime.");
     cloud.proxy.script.always(&["Action=DescribeSpotPriceHistory&"], Action::Respond(400, body))
 }
 
 /// A spot machine is preempted and loses its tags while its zone gets another driver. It must be replaced.
 pub async fn preempted_without_tags(run: &Run) {
     let has_spot_types = async || {
-        let providers = run.rows("provider");
+        let providers = run.list_resources("provider");
         let aws = providers.iter().find(|row| row["name"] == "aws").unwrap();
         aws["zones"][0]["spotTypes"].as_u64().is_some_and(|types| types > 0)
     };
@@ -126,7 +128,7 @@ pub async fn preempted_without_tags(run: &Run) {
     vm.create_with(&["--spot", "--failover", "rebuild"]);
     vm.await_phase("running").await;
     let id = machine_id(&vm).await.unwrap();
-    let (rule, _) = describe(&vm, |machine| match machine.contains(BY_USER) {
+    let (rule, _) = edit_description(&vm, |machine| match machine.contains(BY_USER) {
         true => {
             with_element(machine, "tagSet", "").replace(BY_USER, "Server.SpotInstanceTermination")
         }

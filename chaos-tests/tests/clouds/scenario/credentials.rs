@@ -21,7 +21,7 @@ pub async fn refused_once(run: &Run) {
         let login = login.map(|(status, body)| {
             script.once(&["POST", "/token "], Action::Respond(status, body.to_owned()))
         });
-        let (status, body) = vm.cloud.vendor.refuse(Refusal::Expired);
+        let (status, body) = vm.cloud.vendor.refusal_response(Refusal::Expired);
         let read = script.once(&["GET", read], Action::Respond(status, body));
         vm.await_rule(&read, "401").await;
         if let Some(login) = login {
@@ -37,12 +37,13 @@ pub async fn refused_once(run: &Run) {
 /// the deletions that were requested meanwhile.
 pub async fn refused_for_long(run: &Run) {
     let refuse = |cloud: &crate::cloud::Cloud| {
-        let (status, body) = cloud.vendor.refuse(Refusal::Expired);
+        let (status, body) = cloud.vendor.refusal_response(Refusal::Expired);
         cloud.proxy.script.always(&[], Action::Respond(status, body))
     };
     let rules: Vec<_> = run.clouds.iter().map(refuse).collect();
     run.delete(crate::WAVES - 1, 0);
-    let all_are = |status: &str| run.rows("provider").iter().all(|row| row["status"] == status);
+    let all_are =
+        |status: &str| run.list_resources("provider").iter().all(|row| row["status"] == status);
     wait_until(run, "all providers are closed", async || all_are("refused")).await;
     drop(rules);
     wait_until(run, "all providers are open again", async || all_are("ready")).await;

@@ -16,7 +16,8 @@ pub async fn resized_and_reset(run: &Run) {
     vm.await_rule(&reset, "a reset").await;
     vm.await_phase("running").await;
 
-    let body = vm.cloud.vendor.refusal("invalid_server_type", "server type has a smaller disk");
+    let body =
+        vm.cloud.vendor.refusal_body("invalid_server_type", "server type has a smaller disk");
     let refused = script.always(&["POST", "/actions/change_type "], Action::Respond(422, body));
     vm.request("update", &["--vcpus", "4", "--memory", "8G"]);
     vm.request("reboot", &[]);

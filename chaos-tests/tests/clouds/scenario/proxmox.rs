@@ -32,8 +32,8 @@ async fn inherited_options(vm: &Vm<'_>) {
 }
 
 async fn node_hangs(vm: &Vm<'_>) {
-    let silence = Action::Respond(596, String::new());
-    let rule = vm.cloud.proxy.script.always(&["GET", "/nodes/pve2/qemu "], silence);
+    let timeout_response = Action::Respond(596, String::new());
+    let rule = vm.cloud.proxy.script.always(&["GET", "/nodes/pve2/qemu "], timeout_response);
     vm.delete().await;
     assert!(rule.count() > 0, "pve2 was not asked");
 }
@@ -44,7 +44,7 @@ async fn under_ha(vm: &Vm<'_>) {
     let accepted = r#"{"success": 1, "data": null}"#.to_owned();
     let stop = Action::Defer(Duration::from_secs(18), accepted);
     let stop = script.once(&["POST", "/nodes/pve2/", "/status/stop "], stop);
-    let running = vm.cloud.vendor.refusal("VM 100 is running - destroy failed\\n", "");
+    let running = vm.cloud.vendor.refusal_body("VM 100 is running - destroy failed\\n", "");
     let running = script.once(&["DELETE", "/nodes/pve2/"], Action::Respond(200, running));
     vm.delete().await;
     assert_eq!((stop.count(), running.count()), (1, 1));
@@ -54,7 +54,8 @@ async fn under_ha(vm: &Vm<'_>) {
 
 async fn edited_while_adopted(run: &Run) {
     let vm = Vm::new(run, "proxmox", "legacy");
-    let edited = vm.cloud.vendor.refusal("checksum mismatch (file change by other user?)\\n", "");
+    let edited =
+        vm.cloud.vendor.refusal_body("checksum mismatch (file change by other user?)\\n", "");
     let rule =
         vm.cloud.proxy.script.once(&["PUT", "/qemu/101/config "], Action::Respond(200, edited));
     run.novacron(&["vm", "adopt", "proxmox-fakecluster-pve2", "legacy", &vm.name, "--async"]);

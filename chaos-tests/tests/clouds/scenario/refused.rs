@@ -66,12 +66,12 @@ const REFUSALS: [(&str, u16, &str, &str, Option<&str>); 9] = [
     ),
 ];
 
-pub async fn launches(run: &Run) {
+pub async fn launches_refused(run: &Run) {
     let scenarios = REFUSALS.into_iter().enumerate().map(async |(number, refusal)| {
         let (cloud, status, code, message, reason) = refusal;
         let vm = Vm::new(run, cloud, &format!("refused-{number}"));
-        let (vendor, name) = (vm.cloud.vendor, vm.machine_name());
-        let response = Action::Respond(status, vendor.refusal(code, message));
+        let (vendor, name) = (vm.cloud.vendor, vm.machine_name_prefix());
+        let response = Action::Respond(status, vendor.refusal_body(code, message));
         let rule = vm
             .cloud
             .proxy

@@ -4,7 +4,7 @@ use client::v1;
 use serde_json::{Value, json};
 
 /// Masks out a revision's high 16 bits. They hold the epoch, which rises with each restore or recovery.
-pub(super) const REVISION_MAX: u64 = 0xffff_ffff_ffff;
+pub(super) const REVISION_MASK: u64 = 0xffff_ffff_ffff;
 
 /// Returns the kind and name to show for a change. An operation is shown under its VM or host.
 pub(super) fn subject(change: &v1::Change) -> (&str, &str) {
@@ -49,7 +49,7 @@ pub(super) fn rows(event: &v1::Event) -> Vec<Value> {
             "event": verb(change),
             "by": if change.by.is_empty() { &event.author } else { &change.by },
             "details": details(change),
-            "revision": event.revision & REVISION_MAX,
+            "revision": event.revision & REVISION_MASK,
         });
         let same = |other: &&mut Value| {
             ["kind", "name", "project"].iter().all(|field| other[field] == row[field])
@@ -135,7 +135,7 @@ fn details(change: &v1::Change) -> String {
 }
 
 /// Pads cells to fixed widths, so that rows printed one at a time line up.
-pub(super) fn align(row: &mut Value) {
+pub(super) fn pad_cells(row: &mut Value) {
     for (field, width) in [("kind", 10), ("name", 20), ("event", 18), ("by", 12)] {
         let text = row[field].as_str().filter(|text| !text.is_empty()).unwrap_or("-");
         row[field] = format!("{text:<width$}").into();

@@ -13,7 +13,7 @@ const COLUMNS: &[Column] = &[
     column("NAME", |row| at(row, "name")),
     column("RUNNING", |row| if row["running"] == true { "yes" } else { "no" }.to_owned()),
     column("MACHINE", |row| at(row, "machine")),
-    column("PRICE", |row| price::at(row, "priceMicrosPerHour")),
+    column("PRICE", |row| price::format_at(row, "priceMicrosPerHour")),
     column("UUID", |row| at(row, "uuid")),
     wide("CLUSTER", |row| at(row, "cluster")),
 ];

@@ -13,7 +13,7 @@ use ratatui::{
 };
 use serde_json::Value;
 
-use super::{Sample, cluster, host, operation, vm};
+use super::{ClusterSample, cluster, host, operation, vm};
 use crate::output::Column;
 
 /// The table that the screen shows.
@@ -65,12 +65,12 @@ pub(super) struct Screen {
     pub(super) is_typing: bool,
     pub(super) reversed: bool,
     /// The sort column; `None` keeps the API's order.
-    sorted: Option<usize>,
+    sort_column: Option<usize>,
     /// The first row that is shown.
-    pub(super) top: usize,
-    sample: Sample,
+    pub(super) first_row: usize,
+    sample: ClusterSample,
     /// The error of the last refresh, if it failed.
-    failed: Option<String>,
+    refresh_error: Option<String>,
 }
 
 impl Screen {
@@ -80,28 +80,28 @@ impl Screen {
             filter,
             is_typing: false,
             reversed: false,
-            sorted: None,
-            top: 0,
-            sample: Sample::default(),
-            failed: None,
+            sort_column: None,
+            first_row: 0,
+            sample: ClusterSample::default(),
+            refresh_error: None,
         }
     }
 
     /// Stores a new sample. After an error the previous one stays on the screen.
-    pub(super) fn show(&mut self, sample: Result<Sample>) {
+    pub(super) fn set_sample(&mut self, sample: Result<ClusterSample>) {
         match sample {
-            Ok(sample) => (self.sample, self.failed) = (sample, None),
-            Err(error) => self.failed = Some(format!("{error:#}")),
+            Ok(sample) => (self.sample, self.refresh_error) = (sample, None),
+            Err(error) => self.refresh_error = Some(format!("{error:#}")),
         }
     }
 
     pub(super) fn switch_to(&mut self, view: View) {
-        (self.view, self.sorted, self.top) = (view, None, 0);
+        (self.view, self.sort_column, self.first_row) = (view, None, 0);
     }
 
     pub(super) fn sort_by_next(&mut self) {
         let count = self.view.columns().len();
-        self.sorted = match self.sorted {
+        self.sort_column = match self.sort_column {
             None => Some(0),
             Some(column) if column + 1 < count => Some(column + 1),
             Some(_) => None,
@@ -110,7 +110,7 @@ impl Screen {
 
     pub(super) fn scroll(&mut self, rows: isize) {
         let last = self.rows().len().saturating_sub(1);
-        self.top = self.top.saturating_add_signed(rows).min(last);
+        self.first_row = self.first_row.saturating_add_signed(rows).min(last);
     }
 
     /// Returns the cells of all rows, filtered and sorted.
@@ -139,8 +139,8 @@ impl Screen {
         let wanted = self.filter.to_lowercase();
         let mut rows: Vec<Vec<String>> = rows.into_iter().map(cells).collect();
         rows.retain(|row| row.iter().any(|cell| cell.to_lowercase().contains(&wanted)));
-        if let Some(column) = self.sorted {
-            rows.sort_by(|a, b| by_number(&a[column], &b[column]));
+        if let Some(column) = self.sort_column {
+            rows.sort_by(|a, b| compare_cells(&a[column], &b[column]));
         }
         if self.reversed {
             rows.reverse();
@@ -217,16 +217,16 @@ impl Screen {
             u16::try_from(widest.min(40)).unwrap_or(40)
         });
         let mark = if self.reversed { "▲" } else { "▼" };
-        let heads = columns.iter().enumerate().map(|(at, column)| match self.sorted {
-            Some(sorted) if sorted == at => format!("{}{mark}", column.header),
+        let heads = columns.iter().enumerate().map(|(at, column)| match self.sort_column {
+            Some(sort_column) if sort_column == at => format!("{}{mark}", column.header),
             _ => column.header.to_owned(),
         });
         let header = Row::new(heads).style(Style::new().add_modifier(Modifier::BOLD));
         let widths: Vec<Constraint> = widths.map(Constraint::Length).collect();
         let shown = rows
             .iter()
-            .skip(self.top.min(rows.len().saturating_sub(1)))
-            .map(|row| Row::new(row.iter().map(|cell| cell_of(cell))));
+            .skip(self.first_row.min(rows.len().saturating_sub(1)))
+            .map(|row| Row::new(row.iter().map(|cell| colored_cell(cell))));
         let table = Table::new(shown, widths).header(header).column_spacing(2);
         frame.render_widget(table, area);
     }
@@ -238,7 +238,7 @@ impl Screen {
                 self.filter
             ));
         }
-        if let Some(error) = &self.failed {
+        if let Some(error) = &self.refresh_error {
             return Line::from(format!("outdated: {error}")).red();
         }
         let filter = match self.filter.as_str() {
@@ -266,7 +266,7 @@ impl Screen {
 }
 
 /// Colours a cell that has a status.
-fn cell_of(text: &str) -> Cell<'static> {
+fn colored_cell(text: &str) -> Cell<'static> {
     let color = match text {
         "running" | "ready" | "done" | "leader" => Some(Color::Green),
         "failed" | "lost" | "unknown" | "stuck" => Some(Color::Red),
@@ -283,7 +283,7 @@ fn cell_of(text: &str) -> Cell<'static> {
 }
 
 /// Compares cells by their leading numbers if both have one, else as text.
-fn by_number(a: &str, b: &str) -> std::cmp::Ordering {
+fn compare_cells(a: &str, b: &str) -> std::cmp::Ordering {
     let number = |text: &str| -> Option<f64> {
         let end = text.find(|c: char| !(c.is_ascii_digit() || c == '.')).unwrap_or(text.len());
         text[..end].parse().ok()
@@ -310,7 +310,7 @@ mod tests {
             ..Default::default()
         };
         let mut screen = Screen::new(View::Vms, String::new());
-        screen.show(Ok(Sample {
+        screen.set_sample(Ok(ClusterSample {
             cluster: v1::Cluster {
                 name: "lab".to_owned(),
                 leader: "n2".to_owned(),
@@ -338,10 +338,11 @@ mod tests {
     fn check(keys: &[KeyCode], expected: &[&str]) {
         let mut screen = screen();
         for key in keys {
-            assert!(!screen.press(KeyEvent::from(*key)), "{keys:?} left");
+            assert!(!screen.handle_key(KeyEvent::from(*key)), "{keys:?} left");
         }
         let rows = screen.rows();
-        let shown: Vec<&str> = rows.iter().skip(screen.top).map(|row| row[0].as_str()).collect();
+        let shown: Vec<&str> =
+            rows.iter().skip(screen.first_row).map(|row| row[0].as_str()).collect();
         assert_eq!(shown, expected, "{keys:?}");
     }
 
@@ -364,7 +365,7 @@ mod tests {
             &["web", "db", "old"],
         );
         for leave in [c('q'), KeyCode::Esc] {
-            assert!(screen().press(KeyEvent::from(leave)));
+            assert!(screen().handle_key(KeyEvent::from(leave)));
         }
     }
 
@@ -381,7 +382,7 @@ old    unknown  h1     1       64 MiB    tiny    -
 web    running  h1     1       512 MiB   tiny    -
 Tab next  s sort  r reverse  / filter  ↑↓ scroll  q quit";
         assert_eq!(screen.text(100), expected);
-        screen.show(Err(anyhow::anyhow!("nobody answers")));
+        screen.set_sample(Err(anyhow::anyhow!("nobody answers")));
         let text = screen.text(100);
         assert!(text.contains("web") && text.ends_with("outdated: nobody answers"), "{text}");
     }

@@ -39,7 +39,7 @@ const COLUMNS: &[Column] = &[
     column("DISKS", |row| list(row, "disks")),
     column("MACS", |row| list(row, "macs")),
     column("MACHINE", |row| at(row, "spec.rent.machine")),
-    column("PRICE", |row| price::at(row, "spec.rent.priceMaxMicrosPerHour")),
+    column("PRICE", |row| price::format_at(row, "spec.rent.priceMaxMicrosPerHour")),
 ];
 
 pub(super) async fn run(session: &Session, adopt: Adopt) -> Result<()> {
@@ -69,10 +69,10 @@ pub(super) async fn run(session: &Session, adopt: Adopt) -> Result<()> {
     }
     let name = name.unwrap_or_else(|| import::sanitize_name(&found.name));
     let request = v1::AdoptVmRequest {
-        mutation: session.client.mutation().await?,
+        mutation: session.client.new_mutation().await?,
         host,
         domain: found.uuid,
-        project: project.of(session),
+        project: project.resolve(session),
         name: name.clone(),
         accept_losses: yes,
     };

@@ -6,7 +6,7 @@ use anyhow::{Result, bail};
 use client::v1::{self, vms_client::VmsClient};
 
 use super::{MigrateFlags, Selection, get, list};
-use crate::{Session, call, exit::Exit, progress::still_running, report};
+use crate::{Session, call, exit::Exit, progress::still_running_text, report};
 
 /// The action to apply to each VM.
 #[derive(Clone, Copy)]
@@ -35,8 +35,8 @@ impl Action<'_> {
 }
 
 /// Fetches the selected VMs.
-pub(super) async fn selected(session: &Session, selection: &Selection) -> Result<Vec<v1::Vm>> {
-    let project = &selection.project.of(session);
+pub(super) async fn selected_vms(session: &Session, selection: &Selection) -> Result<Vec<v1::Vm>> {
+    let project = &selection.project.resolve(session);
     let Some(filter) = &selection.selector else {
         let mut vms = Vec::new();
         for name in &selection.names {
@@ -65,7 +65,7 @@ pub(super) fn ensure_not_empty(selection: &Selection) -> Result<()> {
 }
 
 /// Sends all requests before it waits, so that the operations run concurrently.
-pub(super) async fn each(
+pub(super) async fn apply_to_each(
     session: &Session,
     selection: Selection,
     action: Action<'_>,
@@ -73,23 +73,23 @@ pub(super) async fn each(
     ensure_not_empty(&selection)?;
     let names = match &selection.selector {
         None => selection.names,
-        Some(_) => selected(session, &selection).await?.into_iter().map(|vm| vm.name).collect(),
+        Some(_) => selected_vms(session, &selection).await?.into_iter().map(|vm| vm.name).collect(),
     };
     let print_error = |error: &anyhow::Error| {
         if session.output.is_structured() {
-            eprintln!("{}", report::failure(error));
+            eprintln!("{}", report::error_json(error));
         } else {
             eprintln!("error: {error:#}{}", report::reason_in_brackets(error));
         }
     };
     let done = action.past_tense();
     let mut accepted = BTreeMap::new();
-    let mut failed = None;
+    let mut last_error = None;
     for name in names {
-        match send_action(session, &selection.project.of(session), &name, action).await {
+        match send_action(session, &selection.project.resolve(session), &name, action).await {
             Ok(outcome) => {
                 let (what, operation) = (format!("VM {name} {done}"), &outcome.operation);
-                session.pending.add(operation, still_running(&what, "accepted", operation));
+                session.pending.add(operation, still_running_text(&what, "accepted", operation));
                 accepted.insert(name, outcome);
             }
             Err(error) => {
@@ -98,7 +98,7 @@ pub(super) async fn each(
                 let is_named = error.to_string().contains(&vm);
                 let error = if is_named { error } else { error.context(vm) };
                 // The last error is returned, and earlier ones are printed.
-                if let Some(before) = failed.replace(error) {
+                if let Some(before) = last_error.replace(error) {
                     print_error(&before);
                 }
             }
@@ -106,11 +106,11 @@ pub(super) async fn each(
     }
     for (name, outcome) in accepted {
         if let Err(error) = session.finish_vm(&name, done, &outcome).await {
-            failed.iter().for_each(print_error);
+            last_error.iter().for_each(print_error);
             return Err(error);
         }
     }
-    failed.map_or(Ok(()), Err)
+    last_error.map_or(Ok(()), Err)
 }
 
 async fn send_action(
@@ -120,24 +120,24 @@ async fn send_action(
     action: Action<'_>,
 ) -> Result<v1::Outcome, client::Error> {
     let (project, vm) = (project.to_owned(), name.to_owned());
-    let mutation = session.client.mutation().await?;
-    let plain = v1::VmActionRequest { mutation, project: project.clone(), vm: vm.clone() };
+    let mutation = session.client.new_mutation().await?;
+    let request = v1::VmActionRequest { mutation, project: project.clone(), vm: vm.clone() };
     match action {
-        Action::Start => call!(session, VmsClient<_>, start_vm, plain).await,
-        Action::Pause => call!(session, VmsClient<_>, pause_vm, plain).await,
-        Action::Resume => call!(session, VmsClient<_>, resume_vm, plain).await,
+        Action::Start => call!(session, VmsClient<_>, start_vm, request).await,
+        Action::Pause => call!(session, VmsClient<_>, pause_vm, request).await,
+        Action::Resume => call!(session, VmsClient<_>, resume_vm, request).await,
         Action::Stop { force } => {
-            let mutation = session.client.mutation().await?;
+            let mutation = session.client.new_mutation().await?;
             let stop = v1::StopVmRequest { mutation, project, vm, force };
             call!(session, VmsClient<_>, stop_vm, stop).await
         }
         Action::Reboot { force } => {
-            let mutation = session.client.mutation().await?;
+            let mutation = session.client.new_mutation().await?;
             let reboot = v1::RebootVmRequest { mutation, project, vm, force };
             call!(session, VmsClient<_>, reboot_vm, reboot).await
         }
         Action::Migrate(flags) => {
-            let mutation = session.client.mutation().await?;
+            let mutation = session.client.new_mutation().await?;
             let migrate = v1::MigrateVmRequest {
                 mutation,
                 project,
@@ -151,7 +151,7 @@ async fn send_action(
             call!(session, VmsClient<_>, migrate_vm, migrate).await
         }
         Action::Delete => {
-            let mutation = session.client.mutation().await?;
+            let mutation = session.client.new_mutation().await?;
             let delete = v1::DeleteVmRequest { mutation, project, vm, etag: 0 };
             call!(session, VmsClient<_>, delete_vm, delete).await
         }

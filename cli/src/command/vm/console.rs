@@ -35,11 +35,11 @@ impl Drop for RawMode {
 }
 
 /// Why the input ended.
-enum End {
+enum InputEnd {
     /// The escape key.
     Escape,
     /// The end of piped input.
-    Piped,
+    Eof,
 }
 
 /// Prints the console log. With `follow`, keeps polling for more.
@@ -110,8 +110,8 @@ pub(crate) async fn attach(session: &Session, project: &str, vm: &str) -> Result
                 }
             },
             ended = &mut typing, if end.is_none() => match ended? {
-                End::Escape => break,
-                End::Piped => end = Some(Instant::now() + LINGER),
+                InputEnd::Escape => break,
+                InputEnd::Eof => end = Some(Instant::now() + LINGER),
             },
             () = linger => break,
         }
@@ -126,20 +126,20 @@ pub(crate) async fn attach(session: &Session, project: &str, vm: &str) -> Result
 }
 
 /// Forwards standard input to the console.
-async fn forward_stdin(sender: &mpsc::Sender<v1::AttachConsoleRequest>) -> Result<End> {
+async fn forward_stdin(sender: &mpsc::Sender<v1::AttachConsoleRequest>) -> Result<InputEnd> {
     let mut input = tokio::io::stdin();
     let mut buffer = [0; 4_096];
     loop {
         let count = input.read(&mut buffer).await?;
         if count == 0 {
-            return Ok(End::Piped);
+            return Ok(InputEnd::Eof);
         }
         let keys = &buffer[..count];
         let escape = keys.iter().position(|key| *key == ESCAPE);
         let data = keys[..escape.unwrap_or(count)].to_vec();
         let message = v1::AttachConsoleRequest { data, ..Default::default() };
         if sender.send(message).await.is_err() || escape.is_some() {
-            return Ok(End::Escape);
+            return Ok(InputEnd::Escape);
         }
     }
 }

@@ -5,7 +5,7 @@ use client::v1::{self, snapshots_client::SnapshotsClient};
 
 use super::{
     COLUMNS, Selection,
-    bulk::{Action, each, ensure_not_empty, selected},
+    bulk::{Action, apply_to_each, ensure_not_empty, selected_vms},
 };
 use crate::{Session, all_pages, command::volume, confirm::Confirm};
 
@@ -17,28 +17,28 @@ pub(super) async fn run(
 ) -> Result<()> {
     ensure_not_empty(&selection)?;
     if dry_run {
-        return session.output.rows(&selected(session, &selection).await?, COLUMNS);
+        return session.output.rows(&selected_vms(session, &selection).await?, COLUMNS);
     }
-    let vms = match selected(session, &selection).await {
+    let vms = match selected_vms(session, &selection).await {
         Ok(vms) => vms,
-        Err(error) if confirm.asks() => return Err(error),
+        Err(error) if confirm.is_interactive() => return Err(error),
         // `each` reports a missing VM, and deletes the others.
         Err(_) => Vec::new(),
     };
     for vm in vms.iter().filter(|vm| vm.adopted) {
         eprintln!("VM {} was adopted: the files that it came with are deleted too", vm.name);
     }
-    if confirm.asks() {
-        let project = selection.project.of(session);
-        confirm.ask(&question(session, &project, &vms).await?).await?;
+    if confirm.is_interactive() {
+        let project = selection.project.resolve(session);
+        confirm.ask(&confirmation_prompt(session, &project, &vms).await?).await?;
         // Delete only the confirmed VMs, not others that match the filter by now.
         selection.names = vms.into_iter().map(|vm| vm.name).collect();
         selection.selector = None;
     }
-    each(session, selection, Action::Delete).await
+    apply_to_each(session, selection, Action::Delete).await
 }
 
-async fn question(session: &Session, project: &str, vms: &[v1::Vm]) -> Result<String> {
+async fn confirmation_prompt(session: &Session, project: &str, vms: &[v1::Vm]) -> Result<String> {
     let is_selected = |name: &str| vms.iter().any(|vm| vm.name == name);
     let page = Some(v1::Page { page_size: 1000, ..Default::default() });
     let request = v1::ListSnapshotsRequest {
@@ -49,7 +49,7 @@ async fn question(session: &Session, project: &str, vms: &[v1::Vm]) -> Result<St
     };
     let (snapshots, _) =
         all_pages!(session, SnapshotsClient<_>, list_snapshots, request, snapshots);
-    let volumes = volume::all(session, project).await?;
+    let volumes = volume::list_all(session, project).await?;
 
     let snapshots = snapshots.iter().filter(|it| is_selected(&it.vm));
     let volumes = |deleted: bool| -> Vec<String> {

@@ -31,7 +31,7 @@ pub(super) fn explain_clone(vm: &str, origin: &v1::VmSpec, clone: &v1::VmSpec) {
         eprintln!(
             "warning: the clone uses DHCP, since the network configuration of VM {vm} has {}; give it addresses of its \
              own with --network-config FILE",
-            joined(&addresses)
+            join_addresses(&addresses)
         );
     }
     if origin.labels.contains_key(METRICS_ADDRESS) && !clone.labels.contains_key(METRICS_ADDRESS) {
@@ -41,7 +41,7 @@ pub(super) fn explain_clone(vm: &str, origin: &v1::VmSpec, clone: &v1::VmSpec) {
         );
     }
     if clone.user_data == origin.user_data {
-        let config = yaml(&origin.user_data);
+        let config = parse_yaml(&origin.user_data);
         for key in USER_DATA_KEYS.into_iter().filter(|key| config.get(key).is_some()) {
             eprintln!(
                 "warning: the user data of VM {vm} set `{key}`, so the clone gets the same; replace them with \
@@ -82,10 +82,10 @@ pub(crate) async fn warn_of_duplicates(
 }
 
 /// A network, and a fixed address on it.
-type Claim = (String, String);
+type AddressClaim = (String, String);
 
 /// Returns the VM that has each fixed address in a project.
-async fn owners(session: &Session, project: &str) -> Result<BTreeMap<Claim, String>> {
+async fn owners(session: &Session, project: &str) -> Result<BTreeMap<AddressClaim, String>> {
     let page = v1::Page { page_size: 1000, ..Default::default() };
     let mut owners = BTreeMap::new();
     for vm in super::list(session, project, page).await?.0 {
@@ -96,7 +96,7 @@ async fn owners(session: &Session, project: &str) -> Result<BTreeMap<Claim, Stri
 }
 
 /// Pairs each address with each of the VM's networks: only the guest knows which NIC gets it.
-fn claims(spec: &v1::VmSpec) -> BTreeSet<Claim> {
+fn claims(spec: &v1::VmSpec) -> BTreeSet<AddressClaim> {
     let mut claims = BTreeSet::new();
     for address in fixed_addresses(&spec.network_config) {
         claims.extend(spec.nics.iter().map(|nic| (nic.network.clone(), address.clone())));
@@ -104,25 +104,25 @@ fn claims(spec: &v1::VmSpec) -> BTreeSet<Claim> {
     claims
 }
 
-fn joined(addresses: &BTreeSet<String>) -> String {
+fn join_addresses(addresses: &BTreeSet<String>) -> String {
     addresses.iter().map(|address| plain(address)).collect::<Vec<_>>().join(", ")
 }
 
 /// Parses YAML. Invalid text gives null: cloud-init takes no address from it either.
-fn yaml(text: &str) -> Value {
+fn parse_yaml(text: &str) -> Value {
     if text.is_empty() { Value::Null } else { serde_saphyr::from_str(text).unwrap_or_default() }
 }
 
 /// Returns the guest's own IP and MAC addresses in a cloud-init network configuration of version 1 or 2.
 fn fixed_addresses(network_config: &str) -> BTreeSet<String> {
     let mut found = BTreeSet::new();
-    collect(&yaml(network_config), &mut found);
+    collect_addresses(&parse_yaml(network_config), &mut found);
     found
 }
 
-fn collect(value: &Value, found: &mut BTreeSet<String>) {
+fn collect_addresses(value: &Value, found: &mut BTreeSet<String>) {
     if let Some(items) = value.as_array() {
-        items.iter().for_each(|item| collect(item, found));
+        items.iter().for_each(|item| collect_addresses(item, found));
     }
     if value["type"] == "nameserver" {
         return;
@@ -130,15 +130,15 @@ fn collect(value: &Value, found: &mut BTreeSet<String>) {
     for (key, value) in value.as_object().into_iter().flatten() {
         match key.as_str() {
             "nameservers" => {}
-            "addresses" | "address" | "macaddress" | "mac_address" => add(value, found),
-            _ => collect(value, found),
+            "addresses" | "address" | "macaddress" | "mac_address" => add_addresses(value, found),
+            _ => collect_addresses(value, found),
         }
     }
 }
 
 /// Adds an address without its prefix length. In a list, netplan also takes an address as the key of its options.
-fn add(value: &Value, found: &mut BTreeSet<String>) {
-    value.as_array().into_iter().flatten().for_each(|item| add(item, found));
+fn add_addresses(value: &Value, found: &mut BTreeSet<String>) {
+    value.as_array().into_iter().flatten().for_each(|item| add_addresses(item, found));
     let keys = value.as_object().into_iter().flat_map(|options| options.keys());
     for text in keys.map(String::as_str).chain(value.as_str()) {
         found.insert(text.split_once('/').map_or(text, |(address, _)| address).to_lowercase());

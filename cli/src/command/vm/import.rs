@@ -25,7 +25,7 @@ use crate::{
     text,
 };
 pub(crate) use machine::sanitize_name;
-use machine::{Disk, Machine};
+use machine::{Disk, ImportedVm};
 
 /// The most bytes that are read of a configuration.
 const CONFIGURATION_BYTES_MAX: u64 = 4 << 20;
@@ -60,13 +60,13 @@ pub struct Import {
 
 const COLUMNS: &[Column] = &[
     column("SETTING", |row| at(row, "key")),
-    column("VALUE", |row| shortened(&at(row, "value"))),
+    column("VALUE", |row| truncate(&at(row, "value"))),
     column("TAKEN OVER", |row| if row["takenOver"] == true { "yes" } else { "no" }.to_owned()),
     column("BECOMES", |row| at(row, "becomes")),
 ];
 
 /// Truncates a text to 40 characters.
-fn shortened(text: &str) -> String {
+fn truncate(text: &str) -> String {
     const CHARS_MAX: usize = 40;
     match text.char_indices().nth(CHARS_MAX) {
         Some((end, _)) => format!("{}…", &text[..end]),
@@ -75,15 +75,15 @@ fn shortened(text: &str) -> String {
 }
 
 /// The parsed configuration and the source of its boot disk.
-struct Plan {
-    machine: Machine,
+struct ImportPlan {
+    machine: ImportedVm,
     boot_disk: Result<Source>,
 }
 
-impl Plan {
-    fn of(import: &Import) -> Result<Plan> {
+impl ImportPlan {
+    fn of(import: &Import) -> Result<ImportPlan> {
         let path = &import.configuration;
-        let (mut machine, is_archive) = read(path)?;
+        let (mut machine, is_archive) = read_configuration(path)?;
         if let Some(name) = &import.name {
             name.clone_into(&mut machine.name);
             machine.settings.retain(|setting| !setting.key.eq_ignore_ascii_case("name"));
@@ -112,24 +112,24 @@ impl Plan {
                 member: Some(disk.location.clone()),
                 ..Source::new(None, path.display().to_string())
             }),
-            Some(disk) => find(disk, path, &import.files).map(|path| Source {
+            Some(disk) => find_disk_file(disk, path, &import.files).map(|path| Source {
                 shrink: true,
                 ..Source::new(None, path.display().to_string())
             }),
             None => Err(Exit::Usage(format!("{} has no disk with data", path.display())).into()),
         };
-        Ok(Plan { machine, boot_disk })
+        Ok(ImportPlan { machine, boot_disk })
     }
 
     /// Refuses to leave data disks behind without `--boot-disk-only`.
     fn ensure_no_disk_skipped(&self, import: &Import) -> Result<()> {
-        let further = self.machine.disks.iter().skip(1).map(|disk| disk.key.as_str());
-        let further = further.collect::<Vec<_>>().join(", ");
-        if further.is_empty() || import.boot_disk_only {
+        let other_disks = self.machine.disks.iter().skip(1).map(|disk| disk.key.as_str());
+        let other_disks = other_disks.collect::<Vec<_>>().join(", ");
+        if other_disks.is_empty() || import.boot_disk_only {
             return Ok(());
         }
         let text = format!(
-            "only the boot disk can be imported, and the VM has data on others too: {further}; add --boot-disk-only to \
+            "only the boot disk can be imported, and the VM has data on others too: {other_disks}; add --boot-disk-only to \
              leave them behind, and --disk SIZE for an empty disk to copy the data to"
         );
         Err(Exit::Usage(text).into())
@@ -137,7 +137,7 @@ impl Plan {
 }
 
 /// Reads a configuration. Also returns whether it was in an archive with its disks.
-fn read(path: &Path) -> Result<(Machine, bool)> {
+fn read_configuration(path: &Path) -> Result<(ImportedVm, bool)> {
     let name = path.display();
     let unreadable = || format!("cannot read {name}");
     let file = File::open(path).with_context(unreadable)?;
@@ -145,8 +145,8 @@ fn read(path: &Path) -> Result<(Machine, bool)> {
     file.take(CONFIGURATION_BYTES_MAX).read_to_end(&mut bytes).with_context(unreadable)?;
     let is_archive = foreign::is_archive(&bytes);
     if is_archive {
-        let described = foreign::description(path).with_context(unreadable)?;
-        bytes = described
+        let descriptor = foreign::read_ovf(path).with_context(unreadable)?;
+        bytes = descriptor
             .with_context(|| format!("{name} has no .ovf file in it; export the VM again"))?;
     }
     let id = path.file_stem().unwrap_or_default().to_string_lossy();
@@ -160,7 +160,7 @@ fn read(path: &Path) -> Result<(Machine, bool)> {
 }
 
 /// Finds a disk's file among those given, or beside the configuration. A configuration cannot name a file elsewhere.
-fn find(disk: &Disk, configuration: &Path, given: &[PathBuf]) -> Result<PathBuf> {
+fn find_disk_file(disk: &Disk, configuration: &Path, given: &[PathBuf]) -> Result<PathBuf> {
     let stem = |path: &Path| path.file_stem().unwrap_or_default().to_string_lossy().to_lowercase();
     let is_match =
         |path: &&PathBuf| disk.files.iter().any(|file| stem(Path::new(file)) == stem(path));
@@ -196,22 +196,22 @@ fn find(disk: &Disk, configuration: &Path, given: &[PathBuf]) -> Result<PathBuf>
 }
 
 /// Shows what would become of each setting.
-pub(crate) fn show(import: &Import, output: &Output) -> Result<()> {
-    let plan = Plan::of(import)?;
+pub(crate) fn show_dry_run(import: &Import, output: &Output) -> Result<()> {
+    let plan = ImportPlan::of(import)?;
     output.rows(&plan.machine.settings, COLUMNS)?;
     plan.ensure_no_disk_skipped(import)?;
     plan.boot_disk.map(drop)
 }
 
 pub(crate) async fn run(session: &Session, import: Import) -> Result<()> {
-    let plan = Plan::of(&import)?;
+    let plan = ImportPlan::of(&import)?;
     for setting in &plan.machine.settings {
-        let sign = if setting.taken_over { "" } else { "not the same: " };
-        eprintln!("{sign}{}: {}", plain(&setting.key), plain(&setting.becomes));
+        let prefix = if setting.taken_over { "" } else { "not the same: " };
+        eprintln!("{prefix}{}: {}", plain(&setting.key), plain(&setting.becomes));
     }
     plan.ensure_no_disk_skipped(&import)?;
-    let project = import.project.of(session);
-    let Machine { name, mut spec, .. } = plan.machine;
+    let project = import.project.resolve(session);
+    let ImportedVm { name, mut spec, .. } = plan.machine;
     import.spec.apply_to(&mut spec)?;
     ensure_name_free(session, &project, &name).await?;
     if spec.image.is_empty() {
@@ -245,7 +245,7 @@ async fn add_image(session: &Session, project: &str, name: &str, disk: Source) -
     session.ensure_project_option(project).await?;
     image::ensure_name_free(session, project, name).await?;
     let origin = disk.from.clone();
-    let files = [disk.get(None).await?];
+    let files = [disk.fetch(None).await?];
     let outcome =
         image::upload_and_create(session, project.to_owned(), name.to_owned(), &files, origin)
             .await?;

@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use client::v1::{self, vms_client::VmsClient};
-use domain::rental::per_hour;
+use domain::rental::format_per_hour;
 
 use crate::{
     Session, call,
@@ -20,8 +20,8 @@ const COLUMNS: &[Column] = &[
         format!("{}.{} %", ppm / 10_000, ppm / 1_000 % 10)
     }),
     wide("MACHINE", |row| at(row, "rental.machine")),
-    wide("PRICE", |row| price::at(row, "rental.priceMicrosPerHour")),
-    wide("ORDINARY", |row| price::at(row, "rental.ordinaryPriceMicrosPerHour")),
+    wide("PRICE", |row| price::format_at(row, "rental.priceMicrosPerHour")),
+    wide("ORDINARY", |row| price::format_at(row, "rental.ordinaryPriceMicrosPerHour")),
     column("REASONS", |row| {
         let reasons = row["reasons"].as_array().into_iter().flatten();
         reasons.filter_map(|reason| reason.as_str()).collect::<Vec<_>>().join(", ")
@@ -90,7 +90,7 @@ pub(super) async fn dry_run(
 
 /// Describes the best host and the runner-up, with their rentals; `None` if no host fits.
 fn choice(hosts: &[v1::HostVerdict]) -> Option<String> {
-    let mut fit = hosts.iter().filter(|host| host.fits).map(|host| match &host.rental {
+    let mut suitable = hosts.iter().filter(|host| host.fits).map(|host| match &host.rental {
         None => host.host.clone(),
         Some(rental) => {
             let (machine, price) =
@@ -100,15 +100,15 @@ fn choice(hosts: &[v1::HostVerdict]) -> Option<String> {
             match rental.ordinary_price_micros_per_hour {
                 _ if !rental.spot => rented,
                 0 => format!("{rented} as a spot machine"),
-                ordinary => {
-                    let ordinary = per_hour(ordinary);
-                    format!("{rented} as a spot machine, which costs {ordinary} otherwise")
+                on_demand => {
+                    let on_demand = format_per_hour(on_demand);
+                    format!("{rented} as a spot machine, which costs {on_demand} otherwise")
                 }
             }
         }
     });
-    let best = fit.next()?;
-    let second = fit.next().map(|second| format!("; the runner-up is {second}"));
+    let best = suitable.next()?;
+    let second = suitable.next().map(|second| format!("; the runner-up is {second}"));
     Some(format!("the VM would run on {best}{}", second.unwrap_or_default()))
 }
 

@@ -25,7 +25,7 @@ use crate::Session;
 /// The viewers to look for, in order of preference.
 const VIEWERS: [&str; 3] = ["remote-viewer", "vncviewer", "gvncviewer"];
 /// The value of `--viewer` that starts none.
-const NONE: &str = "none";
+const NO_VIEWER: &str = "none";
 /// The port of VNC display 0. Some viewers take a display number instead of a port.
 const FIRST_PORT: i32 = 5_900;
 
@@ -49,9 +49,9 @@ pub struct Screen {
 }
 
 pub(crate) async fn run(session: &Session, screen: Screen) -> Result<()> {
-    let (project, vm) = (screen.project.of(session), screen.name);
+    let (project, vm) = (screen.project.resolve(session), screen.name);
     if let Some(file) = screen.picture {
-        return save(session, project, vm, &file).await;
+        return save_screenshot(session, project, vm, &file).await;
     }
     // Connect before a viewer does, so that errors show at once.
     let connection = Connection::open(session, &project, &vm).await?;
@@ -59,29 +59,34 @@ pub(crate) async fn run(session: &Session, screen: Screen) -> Result<()> {
     let listener = listener.with_context(|| format!("cannot use port {}", screen.port))?;
     let address = listener.local_addr()?;
     println!("vnc://{address}");
-    let viewer = start(screen.viewer, address)?;
+    let viewer = start_viewer(screen.viewer, address)?;
     serve(session, &project, &vm, connection, &listener, viewer).await
 }
 
-async fn save(session: &Session, project: String, vm: String, file: &Path) -> Result<()> {
+async fn save_screenshot(
+    session: &Session,
+    project: String,
+    vm: String,
+    file: &Path,
+) -> Result<()> {
     let request = v1::GetPictureRequest { project, vm };
-    let taken = session.client.call(request, async |channel, request| {
+    let response = session.client.call(request, async |channel, request| {
         VmsClient::new(channel)
             .max_decoding_message_size(client::MESSAGE_BYTES_MAX)
             .get_picture(request)
             .await
     });
-    let picture = taken.await?.png;
+    let picture = response.await?.png;
     std::fs::write(file, picture).with_context(|| format!("cannot write {}", file.display()))
 }
 
 /// Starts a viewer. The port stays open even without one.
-fn start(wanted: Option<PathBuf>, address: SocketAddr) -> Result<Option<Child>> {
+fn start_viewer(wanted: Option<PathBuf>, address: SocketAddr) -> Result<Option<Child>> {
     let is_wanted = wanted.is_some();
     let program = match wanted {
-        Some(program) if program.as_os_str() == NONE => None,
+        Some(program) if program.as_os_str() == NO_VIEWER => None,
         Some(program) => Some(program),
-        None => installed(&VIEWERS),
+        None => first_installed(&VIEWERS),
     };
     let Some(program) = program else {
         if !is_wanted {
@@ -91,7 +96,7 @@ fn start(wanted: Option<PathBuf>, address: SocketAddr) -> Result<Option<Child>> 
         return Ok(None);
     };
     let viewer = Command::new(&program)
-        .arg(argument(&program, address))
+        .arg(viewer_address(&program, address))
         .stdin(Stdio::null())
         .stdout(Stdio::null())
         .kill_on_drop(true)
@@ -100,7 +105,7 @@ fn start(wanted: Option<PathBuf>, address: SocketAddr) -> Result<Option<Child>> 
 }
 
 /// Returns the first of these programs that is in PATH.
-fn installed(programs: &[&str]) -> Option<PathBuf> {
+fn first_installed(programs: &[&str]) -> Option<PathBuf> {
     let path = std::env::var_os("PATH")?;
     let directories: Vec<PathBuf> = std::env::split_paths(&path).collect();
     let found = |program: &&str| directories.iter().any(|it| it.join(program).is_file());
@@ -108,7 +113,7 @@ fn installed(programs: &[&str]) -> Option<PathBuf> {
 }
 
 /// Formats the address as this viewer expects it.
-fn argument(viewer: &Path, address: SocketAddr) -> String {
+fn viewer_address(viewer: &Path, address: SocketAddr) -> String {
     let (ip, port) = (address.ip(), address.port());
     match viewer.file_name().and_then(|name| name.to_str()) {
         Some("remote-viewer") => format!("vnc://{address}"),
@@ -231,7 +236,7 @@ mod tests {
     fn each_viewer_gets_the_address_in_its_format() {
         let check = |viewer: &str, expected: &str| {
             let address = SocketAddr::from((Ipv4Addr::LOCALHOST, 40_123));
-            assert_eq!(argument(Path::new(viewer), address), expected);
+            assert_eq!(viewer_address(Path::new(viewer), address), expected);
         };
         check("remote-viewer", "vnc://127.0.0.1:40123");
         check("/usr/bin/vncviewer", "127.0.0.1::40123");
@@ -241,7 +246,7 @@ mod tests {
 
     #[test]
     fn viewer_is_found_in_path() {
-        assert_eq!(installed(&["no-such-viewer", "sh", "ls"]), Some("sh".into()));
-        assert_eq!(installed(&["no-such-viewer"]), None);
+        assert_eq!(first_installed(&["no-such-viewer", "sh", "ls"]), Some("sh".into()));
+        assert_eq!(first_installed(&["no-such-viewer"]), None);
     }
 }

@@ -26,7 +26,7 @@ pub struct Ssh {
 
 /// Replaces this process with ssh.
 pub(crate) async fn run(session: &Session, ssh: Ssh) -> Result<()> {
-    let vm = vm::get(session, &ssh.project.of(session), &ssh.name).await?;
+    let vm = vm::get(session, &ssh.project.resolve(session), &ssh.name).await?;
     let address = address(&vm)?;
     let error = Command::new("ssh").args(arguments(address, ssh.login, ssh.command)).exec();
     Err(error).context("cannot run ssh: is it installed?")

@@ -21,7 +21,7 @@ pub struct Project {
 
 impl Project {
     /// Returns the given project, or the session's default.
-    pub(crate) fn of(&self, session: &Session) -> String {
+    pub(crate) fn resolve(&self, session: &Session) -> String {
         self.project.as_deref().unwrap_or(session.project()).to_owned()
     }
 }
@@ -195,7 +195,7 @@ pub enum Verb {
         #[arg(short, long, env = "NOVACRON_PROJECT", default_value = "", value_name = "NAME")]
         project: String,
         #[command(flatten)]
-        top: metrics::Order,
+        top: metrics::TopOptions,
     },
     /// Show what a VM used over time, up to 30 days back.
     #[command(after_help = "Example:\n  novacron vm metrics web --since 7d")]
@@ -205,7 +205,7 @@ pub enum Verb {
         #[command(flatten)]
         project: Project,
         #[command(flatten)]
-        window: metrics::Window,
+        window: metrics::TimeRange,
     },
     /// Change a VM. Options that are not given keep their values.
     Update {

@@ -98,8 +98,8 @@ async fn downloads_are_verified_with_the_published_checksum() {
             (format!("{FOLDER}/debian-13-generic-amd64.qcow2"), disks),
         ]);
         let image = find("debian:13", &mirrors(&[&server])).unwrap();
-        let given = given.map(|sum| Checksum::pick(sum, "").unwrap());
-        match (image.get(given).await, expected) {
+        let given = given.map(|sum| Checksum::find_in(sum, "").unwrap());
+        match (image.fetch(given).await, expected) {
             (Ok((local, origin)), Ok(build)) => {
                 let url = format!("{server}{FOLDER}/debian-13-generic-amd64.qcow2");
                 let sum = sha512(&disk(build));
@@ -181,14 +181,14 @@ async fn mirror_without_tls_is_refused() {
     }
     // It is refused before any request.
     let image = find("debian:13", &mirrors(&["http://mirror.invalid"])).unwrap();
-    let refused = image.get(None).await.map(|(_, origin)| origin).unwrap_err();
+    let refused = image.fetch(None).await.map(|(_, origin)| origin).unwrap_err();
     assert!(refused.to_string().contains("without TLS"), "{refused}");
 }
 
 #[test]
 fn catalogue_entries_are_valid_and_documented() {
     let written = include_str!("../../../../docs/images.md");
-    let images = all(&Mirrors::default()).unwrap();
+    let images = all_images(&Mirrors::default()).unwrap();
     let mut page = "| name | SSH user | URL |\n|---|---|---|\n".to_owned();
     for image in &images {
         let user = if image.user.is_empty() { "-".to_owned() } else { format!("`{}`", image.user) };

@@ -13,7 +13,7 @@ use super::{extent::Extent, format::Format};
 /// The most entries to read. A VM's archive has about five.
 const MEMBERS_MAX: usize = 1_000;
 /// The most bytes to read of a description.
-const DESCRIPTION_BYTES_MAX: u64 = 4 << 20;
+const OVF_BYTES_MAX: u64 = 4 << 20;
 
 /// Whether these are the first bytes of a tar file.
 pub(crate) fn is_archive(head: &[u8]) -> bool {
@@ -28,29 +28,29 @@ fn members(path: &Path) -> io::Result<Vec<(String, Extent)>> {
         let entry = entry?;
         if entry.header().entry_type().is_file() {
             let name = entry.path()?.to_string_lossy().trim_start_matches("./").to_owned();
-            let at = Some(entry.raw_file_position());
-            members.push((name, Extent { path: path.to_owned(), at, size: entry.size() }));
+            let offset = Some(entry.raw_file_position());
+            members.push((name, Extent { path: path.to_owned(), offset, size: entry.size() }));
         }
     }
     Ok(members)
 }
 
 /// Reads the .ovf file, if the archive has one.
-pub(crate) fn description(path: &Path) -> io::Result<Option<Vec<u8>>> {
-    let is_description = |name: &str| name.to_lowercase().ends_with(".ovf");
-    let found = members(path)?.into_iter().find(|(name, _)| is_description(name));
+pub(crate) fn read_ovf(path: &Path) -> io::Result<Option<Vec<u8>>> {
+    let is_ovf = |name: &str| name.to_lowercase().ends_with(".ovf");
+    let found = members(path)?.into_iter().find(|(name, _)| is_ovf(name));
     let Some((_, text)) = found else { return Ok(None) };
     let mut bytes = Vec::new();
-    text.reader()?.take(DESCRIPTION_BYTES_MAX).read_to_end(&mut bytes)?;
+    text.reader()?.take(OVF_BYTES_MAX).read_to_end(&mut bytes)?;
     Ok(Some(bytes))
 }
 
 /// Whether a member may be a disk. A disk that cannot be converted counts, and is reported later.
 fn is_disk(extent: &Extent) -> io::Result<bool> {
     let head = extent.head()?;
-    let is_foreign = !matches!(Format::of(&head, &extent.tail()?), Ok(None));
+    let is_foreign = !matches!(Format::detect(&head, &extent.tail()?), Ok(None));
     let content = Content::of(&head);
-    Ok(is_foreign || matches!(content, Content::Compressed(_)) || content.disk().is_ok())
+    Ok(is_foreign || matches!(content, Content::Compressed(_)) || content.disk_format().is_ok())
 }
 
 /// Finds the named disk in an archive, or else its only disk.
@@ -137,7 +137,7 @@ mod tests {
             }
             let expected =
                 members.iter().find(|member| **member == ovf).map(|(_, text)| text.to_vec());
-            assert_eq!(description(file.path()).unwrap(), expected);
+            assert_eq!(read_ovf(file.path()).unwrap(), expected);
         }
     }
 }

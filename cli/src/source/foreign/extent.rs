@@ -16,7 +16,7 @@ const TAIL_BYTES: u64 = 512;
 pub(super) struct Extent {
     pub(super) path: PathBuf,
     /// The offset; `None` for a whole file.
-    pub(super) at: Option<u64>,
+    pub(super) offset: Option<u64>,
     pub(super) size: u64,
 }
 
@@ -25,30 +25,30 @@ impl Extent {
     pub(super) fn whole(path: &Path) -> io::Result<Extent> {
         // Seeking to the end also gives the size of a block device.
         let size = File::open(path)?.seek(SeekFrom::End(0))?;
-        Ok(Extent { path: path.to_owned(), at: None, size })
+        Ok(Extent { path: path.to_owned(), offset: None, size })
     }
 
-    fn read(&self, at: u64, bytes: u64) -> io::Result<impl Read + use<>> {
+    fn reader_at(&self, offset: u64, bytes: u64) -> io::Result<impl Read + use<>> {
         let mut file = File::open(&self.path)?;
-        file.seek(SeekFrom::Start(self.at.unwrap_or(0) + at))?;
-        Ok(file.take(bytes.min(self.size - at)))
+        file.seek(SeekFrom::Start(self.offset.unwrap_or(0) + offset))?;
+        Ok(file.take(bytes.min(self.size - offset)))
     }
 
     pub(super) fn reader(&self) -> io::Result<impl Read + use<>> {
-        self.read(0, self.size)
+        self.reader_at(0, self.size)
     }
 
     /// Reads the first bytes.
     pub(super) fn head(&self) -> io::Result<Vec<u8>> {
         let mut head = Vec::new();
-        self.read(0, content::HEAD_BYTES as u64)?.read_to_end(&mut head)?;
+        self.reader_at(0, content::HEAD_BYTES as u64)?.read_to_end(&mut head)?;
         Ok(head)
     }
 
     /// Reads the last 512 bytes.
     pub(super) fn tail(&self) -> io::Result<Vec<u8>> {
         let mut tail = Vec::new();
-        self.read(self.size.saturating_sub(TAIL_BYTES), TAIL_BYTES)?.read_to_end(&mut tail)?;
+        self.reader_at(self.size.saturating_sub(TAIL_BYTES), TAIL_BYTES)?.read_to_end(&mut tail)?;
         Ok(tail)
     }
 }

@@ -46,24 +46,24 @@ impl Format {
     /// # Errors
     /// If the disk cannot be converted. The message is meant to follow the file's name, for which `FILE` is a
     /// placeholder.
-    pub(super) fn of(head: &[u8], tail: &[u8]) -> Result<Option<Format>, String> {
+    pub(super) fn detect(head: &[u8], tail: &[u8]) -> Result<Option<Format>, String> {
         const VHD: &[u8] = b"conectix";
         if head.starts_with(b"KDMV") {
-            return vmdk(head).map(Some);
+            return check_vmdk(head).map(Some);
         }
         if head.starts_with(b"vhdxfile") {
             return Ok(Some(Format::Vhdx));
         }
         if head.get(0x40..).is_some_and(|rest| rest.starts_with(b"\x7f\x10\xda\xbe")) {
-            return vdi(head).map(Some);
+            return check_vdi(head).map(Some);
         }
         if head.starts_with(VHD) {
-            return vhd(head).map(Some);
+            return check_vhd(head).map(Some);
         }
         if tail.len() == 512 && tail.starts_with(VHD) {
-            return vhd(tail).map(Some);
+            return check_vhd(tail).map(Some);
         }
-        match descriptor(head) {
+        match descriptor_error(head) {
             Some(reason) => Err(reason),
             None => Ok(None),
         }
@@ -71,7 +71,7 @@ impl Format {
 }
 
 /// Accepts a VMware disk only if all its data is in this file.
-fn vmdk(head: &[u8]) -> Result<Format, String> {
+fn check_vmdk(head: &[u8]) -> Result<Format, String> {
     let (capacity, at, size) =
         (little_endian(head, 12, 8), little_endian(head, 28, 8), little_endian(head, 36, 8));
     let (Some(capacity), Some(at), Some(size)) = (capacity, at, size) else {
@@ -101,7 +101,7 @@ fn vmdk(head: &[u8]) -> Result<Format, String> {
 }
 
 /// Detects the type of a VHD, Hyper-V's older format, from its header.
-fn vhd(header: &[u8]) -> Result<Format, String> {
+fn check_vhd(header: &[u8]) -> Result<Format, String> {
     match header.get(60..64) {
         Some([0, 0, 0, 2]) => Ok(Format::FixedVhd),
         Some([0, 0, 0, 3]) => Ok(Format::DynamicVhd),
@@ -113,7 +113,7 @@ fn vhd(header: &[u8]) -> Result<Format, String> {
     }
 }
 
-fn vdi(head: &[u8]) -> Result<Format, String> {
+fn check_vdi(head: &[u8]) -> Result<Format, String> {
     match little_endian(head, 0x4c, 4) {
         Some(1 | 2) => Ok(Format::Vdi),
         Some(3 | 4) => {
@@ -125,7 +125,7 @@ fn vdi(head: &[u8]) -> Result<Format, String> {
 }
 
 /// Returns the error message for a VMware descriptor file; `None` for other files.
-fn descriptor(head: &[u8]) -> Option<String> {
+fn descriptor_error(head: &[u8]) -> Option<String> {
     let text = String::from_utf8_lossy(head);
     let text = text.trim_start_matches('\u{feff}').trim_start();
     let mark = "# disk descriptorfile";
@@ -222,7 +222,7 @@ mod tests {
             (Vec::new(), Ok(None)),
         ];
         for (file, expected) in table {
-            let found = Format::of(&file, &file[file.len().saturating_sub(512)..]);
+            let found = Format::detect(&file, &file[file.len().saturating_sub(512)..]);
             let begin = String::from_utf8_lossy(&file[..file.len().min(90)]).into_owned();
             match (found, expected) {
                 (Err(found), Err(expected)) => {

@@ -13,7 +13,7 @@ use serde_json::json;
 use tempfile::NamedTempFile;
 
 use super::{extent::Extent, format::Format};
-use crate::progress::Transfer;
+use crate::progress::TransferBar;
 
 const PROGRAM: &str = "qemu-img";
 /// The largest file that nodes accept, bytes (1 TiB).
@@ -36,7 +36,7 @@ fn source(disk: &Extent, format: Format) -> Result<String> {
     let is_device = disk.path.metadata().is_ok_and(|it| it.file_type().is_block_device());
     let driver = if is_device { "host_device" } else { "file" };
     let mut file = json!({ "driver": driver, "filename": path });
-    if let Some(offset) = disk.at {
+    if let Some(offset) = disk.offset {
         // QEMU needs whole sectors, and tar pads its members to them.
         let size = disk.size.next_multiple_of(512);
         file = json!({ "driver": "raw", "offset": offset, "size": size, "file": file });
@@ -51,9 +51,9 @@ fn source(disk: &Extent, format: Format) -> Result<String> {
 }
 
 /// Kills the process on drop.
-struct Running(Child);
+struct KillOnDrop(Child);
 
-impl Drop for Running {
+impl Drop for KillOnDrop {
     fn drop(&mut self) {
         let _ = self.0.kill();
         let _ = self.0.wait();
@@ -74,19 +74,19 @@ pub(super) fn convert(
     command.args(["convert", "-q", "-O", "qcow2"]).arg(source).arg(to.path());
     command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(stderr.try_clone()?);
     let mut running = match command.spawn() {
-        Ok(child) => Running(child),
+        Ok(child) => KillOnDrop(child),
         Err(error) if error.kind() == io::ErrorKind::NotFound => bail!(
             "{name} has to be converted to qcow2, and {PROGRAM} is not installed here: install the package qemu-utils \
              (Debian, Ubuntu) or qemu-img (Fedora, RHEL), and try again"
         ),
         Err(error) => return Err(error).with_context(|| format!("cannot run {PROGRAM}")),
     };
-    let transfer = Transfer::start(&format!("converting {name}"), None);
+    let transfer = TransferBar::start(&format!("converting {name}"), None);
     let mut reported = 0;
-    let ended = loop {
+    let status = loop {
         check_cancelled()?;
-        if let Some(ended) = running.0.try_wait()? {
-            break ended;
+        if let Some(status) = running.0.try_wait()? {
+            break status;
         }
         let bytes = to.path().metadata()?.len();
         if bytes > BYTES_MAX {
@@ -96,7 +96,7 @@ pub(super) fn convert(
         reported = reported.max(bytes);
         std::thread::sleep(POLL_INTERVAL);
     };
-    if !ended.success() {
+    if !status.success() {
         bail!(
             "cannot convert {name}: {}; check that the file is complete and that TMPDIR has free space",
             error_output(&mut stderr).context("cannot read the output of qemu-img")?
@@ -134,8 +134,8 @@ mod tests {
             (None, Format::Vhdx, json!({ "driver": "vhdx", "backing": null, "file": file })),
             (Some(512), Format::Vmdk, json!({ "driver": "vmdk", "backing": null, "file": part })),
         ];
-        for (at, format, expected) in table {
-            let source = source(&Extent { path: path.into(), at, size: 1000 }, format).unwrap();
+        for (offset, format, expected) in table {
+            let source = source(&Extent { path: path.into(), offset, size: 1000 }, format).unwrap();
             let json = source.strip_prefix("json:").unwrap();
             assert_eq!(serde_json::from_str::<serde_json::Value>(json).unwrap(), expected);
         }

@@ -6,7 +6,7 @@
 //!
 //! A VM that refuses the action gets an ended child with the reason. The others continue.
 
-use super::{DEFAULTS, Definition, StepName};
+use super::{DEFAULTS, KindDefinition, StepName};
 
-pub(super) const DEFINITION: Definition =
-    Definition { name: "batch", is_parent: true, steps: &[StepName::Each], ..DEFAULTS };
+pub(super) const DEFINITION: KindDefinition =
+    KindDefinition { name: "batch", is_parent: true, steps: &[StepName::Each], ..DEFAULTS };

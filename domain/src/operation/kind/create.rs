@@ -8,12 +8,12 @@
 //!
 //! There is no point of no return: until the end a cancel removes the VM.
 
-use super::{DEFAULTS, Definition, StepName, is_as_desired};
+use super::{DEFAULTS, KindDefinition, StepName, matches_desired};
 
-pub(super) const DEFINITION: Definition = Definition {
+pub(super) const DEFINITION: KindDefinition = KindDefinition {
     name: "create",
     is_undoable: true,
     steps: &[StepName::Place, StepName::Prepare, StepName::Start],
-    is_reached: |_, vm, instance| is_as_desired(vm.desired, instance.phase),
+    is_goal_reached: |_, vm, instance| matches_desired(vm.desired, instance.phase),
     ..DEFAULTS
 };

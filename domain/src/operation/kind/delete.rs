@@ -6,7 +6,7 @@
 //!
 //! It supersedes the VM's current operation. It ends when the VM's row is deleted, not on an instance's report.
 
-use super::{DEFAULTS, Definition, StepName};
+use super::{DEFAULTS, KindDefinition, StepName};
 
-pub(super) const DEFINITION: Definition =
-    Definition { name: "delete", priority: 80, steps: &[StepName::Release], ..DEFAULTS };
+pub(super) const DEFINITION: KindDefinition =
+    KindDefinition { name: "delete", priority: 80, steps: &[StepName::Release], ..DEFAULTS };

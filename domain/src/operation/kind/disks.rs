@@ -8,21 +8,21 @@
 //! stays attached: the operation becomes stuck, and the detach completes when the guest stops. A snapshot that was not
 //! taken by the end of its operation is abandoned, and the operation is rolled back.
 
-use super::{DEFAULTS, Definition, StepName, is_as_desired};
+use super::{DEFAULTS, KindDefinition, StepName, matches_desired};
 
-pub(super) const SNAPSHOT: Definition = Definition { name: "snapshot", ..CHANGE };
-pub(super) const ATTACH: Definition = Definition { name: "attach", ..CHANGE };
-pub(super) const DETACH: Definition = Definition { name: "detach", ..CHANGE };
-pub(super) const ROLLBACK: Definition = Definition {
+pub(super) const SNAPSHOT: KindDefinition = KindDefinition { name: "snapshot", ..CHANGE };
+pub(super) const ATTACH: KindDefinition = KindDefinition { name: "attach", ..CHANGE };
+pub(super) const DETACH: KindDefinition = KindDefinition { name: "detach", ..CHANGE };
+pub(super) const ROLLBACK: KindDefinition = KindDefinition {
     name: "rollback",
-    is_reached: |operation, vm, instance| {
-        instance.changes >= operation.changes && is_as_desired(vm.desired, instance.phase)
+    is_goal_reached: |operation, vm, instance| {
+        instance.changes >= operation.changes && matches_desired(vm.desired, instance.phase)
     },
     ..CHANGE
 };
 
-const CHANGE: Definition = Definition {
+const CHANGE: KindDefinition = KindDefinition {
     steps: &[StepName::Reconfigure],
-    is_reached: |operation, _, instance| instance.changes >= operation.changes,
+    is_goal_reached: |operation, _, instance| instance.changes >= operation.changes,
     ..DEFAULTS
 };

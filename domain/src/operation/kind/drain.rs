@@ -6,14 +6,14 @@
 //!
 //! Uncordoning the host cancels it. A guest that cannot move keeps it from finishing, and is reported.
 
-use super::{Class, DEFAULTS, Definition, StepName};
+use super::{Class, DEFAULTS, KindDefinition, StepName};
 use crate::setting::Key;
 
-pub(super) const DEFINITION: Definition = Definition {
+pub(super) const DEFINITION: KindDefinition = KindDefinition {
     name: "drain",
     class: Class::Migrations,
     is_parent: true,
-    deadline: Key::DrainDeadlineMs,
+    deadline_key: Key::DrainDeadlineMs,
     steps: &[StepName::Empty],
     ..DEFAULTS
 };

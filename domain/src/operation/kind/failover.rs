@@ -8,11 +8,11 @@
 //!
 //! It begins past its point of no return: a cancel cannot bring the lost host back.
 
-use super::{DEFAULTS, Definition, StepName, is_as_desired};
+use super::{DEFAULTS, KindDefinition, StepName, matches_desired};
 
-pub(super) const DEFINITION: Definition = Definition {
+pub(super) const DEFINITION: KindDefinition = KindDefinition {
     name: "failover",
     steps: &[StepName::Place, StepName::Prepare, StepName::Start],
-    is_reached: |_, vm, instance| is_as_desired(vm.desired, instance.phase),
+    is_goal_reached: |_, vm, instance| matches_desired(vm.desired, instance.phase),
     ..DEFAULTS
 };

@@ -6,13 +6,13 @@
 //!
 //! It is urgent: it supersedes the VM's current operation and does not wait for a worker.
 
-use super::{DEFAULTS, Definition, StepName, is_powered_off};
+use super::{DEFAULTS, KindDefinition, StepName, is_powered_off};
 
-pub(super) const DEFINITION: Definition = Definition {
+pub(super) const DEFINITION: KindDefinition = KindDefinition {
     name: "kill",
     priority: 90,
     is_urgent: true,
     steps: &[StepName::Kill],
-    is_reached: |_, _, instance| is_powered_off(instance.phase),
+    is_goal_reached: |_, _, instance| is_powered_off(instance.phase),
     ..DEFAULTS
 };

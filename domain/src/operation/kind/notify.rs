@@ -6,15 +6,15 @@
 //!
 //! It never becomes stuck. If it fails, a later operation sends the alerts as they are by then.
 
-use super::{Class, DEFAULTS, Definition, StepName};
+use super::{Class, DEFAULTS, KindDefinition, StepName};
 use crate::setting::Key;
 
-pub(super) const DEFINITION: Definition = Definition {
+pub(super) const DEFINITION: KindDefinition = KindDefinition {
     name: "notify",
     class: Class::MonitoringAlerts,
     // Goes before probes, which can wait.
     priority: 80,
-    deadline: Key::NoticeDeadlineMs,
+    deadline_key: Key::NoticeDeadlineMs,
     steps: &[StepName::Tell],
     ..DEFAULTS
 };

@@ -4,13 +4,13 @@
 //! |---|---|---|---|
 //! | pause | no vCPU runs | resume the guest | it is paused |
 
-use super::{DEFAULTS, Definition, StepName};
+use super::{DEFAULTS, KindDefinition, StepName};
 use crate::instance::Phase;
 
-pub(super) const DEFINITION: Definition = Definition {
+pub(super) const DEFINITION: KindDefinition = KindDefinition {
     name: "pause",
     is_undoable: true,
     steps: &[StepName::Pause],
-    is_reached: |_, _, instance| matches!(instance.phase, Phase::Paused),
+    is_goal_reached: |_, _, instance| matches!(instance.phase, Phase::Paused),
     ..DEFAULTS
 };

@@ -6,16 +6,16 @@
 //!
 //! Each host gets a child operation. The parent ends with the last child.
 
-use super::{Class, DEFAULTS, Definition, StepName};
+use super::{Class, DEFAULTS, KindDefinition, StepName};
 use crate::setting::Key;
 
 /// Failures after which a driver counts as unreachable.
 pub const RETRIES: u32 = 3;
 
-pub(super) const DEFINITION: Definition = Definition {
+pub(super) const DEFINITION: KindDefinition = KindDefinition {
     name: "probe",
     class: Class::MonitoringAlerts,
-    deadline: Key::ProbeDeadlineMs,
+    deadline_key: Key::ProbeDeadlineMs,
     steps: &[StepName::Ask],
     ..DEFAULTS
 };

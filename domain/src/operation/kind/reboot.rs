@@ -5,13 +5,13 @@
 //! |---|---|---|---|
 //! | reboot | the reboot count rises by one | none: the request was already sent | the instance has reached that count, and runs |
 
-use super::{DEFAULTS, Definition, StepName};
+use super::{DEFAULTS, KindDefinition, StepName};
 use crate::instance::Phase;
 
-pub(super) const DEFINITION: Definition = Definition {
+pub(super) const DEFINITION: KindDefinition = KindDefinition {
     name: "reboot",
     steps: &[StepName::Reboot],
-    is_reached: |operation, _, instance| {
+    is_goal_reached: |operation, _, instance| {
         matches!(instance.phase, Phase::Running) && instance.reboots >= operation.reboots
     },
     ..DEFAULTS

@@ -6,7 +6,7 @@
 //!
 //! It has no deadline, but ends after too many failures.
 
-use super::{DEFAULTS, Definition, StepName};
+use super::{DEFAULTS, KindDefinition, StepName};
 
-pub(super) const DEFINITION: Definition =
-    Definition { name: "move", is_urgent: true, steps: &[StepName::Copy], ..DEFAULTS };
+pub(super) const DEFINITION: KindDefinition =
+    KindDefinition { name: "move", is_urgent: true, steps: &[StepName::Copy], ..DEFAULTS };

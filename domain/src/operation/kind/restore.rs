@@ -6,14 +6,14 @@
 //!
 //! A guest that a user has migrated since the drain has no home host, and stays where it is.
 
-use super::{Class, DEFAULTS, Definition, StepName};
+use super::{Class, DEFAULTS, KindDefinition, StepName};
 use crate::setting::Key;
 
-pub(super) const DEFINITION: Definition = Definition {
+pub(super) const DEFINITION: KindDefinition = KindDefinition {
     name: "restore",
     class: Class::Migrations,
     is_parent: true,
-    deadline: Key::DrainDeadlineMs,
+    deadline_key: Key::DrainDeadlineMs,
     steps: &[StepName::Return],
     ..DEFAULTS
 };

@@ -4,13 +4,13 @@
 //! |---|---|---|---|
 //! | resume | its vCPUs run | pause it again | it runs |
 
-use super::{DEFAULTS, Definition, StepName};
+use super::{DEFAULTS, KindDefinition, StepName};
 use crate::instance::Phase;
 
-pub(super) const DEFINITION: Definition = Definition {
+pub(super) const DEFINITION: KindDefinition = KindDefinition {
     name: "resume",
     is_undoable: true,
     steps: &[StepName::Resume],
-    is_reached: |_, _, instance| matches!(instance.phase, Phase::Running),
+    is_goal_reached: |_, _, instance| matches!(instance.phase, Phase::Running),
     ..DEFAULTS
 };

@@ -4,13 +4,13 @@
 //! |---|---|---|---|
 //! | start | a running guest; a paused one is resumed | restore the previous desired state | it runs |
 
-use super::{DEFAULTS, Definition, StepName};
+use super::{DEFAULTS, KindDefinition, StepName};
 use crate::instance::Phase;
 
-pub(super) const DEFINITION: Definition = Definition {
+pub(super) const DEFINITION: KindDefinition = KindDefinition {
     name: "start",
     is_undoable: true,
     steps: &[StepName::Start],
-    is_reached: |_, _, instance| matches!(instance.phase, Phase::Running),
+    is_goal_reached: |_, _, instance| matches!(instance.phase, Phase::Running),
     ..DEFAULTS
 };

@@ -4,13 +4,13 @@
 //! |---|---|---|---|
 //! | shut_down | the guest is off; it is asked every second, and killed after `stop-grace-ms` | restore the previous desired state | it has ended |
 
-use super::{DEFAULTS, Definition, StepName, is_powered_off};
+use super::{DEFAULTS, KindDefinition, StepName, is_powered_off};
 
-pub(super) const DEFINITION: Definition = Definition {
+pub(super) const DEFINITION: KindDefinition = KindDefinition {
     name: "stop",
     priority: 70,
     is_undoable: true,
     steps: &[StepName::ShutDown],
-    is_reached: |_, _, instance| is_powered_off(instance.phase),
+    is_goal_reached: |_, _, instance| is_powered_off(instance.phase),
     ..DEFAULTS
 };

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{create_from, ensure_no_disk_move, existing};
+use super::{create_from, ensure_no_disk_move, find_vm};
 use crate::{
     Draft,
     disk::{CloneSource, Layer},
@@ -29,13 +29,13 @@ pub(super) fn begin(
     let found = state.snapshots.get(&(source, snapshot.clone()));
     let found = found.filter(|row| row.taken && row.project == project).cloned();
     let found = found.ok_or_else(|| Rejected::not_found("snapshot", &snapshot))?;
-    let source = existing(draft, source, None)?;
+    let source = find_vm(draft, source, None)?;
     ensure_no_disk_move(draft.state(), &source)?;
     let image_mib = draft.state().images.get(&source.image).map_or(0, |image| image.disk_mib);
     check_clone(&source, &found, &spec, image_mib)?;
     create_from(draft, id, (project, name), spec, start, operation, Some(&source))?;
     let Some(vm) = draft.state().vms.get(&id).cloned() else { return Ok(()) };
-    let layer = Layer::begun(draft.revision());
+    let layer = Layer::for_revision(draft.revision());
     let copy = source.copies.current;
     let origin = Some(CloneSource { vm: source.id, to: found.layer, layer, copy });
     // Use the pool that holds the snapshot; its name may mean another pool on other hosts.
@@ -89,5 +89,5 @@ fn check_clone(
         "spec.rent",
         "must be absent: the snapshot is on one of the cluster's own hosts".to_owned(),
     );
-    Rejected::unless_empty(violations)
+    Rejected::check_violations(violations)
 }

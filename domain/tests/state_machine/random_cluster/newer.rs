@@ -8,17 +8,17 @@ use novacron_domain::{
     envelope::Command,
     host::{Capacity, Grant, HostCommand, Schedule},
     instance::InstanceCommand,
-    node::{Health, NodeCommand},
+    node::{HealthReport, NodeCommand},
     operation::Progress,
     provider::ProviderCommand,
     setting::{Key, SettingCommand},
     snapshot::SnapshotCommand,
     state::NewEpoch,
-    vm::{Action as Each, Disk, Failover, Network, Nic, SpecPatch, VmCommand, VmSpec},
+    vm::{BatchAction as Each, Disk, Failover, Network, Nic, SpecPatch, VmCommand, VmSpec},
     volume::VolumeCommand,
 };
 
-use super::{Next, RandomCluster, TICK};
+use super::{LabelledCommand, RandomCluster, TICK};
 use crate::{
     sample::commands,
     world::{World, grant, health, id, name, rented_spec},
@@ -33,13 +33,16 @@ impl RandomCluster {
         if protocol > 4 && seed.is_multiple_of(3) {
             world.add_provider();
         }
-        RandomCluster { uses_all: true, ..RandomCluster::from_world(world, seed, protocol) }
+        RandomCluster {
+            uses_all_commands: true,
+            ..RandomCluster::from_world(world, seed, protocol)
+        }
     }
 
     /// Raises the protocol to the newest.
     pub fn upgrade(&mut self) {
         let to = PROTOCOL_VERSION;
-        let report = Health { protocol_max: to, ..health(1) };
+        let report = HealthReport { protocol_max: to, ..health(1) };
         self.apply("health", Some(Command::Node(NodeCommand::Report(Box::new(report)))));
         self.apply("raise", Some(Command::Cluster(ClusterCommand::Raise { to })));
         assert_eq!(self.state().protocol_version, to);
@@ -55,14 +58,14 @@ impl RandomCluster {
             Applier::new(state.with_single_member(recovery, 1_700_000_000_000 + self.now_ms));
     }
 
-    pub(super) fn newer_command(&mut self) -> Next {
+    pub(super) fn newer_command(&mut self) -> LabelledCommand {
         match self.rng.below(24) {
             0..=6 => self.volume(),
             7..=11 => self.snapshot(),
             12..=17 => self.files(),
             18 => self.batch(),
             19 | 20 => self.zone(),
-            21 | 22 => self.other(),
+            21 | 22 => self.other_command(),
             _ => {
                 self.now_ms += if self.rng.one_in(8) { DAY_MS } else { 0 };
                 TICK
@@ -86,7 +89,7 @@ impl RandomCluster {
         spec.deletion_protection = self.rng.one_in(30);
     }
 
-    fn volume(&mut self) -> Next {
+    fn volume(&mut self) -> LabelledCommand {
         let operation = self.new_id(1);
         let pool = self.rng.choose([None, Some(name("fast")), Some(name("slow"))]).unwrap();
         let volumes: Vec<_> = self.state().volumes.values().cloned().collect();
@@ -104,7 +107,7 @@ impl RandomCluster {
         };
         let (volume, etag) = (row.id, None);
         let vm = self.vm().map_or(id(0), |vm| vm.id);
-        let (what, command) = match self.rng.below(12) {
+        let (label, command) = match self.rng.below(12) {
             0..=5 => ("attach", VolumeCommand::Attach { volume, vm, operation }),
             6 | 7 => ("detach", VolumeCommand::Detach { volume, operation }),
             8 => {
@@ -116,17 +119,17 @@ impl RandomCluster {
             9 => ("delete volume", VolumeCommand::Delete { volume, etag }),
             _ => ("move volume", VolumeCommand::Move { volume, pool, operation }),
         };
-        (what, Some(Command::Volume(command)))
+        (label, Some(Command::Volume(command)))
     }
 
     /// A command about a VM's own disks: a snapshot, rollback, clone, move or resize.
-    fn snapshot(&mut self) -> Next {
+    fn snapshot(&mut self) -> LabelledCommand {
         let operation = self.new_id(1);
         let Some(row) = self.vm() else { return TICK };
         let (vm, snapshot_name) = (row.id, name(&format!("s{}", self.rng.below(5))));
         let snapshots: Vec<_> = self.state().snapshots.values().cloned().collect();
         let (choice, snapshot) = (self.rng.below(8), self.rng.choose(snapshots));
-        let (what, command) = match (choice, snapshot) {
+        let (label, command) = match (choice, snapshot) {
             (0, _) => {
                 let pool = self.rng.choose([None, Some(name("fast")), Some(name("slow"))]).unwrap();
                 let moves = VmCommand::MoveDisks { vm, pool, operation };
@@ -136,7 +139,7 @@ impl RandomCluster {
                 let mut whole = VmSpec::clone(&row.spec);
                 whole.disks.iter_mut().for_each(|disk| disk.size_mib += 5);
                 whole.nics.push(Nic { network: Network::Nat });
-                let patch = SpecPatch { whole: Some(Box::new(whole)), ..SpecPatch::default() };
+                let patch = SpecPatch { full_spec: Some(Box::new(whole)), ..SpecPatch::default() };
                 let update = VmCommand::Update { vm, patch: Box::new(patch), etag: None };
                 return ("update disks", Some(Command::Vm(update)));
             }
@@ -171,12 +174,12 @@ impl RandomCluster {
                 )
             }
         };
-        (what, Some(Command::Snapshot(command)))
+        (label, Some(Command::Snapshot(command)))
     }
 
     /// A host copies or removes files.
-    fn files(&mut self) -> Next {
-        let host = self.any_host();
+    fn files(&mut self) -> LabelledCommand {
+        let host = self.random_host();
         if !self.state().hosts.get(&host).is_some_and(|host| host.is_reachable()) {
             return TICK;
         }
@@ -197,7 +200,7 @@ impl RandomCluster {
         ("copied", Some(Command::Volume(VolumeCommand::Copied { owner, copy, copied })))
     }
 
-    fn batch(&mut self) -> Next {
+    fn batch(&mut self) -> LabelledCommand {
         let actions = [Each::Start, Each::Stop, Each::Reset, Each::Migrate, Each::Delete];
         let action = self.rng.choose(actions).unwrap();
         let vms = self.state().vms.keys().take(3).enumerate();
@@ -207,12 +210,12 @@ impl RandomCluster {
     }
 
     /// Grants the lease of a provider's zone (stored as a host) that no node manages.
-    fn zone(&mut self) -> Next {
-        let is_free = |id: &_| {
+    fn zone(&mut self) -> LabelledCommand {
+        let needs_lease = |id: &_| {
             let host = self.state().hosts.get(id);
             host.is_some_and(|host| host.zone().is_some() && !host.is_reachable())
         };
-        let Some(zone) = [id(11), id(12)].into_iter().find(is_free) else { return TICK };
+        let Some(zone) = [id(11), id(12)].into_iter().find(needs_lease) else { return TICK };
         let row = &self.state().hosts[&zone];
         let grant = Grant {
             host: zone,
@@ -227,7 +230,7 @@ impl RandomCluster {
     }
 
     /// A sample command that is not about VMs, disks, hosts or nodes.
-    fn other(&mut self) -> Next {
+    fn other_command(&mut self) -> LabelledCommand {
         let is_other = |command: &Command| {
             !matches!(
                 command,
@@ -259,7 +262,7 @@ impl RandomCluster {
             self.now_ms += 2_000;
             (1..=3).for_each(|n| self.heal_host(n));
             for command in [
-                ProviderCommand::Refused { provider: id(1), why: None },
+                ProviderCommand::Refused { provider: id(1), reason: None },
                 ProviderCommand::Confirm { provider: id(1) },
             ] {
                 self.apply("provider", Some(Command::Provider(command)));
@@ -269,8 +272,8 @@ impl RandomCluster {
                 for next in
                     [RandomCluster::leader_command, RandomCluster::files, RandomCluster::zone]
                 {
-                    let (what, command) = next(self);
-                    self.apply(what, command);
+                    let (label, command) = next(self);
+                    self.apply(label, command);
                 }
             }
             for row in self.state().instances.values().cloned().collect::<Vec<_>>() {
@@ -303,26 +306,28 @@ impl RandomCluster {
     /// Describes all unfinished operations, deletions, detaches, moves and secondary instances.
     pub fn unfinished(&self) -> Vec<String> {
         let state = self.state();
-        let of_vm = |vm| {
+        let describe_vm = |vm| {
             let instance = state.instance_of(vm);
             let action = instance.map(|instance| state.next_action(instance));
             format!("{:?}\n  {instance:?}\n  {action:?}", state.vms.get(&vm))
         };
         let moves = |copies: &Copies| copies.moving.is_some() || !copies.unused.is_empty();
         let vms = state.vms.values().filter(|vm| vm.deleting || moves(&vm.copies));
-        let vms = vms.map(|vm| of_vm(vm.id));
+        let vms = vms.map(|vm| describe_vm(vm.id));
         let volumes = state.volumes.values().filter(|row| {
-            let leaves = row.attached.is_some_and(|attached| attached.detach_change.is_some());
-            row.deleting || leaves || moves(&row.copies)
+            let is_detaching =
+                row.attached.is_some_and(|attached| attached.detach_change.is_some());
+            row.deleting || is_detaching || moves(&row.copies)
         });
         let volumes = volumes.map(|row| {
-            let vm = row.attached.map(|attached| of_vm(attached.vm));
+            let vm = row.attached.map(|attached| describe_vm(attached.vm));
             format!("{row:?}\n  {}", vm.unwrap_or_default())
         });
         let operations = state.operations.values().filter(|row| !row.status.is_final());
-        let operations =
-            operations.map(|row| format!("{row:?}\n  {}", row.vm().map(of_vm).unwrap_or_default()));
-        let spares = state.secondaries().map(|row| format!("{row:?}\n  {}", of_vm(row.vm)));
-        vms.chain(volumes).chain(operations).chain(spares).collect()
+        let operations = operations
+            .map(|row| format!("{row:?}\n  {}", row.vm().map(describe_vm).unwrap_or_default()));
+        let secondaries =
+            state.secondaries().map(|row| format!("{row:?}\n  {}", describe_vm(row.vm)));
+        vms.chain(volumes).chain(operations).chain(secondaries).collect()
     }
 }

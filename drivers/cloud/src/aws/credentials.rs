@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use crate::{Credentials, InputError, Secret};
 
-pub(super) const KEY: &str = "aws_access_key_id";
-pub(super) const SECRET: &str = "aws_secret_access_key";
-pub(super) const TOKEN: &str = "aws_session_token";
+pub(super) const ACCESS_KEY_FIELD: &str = "aws_access_key_id";
+pub(super) const SECRET_KEY_FIELD: &str = "aws_secret_access_key";
+pub(super) const SESSION_TOKEN_FIELD: &str = "aws_session_token";
 
 /// Fields with which AWS's tools assume a role or fetch other keys. Ignoring them could rent in the wrong account.
-const UNSUPPORTED: [&str; 7] = [
+const UNSUPPORTED_FIELDS: [&str; 7] = [
     "role_arn",
     "aws_role_arn",
     "sso_session",
@@ -31,19 +31,21 @@ pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, InputError>
         let mut values = names.iter().filter_map(|name| found.get(*name));
         values.find(|value| !value.is_empty()).cloned()
     };
-    if let Some(name) = UNSUPPORTED.into_iter().find(|name| first(&[name]).is_some()) {
+    if let Some(name) = UNSUPPORTED_FIELDS.into_iter().find(|name| first(&[name]).is_some()) {
         let reason = "is not supported: use a profile with only the access key of an IAM user in the account that is to pay";
         return Err(problem(name, reason));
     }
-    let temporary = first(&[KEY]).is_some_and(|key| key.starts_with("ASIA"));
+    let temporary = first(&[ACCESS_KEY_FIELD]).is_some_and(|key| key.starts_with("ASIA"));
     let mut fields = BTreeMap::new();
-    for (name, needed) in [(KEY, true), (SECRET, true), (TOKEN, temporary)] {
+    for (name, needed) in
+        [(ACCESS_KEY_FIELD, true), (SECRET_KEY_FIELD, true), (SESSION_TOKEN_FIELD, temporary)]
+    {
         match first(&[name]) {
             Some(value) if value.chars().all(|c| c.is_ascii_graphic()) => {
                 fields.insert(name.to_owned(), Secret::new(value));
             }
             Some(_) => return Err(problem(name, "has invalid characters: copy it again")),
-            None if needed && name == TOKEN => {
+            None if needed && name == SESSION_TOKEN_FIELD => {
                 return Err(problem(name, "is missing: a temporary access key needs it"));
             }
             None if needed => {
@@ -74,7 +76,7 @@ fn parse_csv(text: &str) -> Option<Fields> {
     };
     let key = value("access key id")?;
     let secret = value("secret access key").unwrap_or_default();
-    Some(Fields::from([(KEY.to_owned(), key), (SECRET.to_owned(), secret)]))
+    Some(Fields::from([(ACCESS_KEY_FIELD.to_owned(), key), (SECRET_KEY_FIELD.to_owned(), secret)]))
 }
 
 /// Parses all sections, with field names in lower case. Shell variables go into an unnamed section. AWS's config file
@@ -110,7 +112,10 @@ fn select_profile(
     }
     let names: Vec<String> = profiles.keys().cloned().collect();
     match profiles.pop_first() {
-        None => Err(problem(KEY, "is missing: use a credentials file or access key CSV from AWS")),
+        None => Err(problem(
+            ACCESS_KEY_FIELD,
+            "is missing: use a credentials file or access key CSV from AWS",
+        )),
         Some((_, only)) if profile.is_empty() && names.len() == 1 => Ok(only),
         Some(_) => {
             let names = names.join(", ");

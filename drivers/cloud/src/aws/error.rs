@@ -5,12 +5,12 @@ use drivers::{DriverError, ErrorKind};
 use super::{query::Query, response::ErrorResponse};
 use crate::http::Response;
 
-const UNVERIFIED: &str = "PendingVerification";
-const NO_ADDRESSES: &str = "InsufficientFreeAddressesInSubnet";
+const PENDING_VERIFICATION: &str = "PendingVerification";
+const SUBNET_FULL: &str = "InsufficientFreeAddressesInSubnet";
 const NO_SPOT_ROLE: &str = "AuthFailure.ServiceLinkedRoleCreationNotPermitted";
 
 /// Codes whose HTTP status would be misleading. The HTTP layer handles throttling codes.
-const CODES: [(&str, ErrorKind); 34] = [
+const ERROR_KINDS: [(&str, ErrorKind); 34] = [
     ("AuthFailure", ErrorKind::Auth),
     ("Blocked", ErrorKind::Auth),
     ("ExpiredToken", ErrorKind::Auth),
@@ -24,7 +24,7 @@ const CODES: [(&str, ErrorKind); 34] = [
     ("AccessDenied", ErrorKind::Auth),
     // The zone lacks this type, temporarily or permanently. Another zone or type may work.
     ("InsufficientCapacity", ErrorKind::Capacity),
-    (NO_ADDRESSES, ErrorKind::Capacity),
+    (SUBNET_FULL, ErrorKind::Capacity),
     ("InsufficientInstanceCapacity", ErrorKind::Capacity),
     ("InsufficientVolumeCapacity", ErrorKind::Capacity),
     ("SpotMaxPriceTooLow", ErrorKind::Capacity),
@@ -48,7 +48,7 @@ const CODES: [(&str, ErrorKind); 34] = [
     ("InvalidInstanceID.NotFound", ErrorKind::NotFound),
     ("OptInRequired", ErrorKind::Permanent),
     // The first launches of an account in a region wait for a check by AWS, usually for minutes.
-    (UNVERIFIED, ErrorKind::Transient),
+    (PENDING_VERIFICATION, ErrorKind::Transient),
 ];
 
 /// Converts an error response into a driver error.
@@ -57,7 +57,7 @@ pub(super) fn classify(query: &Query, response: &Response) -> DriverError {
     let api_error =
         quick_xml::de::from_str::<ErrorResponse>(&text).unwrap_or_default().into_error();
     let message = with_remedy(query, &api_error.code, &api_error.message);
-    let error = response.to_error(query.mutates, &CODES, &api_error.code, &message);
+    let error = response.to_error(query.mutates, &ERROR_KINDS, &api_error.code, &message);
     if error.kind != ErrorKind::Auth {
         return error;
     }
@@ -86,12 +86,12 @@ pub(super) fn classify(query: &Query, response: &Response) -> DriverError {
 
 /// Whether AWS refuses to launch machines until it has verified the account.
 pub(super) fn is_unverified(error: &DriverError) -> bool {
-    error.message.contains(UNVERIFIED)
+    error.message.contains(PENDING_VERIFICATION)
 }
 
 /// Whether the zone's subnet has no address for another machine.
 pub(super) fn is_subnet_full(error: &DriverError) -> bool {
-    error.message.contains(NO_ADDRESSES)
+    error.message.contains(SUBNET_FULL)
 }
 
 /// Returns AWS's message, or our own if that names no remedy.

@@ -25,7 +25,7 @@ mod tests {
             assert!(prices.micros_per_hour.values().all(|price| *price > 1_000), "{region}");
         }
         let frankfurt = for_region("eu-central-1").unwrap();
-        assert_eq!(frankfurt.read_wall_ms, 1_740_873_600_000, "2025-03-02");
+        assert_eq!(frankfurt.date_ms, 1_740_873_600_000, "2025-03-02");
         assert_eq!(frankfurt.micros_per_hour["t3a.nano"], 5_400);
         assert_eq!(for_region("eu-central-9"), None);
         assert_eq!(for_region("#"), None);

@@ -91,7 +91,7 @@ pub(super) fn zones() -> Query {
 }
 
 /// Lists those of the types that the region has. EC2 refuses a filter with more than 200 values.
-pub(super) fn types(names: &[&str]) -> Query {
+pub(super) fn instance_types(names: &[&str]) -> Query {
     Query::read("DescribeInstanceTypes").with_filter(1, "instance-type", names)
 }
 
@@ -124,20 +124,20 @@ pub(super) fn instances_with_key(key: &Key) -> Query {
 }
 
 /// Rents a machine. Its disks are deleted with it, regardless of the image's setting.
-pub(super) fn run(wanted: &MachineRequest, image: &Image) -> Query {
+pub(super) fn run_instances(wanted: &MachineRequest, image: &Image) -> Query {
     let mut query = Query::change("RunInstances")
         .with("ClientToken", wanted.key)
         .with("MinCount", 1)
         .with("MaxCount", 1)
         .with("ImageId", &wanted.image)
-        .with("InstanceType", &wanted.machine)
+        .with("InstanceType", &wanted.machine_type)
         .with("Placement.AvailabilityZone", &wanted.zone)
         .with("MetadataOptions.HttpTokens", "required");
-    query = match wanted.spot_max {
+    query = match wanted.spot_max_micros {
         None => query.with("InstanceInitiatedShutdownBehavior", "stop"),
-        Some(micros) => spot(query, micros),
+        Some(micros) => with_spot_options(query, micros),
     };
-    if is_burstable(&wanted.machine) {
+    if is_burstable(&wanted.machine_type) {
         query = query.with("CreditSpecification.CpuCredits", "standard");
     }
     if !wanted.user_data.is_empty() {
@@ -166,7 +166,7 @@ pub(super) fn run(wanted: &MachineRequest, image: &Image) -> Query {
 
 /// Turns a request into a one-time spot request. EC2 terminates such a machine on preemption, and cannot stop it. A
 /// persistent request would rent a replacement by itself.
-fn spot(query: Query, max_micros: u64) -> Query {
+fn with_spot_options(query: Query, max_micros: u64) -> Query {
     let (dollars, rest) = (max_micros / 1_000_000, max_micros % 1_000_000);
     query
         .with("InstanceInitiatedShutdownBehavior", "terminate")
@@ -178,16 +178,16 @@ fn spot(query: Query, max_micros: u64) -> Query {
 
 /// Returns the key's tags, the name, and as many of the VM's labels as fit.
 fn tags(wanted: &MachineRequest) -> BTreeMap<String, String> {
-    let own = wanted.key.tags().map(|(name, value)| (name.to_owned(), value));
-    let own = own.into_iter().chain([("Name".to_owned(), wanted.machine_name())]);
+    let key_tags = wanted.key.tags().map(|(name, value)| (name.to_owned(), value));
+    let key_tags = key_tags.into_iter().chain([("Name".to_owned(), wanted.machine_name())]);
     let labels = wanted.labels.clone().into_iter().take(TAGS_MAX - 4);
-    labels.chain(own).collect()
+    labels.chain(key_tags).collect()
 }
 
 /// Whether a type has shared CPUs. The driver gives it standard credits, since by default EC2 allows extra CPU use and
 /// charges for it.
-pub(super) fn is_burstable(machine: &str) -> bool {
-    let mut name = machine.chars();
+pub(super) fn is_burstable(machine_type: &str) -> bool {
+    let mut name = machine_type.chars();
     name.next() == Some('t') && name.next().is_some_and(|c| c.is_ascii_digit())
 }
 
@@ -213,13 +213,13 @@ pub(super) fn reboot(id: &str) -> Query {
     Query::change("RebootInstances").with("InstanceId.1", id)
 }
 
-pub(super) fn set_type(id: &str, machine: &str) -> Query {
+pub(super) fn set_type(id: &str, machine_type: &str) -> Query {
     let query = Query::change("ModifyInstanceAttribute").with("InstanceId", id);
-    query.with("InstanceType.Value", machine)
+    query.with("InstanceType.Value", machine_type)
 }
 
 /// Sets standard CPU credits, which cost nothing extra: see [`is_burstable`].
-pub(super) fn set_credits(id: &str) -> Query {
+pub(super) fn set_standard_credits(id: &str) -> Query {
     Query::change("ModifyInstanceCreditSpecification")
         .with("InstanceCreditSpecification.1.InstanceId", id)
         .with("InstanceCreditSpecification.1.CpuCredits", "standard")
@@ -229,6 +229,6 @@ pub(super) fn terminate(id: &str) -> Query {
     Query::change("TerminateInstances").with("InstanceId.1", id)
 }
 
-pub(super) fn console(id: &str) -> Query {
+pub(super) fn console_output(id: &str) -> Query {
     Query::read("GetConsoleOutput").with("InstanceId", id).with("Latest", true)
 }

@@ -77,9 +77,9 @@ impl Type {
             price_micros_per_hour,
             vcpus: self.v_cpu_info.default,
             memory_mib: self.memory_info.mib,
-            shared: is_burstable(&self.instance_type),
+            shared_cpu: is_burstable(&self.instance_type),
             arm: self.processor_info.supported_architectures.item.iter().any(|of| of == "arm64"),
-            machine: self.instance_type,
+            machine_type: self.instance_type,
             spot_price_micros_per_hour,
             disk_mib: 0,
         }
@@ -289,7 +289,7 @@ impl From<Instance> for Machine {
         let addresses = [instance.ip_address, instance.ipv6_address, instance.private_ip_address];
         // "Launch more like this" copies the tags.
         let token = &instance.client_token;
-        let key = Key::read(tag)
+        let key = Key::from_tags(tag)
             .and_then(|key| key.unless_copied(|key| token.is_empty() || *token == key.to_string()));
         Machine {
             name: tag("Name").unwrap_or_default().to_owned(),
@@ -299,9 +299,9 @@ impl From<Instance> for Machine {
             fault: instance.state_reason.and_then(|reason| reason.reason(state)),
             addresses: addresses.into_iter().flatten().filter_map(|at| at.parse().ok()).collect(),
             id: instance.instance_id,
-            machine: instance.instance_type,
+            machine_type: instance.instance_type,
             preempted,
-            token: Some(instance.client_token).filter(|token| !token.is_empty()),
+            client_token: Some(instance.client_token).filter(|token| !token.is_empty()),
             disk_mib: 0,
         }
     }

@@ -6,7 +6,7 @@ use jiff::Timestamp;
 use reqwest::Url;
 use ring::{digest, hmac};
 
-use super::credentials::{KEY, SECRET, TOKEN};
+use super::credentials::{ACCESS_KEY_FIELD, SECRET_KEY_FIELD, SESSION_TOKEN_FIELD};
 use crate::Credentials;
 
 const CONTENT_TYPE: &str = "application/x-www-form-urlencoded; charset=utf-8";
@@ -24,7 +24,7 @@ impl Signer<'_> {
         let time = at.strftime("%Y%m%dT%H%M%SZ").to_string();
         let mut headers =
             vec![("content-type", CONTENT_TYPE.to_owned()), ("x-amz-date", time.clone())];
-        let token = self.credentials.field(TOKEN);
+        let token = self.credentials.field(SESSION_TOKEN_FIELD);
         if !token.is_empty() {
             headers.push(("x-amz-security-token", token.to_owned()));
         }
@@ -38,7 +38,7 @@ impl Signer<'_> {
         let request = format!("POST\n{}\n\n{lines}\n{names}\n{hash}", url.path());
         let scope = format!("{}/{}/{}/aws4_request", &time[..8], self.region, self.service);
         let text = format!("AWS4-HMAC-SHA256\n{time}\n{scope}\n{}", sha256_hex(&request));
-        let key = self.credentials.field(KEY);
+        let key = self.credentials.field(ACCESS_KEY_FIELD);
         let signature = self.signature(&scope, &text);
         let authorization = format!(
             "AWS4-HMAC-SHA256 Credential={key}/{scope}, SignedHeaders={names}, Signature={signature}"
@@ -49,7 +49,7 @@ impl Signer<'_> {
 
     /// Signs `text` with a key derived for the scope.
     fn signature(&self, scope: &str, text: &str) -> String {
-        let start = format!("AWS4{}", self.credentials.field(SECRET)).into_bytes();
+        let start = format!("AWS4{}", self.credentials.field(SECRET_KEY_FIELD)).into_bytes();
         let signed = scope.split('/').chain([text]).fold(start, |key, part| {
             let key = hmac::Key::new(hmac::HMAC_SHA256, &key);
             hmac::sign(&key, part.as_bytes()).as_ref().to_vec()
@@ -84,7 +84,7 @@ mod tests {
 
     /// A request and its signature, which botocore has computed.
     #[derive(serde::Deserialize)]
-    struct Signed {
+    struct TestVector {
         fields: BTreeMap<String, String>,
         region: String,
         service: String,
@@ -96,7 +96,8 @@ mod tests {
 
     #[test]
     fn signs_as_botocore_does() {
-        let vectors: Vec<Signed> = serde_json::from_str(include_str!("signatures.json")).unwrap();
+        let vectors: Vec<TestVector> =
+            serde_json::from_str(include_str!("signatures.json")).unwrap();
         for vector in vectors {
             let fields = vector.fields.iter();
             let fields = fields.map(|(name, value)| (name.clone(), Secret::new(value))).collect();

@@ -39,24 +39,24 @@ fn wanted(machine: &str, disk_mib: u32) -> MachineRequest {
         key: key(),
         name: "web".to_owned(),
         zone: "eu-central-1a".to_owned(),
-        machine: machine.to_owned(),
+        machine_type: machine.to_owned(),
         image: "ami-1".to_owned(),
         disk_mib,
         user_data: b"#cloud-config".to_vec(),
         labels: BTreeMap::from([("team".to_owned(), "a & b".to_owned())]),
-        spot_max: None,
+        spot_max_micros: None,
     }
 }
 
 fn run(machine: &str, disk_mib: u32) -> Query {
     let images: Images = quick_xml::de::from_str(IMAGE).unwrap();
-    query::run(&wanted(machine, disk_mib), &images.images_set.item[0])
+    query::run_instances(&wanted(machine, disk_mib), &images.images_set.item[0])
 }
 
 fn run_spot() -> Query {
     let images: Images = quick_xml::de::from_str(IMAGE).unwrap();
-    let wanted = MachineRequest { spot_max: Some(1_050_000), ..wanted("m5.large", 1024) };
-    query::run(&wanted, &images.images_set.item[0])
+    let wanted = MachineRequest { spot_max_micros: Some(1_050_000), ..wanted("m5.large", 1024) };
+    query::run_instances(&wanted, &images.images_set.item[0])
 }
 
 #[test]
@@ -128,7 +128,7 @@ fn spot_request_terminates_on_preemption() {
 fn all_queries() -> Vec<Query> {
     vec![
         query::zones(),
-        query::types(&["m5.large", "t3.nano"]).page(Some("next")),
+        query::instance_types(&["m5.large", "t3.nano"]).page(Some("next")),
         query::image("ami-1"),
         query::instances().page(Some("next")),
         query::instance("i-1"),
@@ -141,9 +141,9 @@ fn all_queries() -> Vec<Query> {
         query::stop("i-1", true),
         query::reboot("i-1"),
         query::set_type("i-1", "m5.large"),
-        query::set_credits("i-1"),
+        query::set_standard_credits("i-1"),
         query::terminate("i-1"),
-        query::console("i-1"),
+        query::console_output("i-1"),
     ]
 }
 
@@ -201,19 +201,19 @@ fn own_and_foreign_machines_are_parsed() {
         name: "web-1".to_owned(),
         key: Some(key()),
         zone: "eu-central-1a".to_owned(),
-        machine: "m5.large".to_owned(),
+        machine_type: "m5.large".to_owned(),
         state: State::Running,
         fault: None,
         addresses: vec!["203.0.113.5".parse().unwrap(), "172.31.0.5".parse().unwrap()],
         preempted: false,
-        token: Some(key().to_string()),
+        client_token: Some(key().to_string()),
         disk_mib: 0,
     };
     let other = |id: &str, state| Machine {
         id: id.to_owned(),
         name: String::new(),
         key: None,
-        token: None,
+        client_token: None,
         state,
         addresses: Vec::new(),
         ..ours.clone()
@@ -291,8 +291,8 @@ fn reads_zones_and_types() {
         <memoryInfo><sizeInMiB>2048</sizeInMiB></memoryInfo></item></instanceTypeSet></DescribeInstanceTypesResponse>";
     let mut types: Types = quick_xml::de::from_str(text).unwrap();
     let offer = types.instance_type_set.item.remove(0).offer(16_800, 5_000);
-    assert_eq!((offer.vcpus, offer.memory_mib, offer.shared, offer.arm), (2, 2048, true, true));
-    assert_eq!((offer.machine.as_str(), offer.price_micros_per_hour), ("t4g.small", 16_800));
+    assert_eq!((offer.vcpus, offer.memory_mib, offer.shared_cpu, offer.arm), (2, 2048, true, true));
+    assert_eq!((offer.machine_type.as_str(), offer.price_micros_per_hour), ("t4g.small", 16_800));
     assert_eq!(offer.spot_price_micros_per_hour, 5_000);
 
     let text = "<DescribeSpotPriceHistoryResponse><requestId>1</requestId><spotPriceHistorySet><item>\

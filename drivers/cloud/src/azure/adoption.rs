@@ -10,14 +10,14 @@ use serde::{Deserialize, de::IgnoredAny};
 use serde_json::json;
 
 use super::{
-    Azure, COMPUTE, NETWORK,
+    Azure, COMPUTE_API, NETWORK_API,
     machine::Resource,
     request::TAGS_MAX,
     session::{Call, Session},
 };
 use crate::{Adoption, AdoptionInfo, Key};
 
-const LOCKS: &str = "2016-09-01";
+const LOCKS_API: &str = "2016-09-01";
 
 /// The properties of a machine that matter for adoption.
 #[derive(Default, Deserialize)]
@@ -103,8 +103,8 @@ fn last_segment(id: &str) -> &str {
 }
 
 impl Disk {
-    fn lost(&self, is_system: bool) -> Option<String> {
-        let what = match (deleted_with_vm(&self.delete_option), is_system) {
+    fn lost_feature(&self, is_os_disk: bool) -> Option<String> {
+        let what = match (deleted_with_vm(&self.delete_option), is_os_disk) {
             (true, true) => return None,
             (true, false) => "it stays, is not shown, and is deleted with the VM",
             (false, _) => "it stays, and costs money after the VM is deleted",
@@ -119,7 +119,7 @@ async fn surviving_resources(
     nic: &Attached,
 ) -> Result<Vec<String>, DriverError> {
     let all = "$expand=ipConfigurations/publicIPAddress";
-    let path = format!("{}?api-version={NETWORK}&{all}", nic.id);
+    let path = format!("{}?api-version={NETWORK_API}&{all}", nic.id);
     let found: Resource<Nic> = session.get("get-network-interface", path).await?;
     let stays = !deleted_with_vm(&nic.properties.delete_option);
     let public =
@@ -138,8 +138,9 @@ async fn surviving_resources(
 fn adoption_info(machine: &Resource<Details>, locks: &[Lock]) -> AdoptionInfo {
     let Details { priority, storage_profile: Storage { os_disk, data_disks }, .. } =
         &machine.properties;
-    let data = data_disks.iter().filter_map(|disk| disk.lost(false));
-    let mut lost_features: Vec<String> = os_disk.lost(true).into_iter().chain(data).collect();
+    let data = data_disks.iter().filter_map(|disk| disk.lost_feature(false));
+    let mut lost_features: Vec<String> =
+        os_disk.lost_feature(true).into_iter().chain(data).collect();
     let mut obstacles = Vec::new();
     for Lock { name, properties } in locks {
         match properties.level.as_str() {
@@ -161,13 +162,14 @@ fn adoption_info(machine: &Resource<Details>, locks: &[Lock]) -> AdoptionInfo {
         let message = "it is a spot machine; create a new VM with `novacron vm create --spot`";
         obstacles.push(message.to_owned());
     }
-    let ours = [Key::CLUSTER, Key::VM, Key::FENCE];
+    let key_tag_names = [Key::CLUSTER, Key::VM, Key::FENCE];
     let tags = machine.tags.iter().flat_map(|tags| tags.keys());
-    let theirs = tags.filter(|name| !ours.contains(&name.as_str())).count();
-    let tags_max = TAGS_MAX - ours.len();
-    if theirs > tags_max {
-        obstacles
-            .push(format!("it has {theirs} tags; remove some, so that it has at most {tags_max}"));
+    let user_tag_count = tags.filter(|name| !key_tag_names.contains(&name.as_str())).count();
+    let tags_max = TAGS_MAX - key_tag_names.len();
+    if user_tag_count > tags_max {
+        obstacles.push(format!(
+            "it has {user_tag_count} tags; remove some, so that it has at most {tags_max}"
+        ));
     }
     let disk_mib = os_disk.size_gib.saturating_mul(1024);
     AdoptionInfo { disk_mib, protected: !locks.is_empty(), lost_features, obstacles }
@@ -176,9 +178,9 @@ fn adoption_info(machine: &Resource<Details>, locks: &[Lock]) -> AdoptionInfo {
 #[async_trait]
 impl Adoption for Azure {
     async fn inspect(&self, id: &str) -> Result<AdoptionInfo, DriverError> {
-        let path = format!("{id}?api-version={COMPUTE}");
+        let path = format!("{id}?api-version={COMPUTE_API}");
         let machine: Resource<Details> = self.session.get("get-machine", path).await?;
-        let path = format!("{id}/providers/Microsoft.Authorization/locks?api-version={LOCKS}");
+        let path = format!("{id}/providers/Microsoft.Authorization/locks?api-version={LOCKS_API}");
         let mut adoption_info =
             adoption_info(&machine, &self.session.list("list-locks", path).await?);
         for nic in &machine.properties.network_profile.network_interfaces {
@@ -189,7 +191,7 @@ impl Adoption for Azure {
 
     /// Writes conditionally on the machine's etag.
     async fn tag_machine(&self, id: &str, key: &Key) -> Result<(), DriverError> {
-        let path = format!("{id}?api-version={COMPUTE}");
+        let path = format!("{id}?api-version={COMPUTE_API}");
         let machine: Resource<IgnoredAny> = self.session.get("get-machine", path.clone()).await?;
         if !key.needs_tagging(&machine.name, machine.key())? {
             return Ok(());
@@ -213,11 +215,11 @@ mod tests {
 
     use super::*;
 
-    /// Examines a machine with a system and a data disk. `deleted_with_vm` has their delete options; `more` overrides
+    /// Examines a machine with a system and a data disk. `deleted_with_vm` has their delete options; `field_override` overrides
     /// one JSON field.
     fn check(
         deleted_with_vm: [&str; 2],
-        more: (&str, Value),
+        field_override: (&str, Value),
         lock: Option<&str>,
         lost: &[&str],
         obstacle: &str,
@@ -231,7 +233,7 @@ mod tests {
                 "storageProfile": { "osDisk": disk("system", deleted_with_vm[0]), "dataDisks": [disk("data", deleted_with_vm[1])] },
             },
         });
-        *machine.pointer_mut(more.0).unwrap() = more.1;
+        *machine.pointer_mut(field_override.0).unwrap() = field_override.1;
         let machine: Resource<Details> = serde_json::from_value(machine).unwrap();
         let lock = lock.map(|level| json!([{ "name": "safe", "properties": { "level": level } }]));
         let locks: Vec<Lock> = serde_json::from_value(lock.unwrap_or(json!([]))).unwrap();

@@ -53,9 +53,9 @@ pub(super) struct PublicIp {
 impl AttachedResources {
     /// Returns each resource as a leftover, in an order in which they can be deleted.
     pub(super) fn leftovers(&self) -> impl Iterator<Item = Machine> {
-        let nics = self.nics.iter().map(Resource::leftover);
-        let public = self.public.iter().map(Resource::leftover);
-        nics.chain(public).chain(self.disks.iter().map(Resource::leftover))
+        let nics = self.nics.iter().map(Resource::to_leftover);
+        let public = self.public.iter().map(Resource::to_leftover);
+        nics.chain(public).chain(self.disks.iter().map(Resource::to_leftover))
     }
 
     /// The addresses of each machine, public ones first.

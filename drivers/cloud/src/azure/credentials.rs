@@ -12,20 +12,20 @@ const FIELDS: [(&str, &str); 8] = [
     ("clientSecret", "password"),
     ("tenantId", "tenant"),
     ("subscriptionId", "subscription"),
-    (LOGIN, ""),
-    (MANAGEMENT, ""),
+    (LOGIN_URL_FIELD, ""),
+    (MANAGEMENT_URL_FIELD, ""),
     // Users add these by hand.
-    (GROUP, ""),
-    (SUBNET, ""),
+    (GROUP_FIELD, ""),
+    (SUBNET_FIELD, ""),
 ];
 /// The token endpoint, if not that of Azure's public cloud.
-pub(super) const LOGIN: &str = "activeDirectoryEndpointUrl";
+pub(super) const LOGIN_URL_FIELD: &str = "activeDirectoryEndpointUrl";
 /// The API endpoint, if not that of Azure's public cloud.
-pub(super) const MANAGEMENT: &str = "resourceManagerEndpointUrl";
+pub(super) const MANAGEMENT_URL_FIELD: &str = "resourceManagerEndpointUrl";
 /// The resource group for new machines.
-pub(super) const GROUP: &str = "resourceGroup";
+pub(super) const GROUP_FIELD: &str = "resourceGroup";
 /// The id of the subnet for new machines.
-pub(super) const SUBNET: &str = "subnetId";
+pub(super) const SUBNET_FIELD: &str = "subnetId";
 
 /// Reads a service principal. `profile` chooses one of the subscriptions that it may use, by id or name.
 pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, InputError> {
@@ -40,34 +40,34 @@ pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, InputError>
         file.into_iter().map(|(name, value)| (name.to_lowercase(), value)).collect();
     let find = |name: &str| Some(file.get(&name.to_lowercase())?.as_str()?.trim().to_owned());
     let mut fields: BTreeMap<String, String> = BTreeMap::new();
-    for (name, other) in FIELDS {
-        let value = find(name).or_else(|| find(other)).filter(|value| !value.is_empty());
+    for (name, alias) in FIELDS {
+        let value = find(name).or_else(|| find(alias)).filter(|value| !value.is_empty());
         fields.extend(value.map(|value| (name.to_owned(), value)));
     }
     if !profile.is_empty() {
         fields.insert("subscriptionId".to_owned(), profile.to_owned());
     }
-    for (name, other) in FIELDS.into_iter().take(3) {
+    for (name, alias) in FIELDS.into_iter().take(3) {
         if !fields.contains_key(name) {
             return Err(InputError(format!(
-                "{other} is missing: create the service principal with `az ad sp create-for-rbac`, which has a password \
+                "{alias} is missing: create the service principal with `az ad sp create-for-rbac`, which has a password \
                  unless it gets a certificate"
             )));
         }
     }
     // They become part of URLs.
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "-._()/".contains(c);
-    for name in ["tenantId", GROUP, SUBNET] {
+    for name in ["tenantId", GROUP_FIELD, SUBNET_FIELD] {
         if fields.get(name).is_some_and(|value| !value.chars().all(is_plain)) {
             return Err(InputError(format!("{name} has invalid characters: copy it again")));
         }
     }
-    if fields.get(SUBNET).is_some_and(|subnet| !subnet.to_lowercase().contains("/subnets/")) {
+    if fields.get(SUBNET_FIELD).is_some_and(|subnet| !subnet.to_lowercase().contains("/subnets/")) {
         return problem(
             "subnetId must be the whole id: see `az network vnet subnet show --query id`",
         );
     }
-    let endpoint = fields.get(MANAGEMENT).cloned();
+    let endpoint = fields.get(MANAGEMENT_URL_FIELD).cloned();
     let fields = fields.into_iter().map(|(name, value)| (name, Secret::new(value))).collect();
     Ok(Credentials { endpoint, region: None, fields })
 }
@@ -102,7 +102,7 @@ mod tests {
         check(sdk, "other", "a p t other");
         let read = read(sdk, "").unwrap();
         assert_eq!(read.endpoint.as_deref(), Some("https://management.chinacloudapi.cn/"));
-        assert_eq!(read.field(LOGIN), "https://login.chinacloudapi.cn");
+        assert_eq!(read.field(LOGIN_URL_FIELD), "https://login.chinacloudapi.cn");
     }
 
     #[test]

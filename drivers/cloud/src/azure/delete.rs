@@ -3,7 +3,7 @@
 use drivers::{DriverError, ErrorKind};
 use http::Method;
 
-use super::{Azure, COMPUTE, DISKS, NETWORK, session::Call};
+use super::{Azure, COMPUTE_API, DISKS_API, NETWORK_API, session::Call};
 use crate::{Cloud, Key, adoption::is_adopted};
 
 /// Whether a resource id names a machine rather than an attached resource.
@@ -14,11 +14,11 @@ pub(super) fn is_machine(id: &str) -> bool {
 /// Returns the API version for a resource id.
 pub(super) fn api_version(id: &str) -> &'static str {
     if id.contains("/microsoft.network/") {
-        NETWORK
+        NETWORK_API
     } else if id.contains("/disks/") {
-        DISKS
+        DISKS_API
     } else {
-        COMPUTE
+        COMPUTE_API
     }
 }
 

@@ -13,12 +13,12 @@ use crate::{
     http::{Request, Response},
 };
 
-const PUBLIC: &str = "https://login.microsoftonline.com";
+const DEFAULT_LOGIN_URL: &str = "https://login.microsoftonline.com";
 
 /// The request for a token, for the Resource Manager at `audience`.
 pub(super) fn request(credentials: &Credentials, audience: &str) -> Request {
-    let configured = credentials.field(credentials::LOGIN).trim_end_matches('/');
-    let login = if configured.is_empty() { PUBLIC } else { configured };
+    let configured = credentials.field(credentials::LOGIN_URL_FIELD).trim_end_matches('/');
+    let login = if configured.is_empty() { DEFAULT_LOGIN_URL } else { configured };
     let scope = format!("{audience}/.default");
     let form = [
         ("grant_type", "client_credentials"),
@@ -27,8 +27,8 @@ pub(super) fn request(credentials: &Credentials, audience: &str) -> Request {
         ("scope", scope.as_str()),
     ];
     // A query string has the same encoding as a form.
-    let written = Url::parse_with_params("https://form", form);
-    let body = written.ok().and_then(|url| url.query().map(str::to_owned)).unwrap_or_default();
+    let encoded = Url::parse_with_params("https://form", form);
+    let body = encoded.ok().and_then(|url| url.query().map(str::to_owned)).unwrap_or_default();
     Request {
         call: "create-token",
         method: Method::POST,
@@ -85,12 +85,15 @@ pub(super) struct Subscription {
 }
 
 /// Whether the text is a subscription id. Unlike a name, that needs no lookup.
-pub(super) fn is_id(text: &str) -> bool {
+pub(super) fn is_subscription_id(text: &str) -> bool {
     uuid::Uuid::parse_str(text).is_ok()
 }
 
 /// The subscription called `wanted`, or the only one.
-pub(super) fn choose(all: Vec<Subscription>, wanted: &str) -> Result<String, DriverError> {
+pub(super) fn choose_subscription(
+    all: Vec<Subscription>,
+    wanted: &str,
+) -> Result<String, DriverError> {
     let names: Vec<_> =
         all.iter().map(|it| format!("{} ({})", it.display_name, it.subscription_id)).collect();
     let mut found = all.into_iter().filter(|it| wanted.is_empty() || it.display_name == wanted);
@@ -151,7 +154,7 @@ mod tests {
             (vec!["a"], "b", Err("with --profile: a (id-a)")),
             (vec![], "", Err("no role in any subscription")),
         ] {
-            match (choose(all(&names), wanted), expected) {
+            match (choose_subscription(all(&names), wanted), expected) {
                 (Ok(found), Ok(expected)) => assert_eq!(found, expected),
                 (Err(error), Err(expected)) => assert!(error.message.contains(expected), "{error}"),
                 (found, expected) => panic!("{found:?}, not {expected:?}"),

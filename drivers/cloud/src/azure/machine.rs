@@ -8,7 +8,7 @@ use super::{delete::is_machine, response::cause};
 use crate::{Cause, Key, Machine, Reason, State, adoption::is_adopted};
 
 /// The tag with the zone, for resources that have none.
-pub(super) const ZONE: &str = "novacron-zone";
+pub(super) const ZONE_TAG: &str = "novacron-zone";
 
 /// Anything in a resource group.
 #[derive(Deserialize)]
@@ -33,7 +33,7 @@ pub(super) struct Resource<P> {
 #[serde(default, rename_all = "camelCase")]
 pub(super) struct Vm {
     hardware_profile: Hardware,
-    /// `Spot` for spot machines.
+    /// `SpotTerms` for spot machines.
     priority: String,
     provisioning_state: String,
     instance_view: InstanceView,
@@ -67,7 +67,7 @@ impl<P> Resource<P> {
 
     /// Returns the key in its tags, unless the resource is a user's copy.
     pub(super) fn key(&self) -> Option<Key> {
-        let (id, key) = (self.id(), Key::read(|name| self.tag(name))?);
+        let (id, key) = (self.id(), Key::from_tags(|name| self.tag(name))?);
         if is_adopted(key.vm) {
             // Only the machine itself was tagged. Its NICs and disks predate the adoption, and are never deleted as
             // leftovers.
@@ -85,24 +85,24 @@ impl<P> Resource<P> {
     fn zone(&self) -> String {
         let zone = self.zones.as_ref().and_then(|zones| zones.first());
         let own = || zone.map(|zone| format!("{}-{zone}", self.location));
-        let zone = self.tag(ZONE).map(str::to_owned).or_else(own);
+        let zone = self.tag(ZONE_TAG).map(str::to_owned).or_else(own);
         zone.unwrap_or_else(|| self.location.clone())
     }
 
     /// Presents the resource as the leftover of a machine. It counts as a broken machine, so that it is listed and
     /// deleted like one.
-    pub(super) fn leftover(&self) -> Machine {
+    pub(super) fn to_leftover(&self) -> Machine {
         Machine {
             id: self.id(),
             name: self.name.clone(),
             key: self.key(),
             zone: self.zone(),
-            machine: String::new(),
+            machine_type: String::new(),
             state: State::Broken,
             fault: Some(Reason::new(Cause::Other, "leftover resource of a deleted machine")),
             addresses: Vec::new(),
             preempted: false,
-            token: None,
+            client_token: None,
             disk_mib: 0,
         }
     }
@@ -110,7 +110,7 @@ impl<P> Resource<P> {
 
 impl Resource<Vm> {
     /// Attaches the instance view, which comes from a separate list.
-    pub(super) fn with(mut self, view: Option<&InstanceView>) -> Resource<Vm> {
+    pub(super) fn with_instance_view(mut self, view: Option<&InstanceView>) -> Resource<Vm> {
         self.properties.instance_view = view.cloned().unwrap_or_default();
         self
     }
@@ -124,33 +124,33 @@ impl Resource<Vm> {
     pub(super) fn lacks_power_state(&self) -> bool {
         let vm = &self.properties;
         let has_failed = matches!(vm.provisioning_state.as_str(), "Failed" | "Canceled");
-        has_failed && vm.status_with("PowerState/").is_none() && self.key().is_some()
+        has_failed && vm.status_with_prefix("PowerState/").is_none() && self.key().is_some()
     }
 
     pub(super) fn machine(self, addresses: Vec<IpAddr>) -> Machine {
         let state = self.properties.state();
         let fault = self.properties.fault().filter(|_| state == State::Broken);
         Machine {
-            machine: self.properties.hardware_profile.vm_size.clone(),
+            machine_type: self.properties.hardware_profile.vm_size.clone(),
             state,
             fault,
             addresses,
-            preempted: self.properties.is_evicted(),
-            token: None,
+            preempted: self.properties.is_preempted(),
+            client_token: None,
             disk_mib: 0,
-            ..self.leftover()
+            ..self.to_leftover()
         }
     }
 }
 
 impl Vm {
-    fn status_with(&self, prefix: &str) -> Option<(&str, &Status)> {
+    fn status_with_prefix(&self, prefix: &str) -> Option<(&str, &Status)> {
         let mut statuses = self.instance_view.statuses.iter();
         statuses.find_map(|it| Some((it.code.strip_prefix(prefix)?, it)))
     }
 
     fn state(&self) -> State {
-        let power = self.status_with("PowerState/").map_or("", |(power, _)| power);
+        let power = self.status_with_prefix("PowerState/").map_or("", |(power, _)| power);
         match (self.provisioning_state.as_str(), power) {
             ("Deleting", _) => State::Changing,
             // It runs before its guest reports to Azure, and even if the guest never does.
@@ -162,13 +162,13 @@ impl Vm {
     }
 
     /// Whether it was preempted. The driver never stops a spot machine, so only Azure deallocates one.
-    fn is_evicted(&self) -> bool {
-        let power = self.status_with("PowerState/").map(|(power, _)| power);
+    fn is_preempted(&self) -> bool {
+        let power = self.status_with_prefix("PowerState/").map(|(power, _)| power);
         self.priority == "Spot" && self.state() == State::Stopped && power == Some("deallocated")
     }
 
     fn fault(&self) -> Option<Reason> {
-        let (code, status) = self.status_with("ProvisioningState/failed/")?;
+        let (code, status) = self.status_with_prefix("ProvisioningState/failed/")?;
         Some(Reason::new(cause(code, &status.message), format!("{code}: {}", status.message)))
     }
 }

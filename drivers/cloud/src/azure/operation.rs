@@ -58,7 +58,7 @@ impl Session {
     }
 
     /// Like `finish`, but returns the operation's result, which is at another URL than its status.
-    pub(super) async fn result(
+    pub(super) async fn fetch_result(
         &self,
         response: Response,
         timeout: Duration,

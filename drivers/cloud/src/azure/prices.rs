@@ -10,7 +10,7 @@ const LIST: &str = include_str!("prices.txt");
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Prices {
     /// The day on which they were read, Unix milliseconds.
-    pub(super) read_wall_ms: u64,
+    pub(super) date_ms: u64,
     /// Millionths of a US dollar an hour, by machine type.
     pub(super) micros_per_hour: BTreeMap<&'static str, u64>,
 }
@@ -27,8 +27,8 @@ pub(super) fn for_region(region: &str) -> Option<Prices> {
         let (name, price) = line.split_once(' ')?;
         Some((name, price.parse().ok()?))
     });
-    let read_wall_ms = read.as_millisecond().try_into().ok()?;
-    Some(Prices { read_wall_ms, micros_per_hour: types.collect() })
+    let date_ms = read.as_millisecond().try_into().ok()?;
+    Some(Prices { date_ms, micros_per_hour: types.collect() })
 }
 
 #[cfg(test)]
@@ -46,7 +46,7 @@ mod tests {
             assert!(prices.micros_per_hour.values().all(|price| *price > 5_000), "{region}");
         }
         let amsterdam = for_region("westeurope").unwrap();
-        assert_eq!(amsterdam.read_wall_ms, 1_781_740_800_000, "2026-06-18");
+        assert_eq!(amsterdam.date_ms, 1_781_740_800_000, "2026-06-18");
         assert_eq!(amsterdam.micros_per_hour["Standard_D2as_v5"], 104_000);
         assert_eq!(for_region("westeurope9"), None);
         assert_eq!(for_region("#"), None);

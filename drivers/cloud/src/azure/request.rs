@@ -10,15 +10,15 @@ use ring::{
 };
 use serde_json::{Value, json};
 
-use super::{machine::ZONE, spot};
+use super::{machine::ZONE_TAG, spot};
 use crate::{Key, MachineRequest};
 
 /// The admin account that Azure creates in the guest. cloud-init gives it the SSH keys that are in the user data.
-const USER: &str = "azureuser";
+const ADMIN_USER: &str = "azureuser";
 /// The network API version with which Azure creates the NIC.
 const NIC_API_VERSION: &str = "2022-11-01";
 /// GB. Azure refuses a disk smaller than the image, and nearly all Linux images have this size.
-const DISK_MIN: u32 = 30;
+const DISK_GIB_MIN: u32 = 30;
 /// Azure's limit for one resource.
 pub(super) const TAGS_MAX: usize = 50;
 
@@ -62,31 +62,31 @@ pub(super) fn request(
         "managedDisk": { "storageAccountType": "StandardSSD_LRS" },
     });
     if wanted.disk_mib > 0 {
-        disk["diskSizeGB"] = wanted.disk_mib.div_ceil(1024).max(DISK_MIN).into();
+        disk["diskSizeGB"] = wanted.disk_mib.div_ceil(1024).max(DISK_GIB_MIN).into();
     }
-    let path = format!("/home/{USER}/.ssh/authorized_keys");
+    let path = format!("/home/{ADMIN_USER}/.ssh/authorized_keys");
     let keys = json!([{ "path": path, "keyData": placeholder_key(secret, &wanted.key)? }]);
-    let mut system = json!({
+    let mut os_profile = json!({
         "computerName": name,
-        "adminUsername": USER,
+        "adminUsername": ADMIN_USER,
         "linuxConfiguration": { "disablePasswordAuthentication": true, "ssh": { "publicKeys": keys } },
     });
     if !wanted.user_data.is_empty() {
-        system["customData"] = STANDARD.encode(&wanted.user_data).into();
+        os_profile["customData"] = STANDARD.encode(&wanted.user_data).into();
     }
     let mut machine = json!({
         "location": placement.region,
         "tags": tags,
         "properties": {
-            "hardwareProfile": { "vmSize": wanted.machine },
-            "storageProfile": { "imageReference": image(&wanted.image), "osDisk": disk },
-            "osProfile": system,
+            "hardwareProfile": { "vmSize": wanted.machine_type },
+            "storageProfile": { "imageReference": image_reference(&wanted.image), "osDisk": disk },
+            "osProfile": os_profile,
             "networkProfile": { "networkApiVersion": NIC_API_VERSION, "networkInterfaceConfigurations": [nic] },
             // Without it there is no console log.
             "diagnosticsProfile": { "bootDiagnostics": { "enabled": true } },
         },
     });
-    if let Some(max_micros) = wanted.spot_max {
+    if let Some(max_micros) = wanted.spot_max_micros {
         spot::make_spot(&mut machine["properties"], max_micros);
     }
     if let Some(zone) =
@@ -99,16 +99,16 @@ pub(super) fn request(
 
 /// Returns tags for the key, the zone, and as many labels as fit. Azure copies them to the disk.
 fn tags(wanted: &MachineRequest) -> BTreeMap<String, String> {
-    let own = wanted.key.tags().map(|(name, value)| (name.to_owned(), value));
-    let zone = (ZONE.to_owned(), wanted.zone.clone());
-    let labels = wanted.labels.iter().take(TAGS_MAX - own.len() - 1);
+    let key_tags = wanted.key.tags().map(|(name, value)| (name.to_owned(), value));
+    let zone = (ZONE_TAG.to_owned(), wanted.zone.clone());
+    let labels = wanted.labels.iter().take(TAGS_MAX - key_tags.len() - 1);
     // Tag names cannot contain a slash.
     let labels = labels.map(|(key, value)| (key.replace('/', ":"), value.clone()));
-    labels.chain(own).chain([zone]).collect()
+    labels.chain(key_tags).chain([zone]).collect()
 }
 
 /// Builds an image reference: `publisher:offer:sku:version` for the marketplace, else an id.
-fn image(reference: &str) -> Value {
+fn image_reference(reference: &str) -> Value {
     if let [publisher, offer, sku, version] = reference.split(':').collect::<Vec<_>>()[..] {
         return json!({ "publisher": publisher, "offer": offer, "sku": sku, "version": version });
     }

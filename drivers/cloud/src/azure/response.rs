@@ -6,7 +6,7 @@ use serde::{Deserialize, de::DeserializeOwned};
 use crate::{Cause, http::Response};
 
 /// Codes whose HTTP status would be misleading, or that come from an operation and have no status.
-const CODES: [(&str, ErrorKind); 31] = [
+const ERROR_KINDS: [(&str, ErrorKind); 31] = [
     // The zone lacks this type, temporarily or permanently. Another zone or type may work.
     ("AllocationFailed", ErrorKind::Capacity),
     ("OverconstrainedAllocationRequest", ErrorKind::Capacity),
@@ -80,10 +80,10 @@ impl ApiError {
 
     /// Returns Azure's message, or our own if that names no remedy.
     fn with_remedy(&self) -> String {
-        let right = self.message.split("perform action '").nth(1);
-        match (self.code.as_str(), right.and_then(|rest| rest.split('\'').next())) {
-            ("AuthorizationFailed" | "LinkedAuthorizationFailed", Some(right)) => {
-                format!("the service principal lacks the permission {right}")
+        let permission = self.message.split("perform action '").nth(1);
+        match (self.code.as_str(), permission.and_then(|rest| rest.split('\'').next())) {
+            ("AuthorizationFailed" | "LinkedAuthorizationFailed", Some(permission)) => {
+                format!("the service principal lacks the permission {permission}")
             }
             ("ImageNotFound" | "PlatformImageNotFound", _) => {
                 format!("{}; map the image to one that the region has", self.message)
@@ -94,7 +94,7 @@ impl ApiError {
 
     /// Converts a failed operation's error into a driver error.
     pub(super) fn error(&self) -> DriverError {
-        let known = CODES.iter().find(|(code, _)| *code == self.normalized_code());
+        let known = ERROR_KINDS.iter().find(|(code, _)| *code == self.normalized_code());
         let kind = known.map_or(ErrorKind::Permanent, |(_, kind)| *kind);
         DriverError::new(kind, format!("the cloud returned {}: {}", self.code, self.with_remedy()))
     }
@@ -113,7 +113,8 @@ pub(super) fn check_status(response: Response, mutates: bool) -> Result<Response
         return Ok(response);
     }
     let fault = serde_json::from_slice::<ErrorResponse>(&response.body).unwrap_or_default().error;
-    let error = response.to_error(mutates, &CODES, fault.normalized_code(), &fault.with_remedy());
+    let error =
+        response.to_error(mutates, &ERROR_KINDS, fault.normalized_code(), &fault.with_remedy());
     match response.status {
         // The name exists already, or the etag is stale.
         412 => Err(DriverError::new(ErrorKind::Conflict, error.message)),
@@ -156,8 +157,8 @@ mod tests {
     #[test]
     fn refusals_map_to_error_kinds() {
         let quota = "Operation could not be completed as it results in exceeding approved Total Regional Cores quota.";
-        let right = "The client 'x' does not have authorization to perform action 'Microsoft.Compute/virtualMachines/write' over scope '/'";
-        let denied = ("AuthorizationFailed", right);
+        let permission = "The client 'x' does not have authorization to perform action 'Microsoft.Compute/virtualMachines/write' over scope '/'";
+        let denied = ("AuthorizationFailed", permission);
         let named = "lacks the permission Microsoft.Compute/virtualMachines/write";
         check(409, true, ("SkuNotAvailable", "Try another."), ErrorKind::Capacity, "Try another");
         check(409, true, ("AllocationFailed", "Full."), ErrorKind::Capacity, "Full");

@@ -12,12 +12,12 @@ use tokio::time::Instant;
 use super::{credentials, login, response};
 use crate::{
     Credentials, Kind, Secret,
-    http::{CHANGE_DELAY_MAX, Http, Login, Request, Response},
+    http::{CHANGE_DELAY_MAX, Http, Request, Response, TokenCache},
 };
 
-const PUBLIC: &str = "https://management.azure.com";
+const DEFAULT_ENDPOINT: &str = "https://management.azure.com";
 /// The host of the retail price list.
-const PRICES: &str = "https://prices.azure.com";
+const PRICES_ENDPOINT: &str = "https://prices.azure.com";
 /// The most pages that a list may have.
 const PAGES_MAX: usize = 1_000;
 
@@ -52,8 +52,8 @@ pub(super) struct Session {
     http: Http,
     credentials: Credentials,
     /// The Resource Manager's URL.
-    base: String,
-    login: Login<Token>,
+    base_url: String,
+    login: TokenCache<Token>,
 }
 
 /// An access token and its subscription.
@@ -77,12 +77,13 @@ impl Session {
         endpoint: &str,
         region: &str,
     ) -> Result<Session, DriverError> {
-        let base = if endpoint.is_empty() { PUBLIC } else { endpoint.trim_end_matches('/') };
+        let base_url =
+            if endpoint.is_empty() { DEFAULT_ENDPOINT } else { endpoint.trim_end_matches('/') };
         Ok(Session {
             http: Http::new(Kind::Azure, region)?,
             credentials: credentials.clone(),
-            base: base.to_owned(),
-            login: Login::new(),
+            base_url: base_url.to_owned(),
+            login: TokenCache::new(),
         })
     }
 
@@ -159,8 +160,12 @@ impl Session {
 
     /// Reads the public price list from its own host, or from the endpoint if that is not Azure's.
     pub(super) async fn read_prices(&self, path: &str) -> Result<Response, DriverError> {
-        let base = if self.base == PUBLIC { PRICES } else { self.base.as_str() };
-        let (call, method, url) = ("list-prices", Method::GET, format!("{base}{path}"));
+        let base_url = if self.base_url == DEFAULT_ENDPOINT {
+            PRICES_ENDPOINT
+        } else {
+            self.base_url.as_str()
+        };
+        let (call, method, url) = ("list-prices", Method::GET, format!("{base_url}{path}"));
         let (headers, body) = (Vec::new(), Vec::new());
         let response =
             self.http.send(Request { call, method, url, headers, body, mutates: false }).await?;
@@ -176,7 +181,7 @@ impl Session {
         Request {
             call: call.name,
             method: call.method.clone(),
-            url: format!("{}{}", self.base, call.path),
+            url: format!("{}{}", self.base_url, call.path),
             headers,
             body: call.body.as_ref().map(|body| body.to_string().into_bytes()).unwrap_or_default(),
             mutates: call.change_started.is_some(),
@@ -189,20 +194,21 @@ impl Session {
     }
 
     async fn log_in(&self) -> Result<(Duration, Token), DriverError> {
-        let configured = self.credentials.field(credentials::MANAGEMENT).trim_end_matches('/');
-        let audience = if configured.is_empty() { PUBLIC } else { configured };
+        let configured =
+            self.credentials.field(credentials::MANAGEMENT_URL_FIELD).trim_end_matches('/');
+        let audience = if configured.is_empty() { DEFAULT_ENDPOINT } else { configured };
         let response = self.http.send(login::request(&self.credentials, audience)).await?;
         let (lifetime, bearer) = login::issued(&response)?;
         let wanted = self.credentials.field("subscriptionId");
-        let subscription = match login::is_id(wanted) {
+        let subscription = match login::is_subscription_id(wanted) {
             true => wanted.to_owned(),
             false => {
-                let path = format!("/subscriptions?api-version={}", super::SUBSCRIPTIONS);
+                let path = format!("/subscriptions?api-version={}", super::SUBSCRIPTIONS_API);
                 let request = self.request(&Call::get("list-subscriptions", path), &bearer);
                 let response = self.http.send(request).await?;
                 let page: Page<login::Subscription> =
                     response::parse(&response::check_status(response, false)?)?;
-                login::choose(page.value, wanted)?
+                login::choose_subscription(page.value, wanted)?
             }
         };
         Ok((lifetime, Token { bearer, subscription }))

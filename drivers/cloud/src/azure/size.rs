@@ -44,10 +44,10 @@ impl Sku {
         find("HyperVGenerations").filter(|it| it.contains("V1") && it.contains("V2"))?;
         Some(Offer {
             price_micros_per_hour,
-            machine: self.name.clone(),
+            machine_type: self.name.clone(),
             vcpus: find("vCPUsAvailable").or_else(|| find("vCPUs"))?.parse().ok()?,
             memory_mib: memory_gib.checked_mul(1024)?,
-            shared: self.name.starts_with("Standard_B"),
+            shared_cpu: self.name.starts_with("Standard_B"),
             arm: find("CpuArchitectureType") == Some("Arm64"),
             spot_price_micros_per_hour,
             disk_mib: 0,
@@ -63,7 +63,7 @@ mod tests {
 
     #[test]
     fn size_is_offered_if_unrestricted_and_both_generations_boot() {
-        let check = |name: &str, generations: &str, closed: &str, expected: bool| {
+        let check = |name: &str, generations: &str, restriction: &str, expected: bool| {
             let capability = |name: &str, value: &str| json!({ "name": name, "value": value });
             let sku: Sku = serde_json::from_value(json!({
                 "name": name, "resourceType": "virtualMachines",
@@ -71,12 +71,12 @@ mod tests {
                     capability("vCPUs", "2"), capability("MemoryGB", "8"),
                     capability("HyperVGenerations", generations), capability("CpuArchitectureType", "x64"),
                 ],
-                "restrictions": [{ "type": closed, "reasonCode": "NotAvailableForSubscription" }],
+                "restrictions": [{ "type": restriction, "reasonCode": "NotAvailableForSubscription" }],
             }))
             .unwrap();
             let offer = sku.offer(7, 3);
-            assert_eq!(offer.is_some(), expected, "{name} {generations} {closed}");
-            let actual = offer.map(|it| (it.vcpus, it.memory_mib, it.shared, it.arm));
+            assert_eq!(offer.is_some(), expected, "{name} {generations} {restriction}");
+            let actual = offer.map(|it| (it.vcpus, it.memory_mib, it.shared_cpu, it.arm));
             assert_eq!(actual, expected.then_some((2, 8192, name.contains("_B"), false)));
         };
         check("Standard_D2as_v5", "V1,V2", "Zone", true);

@@ -7,7 +7,7 @@ use serde::Deserialize;
 use serde_json::{Number, Value};
 
 use super::{response, session::Session};
-use crate::price_list::millionths;
+use crate::price_list::parse_micros;
 
 /// A page has 1,000 prices, and a region one or two pages.
 const PAGES_MAX: usize = 20;
@@ -39,7 +39,7 @@ impl Price {
             .any(|other| self.product_name.contains(other));
         let is_relevant =
             !self.arm_sku_name.is_empty() && !is_other && self.unit_of_measure == "1 Hour";
-        let price = millionths(&self.retail_price.to_string()).filter(|_| is_relevant)?;
+        let price = parse_micros(&self.retail_price.to_string()).filter(|_| is_relevant)?;
         Some((self.arm_sku_name, price))
     }
 }

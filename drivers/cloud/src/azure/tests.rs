@@ -151,12 +151,12 @@ fn wanted(image: &str) -> MachineRequest {
         key: key(1),
         name: "web".to_owned(),
         zone: "westeurope-1".to_owned(),
-        machine: "Standard_D2as_v5".to_owned(),
+        machine_type: "Standard_D2as_v5".to_owned(),
         image: image.to_owned(),
         disk_mib: 1 << 20,
         user_data: b"#cloud-config".to_vec(),
         labels: BTreeMap::from([("example.org/tier".to_owned(), "front".to_owned())]),
-        spot_max: None,
+        spot_max_micros: None,
     }
 }
 
@@ -168,7 +168,7 @@ fn row(line: &str) -> (&str, &str, bool) {
 }
 
 /// Finds a request's description: its first line, and its fields. A path segment in braces matches anything.
-fn described(
+fn find_in_schema(
     method: &Method,
     path: &str,
 ) -> (&'static str, Vec<(&'static str, &'static str, bool)>) {
@@ -227,7 +227,7 @@ async fn every_request_agrees_with_the_vendors_description() {
     for image in ["/subscriptions/s/images/a", "/CommunityGalleries/a", "/SharedGalleries/a"] {
         assert_eq!(cloud.create(&wanted(image)).await.unwrap().id, machine);
     }
-    let spot = MachineRequest { spot_max: Some(100_000), ..wanted(DEBIAN) };
+    let spot = MachineRequest { spot_max_micros: Some(100_000), ..wanted(DEBIAN) };
     assert_eq!(cloud.create(&spot).await.unwrap().id, machine);
     cloud.start(&machine).await.unwrap();
     cloud.stop(&machine, true).await.unwrap();
@@ -252,7 +252,7 @@ async fn every_request_agrees_with_the_vendors_description() {
     // Neither the login nor the list of prices is part of the Resource Manager.
     let is_other = |uri: &Uri| uri.path().ends_with("/token") || uri.path() == "/api/retail/prices";
     for (method, uri, body) in requests.iter().filter(|(_, uri, _)| !is_other(uri)) {
-        let (call, rows) = described(method, uri.path());
+        let (call, rows) = find_in_schema(method, uri.path());
         let (query, fields): (Vec<_>, Vec<_>) =
             rows.into_iter().partition(|row| row.0.starts_with('?'));
         let pairs = uri.query().unwrap_or_default().split('&').filter_map(|it| it.split_once('='));
@@ -275,8 +275,8 @@ async fn every_request_agrees_with_the_vendors_description() {
     }
 }
 
-async fn upload(cloud: &dyn Cloud, part: FileKind, bytes: &[u8]) -> Result<String, DriverError> {
-    let disk = File { part, sha256: Digest::sha256(bytes), size_bytes: bytes.len() as u64 };
+async fn upload(cloud: &dyn Cloud, kind: FileKind, bytes: &[u8]) -> Result<String, DriverError> {
+    let disk = File { kind, sha256: Digest::sha256(bytes), size_bytes: bytes.len() as u64 };
     let content = Box::pin(std::io::Cursor::new(bytes.to_vec()));
     cloud.images().unwrap().upload("debian", &disk, content).await
 }

@@ -3,7 +3,7 @@
 use drivers::{DriverError, ErrorKind};
 use serde::Deserialize;
 
-use super::{Azure, SUBSCRIPTIONS};
+use super::{Azure, SUBSCRIPTIONS_API};
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -23,7 +23,7 @@ impl Azure {
     /// Lists the zones, sorted; the region itself if it has none.
     pub(super) async fn zones(&self) -> Result<Vec<String>, DriverError> {
         let subscription = self.subscription().await?;
-        let path = format!("{subscription}/locations?api-version={SUBSCRIPTIONS}");
+        let path = format!("{subscription}/locations?api-version={SUBSCRIPTIONS_API}");
         let locations: Vec<Location> = self.session.list("list-locations", path).await?;
         let here = locations.into_iter().find(|it| it.name == self.region).ok_or_else(|| {
             let reason =

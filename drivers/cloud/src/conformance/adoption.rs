@@ -3,11 +3,12 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use domain::{
-    Fence, disk::Disks, host::Capability, instance::Observed, rental::Rental, vm::Desired,
+    Fence, disk::DesiredDisks, host::Capability, instance::ObservedState, rental::Rental,
+    vm::Desired,
 };
-use drivers::{Adoptable, Driver, DriverError, ErrorKind, LaunchSpec, conformance::Renting};
+use drivers::{Adoptable, Driver, DriverError, ErrorKind, LaunchSpec, conformance::RentalFixture};
 
-use super::{Zone, order};
+use super::{ZoneFixture, build_launch_spec};
 
 fn to_message(error: DriverError) -> String {
     error.to_string()
@@ -15,13 +16,15 @@ fn to_message(error: DriverError) -> String {
 
 /// Adopts and deletes the foreign machine that the suite's parameters name. Without one, checks that the driver refuses
 /// adoption if and only if it lacks the capability.
-pub(super) async fn check_adoption(zone: &Zone<'_>) -> Result<(), String> {
+pub(super) async fn check_adoption(zone: &ZoneFixture<'_>) -> Result<(), String> {
     let driver = &zone.driver;
-    let lacks = driver.lacks().await.map_err(to_message)?.contains(&Capability::Adopt);
-    let Some(name) = zone.params.foreign else {
+    let lacks_adoption = driver.lacks().await.map_err(to_message)?.contains(&Capability::Adopt);
+    let Some(name) = zone.params.foreign_name else {
         return match driver.adoptable("none").await {
-            Err(error) if lacks == (error.kind == ErrorKind::Permanent) => Ok(()),
-            found => Err(format!("capability missing: {lacks}, but the result is {found:?}")),
+            Err(error) if lacks_adoption == (error.kind == ErrorKind::Permanent) => Ok(()),
+            found => {
+                Err(format!("capability missing: {lacks_adoption}, but the result is {found:?}"))
+            }
         };
     };
     let found = driver.adoptable(name).await.map_err(to_message)?;
@@ -29,20 +32,20 @@ pub(super) async fn check_adoption(zone: &Zone<'_>) -> Result<(), String> {
     if !found.obstacles.is_empty() || again != found {
         return Err(format!("it cannot be adopted: {found:?}; {again:?}"));
     }
-    let before = zone.billed().await.map_err(to_message)?;
-    let order = adoption_order(zone, &found, Fence::new(1, 1));
-    driver.prepare(&order).await.map_err(to_message)?;
+    let before = zone.billed_machines().await.map_err(to_message)?;
+    let launch = adoption_spec(zone, &found, Fence::new(1, 1));
+    driver.prepare(&launch).await.map_err(to_message)?;
     // A second node repeats the call, as after a crash of the first.
-    let other = zone.another_node();
+    let other = zone.other_node_driver();
     other
-        .prepare(&LaunchSpec { lease: Fence::new(1, 2), ..order.clone() })
+        .prepare(&LaunchSpec { lease_fence: Fence::new(1, 2), ..launch.clone() })
         .await
         .map_err(to_message)?;
-    let seen = other.observe(order.vm).await.map_err(to_message)?.observed;
-    if (found.desired == Desired::Running) != (seen == Observed::Running) {
+    let seen = other.observe(launch.vm).await.map_err(to_message)?.observed;
+    if (found.desired == Desired::Running) != (seen == ObservedState::Running) {
         return Err(format!("it was {:?}, and is {seen:?}", found.desired));
     }
-    if zone.billed().await.map_err(to_message)? != before {
+    if zone.billed_machines().await.map_err(to_message)? != before {
         return Err("adoption changed the set of billed machines".to_owned());
     }
     let orphans = other.orphans(&BTreeSet::new()).await.map_err(to_message)?;
@@ -50,8 +53,8 @@ pub(super) async fn check_adoption(zone: &Zone<'_>) -> Result<(), String> {
         return Err(format!("it would be deleted automatically: {orphans:?}"));
     }
     check_exclusive(zone, name, &found).await?;
-    other.release(order.vm, order.fence).await.map_err(to_message)?;
-    let left = zone.billed().await.map_err(to_message)?.len();
+    other.release(launch.vm, launch.fence).await.map_err(to_message)?;
+    let left = zone.billed_machines().await.map_err(to_message)?.len();
     if left + 1 != before.len() {
         return Err(format!(
             "of {} machines {left} are left after its VM was deleted",
@@ -61,29 +64,33 @@ pub(super) async fn check_adoption(zone: &Zone<'_>) -> Result<(), String> {
     Ok(())
 }
 
-fn adoption_order(zone: &Zone<'_>, found: &Adoptable, fence: Fence) -> LaunchSpec {
-    let order = order(fence, zone.params.good, None);
-    let machine = found.spec.rent.as_ref().and_then(|rent| rent.machine.clone());
-    let rental = order
+fn adoption_spec(zone: &ZoneFixture<'_>, found: &Adoptable, fence: Fence) -> LaunchSpec {
+    let launch = build_launch_spec(fence, zone.params.bootable, None);
+    let machine = found.spec.rent.as_ref().and_then(|rent| rent.machine_type.clone());
+    let rental = launch
         .rental
         .as_deref()
         .cloned()
-        .map(|rental| Arc::new(Rental { machine: machine.unwrap_or_default(), ..rental }));
-    let disks = Disks { adopted: true, ..Disks::default() };
-    LaunchSpec { vm: found.vm, spec: Arc::new(found.spec.clone()), rental, disks, ..order }
+        .map(|rental| Arc::new(Rental { machine_type: machine.unwrap_or_default(), ..rental }));
+    let disks = DesiredDisks { adopted: true, ..DesiredDisks::default() };
+    LaunchSpec { vm: found.vm, spec: Arc::new(found.spec.clone()), rental, disks, ..launch }
 }
 
 /// Checks that another cluster cannot adopt the machine, even if it examined it before it was tagged.
-async fn check_exclusive(zone: &Zone<'_>, name: &str, found: &Adoptable) -> Result<(), String> {
+async fn check_exclusive(
+    zone: &ZoneFixture<'_>,
+    name: &str,
+    found: &Adoptable,
+) -> Result<(), String> {
     let cluster = zone.cluster.to_string();
-    let theirs = zone.another_cluster();
-    let obstacles = theirs.adoptable(name).await.map_err(to_message)?.obstacles;
+    let other_cluster = zone.other_cluster_driver();
+    let obstacles = other_cluster.adoptable(name).await.map_err(to_message)?.obstacles;
     if !obstacles.iter().any(|obstacles| obstacles.contains(&cluster)) {
         return Err(format!(
             "the obstacles for another cluster do not name the owner: {obstacles:?}"
         ));
     }
-    match theirs.prepare(&adoption_order(zone, found, Fence::new(1, 3))).await {
+    match other_cluster.prepare(&adoption_spec(zone, found, Fence::new(1, 3))).await {
         Err(error) if error.kind == ErrorKind::Permanent && error.message.contains(&cluster) => {
             Ok(())
         }

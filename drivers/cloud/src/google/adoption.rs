@@ -13,7 +13,7 @@ use super::{
 use crate::{Adoption, AdoptionInfo, Key};
 
 /// The fields that adoption reads.
-pub(super) const FIELDS: &str = "labels,labelFingerprint,deletionProtection,\
+pub(super) const ADOPTION_FIELDS: &str = "labels,labelFingerprint,deletionProtection,\
     scheduling(preemptible,provisioningModel),disks(source,boot,autoDelete,diskSizeGb)";
 
 #[derive(Deserialize)]
@@ -46,8 +46,9 @@ struct AttachedDisk {
 
 impl Details {
     fn adoption_info(&self) -> AdoptionInfo {
-        let system = self.disks.iter().find(|disk| disk.boot);
-        let gib = system.and_then(|disk| disk.disk_size_gb.parse::<u32>().ok()).unwrap_or_default();
+        let boot_disk = self.disks.iter().find(|disk| disk.boot);
+        let gib =
+            boot_disk.and_then(|disk| disk.disk_size_gb.parse::<u32>().ok()).unwrap_or_default();
         let kept = self.disks.iter().filter(|disk| !disk.auto_delete);
         let mut lost_features: Vec<String> = kept
             .map(|disk| {
@@ -85,22 +86,24 @@ impl Details {
             return Ok(None);
         }
         // Replaces the key that a copy has inherited.
-        let own = key.tags().map(|(name, value)| (name.to_owned(), value));
-        Ok(Some(self.labels.clone().into_iter().chain(own).collect()))
+        let key_labels = key.tags().map(|(name, value)| (name.to_owned(), value));
+        Ok(Some(self.labels.clone().into_iter().chain(key_labels).collect()))
     }
 }
 
 #[async_trait]
 impl Adoption for Google {
     async fn inspect(&self, id: &str) -> Result<AdoptionInfo, DriverError> {
-        Ok(self.session.send::<Details>(&request::details(id)).await?.adoption_info())
+        Ok(self.session.send::<Details>(&request::adoption_details(id)).await?.adoption_info())
     }
 
     /// Writes conditionally on the labels' fingerprint.
     async fn tag_machine(&self, id: &str, key: &Key) -> Result<(), DriverError> {
-        let details: Details = self.session.send(&request::details(id)).await?;
+        let details: Details = self.session.send(&request::adoption_details(id)).await?;
         let Some(labels) = details.labels_with_key(id, key)? else { return Ok(()) };
-        self.session.change(&request::set_labels(id, &labels, &details.label_fingerprint)).await
+        self.session
+            .send_and_wait(&request::set_labels(id, &labels, &details.label_fingerprint))
+            .await
     }
 }
 

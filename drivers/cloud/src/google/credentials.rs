@@ -5,9 +5,9 @@ use serde_json::{Map, Value};
 use super::token;
 use crate::{Credentials, InputError, Secret};
 
-pub(super) const PROJECT: &str = "project_id";
-pub(super) const EMAIL: &str = "client_email";
-pub(super) const KEY: &str = "private_key";
+pub(super) const PROJECT_FIELD: &str = "project_id";
+pub(super) const EMAIL_FIELD: &str = "client_email";
+pub(super) const PRIVATE_KEY_FIELD: &str = "private_key";
 pub(super) const KEY_ID: &str = "private_key_id";
 pub(super) const TOKEN_URI: &str = "token_uri";
 
@@ -28,20 +28,20 @@ pub(crate) fn read(text: &str, _: &str) -> Result<Credentials, InputError> {
             "must be googleapis.com: other clouds of Google are not supported",
         ));
     }
-    for name in [PROJECT, EMAIL, KEY, KEY_ID, TOKEN_URI] {
+    for name in [PROJECT_FIELD, EMAIL_FIELD, PRIVATE_KEY_FIELD, KEY_ID, TOKEN_URI] {
         if field(name).is_empty() {
             return Err(problem(name, "is missing: download the key again"));
         }
     }
     // It becomes part of URLs.
     let is_id = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || "-.:".contains(c);
-    if !field(PROJECT).chars().all(is_id) {
-        return Err(problem(PROJECT, "has invalid characters: download the key again"));
+    if !field(PROJECT_FIELD).chars().all(is_id) {
+        return Err(problem(PROJECT_FIELD, "has invalid characters: download the key again"));
     }
-    if token::key_pair(field(KEY)).is_none() {
-        return Err(problem(KEY, "is damaged: download the key again"));
+    if token::key_pair(field(PRIVATE_KEY_FIELD)).is_none() {
+        return Err(problem(PRIVATE_KEY_FIELD, "is damaged: download the key again"));
     }
-    let fields = [PROJECT, EMAIL, KEY, KEY_ID, TOKEN_URI];
+    let fields = [PROJECT_FIELD, EMAIL_FIELD, PRIVATE_KEY_FIELD, KEY_ID, TOKEN_URI];
     let fields = fields.map(|name| (name.to_owned(), Secret::new(field(name))));
     Ok(Credentials { fields: fields.into(), ..Credentials::default() })
 }
@@ -64,7 +64,7 @@ mod tests {
         file.extend(changes.as_object().unwrap().clone());
         let text = Value::Object(file).to_string();
         match (read(&text, ""), expected) {
-            (Ok(read), Ok(project)) => assert_eq!(read.field(PROJECT), project),
+            (Ok(read), Ok(project)) => assert_eq!(read.field(PROJECT_FIELD), project),
             (Err(InputError(problem)), Err(part)) => {
                 assert!(problem.contains(part) && !problem.contains("hunter2"), "{problem}");
             }

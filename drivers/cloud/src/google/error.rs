@@ -11,7 +11,7 @@ use crate::http::Response;
 
 /// Codes whose HTTP status would be misleading. Those in capitals come from operations. The HTTP layer handles
 /// `rateLimitExceeded`.
-const CODES: [(&str, ErrorKind); 15] = [
+const ERROR_KINDS: [(&str, ErrorKind); 15] = [
     // The zone lacks this type, temporarily or permanently. Another zone or type may work.
     ("IP_SPACE_EXHAUSTED", ErrorKind::Capacity),
     ("IP_SPACE_EXHAUSTED_WITH_DETAILS", ErrorKind::Capacity),
@@ -36,7 +36,7 @@ pub(super) fn classify(call: &Call, response: &Response) -> DriverError {
     let ErrorResponse { error } = serde_json::from_slice(&response.body).unwrap_or_default();
     let code = error.errors.into_iter().next().unwrap_or_default().code;
     let api_error = ApiError { code, message: error.message };
-    let error = explain(call.change_started.is_some(), response, &api_error);
+    let error = to_driver_error(call.change_started.is_some(), response, &api_error);
     if response.status == 412 && !call.is_conditional() {
         // The request has no condition that could fail: an organization policy forbids it.
         return DriverError::new(ErrorKind::Permanent, error.message);
@@ -53,7 +53,7 @@ pub(super) fn classify(call: &Call, response: &Response) -> DriverError {
 /// Converts a failed operation's error into a driver error. It is never `Ambiguous`.
 pub(super) fn operation_error((status, api_error): (u16, ApiError)) -> DriverError {
     let response = Response { status, headers: HeaderMap::new(), body: Vec::new() };
-    let error = explain(false, &response, &api_error);
+    let error = to_driver_error(false, &response, &api_error);
     if error.kind == ErrorKind::Auth {
         // Google had accepted the credentials.
         return DriverError::new(ErrorKind::Permanent, error.message);
@@ -61,7 +61,7 @@ pub(super) fn operation_error((status, api_error): (u16, ApiError)) -> DriverErr
     error
 }
 
-fn explain(
+fn to_driver_error(
     mutates: bool,
     response: &Response,
     ApiError { code, message }: &ApiError,
@@ -70,7 +70,7 @@ fn explain(
     if message.contains("Machine type with name") {
         return DriverError::new(ErrorKind::Capacity, message.clone());
     }
-    let error = response.to_error(mutates, &CODES, code, message);
+    let error = response.to_error(mutates, &ERROR_KINDS, code, message);
     // A permission is missing. That is not `Auth`, which disables the provider: the credentials are valid, and other
     // VMs may not need it.
     if mutates && response.status == 403 && error.kind == ErrorKind::Auth {
@@ -111,9 +111,9 @@ mod tests {
 
     #[test]
     fn refusals_map_to_error_kinds() {
-        let right = ("forbidden", "Required 'compute.instances.create' permission for 'x'");
-        check(true, 403, right, ErrorKind::Permanent);
-        check(false, 403, right, ErrorKind::Auth);
+        let permission = ("forbidden", "Required 'compute.instances.create' permission for 'x'");
+        check(true, 403, permission, ErrorKind::Permanent);
+        check(false, 403, permission, ErrorKind::Auth);
         check(true, 403, ("quotaExceeded", "Quota 'CPUS' exceeded."), ErrorKind::Quota);
         check(true, 409, ("alreadyExists", "The resource 'x' already exists"), ErrorKind::Conflict);
         check(true, 404, ("notFound", "The resource 'x' was not found"), ErrorKind::NotFound);

@@ -20,7 +20,7 @@ mod tests {
         assert!(regions.len() > 40, "{regions:?}");
         for region in regions {
             let prices = for_region(region).unwrap();
-            assert_eq!(prices.read_wall_ms, 1_785_369_600_000, "2026-07-30");
+            assert_eq!(prices.date_ms, 1_785_369_600_000, "2026-07-30");
             assert!(prices.micros_per_hour.len() > 4, "{region}");
             assert!(prices.micros_per_hour.values().all(|price| *price > 1_000), "{region}");
         }

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use tokio::time::Instant;
 use uuid::{Builder, Uuid};
 
-use super::{adoption::FIELDS, response::INSTANCE};
+use super::{adoption::ADOPTION_FIELDS, response::INSTANCE_FIELDS};
 use crate::{Key, MachineRequest};
 
 /// Google's limit on labels per machine. The driver uses three.
@@ -42,7 +42,7 @@ impl Call {
         Call { method, change_started: Some(Instant::now()), ..Call::get(name, path) }
     }
 
-    pub fn with(mut self, name: &'static str, value: impl Display) -> Call {
+    pub fn with_query(mut self, name: &'static str, value: impl Display) -> Call {
         self.query.push((name, value.to_string()));
         self
     }
@@ -54,27 +54,29 @@ impl Call {
 }
 
 pub(super) fn zones() -> Call {
-    Call::get("zones.list", "zones").with("fields", "items(name,status),nextPageToken")
+    Call::get("zones.list", "zones").with_query("fields", "items(name,status),nextPageToken")
 }
 
 pub(super) fn machine_types(zone: &str) -> Call {
     let fields = "items(name,guestCpus,memoryMb,isSharedCpu,architecture),nextPageToken";
-    Call::get("machineTypes.list", format!("zones/{zone}/machineTypes")).with("fields", fields)
+    Call::get("machineTypes.list", format!("zones/{zone}/machineTypes"))
+        .with_query("fields", fields)
 }
 
 pub(super) fn instances() -> Call {
-    let fields =
-        format!("items/*/instances({INSTANCE}),items/*/warning/code,unreachables,nextPageToken");
-    Call::get("instances.aggregatedList", "aggregated/instances").with("fields", fields)
+    let fields = format!(
+        "items/*/instances({INSTANCE_FIELDS}),items/*/warning/code,unreachables,nextPageToken"
+    );
+    Call::get("instances.aggregatedList", "aggregated/instances").with_query("fields", fields)
 }
 
 pub(super) fn instance(id: &str) -> Call {
-    Call::get("instances.get", id).with("fields", INSTANCE)
+    Call::get("instances.get", id).with_query("fields", INSTANCE_FIELDS)
 }
 
 /// Gets the fields that adoption needs.
-pub(super) fn details(id: &str) -> Call {
-    Call::get("instances.get", id).with("fields", FIELDS)
+pub(super) fn adoption_details(id: &str) -> Call {
+    Call::get("instances.get", id).with_query("fields", ADOPTION_FIELDS)
 }
 
 /// Replaces all labels of a machine, if they are still those with this fingerprint.
@@ -89,27 +91,27 @@ pub(super) fn disks(key: &Key) -> Call {
         "items/*/disks(name,zone,users,labels),items/*/warning/code,unreachables,nextPageToken";
     let filter = key.tags().map(|(name, value)| format!("(labels.{name} = \"{value}\")"));
     Call::get("disks.aggregatedList", "aggregated/disks")
-        .with("filter", filter.join(" "))
-        .with("fields", fields)
+        .with_query("filter", filter.join(" "))
+        .with_query("fields", fields)
 }
 
 /// Lists recent preemptions.
 pub(super) fn preemptions() -> Call {
     let fields = "items/*/operations/targetLink,items/*/warning/code,unreachables,nextPageToken";
     Call::get("globalOperations.aggregatedList", "aggregated/operations")
-        .with("filter", "operationType = \"compute.instances.preempted\"")
-        .with("fields", fields)
+        .with_query("filter", "operationType = \"compute.instances.preempted\"")
+        .with_query("fields", fields)
 }
 
 /// Gets a year of a type's spot prices in a region. It is a POST, but changes nothing.
-pub(super) fn spot_prices(region: &str, machine: &str) -> Call {
+pub(super) fn spot_prices(region: &str, machine_type: &str) -> Call {
     let scheduling = json!({ "provisioningModel": SPOT });
-    let properties = json!({ "machineType": machine, "scheduling": scheduling });
+    let properties = json!({ "machineType": machine_type, "scheduling": scheduling });
     let body = Some(json!({ "types": ["PRICE"], "instanceProperties": properties }));
     let path = format!("regions/{region}/advice/capacityHistory");
     let call = Call::get("advice.capacityHistory", path);
     Call { method: Method::POST, body, ..call }
-        .with("fields", "priceHistory(interval/startTime,listPrice)")
+        .with_query("fields", "priceHistory(interval/startTime,listPrice)")
 }
 
 pub(super) fn delete_disk(path: &str) -> Call {
@@ -134,7 +136,7 @@ pub(super) fn image(id: &str) -> Result<Call, DriverError> {
         );
         return Err(DriverError::new(ErrorKind::Permanent, message));
     }
-    Ok(Call::get("images.get", path).with("fields", "diskSizeGb"))
+    Ok(Call::get("images.get", path).with_query("fields", "diskSizeGb"))
 }
 
 /// Returns the machine's name. Google requires a letter at the start.
@@ -146,8 +148,13 @@ pub(super) fn name(wanted: &MachineRequest) -> String {
 }
 
 /// Rents a machine. Its disk and address are deleted with it.
-pub(super) fn insert(wanted: &MachineRequest, image: &Call, disk_gib: u32, since: Instant) -> Call {
-    let MachineRequest { zone, machine, .. } = wanted;
+pub(super) fn insert(
+    wanted: &MachineRequest,
+    image: &Call,
+    disk_gib: u32,
+    started_at: Instant,
+) -> Call {
+    let MachineRequest { zone, machine_type, .. } = wanted;
     let labels = labels(wanted);
     let user_data = String::from_utf8_lossy(&wanted.user_data);
     let metadata = if user_data.is_empty() {
@@ -157,7 +164,7 @@ pub(super) fn insert(wanted: &MachineRequest, image: &Call, disk_gib: u32, since
     };
     let mut body = json!({
         "name": name(wanted),
-        "machineType": format!("zones/{zone}/machineTypes/{machine}"),
+        "machineType": format!("zones/{zone}/machineTypes/{machine_type}"),
         "labels": labels,
         "metadata": { "items": metadata },
         "disks": [{
@@ -175,7 +182,7 @@ pub(super) fn insert(wanted: &MachineRequest, image: &Call, disk_gib: u32, since
             "accessConfigs": [{ "type": "ONE_TO_ONE_NAT", "name": "External NAT" }],
         }],
     });
-    if wanted.spot_max.is_some() {
+    if wanted.spot_max_micros.is_some() {
         // Stop on preemption: a deleted machine would look the same as one that a user deleted.
         body["scheduling"] =
             json!({ "provisioningModel": SPOT, "instanceTerminationAction": "STOP" });
@@ -184,8 +191,8 @@ pub(super) fn insert(wanted: &MachineRequest, image: &Call, disk_gib: u32, since
     let call = Call::change("instances.insert", Method::POST, path);
     Call {
         body: Some(body),
-        change_started: Some(since),
-        ..call.with("requestId", request_id(&wanted.key))
+        change_started: Some(started_at),
+        ..call.with_query("requestId", request_id(&wanted.key))
     }
 }
 
@@ -203,20 +210,20 @@ fn labels(wanted: &MachineRequest) -> BTreeMap<String, String> {
             text.chars().map(|c| Some(c.to_ascii_lowercase()).filter(is_allowed).unwrap_or('_'));
         text.take(LABEL_BYTES_MAX).collect()
     };
-    let own = wanted.key.tags().map(|(name, value)| (name.to_owned(), value));
+    let key_labels = wanted.key.tags().map(|(name, value)| (name.to_owned(), value));
     let labels = wanted.labels.iter().map(|(key, value)| (sanitize(key), sanitize(value)));
     let labels = labels.filter(|(key, _)| key.starts_with(|c: char| c.is_ascii_lowercase()));
-    labels.take(LABELS_MAX - own.len()).chain(own).collect()
+    labels.take(LABELS_MAX - key_labels.len()).chain(key_labels).collect()
 }
 
 pub(super) fn delete(id: &str) -> Call {
-    Call::change("instances.delete", Method::DELETE, id).with("noGracefulShutdown", true)
+    Call::change("instances.delete", Method::DELETE, id).with_query("noGracefulShutdown", true)
 }
 
 /// Google cannot cut a machine's power: it always signals the guest first.
 pub(super) fn stop(id: &str, force: bool) -> Call {
     let call = Call::change("instances.stop", Method::POST, format!("{id}/stop"));
-    if force { call.with("noGracefulShutdown", true) } else { call }
+    if force { call.with_query("noGracefulShutdown", true) } else { call }
 }
 
 pub(super) fn start(id: &str) -> Call {
@@ -227,9 +234,9 @@ pub(super) fn reset(id: &str) -> Call {
     Call::change("instances.reset", Method::POST, format!("{id}/reset"))
 }
 
-pub(super) fn set_machine_type(id: &str, machine: &str) -> Call {
+pub(super) fn set_machine_type(id: &str, machine_type: &str) -> Call {
     let zone = id.split('/').nth(1).unwrap_or_default();
-    let body = json!({ "machineType": format!("zones/{zone}/machineTypes/{machine}") });
+    let body = json!({ "machineType": format!("zones/{zone}/machineTypes/{machine_type}") });
     let path = format!("{id}/setMachineType");
     let call = Call::change("instances.setMachineType", Method::POST, path);
     Call { body: Some(body), ..call }
@@ -237,10 +244,10 @@ pub(super) fn set_machine_type(id: &str, machine: &str) -> Call {
 
 pub(super) fn console(id: &str) -> Call {
     let call = Call::get("instances.getSerialPortOutput", format!("{id}/serialPort"));
-    call.with("fields", "contents")
+    call.with_query("fields", "contents")
 }
 
 pub(super) fn operation(path: &str) -> Call {
     let fields = "name,zone,status,httpErrorStatusCode,error/errors(code,message)";
-    Call::get("zoneOperations.get", path).with("fields", fields)
+    Call::get("zoneOperations.get", path).with_query("fields", fields)
 }

@@ -8,7 +8,7 @@ use serde::Deserialize;
 use crate::{Key, Machine, State, adoption::is_adopted};
 
 /// The requested fields of an instance. A whole one has up to 512 KiB, with its user data.
-pub(super) const INSTANCE: &str = "name,zone,machineType,status,labels,\
+pub(super) const INSTANCE_FIELDS: &str = "name,zone,machineType,status,labels,\
     scheduling(preemptible,provisioningModel),\
     networkInterfaces(networkIP,accessConfigs/natIP,ipv6Address,ipv6AccessConfigs/externalIpv6)";
 
@@ -110,9 +110,9 @@ impl MachineType {
             price_micros_per_hour,
             vcpus: self.guest_cpus,
             memory_mib: self.memory_mb,
-            shared: self.is_shared_cpu,
+            shared_cpu: self.is_shared_cpu,
             arm: self.architecture == "ARM64",
-            machine: self.name,
+            machine_type: self.name,
             spot_price_micros_per_hour: 0,
             disk_mib: 0,
         }
@@ -140,14 +140,14 @@ pub(super) struct Disk {
 impl Disk {
     /// Returns its path in the project, if it was created for this key and is not attached.
     pub fn leftover_path(&self, key: &Key) -> Option<String> {
-        let is_left = key_of(&self.labels, &self.name) == Some(*key) && self.users.is_empty();
-        is_left.then(|| format!("zones/{}/disks/{}", last_segment(&self.zone), self.name))
+        let is_leftover = key_of(&self.labels, &self.name) == Some(*key) && self.users.is_empty();
+        is_leftover.then(|| format!("zones/{}/disks/{}", last_segment(&self.zone), self.name))
     }
 }
 
 /// Returns the key in a resource's labels, unless the resource is a copy: "Create similar" copies labels.
 pub(super) fn key_of(labels: &BTreeMap<String, String>, name: &str) -> Option<Key> {
-    Key::read(|label| labels.get(label).map(String::as_str))?
+    Key::from_tags(|label| labels.get(label).map(String::as_str))?
         .unless_copied(|key| name.ends_with(&key.suffix()))
 }
 
@@ -160,7 +160,7 @@ pub(super) struct Preemption {
 
 impl Preemption {
     /// The machine's id.
-    pub fn machine(&self) -> Option<String> {
+    pub fn machine_id(&self) -> Option<String> {
         self.target_link.split_once("/zones/").map(|(_, place)| format!("zones/{place}"))
     }
 }
@@ -238,13 +238,13 @@ impl From<Instance> for Machine {
             id: instance_path(zone, &instance.name),
             key,
             zone: zone.to_owned(),
-            machine: last_segment(&instance.machine_type).to_owned(),
+            machine_type: last_segment(&instance.machine_type).to_owned(),
             state,
             fault: None,
             addresses,
             name: instance.name,
             preempted: is_rented && instance.scheduling.is_spot() && state == State::Stopped,
-            token: None,
+            client_token: None,
             disk_mib: 0,
         }
     }

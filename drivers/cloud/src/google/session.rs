@@ -8,7 +8,7 @@ use serde::de::DeserializeOwned;
 use tokio::time::{Instant, sleep};
 
 use super::{
-    credentials::PROJECT,
+    credentials::PROJECT_FIELD,
     error,
     request::{self, Call},
     response::Operation,
@@ -16,7 +16,7 @@ use super::{
 };
 use crate::{
     Credentials, Kind, Secret,
-    http::{Http, Login, Request},
+    http::{Http, Request, TokenCache},
 };
 
 const ENDPOINT: &str = "https://compute.googleapis.com";
@@ -37,7 +37,7 @@ pub(super) struct Session {
     credentials: Credentials,
     /// The URL of the API, with its version.
     url: String,
-    login: Login<Secret>,
+    login: TokenCache<Secret>,
 }
 
 impl Session {
@@ -52,18 +52,18 @@ impl Session {
             http: Http::new(Kind::Google, region)?,
             credentials: credentials.clone(),
             url: format!("{endpoint}{VERSION}"),
-            login: Login::new(),
+            login: TokenCache::new(),
         })
     }
 
     pub(super) fn project(&self) -> &str {
-        self.credentials.field(PROJECT)
+        self.credentials.field(PROJECT_FIELD)
     }
 
     /// Sends a request and parses the response. A refusal is an error.
     pub(super) async fn send<T: DeserializeOwned>(&self, call: &Call) -> Result<T, DriverError> {
         let deadline = call.change_started.map(|since| since + CHANGE_DELAY_MAX);
-        let log_in = || token::issue(&self.http, &self.credentials);
+        let log_in = || token::fetch_token(&self.http, &self.credentials);
         let request = |token: &Secret| self.request(call, token);
         let response = self.login.send(&self.http, log_in, deadline, request).await?;
         let mutates = call.change_started.is_some();
@@ -112,20 +112,23 @@ impl Session {
         let mut next = on_page(self.send(call).await?)?;
         for _ in 1..PAGES_MAX {
             let Some(token) = next.filter(|token| !token.is_empty()) else { return Ok(()) };
-            next = on_page(self.send(&call.clone().with("pageToken", token)).await?)?;
+            next = on_page(self.send(&call.clone().with_query("pageToken", token)).await?)?;
         }
         let message = format!("Google's response to {} has too many pages", call.name);
         Err(DriverError::new(ErrorKind::Protocol, message))
     }
 
     /// Sends a change and waits for its operation. A timeout is no error: the operation continues.
-    pub(super) async fn change(&self, call: &Call) -> Result<(), DriverError> {
+    pub(super) async fn send_and_wait(&self, call: &Call) -> Result<(), DriverError> {
         let operation = self.send(call).await?;
-        self.finish(operation).await.map(drop)
+        self.wait_for_operation(operation).await.map(drop)
     }
 
     /// Waits for an operation. Returns false if it is still running after `OPERATION_TIMEOUT`.
-    pub(super) async fn finish(&self, mut operation: Operation) -> Result<bool, DriverError> {
+    pub(super) async fn wait_for_operation(
+        &self,
+        mut operation: Operation,
+    ) -> Result<bool, DriverError> {
         let (until, mut interval) = (Instant::now() + OPERATION_TIMEOUT, POLL_INTERVAL.0);
         while !operation.is_done() {
             if Instant::now() + interval > until {

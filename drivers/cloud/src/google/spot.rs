@@ -62,13 +62,13 @@ impl History {
 pub(super) async fn prices(
     session: &Session,
     region: &str,
-    machines: Vec<String>,
+    machine_types: Vec<String>,
 ) -> BTreeMap<String, u64> {
     let fetch = |machine: String| async move {
         let price = price(session, region, &machine).await;
         (machine, price)
     };
-    let mut responses = stream::iter(machines).map(fetch).buffered(CONCURRENCY);
+    let mut responses = stream::iter(machine_types).map(fetch).buffered(CONCURRENCY);
     let mut prices = BTreeMap::new();
     while let Some((machine, price)) = responses.next().await {
         match price {
@@ -103,7 +103,7 @@ impl Google {
         }
         let scopes = self.list_aggregated(&request::preemptions()).await?;
         let targets = scopes.iter().flat_map(|scope| &scope.operations);
-        let targets: BTreeSet<String> = targets.filter_map(Preemption::machine).collect();
+        let targets: BTreeSet<String> = targets.filter_map(Preemption::machine_id).collect();
         for machine in machines {
             machine.preempted &= targets.contains(&machine.id);
         }

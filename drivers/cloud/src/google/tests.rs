@@ -40,12 +40,12 @@ fn wanted(name: &str, labels: &[(&str, &str)]) -> MachineRequest {
         key: key(),
         name: name.to_owned(),
         zone: "europe-west3-a".to_owned(),
-        machine: "e2-small".to_owned(),
+        machine_type: "e2-small".to_owned(),
         image: "mine".to_owned(),
         disk_mib: 0,
         user_data: b"#cloud-config".to_vec(),
         labels: labels.collect(),
-        spot_max: None,
+        spot_max_micros: None,
     }
 }
 
@@ -54,13 +54,13 @@ fn insert(labels: &[(&str, &str)]) -> Call {
 }
 
 fn insert_spot() -> Call {
-    let wanted = MachineRequest { spot_max: Some(50_000), ..wanted("web", &[]) };
+    let wanted = MachineRequest { spot_max_micros: Some(50_000), ..wanted("web", &[]) };
     request::insert(&wanted, &request::image("mine").unwrap(), 10, Instant::now())
 }
 
 #[test]
 fn every_request_agrees_with_the_vendors_description() {
-    let page = |call: Call| call.with("pageToken", "next");
+    let page = |call: Call| call.with_query("pageToken", "next");
     let calls = [
         page(request::zones()),
         page(request::machine_types("europe-west3-a")),
@@ -78,7 +78,7 @@ fn every_request_agrees_with_the_vendors_description() {
         request::stop(ID, true),
         request::reset(ID),
         request::set_machine_type(ID, "e2-medium"),
-        request::details(ID),
+        request::adoption_details(ID),
         request::set_labels(
             ID,
             &key().tags().map(|(name, value)| (name.to_owned(), value)).into(),
@@ -214,7 +214,7 @@ fn own_and_foreign_machines_of_the_region_are_parsed() {
     ];
     assert_eq!(seen, expected);
     assert_eq!(
-        (machines[0].zone.as_str(), machines[0].machine.as_str()),
+        (machines[0].zone.as_str(), machines[0].machine_type.as_str()),
         ("europe-west3-a", "e2-small")
     );
     let addresses: [IpAddr; 3] =
@@ -254,7 +254,7 @@ fn only_stopped_rented_spot_machines_may_be_preempted() {
     }
     let url = format!("https://www.googleapis.com/compute/v1/projects/shop-1/{ID}");
     let preemption: Preemption = serde_json::from_value(json!({ "targetLink": url })).unwrap();
-    assert_eq!(preemption.machine().as_deref(), Some(ID));
+    assert_eq!(preemption.machine_id().as_deref(), Some(ID));
 }
 
 #[test]
@@ -278,7 +278,10 @@ fn reads_zones_types_and_disks() {
         "architecture": "X86_64",
     });
     let offer = serde_json::from_value::<MachineType>(of).unwrap().offer(21_584);
-    assert_eq!((offer.vcpus, offer.memory_mib, offer.shared, offer.arm), (2, 2048, true, false));
+    assert_eq!(
+        (offer.vcpus, offer.memory_mib, offer.shared_cpu, offer.arm),
+        (2, 2048, true, false)
+    );
 
     let labels: BTreeMap<_, _> = key().tags().into();
     let users = ["https://www.googleapis.com/compute/v1/projects/shop-1/x/web-1"];

@@ -13,7 +13,7 @@ use rustls::pki_types::{PrivatePkcs8KeyDer, pem::PemObject};
 use serde::Deserialize;
 use serde_json::json;
 
-use super::credentials::{EMAIL, KEY, KEY_ID, TOKEN_URI};
+use super::credentials::{EMAIL_FIELD, KEY_ID, PRIVATE_KEY_FIELD, TOKEN_URI};
 use crate::{
     Credentials, Secret,
     http::{Http, Request, Response},
@@ -40,7 +40,7 @@ struct ErrorResponse {
 }
 
 /// Fetches a token, and returns it with its lifetime.
-pub(super) async fn issue(
+pub(super) async fn fetch_token(
     http: &Http,
     credentials: &Credentials,
 ) -> Result<(Duration, Secret), DriverError> {
@@ -83,7 +83,7 @@ fn jwt(credentials: &Credentials, now: SystemTime) -> Option<String> {
     let now_s = now.duration_since(UNIX_EPOCH).ok()?.as_secs();
     let header = json!({ "alg": "RS256", "typ": "JWT", "kid": credentials.field(KEY_ID) });
     let claims = json!({
-        "iss": credentials.field(EMAIL),
+        "iss": credentials.field(EMAIL_FIELD),
         "scope": SCOPE,
         "aud": AUDIENCE,
         "iat": now_s,
@@ -92,7 +92,7 @@ fn jwt(credentials: &Credentials, now: SystemTime) -> Option<String> {
     let [header, claims] =
         [header, claims].map(|part| BASE64_URL_SAFE_NO_PAD.encode(part.to_string()));
     let text = format!("{header}.{claims}");
-    let key = key_pair(credentials.field(KEY))?;
+    let key = key_pair(credentials.field(PRIVATE_KEY_FIELD))?;
     let mut signature = vec![0; key.public().modulus_len()];
     key.sign(&RSA_PKCS1_SHA256, &SystemRandom::new(), text.as_bytes(), &mut signature).ok()?;
     Some(format!("{text}.{}", BASE64_URL_SAFE_NO_PAD.encode(signature)))
@@ -131,7 +131,7 @@ mod tests {
             }),
         ];
         assert_eq!(parts.collect::<Vec<Value>>(), expected);
-        let key = key_pair(credentials.field(KEY)).unwrap();
+        let key = key_pair(credentials.field(PRIVATE_KEY_FIELD)).unwrap();
         let public = UnparsedPublicKey::new(&RSA_PKCS1_2048_8192_SHA256, key.public());
         public.verify(text.as_bytes(), &decode(signature)).unwrap();
     }

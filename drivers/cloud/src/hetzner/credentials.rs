@@ -7,7 +7,7 @@ use serde::Deserialize;
 use crate::{Credentials, InputError, Secret};
 
 /// The token's name in the CLI's file.
-pub(super) const TOKEN: &str = "token";
+pub(super) const TOKEN_FIELD: &str = "token";
 /// The advice for a missing token.
 const REMEDY: &str = "create one with the permission Read & Write in the Hetzner Console, under Security, API tokens";
 
@@ -48,7 +48,7 @@ pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, InputError>
     if !token.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.')) {
         return Err(InputError("token has invalid characters: copy it again".to_owned()));
     }
-    let fields = BTreeMap::from([(TOKEN.to_owned(), Secret::new(token))]);
+    let fields = BTreeMap::from([(TOKEN_FIELD.to_owned(), Secret::new(token))]);
     Ok(Credentials { endpoint, region: None, fields })
 }
 
@@ -120,7 +120,11 @@ token_command = "pass hetzner"
     fn check(text: &str, profile: &str, expected: &str) {
         let actual = match read(text, profile) {
             Ok(read) => {
-                format!("{} {}", read.field(TOKEN), read.endpoint.as_deref().unwrap_or_default())
+                format!(
+                    "{} {}",
+                    read.field(TOKEN_FIELD),
+                    read.endpoint.as_deref().unwrap_or_default()
+                )
             }
             Err(problem) => problem.to_string(),
         };

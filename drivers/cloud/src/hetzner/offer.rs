@@ -4,7 +4,7 @@ use domain::region::Offer;
 use serde::{Deserialize, de::IgnoredAny};
 use serde_json::Number;
 
-use crate::price_list::millionths;
+use crate::price_list::parse_micros;
 
 /// Ten-thousandths of a US dollar per euro: the European Central Bank's reference rate of 28 October 2026. Offers are
 /// in US dollars, but Hetzner quotes the customer's currency.
@@ -48,21 +48,24 @@ struct Availability {
 impl ServerType {
     /// Returns the offer for a region with these locations, unless the type is missing or deprecated in all of them.
     pub(super) fn offer(&self, locations: &[String], currency: &str) -> Option<Offer> {
-        let sales = self.locations.iter().filter(|sale| sale.deprecation.is_none());
-        let here: Vec<&str> =
-            sales.map(|sale| sale.name.as_str()).filter(|name| has(locations, name)).collect();
-        if here.is_empty() {
+        let available = self.locations.iter().filter(|location| location.deprecation.is_none());
+        let offered_in: Vec<&str> = available
+            .map(|location| location.name.as_str())
+            .filter(|name| has_location(locations, name))
+            .collect();
+        if offered_in.is_empty() {
             return None;
         }
-        let prices = self.prices.iter().filter(|price| here.contains(&price.location.as_str()));
+        let prices =
+            self.prices.iter().filter(|price| offered_in.contains(&price.location.as_str()));
         // The highest price in the region.
-        let price = prices.filter_map(|price| millionths(&price.price_hourly.net)).max();
+        let price = prices.filter_map(|price| parse_micros(&price.price_hourly.net)).max();
         Some(Offer {
-            price_micros_per_hour: dollars(price.unwrap_or_default(), currency),
-            machine: self.name.clone(),
+            price_micros_per_hour: to_usd_micros(price.unwrap_or_default(), currency),
+            machine_type: self.name.clone(),
             vcpus: scale(&self.cores, 1)?,
             memory_mib: scale(&self.memory, 1_024)?,
-            shared: self.cpu_type == "shared",
+            shared_cpu: self.cpu_type == "shared",
             arm: self.architecture == "arm",
             spot_price_micros_per_hour: 0,
             disk_mib: self.disk_mib().try_into().ok()?,
@@ -71,22 +74,22 @@ impl ServerType {
 
     pub(super) fn disk_mib(&self) -> u64 {
         // A millionth of a GB has 1,000 bytes.
-        millionths(&self.disk.to_string()).unwrap_or_default().saturating_mul(1_000) >> 20
+        parse_micros(&self.disk.to_string()).unwrap_or_default().saturating_mul(1_000) >> 20
     }
 }
 
-fn has(locations: &[String], name: &str) -> bool {
+fn has_location(locations: &[String], name: &str) -> bool {
     locations.iter().any(|location| location == name)
 }
 
 /// Multiplies a decimal number by `units`, rounding down.
 fn scale(number: &Number, units: u64) -> Option<u32> {
-    let units = millionths(&number.to_string())?.checked_mul(units)? / 1_000_000;
+    let units = parse_micros(&number.to_string())?.checked_mul(units)? / 1_000_000;
     units.try_into().ok()
 }
 
 /// Converts a price to US dollars. Returns 0, meaning unknown, for currencies other than USD and EUR.
-fn dollars(micros: u64, currency: &str) -> u64 {
+fn to_usd_micros(micros: u64, currency: &str) -> u64 {
     match currency {
         "USD" => micros,
         "EUR" => micros.saturating_mul(DOLLARS_PER_EURO) / 10_000,
@@ -126,10 +129,10 @@ mod tests {
             let offer = server_type.offer(&names, currency);
             let expected = price.map(|price_micros_per_hour| Offer {
                 price_micros_per_hour,
-                machine: "ccx13".to_owned(),
+                machine_type: "ccx13".to_owned(),
                 vcpus: 2,
                 memory_mib: 8_192,
-                shared: false,
+                shared_cpu: false,
                 arm: false,
                 spot_price_micros_per_hour: 0,
                 disk_mib: 76_293,

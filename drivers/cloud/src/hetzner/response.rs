@@ -6,7 +6,7 @@ use serde::{Deserialize, de::DeserializeOwned};
 use crate::http::Response;
 
 /// Codes whose HTTP status would be misleading, or that come from an action and have no status.
-const CODES: [(&str, ErrorKind); 12] = [
+const ERROR_KINDS: [(&str, ErrorKind); 12] = [
     // The location is out of this type at present.
     ("resource_unavailable", ErrorKind::Capacity),
     ("placement_error", ErrorKind::Capacity),
@@ -45,7 +45,7 @@ pub(super) fn check_status(response: Response, mutates: bool) -> Result<Response
     }
     let refused = serde_json::from_slice::<ErrorResponse>(&response.body);
     let ApiError { code, message } = refused.map(|it| it.error).unwrap_or_default();
-    let error = response.to_error(mutates, &CODES, &code, &message);
+    let error = response.to_error(mutates, &ERROR_KINDS, &code, &message);
     if message.contains(TYPE_NOT_OFFERED) {
         return Err(DriverError::new(ErrorKind::Capacity, error.message));
     }
@@ -55,7 +55,7 @@ pub(super) fn check_status(response: Response, mutates: bool) -> Result<Response
 /// Converts a failed action's error into a driver error.
 pub(super) fn action_error(error: Option<ApiError>) -> DriverError {
     let ApiError { code, message } = error.unwrap_or_default();
-    let known = CODES.iter().find(|(known, _)| *known == code);
+    let known = ERROR_KINDS.iter().find(|(known, _)| *known == code);
     let kind = known.map_or(ErrorKind::Transient, |(_, kind)| *kind);
     DriverError::new(kind, format!("the cloud's action failed with {code}: {message}"))
 }

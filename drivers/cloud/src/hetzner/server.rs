@@ -69,7 +69,7 @@ impl Server {
     pub(super) fn machine(self) -> Machine {
         let (state, key, disk_mib) = (self.state(), self.key(), self.disk_mib());
         let public = [&self.public_net.ipv4, &self.public_net.ipv6].into_iter().flatten();
-        let public = public.filter_map(|address| host(&address.ip));
+        let public = public.filter_map(|address| parse_host_address(&address.ip));
         let private = self.private_net.iter().filter_map(|net| net.ip);
         let addresses = public.chain(private).collect();
         Machine {
@@ -77,12 +77,12 @@ impl Server {
             name: self.name,
             key,
             zone: self.location.name,
-            machine: self.server_type.name,
+            machine_type: self.server_type.name,
             state,
             fault: None,
             addresses,
             preempted: false,
-            token: None,
+            client_token: None,
             disk_mib,
         }
     }
@@ -114,7 +114,7 @@ impl Server {
 
     /// Returns the key in its labels, if any.
     pub(super) fn key(&self) -> Option<Key> {
-        Key::read(|name| self.labels.get(name).map(String::as_str))
+        Key::from_tags(|name| self.labels.get(name).map(String::as_str))
     }
 
     pub(super) fn is_being_deleted(&self) -> bool {
@@ -129,14 +129,14 @@ impl Server {
 }
 
 /// Parses an address. For IPv6 Hetzner reports a network, of which the server uses the first address.
-fn host(ip: &str) -> Option<IpAddr> {
+fn parse_host_address(ip: &str) -> Option<IpAddr> {
     let Some((network, _)) = ip.split_once('/') else { return ip.parse().ok() };
     let network: Ipv6Addr = network.parse().ok()?;
     Some(Ipv6Addr::from_bits(network.to_bits() | 1).into())
 }
 
 /// Whether Hetzner accepts a label. An invalid one fails the whole request.
-pub(super) fn is_label(key: &str, value: &str) -> bool {
+pub(super) fn is_valid_label(key: &str, value: &str) -> bool {
     let (prefix, name) = match key.split_once('/') {
         Some((prefix, name)) => (Some(prefix), name),
         None => (None, key),
@@ -190,7 +190,7 @@ mod tests {
         assert_eq!(machine.key.unwrap().since.as_u64(), 7);
         let addresses: Vec<_> = machine.addresses.iter().map(ToString::to_string).collect();
         assert_eq!(addresses, ["192.0.2.1", "2001:db8:1:2::1", "10.0.0.2"]);
-        let actual = [machine.id.as_str(), &machine.zone, &machine.machine];
+        let actual = [machine.id.as_str(), &machine.zone, &machine.machine_type];
         assert_eq!(actual, ["42", "fsn1", "ccx13"]);
     }
 
@@ -230,7 +230,7 @@ mod tests {
             ("Example.org/a", "a", false),
             ("hetzner.cloud/a", "a", false),
         ] {
-            assert_eq!(is_label(key, value), expected, "{key}={value}");
+            assert_eq!(is_valid_label(key, value), expected, "{key}={value}");
         }
     }
 }

@@ -141,17 +141,17 @@ fn wanted(disk_mib: u32) -> MachineRequest {
         key: key(7),
         name: "web".to_owned(),
         zone: "fsn1".to_owned(),
-        machine: "ccx13".to_owned(),
+        machine_type: "ccx13".to_owned(),
         image: "debian-13".to_owned(),
         disk_mib,
         user_data: b"#cloud-config".to_vec(),
         labels: BTreeMap::from([("tier".to_owned(), "front".to_owned())]),
-        spot_max: None,
+        spot_max_micros: None,
     }
 }
 
 /// Finds a request's description: its first line, and a row for each field. A path segment in braces matches anything.
-fn described(asked: &str) -> (&'static str, Vec<Vec<&'static str>>) {
+fn find_in_schema(asked: &str) -> (&'static str, Vec<Vec<&'static str>>) {
     let is_same = |call: &str| {
         let (known, asked) = (call.split('/'), asked.split('/'));
         known.clone().count() == asked.clone().count()
@@ -211,7 +211,7 @@ async fn every_request_agrees_with_the_vendors_description() {
     let mut called = Vec::new();
     for (method, uri, body) in mock.requests.lock().unwrap().iter() {
         let path = uri.path().trim_start_matches("/v1");
-        let (call, rows) = described(&format!("{method} {path}"));
+        let (call, rows) = find_in_schema(&format!("{method} {path}"));
         let query = uri.query().unwrap_or_default().split('&');
         for (name, value) in query.filter_map(|pair| pair.split_once('=')) {
             let value = value.parse::<u64>().map_or_else(|_| value.into(), Value::from);

@@ -17,7 +17,7 @@ const FAILURES_MAX: u32 = 5;
 /// Interval between trial requests.
 const TRIAL_INTERVAL: Duration = Duration::from_secs(30);
 /// A delete request may be sent as the trial this much earlier than others, because deleting saves money.
-const HEAD_START: Duration = Duration::from_secs(5);
+const DELETE_HEAD_START: Duration = Duration::from_secs(5);
 
 /// Open while the cloud is unreachable.
 pub(super) struct Breaker {
@@ -45,10 +45,10 @@ impl Breaker {
     }
 
     /// Fails while the breaker is open, unless a trial request is due.
-    pub(super) fn check(&self, deletes: bool) -> Result<(), DriverError> {
+    pub(super) fn check(&self, is_delete: bool) -> Result<(), DriverError> {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         let Some(open) = &mut state.open else { return Ok(()) };
-        let interval = if deletes { TRIAL_INTERVAL - HEAD_START } else { TRIAL_INTERVAL };
+        let interval = if is_delete { TRIAL_INTERVAL - DELETE_HEAD_START } else { TRIAL_INTERVAL };
         let left = interval.saturating_sub(open.last_trial.elapsed());
         if left.is_zero() {
             open.last_trial = Instant::now();
@@ -134,9 +134,9 @@ mod tests {
                 Fails(count) => (0..count).for_each(|_| breaker.record_result(false)),
                 Responds => breaker.record_result(true),
                 Waits(seconds) => tokio::time::advance(Duration::from_secs(seconds)).await,
-                Passes(deletes) => assert_eq!(breaker.check(deletes), Ok(()), "step {number}"),
-                Refuses(deletes) => {
-                    let kind = breaker.check(deletes).map_err(|error| error.kind);
+                Passes(is_delete) => assert_eq!(breaker.check(is_delete), Ok(()), "step {number}"),
+                Refuses(is_delete) => {
+                    let kind = breaker.check(is_delete).map_err(|error| error.kind);
                     assert_eq!(kind, Err(ErrorKind::Transient), "step {number}");
                 }
             }

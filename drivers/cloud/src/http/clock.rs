@@ -35,20 +35,20 @@ impl Clock {
 
     /// The cloud's time.
     pub(super) fn now(&self) -> SystemTime {
-        let (ours, ahead_s) = (SystemTime::now(), self.ahead_s());
+        let (local, ahead_s) = (SystemTime::now(), self.ahead_s());
         let skew = Duration::from_secs(ahead_s.unsigned_abs());
-        let theirs = if ahead_s < 0 { ours.checked_sub(skew) } else { ours.checked_add(skew) };
-        theirs.unwrap_or(ours)
+        let remote = if ahead_s < 0 { local.checked_sub(skew) } else { local.checked_add(skew) };
+        remote.unwrap_or(local)
     }
 }
 
 /// Returns how far a response's `Date` is ahead of the local clock, seconds.
 pub(super) fn ahead_s(headers: &HeaderMap) -> Option<i64> {
-    Some(header_s(headers, &DATE)? - Timestamp::now().as_second())
+    Some(header_unix_s(headers, &DATE)? - Timestamp::now().as_second())
 }
 
 /// The date in a header, Unix seconds.
-pub(super) fn header_s(headers: &HeaderMap, name: &HeaderName) -> Option<i64> {
+pub(super) fn header_unix_s(headers: &HeaderMap, name: &HeaderName) -> Option<i64> {
     let date = DateTimeParser::new().parse_timestamp(headers.get(name)?).ok()?;
     Some(date.as_second())
 }

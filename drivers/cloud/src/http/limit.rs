@@ -18,14 +18,14 @@ const PER_SECOND: f64 = 10.0;
 const PER_SECOND_MIN: f64 = 0.5;
 const BURST: f64 = 20.0;
 /// Factor by which each unthrottled response raises a reduced rate.
-const GROWTH: f64 = 1.1;
+const RECOVERY_FACTOR: f64 = 1.1;
 /// Delay after throttling without `Retry-After`, and the longest delay.
 const THROTTLE_DELAY: Duration = Duration::from_secs(1);
 const THROTTLE_DELAY_MAX: Duration = Duration::from_secs(600);
 /// Timeouts for getting a permit. A mutating request waits less, since it must be sent before this node's lease on the
 /// zone expires.
-const WAIT_MAX: Duration = Duration::from_secs(10);
-const WAIT_MAX_TO_CHANGE: Duration = Duration::from_secs(2);
+const READ_WAIT_MAX: Duration = Duration::from_secs(10);
+const CHANGE_WAIT_MAX: Duration = Duration::from_secs(2);
 
 /// A rate limiter that gives priority to deletes.
 pub(super) struct RateLimiter {
@@ -48,12 +48,13 @@ impl RateLimiter {
     /// Waits for a permit to send a request. The request counts as in flight until the permit is dropped.
     pub(super) async fn acquire(
         &self,
-        deletes: bool,
+        is_delete: bool,
         mutates: bool,
     ) -> Result<SemaphorePermit<'_>, DriverError> {
-        let until = Instant::now() + if mutates { WAIT_MAX_TO_CHANGE } else { WAIT_MAX };
+        let until = Instant::now() + if mutates { CHANGE_WAIT_MAX } else { READ_WAIT_MAX };
         let acquire = async {
-            let _first = if deletes { None } else { Some(self.non_deletes.acquire().await.ok()?) };
+            let _first =
+                if is_delete { None } else { Some(self.non_deletes.acquire().await.ok()?) };
             let permit = self.permits.acquire().await.ok()?;
             let at = self.bucket().reserve(until)?;
             sleep_until(at).await;
@@ -108,7 +109,7 @@ impl TokenBucket {
 
     fn speed_up(&mut self) {
         self.refill();
-        self.per_second = (self.per_second * GROWTH).min(PER_SECOND);
+        self.per_second = (self.per_second * RECOVERY_FACTOR).min(PER_SECOND);
     }
 
     /// Adds the tokens accrued since `at`.
@@ -124,7 +125,7 @@ mod tests {
     use super::*;
 
     /// Takes and drops `count` read permits in sequence. Returns how many were granted, and the time taken.
-    async fn served(limit: &RateLimiter, count: usize) -> (usize, Duration) {
+    async fn acquire_many(limit: &RateLimiter, count: usize) -> (usize, Duration) {
         let begun = Instant::now();
         let mut granted = 0;
         for _ in 0..count {
@@ -140,28 +141,28 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn rate_is_limited_and_adapts_to_throttling() {
         let limit = RateLimiter::new();
-        let (granted, took) = served(&limit, 50).await;
+        let (granted, took) = acquire_many(&limit, 50).await;
         assert!(granted == 50 && is_about(took, 3.0), "20 together, then 10 a second: {took:?}");
 
         limit.record(true, Some(Duration::from_secs(4)));
-        let (granted, took) = served(&limit, 11).await;
+        let (granted, took) = acquire_many(&limit, 11).await;
         assert!(
             granted == 11 && is_about(took, 4.0 + 11.0 / 5.0),
             "a delay, then 5 a second: {took:?}"
         );
 
         (0..10).for_each(|_| limit.record(false, None));
-        let (_, took) = served(&limit, 10).await;
+        let (_, took) = acquire_many(&limit, 10).await;
         assert!(is_about(took, 1.0), "10 a second again: {took:?}");
 
         limit.record(true, Some(Duration::from_secs(60)));
-        let (granted, took) = served(&limit, 1).await;
+        let (granted, took) = acquire_many(&limit, 1).await;
         assert!(
             granted == 0 && took.is_zero(),
             "a wait beyond the timeout fails at once: {took:?}"
         );
         tokio::time::advance(Duration::from_secs(60)).await;
-        assert_eq!(served(&limit, 1).await.0, 1);
+        assert_eq!(acquire_many(&limit, 1).await.0, 1);
     }
 
     #[tokio::test(start_paused = true)]

@@ -20,14 +20,14 @@ pub(crate) const CHANGE_DELAY_MAX: Duration = Duration::from_secs(1);
 type Outcome<T> = Result<Arc<T>, DriverError>;
 
 /// The current token of type `T`, or the cloud's refusal to issue one.
-pub(crate) struct Login<T> {
+pub(crate) struct TokenCache<T> {
     /// The last outcome and its expiry. Locked during a login, so concurrent requests share one.
     cached: Mutex<Option<(Instant, Outcome<T>)>>,
 }
 
-impl<T> Login<T> {
-    pub(crate) fn new() -> Login<T> {
-        Login { cached: Mutex::new(None) }
+impl<T> TokenCache<T> {
+    pub(crate) fn new() -> TokenCache<T> {
+        TokenCache { cached: Mutex::new(None) }
     }
 
     /// Returns the cached token, or logs in.
@@ -66,7 +66,7 @@ impl<T> Login<T> {
     where
         F: Future<Output = Result<(Duration, T), DriverError>>,
     {
-        let in_time = |token: &T| {
+        let build_request = |token: &T| {
             if deadline.is_some_and(|deadline| Instant::now() > deadline) {
                 let message =
                     "the login or lookups before a change took too long; retrying the change";
@@ -75,7 +75,7 @@ impl<T> Login<T> {
             request(token)
         };
         let token = self.token(&log_in).await?;
-        let response = http.send(in_time(&token)?).await?;
+        let response = http.send(build_request(&token)?).await?;
         if response.status != 401 {
             return Ok(response);
         }
@@ -83,7 +83,7 @@ impl<T> Login<T> {
         let is_refused = |last: &Arc<T>| Arc::ptr_eq(last, &token);
         self.cached.lock().await.take_if(|(_, last)| last.as_ref().is_ok_and(is_refused));
         let token = self.token(&log_in).await?;
-        http.send(in_time(&token)?).await
+        http.send(build_request(&token)?).await
     }
 }
 
@@ -104,7 +104,7 @@ mod tests {
             (Err(Transient), Some(Transient), 0),
             (Err(NotFound), Some(Transient), 0),
         ] {
-            let (login, logins) = (Login::new(), Cell::new(0));
+            let (login, logins) = (TokenCache::new(), Cell::new(0));
             let log_in = || async {
                 logins.set(logins.get() + 1);
                 let lifetime_s = issued.map_err(|kind| DriverError::new(kind, "refused"))?;

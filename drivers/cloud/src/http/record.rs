@@ -44,7 +44,7 @@ pub(super) static BREAKERS: UpDownCounter<2> = UpDownCounter::new(
 pub static INVENTORY: &[MetricDesc] = &[CALLS.desc(), CALL_SECONDS.desc(), BREAKERS.desc()];
 
 /// Headers with the provider's request id: AWS, OpenStack, Azure, Hetzner.
-const REQUEST_IDS: [&str; 4] =
+const REQUEST_ID_HEADERS: [&str; 4] =
     ["x-amzn-requestid", "x-openstack-request-id", "x-ms-request-id", "x-correlation-id"];
 
 /// Records a request when dropped, so cancelled requests count too.
@@ -52,7 +52,7 @@ pub(super) struct CallRecorder {
     provider: &'static str,
     region: String,
     name: &'static str,
-    begun: Instant,
+    started_at: Instant,
     /// None while it waits for the rate limiter.
     sent: Option<Instant>,
     outcome: &'static str,
@@ -68,7 +68,7 @@ impl CallRecorder {
             provider: kind.as_str(),
             region: region.to_owned(),
             name,
-            begun: Instant::now(),
+            started_at: Instant::now(),
             sent: None,
             outcome: "given_up",
             status: None,
@@ -87,7 +87,7 @@ impl CallRecorder {
     /// Notes the response's status and request id.
     pub(super) fn record_response(&mut self, status: u16, headers: &HeaderMap) {
         self.status = Some(status);
-        let id = REQUEST_IDS.iter().find_map(|name| headers.get(*name)?.to_str().ok());
+        let id = REQUEST_ID_HEADERS.iter().find_map(|name| headers.get(*name)?.to_str().ok());
         self.request_id = id.map(|id| id.chars().take(128).collect());
     }
 
@@ -107,7 +107,10 @@ impl CallRecorder {
         span.set_attribute("novacron.region", self.region.clone());
         span.set_attribute("novacron.outcome", self.outcome);
         if let Some(sent) = self.sent {
-            span.set_attribute("novacron.waited_ms", (sent - self.begun).as_millis().to_string());
+            span.set_attribute(
+                "novacron.waited_ms",
+                (sent - self.started_at).as_millis().to_string(),
+            );
         }
         if let Some(status) = self.status {
             span.set_attribute("http.response.status_code", status.to_string());

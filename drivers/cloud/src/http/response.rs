@@ -8,7 +8,7 @@ use http::{HeaderMap, header::RETRY_AFTER};
 use super::clock;
 
 /// Error codes for throttling. AWS sends them with 400 and 503, Google with 403.
-const THROTTLED: [&str; 11] = [
+const THROTTLING_CODES: [&str; 11] = [
     "BandwidthLimitExceeded",
     "EC2ThrottledException",
     "RequestLimitExceeded",
@@ -62,7 +62,7 @@ impl Response {
             (code, message) => format!("the cloud returned {code}: {message}"),
         };
         if kind == ErrorKind::Auth {
-            return DriverError::new(kind, format!("{text}; {}", self.remedy(&text)));
+            return DriverError::new(kind, format!("{text}; {}", self.auth_remedy(&text)));
         }
         DriverError::new(kind, text)
     }
@@ -72,17 +72,17 @@ impl Response {
         match self.status {
             401 | 403 => ErrorKind::Auth,
             // A proxy without a route also returns these, so they do not prove that the object is missing.
-            404 | 410 if !is_api_error => unknown_kind(mutates),
+            404 | 410 if !is_api_error => unknown_outcome_kind(mutates),
             404 | 410 => ErrorKind::NotFound,
             409 | 423 => ErrorKind::Conflict,
             429 => ErrorKind::Throttled,
-            ..300 | 408 | 500.. => unknown_kind(mutates),
+            ..300 | 408 | 500.. => unknown_outcome_kind(mutates),
             300.. => ErrorKind::Permanent,
         }
     }
 
     /// Returns advice for refused credentials.
-    fn remedy(&self, text: &str) -> String {
+    fn auth_remedy(&self, text: &str) -> String {
         if let Some(skew) = clock::ahead_s(&self.headers).and_then(clock::skew_message) {
             return skew;
         }
@@ -94,7 +94,7 @@ impl Response {
 
     /// Turns throttling, server errors and HTML pages into errors, the same way for all providers.
     pub(super) fn check_common(self, mutates: bool) -> Result<Response, DriverError> {
-        if self.status == 429 || self.has_code(|code| THROTTLED.contains(&code)) {
+        if self.status == 429 || self.has_code(|code| THROTTLING_CODES.contains(&code)) {
             let reason = "the cloud is throttling requests; retrying later";
             return Err(DriverError::new(ErrorKind::Throttled, reason));
         }
@@ -128,20 +128,20 @@ impl Response {
     pub(super) fn retry_after(&self) -> Option<Duration> {
         let value = self.headers.get(RETRY_AFTER)?.to_str().ok()?;
         let seconds = value.parse().ok().or_else(|| {
-            let date = clock::header_s(&self.headers, &RETRY_AFTER)?;
-            u64::try_from(date - clock::header_s(&self.headers, &http::header::DATE)?).ok()
+            let date = clock::header_unix_s(&self.headers, &RETRY_AFTER)?;
+            u64::try_from(date - clock::header_unix_s(&self.headers, &http::header::DATE)?).ok()
         });
         seconds.map(Duration::from_secs)
     }
 }
 
-const fn unknown_kind(mutates: bool) -> ErrorKind {
+const fn unknown_outcome_kind(mutates: bool) -> ErrorKind {
     if mutates { ErrorKind::Ambiguous } else { ErrorKind::Transient }
 }
 
 /// Builds the error for an unknown outcome: `Ambiguous` for a change, else `Transient`.
 pub(super) fn unknown_outcome(mutates: bool, reason: impl Into<String>) -> DriverError {
-    DriverError::new(unknown_kind(mutates), reason)
+    DriverError::new(unknown_outcome_kind(mutates), reason)
 }
 
 /// Builds the error for a missing or incomplete response.

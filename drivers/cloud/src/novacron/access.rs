@@ -53,7 +53,7 @@ pub(super) fn connect(credentials: &Credentials, endpoint: &str) -> Result<Clien
     });
     let options = Options {
         endpoints: endpoints.collect(),
-        authority: credentials.field("authority").to_owned(),
+        ca_pem: credentials.field("authority").to_owned(),
         server_name: credentials.field("server_name").to_owned(),
         bearer: credentials.field("bearer").to_owned(),
         deadline: CALL_TIMEOUT,

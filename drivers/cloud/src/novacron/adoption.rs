@@ -8,11 +8,11 @@ use client::{
 use domain::limit::LABELS_MAX;
 use drivers::DriverError;
 
-use super::{PAGE_SIZE, Peer, failure::CallKind, vm};
+use super::{PAGE_SIZE, RemoteCluster, failure::CallKind, vm};
 use crate::{Adoption, AdoptionInfo, Key};
 
 /// Turns `Unimplemented`, from a cluster of an older release, into an empty result.
-fn or_unimplemented<T: Default>(response: Result<T, Error>) -> Result<T, Error> {
+fn default_if_unimplemented<T: Default>(response: Result<T, Error>) -> Result<T, Error> {
     match response {
         Err(error) if error.code() == Some(Code::Unimplemented) => Ok(T::default()),
         response => response,
@@ -33,15 +33,19 @@ fn adoption_info(spec: &v1::VmSpec) -> AdoptionInfo {
         let note = "deletion protection in the other cluster: it stays; remove it there before you delete the VM";
         lost_features.push(note.to_owned());
     }
-    let ours = [Key::CLUSTER, Key::VM, Key::FENCE];
-    let theirs = spec.labels.keys().filter(|name| !ours.contains(&name.as_str())).count();
-    let labels_max = LABELS_MAX - ours.len();
-    let many = format!("it has {theirs} labels; remove some, so that it has at most {labels_max}");
-    let obstacles = (theirs > labels_max).then_some(many).into_iter().collect();
+    let key_label_names = [Key::CLUSTER, Key::VM, Key::FENCE];
+    let user_label_count =
+        spec.labels.keys().filter(|name| !key_label_names.contains(&name.as_str())).count();
+    let labels_max = LABELS_MAX - key_label_names.len();
+    let too_many_labels = format!(
+        "it has {user_label_count} labels; remove some, so that it has at most {labels_max}"
+    );
+    let obstacles =
+        (user_label_count > labels_max).then_some(too_many_labels).into_iter().collect();
     AdoptionInfo { disk_mib: spec.root_disk_mib, protected, lost_features, obstacles }
 }
 
-impl Peer {
+impl RemoteCluster {
     /// Describes what happens to each of a VM's volumes when the VM is deleted.
     async fn volumes_of(&self, vm: &str) -> Result<Vec<String>, Error> {
         let page =
@@ -64,7 +68,7 @@ impl Peer {
             };
             format!("volume {}: {end}", volume.name)
         };
-        Ok(or_unimplemented(found)?.volumes.into_iter().map(describe).collect())
+        Ok(default_if_unimplemented(found)?.volumes.into_iter().map(describe).collect())
     }
 
     async fn has_snapshots(&self, vm: &str) -> Result<bool, Error> {
@@ -77,12 +81,12 @@ impl Peer {
                 SnapshotsClient::new(channel).list_snapshots(request).await
             })
             .await;
-        Ok(!or_unimplemented(found)?.snapshots.is_empty())
+        Ok(!default_if_unimplemented(found)?.snapshots.is_empty())
     }
 }
 
 #[async_trait]
-impl Adoption for Peer {
+impl Adoption for RemoteCluster {
     async fn inspect(&self, id: &str) -> Result<AdoptionInfo, DriverError> {
         let vm = self.vm(id).await?;
         let mut adoption_info = adoption_info(&vm.spec.unwrap_or_default());

@@ -11,7 +11,7 @@ pub(super) enum CallKind {
 }
 
 /// Error kinds for the API's reasons. All other reasons are `Permanent`.
-const KINDS: [(&str, ErrorKind); 23] = [
+const ERROR_KINDS: [(&str, ErrorKind); 23] = [
     ("QUOTA_EXCEEDED", ErrorKind::Quota),
     ("HOST_UNFIT", ErrorKind::Capacity),
     ("LIMIT_REACHED", ErrorKind::Capacity),
@@ -38,14 +38,14 @@ const KINDS: [(&str, ErrorKind); 23] = [
 ];
 
 /// The prefix of TLS certificate errors, and the messages that indicate clock skew.
-const CERTIFICATE: &str = "invalid peer certificate";
+const CERTIFICATE_ERROR: &str = "invalid peer certificate";
 const CLOCK_SKEW: [&str; 2] = ["certificate not valid yet", "certificate expired"];
 
 /// Converts a client error into a driver error.
-pub(super) fn failure(error: &Error, call: CallKind) -> DriverError {
+pub(super) fn to_driver_error(error: &Error, call: CallKind) -> DriverError {
     let message = error.to_string();
     let kind = match error {
-        Error::Options(_) => ErrorKind::Permanent,
+        Error::InvalidOption(_) => ErrorKind::Permanent,
         Error::Refused(_) => kind_of_reason(&error.reason()),
         Error::Unreachable(_) => kind_without_response(&message, call),
         Error::Timeout(_) => ErrorKind::Ambiguous,
@@ -54,14 +54,14 @@ pub(super) fn failure(error: &Error, call: CallKind) -> DriverError {
 }
 
 fn kind_of_reason(reason: &str) -> ErrorKind {
-    let known = KINDS.iter().find(|(known, _)| *known == reason);
+    let known = ERROR_KINDS.iter().find(|(known, _)| *known == reason);
     known.map_or(ErrorKind::Permanent, |(_, kind)| *kind)
 }
 
 fn kind_without_response(message: &str, call: CallKind) -> ErrorKind {
     match call {
         // The request was never sent.
-        _ if message.contains(CERTIFICATE) => ErrorKind::Auth,
+        _ if message.contains(CERTIFICATE_ERROR) => ErrorKind::Auth,
         CallKind::Read => ErrorKind::Transient,
         CallKind::Write => ErrorKind::Ambiguous,
     }
@@ -73,7 +73,7 @@ fn remedy(kind: ErrorKind, message: &str) -> &'static str {
         ""
     } else if CLOCK_SKEW.iter().any(|time| message.contains(time)) {
         "; set the clock of this node and those of the other cluster's nodes"
-    } else if message.contains(CERTIFICATE) {
+    } else if message.contains(CERTIFICATE_ERROR) {
         "; the access file or the address belongs to another cluster"
     } else {
         "; use an access file that `novacron credential create NAME --role operator --project PROJECT --access-out FILE` \
@@ -90,7 +90,7 @@ mod tests {
     #[test]
     fn every_mapped_reason_exists_in_the_api() {
         // Reasons that come from the API layer, not the state machine.
-        let of_the_api = [
+        let api_layer_reasons = [
             "RATE_LIMITED",
             "NOT_RUNNING",
             "HOST_UNREACHABLE",
@@ -99,9 +99,9 @@ mod tests {
             "NOT_FRESH",
             "OUTCOME_UNKNOWN",
         ];
-        for (reason, kind) in KINDS {
+        for (reason, kind) in ERROR_KINDS {
             let known = Reason::ALL.iter().any(|known| known.code() == reason);
-            assert!(known || of_the_api.contains(&reason), "{reason}");
+            assert!(known || api_layer_reasons.contains(&reason), "{reason}");
             assert_eq!(kind_of_reason(reason), kind);
         }
         for reason in ["INVALID", "DELETION_PROTECTED", "", "OF_A_LATER_RELEASE"] {

@@ -5,7 +5,7 @@ use client::v1::{self, images_client::ImagesClient};
 use domain::image::File;
 use drivers::{DriverError, ErrorKind};
 
-use super::{PAGE_SIZE, Peer, failure::CallKind};
+use super::{PAGE_SIZE, RemoteCluster, failure::CallKind};
 use crate::{Images, http::Content, part};
 
 /// Bytes per request, slightly below the API's limit.
@@ -24,19 +24,19 @@ macro_rules! images {
 }
 
 #[async_trait]
-impl Images for Peer {
+impl Images for RemoteCluster {
     async fn upload(
         &self,
         name: &str,
         disk: &File,
         content: Content,
     ) -> Result<String, DriverError> {
-        if let Some(image) = self.image_of(disk).await? {
+        if let Some(image) = self.find_image(disk).await? {
             return Ok(image);
         }
-        let holder = self.send(disk, content).await?;
+        let holder = self.send_disk(disk, content).await?;
         let file = v1::ImageFile {
-            part: disk.part.as_str().to_owned(),
+            part: disk.kind.as_str().to_owned(),
             sha256: disk.sha256.to_string(),
             size_bytes: disk.size_bytes,
         };
@@ -52,7 +52,7 @@ impl Images for Peer {
         match self.finish_change(images!(self, create_image, request)).await {
             // Another caller has uploaded it meanwhile.
             Err(error) if error.kind == ErrorKind::Conflict => {
-                self.image_of(disk).await?.ok_or(error)
+                self.find_image(disk).await?.ok_or(error)
             }
             response => response.map(|_| remote_name),
         }
@@ -67,9 +67,9 @@ fn remote_name(name: &str, disk: &File) -> String {
     format!("{name}{suffix}")
 }
 
-impl Peer {
+impl RemoteCluster {
     /// Returns the name of an image that has the disk and that the project's VMs can use.
-    async fn image_of(&self, disk: &File) -> Result<Option<String>, DriverError> {
+    async fn find_image(&self, disk: &File) -> Result<Option<String>, DriverError> {
         let sha256 = disk.sha256.to_string();
         let page = v1::Page { page_size: PAGE_SIZE, ..Default::default() };
         let mut request = v1::ListImagesRequest { page: Some(page), freshness: None };
@@ -78,8 +78,8 @@ impl Peer {
                 Ok(response) => response,
                 Err(error) => return Err(self.classify(error, CallKind::Read).await),
             };
-            let has_it = |image: &v1::Image| image.files.iter().any(|file| file.sha256 == sha256);
-            for image in response.images.into_iter().filter(has_it) {
+            let has_disk = |image: &v1::Image| image.files.iter().any(|file| file.sha256 == sha256);
+            for image in response.images.into_iter().filter(has_disk) {
                 if self.resolves_to(&image).await? {
                     return Ok(Some(image.name));
                 }
@@ -104,7 +104,7 @@ impl Peer {
     }
 
     /// Sends a disk in pieces, retrying lost ones. Returns the node that holds it.
-    async fn send(&self, disk: &File, mut content: Content) -> Result<String, DriverError> {
+    async fn send_disk(&self, disk: &File, mut content: Content) -> Result<String, DriverError> {
         // Starting again under the same id discards an earlier partial upload.
         let upload = disk.sha256.to_string();
         let (mut holder, mut offset) = (String::new(), 0);

@@ -12,7 +12,7 @@ use crate::{
 
 /// Builds the VM's spec. It does not allow the other cluster to rent a machine in turn.
 pub(super) fn spec(wanted: &MachineRequest) -> Result<v1::VmSpec, DriverError> {
-    let size = size(&wanted.machine)?;
+    let size = size(&wanted.machine_type)?;
     let (user_data, user_data_bytes) = match String::from_utf8(wanted.user_data.clone()) {
         Ok(text) => (text, Vec::new()),
         Err(error) => (String::new(), error.into_bytes()),
@@ -36,9 +36,10 @@ pub(super) fn spec(wanted: &MachineRequest) -> Result<v1::VmSpec, DriverError> {
 }
 
 /// Parses a machine type such as `2x4096`.
-pub(super) fn size(machine: &str) -> Result<Size, DriverError> {
-    Size::parse(machine).ok_or_else(|| {
-        let message = format!("{machine:?} is not a machine type; use vCPUs and MiB, as in 2x4096");
+pub(super) fn size(machine_type: &str) -> Result<Size, DriverError> {
+    Size::parse(machine_type).ok_or_else(|| {
+        let message =
+            format!("{machine_type:?} is not a machine type; use vCPUs and MiB, as in 2x4096");
         DriverError::new(ErrorKind::Permanent, message)
     })
 }
@@ -50,17 +51,17 @@ pub(super) fn machine(vm: v1::Vm, timed_out: bool) -> Machine {
     let cause = if timed_out { Cause::Capacity } else { Cause::Other };
     Machine {
         // A clone has the labels of its origin.
-        key: Key::read(|tag| spec.labels.get(tag).map(String::as_str))
+        key: Key::from_tags(|tag| spec.labels.get(tag).map(String::as_str))
             .and_then(|key| key.unless_copied(|key| vm.name.ends_with(&key.suffix()))),
         zone: vm.project,
-        machine: Size { vcpus: spec.vcpus, memory_mib: spec.memory_mib }.to_string(),
+        machine_type: Size { vcpus: spec.vcpus, memory_mib: spec.memory_mib }.to_string(),
         state,
         fault: (state == State::Broken).then(|| Reason::new(cause, vm.message)),
         addresses: vm.addresses.iter().filter_map(|address| address.parse().ok()).collect(),
         id: vm.id,
         name: vm.name,
         preempted: false,
-        token: None,
+        client_token: None,
         disk_mib: 0,
     }
 }
@@ -110,12 +111,12 @@ mod tests {
             key,
             name: "web".to_owned(),
             zone: "red".to_owned(),
-            machine: "2x4096".to_owned(),
+            machine_type: "2x4096".to_owned(),
             image: "debian-12".to_owned(),
             disk_mib: 20_480,
             user_data: b"#cloud-config".to_vec(),
             labels: BTreeMap::from([("tier".to_owned(), "gold".to_owned())]),
-            spot_max: None,
+            spot_max_micros: None,
         }
     }
 
@@ -141,12 +142,12 @@ mod tests {
                 name: wanted.machine_name(),
                 key: Some(wanted.key),
                 zone: wanted.zone,
-                machine: wanted.machine,
+                machine_type: wanted.machine_type,
                 state: State::Running,
                 fault: None,
                 addresses: vec!["10.0.0.7".parse().unwrap()],
                 preempted: false,
-                token: None,
+                client_token: None,
                 disk_mib: 0,
             };
             let clone = v1::Vm { name: "copy".to_owned(), ..vm.clone() };
@@ -164,7 +165,7 @@ mod tests {
             assert!(spec.user_data.is_empty() || spec.user_data_bytes.is_empty());
         }
         let refused =
-            spec(&MachineRequest { machine: "m7i.large".to_owned(), ..wanted() }).unwrap_err();
+            spec(&MachineRequest { machine_type: "m7i.large".to_owned(), ..wanted() }).unwrap_err();
         assert_eq!(refused.kind, ErrorKind::Permanent);
     }
 

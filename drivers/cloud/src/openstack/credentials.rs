@@ -8,14 +8,14 @@ use super::openrc;
 use crate::{Credentials, InputError, Secret};
 
 /// The field with the name or id of the network for new machines. If it is empty, nova chooses.
-pub(super) const NETWORK: &str = "network";
+pub(super) const NETWORK_FIELD: &str = "network";
 
 /// A parsed file. Fields are named as under `auth` in `clouds.yaml`.
 pub(super) struct Parsed {
     pub(super) fields: BTreeMap<String, String>,
     pub(super) region: Option<String>,
     /// Converts a field's name to the file's spelling, for errors.
-    pub(super) spell: fn(&str) -> String,
+    pub(super) field_spelling: fn(&str) -> String,
 }
 
 #[derive(Deserialize)]
@@ -42,8 +42,11 @@ struct Network {
 
 /// Reads one cloud of a file: the one called `profile`, or the only one.
 pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, InputError> {
-    let parsed =
-        if openrc::is_openrc(text) { openrc::read(text)? } else { read_clouds(text, profile)? };
+    let parsed = if openrc::is_openrc(text) {
+        openrc::read(text)?
+    } else {
+        read_clouds_yaml(text, profile)?
+    };
     check(&parsed)?;
     let secret = |(name, value)| (name, Secret::new(value));
     Ok(Credentials {
@@ -53,7 +56,7 @@ pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, InputError>
     })
 }
 
-fn read_clouds(text: &str, profile: &str) -> Result<Parsed, InputError> {
+fn read_clouds_yaml(text: &str, profile: &str) -> Result<Parsed, InputError> {
     // The parser's own message shows the line, and with it a password.
     let file: File = serde_saphyr::from_str(text).map_err(|error| {
         let line = error.location().map(|it| format!(" (see line {})", it.line()));
@@ -62,16 +65,16 @@ fn read_clouds(text: &str, profile: &str) -> Result<Parsed, InputError> {
             "the file is neither a clouds.yaml nor an openrc file{line}: download it again"
         ))
     })?;
-    let entry = choose(file.clouds, profile)?;
+    let entry = choose_cloud(file.clouds, profile)?;
     let default = entry.networks.into_iter().find(|network| network.default_interface);
     let mut fields: BTreeMap<String, String> =
         entry.auth.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
     fields.extend(entry.auth_type.map(|kind| ("auth_type".to_owned(), kind)));
-    fields.extend(default.map(|network| (NETWORK.to_owned(), network.name)));
-    Ok(Parsed { fields, region: entry.region_name, spell: str::to_owned })
+    fields.extend(default.map(|network| (NETWORK_FIELD.to_owned(), network.name)));
+    Ok(Parsed { fields, region: entry.region_name, field_spelling: str::to_owned })
 }
 
-fn choose(mut clouds: BTreeMap<String, Entry>, profile: &str) -> Result<Entry, InputError> {
+fn choose_cloud(mut clouds: BTreeMap<String, Entry>, profile: &str) -> Result<Entry, InputError> {
     let names = clouds.keys().cloned().collect::<Vec<_>>().join(", ");
     if !profile.is_empty() {
         let missing = || InputError(format!("the file has no cloud of that name; it has {names}"));
@@ -90,8 +93,9 @@ fn choose(mut clouds: BTreeMap<String, Entry>, profile: &str) -> Result<Entry, I
 fn check(parsed: &Parsed) -> Result<(), InputError> {
     let field = |name: &str| parsed.fields.get(name).map_or("", String::as_str);
     let has = |name: &str| !field(name).is_empty();
-    let problem =
-        |name: &str, text: &str| Err(InputError(format!("{} {text}", (parsed.spell)(name))));
+    let problem = |name: &str, text: &str| {
+        Err(InputError(format!("{} {text}", (parsed.field_spelling)(name))))
+    };
     let known = ["", "password", "v3password", "v3applicationcredential"];
     if !known.contains(&field("auth_type")) {
         let text = "must be `password` or `v3applicationcredential`: create an application credential for NovaCron";

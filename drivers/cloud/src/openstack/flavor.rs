@@ -34,10 +34,10 @@ impl Flavor {
             // OpenStack has no prices, and a price of 0 is never chosen. This nominal one puts the smallest flavor
             // first, until an admin sets another.
             price_micros_per_hour: u64::from(self.vcpus) + u64::from(self.ram.div_ceil(1024)),
-            machine: self.name.clone(),
+            machine_type: self.name.clone(),
             vcpus: self.vcpus,
             memory_mib: self.ram,
-            shared: false,
+            shared_cpu: false,
             arm,
             spot_price_micros_per_hour: 0,
             disk_mib: self.disk.saturating_mul(1024),

@@ -23,7 +23,7 @@ use crate::{
 };
 
 /// The property that OpenStack's own client sets on uploads, so its images are found too.
-const SHA256: &str = "owner_specified.openstack.sha256";
+const SHA256_PROPERTY: &str = "owner_specified.openstack.sha256";
 
 /// Default volume size, GiB. An image may need more.
 const VOLUME_GIB: u32 = 20;
@@ -67,12 +67,12 @@ impl Images for OpenStack {
         disk: &File,
         content: Content,
     ) -> Result<String, DriverError> {
-        let image = match self.image_of(disk).await? {
+        let image = match self.find_image(disk).await? {
             Some(image) => image,
             None => {
                 let created = self.create_image(name, disk).await?;
                 // Another node may have created one concurrently. Both continue with the older one.
-                self.image_of(disk).await?.unwrap_or(created)
+                self.find_image(disk).await?.unwrap_or(created)
             }
         };
         let id = &image.id;
@@ -99,7 +99,7 @@ impl Images for OpenStack {
 impl OpenStack {
     /// Returns the default volume size for an image, GiB.
     pub(super) async fn volume_gib(&self, image: &str) -> Result<u32, DriverError> {
-        let mut cache = self.volumes.lock().await;
+        let mut cache = self.volume_sizes_gib.lock().await;
         if let Some(gib) = cache.get(image) {
             return Ok(*gib);
         }
@@ -120,9 +120,10 @@ impl OpenStack {
 
     /// Finds the project's own image of a disk: an active one if possible, then the oldest. Shared images are ignored,
     /// since any project can claim any hash.
-    async fn image_of(&self, disk: &File) -> Result<Option<Image>, DriverError> {
+    async fn find_image(&self, disk: &File) -> Result<Option<Image>, DriverError> {
         let owner = self.session.token().await?.project.clone();
-        let path = format!("/images?owner={owner}&{SHA256}={}&sort=created_at:asc", disk.sha256);
+        let path =
+            format!("/images?owner={owner}&{SHA256_PROPERTY}={}&sort=created_at:asc", disk.sha256);
         let found: ImageList = self.session.get("list-images", Service::Image, path).await?;
         Ok(found.images.into_iter().min_by_key(|image| image.status != "active"))
     }
@@ -130,11 +131,11 @@ impl OpenStack {
     async fn create_image(&self, name: &str, disk: &File) -> Result<Image, DriverError> {
         let image = json!({
             "name": name,
-            "disk_format": disk.part.as_str(),
+            "disk_format": disk.kind.as_str(),
             "container_format": "bare",
-            SHA256: disk.sha256.to_string(),
+            SHA256_PROPERTY: disk.sha256.to_string(),
         });
-        let call = change("create-image", Method::POST, "/images".to_owned(), Some(image));
+        let call = image_change("create-image", Method::POST, "/images".to_owned(), Some(image));
         response::parse(&self.session.send(&call).await?, true)
     }
 
@@ -144,7 +145,7 @@ impl OpenStack {
         disk: &File,
         content: Content,
     ) -> Result<(), DriverError> {
-        let call = change("upload-image", Method::PUT, format!("/images/{id}/file"), None);
+        let call = image_change("upload-image", Method::PUT, format!("/images/{id}/file"), None);
         let response = self.session.upload(&call, Upload::new(content, disk.size_bytes)).await?;
         if response.status == 413 {
             let message = "the image is too large for the cloud, or the project's quota for images \
@@ -155,6 +156,6 @@ impl OpenStack {
     }
 }
 
-fn change(name: &'static str, method: Method, path: String, body: Option<Value>) -> Call {
+fn image_change(name: &'static str, method: Method, path: String, body: Option<Value>) -> Call {
     Call { name, service: Service::Image, method, path, body, change_started: Some(Instant::now()) }
 }

@@ -15,7 +15,7 @@ const DEFAULT_LIFETIME: Duration = Duration::from_secs(600);
 /// Builds a token request. An unscoped token permits nothing, and Keystone issues it to any valid user.
 pub(super) fn request(credentials: &Credentials, is_scoped: bool) -> Value {
     let field = |name| credentials.field(name);
-    if is_application(credentials) {
+    if is_application_credential(credentials) {
         let secret = field("application_credential_secret");
         let mut application = json!({ "secret": secret });
         if field("application_credential_id").is_empty() {
@@ -39,7 +39,7 @@ pub(super) fn request(credentials: &Credentials, is_scoped: bool) -> Value {
 }
 
 /// Whether it is an application credential, which belongs to one project.
-pub(super) fn is_application(credentials: &Credentials) -> bool {
+pub(super) fn is_application_credential(credentials: &Credentials) -> bool {
     !credentials.field("application_credential_secret").is_empty()
 }
 
@@ -60,12 +60,12 @@ fn reference(credentials: &Credentials, id: &str, name: &str, prefix: &str) -> V
 
 #[derive(Deserialize)]
 pub(super) struct TokenResponse {
-    pub(super) token: Grant,
+    pub(super) token: TokenInfo,
 }
 
 /// The contents of a token.
 #[derive(Deserialize)]
-pub(super) struct Grant {
+pub(super) struct TokenInfo {
     issued_at: String,
     expires_at: String,
     pub(super) project: Project,
@@ -91,7 +91,7 @@ struct Endpoint {
     url: String,
 }
 
-impl Grant {
+impl TokenInfo {
     /// Returns the token's lifetime. Both timestamps are Keystone's, so clock skew does not matter.
     pub(super) fn lifetime(&self) -> Duration {
         let time = |text: &str| text.parse::<Timestamp>().ok();
@@ -164,7 +164,7 @@ mod tests {
     fn a_service_is_found_in_its_region() {
         let endpoint =
             |region, url| json!({ "interface": "public", "region_id": region, "url": url });
-        let grant: Grant = serde_json::from_value(json!({
+        let grant: TokenInfo = serde_json::from_value(json!({
             "issued_at": "2026-12-21T05:45:35.000000Z",
             "expires_at": "2026-12-21T06:45:35.000000Z",
             "project": { "id": "1" },

@@ -23,7 +23,7 @@ struct Network {
 
 /// Selects the network with the name or id `wanted`. If that is empty, nova uses the project's only network, creates
 /// one if it may, or refuses if there are several.
-pub(super) async fn choose(session: &Session, wanted: &str) -> Result<Value, DriverError> {
+pub(super) async fn choose_network(session: &Session, wanted: &str) -> Result<Value, DriverError> {
     if wanted.is_empty() {
         return Ok("auto".into());
     }
@@ -42,7 +42,7 @@ pub(super) async fn choose(session: &Session, wanted: &str) -> Result<Value, Dri
 }
 
 /// Adds the remedy to nova's error for a project with several networks.
-pub(super) fn explain(error: DriverError) -> DriverError {
+pub(super) fn add_remedy(error: DriverError) -> DriverError {
     if error.message.contains("Multiple possible networks") {
         return DriverError::new(error.kind, format!("the project has several networks; {REMEDY}"));
     }

@@ -7,29 +7,29 @@ use crate::InputError;
 
 /// Whether a text sets one of OpenStack's variables.
 pub(super) fn is_openrc(text: &str) -> bool {
-    text.lines().any(|line| assignment(line).is_some())
+    text.lines().any(|line| parse_assignment(line).is_some())
 }
 
 /// Reads all variables.
 pub(super) fn read(text: &str) -> Result<Parsed, InputError> {
     let mut fields = BTreeMap::new();
-    for (name, value) in text.lines().filter_map(assignment) {
+    for (name, value) in text.lines().filter_map(parse_assignment) {
         // Projects were called tenants.
         let field = name.to_ascii_lowercase().replace("tenant_", "project_");
-        let value =
-            unquote(value).map_err(|reason| InputError(format!("{} {reason}", spell(&field))))?;
+        let value = unquote(value)
+            .map_err(|reason| InputError(format!("{} {reason}", variable_name(&field))))?;
         fields.insert(field, value);
     }
     let region = fields.remove("region_name").filter(|region| !region.is_empty());
-    Ok(Parsed { fields, region, spell })
+    Ok(Parsed { fields, region, field_spelling })
 }
 
-fn spell(field: &str) -> String {
+fn variable_name(field: &str) -> String {
     format!("OS_{}", field.to_ascii_uppercase())
 }
 
 /// Splits an assignment into the variable's name, without `OS_`, and its raw value.
-fn assignment(line: &str) -> Option<(&str, &str)> {
+fn parse_assignment(line: &str) -> Option<(&str, &str)> {
     let line = line.trim();
     let line = line.strip_prefix("export ").unwrap_or(line).trim_start();
     line.strip_prefix("OS_")?.split_once('=')
@@ -40,10 +40,10 @@ fn unquote(text: &str) -> Result<String, &'static str> {
     let (mut word, mut rest) = (String::new(), text.chars().peekable());
     while let Some(ch) = rest.next_if(|ch| !ch.is_whitespace() && *ch != ';') {
         match ch {
-            '\'' => literal(&mut word, &mut rest)?,
-            '"' => quoted(&mut word, &mut rest)?,
+            '\'' => read_single_quoted(&mut word, &mut rest)?,
+            '"' => read_double_quoted(&mut word, &mut rest)?,
             '\\' => word.extend(rest.next()),
-            _ => word.push(plain(ch)?),
+            _ => word.push(reject_expansion(ch)?),
         }
     }
     Ok(word)
@@ -51,7 +51,7 @@ fn unquote(text: &str) -> Result<String, &'static str> {
 
 const UNCLOSED_QUOTE: &str = "has a quote that is not closed";
 
-fn literal(word: &mut String, rest: &mut Peekable<Chars>) -> Result<(), &'static str> {
+fn read_single_quoted(word: &mut String, rest: &mut Peekable<Chars>) -> Result<(), &'static str> {
     loop {
         match rest.next().ok_or(UNCLOSED_QUOTE)? {
             '\'' => return Ok(()),
@@ -60,19 +60,19 @@ fn literal(word: &mut String, rest: &mut Peekable<Chars>) -> Result<(), &'static
     }
 }
 
-fn quoted(word: &mut String, rest: &mut Peekable<Chars>) -> Result<(), &'static str> {
+fn read_double_quoted(word: &mut String, rest: &mut Peekable<Chars>) -> Result<(), &'static str> {
     loop {
         match rest.next().ok_or(UNCLOSED_QUOTE)? {
             '"' => return Ok(()),
             // Before any other character, a backslash is literal.
             '\\' => word.push(rest.next_if(|ch| "\"\\$`".contains(*ch)).unwrap_or('\\')),
-            ch => word.push(plain(ch)?),
+            ch => word.push(reject_expansion(ch)?),
         }
     }
 }
 
 /// Accepts a literal character. Refuses `$` and backquotes, which only a shell can expand, as for a password prompt.
-fn plain(ch: char) -> Result<char, &'static str> {
+fn reject_expansion(ch: char) -> Result<char, &'static str> {
     if matches!(ch, '$' | '`') {
         return Err(
             "gets its value only when a shell runs the file: write the value itself there, in single quotes",

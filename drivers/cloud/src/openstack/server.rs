@@ -81,7 +81,7 @@ impl Fault {
 }
 
 /// nova's power state for a guest that is shut down.
-const SHUT_DOWN: u8 = 4;
+const POWER_STATE_SHUTDOWN: u8 = 4;
 
 impl Server {
     /// The server as a machine.
@@ -92,7 +92,7 @@ impl Server {
             return Err(DriverError::new(ErrorKind::Transient, message));
         }
         let state = self.state();
-        let key = Key::read(|name| self.metadata.get(name).map(String::as_str));
+        let key = Key::from_tags(|name| self.metadata.get(name).map(String::as_str));
         // Report no type for an unconfirmed resize, so that the caller repeats the resize, which confirms it.
         let flavor = self.flavor.filter(|_| self.status != "VERIFY_RESIZE");
         let on_flavors_disk = flavor.as_ref().filter(|_| self.image.is_object());
@@ -104,12 +104,12 @@ impl Server {
             name: self.name,
             key,
             zone: self.zone.unwrap_or_default(),
-            machine: flavor.map(|flavor| flavor.original_name).unwrap_or_default(),
+            machine_type: flavor.map(|flavor| flavor.original_name).unwrap_or_default(),
             state,
             fault: self.fault.filter(|_| state == State::Broken).map(Fault::reason),
             addresses: addresses.into_iter().map(|address| address.addr).collect(),
             preempted: false,
-            token: None,
+            client_token: None,
             disk_mib,
         })
     }
@@ -130,7 +130,7 @@ impl Server {
             ("MIGRATING", _) => State::Running,
             (_, Some(task)) if !task.starts_with("image_") => State::Changing,
             ("ERROR", _) => State::Broken,
-            ("VERIFY_RESIZE", _) if self.power == SHUT_DOWN => State::Stopped,
+            ("VERIFY_RESIZE", _) if self.power == POWER_STATE_SHUTDOWN => State::Stopped,
             ("ACTIVE" | "RESCUE" | "VERIFY_RESIZE", _) => State::Running,
             ("SHUTOFF" | "PAUSED" | "SUSPENDED" | "SHELVED" | "SHELVED_OFFLOADED", _) => {
                 State::Stopped
@@ -179,7 +179,7 @@ mod tests {
         assert_eq!(key, [id(1), id(2), "7".to_owned()]);
         let addresses: Vec<_> = machine.addresses.iter().map(ToString::to_string).collect();
         assert_eq!(addresses, ["192.0.2.1", "10.0.0.1", "fd00::1"]);
-        assert_eq!((machine.machine.as_str(), machine.zone.as_str()), ("small", "nova"));
+        assert_eq!((machine.machine_type.as_str(), machine.zone.as_str()), ("small", "nova"));
     }
 
     #[test]
@@ -204,7 +204,7 @@ mod tests {
             let machine = machine(&fields).unwrap();
             assert_eq!(machine.state, expected, "{status} {task:?}");
             assert_eq!(machine.fault.is_some(), expected == State::Broken, "{status}");
-            assert_eq!(machine.machine.is_empty(), status == "VERIFY_RESIZE", "{status}");
+            assert_eq!(machine.machine_type.is_empty(), status == "VERIFY_RESIZE", "{status}");
         }
     }
 

@@ -11,7 +11,7 @@ use super::{
 };
 use crate::{
     Credentials, Kind, Secret,
-    http::{CHANGE_DELAY_MAX, Http, Login, Request, Response, Upload},
+    http::{CHANGE_DELAY_MAX, Http, Request, Response, TokenCache, Upload},
 };
 
 /// The API microversion that all nova releases since 2020 support. Since 2.69 a listing shows when a cell's database is
@@ -25,7 +25,7 @@ pub(super) struct Session {
     /// Keystone's URL, with its version.
     keystone: String,
     region: String,
-    login: Login<Token>,
+    login: TokenCache<Token>,
 }
 
 /// An access token, and the service URLs from its catalogue.
@@ -52,7 +52,7 @@ impl Session {
             credentials: credentials.clone(),
             keystone: format!("{url}/v3"),
             region: region.to_owned(),
-            login: Login::new(),
+            login: TokenCache::new(),
         })
     }
 
@@ -118,7 +118,7 @@ impl Session {
     /// Diagnoses a refused login, for which Keystone gives no reason. If an unscoped login works, the password is
     /// right.
     async fn diagnose_login(&self) -> DriverError {
-        let message = if login::is_application(&self.credentials) {
+        let message = if login::is_application_credential(&self.credentials) {
             "Keystone refuses the application credential: it has expired, was deleted, or has another secret; create a new one"
         } else {
             match self.authenticate(false).await {

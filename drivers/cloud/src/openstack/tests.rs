@@ -115,7 +115,7 @@ fn credentials(fields: &str) -> Credentials {
 }
 
 fn disk() -> File {
-    File { part: FileKind::Qcow2, sha256: Digest::ZERO, size_bytes: 4 }
+    File { kind: FileKind::Qcow2, sha256: Digest::ZERO, size_bytes: 4 }
 }
 
 fn key() -> Key {
@@ -131,17 +131,17 @@ fn wanted(machine: &str, disk_mib: u32) -> MachineRequest {
         key: key(),
         name: "web".to_owned(),
         zone: "nova".to_owned(),
-        machine: machine.to_owned(),
+        machine_type: machine.to_owned(),
         image: "1".to_owned(),
         disk_mib,
         user_data: b"#cloud-config".to_vec(),
         labels: BTreeMap::from([("example.org/tier".to_owned(), "front".to_owned())]),
-        spot_max: None,
+        spot_max_micros: None,
     }
 }
 
 /// Makes every request that the driver can make.
-async fn use_all(cloud: &dyn Cloud, wanted: MachineRequest) {
+async fn make_all_requests(cloud: &dyn Cloud, wanted: MachineRequest) {
     cloud.account().await.unwrap();
     cloud.offers().await.unwrap();
     cloud.machines().await.unwrap();
@@ -168,9 +168,9 @@ async fn every_request_agrees_with_the_vendors_description() {
     let mock = MockApi::start(json!([])).await;
     let with_password = "user_id=1 password=pw project_name=shop network=front";
     // A disk larger than the flavor's, the flavor's own disk, and a diskless flavor.
-    use_all(&*mock.open(with_password), wanted("small", 1 << 20)).await;
-    use_all(&*mock.open(APPLICATION), wanted("small", 0)).await;
-    use_all(&*mock.open(APPLICATION), wanted("diskless", 0)).await;
+    make_all_requests(&*mock.open(with_password), wanted("small", 1 << 20)).await;
+    make_all_requests(&*mock.open(APPLICATION), wanted("small", 0)).await;
+    make_all_requests(&*mock.open(APPLICATION), wanted("diskless", 0)).await;
     let mut called = Vec::new();
     for (method, uri, body) in mock.requests.lock().unwrap().iter() {
         let (_version, path) = uri.path()[1..].split_once('/').unwrap();

@@ -14,11 +14,11 @@ use uuid::Uuid;
 use crate::{Credentials, InputError, Secret};
 
 /// The field with the token: `USER@REALM!TOKENID=UUID`.
-pub(super) const TOKEN: &str = "token";
+pub(super) const TOKEN_FIELD: &str = "token";
 /// The field with the CA certificates, each DER in Base64.
-pub(super) const AUTHORITIES: &str = "authorities";
+pub(super) const AUTHORITIES_FIELD: &str = "authorities";
 /// The field with the fingerprints of the servers' certificates.
-pub(super) const FINGERPRINTS: &str = "fingerprints";
+pub(super) const FINGERPRINTS_FIELD: &str = "fingerprints";
 
 /// Parses any text that contains a token.
 pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, InputError> {
@@ -38,12 +38,12 @@ pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, InputError>
     let name = only(all(is_token_id), "the id of an API token, such as novacron@pve!rent")?;
     let uuid = only(all(is_uuid), "the secret of the API token, a UUID")?;
     let fingerprints: Vec<String> =
-        words.iter().filter_map(|word| fingerprint(word)).map(|it| it.to_string()).collect();
+        words.iter().filter_map(|word| parse_fingerprint(word)).map(|it| it.to_string()).collect();
     let authorities: Vec<String> = authorities.iter().map(|it| STANDARD.encode(it)).collect();
     let fields = [
-        (TOKEN, format!("{name}={uuid}")),
-        (AUTHORITIES, authorities.join(" ")),
-        (FINGERPRINTS, fingerprints.join(" ")),
+        (TOKEN_FIELD, format!("{name}={uuid}")),
+        (AUTHORITIES_FIELD, authorities.join(" ")),
+        (FINGERPRINTS_FIELD, fingerprints.join(" ")),
     ];
     Ok(Credentials {
         endpoint: all(|word| word.starts_with("https://")).next().map(str::to_owned),
@@ -67,7 +67,7 @@ fn is_uuid(word: &str) -> bool {
 }
 
 /// Reads `AA:BB:…`, as Proxmox VE shows it.
-fn fingerprint(word: &str) -> Option<Digest> {
+fn parse_fingerprint(word: &str) -> Option<Digest> {
     let has_colons = word.len() == 95 && word.split(':').all(|byte| byte.len() == 2);
     has_colons.then(|| Digest::from_hex(&word.replace(':', ""))).flatten()
 }
@@ -102,7 +102,7 @@ mod tests {
         let text = text.replace("ID", ID);
         match (read(&text, ""), expected) {
             (Ok(found), Ok(endpoint)) => {
-                assert_eq!(found.field(TOKEN), format!("novacron@pve!rent={ID}"), "{text}");
+                assert_eq!(found.field(TOKEN_FIELD), format!("novacron@pve!rent={ID}"), "{text}");
                 assert_eq!(found.endpoint.unwrap_or_default(), endpoint, "{text}");
             }
             (Err(InputError(problem)), Err(expected)) => {
@@ -136,7 +136,7 @@ mod tests {
     fn a_fingerprint_is_read_as_it_is_shown() {
         let shown = ["AB"; 32].join(":");
         let read = read(&format!("novacron@pve!rent={ID} {shown}"), "").unwrap();
-        assert_eq!(read.field(FINGERPRINTS), "ab".repeat(32));
+        assert_eq!(read.field(FINGERPRINTS_FIELD), "ab".repeat(32));
     }
 
     #[test]

@@ -7,7 +7,7 @@ use super::{
     Proxmox,
     create::path,
     disk::{self, Config, option},
-    guest::{Guest, read_key, tags, vmid_of, without_key},
+    guest::{Resource, read_key, tags, vmid_of, without_key},
 };
 use crate::{Adoption, AdoptionInfo, Key};
 
@@ -31,12 +31,12 @@ impl Adoption for Proxmox {
         };
         let digest = option(&config, "digest").to_owned();
         let fields = [("tags", tags), ("digest", digest)];
-        self.set(&path(&guest.node, guest.vmid), &fields).await
+        self.set_options(&path(&guest.node, guest.vmid), &fields).await
     }
 }
 
 /// Returns the VM's tags with the key added; none if it has the key already.
-fn tags_with_key(guest: &Guest, old: &str, key: &Key) -> Result<Option<String>, DriverError> {
+fn tags_with_key(guest: &Resource, old: &str, key: &Key) -> Result<Option<String>, DriverError> {
     let existing = read_key(old)
         .and_then(|existing| existing.unless_copied(|existing| vmid_of(existing) == guest.vmid));
     if !key.needs_tagging(&guest.name, existing)? {
@@ -49,8 +49,8 @@ fn tags_with_key(guest: &Guest, old: &str, key: &Key) -> Result<Option<String>, 
 
 /// Extracts the properties that matter for adoption from a VM's configuration.
 fn adoption_info(config: &Config) -> AdoptionInfo {
-    let system = disk::boot_disk(config);
-    let disk_mib = system.and_then(|(_, size)| size).unwrap_or_default();
+    let boot_disk = disk::boot_disk(config);
+    let disk_mib = boot_disk.and_then(|(_, size)| size).unwrap_or_default();
     let protected = disk::number(config, "protection") == 1;
     let mut lost_features = Vec::new();
     for name in disk::data_disks(config) {
@@ -123,7 +123,7 @@ mod tests {
             (VmId::from_untyped_uuid(Uuid::from_u128(2)), new_adopted_id("100"));
         let (origin, own) = (key(rented, 7), key(adopted, 8));
         // The existing tags, the VM's number, and whether it gets new tags (none: refused).
-        for (has, vmid, expected) in [
+        for (existing_tags, vmid, expected) in [
             (String::new(), 100, Some(true)),
             (tags(&origin), 100, Some(true)),
             (tags(&own), 100, Some(false)),
@@ -131,9 +131,13 @@ mod tests {
             (tags(&origin), vmid_of(&origin), None),
         ] {
             let body = json!({ "type": "qemu", "vmid": vmid, "name": "legacy" });
-            let guest: Guest = serde_json::from_value(body).unwrap();
-            let found = tags_with_key(&guest, &format!("{has};production"), &own);
-            assert_eq!(found.as_ref().ok().map(Option::is_some), expected, "{has} {vmid}");
+            let guest: Resource = serde_json::from_value(body).unwrap();
+            let found = tags_with_key(&guest, &format!("{existing_tags};production"), &own);
+            assert_eq!(
+                found.as_ref().ok().map(Option::is_some),
+                expected,
+                "{existing_tags} {vmid}"
+            );
             if let Ok(Some(found)) = found {
                 assert_eq!(found, format!("production;{}", tags(&own)));
             }

@@ -13,7 +13,7 @@ use super::{
     Proxmox,
     disk::{self, Config, number, option},
     guest::{initial_notes, notes, read_key, tags, vmid_of},
-    index::Index,
+    index::ResourceList,
     seed,
     session::{Change, encode},
 };
@@ -22,9 +22,9 @@ use crate::{MachineRequest, size::Size};
 /// Timeout for all steps together, after which the caller retries. Below the 45 s timeout of a change.
 const CREATE_TIMEOUT: Duration = Duration::from_secs(40);
 
-pub(super) fn size(machine: &str) -> Result<Size, DriverError> {
-    Size::parse(machine).ok_or_else(|| {
-        let message = format!("{machine} is not a size; use one such as 2x4096");
+pub(super) fn size(machine_type: &str) -> Result<Size, DriverError> {
+    Size::parse(machine_type).ok_or_else(|| {
+        let message = format!("{machine_type} is not a size; use one such as 2x4096");
         DriverError::new(ErrorKind::Permanent, message)
     })
 }
@@ -53,7 +53,7 @@ impl Proxmox {
     /// Creates a machine, or finishes an interrupted creation.
     pub(super) async fn create_vm(&self, wanted: &MachineRequest) -> Result<(), DriverError> {
         let until = Instant::now() + CREATE_TIMEOUT;
-        let size = size(&wanted.machine)?;
+        let size = size(&wanted.machine_type)?;
         let mut options = seed::options(&wanted.user_data)?;
         // Start it again when its node boots.
         options.push(("onboot", "1".to_owned()));
@@ -69,11 +69,11 @@ impl Proxmox {
                 wanted.zone.clone()
             }
         };
-        self.complete(wanted, &node, size, options, until).await.map_err(make_ambiguous)
+        self.finish_creation(wanted, &node, size, options, until).await.map_err(make_ambiguous)
     }
 
     /// Runs the steps after cloning, unless the VM is tagged already.
-    async fn complete(
+    async fn finish_creation(
         &self,
         wanted: &MachineRequest,
         node: &str,
@@ -88,18 +88,18 @@ impl Proxmox {
             return Ok(());
         }
         options.extend(size_options(size, &config));
-        self.set(&path, &options).await?;
-        self.grow(&path, &config, wanted.disk_mib, until).await?;
+        self.set_options(&path, &options).await?;
+        self.grow_boot_disk(&path, &config, wanted.disk_mib, until).await?;
         self.power_on(&path, until).await?;
-        let done = [("tags", tags(&wanted.key)), ("description", notes(wanted))];
-        self.set(&path, &done).await
+        let final_options = [("tags", tags(&wanted.key)), ("description", notes(wanted))];
+        self.set_options(&path, &final_options).await
     }
 
     /// Clones the template: a linked clone where the storage supports it, else a full one.
     async fn clone_template(
         &self,
         wanted: &MachineRequest,
-        index: &Index,
+        index: &ResourceList,
         until: Instant,
     ) -> Result<(), DriverError> {
         if !index.nodes().any(|node| node.node == wanted.zone && node.status == "online") {
@@ -121,7 +121,7 @@ impl Proxmox {
         let clone = async |fields: &[(&str, String)]| {
             let path = format!("{}/clone", path(&template.node, template.vmid));
             let change = Change { name: "clone-vm", method: Method::POST, path, fields };
-            self.session.finish(change, until).await
+            self.session.send_and_wait(change, until).await
         };
         match clone(&fields).await {
             Err(error) if error.message.contains("Linked clone") => {
@@ -133,7 +133,7 @@ impl Proxmox {
     }
 
     /// Sets options of a VM.
-    pub(super) async fn set(
+    pub(super) async fn set_options(
         &self,
         path: &str,
         fields: &[(&str, String)],
@@ -144,7 +144,7 @@ impl Proxmox {
     }
 
     /// Grows the boot disk to `disk_mib`. Never shrinks it.
-    async fn grow(
+    async fn grow_boot_disk(
         &self,
         path: &str,
         config: &Config,
@@ -158,14 +158,14 @@ impl Proxmox {
         let fields = [("disk", disk.to_owned()), ("size", format!("{disk_mib}M"))];
         let path = format!("{path}/resize");
         let change = Change { name: "resize-disk", method: Method::PUT, path, fields: &fields };
-        self.session.finish(change, until).await
+        self.session.send_and_wait(change, until).await
     }
 
     /// Starts a VM, unless it runs.
     pub(super) async fn power_on(&self, path: &str, until: Instant) -> Result<(), DriverError> {
         let path = format!("{path}/status/start");
         let change = Change { name: "start-vm", method: Method::POST, path, fields: &[] };
-        match self.session.finish(change, until).await {
+        match self.session.send_and_wait(change, until).await {
             Err(error) if error.message.contains("already running") => Ok(()),
             response => response,
         }
@@ -212,7 +212,7 @@ fn check_template(name: &str, config: &Config, wanted: &MachineRequest) -> Resul
 }
 
 /// Builds the error for a VM that is locked while it is being cloned.
-pub(super) fn still_cloning(vmid: u64) -> DriverError {
+pub(super) fn still_cloning_error(vmid: u64) -> DriverError {
     let message = format!(
         "Proxmox VE is still copying a template to VM {vmid}; if it has given up, run `qm destroy {vmid} --skiplock 1 \
          --destroy-unreferenced-disks 1` on its node"
@@ -223,7 +223,7 @@ pub(super) fn still_cloning(vmid: u64) -> DriverError {
 /// Checks that the VM with our number has our key, and that cloning has finished.
 fn check_ours(wanted: &MachineRequest, vmid: u64, config: &Config) -> Result<(), DriverError> {
     if matches!(option(config, "lock"), "clone" | "create") {
-        return Err(still_cloning(vmid));
+        return Err(still_cloning_error(vmid));
     }
     if read_key(option(config, "description")) == Some(wanted.key) {
         return Ok(());

@@ -8,7 +8,7 @@ use tokio::time::Instant;
 
 use super::{
     Proxmox, STEP_TIMEOUT,
-    create::{path, still_cloning},
+    create::{path, still_cloning_error},
     disk::{Config, number, option},
     guest::{is_unfinished, read_key, vmid_of},
     session::Change,
@@ -29,7 +29,7 @@ impl Proxmox {
         };
         let config = self.config(&guest.node, guest.vmid).await?;
         if option(&config, "lock") == "clone" {
-            return Err(still_cloning(guest.vmid));
+            return Err(still_cloning_error(guest.vmid));
         }
         if !["tags", "description"].iter().any(|of| read_key(option(&config, of)) == Some(*key)) {
             return Ok(());
@@ -39,10 +39,13 @@ impl Proxmox {
         self.power_off(&id).await?;
         // Unreferenced disks with this number are leftovers of an interrupted clone. For an adopted VM they may instead
         // belong to another cluster on shared storage.
-        let all = if is_adopted(key.vm) { "0" } else { "1" };
-        let fields = [("purge", "1".to_owned()), ("destroy-unreferenced-disks", all.to_owned())];
+        let destroy_unreferenced = if is_adopted(key.vm) { "0" } else { "1" };
+        let fields = [
+            ("purge", "1".to_owned()),
+            ("destroy-unreferenced-disks", destroy_unreferenced.to_owned()),
+        ];
         let change = Change { name: "delete-vm", method: Method::DELETE, path, fields: &fields };
-        self.session.finish(change, Instant::now() + STEP_TIMEOUT).await
+        self.session.send_and_wait(change, Instant::now() + STEP_TIMEOUT).await
     }
 
     /// Refuses to delete a protected VM, before it is stopped. An unfinished clone has only inherited the protection
@@ -57,7 +60,7 @@ impl Proxmox {
             return Ok(());
         }
         if is_unfinished(option(config, "description")) {
-            return self.set(path, &[("protection", "0".to_owned())]).await;
+            return self.set_options(path, &[("protection", "0".to_owned())]).await;
         }
         let message = format!(
             "VM {id} is protected in Proxmox VE; to allow deletion, run `qm set {id} --protection 0` on its node"

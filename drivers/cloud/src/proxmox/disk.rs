@@ -31,8 +31,8 @@ pub(super) fn has_cloud_init_drive(config: &Config) -> bool {
 
 /// Returns the names of all disks except the boot disk.
 pub(super) fn data_disks(config: &Config) -> impl Iterator<Item = &str> {
-    let system = boot_disk(config).map(|(name, _)| name);
-    disks(config).filter(move |name| Some(*name) != system)
+    let boot_name = boot_disk(config).map(|(name, _)| name);
+    disks(config).filter(move |name| Some(*name) != boot_name)
 }
 
 fn disks(config: &Config) -> impl Iterator<Item = &str> {
@@ -48,11 +48,11 @@ pub(super) fn boot_disk(config: &Config) -> Option<(&str, Option<u64>)> {
         .find_map(|first| disks(config).find(|name| *name == first));
     let name = name.or_else(|| disks(config).next())?;
     let size = option(config, name).split(',').find_map(|part| part.strip_prefix("size="));
-    Some((name, size.and_then(mib)))
+    Some((name, size.and_then(parse_mib)))
 }
 
 /// Reads a size such as `3G`, rounded up.
-fn mib(size: &str) -> Option<u64> {
+fn parse_mib(size: &str) -> Option<u64> {
     let digits = size.trim_end_matches(|letter: char| letter.is_ascii_alphabetic());
     let shift = match &size[digits.len()..] {
         "" => 0,

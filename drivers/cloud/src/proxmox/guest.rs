@@ -2,17 +2,17 @@
 
 use serde::Deserialize;
 
-use super::response::number;
+use super::response::lenient_u64;
 use crate::{Cause, Key, Machine, MachineRequest, Reason, State, size::Size};
 
 /// A VM, as the API returns it. In the cluster-wide list it may also be a container or a node.
 #[derive(Clone, Deserialize)]
-pub(super) struct Guest {
+pub(super) struct Resource {
     #[serde(default, rename = "type")]
     pub(super) kind: String,
     #[serde(default)]
     pub(super) node: String,
-    #[serde(default, deserialize_with = "number")]
+    #[serde(default, deserialize_with = "lenient_u64")]
     pub(super) vmid: u64,
     #[serde(default)]
     pub(super) name: String,
@@ -22,15 +22,15 @@ pub(super) struct Guest {
     pub(super) lock: String,
     #[serde(default)]
     pub(super) tags: String,
-    #[serde(default, deserialize_with = "number")]
+    #[serde(default, deserialize_with = "lenient_u64")]
     pub(super) template: u64,
-    #[serde(default, alias = "maxcpu", deserialize_with = "number")]
+    #[serde(default, alias = "maxcpu", deserialize_with = "lenient_u64")]
     pub(super) cpus: u64,
-    #[serde(default, deserialize_with = "number")]
+    #[serde(default, deserialize_with = "lenient_u64")]
     pub(super) maxmem: u64,
 }
 
-impl Guest {
+impl Resource {
     pub(super) fn is_template(&self) -> bool {
         self.template == 1
     }
@@ -47,12 +47,12 @@ impl Guest {
             name: self.name.clone(),
             key: self.key(),
             zone: self.node.clone(),
-            machine: Size { vcpus, memory_mib }.to_string(),
+            machine_type: Size { vcpus, memory_mib }.to_string(),
             state: self.state(),
             fault: None,
             addresses: Vec::new(),
             preempted: false,
-            token: None,
+            client_token: None,
             disk_mib: 0,
         }
     }
@@ -90,7 +90,7 @@ pub(super) fn without_key(text: &str) -> impl Iterator<Item = &str> {
 
 /// Reads the key in tags or notes.
 pub(super) fn read_key(text: &str) -> Option<Key> {
-    Key::read(|name| words(text).find_map(|word| word.strip_prefix(name)?.strip_prefix('.')))
+    Key::from_tags(|name| words(text).find_map(|word| word.strip_prefix(name)?.strip_prefix('.')))
 }
 
 /// The lowest VMID that the driver uses. Proxmox VE and its users choose smaller ones.
@@ -101,11 +101,11 @@ const VMID_COUNT: u64 = 900_000_000;
 /// Derives the VM's number from a key, so that a retry targets the same VM. After a collision the cluster places the VM
 /// again, which gives a new key.
 pub(super) fn vmid_of(key: &Key) -> u64 {
-    vmid_from(&key.to_string())
+    vmid_from_hex(&key.to_string())
 }
 
 /// Maps hexadecimal digits to a number in our range.
-pub(super) fn vmid_from(digits: &str) -> u64 {
+pub(super) fn vmid_from_hex(digits: &str) -> u64 {
     u64::from_str_radix(&digits[..15], 16).unwrap_or_default() % VMID_COUNT + FIRST_VMID
 }
 
@@ -115,16 +115,16 @@ pub(super) fn is_ours(vmid: u64) -> bool {
 }
 
 /// Marks the notes of a VM until its creation is complete.
-const UNFINISHED: &str = "NovaCron is making this VM.";
+const UNFINISHED_MARKER: &str = "NovaCron is making this VM.";
 
 /// Whether the notes mark the VM as unfinished.
 pub(super) fn is_unfinished(notes: &str) -> bool {
-    notes.contains(UNFINISHED)
+    notes.contains(UNFINISHED_MARKER)
 }
 
 /// Returns the notes for a VM that is being created.
 pub(super) fn initial_notes(wanted: &MachineRequest) -> String {
-    format!("{}\n\n{UNFINISHED}", tags(&wanted.key).replace(';', " "))
+    format!("{}\n\n{UNFINISHED_MARKER}", tags(&wanted.key).replace(';', " "))
 }
 
 /// Returns the notes for a finished VM.
@@ -141,7 +141,7 @@ pub(super) fn into_abandoned(machine: Machine, key: Key, notes: &str) -> Machine
         return Machine { key, ..machine };
     }
     let fault = Some(Reason::new(Cause::Other, "its creation was never finished"));
-    Machine { key, machine: String::new(), state: State::Broken, fault, ..machine }
+    Machine { key, machine_type: String::new(), state: State::Broken, fault, ..machine }
 }
 
 #[cfg(test)]
@@ -206,10 +206,10 @@ mod tests {
                 "vmid": vmid, "node": "pve1", "name": "web", "status": status, "lock": lock, "cpus": 2,
                 "maxmem": 4u64 << 30, "tags": tags(&key(7)),
             });
-            let mut guest: Guest = serde_json::from_value(body).unwrap();
+            let mut guest: Resource = serde_json::from_value(body).unwrap();
             let machine = guest.machine();
             assert_eq!(machine.state, expected, "{status} {lock}");
-            assert_eq!((machine.id, machine.machine.as_str()), (vmid, "2x4096"));
+            assert_eq!((machine.id, machine.machine_type.as_str()), (vmid, "2x4096"));
             assert_eq!((machine.zone.as_str(), machine.key), ("pve1", Some(key(7))));
             // A copy has the tags too.
             guest.vmid = 123;

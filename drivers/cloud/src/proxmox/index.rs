@@ -2,39 +2,39 @@
 
 use drivers::{DriverError, ErrorKind};
 
-use super::guest::Guest;
+use super::guest::Resource;
 
 /// Nodes, VMs and containers. Power states lag by a few seconds; existence, location and tags are current.
-pub(super) struct Index(pub(super) Vec<Guest>);
+pub(super) struct ResourceList(pub(super) Vec<Resource>);
 
-impl Index {
-    pub(super) fn nodes(&self) -> impl Iterator<Item = &Guest> {
+impl ResourceList {
+    pub(super) fn nodes(&self) -> impl Iterator<Item = &Resource> {
         self.0.iter().filter(|it| it.kind == "node")
     }
 
-    pub(super) fn guests(&self) -> impl Iterator<Item = &Guest> {
+    pub(super) fn guests(&self) -> impl Iterator<Item = &Resource> {
         self.0.iter().filter(|it| matches!(it.kind.as_str(), "qemu" | "lxc") && !it.is_template())
     }
 
     /// The VM or container with this number.
-    pub(super) fn find(&self, vmid: u64) -> Option<&Guest> {
+    pub(super) fn find(&self, vmid: u64) -> Option<&Resource> {
         self.guests().find(|guest| guest.vmid == vmid)
     }
 
     /// The VM with this number, be it a template or not.
-    pub(super) fn vm(&self, vmid: u64) -> Option<&Guest> {
+    pub(super) fn vm(&self, vmid: u64) -> Option<&Resource> {
         self.0.iter().find(|it| it.kind == "qemu" && it.vmid == vmid)
     }
 
     /// Finds a template by name or number. Without shared storage each node has its own template of the same name, so
     /// the one on `node` is preferred.
-    pub(super) fn template(&self, wanted: &str, node: &str) -> Result<&Guest, DriverError> {
+    pub(super) fn template(&self, wanted: &str, node: &str) -> Result<&Resource, DriverError> {
         let vms = || self.0.iter().filter(|it| it.kind == "qemu");
-        let is_match = |it: &&Guest| it.name == wanted || it.vmid.to_string() == wanted;
+        let is_match = |it: &&Resource| it.name == wanted || it.vmid.to_string() == wanted;
         let found = vms().filter(|it| it.is_template()).filter(is_match);
         found.min_by_key(|it| it.node != node).ok_or_else(|| {
             // If a node has not reported for five minutes, the list has only the numbers of its VMs.
-            if let Some(Guest { vmid, node, .. }) = vms().find(|it| it.name.is_empty()) {
+            if let Some(Resource { vmid, node, .. }) = vms().find(|it| it.name.is_empty()) {
                 let message = format!(
                     "Proxmox VE does not report whether VM {vmid} on node {node} is template {wanted}: check that \
                      the node is up, and that pvestatd runs on it"
@@ -64,7 +64,7 @@ mod tests {
             template(9003, "debian-13", "pve1", 1),
             template(100, "web", "pve1", 0),
         ]);
-        let mut index = Index(serde_json::from_value(all).unwrap());
+        let mut index = ResourceList(serde_json::from_value(all).unwrap());
         for (wanted, node, expected) in [
             ("debian-12", "pve1", Some(9001)),
             ("debian-12", "pve2", Some(9002)),

@@ -34,7 +34,7 @@ const ERROR_KINDS: [(&str, ErrorKind); 18] = [
 
 #[derive(Deserialize)]
 struct Envelope {
-    #[serde(deserialize_with = "number")]
+    #[serde(deserialize_with = "lenient_u64")]
     success: u64,
     #[serde(default)]
     data: Value,
@@ -86,7 +86,7 @@ pub(super) fn classify(status: u16, text: &str, mutates: bool) -> DriverError {
 
 /// Deserializes a number, which may be a string or a boolean. Fractions, such as a container's half CPU, are rounded
 /// down.
-pub(super) fn number<'de, D: Deserializer<'de>>(from: D) -> Result<u64, D::Error> {
+pub(super) fn lenient_u64<'de, D: Deserializer<'de>>(from: D) -> Result<u64, D::Error> {
     let value = Value::deserialize(from)?;
     to_integer(&value).ok_or_else(|| D::Error::custom(format!("{value} is not an integer")))
 }

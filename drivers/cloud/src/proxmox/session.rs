@@ -46,15 +46,15 @@ struct Task {
 }
 
 /// The characters to percent-encode, as browsers do for Proxmox VE's web interface.
-const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
+const ENCODE_SET: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
 
 /// Percent-encodes text for forms and paths.
 pub(super) fn encode(text: &str) -> String {
-    utf8_percent_encode(text, ENCODED).to_string()
+    utf8_percent_encode(text, ENCODE_SET).to_string()
 }
 
 /// Returns the task id in a response, if any.
-fn task_in(data: &Value) -> Option<String> {
+fn task_id(data: &Value) -> Option<String> {
     data.as_str().filter(|task| task.starts_with("UPID:")).map(str::to_owned)
 }
 
@@ -69,7 +69,7 @@ impl Session {
         Ok(Session {
             http: Http::with_tls(Kind::Proxmox, region, tls)?,
             url: access::origin(endpoint).map_err(refused)?,
-            token: Secret::new(credentials.field(access::TOKEN)),
+            token: Secret::new(credentials.field(access::TOKEN_FIELD)),
         })
     }
 
@@ -95,18 +95,18 @@ impl Session {
             false => (change.path, form),
         };
         let data = self.send(change.name, change.method, &path, body).await?;
-        Ok(task_in(&data))
+        Ok(task_id(&data))
     }
 
     /// Changes something and waits until it is done, but no longer than `until`.
-    pub(super) async fn finish(
+    pub(super) async fn send_and_wait(
         &self,
         change: Change<'_>,
         until: Instant,
     ) -> Result<(), DriverError> {
         let name = change.name;
         let task = self.change(change).await?;
-        self.wait(name, task, until).await
+        self.wait_for_task(name, task, until).await
     }
 
     /// Uploads a disk as an importable file, and waits until it is verified and stored.
@@ -134,15 +134,18 @@ impl Session {
         let (before, after) = (before.concat(), format!("\r\n--{digest}--\r\n"));
         let size = (before.len() + after.len()) as u64 + disk.size_bytes;
         let body = Cursor::new(before).chain(content).chain(Cursor::new(after));
-        let kind = format!("multipart/form-data; boundary={digest}");
-        let request = self.request(NAME, Method::POST, path, Some(kind), String::new());
+        let content_type = format!("multipart/form-data; boundary={digest}");
+        let request = self.request(NAME, Method::POST, path, Some(content_type), String::new());
         let response = self.http.upload(request, Upload::new(Box::pin(body), size)).await;
-        let data = response::into_data(&response.map_err(|error| self.explain(error))?, true)?;
-        self.wait(NAME, task_in(&data), until).await
+        let data = response::into_data(
+            &response.map_err(|error| self.add_certificate_remedy(error))?,
+            true,
+        )?;
+        self.wait_for_task(NAME, task_id(&data), until).await
     }
 
     /// Waits for the end of a task, if there is one.
-    async fn wait(
+    async fn wait_for_task(
         &self,
         name: &str,
         task: Option<String>,
@@ -180,9 +183,11 @@ impl Session {
         form: String,
     ) -> Result<Value, DriverError> {
         let mutates = method != Method::GET;
-        let kind = (!form.is_empty()).then(|| "application/x-www-form-urlencoded".to_owned());
-        let request = self.request(name, method, path, kind, form);
-        let response = self.http.send(request).await.map_err(|error| self.explain(error))?;
+        let content_type =
+            (!form.is_empty()).then(|| "application/x-www-form-urlencoded".to_owned());
+        let request = self.request(name, method, path, content_type, form);
+        let response =
+            self.http.send(request).await.map_err(|error| self.add_certificate_remedy(error))?;
         response::into_data(&response, mutates)
     }
 
@@ -191,17 +196,17 @@ impl Session {
         name: &'static str,
         method: Method,
         path: &str,
-        kind: Option<String>,
+        content_type: Option<String>,
         body: String,
     ) -> Request {
         let mut headers = vec![("authorization", format!("PVEAPIToken={}", self.token.reveal()))];
-        headers.extend(kind.map(|kind| ("content-type", kind)));
+        headers.extend(content_type.map(|content_type| ("content-type", content_type)));
         let (url, mutates) = (format!("{}/api2/extjs{path}", self.url), method != Method::GET);
         Request { call: name, method, url, headers, body: body.into(), mutates }
     }
 
     /// Adds the remedy to a connection error about a certificate.
-    fn explain(&self, error: DriverError) -> DriverError {
+    fn add_certificate_remedy(&self, error: DriverError) -> DriverError {
         let Some((reason, _)) = error.message.split_once("certificate") else { return error };
         if !reason.starts_with("cannot reach") {
             return error;

@@ -27,7 +27,7 @@ use tokio::net::TcpListener;
 use uuid::Uuid;
 
 use super::{
-    PRIVILEGES,
+    REQUIRED_PRIVILEGES,
     guest::{tags, vmid_of},
     open,
 };
@@ -84,7 +84,7 @@ impl MockApi {
         });
         let uploading = ["VM.Config.HWType", "VM.Config.Network", "VM.Migrate"];
         let rights: BTreeMap<&str, u8> =
-            PRIVILEGES.into_iter().chain(uploading).map(|right| (right, 1)).collect();
+            REQUIRED_PRIVILEGES.into_iter().chain(uploading).map(|right| (right, 1)).collect();
         let fingerprint = ["AB"; 32].join(":");
         match (method.as_str(), last) {
             ("GET", "permissions") if form.ends_with("local") => {
@@ -161,26 +161,26 @@ fn wanted() -> MachineRequest {
         key: key(7),
         name: "web".to_owned(),
         zone: "pve1".to_owned(),
-        machine: "2x4096".to_owned(),
+        machine_type: "2x4096".to_owned(),
         image: "debian-12".to_owned(),
         disk_mib: 20 << 10,
         user_data: b"#cloud-config\nuser: ann\nssh_authorized_keys: [a b]\n".to_vec(),
         labels: BTreeMap::new(),
-        spot_max: None,
+        spot_max_micros: None,
     }
 }
 
 /// Finds a call in the schema: its first line, and a row for each parameter.
-fn described(method: &Method, path: &str) -> (&'static str, Vec<Vec<&'static str>>) {
-    let requests = format!("{method} {path}");
+fn find_in_schema(method: &Method, path: &str) -> (&'static str, Vec<Vec<&'static str>>) {
+    let request = format!("{method} {path}");
     let is_same = |call: &str| {
-        let (known, requests) = (call.split('/'), requests.split('/'));
-        known.clone().count() == requests.clone().count()
-            && known.zip(requests).all(|(known, part)| known == part || known.starts_with('{'))
+        let (known, request) = (call.split('/'), request.split('/'));
+        known.clone().count() == request.clone().count()
+            && known.zip(request).all(|(known, part)| known == part || known.starts_with('{'))
     };
     let mut calls = MODEL.split("\n\n").skip(1).map(str::lines);
     let found = calls.find_map(|mut lines| Some((lines.next().filter(|it| is_same(it))?, lines)));
-    let (call, rows) = found.unwrap_or_else(|| panic!("there is no {requests}"));
+    let (call, rows) = found.unwrap_or_else(|| panic!("there is no {request}"));
     (call, rows.map(|row| row.split(' ').collect()).collect())
 }
 
@@ -230,11 +230,12 @@ async fn every_request_agrees_with_the_schema() {
     assert_eq!(upload(&*cloud).await.unwrap(), "novacron-2cf24dba5fb0a30e");
     let mut called = BTreeSet::new();
     for (method, path, form) in mock.requests.lock().unwrap().iter() {
-        let (call, rows) = described(method, path);
+        let (call, rows) = find_in_schema(method, path);
         let fields = fields(form);
         for (name, value) in &fields {
-            let several = format!("{}[n]", name.trim_end_matches(|c: char| c.is_ascii_digit()));
-            let row = rows.iter().find(|row| row[0] == *name || row[0] == several);
+            let indexed_name =
+                format!("{}[n]", name.trim_end_matches(|c: char| c.is_ascii_digit()));
+            let row = rows.iter().find(|row| row[0] == *name || row[0] == indexed_name);
             let row = row.unwrap_or_else(|| panic!("{call} has no {name}"));
             assert!(has_type(value, row[1]), "{call}: {name} is {value}, not {}", row[1]);
         }
@@ -250,7 +251,7 @@ async fn every_request_agrees_with_the_schema() {
 
 /// Uploads a small disk as a template.
 async fn upload(cloud: &dyn Cloud) -> Result<String, DriverError> {
-    let disk = File { part: FileKind::Raw, sha256: Digest::sha256(b"hello"), size_bytes: 5 };
+    let disk = File { kind: FileKind::Raw, sha256: Digest::sha256(b"hello"), size_bytes: 5 };
     cloud.images().unwrap().upload("debian-12", &disk, Box::pin(&b"hello"[..])).await
 }
 
@@ -259,7 +260,7 @@ async fn upload(cloud: &dyn Cloud) -> Result<String, DriverError> {
 async fn machine_state_comes_from_its_node() {
     let node = |status: &str| json!({ "type": "node", "node": "pve1", "status": status });
     let machine = json!({ "type": "qemu", "vmid": vmid_of(&key(7)), "node": "pve1", "status": "stopped", "tags": tags(&key(7)) });
-    let theirs =
+    let foreign =
         json!({ "type": "lxc", "vmid": 100, "node": "pve1", "status": "stopped", "maxcpu": 0.5 });
     let here = |status: &str| json!([{ "vmid": vmid_of(&key(7)), "status": status, "tags": tags(&key(7)) }]);
     for (online, listed, expected) in [
@@ -268,14 +269,14 @@ async fn machine_state_comes_from_its_node() {
         ("online", json!([]), State::Changing),
         ("offline", json!([]), State::Changing),
     ] {
-        let all = json!([node(online), machine, theirs]);
+        let all = json!([node(online), machine, foreign]);
         let mock =
             MockApi::start(&[("/cluster/resources", all), ("/nodes/pve1/qemu", listed)]).await;
         let found = mock.open().machines().await.unwrap();
         let found: Vec<_> = found.iter().map(|it| (it.id.as_str(), it.key, it.state)).collect();
-        let theirs = ("100", None, State::Stopped);
+        let foreign = ("100", None, State::Stopped);
         let id = vmid_of(&key(7)).to_string();
-        assert_eq!(found, [(&*id, Some(key(7)), expected), theirs], "{online}");
+        assert_eq!(found, [(&*id, Some(key(7)), expected), foreign], "{online}");
     }
 }
 

@@ -12,14 +12,14 @@ use rustls::{
     pki_types::{CertificateDer, ServerName, UnixTime},
 };
 
-use super::access::{AUTHORITIES, FINGERPRINTS};
+use super::access::{AUTHORITIES_FIELD, FINGERPRINTS_FIELD};
 use crate::{Credentials, InputError};
 
 /// Builds the TLS configuration from the credentials; none to use the system's trusted certificates.
 pub(super) fn tls_config(credentials: &Credentials) -> Result<Option<ClientConfig>, InputError> {
     let words = |name| credentials.field(name).split_whitespace();
-    let pinned: Vec<Digest> = words(FINGERPRINTS).filter_map(Digest::from_hex).collect();
-    let authorities: Vec<&str> = words(AUTHORITIES).collect();
+    let pinned: Vec<Digest> = words(FINGERPRINTS_FIELD).filter_map(Digest::from_hex).collect();
+    let authorities: Vec<&str> = words(AUTHORITIES_FIELD).collect();
     if pinned.is_empty() && authorities.is_empty() {
         return Ok(None);
     }

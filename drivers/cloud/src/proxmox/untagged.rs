@@ -17,32 +17,32 @@ const LISTING_GAP_MAX: Duration = Duration::from_secs(300);
 
 /// When each untagged VM was last requested, or else first seen.
 #[derive(Default)]
-pub(super) struct Untagged(Mutex<Seen>);
+pub(super) struct UntaggedVms(Mutex<Timers>);
 
 #[derive(Default)]
-struct Seen {
+struct Timers {
     since: BTreeMap<u64, Instant>,
     last_listing: Option<Instant>,
 }
 
-impl Untagged {
-    fn seen(&self) -> MutexGuard<'_, Seen> {
+impl UntaggedVms {
+    fn timers(&self) -> MutexGuard<'_, Timers> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Resets a VM's timer, because its creation is being retried.
     pub(super) fn touch(&self, vmid: u64) {
-        self.seen().since.insert(vmid, Instant::now());
+        self.timers().since.insert(vmid, Instant::now());
     }
 
     /// Returns the abandoned VMs among the untagged ones in `listed`.
     pub(super) fn abandoned(&self, listed: &BTreeSet<u64>) -> BTreeSet<u64> {
-        let (mut seen, now) = (self.seen(), Instant::now());
-        if seen.last_listing.replace(now).is_some_and(|last| now - last >= LISTING_GAP_MAX) {
-            seen.since.clear();
+        let (mut timers, now) = (self.timers(), Instant::now());
+        if timers.last_listing.replace(now).is_some_and(|last| now - last >= LISTING_GAP_MAX) {
+            timers.since.clear();
         }
-        seen.since.retain(|vmid, _| listed.contains(vmid));
-        let is_old = |vmid: &u64| now - *seen.since.entry(*vmid).or_insert(now) >= ABANDON_AFTER;
+        timers.since.retain(|vmid, _| listed.contains(vmid));
+        let is_old = |vmid: &u64| now - *timers.since.entry(*vmid).or_insert(now) >= ABANDON_AFTER;
         listed.iter().copied().filter(is_old).collect()
     }
 }
@@ -53,7 +53,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn untagged_vm_that_is_not_requested_counts_as_abandoned() {
-        let (untagged, minute) = (Untagged::default(), Duration::from_secs(60));
+        let (untagged, minute) = (UntaggedVms::default(), Duration::from_secs(60));
         // The untagged VMs, the one requested beforehand, minutes until the next listing, and the abandoned VMs.
         for (listed, wanted, minutes, expected) in [
             (vec![1, 2, 4], None, 4, vec![]),

@@ -15,9 +15,9 @@ use tokio::time::Instant;
 use super::{
     Proxmox, STEP_TIMEOUT,
     create::path,
-    guest::{Guest, vmid_from},
-    index::Index,
-    response::number,
+    guest::{Resource, vmid_from_hex},
+    index::ResourceList,
+    response::lenient_u64,
     session::{Change, encode},
 };
 use crate::{Images, http::Content};
@@ -34,11 +34,11 @@ struct Storage {
     /// Its content types, comma-separated.
     #[serde(default)]
     content: String,
-    #[serde(default, deserialize_with = "number")]
+    #[serde(default, deserialize_with = "lenient_u64")]
     active: u64,
-    #[serde(default, deserialize_with = "number")]
+    #[serde(default, deserialize_with = "lenient_u64")]
     shared: u64,
-    #[serde(default, deserialize_with = "number")]
+    #[serde(default, deserialize_with = "lenient_u64")]
     avail: u64,
 }
 
@@ -51,7 +51,7 @@ impl Storage {
 
 /// Where a disk is uploaded, and where its templates are created.
 #[derive(Debug, PartialEq, Eq)]
-struct Plan {
+struct UploadPlan {
     /// The node that imports the disk.
     node: String,
     /// Its storage for the file.
@@ -62,25 +62,26 @@ struct Plan {
     nodes: Vec<String>,
 }
 
-impl Plan {
+impl UploadPlan {
     /// Plans from each node's storages. For disks it prefers shared storage, then the one on the most nodes.
-    fn choose(all: &BTreeMap<String, Vec<Storage>>) -> Result<Plan, DriverError> {
-        let with_disks = |name: &str| -> Vec<String> {
+    fn choose(all: &BTreeMap<String, Vec<Storage>>) -> Result<UploadPlan, DriverError> {
+        let nodes_with_storage = |name: &str| -> Vec<String> {
             let has = |it: &Storage| it.storage == name && it.accepts("images");
             let nodes = all.iter().filter(|(_, storages)| storages.iter().any(has));
             nodes.map(|(node, _)| node.clone()).collect()
         };
-        let of_node = |(node, storages): (&String, &Vec<Storage>)| {
+        let plan_for_node = |(node, storages): (&String, &Vec<Storage>)| {
             let files = storages.iter().filter(|it| it.accepts("import"));
             let disks = storages.iter().filter(|it| it.accepts("images"));
             let files = files.max_by_key(|it| it.avail)?;
-            let disks =
-                disks.max_by_key(|it| (it.shared, with_disks(&it.storage).len(), it.avail))?;
-            let nodes = if disks.shared == 1 { Vec::new() } else { with_disks(&disks.storage) };
+            let disks = disks
+                .max_by_key(|it| (it.shared, nodes_with_storage(&it.storage).len(), it.avail))?;
+            let nodes =
+                if disks.shared == 1 { Vec::new() } else { nodes_with_storage(&disks.storage) };
             let (node, files, disks) = (node.clone(), files.storage.clone(), disks.storage.clone());
-            Some(Plan { node, files, disks, nodes })
+            Some(UploadPlan { node, files, disks, nodes })
         };
-        all.iter().find_map(of_node).ok_or_else(|| {
+        all.iter().find_map(plan_for_node).ok_or_else(|| {
             let message = "no Proxmox VE storage accepts disk imports: in its web interface, under Datacenter, \
                            Storage, add `Import` to the content of one that is a directory (this needs \
                            Proxmox VE 8.4 or later)";
@@ -91,7 +92,7 @@ impl Plan {
     /// Returns the number and node of each needed template.
     fn templates(&self, disk: &File) -> Vec<(u64, &str)> {
         let number = |place: &str| {
-            vmid_from(&Digest::of(&[disk.sha256.as_bytes(), place.as_bytes()]).to_string())
+            vmid_from_hex(&Digest::of(&[disk.sha256.as_bytes(), place.as_bytes()]).to_string())
         };
         if self.nodes.is_empty() {
             return vec![(number(""), self.node.as_str())];
@@ -101,7 +102,7 @@ impl Plan {
 }
 
 /// Returns the name of a disk's templates, which is also the stem of its file name.
-fn name_of(disk: &File) -> String {
+fn template_name(disk: &File) -> String {
     format!("novacron-{}", &disk.sha256.to_string()[..16])
 }
 
@@ -125,7 +126,7 @@ fn options(image: &str, disk: &File, storage: &str, volume: &str) -> Vec<(&'stat
     ];
     let fixed = fixed.map(|(name, value)| (name, value.to_owned()));
     let own = [
-        ("name", name_of(disk)),
+        ("name", template_name(disk)),
         ("description", format!("Image {image} of NovaCron. SHA-256 of its disk: {}", disk.sha256)),
         ("scsi0", format!("{storage}:0,import-from={volume}")),
         ("ide2", format!("{storage}:cloudinit")),
@@ -142,41 +143,52 @@ impl Images for Proxmox {
         content: Content,
     ) -> Result<String, DriverError> {
         let index = self.index().await?;
-        let plan = Plan::choose(&self.storages(&index).await?)?;
+        let plan = UploadPlan::choose(&self.storages(&index).await?)?;
         let mut missing = plan.templates(disk);
-        missing.retain(|(vmid, _)| !index.vm(*vmid).is_some_and(Guest::is_template));
+        missing.retain(|(vmid, _)| !index.vm(*vmid).is_some_and(Resource::is_template));
         if missing.is_empty() {
-            return Ok(name_of(disk));
+            return Ok(template_name(disk));
         }
         self.check_privileges("/vms", &UPLOAD_PRIVILEGES).await?;
         let volume = self.send_file(&plan, disk, content).await?;
         let options = options(name, disk, &plan.disks, &volume);
         for (vmid, node) in missing {
-            let at = match index.vm(vmid) {
-                Some(existing) if !existing.lock.is_empty() => return Err(busy(existing)),
+            let current_node = match index.vm(vmid) {
+                Some(existing) if !existing.lock.is_empty() => {
+                    return Err(template_locked_error(existing));
+                }
                 Some(existing) => existing.node.clone(),
                 None => {
                     let mut fields = options.clone();
                     fields.push(("vmid", vmid.to_string()));
                     let path = format!("/nodes/{}/qemu", encode(&plan.node));
-                    self.step("create-vm", path, &fields, disk).await?;
+                    self.run_step("create-vm", path, &fields, disk).await?;
                     plan.node.clone()
                 }
             };
-            if at != node {
+            if current_node != node {
                 let fields = [("target", node.to_owned())];
-                self.step("migrate-vm", format!("{}/migrate", path(&at, vmid)), &fields, disk)
-                    .await?;
+                self.run_step(
+                    "migrate-vm",
+                    format!("{}/migrate", path(&current_node, vmid)),
+                    &fields,
+                    disk,
+                )
+                .await?;
             }
-            self.step("make-template", format!("{}/template", path(node, vmid)), &[], disk).await?;
+            self.run_step("make-template", format!("{}/template", path(node, vmid)), &[], disk)
+                .await?;
         }
-        Ok(name_of(disk))
+        Ok(template_name(disk))
     }
 }
 
 impl Proxmox {
     /// Lists the storages of each online node.
-    async fn storages(&self, index: &Index) -> Result<BTreeMap<String, Vec<Storage>>, DriverError> {
+    async fn storages(
+        &self,
+        index: &ResourceList,
+    ) -> Result<BTreeMap<String, Vec<Storage>>, DriverError> {
         let mut all = BTreeMap::new();
         for node in index.nodes().filter(|node| node.status == "online") {
             let path = format!("/nodes/{}/storage?enabled=1", encode(&node.node));
@@ -188,17 +200,18 @@ impl Proxmox {
     /// Uploads a disk unless it exists, and returns its volume id.
     async fn send_file(
         &self,
-        plan: &Plan,
+        plan: &UploadPlan,
         disk: &File,
         content: Content,
     ) -> Result<String, DriverError> {
         #[derive(Deserialize)]
         struct Volume {
             volid: String,
-            #[serde(default, deserialize_with = "number")]
+            #[serde(default, deserialize_with = "lenient_u64")]
             size: u64,
         }
-        let (name, storage) = (format!("{}.{}", name_of(disk), disk.part.as_str()), &plan.files);
+        let (name, storage) =
+            (format!("{}.{}", template_name(disk), disk.kind.as_str()), &plan.files);
         let volume = format!("{storage}:import/{name}");
         let path = format!("/nodes/{}/storage/{}", encode(&plan.node), encode(storage));
         let list = format!("{path}/content?content=import");
@@ -215,7 +228,7 @@ impl Proxmox {
         Ok(volume)
     }
 
-    async fn step(
+    async fn run_step(
         &self,
         name: &'static str,
         path: String,
@@ -223,13 +236,13 @@ impl Proxmox {
         disk: &File,
     ) -> Result<(), DriverError> {
         let change = Change { name, method: Method::POST, path, fields };
-        self.session.finish(change, Instant::now() + step_timeout(disk)).await
+        self.session.send_and_wait(change, Instant::now() + step_timeout(disk)).await
     }
 }
 
 /// Builds the error for a template that is locked by another upload, running or crashed.
-fn busy(existing: &Guest) -> DriverError {
-    let Guest { vmid, node, lock, .. } = existing;
+fn template_locked_error(existing: &Resource) -> DriverError {
+    let Resource { vmid, node, lock, .. } = existing;
     let message = format!(
         "Proxmox VE is still creating the template, VM {vmid} on node {node} ({lock}); try again when that has \
          ended. If it has given up, run `qm unlock {vmid}` there, and delete the VM"
@@ -254,7 +267,7 @@ mod tests {
         let fast = storage("fast", "images", 0, 8);
         let ceph = storage("ceph", "images", 1, 1);
         let off = json!({ "storage": "local", "type": "dir", "content": "import", "active": 0 });
-        let plan = |node: &str, disks: &str, nodes: &[&str]| Plan {
+        let plan = |node: &str, disks: &str, nodes: &[&str]| UploadPlan {
             node: node.to_owned(),
             files: "local".to_owned(),
             disks: disks.to_owned(),
@@ -269,7 +282,7 @@ mod tests {
         ] {
             let read = |of: &serde_json::Value| serde_json::from_value(of.clone()).unwrap();
             let all = BTreeMap::from([("a".to_owned(), read(&a)), ("b".to_owned(), read(&b))]);
-            assert_eq!(Plan::choose(&all).ok(), expected, "{a} {b}");
+            assert_eq!(UploadPlan::choose(&all).ok(), expected, "{a} {b}");
         }
     }
 }

@@ -13,7 +13,7 @@ impl Adoption for Simulated {
     }
 
     async fn tag_machine(&self, id: &str, key: &Key) -> Result<(), DriverError> {
-        self.change_one(id, |entry| {
+        self.change_machine(id, |entry| {
             if key.needs_tagging(&entry.machine.name, entry.machine.key)? {
                 entry.machine.key = Some(*key);
             }

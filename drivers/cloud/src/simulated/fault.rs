@@ -31,17 +31,17 @@ impl Fault {
     ];
 
     /// Whether the fault applies to this kind of request.
-    pub(super) const fn applies_to(self, request: Request) -> bool {
+    pub(super) const fn applies_to(self, point: FaultPoint) -> bool {
         match self {
             // Only creation can fail for capacity or quota.
             Fault::Refuse(ErrorKind::Capacity | ErrorKind::Quota) => {
-                matches!(request, Request::Create)
+                matches!(point, FaultPoint::Create)
             }
             Fault::LoseResponse | Fault::Refuse(_) => {
-                matches!(request, Request::Create | Request::Change)
+                matches!(point, FaultPoint::Create | FaultPoint::Change)
             }
-            Fault::FailLaunch => matches!(request, Request::Launch),
-            Fault::FailPage | Fault::TruncateListing => matches!(request, Request::List),
+            Fault::FailLaunch => matches!(point, FaultPoint::Launch),
+            Fault::FailPage | Fault::TruncateListing => matches!(point, FaultPoint::List),
         }
     }
 }
@@ -70,16 +70,16 @@ impl RandomFaults {
     }
 
     /// Draws the fault for a request, if any.
-    pub(super) fn draw(&mut self, request: Request) -> Option<Fault> {
+    pub(super) fn draw(&mut self, point: FaultPoint) -> Option<Fault> {
         let occurs = self.random.u8(..100) < self.percent;
         let fault = self.random.choice(RandomFaults::FAULTS)?;
-        Some(fault).filter(|fault| occurs && fault.applies_to(request))
+        Some(fault).filter(|fault| occurs && fault.applies_to(point))
     }
 }
 
 /// The points at which a fault can occur.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Request {
+pub(super) enum FaultPoint {
     /// The request to create a machine.
     Create,
     /// Any other change.
@@ -91,11 +91,11 @@ pub(super) enum Request {
 }
 
 /// Builds the error for an injected refusal.
-pub(super) fn refusal(kind: ErrorKind) -> DriverError {
+pub(super) fn refusal_error(kind: ErrorKind) -> DriverError {
     DriverError::new(kind, "the simulated cloud was told to refuse this")
 }
 
 /// Builds the error for a lost response.
-pub(super) fn lost() -> DriverError {
+pub(super) fn lost_response_error() -> DriverError {
     DriverError::new(ErrorKind::Ambiguous, "the response of the simulated cloud was lost")
 }

@@ -22,7 +22,7 @@ pub(super) struct Remote {
 }
 
 /// Endpoint suffix that declares creation idempotent by key.
-const KEEPS_KEYS: &str = "/keeps-keys";
+const IDEMPOTENT_SUFFIX: &str = "/keeps-keys";
 
 impl Remote {
     /// Whether the endpoint is a URL. Any other text names a cloud in this process.
@@ -32,7 +32,8 @@ impl Remote {
 
     pub(super) fn open(endpoint: &str, region: &str) -> Result<Remote, DriverError> {
         let endpoint = endpoint.trim_end_matches('/');
-        let (url, is_idempotent) = (format!("{endpoint}/{region}"), endpoint.ends_with(KEEPS_KEYS));
+        let (url, is_idempotent) =
+            (format!("{endpoint}/{region}"), endpoint.ends_with(IDEMPOTENT_SUFFIX));
         Ok(Remote { http: Http::new(Kind::Simulator, region)?, url, is_idempotent })
     }
 
@@ -101,8 +102,8 @@ impl Cloud for Remote {
         self.request(ApiCall::Reboot(id.to_owned())).await
     }
 
-    async fn resize(&self, id: &str, machine: &str) -> Result<(), DriverError> {
-        self.request(ApiCall::Resize(id.to_owned(), machine.to_owned())).await
+    async fn resize(&self, id: &str, machine_type: &str) -> Result<(), DriverError> {
+        self.request(ApiCall::Resize(id.to_owned(), machine_type.to_owned())).await
     }
 
     async fn delete(&self, key: &Key, id: Option<&str>) -> Result<(), DriverError> {
@@ -156,12 +157,12 @@ mod tests {
             key: Key { cluster, vm, since: Fence::from_u64(3) },
             name: "web".to_owned(),
             zone: "r1a".to_owned(),
-            machine: "small-1".to_owned(),
+            machine_type: "small-1".to_owned(),
             image: "tiny".to_owned(),
             disk_mib: 0,
             user_data: Vec::new(),
             labels: Default::default(),
-            spot_max: None,
+            spot_max_micros: None,
         }
     }
 
@@ -190,7 +191,7 @@ mod tests {
         ] {
             cloud.inject(fault);
             assert_eq!(remote.create(&wanted()).await.unwrap_err().kind, expected, "{fault:?}");
-            assert_eq!(cloud.billed().len(), billed, "{fault:?}");
+            assert_eq!(cloud.billed_machines().len(), billed, "{fault:?}");
         }
     }
 }

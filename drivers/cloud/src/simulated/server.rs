@@ -10,7 +10,7 @@ use super::{
 use crate::{Account, Cloud};
 
 /// Serializes a response as JSON.
-fn write(reply: &impl Serialize) -> Result<Vec<u8>, DriverError> {
+fn to_json(reply: &impl Serialize) -> Result<Vec<u8>, DriverError> {
     let failed = |error: serde_json::Error| {
         DriverError::new(ErrorKind::Permanent, format!("cannot serialize the response: {error}"))
     };
@@ -22,7 +22,7 @@ fn malformed(reason: &str) -> DriverError {
 }
 
 /// Returns the HTTP status that a cloud or its proxy would send for an error.
-const fn status(kind: ErrorKind) -> u16 {
+const fn http_status(kind: ErrorKind) -> u16 {
     match kind {
         ErrorKind::Throttled => 429,
         ErrorKind::Transient => 503,
@@ -43,13 +43,13 @@ impl Simulated {
     /// Handles the body of a simulator driver's HTTP request. Returns the status and the response body.
     pub async fn reply(&self, request: &[u8]) -> (u16, Vec<u8>) {
         let reply = match serde_json::from_slice(request) {
-            Ok(ask) => self.execute(ask).await,
+            Ok(call) => self.execute(call).await,
             Err(error) => Err(malformed(&error.to_string())),
         };
         reply.map_or_else(
             |DriverError { kind, message }| {
                 let refusal = Refusal { code: kind.as_str().to_owned(), message };
-                (status(kind), write(&refusal).unwrap_or_default())
+                (http_status(kind), to_json(&refusal).unwrap_or_default())
             },
             |body| (200, body),
         )
@@ -59,28 +59,29 @@ impl Simulated {
         match request {
             ApiCall::Account => {
                 let Account { id, zones } = self.account().await?;
-                write(&(id, zones))
+                to_json(&(id, zones))
             }
-            ApiCall::Offers => write(&self.offers().await?),
+            ApiCall::Offers => to_json(&self.offers().await?),
             ApiCall::Machines => {
                 let rows: Vec<WireMachine> =
                     self.machines().await?.into_iter().map(WireMachine::from).collect();
-                write(&rows)
+                to_json(&rows)
             }
-            ApiCall::Machine(id) => write(&WireMachine::from(self.machine(&id).await?)),
-            ApiCall::Create(new) => {
-                let wanted = new.wanted().ok_or_else(|| malformed("the key is missing"))?;
-                write(&WireMachine::from(self.create(&wanted).await?))
+            ApiCall::Machine(id) => to_json(&WireMachine::from(self.machine(&id).await?)),
+            ApiCall::Create(create) => {
+                let wanted =
+                    create.into_request().ok_or_else(|| malformed("the key is missing"))?;
+                to_json(&WireMachine::from(self.create(&wanted).await?))
             }
-            ApiCall::Start(id) => write(&self.start(&id).await?),
-            ApiCall::Stop(id, force) => write(&self.stop(&id, force).await?),
-            ApiCall::Reboot(id) => write(&self.reboot(&id).await?),
-            ApiCall::Resize(id, machine) => write(&self.resize(&id, &machine).await?),
+            ApiCall::Start(id) => to_json(&self.start(&id).await?),
+            ApiCall::Stop(id, force) => to_json(&self.stop(&id, force).await?),
+            ApiCall::Reboot(id) => to_json(&self.reboot(&id).await?),
+            ApiCall::Resize(id, machine) => to_json(&self.resize(&id, &machine).await?),
             ApiCall::Delete(tags, id) => {
                 let key = key(&tags).ok_or_else(|| malformed("the key is missing"))?;
-                write(&self.delete(&key, id.as_deref()).await?)
+                to_json(&self.delete(&key, id.as_deref()).await?)
             }
-            ApiCall::ConsoleLog(id) => write(&self.console_log(&id).await?),
+            ApiCall::ConsoleLog(id) => to_json(&self.console_log(&id).await?),
         }
     }
 }

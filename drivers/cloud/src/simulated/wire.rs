@@ -57,7 +57,7 @@ pub(super) fn tags(key: &Key) -> Tags {
 }
 
 pub(super) fn key(tags: &Tags) -> Option<Key> {
-    Key::read(|name| tags.get(name).map(String::as_str))
+    Key::from_tags(|name| tags.get(name).map(String::as_str))
 }
 
 /// A request to rent a machine, with only the fields that the simulator uses.
@@ -72,31 +72,31 @@ pub(super) struct CreateRequest {
 }
 
 impl From<&MachineRequest> for CreateRequest {
-    fn from(wanted: &MachineRequest) -> CreateRequest {
+    fn from(request: &MachineRequest) -> CreateRequest {
         CreateRequest {
-            tags: tags(&wanted.key),
-            name: wanted.name.clone(),
-            zone: wanted.zone.clone(),
-            machine: wanted.machine.clone(),
-            image: wanted.image.clone(),
-            spot_max: wanted.spot_max,
+            tags: tags(&request.key),
+            name: request.name.clone(),
+            zone: request.zone.clone(),
+            machine: request.machine_type.clone(),
+            image: request.image.clone(),
+            spot_max: request.spot_max_micros,
         }
     }
 }
 
 impl CreateRequest {
     /// Converts it back. None if its tags hold no key.
-    pub(super) fn wanted(self) -> Option<MachineRequest> {
+    pub(super) fn into_request(self) -> Option<MachineRequest> {
         Some(MachineRequest {
             key: key(&self.tags)?,
             name: self.name,
             zone: self.zone,
-            machine: self.machine,
+            machine_type: self.machine,
             image: self.image,
             disk_mib: 0,
             user_data: Vec::new(),
             labels: BTreeMap::new(),
-            spot_max: self.spot_max,
+            spot_max_micros: self.spot_max,
         })
     }
 }
@@ -128,30 +128,51 @@ pub(super) struct WireMachine {
 }
 
 impl From<Machine> for WireMachine {
-    fn from(machine: Machine) -> WireMachine {
-        let Machine { id, name, key, zone, machine, state, fault, addresses, preempted, .. } =
-            machine;
+    fn from(machine_type: Machine) -> WireMachine {
+        let Machine {
+            id, name, key, zone, machine_type, state, fault, addresses, preempted, ..
+        } = machine_type;
         let tags = key.as_ref().map(tags).unwrap_or_default();
-        WireMachine { id, name, tags, zone, machine, state, fault, addresses, preempted }
+        WireMachine {
+            id,
+            name,
+            tags,
+            zone,
+            machine: machine_type,
+            state,
+            fault,
+            addresses,
+            preempted,
+        }
     }
 }
 
 impl From<WireMachine> for Machine {
     fn from(row: WireMachine) -> Machine {
-        let WireMachine { id, name, tags, zone, machine, state, fault, addresses, preempted } = row;
+        let WireMachine {
+            id,
+            name,
+            tags,
+            zone,
+            machine: machine_type,
+            state,
+            fault,
+            addresses,
+            preempted,
+        } = row;
         let key = key(&tags);
-        let (token, disk_mib) = (None, 0);
+        let (client_token, disk_mib) = (None, 0);
         Machine {
             id,
             name,
             key,
             zone,
-            machine,
+            machine_type,
             state,
             fault,
             addresses,
             preempted,
-            token,
+            client_token,
             disk_mib,
         }
     }

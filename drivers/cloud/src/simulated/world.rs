@@ -8,7 +8,7 @@ use std::{
 use drivers::{DriverError, ErrorKind};
 use tokio::time::Instant;
 
-use super::fault::{Fault, RandomFaults, Request};
+use super::fault::{Fault, FaultPoint, RandomFaults};
 use crate::{Cause, Key, Machine, Reason, State};
 
 /// Duration of every state transition.
@@ -22,9 +22,9 @@ pub(super) struct Entry {
     /// The target state, and when it is reached.
     next: Option<(State, Instant)>,
     /// When it first appears in listings.
-    pub(super) listed: Instant,
+    pub(super) listed_from: Instant,
     /// When it ended.
-    ended: Option<Instant>,
+    ended_at: Option<Instant>,
     /// Whether it is a leftover resource, not a machine.
     is_leftover: bool,
     pub(super) is_spot: bool,
@@ -34,20 +34,20 @@ pub(super) struct Entry {
 #[derive(Default)]
 pub(super) struct World {
     entries: BTreeMap<u64, Entry>,
-    created: u64,
+    created_count: u64,
     pub(super) faults: VecDeque<Fault>,
     pub(super) random_faults: Option<RandomFaults>,
     pub(super) not_idempotent: bool,
     pub(super) listing_delay: Duration,
     pub(super) leaves_leftovers: bool,
-    pub(super) expired: bool,
+    pub(super) credentials_expired: bool,
     /// Whether listings are empty.
     pub(super) hides_machines: bool,
     /// Machine types that no machine can be resized to, and the error.
     pub(super) refused_types: BTreeMap<String, ErrorKind>,
-    pub(super) listings: u64,
+    pub(super) listing_count: u64,
     /// Machines rented while a live machine had the same key.
-    pub(super) duplicates: u64,
+    pub(super) duplicate_count: u64,
 }
 
 impl Entry {
@@ -64,13 +64,13 @@ impl Entry {
         self.machine.state = state;
         match state {
             State::Running => self.console += &format!("GUEST-UP id={}\n", self.machine.name),
-            State::Ended => self.ended = Some(at),
+            State::Ended => self.ended_at = Some(at),
             State::Changing | State::Stopped | State::Broken => {}
         }
     }
 
     /// Begins a transition to `next`. Never fails.
-    pub(super) fn change(&mut self, next: State) -> Result<(), DriverError> {
+    pub(super) fn begin_transition(&mut self, next: State) -> Result<(), DriverError> {
         self.machine.state = State::Changing;
         self.next = Some((next, Instant::now() + TRANSITION_TIME));
         Ok(())
@@ -79,7 +79,7 @@ impl Entry {
 
 impl World {
     /// Takes the first queued fault that applies to a request, or else draws a random one.
-    pub(super) fn fault(&mut self, request: Request) -> Option<Fault> {
+    pub(super) fn fault(&mut self, request: FaultPoint) -> Option<Fault> {
         let queued = self.faults.iter().position(|fault| fault.applies_to(request));
         match queued {
             Some(index) => self.faults.remove(index),
@@ -89,8 +89,9 @@ impl World {
 
     fn advance(&mut self) {
         self.entries.values_mut().for_each(Entry::advance);
-        self.entries
-            .retain(|_, entry| entry.ended.is_none_or(|ended| ended.elapsed() < DELETED_TTL));
+        self.entries.retain(|_, entry| {
+            entry.ended_at.is_none_or(|ended_at| ended_at.elapsed() < DELETED_TTL)
+        });
     }
 
     pub(super) fn entries(&mut self) -> impl Iterator<Item = &mut Entry> {
@@ -110,15 +111,15 @@ impl World {
 
     /// Returns the machine rented under a key, if creation is idempotent.
     pub(super) fn find_by_key(&mut self, key: &Key) -> Option<Machine> {
-        let keeps = !self.not_idempotent;
+        let is_idempotent = !self.not_idempotent;
         let has_key =
             |entry: &&mut Entry| !entry.is_leftover && entry.machine.key.as_ref() == Some(key);
-        self.entries().find(has_key).filter(|_| keeps).map(|entry| entry.machine.clone())
+        self.entries().find(has_key).filter(|_| is_idempotent).map(|entry| entry.machine.clone())
     }
 
     /// The number of the next machine.
     pub(super) fn next_number(&self) -> u64 {
-        self.created + 1
+        self.created_count + 1
     }
 
     pub(super) fn add(&mut self, machine: Machine) -> &mut Entry {
@@ -126,37 +127,37 @@ impl World {
             let existing = &other.machine;
             existing.key == machine.key && existing.state != State::Ended && !other.is_leftover
         };
-        let duplicates = machine.key.is_some() && self.entries().any(is_duplicate);
-        self.duplicates += u64::from(duplicates);
-        let listed = Instant::now() + self.listing_delay;
-        self.insert(machine, listed, false)
+        let has_duplicate = machine.key.is_some() && self.entries().any(is_duplicate);
+        self.duplicate_count += u64::from(has_duplicate);
+        let listed_from = Instant::now() + self.listing_delay;
+        self.insert(machine, listed_from, false)
     }
 
-    fn insert(&mut self, machine: Machine, listed: Instant, is_leftover: bool) -> &mut Entry {
-        self.created += 1;
-        let (next, ended, console) = (None, None, String::new());
+    fn insert(&mut self, machine: Machine, listed_from: Instant, is_leftover: bool) -> &mut Entry {
+        self.created_count += 1;
+        let (next, ended_at, console) = (None, None, String::new());
         let is_spot = false;
-        let entry = Entry { machine, next, listed, ended, is_leftover, is_spot, console };
-        self.entries.entry(self.created).insert_entry(entry).into_mut()
+        let entry = Entry { machine, next, listed_from, ended_at, is_leftover, is_spot, console };
+        self.entries.entry(self.created_count).insert_entry(entry).into_mut()
     }
 
     /// Leaves a resource behind for a deleted machine, if enabled, as some clouds do with a NIC, address or disk. It
     /// has the machine's key, and is billed until it is deleted too.
     pub(super) fn leave_leftover(&mut self, id: &str) -> Result<(), DriverError> {
         // It is listed once its machine has ended.
-        let (leaves, listed) =
+        let (leaves, listed_from) =
             (self.leaves_leftovers, Instant::now() + TRANSITION_TIME + self.listing_delay);
         let entry = self.entry(id)?;
         if leaves && !entry.is_leftover {
-            let part = Machine {
+            let leftover = Machine {
                 id: format!("part-of-{id}"),
-                machine: String::new(),
+                machine_type: String::new(),
                 state: State::Broken,
                 fault: Some(Reason::new(Cause::Other, format!("it was left of {id}"))),
                 addresses: Vec::new(),
                 ..entry.machine.clone()
             };
-            self.insert(part, listed, true);
+            self.insert(leftover, listed_from, true);
         }
         Ok(())
     }

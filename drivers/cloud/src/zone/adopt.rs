@@ -8,16 +8,16 @@ use std::time::Duration;
 use domain::{
     id::VmId,
     name::Name,
-    rental::{Rent, Rental},
+    rental::{Rental, RentalPolicy},
     vm::{Desired, Network, Nic, VmSpec},
 };
-use drivers::{ADOPTED, Adoptable, DriverError, ErrorKind, LaunchSpec};
+use drivers::{ADOPTED_IMAGE, Adoptable, DriverError, ErrorKind, LaunchSpec};
 use tokio::time::Instant;
 
 use super::{ZoneDriver, cache::MachineStatus, rent::may_have_happened};
 use crate::{
     Adoption, Key, Machine, State,
-    adoption::{is_adopted_from, new_adopted_id, owned_message},
+    adoption::{already_owned_message, is_adopted_from, new_adopted_id},
     size::Size,
 };
 
@@ -36,17 +36,17 @@ impl ZoneDriver {
     }
 
     /// Describes the VM that a foreign machine would become.
-    pub(super) async fn preview_adoption(&self, wanted: &str) -> Result<Adoptable, DriverError> {
+    pub(super) async fn preview_adoption(&self, selector: &str) -> Result<Adoptable, DriverError> {
         let adoption = self.adoption()?;
-        let vm = wanted.parse::<VmId>().ok();
-        let listed = choose(self.foreign_machines().await?, wanted, vm)?;
+        let vm = selector.parse::<VmId>().ok();
+        let listed = select_machine(self.foreign_machines().await?, selector, vm)?;
         let info = adoption.inspect(&listed.id).await?;
         let mut obstacles = info.obstacles;
         let machine = match obstacles.is_empty() {
             true => self.cloud().machine(&listed.id).await?,
             false => listed,
         };
-        obstacles.extend(machine.key.map(|key| owned_message(&machine.name, &key)));
+        obstacles.extend(machine.key.map(|key| already_owned_message(&machine.name, &key)));
         let desired = match machine.state {
             State::Running => Desired::Running,
             State::Stopped => Desired::Stopped,
@@ -59,9 +59,13 @@ impl ZoneDriver {
                 Desired::Stopped
             }
         };
-        let (size, shared) = self.size_of(&machine.machine, &mut obstacles).await?;
-        let image = Name::new(ADOPTED).expect("the literal is a name");
-        let rent = Rent { machine: Some(machine.machine), shared, ..Rent::default() };
+        let (size, allow_shared_cpu) = self.size_of(&machine.machine_type, &mut obstacles).await?;
+        let image = Name::new(ADOPTED_IMAGE).expect("the literal is a name");
+        let rent = RentalPolicy {
+            machine_type: Some(machine.machine_type),
+            allow_shared_cpu,
+            ..RentalPolicy::default()
+        };
         Ok(Adoptable {
             vm: vm
                 .filter(|vm| is_adopted_from(*vm, &machine.id))
@@ -76,8 +80,8 @@ impl ZoneDriver {
                 ..VmSpec::new(image, size.vcpus, size.memory_mib)
             },
             macs: Vec::new(),
-            disks: Vec::new(),
-            lost: info.lost_features,
+            disk_paths: Vec::new(),
+            lost_settings: info.lost_features,
             obstacles,
         })
     }
@@ -85,56 +89,57 @@ impl ZoneDriver {
     /// Returns the size of a machine type, and whether its CPUs are shared.
     async fn size_of(
         &self,
-        machine: &str,
+        machine_type: &str,
         obstacles: &mut Vec<String>,
     ) -> Result<(Size, bool), DriverError> {
-        if let Some(size) = Size::parse(machine) {
+        if let Some(size) = Size::parse(machine_type) {
             return Ok((size, false));
         }
         let offers = self.cloud().offers().await?;
-        let Some(offer) = offers.iter().find(|offer| offer.machine == machine) else {
+        let Some(offer) = offers.iter().find(|offer| offer.machine_type == machine_type) else {
             obstacles.push(format!(
-                "NovaCron knows no price for machine type {machine} in this region; give it another type first"
+                "NovaCron knows no price for machine type {machine_type} in this region; give it another type first"
             ));
             return Ok((Size { vcpus: 1, memory_mib: 1 }, false));
         };
         if offer.arm {
-            obstacles.push(format!("machine type {machine} has ARM CPUs, which VMs cannot have"));
+            obstacles
+                .push(format!("machine type {machine_type} has ARM CPUs, which VMs cannot have"));
         }
-        Ok((Size { vcpus: offer.vcpus, memory_mib: offer.memory_mib }, offer.shared))
+        Ok((Size { vcpus: offer.vcpus, memory_mib: offer.memory_mib }, offer.shared_cpu))
     }
 
     /// Tags the machine that the VM adopts, unless it is tagged already. Its power state does not change.
     pub(super) async fn adopt_machine(
         &self,
-        order: &LaunchSpec,
+        launch: &LaunchSpec,
         rental: &Rental,
     ) -> Result<Machine, DriverError> {
         let new_status = |new_status| {
             self.cache
-                .with_entry(order.vm, |entry| std::mem::replace(&mut entry.status, new_status))
+                .with_entry(launch.vm, |entry| std::mem::replace(&mut entry.status, new_status))
         };
         // If the call is cancelled from here on, the machine may or may not be tagged.
         let before = new_status(MachineStatus::Unconfirmed(None));
-        let claimed = self.tag_and_verify(order, self.key(order.vm, rental.since)).await;
-        new_status(match &claimed {
+        let tagged = self.tag_and_verify(launch, self.key(launch.vm, rental.since)).await;
+        new_status(match &tagged {
             Ok(machine) => MachineStatus::Exists(machine.id.clone(), Instant::now()),
             Err(error) if may_have_happened(error.kind) => MachineStatus::Unconfirmed(None),
             Err(_) => before,
         });
-        claimed
+        tagged
     }
 
-    async fn tag_and_verify(&self, order: &LaunchSpec, key: Key) -> Result<Machine, DriverError> {
+    async fn tag_and_verify(&self, launch: &LaunchSpec, key: Key) -> Result<Machine, DriverError> {
         let adoption = self.adoption()?;
         let listing = self.region.machines().await?;
         let is_match =
-            |it: &&Machine| it.state != State::Ended && is_adopted_from(order.vm, &it.id);
+            |it: &&Machine| it.state != State::Ended && is_adopted_from(launch.vm, &it.id);
         let found = listing.machines.iter().find(is_match);
         let gone =
             || permanent("the machine no longer exists at the provider; delete the VM".to_owned());
         let id = &found.ok_or_else(gone)?.id;
-        self.change_result(self.change()?, adoption.tag_machine(id, &key)).await?;
+        self.await_change(self.begin_change()?, adoption.tag_machine(id, &key)).await?;
         tokio::time::sleep(READ_BACK_DELAY).await;
         let machine = self.cloud().machine(id).await?;
         match machine.key {
@@ -142,7 +147,7 @@ impl ZoneDriver {
                 tracing::info!(zone = self.zone, machine = id, vm = %key.vm, "adopted a machine");
                 Ok(machine)
             }
-            Some(existing) => Err(permanent(owned_message(&machine.name, &existing))),
+            Some(existing) => Err(permanent(already_owned_message(&machine.name, &existing))),
             None => {
                 let message = format!("machine {id} does not show its new tags yet; retrying");
                 Err(DriverError::new(ErrorKind::Ambiguous, message))
@@ -152,19 +157,24 @@ impl ZoneDriver {
 }
 
 /// Selects a machine by its id, by the id of the VM that it would become, or by its name.
-fn choose(others: Vec<Machine>, wanted: &str, vm: Option<VmId>) -> Result<Machine, DriverError> {
+fn select_machine(
+    candidates: Vec<Machine>,
+    selector: &str,
+    vm: Option<VmId>,
+) -> Result<Machine, DriverError> {
     let is_match =
-        |it: &Machine| it.id == wanted || vm.is_some_and(|vm| is_adopted_from(vm, &it.id));
-    let by_id = others.iter().any(is_match);
-    let fits = |it: &Machine| if by_id { is_match(it) } else { it.name == wanted };
-    let mut found: Vec<Machine> = others.into_iter().filter(fits).collect();
+        |it: &Machine| it.id == selector || vm.is_some_and(|vm| is_adopted_from(vm, &it.id));
+    let by_id = candidates.iter().any(is_match);
+    let fits = |it: &Machine| if by_id { is_match(it) } else { it.name == selector };
+    let mut found: Vec<Machine> = candidates.into_iter().filter(fits).collect();
     if found.len() > 1 {
         let ids: Vec<_> = found.into_iter().map(|machine| machine.id).collect();
         let message =
-            format!("several machines are called {wanted}; use an id: {}", ids.join(", "));
+            format!("several machines are called {selector}; use an id: {}", ids.join(", "));
         return Err(permanent(message));
     }
-    let missing =
-        || DriverError::new(ErrorKind::NotFound, format!("there is no machine {wanted} to adopt"));
+    let missing = || {
+        DriverError::new(ErrorKind::NotFound, format!("there is no machine {selector} to adopt"))
+    };
     found.pop().ok_or_else(missing)
 }

@@ -18,13 +18,13 @@ use std::{
 use domain::{
     Fence,
     id::VmId,
-    instance::{Ended, Observed},
+    instance::{EndReason, ObservedState},
     rental::MachineRecord,
 };
 use drivers::{DriverError, ErrorKind, ExpectedMachine, LaunchSpec};
 use tokio::time::Instant;
 
-use super::start::Delay;
+use super::start::StartBackoff;
 use crate::{Cause, Key, Machine, State};
 
 /// Lifetime of an entry that is neither used nor listed. Longer than any call takes.
@@ -53,32 +53,32 @@ pub(super) enum Disposal {
 pub(super) struct VmEntry {
     pub(super) fence: Fence,
     /// The fence under which its machine was last released or orphaned.
-    given_up: Option<Fence>,
+    given_up_fence: Option<Fence>,
     /// [`Key::since`] of its current machine: the log entry that placed the VM here.
     pub(super) since: Option<Fence>,
     pub(super) status: MachineStatus,
     /// Whether its machine was preempted.
     pub(super) preempted: bool,
     /// Machines whose [`Key::since`] is at most this are kept as orphans.
-    pub(super) orphaned: Option<Fence>,
+    pub(super) orphaned_up_to: Option<Fence>,
     /// Machines whose [`Key::since`] equals this were released, and must be deleted if they still appear.
-    pub(super) released: Option<Fence>,
+    pub(super) released_since: Option<Fence>,
     /// Its machine as it was observed last.
     pub(super) record: Option<MachineRecord>,
-    pub(super) guest: Guest,
-    touched: Instant,
+    pub(super) guest: GuestState,
+    last_used: Instant,
 }
 
 /// The cached state of a guest.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Guest {
+pub(super) struct GuestState {
     pub(super) generation: Option<u32>,
     pub(super) reboots: u32,
     pub(super) starts: u32,
     /// Whether it was seen running, and not stopped since.
-    pub(super) up: bool,
+    pub(super) is_running: bool,
     /// The kind and time of the last stop request.
-    pub(super) stop_request: Option<(Ended, Instant)>,
+    pub(super) stop_request: Option<(EndReason, Instant)>,
     /// Why the cloud stopped its machine, if this driver did not request the stop.
     pub(super) stop_reason: Option<String>,
     /// Why the cloud refused a resize, so that the guest was started on its old machine type.
@@ -86,50 +86,52 @@ pub(super) struct Guest {
     /// Failed attempts to resize its machine since its last start: how many, and the last error.
     pub(super) resize_failures: Option<(u32, DriverError)>,
     /// The backoff after a start failed for lack of capacity or quota.
-    pub(super) delay: Option<Delay>,
+    pub(super) start_backoff: Option<StartBackoff>,
 }
 
-impl Guest {
+impl GuestState {
     /// Copies the spec's generation and the reboot count from a launch spec.
-    pub(super) fn sync_with(&mut self, order: &LaunchSpec) {
-        self.generation = Some(order.generation);
-        self.reboots = self.reboots.max(order.reboots);
+    pub(super) fn sync_with(&mut self, launch: &LaunchSpec) {
+        self.generation = Some(launch.generation);
+        self.reboots = self.reboots.max(launch.reboots);
     }
 
-    /// Like [`Guest::update`], with the cloud's reason for a stop that this driver did not ask for.
-    pub(super) fn observe(&mut self, machine: &Machine) -> Option<Observed> {
+    /// Like [`GuestState::update`], with the cloud's reason for a stop that this driver did not ask for.
+    pub(super) fn observe(&mut self, machine: &Machine) -> Option<ObservedState> {
         let observed = self.update(machine.state)?;
         let is_external = machine.state == State::Stopped && self.stop_request.is_none();
         let reason = machine.fault.as_ref().filter(|_| is_external);
         self.stop_reason = reason
             .map(|reason| format!("the machine was stopped at the provider: {}", reason.message));
         Some(reason.map_or(observed, |reason| match reason.cause {
-            Cause::User => Observed::Stopped(Ended::Killed),
-            Cause::Capacity | Cause::Quota | Cause::Other => Observed::Stopped(Ended::Crashed),
+            Cause::User => ObservedState::Stopped(EndReason::Killed),
+            Cause::Capacity | Cause::Quota | Cause::Other => {
+                ObservedState::Stopped(EndReason::Crashed)
+            }
         }))
     }
 
     /// Updates the guest from its machine's state. Returns none if the machine is changing and the guest was not
     /// running.
-    pub(super) fn update(&mut self, state: State) -> Option<Observed> {
-        let up = match state {
+    pub(super) fn update(&mut self, state: State) -> Option<ObservedState> {
+        let is_running = match state {
             State::Running => true,
             // A guest that was running may still be running.
-            State::Changing => return self.up.then_some(Observed::Running),
+            State::Changing => return self.is_running.then_some(ObservedState::Running),
             State::Stopped | State::Broken | State::Ended => false,
         };
-        if up && !self.up {
+        if is_running && !self.is_running {
             self.starts += 1;
             self.stop_request = None;
         }
-        self.up = up;
+        self.is_running = is_running;
         // Most clouds do not report why a guest stopped, so assume the last stop request, or else a clean shutdown.
-        let ended = self.stop_request.map_or(Ended::Shutdown, |(how, _)| how);
+        let ended = self.stop_request.map_or(EndReason::Shutdown, |(how, _)| how);
         Some(match state {
-            State::Running | State::Changing => Observed::Running,
-            State::Stopped => Observed::Stopped(ended),
-            State::Broken => Observed::Stopped(Ended::Crashed),
-            State::Ended => Observed::Absent,
+            State::Running | State::Changing => ObservedState::Running,
+            State::Stopped => ObservedState::Stopped(ended),
+            State::Broken => ObservedState::Stopped(EndReason::Crashed),
+            State::Ended => ObservedState::Absent,
         })
     }
 }
@@ -138,15 +140,15 @@ impl VmEntry {
     fn new() -> VmEntry {
         VmEntry {
             fence: Fence::ZERO,
-            given_up: None,
+            given_up_fence: None,
             since: None,
             status: MachineStatus::Unconfirmed(None),
             preempted: false,
-            orphaned: None,
-            released: None,
+            orphaned_up_to: None,
+            released_since: None,
             record: None,
-            guest: Guest::default(),
-            touched: Instant::now(),
+            guest: GuestState::default(),
+            last_used: Instant::now(),
         }
     }
 }
@@ -158,7 +160,7 @@ pub(super) struct Cache(Mutex<Entries>);
 struct Entries {
     /// The zone's newest lease seen in a launch spec.
     lease: Fence,
-    all: BTreeMap<VmId, VmEntry>,
+    by_vm: BTreeMap<VmId, VmEntry>,
     /// The machines recorded in the cluster's state.
     expected: BTreeMap<VmId, ExpectedMachine>,
 }
@@ -171,8 +173,8 @@ impl Cache {
     /// Calls `action` with a VM's entry, creating it if needed.
     pub(super) fn with_entry<T>(&self, vm: VmId, action: impl FnOnce(&mut VmEntry) -> T) -> T {
         let mut entries = self.lock();
-        let entry = entries.all.entry(vm).or_insert_with(VmEntry::new);
-        entry.touched = Instant::now();
+        let entry = entries.by_vm.entry(vm).or_insert_with(VmEntry::new);
+        entry.last_used = Instant::now();
         action(entry)
     }
 
@@ -191,43 +193,43 @@ impl Cache {
     /// Records that the VM's machine is being released or orphaned. No machine is created under this fence afterwards.
     pub(super) fn mark_given_up(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
         self.raise_fence(vm, fence)?;
-        self.with_entry(vm, |entry| entry.given_up = Some(fence));
+        self.with_entry(vm, |entry| entry.given_up_fence = Some(fence));
         Ok(())
     }
 
     /// Checks a launch spec's fence, and resets the VM's entry if its key has changed. Returns whether the zone's lease
     /// is new, in which case other nodes may have made changes.
-    pub(super) fn check_order(
+    pub(super) fn check_launch(
         &self,
-        order: &LaunchSpec,
+        launch: &LaunchSpec,
         since: Fence,
     ) -> Result<bool, DriverError> {
-        self.raise_fence(order.vm, order.fence)?;
+        self.raise_fence(launch.vm, launch.fence)?;
         let is_new_lease = {
             let mut entries = self.lock();
-            let is_new_lease = order.lease > entries.lease;
+            let is_new_lease = launch.lease_fence > entries.lease;
             if is_new_lease {
-                entries.lease = order.lease;
+                entries.lease = launch.lease_fence;
                 entries
-                    .all
+                    .by_vm
                     .values_mut()
                     .for_each(|entry| entry.status = MachineStatus::Unconfirmed(None));
             }
             is_new_lease
         };
-        self.with_entry(order.vm, |entry| {
-            if entry.given_up.is_some_and(|disposal| order.fence <= disposal) {
+        self.with_entry(launch.vm, |entry| {
+            if entry.given_up_fence.is_some_and(|disposal| launch.fence <= disposal) {
                 return Err(fenced(
                     "the VM's machine was released or orphaned under this fence".to_owned(),
                 ));
             }
             if entry.since != Some(since) {
                 entry.since = Some(since);
-                entry.guest = Guest::default();
+                entry.guest = GuestState::default();
                 entry.preempted = false;
                 // If the VM was placed under this lease, no other driver can have requested its machine.
-                let known = since >= order.lease;
-                entry.status = if known {
+                let is_known_absent = since >= launch.lease_fence;
+                entry.status = if is_known_absent {
                     MachineStatus::Absent(None)
                 } else {
                     MachineStatus::Unconfirmed(None)
@@ -239,7 +241,7 @@ impl Cache {
 
     /// Returns the cloud's id of a VM's machine, if known.
     pub(super) fn id(&self, vm: VmId) -> Option<String> {
-        match &self.lock().all.get(&vm)?.status {
+        match &self.lock().by_vm.get(&vm)?.status {
             MachineStatus::Exists(id, _) => Some(id.clone()),
             MachineStatus::Unconfirmed(_) | MachineStatus::Absent(_) => None,
         }
@@ -252,23 +254,23 @@ impl Cache {
     /// The machine that a VM should have, by this driver's own observation or else by the cluster's state.
     pub(super) fn expected_machine(&self, vm: VmId) -> Option<ExpectedMachine> {
         let entries = self.lock();
-        let entry = entries.all.get(&vm)?;
+        let entry = entries.by_vm.get(&vm)?;
         let seen = entry.record.as_ref().filter(|record| Some(record.since) == entry.since);
         let seen = seen.map(|it| ExpectedMachine { since: it.since, id: Some(it.id.clone()) });
         seen.or_else(|| entries.expected.get(&vm).cloned()).filter(|machine| {
             entry.since.is_none_or(|since| since == machine.since)
-                && entry.orphaned.is_none_or(|orphaned| machine.since > orphaned)
+                && entry.orphaned_up_to.is_none_or(|orphaned| machine.since > orphaned)
         })
     }
 
     /// Returns whether a listed machine was released or kept as an orphan.
     pub(super) fn disposal(&self, key: &Key) -> Option<Disposal> {
         let entries = self.lock();
-        let entry = entries.all.get(&key.vm)?;
-        if entry.released == Some(key.since) {
+        let entry = entries.by_vm.get(&key.vm)?;
+        if entry.released_since == Some(key.since) {
             return Some(Disposal::Released);
         }
-        entry.orphaned.filter(|orphaned| key.since <= *orphaned).map(|_| Disposal::Orphaned)
+        entry.orphaned_up_to.filter(|orphaned| key.since <= *orphaned).map(|_| Disposal::Orphaned)
     }
 
     /// Records a listed machine that was believed not to exist, unless it was released or orphaned.
@@ -276,7 +278,7 @@ impl Cache {
         if self.disposal(key).is_some() {
             return;
         }
-        if let Some(entry) = self.lock().all.get_mut(&key.vm)
+        if let Some(entry) = self.lock().by_vm.get_mut(&key.vm)
             && matches!(entry.status, MachineStatus::Absent(_))
         {
             match entry.since {
@@ -296,15 +298,16 @@ impl Cache {
         let is_expected = |vm: &VmId, entry: &VmEntry| {
             !listed.contains(vm) && !matches!(entry.status, MachineStatus::Absent(_))
         };
-        let expected = entries.all.iter().filter(|(vm, entry)| is_expected(vm, entry));
+        let expected = entries.by_vm.iter().filter(|(vm, entry)| is_expected(vm, entry));
         expected.map(|(vm, _)| *vm).collect()
     }
 
     /// Evicts entries that were unused for `ENTRY_TTL` and are not in `listed`.
     pub(super) fn evict(&self, listed: &BTreeSet<VmId>) {
-        let matters =
-            |vm: &VmId, entry: &VmEntry| entry.touched.elapsed() < ENTRY_TTL || listed.contains(vm);
-        self.lock().all.retain(|vm, entry| matters(vm, entry));
+        let should_keep = |vm: &VmId, entry: &VmEntry| {
+            entry.last_used.elapsed() < ENTRY_TTL || listed.contains(vm)
+        };
+        self.lock().by_vm.retain(|vm, entry| should_keep(vm, entry));
     }
 }
 

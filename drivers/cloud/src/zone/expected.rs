@@ -29,7 +29,7 @@ impl ZoneDriver {
                 Err(error) => return Err(error),
             },
             None => {
-                let mut ended = listing.machines.iter().filter(|it| it.is_lost());
+                let mut ended = listing.machines.iter().filter(|it| it.is_gone());
                 ended.find(|it| it.key.is_none() && it.was_rented_under(&key)).cloned()
             }
         };
@@ -41,7 +41,7 @@ impl ZoneDriver {
                     return Lookup::Unconfirmed;
                 }
                 entry.since = Some(key.since);
-                if machine.is_lost() {
+                if machine.is_gone() {
                     return entry.mark_ended(&machine.id, Some(&machine));
                 }
                 entry.status = MachineStatus::Exists(machine.id.clone(), listing.requested_at);

@@ -13,7 +13,7 @@ use std::{
     time::Duration,
 };
 
-use domain::{disk::Layer, id::VmId, instance::Observed, rental::MachineRecord};
+use domain::{disk::Layer, id::VmId, instance::ObservedState, rental::MachineRecord};
 use drivers::{
     DriverError, ErrorKind, HostObservation, ORPHANS_MAX, Observation, Orphan,
     owner::{NOT_PLACED, orphan_id},
@@ -58,7 +58,7 @@ impl ZoneDriver {
             }
             MachineStatus::Exists(id, learned_at) => match self.cloud().machine(&id).await {
                 Ok(machine)
-                    if !machine.is_lost()
+                    if !machine.is_gone()
                         && (self.is_still_tagged(vm, &machine)
                             || learned_at.elapsed() < LISTING_LAG_MAX) =>
                 {
@@ -79,7 +79,8 @@ impl ZoneDriver {
     }
 
     fn find_in_listing(&self, listing: &Listing, vm: VmId) -> Lookup {
-        let (since, orphaned) = self.cache.with_entry(vm, |entry| (entry.since, entry.orphaned));
+        let (since, orphaned) =
+            self.cache.with_entry(vm, |entry| (entry.since, entry.orphaned_up_to));
         let fits = |machine: &&Machine| {
             machine.key.is_some_and(|key| {
                 // Leftovers of an earlier machine say nothing about the current one.
@@ -92,7 +93,7 @@ impl ZoneDriver {
         // Of machines with one key, the oldest is the VM's. Drivers look a machine up before they rent one, so the
         // others were never used.
         let all = all.into_iter().filter(|machine| machine.key == newest);
-        let found = all.min_by_key(|machine| (machine.is_lost(), machine.is_leftover()));
+        let found = all.min_by_key(|machine| (machine.is_gone(), machine.is_leftover()));
         self.cache.with_entry(vm, |entry| {
             let MachineStatus::Unconfirmed(missing) = &mut entry.status else {
                 return Lookup::Unconfirmed;
@@ -107,7 +108,7 @@ impl ZoneDriver {
                 return Lookup::Absent(None);
             };
             entry.since = newest.map(|key| key.since);
-            if machine.is_lost() {
+            if machine.is_gone() {
                 return entry.mark_ended(&machine.id, Some(machine));
             }
             entry.status = match machine.is_leftover() {
@@ -142,19 +143,26 @@ impl ZoneDriver {
     }
 
     /// Like `alive`, limited to this zone.
-    fn alive_here<'a>(&'a self, listing: &'a Listing) -> impl Iterator<Item = (Key, &'a Machine)> {
+    fn alive_in_zone<'a>(
+        &'a self,
+        listing: &'a Listing,
+    ) -> impl Iterator<Item = (Key, &'a Machine)> {
         self.alive(listing).filter(|(_, machine)| machine.zone == self.zone)
     }
 
     /// Like `alive`, limited to one VM.
-    fn alive_of<'a>(&self, listing: &'a Listing, vm: VmId) -> impl Iterator<Item = &'a Machine> {
+    fn alive_for_vm<'a>(
+        &self,
+        listing: &'a Listing,
+        vm: VmId,
+    ) -> impl Iterator<Item = &'a Machine> {
         let all = listing.for_vm(self.cluster, vm).iter();
         all.filter(|machine| machine.state != State::Ended)
     }
 
     /// Like `alive`, limited to one key. Normally there is at most one.
-    pub(super) fn alive_under<'a>(&self, listing: &'a Listing, key: &Key) -> Vec<&'a Machine> {
-        let all = self.alive_of(listing, key.vm);
+    pub(super) fn alive_with_key<'a>(&self, listing: &'a Listing, key: &Key) -> Vec<&'a Machine> {
+        let all = self.alive_for_vm(listing, key.vm);
         all.filter(|machine| machine.key.as_ref() == Some(key)).collect()
     }
 
@@ -166,18 +174,23 @@ impl ZoneDriver {
         }
     }
 
-    fn observation(&self, vm: VmId, machine: Option<&Machine>) -> Result<Observation, DriverError> {
+    fn observation(
+        &self,
+        vm: VmId,
+        machine_type: Option<&Machine>,
+    ) -> Result<Observation, DriverError> {
         let graceful_reboot = self.cloud().has_graceful_reboot();
         self.cache.with_entry(vm, |entry| {
             // The machine type is empty for a leftover resource, and in the middle of a resize.
-            let typed = machine.filter(|it| !it.machine.is_empty());
-            if let (Some(it), Some(since)) = (typed, entry.since) {
-                let (id, machine, disk_mib) = (it.id.clone(), it.machine.clone(), it.disk_mib);
+            let with_type = machine_type.filter(|it| !it.machine_type.is_empty());
+            if let (Some(it), Some(since)) = (with_type, entry.since) {
+                let (id, machine_type, disk_mib) =
+                    (it.id.clone(), it.machine_type.clone(), it.disk_mib);
                 entry.record =
-                    Some(MachineRecord { id, since, machine, disk_mib, graceful_reboot });
+                    Some(MachineRecord { id, since, machine_type, disk_mib, graceful_reboot });
             }
-            let observed = match machine {
-                Some(machine) => entry.guest.observe(machine),
+            let observed = match machine_type {
+                Some(machine_type) => entry.guest.observe(machine_type),
                 None => entry.guest.update(State::Ended),
             };
             let observed = observed.ok_or_else(|| {
@@ -193,33 +206,33 @@ impl ZoneDriver {
                 generation,
                 reboots,
                 starts,
-                changes: 0,
-                frozen: Layer::FIRST,
-                halted: None,
+                applied_changes: 0,
+                frozen_layer: Layer::FIRST,
+                halt_reason: None,
             })
         })
     }
 
     /// Observes all VMs. Machines that the listing lacks are looked up individually.
-    pub(super) async fn overview(&self) -> Result<HostObservation, DriverError> {
+    pub(super) async fn observe_zone(&self) -> Result<HostObservation, DriverError> {
         let listing = self.region.machines().await?;
         self.delete_unwanted(&listing).await;
         let current = self.alive(&listing);
-        let current = current.filter(|(_, machine)| !machine.is_lost() && !machine.is_leftover());
+        let current = current.filter(|(_, machine)| !machine.is_gone() && !machine.is_leftover());
         current.for_each(|(key, it)| self.cache.record_found(&key, it, listing.requested_at));
-        let listed: BTreeSet<VmId> = self.alive_here(&listing).map(|(key, _)| key.vm).collect();
+        let listed: BTreeSet<VmId> = self.alive_in_zone(&listing).map(|(key, _)| key.vm).collect();
         let mut all = HostObservation::default();
         for vm in listed.iter().copied().chain(self.cache.expected(&listed)) {
             let id = self.cache.id(vm);
             let is_own =
-                |machine: &&Machine| Some(&machine.id) == id.as_ref() && !machine.is_lost();
-            let found = self.alive_of(&listing, vm).find(is_own);
+                |machine: &&Machine| Some(&machine.id) == id.as_ref() && !machine.is_gone();
+            let found = self.alive_for_vm(&listing, vm).find(is_own);
             let seen = match found {
                 Some(machine) => self.observation(vm, Some(machine)),
                 None => self.seen(vm).await,
             };
             match seen {
-                Ok(seen) if seen.observed == Observed::Absent => {}
+                Ok(seen) if seen.observed == ObservedState::Absent => {}
                 Ok(seen) => all.instances.push(seen),
                 Err(error) => drop(all.errors.insert(vm, error)),
             }
@@ -232,7 +245,7 @@ impl ZoneDriver {
     async fn delete_unwanted(&self, listing: &Listing) {
         let mut by_key: BTreeMap<Key, Vec<&Machine>> = BTreeMap::new();
         // Skip adopted machines: they have no duplicates, and hold a user's data whatever became of their VM.
-        for (key, machine) in self.alive_here(listing).filter(|(key, _)| !is_adopted(key.vm)) {
+        for (key, machine) in self.alive_in_zone(listing).filter(|(key, _)| !is_adopted(key.vm)) {
             by_key.entry(key).or_default().push(machine);
         }
         for (key, mut duplicates) in by_key {
@@ -264,22 +277,23 @@ impl ZoneDriver {
         placed: &BTreeSet<VmId>,
     ) -> Result<Vec<Orphan>, DriverError> {
         let listing = self.region.machines().await?;
-        let newest = |vm| self.alive_of(&listing, vm).filter_map(|machine| machine.key).max();
+        let newest = |vm| self.alive_for_vm(&listing, vm).filter_map(|machine| machine.key).max();
         let is_placed = |key: &Key| {
             placed.contains(&key.vm)
                 && newest(key.vm) == Some(*key)
                 && self.cache.disposal(key).is_none()
         };
         // A preempted machine is of no use to its VM.
-        let is_unwanted = |key: &Key, machine: &Machine| machine.is_lost() || !is_placed(key);
-        let orphans = self.alive_here(&listing).filter(|(key, machine)| is_unwanted(key, machine));
+        let is_unwanted = |key: &Key, machine: &Machine| machine.is_gone() || !is_placed(key);
+        let orphans =
+            self.alive_in_zone(&listing).filter(|(key, machine)| is_unwanted(key, machine));
         let orphans = orphans.map(|(key, machine)| Orphan {
             id: id_of_orphan(&key, machine),
             vm: key.vm.to_string(),
             name: machine.name.clone(),
             reason: format!(
                 "{NOT_PLACED}; machine {} ({}) costs money",
-                machine.id, machine.machine
+                machine.id, machine.machine_type
             ),
             running: matches!(machine.state, State::Running | State::Changing),
             ..Orphan::default()
@@ -292,7 +306,7 @@ impl ZoneDriver {
         let listing = self.region.machines().await?;
         let found = self.alive(&listing).find(|(key, machine)| id_of_orphan(key, machine) == id);
         let Some((key, _)) = found else { return Ok(()) };
-        for machine in self.alive_under(&listing, &key) {
+        for machine in self.alive_with_key(&listing, &key) {
             self.delete_and_wait(&key, &machine.id).await?;
         }
         Ok(())
@@ -301,7 +315,7 @@ impl ZoneDriver {
     /// Returns a guest's addresses from the listing.
     pub(super) async fn guest_addresses(&self, vm: VmId) -> Result<Vec<IpAddr>, DriverError> {
         let listing = self.region.machines().await?;
-        let newest = self.alive_of(&listing, vm).max_by_key(|machine| machine.key);
+        let newest = self.alive_for_vm(&listing, vm).max_by_key(|machine| machine.key);
         Ok(newest.map(|machine| machine.addresses.clone()).unwrap_or_default())
     }
 }

@@ -26,9 +26,9 @@ const POLL_INTERVAL: (Duration, Duration) = (Duration::from_millis(250), Duratio
 /// when the request arrives.
 const LEASE_LEFT_MIN: Duration = Duration::from_secs(5);
 
-pub(super) fn rental(order: &LaunchSpec) -> Result<&Rental, DriverError> {
+pub(super) fn rental(launch: &LaunchSpec) -> Result<&Rental, DriverError> {
     let missing = || DriverError::new(ErrorKind::Permanent, "no machine was chosen for the VM");
-    order.rental.as_deref().ok_or_else(missing)
+    launch.rental.as_deref().ok_or_else(missing)
 }
 
 /// Whether a request that failed in this way may have been carried out.
@@ -70,81 +70,83 @@ pub(super) fn launch_error(machine: &Machine) -> DriverError {
 
 impl ZoneDriver {
     /// Rents a machine for the VM, unless it has one.
-    pub(super) async fn rent(&self, order: &LaunchSpec) -> Result<(), DriverError> {
-        let rental = rental(order)?;
-        self.check_order(order, rental)?;
+    pub(super) async fn rent(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
+        let rental = rental(launch)?;
+        self.check_launch(launch, rental)?;
         let found = match InjectedBug::RetryWithoutLooking.is_active() {
             true => Lookup::Absent(None),
-            false => self.lookup(order.vm).await?,
+            false => self.lookup(launch.vm).await?,
         };
         let machine = match found {
             Lookup::Found(machine) => machine,
             // A new machine would not have the adopted disks.
-            Lookup::Absent(Some(cause)) if order.disks.are_adopted_originals() => {
+            Lookup::Absent(Some(cause)) if launch.disks.are_adopted_originals() => {
                 return Err(DriverError::new(ErrorKind::Permanent, cause.message));
             }
-            Lookup::Absent(None) | Lookup::Unconfirmed if order.disks.are_adopted_originals() => {
-                self.adopt_machine(order, rental).await?
+            Lookup::Absent(None) | Lookup::Unconfirmed if launch.disks.are_adopted_originals() => {
+                self.adopt_machine(launch, rental).await?
             }
             Lookup::Absent(Some(cause)) => {
-                return Err(self.delete_leftovers(order, rental, cause).await?);
+                return Err(self.delete_leftovers(launch, rental, cause).await?);
             }
-            Lookup::Absent(None) => self.create(order, rental).await?,
+            Lookup::Absent(None) => self.create(launch, rental).await?,
             // A retry returns the same machine, if it exists.
             Lookup::Unconfirmed if self.cloud().is_idempotent() => {
-                self.create(order, rental).await?
+                self.create(launch, rental).await?
             }
-            Lookup::Unconfirmed => return Err(unconfirmed_error(order.vm)),
+            Lookup::Unconfirmed => return Err(unconfirmed_error(launch.vm)),
         };
         let machine = self.wait_until_stable(machine).await?;
-        self.cache.with_entry(order.vm, |entry| {
-            entry.guest.sync_with(order);
+        self.cache.with_entry(launch.vm, |entry| {
+            entry.guest.sync_with(launch);
             entry.guest.update(machine.state);
         });
         match machine.state {
             State::Running | State::Stopped | State::Changing => Ok(()),
-            State::Broken | State::Ended => Err(self.handle_failed_launch(order, &machine).await?),
+            State::Broken | State::Ended => {
+                Err(self.handle_failed_launch(launch, &machine).await?)
+            }
         }
     }
 
-    pub(super) fn check_order(
+    pub(super) fn check_launch(
         &self,
-        order: &LaunchSpec,
+        launch: &LaunchSpec,
         rental: &Rental,
     ) -> Result<(), DriverError> {
-        if self.cache.check_order(order, rental.since)? {
+        if self.cache.check_launch(launch, rental.since)? {
             // Invalidate the cached listing: it is from an earlier lease, and may lack another node's changes.
-            drop(self.region.change());
+            drop(self.region.begin_change());
         }
         Ok(())
     }
 
-    async fn create(&self, order: &LaunchSpec, rental: &Rental) -> Result<Machine, DriverError> {
-        let wanted = MachineRequest {
-            key: self.key(order.vm, rental.since),
-            name: order.name.to_string(),
+    async fn create(&self, launch: &LaunchSpec, rental: &Rental) -> Result<Machine, DriverError> {
+        let request = MachineRequest {
+            key: self.key(launch.vm, rental.since),
+            name: launch.name.to_string(),
             zone: self.zone.clone(),
-            machine: rental.machine.clone(),
+            machine_type: rental.machine_type.clone(),
             image: rental.image.clone(),
-            disk_mib: order.spec.root_disk_mib,
-            user_data: order.spec.user_data.as_bytes().to_vec(),
-            labels: order.spec.labels.iter().map(|(k, v)| (k.to_string(), v.clone())).collect(),
-            spot_max: rental.spot.map(|spot| spot.dollar_max_micros_per_hour),
+            disk_mib: launch.spec.root_disk_mib,
+            user_data: launch.spec.user_data.as_bytes().to_vec(),
+            labels: launch.spec.labels.iter().map(|(k, v)| (k.to_string(), v.clone())).collect(),
+            spot_max_micros: rental.spot.map(|spot| spot.dollar_max_micros_per_hour),
         };
-        let change = self.change()?;
+        let guard = self.begin_change()?;
         let new_status = |new_status| {
             self.cache
-                .with_entry(order.vm, |entry| std::mem::replace(&mut entry.status, new_status))
+                .with_entry(launch.vm, |entry| std::mem::replace(&mut entry.status, new_status))
         };
         // If the call is cancelled from here on, the machine may or may not exist.
         let before = new_status(MachineStatus::Unconfirmed(None));
-        let change_result = self.change_result(change, self.cloud().create(&wanted)).await;
-        match &change_result {
+        let created = self.await_change(guard, self.cloud().create(&request)).await;
+        match &created {
             Ok(machine) => {
                 tracing::info!(
                     zone = self.zone,
                     machine = machine.id,
-                    kind = machine.machine,
+                    kind = machine.machine_type,
                     "rented a machine"
                 );
                 new_status(MachineStatus::Exists(machine.id.clone(), Instant::now()));
@@ -160,25 +162,25 @@ impl ZoneDriver {
                 });
             }
         }
-        change_result
+        created
     }
 
     /// Deletes the leftovers of a machine that will never exist, such as its disk, and returns `cause`. Once that error
     /// is reported the VM gets a new key, and this one is never looked up again.
     async fn delete_leftovers(
         &self,
-        order: &LaunchSpec,
+        launch: &LaunchSpec,
         rental: &Rental,
         cause: DriverError,
     ) -> Result<DriverError, DriverError> {
         // A preempted machine is listed, and deleted as an orphan. Disks that a guest has written to are kept: the user
         // who deleted the machine may want them.
-        if order.disks_created || self.cache.with_entry(order.vm, |entry| entry.preempted) {
+        if launch.disks_created || self.cache.with_entry(launch.vm, |entry| entry.preempted) {
             return Ok(cause);
         }
         // The lookup took time, so check the fence again.
-        self.check_order(order, rental)?;
-        let key = self.key(order.vm, rental.since);
+        self.check_launch(launch, rental)?;
+        let key = self.key(launch.vm, rental.since);
         // Deletion takes several requests, and must end with the lease: afterwards another node may rent under this
         // key.
         let deleted = tokio::time::timeout((self.lease_left)(), self.delete(&key, None)).await;
@@ -193,7 +195,7 @@ impl ZoneDriver {
             );
             return Err(DriverError::new(kind, message));
         }
-        self.cache.with_entry(order.vm, |entry| {
+        self.cache.with_entry(launch.vm, |entry| {
             // An earlier listing may have shown the machine as existing. Record that this key has none, and never will.
             if entry.since == Some(rental.since)
                 && matches!(entry.status, MachineStatus::Exists(..))
@@ -208,17 +210,17 @@ impl ZoneDriver {
     /// kept, since the cloud's operator may restore it.
     pub(super) async fn handle_failed_launch(
         &self,
-        order: &LaunchSpec,
+        launch: &LaunchSpec,
         machine: &Machine,
     ) -> Result<DriverError, DriverError> {
-        if order.disks_created || order.disks.are_adopted_originals() {
+        if launch.disks_created || launch.disks.are_adopted_originals() {
             let message = format!("the cloud has lost machine {}: {}", machine.id, reason(machine));
             return Err(DriverError::new(ErrorKind::Permanent, message));
         }
         let cause = launch_error(machine);
-        let since = rental(order)?.since;
-        self.delete_and_wait(&self.key(order.vm, since), &machine.id).await?;
-        self.cache.with_entry(order.vm, |entry| {
+        let since = rental(launch)?.since;
+        self.delete_and_wait(&self.key(launch.vm, since), &machine.id).await?;
+        self.cache.with_entry(launch.vm, |entry| {
             entry.status = MachineStatus::Absent(Some(cause.clone()))
         });
         Ok(cause)
@@ -240,11 +242,11 @@ impl ZoneDriver {
             Lookup::Absent(_) => self.delete(&key, None).await?,
         }
         let listing = self.region.machines().await?;
-        for leftover in self.alive_under(&listing, &key) {
+        for leftover in self.alive_with_key(&listing, &key) {
             self.delete_and_wait(&key, &leftover.id).await?;
         }
         self.cache.with_entry(vm, |entry| {
-            entry.released = Some(since);
+            entry.released_since = Some(since);
             entry.status = MachineStatus::Absent(None);
         });
         Ok(())
@@ -253,7 +255,7 @@ impl ZoneDriver {
     /// Deletes a machine, and waits until the cloud says that it has ended.
     pub(super) async fn delete_and_wait(&self, key: &Key, id: &str) -> Result<(), DriverError> {
         self.delete(key, Some(id)).await?;
-        match self.wait(id, |it| it.state == State::Ended).await {
+        match self.wait_until(id, |it| it.state == State::Ended).await {
             Err(error) if error.kind != ErrorKind::NotFound => Err(error),
             Ok(_) | Err(_) => Ok(()),
         }
@@ -261,7 +263,7 @@ impl ZoneDriver {
 
     /// Requests deletion of a machine, or without `id` of everything under the key.
     pub(super) async fn delete(&self, key: &Key, id: Option<&str>) -> Result<(), DriverError> {
-        match self.change_result(self.change()?, self.cloud().delete(key, id)).await {
+        match self.await_change(self.begin_change()?, self.cloud().delete(key, id)).await {
             Err(error) if error.kind != ErrorKind::NotFound => Err(error),
             Ok(()) | Err(_) => Ok(()),
         }
@@ -269,13 +271,13 @@ impl ZoneDriver {
 
     pub(super) async fn wait_until_stable(&self, machine: Machine) -> Result<Machine, DriverError> {
         match machine.state {
-            State::Changing => self.wait(&machine.id, |it| it.state != State::Changing).await,
+            State::Changing => self.wait_until(&machine.id, |it| it.state != State::Changing).await,
             State::Running | State::Stopped | State::Broken | State::Ended => Ok(machine),
         }
     }
 
     /// Polls a machine until the predicate holds, for at most `STATE_TIMEOUT`.
-    pub(super) async fn wait(
+    pub(super) async fn wait_until(
         &self,
         id: &str,
         predicate: impl Fn(&Machine) -> bool,
@@ -296,9 +298,9 @@ impl ZoneDriver {
     }
 
     /// Returns the guard to hold during a mutating request, or fails if the zone's lease is about to expire.
-    pub(super) fn change(&self) -> Result<ChangeGuard<'_>, DriverError> {
+    pub(super) fn begin_change(&self) -> Result<ChangeGuard<'_>, DriverError> {
         if (self.lease_left)() >= LEASE_LEFT_MIN {
-            return Ok(self.region.change());
+            return Ok(self.region.begin_change());
         }
         let message = format!("this node's lease of {} is about to expire; retrying", self.zone);
         Err(DriverError::new(ErrorKind::Transient, message))
@@ -306,7 +308,7 @@ impl ZoneDriver {
 
     /// Awaits a mutating request, then drops its guard, which invalidates the cached listing. A timeout becomes
     /// `Ambiguous`.
-    pub(super) async fn change_result<T>(
+    pub(super) async fn await_change<T>(
         &self,
         _change: ChangeGuard<'_>,
         request: impl Future<Output = Result<T, DriverError>>,

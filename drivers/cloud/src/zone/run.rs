@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use domain::{
     id::VmId,
-    instance::{Ended, Observed},
+    instance::{EndReason, ObservedState},
 };
 use drivers::{DriverError, ErrorKind};
 use tokio::time::Instant;
@@ -18,10 +18,10 @@ use crate::{Machine, State};
 
 impl ZoneDriver {
     /// Requests a graceful shutdown, or for `Ended::Killed` powers the machine off and waits until it has stopped.
-    pub(super) async fn stop(&self, vm: VmId, how: Ended) -> Result<(), DriverError> {
+    pub(super) async fn stop(&self, vm: VmId, stop_kind: EndReason) -> Result<(), DriverError> {
         /// Interval at which a shutdown request is repeated.
         const RESEND_INTERVAL: Duration = Duration::from_secs(10);
-        let (machine, force) = (self.machine_of(vm).await?, how == Ended::Killed);
+        let (machine, force) = (self.machine_of(vm).await?, stop_kind == EndReason::Killed);
         let changing = machine.state == State::Changing;
         match machine.state {
             State::Stopped | State::Broken | State::Ended => return Ok(()),
@@ -33,16 +33,17 @@ impl ZoneDriver {
             entry
                 .guest
                 .stop_request
-                .is_some_and(|(last, at)| last == how && at.elapsed() < RESEND_INTERVAL)
+                .is_some_and(|(last, at)| last == stop_kind && at.elapsed() < RESEND_INTERVAL)
         });
         if recently_asked && !force {
             return Ok(());
         }
         let response =
-            self.change_result(self.change()?, self.cloud().stop(&machine.id, force)).await;
+            self.await_change(self.begin_change()?, self.cloud().stop(&machine.id, force)).await;
         if response.as_ref().err().is_none_or(|error| may_have_happened(error.kind)) {
-            self.cache
-                .with_entry(vm, |entry| entry.guest.stop_request = Some((how, Instant::now())));
+            self.cache.with_entry(vm, |entry| {
+                entry.guest.stop_request = Some((stop_kind, Instant::now()))
+            });
         }
         if response.is_ok() {
             tracing::info!(zone = self.zone, machine = machine.id, force, "stopping a machine");
@@ -54,19 +55,19 @@ impl ZoneDriver {
         }
         if force {
             let ended = |it: &Machine| !matches!(it.state, State::Running | State::Changing);
-            self.wait(&machine.id, ended).await?;
+            self.wait_until(&machine.id, ended).await?;
         }
         Ok(())
     }
 
     /// Reboots a guest. It is reported as running throughout.
     pub(super) async fn restart(&self, vm: VmId, force: bool) -> Result<(), DriverError> {
-        let machine = self.running(vm).await?;
+        let machine = self.running_machine(vm).await?;
         let request = match force {
             true => self.cloud().reboot(&machine.id),
             false => self.cloud().reboot_gracefully(&machine.id),
         };
-        self.change_result(self.change()?, request).await?;
+        self.await_change(self.begin_change()?, request).await?;
         self.cache.with_entry(vm, |entry| {
             entry.guest.reboots += 1;
             // A graceful reboot is chosen only when no resize is pending.
@@ -76,10 +77,10 @@ impl ZoneDriver {
     }
 
     /// Returns a VM's machine. Fails unless its guest is running.
-    pub(super) async fn running(&self, vm: VmId) -> Result<Machine, DriverError> {
+    pub(super) async fn running_machine(&self, vm: VmId) -> Result<Machine, DriverError> {
         let machine = self.machine_of(vm).await?;
         let seen = self.cache.with_entry(vm, |entry| entry.guest.update(machine.state));
-        if seen == Some(Observed::Running) {
+        if seen == Some(ObservedState::Running) {
             return Ok(machine);
         }
         Err(DriverError::new(ErrorKind::Conflict, format!("the guest of VM {vm} does not run")))

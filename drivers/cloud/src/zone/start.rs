@@ -13,15 +13,15 @@ use crate::{Machine, State};
 /// Failed attempts to resize a machine before its guest starts on the old type, if no error is a clear refusal.
 const RESIZE_ATTEMPTS: u32 = 3;
 /// How long a cloud may show the old type after it has accepted a resize.
-const STALE_TYPE: Duration = Duration::from_secs(5);
+const TYPE_UPDATE_LAG: Duration = Duration::from_secs(5);
 /// The first backoff after the cloud had no capacity for a start. It doubles up to three times.
-const DELAY: Duration = Duration::from_secs(60);
+const INITIAL_BACKOFF: Duration = Duration::from_secs(60);
 
 /// The backoff before the next attempt to start a machine.
 #[derive(Clone, Debug)]
-pub(super) struct Delay {
+pub(super) struct StartBackoff {
     /// The machine type that was refused. A start with another type is not delayed.
-    machine: String,
+    machine_type: String,
     refusals: u32,
     until: Instant,
     message: String,
@@ -33,54 +33,54 @@ const fn is_refusal(error: &DriverError) -> bool {
 }
 
 impl ZoneDriver {
-    pub(super) async fn start_machine(&self, order: &LaunchSpec) -> Result<(), DriverError> {
-        let (vm, rental) = (order.vm, rental(order)?);
-        let wanted = rental.machine.as_str();
-        self.check_order(order, rental)?;
+    pub(super) async fn start_machine(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
+        let (vm, rental) = (launch.vm, rental(launch)?);
+        let wanted_type = rental.machine_type.as_str();
+        self.check_launch(launch, rental)?;
         let machine = self.wait_until_stable(self.machine_of(vm).await?).await?;
         self.cache.with_entry(vm, |entry| entry.guest.update(machine.state));
         match machine.state {
             State::Running | State::Changing => return Ok(()),
             State::Stopped => {}
             State::Broken | State::Ended => {
-                return Err(self.handle_failed_launch(order, &machine).await?);
+                return Err(self.handle_failed_launch(launch, &machine).await?);
             }
         }
-        self.check_delay(vm, wanted)?;
-        let started = self.resize_and_start(order, &machine, wanted).await;
-        self.update_delay(vm, wanted, started.as_ref().err());
+        self.check_backoff(vm, wanted_type)?;
+        let started = self.resize_and_start(launch, &machine, wanted_type).await;
+        self.update_backoff(vm, wanted_type, started.as_ref().err());
         started?;
         tracing::info!(zone = self.zone, machine = machine.id, "starting a machine");
         let has_started = |it: &Machine| !matches!(it.state, State::Changing | State::Stopped);
-        let machine = self.wait(&machine.id, has_started).await?;
+        let machine = self.wait_until(&machine.id, has_started).await?;
         self.cache.with_entry(vm, |entry| entry.guest.update(machine.state));
         Ok(())
     }
 
     async fn resize_and_start(
         &self,
-        order: &LaunchSpec,
+        launch: &LaunchSpec,
         machine: &Machine,
-        wanted: &str,
+        wanted_type: &str,
     ) -> Result<(), DriverError> {
-        let (id, old) = (machine.id.as_str(), machine.machine.as_str());
-        if old == wanted {
-            return self.power_on(order, id, None).await;
+        let (id, old_type) = (machine.id.as_str(), machine.machine_type.as_str());
+        if old_type == wanted_type {
+            return self.power_on(launch, id, None).await;
         }
-        let refusal_notice = |cause: &DriverError| {
+        let refusal_message = |cause: &DriverError| {
             let cause = &cause.message;
             Some(format!(
-                "the VM still runs on machine type {old}, because the provider refused {wanted}: {cause}; choose another size with `novacron vm update`, or reboot to try again"
+                "the VM still runs on machine type {old_type}, because the provider refused {wanted_type}: {cause}; choose another size with `novacron vm update`, or reboot to try again"
             ))
         };
-        if let Some(cause) = self.try_resize(order.vm, machine, wanted).await? {
-            return self.power_on(order, id, refusal_notice(&cause)).await;
+        if let Some(cause) = self.try_resize(launch.vm, machine, wanted_type).await? {
+            return self.power_on(launch, id, refusal_message(&cause)).await;
         }
-        match self.power_on(order, id, None).await {
+        match self.power_on(launch, id, None).await {
             // Some clouds accept any type for a stopped machine, and look for capacity only when it starts.
-            Err(cause) if is_refusal(&cause) && !old.is_empty() => {
-                self.resize(id, old).await?;
-                self.power_on(order, id, refusal_notice(&cause)).await
+            Err(cause) if is_refusal(&cause) && !old_type.is_empty() => {
+                self.resize(id, old_type).await?;
+                self.power_on(launch, id, refusal_message(&cause)).await
             }
             started => started,
         }
@@ -90,7 +90,7 @@ impl ZoneDriver {
     /// reported and the update stays pending.
     async fn power_on(
         &self,
-        order: &LaunchSpec,
+        launch: &LaunchSpec,
         id: &str,
         resize_refusal: Option<String>,
     ) -> Result<(), DriverError> {
@@ -102,14 +102,14 @@ impl ZoneDriver {
                 "starting a machine with its old type"
             );
         }
-        self.cache.with_entry(order.vm, |entry| {
+        self.cache.with_entry(launch.vm, |entry| {
             let guest = &mut entry.guest;
-            guest.sync_with(order);
+            guest.sync_with(launch);
             guest.generation.take_if(|_| resize_refusal.is_some());
             guest.resize_refusal = resize_refusal;
         });
-        self.change_result(self.change()?, self.cloud().start(id)).await?;
-        self.cache.with_entry(order.vm, |entry| entry.guest.resize_failures = None);
+        self.await_change(self.begin_change()?, self.cloud().start(id)).await?;
+        self.cache.with_entry(launch.vm, |entry| entry.guest.resize_failures = None);
         Ok(())
     }
 
@@ -118,10 +118,10 @@ impl ZoneDriver {
         &self,
         vm: VmId,
         machine: &Machine,
-        wanted: &str,
+        wanted_type: &str,
     ) -> Result<Option<DriverError>, DriverError> {
         // A machine that shows no type has an unconfirmed resize (OpenStack), and cannot start.
-        let can_start = !machine.machine.is_empty();
+        let can_start = !machine.machine_type.is_empty();
         let failures = self.cache.with_entry(vm, |entry| entry.guest.resize_failures.clone());
         let attempts = match failures {
             Some((attempts, last)) if attempts >= RESIZE_ATTEMPTS && can_start => {
@@ -129,10 +129,10 @@ impl ZoneDriver {
             }
             failures => failures.map_or(0, |(attempts, _)| attempts),
         };
-        let Err(error) = self.resize(&machine.id, wanted).await else { return Ok(None) };
+        let Err(error) = self.resize(&machine.id, wanted_type).await else { return Ok(None) };
         if is_refusal(&error) && can_start {
             // A resize may take several requests, and the first one may have changed the type.
-            let has_type = self.cloud().machine(&machine.id).await?.machine == wanted;
+            let has_type = self.cloud().machine(&machine.id).await?.machine_type == wanted_type;
             return if has_type { Err(error) } else { Ok(Some(error)) };
         }
         self.cache.with_entry(vm, |entry| {
@@ -142,18 +142,18 @@ impl ZoneDriver {
     }
 
     /// Changes a machine's type. Some clouds need a second request as confirmation.
-    async fn resize(&self, id: &str, machine: &str) -> Result<(), DriverError> {
+    async fn resize(&self, id: &str, machine_type: &str) -> Result<(), DriverError> {
         let is_stable = |it: &Machine| it.state != State::Changing;
         for _ in 0..2 {
-            self.change_result(self.change()?, self.cloud().resize(id, machine)).await?;
-            if self.wait(id, is_stable).await?.machine == machine {
+            self.await_change(self.begin_change()?, self.cloud().resize(id, machine_type)).await?;
+            if self.wait_until(id, is_stable).await?.machine_type == machine_type {
                 return Ok(());
             }
         }
-        let has_type = |it: &Machine| is_stable(it) && !it.machine.is_empty();
-        for delay in [Duration::ZERO, STALE_TYPE] {
+        let has_type = |it: &Machine| is_stable(it) && !it.machine_type.is_empty();
+        for delay in [Duration::ZERO, TYPE_UPDATE_LAG] {
             tokio::time::sleep(delay).await;
-            if self.wait(id, has_type).await?.machine == machine {
+            if self.wait_until(id, has_type).await?.machine_type == machine_type {
                 return Ok(());
             }
         }
@@ -162,26 +162,33 @@ impl ZoneDriver {
         Err(DriverError::new(ErrorKind::Permanent, message))
     }
 
-    fn check_delay(&self, vm: VmId, wanted: &str) -> Result<(), DriverError> {
-        let delay = self.cache.with_entry(vm, |entry| entry.guest.delay.clone());
-        match delay.filter(|delay| delay.machine == wanted && Instant::now() < delay.until) {
+    fn check_backoff(&self, vm: VmId, wanted_type: &str) -> Result<(), DriverError> {
+        let delay = self.cache.with_entry(vm, |entry| entry.guest.start_backoff.clone());
+        match delay
+            .filter(|delay| delay.machine_type == wanted_type && Instant::now() < delay.until)
+        {
             Some(delay) => Err(DriverError::new(ErrorKind::Transient, delay.message)),
             None => Ok(()),
         }
     }
 
-    fn update_delay(&self, vm: VmId, wanted: &str, failure: Option<&DriverError>) {
+    fn update_backoff(&self, vm: VmId, wanted_type: &str, failure: Option<&DriverError>) {
         self.cache.with_entry(vm, |entry| {
-            let delay = &mut entry.guest.delay;
+            let delay = &mut entry.guest.start_backoff;
             match failure {
                 None => *delay = None,
                 Some(error) if matches!(error.kind, ErrorKind::Capacity | ErrorKind::Quota) => {
                     let before = delay.as_ref().map_or(0, |delay| delay.refusals);
                     let jitter = 1.0 + fastrand::f64() / 4.0;
-                    let until = Instant::now() + (DELAY * (1 << before.min(3))).mul_f64(jitter);
-                    let (machine, message) = (wanted.to_owned(), error.message.clone());
-                    *delay =
-                        Some(Delay { machine, refusals: before.saturating_add(1), until, message });
+                    let until =
+                        Instant::now() + (INITIAL_BACKOFF * (1 << before.min(3))).mul_f64(jitter);
+                    let (machine_type, message) = (wanted_type.to_owned(), error.message.clone());
+                    *delay = Some(StartBackoff {
+                        machine_type,
+                        refusals: before.saturating_add(1),
+                        until,
+                        message,
+                    });
                 }
                 Some(_) => {}
             }

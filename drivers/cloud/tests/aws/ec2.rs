@@ -14,28 +14,28 @@ use axum::{
 };
 
 /// The page size. moto would return all machines at once.
-const PAGE: &str = "MaxResults=5";
+const PAGE_SIZE_PARAM: &str = "MaxResults=5";
 
-struct Ec2 {
+struct Ec2Proxy {
     upstream: String,
     client: reqwest::Client,
-    seen: Mutex<Seen>,
+    state: Mutex<ProxyState>,
 }
 
 #[derive(Default)]
-struct Seen {
+struct ProxyState {
     /// Request and response, by client token.
     tokens: BTreeMap<String, (String, String)>,
-    ended: BTreeSet<String>,
+    terminated_ids: BTreeSet<String>,
     /// The size of each image's disk, GiB.
-    images: BTreeMap<String, String>,
+    image_sizes_gib: BTreeMap<String, String>,
 }
 
 /// Starts the proxy for the moto at `upstream`, and returns its URL.
 pub async fn start_proxy(upstream: String) -> String {
     let _ = rustls::crypto::ring::default_provider().install_default();
-    let (client, seen) = (reqwest::Client::new(), Mutex::default());
-    let ec2 = Arc::new(Ec2 { upstream, client, seen });
+    let (client, state) = (reqwest::Client::new(), Mutex::default());
+    let ec2 = Arc::new(Ec2Proxy { upstream, client, state });
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
     let app = Router::new().fallback(reply).with_state(ec2);
@@ -43,7 +43,7 @@ pub async fn start_proxy(upstream: String) -> String {
     url
 }
 
-async fn reply(State(ec2): State<Arc<Ec2>>, headers: HeaderMap, body: String) -> Response {
+async fn reply(State(ec2): State<Arc<Ec2Proxy>>, headers: HeaderMap, body: String) -> Response {
     if let Some(replay) = ec2.replay(&body) {
         return replay;
     }
@@ -51,8 +51,8 @@ async fn reply(State(ec2): State<Arc<Ec2>>, headers: HeaderMap, body: String) ->
     for name in ["authorization", "content-type", "x-amz-date"] {
         request = request.header(name, &headers[name]);
     }
-    let asked = ec2.complete(&body).replace("MaxResults=1000", PAGE);
-    let reply = request.body(asked).send().await.unwrap();
+    let request_body = ec2.add_volume_sizes(&body).replace("MaxResults=1000", PAGE_SIZE_PARAM);
+    let reply = request.body(request_body).send().await.unwrap();
     let status = reply.status();
     let text = reply.text().await.unwrap();
     if status.is_success() {
@@ -61,14 +61,14 @@ async fn reply(State(ec2): State<Arc<Ec2>>, headers: HeaderMap, body: String) ->
     (status, text).into_response()
 }
 
-impl Ec2 {
+impl Ec2Proxy {
     /// Returns EC2's response if the client token was seen before.
     fn replay(&self, body: &str) -> Option<Response> {
-        let seen = self.seen.lock().unwrap();
-        let (asked, reply) = seen.tokens.get(&parameter(body, "ClientToken")?)?;
-        let code = if seen.ended.iter().any(|id| reply.contains(id)) {
+        let state = self.state.lock().unwrap();
+        let (request_body, reply) = state.tokens.get(&parameter(body, "ClientToken")?)?;
+        let code = if state.terminated_ids.iter().any(|id| reply.contains(id)) {
             "IdempotentInstanceTerminated"
-        } else if asked == body {
+        } else if request_body == body {
             return Some(reply.clone().into_response());
         } else {
             "IdempotentParameterMismatch"
@@ -80,9 +80,9 @@ impl Ec2 {
     }
 
     /// Adds a size for each disk that has none, since moto requires it.
-    fn complete(&self, body: &str) -> String {
-        let seen = self.seen.lock().unwrap();
-        let image = parameter(body, "ImageId").and_then(|image| seen.images.get(&image));
+    fn add_volume_sizes(&self, body: &str) -> String {
+        let state = self.state.lock().unwrap();
+        let image = parameter(body, "ImageId").and_then(|image| state.image_sizes_gib.get(&image));
         let Some(gib) = image else { return body.to_owned() };
         let names = (1..).map(|disk| format!("BlockDeviceMapping.{disk}"));
         let disks =
@@ -96,15 +96,15 @@ impl Ec2 {
     }
 
     fn record(&self, body: String, reply: &str) {
-        let mut seen = self.seen.lock().unwrap();
+        let mut state = self.state.lock().unwrap();
         if let Some(image) = parameter(&body, "ImageId.1") {
-            seen.images.extend(element(reply, "volumeSize").map(|gib| (image, gib)));
+            state.image_sizes_gib.extend(element(reply, "volumeSize").map(|gib| (image, gib)));
         }
         if body.starts_with("Action=TerminateInstances&") {
-            seen.ended.extend(parameter(&body, "InstanceId.1"));
+            state.terminated_ids.extend(parameter(&body, "InstanceId.1"));
         }
         if let Some(token) = parameter(&body, "ClientToken") {
-            seen.tokens.insert(token, (body, reply.to_owned()));
+            state.tokens.insert(token, (body, reply.to_owned()));
         }
     }
 }

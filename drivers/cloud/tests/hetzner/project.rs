@@ -15,23 +15,23 @@ use axum::{
 use serde_json::{Value, json};
 
 /// A small page size, so that the tests exercise pagination.
-const PAGE: &str = "per_page=5";
+const PAGE_SIZE_PARAM: &str = "per_page=5";
 
 /// A Hetzner project: the proxy, with its servers stored in cloudalone.
-pub struct Project {
+pub struct ProjectProxy {
     upstream: String,
     pub url: String,
     client: reqwest::Client,
-    seen: Mutex<Seen>,
+    state: Mutex<ProxyState>,
 }
 
 #[derive(Default)]
-struct Seen {
+struct ProxyState {
     /// By the server's id.
     servers: BTreeMap<u64, ExtraFields>,
     /// Whether an address is deleted with its server, by the address's id.
     addresses: BTreeMap<u64, bool>,
-    is_marked: bool,
+    has_marker_group: bool,
 }
 
 /// The server properties that cloudalone does not store.
@@ -41,14 +41,14 @@ struct ExtraFields {
     server_type: Option<Value>,
 }
 
-impl Project {
+impl ProjectProxy {
     /// Starts the proxy for the cloudalone at `upstream`.
-    pub async fn start_proxy(upstream: &str) -> Arc<Project> {
+    pub async fn start_proxy(upstream: &str) -> Arc<ProjectProxy> {
         let _ = rustls::crypto::ring::default_provider().install_default();
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}/v1", listener.local_addr().unwrap());
-        let (client, seen) = (reqwest::Client::new(), Mutex::default());
-        let project = Arc::new(Project { upstream: upstream.to_owned(), url, client, seen });
+        let (client, state) = (reqwest::Client::new(), Mutex::default());
+        let project = Arc::new(ProjectProxy { upstream: upstream.to_owned(), url, client, state });
         let app = Router::new().fallback(reply).with_state(project.clone());
         tokio::spawn(async move { axum::serve(listener, app).await });
         project
@@ -56,7 +56,7 @@ impl Project {
 
     /// Counts the billed addresses.
     pub fn addresses(&self) -> usize {
-        self.seen.lock().unwrap().addresses.len()
+        self.state.lock().unwrap().addresses.len()
     }
 
     /// Forwards a request to cloudalone.
@@ -67,7 +67,7 @@ impl Project {
         headers: &HeaderMap,
         body: String,
     ) -> (StatusCode, Value) {
-        let path = uri.path_and_query().unwrap().as_str().replace("per_page=50", PAGE);
+        let path = uri.path_and_query().unwrap().as_str().replace("per_page=50", PAGE_SIZE_PARAM);
         let mut request =
             self.client.request(method, format!("{}{path}", self.upstream)).body(body);
         for name in ["authorization", "content-type"] {
@@ -82,47 +82,50 @@ impl Project {
 }
 
 async fn reply(
-    State(project): State<Arc<Project>>,
+    State(project): State<Arc<ProjectProxy>>,
     method: Method,
     uri: Uri,
     headers: HeaderMap,
     body: String,
 ) -> Response {
-    let asked: Value = serde_json::from_str(&body).unwrap_or_default();
+    let request_json: Value = serde_json::from_str(&body).unwrap_or_default();
     let path: Vec<&str> = uri.path().trim_start_matches("/v1/").split('/').collect();
-    if let Some((status, reply)) = project.seen.lock().unwrap().own(&method, &path, &asked) {
+    if let Some((status, reply)) =
+        project.state.lock().unwrap().handle_locally(&method, &path, &request_json)
+    {
         return (status, reply.to_string()).into_response();
     }
     if let [_, id, _, "change_type"] = path[..] {
-        let uri = format!("/v1/server_types?name={}", asked["server_type"].as_str().unwrap());
+        let uri =
+            format!("/v1/server_types?name={}", request_json["server_type"].as_str().unwrap());
         let (_, mut types) =
             project.forward(Method::GET, &uri.parse().unwrap(), &headers, String::new()).await;
-        let mut seen = project.seen.lock().unwrap();
-        let made = seen.servers.get_mut(&id.parse().unwrap()).unwrap();
-        made.server_type = Some(types["server_types"][0].take());
+        let mut state = project.state.lock().unwrap();
+        let extra = state.servers.get_mut(&id.parse().unwrap()).unwrap();
+        extra.server_type = Some(types["server_types"][0].take());
         let action = json!({ "id": 1, "status": "success", "error": null });
         return (StatusCode::CREATED, json!({ "action": action }).to_string()).into_response();
     }
     let (status, mut reply) = project.forward(method.clone(), &uri, &headers, body).await;
-    let mut seen = project.seen.lock().unwrap();
+    let mut state = project.state.lock().unwrap();
     if status.is_success() {
         match (method.as_str(), &path[..]) {
-            ("POST", ["servers"]) => seen.record(&reply["server"]["id"], &asked["labels"]),
-            ("DELETE", ["servers", id]) => seen.forget(id.parse().unwrap()),
+            ("POST", ["servers"]) => state.record(&reply["server"]["id"], &request_json["labels"]),
+            ("DELETE", ["servers", id]) => state.forget(id.parse().unwrap()),
             _ => {}
         }
-        seen.complete(&mut reply);
+        state.add_missing_fields(&mut reply);
     }
     (status, reply.to_string()).into_response()
 }
 
-impl Seen {
+impl ProxyState {
     /// Handles the calls that cloudalone does not implement.
-    fn own(
+    fn handle_locally(
         &mut self,
         method: &Method,
         path: &[&str],
-        asked: &Value,
+        request_json: &Value,
     ) -> Option<(StatusCode, Value)> {
         let group = json!({ "id": 70, "name": "novacron" });
         let pages = json!({ "pagination": { "next_page": null } });
@@ -131,7 +134,9 @@ impl Seen {
             ("GET", ["placement_groups"]) => {
                 (StatusCode::OK, json!({ "placement_groups": [group], "meta": pages }))
             }
-            ("POST", ["placement_groups"]) if std::mem::replace(&mut self.is_marked, true) => {
+            ("POST", ["placement_groups"])
+                if std::mem::replace(&mut self.has_marker_group, true) =>
+            {
                 let error =
                     json!({ "code": "uniqueness_error", "message": "name is already used" });
                 (StatusCode::CONFLICT, json!({ "error": error }))
@@ -140,7 +145,8 @@ impl Seen {
                 (StatusCode::CREATED, json!({ "placement_group": group }))
             }
             ("PUT", ["primary_ips", id]) => {
-                self.addresses.insert(id.parse().unwrap(), asked["auto_delete"].as_bool().unwrap());
+                self.addresses
+                    .insert(id.parse().unwrap(), request_json["auto_delete"].as_bool().unwrap());
                 (StatusCode::OK, json!({ "primary_ip": {} }))
             }
             _ => return None,
@@ -156,11 +162,11 @@ impl Seen {
     }
 
     fn forget(&mut self, id: u64) {
-        self.addresses.retain(|address, ends| address / 10 != id || !*ends);
+        self.addresses.retain(|address, auto_delete| address / 10 != id || !*auto_delete);
     }
 
     /// Adds the fields that Hetzner's response would have.
-    fn complete(&self, reply: &mut Value) {
+    fn add_missing_fields(&self, reply: &mut Value) {
         if let Some(server) = reply.get_mut("server") {
             self.complete_server(server);
         }
@@ -182,9 +188,9 @@ impl Seen {
             }
             net["id"] = number.into();
         }
-        if let Some(made) = self.servers.get(&id) {
-            server["labels"] = made.labels.clone();
-            if let Some(server_type) = &made.server_type {
+        if let Some(extra) = self.servers.get(&id) {
+            server["labels"] = extra.labels.clone();
+            if let Some(server_type) = &extra.server_type {
                 server["server_type"] = server_type.clone();
             }
         }

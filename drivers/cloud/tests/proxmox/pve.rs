@@ -21,11 +21,11 @@ use serde_json::{Value, json};
 pub const TOKEN: &str = "novacron@pve!rent=01234567-89ab-cdef-0123-456789abcdef";
 
 /// The proxy, which acts as a Proxmox VE cluster that accepts [`TOKEN`].
-pub struct Pve {
+pub struct PveProxy {
     /// The proxy's URL.
     pub url: String,
     /// Whether the response to the next clone request is lost.
-    pub loses: AtomicBool,
+    pub lose_next_clone: AtomicBool,
     /// Uploaded files and their sizes, bytes.
     files: Mutex<BTreeMap<String, usize>>,
     /// The `vcpus` option of each VM that has it, by VMID. Updated whenever a VM's options are set.
@@ -35,9 +35,9 @@ pub struct Pve {
     login: Value,
 }
 
-impl Pve {
+impl PveProxy {
     /// Starts the proxy for the fakepve at `upstream`, trusting its certificate.
-    pub async fn start_proxy(upstream: String, certificate: &[u8]) -> Arc<Pve> {
+    pub async fn start_proxy(upstream: String, certificate: &[u8]) -> Arc<PveProxy> {
         let _ = rustls::crypto::ring::default_provider().install_default();
         let certificate = reqwest::Certificate::from_pem(certificate).unwrap();
         let client = reqwest::Client::builder().tls_certs_only([certificate]).build().unwrap();
@@ -47,16 +47,17 @@ impl Pve {
         let login: Value = serde_json::from_slice(&login.bytes().await.unwrap()).unwrap();
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
-        let (loses, login) = (AtomicBool::new(false), login["data"].clone());
+        let (lose_next_clone, login) = (AtomicBool::new(false), login["data"].clone());
         let (files, vcpus) = (Mutex::default(), Mutex::default());
-        let pve = Arc::new(Pve { url, loses, files, vcpus, upstream, client, login });
+        let pve =
+            Arc::new(PveProxy { url, lose_next_clone, files, vcpus, upstream, client, login });
         let app = Router::new().fallback(reply).with_state(pve.clone());
         tokio::spawn(async move { axum::serve(listener, app).await });
         pve
     }
 }
 
-impl Pve {
+impl PveProxy {
     fn request(&self, method: Method, path: &str) -> reqwest::RequestBuilder {
         let login = |name: &str| self.login[name].as_str().unwrap();
         self.client
@@ -102,7 +103,7 @@ impl Pve {
     }
 
     /// Handles the upload and listing of files to import.
-    fn store(&self, path: &str, body: &str) -> Option<Value> {
+    fn handle_storage(&self, path: &str, body: &str) -> Option<Value> {
         let mut files = self.files.lock().unwrap();
         if path.ends_with("/upload") {
             let (head, data) = body.rsplit_once("\r\n\r\n").unwrap();
@@ -118,16 +119,16 @@ impl Pve {
 
     /// Rewrites a request that imports a disk into one for an empty disk.
     fn without_import(&self, body: &str) -> Option<String> {
-        let (start_proxy, rest) = body.split_once("%3A0%2Cimport-from%3D")?;
+        let (before, rest) = body.split_once("%3A0%2Cimport-from%3D")?;
         let (volume, after) = rest.split_once('&').unwrap_or((rest, ""));
         let volume = volume.replace("%3A", ":").replace("%2F", "/");
         assert!(self.files.lock().unwrap().contains_key(&volume), "there is no {volume}");
-        Some(format!("{start_proxy}%3A3&{after}"))
+        Some(format!("{before}%3A3&{after}"))
     }
 }
 
 async fn reply(
-    State(pve): State<Arc<Pve>>,
+    State(pve): State<Arc<PveProxy>>,
     method: Method,
     uri: Uri,
     headers: HeaderMap,
@@ -136,7 +137,7 @@ async fn reply(
     if headers["authorization"] != format!("PVEAPIToken={TOKEN}") {
         return StatusCode::UNAUTHORIZED.into_response();
     }
-    if let Some(data) = pve.store(uri.path(), &body) {
+    if let Some(data) = pve.handle_storage(uri.path(), &body) {
         return json!({ "success": 1, "data": data }).to_string().into_response();
     }
     let body = pve.without_import(&body).unwrap_or(body);
@@ -154,7 +155,7 @@ async fn reply(
     }
     let reply = request.send().await.unwrap();
     let (status, text) = (reply.status(), reply.text().await.unwrap());
-    if uri.path().ends_with("/clone") && pve.loses.swap(false, Ordering::Relaxed) {
+    if uri.path().ends_with("/clone") && pve.lose_next_clone.swap(false, Ordering::Relaxed) {
         return StatusCode::BAD_GATEWAY.into_response();
     }
     let mut actual: Value = serde_json::from_str(&text).unwrap();

@@ -3,37 +3,37 @@
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use cloud::{Cloud, Fault, Machine, Simulated, State, ZoneDriver};
-use domain::{disk::Disks, instance::Observed, rental::Rental};
+use domain::{disk::DesiredDisks, instance::ObservedState, rental::Rental};
 use drivers::{Driver, ErrorKind, LaunchSpec};
 
-use super::node::{driver, fence, foreign_machine, order, region, release, rent};
+use super::node::{driver, fence, foreign_machine, launch_spec, region, release, rent};
 
-const ID: &str = "m-legacy";
+const FOREIGN_ID: &str = "m-legacy";
 
 /// Creates a region with one foreign machine.
 fn region_with_foreign() -> (Arc<Simulated>, ZoneDriver) {
     let cloud = region();
-    cloud.add_machine(foreign_machine(ID));
+    cloud.add_machine(foreign_machine(FOREIGN_ID));
     let driver = driver(&cloud);
     (cloud, driver)
 }
 
 /// Builds the launch spec that the cluster sends once it has accepted the adoption.
-async fn adoption(driver: &ZoneDriver, since: u64) -> LaunchSpec {
-    let found = driver.adoptable(ID).await.unwrap();
+async fn adoption_spec(driver: &ZoneDriver, since: u64) -> LaunchSpec {
+    let found = driver.adoptable(FOREIGN_ID).await.unwrap();
     assert_eq!((found.obstacles.len(), found.spec.vcpus), (0, 2), "{found:?}");
-    let order = order(1, since, 1);
-    let machine = found.spec.rent.unwrap().machine.unwrap();
-    let rental = Rental { machine, ..Rental::clone(order.rental.as_ref().unwrap()) };
-    let disks = Disks { adopted: true, ..Disks::default() };
-    LaunchSpec { vm: found.vm, rental: Some(Arc::new(rental)), disks, ..order }
+    let launch = launch_spec(1, since, 1);
+    let machine_type = found.spec.rent.unwrap().machine_type.unwrap();
+    let rental = Rental { machine_type, ..Rental::clone(launch.rental.as_ref().unwrap()) };
+    let disks = DesiredDisks { adopted: true, ..DesiredDisks::default() };
+    LaunchSpec { vm: found.vm, rental: Some(Arc::new(rental)), disks, ..launch }
 }
 
 /// Asserts that only the machine exists and that it runs. Returns whether it is tagged.
 fn is_tagged(cloud: &Simulated) -> bool {
-    let billed = cloud.billed();
+    let billed = cloud.billed_machines();
     let seen: Vec<_> = billed.iter().map(|it| (it.id.as_str(), it.state)).collect();
-    assert_eq!(seen, [(ID, State::Running)]);
+    assert_eq!(seen, [(FOREIGN_ID, State::Running)]);
     billed[0].key.is_some()
 }
 
@@ -46,31 +46,31 @@ async fn machine_keeps_running_through_any_fault_during_adoption() {
         Fault::Refuse(ErrorKind::Throttled),
     ] {
         let (cloud, first) = region_with_foreign();
-        let order = adoption(&first, 2).await;
+        let launch = adoption_spec(&first, 2).await;
         cloud.inject(fault);
-        let _ = first.prepare(&order).await;
+        let _ = first.prepare(&launch).await;
         is_tagged(&cloud);
         // The node crashes, and another one resumes.
         let next = driver(&cloud);
-        rent(&next, &LaunchSpec { lease: fence(3), ..order.clone() }).await.unwrap();
+        rent(&next, &LaunchSpec { lease_fence: fence(3), ..launch.clone() }).await.unwrap();
         assert!(is_tagged(&cloud), "{fault:?}");
-        assert_eq!(next.observe(order.vm).await.unwrap().observed, Observed::Running);
+        assert_eq!(next.observe(launch.vm).await.unwrap().observed, ObservedState::Running);
         for _ in 0..5 {
             next.observe_all().await.unwrap();
             tokio::time::sleep(Duration::from_secs(60)).await;
         }
         assert!(is_tagged(&cloud), "{fault:?}");
-        release(&next, order.vm, order.fence).await.unwrap();
-        assert_eq!(cloud.billed(), [], "it goes with its VM");
+        release(&next, launch.vm, launch.fence).await.unwrap();
+        assert_eq!(cloud.billed_machines(), [], "it goes with its VM");
     }
 }
 
 #[tokio::test(start_paused = true)]
 async fn deleting_a_vm_before_its_machine_is_tagged_keeps_the_machine() {
     let (cloud, driver) = region_with_foreign();
-    let order = adoption(&driver, 2).await;
-    release(&driver, order.vm, order.fence).await.unwrap();
-    assert!(driver.prepare(&order).await.is_err(), "its VM is gone");
+    let launch = adoption_spec(&driver, 2).await;
+    release(&driver, launch.vm, launch.fence).await.unwrap();
+    assert!(driver.prepare(&launch).await.is_err(), "its VM is gone");
     assert!(!is_tagged(&cloud));
 }
 
@@ -78,26 +78,29 @@ async fn deleting_a_vm_before_its_machine_is_tagged_keeps_the_machine() {
 #[tokio::test(start_paused = true)]
 async fn users_copy_of_an_adopted_machine_is_never_touched() {
     let (cloud, driver) = region_with_foreign();
-    let order = adoption(&driver, 2).await;
-    rent(&driver, &order).await.unwrap();
-    let key = cloud.billed()[0].key;
+    let launch = adoption_spec(&driver, 2).await;
+    rent(&driver, &launch).await.unwrap();
+    let key = cloud.billed_machines()[0].key;
     cloud.add_machine(Machine { key, ..foreign_machine("m-copy") });
     tokio::time::sleep(Duration::from_secs(120)).await;
     driver.observe_all().await.unwrap();
     let foreign = driver.foreign().await.unwrap();
     assert_eq!(foreign.iter().map(|it| it.uuid.as_str()).collect::<Vec<_>>(), ["m-copy"]);
     assert!(driver.adoptable("m-copy").await.unwrap().obstacles[0].contains("remove its tags"));
-    assert_eq!(driver.orphans(&[order.vm].into()).await.unwrap(), []);
+    assert_eq!(driver.orphans(&[launch.vm].into()).await.unwrap(), []);
     // Without a VM it is an orphan, kept until a user deletes it.
     let orphans = driver.orphans(&BTreeSet::new()).await.unwrap();
-    assert_eq!(orphans.iter().map(|it| it.id.as_str()).collect::<Vec<_>>(), [ID]);
+    assert_eq!(orphans.iter().map(|it| it.id.as_str()).collect::<Vec<_>>(), [FOREIGN_ID]);
 
-    cloud.set_state(ID, State::Ended);
+    cloud.set_state(FOREIGN_ID, State::Ended);
     tokio::time::sleep(Duration::from_secs(120)).await;
-    assert_eq!(driver.observe(order.vm).await.unwrap().observed, Observed::Absent);
-    let refused = driver.prepare(&order).await.unwrap_err();
+    assert_eq!(driver.observe(launch.vm).await.unwrap().observed, ObservedState::Absent);
+    let refused = driver.prepare(&launch).await.unwrap_err();
     assert_eq!(refused.kind, ErrorKind::Permanent, "no other machine has its disks: {refused}");
-    assert_eq!(cloud.billed().iter().map(|it| it.id.as_str()).collect::<Vec<_>>(), ["m-copy"]);
-    release(&driver, order.vm, order.fence).await.unwrap();
+    assert_eq!(
+        cloud.billed_machines().iter().map(|it| it.id.as_str()).collect::<Vec<_>>(),
+        ["m-copy"]
+    );
+    release(&driver, launch.vm, launch.fence).await.unwrap();
     assert_eq!(cloud.machine("m-copy").await.unwrap().state, State::Running);
 }

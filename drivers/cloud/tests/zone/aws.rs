@@ -3,28 +3,28 @@
 use cloud::Kind;
 use domain::{
     host::Shortage,
-    instance::{Ended, Observed},
+    instance::{EndReason, ObservedState},
 };
 use drivers::{Driver, ErrorKind, ExpectedMachine, LaunchSpec, Market};
 
 use super::{
     mock_api::{MockApi, key},
-    node::{ZONE, order, resized},
+    node::{ZONE, launch_spec, resized},
 };
 
-fn web() -> LaunchSpec {
-    order(1, 2, 1)
+fn web_launch() -> LaunchSpec {
+    launch_spec(1, 2, 1)
 }
 
 /// Builds EC2's XML for the test VM's machine.
-fn instance(machine: &str, state: &str, reason: &str, has_tags: bool) -> String {
-    let key = key(&web());
+fn instance(machine_type: &str, state: &str, reason: &str, has_tags: bool) -> String {
+    let key = key(&web_launch());
     let tags = key
         .tags()
         .map(|(name, value)| format!("<item><key>{name}</key><value>{value}</value></item>"));
     let tags = if has_tags { tags.concat() } else { String::new() };
     format!(
-        "<instancesSet><item><instanceId>i-1</instanceId><instanceType>{machine}</instanceType>\
+        "<instancesSet><item><instanceId>i-1</instanceId><instanceType>{machine_type}</instanceType>\
          <instanceState><name>{state}</name></instanceState><clientToken>{key}</clientToken>\
          <placement><availabilityZone>{ZONE}</availabilityZone></placement><tagSet>{tags}</tagSet>\
          <stateReason><code>{reason}</code><message>{reason}: details</message></stateReason></item></instancesSet>"
@@ -79,7 +79,7 @@ async fn failed_launch_is_an_auth_error_only_for_bad_credentials() {
         (400, "InsufficientFreeAddressesInSubnet", "", Capacity, "Subnet", Some(Shortage::Zone)),
     ] {
         let node = ec2(refusal(status, code, message), String::new()).await.driver();
-        let error = node.prepare(&web()).await.unwrap_err();
+        let error = node.prepare(&web_launch()).await.unwrap_err();
         assert_eq!((error.kind, node.shortage(&error)), (kind, shortage), "{code}: {error}");
         assert!(error.message.contains(part), "{code}: {error}");
     }
@@ -89,7 +89,7 @@ async fn failed_launch_is_an_auth_error_only_for_bad_credentials() {
 async fn launches_are_delayed_while_aws_verifies_the_account() {
     let ec2 = ec2(refusal(400, "PendingVerification", ""), String::new()).await;
     let node = ec2.driver();
-    for order in [web(), web(), order(2, 3, 1)] {
+    for order in [web_launch(), web_launch(), launch_spec(2, 3, 1)] {
         assert_eq!(node.prepare(&order).await.unwrap_err().kind, ErrorKind::Transient);
     }
     assert_eq!(ec2.requests("=RunInstances").len(), 1);
@@ -107,12 +107,12 @@ async fn failed_launch_is_permanent_unless_capacity_was_lacking() {
     ] {
         let ec2 = ec2_listing(instance("small-1", "terminated", reason, true)).await;
         // The second driver has taken the zone over, and finds the machine in a listing.
-        for order in [web(), order(1, 2, 3)] {
+        for order in [web_launch(), launch_spec(1, 2, 3)] {
             let node = ec2.driver();
             let error = node.prepare(&order).await.unwrap_err();
             assert_eq!(error.kind, kind, "{error}");
             assert!(error.message.contains(reason), "{error}");
-            assert_eq!(node.observe(order.vm).await.unwrap().observed, Observed::Absent);
+            assert_eq!(node.observe(order.vm).await.unwrap().observed, ObservedState::Absent);
         }
         assert_eq!(ec2.requests("=RunInstances").len(), 1, "{reason}");
     }
@@ -121,15 +121,19 @@ async fn failed_launch_is_permanent_unless_capacity_was_lacking() {
 #[tokio::test]
 async fn stop_by_aws_is_not_reported_as_a_guest_shutdown() {
     for (reason, ended) in [
-        ("Server.ScheduledStop", Ended::Crashed),
-        ("Client.UserInitiatedShutdown", Ended::Killed),
-        ("Client.InstanceInitiatedShutdown", Ended::Shutdown),
-        ("Client.UserInitiatedHibernate", Ended::Shutdown),
+        ("Server.ScheduledStop", EndReason::Crashed),
+        ("Client.UserInitiatedShutdown", EndReason::Killed),
+        ("Client.InstanceInitiatedShutdown", EndReason::Shutdown),
+        ("Client.UserInitiatedHibernate", EndReason::Shutdown),
     ] {
         let node = ec2_listing(instance("small-1", "stopped", reason, true)).await.driver();
-        assert_eq!(node.observe(web().vm).await.unwrap().observed, Observed::Stopped(ended));
-        let names_it = node.status_message(web().vm).is_some_and(|notice| notice.contains(reason));
-        assert_eq!(names_it, ended != Ended::Shutdown, "{reason}");
+        assert_eq!(
+            node.observe(web_launch().vm).await.unwrap().observed,
+            ObservedState::Stopped(ended)
+        );
+        let mentions_cause =
+            node.status_message(web_launch().vm).is_some_and(|notice| notice.contains(reason));
+        assert_eq!(mentions_cause, ended != EndReason::Shutdown, "{reason}");
     }
 }
 
@@ -137,9 +141,9 @@ async fn stop_by_aws_is_not_reported_as_a_guest_shutdown() {
 async fn a_preempted_machine_is_recognized_without_its_tags() {
     for id in [None, Some("i-1".to_owned())] {
         let machine = instance("small-1", "terminated", "Server.SpotInstanceTermination", false);
-        let (node, order) = (ec2_listing(machine).await.driver(), web());
+        let (node, order) = (ec2_listing(machine).await.driver(), web_launch());
         node.expect_machines([(order.vm, ExpectedMachine { since: order.fence, id })].into());
-        assert_eq!(node.observe(order.vm).await.unwrap().observed, Observed::Absent);
+        assert_eq!(node.observe(order.vm).await.unwrap().observed, ObservedState::Absent);
         assert!(node.was_preempted(order.vm));
     }
 }
@@ -147,7 +151,7 @@ async fn a_preempted_machine_is_recognized_without_its_tags() {
 #[tokio::test]
 async fn a_graceful_reboot_does_not_stop_the_machine() {
     let ec2 = ec2_listing(instance("small-1", "running", "", true)).await;
-    let (node, order) = (ec2.driver(), web());
+    let (node, order) = (ec2.driver(), web_launch());
     node.observe(order.vm).await.unwrap();
     assert!(node.machine(order.vm).unwrap().graceful_reboot);
     node.reboot_gracefully(order.vm, order.fence).await.unwrap();
@@ -173,18 +177,18 @@ async fn with_capacity_for(available: &'static str) -> MockApi {
 
 #[tokio::test]
 async fn a_machine_starts_with_its_old_type_if_the_new_one_is_sold_out() {
-    let (node, order) = (with_capacity_for("small-1").await.driver(), order(1, 2, 3));
+    let (node, order) = (with_capacity_for("small-1").await.driver(), launch_spec(1, 2, 3));
     node.start(&resized(&order, "large-4")).await.unwrap();
     let seen = node.observe(order.vm).await.unwrap();
-    assert_eq!((seen.observed, seen.generation), (Observed::Running, None));
-    assert_eq!(node.machine(order.vm).unwrap().machine, "small-1");
+    assert_eq!((seen.observed, seen.generation), (ObservedState::Running, None));
+    assert_eq!(node.machine(order.vm).unwrap().machine_type, "small-1");
     assert!(node.status_message(order.vm).unwrap().contains("none left"));
 }
 
 #[tokio::test]
 async fn a_start_without_capacity_is_not_repeated_at_once() {
     let ec2 = with_capacity_for("none").await;
-    let (node, order) = (ec2.driver(), order(1, 2, 3));
+    let (node, order) = (ec2.driver(), launch_spec(1, 2, 3));
     for kind in [ErrorKind::Capacity, ErrorKind::Transient, ErrorKind::Transient] {
         assert_eq!(node.start(&order).await.unwrap_err().kind, kind);
     }
@@ -222,8 +226,9 @@ fn a_profile_that_names_other_credentials_is_refused() {
     {
         let file = format!("[default]\n{keys}\n{field}=hidden\n[plain]\n{keys}");
         let problem = cloud::read(Kind::Aws, file.as_bytes(), "").unwrap_err().to_string();
-        let names_it = problem.starts_with(&format!("{} is not supported", field.to_lowercase()));
-        assert!(names_it && !problem.contains("hidden"), "{problem}");
+        let mentions_cause =
+            problem.starts_with(&format!("{} is not supported", field.to_lowercase()));
+        assert!(mentions_cause && !problem.contains("hidden"), "{problem}");
         cloud::read(Kind::Aws, file.as_bytes(), "plain").unwrap();
     }
 }

@@ -3,10 +3,10 @@
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use cloud::{Fault, Key, Machine, RentedRegion, State};
-use domain::instance::Observed;
+use domain::instance::ObservedState;
 use drivers::{Driver, ErrorKind, LaunchSpec, Market, owner::orphan_id};
 
-use super::node::{ZONE, driver, driver_of, fence, id, order, region, release, rent};
+use super::node::{ZONE, driver, driver_with_lease, fence, id, launch_spec, region, release, rent};
 
 /// A scenario for one VM. It must lead to one machine, and after the release to none.
 struct Scenario {
@@ -22,7 +22,7 @@ struct Scenario {
 async fn exactly_one_machine_is_rented_despite_faults_and_takeovers() {
     use Fault::{FailPage, LoseResponse, Refuse, TruncateListing};
     let scenario = |name, faults, late, taken_over| Scenario { name, faults, late, taken_over };
-    let stories = [
+    let scenarios = [
         scenario("nothing goes wrong", &[], 0, false),
         scenario("an answer is lost", &[LoseResponse], 0, false),
         scenario("two answers are lost", &[LoseResponse, LoseResponse], 0, false),
@@ -50,34 +50,42 @@ async fn exactly_one_machine_is_rented_despite_faults_and_takeovers() {
             false,
         ),
     ];
-    for Scenario { name, faults, late, taken_over } in stories {
-        for keeps in [true, false] {
-            let case = format!("{name}; the cloud keeps keys: {keeps}");
+    for Scenario { name, faults, late, taken_over } in scenarios {
+        for is_idempotent in [true, false] {
+            let case = format!("{name}; the cloud keeps keys: {is_idempotent}");
             let cloud = region();
-            cloud.set_idempotent(keeps);
+            cloud.set_idempotent(is_idempotent);
             cloud.delay_listing(Duration::from_secs(late));
             faults.iter().for_each(|fault| cloud.inject(*fault));
             let mut node = driver(&cloud);
-            let mut order = order(1, 2, 1);
+            let mut order = launch_spec(1, 2, 1);
             let _ = node.prepare(&order).await;
             if taken_over {
-                (node, order.lease) = (driver(&cloud), fence(3));
+                (node, order.lease_fence) = (driver(&cloud), fence(3));
             }
             rent(&node, &order).await.expect(&case);
             // A silently truncated listing can cause a temporary duplicate.
             if !faults.contains(&TruncateListing) {
-                assert_eq!(cloud.billed().len(), 1, "{case}: it was rented twice");
+                assert_eq!(cloud.billed_machines().len(), 1, "{case}: it was rented twice");
             }
-            assert_eq!(node.observe(order.vm).await.unwrap().observed, Observed::Running, "{case}");
+            assert_eq!(
+                node.observe(order.vm).await.unwrap().observed,
+                ObservedState::Running,
+                "{case}"
+            );
             cloud.clear_faults();
             tokio::time::sleep(Duration::from_secs(90)).await;
             let all = node.observe_all().await.unwrap();
             assert_eq!((all.instances.len(), all.errors.len()), (1, 0), "{case}");
-            assert_eq!(cloud.billed().len(), 1, "{case}");
+            assert_eq!(cloud.billed_machines().len(), 1, "{case}");
             release(&node, order.vm, order.fence).await.expect(&case);
-            assert_eq!(node.observe(order.vm).await.unwrap().observed, Observed::Absent, "{case}");
+            assert_eq!(
+                node.observe(order.vm).await.unwrap().observed,
+                ObservedState::Absent,
+                "{case}"
+            );
             tokio::time::sleep(Duration::from_secs(90)).await;
-            assert_eq!(cloud.billed(), [], "{case}");
+            assert_eq!(cloud.billed_machines(), [], "{case}");
         }
     }
 }
@@ -88,24 +96,24 @@ async fn leftover_is_not_mistaken_for_the_next_machine() {
     let cloud = region();
     cloud.leave_leftovers(true);
     cloud.inject(Fault::FailLaunch);
-    let (node, first) = (driver(&cloud), order(1, 2, 1));
+    let (node, first) = (driver(&cloud), launch_spec(1, 2, 1));
     assert_eq!(node.prepare(&first).await.unwrap_err().kind, ErrorKind::Capacity);
-    assert!(cloud.billed()[0].is_leftover());
+    assert!(cloud.billed_machines()[0].is_leftover());
     // The VM was placed again, and the node crashed before requesting the next machine.
-    let (node, second) = (driver(&cloud), order(1, 3, 4));
-    assert_eq!(node.observe(second.vm).await.unwrap().observed, Observed::Absent);
+    let (node, second) = (driver(&cloud), launch_spec(1, 3, 4));
+    assert_eq!(node.observe(second.vm).await.unwrap().observed, ObservedState::Absent);
     rent(&node, &second).await.unwrap();
-    assert_eq!(node.observe(second.vm).await.unwrap().observed, Observed::Running);
+    assert_eq!(node.observe(second.vm).await.unwrap().observed, ObservedState::Running);
     for orphan in node.orphans(&[second.vm].into()).await.unwrap() {
         node.delete_orphan(&orphan.id).await.unwrap();
     }
-    let keys: Vec<_> = cloud.billed().iter().map(|it| it.key.unwrap().since).collect();
+    let keys: Vec<_> = cloud.billed_machines().iter().map(|it| it.key.unwrap().since).collect();
     assert_eq!(keys, [fence(3)]);
     release(&node, second.vm, second.fence).await.unwrap();
     tokio::time::sleep(Duration::from_secs(90)).await;
     node.observe_all().await.unwrap();
     tokio::time::sleep(Duration::from_secs(1)).await;
-    assert_eq!(cloud.billed(), []);
+    assert_eq!(cloud.billed_machines(), []);
 }
 
 /// Clouds list machines, NICs and disks separately, so a NIC may be listed before its machine.
@@ -114,13 +122,13 @@ async fn nic_of_an_unlisted_machine_is_not_mistaken_for_the_machine() {
     let cloud = region();
     cloud.delay_listing(Duration::from_secs(3));
     cloud.inject(Fault::LoseResponse);
-    let (node, order) = (driver(&cloud), order(1, 2, 1));
+    let (node, order) = (driver(&cloud), launch_spec(1, 2, 1));
     assert_eq!(node.prepare(&order).await.unwrap_err().kind, ErrorKind::Ambiguous);
     cloud.delay_listing(Duration::ZERO);
-    let machine = cloud.billed().remove(0);
+    let machine = cloud.billed_machines().remove(0);
     let nic = Machine {
         id: "card".to_owned(),
-        machine: String::new(),
+        machine_type: String::new(),
         state: State::Broken,
         ..machine.clone()
     };
@@ -130,8 +138,8 @@ async fn nic_of_an_unlisted_machine_is_not_mistaken_for_the_machine() {
     assert_eq!(node.prepare(&order).await.unwrap_err().kind, ErrorKind::Conflict);
     tokio::time::sleep(Duration::from_secs(5)).await;
     node.prepare(&order).await.unwrap();
-    assert_eq!(node.observe(order.vm).await.unwrap().observed, Observed::Running);
-    assert!(cloud.billed().iter().any(|it| it.id == machine.id), "the machine was ended");
+    assert_eq!(node.observe(order.vm).await.unwrap().observed, ObservedState::Running);
+    assert!(cloud.billed_machines().iter().any(|it| it.id == machine.id), "the machine was ended");
 }
 
 #[tokio::test(start_paused = true)]
@@ -140,10 +148,10 @@ async fn every_refusal_keeps_its_kind_and_leaves_no_machine() {
     for (fault, kind) in refusals.into_iter().chain([(Fault::FailLaunch, ErrorKind::Capacity)]) {
         let cloud = region();
         let node = driver(&cloud);
-        let order = order(1, 2, 1);
+        let order = launch_spec(1, 2, 1);
         cloud.inject(fault);
         assert_eq!(node.prepare(&order).await.unwrap_err().kind, kind, "{fault:?}");
-        assert_eq!(cloud.billed(), [], "{fault:?}");
+        assert_eq!(cloud.billed_machines(), [], "{fault:?}");
         let seen = node.observe(order.vm).await;
         let again = rent(&node, &order).await;
         match kind {
@@ -154,7 +162,7 @@ async fn every_refusal_keeps_its_kind_and_leaves_no_machine() {
             }
             // The driver does not retry a refused key: the cluster must place the VM again, which gives a new key.
             ErrorKind::Capacity | ErrorKind::Quota => {
-                assert_eq!(seen.unwrap().observed, Observed::Absent, "{fault:?}");
+                assert_eq!(seen.unwrap().observed, ObservedState::Absent, "{fault:?}");
                 assert_eq!(again.unwrap_err().kind, kind, "{fault:?}");
             }
             ErrorKind::Transient
@@ -164,12 +172,12 @@ async fn every_refusal_keeps_its_kind_and_leaves_no_machine() {
             | ErrorKind::Locked
             | ErrorKind::Auth
             | ErrorKind::Fenced => {
-                assert_eq!(seen.unwrap().observed, Observed::Absent, "{fault:?}");
+                assert_eq!(seen.unwrap().observed, ObservedState::Absent, "{fault:?}");
                 again.unwrap();
             }
         }
         let refused = matches!(kind, ErrorKind::Capacity | ErrorKind::Quota);
-        assert_eq!(cloud.billed().len(), usize::from(!refused), "{fault:?}");
+        assert_eq!(cloud.billed_machines().len(), usize::from(!refused), "{fault:?}");
     }
 }
 
@@ -177,9 +185,9 @@ async fn every_refusal_keeps_its_kind_and_leaves_no_machine() {
 async fn expired_credentials_change_nothing_and_valid_ones_resume_work() {
     let cloud = region();
     let node = driver(&cloud);
-    let [first, second] = [order(1, 2, 1), order(2, 3, 1)];
+    let [first, second] = [launch_spec(1, 2, 1), launch_spec(2, 3, 1)];
     rent(&node, &first).await.unwrap();
-    cloud.expire(true);
+    cloud.set_credentials_expired(true);
     tokio::time::sleep(Duration::from_secs(90)).await;
     let refusals = [
         node.prepare(&second).await.unwrap_err(),
@@ -190,17 +198,17 @@ async fn expired_credentials_change_nothing_and_valid_ones_resume_work() {
         node.release(first.vm, first.fence).await.unwrap_err(),
     ];
     assert_eq!(refusals.map(|error| error.kind), [ErrorKind::Auth; 6]);
-    cloud.expire(false);
+    cloud.set_credentials_expired(false);
     rent(&node, &second).await.unwrap();
     release(&node, first.vm, first.fence).await.unwrap();
-    let left: Vec<_> = cloud.billed().iter().map(|it| it.key.unwrap().vm).collect();
+    let left: Vec<_> = cloud.billed_machines().iter().map(|it| it.key.unwrap().vm).collect();
     assert_eq!(left, [second.vm]);
 }
 
 #[tokio::test(start_paused = true)]
 async fn foreign_machines_are_counted_and_never_touched() {
     let cloud = region();
-    let order = order(1, 2, 1);
+    let order = launch_spec(1, 2, 1);
     let key = Key { cluster: id(9), vm: order.vm, since: fence(2) };
     for (name, key) in [("without a key", None), ("another cluster's", Some(key))] {
         cloud.add_machine(Machine {
@@ -208,18 +216,18 @@ async fn foreign_machines_are_counted_and_never_touched() {
             name: name.to_owned(),
             key,
             zone: ZONE.to_owned(),
-            machine: "small-1".to_owned(),
+            machine_type: "small-1".to_owned(),
             state: State::Running,
             fault: None,
             addresses: Vec::new(),
             preempted: false,
-            token: None,
+            client_token: None,
             disk_mib: 0,
         });
     }
-    let foreign = cloud.billed();
+    let foreign = cloud.billed_machines();
     let node = driver(&cloud);
-    assert_eq!(node.inventory().await.unwrap().foreign, 2);
+    assert_eq!(node.inventory().await.unwrap().foreign_count, 2);
     let names: Vec<_> = node.foreign().await.unwrap().into_iter().map(|it| it.name).collect();
     assert_eq!(names, ["without a key", "another cluster's"]);
     assert_eq!(node.observe_all().await.unwrap(), Default::default());
@@ -229,9 +237,9 @@ async fn foreign_machines_are_counted_and_never_touched() {
     for id in [orphan_id(order.vm, fence(2)), "without a key".to_owned()] {
         node.delete_orphan(&id).await.unwrap();
     }
-    assert_eq!(cloud.billed(), foreign);
+    assert_eq!(cloud.billed_machines(), foreign);
     release(&node, order.vm, order.fence).await.unwrap();
-    assert_eq!(cloud.billed(), foreign);
+    assert_eq!(cloud.billed_machines(), foreign);
 }
 
 /// An incomplete listing makes no driver delete or rent anything.
@@ -239,11 +247,11 @@ async fn foreign_machines_are_counted_and_never_touched() {
 async fn truncated_listing_does_not_prove_absence() {
     let cloud = region();
     let node = driver(&cloud);
-    let orders = [order(1, 2, 1), order(2, 3, 1), order(3, 4, 1)];
+    let orders = [launch_spec(1, 2, 1), launch_spec(2, 3, 1), launch_spec(3, 4, 1)];
     for order in &orders {
         rent(&node, order).await.unwrap();
     }
-    let rented = cloud.billed();
+    let rented = cloud.billed_machines();
     let other = driver(&cloud);
     for sweep in 0..30 {
         cloud.inject(if sweep % 3 == 0 { Fault::FailPage } else { Fault::TruncateListing });
@@ -251,30 +259,30 @@ async fn truncated_listing_does_not_prove_absence() {
             let _ = node.observe_all().await;
             for order in &orders {
                 let seen = node.observe(order.vm).await.map(|seen| seen.observed);
-                let absent = seen == Ok(Observed::Absent);
+                let absent = seen == Ok(ObservedState::Absent);
                 assert!(!absent, "sweep {sweep}: {} is taken for absent", order.name);
             }
         }
         tokio::time::sleep(Duration::from_secs(1)).await;
     }
-    assert_eq!(cloud.billed(), rented);
+    assert_eq!(cloud.billed_machines(), rented);
 }
 
 #[tokio::test(start_paused = true)]
 async fn machine_deleted_by_a_user_is_not_rented_again_under_its_key() {
     let cloud = region();
     let node = driver(&cloud);
-    let old = order(1, 2, 1);
+    let old = launch_spec(1, 2, 1);
     rent(&node, &old).await.unwrap();
-    cloud.set_state(&cloud.billed()[0].id, State::Ended);
-    assert_eq!(node.observe(old.vm).await.unwrap().observed, Observed::Absent);
+    cloud.set_state(&cloud.billed_machines()[0].id, State::Ended);
+    assert_eq!(node.observe(old.vm).await.unwrap().observed, ObservedState::Absent);
     for node in [node, driver(&cloud)] {
-        assert_eq!(rent(&node, &order(1, 2, 3)).await.unwrap_err().kind, ErrorKind::Capacity);
-        assert_eq!(cloud.billed(), []);
+        assert_eq!(rent(&node, &launch_spec(1, 2, 3)).await.unwrap_err().kind, ErrorKind::Capacity);
+        assert_eq!(cloud.billed_machines(), []);
     }
     let node = driver(&cloud);
-    rent(&node, &order(1, 5, 4)).await.unwrap();
-    assert_eq!(cloud.billed().len(), 1);
+    rent(&node, &launch_spec(1, 5, 4)).await.unwrap();
+    assert_eq!(cloud.billed_machines().len(), 1);
 }
 
 /// A leftover may be a disk that the cloud does not list. It is deleted only if no guest has written to it.
@@ -283,12 +291,12 @@ async fn leftovers_of_a_machine_that_fails_late_are_deleted() {
     for disks_created in [false, true] {
         let cloud = region();
         let node = driver(&cloud);
-        let order = LaunchSpec { disks_created, ..order(1, 2, 1) };
+        let order = LaunchSpec { disks_created, ..launch_spec(1, 2, 1) };
         rent(&node, &order).await.unwrap();
-        let machine = cloud.billed().remove(0);
+        let machine = cloud.billed_machines().remove(0);
         cloud.set_state(&machine.id, State::Ended);
         let id = "disk".to_owned();
-        let disk = Machine { id, machine: String::new(), state: State::Broken, ..machine };
+        let disk = Machine { id, machine_type: String::new(), state: State::Broken, ..machine };
         cloud.add_machine(disk);
         if !disks_created {
             // The VM waits until the leftover can be deleted.
@@ -298,7 +306,7 @@ async fn leftovers_of_a_machine_that_fails_late_are_deleted() {
         for _ in 0..2 {
             assert_eq!(node.prepare(&order).await.unwrap_err().kind, ErrorKind::Capacity);
             tokio::time::sleep(Duration::from_secs(1)).await;
-            assert_eq!(cloud.billed().len(), usize::from(disks_created));
+            assert_eq!(cloud.billed_machines().len(), usize::from(disks_created));
         }
     }
 }
@@ -308,33 +316,33 @@ async fn leftovers_of_a_machine_that_fails_late_are_deleted() {
 async fn a_machine_that_breaks_after_it_ran_is_kept() {
     let cloud = region();
     let node = driver(&cloud);
-    let order = order(1, 2, 1);
+    let order = launch_spec(1, 2, 1);
     rent(&node, &order).await.unwrap();
-    cloud.set_state(&cloud.billed()[0].id, State::Broken);
+    cloud.set_state(&cloud.billed_machines()[0].id, State::Broken);
     let order = LaunchSpec { disks_created: true, ..order };
     // A repeated start recreates the instance, so `prepare` is checked too.
     for asked in [node.start(&order).await, node.prepare(&order).await] {
         assert_eq!(asked.unwrap_err().kind, ErrorKind::Permanent);
     }
-    assert_eq!(cloud.billed().len(), 1);
+    assert_eq!(cloud.billed_machines().len(), 1);
 }
 
 /// Only the older machine has the guest's data, however the ids sort.
 #[tokio::test(start_paused = true)]
 async fn older_of_two_machines_with_one_key_is_kept() {
-    for (id, is_new) in [("m-99", true), ("m-0", true), ("m-99", false), ("m-0", false)] {
+    for (id, is_new_driver) in [("m-99", true), ("m-0", true), ("m-99", false), ("m-0", false)] {
         let cloud = region();
         cloud.set_idempotent(false);
         let node = driver(&cloud);
-        let order = order(1, 2, 1);
+        let order = launch_spec(1, 2, 1);
         rent(&node, &order).await.unwrap();
-        let first = cloud.billed();
+        let first = cloud.billed_machines();
         cloud.add_machine(Machine { id: id.to_owned(), ..first[0].clone() });
         tokio::time::sleep(Duration::from_secs(60)).await;
-        let node = if is_new { driver(&cloud) } else { node };
+        let node = if is_new_driver { driver(&cloud) } else { node };
         assert_eq!(node.observe_all().await.unwrap().instances.len(), 1);
         tokio::time::sleep(Duration::from_secs(1)).await;
-        assert_eq!(cloud.billed(), first, "with {id}, by a new driver: {is_new}");
+        assert_eq!(cloud.billed_machines(), first, "with {id}, by a new driver: {is_new_driver}");
     }
 }
 
@@ -342,16 +350,16 @@ async fn older_of_two_machines_with_one_key_is_kept() {
 #[tokio::test(start_paused = true)]
 async fn a_machine_that_was_moved_to_another_zone_is_kept() {
     const OTHER: &str = "x-1b";
-    for is_new in [true, false] {
+    for is_new_driver in [true, false] {
         let cloud = region();
         let shared = Arc::new(RentedRegion::new(cloud.clone()));
-        let zones = || [ZONE, OTHER].map(|zone| driver_of(zone, &shared, 20));
+        let zones = || [ZONE, OTHER].map(|zone| driver_with_lease(zone, &shared, 20));
         let mut nodes = zones();
-        let (order, next) = (order(1, 2, 1), order(2, 3, 1));
+        let (order, next) = (launch_spec(1, 2, 1), launch_spec(2, 3, 1));
         rent(&nodes[0], &order).await.unwrap();
-        cloud.relocate(&cloud.billed()[0].id, OTHER);
-        let moved = cloud.billed();
-        if is_new {
+        cloud.relocate(&cloud.billed_machines()[0].id, OTHER);
+        let moved = cloud.billed_machines();
+        if is_new_driver {
             nodes = zones();
         }
         let placed = [order.vm].into();
@@ -361,15 +369,15 @@ async fn a_machine_that_was_moved_to_another_zone_is_kept() {
                 assert_eq!(node.orphans(&placed).await.unwrap(), []);
             }
             let seen = nodes[0].observe(order.vm).await.unwrap();
-            assert_eq!(seen.observed, Observed::Running, "by a new driver: {is_new}");
+            assert_eq!(seen.observed, ObservedState::Running, "by a new driver: {is_new_driver}");
             assert_eq!(nodes[0].addresses(order.vm).await.unwrap(), moved[0].addresses);
             tokio::time::sleep(Duration::from_secs(60)).await;
         }
-        assert_eq!(cloud.billed(), moved);
+        assert_eq!(cloud.billed_machines(), moved);
         // The other zone has machines of its own.
         rent(&nodes[1], &next).await.unwrap();
         release(&nodes[0], order.vm, order.fence).await.unwrap();
-        let left: Vec<_> = cloud.billed().iter().map(|it| it.key.unwrap().vm).collect();
+        let left: Vec<_> = cloud.billed_machines().iter().map(|it| it.key.unwrap().vm).collect();
         assert_eq!(left, [next.vm]);
     }
 }
@@ -378,14 +386,14 @@ async fn a_machine_that_was_moved_to_another_zone_is_kept() {
 async fn nothing_is_changed_when_the_lease_is_about_to_expire() {
     let cloud = region();
     let shared = Arc::new(RentedRegion::new(cloud.clone()));
-    let order = order(1, 2, 1);
+    let order = launch_spec(1, 2, 1);
     for (left, expected) in [(4, 0), (5, 1)] {
-        let node = driver_of(ZONE, &shared, left);
+        let node = driver_with_lease(ZONE, &shared, left);
         assert_eq!(node.prepare(&order).await.is_ok(), expected == 1, "{left} s are left");
-        assert_eq!(cloud.billed().len(), expected, "{left} s are left");
+        assert_eq!(cloud.billed_machines().len(), expected, "{left} s are left");
     }
-    let late = driver_of(ZONE, &shared, 4);
+    let late = driver_with_lease(ZONE, &shared, 4);
     assert!(late.kill(order.vm, order.fence).await.is_err());
     assert!(late.release(order.vm, order.fence).await.is_err());
-    assert_eq!(cloud.billed()[0].state, State::Running);
+    assert_eq!(cloud.billed_machines()[0].state, State::Running);
 }

@@ -4,10 +4,10 @@
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use cloud::{Fault, Simulated, ZoneDriver};
-use domain::instance::Observed;
+use domain::instance::ObservedState;
 use drivers::{Driver, ErrorKind};
 
-use super::node::{driver, fence, id, order, region};
+use super::node::{driver, fence, id, launch_spec, region};
 
 /// A `SplitMix64` random number generator.
 struct Random(u64);
@@ -26,7 +26,7 @@ impl Random {
 struct History {
     random: Random,
     cloud: Arc<Simulated>,
-    node: ZoneDriver,
+    zone_driver: ZoneDriver,
     revision: u64,
     lease: u64,
     /// For each VM, the log entry that placed it, and whether it is wanted (false: deleting).
@@ -39,8 +39,8 @@ impl History {
         let cloud = region();
         cloud.set_idempotent(random.below(2) == 0);
         cloud.delay_listing(Duration::from_secs(random.below(50)));
-        let node = driver(&cloud);
-        History { random, cloud, node, revision: 1, lease: 1, vms: BTreeMap::new() }
+        let zone_driver = driver(&cloud);
+        History { random, cloud, zone_driver, revision: 1, lease: 1, vms: BTreeMap::new() }
     }
 
     fn next_revision(&mut self) -> u64 {
@@ -78,9 +78,9 @@ impl History {
             }
             5 => {
                 self.lease = self.next_revision();
-                self.node = driver(&self.cloud);
+                self.zone_driver = driver(&self.cloud);
             }
-            6 => drop(self.node.observe_all().await),
+            6 => drop(self.zone_driver.observe_all().await),
             _ => self.reconcile().await,
         }
         let pause = self.random.below(15);
@@ -91,28 +91,28 @@ impl History {
     /// placed again although its machine exists.
     async fn delete_orphans(&self) {
         let placed = self.vms.keys().map(|vm| id(*vm)).collect();
-        for orphan in self.node.orphans(&placed).await.unwrap_or_default() {
-            let _ = self.node.delete_orphan(&orphan.id).await;
+        for orphan in self.zone_driver.orphans(&placed).await.unwrap_or_default() {
+            let _ = self.zone_driver.delete_orphan(&orphan.id).await;
         }
     }
 
     /// Reconciles each VM, as the host's actor does. Calls are cancelled after a random time.
     async fn reconcile(&mut self) {
         for (vm, (since, wanted)) in self.vms.clone() {
-            let order = order(vm, since, self.lease);
-            let patience = Duration::from_millis(self.random.below(3_000) + 1);
+            let order = launch_spec(vm, since, self.lease);
+            let timeout = Duration::from_millis(self.random.below(3_000) + 1);
             if !wanted {
-                let released = self.node.release(order.vm, order.fence);
-                if let Ok(Ok(())) = tokio::time::timeout(patience, released).await {
+                let released = self.zone_driver.release(order.vm, order.fence);
+                if let Ok(Ok(())) = tokio::time::timeout(timeout, released).await {
                     self.vms.remove(&vm);
                 }
                 continue;
             }
-            let rented = self.node.prepare(&order);
-            if let Ok(Err(error)) = tokio::time::timeout(patience, rented).await
+            let rented = self.zone_driver.prepare(&order);
+            if let Ok(Err(error)) = tokio::time::timeout(timeout, rented).await
                 && matches!(error.kind, ErrorKind::Capacity | ErrorKind::Quota)
-                && let Ok(seen) = self.node.observe(order.vm).await
-                && seen.observed == Observed::Absent
+                && let Ok(seen) = self.zone_driver.observe(order.vm).await
+                && seen.observed == ObservedState::Absent
             {
                 // Place the VM again.
                 let since = self.next_revision();
@@ -132,13 +132,13 @@ async fn billed_machines_converge_to_the_wanted_ones() {
         history.cloud.clear_faults();
         for _ in 0..40 {
             history.reconcile().await;
-            let _ = history.node.observe_all().await;
+            let _ = history.zone_driver.observe_all().await;
             history.delete_orphans().await;
             tokio::time::sleep(Duration::from_secs(5)).await;
         }
         let wanted = history.vms.iter().map(|(vm, (since, _))| (id(*vm), fence(*since)));
         let wanted: Vec<_> = wanted.collect();
-        let billed = history.cloud.billed().into_iter().filter_map(|it| it.key);
+        let billed = history.cloud.billed_machines().into_iter().filter_map(|it| it.key);
         let mut billed: Vec<_> = billed.map(|key| (key.vm, key.since)).collect();
         billed.sort_unstable();
         assert_eq!(billed, wanted, "seed {seed}");

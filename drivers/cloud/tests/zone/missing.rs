@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use cloud::{State, ZoneDriver};
-use domain::{id::VmId, instance::Observed};
+use domain::{id::VmId, instance::ObservedState};
 use drivers::{Driver, ExpectedMachine, Market};
 
-use super::node::{driver, foreign_machine, order, region, rent};
+use super::node::{driver, foreign_machine, launch_spec, region, rent};
 
 /// Returns what a driver observes after polling for five minutes.
-async fn final_observation(node: &ZoneDriver, vm: VmId) -> Observed {
+async fn final_observation(node: &ZoneDriver, vm: VmId) -> ObservedState {
     for _ in 0..10 {
         let _ = (node.observe_all().await, node.observe(vm).await);
         tokio::time::sleep(Duration::from_secs(30)).await;
@@ -20,12 +20,12 @@ async fn final_observation(node: &ZoneDriver, vm: VmId) -> Observed {
 #[tokio::test(start_paused = true)]
 async fn new_driver_fetches_an_unlisted_machine_by_its_recorded_id() {
     for (case, expected) in [
-        ("it runs", Observed::Running),
-        ("it has ended", Observed::Absent),
-        ("its id is unknown", Observed::Absent),
-        ("its id belongs to a foreign machine", Observed::Absent),
+        ("it runs", ObservedState::Running),
+        ("it has ended", ObservedState::Absent),
+        ("its id is unknown", ObservedState::Absent),
+        ("its id belongs to a foreign machine", ObservedState::Absent),
     ] {
-        let (cloud, order) = (region(), order(1, 2, 1));
+        let (cloud, order) = (region(), launch_spec(1, 2, 1));
         let first = driver(&cloud);
         rent(&first, &order).await.unwrap();
         first.observe(order.vm).await.unwrap();
@@ -46,10 +46,10 @@ async fn new_driver_fetches_an_unlisted_machine_by_its_recorded_id() {
 
 #[tokio::test(start_paused = true)]
 async fn machine_that_reappears_in_listings_is_observed_again() {
-    let (cloud, order) = (region(), order(1, 2, 1));
+    let (cloud, order) = (region(), launch_spec(1, 2, 1));
     rent(&driver(&cloud), &order).await.unwrap();
     let node = driver(&cloud);
-    for (hides, expected) in [(true, Observed::Absent), (false, Observed::Running)] {
+    for (hides, expected) in [(true, ObservedState::Absent), (false, ObservedState::Running)] {
         cloud.hide_machines(hides);
         assert_eq!(final_observation(&node, order.vm).await, expected);
     }

@@ -10,7 +10,7 @@ use cloud::{Cloud, Credentials, Key, Kind, RentedRegion, Secret, ZoneDriver};
 use drivers::LaunchSpec;
 use tokio::net::TcpListener;
 
-use super::node::{ZONE, driver_of, id};
+use super::node::{ZONE, driver_with_lease, id};
 
 pub struct MockApi {
     pub cloud: Arc<dyn Cloud>,
@@ -51,7 +51,7 @@ impl MockApi {
 
     /// Creates a driver with an empty cache, as when another node takes over the zone.
     pub fn driver(&self) -> ZoneDriver {
-        driver_of(ZONE, &Arc::new(RentedRegion::new(self.cloud.clone())), 20)
+        driver_with_lease(ZONE, &Arc::new(RentedRegion::new(self.cloud.clone())), 20)
     }
 
     /// The requests that contain this text.

@@ -24,41 +24,41 @@ pub fn region() -> Arc<Simulated> {
 
 /// Creates a driver for `ZONE`. Its lease on the zone always has 20 s left.
 pub fn driver(cloud: &Arc<Simulated>) -> ZoneDriver {
-    driver_of(ZONE, &Arc::new(RentedRegion::new(cloud.clone())), 20)
+    driver_with_lease(ZONE, &Arc::new(RentedRegion::new(cloud.clone())), 20)
 }
 
-pub fn driver_of(zone: &str, region: &Arc<RentedRegion>, left: u64) -> ZoneDriver {
+pub fn driver_with_lease(zone: &str, region: &Arc<RentedRegion>, left: u64) -> ZoneDriver {
     let left = Arc::new(move || Duration::from_secs(left));
     ZoneDriver::new(region.clone(), zone.to_owned(), id(1), left)
 }
 
 /// Builds the launch spec for VM number `vm`. `since` is the Raft log index at which the VM was placed, and `lease` the
 /// one at which the node got the zone's lease (0: none).
-pub fn order(vm: u64, since: u64, lease: u64) -> LaunchSpec {
+pub fn launch_spec(vm: u64, since: u64, lease: u64) -> LaunchSpec {
     let name = |text: &str| Name::new(text).unwrap();
     let rental = Rental {
         provider: id(1),
         project: name("default"),
         since: fence(since),
-        machine: "small-1".to_owned(),
+        machine_type: "small-1".to_owned(),
         image: "none".to_owned(),
         vcpus: 1,
         price_micros_per_hour: 12_000,
         spot: None,
-        until_start: None,
+        spend_until_start: None,
     };
     LaunchSpec {
-        lease: if lease == 0 { Fence::ZERO } else { fence(lease) },
+        lease_fence: if lease == 0 { Fence::ZERO } else { fence(lease) },
         rental: Some(Arc::new(rental)),
         ..conformance::launch_spec(vm, fence(since))
     }
 }
 
 /// Returns the launch spec after the VM was resized to this machine type.
-pub fn resized(order: &LaunchSpec, machine: &str) -> LaunchSpec {
-    let rental = Rental::clone(order.rental.as_ref().unwrap());
-    let rental = Some(Arc::new(Rental { machine: machine.to_owned(), ..rental }));
-    LaunchSpec { rental, generation: order.generation + 1, ..order.clone() }
+pub fn resized(launch: &LaunchSpec, machine_type: &str) -> LaunchSpec {
+    let rental = Rental::clone(launch.rental.as_ref().unwrap());
+    let rental = Some(Arc::new(Rental { machine_type: machine_type.to_owned(), ..rental }));
+    LaunchSpec { rental, generation: launch.generation + 1, ..launch.clone() }
 }
 
 /// Builds a foreign machine in `ZONE`.
@@ -68,12 +68,12 @@ pub fn foreign_machine(id: &str) -> Machine {
         name: "legacy".to_owned(),
         key: None,
         zone: ZONE.to_owned(),
-        machine: "medium-2".to_owned(),
+        machine_type: "medium-2".to_owned(),
         state: State::Running,
         fault: None,
         addresses: Vec::new(),
         preempted: false,
-        token: None,
+        client_token: None,
         disk_mib: 0,
     }
 }
@@ -100,8 +100,8 @@ pub async fn retry<F: Future<Output = Result<(), DriverError>>>(
     last
 }
 
-pub async fn rent(driver: &dyn Driver, order: &LaunchSpec) -> Result<(), DriverError> {
-    retry(|| driver.prepare(order)).await
+pub async fn rent(driver: &dyn Driver, launch: &LaunchSpec) -> Result<(), DriverError> {
+    retry(|| driver.prepare(launch)).await
 }
 
 pub async fn release(driver: &dyn Driver, vm: VmId, fence: Fence) -> Result<(), DriverError> {

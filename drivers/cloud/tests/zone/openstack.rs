@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use cloud::Kind;
-use domain::instance::Observed;
+use domain::instance::ObservedState;
 use drivers::{Driver, ErrorKind, Market};
 use serde_json::{Value, json};
 
 use super::{
     mock_api::{MockApi, key},
-    node::{ZONE, order, resized},
+    node::{ZONE, launch_spec, resized},
 };
 
 /// Starts a mock nova whose responses about servers come from `respond`.
@@ -37,7 +37,7 @@ async fn nova(
 
 /// Builds a response with the test VM's server, both alone and as a list.
 fn server(status: &str, fault: &str) -> Value {
-    let metadata: BTreeMap<_, _> = key(&order(1, 2, 1)).tags().into();
+    let metadata: BTreeMap<_, _> = key(&launch_spec(1, 2, 1)).tags().into();
     let server = json!({
         "id": "1", "status": status, "metadata": metadata, "OS-EXT-AZ:availability_zone": ZONE,
         "flavor": { "original_name": "small-1", "disk": 20 }, "image": { "id": "9" },
@@ -49,7 +49,8 @@ fn server(status: &str, fault: &str) -> Value {
 #[tokio::test]
 async fn a_listing_fails_while_a_cell_is_down() {
     // How many pages there are, and after how many listing requests the cell is down.
-    for (pages, down_after, is_whole) in [(1, 0, false), (2, 1, false), (1, 9, true), (2, 9, true)]
+    for (pages, down_after, is_complete) in
+        [(1, 0, false), (2, 1, false), (1, 9, true), (2, 9, true)]
     {
         let nova = nova(move |request, before| {
             let is_down = before.iter().filter(|it| it.contains("/servers")).count() >= down_after;
@@ -65,7 +66,7 @@ async fn a_listing_fails_while_a_cell_is_down() {
         })
         .await;
         let listed = nova.cloud.machines().await.map(|all| all.len()).map_err(|error| error.kind);
-        let expected = if is_whole { Ok(pages) } else { Err(ErrorKind::Transient) };
+        let expected = if is_complete { Ok(pages) } else { Err(ErrorKind::Transient) };
         assert_eq!(listed, expected, "{pages} pages, down after {down_after}");
     }
 }
@@ -79,7 +80,7 @@ async fn failed_build_is_permanent_unless_capacity_or_quota_was_lacking() {
         ("Build of instance 1 aborted: Failed to allocate the network(s)", ErrorKind::Permanent),
     ] {
         let nova = nova(move |_, _| server("ERROR", fault)).await;
-        let error = nova.driver().prepare(&order(1, 2, 1)).await.unwrap_err();
+        let error = nova.driver().prepare(&launch_spec(1, 2, 1)).await.unwrap_err();
         assert_eq!(error.kind, kind, "{error}");
         assert!(error.message.contains(fault), "{error}");
         assert_eq!(nova.requests("DELETE").len(), 1, "{fault}");
@@ -93,9 +94,9 @@ async fn a_server_starts_with_its_old_flavor_if_nova_undoes_the_resize() {
         server(if is_started { "ACTIVE" } else { "SHUTOFF" }, "")
     })
     .await;
-    let (node, order) = (nova.driver(), order(1, 2, 3));
+    let (node, order) = (nova.driver(), launch_spec(1, 2, 3));
     node.start(&resized(&order, "tiny")).await.unwrap();
-    assert_eq!(node.observe(order.vm).await.unwrap().observed, Observed::Running);
+    assert_eq!(node.observe(order.vm).await.unwrap().observed, ObservedState::Running);
     assert!(node.status_message(order.vm).unwrap().contains("undid it"));
     // The flavor's disk is smaller than the server's. From these sizes the state machine knows to avoid it.
     assert_eq!(node.machine(order.vm).unwrap().disk_mib, 20 << 10);
@@ -105,7 +106,7 @@ async fn a_server_starts_with_its_old_flavor_if_nova_undoes_the_resize() {
 #[tokio::test]
 async fn only_a_forced_reboot_is_hard() {
     let nova = nova(|_, _| server("ACTIVE", "")).await;
-    let (node, order) = (nova.driver(), order(1, 2, 1));
+    let (node, order) = (nova.driver(), launch_spec(1, 2, 1));
     node.reboot(order.vm, order.fence).await.unwrap();
     node.reboot_gracefully(order.vm, order.fence).await.unwrap();
     let sent = nova.requests("reboot");

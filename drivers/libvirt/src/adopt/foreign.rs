@@ -7,7 +7,7 @@ use domain::{
     name::Name,
     vm::{CPU_HOST, Desired, Disk, DiskBus, Firmware, Network, Nic, VmSpec},
 };
-use drivers::{ADOPTED, Adoptable, DriverError, ErrorKind};
+use drivers::{ADOPTED_IMAGE, Adoptable, DriverError, ErrorKind};
 use roxmltree::{Document, Node};
 
 /// Looks up the networks and disks that a definition names.
@@ -64,7 +64,7 @@ struct Converter<'a, 'b> {
 }
 
 /// Converts a domain's XML, as libvirt writes it, into the VM that it would become.
-pub(crate) fn read(
+pub(crate) fn to_adoptable(
     definition: &str,
     vm: VmId,
     desired: Desired,
@@ -76,15 +76,15 @@ pub(crate) fn read(
     let document = Document::parse(definition).map_err(|error| unreadable(&error))?;
     let domain = document.root_element();
     let devices = child(domain, "devices").ok_or_else(|| unreadable(&"it has no devices"))?;
-    let image = Name::new(ADOPTED).expect("the literal is a name");
+    let image = Name::new(ADOPTED_IMAGE).expect("the literal is a name");
     let adoptable = Adoptable {
         vm,
-        name: text(domain, "name").to_owned(),
+        name: child_text(domain, "name").to_owned(),
         desired,
         spec: VmSpec::new(image, vcpus(domain), memory_mib(domain)),
         macs: Vec::new(),
-        disks: Vec::new(),
-        lost: Vec::new(),
+        disk_paths: Vec::new(),
+        lost_settings: Vec::new(),
         obstacles: Vec::new(),
     };
     let mut converter = Converter { lookup, devices, adoptable };
@@ -104,7 +104,7 @@ fn children<'b>(node: Node<'b, 'b>, name: &str) -> impl Iterator<Item = Node<'b,
     node.children().filter(move |child| child.tag_name().name() == name)
 }
 
-fn text<'b>(node: Node<'b, 'b>, name: &str) -> &'b str {
+fn child_text<'b>(node: Node<'b, 'b>, name: &str) -> &'b str {
     child(node, name).and_then(|child| child.text()).unwrap_or_default().trim()
 }
 
@@ -122,13 +122,13 @@ fn vcpus(domain: Node<'_, '_>) -> u32 {
 
 /// libvirt always writes KiB, whatever unit the domain was defined with.
 fn memory_mib(domain: Node<'_, '_>) -> u32 {
-    let kib: u64 = text(domain, "memory").parse().unwrap_or_default();
+    let kib: u64 = child_text(domain, "memory").parse().unwrap_or_default();
     u32::try_from(kib.div_ceil(1_024)).unwrap_or(u32::MAX)
 }
 
 impl Converter<'_, '_> {
     fn add_lost(&mut self, what: impl Into<String>) {
-        self.adoptable.lost.push(what.into());
+        self.adoptable.lost_settings.push(what.into());
     }
 
     fn add_obstacle(&mut self, reason: impl Into<String>) {
@@ -171,11 +171,11 @@ impl Converter<'_, '_> {
 
     fn cpu(&mut self, domain: Node<'_, '_>) {
         let cpu = child(domain, "cpu");
-        let model = cpu.map(|cpu| text(cpu, "model")).unwrap_or_default();
-        let is_plain = matches!(model, "" | "qemu64" | "kvm64");
+        let model = cpu.map(|cpu| child_text(cpu, "model")).unwrap_or_default();
+        let is_generic_model = matches!(model, "" | "qemu64" | "kvm64");
         let is_host_model =
             cpu.and_then(|cpu| cpu.attribute("mode")).is_some_and(|it| it.starts_with("host"));
-        if is_host_model || !is_plain {
+        if is_host_model || !is_generic_model {
             // The host's CPU model keeps every feature that the guest had on this host.
             CPU_HOST.clone_into(&mut self.adoptable.spec.cpu);
         }
@@ -217,7 +217,7 @@ impl Converter<'_, '_> {
                 Ok(mib) => {
                     sizes.push(mib);
                     buses.push((target, child_attribute(disk, "target", "bus")));
-                    self.adoptable.disks.push(file.to_owned());
+                    self.adoptable.disk_paths.push(file.to_owned());
                 }
                 Err(reason) => self.add_obstacle(format!("its disk {target} {reason}")),
             }
@@ -260,8 +260,12 @@ impl Converter<'_, '_> {
 
     /// Chooses one bus for all disks, from the bus of the first.
     fn buses(&mut self, disks: &[(&str, &str)]) {
-        let is_old = |bus: &str| matches!(bus, "ide" | "sata");
-        let bus = if disks.first().is_some_and(|(_, bus)| is_old(bus)) { "sata" } else { "virtio" };
+        let is_ide_or_sata = |bus: &str| matches!(bus, "ide" | "sata");
+        let bus = if disks.first().is_some_and(|(_, bus)| is_ide_or_sata(bus)) {
+            "sata"
+        } else {
+            "virtio"
+        };
         if bus == "sata" {
             self.adoptable.spec.disk_bus = DiskBus::Sata;
         }
@@ -316,7 +320,7 @@ impl Converter<'_, '_> {
                 self.add_lost("its TPM: it gets a new one, without the keys");
             }
         }
-        let emulator = text(self.devices, "emulator").rsplit('/').next().unwrap_or_default();
+        let emulator = child_text(self.devices, "emulator").rsplit('/').next().unwrap_or_default();
         if !matches!(emulator, "" | "qemu-system-x86_64" | "qemu-kvm" | "kvm") {
             self.add_lost(format!("its emulator {emulator}: it becomes the host's QEMU"));
         }

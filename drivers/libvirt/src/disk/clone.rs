@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use domain::{
-    disk::{CloneSource, DiskOwner, Files},
+    disk::{CloneSource, DiskFiles, DiskOwner},
     id::VmId,
 };
 use drivers::{DriverError, ErrorKind, LaunchSpec};
@@ -12,7 +12,7 @@ use crate::{
     disk::{
         self,
         layer::Disk,
-        reconcile::{remove, sync},
+        reconcile::{remove_synced, sync},
     },
     host::CallContext,
     libvirt::{block_job, error::io, live},
@@ -26,15 +26,15 @@ impl CallContext {
         };
         let directory = self.disk_directory(launch)?;
         let pool = launch.spec.pool.clone().zip(launch.pool);
-        let origin_files = Files { owner: DiskOwner::Vm(origin.vm), copy: origin.copy, pool };
-        let origin_files = self.files_directory(&origin_files)?;
+        let source_files = DiskFiles { owner: DiskOwner::Vm(origin.vm), copy: origin.copy, pool };
+        let source_files = self.files_directory(&source_files)?;
         std::fs::create_dir_all(&directory).map_err(io("the VM's directory"))?;
         for disk in disk::own_disks(launch, &directory) {
             if !disk.first.try_exists().map_err(io("the VM's disk"))? {
-                self.clone_disk(launch, &origin, &origin_files, &disk)?;
+                self.clone_disk(launch, &origin, &source_files, &disk)?;
             }
         }
-        if let Err(error) = disk::link_base(&directory) {
+        if let Err(error) = disk::link_base_image(&directory) {
             tracing::debug!(vm = %launch.vm, %error, "cannot hard-link the backing image");
         }
         self.cancel_merges_of(origin.vm)
@@ -44,12 +44,13 @@ impl CallContext {
     /// the clone. Shared layers are never merged again, since they now have two hard links.
     fn cancel_merges_of(&self, vm: VmId) -> Result<(), DriverError> {
         self.stop_merging(vm)?;
-        let Some(domain) = self.find(vm)? else { return Ok(()) };
+        let Some(domain) = self.find_domain(vm)? else { return Ok(()) };
         if !domain.is_active().map_err(|error| self.failed(&error))? {
             return Ok(());
         }
         for disk in live::disks(&domain)? {
-            if block_job::merge_job(&domain, &disk.target)?.is_some_and(|job| !job.is_active) {
+            if block_job::merge_job(&domain, &disk.target)?.is_some_and(|job| !job.is_active_commit)
+            {
                 block_job::cancel_merge(&domain, &disk.target)?;
             }
         }
@@ -66,7 +67,7 @@ impl CallContext {
         disk: &Disk,
     ) -> Result<(), DriverError> {
         let name = disk.first.file_name().unwrap_or_default();
-        let source = Disk::own(origin_directory.join(name));
+        let source = Disk::from_first_file(origin_directory.join(name));
         let stack = source.stack()?;
         let below = stack.below(origin.to).ok_or_else(|| {
             let message = format!(
@@ -77,11 +78,11 @@ impl CallContext {
             DriverError::new(ErrorKind::Permanent, message)
         })?;
         let file = disk.file(origin.layer);
-        remove(&file)?;
+        remove_synced(&file)?;
         disk::create_layer(launch, &source.file(below), &file)?;
         self.chown_if_pooled(&file)?;
         for layer in stack.chain(below) {
-            remove(&disk.file(layer))?;
+            remove_synced(&disk.file(layer))?;
             let linked = std::fs::hard_link(source.file(layer), disk.file(layer));
             linked.map_err(io("a layer of the other VM's disk"))?;
         }

@@ -20,48 +20,48 @@ use crate::{
     background::Recheck,
     disk::{
         self,
-        in_use::is_linked,
+        in_use::is_shared_with_clone,
         layer::{Disk, LayerCleanup},
-        reconcile::{remove, sync},
+        reconcile::{remove_synced, sync},
     },
     host::{CallContext, lock},
-    libvirt::{block_job::MIB_PER_S, error::io},
-    record::Stacks,
+    libvirt::{block_job::MERGE_MIB_PER_S, error::io},
+    record::MergeWork,
 };
 
 /// A running or finished merge.
 #[derive(Debug)]
-pub(crate) struct Commit {
+pub(crate) struct OfflineMerge {
     top: PathBuf,
     is_cancelled: AtomicBool,
     /// Set when the process has ended: true if it succeeded.
-    done: OnceLock<bool>,
+    succeeded: OnceLock<bool>,
 }
 
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-impl Commit {
-    fn start(disk: &Disk, top: Layer, base: Layer) -> Result<Arc<Commit>, DriverError> {
+impl OfflineMerge {
+    fn start(disk: &Disk, top: Layer, base: Layer) -> Result<Arc<OfflineMerge>, DriverError> {
         let top_file = disk.file(top);
         let mut commit = Command::new("qemu-img");
-        commit.args(["commit", "-q", "-f", "qcow2", "-r", &format!("{MIB_PER_S}M")]);
+        commit.args(["commit", "-q", "-f", "qcow2", "-r", &format!("{MERGE_MIB_PER_S}M")]);
         // Name the base as the upper layer does. Without `-b`, everything would be committed into the image.
         commit.args(["-b", &disk.name(base), &disk.name(top)]);
         commit.current_dir(top_file.parent().unwrap_or(&top_file));
         commit.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
-        let job = Arc::new(Commit {
+        let job = Arc::new(OfflineMerge {
             top: top_file,
             is_cancelled: AtomicBool::new(false),
-            done: OnceLock::new(),
+            succeeded: OnceLock::new(),
         });
         let shared = job.clone();
         // The child is killed when the thread that spawned it exits, so this thread lives as long as the child.
         std::thread::Builder::new()
             .name("merge".to_owned())
             .spawn(move || {
-                let is_done =
+                let succeeded =
                     die_with_parent(&mut commit).spawn().is_ok_and(|child| shared.wait(child));
-                let _ = shared.done.set(is_done);
+                let _ = shared.succeeded.set(succeeded);
             })
             .map_err(io("the thread of a merge"))?;
         Ok(job)
@@ -97,13 +97,17 @@ pub(crate) fn die_with_parent(command: &mut Command) -> &mut Command {
 impl CallContext {
     /// Performs the next cleanup step on the layers of a stopped guest. Skips disks in pools: without a local guest,
     /// the driver cannot know whether another host uses them.
-    pub(crate) fn merge_offline(&self, id: VmId, stacks: &Stacks) -> Result<Recheck, DriverError> {
-        let running = lock(&self.commits).get(&id).cloned();
-        let merged = match running.as_ref().map(|commit| commit.done.get()) {
+    pub(crate) fn merge_offline(
+        &self,
+        id: VmId,
+        stacks: &MergeWork,
+    ) -> Result<Recheck, DriverError> {
+        let running = lock(&self.offline_merges).get(&id).cloned();
+        let merged = match running.as_ref().map(|commit| commit.succeeded.get()) {
             Some(None) => return Ok(Recheck::Soon),
-            Some(Some(is_done)) => {
-                lock(&self.commits).remove(&id);
-                if !is_done {
+            Some(Some(succeeded)) => {
+                lock(&self.offline_merges).remove(&id);
+                if !succeeded {
                     return Ok(Recheck::Later);
                 }
                 running.map(|commit| commit.top.clone())
@@ -112,13 +116,16 @@ impl CallContext {
         };
         let mut next = Recheck::Never;
         for disk in stacks.disks.iter().filter(|disk| !self.is_pooled(&disk.first)) {
-            let kept = disk.kept(&stacks.kept);
+            let kept = disk.kept_layers(&stacks.kept);
             let stack = disk.stack()?;
-            match stack.cleanup_steps(&kept, |layer| is_linked(&disk.file(layer))).first() {
+            match stack
+                .cleanup_steps(&kept, |layer| is_shared_with_clone(&disk.file(layer)))
+                .first()
+            {
                 None if stack.cleanup_steps(&kept, |_| false).is_empty() => continue,
                 None => next = Recheck::Later,
                 Some(LayerCleanup::Remove(layer)) => {
-                    remove(&disk.file(*layer))?;
+                    remove_synced(&disk.file(*layer))?;
                     return Ok(Recheck::Soon);
                 }
                 Some(LayerCleanup::Merge { top, above, base })
@@ -128,12 +135,12 @@ impl CallContext {
                     if let Some(above) = above {
                         set_backing(disk, *above, *base)?;
                     }
-                    remove(&disk.file(*top))?;
+                    remove_synced(&disk.file(*top))?;
                     return Ok(Recheck::Soon);
                 }
                 Some(LayerCleanup::Merge { top, base, .. }) => {
-                    let commit = Commit::start(disk, *top, *base)?;
-                    lock(&self.commits).insert(id, commit);
+                    let commit = OfflineMerge::start(disk, *top, *base)?;
+                    lock(&self.offline_merges).insert(id, commit);
                     return Ok(Recheck::Soon);
                 }
             }
@@ -144,17 +151,17 @@ impl CallContext {
     /// Cancels the merge of a stopped guest's layers and waits for it to end, so that the disks can be used.
     pub(crate) fn stop_merging(&self, id: VmId) -> Result<(), DriverError> {
         const TIMEOUT: Duration = Duration::from_secs(10);
-        let Some(commit) = lock(&self.commits).get(&id).cloned() else { return Ok(()) };
+        let Some(commit) = lock(&self.offline_merges).get(&id).cloned() else { return Ok(()) };
         commit.is_cancelled.store(true, Ordering::SeqCst);
         let started = std::time::Instant::now();
-        while commit.done.get().is_none() {
+        while commit.succeeded.get().is_none() {
             if started.elapsed() > TIMEOUT {
                 let message = "timed out cancelling the merge of the VM's disks";
                 return Err(DriverError::new(ErrorKind::Transient, message));
             }
             std::thread::sleep(POLL_INTERVAL / 4);
         }
-        lock(&self.commits).remove(&id);
+        lock(&self.offline_merges).remove(&id);
         Ok(())
     }
 }
@@ -164,5 +171,5 @@ fn set_backing(disk: &Disk, layer: Layer, base: Layer) -> Result<(), DriverError
     let mut rebase = Command::new("qemu-img");
     rebase.args(["rebase", "-q", "-u", "-f", "qcow2", "-F", "qcow2", "-b", &disk.name(base)]);
     rebase.arg(disk.file(layer));
-    disk::run(rebase)
+    disk::run_command(rebase)
 }

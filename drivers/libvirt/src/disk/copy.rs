@@ -40,7 +40,7 @@ use crate::{
 /// A copy is cancelled if it is not polled for this long.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(120);
 /// Bytes per read and write.
-const CHUNK: usize = 4 << 20;
+const CHUNK_BYTES: usize = 4 << 20;
 
 /// Identifies a copy job: the VM or volume that owns the disks, and the copy number of the destination.
 pub(crate) type CopyKey = (DiskOwner, u64);
@@ -133,13 +133,13 @@ impl CallContext {
     /// directory.
     pub(crate) fn copy_layers(
         &self,
-        parts: &[DiskCopy],
+        disk_copies: &[DiskCopy],
         fence: Fence,
         job: &CopyJob,
     ) -> Result<(), DriverError> {
         let mut files = Vec::new();
-        for DiskCopy { from, to, top_layer } in parts {
-            marker::set(to, fence)?;
+        for DiskCopy { from, to, top_layer } in disk_copies {
+            marker::mark_behind(to, fence)?;
             // Files from an earlier attempt may be incomplete.
             remove_layers(to)?;
             for layer in from.stack()?.layers().filter(|layer| Some(*layer) != *top_layer) {
@@ -152,13 +152,15 @@ impl CallContext {
         for (from, to) in files {
             let opened = File::open(&from).map_err(io("the disk"))?;
             // Flatten a layer that is backed by an image, which is not available at the destination.
-            match qcow2::backing(&opened).map_err(io("the disk"))? {
+            match qcow2::backing_file(&opened).map_err(io("the disk"))? {
                 Some(image) if image.is_absolute() => convert(&from, &to, job)?,
                 Some(_) | None => copy_file(&from, &to, job)?,
             }
             self.chown_if_pooled(&to)?;
         }
-        parts.iter().try_for_each(|part| sync(part.to.first.parent().unwrap_or(&part.to.first)))
+        disk_copies.iter().try_for_each(|disk_copy| {
+            sync(disk_copy.to.first.parent().unwrap_or(&disk_copy.to.first))
+        })
     }
 }
 
@@ -205,11 +207,11 @@ fn copy_file(from: &Path, to: &Path, job: &CopyJob) -> Result<(), DriverError> {
     let copy = copy.map_err(io("the copy of a disk"))?;
     let size_bytes = source.metadata().map_err(io("the disk"))?.len();
     copy.set_len(size_bytes).map_err(io("the copy of a disk"))?;
-    let mut chunk = vec![0; CHUNK];
-    let mut at = 0;
-    while at < size_bytes {
+    let mut chunk = vec![0; CHUNK_BYTES];
+    let mut offset = 0;
+    while offset < size_bytes {
         // A file system without support for holes reports data everywhere.
-        let data = match seek(&source, SeekFrom::Data(at)) {
+        let data = match seek(&source, SeekFrom::Data(offset)) {
             Err(Errno::NXIO) => size_bytes,
             data => data.map_err(|error| io("the disk")(error.into()))?.min(size_bytes),
         };
@@ -217,14 +219,14 @@ fn copy_file(from: &Path, to: &Path, job: &CopyJob) -> Result<(), DriverError> {
             Err(Errno::NXIO) => size_bytes,
             hole => hole.map_err(|error| io("the disk")(error.into()))?.min(size_bytes),
         };
-        job.copied_bytes.fetch_add(data - at, Ordering::Relaxed);
-        at = data;
-        while at < hole {
+        job.copied_bytes.fetch_add(data - offset, Ordering::Relaxed);
+        offset = data;
+        while offset < hole {
             job.check_cancelled()?;
-            let length = usize::try_from(hole - at).unwrap_or(CHUNK).min(CHUNK);
-            source.read_exact_at(&mut chunk[..length], at).map_err(io("the disk"))?;
-            copy.write_all_at(&chunk[..length], at).map_err(io("the copy of a disk"))?;
-            at += length as u64;
+            let length = usize::try_from(hole - offset).unwrap_or(CHUNK_BYTES).min(CHUNK_BYTES);
+            source.read_exact_at(&mut chunk[..length], offset).map_err(io("the disk"))?;
+            copy.write_all_at(&chunk[..length], offset).map_err(io("the copy of a disk"))?;
+            offset += length as u64;
             job.copied_bytes.fetch_add(length as u64, Ordering::Relaxed);
         }
     }
@@ -241,8 +243,8 @@ mod tests {
         let (from, to) = (directory.path().join("a"), directory.path().join("b"));
         let file = File::create(&from).unwrap();
         file.set_len(64 << 20).unwrap();
-        for at in [0, 9 << 20, (64 << 20) - 3] {
-            file.write_all_at(b"abc", at).unwrap();
+        for offset in [0, 9 << 20, (64 << 20) - 3] {
+            file.write_all_at(b"abc", offset).unwrap();
         }
         let job = CopyJob::new(GuestState::default());
         job.total_bytes.store(64 << 20, Ordering::Relaxed);

@@ -33,12 +33,12 @@ pub(crate) fn with_top_layers(definition: &str) -> Result<String, DriverError> {
 }
 
 fn update_source(element: BytesStart<'_>) -> Result<BytesStart<'_>, DriverError> {
-    let file = file_of(&element)?;
-    let Some(file) = file.filter(|file| element.name().as_ref() == b"source" && is_layered(file))
+    let file = file_attribute(&element)?;
+    let Some(file) = file.filter(|file| element.name().as_ref() == b"source" && is_qcow2(file))
     else {
         return Ok(element);
     };
-    let top_file = Disk::own(layer::split_path(Path::new(&file)).0).top_file()?;
+    let top_file = Disk::from_first_file(layer::split_path(Path::new(&file)).0).top_file()?;
     let mut updated = BytesStart::new("source");
     for attribute in element.attributes() {
         let attribute = attribute.map_err(|error| xml_error(&error))?;
@@ -50,12 +50,12 @@ fn update_source(element: BytesStart<'_>) -> Result<BytesStart<'_>, DriverError>
     Ok(updated)
 }
 
-fn is_layered(file: &str) -> bool {
+fn is_qcow2(file: &str) -> bool {
     Path::new(file).extension().is_some_and(|extension| extension == "qcow2")
 }
 
 /// The `file` attribute of an element.
-pub(crate) fn file_of(element: &BytesStart) -> Result<Option<String>, DriverError> {
+pub(crate) fn file_attribute(element: &BytesStart) -> Result<Option<String>, DriverError> {
     let file = element.try_get_attribute("file").map_err(|error| xml_error(&error))?;
     let text = file.map(|file| file.unescape_value().map(|text| text.into_owned()));
     text.transpose().map_err(|error| xml_error(&error))

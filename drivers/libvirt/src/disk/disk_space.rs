@@ -6,7 +6,7 @@ use domain::{
     host::{DiskUsage, FileSystemUsage},
     id::VmId,
 };
-use drivers::{DriverError, ErrorKind, Halt};
+use drivers::{DriverError, ErrorKind, HaltReason};
 use virt::domain::Domain;
 
 use crate::{
@@ -26,10 +26,10 @@ pub(crate) fn file_system_space(path: &Path) -> Result<FileSystemUsage, DriverEr
 }
 
 impl CallContext {
-    pub(crate) fn space(&self) -> Result<DiskUsage, DriverError> {
+    pub(crate) fn disk_usage(&self) -> Result<DiskUsage, DriverError> {
         Ok(DiskUsage {
-            disk: Some(file_system_space(&self.instances)?),
-            pools: self.pools.spaces()?,
+            disk: Some(file_system_space(&self.instances_dir)?),
+            pools: self.pools.usage_by_pool()?,
         })
     }
 
@@ -40,7 +40,7 @@ impl CallContext {
         domain: &Domain,
         state: &DomainState,
     ) -> Result<bool, DriverError> {
-        let waits = state.halted == Some(Halt::DiskError) && has_full_disk(domain)?;
+        let waits = state.halt_reason == Some(HaltReason::DiskError) && has_full_disk(domain)?;
         Ok(waits && self.lacks_space(id)?)
     }
 }

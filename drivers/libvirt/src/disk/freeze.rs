@@ -1,6 +1,6 @@
 //! Freezes a guest's file systems briefly, so that a snapshot is consistent.
 //!
-//! A guest that stays frozen is unusable, so a separate thread thaws it after `FROZEN_MAX` at the latest.
+//! A guest that stays frozen is unusable, so a separate thread thaws it after `FREEZE_DURATION_MAX` at the latest.
 
 use std::{
     sync::mpsc,
@@ -15,14 +15,14 @@ use virt::domain::Domain;
 use crate::host::CallContext;
 
 /// Longest freeze, counted from the request to freeze.
-const FROZEN_MAX: Duration = Duration::from_secs(10);
+const FREEZE_DURATION_MAX: Duration = Duration::from_secs(10);
 /// Timeout of agent commands, seconds. libvirt first pings the agent, with the same timeout.
 const TIMEOUT_S: i32 = 4;
 const FREEZE: &str = r#"{"execute":"guest-fsfreeze-freeze"}"#;
 const THAW: &str = r#"{"execute":"guest-fsfreeze-thaw"}"#;
 
 /// A guest whose file systems are frozen.
-pub(crate) struct Frozen {
+pub(crate) struct FrozenGuest {
     thaw_signal: mpsc::Sender<()>,
     thread: JoinHandle<ThawResult>,
 }
@@ -31,7 +31,7 @@ pub(crate) struct Frozen {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ThawResult {
     /// Whether the guest stayed frozen until the caller thawed it.
-    pub(crate) in_time: bool,
+    pub(crate) stayed_frozen: bool,
     /// Whether the agent confirmed the thaw.
     pub(crate) is_thawed: bool,
 }
@@ -39,7 +39,11 @@ pub(crate) struct ThawResult {
 impl CallContext {
     /// Freezes a guest's file systems. Returns `None` if there is no agent or it does not freeze them. After an error
     /// the guest may be frozen.
-    pub(crate) fn freeze(&self, vm: VmId, domain: &Domain) -> Result<Option<Frozen>, DriverError> {
+    pub(crate) fn freeze(
+        &self,
+        vm: VmId,
+        domain: &Domain,
+    ) -> Result<Option<FrozenGuest>, DriverError> {
         if !self.has_agent(domain)? {
             return Ok(None);
         }
@@ -56,15 +60,15 @@ impl CallContext {
         let (thaw_signal, signal) = mpsc::channel();
         let thread = std::thread::spawn(move || {
             let _connected = connect;
-            let signal = signal.recv_timeout(FROZEN_MAX.saturating_sub(started.elapsed()));
-            let in_time = signal != Err(mpsc::RecvTimeoutError::Timeout);
-            ThawResult { in_time, is_thawed: thaw(&thaw_domain) }
+            let signal = signal.recv_timeout(FREEZE_DURATION_MAX.saturating_sub(started.elapsed()));
+            let stayed_frozen = signal != Err(mpsc::RecvTimeoutError::Timeout);
+            ThawResult { stayed_frozen, is_thawed: thaw(&thaw_domain) }
         });
-        Ok(Some(Frozen { thaw_signal, thread }))
+        Ok(Some(FrozenGuest { thaw_signal, thread }))
     }
 }
 
-impl Frozen {
+impl FrozenGuest {
     /// Thaws the file systems and waits for the result.
     pub(crate) fn thaw(self) -> ThawResult {
         drop(self.thaw_signal);

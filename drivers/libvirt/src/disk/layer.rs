@@ -49,7 +49,7 @@ pub(crate) fn split_path(file: &Path) -> (PathBuf, Layer) {
 
 impl Disk {
     /// A disk that the VM was created with, and that is therefore in all its snapshots.
-    pub(crate) fn own(first: PathBuf) -> Disk {
+    pub(crate) fn from_first_file(first: PathBuf) -> Disk {
         Disk { first, since: Layer::FIRST, earlier: Vec::new() }
     }
 
@@ -79,18 +79,18 @@ impl Disk {
 
     /// The layers of this disk that snapshots need, and that must not be merged. `snapshots` has the layer of each
     /// snapshot of the VM.
-    pub(crate) fn kept(&self, snapshots: &[Layer]) -> Vec<Layer> {
+    pub(crate) fn kept_layers(&self, snapshots: &[Layer]) -> Vec<Layer> {
         let newer = snapshots.iter().filter(|layer| **layer > self.since);
         self.earlier.iter().chain(newer).copied().collect()
     }
 
     /// Reads the existing layers from the directory.
-    pub(crate) fn stack(&self) -> Result<Stack, DriverError> {
+    pub(crate) fn stack(&self) -> Result<LayerStack, DriverError> {
         let mut layers = BTreeMap::new();
         let directory = self.first.parent().unwrap_or(&self.first);
         let files = match std::fs::read_dir(directory) {
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
-                return Ok(Stack::default());
+                return Ok(LayerStack::default());
             }
             files => files.map_err(io("the VM's disks"))?,
         };
@@ -101,13 +101,13 @@ impl Disk {
                 layers.insert(layer, self.below(&path)?);
             }
         }
-        Ok(Stack(layers))
+        Ok(LayerStack(layers))
     }
 
     /// The layer that backs `file`. `None` for the lowest layer, which is backed by an image or by nothing.
     fn below(&self, file: &Path) -> Result<Option<Layer>, DriverError> {
         let opened = std::fs::File::open(file).map_err(io("the VM's disk"))?;
-        let below = qcow2::backing(&opened).map_err(io("the VM's disk"))?;
+        let below = qcow2::backing_file(&opened).map_err(io("the VM's disk"))?;
         let Some(below) = below.filter(|below| below.is_relative()) else { return Ok(None) };
         match split_path(&self.first.with_file_name(&below)) {
             (first, layer) if first == self.first => Ok(Some(layer)),
@@ -124,13 +124,13 @@ impl Disk {
         let stack = self.stack()?;
         match stack.top() {
             Some(top) if stack.is_complete() => Ok(self.file(top)),
-            Some(_) | None => Err(missing_disk(&self.first)),
+            Some(_) | None => Err(missing_disk_error(&self.first)),
         }
     }
 }
 
 /// The error for a missing disk that has been written to.
-pub(crate) fn missing_disk(disk: &Path) -> DriverError {
+pub(crate) fn missing_disk_error(disk: &Path) -> DriverError {
     let message = format!(
         "the VM's disk {} is missing: mount its file system and start the VM again; if the disk is lost for good, \
          delete the VM",
@@ -141,7 +141,7 @@ pub(crate) fn missing_disk(disk: &Path) -> DriverError {
 
 /// The layers of a disk, each with its backing layer.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Stack(BTreeMap<Layer, Option<Layer>>);
+pub(crate) struct LayerStack(BTreeMap<Layer, Option<Layer>>);
 
 /// A step that removes a layer without changing the content of any disk or snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -152,7 +152,7 @@ pub(crate) enum LayerCleanup {
     Merge { top: Layer, base: Layer, above: Option<Layer> },
 }
 
-impl Stack {
+impl LayerStack {
     /// The highest layer, which the guest writes.
     pub(crate) fn top(&self) -> Option<Layer> {
         self.0.last_key_value().map(|(layer, _)| *layer)
@@ -207,8 +207,12 @@ impl Stack {
             // If the top layer is merged, its base must become the highest layer.
             let base_becomes_top = top != Some(layer)
                 || self.0.keys().rev().nth(1).is_some_and(|highest| *highest == base);
-            let is_free = self.above(base).count() == 1 && !is_shared(base);
-            (is_free && base_becomes_top).then_some(LayerCleanup::Merge { top: layer, base, above })
+            let can_write_base = self.above(base).count() == 1 && !is_shared(base);
+            (can_write_base && base_becomes_top).then_some(LayerCleanup::Merge {
+                top: layer,
+                base,
+                above,
+            })
         };
         self.0.keys().filter_map(|layer| step(*layer)).collect()
     }

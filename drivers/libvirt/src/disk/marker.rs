@@ -26,7 +26,7 @@ fn marker_path(copy: &Disk, fence: Fence) -> PathBuf {
     copy.first.with_extension(format!("{}.{BEHIND}", fence.as_u64()))
 }
 
-fn markers(copy: &Disk) -> Result<Vec<Fence>, DriverError> {
+fn marker_fences(copy: &Disk) -> Result<Vec<Fence>, DriverError> {
     let (Some(directory), Some(stem)) = (copy.first.parent(), copy.first.file_stem()) else {
         return Ok(Vec::new());
     };
@@ -34,20 +34,20 @@ fn markers(copy: &Disk) -> Result<Vec<Fence>, DriverError> {
         Err(error) if error.kind() == Io::NotFound => return Ok(Vec::new()),
         files => files.map_err(io("the copy of a disk"))?,
     };
-    let mut markers = Vec::new();
+    let mut marker_fences = Vec::new();
     for file in files {
         let name = file.map_err(io("the copy of a disk"))?.file_name();
         let name = name.to_string_lossy();
         let number = name.strip_prefix(&*stem.to_string_lossy());
         let number = number.and_then(|rest| rest.strip_prefix('.')?.strip_suffix(BEHIND));
         let number = number.and_then(|rest| rest.strip_suffix('.')?.parse().ok());
-        markers.extend(number.map(Fence::from_u64));
+        marker_fences.extend(number.map(Fence::from_u64));
     }
-    Ok(markers)
+    Ok(marker_fences)
 }
 
 /// Marks a copy as behind. Must be called before any file of the copy is created.
-pub(crate) fn set(copy: &Disk, fence: Fence) -> Result<(), DriverError> {
+pub(crate) fn mark_behind(copy: &Disk, fence: Fence) -> Result<(), DriverError> {
     let directory = copy.first.parent().unwrap_or(&copy.first);
     std::fs::create_dir_all(directory).map_err(io("the directory of a disk's copy"))?;
     File::create(marker_path(copy, fence)).map_err(io("the marker of a disk's copy"))?;
@@ -57,24 +57,24 @@ pub(crate) fn set(copy: &Disk, fence: Fence) -> Result<(), DriverError> {
 
 /// Whether `copy` is the current copy. Takes over its marker, so the caller must own the disk.
 pub(crate) fn is_current(copy: &Disk, fence: Fence) -> Result<bool, DriverError> {
-    let markers = markers(copy)?;
-    if let Some(newer) = markers.iter().find(|seen| **seen > fence) {
+    let marker_fences = marker_fences(copy)?;
+    if let Some(newer) = marker_fences.iter().find(|seen| **seen > fence) {
         let message =
             format!("fence {fence} is lower than {newer}, under which the disk is copied");
         return Err(DriverError::new(ErrorKind::Fenced, message));
     }
-    for older in markers.iter().filter(|seen| **seen < fence) {
+    for older in marker_fences.iter().filter(|seen| **seen < fence) {
         match std::fs::rename(marker_path(copy, *older), marker_path(copy, fence)) {
             // The previous owner has just removed the marker.
             Err(error) if error.kind() == Io::NotFound => return is_current(copy, fence),
             renamed => renamed.map_err(io("the marker of a disk's copy"))?,
         }
     }
-    Ok(markers.is_empty() && copy.first.try_exists().map_err(io("the copy of a disk"))?)
+    Ok(marker_fences.is_empty() && copy.first.try_exists().map_err(io("the copy of a disk"))?)
 }
 
 /// Makes `copy` the current copy. It must contain all writes, and nothing may still write to another copy.
-pub(crate) fn clear(copy: &Disk, fence: Fence) -> Result<(), DriverError> {
+pub(crate) fn make_current(copy: &Disk, fence: Fence) -> Result<(), DriverError> {
     match std::fs::remove_file(marker_path(copy, fence)) {
         Err(error) if error.kind() == Io::NotFound => {
             let message = "another owner has cancelled the disk copy";
@@ -96,20 +96,20 @@ mod tests {
     #[test]
     fn copy_becomes_current_when_its_owner_clears_the_marker() {
         let directory = tempfile::tempdir().unwrap();
-        let copy = Disk::own(directory.path().join("7/root.qcow2"));
-        let other = Disk::own(directory.path().join("7/root-2.qcow2"));
+        let copy = Disk::from_first_file(directory.path().join("7/root.qcow2"));
+        let other = Disk::from_first_file(directory.path().join("7/root-2.qcow2"));
         assert!(!is_current(&copy, fence(1)).unwrap(), "there is none");
-        set(&copy, fence(1)).unwrap();
+        mark_behind(&copy, fence(1)).unwrap();
         std::fs::write(&copy.first, "").unwrap();
         assert!(!is_current(&copy, fence(1)).unwrap());
         // Another host starts the guest from the old copy. The first host can no longer switch to the new one.
         assert!(!is_current(&copy, fence(2)).unwrap());
-        assert_eq!(clear(&copy, fence(1)).unwrap_err().kind, ErrorKind::Fenced);
+        assert_eq!(make_current(&copy, fence(1)).unwrap_err().kind, ErrorKind::Fenced);
         assert_eq!(is_current(&copy, fence(1)).unwrap_err().kind, ErrorKind::Fenced);
         assert!(!is_current(&copy, fence(2)).unwrap());
-        set(&other, fence(2)).unwrap();
-        clear(&copy, fence(2)).unwrap();
+        mark_behind(&other, fence(2)).unwrap();
+        make_current(&copy, fence(2)).unwrap();
         assert!(is_current(&copy, fence(3)).unwrap());
-        assert_eq!(markers(&other).unwrap(), [fence(2)]);
+        assert_eq!(marker_fences(&other).unwrap(), [fence(2)]);
     }
 }

@@ -13,7 +13,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use domain::{disk::Layer, id::VmId, instance::Observed};
+use domain::{disk::Layer, id::VmId, instance::ObservedState};
 use drivers::{DriverError, ErrorKind};
 use virt::domain::Domain;
 
@@ -21,10 +21,10 @@ use crate::{
     background::Recheck,
     disk::{
         freeze::thaw,
-        in_use::{in_use, is_linked, lock},
-        layer::{Disk, LayerCleanup, Stack},
-        reconcile::{remove, sync},
-        snapshot::attached_top,
+        in_use::{in_use_error, is_shared_with_clone, lock_if_unused},
+        layer::{Disk, LayerCleanup, LayerStack},
+        reconcile::{remove_synced, sync},
+        snapshot::top_and_target,
     },
     guest::process::Process,
     host::CallContext,
@@ -34,7 +34,7 @@ use crate::{
         live::{self, AttachedDisk},
         observe,
     },
-    record::{Held, Record, Stacks},
+    record::{HoldReason, MergeWork, Record},
 };
 
 /// Time that QEMU gets to close a file after a pivot.
@@ -44,7 +44,7 @@ impl CallContext {
     /// Performs the next cleanup step on a VM's layers. Runs under the instance's lock and never waits long.
     pub(crate) fn clean_up_layers(&self, id: VmId) -> Result<Recheck, DriverError> {
         let Some(mut record) = self.records.read(id)? else { return Ok(Recheck::Never) };
-        self.resume_held(id, &mut record)?;
+        self.resume_held_guest(id, &mut record)?;
         if record.held.is_some() {
             return Ok(Recheck::Later);
         }
@@ -55,10 +55,12 @@ impl CallContext {
             return Ok(Recheck::Later);
         }
         match self.inspect(id, &mut record)? {
-            Observed::Running => self.merge_live(id, &mut record, &stacks),
-            Observed::Ready | Observed::Stopped(_) => self.merge_offline(id, &stacks),
-            Observed::Paused | Observed::Incoming | Observed::Arrived => Ok(Recheck::Later),
-            Observed::Absent => Ok(Recheck::Never),
+            ObservedState::Running => self.merge_live(id, &mut record, &stacks),
+            ObservedState::Ready | ObservedState::Stopped(_) => self.merge_offline(id, &stacks),
+            ObservedState::Paused | ObservedState::Incoming | ObservedState::Arrived => {
+                Ok(Recheck::Later)
+            }
+            ObservedState::Absent => Ok(Recheck::Never),
         }
     }
 
@@ -66,16 +68,16 @@ impl CallContext {
         &self,
         id: VmId,
         record: &mut Record,
-        stacks: &Stacks,
+        stacks: &MergeWork,
     ) -> Result<Recheck, DriverError> {
-        let domain = self.existing(id)?;
+        let domain = self.require_domain(id)?;
         self.repair_layers(id, record, &domain)?;
         let attached = live::disks(&domain)?;
         let mut next = Recheck::Never;
         for disk in &stacks.disks {
-            let Some((top, target)) = attached_top(&attached, disk) else { continue };
-            let kept = disk.kept(&stacks.kept);
-            self.remove_unwritten(record, disk, top, |layer| !kept.contains(&layer))?;
+            let Some((top, target)) = top_and_target(&attached, disk) else { continue };
+            let kept = disk.kept_layers(&stacks.kept);
+            self.remove_blank_layers(record, disk, top, |layer| !kept.contains(&layer))?;
             let stack = disk.stack()?;
             if stack.top() != Some(top) {
                 // A higher layer exists that the guest has not been switched to yet.
@@ -83,10 +85,10 @@ impl CallContext {
                 continue;
             }
             match block_job::merge_job(&domain, &target)? {
-                Some(job) if job.is_active && job.is_in_sync => {
-                    record.held = Some(Held::MergePivot(disk.file(top)));
+                Some(job) if job.is_active_commit && job.is_in_sync => {
+                    record.held = Some(HoldReason::MergePivot(disk.file(top)));
                     self.records.write(id, record)?;
-                    self.resume_held(id, record)?;
+                    self.resume_held_guest(id, record)?;
                     return Ok(Recheck::Soon);
                 }
                 Some(_) => return Ok(Recheck::Soon),
@@ -106,17 +108,17 @@ impl CallContext {
         &self,
         record: &Record,
         (domain, target): (&Domain, &str),
-        (disk, stack, top): (&Disk, &Stack, Layer),
+        (disk, stack, top): (&Disk, &LayerStack, Layer),
         kept: &[Layer],
     ) -> Result<Recheck, DriverError> {
         let mut next = Recheck::Never;
         let mut merge = None;
-        for step in stack.cleanup_steps(kept, |layer| is_linked(&disk.file(layer))) {
+        for step in stack.cleanup_steps(kept, |layer| is_shared_with_clone(&disk.file(layer))) {
             match step {
                 LayerCleanup::Remove(layer) => {
                     // The layer may just have been merged, so sync its base first.
                     stack.below(layer).map_or(Ok(()), |below| sync(&disk.file(below)))?;
-                    self.remove_unused(record, &disk.file(layer))?;
+                    self.remove_unused_layer(record, &disk.file(layer))?;
                     next = Recheck::Soon;
                 }
                 // Layers outside the guest's backing chain are merged only when the guest is stopped.
@@ -128,33 +130,40 @@ impl CallContext {
         }
         if let (Recheck::Never, Some((merged, base))) = (next, merge) {
             let (upper, lower) = (disk.file(merged), disk.file(base));
-            block_job::merge(domain, target, (&upper, &lower), merged == top)?;
+            block_job::start_merge(domain, target, (&upper, &lower), merged == top)?;
             return Ok(Recheck::Soon);
         }
-        let waits = next == Recheck::Never && !stack.cleanup_steps(kept, |_| false).is_empty();
-        Ok(if waits { Recheck::Later } else { next })
+        let is_blocked_by_clone =
+            next == Recheck::Never && !stack.cleanup_steps(kept, |_| false).is_empty();
+        Ok(if is_blocked_by_clone { Recheck::Later } else { next })
     }
 
     /// Finishes the step for which the driver paused or froze a guest, and resumes it, even if an earlier driver
     /// process began the step. A frozen guest stays frozen while its agent is disconnected.
-    pub(crate) fn resume_held(&self, id: VmId, record: &mut Record) -> Result<(), DriverError> {
+    pub(crate) fn resume_held_guest(
+        &self,
+        id: VmId,
+        record: &mut Record,
+    ) -> Result<(), DriverError> {
         let Some(held) = record.held.clone() else { return Ok(()) };
-        let domain = self.find(id)?;
+        let domain = self.find_domain(id)?;
         let is_active = domain.as_ref().map_or(Ok(false), Domain::is_active);
         // A guest that has ended needs nothing: its layers are valid as they are.
         if let Some(domain) = domain
             && is_active.map_err(|error| self.failed(&error))?
         {
             match held {
-                Held::Frozen if !self.has_agent(&domain)? => return Ok(()),
-                Held::Frozen if !thaw(&domain) => {
+                HoldReason::Frozen if !self.has_agent(&domain)? => return Ok(()),
+                HoldReason::Frozen if !thaw(&domain) => {
                     let message = "the guest agent failed to thaw the file systems";
                     return Err(DriverError::new(ErrorKind::Transient, message));
                 }
-                Held::Frozen => {}
-                Held::MergePivot(file) => self.pivot(record, &domain, &file)?,
-                Held::Repair(repair) => self.finish_repair(&domain, &repair)?,
-                Held::CopyPivot(pivot) => self.finish_pivot(record, &domain, &pivot)?,
+                HoldReason::Frozen => {}
+                HoldReason::MergePivot(file) => self.finish_merge_pivot(record, &domain, &file)?,
+                HoldReason::Repair(repair) => self.finish_repair(&domain, &repair)?,
+                HoldReason::CopyPivot(finish_merge_pivot) => {
+                    self.finish_copy_pivot(record, &domain, &finish_merge_pivot)?
+                }
             }
         }
         record.held = None;
@@ -163,7 +172,12 @@ impl CallContext {
 
     /// Pivots the guest to the backing layer if that is in sync, and removes the old top layer `file`. Wherever an
     /// earlier attempt stopped, the guest stays paused until the layer that it no longer writes is removed.
-    fn pivot(&self, record: &Record, domain: &Domain, file: &Path) -> Result<(), DriverError> {
+    fn finish_merge_pivot(
+        &self,
+        record: &Record,
+        domain: &Domain,
+        file: &Path,
+    ) -> Result<(), DriverError> {
         let failed = |error| self.failed(&error);
         if !observe::is_paused(domain).map_err(failed)? {
             domain.suspend().map_err(failed)?;
@@ -171,36 +185,40 @@ impl CallContext {
         let writes = |disk: &AttachedDisk| disk.file == file;
         if let Some(disk) = live::disks(domain)?.into_iter().find(writes)
             && block_job::merge_job(domain, &disk.target)?.is_some()
-            && let Err(error) = block_job::end(domain, &disk.target, true)
+            && let Err(error) = block_job::pivot_or_cancel(domain, &disk.target, true)
         {
             tracing::info!(file = %file.display(), %error, "the pivot failed; restarting the merge");
             block_job::cancel_merge(domain, &disk.target)?;
         }
         // QEMU's open files show which layer it writes. libvirt may not know yet.
         let is_open = || record.process.is_some_and(|process| process.has_open(file));
-        let is_written =
+        let is_guest_layer =
             live::disks(domain)?.iter().any(writes) && is_open() && !close_if_unused(domain, file)?;
-        if !is_written {
+        if !is_guest_layer {
             let started = Instant::now();
             while is_open() && started.elapsed() < CLOSE_TIMEOUT {
                 std::thread::sleep(CLOSE_TIMEOUT / 200);
             }
-            self.remove_unused(record, file)?;
+            self.remove_unused_layer(record, file)?;
         }
         domain.resume().map(drop).map_err(failed)
     }
 
     /// Removes a layer that no guest has open, here or on another host.
-    pub(crate) fn remove_unused(&self, record: &Record, file: &Path) -> Result<(), DriverError> {
+    pub(crate) fn remove_unused_layer(
+        &self,
+        record: &Record,
+        file: &Path,
+    ) -> Result<(), DriverError> {
         if record.process.is_some_and(|process| process.has_open(file)) {
-            return Err(in_use(file));
+            return Err(in_use_error(file));
         }
-        let Some(_lock) = lock(file)? else { return Ok(()) };
+        let Some(_lock) = lock_if_unused(file)? else { return Ok(()) };
         // In a pool, another host may start the VM as soon as the local guest has ended, but not before.
         if self.is_pooled(file) && !record.process.is_some_and(Process::is_alive) {
-            return Err(in_use(file));
+            return Err(in_use_error(file));
         }
-        remove(file)
+        remove_synced(file)
     }
 }
 

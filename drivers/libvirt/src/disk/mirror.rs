@@ -23,8 +23,8 @@ use crate::{
         marker, qcow2,
         reconcile::sync,
         relocate::MoveStep,
-        snapshot::{attached_top, disk_not_attached},
-        volume::Device,
+        snapshot::{disk_not_attached, top_and_target},
+        volume::DiskDevice,
     },
     host::CallContext,
     libvirt::{
@@ -33,7 +33,7 @@ use crate::{
         live::{self, AttachedDisk},
         observe,
     },
-    record::{Held, Record},
+    record::{HoldReason, Record},
 };
 
 /// Time that QEMU gets to close a file after a pivot.
@@ -57,7 +57,7 @@ impl DiskPivot {
 }
 
 /// A guest whose disks move.
-pub(crate) struct Guest<'a> {
+pub(crate) struct ActiveGuest<'a> {
     pub(crate) record: &'a mut Record,
     pub(crate) domain: &'a Domain,
     pub(crate) guest_state: GuestState,
@@ -68,40 +68,40 @@ impl CallContext {
     pub(crate) fn move_live(
         &self,
         task: &CopyTask,
-        guest: Guest<'_>,
-        mut parts: Vec<DiskCopy>,
+        guest: ActiveGuest<'_>,
+        mut disk_copies: Vec<DiskCopy>,
         job: Option<&CopyJob>,
     ) -> Result<MoveStep, DriverError> {
         let attached = live::disks(guest.domain)?;
         let mut disks = Vec::new();
-        for part in &mut parts {
-            let found = attached_top(&attached, &part.from);
-            let (top, target) = found.ok_or_else(|| disk_not_attached(&part.from))?;
-            part.top_layer = Some(top);
+        for disk_copy in &mut disk_copies {
+            let found = top_and_target(&attached, &disk_copy.from);
+            let (top, target) = found.ok_or_else(|| disk_not_attached(&disk_copy.from))?;
+            disk_copy.top_layer = Some(top);
             let disk = attached.iter().find(|disk| disk.target == target);
             disks.extend(disk.map(|disk| (disk, top)));
         }
-        let is_mirrored = |(part, (disk, top)): (&DiskCopy, &(&AttachedDisk, Layer))| {
-            disk.mirror.as_ref().is_some_and(|mirror| mirror.file == part.to.file(*top))
+        let is_mirrored = |(disk_copy, (disk, top)): (&DiskCopy, &(&AttachedDisk, Layer))| {
+            disk.mirror.as_ref().is_some_and(|mirror| mirror.file == disk_copy.to.file(*top))
         };
-        if parts.iter().zip(&disks).all(is_mirrored) {
+        if disk_copies.iter().zip(&disks).all(is_mirrored) {
             let progress = mirror_progress(guest.domain, &disks, job)?;
             if progress.remaining_bytes > 0 || !task.may_pivot {
                 return Ok(MoveStep::Wait(progress));
             }
-            return self.pivot_disks(task, guest, &parts);
+            return self.pivot_disks(task, guest, &disk_copies);
         }
         for (disk, _) in &disks {
             block_job::cancel_merge(guest.domain, &disk.target)?;
             block_job::cancel_any(guest.domain, &disk.target)?;
         }
-        let Some(job) = job else { return Ok(MoveStep::Copy(guest.guest_state, parts)) };
+        let Some(job) = job else { return Ok(MoveStep::Copy(guest.guest_state, disk_copies)) };
         if job.is_mirrored.swap(true, Ordering::Relaxed) {
             let message = "QEMU aborted the disk copy; check the free space at the destination";
             return Err(DriverError::new(ErrorKind::Transient, message));
         }
-        for (part, (disk, top)) in parts.iter().zip(&disks) {
-            self.mirror(guest.domain, part, disk, *top)?;
+        for (disk_copy, (disk, top)) in disk_copies.iter().zip(&disks) {
+            self.mirror(guest.domain, disk_copy, disk, *top)?;
         }
         let copied = job.progress();
         Ok(MoveStep::Wait(Progress { remaining_bytes: 1, ..copied }))
@@ -111,45 +111,46 @@ impl CallContext {
     fn mirror(
         &self,
         domain: &Domain,
-        part: &DiskCopy,
+        disk_copy: &DiskCopy,
         disk: &AttachedDisk,
         top: Layer,
     ) -> Result<(), DriverError> {
-        let (from, to) = (part.from.file(top), part.to.file(top));
-        let below = part.from.stack()?.below(top);
+        let (from, to) = (disk_copy.from.file(top), disk_copy.to.file(top));
+        let below = disk_copy.from.stack()?.below(top);
         let opened = std::fs::File::open(&from).map_err(io("the VM's disk"))?;
         let size_bytes = qcow2::size_bytes(&opened).map_err(io("the VM's disk"))?;
         let mut create = Command::new("qemu-img");
         create.args(["create", "-q", "-f", "qcow2"]);
         if let Some(below) = below {
-            create.args(["-F", "qcow2", "-b", &part.to.name(below)]);
+            create.args(["-F", "qcow2", "-b", &disk_copy.to.name(below)]);
         }
         create.arg(&to).arg(size_bytes.to_string());
-        disk::run(create)?;
+        disk::run_command(create)?;
         self.chown_if_pooled(&to)?;
         sync(to.parent().unwrap_or(&to))?;
         let is_pooled = self.is_pooled(&to);
-        let device = Device::new(String::new(), disk.target.clone(), self.source(to)?, is_pooled);
-        block_job::copy(domain, &disk.target, &device.to_xml()?, below.is_some())
+        let device =
+            DiskDevice::new(String::new(), disk.target.clone(), self.source(to)?, is_pooled);
+        block_job::start_copy(domain, &disk.target, &device.to_xml()?, below.is_some())
     }
 
     /// Switches the guest to the copied disks one by one, pausing it for each.
     fn pivot_disks(
         &self,
         task: &CopyTask,
-        guest: Guest<'_>,
-        parts: &[DiskCopy],
+        guest: ActiveGuest<'_>,
+        disk_copies: &[DiskCopy],
     ) -> Result<MoveStep, DriverError> {
-        let Guest { record, domain, .. } = guest;
+        let ActiveGuest { record, domain, .. } = guest;
         let Some(vm) = task.vm else { return Ok(MoveStep::Done) };
-        for DiskCopy { from, to, top_layer } in parts {
+        for DiskCopy { from, to, top_layer } in disk_copies {
             let top = top_layer.unwrap_or_default();
             let resumes = !observe::is_paused(domain).map_err(|error| self.failed(&error))?;
             let pivot = DiskPivot { from: from.file(top), to: to.file(top), resumes };
-            record.held = Some(Held::CopyPivot(pivot));
+            record.held = Some(HoldReason::CopyPivot(pivot));
             self.records.write(vm, record)?;
             self.background.add(vm);
-            self.resume_held(vm, record)?;
+            self.resume_held_guest(vm, record)?;
             if !marker::is_current(to, record.fence)? {
                 let message = "QEMU did not switch to the copy of the disk";
                 return Err(DriverError::new(ErrorKind::Transient, message));
@@ -160,7 +161,7 @@ impl CallContext {
 
     /// Pivots the guest to the copy if that is in sync. Wherever an earlier attempt stopped, the guest stays paused
     /// until it is certain which copy is current.
-    pub(crate) fn finish_pivot(
+    pub(crate) fn finish_copy_pivot(
         &self,
         record: &Record,
         domain: &Domain,
@@ -175,10 +176,10 @@ impl CallContext {
             disk.mirror.as_ref().is_some_and(|mirror| mirror.file == pivot.to)
         };
         if let Some(disk) = live::disks(domain)?.into_iter().find(is_mirrored)
-            && let Err(error) = block_job::end(domain, &disk.target, true)
+            && let Err(error) = block_job::pivot_or_cancel(domain, &disk.target, true)
         {
             tracing::info!(file = %pivot.to.display(), %error, "the pivot failed; restarting the disk copy");
-            block_job::end(domain, &disk.target, false)?;
+            block_job::pivot_or_cancel(domain, &disk.target, false)?;
         }
         // QEMU's open files show which copy it writes. libvirt may not know yet.
         let is_open = |file: &Path| record.process.is_some_and(|process| process.has_open(file));
@@ -186,11 +187,11 @@ impl CallContext {
         while is_open(&pivot.from) && is_open(&pivot.to) && started.elapsed() < CLOSE_TIMEOUT {
             std::thread::sleep(CLOSE_TIMEOUT / 200);
         }
-        let copy = Disk::own(layer::split_path(&pivot.to).0);
+        let copy = Disk::from_first_file(layer::split_path(&pivot.to).0);
         match (is_open(&pivot.from), is_open(&pivot.to)) {
             (true, false) => {}
             (false, true) if marker::is_current(&copy, record.fence)? => {}
-            (false, true) => marker::clear(&copy, record.fence)?,
+            (false, true) => marker::make_current(&copy, record.fence)?,
             (true, true) | (false, false) => {
                 let message = "QEMU is still switching to the copy of a disk";
                 return Err(DriverError::new(ErrorKind::Transient, message));
@@ -205,7 +206,7 @@ impl CallContext {
     /// Cancels the mirror jobs of a guest's disks.
     pub(crate) fn stop_mirrors(&self, domain: &Domain) -> Result<(), DriverError> {
         for disk in live::disks(domain)?.iter().filter(|disk| disk.mirror.is_some()) {
-            block_job::end(domain, &disk.target, false)?;
+            block_job::pivot_or_cancel(domain, &disk.target, false)?;
         }
         Ok(())
     }

@@ -40,20 +40,20 @@ impl Pools {
     }
 
     /// Size and free space of the mounted pools.
-    pub(crate) fn spaces(&self) -> Result<BTreeMap<PoolId, FileSystemUsage>, DriverError> {
+    pub(crate) fn usage_by_pool(&self) -> Result<BTreeMap<PoolId, FileSystemUsage>, DriverError> {
         let _guard = self.access()?;
         let mounted = self.directories.values();
-        let mounted = mounted.filter_map(|at| {
-            Some((pool::identity(at).ok()?, disk_space::file_system_space(at).ok()?))
+        let mounted = mounted.filter_map(|directory| {
+            Some((pool::read_id(directory).ok()?, disk_space::file_system_space(directory).ok()?))
         });
         Ok(mounted.collect())
     }
 
     /// Ids of the mounted pools.
-    pub(crate) fn identities(&self) -> Result<BTreeMap<Name, PoolId>, DriverError> {
+    pub(crate) fn mounted_ids(&self) -> Result<BTreeMap<Name, PoolId>, DriverError> {
         let _guard = self.access()?;
         let mounted = self.directories.iter().filter_map(|(name, directory)| {
-            match pool::identity(directory) {
+            match pool::read_id(directory) {
                 Ok(id) => Some((name.clone(), id)),
                 Err(error) => {
                     tracing::warn!(%name, directory = %directory.display(), %error, "no pool is mounted");
@@ -70,7 +70,7 @@ impl Pools {
         let id = launch.pool.ok_or_else(|| {
             DriverError::new(ErrorKind::Protocol, format!("the request has no id for pool {name}"))
         })?;
-        Ok(Some(pool::directory_of(self.mounted(name, id)?, launch.vm, launch.disks.copy)))
+        Ok(Some(pool::vm_directory(self.mounted(name, id)?, launch.vm, launch.disks.copy)))
     }
 
     /// Returns a pool's mount point. Fails unless the pool that is mounted there has this id.
@@ -78,7 +78,7 @@ impl Pools {
         let failed = |message: String| DriverError::new(ErrorKind::Transient, message);
         let missing = || failed(format!("the host has no pool {name}"));
         let directory = self.directories.get(name).ok_or_else(missing)?;
-        let mounted_id = pool::identity(directory).map_err(|error| {
+        let mounted_id = pool::read_id(directory).map_err(|error| {
             failed(format!("pool {name} is not mounted at {}: {error}", directory.display()))
         })?;
         if mounted_id != id {
@@ -91,7 +91,7 @@ impl Pools {
 
     /// Removes all copies of a VM's disks.
     pub(crate) fn discard(&self, name: &Name, id: PoolId, vm: VmId) -> Result<(), DriverError> {
-        let first = pool::directory_of(self.mounted(name, id)?, vm, 0);
+        let first = pool::vm_directory(self.mounted(name, id)?, vm, 0);
         let copies = match std::fs::read_dir(first.parent().unwrap_or(&first)) {
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(()),
             copies => copies.map_err(io("the VM's disks"))?,

@@ -12,7 +12,7 @@ use std::{
 ///
 /// # Errors
 /// If the header cannot be read.
-pub(crate) fn backing(file: &File) -> io::Result<Option<PathBuf>> {
+pub(crate) fn backing_file(file: &File) -> io::Result<Option<PathBuf>> {
     let (mut offset, mut length) = ([0; 8], [0; 4]);
     file.read_exact_at(&mut offset, 8)?;
     file.read_exact_at(&mut length, 16)?;
@@ -32,8 +32,8 @@ pub(crate) fn backing(file: &File) -> io::Result<Option<PathBuf>> {
 /// # Errors
 /// If the header cannot be read.
 pub(crate) fn size_bytes(file: &File) -> io::Result<u64> {
-    const SIZE: u64 = 24;
-    read_u64(file, SIZE)
+    const SIZE_OFFSET: u64 = 24;
+    read_u64(file, SIZE_OFFSET)
 }
 
 /// Whether a qcow2 file was never written to: its L1 table is empty.
@@ -41,14 +41,14 @@ pub(crate) fn size_bytes(file: &File) -> io::Result<u64> {
 /// # Errors
 /// If the header or the table cannot be read.
 pub(crate) fn is_blank(file: &File) -> io::Result<bool> {
-    const TABLE_LENGTH: u64 = 36;
-    const TABLE: u64 = 40;
+    const L1_SIZE_OFFSET: u64 = 36;
+    const L1_TABLE_OFFSET: u64 = 40;
     let mut length = [0; 4];
-    file.read_exact_at(&mut length, TABLE_LENGTH)?;
+    file.read_exact_at(&mut length, L1_SIZE_OFFSET)?;
     // QEMU limits the table to 32 MiB.
     let entries = usize::try_from(u32::from_be_bytes(length)).unwrap_or(0).min(4 << 20);
     let mut table = vec![0; entries * 8];
-    file.read_exact_at(&mut table, read_u64(file, TABLE)?)?;
+    file.read_exact_at(&mut table, read_u64(file, L1_TABLE_OFFSET)?)?;
     Ok(table.iter().all(|byte| *byte == 0))
 }
 
@@ -66,11 +66,11 @@ mod tests {
     fn backing_file_is_read_from_the_header() {
         let file = tempfile::tempfile().unwrap();
         file.write_all_at(&[0; 104], 0).unwrap();
-        assert_eq!(backing(&file).unwrap(), None);
+        assert_eq!(backing_file(&file).unwrap(), None);
         file.write_all_at(&200_u64.to_be_bytes(), 8).unwrap();
         file.write_all_at(&7_u32.to_be_bytes(), 16).unwrap();
         file.write_all_at(b"/images/and more", 200).unwrap();
-        assert_eq!(backing(&file).unwrap(), Some("/images".into()));
+        assert_eq!(backing_file(&file).unwrap(), Some("/images".into()));
     }
 
     #[test]

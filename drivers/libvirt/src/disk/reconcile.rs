@@ -6,7 +6,7 @@
 use std::path::{Path, PathBuf};
 
 use domain::{
-    disk::{AttachedVolume, Files, Layer},
+    disk::{AttachedVolume, DiskFiles, Layer},
     image::FileKind,
 };
 use drivers::{DriverError, ErrorKind, LaunchSpec};
@@ -16,11 +16,11 @@ use crate::{
         self,
         layer::{self, Disk},
         marker,
-        volume::{self, Device, serial},
+        volume::{self, DiskDevice, serial},
     },
     host::CallContext,
     libvirt::error::io,
-    record::{Record, Stacks},
+    record::{MergeWork, Record},
 };
 
 /// Longest backing chain. Every layer adds a lookup to reads.
@@ -52,7 +52,7 @@ impl CallContext {
         &self,
         launch: &LaunchSpec,
         disk: Disk,
-        copy: Option<&Files>,
+        copy: Option<&DiskFiles>,
     ) -> Result<Disk, DriverError> {
         let Some(copy) = copy else { return Ok(disk) };
         let copy = disk.in_directory(&self.files_directory(copy)?);
@@ -64,7 +64,7 @@ impl CallContext {
         &self,
         launch: &LaunchSpec,
     ) -> Result<Vec<DesiredDisk>, DriverError> {
-        let root_mib = disk::has_root(launch).then_some(launch.spec.root_disk_mib);
+        let root_mib = disk::has_root_disk(launch).then_some(launch.spec.root_disk_mib);
         let sizes = root_mib.into_iter().chain(launch.spec.disks.iter().map(|disk| disk.size_mib));
         let own = self.own_disks(launch)?.into_iter().zip(sizes);
         let mut desired_disks: Vec<DesiredDisk> =
@@ -85,7 +85,7 @@ impl CallContext {
         launch: &LaunchSpec,
         base: Option<(&Path, FileKind)>,
         offline: bool,
-    ) -> Result<(Vec<PathBuf>, Vec<Device>), DriverError> {
+    ) -> Result<(Vec<PathBuf>, Vec<DiskDevice>), DriverError> {
         let disk_directory = self.disk_directory(launch)?;
         if offline {
             self.stop_merging(launch.vm)?;
@@ -94,7 +94,7 @@ impl CallContext {
         }
         match launch.spec.pool {
             Some(_) => disk::ensure_in_pool(launch, &disk_directory, base)?,
-            None => disk::ensure(launch, &disk_directory, base, offline)?,
+            None => disk::ensure_on_host(launch, &disk_directory, base, offline)?,
         }
         let own = self.own_disks(launch)?;
         own.iter().try_for_each(|disk| self.chown_if_pooled(&disk.first))?;
@@ -106,25 +106,30 @@ impl CallContext {
         }
         let device = |(attachment, target): (&AttachedVolume, String)| {
             let source = self.source(self.volume(launch, attachment)?.top_file()?)?;
-            Ok(Device::new(serial(attachment.volume), target, source, attachment.pool.is_some()))
+            Ok(DiskDevice::new(
+                serial(attachment.volume),
+                target,
+                source,
+                attachment.pool.is_some(),
+            ))
         };
-        let volumes = launch.disks.volumes.iter().zip(volume::targets()).map(device);
-        let written = own.iter().map(Disk::top_file).collect::<Result<Vec<_>, _>>()?;
+        let volumes = launch.disks.volumes.iter().zip(volume::target_names()).map(device);
+        let top_files = own.iter().map(Disk::top_file).collect::<Result<Vec<_>, _>>()?;
         // The definition assumes that all disks are where the cluster's state says, but one may already have moved.
         let is_qemu_owned = |file: &&PathBuf| launch.spec.pool.is_some() || self.is_pooled(file);
-        written.iter().filter(is_qemu_owned).try_for_each(|file| self.chown_to_qemu(file))?;
-        Ok((written, volumes.collect::<Result<_, DriverError>>()?))
+        top_files.iter().filter(is_qemu_owned).try_for_each(|file| self.chown_to_qemu(file))?;
+        Ok((top_files, volumes.collect::<Result<_, DriverError>>()?))
     }
 
     /// Reconciles the disks of a stopped guest with `launch`: creates snapshot layers, rolls back and resizes.
     pub(crate) fn reconcile_offline(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
         let rollback = launch.disks.rollback;
         for DesiredDisk { disk, size_mib } in self.desired_disks(launch)? {
-            let missing = || layer::missing_disk(&disk.first);
+            let missing = || layer::missing_disk_error(&disk.first);
             let mut top = disk.stack()?.top().ok_or_else(missing)?;
             let kept = launch
                 .disks
-                .kept
+                .kept_layers
                 .iter()
                 .filter(|it| disk.is_in_snapshot(**it))
                 .map(|it| (*it, None));
@@ -171,7 +176,7 @@ impl CallContext {
 
     /// Stores in `record` which disks have layers that may be merged, now or later, and schedules the background merge.
     /// The caller writes the record.
-    pub(crate) fn record_stacks(
+    pub(crate) fn record_merge_work(
         &self,
         launch: &LaunchSpec,
         record: &mut Record,
@@ -184,8 +189,8 @@ impl CallContext {
         }
         let can_merge =
             has_layers && launch.disks.rollback.is_none() && !launch.disks.may_have_pivoted();
-        let kept = launch.disks.kept.clone();
-        record.stacks = can_merge.then_some(Stacks { kept, disks });
+        let kept = launch.disks.kept_layers.clone();
+        record.stacks = can_merge.then_some(MergeWork { kept, disks });
         if can_merge {
             self.background.add(launch.vm);
         }
@@ -207,7 +212,7 @@ pub(crate) fn check_layer_limit(disk: &Disk, top: Layer) -> Result<(), DriverErr
 }
 
 /// Removes a file and syncs its directory.
-pub(crate) fn remove(file: &Path) -> Result<(), DriverError> {
+pub(crate) fn remove_synced(file: &Path) -> Result<(), DriverError> {
     match std::fs::remove_file(file) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(()),
         Err(error) => Err(io("an unused layer")(error)),

@@ -20,7 +20,7 @@ use std::{
 
 use domain::{
     disk::{CopyTask, DiskOwner},
-    instance::{Ended, Observed},
+    instance::{EndReason, ObservedState},
     operation::Progress,
 };
 use drivers::{DriverError, ErrorKind, LaunchSpec};
@@ -33,7 +33,7 @@ use crate::{
         copy::{CopyJob, CopyKey, DiskCopy, GuestState},
         layer::{self, Disk},
         marker,
-        mirror::Guest,
+        mirror::ActiveGuest,
         reconcile::sync,
         volume,
     },
@@ -43,7 +43,7 @@ use crate::{
 };
 
 /// How long a call waits for file copies before it returns their progress. Most files are small.
-const TIMEOUT: Duration = Duration::from_secs(2);
+const COPY_WAIT: Duration = Duration::from_secs(2);
 
 /// The next step of a move.
 pub(crate) enum MoveStep {
@@ -79,7 +79,7 @@ impl LibvirtHost {
         loop {
             let (task_copy, launch_copy) = (task.clone(), launch.cloned());
             let next_step =
-                move |inner: &CallContext| inner.next_move_step(&task_copy, launch_copy.as_ref());
+                move |ctx: &CallContext| ctx.next_move_step(&task_copy, launch_copy.as_ref());
             let next = match task.vm {
                 Some(vm) => self.with_lock(vm, next_step).await?,
                 None => self.call(CallKind::Change, None, next_step).await?,
@@ -87,9 +87,11 @@ impl LibvirtHost {
             let job = match next {
                 MoveStep::Done => return Ok(None),
                 MoveStep::Wait(progress) => return Ok(Some(progress)),
-                MoveStep::Copy(guest_state, parts) => self.start_copy(task, guest_state, parts),
+                MoveStep::Copy(guest_state, disk_copies) => {
+                    self.start_copy(task, guest_state, disk_copies)
+                }
             };
-            if !job.wait_for_end(TIMEOUT).await {
+            if !job.wait_for_end(COPY_WAIT).await {
                 return Ok(Some(job.progress()));
             }
         }
@@ -100,10 +102,10 @@ impl LibvirtHost {
         &self,
         task: &CopyTask,
         guest_state: GuestState,
-        parts: Vec<DiskCopy>,
+        disk_copies: Vec<DiskCopy>,
     ) -> Arc<CopyJob> {
         let key = key(task);
-        let mut copies = lock(&self.host.copies);
+        let mut copies = lock(&self.host.copy_jobs);
         if let Some(job) = copies.get(&key) {
             return job.clone();
         }
@@ -112,7 +114,7 @@ impl LibvirtHost {
         let (host, fence, shared) = (self.clone(), task.fence, job.clone());
         tokio::spawn(async move {
             let worker = shared.clone();
-            let copy = move |inner: &CallContext| inner.copy_layers(&parts, fence, &worker);
+            let copy = move |ctx: &CallContext| ctx.copy_layers(&disk_copies, fence, &worker);
             shared.end(host.call(CallKind::Transfer, None, copy).await);
         });
         job
@@ -130,27 +132,27 @@ impl CallContext {
         launch: Option<&LaunchSpec>,
     ) -> Result<MoveStep, DriverError> {
         let mut moving_vm = launch.map(|launch| self.moving_vm(launch)).transpose()?;
-        let parts = self.parts_to_move(task, launch)?;
+        let disk_copies = self.pending_copies(task, launch)?;
         let guest_state = moving_vm.as_ref().map(MovingVm::guest_state).unwrap_or_default();
         let job = self.current_copy_job(key(task), guest_state);
         let next = match (job, &mut moving_vm) {
-            _ if parts.is_empty() => Ok(MoveStep::Done),
+            _ if disk_copies.is_empty() => Ok(MoveStep::Done),
             (Ok(Some(job)), _) if job.result().is_none() => {
                 return Ok(MoveStep::Wait(job.progress()));
             }
             (Err(error), _) => Err(error),
             (Ok(job), Some(MovingVm { record, guest: Some(domain), .. })) => {
-                let guest = Guest { record, domain, guest_state };
-                self.move_live(task, guest, parts, job.as_deref())
+                let guest = ActiveGuest { record, domain, guest_state };
+                self.move_live(task, guest, disk_copies, job.as_deref())
             }
-            (Ok(None), _) => Ok(MoveStep::Copy(guest_state, parts)),
+            (Ok(None), _) => Ok(MoveStep::Copy(guest_state, disk_copies)),
             (Ok(Some(job)), moving_vm) => {
-                self.finish_offline_move(task, moving_vm.as_ref(), &parts, &job)
+                self.finish_offline_move(task, moving_vm.as_ref(), &disk_copies, &job)
             }
         };
         // After a failure, the next call starts over.
         if matches!(next, Ok(MoveStep::Done) | Err(_)) {
-            lock(&self.copies).remove(&key(task));
+            lock(&self.copy_jobs).remove(&key(task));
         }
         next
     }
@@ -162,10 +164,10 @@ impl CallContext {
         key: CopyKey,
         guest_state: GuestState,
     ) -> Result<Option<Arc<CopyJob>>, DriverError> {
-        let Some(job) = lock(&self.copies).get(&key).cloned() else { return Ok(None) };
+        let Some(job) = lock(&self.copy_jobs).get(&key).cloned() else { return Ok(None) };
         match job.result() {
             Some(_) if job.guest_state != guest_state => {
-                lock(&self.copies).remove(&key);
+                lock(&self.copy_jobs).remove(&key);
                 Ok(None)
             }
             Some(Err(error)) => Err(error),
@@ -180,7 +182,7 @@ impl CallContext {
     }
 
     /// The disks that have not moved yet.
-    fn parts_to_move(
+    fn pending_copies(
         &self,
         task: &CopyTask,
         launch: Option<&LaunchSpec>,
@@ -189,22 +191,22 @@ impl CallContext {
         let disks = match (task.from.owner, launch) {
             (DiskOwner::Vm(_), Some(launch)) => disk::own_disks(launch, &from),
             (DiskOwner::Vm(_) | DiskOwner::Volume(_), _) => {
-                vec![Disk::own(from.join(volume::FIRST_FILE))]
+                vec![Disk::from_first_file(from.join(volume::FIRST_FILE))]
             }
         };
-        let mut parts = Vec::new();
+        let mut disk_copies = Vec::new();
         for from in disks {
             let to = from.in_directory(&to);
             if marker::is_current(&to, task.fence)? {
                 continue;
             }
             if from.first.try_exists().map_err(io("the disk"))? {
-                parts.push(DiskCopy { from, to, top_layer: None });
+                disk_copies.push(DiskCopy { from, to, top_layer: None });
             } else if task.created {
-                return Err(layer::missing_disk(&from.first));
+                return Err(layer::missing_disk_error(&from.first));
             }
         }
-        Ok(parts)
+        Ok(disk_copies)
     }
 
     /// Claims the VM whose disks move, and stops merging its layers for the duration of the move.
@@ -212,13 +214,15 @@ impl CallContext {
         let conflict = |message: &str| Err(DriverError::new(ErrorKind::Conflict, message));
         let mut record = self.records.claim(launch.vm, launch.fence)?;
         let is_running = match self.inspect(launch.vm, &mut record)? {
-            Observed::Running | Observed::Paused => true,
-            Observed::Ready
-            | Observed::Stopped(Ended::Shutdown | Ended::Killed | Ended::Crashed) => false,
-            Observed::Absent
-            | Observed::Incoming
-            | Observed::Arrived
-            | Observed::Stopped(Ended::Migrated) => {
+            ObservedState::Running | ObservedState::Paused => true,
+            ObservedState::Ready
+            | ObservedState::Stopped(
+                EndReason::Shutdown | EndReason::Killed | EndReason::Crashed,
+            ) => false,
+            ObservedState::Absent
+            | ObservedState::Incoming
+            | ObservedState::Arrived
+            | ObservedState::Stopped(EndReason::Migrated) => {
                 return conflict("the VM's disks are not on this host, or are being migrated");
             }
         };
@@ -229,7 +233,7 @@ impl CallContext {
             self.records.write(launch.vm, &record)?;
         }
         self.stop_merging(launch.vm)?;
-        let guest = if is_running { Some(self.existing(launch.vm)?) } else { None };
+        let guest = if is_running { Some(self.require_domain(launch.vm)?) } else { None };
         if let Some(domain) = &guest {
             self.repair_layers(launch.vm, &mut record, domain)?;
         }
@@ -241,7 +245,7 @@ impl CallContext {
         &self,
         task: &CopyTask,
         moving_vm: Option<&MovingVm<'_>>,
-        parts: &[DiskCopy],
+        disk_copies: &[DiskCopy],
         job: &CopyJob,
     ) -> Result<MoveStep, DriverError> {
         if moving_vm.is_some() && !task.may_pivot {
@@ -250,7 +254,9 @@ impl CallContext {
         if let (Some(moving_vm), DiskOwner::Vm(_)) = (moving_vm, task.to.owner) {
             self.copy_nvram(moving_vm.launch, task)?;
         }
-        parts.iter().try_for_each(|part| marker::clear(&part.to, task.fence))?;
+        disk_copies
+            .iter()
+            .try_for_each(|disk_copy| marker::make_current(&disk_copy.to, task.fence))?;
         Ok(MoveStep::Done)
     }
 
@@ -272,7 +278,7 @@ impl CallContext {
 
     /// Cancels the copies of a VM's disks and waits for them to end. QEMU cannot open a disk that is being copied.
     pub(crate) fn stop_copying(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
-        const TIMEOUT: Duration = Duration::from_secs(10);
+        const CANCEL_TIMEOUT: Duration = Duration::from_secs(10);
         const POLL_INTERVAL: Duration = Duration::from_millis(20);
         let is_of_vm = |owner: DiskOwner| match owner {
             DiskOwner::Vm(vm) => vm == launch.vm,
@@ -280,12 +286,12 @@ impl CallContext {
         };
         // Do not hold the lock while waiting.
         let copies: Vec<Arc<CopyJob>> = {
-            let copies = lock(&self.copies);
+            let copies = lock(&self.copy_jobs);
             copies.iter().filter(|(key, _)| is_of_vm(key.0)).map(|(_, it)| it.clone()).collect()
         };
         let started = Instant::now();
         while !copies.iter().all(|job| job.cancel()) {
-            if started.elapsed() > TIMEOUT {
+            if started.elapsed() > CANCEL_TIMEOUT {
                 let message = "timed out cancelling the copy of the VM's disks";
                 return Err(DriverError::new(ErrorKind::Transient, message));
             }
@@ -296,12 +302,12 @@ impl CallContext {
 
     /// Cancels a copy before its files are removed. Fails until the copy has ended.
     pub(crate) fn cancel_copy(&self, key: CopyKey) -> Result<(), DriverError> {
-        let Some(job) = lock(&self.copies).get(&key).cloned() else { return Ok(()) };
+        let Some(job) = lock(&self.copy_jobs).get(&key).cloned() else { return Ok(()) };
         if !job.cancel() {
             let message = "the disk is still being copied";
             return Err(DriverError::new(ErrorKind::Transient, message));
         }
-        lock(&self.copies).remove(&key);
+        lock(&self.copy_jobs).remove(&key);
         Ok(())
     }
 }

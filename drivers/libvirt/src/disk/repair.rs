@@ -25,7 +25,7 @@ use virt::domain::Domain;
 use crate::{
     disk::{
         layer::{self, Disk},
-        snapshot::attached_top,
+        snapshot::top_and_target,
     },
     host::CallContext,
     libvirt::{
@@ -33,7 +33,7 @@ use crate::{
         live::{self, AttachedDisk},
         observe,
     },
-    record::{Held, Record},
+    record::{HoldReason, Record},
 };
 
 /// A repair in progress.
@@ -60,7 +60,7 @@ impl CallContext {
         if !record.runs_as_adopted() && !has_higher_layers(&live::disks(domain)?)? {
             return Ok(());
         }
-        self.resume_held(vm, record)?;
+        self.resume_held_guest(vm, record)?;
         let files = close_unused_layers(domain)?;
         if files.is_empty() {
             return Ok(());
@@ -69,10 +69,10 @@ impl CallContext {
         if record.held.is_none() {
             tracing::warn!(%vm, ?files, "libvirt has lost track of a snapshot; repeating it");
             let resumes = !observe::is_paused(domain).map_err(|error| self.failed(&error))?;
-            record.held = Some(Held::Repair(Repair { files, resumes }));
+            record.held = Some(HoldReason::Repair(Repair { files, resumes }));
             self.records.write(vm, record)?;
             self.background.add(vm);
-            self.resume_held(vm, record)?;
+            self.resume_held_guest(vm, record)?;
         }
         if close_unused_layers(domain)?.is_empty() {
             return Ok(());
@@ -111,9 +111,9 @@ impl CallContext {
         let (attached, graph) = (live::disks(domain)?, BlockGraph::read(domain)?);
         let mut layers = Vec::new();
         for file in files {
-            let Some(disk) = disk_below(&attached, file) else { continue };
+            let Some(disk) = disk_of_untracked(&attached, file) else { continue };
             if let Some(open) = graph.file(file) {
-                graph.switch(open, disk)?;
+                graph.switch_device(open, disk)?;
                 graph.close(open)?;
             }
             layers.push((disk.target.as_str(), file.clone()));
@@ -129,7 +129,7 @@ impl CallContext {
 fn has_higher_layers(attached: &[AttachedDisk]) -> Result<bool, DriverError> {
     for disk in attached.iter().filter(|disk| disk.file.extension() == Some("qcow2".as_ref())) {
         let (first, top) = layer::split_path(&disk.file);
-        if Disk::own(first).stack()?.top() > Some(top) {
+        if Disk::from_first_file(first).stack()?.top() > Some(top) {
             return Ok(true);
         }
     }
@@ -139,15 +139,16 @@ fn has_higher_layers(attached: &[AttachedDisk]) -> Result<bool, DriverError> {
 /// Closes the untracked layers that the guest does not write, and returns the others.
 fn close_unused_layers(domain: &Domain) -> Result<Vec<PathBuf>, DriverError> {
     let (attached, graph) = (live::disks(domain)?, BlockGraph::read(domain)?);
-    let untracked = graph.files.iter().filter(|file| disk_below(&attached, &file.path).is_some());
+    let untracked =
+        graph.files.iter().filter(|file| disk_of_untracked(&attached, &file.path).is_some());
     let (used, unused): (Vec<_>, Vec<_>) = untracked.partition(|file| file.is_top());
     unused.into_iter().try_for_each(|file| graph.close(file))?;
     Ok(used.into_iter().map(|file| file.path.clone()).collect())
 }
 
 /// Finds the disk of which `file` is a higher layer than the one that libvirt lists.
-fn disk_below<'a>(attached: &'a [AttachedDisk], file: &Path) -> Option<&'a AttachedDisk> {
+fn disk_of_untracked<'a>(attached: &'a [AttachedDisk], file: &Path) -> Option<&'a AttachedDisk> {
     let (first, layer) = layer::split_path(file);
-    let (top, target) = attached_top(attached, &Disk::own(first))?;
+    let (top, target) = top_and_target(attached, &Disk::from_first_file(first))?;
     attached.iter().find(|disk| disk.target == target && layer > top)
 }

@@ -15,7 +15,7 @@ use crate::{
     adopt::original_path,
     disk::{
         freeze::ThawResult,
-        in_use::in_use,
+        in_use::in_use_error,
         layer::{self, Disk},
         qcow2,
         reconcile::check_layer_limit,
@@ -27,7 +27,7 @@ use crate::{
         error::io,
         live::{self, AttachedDisk},
     },
-    record::{Held, Record},
+    record::{HoldReason, Record},
 };
 
 #[derive(Serialize)]
@@ -78,33 +78,34 @@ impl CallContext {
         domain: &Domain,
         is_running: bool,
     ) -> Result<(), DriverError> {
-        let newest = launch.disks.kept.last();
-        for layer in &launch.disks.kept {
+        let newest = launch.disks.kept_layers.last();
+        for layer in &launch.disks.kept_layers {
             let attached = live::disks(domain)?;
-            let mut next = Vec::new();
+            let mut pending = Vec::new();
             for desired in self.desired_disks(launch)? {
                 let disk = desired.disk;
                 let (top, target) =
-                    attached_top(&attached, &disk).ok_or_else(|| disk_not_attached(&disk))?;
+                    top_and_target(&attached, &disk).ok_or_else(|| disk_not_attached(&disk))?;
                 if *layer > top && disk.is_in_snapshot(*layer) {
-                    next.push(NewLayer { disk, target, top });
+                    pending.push(NewLayer { disk, target, top });
                 }
             }
-            if next.is_empty() {
+            if pending.is_empty() {
                 continue;
             }
             let policy = FreezePolicy {
                 is_running,
                 is_required: launch.disks.must_freeze && Some(layer) == newest,
             };
-            self.create_layers(launch, record, domain, *layer, &next)?;
-            let files = next.iter().map(|next| (next.target.as_str(), next.disk.file(*layer)));
+            self.create_layers(launch, record, domain, *layer, &pending)?;
+            let files =
+                pending.iter().map(|pending| (pending.target.as_str(), pending.disk.file(*layer)));
             let snapshot_xml = self.snapshot_xml(&attached, &files.collect::<Vec<_>>())?;
             let taken =
                 self.freeze_and_snapshot(launch, record, domain, (*layer, &snapshot_xml), policy);
             if taken.is_err() {
-                for NewLayer { disk, top, .. } in &next {
-                    self.remove_unwritten(record, disk, *top, |_| true)?;
+                for NewLayer { disk, top, .. } in &pending {
+                    self.remove_blank_layers(record, disk, *top, |_| true)?;
                 }
             }
             taken?;
@@ -118,14 +119,14 @@ impl CallContext {
         record: &Record,
         domain: &Domain,
         layer: Layer,
-        next: &[NewLayer],
+        new_layers: &[NewLayer],
     ) -> Result<(), DriverError> {
-        for NewLayer { disk, top, .. } in next {
+        for NewLayer { disk, top, .. } in new_layers {
             check_layer_limit(disk, *top)?;
         }
-        for NewLayer { disk, target, top } in next {
+        for NewLayer { disk, target, top } in new_layers {
             block_job::cancel_merge(domain, target)?;
-            self.remove_unwritten(record, disk, *top, |_| true)?;
+            self.remove_blank_layers(record, disk, *top, |_| true)?;
             self.create_layer(launch, disk, layer, *top)?;
         }
         Ok(())
@@ -137,16 +138,16 @@ impl CallContext {
         attached: &[AttachedDisk],
         files: &[(&str, PathBuf)],
     ) -> Result<String, DriverError> {
-        let part = |disk: &AttachedDisk| -> Result<SnapshotDisk, DriverError> {
-            let next = files.iter().find(|(target, _)| *target == disk.target);
+        let snapshot_disk = |disk: &AttachedDisk| -> Result<SnapshotDisk, DriverError> {
+            let new_file = files.iter().find(|(target, _)| *target == disk.target);
             Ok(SnapshotDisk {
                 name: disk.target.clone(),
-                kind: if next.is_some() { "external" } else { "no" },
-                driver: next.map(|_| Format { kind: "qcow2" }),
-                source: next.map(|(_, file)| self.source(file.clone())).transpose()?,
+                kind: if new_file.is_some() { "external" } else { "no" },
+                driver: new_file.map(|_| Format { kind: "qcow2" }),
+                source: new_file.map(|(_, file)| self.source(file.clone())).transpose()?,
             })
         };
-        let disk = attached.iter().map(part).collect::<Result<_, _>>()?;
+        let disk = attached.iter().map(snapshot_disk).collect::<Result<_, _>>()?;
         quick_xml::se::to_string(&Snapshot { disks: Disks { disk } })
             .map_err(|error| DriverError::new(ErrorKind::Permanent, error.to_string()))
     }
@@ -178,15 +179,15 @@ impl CallContext {
     ) -> Result<(), DriverError> {
         let take = || self.take_snapshot(domain, snapshot_xml);
         if !policy.is_running {
-            return if policy.is_required { Err(not_frozen()) } else { take() };
+            return if policy.is_required { Err(not_frozen_error()) } else { take() };
         }
-        record.held = Some(Held::Frozen);
+        record.held = Some(HoldReason::Frozen);
         self.records.write(launch.vm, record)?;
         let frozen = self.freeze(launch.vm, domain);
         let is_frozen = matches!(frozen, Ok(Some(_)));
-        let taken = if policy.is_required && !is_frozen { Err(not_frozen()) } else { take() };
+        let taken = if policy.is_required && !is_frozen { Err(not_frozen_error()) } else { take() };
         let thawed = match frozen {
-            Ok(None) => ThawResult { in_time: false, is_thawed: true },
+            Ok(None) => ThawResult { stayed_frozen: false, is_thawed: true },
             Ok(Some(frozen)) => frozen.thaw(),
             Err(_) => ThawResult::default(),
         };
@@ -195,7 +196,7 @@ impl CallContext {
         } else {
             self.background.add(launch.vm);
         }
-        if taken.is_ok() && thawed.in_time {
+        if taken.is_ok() && thawed.stayed_frozen {
             record.frozen = layer;
         }
         self.records.write(launch.vm, record)?;
@@ -204,7 +205,7 @@ impl CallContext {
 
     /// Removes layers above `top`, which were created but never given to the guest. Fails on a layer with data: another
     /// process wrote it, so it must be kept.
-    pub(crate) fn remove_unwritten(
+    pub(crate) fn remove_blank_layers(
         &self,
         record: &Record,
         disk: &Disk,
@@ -215,7 +216,7 @@ impl CallContext {
             let file = disk.file(layer);
             // libvirtd may have died after QEMU opened it. The next attempt repairs that.
             if record.process.is_some_and(|process| process.has_open(&file)) {
-                return Err(in_use(&file));
+                return Err(in_use_error(&file));
             }
             let is_blank = std::fs::File::open(&file).and_then(|file| qcow2::is_blank(&file));
             if !is_blank.map_err(io("a layer of the disk"))? {
@@ -225,7 +226,7 @@ impl CallContext {
                 );
                 return Err(DriverError::new(ErrorKind::Permanent, message));
             }
-            self.remove_unused(record, &file)?;
+            self.remove_unused_layer(record, &file)?;
         }
         Ok(())
     }
@@ -238,7 +239,7 @@ struct FreezePolicy {
     is_required: bool,
 }
 
-fn not_frozen() -> DriverError {
+fn not_frozen_error() -> DriverError {
     let message = "the guest's file systems cannot be frozen: it is paused, or its agent does not respond; install \
                    and start qemu-guest-agent in the guest, or take the snapshot without freezing";
     DriverError::new(ErrorKind::Transient, message)
@@ -252,7 +253,7 @@ pub(crate) fn disk_not_attached(disk: &Disk) -> DriverError {
 }
 
 /// The layer of `disk` that the guest writes, and the disk's target name. `None` if the disk is not attached.
-pub(crate) fn attached_top(attached: &[AttachedDisk], disk: &Disk) -> Option<(Layer, String)> {
+pub(crate) fn top_and_target(attached: &[AttachedDisk], disk: &Disk) -> Option<(Layer, String)> {
     let old = original_path(&disk.first);
     attached.iter().find_map(|attached| {
         if old.as_ref() == Some(&attached.file) {

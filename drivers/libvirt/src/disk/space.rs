@@ -17,7 +17,7 @@ unsafe extern "C" {
 impl CallContext {
     /// Whether a disk of the guest has failed for lack of space. Queries QEMU, so it may block.
     pub(crate) fn lacks_space(&self, id: VmId) -> Result<bool, DriverError> {
-        lacks_space(&self.existing(id)?).map_err(|error| self.failed(&error))
+        lacks_space(&self.require_domain(id)?).map_err(|error| self.failed(&error))
     }
 }
 

@@ -9,7 +9,7 @@ use std::{
     time::{SystemTime, UNIX_EPOCH},
 };
 
-use domain::{Fence, id::VmId, instance::Observed};
+use domain::{Fence, id::VmId, instance::ObservedState};
 use drivers::{
     DriverError, ErrorKind, LaunchSpec, ORPHANS_MAX, Orphan, Owner, Ownership, ReleaseRequest,
     owner::{self, is_orphan_id, orphan_id},
@@ -26,13 +26,13 @@ use crate::{
 };
 
 /// Files next to orphaned disks: their description, and the guest's definition.
-const DESCRIPTION: &str = "orphan.json";
-const DEFINITION: &str = "domain.xml";
+const DESCRIPTION_FILE: &str = "orphan.json";
+const DEFINITION_FILE: &str = "domain.xml";
 
 impl CallContext {
     /// The driver's state directory.
     pub(crate) fn state_directory(&self) -> &Path {
-        self.instances.parent().unwrap_or(&self.instances)
+        self.instances_dir.parent().unwrap_or(&self.instances_dir)
     }
 
     fn orphans_directory(&self) -> PathBuf {
@@ -46,9 +46,9 @@ impl CallContext {
     /// Makes `owner` the owner of all disks on this host.
     pub(crate) fn set_owner(&self, owner: &Owner) -> Result<(), DriverError> {
         // Link the backing images first: the new owner may not know them, and would delete the files.
-        for entry in std::fs::read_dir(&self.instances).map_err(io("the directory of VMs"))? {
+        for entry in std::fs::read_dir(&self.instances_dir).map_err(io("the directory of VMs"))? {
             let instance = entry.map_err(io("the directory of VMs"))?.path();
-            if let Err(error) = disk::link_base(&instance) {
+            if let Err(error) = disk::link_base_image(&instance) {
                 tracing::warn!(body = %instance.display(), %error, "cannot link the image; it may get deleted");
             }
         }
@@ -69,11 +69,11 @@ impl CallContext {
         // Pools are checked in `ensure_in_pool`. For an instance from an older release, it is unknown whether it was
         // started.
         if launch.spec.pool.is_some()
-            || !started && (record.blank || self.find(launch.vm)?.is_none())
+            || !started && (record.blank || self.find_domain(launch.vm)?.is_none())
         {
             return Ok(());
         }
-        disk::check_exist(&self.own_disks(launch)?)
+        disk::check_complete(&self.own_disks(launch)?)
     }
 
     /// Removes an instance and keeps its disks as orphaned disks, unless they were never written.
@@ -83,16 +83,17 @@ impl CallContext {
         fence: Fence,
     ) -> Result<(), DriverError> {
         let id = request.vm;
-        let mut record = self.claim_to_end(id, fence)?;
+        let mut record = self.claim_to_release(id, fence)?;
         let directory = self.directory(id);
         let is_blank = record.blank && record.starts == 0;
         if !is_blank && directory.try_exists().map_err(io("the VM's directory"))? {
-            let domain = self.find(id)?;
+            let domain = self.find_domain(id)?;
             self.end_guest(id, domain.as_ref(), &mut record)?;
             let destination = self.orphans_directory().join(orphan_id(id, fence));
             write_description(request, domain.as_ref(), &directory, &destination)
                 .map_err(io("the description of the orphaned disks"))?;
-            move_to(&directory, &destination).map_err(io("the directory of the orphaned disks"))?;
+            rename_durably(&directory, &destination)
+                .map_err(io("the directory of the orphaned disks"))?;
             tracing::warn!(vm = %id, disks = %destination.display(), why = request.reason, "kept orphaned disks");
         }
         self.release(id, fence)
@@ -112,29 +113,33 @@ impl CallContext {
             }
         }
         let (all, _) = self.observe_all()?;
-        for stray in all.instances.iter().filter(|seen| !placed.contains(&seen.vm)) {
+        for unplaced_instance in all.instances.iter().filter(|seen| !placed.contains(&seen.vm)) {
             if orphans.len() >= ORPHANS_MAX {
                 break;
             }
-            orphans.push(self.stray(stray.vm, stray.observed)?);
+            orphans.push(self.unplaced_instance(unplaced_instance.vm, unplaced_instance.observed)?);
         }
         orphans.truncate(ORPHANS_MAX);
         Ok(orphans)
     }
 
     /// Describes, as an orphan, an instance that still exists here although its VM is not placed on this host.
-    fn stray(&self, vm: VmId, observed: Observed) -> Result<Orphan, DriverError> {
+    fn unplaced_instance(&self, vm: VmId, observed: ObservedState) -> Result<Orphan, DriverError> {
         let running = match observed {
-            Observed::Running | Observed::Paused | Observed::Incoming | Observed::Arrived => true,
-            Observed::Absent | Observed::Ready | Observed::Stopped(_) => false,
+            ObservedState::Running
+            | ObservedState::Paused
+            | ObservedState::Incoming
+            | ObservedState::Arrived => true,
+            ObservedState::Absent | ObservedState::Ready | ObservedState::Stopped(_) => false,
         };
-        let named = self.find(vm)?.and_then(|domain| VmMetadata::of(&domain)).unwrap_or_default();
+        let metadata =
+            self.find_domain(vm)?.and_then(|domain| VmMetadata::of(&domain)).unwrap_or_default();
         Ok(Orphan {
             id: vm.to_string(),
             vm: vm.to_string(),
-            project: named.project,
-            name: named.name,
-            size_bytes: size(&self.directory(vm)),
+            project: metadata.project,
+            name: metadata.name,
+            size_bytes: reclaimable_bytes(&self.directory(vm)),
             since_wall_ms: 0,
             reason: owner::NOT_PLACED.to_owned(),
             running,
@@ -186,27 +191,33 @@ fn write_description(
         since_wall_ms: u64::try_from(since.as_millis()).unwrap_or(u64::MAX),
         ..Orphan::default()
     };
-    let description = directory.join(DESCRIPTION);
+    let description = directory.join(DESCRIPTION_FILE);
     std::fs::write(&description, serde_json::to_vec(&orphan)?)?;
     File::open(&description)?.sync_all()?;
     let definition = domain.and_then(|it| it.xml_desc(sys::VIR_DOMAIN_XML_INACTIVE).ok());
     if let Some(definition) = definition {
         let definition = definition::with_top_layers(&definition).unwrap_or(definition);
         let (from, to) = (directory.to_string_lossy(), destination.to_string_lossy());
-        std::fs::write(directory.join(DEFINITION), definition.replace(&*from, &to))?;
+        std::fs::write(directory.join(DEFINITION_FILE), definition.replace(&*from, &to))?;
     }
     Ok(())
 }
 
 fn read_description(directory: &Path, id: String) -> Orphan {
-    let description = std::fs::read(directory.join(DESCRIPTION)).ok();
+    let description = std::fs::read(directory.join(DESCRIPTION_FILE)).ok();
     let orphan = description.and_then(|description| serde_json::from_slice(&description).ok());
     let vm = id.split_once('.').map(|(vm, _)| vm.to_owned()).unwrap_or_default();
-    Orphan { id, vm, size_bytes: size(directory), running: false, ..orphan.unwrap_or_default() }
+    Orphan {
+        id,
+        vm,
+        size_bytes: reclaimable_bytes(directory),
+        running: false,
+        ..orphan.unwrap_or_default()
+    }
 }
 
 /// Moves a directory durably. After a crash it is at exactly one of the two paths.
-fn move_to(from: &Path, to: &Path) -> std::io::Result<()> {
+fn rename_durably(from: &Path, to: &Path) -> std::io::Result<()> {
     let parent = to.parent().unwrap_or(to);
     std::fs::create_dir_all(parent)?;
     File::open(from)?.sync_all()?;
@@ -216,13 +227,13 @@ fn move_to(from: &Path, to: &Path) -> std::io::Result<()> {
 }
 
 /// Bytes that deleting a directory would free. Files with other hard links are not counted.
-fn size(directory: &Path) -> u64 {
+fn reclaimable_bytes(directory: &Path) -> u64 {
     const BLOCK_BYTES: u64 = 512;
     let Ok(entries) = std::fs::read_dir(directory) else { return 0 };
     let sizes = entries.flatten().filter_map(|entry| {
         let metadata = entry.metadata().ok()?;
         Some(match metadata.is_dir() {
-            true => size(&entry.path()),
+            true => reclaimable_bytes(&entry.path()),
             false if metadata.nlink() > 1 => 0,
             false => metadata.blocks() * BLOCK_BYTES,
         })
@@ -239,8 +250,8 @@ mod tests {
     #[test]
     fn metadata_gives_project_and_name() {
         let text = r#"<novacron:body xmlns:novacron="https://x" project="p" vm="1" name="web" fence="3"/>"#;
-        let named: VmMetadata = quick_xml::de::from_str(text).unwrap();
-        assert_eq!((&*named.project, &*named.name), ("p", "web"));
+        let metadata: VmMetadata = quick_xml::de::from_str(text).unwrap();
+        assert_eq!((&*metadata.project, &*metadata.name), ("p", "web"));
     }
 
     #[test]
@@ -257,13 +268,13 @@ mod tests {
         let request =
             ReleaseRequest { vm, project: text("p"), name: text("web"), reason: text("so") };
         write_description(&request, None, &from, &to).unwrap();
-        move_to(&from, &to).unwrap();
+        rename_durably(&from, &to).unwrap();
         assert!(!from.exists());
         let orphan = read_description(&to, "1.2".to_owned());
         assert_eq!((&*orphan.vm, &*orphan.name, &*orphan.reason), ("1", "web", "so"));
         assert!((1 << 20..1 << 21).contains(&orphan.size_bytes), "{orphan:?}");
         // Disks without a description are still listed, so that they can be deleted.
-        std::fs::remove_file(to.join(DESCRIPTION)).unwrap();
+        std::fs::remove_file(to.join(DESCRIPTION_FILE)).unwrap();
         assert_eq!(read_description(&to, "1.2".to_owned()).vm, "1");
     }
 }

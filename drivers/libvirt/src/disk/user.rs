@@ -16,7 +16,7 @@ use crate::{guest::xml, host::CallContext, libvirt::error::io};
 
 /// A user and its group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct User {
+pub(crate) struct QemuUser {
     id: u32,
     group: u32,
 }
@@ -46,14 +46,14 @@ struct Label {
     text: String,
 }
 
-impl User {
+impl QemuUser {
     /// Parses the DAC base label, such as `+64055:+64055`. The `+` marks a numeric id.
-    fn read(capabilities: &str) -> Option<User> {
+    fn from_capabilities(capabilities: &str) -> Option<QemuUser> {
         let xml: Capabilities = quick_xml::de::from_str(capabilities).ok()?;
         let dac = xml.host.secmodel.into_iter().find(|model| model.model == "dac")?;
         let (id, group) = dac.baselabel.first()?.text.split_once(':')?;
         let number = |text: &str| text.trim_start_matches('+').parse().ok();
-        Some(User { id: number(id)?, group: number(group)? })
+        Some(QemuUser { id: number(id)?, group: number(group)? })
     }
 
     /// Makes this user the owner of the files.
@@ -77,12 +77,12 @@ impl CallContext {
     }
 
     /// `None` if libvirt does not change the owners of files.
-    pub(crate) fn qemu_user(&self) -> Result<Option<User>, DriverError> {
-        if let Some(user) = self.user.get() {
+    pub(crate) fn qemu_user(&self) -> Result<Option<QemuUser>, DriverError> {
+        if let Some(user) = self.qemu_user_cache.get() {
             return Ok(*user);
         }
         let xml = self.connect()?.capabilities().map_err(|error| self.failed(&error))?;
-        Ok(*self.user.get_or_init(|| User::read(&xml)))
+        Ok(*self.qemu_user_cache.get_or_init(|| QemuUser::from_capabilities(&xml)))
     }
 }
 
@@ -95,13 +95,13 @@ mod tests {
         let dac = "<secmodel><model>dac</model><doi>0</doi><baselabel type='kvm'>+64055:+107</baselabel>\
                    <baselabel type='qemu'>+64055:+107</baselabel></secmodel>";
         let other = "<secmodel><model>apparmor</model><doi>0</doi></secmodel>";
-        let user = Some(User { id: 64055, group: 107 });
+        let user = Some(QemuUser { id: 64055, group: 107 });
         for (models, expected) in
             [(dac.to_owned(), user), (format!("{other}{dac}"), user), (other.to_owned(), None)]
         {
             let xml =
                 format!("<capabilities><host><uuid>a</uuid>{models}</host><guest/></capabilities>");
-            assert_eq!(User::read(&xml), expected, "{xml}");
+            assert_eq!(QemuUser::from_capabilities(&xml), expected, "{xml}");
         }
     }
 }

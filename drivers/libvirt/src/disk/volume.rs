@@ -4,12 +4,12 @@
 use std::path::{Path, PathBuf};
 
 use domain::{
-    disk::{AttachedVolume, DiskOwner, Files},
+    disk::{AttachedVolume, DiskFiles, DiskOwner},
     id::{VmId, VolumeId},
 };
 use drivers::{
     DriverError, ErrorKind, LaunchSpec,
-    pool::{directory_of, directory_of_volume},
+    pool::{vm_directory, volume_directory},
 };
 use newtype_uuid::GenericUuid;
 use serde::Serialize;
@@ -18,7 +18,7 @@ use crate::{
     disk::{
         self, in_use,
         layer::{self, Disk},
-        reconcile::remove,
+        reconcile::remove_synced,
     },
     host::CallContext,
     libvirt::error::io,
@@ -30,7 +30,7 @@ pub(crate) const FIRST_FILE: &str = "disk.qcow2";
 /// A volume's `<disk>` element, for a definition or for hotplug.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename = "disk")]
-pub(crate) struct Device {
+pub(crate) struct DiskDevice {
     #[serde(rename = "@type")]
     kind: &'static str,
     #[serde(rename = "@device")]
@@ -99,14 +99,19 @@ pub(crate) fn is_volume(file: &Path) -> bool {
 }
 
 /// Target names for volumes. They sort after those of the other disks, of which there are fewer than 26.
-pub(crate) fn targets() -> impl Iterator<Item = String> {
+pub(crate) fn target_names() -> impl Iterator<Item = String> {
     ('a'..='z').map(|letter| format!("vda{letter}"))
 }
 
-impl Device {
+impl DiskDevice {
     /// `is_pooled` turns off the host's page cache, because several hosts access the file.
-    pub(crate) fn new(serial: String, target: String, source: Source, is_pooled: bool) -> Device {
-        Device {
+    pub(crate) fn new(
+        serial: String,
+        target: String,
+        source: Source,
+        is_pooled: bool,
+    ) -> DiskDevice {
+        DiskDevice {
             kind: "file",
             device: "disk",
             driver: Driver {
@@ -135,13 +140,13 @@ impl Device {
 
 impl CallContext {
     /// The directory of one copy of a volume or of a VM's disks.
-    pub(crate) fn files_directory(&self, files: &Files) -> Result<PathBuf, DriverError> {
+    pub(crate) fn files_directory(&self, files: &DiskFiles) -> Result<PathBuf, DriverError> {
         let pool = files.pool.as_ref().map(|(name, id)| self.pools.mounted(name, *id));
         Ok(match (files.owner, pool.transpose()?) {
             (DiskOwner::Volume(id), mount) => {
-                directory_of_volume(mount.unwrap_or_else(|| self.state_directory()), id, files.copy)
+                volume_directory(mount.unwrap_or_else(|| self.state_directory()), id, files.copy)
             }
-            (DiskOwner::Vm(id), Some(pool)) => directory_of(pool, id, files.copy),
+            (DiskOwner::Vm(id), Some(pool)) => vm_directory(pool, id, files.copy),
             (DiskOwner::Vm(id), None) => self.own_directory(id, files.copy),
         })
     }
@@ -160,7 +165,7 @@ impl CallContext {
         attachment: &AttachedVolume,
     ) -> Result<Disk, DriverError> {
         let directory = self.files_directory(&attachment.files())?;
-        let (since, earlier) = (attachment.since, attachment.earlier.clone());
+        let (since, earlier) = (attachment.since, attachment.earlier_layers.clone());
         let disk = Disk { first: directory.join(FIRST_FILE), since, earlier };
         self.current_copy(launch, disk, attachment.pivot_target.as_ref())
     }
@@ -176,7 +181,7 @@ impl CallContext {
             return Ok(disk);
         }
         if attachment.created {
-            return Err(layer::missing_disk(&disk.first));
+            return Err(layer::missing_disk_error(&disk.first));
         }
         let directory = disk.first.parent().unwrap_or(&disk.first);
         std::fs::create_dir_all(directory).map_err(io("the volume's directory"))?;
@@ -186,7 +191,7 @@ impl CallContext {
     }
 
     /// Deletes one copy of a volume or of a VM's disks.
-    pub(crate) fn remove_copy(&self, files: &Files) -> Result<(), DriverError> {
+    pub(crate) fn remove_copy(&self, files: &DiskFiles) -> Result<(), DriverError> {
         self.cancel_copy((files.owner, files.copy))?;
         let directory = self.files_directory(files)?;
         if let (DiskOwner::Vm(vm), 0, None) = (files.owner, files.copy, &files.pool) {
@@ -233,11 +238,11 @@ fn remove_directory(directory: &Path) -> Result<(), DriverError> {
         let file = file.map_err(io("the disk's files"))?;
         if file.file_type().map_err(io("the disk's files"))?.is_file() {
             let path = file.path();
-            locked.push((in_use::lock(&path)?, path));
+            locked.push((in_use::lock_if_unused(&path)?, path));
         }
     }
     for (_, file) in &locked {
-        remove(file)?;
+        remove_synced(file)?;
     }
     // An NFS client keeps a removed file in its directory until it is closed.
     drop(locked);
@@ -260,7 +265,7 @@ fn remove_own_disks(directory: &Path) -> Result<(), DriverError> {
 }
 
 /// The error for a guest that does not release a device.
-pub(crate) fn not_released(what: &str) -> DriverError {
+pub(crate) fn not_released_error(what: &str) -> DriverError {
     let message = format!(
         "the guest has not released {what}; stop using it in the guest (unmount a disk), or stop the VM"
     );
@@ -275,7 +280,7 @@ mod tests {
     fn volume_xml_has_a_serial_number() {
         let id: VolumeId = "0199aabb-ccdd-7eef-8011-223344556677".parse().unwrap();
         let source = Source::new("/pool/disk.4.qcow2".into(), true);
-        let device = Device::new(serial(id), targets().nth(1).unwrap(), source, true);
+        let device = DiskDevice::new(serial(id), target_names().nth(1).unwrap(), source, true);
         assert_eq!(
             quick_xml::se::to_string(&device).unwrap(),
             "<disk type=\"file\" device=\"disk\">\

@@ -15,7 +15,7 @@ const PING: &str = r#"{"execute":"guest-ping"}"#;
 
 /// The part of a live definition that shows which channels the guest has opened.
 #[derive(Deserialize)]
-struct Live {
+struct LiveDomain {
     devices: Devices,
 }
 
@@ -41,7 +41,7 @@ struct Target {
 impl CallContext {
     /// Whether the guest's agent responds to a ping. `None` if no agent is connected.
     pub(crate) fn ping_agent(&self, vm: VmId) -> Result<Option<bool>, DriverError> {
-        let domain = self.existing(vm)?;
+        let domain = self.require_domain(vm)?;
         if !self.has_agent(&domain)? {
             return Ok(None);
         }
@@ -51,7 +51,7 @@ impl CallContext {
     /// Whether the guest has opened the agent's channel.
     pub(crate) fn has_agent(&self, domain: &Domain) -> Result<bool, DriverError> {
         let live = domain.xml_desc(0).map_err(|error| self.failed(&error))?;
-        let live: Live = quick_xml::de::from_str(&live).map_err(|error| {
+        let live: LiveDomain = quick_xml::de::from_str(&live).map_err(|error| {
             let message = format!("the domain's definition cannot be read: {error}");
             DriverError::new(ErrorKind::Protocol, message)
         })?;

@@ -77,15 +77,15 @@ struct Boot {
 }
 
 impl Os {
-    pub(crate) fn of(firmware: Firmware, parts: &InstanceFiles, cmdline: Option<String>) -> Os {
+    pub(crate) fn of(firmware: Firmware, files: &InstanceFiles, cmdline: Option<String>) -> Os {
         let secure = match firmware {
             Firmware::Bios => None,
             Firmware::Uefi => Some("no"),
             Firmware::UefiSecure => Some("yes"),
         };
-        let nvram = parts.nvram.as_ref().map(|file| Nvram {
+        let nvram = files.nvram.as_ref().map(|file| Nvram {
             kind: "file",
-            source: Source::new(file.to_owned(), parts.qemu_owns_disks),
+            source: Source::new(file.to_owned(), files.qemu_owns_disks),
         });
         Os {
             efi: secure.map(|_| "efi"),
@@ -95,10 +95,10 @@ impl Os {
             }),
             nvram,
             smbios: Smbios { mode: "sysinfo" },
-            kernel: parts.kernel.clone(),
-            initrd: parts.initrd.clone(),
+            kernel: files.kernel.clone(),
+            initrd: files.initrd.clone(),
             cmdline,
-            boot: parts.kernel.is_none().then_some(Boot { device: "hd" }),
+            boot: files.kernel.is_none().then_some(Boot { device: "hd" }),
         }
     }
 }

@@ -1,6 +1,6 @@
 //! A guest's serial console.
 //!
-//! libvirt's virtlogd rotates the log after 2 MiB and keeps three old files, of which `console.log.0` is the newest.
+//! libvirt's virtlogd rotates the log after 2 MiB and keeps three old files, of which `read_console_log.log.0` is the newest.
 //! They are read as one log. Offsets count from the guest's first output, even after that has been deleted.
 
 use std::{
@@ -11,7 +11,7 @@ use std::{
     time::UNIX_EPOCH,
 };
 
-use domain::{id::VmId, instance::Observed};
+use domain::{id::VmId, instance::ObservedState};
 use drivers::{DriverError, ErrorKind};
 use serde::{Deserialize, Serialize};
 
@@ -25,7 +25,7 @@ use crate::{
 const ROTATED_MAX: usize = 64;
 
 impl CallContext {
-    pub(crate) fn console(
+    pub(crate) fn read_console_log(
         &self,
         id: VmId,
         offset: u64,
@@ -43,13 +43,13 @@ impl CallContext {
     /// Fails unless the guest is running or paused.
     pub(crate) fn check_running(&self, id: VmId) -> Result<(), DriverError> {
         let record = self.records.read(id)?.unwrap_or_default();
-        match self.peek(id, &record)? {
-            Observed::Running | Observed::Paused => Ok(()),
-            Observed::Absent
-            | Observed::Ready
-            | Observed::Stopped(_)
-            | Observed::Incoming
-            | Observed::Arrived => {
+        match self.observe_read_only(id, &record)? {
+            ObservedState::Running | ObservedState::Paused => Ok(()),
+            ObservedState::Absent
+            | ObservedState::Ready
+            | ObservedState::Stopped(_)
+            | ObservedState::Incoming
+            | ObservedState::Arrived => {
                 Err(DriverError::new(ErrorKind::Conflict, "the guest is not running"))
             }
         }
@@ -65,8 +65,9 @@ struct FileId {
 
 impl FileId {
     fn of(file: &Metadata) -> FileId {
-        let born = file.created().ok().and_then(|born| born.duration_since(UNIX_EPOCH).ok());
-        FileId { inode: file.ino(), born_ns: born.map(|born| born.as_nanos()) }
+        let created =
+            file.created().ok().and_then(|created| created.duration_since(UNIX_EPOCH).ok());
+        FileId { inode: file.ino(), born_ns: created.map(|created| created.as_nanos()) }
     }
 }
 
@@ -89,23 +90,23 @@ struct Offsets {
 /// Reads up to `bytes_max` bytes from `offset`. Returns them and the next offset.
 fn read(log: &Path, offset: u64, bytes_max: usize) -> std::io::Result<(Vec<u8>, u64)> {
     // Serialise reads, so that older offsets never overwrite newer ones.
-    static READING: Mutex<()> = Mutex::new(());
-    let _reading = lock(&READING);
-    let parts = parts(log)?;
-    let Some(newest) = parts.last() else { return Ok((Vec::new(), 0)) };
-    let first = first_offset(log, &parts);
-    let end = first + parts.iter().map(|part| part.length).sum::<u64>();
+    static READ_LOCK: Mutex<()> = Mutex::new(());
+    let _reading = lock(&READ_LOCK);
+    let log_files = log_files(log)?;
+    let Some(newest) = log_files.last() else { return Ok((Vec::new(), 0)) };
+    let first = first_offset(log, &log_files);
+    let end = first + log_files.iter().map(|log_file| log_file.length).sum::<u64>();
     save_offsets(log, Offsets { newest: newest.identity, begins: end - newest.length, ends: end });
     // An offset past the end belongs to another log: the guest has migrated here since.
     let mut next = if offset > end { first } else { offset.max(first) };
     let (mut bytes, mut begins) = (Vec::new(), first);
-    for part in parts {
-        let ends = begins + part.length;
+    for log_file in log_files {
+        let ends = begins + log_file.length;
         if next < ends {
             let remaining = bytes_max - bytes.len();
             let wanted = usize::try_from(ends - next).unwrap_or(usize::MAX).min(remaining);
             let mut read = vec![0; wanted];
-            let count = part.file.read_at(&mut read, next - begins)?;
+            let count = log_file.file.read_at(&mut read, next - begins)?;
             bytes.extend_from_slice(&read[..count]);
             next += count as u64;
             if count < wanted || wanted == remaining {
@@ -118,8 +119,8 @@ fn read(log: &Path, offset: u64, bytes_max: usize) -> std::io::Result<(Vec<u8>, 
 }
 
 /// A log's files, the oldest first.
-fn parts(log: &Path) -> std::io::Result<Vec<LogFile>> {
-    let mut parts: Vec<LogFile> = Vec::new();
+fn log_files(log: &Path) -> std::io::Result<Vec<LogFile>> {
+    let mut log_files: Vec<LogFile> = Vec::new();
     let old = (0..ROTATED_MAX).map(|number| {
         let mut name = log.as_os_str().to_owned();
         name.push(format!(".{number}"));
@@ -130,7 +131,7 @@ fn parts(log: &Path) -> std::io::Result<Vec<LogFile>> {
         let file = match File::open(path) {
             Ok(file) => file,
             // Only the newest file can be missing briefly, during a rotation.
-            Err(error) if error.kind() == std::io::ErrorKind::NotFound && parts.is_empty() => {
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound && log_files.is_empty() => {
                 continue;
             }
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => break,
@@ -138,24 +139,24 @@ fn parts(log: &Path) -> std::io::Result<Vec<LogFile>> {
         };
         let metadata = file.metadata()?;
         let (identity, length) = (FileId::of(&metadata), metadata.len());
-        if parts.iter().all(|part| part.identity != identity) {
-            parts.push(LogFile { file, identity, length });
+        if log_files.iter().all(|log_file| log_file.identity != identity) {
+            log_files.push(LogFile { file, identity, length });
         }
     }
-    parts.reverse();
-    Ok(parts)
+    log_files.reverse();
+    Ok(log_files)
 }
 
 /// The offset at which the oldest file begins.
-fn first_offset(log: &Path, parts: &[LogFile]) -> u64 {
+fn first_offset(log: &Path, log_files: &[LogFile]) -> u64 {
     let saved = std::fs::read(offsets_file(log)).ok();
     let Some(saved) = saved.and_then(|text| serde_json::from_slice::<Offsets>(&text).ok()) else {
         return 0;
     };
-    match parts.iter().position(|part| part.identity == saved.newest) {
-        Some(at) => {
-            saved.begins.saturating_sub(parts[..at].iter().map(|part| part.length).sum::<u64>())
-        }
+    match log_files.iter().position(|log_file| log_file.identity == saved.newest) {
+        Some(at) => saved
+            .begins
+            .saturating_sub(log_files[..at].iter().map(|log_file| log_file.length).sum::<u64>()),
         // All files from the last read have been deleted.
         None => saved.ends,
     }

@@ -42,12 +42,12 @@ impl Controller {
     /// The controllers of a machine with `devices` virtio disks and NICs.
     pub(crate) fn all(devices: usize) -> Vec<Controller> {
         // The agent's channel and the balloon.
-        let others = 2;
+        let builtin_devices = 2;
         let port =
             |index| Controller { kind: "pci", model: "pcie-root-port", index, address: None };
         // Other kinds of USB controllers keep QEMU busy when the guest is idle.
         let address = Some(Address::at("0x1d"));
         let usb = Controller { kind: "usb", model: "qemu-xhci", index: 0, address };
-        (1..=devices + others + SPARE_PORTS).map(port).chain([usb]).collect()
+        (1..=devices + builtin_devices + SPARE_PORTS).map(port).chain([usb]).collect()
     }
 }

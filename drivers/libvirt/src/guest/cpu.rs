@@ -14,12 +14,12 @@ use drivers::{DriverError, ErrorKind};
 use serde::{Deserialize, Serialize};
 use virt::{connect::Connect, sys};
 
-use crate::{guest::xml::MACHINE, host::CallContext, libvirt::error::libvirt};
+use crate::{guest::xml::MACHINE, host::CallContext, libvirt::error::from_libvirt};
 
-static LEVELS: [(&str, &[&str]); 2] = [(CPU_DEFAULT, V2), ("x86-64-v3", V3)];
-const V2: &[&str] = &["cx16", "lahf_lm", "pni", "popcnt", "sse4.1", "sse4.2", "ssse3"];
+static LEVELS: [(&str, &[&str]); 2] = [(CPU_DEFAULT, V2_FEATURES), ("x86-64-v3", V3_FEATURES)];
+const V2_FEATURES: &[&str] = &["cx16", "lahf_lm", "pni", "popcnt", "sse4.1", "sse4.2", "ssse3"];
 /// Features added to v2. Every v3 processor has `xsaveopt`, and without KVM, Linux hangs if it finds `xsave` alone.
-const V3: &[&str] =
+const V3_FEATURES: &[&str] =
     &["abm", "avx", "avx2", "bmi1", "bmi2", "f16c", "fma", "movbe", "xsave", "xsaveopt"];
 
 #[derive(Serialize)]
@@ -55,7 +55,7 @@ struct Feature {
 
 impl Cpu {
     /// The CPU for a model name in a spec. Empty: the default.
-    pub(crate) fn named(name: &str) -> Cpu {
+    pub(crate) fn from_model_name(name: &str) -> Cpu {
         let name = if name.is_empty() { CPU_DEFAULT } else { name };
         if name == CPU_HOST {
             let feature = Vec::new();
@@ -127,9 +127,9 @@ impl CallContext {
         let connect = self.connect()?;
         let (arch, machine) = (Some("x86_64"), Some(MACHINE));
         let xml = connect.domain_capabilities(None, arch, machine, Some(&self.virt_type), 0);
-        let mut cpus = read(&xml.map_err(|error| self.failed(&error))?)?;
+        let mut cpus = parse_cpu_models(&xml.map_err(|error| self.failed(&error))?)?;
         for (level, _) in LEVELS {
-            if self.supports_cpu(&connect, &Cpu::named(level))? {
+            if self.supports_cpu(&connect, &Cpu::from_model_name(level))? {
                 cpus.models.insert(level.to_owned());
             }
         }
@@ -156,13 +156,13 @@ impl CallContext {
             )
         };
         if compared == sys::VIR_CPU_COMPARE_ERROR {
-            return Err(libvirt(&virt::error::Error::last_error()));
+            return Err(from_libvirt(&virt::error::Error::last_error()));
         }
         Ok(compared == sys::VIR_CPU_COMPARE_IDENTICAL || compared == sys::VIR_CPU_COMPARE_SUPERSET)
     }
 }
 
-fn read(capabilities: &str) -> Result<Cpus, DriverError> {
+fn parse_cpu_models(capabilities: &str) -> Result<Cpus, DriverError> {
     let all: Capabilities =
         quick_xml::de::from_str(capabilities).map_err(|error| parse_error(&error))?;
     let mut cpus = Cpus::default();
@@ -214,10 +214,10 @@ mod tests {
             ("Nehalem", model),
             ("host", "<cpu mode=\"host-model\" check=\"partial\"/>"),
         ] {
-            let text = quick_xml::se::to_string(&Cpu::named(name)).unwrap();
+            let text = quick_xml::se::to_string(&Cpu::from_model_name(name)).unwrap();
             assert_eq!(text, expected, "{name:?}");
         }
-        let v3 = quick_xml::se::to_string(&Cpu::named("x86-64-v3")).unwrap();
+        let v3 = quick_xml::se::to_string(&Cpu::from_model_name("x86-64-v3")).unwrap();
         assert!(v3.contains("ssse3") && v3.contains("avx2"), "{v3}");
     }
 
@@ -234,7 +234,8 @@ mod tests {
                  </mode></cpu></domainCapabilities>"
             )
         };
-        let (one, other) = (read(&text("acpi")).unwrap(), read(&text("pku")).unwrap());
+        let (one, other) =
+            (parse_cpu_models(&text("acpi")).unwrap(), parse_cpu_models(&text("pku")).unwrap());
         assert!(one.own.starts_with("EPYC-") && one.own != other.own, "{one:?} {other:?}");
         assert_eq!(one.models.into_iter().collect::<Vec<_>>(), ["Nehalem"]);
     }

@@ -30,7 +30,7 @@ struct Listen {
 
 impl Graphics {
     /// A VNC display on this socket. `None`: libvirt chooses the path.
-    pub(crate) fn at(socket: Option<PathBuf>) -> Graphics {
+    pub(crate) fn vnc(socket: Option<PathBuf>) -> Graphics {
         Graphics { kind: "vnc", share: "ignore", listen: Listen { kind: "socket", socket } }
     }
 }

@@ -18,9 +18,9 @@ use serde::Serialize;
 use crate::host::CallContext;
 
 /// Directories of firmware descriptors, from packages and from admins.
-const DESCRIPTORS: [&str; 2] = ["/usr/share/qemu/firmware", "/etc/qemu/firmware"];
+const DESCRIPTOR_DIRS: [&str; 2] = ["/usr/share/qemu/firmware", "/etc/qemu/firmware"];
 /// The programs that libvirt starts for a TPM.
-const EMULATOR: [&str; 2] = ["swtpm", "swtpm_setup"];
+const TPM_PROGRAMS: [&str; 2] = ["swtpm", "swtpm_setup"];
 
 #[derive(Serialize)]
 pub(crate) struct Tpm {
@@ -45,10 +45,10 @@ impl Tpm {
 
 /// Capabilities that this host lacks. Checks the file system, because libvirt notices a new package only after a
 /// restart.
-pub(crate) fn missing() -> BTreeSet<Capability> {
+pub(crate) fn missing_capabilities() -> BTreeSet<Capability> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     let programs: Vec<PathBuf> = std::env::split_paths(&path).collect();
-    missing_in(&DESCRIPTORS.map(PathBuf::from), &programs)
+    missing_in(&DESCRIPTOR_DIRS.map(PathBuf::from), &programs)
 }
 
 fn missing_in(descriptors: &[PathBuf], programs: &[PathBuf]) -> BTreeSet<Capability> {
@@ -57,7 +57,7 @@ fn missing_in(descriptors: &[PathBuf], programs: &[PathBuf]) -> BTreeSet<Capabil
     let mut texts = files.flatten().filter_map(|file| std::fs::read_to_string(file.path()).ok());
     let has_uefi = texts.any(|text| text.contains("\"x86_64\""));
     let is_installed = |name: &&str| programs.iter().any(|directory| directory.join(name).exists());
-    let has_tpm = EMULATOR.iter().all(is_installed);
+    let has_tpm = TPM_PROGRAMS.iter().all(is_installed);
     let present = [(Capability::Uefi, has_uefi), (Capability::Tpm, has_tpm)];
     present.into_iter().filter(|(_, has)| !has).map(|(capability, _)| capability).collect()
 }
@@ -71,9 +71,9 @@ pub(crate) fn check_installed(spec: &VmSpec) -> Result<(), DriverError> {
     if needs.iter().all(|(is_needed, ..)| !is_needed) {
         return Ok(());
     }
-    let missing = missing();
+    let missing_capabilities = missing_capabilities();
     for (is_needed, capability, what, package) in needs {
-        if is_needed && missing.contains(&capability) {
+        if is_needed && missing_capabilities.contains(&capability) {
             let message = format!(
                 "the host has no {what}: run `apt install {package}` there, then start the VM again"
             );
@@ -115,21 +115,21 @@ mod tests {
     #[test]
     fn missing_firmware_and_tpm_emulator_are_detected() {
         let directory = tempfile::tempdir().unwrap();
-        let (described, programs) =
+        let (descriptors, programs) =
             (directory.path().join("firmware"), directory.path().join("bin"));
-        let missing = || missing_in(from_ref(&described), from_ref(&programs));
+        let missing_capabilities = || missing_in(from_ref(&descriptors), from_ref(&programs));
         let both = BTreeSet::from([Capability::Uefi, Capability::Tpm]);
-        assert_eq!(missing(), both);
+        assert_eq!(missing_capabilities(), both);
         let files = [
-            (&described, "60-edk2-aarch64.json", r#"{"architecture": "aarch64"}"#, both.clone()),
+            (&descriptors, "60-edk2-aarch64.json", r#"{"architecture": "aarch64"}"#, both.clone()),
             (&programs, "swtpm", "", both),
             (&programs, "swtpm_setup", "", BTreeSet::from([Capability::Uefi])),
-            (&described, "60-edk2-x86_64.json", r#"{"architecture": "x86_64"}"#, BTreeSet::new()),
+            (&descriptors, "60-edk2-x86_64.json", r#"{"architecture": "x86_64"}"#, BTreeSet::new()),
         ];
         for (parent, name, text, expected) in files {
             std::fs::create_dir_all(parent).unwrap();
             std::fs::write(parent.join(name), text).unwrap();
-            assert_eq!(missing(), expected, "{name}");
+            assert_eq!(missing_capabilities(), expected, "{name}");
         }
     }
 }

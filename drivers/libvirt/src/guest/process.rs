@@ -17,13 +17,14 @@ use serde::{Deserialize, Serialize};
 pub(crate) struct Process {
     pid: i32,
     /// Start time, clock ticks since boot.
-    began: u64,
+    #[serde(rename = "began")]
+    start_ticks: u64,
 }
 
 impl Process {
     /// Finds a VM's QEMU by the `-uuid` argument that libvirt passes. Ignores other network namespaces, which are other
     /// hosts: a migrating guest has two processes.
-    pub(crate) fn of(vm: VmId) -> Option<Process> {
+    pub(crate) fn find_qemu(vm: VmId) -> Option<Process> {
         let (wanted, processes) = (vm.to_string(), std::fs::read_dir("/proc").ok()?);
         let pids = processes.flatten().filter_map(|entry| entry.file_name().to_str()?.parse().ok());
         let network = |process: &str| std::fs::read_link(format!("/proc/{process}/ns/net")).ok();
@@ -35,12 +36,12 @@ impl Process {
                 && network(&pid.to_string()) == own_namespace
         };
         let pid = pids.into_iter().find(is_qemu)?;
-        Some(Process { pid, began: began(pid)? })
+        Some(Process { pid, start_ticks: start_ticks(pid)? })
     }
 
     /// Whether any thread of the process is alive. A zombie is not.
     pub(crate) fn is_alive(self) -> bool {
-        began(self.pid) == Some(self.began)
+        start_ticks(self.pid) == Some(self.start_ticks)
     }
 
     /// Whether the process has a file open. Also true if it is alive and its open files cannot be read.
@@ -63,14 +64,14 @@ impl Process {
         const STEPS: [(Signal, Duration); 2] =
             [(Signal::TERM, Duration::from_secs(10)), (Signal::KILL, Duration::from_secs(5))];
         STEPS.into_iter().any(|(signal, timeout)| {
-            self.send(signal);
+            self.send_signal(signal);
             self.wait_for_exit(timeout)
         })
     }
 
     /// Sends SIGKILL without waiting.
     pub(crate) fn kill(self) {
-        self.send(Signal::KILL);
+        self.send_signal(Signal::KILL);
     }
 
     /// Waits for the process to end. Returns false on timeout.
@@ -86,7 +87,7 @@ impl Process {
         true
     }
 
-    fn send(self, signal: Signal) {
+    fn send_signal(self, signal: Signal) {
         let process = Pid::from_raw(self.pid).map(|pid| pidfd_open(pid, PidfdFlags::empty()));
         // Open the pidfd before checking the start time, so that the signal cannot reach a process that reuses the pid.
         if let Some(Ok(process)) = process
@@ -99,15 +100,16 @@ impl Process {
 }
 
 /// The start time of a process; `None` if it has ended.
-fn began(pid: i32) -> Option<u64> {
+fn start_ticks(pid: i32) -> Option<u64> {
     const STATE: usize = 0;
     const START_TIME: usize = 19;
     let text = std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
     // The name is in parentheses and may contain anything.
     let fields: Vec<&str> = text.rsplit_once(')')?.1.split_whitespace().collect();
     // The state is that of the main thread. Other threads may still be blocked on a disk, and write to it.
-    let others = || std::fs::read_dir(format!("/proc/{pid}/task")).is_ok_and(|all| all.count() > 1);
-    let ended = matches!(*fields.get(STATE)?, "Z" | "X") && !others();
+    let has_other_threads =
+        || std::fs::read_dir(format!("/proc/{pid}/task")).is_ok_and(|all| all.count() > 1);
+    let ended = matches!(*fields.get(STATE)?, "Z" | "X") && !has_other_threads();
     fields.get(START_TIME)?.parse().ok().filter(|_| !ended)
 }
 
@@ -118,14 +120,14 @@ mod tests {
     fn child(script: &str) -> (std::process::Child, Process) {
         let child = std::process::Command::new("sh").args(["-c", script]).spawn().unwrap();
         let pid = i32::try_from(child.id()).unwrap();
-        (child, Process { pid, began: began(pid).unwrap() })
+        (child, Process { pid, start_ticks: start_ticks(pid).unwrap() })
     }
 
     #[test]
     fn process_is_identified_by_pid_and_start_time() {
         let (mut child, process) = child("exec sleep 60");
         assert!(process.is_alive());
-        assert!(!Process { began: process.began + 1, ..process }.is_alive());
+        assert!(!Process { start_ticks: process.start_ticks + 1, ..process }.is_alive());
         assert!(!process.wait_for_exit(Duration::from_millis(20)));
         child.kill().unwrap();
         // Until `wait`, the child is a zombie.
@@ -155,7 +157,7 @@ mod tests {
     fn terminate_ends_only_the_matching_process() {
         let (mut child, process) = child("exec sleep 60");
         // Another process with the same pid is not signalled.
-        Process { began: process.began + 1, ..process }.kill();
+        Process { start_ticks: process.start_ticks + 1, ..process }.kill();
         assert!(!process.wait_for_exit(Duration::from_millis(20)));
         assert!(process.terminate());
         assert!(process.terminate(), "the call is idempotent");

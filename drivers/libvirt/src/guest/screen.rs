@@ -26,7 +26,7 @@ impl CallContext {
 
     pub(crate) fn screenshot(&self, id: VmId) -> Result<Vec<u8>, DriverError> {
         self.check_running(id)?;
-        let domain = self.existing(id)?;
+        let domain = self.require_domain(id)?;
         take_screenshot(&self.connect()?, &domain).map_err(|error| match error {
             ScreenshotError::Libvirt(error) => self.failed(&error),
             ScreenshotError::Unusable(message) => DriverError::new(ErrorKind::Permanent, message),

@@ -18,13 +18,13 @@ pub(crate) fn ensure(
 ) -> Result<Option<PathBuf>, DriverError> {
     let spec = &launch.spec;
     let has_config = !spec.user_data.is_empty() || !spec.network_config.is_empty();
-    if !(has_config || launch.seeded && boots_disk) {
+    if !(has_config || launch.always_seed && boots_disk) {
         return Ok(None);
     }
     let path = directory.join("seed.iso");
     if !path.exists() {
-        let partial = disk::partial(launch, &path);
-        std::fs::write(&partial, iso("cidata", &files(launch))).map_err(io("the seed"))?;
+        let partial = disk::partial_path(launch, &path);
+        std::fs::write(&partial, iso_image("cidata", &files(launch))).map_err(io("the seed"))?;
         disk::finalize(&partial, &path)?;
     }
     Ok(Some(path))
@@ -35,7 +35,7 @@ fn files(launch: &LaunchSpec) -> Vec<(&'static str, Vec<u8>)> {
     // Quoted, because YAML does not read a name such as `no` or `007` as a string.
     let meta = format!("instance-id: {}\nlocal-hostname: \"{}\"\n", launch.vm, launch.name);
     let network = match launch.spec.network_config.as_str() {
-        "" if launch.seeded => network(launch),
+        "" if launch.always_seed => network(launch),
         given => given.to_owned(),
     };
     let mut files = vec![("META-DATA", meta.into_bytes())];
@@ -68,26 +68,26 @@ fn network(launch: &LaunchSpec) -> String {
 /// ISO 9660 sector size, bytes.
 const SECTOR: usize = 2_048;
 /// Sectors of the path tables. They follow 16 reserved sectors, the volume descriptor and its terminator.
-const PATHS: [usize; 2] = [18, 19];
+const PATH_TABLES: [usize; 2] = [18, 19];
 const ROOT: usize = 20;
 
 /// Builds an ISO 9660 image with the files in its root directory.
-fn iso(label: &str, files: &[(&str, Vec<u8>)]) -> Vec<u8> {
-    let mut root = entry(&[0], ROOT, SECTOR, true);
-    root.extend(entry(&[1], ROOT, SECTOR, true));
+fn iso_image(label: &str, files: &[(&str, Vec<u8>)]) -> Vec<u8> {
+    let mut root = dir_record(&[0], ROOT, SECTOR, true);
+    root.extend(dir_record(&[1], ROOT, SECTOR, true));
     let mut contents = Vec::new();
     for (name, bytes) in files {
         let at = ROOT + 1 + contents.len() / SECTOR;
-        root.extend(entry(format!("{name}.;1").as_bytes(), at, bytes.len(), false));
+        root.extend(dir_record(format!("{name}.;1").as_bytes(), at, bytes.len(), false));
         contents.extend(bytes);
         contents.resize(contents.len().next_multiple_of(SECTOR), 0);
     }
     let size = ROOT + 1 + contents.len() / SECTOR;
 
-    let mut iso = vec![0; (ROOT + 1) * SECTOR];
+    let mut iso_image = vec![0; (ROOT + 1) * SECTOR];
     let mut put = |sector: usize, at: usize, bytes: &[u8]| {
         let at = sector * SECTOR + at;
-        iso[at..at + bytes.len()].copy_from_slice(bytes);
+        iso_image[at..at + bytes.len()].copy_from_slice(bytes);
     };
     put(16, 0, b"\x01CD001\x01");
     // Text fields are padded with spaces. Dates are left unspecified.
@@ -98,9 +98,9 @@ fn iso(label: &str, files: &[(&str, Vec<u8>)]) -> Vec<u8> {
         put(16, at, &both_endian_u16(number));
     }
     put(16, 132, &both_endian(10));
-    put(16, 140, &little_endian(PATHS[0]));
-    put(16, 148, &big_endian(PATHS[1]));
-    put(16, 156, &entry(&[0], ROOT, SECTOR, true));
+    put(16, 140, &little_endian(PATH_TABLES[0]));
+    put(16, 148, &big_endian(PATH_TABLES[1]));
+    put(16, 156, &dir_record(&[0], ROOT, SECTOR, true));
     put(16, 190, &[b' '; 623]);
     for at in [813, 830, 847, 864] {
         put(16, at, &[b'0'; 16]);
@@ -108,27 +108,27 @@ fn iso(label: &str, files: &[(&str, Vec<u8>)]) -> Vec<u8> {
     put(16, 881, &[1]);
     put(17, 0, b"\xffCD001\x01");
     // The path tables list only the root, which is its own parent.
-    put(PATHS[0], 0, &[&[1, 0][..], &little_endian(ROOT), &[1, 0, 0, 0]].concat());
-    put(PATHS[1], 0, &[&[1, 0][..], &big_endian(ROOT), &[0, 1, 0, 0]].concat());
+    put(PATH_TABLES[0], 0, &[&[1, 0][..], &little_endian(ROOT), &[1, 0, 0, 0]].concat());
+    put(PATH_TABLES[1], 0, &[&[1, 0][..], &big_endian(ROOT), &[0, 1, 0, 0]].concat());
     put(ROOT, 0, &root);
-    iso.extend(contents);
-    iso
+    iso_image.extend(contents);
+    iso_image
 }
 
 /// A directory record.
-fn entry(name: &[u8], at: usize, bytes: usize, is_directory: bool) -> Vec<u8> {
+fn dir_record(name: &[u8], at: usize, bytes: usize, is_directory: bool) -> Vec<u8> {
     // 33 bytes plus the name, padded to an even length.
     let length = (33 + name.len()).next_multiple_of(2);
-    let mut entry = vec![byte(length), 0];
-    entry.extend(both_endian(at));
-    entry.extend(both_endian(bytes));
-    entry.extend([0; 7]);
-    entry.extend([if is_directory { 2 } else { 0 }, 0, 0]);
-    entry.extend(both_endian_u16(1));
-    entry.push(byte(name.len()));
-    entry.extend(name);
-    entry.resize(length, 0);
-    entry
+    let mut dir_record = vec![byte(length), 0];
+    dir_record.extend(both_endian(at));
+    dir_record.extend(both_endian(bytes));
+    dir_record.extend([0; 7]);
+    dir_record.extend([if is_directory { 2 } else { 0 }, 0, 0]);
+    dir_record.extend(both_endian_u16(1));
+    dir_record.push(byte(name.len()));
+    dir_record.extend(name);
+    dir_record.resize(length, 0);
+    dir_record
 }
 
 fn byte(number: usize) -> u8 {
@@ -168,7 +168,7 @@ mod tests {
 
     use super::*;
 
-    fn launch(vm_name: &str, seeded: bool) -> LaunchSpec {
+    fn launch(vm_name: &str, always_seed: bool) -> LaunchSpec {
         let name = |text: &str| Name::new(text).unwrap();
         let image = Image {
             id: ImageId::from_untyped_uuid(uuid::Uuid::from_u128(1)),
@@ -183,7 +183,7 @@ mod tests {
         LaunchSpec {
             vm: VmId::from_untyped_uuid(uuid::Uuid::from_u128(7)),
             fence: Fence::new(1, 1),
-            lease: Fence::ZERO,
+            lease_fence: Fence::ZERO,
             project: name("default"),
             isolated: false,
             name: name(vm_name),
@@ -196,8 +196,8 @@ mod tests {
             disks_created: false,
             disks: Default::default(),
             macs: vec!["62:00:00:00:00:01".parse().unwrap(), "62:00:00:00:00:02".parse().unwrap()],
-            seeded,
-            files: Default::default(),
+            always_seed,
+            image_paths: Default::default(),
         }
     }
 
@@ -207,21 +207,22 @@ mod tests {
         let Some(path) = ensure(launch, directory.path(), boots_disk).unwrap() else {
             return Vec::new();
         };
-        let iso = std::fs::read(path).unwrap();
-        assert_eq!(&iso[16 * SECTOR + 40..][..7], b"cidata ");
-        let number = |at: usize| u32::from_le_bytes(iso[at..at + 4].try_into().unwrap()) as usize;
-        assert_eq!(number(16 * SECTOR + 80) * SECTOR, iso.len());
+        let iso_image = std::fs::read(path).unwrap();
+        assert_eq!(&iso_image[16 * SECTOR + 40..][..7], b"cidata ");
+        let number =
+            |at: usize| u32::from_le_bytes(iso_image[at..at + 4].try_into().unwrap()) as usize;
+        assert_eq!(number(16 * SECTOR + 80) * SECTOR, iso_image.len());
         let mut at = number(16 * SECTOR + 156 + 2) * SECTOR;
         let mut files = Vec::new();
-        while iso[at] != 0 {
-            let name = &iso[at + 33..][..usize::from(iso[at + 32])];
+        while iso_image[at] != 0 {
+            let name = &iso_image[at + 33..][..usize::from(iso_image[at + 32])];
             let (from, length) = (number(at + 2) * SECTOR, number(at + 10));
-            let is_directory = iso[at + 25] == 2;
+            let is_directory = iso_image[at + 25] == 2;
             if !is_directory {
                 let name = String::from_utf8(name.to_vec()).unwrap();
-                files.push((name, iso[from..from + length].to_vec()));
+                files.push((name, iso_image[from..from + length].to_vec()));
             }
-            at += usize::from(iso[at]);
+            at += usize::from(iso_image[at]);
         }
         files
     }
@@ -231,8 +232,8 @@ mod tests {
         let mut launch = launch("007", true);
         let spec = Arc::make_mut(&mut launch.spec);
         spec.nics = vec![Nic { network: Network::Nat }, Nic { network: Network::Nat }];
-        let packed: &[u8] = &[0x1f, 0x8b, 0, 0xff];
-        spec.user_data = UserData::from(packed);
+        let gzipped: &[u8] = &[0x1f, 0x8b, 0, 0xff];
+        spec.user_data = UserData::from(gzipped);
         let files = seed_files(&launch, true);
         let names: Vec<&str> = files.iter().map(|(name, _)| name.as_str()).collect();
         assert_eq!(names, ["META-DATA.;1", "NETWORK-CONFIG.;1", "USER-DATA.;1"]);
@@ -248,7 +249,7 @@ mod tests {
         };
         let nics = [nic(0, false), nic(1, true)].concat();
         assert_eq!(text(1), format!("version: 2\nethernets:\n{nics}"));
-        assert_eq!(files[2].1, packed);
+        assert_eq!(files[2].1, gzipped);
         Arc::make_mut(&mut launch.spec).network_config = "version: 1\n".to_owned();
         assert_eq!(seed_files(&launch, true)[1].1, b"version: 1\n");
     }

@@ -9,7 +9,7 @@ use crate::host::CallContext;
 
 /// The part of a live definition with the target names of disks and NICs.
 #[derive(Deserialize)]
-struct Live {
+struct LiveDomain {
     devices: Devices,
 }
 
@@ -34,7 +34,7 @@ struct Target {
 
 impl CallContext {
     pub(crate) fn usage(&self, id: VmId) -> Result<Usage, DriverError> {
-        read(&self.existing(id)?).map_err(|error| match error {
+        read_usage(&self.require_domain(id)?).map_err(|error| match error {
             UsageError::Libvirt(error) => self.failed(&error),
             UsageError::Definition(error) => {
                 let message = format!("the domain's definition cannot be read: {error}");
@@ -55,12 +55,12 @@ impl From<virt::error::Error> for UsageError {
     }
 }
 
-fn read(domain: &Domain) -> Result<Usage, UsageError> {
+fn read_usage(domain: &Domain) -> Result<Usage, UsageError> {
     if !domain.is_active()? {
         return Ok(Usage::default());
     }
     let live = domain.xml_desc(0)?;
-    let live: Live = quick_xml::de::from_str(&live).map_err(UsageError::Definition)?;
+    let live: LiveDomain = quick_xml::de::from_str(&live).map_err(UsageError::Definition)?;
     let mut usage = Usage { cpu_ns: domain.info()?.cpu_time, ..Usage::default() };
     for stat in domain.memory_stats(0)? {
         if stat.tag == sys::VIR_DOMAIN_MEMORY_STAT_RSS {

@@ -34,7 +34,7 @@ struct Domain<'a> {
     name: String,
     uuid: String,
     metadata: Metadata,
-    memory: Amount,
+    memory: MemorySize,
     vcpu: u32,
     sysinfo: Sysinfo,
     os: Os,
@@ -70,7 +70,7 @@ struct InstanceMetadata {
 }
 
 #[derive(Serialize)]
-struct Amount {
+struct MemorySize {
     #[serde(rename = "@unit")]
     unit: &'static str,
     #[serde(rename = "$text")]
@@ -118,7 +118,7 @@ struct Clock {
 struct Devices {
     disk: Vec<Disk>,
     #[serde(rename = "disk")]
-    volume: Vec<volume::Device>,
+    volume: Vec<volume::DiskDevice>,
     controller: Vec<Controller>,
     interface: Vec<Interface>,
     serial: Serial,
@@ -223,7 +223,7 @@ pub(crate) struct InstanceFiles {
     pub(crate) initrd: Option<PathBuf>,
     /// Writable qcow2 disks, in the order of their names.
     pub(crate) disks: Vec<PathBuf>,
-    pub(crate) volumes: Vec<volume::Device>,
+    pub(crate) volumes: Vec<volume::DiskDevice>,
     /// Whether QEMU's user owns the disks permanently.
     pub(crate) qemu_owns_disks: bool,
     /// The UEFI variable store.
@@ -280,12 +280,12 @@ pub(crate) fn domain(
         name: name(launch),
         uuid: launch.vm.to_string(),
         metadata: Metadata { instance: InstanceMetadata::of(launch, Some(NAMESPACE)) },
-        memory: Amount { unit: "MiB", amount: spec.memory_mib },
+        memory: MemorySize { unit: "MiB", amount: spec.memory_mib },
         vcpu: spec.vcpus,
         sysinfo: sysinfo(spec.failover),
         os: Os::of(spec.firmware, files, cmdline.map(|text| text.trim().to_owned())),
         features: Features { acpi: Empty {}, apic: Empty {} },
-        cpu: Cpu::named(&spec.cpu),
+        cpu: Cpu::from_model_name(&spec.cpu),
         clock: Clock { offset: "utc" },
         on_poweroff: "destroy",
         on_reboot: "restart",
@@ -318,12 +318,12 @@ fn devices(launch: &LaunchSpec, files: &InstanceFiles) -> Devices {
     });
     let disk: Vec<Disk> = disk.collect();
     let interface = Interface::all(launch);
-    let own = disk.iter().filter(|disk| disk.target.bus == "virtio").count();
-    let on_ports = own + files.volumes.len() + interface.len();
+    let virtio_disks = disk.iter().filter(|disk| disk.target.bus == "virtio").count();
+    let pcie_devices = virtio_disks + files.volumes.len() + interface.len();
     Devices {
         disk,
         volume: files.volumes.clone(),
-        controller: Controller::all(on_ports),
+        controller: Controller::all(pcie_devices),
         interface,
         serial: Serial {
             kind: "unix",
@@ -337,7 +337,7 @@ fn devices(launch: &LaunchSpec, files: &InstanceFiles) -> Devices {
             target: ChannelTarget { kind: "virtio", name: agent::PORT },
         },
         tpm: launch.spec.tpm.then(Tpm::emulated),
-        graphics: Graphics::at(Some(screen_socket(&files.directory))),
+        graphics: Graphics::vnc(Some(screen_socket(&files.directory))),
         video: Video::vga(),
         input: Input::tablet(),
         // pvpanic, through which a guest reports a kernel panic.

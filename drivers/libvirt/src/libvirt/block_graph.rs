@@ -9,11 +9,11 @@ use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 use virt::domain::Domain;
 
-use crate::libvirt::{error::libvirt, live::AttachedDisk};
+use crate::libvirt::{error::from_libvirt, live::AttachedDisk};
 
 /// A part of QEMU's block graph.
 #[derive(Deserialize)]
-struct Node {
+struct BlockNode {
     #[serde(rename = "node-name")]
     name: String,
     file: PathBuf,
@@ -40,7 +40,7 @@ struct QmpResponse<T> {
 struct Device {
     /// Its path in QEMU's object tree.
     qdev: Option<String>,
-    inserted: Option<Node>,
+    inserted: Option<BlockNode>,
 }
 
 /// A file that QEMU has open.
@@ -60,19 +60,20 @@ impl OpenFile {
 /// The graph of a running QEMU at one moment.
 pub(crate) struct BlockGraph<'a> {
     domain: &'a Domain,
-    nodes: Vec<Node>,
+    nodes: Vec<BlockNode>,
     pub(crate) files: Vec<OpenFile>,
 }
 
 impl BlockGraph<'_> {
     /// Reads the graph. libvirt marks the domain as tainted, so callers first check that they need it.
     pub(crate) fn read(domain: &Domain) -> Result<BlockGraph<'_>, DriverError> {
-        let nodes: Vec<Node> = qmp(domain, "query-named-block-nodes", &json!({ "flat": true }))?;
+        let nodes: Vec<BlockNode> =
+            qmp(domain, "query-named-block-nodes", &json!({ "flat": true }))?;
         let devices: Vec<Device> = qmp(domain, "query-block", &json!({}))?;
-        let open_file = |node: &Node| {
+        let open_file = |node: &BlockNode| {
             let index = node.name.strip_prefix("libvirt-")?.strip_suffix("-storage")?;
             let index = index.parse().ok()?;
-            let is_top = |top: &Node| node_names(index).contains(&top.name);
+            let is_top = |top: &BlockNode| node_names(index).contains(&top.name);
             let device = devices.iter().find(|it| it.inserted.as_ref().is_some_and(is_top));
             let device = device.and_then(|device| device.qdev.clone());
             Some(OpenFile { path: node.file.clone(), index, device })
@@ -94,20 +95,24 @@ impl BlockGraph<'_> {
     }
 
     /// Moves the device that writes to `from`, if there is one, to the layer that libvirt lists as the top of `disk`.
-    pub(crate) fn switch(&self, from: &OpenFile, disk: &AttachedDisk) -> Result<(), DriverError> {
+    pub(crate) fn switch_device(
+        &self,
+        from: &OpenFile,
+        disk: &AttachedDisk,
+    ) -> Result<(), DriverError> {
         let Some(device) = &from.device else { return Ok(()) };
         let to = self.file(&disk.file).ok_or_else(|| {
             let message = format!("QEMU does not have {} open", disk.file.display());
             DriverError::new(ErrorKind::Protocol, message)
         })?;
-        self.reopen(to.index, disk.below.first(), false)?;
+        self.reopen(to.index, disk.backing_indexes.first(), false)?;
         let [node, _] = node_names(to.index);
         let arguments = json!({ "path": device, "property": "drive", "value": node });
         qmp::<Value>(self.domain, "qom-set", &arguments).map(drop)
     }
 
     /// The nodes of a file, upper one first. Raw files have no format node with libvirt 10 and later.
-    fn nodes(&self, index: u32) -> impl Iterator<Item = &Node> {
+    fn nodes(&self, index: u32) -> impl Iterator<Item = &BlockNode> {
         let node = |name: String| self.nodes.iter().find(|node| node.name == name);
         node_names(index).into_iter().filter_map(node)
     }
@@ -137,7 +142,7 @@ impl BlockGraph<'_> {
 /// Reopens the layer below the top one read-only. QEMU before 9.1 leaves it writable when a merge of the top layer is
 /// cancelled, and its lock then keeps out the QEMU of a clone or of a migration's target.
 pub(crate) fn reopen_read_only(domain: &Domain, disk: &AttachedDisk) -> Result<(), DriverError> {
-    let [layer, below @ ..] = disk.below.as_slice() else { return Ok(()) };
+    let [layer, below @ ..] = disk.backing_indexes.as_slice() else { return Ok(()) };
     BlockGraph::read(domain)?.reopen(*layer, below.first(), true)
 }
 
@@ -151,7 +156,8 @@ fn qmp<T: DeserializeOwned>(
     arguments: &Value,
 ) -> Result<T, DriverError> {
     let command = json!({ "execute": name, "arguments": arguments }).to_string();
-    let response = domain.qemu_monitor_command(&command, 0).map_err(|error| libvirt(&error))?;
+    let response =
+        domain.qemu_monitor_command(&command, 0).map_err(|error| from_libvirt(&error))?;
     let response: QmpResponse<T> = serde_json::from_str(&response).map_err(|_| {
         DriverError::new(ErrorKind::Protocol, format!("QEMU refuses {name}: {response}"))
     })?;

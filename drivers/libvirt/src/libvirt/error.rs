@@ -5,8 +5,8 @@ use virt::error::{Error, ErrorNumber};
 
 /// Classifies a libvirt error.
 #[expect(clippy::wildcard_enum_match_arm, reason = "the enum belongs to another crate")]
-pub(crate) fn libvirt(error: &Error) -> DriverError {
-    if is_locked(error.message()) {
+pub(crate) fn from_libvirt(error: &Error) -> DriverError {
+    if is_disk_lock_error(error.message()) {
         // A constant message, so that the same failure is not reported repeatedly.
         let message = "its disks are still locked by another process; a shared file system keeps the locks of a \
                        lost host for a while";
@@ -29,7 +29,7 @@ pub(crate) fn libvirt(error: &Error) -> DriverError {
 }
 
 /// Whether QEMU could not lock a disk. libvirt's message includes QEMU's last output.
-fn is_locked(message: &str) -> bool {
+fn is_disk_lock_error(message: &str) -> bool {
     message.split("Failed to get ").skip(1).any(|rest| {
         let rest = rest.strip_prefix("shared ").unwrap_or(rest);
         rest.starts_with('"')
@@ -38,7 +38,7 @@ fn is_locked(message: &str) -> bool {
 }
 
 /// Whether the error is "no such domain".
-pub(crate) fn is_missing(error: &Error) -> bool {
+pub(crate) fn is_no_domain(error: &Error) -> bool {
     error.code().is_known_and(|code| code == ErrorNumber::NoDomain)
 }
 
@@ -66,7 +66,7 @@ mod tests {
             ("", false),
         ];
         for (message, locked) in rows {
-            assert_eq!(is_locked(message), locked, "{message}");
+            assert_eq!(is_disk_lock_error(message), locked, "{message}");
         }
     }
 }

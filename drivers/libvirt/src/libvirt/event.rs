@@ -102,7 +102,7 @@ impl Drop for Listener {
 }
 
 /// Starts the event loop. Must be called before the first connection is opened.
-pub(crate) fn start() -> Result<()> {
+pub(crate) fn start_event_loop() -> Result<()> {
     event::event_register_default_impl()?;
     std::thread::Builder::new().name("libvirt-events".to_owned()).spawn(|| {
         loop {
@@ -125,25 +125,26 @@ unsafe extern "C" fn ignore_error(_: *mut c_void, _: sys::virErrorPtr) {}
 pub(crate) fn listen(connect: Connect, handler: &Arc<EventHandler>) -> Result<Listener> {
     let opaque = Box::into_raw(Box::new(handler.clone())).cast::<c_void>();
     // SAFETY: a lifecycle callback is passed as the generic type, as libvirt's documentation asks;
-    // libvirt owns `opaque` from here on and gives it back to `release` once.
+    // libvirt owns `opaque` from here on and gives it back to `free_handler` once.
     let callback = unsafe {
-        let callback: sys::virConnectDomainEventGenericCallback = Some(std::mem::transmute::<
-            unsafe extern "C" fn(
-                sys::virConnectPtr,
-                sys::virDomainPtr,
-                c_int,
-                c_int,
-                *mut c_void,
-            ) -> c_int,
-            unsafe extern "C" fn(sys::virConnectPtr, sys::virDomainPtr, *mut c_void),
-        >(lifecycle));
+        let callback: sys::virConnectDomainEventGenericCallback =
+            Some(std::mem::transmute::<
+                unsafe extern "C" fn(
+                    sys::virConnectPtr,
+                    sys::virDomainPtr,
+                    c_int,
+                    c_int,
+                    *mut c_void,
+                ) -> c_int,
+                unsafe extern "C" fn(sys::virConnectPtr, sys::virDomainPtr, *mut c_void),
+            >(on_lifecycle_event));
         sys::virConnectDomainEventRegisterAny(
             connect.as_ptr(),
             std::ptr::null_mut(),
             sys::VIR_DOMAIN_EVENT_ID_LIFECYCLE as c_int,
             callback,
             opaque,
-            Some(release),
+            Some(free_handler),
         )
     };
     if callback < 0 {
@@ -152,7 +153,7 @@ pub(crate) fn listen(connect: Connect, handler: &Arc<EventHandler>) -> Result<Li
     Ok(Listener { connect, callback })
 }
 
-unsafe extern "C" fn lifecycle(
+unsafe extern "C" fn on_lifecycle_event(
     _: sys::virConnectPtr,
     domain: sys::virDomainPtr,
     event: c_int,
@@ -174,7 +175,7 @@ unsafe extern "C" fn lifecycle(
     0
 }
 
-unsafe extern "C" fn release(opaque: *mut c_void) {
+unsafe extern "C" fn free_handler(opaque: *mut c_void) {
     // SAFETY: made by `Box::into_raw` in `listen`, and released once.
     drop(unsafe { Box::from_raw(opaque.cast::<Arc<EventHandler>>()) });
 }

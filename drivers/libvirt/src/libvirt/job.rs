@@ -17,13 +17,13 @@ pub(crate) fn progress(domain: &Domain) -> Result<Option<Progress>, Error> {
     if result < 0 {
         return Err(Error::last_error());
     }
-    let counts = counts(parameters, count);
+    let numeric_params = numeric_params(parameters, count);
     // SAFETY: frees libvirt's allocation from above, once. Null is allowed.
     unsafe { sys::virTypedParamsFree(parameters, count) };
     if u32::try_from(kind) == Ok(sys::VIR_DOMAIN_JOB_NONE) {
         return Ok(None);
     }
-    let count = |name: &str| counts.get(name).copied().unwrap_or(0);
+    let count = |name: &str| numeric_params.get(name).copied().unwrap_or(0);
     let count_u32 = |name: &str| u32::try_from(count(name)).unwrap_or(u32::MAX);
     Ok(Some(Progress {
         total_bytes: count("data_total"),
@@ -36,7 +36,7 @@ pub(crate) fn progress(domain: &Domain) -> Result<Option<Progress>, Error> {
 }
 
 /// The numeric parameters, by name.
-fn counts(parameters: sys::virTypedParameterPtr, count: i32) -> BTreeMap<String, u64> {
+fn numeric_params(parameters: sys::virTypedParameterPtr, count: i32) -> BTreeMap<String, u64> {
     let count = usize::try_from(count).unwrap_or(0);
     if parameters.is_null() {
         return BTreeMap::new();

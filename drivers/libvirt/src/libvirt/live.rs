@@ -7,7 +7,7 @@ use serde::{Deserialize, de::IgnoredAny};
 use virt::domain::Domain;
 
 #[derive(Deserialize)]
-struct Live {
+struct LiveDomain {
     devices: LiveDevices,
 }
 
@@ -92,7 +92,7 @@ pub(crate) struct AttachedDisk {
     /// The copy to which the disk is being mirrored.
     pub(crate) mirror: Option<Mirror>,
     /// libvirt's indexes of the backing layers, from the top down.
-    pub(crate) below: Vec<u32>,
+    pub(crate) backing_indexes: Vec<u32>,
 }
 
 /// The destination of a block copy job.
@@ -105,7 +105,7 @@ pub(crate) struct Mirror {
 
 impl LiveMirror {
     /// `None` unless the job is a block copy. Merges also have a `<mirror>` element, with another `job`.
-    fn copy(self) -> Option<Mirror> {
+    fn into_copy_mirror(self) -> Option<Mirror> {
         let file = self.source?.file.filter(|_| self.job.as_deref() == Some("copy"))?;
         Some(Mirror { file, is_ready: self.ready.as_deref() == Some("yes") })
     }
@@ -120,15 +120,15 @@ pub(crate) struct AttachedNic {
     pub(crate) bridge: Option<String>,
 }
 
-fn read(definition: &str) -> Result<LiveDevices, DriverError> {
-    let live: Live = quick_xml::de::from_str(definition).map_err(|error| {
+fn parse_devices(definition: &str) -> Result<LiveDevices, DriverError> {
+    let live: LiveDomain = quick_xml::de::from_str(definition).map_err(|error| {
         DriverError::new(ErrorKind::Protocol, format!("libvirt's definition: {error}"))
     })?;
     Ok(live.devices)
 }
 
 fn live(domain: &Domain) -> Result<LiveDevices, DriverError> {
-    read(&domain.xml_desc(0).map_err(|error| crate::libvirt::error::libvirt(&error))?)
+    parse_devices(&domain.xml_desc(0).map_err(|error| crate::libvirt::error::from_libvirt(&error))?)
 }
 
 /// All disks of a domain.
@@ -148,8 +148,8 @@ impl LiveDevices {
             file: disk.source.and_then(|source| source.file).unwrap_or_default(),
             serial: disk.serial,
             is_writable: disk.readonly.is_none(),
-            mirror: disk.mirror.and_then(LiveMirror::copy),
-            below: successors(disk.below.as_ref(), |layer| layer.below.as_deref())
+            mirror: disk.mirror.and_then(LiveMirror::into_copy_mirror),
+            backing_indexes: successors(disk.below.as_ref(), |layer| layer.below.as_deref())
                 .map_while(|layer| layer.index)
                 .collect(),
         };
@@ -198,7 +198,7 @@ mod tests {
             <source network='novacron-nat' portid='x' bridge='novacron0'/></interface>\
             <interface type='bridge'><mac address='52:54:00:aa:00:02'/><source bridge='br0'/></interface>\
             </devices></domain>";
-        let disks = read(live).unwrap().disks();
+        let disks = parse_devices(live).unwrap().disks();
         let summary = disks.iter().map(|disk| (&*disk.target, &*disk.file, disk.is_writable));
         assert!(summary.eq([
             ("vda", "/vm/root.4.qcow2".as_ref(), true),
@@ -211,7 +211,7 @@ mod tests {
         let text = |text: &str| Some(text.to_owned());
         let nic = |mac: &str, network, bridge| AttachedNic { mac: mac.to_owned(), network, bridge };
         assert_eq!(
-            read(live).unwrap().nics(),
+            parse_devices(live).unwrap().nics(),
             [
                 nic("52:54:00:aa:00:01", text("novacron-nat"), None),
                 nic("52:54:00:aa:00:02", None, text("br0")),

@@ -1,88 +1,90 @@
 //! Maps libvirt's domain states to observed states.
 
-use domain::instance::{Ended, Observed};
-use drivers::Halt;
+use domain::instance::{EndReason, ObservedState};
+use drivers::HaltReason;
 use virt::{domain::Domain, error::Error, sys};
 
-use crate::record::{Held, Record};
+use crate::record::{HoldReason, Record};
 
 /// An observed state, and whether a leftover QEMU may have to be ended. QEMU is left over if the guest panicked while
 /// libvirtd was down, or if it was started only to send a stopped instance's disks.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct DomainState {
-    pub(crate) observed: Observed,
+    pub(crate) observed: ObservedState,
     pub(crate) has_leftover_qemu: bool,
     /// Why the guest is paused, if no call paused it.
-    pub(crate) halted: Option<Halt>,
+    pub(crate) halt_reason: Option<HaltReason>,
     /// The guest has shut down, and libvirt's state does not say whether it did so by itself.
     pub(crate) has_shut_down: bool,
 }
 
 impl DomainState {
     /// An instance that has no domain.
-    pub(crate) fn without_domain(observed: Observed) -> DomainState {
-        DomainState { observed, has_leftover_qemu: false, halted: None, has_shut_down: false }
+    pub(crate) fn without_domain(observed: ObservedState) -> DomainState {
+        DomainState { observed, has_leftover_qemu: false, halt_reason: None, has_shut_down: false }
     }
 }
 
 pub(crate) fn observed(domain: &Domain, record: &Record) -> Result<DomainState, Error> {
     let (state, reason) = raw_state(domain)?;
-    Ok(read(state, reason, record))
+    Ok(map_state(state, reason, record))
 }
 
-fn read(state: u32, reason: u32, record: &Record) -> DomainState {
+fn map_state(state: u32, reason: u32, record: &Record) -> DomainState {
     let sends_disks = record.offline && state == sys::VIR_DOMAIN_PAUSED;
     let has_leftover_qemu = state == sys::VIR_DOMAIN_CRASHED || sends_disks;
     let observed = match state {
         _ if sends_disks => ended(sys::VIR_DOMAIN_SHUTOFF_UNKNOWN, record),
         // The guest has arrived and was not resumed yet. During the migration libvirt gives another reason.
         sys::VIR_DOMAIN_PAUSED if record.receiving => match reason {
-            sys::VIR_DOMAIN_PAUSED_USER => Observed::Arrived,
-            _ => Observed::Incoming,
+            sys::VIR_DOMAIN_PAUSED_USER => ObservedState::Arrived,
+            _ => ObservedState::Incoming,
         },
         // The driver has paused the guest briefly, as for a pivot, and will resume it. Hide that from the node.
-        sys::VIR_DOMAIN_PAUSED if record.held.as_ref().is_some_and(Held::is_transient_pause) => {
-            Observed::Running
+        sys::VIR_DOMAIN_PAUSED
+            if record.held.as_ref().is_some_and(HoldReason::is_transient_pause) =>
+        {
+            ObservedState::Running
         }
-        sys::VIR_DOMAIN_PAUSED => Observed::Paused,
-        sys::VIR_DOMAIN_CRASHED => Observed::Stopped(Ended::Crashed),
+        sys::VIR_DOMAIN_PAUSED => ObservedState::Paused,
+        sys::VIR_DOMAIN_CRASHED => ObservedState::Stopped(EndReason::Crashed),
         sys::VIR_DOMAIN_SHUTOFF => ended(reason, record),
         // Running, blocked, shutting down: the guest runs.
-        _ => Observed::Running,
+        _ => ObservedState::Running,
     };
-    let halted = match reason {
-        _ if observed != Observed::Paused => None,
-        sys::VIR_DOMAIN_PAUSED_IOERROR => Some(Halt::DiskError),
-        sys::VIR_DOMAIN_PAUSED_WATCHDOG => Some(Halt::Watchdog),
-        sys::VIR_DOMAIN_PAUSED_CRASHED => Some(Halt::Crashed),
+    let halt_reason = match reason {
+        _ if observed != ObservedState::Paused => None,
+        sys::VIR_DOMAIN_PAUSED_IOERROR => Some(HaltReason::DiskError),
+        sys::VIR_DOMAIN_PAUSED_WATCHDOG => Some(HaltReason::Watchdog),
+        sys::VIR_DOMAIN_PAUSED_CRASHED => Some(HaltReason::Crashed),
         _ => None,
     };
     let has_shut_down = state == sys::VIR_DOMAIN_SHUTOFF
         && reason == sys::VIR_DOMAIN_SHUTOFF_SHUTDOWN
-        && observed == Observed::Stopped(Ended::Shutdown)
+        && observed == ObservedState::Stopped(EndReason::Shutdown)
         && record.ended.is_none();
-    DomainState { observed, has_leftover_qemu, halted, has_shut_down }
+    DomainState { observed, has_leftover_qemu, halt_reason, has_shut_down }
 }
 
-fn ended(reason: u32, record: &Record) -> Observed {
+fn ended(reason: u32, record: &Record) -> ObservedState {
     if reason == sys::VIR_DOMAIN_SHUTOFF_MIGRATED && record.sending {
-        return Observed::Stopped(Ended::Migrated);
+        return ObservedState::Stopped(EndReason::Migrated);
     }
     if record.starts == 0 {
-        return Observed::Ready;
+        return ObservedState::Ready;
     }
     if let Some(ended) = record.ended {
-        return Observed::Stopped(ended);
+        return ObservedState::Stopped(ended);
     }
     match reason {
-        sys::VIR_DOMAIN_SHUTOFF_SHUTDOWN => Observed::Stopped(Ended::Shutdown),
-        sys::VIR_DOMAIN_SHUTOFF_DESTROYED => Observed::Stopped(Ended::Killed),
+        sys::VIR_DOMAIN_SHUTOFF_SHUTDOWN => ObservedState::Stopped(EndReason::Shutdown),
+        sys::VIR_DOMAIN_SHUTOFF_DESTROYED => ObservedState::Stopped(EndReason::Killed),
         sys::VIR_DOMAIN_SHUTOFF_CRASHED | sys::VIR_DOMAIN_SHUTOFF_FAILED => {
-            Observed::Stopped(Ended::Crashed)
+            ObservedState::Stopped(EndReason::Crashed)
         }
         // libvirtd forgets shutoff reasons when it restarts. If the driver had seen the reason, the record would have
         // it. So assume a crash.
-        _ => Observed::Stopped(Ended::Crashed),
+        _ => ObservedState::Stopped(EndReason::Crashed),
     }
 }
 
@@ -111,44 +113,44 @@ mod tests {
     fn libvirt_state_and_reason_map_to_observed_state() {
         let started = Record { starts: 1, ..Record::default() };
         let incoming = Record { receiving: true, ..started.clone() };
-        let recorded = Record { ended: Some(Ended::Killed), ..started.clone() };
-        let held = Record { held: Some(Held::MergePivot("a".into())), ..started.clone() };
+        let recorded = Record { ended: Some(EndReason::Killed), ..started.clone() };
+        let held = Record { held: Some(HoldReason::MergePivot("a".into())), ..started.clone() };
         let (paused, off) = (sys::VIR_DOMAIN_PAUSED, sys::VIR_DOMAIN_SHUTOFF);
         let (full, down) = (sys::VIR_DOMAIN_PAUSED_IOERROR, sys::VIR_DOMAIN_SHUTOFF_SHUTDOWN);
         let (crashed, killed) =
-            (Observed::Stopped(Ended::Crashed), Observed::Stopped(Ended::Killed));
+            (ObservedState::Stopped(EndReason::Crashed), ObservedState::Stopped(EndReason::Killed));
         let rows = [
-            (&started, paused, sys::VIR_DOMAIN_PAUSED_USER, Observed::Paused, None, false),
-            (&started, paused, full, Observed::Paused, Some(Halt::DiskError), false),
+            (&started, paused, sys::VIR_DOMAIN_PAUSED_USER, ObservedState::Paused, None, false),
+            (&started, paused, full, ObservedState::Paused, Some(HaltReason::DiskError), false),
             (
                 &started,
                 paused,
                 sys::VIR_DOMAIN_PAUSED_WATCHDOG,
-                Observed::Paused,
-                Some(Halt::Watchdog),
+                ObservedState::Paused,
+                Some(HaltReason::Watchdog),
                 false,
             ),
             (
                 &started,
                 paused,
                 sys::VIR_DOMAIN_PAUSED_CRASHED,
-                Observed::Paused,
-                Some(Halt::Crashed),
+                ObservedState::Paused,
+                Some(HaltReason::Crashed),
                 false,
             ),
-            (&held, paused, sys::VIR_DOMAIN_PAUSED_USER, Observed::Running, None, false),
-            (&incoming, paused, full, Observed::Incoming, None, false),
-            (&started, sys::VIR_DOMAIN_RUNNING, full, Observed::Running, None, false),
-            (&started, off, down, Observed::Stopped(Ended::Shutdown), None, true),
+            (&held, paused, sys::VIR_DOMAIN_PAUSED_USER, ObservedState::Running, None, false),
+            (&incoming, paused, full, ObservedState::Incoming, None, false),
+            (&started, sys::VIR_DOMAIN_RUNNING, full, ObservedState::Running, None, false),
+            (&started, off, down, ObservedState::Stopped(EndReason::Shutdown), None, true),
             (&recorded, off, down, killed, None, false),
             (&started, off, sys::VIR_DOMAIN_SHUTOFF_CRASHED, crashed, None, false),
-            (&Record::default(), off, down, Observed::Ready, None, false),
+            (&Record::default(), off, down, ObservedState::Ready, None, false),
         ];
-        for (record, state, reason, observed, halted, has_shut_down) in rows {
-            let actual = read(state, reason, record);
+        for (record, state, reason, observed, halt_reason, has_shut_down) in rows {
+            let actual = map_state(state, reason, record);
             assert_eq!(
                 actual,
-                DomainState { observed, has_leftover_qemu: false, halted, has_shut_down },
+                DomainState { observed, has_leftover_qemu: false, halt_reason, has_shut_down },
                 "{reason}"
             );
         }

@@ -7,7 +7,7 @@ use virt::{domain::Domain, sys};
 use crate::{
     disk::{
         definition,
-        in_use::is_linked,
+        in_use::is_shared_with_clone,
         layer::{self, Disk},
         volume,
     },
@@ -32,13 +32,13 @@ impl CallContext {
                     "the VM has a volume that is stored on this host; detach the volume before the VM is migrated",
                 );
             } else {
-                let disk = Disk::own(layer::split_path(&disk.file).0);
+                let disk = Disk::from_first_file(layer::split_path(&disk.file).0);
                 let stack = disk.stack()?;
                 if stack.top() == Some(Layer::FIRST) {
                     continue;
                 }
                 // Layers that are shared with a clone are never merged.
-                let is_shared = stack.layers().any(|layer| is_linked(&disk.file(layer)));
+                let is_shared = stack.layers().any(|layer| is_shared_with_clone(&disk.file(layer)));
                 return refused(if is_shared {
                     "the VM's disks on this host share data with a clone, or with the VM that it was cloned from; move them \
                      to a pool with `novacron vm move-disks`, then migrate the VM"

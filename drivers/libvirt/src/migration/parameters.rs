@@ -20,7 +20,7 @@ impl CallContext {
         domain: &Domain,
     ) -> Result<(u32, MigrateParameters), DriverError> {
         let CopyPolicy { bandwidth_mib_s, auto_converge, connections, .. } = outgoing.policy;
-        let address = &outgoing.landing.address;
+        let address = &outgoing.target.address;
         let mut flags = sys::VIR_MIGRATE_LIVE
             | sys::VIR_MIGRATE_PEER2PEER
             | sys::VIR_MIGRATE_PAUSED
@@ -54,8 +54,8 @@ impl CallContext {
         }
         let host = host_of(address).map(|host| format!("tcp://{host}"));
         let live = domain.xml_desc(sys::VIR_DOMAIN_XML_MIGRATABLE | sys::VIR_DOMAIN_XML_SECURE);
-        let live = live.map_err(|error| crate::libvirt::error::libvirt(&error))?;
-        let definition = TargetPaths::read(&outgoing.landing.definition)?.apply(&live)?;
+        let live = live.map_err(|error| crate::libvirt::error::from_libvirt(&error))?;
+        let definition = TargetPaths::from_json(&outgoing.target.definition)?.apply(&live)?;
         let parameters = MigrateParameters {
             parallel_connections: (connections > 1).then_some(connections.into()),
             bandwidth: (bandwidth_mib_s > 0).then_some(u64::from(bandwidth_mib_s)),

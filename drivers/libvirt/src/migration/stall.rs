@@ -8,12 +8,12 @@ pub(super) struct StallDetector {
     pub(super) rounds_max: u32,
     pub(super) round: u32,
     pub(super) min_bytes: u64,
-    pub(super) since_round: u32,
+    pub(super) min_round: u32,
 }
 
 impl StallDetector {
     pub(super) fn new(rounds_max: u32) -> StallDetector {
-        StallDetector { rounds_max, round: 0, min_bytes: u64::MAX, since_round: 0 }
+        StallDetector { rounds_max, round: 0, min_bytes: u64::MAX, min_round: 0 }
     }
 
     /// Whether the remaining data has not fallen for more than `rounds_max` rounds.
@@ -24,8 +24,8 @@ impl StallDetector {
         self.round = progress.rounds;
         if progress.remaining_bytes < self.min_bytes {
             self.min_bytes = progress.remaining_bytes;
-            self.since_round = progress.rounds;
+            self.min_round = progress.rounds;
         }
-        progress.rounds.saturating_sub(self.since_round) > self.rounds_max
+        progress.rounds.saturating_sub(self.min_round) > self.rounds_max
     }
 }

@@ -12,9 +12,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     disk::{
-        definition::file_of,
+        definition::file_attribute,
         layer,
-        volume::{self, Device},
+        volume::{self, DiskDevice},
     },
     guest::{
         display::Graphics,
@@ -46,7 +46,7 @@ impl TargetPaths {
             kernel: files.kernel.clone(),
             initrd: files.initrd.clone(),
             disks: (files.disks.iter().chain(&files.seed))
-                .chain(files.volumes.iter().map(Device::file))
+                .chain(files.volumes.iter().map(DiskDevice::file))
                 .cloned()
                 .chain([xml::screen_socket(&files.directory)])
                 .collect(),
@@ -56,11 +56,11 @@ impl TargetPaths {
         }
     }
 
-    pub(crate) fn write(&self) -> Result<String, DriverError> {
+    pub(crate) fn to_json(&self) -> Result<String, DriverError> {
         serde_json::to_string(self).map_err(|error| protocol_error(&error))
     }
 
-    pub(crate) fn read(text: &str) -> Result<TargetPaths, DriverError> {
+    pub(crate) fn from_json(text: &str) -> Result<TargetPaths, DriverError> {
         serde_json::from_str(text).map_err(|error| protocol_error(&error))
     }
 
@@ -114,7 +114,7 @@ impl TargetPaths {
     }
 
     /// A disk's path on the target. Keeps the source's file name, because only the source knows the top layer.
-    fn disk(&self, file: &Path) -> Option<PathBuf> {
+    fn target_disk_path(&self, file: &Path) -> Option<PathBuf> {
         let key = |path: &Path| {
             let (first, _) = layer::split_path(path);
             let volume = volume::is_volume(path).then(|| first.parent()?.file_name()).flatten();
@@ -131,24 +131,24 @@ impl TargetPaths {
         element: BytesStart<'a>,
     ) -> Result<BytesStart<'a>, DriverError> {
         let (key, value) = if is_at(path, &["domain", "devices", "disk", "source"]) {
-            let file = file_of(&element)?.unwrap_or_default();
-            let target = self.disk(Path::new(&file));
+            let file = file_attribute(&element)?.unwrap_or_default();
+            let target = self.target_disk_path(Path::new(&file));
             let target = target.ok_or_else(|| {
                 protocol_error(&"the guest has more disks than the target host expects")
             })?;
-            ("file", text_of(&target)?.to_owned())
+            ("file", path_to_str(&target)?.to_owned())
         } else if is_at(path, &["domain", "devices", "serial", "source"])
             || is_at(path, &["domain", "devices", "console", "source"])
         {
-            ("path", text_of(&self.console_socket)?.to_owned())
+            ("path", path_to_str(&self.console_socket)?.to_owned())
         } else if is_at(path, &["domain", "devices", "serial", "log"])
             || is_at(path, &["domain", "devices", "console", "log"])
         {
-            ("file", text_of(&self.console_log)?.to_owned())
+            ("file", path_to_str(&self.console_log)?.to_owned())
         } else if is_at(path, &["domain", "os", "nvram", "source"]) {
             let nvram = self.nvram.as_deref();
             let nvram = nvram.ok_or_else(|| protocol_error(&"the target host expects no UEFI"))?;
-            ("file", text_of(nvram)?.to_owned())
+            ("file", path_to_str(nvram)?.to_owned())
         } else if is_at(path, &["domain", "metadata", "novacron:body"]) {
             ("fence", self.fence.to_string())
         } else {
@@ -170,7 +170,7 @@ impl TargetPaths {
     /// socket, libvirt chooses one.
     fn screen(&self) -> Result<String, DriverError> {
         let socket = self.disks.iter().rfind(|path| xml::is_screen_socket(path));
-        let screen = Graphics::at(socket.cloned());
+        let screen = Graphics::vnc(socket.cloned());
         quick_xml::se::to_string(&screen).map_err(|error| protocol_error(&error))
     }
 
@@ -203,7 +203,7 @@ fn is_screen(path: &[String], element: &BytesStart) -> bool {
     is_at(path, &["domain", "devices"]) && element.name().as_ref() == b"graphics"
 }
 
-fn text_of(path: &Path) -> Result<&str, DriverError> {
+fn path_to_str(path: &Path) -> Result<&str, DriverError> {
     path.to_str().ok_or_else(|| protocol_error(&"a path is not valid UTF-8"))
 }
 
@@ -257,7 +257,7 @@ mod tests {
             <listen type=\"socket\" socket=\"/there/qemu/screen\"/></graphics>\
             <video/></devices></domain>";
         assert_eq!(paths.apply(live).unwrap(), expected);
-        assert_eq!(TargetPaths::read(&paths.write().unwrap()).unwrap(), paths);
+        assert_eq!(TargetPaths::from_json(&paths.to_json().unwrap()).unwrap(), paths);
         // An older driver expects no screen.
         let older = TargetPaths { disks: paths.disks[..2].to_vec(), ..paths.clone() };
         let expected = expected.replace(" socket=\"/there/qemu/screen\"", "");
@@ -270,7 +270,11 @@ mod tests {
             ("/q/vms/1/root.9.qcow2", Some("/p/vms/1/root.9.qcow2")),
             ("/q/volumes/9/disk.qcow2", None),
         ] {
-            assert_eq!(pooled.disk(Path::new(here)), expected.map(PathBuf::from), "{here}");
+            assert_eq!(
+                pooled.target_disk_path(Path::new(here)),
+                expected.map(PathBuf::from),
+                "{here}"
+            );
         }
         let fewer = TargetPaths { disks: vec!["/there/a".into()], ..paths };
         assert_eq!(fewer.apply(live).unwrap_err().kind, ErrorKind::Protocol);

@@ -14,7 +14,7 @@ const TIMEOUT_S: i32 = 5;
 
 /// The part of a live definition with the NICs' MAC addresses.
 #[derive(Deserialize)]
-struct Live {
+struct LiveDomain {
     devices: Devices,
 }
 
@@ -39,9 +39,9 @@ impl CallContext {
     /// The addresses of a guest's NICs. Interfaces that exist only inside the guest are skipped, as they are not
     /// reachable.
     pub(crate) fn addresses(&self, id: VmId) -> Result<Vec<IpAddr>, DriverError> {
-        let domain = self.existing(id)?;
+        let domain = self.require_domain(id)?;
         let live = domain.xml_desc(0).map_err(|error| self.failed(&error))?;
-        let live: Live = quick_xml::de::from_str(&live).map_err(|error| {
+        let live: LiveDomain = quick_xml::de::from_str(&live).map_err(|error| {
             let message = format!("the domain's definition cannot be read: {error}");
             DriverError::new(ErrorKind::Protocol, message)
         })?;

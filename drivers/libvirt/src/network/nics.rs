@@ -6,7 +6,7 @@ use serde::Serialize;
 use virt::domain::Domain;
 
 use crate::{
-    disk::volume::not_released,
+    disk::volume::not_released_error,
     host::CallContext,
     libvirt::live::{self, AttachedNic},
     network::nat,
@@ -56,7 +56,7 @@ impl Interface {
 
     /// The NICs that a guest should have.
     pub(crate) fn all(launch: &LaunchSpec) -> Vec<Interface> {
-        desired(launch).into_iter().map(Interface::new).collect()
+        desired_nics(launch).into_iter().map(Interface::new).collect()
     }
 
     fn to_xml(nic: &AttachedNic) -> Result<String, DriverError> {
@@ -65,7 +65,7 @@ impl Interface {
     }
 }
 
-fn desired(launch: &LaunchSpec) -> Vec<AttachedNic> {
+fn desired_nics(launch: &LaunchSpec) -> Vec<AttachedNic> {
     let attached_nic = |(nic, number): (&domain::vm::Nic, u8)| {
         let (network, bridge) = match &nic.network {
             Network::Nat => (nat::name(launch), None),
@@ -91,7 +91,7 @@ impl CallContext {
         record: &mut Record,
         domain: &Domain,
     ) -> Result<(), DriverError> {
-        let (attached, wanted) = (live::nics(domain)?, desired(launch));
+        let (attached, wanted) = (live::nics(domain)?, desired_nics(launch));
         // An adopted guest keeps its networks until its next start.
         let is_adopted = record.runs_as_adopted();
         let is_same = |one: &AttachedNic, other: &AttachedNic| {
@@ -135,7 +135,7 @@ impl CallContext {
             if let Err(error) = detached {
                 tracing::info!(what, %error, "the request to detach a device failed");
             }
-            return Err(not_released(what));
+            return Err(not_released_error(what));
         }
         log_config_error(domain.detach_device_flags(device, virt::sys::VIR_DOMAIN_AFFECT_CONFIG));
         Ok(())

@@ -7,7 +7,7 @@ use domain::id::Digest;
 /// An IPv4 subnet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Subnet {
-    first: u32,
+    base_address: u32,
     prefix: u32,
 }
 
@@ -19,16 +19,16 @@ const PREFIX: u32 = 24;
 impl Subnet {
     /// The subnet that contains `address`. `prefix` must be at most 32.
     pub(crate) const fn of(address: Ipv4Addr, prefix: u32) -> Subnet {
-        Subnet { first: address.to_bits() & mask(prefix), prefix }
+        Subnet { base_address: address.to_bits() & mask(prefix), prefix }
     }
 
     /// The address with this host number.
     pub(crate) fn address(self, number: u8) -> Ipv4Addr {
-        Ipv4Addr::from_bits(self.first | u32::from(number))
+        Ipv4Addr::from_bits(self.base_address | u32::from(number))
     }
 
     fn overlaps(self, other: Subnet) -> bool {
-        (self.first ^ other.first) & mask(self.prefix.min(other.prefix)) == 0
+        (self.base_address ^ other.base_address) & mask(self.prefix.min(other.prefix)) == 0
     }
 }
 
@@ -40,7 +40,7 @@ const fn mask(prefix: u32) -> u32 {
 }
 
 /// Parses `/proc/net/fib_trie`: the destinations in all routing tables, including the host's own addresses.
-pub(crate) fn routes(trie: &str) -> Vec<Subnet> {
+pub(crate) fn parse_routes(trie: &str) -> Vec<Subnet> {
     let mut address = None;
     let mut found = Vec::new();
     for line in trie.lines().map(str::trim_start) {
@@ -62,10 +62,10 @@ pub(crate) fn find_free(project: &str, taken: &[Subnet]) -> Option<Subnet> {
     // Ignore routes that cover the whole range, such as the default route.
     let taken = || taken.iter().filter(|taken| taken.prefix > RANGE.prefix);
     let [high, low, ..] = *Digest::sha256(project.as_bytes()).as_bytes();
-    let wanted = u32::from(u16::from_be_bytes([high, low]));
-    let numbers = (0..COUNT).map(|step| (wanted + step) % COUNT);
-    let mut subnets =
-        numbers.map(|n| Subnet { first: RANGE.first | n << (32 - PREFIX), prefix: PREFIX });
+    let first_choice = u32::from(u16::from_be_bytes([high, low]));
+    let numbers = (0..COUNT).map(|step| (first_choice + step) % COUNT);
+    let mut subnets = numbers
+        .map(|n| Subnet { base_address: RANGE.base_address | n << (32 - PREFIX), prefix: PREFIX });
     subnets.find(|subnet| !taken().any(|taken| taken.overlaps(*subnet)))
 }
 
@@ -94,9 +94,9 @@ Id 52:
         /32 universe UNICAST
 ";
         let expected = ["0.0.0.0/0", "10.222.3.0/24", "10.222.3.0/32", "100.64.7.9/32"];
-        assert_eq!(routes(trie), expected.map(subnet));
-        assert_eq!(routes("/33 x\n |-- no\n /8 x"), []);
-        let here = routes(&std::fs::read_to_string("/proc/net/fib_trie").unwrap());
+        assert_eq!(parse_routes(trie), expected.map(subnet));
+        assert_eq!(parse_routes("/33 x\n |-- no\n /8 x"), []);
+        let here = parse_routes(&std::fs::read_to_string("/proc/net/fib_trie").unwrap());
         assert!(here.contains(&subnet("127.0.0.1/32")), "{here:?}");
     }
 

@@ -108,7 +108,8 @@ fn idle_record_is_deleted_after_the_retention_period() {
     let (mut idle, instances) = (IdleRecords::default(), BTreeSet::from([existing]));
     assert_eq!(idle.sweep(&records, &instances), []);
     assert_eq!(idle.sweep(&records, &instances), [], "the last sweep was too recent");
-    let pass = |idle: &mut IdleRecords| idle.since = idle.since.unwrap().checked_sub(RETENTION);
+    let pass =
+        |idle: &mut IdleRecords| idle.last_sweep = idle.last_sweep.unwrap().checked_sub(RETENTION);
     pass(&mut idle);
     std::thread::sleep(Duration::from_millis(20));
     write(called);

@@ -5,8 +5,8 @@ use std::{sync::Arc, time::Duration};
 
 use domain::{
     Fence,
-    disk::{CopyTask, DiskOwner, Files},
-    instance::Observed,
+    disk::{CopyTask, DiskFiles, DiskOwner},
+    instance::ObservedState,
     operation::Progress,
     vm::{Disk, VmSpec},
 };
@@ -14,30 +14,30 @@ use drivers::{Driver, DriverError, LaunchSpec, conformance::Fixture};
 use novacron_lab::DriverHost;
 use rustix::process::Signal;
 
-use super::Libvirt;
+use super::LibvirtFixture;
 use crate::{harness::programs, ticking_guest::can_run};
 
 /// A guest that writes consecutive numbers to its disk, and its launch spec, which stands in for the cluster's state.
-pub(super) struct Writer {
-    pub(super) libvirt: Libvirt,
-    pub(super) order: LaunchSpec,
+pub(super) struct WritingGuest {
+    pub(super) libvirt: LibvirtFixture,
+    pub(super) launch: LaunchSpec,
     boots: usize,
 }
 
-impl Writer {
-    async fn start() -> Writer {
-        Writer::with_disks(1).await
+impl WritingGuest {
+    async fn start() -> WritingGuest {
+        WritingGuest::with_disks(1).await
     }
 
     /// Starts a guest that writes to the first of its disks.
-    pub(super) async fn with_disks(count: usize) -> Writer {
-        let libvirt = Libvirt::connect(DriverHost::start(&programs()).unwrap()).await;
-        let order = libvirt.launch_spec(Fence::new(1, 1));
+    pub(super) async fn with_disks(count: usize) -> WritingGuest {
+        let libvirt = LibvirtFixture::connect(DriverHost::start(&programs()).unwrap()).await;
+        let launch = libvirt.launch_spec(Fence::new(1, 1));
         let cmdline = "g.noshell=1 g.numbers=1 g.tick=0".to_owned();
         let disks = vec![Disk { size_mib: 16 }; count];
-        let spec = Arc::new(VmSpec { cmdline, disks, ..VmSpec::clone(&order.spec) });
-        let mut writer = Writer { libvirt, order: LaunchSpec { spec, ..order }, boots: 0 };
-        writer.libvirt.driver.prepare(&writer.order).await.unwrap();
+        let spec = Arc::new(VmSpec { cmdline, disks, ..VmSpec::clone(&launch.spec) });
+        let mut writer = WritingGuest { libvirt, launch: LaunchSpec { spec, ..launch }, boots: 0 };
+        writer.libvirt.driver.prepare(&writer.launch).await.unwrap();
         writer.boot().await;
         writer
     }
@@ -45,25 +45,26 @@ impl Writer {
     /// Starts the guest. Returns how many numbers it finds on its disk.
     async fn boot(&mut self) -> usize {
         let driver = &self.libvirt.driver;
-        driver.start(&self.order).await.unwrap();
+        driver.start(&self.launch).await.unwrap();
         self.boots += 1;
-        self.libvirt.await_console(self.order.vm, "numbers found ", self.boots).await;
+        self.libvirt.await_console(self.launch.vm, "numbers found ", self.boots).await;
         self.last_number("numbers found ").await
     }
 
     /// Returns the last number that the guest printed after this prefix.
     pub(super) async fn last_number(&self, prefix: &str) -> usize {
-        let (output, _) = self.libvirt.driver.console_log(self.order.vm, 0, 1 << 20).await.unwrap();
+        let (output, _) =
+            self.libvirt.driver.console_log(self.launch.vm, 0, 1 << 20).await.unwrap();
         let output = String::from_utf8_lossy(&output).into_owned();
         let last_number = output.lines().filter_map(|line| line.trim().strip_prefix(prefix));
         last_number.filter_map(|number| number.parse().ok()).next_back().unwrap_or(0)
     }
 
     /// Kills QEMU, restarts the guest, and checks that it finds every number that it had reported.
-    pub(super) async fn crash(&mut self) {
-        let vm = self.order.vm;
+    pub(super) async fn crash_and_verify(&mut self) {
+        let vm = self.launch.vm;
         self.libvirt.signal(vm, Signal::KILL);
-        self.libvirt.await_instance(vm, |seen| matches!(seen, Observed::Stopped(_))).await;
+        self.libvirt.await_instance(vm, |seen| matches!(seen, ObservedState::Stopped(_))).await;
         let last_number = self.last_number("numbers written ").await;
         let found = self.boot().await;
         assert!(
@@ -73,26 +74,26 @@ impl Writer {
     }
 
     /// Returns the location of a copy of the disks. Copies with odd numbers are in the pool.
-    fn files(&self, copy: u64) -> Files {
+    fn files(&self, copy: u64) -> DiskFiles {
         let pool = (copy % 2 == 1).then(|| self.libvirt.host.pool().unwrap());
-        Files { owner: DiskOwner::Vm(self.order.vm), copy, pool }
+        DiskFiles { owner: DiskOwner::Vm(self.launch.vm), copy, pool }
     }
 
     /// Calls the driver once, and returns the progress of the copy.
     async fn copy_once(&self, may_pivot: bool) -> Result<Option<Progress>, DriverError> {
-        let (from, to) = (self.order.disks.copy, self.order.disks.copy + 1);
+        let (from, to) = (self.launch.disks.copy, self.launch.disks.copy + 1);
         let task = CopyTask {
             from: self.files(from),
             to: self.files(to),
             created: true,
-            fence: self.order.fence,
-            vm: Some(self.order.vm),
+            fence: self.launch.fence,
+            vm: Some(self.launch.vm),
             may_pivot,
         };
-        self.libvirt.driver.reconfiguring()?.copy_volume(&task, Some(&self.order)).await
+        self.libvirt.driver.reconfiguring()?.copy_volume(&task, Some(&self.launch)).await
     }
 
-    async fn until(&self, pivots: bool, condition: impl Fn(Option<Progress>) -> bool) {
+    async fn copy_until(&self, pivots: bool, condition: impl Fn(Option<Progress>) -> bool) {
         let begun = std::time::Instant::now();
         loop {
             let response = self.copy_once(pivots).await;
@@ -106,21 +107,22 @@ impl Writer {
 
     /// Copies the disk completely, and allows the pivot.
     pub(super) async fn copy_fully(&mut self) {
-        self.until(false, |progress| progress.is_some_and(|it| it.remaining_bytes == 0)).await;
-        self.order.disks.pivot_target = Some(self.files(self.order.disks.copy + 1));
+        self.copy_until(false, |progress| progress.is_some_and(|it| it.remaining_bytes == 0)).await;
+        self.launch.disks.pivot_target = Some(self.files(self.launch.disks.copy + 1));
     }
 
     /// Pivots to the copy, and makes it the current one in the launch spec.
     pub(super) async fn pivot(&mut self) {
-        self.until(true, |progress| progress.is_none()).await;
-        let (from, to) = (self.files(self.order.disks.copy), self.files(self.order.disks.copy + 1));
+        self.copy_until(true, |progress| progress.is_none()).await;
+        let (from, to) =
+            (self.files(self.launch.disks.copy), self.files(self.launch.disks.copy + 1));
         let (name, id) = to.pool.unzip();
-        Arc::make_mut(&mut self.order.spec).pool = name;
-        (self.order.pool, self.order.disks_created) = (id, id.is_some());
-        let disks = &mut self.order.disks;
+        Arc::make_mut(&mut self.launch.spec).pool = name;
+        (self.launch.pool, self.launch.disks_created) = (id, id.is_some());
+        let disks = &mut self.launch.disks;
         (disks.copy, disks.pivot_target, disks.changes) = (to.copy, None, disks.changes + 1);
         let driver = self.libvirt.driver.reconfiguring().unwrap();
-        driver.reconfigure(&self.order).await.unwrap();
+        driver.reconfigure(&self.launch).await.unwrap();
         driver.remove_volume(&from).await.unwrap();
     }
 }
@@ -130,15 +132,15 @@ async fn no_number_is_missing_when_a_disk_moves() {
     if !can_run("moves of the disks of a guest that writes") {
         return;
     }
-    let mut writer = Writer::start().await;
+    let mut writer = WritingGuest::start().await;
     for _ in 0..2 {
         writer.copy_fully().await;
         writer.pivot().await;
-        writer.crash().await;
+        writer.crash_and_verify().await;
     }
     // QEMU dies when the copy is complete except for the data in QEMU's memory.
-    writer.until(false, |progress| progress.is_some_and(|it| it.remaining_bytes == 0)).await;
-    writer.crash().await;
+    writer.copy_until(false, |progress| progress.is_some_and(|it| it.remaining_bytes == 0)).await;
+    writer.crash_and_verify().await;
     // QEMU or the driver dies at some point of the pivot. Their successors must complete it.
     for after_ms in [0, 15, 30, 60, 90, 120, 180] {
         for kills_driver in [true, false] {
@@ -148,18 +150,18 @@ async fn no_number_is_missing_when_a_disk_moves() {
             let _ = tokio::time::timeout(after, writer.copy_once(true)).await;
             if kills_driver {
                 writer.libvirt.restart().await;
-                let vm = writer.order.vm;
-                writer.libvirt.await_instance(vm, |seen| seen == Observed::Running).await;
+                let vm = writer.launch.vm;
+                writer.libvirt.await_instance(vm, |seen| seen == ObservedState::Running).await;
                 let last_number = writer.last_number("numbers written ").await;
                 writer
                     .libvirt
                     .await_console(vm, &format!("numbers written {}", last_number + 5), 1)
                     .await;
             }
-            writer.crash().await;
+            writer.crash_and_verify().await;
             writer.pivot().await;
         }
     }
-    writer.crash().await;
-    writer.libvirt.driver.release(writer.order.vm, writer.order.fence).await.unwrap();
+    writer.crash_and_verify().await;
+    writer.libvirt.driver.release(writer.launch.vm, writer.launch.fence).await.unwrap();
 }

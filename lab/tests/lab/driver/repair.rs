@@ -7,24 +7,24 @@ use std::{
     time::{Duration, Instant},
 };
 
-use domain::{Revision, disk::Layer, instance::Observed};
+use domain::{Revision, disk::Layer, instance::ObservedState};
 use drivers::{Driver, conformance::Fixture};
 use serde_json::{Value, json};
 
-use super::relocate::Writer;
+use super::relocate::WritingGuest;
 use crate::ticking_guest::can_run;
 
 fn layer(entry: u64) -> Layer {
-    Layer::begun(Revision::from_u64(entry))
+    Layer::for_revision(Revision::from_u64(entry))
 }
 
-impl Writer {
+impl WritingGuest {
     /// Keeps only the snapshots that these log entries requested. Retries as a node does, but not after a permanent
     /// error.
     async fn keep_snapshots(&self, entries: &[u64]) {
-        let (mut order, begun) = (self.order.clone(), Instant::now());
-        order.disks.kept = entries.iter().copied().map(layer).collect();
-        let reconfigure = async || self.libvirt.driver.reconfiguring()?.reconfigure(&order).await;
+        let (mut launch, begun) = (self.launch.clone(), Instant::now());
+        launch.disks.kept_layers = entries.iter().copied().map(layer).collect();
+        let reconfigure = async || self.libvirt.driver.reconfiguring()?.reconfigure(&launch).await;
         while let Err(error) = reconfigure().await {
             let is_permanent = error.kind == drivers::ErrorKind::Permanent;
             assert!(!is_permanent && begun.elapsed() < self.libvirt.timeout(), "{error}");
@@ -36,32 +36,32 @@ impl Writer {
     async fn await_writes(&self) {
         let before = self.last_number("numbers written ").await;
         self.libvirt
-            .await_console(self.order.vm, &format!("numbers written {}", before + 3), 1)
+            .await_console(self.launch.vm, &format!("numbers written {}", before + 3), 1)
             .await;
     }
 
     /// The file of the first disk's layer that begins with this entry.
     fn file(&self, entry: u64) -> PathBuf {
-        let directory = self.libvirt.host.state().join("bodies").join(self.order.vm.to_string());
+        let directory = self.libvirt.host.state().join("bodies").join(self.launch.vm.to_string());
         directory.join(format!("disk-0.{}.qcow2", layer(entry).as_u64()))
     }
 
     /// Creates an empty layer that the driver does not know.
-    fn create_layer(&self, entry: u64, below: &Path) -> PathBuf {
+    fn create_layer(&self, entry: u64, backing: &Path) -> PathBuf {
         let mut create = Command::new("qemu-img");
         create.args(["create", "-q", "-f", "qcow2", "-u", "-F", "qcow2", "-b"]);
-        create.arg(below.file_name().unwrap()).arg(self.file(entry)).arg("16M");
+        create.arg(backing.file_name().unwrap()).arg(self.file(entry)).arg("16M");
         assert!(create.status().unwrap().success());
         self.file(entry)
     }
 
     fn virsh(&self, command: &str, arguments: &[&str]) -> String {
-        let vm = self.order.vm.to_string();
+        let vm = self.launch.vm.to_string();
         self.libvirt.host.virsh(&[&[command, &vm], arguments].concat()).unwrap()
     }
 
     /// Sends a command to QEMU without libvirt noticing.
-    fn qemu(&self, command: &str, arguments: &Value) -> Value {
+    fn qmp(&self, command: &str, arguments: &Value) -> Value {
         let command = json!({ "execute": command, "arguments": arguments }).to_string();
         let response = self.virsh("qemu-monitor-command", &[&command]);
         let result = serde_json::from_str::<Value>(&response).unwrap()["return"].take();
@@ -72,15 +72,15 @@ impl Writer {
     /// Waits until QEMU's only job has this status; `Null`: until it has none.
     async fn await_job(&self, status: Value) {
         let begun = Instant::now();
-        while self.qemu("query-jobs", &json!({}))[0]["status"] != status {
+        while self.qmp("query-jobs", &json!({}))[0]["status"] != status {
             assert!(begun.elapsed() < self.libvirt.timeout(), "the job is not {status}");
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
     }
 
     /// Edits the driver's record as if the driver had died while it kept the guest paused, and restarts the driver.
-    fn hold(&self, held: Value) {
-        let path = self.libvirt.host.record(&self.order.vm.to_string());
+    fn set_held_record(&self, held: Value) {
+        let path = self.libvirt.host.record_path(&self.launch.vm.to_string());
         let mut record: Value = serde_json::from_slice(&std::fs::read(&path).unwrap()).unwrap();
         record["held"] = held;
         std::fs::write(path, record.to_string()).unwrap();
@@ -98,22 +98,22 @@ async fn snapshots_that_libvirt_forgot_are_repeated() {
     if !can_run("snapshots during which libvirtd dies") {
         return;
     }
-    let mut writer = Writer::with_disks(2).await;
-    let (vm, fence) = (writer.order.vm, writer.order.fence);
-    let below = writer.file(5).with_file_name("disk-0.qcow2");
+    let mut writer = WritingGuest::with_disks(2).await;
+    let (vm, fence) = (writer.launch.vm, writer.launch.fence);
+    let backing = writer.file(5).with_file_name("disk-0.qcow2");
     writer.lose_snapshot(&[5]).await;
-    let kept = std::fs::read(&below).unwrap();
+    let kept = std::fs::read(&backing).unwrap();
     writer.await_writes().await;
     writer.keep_snapshots(&[5, 6]).await;
     writer.await_writes().await;
-    assert!(std::fs::read(&below).unwrap() == kept, "the snapshot has changed");
+    assert!(std::fs::read(&backing).unwrap() == kept, "the snapshot has changed");
 
     // A paused guest stays paused.
     writer.libvirt.driver.pausing().unwrap().pause(vm, fence).await.unwrap();
     writer.lose_snapshot(&[5, 6, 7]).await;
     writer.keep_snapshots(&[5, 6, 7]).await;
     assert!(writer.virsh("domblklist", &[]).contains(writer.file(7).to_str().unwrap()));
-    assert_eq!(writer.libvirt.driver.observe(vm).await.unwrap().observed, Observed::Paused);
+    assert_eq!(writer.libvirt.driver.observe(vm).await.unwrap().observed, ObservedState::Paused);
     writer.virsh("resume", &[]);
 
     // A snapshot that was given up is merged like the others.
@@ -122,7 +122,7 @@ async fn snapshots_that_libvirt_forgot_are_repeated() {
     writer.keep_snapshots(&[]).await;
     writer.libvirt.await_layers(vm, 2).await;
     writer.await_writes().await;
-    writer.crash().await;
+    writer.crash_and_verify().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -130,16 +130,16 @@ async fn disks_move_to_a_pool_after_libvirt_forgot_a_snapshot() {
     if !can_run("moves after libvirtd died") {
         return;
     }
-    let mut writer = Writer::with_disks(1).await;
+    let mut writer = WritingGuest::with_disks(1).await;
     writer.lose_snapshot(&[5]).await;
-    writer.order.disks.kept = vec![layer(5)];
+    writer.launch.disks.kept_layers = vec![layer(5)];
     writer.copy_fully().await;
     writer.pivot().await;
     writer.lose_snapshot(&[5, 6]).await;
     writer.await_writes().await;
     writer.keep_snapshots(&[5, 6, 7]).await;
     writer.await_writes().await;
-    writer.crash().await;
+    writer.crash_and_verify().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -147,23 +147,23 @@ async fn interrupted_snapshots_and_repairs_are_completed() {
     if !can_run("snapshots that were interrupted") {
         return;
     }
-    let mut writer = Writer::with_disks(1).await;
+    let mut writer = WritingGuest::with_disks(1).await;
     // libvirtd died when QEMU had opened the new layer, before the guest was switched to it.
     let file = writer.create_layer(5, &writer.file(5).with_file_name("disk-0.qcow2"));
     let node = "libvirt-90-storage";
     let options =
         json!({ "node-name": node, "driver": "file", "filename": file, "read-only": true });
-    writer.qemu("blockdev-add", &options);
+    writer.qmp("blockdev-add", &options);
     writer.keep_snapshots(&[5]).await;
     writer.await_writes().await;
 
     // The driver died during a repair, when QEMU had closed the newest layer.
     writer.virsh("suspend", &[]);
     let file = writer.create_layer(6, &file);
-    writer.hold(json!({ "Repair": { "files": [file], "resumes": true } }));
+    writer.set_held_record(json!({ "Repair": { "files": [file], "resumes": true } }));
     writer.await_writes().await;
     assert!(writer.virsh("domblklist", &[]).contains(file.to_str().unwrap()));
-    writer.crash().await;
+    writer.crash_and_verify().await;
 }
 
 /// If the old top layer stayed, the next start would find old data in it.
@@ -172,16 +172,16 @@ async fn merges_that_libvirt_forgot_lose_no_write() {
     if !can_run("merges during which libvirtd dies") {
         return;
     }
-    let mut writer = Writer::with_disks(1).await;
+    let mut writer = WritingGuest::with_disks(1).await;
     writer.keep_snapshots(&[5]).await;
     writer.await_writes().await;
-    let top = writer.qemu("query-block", &json!({}))[0]["inserted"]["node-name"].take();
-    writer.qemu("block-commit", &json!({ "job-id": "merge", "device": top }));
+    let top = writer.qmp("query-block", &json!({}))[0]["inserted"]["node-name"].take();
+    writer.qmp("block-commit", &json!({ "job-id": "merge", "device": top }));
     writer.await_job(json!("ready")).await;
     writer.virsh("suspend", &[]);
-    writer.qemu("job-complete", &json!({ "id": "merge" }));
+    writer.qmp("job-complete", &json!({ "id": "merge" }));
     writer.await_job(Value::Null).await;
-    writer.hold(json!({ "Still": writer.file(5) }));
+    writer.set_held_record(json!({ "Still": writer.file(5) }));
     writer.await_writes().await;
-    writer.crash().await;
+    writer.crash_and_verify().await;
 }

@@ -18,8 +18,8 @@ const UI_HEADER: &str = "x-novacron-ui";
 
 /// Returns the `Set-Cookie` value that stores a session's secret, or deletes it for `None`.
 pub(in crate::api) fn session_cookie(secret: Option<&str>) -> String {
-    let (secret, age) = secret.map_or(("", "; Max-Age=0"), |secret| (secret, ""));
-    format!("{SESSION_COOKIE}={secret}; Path=/; Secure; HttpOnly; SameSite=Strict{age}")
+    let (secret, max_age) = secret.map_or(("", "; Max-Age=0"), |secret| (secret, ""));
+    format!("{SESSION_COOKIE}={secret}; Path=/; Secure; HttpOnly; SameSite=Strict{max_age}")
 }
 
 /// Returns the `Set-Cookie` value that stores the sign-in state until the browser returns.

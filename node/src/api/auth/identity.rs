@@ -1,6 +1,6 @@
 //! Authenticates a caller by a credential, or by a session that was opened with one.
 
-use domain::{principal::Principal, session::unknown_code};
+use domain::{principal::Principal, session::unknown_code_error};
 use http::{HeaderMap, header::AUTHORIZATION};
 use raft_store::View;
 use tonic::Status;
@@ -55,7 +55,7 @@ pub(in crate::api) fn identify_secret(
             (key.0, Some(key))
         }
         PresentedSecret::Session(_) if is_sign_in => {
-            return unknown(errors::rejected(unknown_code()));
+            return unknown(errors::rejected(unknown_code_error()));
         }
         PresentedSecret::Session(_) => {
             return unknown(errors::unauthenticated("the session has ended; sign in again"));

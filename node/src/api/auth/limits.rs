@@ -17,7 +17,7 @@ pub(crate) struct RateLimits {
     /// Requests with the credentials of one project.
     projects: DefaultKeyedRateLimiter<Name>,
     /// Requests with a wrong credential, or with none where one is needed.
-    failed: DefaultKeyedRateLimiter<IpAddr>,
+    failed_auth: DefaultKeyedRateLimiter<IpAddr>,
 }
 
 impl RateLimits {
@@ -29,7 +29,7 @@ impl RateLimits {
         RateLimits {
             addresses: RateLimiter::keyed(rate(per_second)),
             projects: RateLimiter::keyed(rate(permits::project_share(per_second))),
-            failed: RateLimiter::keyed(rate(per_second / 10)),
+            failed_auth: RateLimiter::keyed(rate(per_second / 10)),
         }
     }
 
@@ -44,18 +44,17 @@ impl RateLimits {
     /// Counts a request. `caller` is `None` if it is not authenticated.
     pub(super) fn count(&self, caller: Option<&Caller>, address: IpAddr) -> Result<(), Status> {
         match caller.and_then(|caller| caller.rights.scope.project()) {
-            Some(project) => check(&self.projects, project).map_err(|wait| {
+            Some(project) => try_count(&self.projects, project).map_err(|wait| {
                 errors::rate_limited(&format!("with credentials of project {project}"), wait)
             }),
-            None => {
-                check(&self.addresses, &listener::client_key(address)).map_err(address_limit_error)
-            }
+            None => try_count(&self.addresses, &listener::client_key(address))
+                .map_err(address_limit_error),
         }
     }
 
     /// Counts a request that may be guessing a secret.
-    pub(super) fn count_failed(&self, address: IpAddr) -> Result<(), Status> {
-        check(&self.failed, &listener::client_key(address)).map_err(address_limit_error)
+    pub(super) fn count_failed_auth(&self, address: IpAddr) -> Result<(), Status> {
+        try_count(&self.failed_auth, &listener::client_key(address)).map_err(address_limit_error)
     }
 }
 
@@ -64,7 +63,7 @@ fn address_limit_error(wait: Duration) -> Status {
 }
 
 /// Counts a request, or returns the time to wait if the rate is exceeded.
-fn check<K: Clone + Eq + Hash>(
+fn try_count<K: Clone + Eq + Hash>(
     limiter: &DefaultKeyedRateLimiter<K>,
     key: &K,
 ) -> Result<(), Duration> {
@@ -111,14 +110,14 @@ mod tests {
             ("!", "192.0.2.2", ""),
         ] {
             let at = address.parse().unwrap();
-            let counted = match client {
+            let result = match client {
                 "?" => limits.count(None, at),
-                "!" => limits.count_failed(at),
+                "!" => limits.count_failed_auth(at),
                 client => limits.count(Some(&caller(client)), at),
             };
             let expected = (!refusal.is_empty())
                 .then(|| (Code::ResourceExhausted, format!("too many requests {refusal}")));
-            let error = counted.err().map(|status| {
+            let error = result.err().map(|status| {
                 let (what, then) = status.message().split_once("; ").unwrap();
                 assert!(then.starts_with("try again in "), "{then}");
                 (status.code(), what.to_owned())

@@ -34,9 +34,9 @@ impl CallerStore {
     /// Refuses an unknown token before proposing, so that anonymous callers cannot add entries to the log.
     async fn check_token(&self, join: &Join) -> Result<(), Status> {
         let refusal = |view: &View| {
-            let presented =
+            let verification =
                 token::verify(&view.state, join.secret_sha256, &join.name, clock::wall_ms());
-            presented.err().filter(|refusal| refusal.reason == Reason::TokenUnknown)
+            verification.err().filter(|refusal| refusal.reason == Reason::TokenUnknown)
         };
         if refusal(&self.0.view()).is_none() {
             return Ok(());

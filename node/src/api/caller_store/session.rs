@@ -18,7 +18,7 @@ use crate::{
     api::{
         auth::{self, AuthError, Caller},
         errors,
-        secret::{random_secret, session_secret},
+        secret::{format_session_secret, random_secret},
     },
     clock::wall_ms,
 };
@@ -73,7 +73,7 @@ impl CallerStore {
             .read(Consistency::AtLeast(outcome.revision))
             .await
             .map_err(errors::read_failed)?;
-        Ok((identity(&view, credential, Some(key))?, session_secret(credential, &secret)))
+        Ok((identity(&view, credential, Some(key))?, format_session_secret(credential, &secret)))
     }
 
     /// Returns the current caller's credential and session.

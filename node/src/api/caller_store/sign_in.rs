@@ -22,7 +22,7 @@ use crate::{
         auth::Caller,
         change::{new_id, not_found},
         errors,
-        secret::{bearer, random_secret},
+        secret::{format_bearer, random_secret},
     },
     clock::wall_ms,
     sign_in::User,
@@ -80,7 +80,7 @@ impl CallerStore {
             .map_err(errors::read_failed)?;
         let principal = Principal::Credential(credential);
         let rights = view.state.rights_of(&principal, wall_ms()).map_err(errors::rejected)?;
-        Ok((Caller { principal, rights, session: None }, bearer(credential, &secret)))
+        Ok((Caller { principal, rights, session: None }, format_bearer(credential, &secret)))
     }
 
     /// Proposes a credential command as this node, for a user that the node has authenticated itself.
@@ -103,8 +103,9 @@ impl CallerStore {
     fn groups_with_roles(&self, groups: Vec<String>, issuer: &Name) -> Vec<String> {
         let view = self.0.view();
         let is_member = |group: &String| {
-            view.state.members.keys().any(|(_, of, who)| {
-                of == issuer && matches!(who, MemberIdentity::Group(member) if member == group)
+            view.state.members.keys().any(|(_, member_issuer, identity)| {
+                member_issuer == issuer
+                    && matches!(identity, MemberIdentity::Group(member) if member == group)
             })
         };
         groups.into_iter().filter(is_member).collect()
@@ -117,8 +118,8 @@ pub(in crate::api) fn credential_name(user_name: &str, id: CredentialId) -> Resu
     let sanitize = |letter: char| if letter.is_ascii_alphanumeric() { letter } else { '-' };
     let text: String = user_name.chars().take(CHARS_MAX).map(sanitize).collect();
     let (text, id) = (text.to_ascii_lowercase(), id.to_string());
-    let (_, end) = id.split_at(id.len() - 8);
-    let name = format!("{}-{end}", text.trim_matches('-'));
+    let (_, id_suffix) = id.split_at(id.len() - 8);
+    let name = format!("{}-{id_suffix}", text.trim_matches('-'));
     convert::name("name", name.trim_start_matches('-')).map_err(errors::rejected)
 }
 

@@ -9,12 +9,12 @@ use serde::{
 
 /// Returns the value at a path as text. It is empty for a default value, which JSON omits, and for objects and lists.
 pub(super) fn text_at<T: Serialize + ?Sized>(row: &T, path: &[String]) -> String {
-    row.serialize(Pick { path }).unwrap_or_default()
+    row.serialize(PathPicker { path }).unwrap_or_default()
 }
 
 /// A serializer that outputs only the value at a path.
 #[derive(Clone, Copy)]
-struct Pick<'p> {
+struct PathPicker<'p> {
     path: &'p [String],
 }
 
@@ -31,28 +31,28 @@ impl serde::ser::Error for NoValue {
 
 type Found = Result<String, NoValue>;
 
-impl Pick<'_> {
+impl PathPicker<'_> {
     fn found(self, value: impl ToString) -> Found {
         if self.path.is_empty() { Ok(value.to_string()) } else { Err(NoValue) }
     }
 }
 
 /// A message or a map, field by field.
-struct Fields<'p> {
-    pick: Pick<'p>,
+struct FieldPicker<'p> {
+    pick: PathPicker<'p>,
     /// For maps: whether the last key matched the path.
     key_matches: bool,
     found: Option<String>,
 }
 
-impl<'p> Fields<'p> {
-    fn new(pick: Pick<'p>) -> Fields<'p> {
-        Fields { pick, key_matches: false, found: None }
+impl<'p> FieldPicker<'p> {
+    fn new(pick: PathPicker<'p>) -> FieldPicker<'p> {
+        FieldPicker { pick, key_matches: false, found: None }
     }
 
     fn visit<T: Serialize + ?Sized>(&mut self, is_match: bool, value: &T) {
         if let (true, [_, rest @ ..]) = (is_match, self.pick.path) {
-            self.found = value.serialize(Pick { path: rest }).ok();
+            self.found = value.serialize(PathPicker { path: rest }).ok();
         }
     }
 
@@ -61,7 +61,7 @@ impl<'p> Fields<'p> {
     }
 }
 
-impl SerializeStruct for Fields<'_> {
+impl SerializeStruct for FieldPicker<'_> {
     type Ok = String;
     type Error = NoValue;
 
@@ -79,12 +79,12 @@ impl SerializeStruct for Fields<'_> {
     }
 }
 
-impl SerializeMap for Fields<'_> {
+impl SerializeMap for FieldPicker<'_> {
     type Ok = String;
     type Error = NoValue;
 
     fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> Result<(), NoValue> {
-        self.key_matches = self.matches_key(&key.serialize(Pick { path: &[] })?);
+        self.key_matches = self.matches_key(&key.serialize(PathPicker { path: &[] })?);
         Ok(())
     }
 
@@ -107,15 +107,15 @@ macro_rules! texts {
     };
 }
 
-impl<'p> Serializer for Pick<'p> {
+impl<'p> Serializer for PathPicker<'p> {
     type Ok = String;
     type Error = NoValue;
     type SerializeSeq = Impossible<String, NoValue>;
     type SerializeTuple = Impossible<String, NoValue>;
     type SerializeTupleStruct = Impossible<String, NoValue>;
     type SerializeTupleVariant = Impossible<String, NoValue>;
-    type SerializeMap = Fields<'p>;
-    type SerializeStruct = Fields<'p>;
+    type SerializeMap = FieldPicker<'p>;
+    type SerializeStruct = FieldPicker<'p>;
     type SerializeStructVariant = Impossible<String, NoValue>;
 
     texts! {
@@ -198,12 +198,12 @@ impl<'p> Serializer for Pick<'p> {
         Err(NoValue)
     }
 
-    fn serialize_map(self, _: Option<usize>) -> Result<Fields<'p>, NoValue> {
-        Ok(Fields::new(self))
+    fn serialize_map(self, _: Option<usize>) -> Result<FieldPicker<'p>, NoValue> {
+        Ok(FieldPicker::new(self))
     }
 
-    fn serialize_struct(self, _: &'static str, _: usize) -> Result<Fields<'p>, NoValue> {
-        Ok(Fields::new(self))
+    fn serialize_struct(self, _: &'static str, _: usize) -> Result<FieldPicker<'p>, NoValue> {
+        Ok(FieldPicker::new(self))
     }
 
     fn serialize_struct_variant(

@@ -60,11 +60,11 @@ impl Alerts for Api {
         request: Request<v1::GetAlertRuleRequest>,
     ) -> Reply<v1::AlertRule> {
         let message = request.into_inner();
-        let named = &message.alert_rule;
-        let name = convert::name("alert_rule", named).map_err(errors::rejected)?;
+        let name_text = &message.alert_rule;
+        let name = convert::name("alert_rule", name_text).map_err(errors::rejected)?;
         let view = self.view(message.freshness.as_ref()).await?;
         let rule = view.full_state()?.alert_rules.get(&name);
-        let rule = rule.ok_or_else(|| errors::rejected(not_found("alert rule", named)))?;
+        let rule = rule.ok_or_else(|| errors::rejected(not_found("alert rule", name_text)))?;
         Ok(Response::new(convert::alert::rule(rule)))
     }
 
@@ -93,8 +93,8 @@ impl Alerts for Api {
     async fn set_silence(&self, request: Request<v1::SetSilenceRequest>) -> Reply {
         let message = request.get_ref();
         let missing = || convert::invalid("what", "is required");
-        let what = message.what.clone().ok_or_else(|| errors::rejected(missing()))?;
-        let command = convert::alert::read_silence(&message.silence, what);
+        let silence = message.what.clone().ok_or_else(|| errors::rejected(missing()))?;
+        let command = convert::alert::read_silence(&message.silence, silence);
         let command = Command::Alert(command.map_err(errors::rejected)?);
         self.change(request, |_, _, _| Ok(command.clone())).await
     }

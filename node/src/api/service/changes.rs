@@ -20,7 +20,7 @@ use tonic::{Request, Response, Status, Streaming, transport::server::TcpConnectI
 
 use crate::api::{
     Api, Reply, auth, errors,
-    measure::{RequestTimer, STREAM, Series},
+    measure::{MethodSeries, RequestTimer, STREAM},
 };
 
 /// Most changes of one stream that are in progress at once.
@@ -38,8 +38,8 @@ impl Changes for Api {
         let caller = auth::caller()?;
         let connection = request.extensions().get::<TcpConnectInfo>();
         let address = connection.and_then(TcpConnectInfo::remote_addr).map(|it| it.ip());
-        let permit = Arc::new(self.change_streams.acquire(&caller)?);
-        let (limits, limited_caller) = (self.limits.clone(), caller.clone());
+        let permit = Arc::new(self.change_stream_permits.acquire(&caller)?);
+        let (limits, limited_caller) = (self.rate_limits.clone(), caller.clone());
         // The rate limit applies backpressure: while one message waits, no more are read.
         let incoming = request.into_inner().then(move |incoming| {
             let (limits, limited_caller) = (limits.clone(), limited_caller.clone());
@@ -57,7 +57,7 @@ impl Changes for Api {
                 let _permit = permit;
                 let v1::MakeChangesRequest { id, change } = incoming?;
                 let answer = api.handle_change(caller, change).await;
-                let answer = answer.unwrap_or_else(|status| Answer::Refusal(refusal(&status)));
+                let answer = answer.unwrap_or_else(|status| Answer::Refusal(to_refusal(&status)));
                 Ok(v1::MakeChangesResponse { id, answer: Some(answer) })
             }
         });
@@ -79,7 +79,8 @@ impl Api {
         if let Some(call) = Method::named(method) {
             caller.authorize(call.needs)?;
         }
-        let series = SERIES.get(method).cloned().unwrap_or_else(|| Series::new(STREAM, method));
+        let series =
+            SERIES.get(method).cloned().unwrap_or_else(|| MethodSeries::new(STREAM, method));
         let (context, mut timer) = RequestTimer::start(series, None, None);
         let result =
             telemetry::trace::within(context, auth::scope(caller, self.dispatch_change(change)));
@@ -105,7 +106,8 @@ impl Api {
                 // Never wait for the lock here: that could block its release later in the same stream. The future is
                 // boxed like those of the other calls; unboxed, it would enlarge the future of every change, which is
                 // moved before it starts.
-                let acquired = Box::pin(self.acquire(Request::new(request), Duration::ZERO));
+                let acquired =
+                    Box::pin(self.acquire_or_wait(Request::new(request), Duration::ZERO));
                 return Ok(Answer::Lock(acquired.await?));
             }
         };
@@ -114,8 +116,9 @@ impl Api {
 }
 
 /// Metric series by method.
-static SERIES: LazyLock<HashMap<&'static str, Arc<Series>>> =
-    LazyLock::new(|| METHODS.iter().map(|method| (*method, Series::new(STREAM, method))).collect());
+static SERIES: LazyLock<HashMap<&'static str, Arc<MethodSeries>>> = LazyLock::new(|| {
+    METHODS.iter().map(|method| (*method, MethodSeries::new(STREAM, method))).collect()
+});
 
 const METHODS: [&str; 12] = [
     "Vms/CreateVm",
@@ -164,7 +167,7 @@ fn method(change: &Change) -> &'static str {
     }
 }
 
-fn refusal(status: &Status) -> v1::Refusal {
+fn to_refusal(status: &Status) -> v1::Refusal {
     v1::Refusal {
         code: status.code().into(),
         message: status.message().to_owned(),

@@ -22,23 +22,23 @@ use tonic::{Request, Response, Status, metadata::MetadataMap};
 use crate::api::{
     Api, Reply,
     change::not_found,
-    errors, find,
+    errors, find_by_id_or_name,
     relay::{self, forward},
-    visible::Visible,
+    visible::CallerView,
 };
 
 /// Longest address of a node, bytes: a host name and a port.
 const ADDRESS_BYTES_MAX: usize = 255 + ":65535".len();
 
 fn node<'a>(state: &'a State, text: &str) -> Option<&'a Node> {
-    find(
+    find_by_id_or_name(
         text,
         |id: NodeId| state.nodes.get(&id).map(|node| &**node),
         |name| state.node_named(&name).map(|node| &**node),
     )
 }
 
-fn count(rows: usize) -> u32 {
+fn saturating_u32(rows: usize) -> u32 {
     u32::try_from(rows).unwrap_or(u32::MAX)
 }
 
@@ -60,7 +60,7 @@ fn guarded_host(host: &LocalHost) -> Option<v1::GuardedHost> {
     Some(v1::GuardedHost { host: host.name.to_string(), ends_in_ms })
 }
 
-fn member(group: &Group, node: &Node) -> v1::Node {
+fn show_node(group: &Group, node: &Node) -> v1::Node {
     let follower = group.followers.get(&node.id);
     let matched = follower.and_then(|follower| follower.matched).map(|at| at.index);
     let behind = |index: u64| group.last_index.unwrap_or(0).saturating_sub(index);
@@ -90,7 +90,7 @@ fn is_linearizable(freshness: Option<&v1::Freshness>) -> bool {
 
 impl Api {
     /// Returns the part that every caller may see: the cluster's identity and its nodes' addresses.
-    fn cluster_summary(&self, view: &Visible) -> v1::Cluster {
+    fn cluster_summary(&self, view: &CallerView) -> v1::Cluster {
         let group = self.store.raft_status();
         let name = |id: NodeId| view.node(id).map(|node| node.name.to_string()).unwrap_or_default();
         let (id, cluster_name) = match view.cluster() {
@@ -119,7 +119,7 @@ impl Api {
 
     /// Fetches the cluster's status from the leader, which alone knows how far followers lag. `None` if there is no
     /// leader or it does not respond within 2 s.
-    async fn status_from_leader(
+    async fn fetch_leader_status(
         &self,
         state: &State,
         leader: Option<NodeId>,
@@ -144,30 +144,33 @@ impl Clusters for Api {
         // A project's caller gets only the summary, to discover nodes.
         let Ok(state) = view.full_state() else { return Ok(Response::new(summary)) };
         let group = self.store.raft_status();
-        let needs_leader = !group.leads && is_linearizable(message.freshness.as_ref());
-        let remote = match needs_leader && !relay::is_forwarded(&caller) {
-            true => self.status_from_leader(state, group.leader, &caller).await,
+        let needs_leader = !group.is_leader && is_linearizable(message.freshness.as_ref());
+        let leader_status = match needs_leader && !relay::is_forwarded(&caller) {
+            true => self.fetch_leader_status(state, group.leader, &caller).await,
             false => None,
         };
-        let mut nodes: Vec<_> = state.nodes.values().map(|node| member(&group, node)).collect();
+        let mut nodes: Vec<_> = state.nodes.values().map(|node| show_node(&group, node)).collect();
         for node in &mut nodes {
-            let remote =
-                remote.iter().flat_map(|remote| &remote.nodes).find(|remote| remote.id == node.id);
-            if let Some(remote) = remote {
-                (node.silent_ms, node.behind) = (remote.silent_ms, remote.behind);
+            let leader_status = leader_status
+                .iter()
+                .flat_map(|leader_status| &leader_status.nodes)
+                .find(|leader_status| leader_status.id == node.id);
+            if let Some(leader_status) = leader_status {
+                (node.silent_ms, node.behind) = (leader_status.silent_ms, leader_status.behind);
             }
         }
         let ready = state.hosts.values().filter(|row| row.is_reachable());
         Ok(Response::new(v1::Cluster {
             nodes,
-            losable: remote
-                .as_ref()
-                .map_or_else(|| count(group.failure_tolerance()), |remote| remote.losable),
-            from_leader: group.leader == Some(group.node) || remote.is_some(),
-            hosts_ready: count(ready.count()),
-            hosts: count(state.hosts.len()),
-            vms: count(state.vms.len()),
-            open_operations: count(state.open_operations()),
+            losable: leader_status.as_ref().map_or_else(
+                || saturating_u32(group.failure_tolerance()),
+                |leader_status| leader_status.losable,
+            ),
+            from_leader: group.leader == Some(group.node) || leader_status.is_some(),
+            hosts_ready: saturating_u32(ready.count()),
+            hosts: saturating_u32(state.hosts.len()),
+            vms: saturating_u32(state.vms.len()),
+            open_operations: saturating_u32(state.unfinished_operation_count()),
             guarded_hosts: self.hosts.iter().filter_map(|host| guarded_host(host)).collect(),
             ..summary
         }))

@@ -15,7 +15,7 @@ use crate::{
         change::new_id,
         errors,
         list::{LazyRow, page},
-        secret::{bearer, random_secret},
+        secret::{format_bearer, random_secret},
     },
     clock::wall_ms,
     emergency,
@@ -51,7 +51,7 @@ impl Credentials for Api {
         let outcome = created.await?.into_inner();
         // A retry returns the first request's credential, whose secret is no longer known.
         let is_new = outcome.object == id.to_string();
-        let bearer = if is_new { bearer(id, &secret) } else { String::new() };
+        let bearer = if is_new { format_bearer(id, &secret) } else { String::new() };
         Ok(Response::new(v1::CreateCredentialResponse { outcome: Some(outcome), bearer }))
     }
 
@@ -68,7 +68,7 @@ impl Credentials for Api {
         let emergency = Emergency { credential, name, reason, secret_sha256 };
         let outcome =
             self.store.propose_as_node(CredentialCommand::Emergency(Box::new(emergency))).await?;
-        let (outcome, bearer) = (Some(outcome.into()), bearer(credential, &secret));
+        let (outcome, bearer) = (Some(outcome.into()), format_bearer(credential, &secret));
         Ok(Response::new(v1::CreateCredentialResponse { outcome, bearer }))
     }
 

@@ -10,7 +10,7 @@ use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
 use crate::{
-    api::{Api, Reply, auth, caller_store::Views, permits::Permit},
+    api::{Api, Reply, auth, caller_store::CallerViews, permits::Permit},
     metrics,
 };
 
@@ -32,7 +32,7 @@ impl Events for Api {
 
     async fn watch(&self, request: Request<v1::WatchRequest>) -> Reply<Self::WatchStream> {
         let message = request.into_inner();
-        let permit = self.watches.acquire(&auth::caller()?)?;
+        let permit = self.watch_permits.acquire(&auth::caller()?)?;
         let view = match message.since_revision {
             0 => self.store.read(Consistency::Linearizable).await?,
             since => self.store.read(Consistency::AtLeast(Revision::from_u64(since))).await?,
@@ -45,8 +45,8 @@ impl Events for Api {
         view.ensure_not_compacted(cursor)?;
         let authors = (!message.by.is_empty()).then(|| view.author_names(&message.by));
         // A watch that starts now gets a bookmark at once, so that it can resume.
-        let begin = v1::WatchResponse { event: None, bookmark: cursor.as_u64() };
-        let ready = if message.since_revision == 0 { vec![begin] } else { Vec::new() };
+        let first_bookmark = v1::WatchResponse { event: None, bookmark: cursor.as_u64() };
+        let outbox = if message.since_revision == 0 { vec![first_bookmark] } else { Vec::new() };
         let watcher = Watcher {
             api: self.clone(),
             views: self.store.views()?,
@@ -55,9 +55,9 @@ impl Events for Api {
             cursor,
             last_bookmark: Instant::now(),
             next_poll: Instant::now(),
-            ready,
+            outbox,
             sent_events: metrics::WATCH_EVENTS.of::<&str>([]),
-            _active: metrics::WATCHERS.enter::<&str>([]),
+            _watcher_gauge: metrics::WATCHERS.enter::<&str>([]),
             _permit: permit,
         };
         let stream = futures_util::stream::unfold(Some(watcher), |watcher| async move {
@@ -74,7 +74,7 @@ impl Events for Api {
 /// One watch: a cursor into the state's ring buffer of events. It buffers one batch at most.
 struct Watcher {
     api: Api,
-    views: Views,
+    views: CallerViews,
     request: v1::WatchRequest,
     /// Sends only changes by these authors; `None` for all.
     authors: Option<BTreeSet<String>>,
@@ -82,16 +82,16 @@ struct Watcher {
     last_bookmark: Instant,
     next_poll: Instant,
     /// Messages to send, newest first, so that `pop` returns the oldest.
-    ready: Vec<v1::WatchResponse>,
+    outbox: Vec<v1::WatchResponse>,
     sent_events: telemetry::series::Counter,
-    _active: telemetry::CountGuard,
+    _watcher_gauge: telemetry::CountGuard,
     _permit: Permit,
 }
 
 impl Watcher {
     async fn next(&mut self) -> Result<v1::WatchResponse, Box<Status>> {
         loop {
-            if let Some(message) = self.ready.pop() {
+            if let Some(message) = self.outbox.pop() {
                 self.sent_events.increment(u64::from(message.event.is_some()));
                 return Ok(message);
             }
@@ -99,7 +99,7 @@ impl Watcher {
             // A stream must not outlive its credential.
             self.api.store.ensure_valid(self.views.caller())?;
             self.fetch_batch()?;
-            if !self.ready.is_empty() {
+            if !self.outbox.is_empty() {
                 continue;
             }
             let bookmark_at = self.last_bookmark + BOOKMARK_INTERVAL;
@@ -116,17 +116,18 @@ impl Watcher {
         /// Least interval between batches once the watcher has caught up, so that many events share a network write.
         const MIN_INTERVAL: Duration = Duration::from_millis(20);
         let view = self.views.newest();
-        let wanted = |change: &v1::Change, by: &str| {
+        let is_wanted = |change: &v1::Change, by: &str| {
             matches_watch(&self.request, self.authors.as_ref(), change, by)
         };
-        let events = view.events_after(self.cursor, EVENTS_MAX, &self.api.event_cache, wanted)?;
+        let events =
+            view.events_after(self.cursor, EVENTS_MAX, &self.api.event_cache, is_wanted)?;
         let count = events.len();
         for (revision, event) in events {
             self.cursor = revision;
             let dropped = event.revision.is_multiple_of(40)
                 && raft_store::InjectedBug::DropsEvents.is_active();
             if !event.changes.is_empty() && !dropped {
-                self.ready.push(v1::WatchResponse { event: Some(event), bookmark: 0 });
+                self.outbox.push(v1::WatchResponse { event: Some(event), bookmark: 0 });
             }
         }
         if count < EVENTS_MAX {
@@ -135,7 +136,7 @@ impl Watcher {
         } else {
             self.views.mark_changed();
         }
-        self.ready.reverse();
+        self.outbox.reverse();
         Ok(())
     }
 }
@@ -152,7 +153,7 @@ fn matches_watch(
     // A change to a VM that has since been deleted has no project. A watch on one project skips it, and gets the
     // deletion event later.
     let is_unknown = change.kind == "vm" && change.vm.is_none() && !change.deleted;
-    let elsewhere = is_unknown || (!change.project.is_empty() && change.project != *project);
+    let is_other_project = is_unknown || (!change.project.is_empty() && change.project != *project);
     let author = authors.is_none_or(|authors| authors.contains(by));
-    kind && author && (project.is_empty() || !elsewhere)
+    kind && author && (project.is_empty() || !is_other_project)
 }

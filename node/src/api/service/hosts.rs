@@ -14,7 +14,7 @@ use domain::{
     rejected::Rejected,
     vm::Vm,
 };
-use drivers::Foreign;
+use drivers::ForeignVm;
 use planner::place::DrainOutcome;
 use proto::{
     convert, v1,
@@ -26,16 +26,16 @@ use crate::api::{
     Api, Reply,
     change::{new_id, not_found},
     errors::Refused,
-    find,
+    find_by_id_or_name,
     list::{LazyRow, page},
     relay::{HostLocation, call_driver, forward},
-    visible::Visible,
+    visible::CallerView,
 };
 
 const MESSAGE: &str = "novacron.v1.Host";
 
 pub(super) fn host<'a>(state: &'a State, text: &str) -> Option<&'a Host> {
-    find(
+    find_by_id_or_name(
         text,
         |id: HostId| state.hosts.get(&id).map(|host| &**host),
         |name| state.host_named(&name).map(|host| &**host),
@@ -43,12 +43,12 @@ pub(super) fn host<'a>(state: &'a State, text: &str) -> Option<&'a Host> {
 }
 
 /// Finds a host by name or id. Needs a cluster role.
-fn find_host<'a>(view: &'a Visible, text: &str) -> Result<&'a Host, Refused> {
+fn find_host<'a>(view: &'a CallerView, text: &str) -> Result<&'a Host, Refused> {
     host(view.full_state()?, text).ok_or_else(|| not_found("host", text).into())
 }
 
 /// Returns each VM's latest migration failure in the host's drain.
-fn failures(state: &State, host: &Host) -> BTreeMap<VmId, String> {
+fn drain_failures(state: &State, host: &Host) -> BTreeMap<VmId, String> {
     let failed = host.drain.into_iter().flat_map(|drain| state.failed_children(drain));
     let mut reasons = BTreeMap::new();
     for child in failed {
@@ -86,7 +86,7 @@ impl Api {
         // Cordon, drain and uncordon share a request message. The digest includes the action, so the same request id
         // with another action is not a retry.
         let verb = Scheduling { host, schedule: schedule.as_str().to_owned() };
-        self.change_named(SCHEDULING, mutation, &verb, |verb, view, operation| {
+        self.change_with_digest(SCHEDULING, mutation, &verb, |verb, view, operation| {
             let row = find_host(view, &verb.host)?;
             let operation = (schedule == Schedule::Draining).then_some(operation);
             Ok(Command::Host(HostCommand::Schedule { host: row.id, schedule, operation }))
@@ -153,18 +153,20 @@ impl Hosts for Api {
         match self.locate_host(&view, row.id, request.metadata())? {
             HostLocation::Local(host) => {
                 let foreign = call_driver(host.driver.foreign()).await?.into_iter();
-                let price =
-                    |machine: &str| Some(view.full_state().ok()?.matching_offer(row, machine)?.0);
-                let vms = foreign.map(|Foreign { name, uuid, running, machine, cluster }| {
-                    v1::ForeignVm {
-                        name,
-                        uuid,
-                        running,
-                        price_micros_per_hour: price(&machine).unwrap_or_default(),
-                        machine,
-                        cluster: cluster.map(|cluster| cluster.to_string()).unwrap_or_default(),
-                    }
-                });
+                let price = |machine_type: &str| {
+                    Some(view.full_state().ok()?.matching_offer(row, machine_type)?.0)
+                };
+                let vms =
+                    foreign.map(|ForeignVm { name, uuid, running, machine_type, cluster }| {
+                        v1::ForeignVm {
+                            name,
+                            uuid,
+                            running,
+                            price_micros_per_hour: price(&machine_type).unwrap_or_default(),
+                            machine: machine_type,
+                            cluster: cluster.map(|cluster| cluster.to_string()).unwrap_or_default(),
+                        }
+                    });
                 Ok(Response::new(v1::ListForeignVmsResponse { vms: vms.collect() }))
             }
             HostLocation::Remote(node) => forward!(node, HostsClient<_>, list_foreign_vms, request),
@@ -220,9 +222,9 @@ impl Hosts for Api {
         let message = request.into_inner();
         let view = self.view(None).await?;
         let (state, row) = (view.full_state()?, find_host(&view, &message.host)?);
-        let fates = planner::place::evacuation(state, row.id).into_iter();
-        let mut failed = failures(state, row);
-        let vms = fates.filter_map(|(vm, fate)| {
+        let outcomes = planner::place::plan_drain(state, row.id).into_iter();
+        let mut failed = drain_failures(state, row);
+        let vms = outcomes.filter_map(|(vm, fate)| {
             Some(drain_row(state, state.vms.get(&vm)?, fate, failed.remove(&vm)))
         });
         Ok(Response::new(v1::PreviewDrainResponse { vms: vms.collect() }))
@@ -231,10 +233,10 @@ impl Hosts for Api {
     async fn restore_host(&self, request: Request<v1::ScheduleHostRequest>) -> Reply {
         let v1::ScheduleHostRequest { mutation, host } = request.into_inner();
         let verb = Scheduling { host, schedule: "restore".to_owned() };
-        self.change_named(SCHEDULING, mutation, &verb, |verb, view, operation| {
+        self.change_with_digest(SCHEDULING, mutation, &verb, |verb, view, operation| {
             let (state, row) = (view.full_state()?, find_host(view, &verb.host)?);
-            let home = state.vms.values().filter(|vm| vm.home == Some(row.id));
-            let moves = home.take(limit::BATCH_MAX).map(|vm| (vm.id, new_id())).collect();
+            let drained_vms = state.vms.values().filter(|vm| vm.home == Some(row.id));
+            let moves = drained_vms.take(limit::BATCH_MAX).map(|vm| (vm.id, new_id())).collect();
             Ok(Command::Host(HostCommand::Restore { host: row.id, operation, moves }))
         })
         .await

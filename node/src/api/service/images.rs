@@ -18,7 +18,7 @@ use crate::api::{
     change::new_id,
     errors,
     list::{LazyRow, page},
-    visible::Visible,
+    visible::CallerView,
 };
 
 const MESSAGE: &str = "novacron.v1.Image";
@@ -26,7 +26,7 @@ const MESSAGE: &str = "novacron.v1.Image";
 impl Api {
     /// Checks that `holder`, the node to which the files were uploaded, has them, and that each header matches the
     /// declared kind (qcow2, raw, kernel or initrd). Returns the disk's size, MiB.
-    async fn check_files(&self, holder: &str, files: &[File]) -> Result<u32, Status> {
+    async fn check_image_files(&self, holder: &str, files: &[File]) -> Result<u32, Status> {
         let view = self.view(None).await?;
         let node = view.nodes().find(|node| node.name.as_str() == holder);
         // The state machine rejects an unknown holder.
@@ -43,9 +43,9 @@ impl Api {
                 let message = format!("{holder} does not hold {}; upload it first", file.sha256);
                 return Err(errors::rejected(convert::invalid("holder", message)));
             };
-            let size = content::check(file.part, &head, file.size_bytes);
+            let size = content::check(file.kind, &head, file.size_bytes);
             disk_mib += size.map_err(|reason| {
-                let message = format!("the {} {reason}", file.part.as_str());
+                let message = format!("the {} {reason}", file.kind.as_str());
                 errors::rejected(convert::invalid("files", message))
             })?;
         }
@@ -56,11 +56,11 @@ impl Api {
     /// receipt for that.
     async fn head_for_caller(
         &self,
-        view: &Visible,
+        view: &CallerView,
         node: NodeId,
         file: Digest,
     ) -> Result<Option<Vec<u8>>, String> {
-        if let Some(receipt) = view.receipt(file)
+        if let Some(receipt) = view.upload_receipt(file)
             && self.read_head(node, receipt).await?.is_none()
         {
             return Ok(None);
@@ -112,7 +112,7 @@ impl Images for Api {
         let name = convert::name("name", &message.name).map_err(errors::rejected)?;
         let files = message.files.iter().map(convert::image::read_file);
         let files: Vec<_> = files.collect::<Result<_, _>>().map_err(errors::rejected)?;
-        let disk_mib = match self.check_files(&message.holder, &files).await {
+        let disk_mib = match self.check_image_files(&message.holder, &files).await {
             Ok(disk_mib) => disk_mib,
             Err(refused) => {
                 // This may be a retry whose first attempt succeeded while the holder was up.

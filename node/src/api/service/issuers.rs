@@ -16,13 +16,13 @@ use crate::{
         change::{etag, not_found},
         errors::{self, Refused},
         list::{LazyRow, page},
-        visible::Visible,
+        visible::CallerView,
     },
     sealing::Sealer,
     sign_in,
 };
 
-fn find_issuer<'a>(view: &'a Visible, text: &str) -> Result<&'a Issuer, Refused> {
+fn find_issuer<'a>(view: &'a CallerView, text: &str) -> Result<&'a Issuer, Refused> {
     let state = view.full_state()?;
     let found = Name::new(text).ok().and_then(|name| state.issuers.get(&name));
     found.map(|row| &**row).ok_or_else(|| not_found("issuer", text).into())
@@ -52,7 +52,7 @@ impl Issuers for Api {
             claim => claim.to_owned(),
         };
         self.change(request, |message, view, _| {
-            let binding = Issuer::secret_of(&name);
+            let binding = Issuer::secret_context(&name);
             let seal = || sealer.seal(view.full_state()?, secret.as_bytes(), &binding);
             Ok(Command::Issuer(IssuerCommand::Create(Box::new(Issuer {
                 name: name.clone(),
@@ -97,17 +97,17 @@ impl Issuers for Api {
                 None => old.client_secret.clone(),
                 Some("") => None,
                 Some(secret) => {
-                    let binding = Issuer::secret_of(&old.name);
+                    let binding = Issuer::secret_context(&old.name);
                     Some(sealer.seal(view.full_state()?, secret.as_bytes(), &binding)?)
                 }
             };
-            let or =
+            let new_or_old =
                 |new: &Option<String>, old: &String| new.clone().unwrap_or_else(|| old.clone());
             Ok(Command::Issuer(IssuerCommand::Update(Box::new(Issuer {
-                client_id: or(&message.client_id, &old.client_id),
+                client_id: new_or_old(&message.client_id, &old.client_id),
                 client_secret,
-                groups_claim: or(&message.groups_claim, &old.groups_claim),
-                scopes: or(&message.scopes, &old.scopes),
+                groups_claim: new_or_old(&message.groups_claim, &old.groups_claim),
+                scopes: new_or_old(&message.scopes, &old.scopes),
                 revision: etag(message.etag).unwrap_or(old.revision),
                 ..old.clone()
             }))))

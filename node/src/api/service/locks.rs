@@ -18,14 +18,14 @@ use crate::api::{
     change::{new_id, not_found},
     errors::{self, Refused},
     list::{LazyRow, page},
-    visible::Visible,
+    visible::CallerView,
 };
 
 const MESSAGE: &str = "novacron.v1.Lock";
 /// Longest wait of one call.
 const WAIT_MAX: Duration = Duration::from_secs(30);
 
-fn key(view: &Visible, project: &str, lock: &str) -> Result<LockKey, Refused> {
+fn lock_key(view: &CallerView, project: &str, lock: &str) -> Result<LockKey, Refused> {
     Ok((view.project(project)?, convert::name("lock", lock)?))
 }
 
@@ -36,8 +36,8 @@ enum TicketState {
     Missing,
 }
 
-fn ticket_state(view: &Visible, key: &LockKey, ticket: TicketId) -> TicketState {
-    let Some(lock) = view.lock(key) else { return TicketState::Missing };
+fn ticket_state(view: &CallerView, lock_key: &LockKey, ticket: TicketId) -> TicketState {
+    let Some(lock) = view.lock(lock_key) else { return TicketState::Missing };
     if lock.holder.ticket == ticket {
         return TicketState::Held(Lock::clone(lock));
     }
@@ -54,7 +54,7 @@ impl Locks for Api {
         &self,
         request: Request<v1::AcquireLockRequest>,
     ) -> Reply<v1::AcquireLockResponse> {
-        Ok(Response::new(self.acquire(request, WAIT_MAX).await?))
+        Ok(Response::new(self.acquire_or_wait(request, WAIT_MAX).await?))
     }
 
     async fn renew_lock(&self, request: Request<v1::HeldLockRequest>) -> Reply {
@@ -73,7 +73,7 @@ impl Locks for Api {
     async fn get_lock(&self, request: Request<v1::GetLockRequest>) -> Reply<v1::Lock> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
-        let row = view.lock(&key(&view, &message.project, &message.lock)?);
+        let row = view.lock(&lock_key(&view, &message.project, &message.lock)?);
         let row = row.ok_or_else(|| errors::rejected(not_found("lock", &message.lock)))?;
         Ok(Response::new(view.show_lock(row)))
     }
@@ -104,7 +104,7 @@ struct Verb {
 
 impl Api {
     /// Acquires a lock, waiting up to the timeout if it is held.
-    pub(super) async fn acquire(
+    pub(super) async fn acquire_or_wait(
         &self,
         request: Request<v1::AcquireLockRequest>,
         timeout: Duration,
@@ -112,7 +112,7 @@ impl Api {
         let message = request.get_ref();
         let validate_only =
             message.mutation.as_ref().is_some_and(|mutation| mutation.validate_only);
-        let lock = key(&self.store.latest()?, &message.project, &message.lock)?;
+        let lock = lock_key(&self.store.latest()?, &message.project, &message.lock)?;
         let ticket: TicketId = new_id();
         let acquired = self.change(request, |message, _, _| {
             Ok(Command::Lock(LockCommand::Acquire {
@@ -132,9 +132,9 @@ impl Api {
             outcome.object.parse().map_err(|_| Status::internal("the ticket is not an id"))?;
         self.store.read(Consistency::AtLeast(Revision::from_u64(outcome.revision))).await?;
         let mut views = self.store.views()?;
-        let decided = views
+        let wait_ended = views
             .wait_for(|view| !matches!(ticket_state(view, &lock, ticket), TicketState::Waiting));
-        let _ = tokio::time::timeout(timeout, decided).await;
+        let _ = tokio::time::timeout(timeout, wait_ended).await;
         let (held, fence, ttl_ms) = match ticket_state(&self.store.latest()?, &lock, ticket) {
             TicketState::Held(lock) => (true, lock.holder.fence.as_u64(), lock.holder.ttl_ms),
             TicketState::Waiting => (false, 0, 0),
@@ -154,10 +154,10 @@ impl Api {
     ) -> Reply {
         let mut message = request.into_inner();
         let mutation = message.mutation.take();
-        let lock = key(&self.store.latest()?, &message.project, &message.lock)?;
+        let lock = lock_key(&self.store.latest()?, &message.project, &message.lock)?;
         let fence = message.fence;
         let verb = Verb { name: verb.to_owned(), of: Some(message) };
-        self.change_named("novacron::api::locks::Verb", mutation, &verb, |_, _, _| {
+        self.change_with_digest("novacron::api::locks::Verb", mutation, &verb, |_, _, _| {
             Ok(Command::Lock(command(lock.clone(), Fence::from_u64(fence))))
         })
         .await

@@ -11,18 +11,18 @@ use tonic::{Request, Response};
 use crate::api::{
     Api, Reply,
     list::{LazyRow, page},
-    visible::Visible,
+    visible::CallerView,
 };
 
 /// The member that a request names.
 fn member_key(
-    view: &Visible,
+    view: &CallerView,
     project: &str,
     issuer: &str,
     [user, group]: [&str; 2],
 ) -> Result<MemberKey, Rejected> {
-    let who = convert::member::read_who(user, group)?;
-    Ok((view.scope(project)?, convert::name("issuer", issuer)?, who))
+    let identity = convert::member::read_identity(user, group)?;
+    Ok((view.scope(project)?, convert::name("issuer", issuer)?, identity))
 }
 
 #[tonic::async_trait]

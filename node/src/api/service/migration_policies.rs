@@ -27,12 +27,12 @@ impl MigrationPolicies for Api {
         request: Request<v1::GetMigrationPolicyRequest>,
     ) -> Reply<v1::MigrationPolicy> {
         let message = request.into_inner();
-        let named = &message.migration_policy;
-        let name = convert::name("migration_policy", named).map_err(errors::rejected)?;
+        let name_text = &message.migration_policy;
+        let name = convert::name("migration_policy", name_text).map_err(errors::rejected)?;
         let view = self.view(message.freshness.as_ref()).await?;
         let policy = view.full_state()?.migration_policies.get(&name);
         let policy =
-            policy.ok_or_else(|| errors::rejected(not_found("migration policy", named)))?;
+            policy.ok_or_else(|| errors::rejected(not_found("migration policy", name_text)))?;
         Ok(Response::new(convert::migration_policy::migration_policy(policy)))
     }
 
@@ -58,8 +58,8 @@ impl MigrationPolicies for Api {
         &self,
         request: Request<v1::DeleteMigrationPolicyRequest>,
     ) -> Reply {
-        let named = &request.get_ref().migration_policy;
-        let name = convert::name("migration_policy", named).map_err(errors::rejected)?;
+        let name_text = &request.get_ref().migration_policy;
+        let name = convert::name("migration_policy", name_text).map_err(errors::rejected)?;
         self.change(request, |_, _, _| {
             Ok(Command::MigrationPolicy(MigrationPolicyCommand::Delete { name: name.clone() }))
         })

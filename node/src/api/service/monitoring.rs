@@ -13,7 +13,7 @@ use tonic::{Code, Request, Response, Status, metadata::MetadataMap};
 
 use super::hosts::host;
 use crate::{
-    api::{Api, Reply, change::not_found, errors, relay, visible::Visible},
+    api::{Api, Reply, change::not_found, errors, relay, visible::CallerView},
     clock::wall_ms,
 };
 
@@ -65,7 +65,7 @@ impl Monitoring for Api {
         let (metadata, _, message) = request.into_parts();
         let view = self.monitoring_view(&metadata, message.freshness.as_ref()).await?;
         let id = view.vm(&message.project, &message.vm)?.id;
-        let window = Window::of(message.since_seconds, message.step_seconds)?;
+        let window = Window::from_request(message.since_seconds, message.step_seconds)?;
         let local = self.local_samples(SeriesSubject::Vm(id), window).await?;
         // The VM may have run on any host.
         let others = self.peer_clients(&view, &metadata, PEER_TIMEOUT);
@@ -81,7 +81,7 @@ impl Monitoring for Api {
         let view = self.monitoring_view(&metadata, message.freshness.as_ref()).await?;
         let host = host(view.full_state()?, &message.host);
         let id = host.ok_or_else(|| errors::rejected(not_found("host", &message.host)))?.id;
-        let window = Window::of(message.since_seconds, message.step_seconds)?;
+        let window = Window::from_request(message.since_seconds, message.step_seconds)?;
         let local = self.local_samples(SeriesSubject::Host(id), window).await?;
         let others = self.peer_clients(&view, &metadata, PEER_TIMEOUT);
         let (others, unreachable) = query!(others, get_host_metrics, message);
@@ -127,7 +127,7 @@ struct Window {
 }
 
 impl Window {
-    fn of(since_s: u32, step_s: u32) -> Result<Window, Status> {
+    fn from_request(since_s: u32, step_s: u32) -> Result<Window, Status> {
         let since_s = if since_s == 0 { WINDOW_DEFAULT_S } else { since_s.into() };
         let step = match step_s {
             0 => Step::covering(since_s),
@@ -170,8 +170,8 @@ fn sample(at_s: u64, sample: Sample) -> v1::Sample {
         memory_bytes: sample.memory_bytes,
         disk_read_bytes_per_second: sample.disk_read,
         disk_written_bytes_per_second: sample.disk_written,
-        received_bytes_per_second: sample.received,
-        sent_bytes_per_second: sample.sent,
+        received_bytes_per_second: sample.network_received,
+        sent_bytes_per_second: sample.network_sent,
     }
 }
 
@@ -193,7 +193,7 @@ impl Api {
         &self,
         metadata: &MetadataMap,
         freshness: Option<&v1::Freshness>,
-    ) -> Result<Visible, Status> {
+    ) -> Result<CallerView, Status> {
         if relay::is_forwarded(metadata) {
             return self.store.latest();
         }
@@ -202,20 +202,20 @@ impl Api {
 
     async fn local_samples(
         &self,
-        of: SeriesSubject,
+        subject: SeriesSubject,
         window: Window,
     ) -> Result<Vec<(u64, Sample)>, Status> {
         let monitor = self.monitor.clone();
-        let read = move || monitor.read(of, window.step, window.from_s, window.to_s);
+        let read = move || monitor.read(subject, window.step, window.from_s, window.to_s);
         let read = tokio::task::spawn_blocking(read).await;
         let read = read.map_err(|error| Status::internal(error.to_string()))?;
         read.map_err(|error| Status::internal(format!("cannot read the usage samples: {error}")))
     }
 
-    fn local_vm_usage(&self, view: &Visible, project: Option<&Name>) -> Vec<v1::Use> {
+    fn local_vm_usage(&self, view: &CallerView, project: Option<&Name>) -> Vec<v1::Use> {
         let newest = self.monitor.newest().into_iter();
-        let uses = newest.filter_map(|(of, (at_s, found))| {
-            let SeriesSubject::Vm(id) = of else { return None };
+        let uses = newest.filter_map(|(subject, (at_s, found))| {
+            let SeriesSubject::Vm(id) = subject else { return None };
             let vm = view.vm_by_id(id).filter(|vm| project.is_none_or(|it| *it == vm.project))?;
             // After a migration the new host's node reports the VM; skip old local samples.
             let (host, _) = view.host(vm).filter(|(_, node)| *node == self.store.node())?;
@@ -231,8 +231,8 @@ impl Api {
 
     fn local_host_usage(&self, state: &State) -> Vec<v1::Use> {
         let newest = self.monitor.newest().into_iter();
-        let uses = newest.filter_map(|(of, (at_s, found))| {
-            let SeriesSubject::Host(id) = of else { return None };
+        let uses = newest.filter_map(|(subject, (at_s, found))| {
+            let SeriesSubject::Host(id) = subject else { return None };
             let name = state.hosts.get(&id)?.name.to_string();
             let sample = Some(sample(at_s, found));
             Some(v1::Use { name, sample, ..Default::default() })

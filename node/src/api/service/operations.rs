@@ -38,7 +38,7 @@ impl Api {
         action: Asked,
         command: impl Fn(OperationId) -> OperationCommand + Send + Sync,
     ) -> Reply {
-        self.change_named(
+        self.change_with_digest(
             "novacron::api::operations::Asked",
             mutation,
             &action,

@@ -24,18 +24,18 @@ use crate::{
         Api, Reply, auth,
         change::{etag, new_id, not_found},
         errors::{self, Refused},
-        find,
+        find_by_id_or_name,
         list::{LazyRow, page},
-        visible::Visible,
+        visible::CallerView,
     },
     sealing::Sealer,
 };
-use account::{Access, Account};
+use account::{Account, AccountParams};
 
 /// The provider of this name or id.
-fn find_provider<'a>(view: &'a Visible, text: &str) -> Result<&'a Provider, Refused> {
+fn find_provider<'a>(view: &'a CallerView, text: &str) -> Result<&'a Provider, Refused> {
     let state = view.full_state()?;
-    let found = find(
+    let found = find_by_id_or_name(
         text,
         |id: ProviderId| state.providers.get(&id).map(|row| &**row),
         |name| state.provider_named(&name).map(|row| &**row),
@@ -65,7 +65,7 @@ impl Api {
     ) -> Result<Account, Status> {
         let view = self.view(None).await?;
         let row = find_provider(&view, &message.provider)?;
-        let access = Access {
+        let access = AccountParams {
             kind: read_kind(row.kind.as_str())?,
             cluster: self.files.node.cluster,
             file,
@@ -73,7 +73,7 @@ impl Api {
             endpoint: &row.endpoint,
             regions: regions_of(view.full_state()?, row.id),
         };
-        let account = access.open().await?;
+        let account = access.verify().await?;
         if account.id == row.account {
             return Ok(account);
         }
@@ -110,7 +110,7 @@ impl Providers for Api {
                 return Err(errors::rejected(convert::invalid(field, message)));
             }
         }
-        let access = Access {
+        let access = AccountParams {
             kind: read_kind(&message.kind)?,
             cluster: self.files.node.cluster,
             file: &file,
@@ -118,7 +118,7 @@ impl Providers for Api {
             endpoint: &message.endpoint,
             regions: message.regions.iter().cloned().collect(),
         };
-        let account = access.open().await?;
+        let account = access.verify().await?;
         let provider: ProviderId = new_id();
         self.change(request, |message, view, _| {
             let (state, text) = (view.full_state()?, account.credentials.to_bytes());
@@ -130,7 +130,7 @@ impl Providers for Api {
                 account: account.id.clone(),
                 credentials: sealer.seal(state, &text, &provider.to_string())?,
                 limit,
-                zones: zone_names::hosts(state, &name, &account.zones),
+                zones: zone_names::new_zones(state, &name, &account.zones),
             }))
         })
         .await
@@ -196,7 +196,8 @@ impl Providers for Api {
                 provider: find_provider(view, &message.provider)?.id,
                 region: message.region.clone(),
                 image: view.image("", &message.image)?.id,
-                called: Some(message.called.clone()).filter(|remote_name| !remote_name.is_empty()),
+                provider_image_id: Some(message.called.clone())
+                    .filter(|remote_name| !remote_name.is_empty()),
             }))
         })
         .await
@@ -218,7 +219,7 @@ impl Providers for Api {
             Ok(Command::Provider(ProviderCommand::SetPrice {
                 provider: find_provider(view, &message.provider)?.id,
                 region: message.region.clone(),
-                machine: message.machine.clone(),
+                machine_type: message.machine.clone(),
                 price_micros_per_hour: (price > 0).then_some(price),
             }))
         })
@@ -267,8 +268,8 @@ impl Providers for Api {
 
     async fn upload_image(&self, request: Request<v1::UploadImageRequest>) -> Reply {
         let message = request.into_inner();
-        let _permit = self.uploads.acquire(&auth::caller()?)?;
-        let map = |remote_name: &str, validate_only| {
+        let _permit = self.upload_permits.acquire(&auth::caller()?)?;
+        let map_to_remote = |remote_name: &str, validate_only| {
             let v1::UploadImageRequest { provider, region, image } = message.clone();
             // No request id: an upload may outlast the time for which ids are remembered, and mapping is idempotent.
             let mutation = Some(v1::Mutation { validate_only, ..Default::default() });
@@ -282,15 +283,16 @@ impl Providers for Api {
             }))
         };
         // Dry-run the mapping with a placeholder name, so that an invalid request fails before the upload.
-        map("it", true).await?;
+        map_to_remote("it", true).await?;
         let view = self.view(None).await?;
         let row = find_provider(&view, &message.provider)?;
         let image = view.image("", &message.image)?;
-        let remote_name = self.upload(view.full_state()?, row, &message.region, image).await;
+        let remote_name =
+            self.upload_to_cloud(view.full_state()?, row, &message.region, image).await;
         let remote_name = remote_name.map_err(|reason| {
             errors::status(Code::FailedPrecondition, &reason, "IMAGE_NOT_UPLOADED")
         })?;
-        map(&remote_name, false).await
+        map_to_remote(&remote_name, false).await
     }
 
     async fn list_offers(
@@ -300,19 +302,20 @@ impl Providers for Api {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
         let (state, row) = (view.full_state()?, find_provider(&view, &message.provider)?);
-        let wanted = |region: &str| message.region.is_empty() || message.region == region;
+        let is_wanted_region = |region: &str| message.region.is_empty() || message.region == region;
         let mut zones = state.hosts.values().filter_map(|host| host.zone());
-        if !zones.any(|zone| zone.provider == row.id && wanted(&zone.region)) {
+        if !zones.any(|zone| zone.provider == row.id && is_wanted_region(&zone.region)) {
             return Err(errors::rejected(not_found("region", &message.region)));
         }
         let currency = state.currency();
-        let is_wanted = |region: &&Region| region.provider == row.id && wanted(&region.name);
+        let is_wanted =
+            |region: &&Region| region.provider == row.id && is_wanted_region(&region.name);
         let regions = state.regions.values().map(|region| &**region).filter(is_wanted);
         let offers = regions.flat_map(|region| {
-            let large = region.offers.iter().filter(|offer| {
+            let large_enough = region.offers.iter().filter(|offer| {
                 offer.vcpus >= message.vcpus && offer.memory_mib >= message.memory_mib
             });
-            large.map(|offer| convert::provider::offer(row, &region.name, offer, &currency))
+            large_enough.map(|offer| convert::provider::offer(row, &region.name, offer, &currency))
         });
         let mut offers: Vec<_> = offers.collect();
         // Offers without a known price come last.

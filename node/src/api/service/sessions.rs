@@ -63,7 +63,7 @@ impl Sessions for Api {
         _: Request<v1::CreateSessionCodeRequest>,
     ) -> Reply<v1::SessionCode> {
         let ((_, session), code) = self.store.create_sign_in_code().await?;
-        let expires_at = session.map(|session| convert::time(session.ends_wall_ms));
+        let expires_at = session.map(|session| convert::format_time(session.ends_wall_ms));
         Ok(Response::new(v1::SessionCode { code, expires_at: expires_at.unwrap_or_default() }))
     }
 

@@ -81,10 +81,10 @@ impl Tokens for Api {
 impl Api {
     /// Formats the token for `novacron join`, with the API addresses of all nodes.
     fn join_secret(&self, secret: String) -> Result<String, Status> {
-        let pin = identity::pin(self.files.authority.certificate_pem())
+        let ca_pin = identity::pin(self.files.authority.certificate_pem())
             .map_err(|error| Status::internal(error.to_string()))?;
         let view = self.store.latest()?;
         let addresses = view.nodes().map(|node| node.api_address.clone());
-        Ok(JoinSecret { pin, addresses: addresses.collect(), secret }.to_string())
+        Ok(JoinSecret { ca_pin, addresses: addresses.collect(), secret }.to_string())
     }
 }

@@ -78,7 +78,7 @@ impl Vms for Api {
     }
 
     async fn adopt_vm(&self, request: Request<v1::AdoptVmRequest>) -> Reply {
-        self.adopt(request).await
+        self.adopt_or_forward(request).await
     }
 
     async fn get_vm(&self, request: Request<v1::GetVmRequest>) -> Reply<v1::Vm> {
@@ -88,7 +88,7 @@ impl Vms for Api {
     }
 
     async fn list_vms(&self, request: Request<v1::ListVmsRequest>) -> Reply<v1::ListVmsResponse> {
-        Ok(Response::new(self.list(request.into_inner()).await?))
+        Ok(Response::new(self.list_vm_page(request.into_inner()).await?))
     }
 
     async fn update_vm(&self, request: Request<v1::UpdateVmRequest>) -> Reply {
@@ -96,7 +96,8 @@ impl Vms for Api {
             convert::vm::read_spec(request.get_ref().spec.clone()).map_err(errors::rejected)?;
         self.change(request, |message, view, _| {
             let vm = view.vm(&message.project, &message.vm)?.id;
-            let patch = SpecPatch { whole: Some(Box::new(spec.clone())), ..SpecPatch::default() };
+            let patch =
+                SpecPatch { full_spec: Some(Box::new(spec.clone())), ..SpecPatch::default() };
             Ok(Command::Vm(VmCommand::Update {
                 vm,
                 patch: Box::new(patch),
@@ -107,7 +108,7 @@ impl Vms for Api {
     }
 
     async fn start_vm(&self, request: Request<v1::VmActionRequest>) -> Reply {
-        self.act(request, "start", |vm, operation| VmCommand::Start { vm, operation }).await
+        self.act_on_vm(request, "start", |vm, operation| VmCommand::Start { vm, operation }).await
     }
 
     async fn stop_vm(&self, request: Request<v1::StopVmRequest>) -> Reply {
@@ -122,15 +123,16 @@ impl Vms for Api {
         let v1::RebootVmRequest { mutation, project, vm, force } = request.into_inner();
         let name = if force { "reset" } else { "reboot" };
         let request = Request::new(v1::VmActionRequest { mutation, project, vm });
-        self.act(request, name, |vm, operation| VmCommand::Reboot { vm, force, operation }).await
+        self.act_on_vm(request, name, |vm, operation| VmCommand::Reboot { vm, force, operation })
+            .await
     }
 
     async fn pause_vm(&self, request: Request<v1::VmActionRequest>) -> Reply {
-        self.act(request, "pause", |vm, operation| VmCommand::Pause { vm, operation }).await
+        self.act_on_vm(request, "pause", |vm, operation| VmCommand::Pause { vm, operation }).await
     }
 
     async fn resume_vm(&self, request: Request<v1::VmActionRequest>) -> Reply {
-        self.act(request, "resume", |vm, operation| VmCommand::Resume { vm, operation }).await
+        self.act_on_vm(request, "resume", |vm, operation| VmCommand::Resume { vm, operation }).await
     }
 
     async fn act_on_vms(&self, request: Request<v1::ActOnVmsRequest>) -> Reply {
@@ -145,7 +147,7 @@ impl Vms for Api {
     }
 
     async fn get_picture(&self, request: Request<v1::GetPictureRequest>) -> Reply<v1::Picture> {
-        self.picture(request).await
+        self.take_screenshot(request).await
     }
 
     async fn create_ticket(&self, request: Request<v1::CreateTicketRequest>) -> Reply<v1::Ticket> {
@@ -208,7 +210,7 @@ impl Vms for Api {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
         let (state, row) = (view.full_state()?, view.vm(&message.project, &message.vm)?);
-        let only = match message.host.as_str() {
+        let host_filter = match message.host.as_str() {
             "" => None,
             text => {
                 let found = host(state, text).map(|host| host.id);
@@ -216,7 +218,8 @@ impl Vms for Api {
             }
         };
         let results = planner::place::host_fits(state, row).into_iter();
-        let results = results.filter(|result| only.is_none_or(|only| only == result.host));
+        let results = results
+            .filter(|result| host_filter.is_none_or(|host_filter| host_filter == result.host));
         let hosts = results.filter_map(|result| show_host_fit(state, result));
         Ok(Response::new(v1::ExplainVmResponse {
             message: convert::vm::problem(state, row).unwrap_or_default(),
@@ -250,7 +253,7 @@ struct Verb {
 }
 
 impl Api {
-    async fn act(
+    async fn act_on_vm(
         &self,
         request: Request<v1::VmActionRequest>,
         verb: &str,
@@ -258,9 +261,14 @@ impl Api {
     ) -> Reply {
         let v1::VmActionRequest { mutation, project, vm } = request.into_inner();
         let verb = Verb { name: verb.to_owned(), project, vm };
-        self.change_named("novacron::api::vms::Verb", mutation, &verb, |verb, view, operation| {
-            Ok(Command::Vm(command(view.vm(&verb.project, &verb.vm)?.id, operation)))
-        })
+        self.change_with_digest(
+            "novacron::api::vms::Verb",
+            mutation,
+            &verb,
+            |verb, view, operation| {
+                Ok(Command::Vm(command(view.vm(&verb.project, &verb.vm)?.id, operation)))
+            },
+        )
         .await
     }
 }
@@ -269,7 +277,7 @@ impl Api {
 pub(super) fn show_host_fit(state: &State, result: HostFit) -> Option<v1::HostVerdict> {
     Some(v1::HostVerdict {
         host: state.hosts.get(&result.host)?.name.to_string(),
-        here: result.here,
+        here: result.is_current,
         fits: result.refusals.is_empty(),
         reasons: result.refusals,
         free_ppm: u32::try_from(result.free_ppm).unwrap_or(u32::MAX),
@@ -281,12 +289,13 @@ pub(super) fn show_host_fit(state: &State, result: HostFit) -> Option<v1::HostVe
 /// are unreachable or stopped for maintenance pass, because they come back by themselves. The state machine reports all
 /// other problems.
 fn ensure_host_fits(state: &State, vm: &Vm, to: &Host) -> Result<(), Rejected> {
-    let is_available = to.is_reachable() && state.away_for_ms(to.id).is_none();
+    let is_available = to.is_reachable() && state.absence_left_ms(to.id).is_none();
     if !is_available || ensure_migratable(state, vm).is_err() {
         return Ok(());
     }
     let results = planner::place::host_fits(state, vm).into_iter();
-    let mut unfit = results.filter(|it| it.host == to.id && !it.here && !it.refusals.is_empty());
+    let mut unfit =
+        results.filter(|it| it.host == to.id && !it.is_current && !it.refusals.is_empty());
     match unfit.next() {
         Some(result) => {
             let reason = result.refusals.join(", ");

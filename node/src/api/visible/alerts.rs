@@ -7,10 +7,10 @@ use domain::{
 };
 use proto::{convert, v1};
 
-use super::Visible;
+use super::CallerView;
 use crate::{api::errors::Refused, clock::wall_ms};
 
-impl Visible {
+impl CallerView {
     pub(in crate::api) fn alerts(&self) -> impl Iterator<Item = &Alert> {
         self.state().alerts.values().map(|row| &**row).filter(|row| self.sees_row(*row))
     }
@@ -22,10 +22,11 @@ impl Visible {
         project: &Name,
         name: &str,
     ) -> Result<&Alert, Refused> {
-        let is_of = |alert: &&Alert| {
-            alert.name == name && alert.project.as_ref().is_none_or(|of| of == project)
+        let is_match = |alert: &&Alert| {
+            alert.name == name
+                && alert.project.as_ref().is_none_or(|alert_project| alert_project == project)
         };
-        let found = self.state().alerts_of(rule).filter(|row| self.sees_row(*row)).filter(is_of);
+        let found = self.state().alerts_of(rule).filter(|row| self.sees_row(*row)).filter(is_match);
         // A deleted object of the same name may have left a resolved alert; prefer the unresolved one.
         let found = found.min_by_key(|alert| alert.state == AlertState::Resolved);
         let text: String = name.chars().take(64).collect();

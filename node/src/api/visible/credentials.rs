@@ -2,10 +2,10 @@
 
 use domain::{credential::Credential, id::CredentialId, member::Member, name::Name, scope::Scope};
 
-use super::Visible;
-use crate::api::{change::not_found, errors::Refused, find};
+use super::CallerView;
+use crate::api::{change::not_found, errors::Refused, find_by_id_or_name};
 
-impl Visible {
+impl CallerView {
     pub(in crate::api) fn credentials(&self) -> impl Iterator<Item = &Credential> {
         let rows = self.state().credentials.values().map(|row| &**row);
         rows.filter(|row| self.sees_row(*row))
@@ -30,7 +30,7 @@ impl Visible {
     /// Whether a credential belongs to another project than the caller's. A deleted credential counts as foreign, since
     /// its project is unknown.
     pub(super) fn is_foreign_credential(&self, id: CredentialId) -> bool {
-        let Some(own) = self.own_project() else { return false };
+        let Some(own) = self.caller_project() else { return false };
         let row = self.state().credentials.get(&id);
         row.is_none_or(|row| row.scope.project().is_some_and(|project| project != own))
     }
@@ -45,7 +45,7 @@ impl Visible {
         let is_valid = |row: &&Credential, name: &Name| {
             !row.revoked && row.scope == scope && row.name == *name
         };
-        let found = find(
+        let found = find_by_id_or_name(
             text,
             |id: CredentialId| self.credentials().find(|row| row.id == id),
             |name| self.credentials().find(|row| is_valid(row, &name)),

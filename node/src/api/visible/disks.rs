@@ -3,15 +3,15 @@
 use domain::{id::VolumeId, name::Name, snapshot::Snapshot, vm::Vm, volume::Volume};
 use proto::{convert, v1};
 
-use super::Visible;
-use crate::api::{change::not_found, errors::Refused, find};
+use super::CallerView;
+use crate::api::{change::not_found, errors::Refused, find_by_id_or_name};
 
-impl Visible {
+impl CallerView {
     /// A volume by its name in a project, or by its id.
     pub(in crate::api) fn volume(&self, project: &str, text: &str) -> Result<&Volume, Refused> {
         let project = self.project(project)?;
         let volumes = &self.state().volumes;
-        let found = find(
+        let found = find_by_id_or_name(
             text,
             |id: VolumeId| volumes.get(&id).filter(|row| row.project == project),
             |name| self.state().volume_named(&project, &name),

@@ -27,32 +27,32 @@ use proto::{
 use raft_store::ReadError;
 use tonic::Status;
 
-use super::Visible;
+use super::CallerView;
 use crate::api::errors;
 use filter::EventFilter;
 
 const LIMIT_DEFAULT: u32 = 100;
 const LIMIT_MAX: u32 = 1_000;
 
-impl Visible {
+impl CallerView {
     /// Whether the caller may see a change to an object of this project and kind. `project` is empty for the cluster's
     /// objects.
     fn sees_change(&self, at: Revision, project: &str, kind: &str) -> bool {
         // Only admins may list these kinds, so only they see the events.
-        let is_access =
+        let is_access_kind =
             [Credential::KIND, Member::KIND, Session::KIND, JoinToken::KIND].contains(&kind);
-        if is_access && self.role() != Role::Admin {
+        if is_access_kind && self.role() != Role::Admin {
             return false;
         }
-        self.own_project().is_none_or(|own| {
+        self.caller_project().is_none_or(|own| {
             (project == own.as_str() && at >= self.project_created_at())
                 || (kind == Image::KIND && project.is_empty())
         })
     }
 
-    /// Whether nothing is redacted for the caller, so that [`Visible::show_event`] changes nothing.
+    /// Whether nothing is redacted for the caller, so that [`CallerView::show_event`] changes nothing.
     fn is_unredacted(&self) -> bool {
-        self.own_project().is_none() && self.role() >= Role::Operator
+        self.caller_project().is_none() && self.role() >= Role::Operator
     }
 
     /// An event as the caller may see it, with these changes.

@@ -8,12 +8,12 @@ use domain::{
 };
 use proto::{convert, v1};
 
-use super::Visible;
-use crate::api::{change::not_found, errors::Refused, find};
+use super::CallerView;
+use crate::api::{change::not_found, errors::Refused, find_by_id_or_name};
 
-impl Visible {
+impl CallerView {
     fn sees_image(&self, row: &Image) -> bool {
-        row.project.as_ref().is_none_or(|project| self.sees(project))
+        row.project.as_ref().is_none_or(|project| self.sees_project(project))
     }
 
     /// Finds an image by id, or by name as a project resolves it. Without a project, a name means a shared image.
@@ -23,7 +23,8 @@ impl Visible {
             Some(project) => state.image_in(project, &name),
             None => state.image_named(&name),
         };
-        let found = find(text, |id: ImageId| state.images.get(&id), named).map(|row| &**row);
+        let found =
+            find_by_id_or_name(text, |id: ImageId| state.images.get(&id), named).map(|row| &**row);
         let found = found.filter(|row| self.sees_image(row));
         found.ok_or_else(|| not_found("image", text).into())
     }
@@ -37,8 +38,9 @@ impl Visible {
     /// Returns the name of an upload receipt: a marker file that proves that this caller uploaded the file to a node.
     /// Without receipts, knowing a file's SHA-256 would give access to another project's upload. `None` if no receipt
     /// is needed: for cluster roles, and for files of images that the caller may use.
-    pub(in crate::api) fn receipt(&self, file: Digest) -> Option<Digest> {
-        let (Some(_), Principal::Credential(caller)) = (self.own_project(), &self.caller.principal)
+    pub(in crate::api) fn upload_receipt(&self, file: Digest) -> Option<Digest> {
+        let (Some(_), Principal::Credential(caller)) =
+            (self.caller_project(), &self.caller.principal)
         else {
             return None;
         };
@@ -59,7 +61,7 @@ impl Visible {
     }
 
     pub(super) fn redact_image(&self, image: &mut v1::Image) {
-        if let Some(own) = self.own_project() {
+        if let Some(own) = self.caller_project() {
             let id = image.id.parse::<ImageId>().ok();
             let users = self.state().vms_in(own).filter(|vm| Some(vm.image) == id);
             image.vms = u32::try_from(users.count()).unwrap_or(u32::MAX);

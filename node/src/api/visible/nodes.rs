@@ -8,16 +8,16 @@ use domain::{
     node::Node,
 };
 
-use super::Visible;
+use super::CallerView;
 
-impl Visible {
+impl CallerView {
     pub(in crate::api) fn cluster(&self) -> Option<&Cluster> {
         self.state().cluster.as_ref()
     }
 
     /// The hash chain over the applied history, up to this view's revision.
     pub(in crate::api) fn history_hash(&self) -> Digest {
-        self.view.chain()
+        self.view.history_hash()
     }
 
     /// The cluster's current protocol version.

@@ -3,10 +3,10 @@
 use domain::{id::OperationId, operation::Operation};
 use proto::{convert, v1};
 
-use super::Visible;
+use super::CallerView;
 use crate::api::{change::not_found, errors::Refused};
 
-impl Visible {
+impl CallerView {
     pub(in crate::api) fn operation(&self, text: &str) -> Result<&Operation, Refused> {
         let id: OperationId = convert::id("operation", text)?;
         let found = self.state().operations.get(&id).map(|row| &**row);
@@ -20,12 +20,12 @@ impl Visible {
     }
 
     pub(super) fn sees_operation(&self, row: &Operation) -> bool {
-        self.sees_row(row) && row.accepted >= self.project_created_at()
+        self.sees_row(row) && row.accepted_revision >= self.project_created_at()
     }
 
     /// Converts an operation. A project does not see the queue's length, which would reveal the cluster's load.
     pub(in crate::api) fn show_operation(&self, row: &Operation) -> v1::Operation {
-        match self.own_project() {
+        match self.caller_project() {
             None => convert::operation::operation_with_reason(self.state(), row),
             Some(_) => {
                 let mut operation = convert::operation::operation_for_project(self.state(), row);

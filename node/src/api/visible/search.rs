@@ -24,7 +24,7 @@ use domain::{
 use newtype_uuid::{TypedUuid, TypedUuidKind};
 use proto::v1::SearchHit;
 
-use super::Visible;
+use super::CallerView;
 
 /// The prefix and the hits so far.
 struct Hits<'q> {
@@ -63,7 +63,7 @@ fn first_id<K: TypedUuidKind>(prefix: &str) -> Option<TypedUuid<K>> {
     is_id.then(|| format!("{digits:0<32}").parse().ok()).flatten()
 }
 
-impl Visible {
+impl CallerView {
     /// Returns up to `max_hits` objects of each kind whose name or id has this lower-case prefix.
     pub(in crate::api) fn search(&self, prefix: &str, max_hits: usize) -> Vec<SearchHit> {
         let mut hits = Hits { prefix, max_hits, found: Vec::new() };
@@ -71,7 +71,7 @@ impl Visible {
         let first = Name::new(prefix).ok();
         let phase = |vm: &Vm| state.phase(vm).as_str();
 
-        let named = self.projects().flat_map(|project| {
+        let by_name = self.projects().flat_map(|project| {
             let rows = first.clone().map(|first| self.vms_from(&project.name, Some(first)));
             rows.into_iter().flatten().take_while(move |vm| vm.name.as_str().starts_with(prefix))
         });
@@ -80,10 +80,10 @@ impl Visible {
         let by_id = by_id.take_while(|vm| vm.id.to_string().starts_with(prefix));
         // Skip VMs that were already found by name.
         let is_new = |vm: &&Vm| !vm.name.as_str().starts_with(prefix) && self.sees_row(*vm);
-        let vms = named.chain(by_id.filter(is_new));
+        let vms = by_name.chain(by_id.filter(is_new));
         hits.add(Vm::KIND, vms.map(|vm| (Some(&vm.project), vm.name.as_str(), vm.id, phase(vm))));
 
-        let named = self.projects().flat_map(|project| {
+        let by_name = self.projects().flat_map(|project| {
             let rows = first.clone().map(|first| state.volumes_from(&project.name, first));
             let rows = rows.into_iter().flatten();
             rows.take_while(move |row| row.name.as_str().starts_with(prefix))
@@ -94,7 +94,7 @@ impl Visible {
         let by_id = by_id.take_while(|row| row.id.to_string().starts_with(prefix));
         let is_new =
             |row: &&Arc<Volume>| !row.name.as_str().starts_with(prefix) && self.sees_row(&***row);
-        let volumes = named.chain(by_id.filter(is_new));
+        let volumes = by_name.chain(by_id.filter(is_new));
         hits.add(Volume::KIND, volumes.map(|it| (Some(&it.project), it.name.as_str(), it.id, "")));
 
         let images = self.images();
@@ -105,8 +105,8 @@ impl Visible {
         let locks = self.projects().flat_map(|project| {
             let from = first.clone().map(|first| (project.name.clone(), first));
             let rows = from.map(|from| state.locks.range(from..)).into_iter().flatten();
-            rows.take_while(move |((of, name), _)| {
-                *of == project.name && name.as_str().starts_with(prefix)
+            rows.take_while(move |((lock_project, name), _)| {
+                *lock_project == project.name && name.as_str().starts_with(prefix)
             })
         });
         let locks =
@@ -127,7 +127,7 @@ impl Visible {
             let rows = rows.map(|row| (row.scope.project(), row.name.as_str(), row.id, ""));
             hits.add(Credential::KIND, rows);
         }
-        if self.own_project().is_none() {
+        if self.caller_project().is_none() {
             self.search_cluster(&mut hits);
         }
         hits.found

@@ -10,14 +10,16 @@ use domain::{
 };
 use proto::{convert, v1};
 
-use super::Visible;
-use crate::api::{change::not_found, errors::Refused, find, search_terms::SearchTerms};
+use super::CallerView;
+use crate::api::{
+    change::not_found, errors::Refused, find_by_id_or_name, search_terms::SearchTerms,
+};
 
-impl Visible {
+impl CallerView {
     /// A VM by its name in a project, or by its id.
     pub(in crate::api) fn vm(&self, project: &str, text: &str) -> Result<&Vm, Refused> {
         let project = self.project(project)?;
-        let found = find(
+        let found = find_by_id_or_name(
             text,
             |id: VmId| self.vm_by_id(id).filter(|vm| vm.project == project),
             |name| self.vm_named(&project, &name),
@@ -34,7 +36,7 @@ impl Visible {
 
     /// Resolves a project name or `-`. `None` means all projects, for a cluster role.
     pub(in crate::api) fn project_or_all(&self, text: &str) -> Result<Option<Name>, Refused> {
-        if text == "-" { Ok(self.own_project().cloned()) } else { self.project(text).map(Some) }
+        if text == "-" { Ok(self.caller_project().cloned()) } else { self.project(text).map(Some) }
     }
 
     pub(in crate::api) fn vm_by_id(&self, id: VmId) -> Option<&Vm> {

@@ -2,14 +2,14 @@
 
 use domain::operation::Kind;
 
-use super::{Before, Drains, HOSTS, TARGETS, Trial, targets};
+use super::{DrainSuite, HOSTS, RequestedOperation, TARGETS, Trial, targets};
 use crate::{
-    fault_env::{NODES, all, host_name},
+    fault_env::{NODES, host_name, run_concurrently},
     migration::host,
     scripted::{Fault, until},
 };
 
-impl Drains {
+impl DrainSuite {
     /// Stops a node and powers off its hosts while driver calls are blocked. Depending on the trial, that loses the
     /// migration's source, its target, or only the leader.
     pub(super) async fn lose_node(
@@ -62,15 +62,19 @@ impl Drains {
             self.drain(matching(Kind::Restore).map(|(trial, _)| trial)).await;
             let drains = matching(Kind::Drain).map(|(trial, _)| trial).collect();
             requested.extend(
-                all(drains, async |trial| (trial, self.request_operation(trial).await)).await,
+                run_concurrently(drains, async |trial| {
+                    (trial, self.request_operation(trial).await)
+                })
+                .await,
             );
         }
         let restores = all_trials.iter().filter(|trial| trial.kind == Kind::Restore).collect();
         requested.extend(
-            all(restores, async |trial| (trial, self.request_operation(trial).await)).await,
+            run_concurrently(restores, async |trial| (trial, self.request_operation(trial).await))
+                .await,
         );
         self.env.set_schedulable(&targets(), |_| true).await;
-        let requested: Vec<(Trial, Before)> =
+        let requested: Vec<(Trial, RequestedOperation)> =
             requested.into_iter().map(|(trial, before)| (trial.clone(), before)).collect();
 
         self.env.lab.cluster.stop_node(lost).await;
@@ -87,7 +91,8 @@ impl Drains {
         }
         self.env.lab.cluster.start_node(lost).await.unwrap();
         let this = &*self;
-        all(requested, async |(trial, before)| this.check(&trial, &before).await).await;
+        run_concurrently(requested, async |(trial, before)| this.check(&trial, &before).await)
+            .await;
         this.delete_vms(&all_trials).await;
     }
 }

@@ -95,7 +95,7 @@ impl Target {
     }
 
     /// The response as text, with the names from the request masked.
-    pub(super) fn without_echo(&self, response: &Reply) -> String {
+    pub(super) fn mask_names(&self, response: &Reply) -> String {
         let mut text = match response {
             Reply::Done(response) => response.to_string(),
             Reply::Refused { code, reason, message, fields } => {

@@ -36,7 +36,7 @@ fn the_api_is_documented() {
         }
         for (field, property) in schema["properties"].as_object().into_iter().flatten() {
             let text = property["description"].as_str().unwrap_or_default();
-            writeln!(page, "- `{field}`: {}. {text}", kind(property)).unwrap();
+            writeln!(page, "- `{field}`: {}. {text}", type_name(property)).unwrap();
         }
     }
     let lines: Vec<&str> = page.lines().map(str::trim_end).collect();
@@ -55,15 +55,15 @@ fn role(access: &Value) -> String {
 }
 
 /// A property's type, as the page shows it.
-fn kind(property: &Value) -> String {
+fn type_name(property: &Value) -> String {
     let reference = property["$ref"].as_str().or_else(|| property["allOf"][0]["$ref"].as_str());
     if let Some(reference) = reference {
         let name = reference.rsplit('.').next().unwrap();
         return format!("[{name}](#{})", name.to_lowercase());
     }
     match property["type"].as_str() {
-        Some("array") => format!("list of {}", kind(&property["items"])),
-        Some("object") => format!("map to {}", kind(&property["additionalProperties"])),
+        Some("array") => format!("list of {}", type_name(&property["items"])),
+        Some("object") => format!("map to {}", type_name(&property["additionalProperties"])),
         Some("string") => match property["format"].as_str() {
             Some(format @ ("uint64" | "int64")) => format.to_owned(),
             Some(_) | None => "text".to_owned(),

@@ -29,156 +29,168 @@ const INTERNAL: [&str; 16] = [
 /// The label and the limit of each row of the page.
 fn rows() -> Vec<(&'static str, String)> {
     vec![
-        ("VMs", count(limit::VMS_MAX)),
-        ("volumes", count(limit::VOLUMES_MAX)),
-        ("snapshots", count(limit::SNAPSHOTS_MAX)),
-        ("hosts", count(limit::HOSTS_MAX)),
-        ("nodes", count(limit::NODES_MAX)),
-        ("images", count(limit::IMAGES_MAX)),
-        ("nodes that keep a copy of an image", count(limit::IMAGE_COPIES)),
-        ("projects", count(limit::PROJECTS_MAX)),
-        ("credentials", count(limit::CREDENTIALS_MAX)),
+        ("VMs", format_count(limit::VMS_MAX)),
+        ("volumes", format_count(limit::VOLUMES_MAX)),
+        ("snapshots", format_count(limit::SNAPSHOTS_MAX)),
+        ("hosts", format_count(limit::HOSTS_MAX)),
+        ("nodes", format_count(limit::NODES_MAX)),
+        ("images", format_count(limit::IMAGES_MAX)),
+        ("nodes that keep a copy of an image", format_count(limit::IMAGE_COPIES)),
+        ("projects", format_count(limit::PROJECTS_MAX)),
+        ("credentials", format_count(limit::CREDENTIALS_MAX)),
         (
             "VMs, volumes, snapshots, images, credentials, members and locks that one project's users create",
             format!("{} % of each", limit::PROJECT_SHARE_PERCENT),
         ),
-        ("size of a secret", size(limit::SECRET_BYTES_MAX)),
-        ("browsers signed in with one credential", count(limit::SESSIONS_OF_CREDENTIAL_MAX)),
-        ("time until an unused session ends", time(limit::SESSION_IDLE_MS)),
-        ("time to sign in with a code", time(limit::SESSION_CODE_MS)),
-        ("issuers", count(limit::ISSUERS_MAX)),
-        ("members, people and groups with a role", count(limit::MEMBERS_MAX)),
-        ("time that people are signed in", time(limit::LOGIN_MS)),
-        ("sign-ins of one person that are remembered", count(limit::LOGINS_OF_USER_MAX)),
-        ("time that an ended sign-in is remembered", time(limit::LOGIN_KEPT_MS)),
-        ("time of emergency access", time(limit::EMERGENCY_MS)),
-        ("join tokens", count(limit::TOKENS_MAX)),
-        ("migration policies", count(limit::MIGRATION_POLICIES_MAX)),
-        ("rows in one change", count(limit::BATCH_MAX)),
-        ("size of one change", size(limit::COMMAND_BYTES_MAX)),
-        ("remembered requests", count(limit::REQUESTS_MAX)),
-        ("time a request is remembered", time(limit::REQUEST_WINDOW_MS)),
-        ("events kept for watches and `event list`", count(limit::EVENTS_MAX)),
-        ("their size", size(limit::EVENT_BYTES_MAX)),
-        ("time that new events are kept beyond that size", time(limit::EVENT_GRACE_MS)),
-        ("their size including those", size(limit::EVENT_BURST_BYTES_MAX)),
+        ("size of a secret", format_size(limit::SECRET_BYTES_MAX)),
+        (
+            "browsers signed in with one credential",
+            format_count(limit::SESSIONS_PER_CREDENTIAL_MAX),
+        ),
+        ("time until an unused session ends", format_time(limit::SESSION_IDLE_MS)),
+        ("time to sign in with a code", format_time(limit::SESSION_CODE_TTL_MS)),
+        ("issuers", format_count(limit::ISSUERS_MAX)),
+        ("members, people and groups with a role", format_count(limit::MEMBERS_MAX)),
+        ("time that people are signed in", format_time(limit::LOGIN_TTL_MS)),
+        ("sign-ins of one person that are remembered", format_count(limit::LOGINS_PER_USER_MAX)),
+        ("time that an ended sign-in is remembered", format_time(limit::LOGIN_RETENTION_MS)),
+        ("time of emergency access", format_time(limit::EMERGENCY_TTL_MS)),
+        ("join tokens", format_count(limit::TOKENS_MAX)),
+        ("migration policies", format_count(limit::MIGRATION_POLICIES_MAX)),
+        ("rows in one change", format_count(limit::BATCH_MAX)),
+        ("size of one change", format_size(limit::COMMAND_BYTES_MAX)),
+        ("remembered requests", format_count(limit::REQUESTS_MAX)),
+        ("time a request is remembered", format_time(limit::REQUEST_WINDOW_MS)),
+        ("events kept for watches and `event list`", format_count(limit::EVENTS_MAX)),
+        ("their size", format_size(limit::EVENT_BYTES_MAX)),
+        ("time that new events are kept beyond that size", format_time(limit::EVENT_GRACE_MS)),
+        ("their size including those", format_size(limit::EVENT_BURST_BYTES_MAX)),
         // Operations.
-        ("unfinished operations", count(limit::OPERATIONS_OPEN_MAX)),
-        ("finished operations that are kept", count(limit::OPERATIONS_KEPT_MAX)),
-        ("time for an operation", set(Key::OperationDeadlineMs)),
-        ("transient failures of an operation", set(Key::OperationRetries)),
-        ("VM operations that run at once", set(Key::VmOperationsWorkers)),
-        ("VM operations when many wait", set(Key::VmOperationsWorkersMax)),
-        ("VM operations that wait", set(Key::VmOperationsQueuedMax)),
-        ("probes that wait", set(Key::ProbesQueuedMax)),
-        ("time for a probe", set(Key::ProbeDeadlineMs)),
-        ("time for a drain or a restore", set(Key::DrainDeadlineMs)),
+        ("unfinished operations", format_count(limit::OPERATIONS_OPEN_MAX)),
+        ("finished operations that are kept", format_count(limit::OPERATIONS_KEPT_MAX)),
+        ("time for an operation", format_setting(Key::OperationDeadlineMs)),
+        ("transient failures of an operation", format_setting(Key::OperationRetries)),
+        ("VM operations that run at once", format_setting(Key::VmOperationsWorkers)),
+        ("VM operations when many wait", format_setting(Key::VmOperationsWorkersMax)),
+        ("VM operations that wait", format_setting(Key::VmOperationsQueuedMax)),
+        ("probes that wait", format_setting(Key::ProbesQueuedMax)),
+        ("time for a probe", format_setting(Key::ProbeDeadlineMs)),
+        ("time for a drain or a restore", format_setting(Key::DrainDeadlineMs)),
         // Migrations.
-        ("migrations that run at once", set(Key::MigrationsWorkers)),
-        ("migrations when many wait", set(Key::MigrationsWorkersMax)),
-        ("migrations to and from one host", set(Key::MigrationsPerHost)),
-        ("migrations that wait", set(Key::MigrationsQueuedMax)),
-        ("time for a migration", set(Key::MigrationDeadlineMs)),
-        ("more time for each GiB", set(Key::MigrationDeadlineMsPerGib)),
-        ("downtime that can be allowed", time(limit::DOWNTIME_MS_MAX)),
-        ("passes without progress that a policy can allow", count(limit::MIGRATION_ROUNDS_MAX)),
-        ("connections for one guest's memory", count(limit::MIGRATION_CONNECTIONS_MAX)),
+        ("migrations that run at once", format_setting(Key::MigrationsWorkers)),
+        ("migrations when many wait", format_setting(Key::MigrationsWorkersMax)),
+        ("migrations to and from one host", format_setting(Key::MigrationsPerHost)),
+        ("migrations that wait", format_setting(Key::MigrationsQueuedMax)),
+        ("time for a migration", format_setting(Key::MigrationDeadlineMs)),
+        ("more time for each GiB", format_setting(Key::MigrationDeadlineMsPerGib)),
+        ("downtime that can be allowed", format_time(limit::DOWNTIME_MS_MAX)),
+        (
+            "passes without progress that a policy can allow",
+            format_count(limit::MIGRATION_ROUNDS_MAX),
+        ),
+        ("connections for one guest's memory", format_count(limit::MIGRATION_CONNECTIONS_MAX)),
         // Locks.
-        ("locks that are held", count(limit::LOCKS_MAX)),
-        ("callers that wait for one lock", count(limit::LOCK_WAITERS_MAX)),
+        ("locks that are held", format_count(limit::LOCKS_MAX)),
+        ("callers that wait for one lock", format_count(limit::LOCK_WAITERS_MAX)),
         (
             "time from a grant or renewal",
-            range(time(limit::LOCK_TTL_MS_MIN), time(limit::LOCK_TTL_MS_MAX)),
+            range(format_time(limit::LOCK_TTL_MS_MIN), format_time(limit::LOCK_TTL_MS_MAX)),
         ),
-        ("time to wait for a lock", time(limit::LOCK_WAIT_MS_MAX)),
-        ("name of an owner", size(limit::LOCK_OWNER_BYTES_MAX)),
+        ("time to wait for a lock", format_time(limit::LOCK_WAIT_MS_MAX)),
+        ("name of an owner", format_size(limit::LOCK_OWNER_BYTES_MAX)),
         // Alerts.
-        ("alert rules", count(limit::ALERT_RULES_MAX)),
-        ("alerts", count(limit::ALERTS_MAX)),
-        ("alerts of one rule", count(limit::ALERTS_OF_RULE_MAX)),
-        ("silences", count(limit::SILENCES_MAX)),
-        ("time of a silence", time(limit::SILENCE_MS_MAX)),
-        ("time until an alert fires", time(limit::ALERT_FOR_MS_MAX)),
+        ("alert rules", format_count(limit::ALERT_RULES_MAX)),
+        ("alerts", format_count(limit::ALERTS_MAX)),
+        ("alerts of one rule", format_count(limit::ALERTS_PER_RULE_MAX)),
+        ("silences", format_count(limit::SILENCES_MAX)),
+        ("time of a silence", format_time(limit::SILENCE_MS_MAX)),
+        ("time until an alert fires", format_time(limit::ALERT_FOR_MS_MAX)),
         (
             "period of a rule with `--rises`",
-            range(time(limit::ALERT_WITHIN_MS_MIN), time(limit::ALERT_WITHIN_MS_MAX)),
+            range(format_time(limit::ALERT_WITHIN_MS_MIN), format_time(limit::ALERT_WITHIN_MS_MAX)),
         ),
-        ("time a resolved alert is kept", time(limit::ALERT_KEPT_MS)),
-        ("summary of a rule, reason of a silence", size(limit::ALERT_SUMMARY_BYTES_MAX)),
+        ("time a resolved alert is kept", format_time(limit::ALERT_RETENTION_MS)),
+        ("summary of a rule, reason of a silence", format_size(limit::ALERT_SUMMARY_BYTES_MAX)),
         // A VM.
-        ("virtual CPUs", range(count(1), count(limit::VCPUS_MAX))),
+        ("virtual CPUs", range(format_count(1), format_count(limit::VCPUS_MAX))),
         ("memory", range(mib(limit::MEMORY_MIB_MIN), mib(limit::MEMORY_MIB_MAX))),
         ("a disk", range(mib(1), mib(limit::DISK_MIB_MAX))),
-        ("additional disks", count(limit::DISKS_MAX)),
-        ("volumes of a VM", count(limit::VOLUMES_OF_VM_MAX)),
-        ("volumes that a host copies at a time", count(limit::COPIES_OF_HOST_MAX)),
-        ("snapshots of a VM", count(limit::SNAPSHOTS_OF_VM_MAX)),
-        ("time that a rollback keeps what it replaces", time(limit::REPLACED_KEPT_MS)),
-        ("network cards", count(limit::NICS_MAX)),
-        ("labels", count(limit::LABELS_MAX)),
-        ("a label's value", size(limit::LABEL_VALUE_BYTES_MAX)),
-        ("cloud-init user data", size(limit::USER_DATA_BYTES_MAX)),
-        ("cloud-init network configuration", size(limit::NETWORK_CONFIG_BYTES_MAX)),
-        ("name of a CPU model", size(limit::CPU_BYTES_MAX)),
-        ("addition to the kernel command line", size(limit::CMDLINE_BYTES_MAX)),
-        ("VMs in `failover_after`", count(limit::FAILOVER_AFTER_MAX)),
-        ("pause before a crashed guest is restarted", time(limit::RESTART_DELAY_MS_MAX)),
-        ("running time that resets the pause", time(limit::RESTART_BACKOFF_RESET_MS)),
-        ("time to shut down", set(Key::StopGraceMs)),
+        ("additional disks", format_count(limit::DISKS_MAX)),
+        ("volumes of a VM", format_count(limit::VOLUMES_PER_VM_MAX)),
+        ("volumes that a host copies at a time", format_count(limit::COPIES_PER_HOST_MAX)),
+        ("snapshots of a VM", format_count(limit::SNAPSHOTS_PER_VM_MAX)),
+        (
+            "time that a rollback keeps what it replaces",
+            format_time(limit::REPLACED_DISKS_RETENTION_MS),
+        ),
+        ("network cards", format_count(limit::NICS_MAX)),
+        ("labels", format_count(limit::LABELS_MAX)),
+        ("a label's value", format_size(limit::LABEL_VALUE_BYTES_MAX)),
+        ("cloud-init user data", format_size(limit::USER_DATA_BYTES_MAX)),
+        ("cloud-init network configuration", format_size(limit::NETWORK_CONFIG_BYTES_MAX)),
+        ("name of a CPU model", format_size(limit::CPU_MODEL_BYTES_MAX)),
+        ("addition to the kernel command line", format_size(limit::CMDLINE_BYTES_MAX)),
+        ("VMs in `failover_after`", format_count(limit::FAILOVER_AFTER_MAX)),
+        ("pause before a crashed guest is restarted", format_time(limit::RESTART_DELAY_MS_MAX)),
+        ("running time that resets the pause", format_time(limit::RESTART_BACKOFF_RESET_MS)),
+        ("time to shut down", format_setting(Key::StopGraceMs)),
         // Rented machines.
-        ("providers", count(limit::PROVIDERS_MAX)),
-        ("regions of all providers", count(limit::REGIONS_MAX)),
-        ("machine types of a region", count(limit::OFFERS_MAX)),
-        ("images with a name of their own in a region", count(limit::MAPPED_IMAGES_MAX)),
+        ("providers", format_count(limit::PROVIDERS_MAX)),
+        ("regions of all providers", format_count(limit::REGIONS_MAX)),
+        ("machine types of a region", format_count(limit::OFFERS_MAX)),
+        ("images with a name of their own in a region", format_count(limit::MAPPED_IMAGES_MAX)),
         (
             "correction of a provider's list prices",
             format!("{} to {} %", limit::PRICE_PERCENT_MIN, limit::PRICE_PERCENT_MAX),
         ),
         (
             "price of a US dollar in the cluster's currency",
-            count(limit::DOLLAR_MICROS_MAX / 1_000_000),
+            format_count(limit::DOLLAR_MICROS_MAX / 1_000_000),
         ),
         (
             "name of an account, region, zone, machine type or image there",
-            size(limit::EXTERNAL_NAME_BYTES_MAX),
+            format_size(limit::EXTERNAL_NAME_BYTES_MAX),
         ),
         (
             "slowest upload of an image",
-            format!("{}/s on average", size(limit::UPLOAD_BYTES_PER_S_MIN)),
+            format!("{}/s on average", format_size(limit::UPLOAD_BYTES_PER_S_MIN)),
         ),
         (
             "pause after a cloud has run out of a machine type",
-            range(time(limit::TYPE_BACKOFF_MS_MIN), time(limit::TYPE_BACKOFF_MS_MAX)),
+            range(format_time(limit::TYPE_BACKOFF_MS_MIN), format_time(limit::TYPE_BACKOFF_MS_MAX)),
         ),
         (
             "pause after a quota at a cloud, or a zone's addresses, are used up",
-            range(time(limit::QUOTA_BACKOFF_MS_MIN), time(limit::QUOTA_BACKOFF_MS_MAX)),
+            range(
+                format_time(limit::QUOTA_BACKOFF_MS_MIN),
+                format_time(limit::QUOTA_BACKOFF_MS_MAX),
+            ),
         ),
         // Texts.
-        ("problems in one error", count(limit::VIOLATIONS_MAX)),
-        ("a problem's field, and its description", size(limit::VIOLATION_BYTES_MAX)),
-        ("other free text", size(limit::TEXT_BYTES_MAX)),
+        ("problems in one error", format_count(limit::VIOLATIONS_MAX)),
+        ("a problem's field, and its description", format_size(limit::VIOLATION_BYTES_MAX)),
+        ("other free text", format_size(limit::TEXT_BYTES_MAX)),
         // The API.
-        ("open streams of changes on one node", count(limit::CHANGE_STREAMS_MAX)),
-        ("open watches on one node", count(limit::WATCHES_MAX)),
-        ("uploads to one node at once", count(limit::UPLOADS_MAX)),
+        ("open streams of changes on one node", format_count(limit::CHANGE_STREAMS_MAX)),
+        ("open watches on one node", format_count(limit::WATCHES_MAX)),
+        ("uploads to one node at once", format_count(limit::UPLOADS_MAX)),
         (
             "of each of these three, with the credentials of one project",
             format!("1/{}", limit::NODE_SHARES),
         ),
         // Nodes and hosts.
-        ("voters", set(Key::VotersMax)),
-        ("usage of a node's data disk", set(Key::DiskFullPercent)),
-        ("a host's lease", set(Key::HostLeaseTtlMs)),
-        ("absence that a node can announce", time(limit::ABSENCE_MS_MAX)),
-        ("time until a host is fenced", set(Key::FencingAfterMs)),
-        ("VMs that fail over at once", set(Key::FailoversParallel)),
-        ("storage pools of a host", count(limit::HOST_POOLS_MAX)),
-        ("disk space booked in a storage pool", set(Key::PoolOvercommitPercent)),
-        ("CPU models of a host", count(limit::HOST_CPUS_MAX)),
-        ("IP addresses of a guest", count(limit::ADDRESSES_MAX)),
-        ("a call to a driver", time(limit::DRIVER_CALL_MS_MAX)),
-        ("clock difference between leader and most nodes", time(limit::CLOCK_SKEW_MS_MAX)),
+        ("voters", format_setting(Key::VotersMax)),
+        ("usage of a node's data disk", format_setting(Key::DiskFullPercent)),
+        ("a host's lease", format_setting(Key::HostLeaseTtlMs)),
+        ("absence that a node can announce", format_time(limit::ABSENCE_MS_MAX)),
+        ("time until a host is fenced", format_setting(Key::FencingAfterMs)),
+        ("VMs that fail over at once", format_setting(Key::FailoversParallel)),
+        ("storage pools of a host", format_count(limit::HOST_POOLS_MAX)),
+        ("disk space booked in a storage pool", format_setting(Key::PoolOvercommitPercent)),
+        ("CPU models of a host", format_count(limit::HOST_CPUS_MAX)),
+        ("IP addresses of a guest", format_count(limit::ADDRESSES_MAX)),
+        ("a call to a driver", format_time(limit::DRIVER_CALL_MS_MAX)),
+        ("clock difference between leader and most nodes", format_time(limit::CLOCK_SKEW_MS_MAX)),
     ]
 }
 
@@ -206,11 +218,11 @@ fn limits_are_documented() {
     );
 }
 
-fn count(number: impl TryInto<u64>) -> String {
+fn format_count(number: impl TryInto<u64>) -> String {
     let number = number.try_into().ok().unwrap();
     match number {
         0..1_000 => number.to_string(),
-        _ => format!("{},{:03}", count(number / 1_000), number % 1_000),
+        _ => format!("{},{:03}", format_count(number / 1_000), number % 1_000),
     }
 }
 
@@ -219,10 +231,10 @@ fn in_largest_unit(number: u64, units: &[(u64, &str)]) -> String {
     let unit = units.iter().find(|(unit, _)| number >= *unit && number.is_multiple_of(*unit));
     let (unit, name) = unit.unwrap_or(&(1, ""));
     let plural = if *name == "day" && number > *unit { "s" } else { "" };
-    format!("{} {name}{plural}", count(number / unit))
+    format!("{} {name}{plural}", format_count(number / unit))
 }
 
-fn time(ms: impl TryInto<u64>) -> String {
+fn format_time(ms: impl TryInto<u64>) -> String {
     const UNITS: [(u64, &str); 5] =
         [(86_400_000, "day"), (3_600_000, "h"), (60_000, "min"), (1_000, "s"), (1, "ms")];
     match ms.try_into().ok().unwrap() {
@@ -231,14 +243,14 @@ fn time(ms: impl TryInto<u64>) -> String {
     }
 }
 
-fn size(bytes: impl TryInto<u64>) -> String {
+fn format_size(bytes: impl TryInto<u64>) -> String {
     const UNITS: [(u64, &str); 5] =
         [(1 << 40, "TiB"), (1 << 30, "GiB"), (1 << 20, "MiB"), (1 << 10, "KiB"), (1, "bytes")];
     in_largest_unit(bytes.try_into().ok().unwrap(), &UNITS)
 }
 
 fn mib(mib: u32) -> String {
-    size(u64::from(mib) << 20)
+    format_size(u64::from(mib) << 20)
 }
 
 fn range(min: String, max: String) -> String {
@@ -246,12 +258,12 @@ fn range(min: String, max: String) -> String {
 }
 
 /// Formats a setting's default, name and bounds.
-fn set(key: Key) -> String {
+fn format_setting(key: Key) -> String {
     let setting = key.definition();
     let value = |value: u64| match setting.name {
-        name if name.contains("-ms") => time(value),
+        name if name.contains("-ms") => format_time(value),
         name if name.ends_with("-percent") => format!("{value} %"),
-        _ => count(value),
+        _ => format_count(value),
     };
     let (default, min, max) = (value(setting.default), value(setting.min), value(setting.max));
     format!("{default}; `{}`, {min} to {max}", setting.name)

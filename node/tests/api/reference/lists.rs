@@ -18,37 +18,37 @@ use serde_json::Value;
 fn comments_list_every_value() {
     let classes = Class::ALL.map(Class::as_str);
     let roles = Role::ALL.map(Role::as_str);
-    let mut schedules = names::<Schedule>();
+    let mut schedules = variant_names::<Schedule>();
     // A derived value: a draining host that has no VM left.
     schedules.push("drained".to_owned());
     let table = [
-        ("Vm.phase", listed(Phase::ALL.map(Phase::as_str))),
-        ("VmSpec.runPolicy", listed(names::<RunPolicy>())),
-        ("VmSpec.failover", listed(names::<Failover>())),
-        ("PlacementRules.scoring", listed(names::<Scoring>())),
-        ("Operation.kind", listed(Kind::ALL.map(Kind::as_str))),
-        ("Operation.status", listed(Status::ALL.map(Status::as_str))),
-        ("Operation.class", listed(classes)),
-        ("Queue.class", listed(classes)),
-        ("Queue.urgency", listed(Class::ALL.map(Class::urgency))),
-        ("MigrationPolicy.whenSilent", listed(OnNoResponse::ALL.map(OnNoResponse::as_str))),
-        ("Host.status", listed(names::<host::Status>())),
-        ("Host.schedule", listed(schedules)),
-        ("Host.fencing", listed(names::<Fencing>())),
-        ("Host.ended", listed(names::<Evidence>())),
-        ("Host.capabilities", listed(Capability::ALL.map(Capability::as_str))),
-        ("ImageFile.part", listed(names::<FileKind>())),
-        ("Credential.role", listed(roles)),
-        ("Session.role", listed(roles)),
-        ("Member.role", listed(roles)),
-        ("CreateCredentialRequest.role", listed(roles)),
-        ("AlertRule.severity", listed(Severity::ALL.map(Severity::as_str))),
-        ("AlertRule.test", listed(names::<RuleCondition>())),
-        ("Alert.severity", listed(Severity::ALL.map(Severity::as_str))),
-        ("Alert.of", listed(names::<Subject>())),
-        ("Alert.state", listed(names::<AlertState>())),
-        ("Alert.told", listed(names::<NotifiedState>())),
-        ("Change.kind", listed(kinds())),
+        ("Vm.phase", join_with_or(Phase::ALL.map(Phase::as_str))),
+        ("VmSpec.runPolicy", join_with_or(variant_names::<RunPolicy>())),
+        ("VmSpec.failover", join_with_or(variant_names::<Failover>())),
+        ("PlacementRules.scoring", join_with_or(variant_names::<Scoring>())),
+        ("Operation.kind", join_with_or(Kind::ALL.map(Kind::as_str))),
+        ("Operation.status", join_with_or(Status::ALL.map(Status::as_str))),
+        ("Operation.class", join_with_or(classes)),
+        ("Queue.class", join_with_or(classes)),
+        ("Queue.urgency", join_with_or(Class::ALL.map(Class::urgency))),
+        ("MigrationPolicy.whenSilent", join_with_or(OnNoResponse::ALL.map(OnNoResponse::as_str))),
+        ("Host.status", join_with_or(variant_names::<host::Status>())),
+        ("Host.schedule", join_with_or(schedules)),
+        ("Host.fencing", join_with_or(variant_names::<Fencing>())),
+        ("Host.ended", join_with_or(variant_names::<Evidence>())),
+        ("Host.capabilities", join_with_or(Capability::ALL.map(Capability::as_str))),
+        ("ImageFile.part", join_with_or(variant_names::<FileKind>())),
+        ("Credential.role", join_with_or(roles)),
+        ("Session.role", join_with_or(roles)),
+        ("Member.role", join_with_or(roles)),
+        ("CreateCredentialRequest.role", join_with_or(roles)),
+        ("AlertRule.severity", join_with_or(Severity::ALL.map(Severity::as_str))),
+        ("AlertRule.test", join_with_or(variant_names::<RuleCondition>())),
+        ("Alert.severity", join_with_or(Severity::ALL.map(Severity::as_str))),
+        ("Alert.of", join_with_or(variant_names::<Subject>())),
+        ("Alert.state", join_with_or(variant_names::<AlertState>())),
+        ("Alert.told", join_with_or(variant_names::<NotifiedState>())),
+        ("Change.kind", join_with_or(kinds())),
     ];
     let document: Value = serde_json::from_str(proto::OPENAPI).unwrap();
     let schemas = &document["components"]["schemas"];
@@ -59,20 +59,20 @@ fn comments_list_every_value() {
         assert!(text.contains(&values), "the comment of {field} must list: {values}\n{text}");
         if let Some(words) = words.as_array() {
             let words: Vec<&str> = words.iter().map(|word| word.as_str().unwrap()).collect();
-            assert_eq!(listed(words), values, "the enum values of {field}");
+            assert_eq!(join_with_or(words), values, "the enum values of {field}");
         }
     }
 }
 
 /// `a, b or c`.
-fn listed(values: impl IntoIterator<Item = impl Into<String>>) -> String {
+fn join_with_or(values: impl IntoIterator<Item = impl Into<String>>) -> String {
     let mut values: Vec<String> = values.into_iter().map(Into::into).collect();
     let last = values.pop().unwrap();
     format!("{} or {last}", values.join(", "))
 }
 
 /// The names of an enum's variants, taken from serde's error about an unknown one.
-fn names<E: DeserializeOwned>() -> Vec<String> {
+fn variant_names<E: DeserializeOwned>() -> Vec<String> {
     let refusal = serde_json::from_str::<E>("\"?\"").err().unwrap().to_string();
     let (_, expected) = refusal.split_once("expected ").unwrap();
     expected.split('`').skip(1).step_by(2).map(str::to_owned).collect()

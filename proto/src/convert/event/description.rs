@@ -49,7 +49,7 @@ impl DeletedNames {
 /// Whether it deletes an object whose name has to be looked up.
 fn needs_name_lookup(event: &Event, change: &Change) -> bool {
     if let Change::Vm(Row::Delete(id)) = change {
-        return vm_in(event, *id).is_none();
+        return vm_name_in_event(event, *id).is_none();
     }
     // These have no name of their own.
     let is_anonymous = matches!(
@@ -65,7 +65,7 @@ fn needs_name_lookup(event: &Event, change: &Change) -> bool {
 }
 
 /// The VM's project and name, taken from an operation in the same event.
-fn vm_in(event: &Event, vm: VmId) -> Option<(&str, &str)> {
+fn vm_name_in_event(event: &Event, vm: VmId) -> Option<(&str, &str)> {
     event.changes.iter().find_map(|change| {
         let Change::Operation(Row::Put(row)) = change else { return None };
         let Subject::Vm { id, project, name } = &row.subject else { return None };
@@ -82,19 +82,19 @@ pub fn name_of<'a>(
     change: &'a Change,
 ) -> (&'a str, &'a str) {
     if let Change::Vm(Row::Delete(id)) = change
-        && let Some(found) = vm_in(event, *id)
+        && let Some(found) = vm_name_in_event(event, *id)
     {
         return found;
     }
     if let Change::Instance(Row::Put(instance)) = change {
         let vm = state.vms.get(&instance.vm);
         let found = vm.map(|vm| (vm.project.as_str(), vm.name.as_str()));
-        return found.or_else(|| vm_in(event, instance.vm)).unwrap_or_default();
+        return found.or_else(|| vm_name_in_event(event, instance.vm)).unwrap_or_default();
     }
     let name = if let RowKey::Session((credential, _)) = change.key() {
         state.credentials.get(&credential).map_or("", |row| row.name.as_str())
-    } else if let Change::Alert(Row::Delete((_, of))) = change {
-        alert_subject_name(state, *of)
+    } else if let Change::Alert(Row::Delete((_, subject))) = change {
+        alert_subject_name(state, *subject)
     } else {
         change.name().unwrap_or_else(|| names.get(change))
     };
@@ -102,8 +102,8 @@ pub fn name_of<'a>(
 }
 
 /// The name of an alert's subject, if that still exists.
-fn alert_subject_name(state: &State, of: AlertSubject) -> &str {
-    let name = match of {
+fn alert_subject_name(state: &State, subject: AlertSubject) -> &str {
+    let name = match subject {
         AlertSubject::Node(id) => state.nodes.get(&id).map(|row| &row.name),
         AlertSubject::Host(id) => state.hosts.get(&id).map(|row| &row.name),
         AlertSubject::Vm(id) => state.vms.get(&id).map(|row| &row.name),
@@ -117,28 +117,30 @@ fn alert_subject_name(state: &State, of: AlertSubject) -> &str {
 /// Returns the verb for a change, such as `created` or `deleted`.
 #[allow(clippy::wildcard_enum_match_arm, reason = "`changed` is a valid verb for any resource")]
 pub(super) fn verb(event: &Event, change: &Change) -> &'static str {
-    let since = |wall_ms: u64, verb| if wall_ms == event.wall_ms { verb } else { "changed" };
+    let verb_if_now = |wall_ms: u64, verb| if wall_ms == event.wall_ms { verb } else { "changed" };
     if change.is_delete() {
         return "deleted";
     }
     match change {
         Change::Operation(Row::Put(row)) => row.status.as_str(),
         Change::Alert(Row::Put(row)) => row.state.as_str(),
-        Change::Vm(Row::Put(row)) => since(row.created_wall_ms, "created"),
-        Change::Volume(Row::Put(row)) => since(row.created_wall_ms, "created"),
-        Change::Snapshot(Row::Put(row)) => since(row.created_wall_ms, "created"),
-        Change::Node(Row::Put(row)) => since(row.joined_wall_ms, "joined"),
-        Change::Session(Row::Put(row)) => since(row.opened_wall_ms, "opened"),
-        Change::DataKey(Row::Put(row)) => since(row.created_wall_ms, "created"),
+        Change::Vm(Row::Put(row)) => verb_if_now(row.created_wall_ms, "created"),
+        Change::Volume(Row::Put(row)) => verb_if_now(row.created_wall_ms, "created"),
+        Change::Snapshot(Row::Put(row)) => verb_if_now(row.created_wall_ms, "created"),
+        Change::Node(Row::Put(row)) => verb_if_now(row.joined_wall_ms, "joined"),
+        Change::Session(Row::Put(row)) => verb_if_now(row.opened_wall_ms, "opened"),
+        Change::DataKey(Row::Put(row)) => verb_if_now(row.created_wall_ms, "created"),
         Change::Credential(Row::Put(row)) if row.revoked => "revoked",
         Change::Token(Row::Put(row)) if row.used_by.is_some() => "used",
-        Change::Project(Row::Put(row)) if !is_created(event, row) => "changed",
+        Change::Project(Row::Put(row)) if !creates_project(event, row) => "changed",
         Change::Credential(_) | Change::Token(_) | Change::Project(_) => "created",
         // Later changes come from nodes, and only update which of them hold a copy.
         Change::Image(_) if matches!(event.principal, Principal::Credential(_)) => "created",
         Change::Region(_) => "priced",
-        Change::Provider(Row::Put(row)) if has_zones_of(event, row) => "created",
-        Change::Provider(Row::Put(row)) => since(row.credentials_wall_ms, "credentials replaced"),
+        Change::Provider(Row::Put(row)) if creates_provider(event, row) => "created",
+        Change::Provider(Row::Put(row)) => {
+            verb_if_now(row.credentials_wall_ms, "credentials replaced")
+        }
         Change::Setting(_)
         | Change::Issuer(_)
         | Change::Member(_)
@@ -152,7 +154,7 @@ pub(super) fn verb(event: &Event, change: &Change) -> &'static str {
 
 /// Whether the event created the provider. Its zones, stored as hosts, are written in the same event and never together
 /// with it later.
-fn has_zones_of(event: &Event, row: &Provider) -> bool {
+fn creates_provider(event: &Event, row: &Provider) -> bool {
     event.changes.iter().any(|change| {
         let Change::Host(Row::Put(host)) = change else { return false };
         host.zone().is_some_and(|zone| zone.provider == row.id)
@@ -161,7 +163,7 @@ fn has_zones_of(event: &Event, row: &Provider) -> bool {
 
 /// Whether the event created the project. Before protocol 5 rows did not record their creation, but projects could not
 /// be updated either.
-fn is_created(event: &Event, row: &Project) -> bool {
+fn creates_project(event: &Event, row: &Project) -> bool {
     let is_default = row.quota.is_unlimited() && row.offers.is_empty() && !row.isolated;
     row.created_revision == event.revision || is_default
 }

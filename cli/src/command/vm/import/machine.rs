@@ -6,14 +6,14 @@ use serde::Serialize;
 
 /// A VM as its configuration describes it.
 #[derive(Debug, Default)]
-pub(super) struct Machine {
+pub(super) struct ImportedVm {
     pub(super) name: String,
     /// The spec, still without an image.
     pub(super) spec: v1::VmSpec,
     /// The disks with data. The guest boots from the first one.
     pub(super) disks: Vec<Disk>,
     /// One entry for each setting of the configuration.
-    pub(super) settings: Vec<Setting>,
+    pub(super) settings: Vec<SettingResult>,
 }
 
 /// A disk with data.
@@ -29,7 +29,7 @@ pub(super) struct Disk {
 /// The result of importing one setting.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct Setting {
+pub(super) struct SettingResult {
     pub(super) key: String,
     pub(super) value: String,
     /// Whether the new VM has an equivalent.
@@ -48,20 +48,20 @@ pub(super) enum Device {
     SataDisk,
 }
 
-impl Machine {
+impl ImportedVm {
     /// Records a setting that was imported. `becomes` describes its equivalent in the new VM.
     pub(super) fn record_imported(&mut self, key: &str, value: &str, becomes: impl Into<String>) {
-        self.note(key, value, true, becomes.into());
+        self.record(key, value, true, becomes.into());
     }
 
     /// Records a setting that was not imported, with the reason or a remedy.
     pub(super) fn record_skipped(&mut self, key: &str, value: &str, reason: impl Into<String>) {
-        self.note(key, value, false, reason.into());
+        self.record(key, value, false, reason.into());
     }
 
-    fn note(&mut self, key: &str, value: &str, taken_over: bool, becomes: String) {
+    fn record(&mut self, key: &str, value: &str, taken_over: bool, becomes: String) {
         let (key, value) = (key.to_owned(), value.to_owned());
-        self.settings.push(Setting { key, value, taken_over, becomes });
+        self.settings.push(SettingResult { key, value, taken_over, becomes });
     }
 
     /// Adds a device to the spec.
@@ -128,7 +128,7 @@ mod tests {
             (&long, &long[..63]),
         ];
         for (given, expected) in table {
-            let mut machine = Machine::default();
+            let mut machine = ImportedVm::default();
             machine.import_name("name", given);
             assert_eq!(machine.name, expected);
             assert_eq!(machine.settings[0].becomes.contains("only a-z"), given != expected);

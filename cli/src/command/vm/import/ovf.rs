@@ -4,7 +4,7 @@
 use percent_encoding::percent_decode_str;
 use roxmltree::{Document, Node};
 
-use super::machine::{Device, Disk, Machine};
+use super::machine::{Device, Disk, ImportedVm};
 
 /// Returns the value of an attribute.
 fn attribute<'a>(node: Node<'a, '_>, name: &str) -> Option<&'a str> {
@@ -18,7 +18,10 @@ fn text<'a>(node: Node<'a, '_>, name: &str) -> &'a str {
 }
 
 /// Returns all descendants with this name.
-fn all<'a, 'b: 'a>(node: Node<'a, 'b>, name: &'static str) -> impl Iterator<Item = Node<'a, 'b>> {
+fn descendants_named<'a, 'b: 'a>(
+    node: Node<'a, 'b>,
+    name: &'static str,
+) -> impl Iterator<Item = Node<'a, 'b>> {
     node.descendants().filter(move |node| node.tag_name().name() == name)
 }
 
@@ -26,20 +29,20 @@ fn all<'a, 'b: 'a>(node: Node<'a, 'b>, name: &'static str) -> impl Iterator<Item
 ///
 /// # Errors
 /// If it is invalid or does not describe exactly one VM. The message is meant to follow the file's name.
-pub(super) fn read(file: &str) -> Result<Machine, String> {
+pub(super) fn read(file: &str) -> Result<ImportedVm, String> {
     let tree = Document::parse(file).map_err(|error| format!("is not well-formed XML: {error}"))?;
     let root = tree.root();
-    let systems: Vec<Node<'_, '_>> = all(root, "VirtualSystem").collect();
+    let systems: Vec<Node<'_, '_>> = descendants_named(root, "VirtualSystem").collect();
     let system = match systems.as_slice() {
         [] => return Err("describes no VM in the Open Virtualization Format (ovf)".to_owned()),
         [system] => *system,
         many => return Err(format!("describes {} VMs; export each of them by itself", many.len())),
     };
-    let mut machine = Machine::default();
+    let mut machine = ImportedVm::default();
     let name = Some(text(system, "Name")).filter(|name| !name.is_empty());
     machine.import_name("Name", name.or(attribute(system, "id")).unwrap_or_default());
     // If the file offers several sizes, take the default one.
-    let sizes: Vec<Node<'_, '_>> = all(root, "Configuration").collect();
+    let sizes: Vec<Node<'_, '_>> = descendants_named(root, "Configuration").collect();
     let is_default = |size: &&Node<'_, '_>| attribute(**size, "default") == Some("true");
     let size =
         sizes.iter().find(is_default).or(sizes.first()).and_then(|size| attribute(*size, "id"));
@@ -47,7 +50,7 @@ pub(super) fn read(file: &str) -> Result<Machine, String> {
         Some(sizes) => sizes.split_whitespace().any(|name| Some(name) == size),
         None => true,
     };
-    let hardware = all(system, "VirtualHardwareSection").next();
+    let hardware = descendants_named(system, "VirtualHardwareSection").next();
     let items = hardware.into_iter().flat_map(|hardware| hardware.children());
     let items: Vec<Node<'_, '_>> =
         items.filter(|item| item.tag_name().name().ends_with("Item")).filter(is_selected).collect();
@@ -79,7 +82,7 @@ fn key(item: Node<'_, '_>) -> String {
 /// Imports a device if possible. The resource types are those of DMTF's CIM: 3 is CPUs, 4 memory, 10 a NIC, 15 and 16
 /// CD and DVD drives, 17 a disk.
 fn import_item(
-    machine: &mut Machine,
+    machine: &mut ImportedVm,
     root: Node<'_, '_>,
     item: Node<'_, '_>,
 ) -> Result<(), String> {
@@ -148,19 +151,19 @@ fn mib(quantity: u64, unit: &str) -> Option<u32> {
 
 /// Finds the file of a disk: the device names a disk, and that names a file.
 fn import_disk(
-    machine: &mut Machine,
+    machine: &mut ImportedVm,
     root: Node<'_, '_>,
     item: Node<'_, '_>,
     key: String,
 ) -> Result<(), String> {
     let resource = text(item, "HostResource");
     let (of, id) = resource.trim_end_matches('/').rsplit_once('/').unwrap_or_default();
-    let with = |name: &'static str, attribute_name: &str, id: &str| {
-        all(root, name).find(|node| attribute(*node, attribute_name) == Some(id))
+    let find_by_attribute = |name: &'static str, attribute_name: &str, id: &str| {
+        descendants_named(root, name).find(|node| attribute(*node, attribute_name) == Some(id))
     };
     let file = match of.rsplit('/').next() {
         Some("file") => Some(id),
-        _ => match with("Disk", "diskId", id) {
+        _ => match find_by_attribute("Disk", "diskId", id) {
             Some(disk) => attribute(disk, "fileRef"),
             None => {
                 return Err(format!(
@@ -173,7 +176,7 @@ fn import_disk(
         machine.record_skipped(&key, resource, "an empty disk; add one with --disk SIZE");
         return Ok(());
     };
-    let location = with("File", "id", file).and_then(|file| attribute(file, "href"));
+    let location = find_by_attribute("File", "id", file).and_then(|file| attribute(file, "href"));
     let location =
         location.ok_or_else(|| format!("has {key} without a file; export the VM again"))?;
     let location =
@@ -189,19 +192,22 @@ fn is_ide_or_sata(items: &[Node<'_, '_>], disk: &str) -> bool {
 }
 
 /// Imports firmware and TPM. VMware and VirtualBox use different elements for them.
-fn import_firmware(machine: &mut Machine, system: Node<'_, '_>) {
+fn import_firmware(machine: &mut ImportedVm, system: Node<'_, '_>) {
     let config = |key: &str| {
-        let found = all(system, "Config").find(|config| attribute(*config, "key") == Some(key));
+        let found = descendants_named(system, "Config")
+            .find(|config| attribute(*config, "key") == Some(key));
         found.and_then(|config| attribute(config, "value")).unwrap_or_default()
     };
-    let firmware = all(system, "Firmware").next().and_then(|firmware| attribute(firmware, "type"));
+    let firmware = descendants_named(system, "Firmware")
+        .next()
+        .and_then(|firmware| attribute(firmware, "type"));
     let firmware = firmware.unwrap_or(config("firmware"));
     if firmware.to_lowercase().starts_with("efi") {
         let is_secure = config("bootOptions.efiSecureBootEnabled") == "true";
         let device = if is_secure { Device::UefiWithSecureBoot } else { Device::Uefi };
         machine.add_device("firmware", firmware, device);
     }
-    let tpm = all(system, "TrustedPlatformModule").next();
+    let tpm = descendants_named(system, "TrustedPlatformModule").next();
     if let Some(kind) = tpm.and_then(|tpm| attribute(tpm, "type")).filter(|kind| *kind != "None") {
         machine.add_device("TrustedPlatformModule", kind, Device::Tpm);
     }

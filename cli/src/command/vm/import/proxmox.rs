@@ -3,7 +3,7 @@
 use domain::name::Name;
 use percent_encoding::percent_decode_str;
 
-use super::machine::{Device, Disk, Machine};
+use super::machine::{Device, Disk, ImportedVm};
 
 /// Settings to ignore: every NovaCron VM has an equivalent, or does not need one.
 const IGNORED: &[&str] = &[
@@ -55,7 +55,7 @@ const REMEDIES: &[(&str, &str)] = &[
 
 const CLOUD_INIT: &str = "use --user-data and --network-config for cloud-init";
 /// The key of cloud-init's password, whose value is never shown.
-const SECRET: &str = "cipassword";
+const PASSWORD_KEY: &str = "cipassword";
 /// The disk buses, in Proxmox VE's boot order.
 const BUSES: [&str; 4] = ["ide", "scsi", "virtio", "sata"];
 
@@ -69,7 +69,7 @@ struct Config<'a> {
 }
 
 impl<'a> Config<'a> {
-    fn of(text: &'a str) -> Config<'a> {
+    fn parse(text: &'a str) -> Config<'a> {
         let mut config = Config::default();
         for line in text.lines().map(str::trim).filter(|line| !line.is_empty()) {
             if let Some(section) = line.strip_prefix('[').and_then(|line| line.strip_suffix(']')) {
@@ -79,11 +79,11 @@ impl<'a> Config<'a> {
             } else if let Some(comment) = line.strip_prefix('#') {
                 // Comments that `vzdump` adds are not part of the description.
                 if !comment.starts_with("qmdump#") {
-                    config.describe(comment);
+                    config.append_description(comment);
                 }
             } else if let Some((key, value)) = line.split_once(':') {
                 match (key.trim().to_lowercase(), value.trim()) {
-                    (key, value) if key == "description" => config.describe(value),
+                    (key, value) if key == "description" => config.append_description(value),
                     (key, value) if key == "cdrom" => {
                         config.settings.push(("ide2".to_owned(), value))
                     }
@@ -96,7 +96,7 @@ impl<'a> Config<'a> {
         config
     }
 
-    fn describe(&mut self, line: &str) {
+    fn append_description(&mut self, line: &str) {
         self.description.push_str(&percent_decode_str(line).decode_utf8_lossy());
         self.description.push('\n');
     }
@@ -131,14 +131,14 @@ fn property<'a>(value: &'a str, name: &str) -> Option<&'a str> {
 ///
 /// # Errors
 /// If the text is not a valid configuration. The message is meant to follow the file's name.
-pub(super) fn read(text: &str, id: &str) -> Result<Machine, String> {
+pub(super) fn read(text: &str, id: &str) -> Result<ImportedVm, String> {
     if text.to_lowercase().contains("virtualhw.version") {
         return Err(
             "is a configuration of VMware (vmx); export the VM as .ova or .ovf, and give that"
                 .to_owned(),
         );
     }
-    let config = Config::of(text);
+    let config = Config::parse(text);
     let is_known = |key: &str| {
         BUSES.iter().any(|bus| key.starts_with(bus)) || key == "memory" || key == "cores"
     };
@@ -148,7 +148,7 @@ pub(super) fn read(text: &str, id: &str) -> Result<Machine, String> {
                 .to_owned(),
         );
     }
-    let mut machine = Machine::default();
+    let mut machine = ImportedVm::default();
     let sockets = config.number("sockets")?.or(config.number("smp")?).unwrap_or(1);
     let cores = config.number("cores")?.unwrap_or(1);
     machine.spec.vcpus = config.number("vcpus")?.unwrap_or(sockets.saturating_mul(cores));
@@ -193,7 +193,7 @@ pub(super) fn read(text: &str, id: &str) -> Result<Machine, String> {
 }
 
 /// Imports one setting if possible.
-fn import_setting(machine: &mut Machine, config: &Config<'_>, key: &str, value: &str) {
+fn import_setting(machine: &mut ImportedVm, config: &Config<'_>, key: &str, value: &str) {
     let (vcpus, memory) = (machine.spec.vcpus, machine.spec.memory_mib);
     match key.trim_end_matches(|letter: char| letter.is_ascii_digit()) {
         "name" => machine.import_name(key, value),
@@ -229,13 +229,13 @@ fn import_setting(machine: &mut Machine, config: &Config<'_>, key: &str, value: 
         name if IGNORED.contains(&name) => machine.record_imported(key, value, "nothing to do"),
         name => {
             let remedy = REMEDIES.iter().find(|(key, _)| *key == name).map(|(_, remedy)| *remedy);
-            let value = if name == SECRET { "…" } else { value };
+            let value = if name == PASSWORD_KEY { "…" } else { value };
             machine.record_skipped(key, value, remedy.unwrap_or("NovaCron has no equivalent"));
         }
     }
 }
 
-fn import_cpu(machine: &mut Machine, key: &str, value: &str) {
+fn import_cpu(machine: &mut ImportedVm, key: &str, value: &str) {
     let model = property(value, "cputype").or(value.split(',').next()).unwrap_or_default();
     let model = model.to_lowercase();
     let known = ["host", "x86-64-v2", "x86-64-v3"]
@@ -252,7 +252,7 @@ fn import_cpu(machine: &mut Machine, key: &str, value: &str) {
     }
 }
 
-fn import_nic(machine: &mut Machine, key: &str, value: &str) {
+fn import_nic(machine: &mut ImportedVm, key: &str, value: &str) {
     let bridge = property(value, "bridge");
     let is_off = property(value, "link_down") == Some("1");
     match (bridge, property(value, "tag")) {
@@ -295,17 +295,17 @@ fn import_nic(machine: &mut Machine, key: &str, value: &str) {
     }
 }
 
-fn import_drive(machine: &mut Machine, key: &str, value: &str) {
-    let place = value.split(',').next().unwrap_or_default();
-    let place = place.split_once('=').map_or(place, |(_, place)| place).trim();
-    let file = place.rsplit(['/', ':']).next().unwrap_or_default();
+fn import_drive(machine: &mut ImportedVm, key: &str, value: &str) {
+    let location = value.split(',').next().unwrap_or_default();
+    let location = location.split_once('=').map_or(location, |(_, location)| location).trim();
+    let file = location.rsplit(['/', ':']).next().unwrap_or_default();
     if property(value, "media") != Some("cdrom") {
         // `vma extract` writes the second name when it unpacks a backup.
         let files = vec![file.to_owned(), format!("disk-drive-{key}.raw")];
-        machine.disks.push(Disk { key: key.to_owned(), location: place.to_owned(), files });
+        machine.disks.push(Disk { key: key.to_owned(), location: location.to_owned(), files });
     } else if file.contains("cloudinit") {
         machine.record_skipped(key, value, CLOUD_INIT);
-    } else if place == "none" {
+    } else if location == "none" {
         machine.record_imported(key, value, "nothing to do");
     } else {
         machine.record_skipped(key, value, "VMs have no CD drive");

@@ -47,7 +47,7 @@ fn boot_disk_is_found_and_skipping_disks_needs_a_flag() {
         });
         let import =
             Flags::parse_from(std::iter::once("import".to_owned()).chain(arguments)).import;
-        let found = Plan::of(&import).and_then(|plan| {
+        let found = ImportPlan::of(&import).and_then(|plan| {
             plan.ensure_no_disk_skipped(&import)?;
             plan.boot_disk
         });

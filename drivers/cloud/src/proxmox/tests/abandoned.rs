@@ -14,22 +14,22 @@ use crate::{
 async fn untagged_vm_is_abandoned_only_if_create_is_not_retried() {
     let vmid = vmid_of(&key(7));
     let config = format!("/nodes/pve1/qemu/{vmid}/config");
-    let (begun, done) = (initial_notes(&wanted()), notes(&wanted()));
-    for (notes, is_wanted, expected) in [
-        (&begun, true, (None, "1x1024", State::Stopped)),
-        (&begun, false, (Some(key(7)), "", State::Broken)),
+    let (unfinished, finished) = (initial_notes(&wanted()), notes(&wanted()));
+    for (notes, is_requested, expected) in [
+        (&unfinished, true, (None, "1x1024", State::Stopped)),
+        (&unfinished, false, (Some(key(7)), "", State::Broken)),
         // The VM is finished, but a user has removed its tags.
-        (&done, false, (Some(key(7)), "1x1024", State::Stopped)),
+        (&finished, false, (Some(key(7)), "1x1024", State::Stopped)),
     ] {
-        let copy = json!({
+        let clone = json!({
             "type": "qemu", "vmid": vmid, "node": "pve1", "status": "stopped", "maxcpu": 1, "maxmem": 1 << 30,
         });
-        let copying = json!({ "lock": "clone", "description": notes });
-        let overrides = [("/cluster/resources", json!([copy])), (config.as_str(), copying)];
+        let clone_config = json!({ "lock": "clone", "description": notes });
+        let overrides = [("/cluster/resources", json!([clone])), (config.as_str(), clone_config)];
         let cloud = MockApi::start(&overrides).await.open();
         let mut found = Vec::new();
         for _ in 0..4 {
-            if is_wanted {
+            if is_requested {
                 let error = cloud.create(&wanted()).await.unwrap_err();
                 assert_eq!(error.kind, ErrorKind::Conflict, "{error}");
             }
@@ -38,8 +38,8 @@ async fn untagged_vm_is_abandoned_only_if_create_is_not_retried() {
             tokio::time::advance(ABANDON_AFTER / 3).await;
             tokio::time::resume();
         }
-        let found: Vec<_> = found.iter().map(|it| (it.key, &*it.machine, it.state)).collect();
-        assert_eq!(found, [expected], "{notes}, wanted: {is_wanted}");
+        let found: Vec<_> = found.iter().map(|it| (it.key, &*it.machine_type, it.state)).collect();
+        assert_eq!(found, [expected], "{notes}, wanted: {is_requested}");
     }
 }
 

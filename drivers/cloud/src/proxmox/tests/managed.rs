@@ -8,7 +8,7 @@ fn config_path() -> String {
 }
 
 /// Returns the form fields of each request that updated the VM's configuration.
-fn options_set(mock: &MockApi) -> Vec<BTreeMap<String, String>> {
+fn config_updates(mock: &MockApi) -> Vec<BTreeMap<String, String>> {
     let requests = mock.requests.lock().unwrap();
     let puts =
         requests.iter().filter(|(method, path, _)| method == Method::PUT && *path == config_path());
@@ -31,7 +31,7 @@ async fn inherited_options_do_not_override_size_or_deletion() {
         let cloud = mock.open();
         let id = cloud.create(&wanted()).await.unwrap().id;
         cloud.resize(&id, "1x1024").await.unwrap();
-        let set = options_set(&mock);
+        let set = config_updates(&mock);
         let [created, _tags, resized] = &set[..] else { panic!("{set:?}") };
         for fields in [created, resized] {
             assert_eq!(fields.get(field).map(String::as_str), expected, "{option}: {fields:?}");
@@ -50,7 +50,7 @@ async fn delete_removes_protection_only_from_an_unfinished_clone() {
             MockApi::start(&[("/cluster/resources", vm.clone()), (&config_path(), config)]).await;
         let deleted = mock.open().delete(&key(7), None).await;
         assert_eq!(deleted.is_ok(), is_deleted, "{deleted:?}");
-        assert_eq!(options_set(&mock).len(), usize::from(is_deleted));
+        assert_eq!(config_updates(&mock).len(), usize::from(is_deleted));
         assert_eq!(mock.received(&Method::POST, "/stop"), is_deleted);
         if let Err(error) = deleted {
             assert!(
@@ -84,8 +84,8 @@ async fn node_that_hangs_does_not_hide_the_vms_of_others() {
     for (status, expected) in
         [(595, both.clone()), (596, both.clone()), (599, both), (401, Err(ErrorKind::Auth))]
     {
-        let says = [("/cluster/resources", all.clone()), ("/nodes/pve2/qemu", json!(status))];
-        let found = MockApi::start(&says).await.open().machines().await;
+        let overrides = [("/cluster/resources", all.clone()), ("/nodes/pve2/qemu", json!(status))];
+        let found = MockApi::start(&overrides).await.open().machines().await;
         let found = found.map(|all| all.iter().map(|it| (it.key, it.state)).collect::<Vec<_>>());
         assert_eq!(found.map_err(|error| error.kind), expected, "{status}");
     }

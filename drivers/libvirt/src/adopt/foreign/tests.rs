@@ -19,7 +19,7 @@ fn adoptable(os: &str, devices: &str, parts: &str) -> Adoptable {
          <vcpu placement='static' current='2'>4</vcpu>{os}<clock offset='utc'/>{parts}<devices>{devices}</devices></domain>"
     );
     let vm = "0199aabb-ccdd-7eef-8011-223344556677".parse().unwrap();
-    read(&definition, vm, Desired::Running, &MockHost).unwrap()
+    to_adoptable(&definition, vm, Desired::Running, &MockHost).unwrap()
 }
 
 const Q35: &str = "<os><type arch='x86_64' machine='pc-q35-7.2'>hvm</type></os>";
@@ -48,9 +48,9 @@ fn supported_domain_converts_without_lost_settings() {
             .to_owned(),
     ];
     let adoptable = adoptable(Q35, &devices.concat(), "");
-    assert_eq!((adoptable.lost, adoptable.obstacles), (Vec::new(), Vec::new()));
+    assert_eq!((adoptable.lost_settings, adoptable.obstacles), (Vec::new(), Vec::new()));
     assert_eq!(
-        adoptable.disks,
+        adoptable.disk_paths,
         ["/a/system.qcow2", "/a/data.qcow2"],
         "the boot disk must come first"
     );
@@ -112,9 +112,13 @@ fn unsupported_settings_are_listed_as_lost() {
     for (os, devices, parts, expected) in cases {
         let adoptable = adoptable(os, &(disk("/a/root.qcow2", "vda", "") + &devices), parts);
         assert_eq!(adoptable.obstacles, [""; 0], "{devices}{parts}");
-        let all = adoptable.lost.len() == expected.len()
-            && adoptable.lost.iter().zip(expected).all(|(lost, expected)| lost.contains(expected));
-        assert!(all, "{:?} and not {expected:?}", adoptable.lost);
+        let all = adoptable.lost_settings.len() == expected.len()
+            && adoptable
+                .lost_settings
+                .iter()
+                .zip(expected)
+                .all(|(lost, expected)| lost.contains(expected));
+        assert!(all, "{:?} and not {expected:?}", adoptable.lost_settings);
     }
 }
 

@@ -21,10 +21,10 @@ struct Model {
     inodes: Vec<Content>,
     files: BTreeMap<Layer, File>,
     /// The layer that the guest writes, if it runs.
-    written: Option<Layer>,
+    guest_layer: Option<Layer>,
     expected: Content,
     /// Snapshots, and their content once their layer exists.
-    kept: BTreeMap<Layer, Option<Content>>,
+    snapshots: BTreeMap<Layer, Option<Content>>,
     /// Each clone's backing inodes, from the top down, and its content.
     clones: Vec<(Vec<usize>, Content)>,
     number: u64,
@@ -36,16 +36,16 @@ impl Model {
             random: fastrand::Rng::with_seed(seed),
             inodes: vec![Content::new()],
             files: [(Layer::FIRST, File { below: None, inode: 0 })].into(),
-            written: Some(Layer::FIRST),
+            guest_layer: Some(Layer::FIRST),
             expected: Content::new(),
-            kept: BTreeMap::new(),
+            snapshots: BTreeMap::new(),
             clones: Vec::new(),
             number: 0,
         }
     }
 
-    fn stack(&self) -> Stack {
-        Stack(self.files.iter().map(|(layer, file)| (*layer, file.below)).collect())
+    fn stack(&self) -> LayerStack {
+        LayerStack(self.files.iter().map(|(layer, file)| (*layer, file.below)).collect())
     }
 
     fn inodes(&self, layer: Layer) -> Vec<usize> {
@@ -56,7 +56,7 @@ impl Model {
         inodes.iter().rev().flat_map(|inode| self.inodes[*inode].clone()).collect()
     }
 
-    fn next(&mut self) -> Layer {
+    fn next_layer(&mut self) -> Layer {
         self.number += 1;
         Layer::from_u64(self.number)
     }
@@ -71,7 +71,7 @@ impl Model {
     }
 
     fn write(&mut self) {
-        let Some(layer) = self.written else { return };
+        let Some(layer) = self.guest_layer else { return };
         let (offset, number) = (self.random.u8(..8), self.random.u64(..));
         let inode = self.files[&layer].inode;
         self.inodes[inode].insert(offset, number);
@@ -79,13 +79,13 @@ impl Model {
     }
 
     /// Stops the guest, or starts it from the highest layer.
-    fn toggle(&mut self) {
-        self.written = if self.written.is_some() { None } else { self.stack().top() };
+    fn toggle_guest(&mut self) {
+        self.guest_layer = if self.guest_layer.is_some() { None } else { self.stack().top() };
         self.record_snapshots(self.stack().top());
     }
 
     fn record_snapshots(&mut self, top: Option<Layer>) {
-        for (layer, content) in &mut self.kept {
+        for (layer, content) in &mut self.snapshots {
             if Some(*layer) <= top && content.is_none() {
                 *content = Some(self.expected.clone());
             }
@@ -94,10 +94,10 @@ impl Model {
 
     /// Creates the missing snapshot layers.
     fn take_snapshots(&mut self) {
-        let layers: Vec<Layer> = self.kept.keys().copied().collect();
+        let layers: Vec<Layer> = self.snapshots.keys().copied().collect();
         for layer in layers {
             let stack = self.stack();
-            let top = self.written.or(stack.top()).unwrap();
+            let top = self.guest_layer.or(stack.top()).unwrap();
             if layer <= top {
                 continue;
             }
@@ -107,40 +107,42 @@ impl Model {
             if self.is_interrupted() {
                 return;
             }
-            self.written = self.written.map(|_| layer);
+            self.guest_layer = self.guest_layer.map(|_| layer);
             self.record_snapshots(Some(layer));
         }
     }
 
     fn roll_back(&mut self) {
-        let kept: Vec<Layer> = self.kept.keys().copied().collect();
-        let Some(to) = self.random.choice(kept) else { return };
-        self.written = None;
+        let snapshots: Vec<Layer> = self.snapshots.keys().copied().collect();
+        let Some(to) = self.random.choice(snapshots) else { return };
+        self.guest_layer = None;
         self.record_snapshots(self.stack().top());
-        let (mark, layer) = (self.next(), self.next());
-        self.kept.insert(mark, None);
-        while !self.files.contains_key(&mark) {
+        let (pre_rollback, layer) = (self.next_layer(), self.next_layer());
+        self.snapshots.insert(pre_rollback, None);
+        while !self.files.contains_key(&pre_rollback) {
             self.take_snapshots();
         }
-        self.record_snapshots(Some(mark));
-        let Some(Some(content)) = self.kept.get(&to).cloned() else { return };
+        self.record_snapshots(Some(pre_rollback));
+        let Some(Some(content)) = self.snapshots.get(&to).cloned() else { return };
         let backing = self.stack().below(to).unwrap();
         self.create_layer(layer, backing);
         self.expected = content;
     }
 
     fn clone_disk(&mut self) {
-        let begun =
-            self.kept.iter().filter_map(|(layer, content)| Some((*layer, content.clone()?)));
-        let Some((layer, content)) = self.random.choice(begun.collect::<Vec<_>>()) else { return };
+        let taken_snapshots =
+            self.snapshots.iter().filter_map(|(layer, content)| Some((*layer, content.clone()?)));
+        let Some((layer, content)) = self.random.choice(taken_snapshots.collect::<Vec<_>>()) else {
+            return;
+        };
         self.clones.push((self.inodes(self.stack().below(layer).unwrap()), content));
     }
 
     fn clean_up(&mut self) {
-        let kept: Vec<Layer> = self.kept.keys().copied().collect();
-        if let Some(written) = self.written {
-            self.files.retain(|layer, _| *layer <= written || kept.contains(layer));
-            if self.stack().top() != Some(written) {
+        let snapshots: Vec<Layer> = self.snapshots.keys().copied().collect();
+        if let Some(guest_layer) = self.guest_layer {
+            self.files.retain(|layer, _| *layer <= guest_layer || snapshots.contains(layer));
+            if self.stack().top() != Some(guest_layer) {
                 return;
             }
         }
@@ -148,7 +150,7 @@ impl Model {
         let shared: BTreeSet<usize> =
             self.clones.iter().flat_map(|(inodes, _)| inodes.iter().copied()).collect();
         let is_shared = |layer| shared.contains(&self.files[&layer].inode);
-        match self.random.choice(stack.cleanup_steps(&kept, is_shared)) {
+        match self.random.choice(stack.cleanup_steps(&snapshots, is_shared)) {
             None => {}
             Some(LayerCleanup::Remove(layer)) => drop(self.files.remove(&layer)),
             Some(LayerCleanup::Merge { top, base, above }) => self.merge(top, base, above),
@@ -173,13 +175,13 @@ impl Model {
             if self.is_interrupted() {
                 return;
             }
-        } else if self.written.is_some() {
+        } else if self.guest_layer.is_some() {
             // The guest is paused until the merged file is removed. It may end before that.
             if self.is_interrupted() {
-                self.written = None;
+                self.guest_layer = None;
                 return;
             }
-            self.written = Some(base);
+            self.guest_layer = Some(base);
         }
         self.files.remove(&top);
     }
@@ -192,10 +194,14 @@ impl Model {
             "{what}: a guest that starts now has lost writes"
         );
         assert!(self.stack().is_complete(), "{what}");
-        for (layer, content) in &self.kept {
+        for (layer, content) in &self.snapshots {
             if let Some(content) = content {
-                let kept = self.inodes(self.stack().below(*layer).unwrap());
-                assert_eq!(self.read(&kept), *content, "{what}: snapshot {layer:?} has changed");
+                let snapshots = self.inodes(self.stack().below(*layer).unwrap());
+                assert_eq!(
+                    self.read(&snapshots),
+                    *content,
+                    "{what}: snapshot {layer:?} has changed"
+                );
             }
         }
         for (inodes, content) in &self.clones {
@@ -211,12 +217,12 @@ fn interrupted_operations_lose_no_writes_or_snapshots() {
         for step in 0..200 {
             let what = match model.random.u8(..20) {
                 0 => {
-                    model.toggle();
+                    model.toggle_guest();
                     "the guest ends or starts"
                 }
                 1 | 2 => {
-                    let layer = model.next();
-                    model.kept.insert(layer, None);
+                    let layer = model.next_layer();
+                    model.snapshots.insert(layer, None);
                     model.take_snapshots();
                     "a snapshot"
                 }
@@ -229,9 +235,9 @@ fn interrupted_operations_lose_no_writes_or_snapshots() {
                     "a rollback"
                 }
                 5 | 6 => {
-                    let kept: Vec<Layer> = model.kept.keys().copied().collect();
-                    let deleted = model.random.choice(kept);
-                    deleted.map(|deleted| model.kept.remove(&deleted));
+                    let snapshots: Vec<Layer> = model.snapshots.keys().copied().collect();
+                    let deleted = model.random.choice(snapshots);
+                    deleted.map(|deleted| model.snapshots.remove(&deleted));
                     "a snapshot is deleted"
                 }
                 7 if model.random.bool() => {
@@ -250,9 +256,9 @@ fn interrupted_operations_lose_no_writes_or_snapshots() {
             model.check(&format!("seed {seed}, step {step}, {what}"));
         }
         // Without snapshots and clones, one layer remains.
-        model.kept.clear();
+        model.snapshots.clear();
         model.clones.clear();
-        model.written = None;
+        model.guest_layer = None;
         for _ in 0..1_000 {
             model.clean_up();
         }
@@ -275,7 +281,7 @@ fn file_name_gives_disk_and_layer() {
         let (known, number) = split_path(Path::new(file));
         assert_eq!((known.as_path(), number.as_u64()), (Path::new(first), layer), "{file}");
         if layer > 0 {
-            assert_eq!(Disk::own(known).file(number), Path::new(file));
+            assert_eq!(Disk::from_first_file(known).file(number), Path::new(file));
         }
     }
 }
@@ -283,7 +289,7 @@ fn file_name_gives_disk_and_layer() {
 #[test]
 fn layer_stack_is_read_from_qcow2_headers() {
     let directory = tempfile::tempdir().unwrap();
-    let disk = Disk::own(directory.path().join("root.qcow2"));
+    let disk = Disk::from_first_file(directory.path().join("root.qcow2"));
     assert_eq!(disk.top_file().unwrap_err().kind, ErrorKind::Permanent);
     let write = |name: &str, below: &str| {
         let mut file = vec![0; 104];

@@ -43,11 +43,11 @@ impl Backups for Api {
                 "another backup is in progress on this node; try again later",
             )
         };
-        let permit = self.backups.clone().try_acquire_owned().map_err(busy)?;
+        let permit = self.backup_permits.clone().try_acquire_owned().map_err(busy)?;
         let view = self.view(None).await?.into_full_view()?;
         let data = self.directory.clone();
         // The disk may be full; `UNAVAILABLE` makes the client try another node.
-        let failed =
+        let backup_error =
             |error: &dyn std::fmt::Display| Status::unavailable(format!("backup failed: {error}"));
         let written = tokio::task::spawn_blocking(move || {
             let directory = ScratchDirectory::create(data.join("backup"))?;
@@ -55,9 +55,10 @@ impl Backups for Api {
             let size_bytes = std::fs::metadata(&path)?.len();
             Ok::<_, std::io::Error>((directory, path, size_bytes, view.revision()))
         });
-        let written = written.await.map_err(|error| failed(&error))?;
-        let (directory, path, size_bytes, revision) = written.map_err(|error| failed(&error))?;
-        let file = File::open(&path).await.map_err(|error| failed(&error))?;
+        let written = written.await.map_err(|error| backup_error(&error))?;
+        let (directory, path, size_bytes, revision) =
+            written.map_err(|error| backup_error(&error))?;
+        let file = File::open(&path).await.map_err(|error| backup_error(&error))?;
         let first =
             v1::BackUpResponse { revision: revision.as_u64(), size_bytes, data: Vec::new() };
         let initial = (Some(first), file, directory, permit);

@@ -22,7 +22,7 @@ pub(super) async fn list(
         size_bytes: orphan.size_bytes,
         since: match orphan.since_wall_ms {
             0 => String::new(),
-            since => convert::time(since),
+            since => convert::format_time(since),
         },
         reason: orphan.reason,
         running: orphan.running,

@@ -6,7 +6,7 @@ use std::{
     time::Duration,
 };
 
-use actors::Incoming;
+use actors::IncomingFile;
 use domain::{
     id::Digest,
     principal::Principal,
@@ -50,13 +50,13 @@ impl Uploads for Api {
         let file = Digest::from_hex(&first.sha256)
             .ok_or_else(|| errors::rejected(invalid("sha256", "must be 64 hexadecimal digits")))?;
         check_size(first.size_bytes)?;
-        let _permit = self.uploads.acquire(&caller)?;
+        let _permit = self.upload_permits.acquire(&caller)?;
         let view = self.store.latest()?;
         let name = view.node(self.store.node()).map(|node| node.name.to_string());
         let response = v1::UploadImageFileResponse {
             node: name.ok_or_else(|| Status::unavailable("the node is not yet a member"))?,
         };
-        let receipt = view.receipt(file);
+        let receipt = view.upload_receipt(file);
         let has_access = receipt.is_none_or(|receipt| self.images.retain(receipt).is_some());
         if has_access && self.images.retain(file).is_some() {
             return Ok(Response::new(response));
@@ -144,13 +144,13 @@ impl Api {
         let (reply, response) = oneshot::channel();
         let sent = sender.ok_or_else(not_found)?.send(Chunk { offset, data, reply }).await;
         sent.map_err(|_| not_found())?;
-        let found = response.await.map_err(|_| not_found())??;
-        if let Some(receipt) = found.and_then(|found| view.receipt(found)) {
+        let digest = response.await.map_err(|_| not_found())??;
+        if let Some(receipt) = digest.and_then(|digest| view.upload_receipt(digest)) {
             self.images.create_marker(receipt).map_err(to_status)?;
         }
         Ok(Response::new(v1::UploadImagePieceResponse {
             holder: this_node.name.to_string(),
-            sha256: found.map(|found| found.to_string()).unwrap_or_default(),
+            sha256: digest.map(|digest| digest.to_string()).unwrap_or_default(),
         }))
     }
 
@@ -168,7 +168,7 @@ impl Api {
         check_size(size_bytes)?;
         let all = self.chunked_uploads.clone();
         all.lock().unwrap_or_else(PoisonError::into_inner).remove(&key);
-        let permit = self.uploads.acquire(caller)?;
+        let permit = self.upload_permits.acquire(caller)?;
         let incoming =
             self.images.receive(full_percent, None, size_bytes).await.map_err(to_status)?;
         let (sender, chunks) = mpsc::channel(1);
@@ -184,12 +184,16 @@ impl Api {
 }
 
 /// Writes chunks in order until the file is complete. A write error or a timeout discards the partial file.
-async fn write_chunks(mut incoming: Incoming, size_bytes: u64, mut chunks: mpsc::Receiver<Chunk>) {
+async fn write_chunks(
+    mut incoming: IncomingFile,
+    size_bytes: u64,
+    mut chunks: mpsc::Receiver<Chunk>,
+) {
     let deadline = upload_deadline(size_bytes);
     while let Ok(Some(Chunk { offset, data, reply })) =
         timeout_at(deadline.min(Instant::now() + IDLE_TIMEOUT), chunks.recv()).await
     {
-        let written = size_bytes - incoming.left();
+        let written = size_bytes - incoming.remaining();
         // A retry of the last chunk, whose response was lost.
         let is_retry = offset.checked_add(data.len() as u64) == Some(written);
         let result = if !is_retry && offset != written {
@@ -201,7 +205,7 @@ async fn write_chunks(mut incoming: Incoming, size_bytes: u64, mut chunks: mpsc:
         } else {
             Ok(None)
         };
-        if incoming.left() == 0 {
+        if incoming.remaining() == 0 {
             let _ = reply.send(incoming.finish().await.map(Some).map_err(to_status));
             return;
         }

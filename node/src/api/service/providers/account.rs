@@ -19,7 +19,7 @@ use crate::api::errors;
 const TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The parameters for opening a cloud account.
-pub(super) struct Access<'a> {
+pub(super) struct AccountParams<'a> {
     pub(super) kind: Kind,
     /// This cluster's id. A provider can be a NovaCron cluster, and a cluster must not rent from itself.
     pub(super) cluster: ClusterId,
@@ -42,9 +42,9 @@ pub(super) struct Account {
     pub(super) zones: Vec<(String, String)>,
 }
 
-impl Access<'_> {
+impl AccountParams<'_> {
     /// Fetches the account's id and zones from each region.
-    pub(super) async fn open(self) -> Result<Account, Status> {
+    pub(super) async fn verify(self) -> Result<Account, Status> {
         let credentials = cloud::read(self.kind, self.file, self.profile)
             .map_err(|problem| errors::rejected(invalid("credentials", problem)))?;
         let endpoint = match self.endpoint {
@@ -98,16 +98,18 @@ pub(super) async fn count_machines(
     endpoint: &str,
     regions: &BTreeSet<String>,
 ) -> Option<usize> {
-    let listed = regions.iter().map(|region| machines(kind, credentials, endpoint, region));
-    let listed = tokio::time::timeout(TIMEOUT, future::try_join_all(listed)).await.ok()?.ok()?;
+    let region_machines =
+        regions.iter().map(|region| list_machines(kind, credentials, endpoint, region));
+    let region_machines =
+        tokio::time::timeout(TIMEOUT, future::try_join_all(region_machines)).await.ok()?.ok()?;
     let is_ours = |it: &&Machine| {
         let is_ours = it.key.is_some_and(|key| key.cluster == cluster);
         is_ours && it.state != State::Ended && !it.is_copy()
     };
-    Some(listed.iter().flatten().filter(is_ours).count())
+    Some(region_machines.iter().flatten().filter(is_ours).count())
 }
 
-async fn machines(
+async fn list_machines(
     kind: Kind,
     credentials: &Credentials,
     endpoint: &str,

@@ -25,7 +25,7 @@ impl Api {
         let view = self.view(None).await?;
         let (state, row) = (view.full_state()?, find_provider(&view, &request.provider)?);
         // The state machine refuses while VMs run there.
-        if state.vms_at(row.id) > 0 {
+        if state.vm_count_at(row.id) > 0 {
             return Ok(false);
         }
         let remaining = match request.abandon {
@@ -35,7 +35,7 @@ impl Api {
         // Older clients do not send `abandon`. For them, abandon if the machines cannot be listed, so that they can
         // still delete a provider whose account is closed.
         if request.abandon.unwrap_or(remaining.is_none()) {
-            for vm in state.unreleased_at(row.id) {
+            for vm in state.unreleased_vms_at(row.id) {
                 tracing::warn!(provider = %row.name, vm, "asked to abandon the machine of a VM; delete it in the cloud's console");
             }
             return Ok(true);

@@ -6,7 +6,7 @@ use domain::{
     image::{File, Image},
     provider::Provider,
 };
-use raft_store::Fetch;
+use raft_store::Download;
 use tokio::io::{AsyncWriteExt, DuplexStream};
 
 use crate::{api::Api, clouds, sealing::Sealer};
@@ -20,7 +20,7 @@ impl Api {
     /// # Errors
     /// If the provider is on hold or accepts no files, the disk is unavailable, or the upload fails. The error is a
     /// message for the user.
-    pub(super) async fn upload(
+    pub(super) async fn upload_to_cloud(
         &self,
         state: &State,
         provider: &Provider,
@@ -69,7 +69,7 @@ impl Api {
 }
 
 /// Copies a file from another node into the upload. If it ends early, so does the upload, and the cloud discards it.
-async fn copy_chunks(mut chunks: Fetch, mut to: DuplexStream) {
+async fn copy_chunks(mut chunks: Download, mut to: DuplexStream) {
     while let Ok(Some(chunk)) = chunks.next().await {
         // The upload has ended.
         if to.write_all(&chunk).await.is_err() {

@@ -10,7 +10,11 @@ use crate::api::change::new_id;
 const BYTES_MAX: usize = 63;
 
 /// Returns a host for each zone of a new provider.
-pub(super) fn hosts(state: &State, provider: &Name, zones: &[(String, String)]) -> Vec<NewZone> {
+pub(super) fn new_zones(
+    state: &State,
+    provider: &Name,
+    zones: &[(String, String)],
+) -> Vec<NewZone> {
     let mut taken = BTreeSet::new();
     let zones = zones.iter().map(|(region, zone)| {
         let is_free = |name: &Name| state.host_named(name).is_none() && !taken.contains(name);
@@ -28,13 +32,13 @@ fn name(provider: &Name, region: &str, zone: &str, is_free: impl Fn(&Name) -> bo
     let joined = format!("{provider}-{region}-{zone}").to_lowercase();
     let words = joined.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
     let words = words.collect::<Vec<_>>().join("-");
-    let numbered = |number: usize| {
+    let with_suffix = |number: usize| {
         let suffix = if number == 1 { String::new() } else { format!("-{number}") };
         let prefix = &words[..words.len().min(BYTES_MAX - suffix.len())];
         Name::new(&format!("{}{suffix}", prefix.trim_end_matches('-'))).ok()
     };
     // More candidates than there can be hosts, so one is free.
-    let mut free = (1..=limit::HOSTS_MAX + 1).filter_map(numbered).filter(is_free);
+    let mut free = (1..=limit::HOSTS_MAX + 1).filter_map(with_suffix).filter(is_free);
     free.next().unwrap_or_else(|| provider.clone())
 }
 

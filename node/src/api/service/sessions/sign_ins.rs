@@ -43,7 +43,7 @@ struct PendingDeviceSignIn {
     until_ms: u64,
 }
 
-fn refused(problem: SignInError) -> Status {
+fn to_status(problem: SignInError) -> Status {
     match problem {
         SignInError::Provider(reason) => {
             let message = format!("the identity provider does not respond as expected: {reason}");
@@ -59,7 +59,7 @@ fn read_project(text: &str) -> Result<Option<Name>, Status> {
     name.transpose().map_err(errors::rejected)
 }
 
-fn expired() -> Status {
+fn expired_error() -> Status {
     errors::unauthenticated("this sign-in has expired, or was started elsewhere; sign in again")
 }
 
@@ -82,7 +82,7 @@ impl Api {
         let [state, nonce, verifier] = std::array::from_fn(|_| random_secret());
         let proof = SignInSecrets { state, nonce, verifier };
         let redirect = format!("{origin}/signed-in");
-        let url = self.sign_ins.begin(&client, &redirect, &proof).await.map_err(refused)?;
+        let url = self.sign_ins.begin(&client, &redirect, &proof).await.map_err(to_status)?;
         let until_ms = wall_ms() + auth::SIGN_IN_TIMEOUT_S * 1_000;
         let pending =
             PendingSignIn { issuer: issuer.name.clone(), project, redirect, proof, until_ms };
@@ -98,12 +98,13 @@ impl Api {
         let pending: Option<PendingSignIn> =
             auth::sign_in_state(headers).and_then(|text| self.open_state(text, BROWSER));
         let pending = pending.filter(|pending| wall_ms() < pending.until_ms);
-        let pending =
-            pending.filter(|pending| pending.proof.state == message.state).ok_or_else(expired)?;
+        let pending = pending
+            .filter(|pending| pending.proof.state == message.state)
+            .ok_or_else(expired_error)?;
         let (view, issuer) = self.store.issuer(pending.issuer.as_str()).await?;
         let client = self.oauth_client(&view, &issuer)?;
         let user = self.sign_ins.finish(&client, &pending.redirect, &pending.proof, &message.code);
-        let user = user.await.map_err(refused)?;
+        let user = user.await.map_err(to_status)?;
         let (caller, _) = self.store.create_user_credential(&issuer, user, pending.project).await?;
         self.store.open_session(&caller).await
     }
@@ -123,7 +124,7 @@ impl Api {
             verification_uri_complete: complete_url,
             expires_in: expires_in_seconds,
             interval: interval_seconds,
-        } = self.sign_ins.begin_device(&client).await.map_err(refused)?;
+        } = self.sign_ins.begin_device(&client).await.map_err(to_status)?;
         let until_ms = wall_ms() + u64::from(expires_in_seconds) * 1_000;
         let pending =
             PendingDeviceSignIn { issuer: issuer.name.clone(), project, device_code, until_ms };
@@ -143,15 +144,15 @@ impl Api {
         ticket: &str,
     ) -> Result<v1::FinishDeviceSignInResponse, Status> {
         let pending: Option<PendingDeviceSignIn> = self.open_state(ticket, DEVICE);
-        let pending = pending.filter(|it| wall_ms() < it.until_ms).ok_or_else(expired)?;
+        let pending = pending.filter(|it| wall_ms() < it.until_ms).ok_or_else(expired_error)?;
         let (view, issuer) = self.store.issuer(pending.issuer.as_str()).await?;
         let client = self.oauth_client(&view, &issuer)?;
-        let confirmed = self.sign_ins.finish_device(&client, &pending.device_code).await;
+        let poll = self.sign_ins.poll_device(&client, &pending.device_code).await;
         let response = |status: &str, bearer, session| {
             let status = status.to_owned();
             Ok(v1::FinishDeviceSignInResponse { status, bearer, session })
         };
-        match confirmed.map_err(refused)? {
+        match poll.map_err(to_status)? {
             DevicePoll::Pending => response("pending", String::new(), None),
             DevicePoll::SlowDown => response("slow_down", String::new(), None),
             DevicePoll::Confirmed(user) => {
@@ -170,7 +171,7 @@ impl Api {
         let Some(secret) = &issuer.client_secret else {
             return Ok(Client { issuer, secret: None });
         };
-        let binding = Issuer::secret_of(&issuer.name);
+        let binding = Issuer::secret_context(&issuer.name);
         let secret = Sealer::new(&self.files.authority).open(&view.state, secret, &binding);
         let secret = String::from_utf8_lossy(&secret.map_err(locked)?).into_owned();
         Ok(Client { issuer, secret: Some(secret) })

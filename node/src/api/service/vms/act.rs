@@ -4,7 +4,7 @@ use domain::{
     envelope::Command,
     limit::BATCH_MAX,
     rejected::Rejected,
-    vm::{Action, Vm, VmCommand},
+    vm::{BatchAction, Vm, VmCommand},
 };
 use proto::{convert::invalid, v1};
 use serde::Deserialize;
@@ -17,7 +17,7 @@ use crate::api::{
     errors,
     filter::Filter,
     search_terms::SearchTerms,
-    visible::Visible,
+    visible::CallerView,
 };
 
 impl Api {
@@ -35,9 +35,9 @@ impl Api {
     }
 }
 
-fn read_action(text: &str) -> Result<Action, Rejected> {
-    let read: Result<Action, serde::de::value::Error> =
-        Action::deserialize(serde::de::value::StrDeserializer::new(text));
+fn read_action(text: &str) -> Result<BatchAction, Rejected> {
+    let read: Result<BatchAction, serde::de::value::Error> =
+        BatchAction::deserialize(serde::de::value::StrDeserializer::new(text));
     read.map_err(|_| {
         let known = "start, stop, kill, reboot, reset, pause, resume, migrate or delete";
         invalid("action", format!("must be {known}"))
@@ -46,7 +46,7 @@ fn read_action(text: &str) -> Result<Action, Rejected> {
 
 /// Returns the named VMs, or those that match the filter and query.
 fn select_vms<'a>(
-    view: &'a Visible,
+    view: &'a CallerView,
     message: &v1::ActOnVmsRequest,
 ) -> Result<Vec<&'a Vm>, Rejected> {
     let by_name = message.filter.is_empty() && message.query.is_empty();

@@ -11,7 +11,7 @@ use domain::{
     rejected::{Reason, Rejected, Violation},
     vm::{Adoption, Desired, VmCommand},
 };
-use drivers::{ADOPTED, Adoptable, ErrorKind};
+use drivers::{ADOPTED_IMAGE, Adoptable, ErrorKind};
 use proto::{convert, v1, v1::vms_client::VmsClient};
 use tonic::{Code, Request, Response, Status};
 
@@ -22,10 +22,10 @@ use crate::api::{
     errors::{self, Refused},
     relay::{HostLocation, call_driver, forward},
     service::hosts::host,
-    visible::Visible,
+    visible::CallerView,
 };
 
-fn find_host<'a>(view: &'a Visible, text: &str) -> Result<&'a Host, Refused> {
+fn find_host<'a>(view: &'a CallerView, text: &str) -> Result<&'a Host, Refused> {
     host(view.full_state()?, text).ok_or_else(|| not_found("host", text).into())
 }
 
@@ -39,56 +39,67 @@ impl Api {
         let row = find_host(&view, &message.host)?;
         match self.locate_host(&view, row.id, request.metadata())? {
             HostLocation::Local(local) => {
-                let found = inspect_domain(&local, &message.domain).await?;
-                Ok(Response::new(show(price(view.full_state()?, row, found))))
+                let adoptable = inspect_domain(&local, &message.domain).await?;
+                Ok(Response::new(show_adoptable(with_price_limit(
+                    view.full_state()?,
+                    row,
+                    adoptable,
+                ))))
             }
             HostLocation::Remote(node) => forward!(node, VmsClient<_>, get_adoptable_vm, request),
         }
     }
 
-    pub(super) async fn adopt(&self, request: Request<v1::AdoptVmRequest>) -> Reply {
+    pub(super) async fn adopt_or_forward(&self, request: Request<v1::AdoptVmRequest>) -> Reply {
         let view = self.view(None).await?;
         let row = find_host(&view, &request.get_ref().host)?;
         match self.locate_host(&view, row.id, request.metadata())? {
-            HostLocation::Local(local) => self.adopt_here(&local, request).await,
+            HostLocation::Local(local) => self.adopt_on_local_host(&local, request).await,
             HostLocation::Remote(node) => forward!(node, VmsClient<_>, adopt_vm, request),
         }
     }
 
-    async fn adopt_here(&self, local: &LocalHost, request: Request<v1::AdoptVmRequest>) -> Reply {
+    async fn adopt_on_local_host(
+        &self,
+        local: &LocalHost,
+        request: Request<v1::AdoptVmRequest>,
+    ) -> Reply {
         let message = request.get_ref();
         // Check for a retry first: once adopted, the libvirt domain is no longer among the foreign ones.
         if let Some(outcome) = self.previous_response(message).await? {
             return Ok(outcome);
         }
         let mut view = self.view(None).await?;
-        let found = inspect_domain(local, &message.domain).await?;
-        let found = match view.full_state()?.hosts.get(&local.id) {
-            Some(host) => price(view.full_state()?, host, found),
-            None => found,
+        let adoptable = inspect_domain(local, &message.domain).await?;
+        let adoptable = match view.full_state()?.hosts.get(&local.id) {
+            Some(host) => with_price_limit(view.full_state()?, host, adoptable),
+            None => adoptable,
         };
-        ensure_adoptable(&found, message.accept_losses).map_err(errors::rejected)?;
+        ensure_adoptable(&adoptable, message.accept_losses).map_err(errors::rejected)?;
         let instance = new_id();
-        let command = |message: &v1::AdoptVmRequest, seen: &Visible, operation: OperationId| {
-            let name = if message.name.is_empty() { &found.name } else { &message.name };
+        let command = |message: &v1::AdoptVmRequest, seen: &CallerView, operation: OperationId| {
+            let name = if message.name.is_empty() { &adoptable.name } else { &message.name };
             Ok(Command::Vm(VmCommand::Adopt(Box::new(Adoption {
-                vm: found.vm,
+                vm: adoptable.vm,
                 project: seen.project(&message.project)?,
                 name: convert::name("name", name)?,
-                spec: found.spec.clone().into(),
-                macs: found.macs.clone(),
-                desired: found.desired,
+                spec: adoptable.spec.clone().into(),
+                macs: adoptable.macs.clone(),
+                desired: adoptable.desired,
                 host: local.id,
                 instance,
                 operation,
             }))))
         };
-        if view.full_state()?.image_named(&found.spec.image).is_none() {
-            let image = placeholder_image(found.spec.image.clone());
+        if view.full_state()?.image_named(&adoptable.spec.image).is_none() {
+            let image = placeholder_image(adoptable.spec.image.clone());
             if message.mutation.as_ref().is_some_and(|mutation| mutation.validate_only) {
                 view.dry_run(None, image).map_err(errors::rejected)?;
-                let adopt = command(message, &view, new_id()).map_err(errors::rejected)?;
-                return view.dry_run(None, adopt).map(to_response).map_err(errors::rejected);
+                let adopt_command = command(message, &view, new_id()).map_err(errors::rejected)?;
+                return view
+                    .dry_run(None, adopt_command)
+                    .map(to_response)
+                    .map_err(errors::rejected);
             }
             match self.store.propose(None, image).await {
                 // A concurrent request has created it.
@@ -105,39 +116,41 @@ async fn inspect_domain(local: &LocalHost, domain: &str) -> Result<Adoptable, St
     let call = async {
         match local.driver.adoptable(domain).await {
             Err(error) if error.kind == ErrorKind::NotFound => Ok(None),
-            found => found.map(Some),
+            adoptable => adoptable.map(Some),
         }
     };
-    let found = call_driver(call).await?;
-    found.ok_or_else(|| errors::rejected(not_found("adoptable domain", domain)))
+    let adoptable = call_driver(call).await?;
+    adoptable.ok_or_else(|| errors::rejected(not_found("adoptable domain", domain)))
 }
 
 /// Sets a rented machine's price limit to its current price.
-fn price(state: &State, host: &Host, mut found: Adoptable) -> Adoptable {
-    let Some(rent) = &mut found.spec.rent else { return found };
-    let machine = rent.machine.as_deref().unwrap_or_default();
+fn with_price_limit(state: &State, host: &Host, mut adoptable: Adoptable) -> Adoptable {
+    let Some(rent) = &mut adoptable.spec.rent else { return adoptable };
+    let machine = rent.machine_type.as_deref().unwrap_or_default();
     match state.matching_offer(host, machine) {
-        Some((price, _)) => rent.price_max_micros_per_hour = price,
-        None => found.obstacles.push(format!(
+        Some((offer_price, _)) => rent.price_max_micros_per_hour = offer_price,
+        None => adoptable.obstacles.push(format!(
             "the price of machine type {machine} is not known; set it with `novacron price set`"
         )),
     }
-    found
+    adoptable
 }
 
 /// Refuses a VM that cannot be adopted, or that would lose features without the caller's consent.
-fn ensure_adoptable(found: &Adoptable, accepts_losses: bool) -> Result<(), Rejected> {
-    let name = &found.name;
-    if !found.obstacles.is_empty() {
-        let message = format!("{name} cannot be adopted: {}", found.obstacles.join("; "));
+fn ensure_adoptable(adoptable: &Adoptable, accepts_losses: bool) -> Result<(), Rejected> {
+    let name = &adoptable.name;
+    if !adoptable.obstacles.is_empty() {
+        let message = format!("{name} cannot be adopted: {}", adoptable.obstacles.join("; "));
         return Err(Rejected::new(Reason::VmState, message));
     }
-    if accepts_losses || found.lost.is_empty() {
+    if accepts_losses || adoptable.lost_settings.is_empty() {
         return Ok(());
     }
-    let message =
-        format!("must be true, since {name} would lose features: {}", found.lost.join("; "));
-    Rejected::unless_empty(vec![Violation::new("accept_losses", message)])
+    let message = format!(
+        "must be true, since {name} would lose features: {}",
+        adoptable.lost_settings.join("; ")
+    );
+    Rejected::check_violations(vec![Violation::new("accept_losses", message)])
 }
 
 /// Returns the command that creates the placeholder image of adopted VMs, which already have their disks.
@@ -148,25 +161,25 @@ fn placeholder_image(name: Name) -> Command {
         project: None,
         files: Vec::new(),
         disk_mib: 0,
-        origin: format!("{ADOPTED} VMs: their disks come from no image"),
+        origin: format!("{ADOPTED_IMAGE} VMs: their disks come from no image"),
         holder: None,
     })
 }
 
-fn show(found: Adoptable) -> v1::AdoptableVm {
+fn show_adoptable(adoptable: Adoptable) -> v1::AdoptableVm {
     v1::AdoptableVm {
-        uuid: found.vm.to_string(),
-        name: found.name,
-        phase: match found.desired {
+        uuid: adoptable.vm.to_string(),
+        name: adoptable.name,
+        phase: match adoptable.desired {
             Desired::Running => "running",
             Desired::Paused => "paused",
             Desired::Stopped | Desired::Killed => "stopped",
         }
         .to_owned(),
-        spec: Some(convert::vm::spec(&found.spec)),
-        macs: found.macs.iter().map(ToString::to_string).collect(),
-        disks: found.disks,
-        lost: found.lost,
-        obstacles: found.obstacles,
+        spec: Some(convert::vm::spec(&adoptable.spec)),
+        macs: adoptable.macs.iter().map(ToString::to_string).collect(),
+        disks: adoptable.disk_paths,
+        lost: adoptable.lost_settings,
+        obstacles: adoptable.obstacles,
     }
 }

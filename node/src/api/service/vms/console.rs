@@ -12,7 +12,7 @@ use tonic::{Request, Response, Status, Streaming};
 
 use crate::api::{
     Api, Reply,
-    guest_connection::{GuestOutput, Port, find_instance},
+    guest_connection::{GuestOutput, GuestPort, find_instance},
     relay::{HostLocation, call_driver, forward},
 };
 
@@ -48,7 +48,7 @@ impl Api {
         Ok(Response::new(v1::ConsoleLog { text, next_offset }))
     }
 
-    pub(super) async fn picture(
+    pub(super) async fn take_screenshot(
         &self,
         request: Request<v1::GetPictureRequest>,
     ) -> Reply<v1::Picture> {
@@ -65,7 +65,7 @@ impl Api {
     }
 
     /// Connects to the guest that the first message names.
-    async fn attach(&self, port: Port, request: Request<GuestInput>) -> Reply<GuestOutput> {
+    async fn attach(&self, port: GuestPort, request: Request<GuestInput>) -> Reply<GuestOutput> {
         let (metadata, _, mut input) = request.into_parts();
         let missing = || Status::invalid_argument("no VM was named");
         let first = tokio::time::timeout(FIRST_MESSAGE_TIMEOUT, input.message()).await;
@@ -86,10 +86,10 @@ impl Consoles for Api {
     type AttachScreenStream = GuestOutput;
 
     async fn attach_console(&self, request: Request<GuestInput>) -> Reply<GuestOutput> {
-        self.attach(Port::Console, request).await
+        self.attach(GuestPort::Console, request).await
     }
 
     async fn attach_screen(&self, request: Request<GuestInput>) -> Reply<GuestOutput> {
-        self.attach(Port::Screen, request).await
+        self.attach(GuestPort::Screen, request).await
     }
 }

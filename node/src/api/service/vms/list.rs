@@ -12,41 +12,45 @@ use crate::api::{
     filter::Filter,
     list::{LazyRow, page_after},
     search_terms::SearchTerms,
-    visible::Visible,
+    visible::CallerView,
 };
 
 impl Api {
-    pub(super) async fn list(
+    pub(super) async fn list_vm_page(
         &self,
         message: v1::ListVmsRequest,
     ) -> Result<v1::ListVmsResponse, Status> {
         let view = self.view(message.freshness.as_ref()).await?;
         if !message.counts {
-            return list(&view, message);
+            return list_vm_page(&view, message);
         }
         // Counting visits every VM, which may take long.
-        let counted = tokio::task::spawn_blocking(move || list(&view, message));
+        let counted = tokio::task::spawn_blocking(move || list_vm_page(&view, message));
         counted.await.map_err(|_| Status::internal("listing failed unexpectedly"))?
     }
 }
 
-fn list(view: &Visible, message: v1::ListVmsRequest) -> Result<v1::ListVmsResponse, Status> {
+fn list_vm_page(
+    view: &CallerView,
+    message: v1::ListVmsRequest,
+) -> Result<v1::ListVmsResponse, Status> {
     let projects = view.projects_of(&message.project)?;
     let terms = SearchTerms::parse("query", &message.query).map_err(errors::rejected)?;
-    let from = |project, first| {
+    let matching_vms = |project, first| {
         view.vms_from(project, first).filter(|vm: &&Vm| view.matches_terms(vm, &terms))
     };
     let rows = |after: Option<&str>| {
-        let (at, vm) = after.and_then(|key| key.split_once('\0')).unwrap_or_default();
-        let (at, vm) = (at.to_owned(), Name::new(vm).ok());
-        let rest =
-            projects.iter().copied().filter_map(move |project| match project.as_str().cmp(&at) {
+        let (cursor_project, vm) = after.and_then(|key| key.split_once('\0')).unwrap_or_default();
+        let (cursor_project, vm) = (cursor_project.to_owned(), Name::new(vm).ok());
+        let rest = projects.iter().copied().filter_map(move |project| {
+            match project.as_str().cmp(&cursor_project) {
                 Ordering::Less => None,
                 Ordering::Equal => Some((project, vm.clone())),
                 Ordering::Greater => Some((project, None)),
-            });
+            }
+        });
         rest.flat_map(|(project, first)| {
-            from(project, first).map(move |vm| {
+            matching_vms(project, first).map(move |vm| {
                 LazyRow::new(format!("{project}\0{}", vm.name), move || view.show_vm(vm))
             })
         })
@@ -57,10 +61,10 @@ fn list(view: &Visible, message: v1::ListVmsRequest) -> Result<v1::ListVmsRespon
     let (vms, next_page_token) = page_after(message.page, MESSAGE, scope.trim_end(), rows)?;
     let counts = message.counts.then(|| {
         let filter = Filter::parse(&filter, MESSAGE).map_err(errors::rejected)?;
-        let all = projects.iter().copied().flat_map(|project| from(project, None));
+        let all = projects.iter().copied().flat_map(|project| matching_vms(project, None));
         // Converting a VM is expensive; do it only for a filter.
         let passes = |vm: &&Vm| filter.is_empty() || filter.matches(&view.show_vm(vm));
-        Ok::<_, Status>(count(view, all.filter(passes)))
+        Ok::<_, Status>(count_vms(view, all.filter(passes)))
     });
     Ok(v1::ListVmsResponse {
         vms,
@@ -70,7 +74,7 @@ fn list(view: &Visible, message: v1::ListVmsRequest) -> Result<v1::ListVmsRespon
     })
 }
 
-fn count<'a>(view: &'a Visible, vms: impl Iterator<Item = &'a Vm>) -> v1::VmCounts {
+fn count_vms<'a>(view: &'a CallerView, vms: impl Iterator<Item = &'a Vm>) -> v1::VmCounts {
     let mut total = 0;
     let [mut phases, mut hosts, mut projects] = [(); 3].map(|()| BTreeMap::<&str, u32>::new());
     for vm in vms {
@@ -81,7 +85,8 @@ fn count<'a>(view: &'a Visible, vms: impl Iterator<Item = &'a Vm>) -> v1::VmCoun
             *hosts.entry(host.as_str()).or_default() += 1;
         }
     }
-    let [phases, hosts, projects] = [phases, hosts, projects]
-        .map(|counts| counts.into_iter().map(|(of, count)| (of.to_owned(), count)).collect());
+    let [phases, hosts, projects] = [phases, hosts, projects].map(|counts| {
+        counts.into_iter().map(|(group, vm_count)| (group.to_owned(), vm_count)).collect()
+    });
     v1::VmCounts { total, phases, hosts, projects }
 }

@@ -15,7 +15,7 @@ use proto::{convert, v1};
 use tonic::Status;
 
 use super::show_host_fit;
-use crate::api::{Api, change::new_id, errors, filter::camel_case, visible::Visible};
+use crate::api::{Api, change::new_id, errors, filter::camel_case, visible::CallerView};
 
 /// Most VMs in one plan.
 const VMS_MAX: usize = 1_000;
@@ -25,7 +25,7 @@ const VALUE_BYTES_MAX: usize = 200;
 
 /// A private copy of the state, and the results so far.
 struct Plan {
-    view: Visible,
+    view: CallerView,
     rows: Vec<v1::PlannedVm>,
     /// Each VM's index in `rows`.
     row_indexes: BTreeMap<VmId, usize>,
@@ -45,7 +45,7 @@ impl Api {
         let planned = tokio::task::spawn_blocking(move || {
             let mut plan = Plan { view, rows: Vec::new(), row_indexes: BTreeMap::new() };
             for (index, desired) in message.vms.into_iter().enumerate() {
-                plan.decide(index, desired);
+                plan.add_vm(index, desired);
             }
             plan.place();
             plan.rows
@@ -56,12 +56,12 @@ impl Api {
 }
 
 /// The values of fields before and after, as the API shows them.
-fn changes(fields: &[String], old: &VmSpec, new: &VmSpec) -> Vec<v1::FieldChange> {
+fn field_changes(fields: &[String], old: &VmSpec, new: &VmSpec) -> Vec<v1::FieldChange> {
     let [old, new] = [old, new].map(|spec| serde_json::to_value(convert::vm::spec(spec)));
     let (Ok(old), Ok(new)) = (old, new) else { return Vec::new() };
     let value = |spec: &serde_json::Value, field: &str| {
         let value = spec.get(camel_case(field)).map(ToString::to_string).unwrap_or_default();
-        limit::clip_to(&value, VALUE_BYTES_MAX)
+        limit::truncate_to(&value, VALUE_BYTES_MAX)
     };
     let change = |field: &String| v1::FieldChange {
         field: field.clone(),
@@ -72,7 +72,7 @@ fn changes(fields: &[String], old: &VmSpec, new: &VmSpec) -> Vec<v1::FieldChange
 }
 
 impl Plan {
-    fn decide(&mut self, index: usize, desired: v1::WantedVm) {
+    fn add_vm(&mut self, index: usize, desired: v1::WantedVm) {
         let project = self.view.project(&desired.project);
         let mut row = v1::PlannedVm {
             project: project.as_ref().map_or(desired.project, ToString::to_string),
@@ -102,9 +102,9 @@ impl Plan {
             let changed: Vec<_> =
                 FIELDS.iter().filter(|(_, _, differs)| differs(&vm.spec, &spec)).collect();
             row.fields = changed.iter().map(|(field, ..)| (*field).to_owned()).collect();
-            row.changes = changes(&row.fields, &vm.spec, &spec);
+            row.changes = field_changes(&row.fields, &vm.spec, &spec);
             let needs_restart =
-                changed.iter().any(|(_, takes, _)| *takes == TakesEffect::NextStart);
+                changed.iter().any(|(_, takes_effect, _)| *takes_effect == TakesEffect::NextStart);
             row.takes = match (changed.is_empty(), needs_restart) {
                 (true, _) => String::new(),
                 (false, true) => "next_start".to_owned(),
@@ -112,7 +112,7 @@ impl Plan {
             };
             let action = if changed.is_empty() { "unchanged" } else { "update" };
             action.clone_into(&mut row.action);
-            let patch = SpecPatch { whole: Some(Box::new(spec)), ..SpecPatch::default() };
+            let patch = SpecPatch { full_spec: Some(Box::new(spec)), ..SpecPatch::default() };
             self.apply(VmCommand::Update { vm: vm.id, patch: Box::new(patch), etag: None })?;
             Ok(vm.id)
         });

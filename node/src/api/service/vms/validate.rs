@@ -9,9 +9,9 @@ use domain::{
 };
 use proto::{convert, v1};
 
-use crate::api::{change::new_id, visible::Visible};
+use crate::api::{change::new_id, visible::CallerView};
 
-impl Visible {
+impl CallerView {
     /// Reads the name and spec of a VM for `project`.
     pub(in crate::api) fn read_name_and_spec(
         &self,
@@ -32,6 +32,6 @@ impl Visible {
             self.clone().dry_run(None, Command::Vm(create))
         });
         rejected.violations.extend(spec.err().into_iter().flat_map(|spec| spec.violations));
-        Err(Rejected::unless_empty(rejected.violations.clone()).err().unwrap_or(rejected))
+        Err(Rejected::check_violations(rejected.violations.clone()).err().unwrap_or(rejected))
     }
 }

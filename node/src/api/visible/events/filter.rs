@@ -21,7 +21,7 @@ use proto::{
     v1,
 };
 
-use crate::api::visible::Visible;
+use crate::api::visible::CallerView;
 
 /// The kinds that callers can filter by. Changes to instances count as changes to their VM.
 fn known_kinds() -> impl Iterator<Item = &'static str> {
@@ -30,7 +30,7 @@ fn known_kinds() -> impl Iterator<Item = &'static str> {
 
 /// A caller's filter, combined with its rights. An empty field matches everything.
 pub(super) struct EventFilter<'a> {
-    view: &'a Visible,
+    view: &'a CallerView,
     since_wall_ms: u64,
     kinds: Vec<String>,
     name: String,
@@ -39,7 +39,7 @@ pub(super) struct EventFilter<'a> {
 
 impl<'a> EventFilter<'a> {
     pub(super) fn read(
-        view: &'a Visible,
+        view: &'a CallerView,
         request: &v1::ListEventsRequest,
     ) -> Result<EventFilter<'a>, Rejected> {
         let since = match request.since.as_str() {
@@ -77,8 +77,9 @@ impl<'a> EventFilter<'a> {
         let mut events: Vec<&'e Event> = events.collect();
         if !self.matches_all() {
             // Names of deleted objects are needed only to filter by name.
-            let to_name = if self.name.is_empty() { &events[..0] } else { &events[..] };
-            let names = DeletedNames::of(self.view.state(), to_name.iter().copied());
+            let events_needing_names =
+                if self.name.is_empty() { &events[..0] } else { &events[..] };
+            let names = DeletedNames::of(self.view.state(), events_needing_names.iter().copied());
             let is_match = |event: &&Event| {
                 event.changes.iter().any(|change| self.matches(&names, event, change))
             };
@@ -91,7 +92,7 @@ impl<'a> EventFilter<'a> {
     }
 
     fn matches_all(&self) -> bool {
-        let sees_all = self.view.own_project().is_none() && self.view.role() == Role::Admin;
+        let sees_all = self.view.caller_project().is_none() && self.view.role() == Role::Admin;
         sees_all && self.kinds.is_empty() && self.name.is_empty() && self.authors.is_none()
     }
 
@@ -112,19 +113,19 @@ impl<'a> EventFilter<'a> {
 /// Returns a change's kind and, for an operation, also the kind of its subject.
 fn kinds(change: &Change) -> [&'static str; 2] {
     if let Change::Operation(Row::Put(row)) = change {
-        let of = match row.subject {
+        let subject_kind = match row.subject {
             Subject::Vm { .. } | Subject::Vms { .. } => Vm::KIND,
             Subject::Host { .. } => Host::KIND,
             Subject::Volume { .. } => Volume::KIND,
             Subject::Cluster | Subject::Alerts { .. } => Operation::KIND,
         };
-        return [Operation::KIND, of];
+        return [Operation::KIND, subject_kind];
     }
     let kind = if matches!(change, Change::Instance(_)) { Vm::KIND } else { change.kind() };
     [kind; 2]
 }
 
-impl Visible {
+impl CallerView {
     /// Returns the author names that a watch for `by` matches. `by` itself is included, in case a credential gets that
     /// name later.
     pub(in crate::api) fn author_names(&self, by: &str) -> BTreeSet<String> {
@@ -135,7 +136,7 @@ impl Visible {
 }
 
 /// Returns all principals with this name or id that the caller may see. Credential names can be reused.
-fn authors(view: &Visible, by: &str) -> BTreeSet<Principal> {
+fn authors(view: &CallerView, by: &str) -> BTreeSet<Principal> {
     let state = view.state();
     let credentials = state.credentials.keys().map(|id| Principal::Credential(*id));
     let nodes = state.nodes.keys().map(|id| Principal::Node(*id));
