@@ -19,6 +19,7 @@ pub(crate) use rollback::{
     abandon, copy_failed, handle_missed_deadline, host_ended, mark_rolling_back,
 };
 
+use self::rollback::start_rollback;
 use crate::{
     Draft,
     id::{HostId, VmId},
@@ -88,8 +89,7 @@ pub(crate) fn reconcile(draft: &mut Draft, id: VmId) {
     let state = draft.state();
     let Some(vm) = state.vms.get(&id).cloned() else { return };
     let Some((operation, migration)) = state.migration_of(id) else { return };
-    let (operation, step) = (Operation::clone(operation), migration.step);
-    let home = migration.back_to;
+    let (operation, step, home) = (Operation::clone(operation), migration.step, migration.back_to);
     let Some(active) = state.instance_of(id).cloned() else { return };
     let secondary = state.secondary_of(id).cloned();
     let rolling_back = operation.status == Status::RollingBack;
@@ -109,30 +109,27 @@ pub(crate) fn reconcile(draft: &mut Draft, id: VmId) {
         }
         Step::Prepare => match secondary.as_deref() {
             _ if !vm::can_migrate(active.phase, vm.desired) => {
-                rollback::start_rollback(draft, id, STATE_CHANGED)
+                start_rollback(draft, id, STATE_CHANGED)
             }
             Some(Instance { phase: Phase::Ready, endpoint: Some(_), .. }) => {
                 let fence = draft.revision();
                 draft.put(Instance { fence, failure: None, ..Instance::clone(&active) });
                 advance_to_step(draft, id, Step::Copy);
             }
-            Some(Instance { failure: Some(reason), .. }) => {
-                rollback::start_rollback(draft, id, reason)
-            }
+            Some(Instance { failure: Some(reason), .. }) => start_rollback(draft, id, reason),
             Some(target) if is_host_lost(draft, target.host) => {
-                rollback::start_rollback(draft, id, "the target was lost")
+                start_rollback(draft, id, "the target was lost")
             }
             Some(_) => {}
-            None => rollback::start_rollback(draft, id, "the target is gone"),
+            None => start_rollback(draft, id, "the target is gone"),
         },
         Step::Copy => match (&active.failure, active.phase) {
             (_, Phase::Yielded) => reconcile_source_left(draft, &active),
-            (Some(reason), _) => rollback::start_rollback(draft, id, reason),
+            (Some(reason), _) => start_rollback(draft, id, reason),
             (None, _) => {
                 if let Some(target) = secondary.filter(|target| target.phase == Phase::Failed) {
-                    let reason = target.failure.clone();
-                    let reason = reason.unwrap_or_else(|| "somebody started the target".to_owned());
-                    rollback::start_rollback(draft, id, &reason);
+                    let reason = target.failure.as_deref().unwrap_or("somebody started the target");
+                    start_rollback(draft, id, reason);
                 }
             }
         },

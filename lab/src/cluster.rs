@@ -74,11 +74,8 @@ impl Cluster {
         );
         if options.with_hypervisors || options.hosts == Hosts::Real {
             let driver = options.programs.join(LIBVIRT_DRIVER);
-            ensure!(
-                driver.exists(),
-                "{} is not built: `scripts/cargo-all build`",
-                driver.display()
-            );
+            let path = driver.display();
+            ensure!(driver.exists(), "{path} is not built: `scripts/cargo-all build`");
         }
         let mut root = Root::create(&options.programs)?;
         if options.with_hypervisors {

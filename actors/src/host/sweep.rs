@@ -61,9 +61,8 @@ impl HostState {
         let mut reports = tokio::task::JoinSet::new();
         for instance in state.instances_on(self.context.host.id) {
             // A running action reports its instance itself.
-            if self.running_actions.contains_key(&instance.id)
-                || inspect_errors.contains_key(&instance.vm)
-            {
+            let is_busy = self.running_actions.contains_key(&instance.id);
+            if is_busy || inspect_errors.contains_key(&instance.vm) {
                 continue;
             }
             if is_zone && is_deleting(state, instance) {

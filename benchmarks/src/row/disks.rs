@@ -61,25 +61,17 @@ pub(crate) async fn measure(
     let (mut stalls, mut baseline_values) = (Vec::new(), Vec::new());
     for round in 0..config.guest_rounds {
         let name = format!("s{round}");
-        stalls.push(
-            ours.longest_write_stall(|| cluster.novacron(0, &["snapshot", "create", "db", &name]))?,
-        );
+        let snapshot = || cluster.novacron(0, &["snapshot", "create", "db", &name]);
+        stalls.push(ours.longest_write_stall(snapshot)?);
         cluster.novacron(0, &["snapshot", "delete", "db", &name])?;
         let arguments = ["snapshot-create-as", DOMAIN_NAME, &name, "--disk-only", "--no-metadata"];
         baseline_values.push(theirs.longest_write_stall(|| cluster.virsh(0, &arguments))?);
     }
     let case = "a snapshot while the guest writes";
-    results.add_with_baseline(
-        17,
-        case,
-        "ms without a write",
-        (stalls, baseline_values),
-        "virsh",
-        Target::TimesAtMost(1.0),
-    );
+    let (values, target) = ((stalls, baseline_values), Target::TimesAtMost(1.0));
+    results.add_with_baseline(17, case, "ms without a write", values, "virsh", target);
 
-    let mut layers = 1;
-    let mut range = 0;
+    let (mut layers, mut range) = (1, 0);
     for wanted in LAYERS {
         while layers < wanted {
             ours.write(0)?;
@@ -94,14 +86,8 @@ pub(crate) async fn measure(
             baseline_values.push(theirs.write(range)?);
         }
         let case = format!("writes with {wanted} layers");
-        results.add_with_baseline(
-            17,
-            &case,
-            "MiB/s",
-            (rates, baseline_values),
-            "plain qcow2",
-            Target::TimesAtLeast(0.9),
-        );
+        let (values, target) = ((rates, baseline_values), Target::TimesAtLeast(0.9));
+        results.add_with_baseline(17, &case, "MiB/s", values, "plain qcow2", target);
     }
 
     let mut took = Vec::new();

@@ -85,26 +85,14 @@ pub(crate) async fn measure(bed: &TestBed, results: &mut Results) -> Result<()> 
         };
         let peer = if etcd.is_empty() { "" } else { "etcd" };
         let case = format!("{watchers} watchers, {writes_per_s} changes a second");
-        results.add_with_baseline(9, &case, "ms, p50", all(|it| it.p50_ms), peer, Target::None);
-        let p99 = all(|it| it.p99_ms);
-        results.add_with_baseline(9, &case, "ms, p99", p99, peer, Target::AtMost(100.0));
-        results.add_with_baseline(
-            9,
-            &case,
-            "changes made, per s",
-            all(|it| it.per_s),
-            peer,
-            Target::None,
-        );
-        let lost = all(|it| it.lost as f64);
-        results.add_with_baseline(
-            9,
-            &case,
-            "news that did not come",
-            lost,
-            peer,
-            Target::AtMost(0.0),
-        );
+        for (unit, values, target) in [
+            ("ms, p50", all(|it| it.p50_ms), Target::None),
+            ("ms, p99", all(|it| it.p99_ms), Target::AtMost(100.0)),
+            ("changes made, per s", all(|it| it.per_s), Target::None),
+            ("news that did not come", all(|it| it.lost as f64), Target::AtMost(0.0)),
+        ] {
+            results.add_with_baseline(9, &case, unit, values, peer, target);
+        }
     }
     Ok(())
 }

@@ -321,10 +321,8 @@ async fn preview_drain(session: &Session, host: &str) -> Result<Vec<v1::DrainRow
 /// Drains a host, waits until all VMs that can leave have left, and lists the others.
 async fn drain(session: &Session, name: &str) -> Result<()> {
     const POLL_INTERVAL: Duration = Duration::from_millis(500);
-    let request = v1::ScheduleHostRequest {
-        mutation: session.client.new_mutation().await?,
-        host: name.to_owned(),
-    };
+    let mutation = session.client.new_mutation().await?;
+    let request = v1::ScheduleHostRequest { mutation, host: name.to_owned() };
     let outcome = call!(session, HostsClient<_>, drain_host, request).await?;
     session.client.record_revision(outcome.revision);
     if session.no_wait {
@@ -368,17 +366,13 @@ async fn drain(session: &Session, name: &str) -> Result<()> {
             let text = format!("host {name} is not empty: {} VMs cannot leave", unmovable.len());
             return Err(Exit::Stuck(text).into());
         }
-        bar.set_message(format!(
-            "host {name}: {} VMs left to migrate",
-            remaining.len() - unmovable.len()
-        ));
+        let count = remaining.len() - unmovable.len();
+        bar.set_message(format!("host {name}: {count} VMs left to migrate"));
         if started.elapsed() > session.timeout {
             bar.finish_and_clear();
             session.output.rows(&remaining, DRAIN_COLUMNS)?;
-            let text = format!(
-                "host {name} is not drained yet: {} VMs are still on it\n{hint}",
-                remaining.len() - unmovable.len()
-            );
+            let text =
+                format!("host {name} is not drained yet: {count} VMs are still on it\n{hint}");
             return Err(Exit::Timeout(text).into());
         }
         tokio::time::sleep(POLL_INTERVAL).await;

@@ -78,6 +78,10 @@ pub(super) fn check_limits_and_conflicts(
         violations.push(Violation::new("spec.failover", message));
     }
     check_rental_policy(spec, violations);
+    check_characters(state, spec, violations);
+}
+
+fn check_characters(state: &State, spec: &VmSpec, violations: &mut Vec<Violation>) {
     if spec.cmdline.chars().any(char::is_control) {
         violations.push(Violation::new("spec.cmdline", "contains a control character; remove it"));
     }

@@ -48,22 +48,12 @@ impl State {
         if is_elsewhere {
             return Err("not the requested provider, region or zone".to_owned());
         }
-        let offers = self.projects.get(&vm.project).map(|project_spend| &project_spend.offers);
+        let offers = self.projects.get(&vm.project).map(|project| &project.offers);
         let allowance = offers.and_then(|offers| offers.providers.get(&provider.name));
         let allowance = *allowance.ok_or_else(|| {
             format!("at provider {}, which project {} may not use", provider.name, vm.project)
         })?;
-        let image = self.images.get(&vm.image).ok_or("without the image")?;
-        let image = match vm.is_adopted_original() {
-            true if self.instance_of(vm.id).is_some_and(|instance| instance.host != host.id) => {
-                return Err("not where the adopted machine is".to_owned());
-            }
-            // An adopted machine already has its disks, and needs no mapped image.
-            true => image.name.to_string(),
-            false => provider.image_in(&zone.region, image).ok_or_else(|| {
-                format!("without image {} (see `novacron provider map-image`)", image.name)
-            })?,
-        };
+        let image = self.provider_image(vm, host, provider, &zone.region)?;
         let region = self.regions.get(&(provider.id, zone.region.clone()));
         let region = region.filter(|region| region.failure.is_none() || !region.offers.is_empty());
         let region = region.ok_or("without known prices")?;
@@ -105,6 +95,27 @@ impl State {
             spot: rent.spot.then(|| constraints.spot_terms(offer)),
             spend_until_start: None,
         })
+    }
+
+    /// The provider's name for the VM's image.
+    fn provider_image(
+        &self,
+        vm: &Vm,
+        host: &Host,
+        provider: &Provider,
+        region: &str,
+    ) -> Result<String, String> {
+        let image = self.images.get(&vm.image).ok_or("without the image")?;
+        match vm.is_adopted_original() {
+            true if self.instance_of(vm.id).is_some_and(|instance| instance.host != host.id) => {
+                Err("not where the adopted machine is".to_owned())
+            }
+            // An adopted machine already has its disks, and needs no mapped image.
+            true => Ok(image.name.to_string()),
+            false => provider.image_in(region, image).ok_or_else(|| {
+                format!("without image {} (see `novacron provider map-image`)", image.name)
+            }),
+        }
     }
 }
 

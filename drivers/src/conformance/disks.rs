@@ -178,10 +178,8 @@ pub(super) async fn disks_change_live(fixture: &dyn Fixture) -> Result<(), Strin
     rolled_back.disks.kept_layers.push(second);
     rolled_back.disks.rollback = Some(Rollback { layer: second.next(), to: first });
     expect_error(scenario.reconfigure(&rolled_back).await, ErrorKind::Conflict)?;
-    expect_error(
-        scenario.reconfigure(&LaunchSpec { fence: fence(1), ..rolled_back.clone() }).await,
-        ErrorKind::Fenced,
-    )?;
+    let stale = LaunchSpec { fence: fence(1), ..rolled_back.clone() };
+    expect_error(scenario.reconfigure(&stale).await, ErrorKind::Fenced)?;
     ok(driver.kill(vm, scenario.launch.fence).await)?;
     scenario.relocate(DiskOwner::Vm(vm), 8).await?;
     (rolled_back.disks.copy, rolled_back.disks.changes) = (8, scenario.launch.disks.changes);
