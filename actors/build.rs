@@ -10,7 +10,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         list.lines().filter_map(|line| line.trim().strip_prefix("mod ")?.strip_suffix(';'));
     let tasks = modules.map(|module| {
         let words = module.split('_').map(|word| word[..1].to_uppercase() + &word[1..]);
-        format!("Task::of::<{module}::{}>(),", words.collect::<String>())
+        format!("TaskEntry::of::<{module}::{}>(),", words.collect::<String>())
     });
     let array = format!("[{}]", tasks.collect::<String>());
     Ok(fs::write(Path::new(&env::var("OUT_DIR")?).join("tasks.rs"), array)?)

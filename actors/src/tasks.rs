@@ -20,6 +20,6 @@ mod task {
     use crate::periodic::TaskEntry;
 
     /// All periodic tasks. `build.rs` generates one entry for each module above, such as
-    /// `Task::of::<alerts::Alerts>()`.
+    /// `TaskEntry::of::<alerts::Alerts>()`.
     pub const TASKS: &[TaskEntry] = &include!(concat!(env!("OUT_DIR"), "/tasks.rs"));
 }

@@ -16,7 +16,7 @@ use crate::{
 /// A host's action on a stray.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StrayAction {
-    /// Leave it is: it may be all that is left of its VM.
+    /// Leave it as it is: it may be all that is left of its VM.
     Keep,
     /// Propose [`StrayReport`], which makes it the VM's instance.
     Claim,

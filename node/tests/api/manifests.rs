@@ -4,7 +4,7 @@ use std::{path::Path, process::Command};
 
 use crate::harness::Lab;
 
-/// Runs `run_cli` in `directory`. Returns the exit code, and stdout followed by stderr.
+/// Runs `novacron` in `directory`. Returns the exit code, and stdout followed by stderr.
 fn run_cli(directory: &Path, arguments: &str) -> (i32, String) {
     let output = Command::new(env!("CARGO_BIN_EXE_novacron"))
         .args(arguments.split(' '))

@@ -33,7 +33,7 @@ pub(super) struct Resource<P> {
 #[serde(default, rename_all = "camelCase")]
 pub(super) struct Vm {
     hardware_profile: Hardware,
-    /// `SpotTerms` for spot machines.
+    /// `Spot` for spot machines.
     priority: String,
     provisioning_state: String,
     instance_view: InstanceView,

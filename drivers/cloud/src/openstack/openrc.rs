@@ -21,7 +21,7 @@ pub(super) fn read(text: &str) -> Result<Parsed, InputError> {
         fields.insert(field, value);
     }
     let region = fields.remove("region_name").filter(|region| !region.is_empty());
-    Ok(Parsed { fields, region, field_spelling })
+    Ok(Parsed { fields, region, field_spelling: variable_name })
 }
 
 fn variable_name(field: &str) -> String {

@@ -1,6 +1,6 @@
 //! A guest's serial console.
 //!
-//! libvirt's virtlogd rotates the log after 2 MiB and keeps three old files, of which `read_console_log.log.0` is the newest.
+//! libvirt's virtlogd rotates the log after 2 MiB and keeps three old files, of which `console.log.0` is the newest.
 //! They are read as one log. Offsets count from the guest's first output, even after that has been deleted.
 
 use std::{
