@@ -11,7 +11,7 @@ use std::{
 use axum::http::StatusCode;
 use serde_json::Value;
 
-use super::{ec2, project::Project, proxy::Proxy, pve, vendor::Vendor};
+use super::{ec2, project::ProjectProxy, proxy::Proxy, pve, vendor::Vendor};
 
 pub struct Cloud {
     pub vendor: &'static Vendor,
@@ -24,7 +24,7 @@ pub struct Cloud {
     url: String,
     client: reqwest::Client,
     /// Tracks the addresses of Hetzner's servers.
-    project: Option<Arc<Project>>,
+    project: Option<Arc<ProjectProxy>>,
     /// The number of billed resources at the start.
     baseline: AtomicUsize,
 }
@@ -41,7 +41,7 @@ impl Cloud {
         let upstream = match vendor.name {
             "aws" => ec2::start_proxy(mock_url.clone()).await,
             "hetzner" => {
-                let wrapper = project.insert(Project::start_proxy(&mock_url).await);
+                let wrapper = project.insert(ProjectProxy::start_proxy(&mock_url).await);
                 url = wrapper.url.trim_end_matches("/v1").to_owned();
                 url.clone()
             }

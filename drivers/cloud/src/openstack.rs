@@ -1,4 +1,4 @@
-//! OpenStack: nova's servers as machines, its flavors as machine types, its availability zones.
+//! OpenStack: nova's servers as machines, flavors as machine types, and availability zones as zones.
 //!
 //! Creation is not idempotent: a retry creates a second server. The key is in the metadata, which nova writes
 //! atomically with the server, so every listing shows the owner. Tags would be written a moment later.
