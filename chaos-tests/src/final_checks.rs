@@ -193,7 +193,7 @@ async fn await_agreement(ctx: &FaultContext) -> Result<()> {
             let nodes = chains.entry(view.chain).or_default();
             nodes.insert(node);
             let (mut one, others) =
-                groups.into_iter().partition::<Vec<_>, _>(|groups| !groups.is_disjoint(nodes));
+                groups.into_iter().partition::<Vec<_>, _>(|group| !group.is_disjoint(nodes));
             groups = others;
             groups.push(one.drain(..).flatten().collect());
             ensure!(

@@ -193,7 +193,7 @@ async fn add_providers(
     }
     let offers = VENDORS.map(|vendor| format!("{}=1.00/h,100000.00/h", vendor.name));
     let mut update = vec!["project", "update", "default"];
-    update.extend(offers.iter().flat_map(|add_providers| ["--rent", add_providers.as_str()]));
+    update.extend(offers.iter().flat_map(|offer| ["--rent", offer.as_str()]));
     cluster.novacron(0, &update)?;
     let begun = Instant::now();
     for vendor in &VENDORS {

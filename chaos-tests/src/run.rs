@@ -69,7 +69,7 @@ pub fn is_possible() -> Result<(), String> {
 
 /// Returns the bias for a run. Some bugs show only under certain faults, which chance alone may bring too late.
 fn bias(plan: &Plan) -> FaultBias {
-    let favour = |favour| FaultBias { favoured: favour, ..FaultBias::NONE };
+    let favour = |favoured| FaultBias { favoured, ..FaultBias::NONE };
     match plan.bug {
         InjectedBug::NeverSyncs => favour(&["power-cut", "power-cut-of-all"]),
         InjectedBug::WallClockLeases => favour(&["clock-jump"]),

@@ -145,7 +145,7 @@ impl State {
             leases: leases.iter().map(|(host, lease)| (*host, *lease)).collect(),
             scaled_workers: scaled_workers
                 .iter()
-                .map(|(class, scaled_workers)| (*class, *scaled_workers))
+                .map(|(class, scaled)| (*class, *scaled))
                 .collect(),
             conditions: conditions.iter().map(|(node, it)| (*node, *it)).collect(),
             canaries: canaries.iter().map(|(host, it)| (*host, it.clone())).collect(),

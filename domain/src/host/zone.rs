@@ -85,9 +85,9 @@ impl Zone {
     /// The provider's reason for the back-off that ends last, if any is in effect.
     #[must_use]
     pub fn refusal(&self, now_ms: u64) -> Option<&str> {
-        let backoff =
+        let active =
             self.backoffs.values().filter(|it| now_ms < it.until_ms && !it.reason.is_empty());
-        backoff.max_by_key(|backoff| backoff.until_ms).map(|backoff| backoff.reason.as_str())
+        active.max_by_key(|backoff| backoff.until_ms).map(|backoff| backoff.reason.as_str())
     }
 }
 

@@ -36,7 +36,7 @@ impl ApiModel {
     pub(crate) fn check(&self, prefix: &str, value: &Value) {
         let fields: Vec<(&str, &Value)> = match value {
             Value::Object(fields) => {
-                fields.iter().map(|(name, find)| (name.as_str(), find)).collect()
+                fields.iter().map(|(name, field)| (name.as_str(), field)).collect()
             }
             Value::Array(items) => items.iter().map(|item| ("N", item)).collect(),
             Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => return,

@@ -69,7 +69,7 @@ impl Screenshot {
 }
 
 fn big_endian(bytes: &[u8]) -> usize {
-    bytes.iter().fold(0, |big_endian, byte| big_endian << 8 | usize::from(*byte))
+    bytes.iter().fold(0, |value, byte| value << 8 | usize::from(*byte))
 }
 
 /// Reverses the PNG filter of a line, which stores each byte's difference from its left and upper neighbours.

@@ -48,7 +48,7 @@ fn unknown_kind(of: &str) -> Status {
 
 /// The cluster's name, as a label: one Prometheus may scrape several clusters.
 fn cluster_label(state: &State) -> &str {
-    state.cluster.as_ref().map_or("", |cluster_label| cluster_label.name.as_str())
+    state.cluster.as_ref().map_or("", |cluster| cluster.name.as_str())
 }
 
 fn node_targets(state: &State) -> Vec<Value> {

@@ -108,9 +108,9 @@ mod tests {
                 held.remove(at);
                 continue;
             }
-            let in_use = pool.acquire(&caller(project)).map(|permit| held.push((project, permit)));
+            let result = pool.acquire(&caller(project)).map(|permit| held.push((project, permit)));
             let message =
-                in_use.err().map(|status| status.message().to_owned()).unwrap_or_default();
+                result.err().map(|status| status.message().to_owned()).unwrap_or_default();
             assert_eq!(message.split(';').next().unwrap(), refusal, "{project}");
         }
         held.clear();

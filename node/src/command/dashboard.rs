@@ -83,7 +83,7 @@ async fn forward(State(proxy): State<Arc<Proxy>>, request: Request) -> Response 
     let (mut parts, body) = request.into_parts();
     // Prevents DNS rebinding: another site's name may resolve to this address.
     let host = parts.headers.get(HOST).and_then(|host| host.to_str().ok()).unwrap_or_default();
-    if !proxy.allowed_hosts.iter().any(|own_origin| own_origin == host) {
+    if !proxy.allowed_hosts.iter().any(|allowed| allowed == host) {
         return error_response(
             StatusCode::FORBIDDEN,
             "the `Host` header does not match this proxy",

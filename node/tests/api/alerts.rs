@@ -301,9 +301,9 @@ pub async fn inject_faults(tally: &Arc<FaultTally>) {
         value: 100,
         ..Default::default()
     };
-    let notified = async |rule: &str, notified: &str| {
-        until(&format!("{rule}: {notified}"), async || {
-            alerts(&client, rule).await.first().is_some_and(|alert| alert.told == notified)
+    let notified = async |rule: &str, expected: &str| {
+        until(&format!("{rule}: {expected}"), async || {
+            alerts(&client, rule).await.first().is_some_and(|alert| alert.told == expected)
         })
         .await;
     };

@@ -84,7 +84,7 @@ impl Collector {
         let (mut path, mut next) = (Vec::new(), spans.iter().find(has_id));
         while let Some(span) = next {
             path.push(span.name.clone());
-            next = spans.iter().find(|parent| parent.span_id == span.parent_span_id);
+            next = spans.iter().find(|other| other.span_id == span.parent_span_id);
         }
         path
     }

@@ -106,9 +106,7 @@ mod tests {
             mut self: Pin<&mut Self>,
             _: &mut Context<'_>,
         ) -> Poll<Option<Result<Frame<&'static [u8]>, Infallible>>> {
-            self.0
-                .take()
-                .map_or(Poll::Pending, |received| Poll::Ready(Some(Ok(Frame::data(received)))))
+            self.0.take().map_or(Poll::Pending, |data| Poll::Ready(Some(Ok(Frame::data(data)))))
         }
     }
 

@@ -85,7 +85,7 @@ async fn check_exclusive(
     let cluster = zone.cluster.to_string();
     let other_cluster = zone.other_cluster_driver();
     let obstacles = other_cluster.adoptable(name).await.map_err(to_message)?.obstacles;
-    if !obstacles.iter().any(|obstacles| obstacles.contains(&cluster)) {
+    if !obstacles.iter().any(|obstacle| obstacle.contains(&cluster)) {
         return Err(format!(
             "the obstacles for another cluster do not name the owner: {obstacles:?}"
         ));

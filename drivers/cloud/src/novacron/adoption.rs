@@ -128,7 +128,7 @@ mod tests {
             assert_eq!((found.disk_mib, found.protected), (3072, spec.deletion_protection));
             assert_eq!((found.lost_features.len(), found.obstacles.len()), (lost.len(), obstacles));
             assert!(
-                found.lost_features.iter().zip(lost).all(|(describe, has)| describe.contains(has)),
+                found.lost_features.iter().zip(lost).all(|(text, has)| text.contains(has)),
                 "{found:?}"
             );
         };

@@ -115,14 +115,14 @@ impl ZoneDriver {
         launch: &LaunchSpec,
         rental: &Rental,
     ) -> Result<Machine, DriverError> {
-        let new_status = |new_status| {
+        let set_status = |new_status| {
             self.cache
                 .with_entry(launch.vm, |entry| std::mem::replace(&mut entry.status, new_status))
         };
         // If the call is cancelled from here on, the machine may or may not be tagged.
-        let before = new_status(MachineStatus::Unconfirmed(None));
+        let before = set_status(MachineStatus::Unconfirmed(None));
         let tagged = self.tag_and_verify(launch, self.key(launch.vm, rental.since)).await;
-        new_status(match &tagged {
+        set_status(match &tagged {
             Ok(machine) => MachineStatus::Exists(machine.id.clone(), Instant::now()),
             Err(error) if may_have_happened(error.kind) => MachineStatus::Unconfirmed(None),
             Err(_) => before,

@@ -218,7 +218,7 @@ impl Cache {
             is_new_lease
         };
         self.with_entry(launch.vm, |entry| {
-            if entry.given_up_fence.is_some_and(|disposal| launch.fence <= disposal) {
+            if entry.given_up_fence.is_some_and(|given_up| launch.fence <= given_up) {
                 return Err(fenced(
                     "the VM's machine was released or orphaned under this fence".to_owned(),
                 ));

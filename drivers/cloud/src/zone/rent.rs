@@ -134,12 +134,12 @@ impl ZoneDriver {
             spot_max_micros: rental.spot.map(|spot| spot.dollar_max_micros_per_hour),
         };
         let guard = self.begin_change()?;
-        let new_status = |new_status| {
+        let set_status = |new_status| {
             self.cache
                 .with_entry(launch.vm, |entry| std::mem::replace(&mut entry.status, new_status))
         };
         // If the call is cancelled from here on, the machine may or may not exist.
-        let before = new_status(MachineStatus::Unconfirmed(None));
+        let before = set_status(MachineStatus::Unconfirmed(None));
         let created = self.await_change(guard, self.cloud().create(&request)).await;
         match &created {
             Ok(machine) => {
@@ -149,11 +149,11 @@ impl ZoneDriver {
                     kind = machine.machine_type,
                     "rented a machine"
                 );
-                new_status(MachineStatus::Exists(machine.id.clone(), Instant::now()));
+                set_status(MachineStatus::Exists(machine.id.clone(), Instant::now()));
             }
             Err(error) => {
                 let refused = matches!(error.kind, ErrorKind::Capacity | ErrorKind::Quota);
-                new_status(match (may_have_happened(error.kind), before) {
+                set_status(match (may_have_happened(error.kind), before) {
                     (true, _) => MachineStatus::Unconfirmed(None),
                     (false, MachineStatus::Absent(_)) if refused => {
                         MachineStatus::Absent(Some(error.clone()))

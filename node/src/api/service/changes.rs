@@ -41,21 +41,21 @@ impl Changes for Api {
         let permit = Arc::new(self.change_stream_permits.acquire(&caller)?);
         let (limits, limited_caller) = (self.rate_limits.clone(), caller.clone());
         // The rate limit applies backpressure: while one message waits, no more are read.
-        let incoming = request.into_inner().then(move |incoming| {
+        let incoming = request.into_inner().then(move |message| {
             let (limits, limited_caller) = (limits.clone(), limited_caller.clone());
             async move {
                 if let Some(address) = address {
                     limits.wait(&limited_caller, address).await;
                 }
-                incoming
+                message
             }
         });
         let api = self.clone();
-        let responses = incoming.map(move |incoming| {
+        let responses = incoming.map(move |message| {
             let (api, caller, permit) = (api.clone(), caller.clone(), permit.clone());
             async move {
                 let _permit = permit;
-                let v1::MakeChangesRequest { id, change } = incoming?;
+                let v1::MakeChangesRequest { id, change } = message?;
                 let answer = api.handle_change(caller, change).await;
                 let answer = answer.unwrap_or_else(|status| Answer::Refusal(to_refusal(&status)));
                 Ok(v1::MakeChangesResponse { id, answer: Some(answer) })

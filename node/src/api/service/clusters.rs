@@ -151,12 +151,12 @@ impl Clusters for Api {
         };
         let mut nodes: Vec<_> = state.nodes.values().map(|node| show_node(&group, node)).collect();
         for node in &mut nodes {
-            let leader_status = leader_status
+            let reported = leader_status
                 .iter()
                 .flat_map(|leader_status| &leader_status.nodes)
-                .find(|leader_status| leader_status.id == node.id);
-            if let Some(leader_status) = leader_status {
-                (node.silent_ms, node.behind) = (leader_status.silent_ms, leader_status.behind);
+                .find(|other| other.id == node.id);
+            if let Some(reported) = reported {
+                (node.silent_ms, node.behind) = (reported.silent_ms, reported.behind);
             }
         }
         let ready = state.hosts.values().filter(|row| row.is_reachable());
