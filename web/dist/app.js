@@ -1,12 +1,14 @@
 import {
   $,
   A,
-  Act,
+  ActionDialog,
+  ActionGroup,
+  ApiError,
   Bar,
+  Candidates,
   Cell,
   Choices,
   Command,
-  Deeds,
   Dialog,
   Dialogs,
   Events,
@@ -18,111 +20,109 @@ import {
   Labels,
   Meter,
   Outdated,
-  Refusal,
-  Sign,
   State,
+  StateIcon,
   Table,
   Tabs,
   Time,
-  Verdicts,
   a,
-  absent,
   acknowledge,
   age,
   ago,
   alerts,
+  allProjects,
+  appearance,
   asOf,
   attach,
-  begin,
   bytes,
   change,
   clockTime,
   closeDialog,
   cluster,
+  codeRejected,
   count,
   decimal,
   deleteSnapshot,
   detach,
-  ended,
-  everywhere,
-  exactly,
+  errorMessage,
   followLinks,
+  formatDuration,
+  formatMessage,
+  freshness,
   fromLines,
   get,
-  go,
   groupBy,
   groups,
+  hasRole,
   hostNamed,
   hostState,
   hosts,
   inProject,
+  initSession,
+  isUnfenced,
   isZone,
   issuers,
-  leaveFor,
   load,
-  look,
-  lookAgain,
-  may,
-  merging,
+  matchesFilter,
   mib,
-  missing,
+  navigate,
   notice,
   novacron,
   now,
   openDialog,
   operations,
   parse,
-  passes,
   perHour,
   perMonth,
   percent,
-  place,
-  problem,
+  placeholderText,
+  problemCount,
   problems,
+  recheckSession,
+  redirectToIssuer,
   rollBack,
+  route,
   s,
-  said,
-  say,
+  saveWithMerge,
   selector,
   send,
   session,
+  sessionEnded,
   setQuery,
+  showExactTimes,
+  showNotice,
   signIn,
+  signInError,
   signOut,
-  silentNodes,
-  span,
-  spent,
+  sizeInput,
   start,
   takeSnapshot,
   terms,
   text,
-  to,
   toLines,
   toMib,
   toSpec,
   toggle,
-  trust,
-  turnedAway,
-  typed,
-  unproven,
-  useAsked,
+  unreachableNodes,
+  unreachableSince,
+  urlPath,
+  useCandidates,
   useCell,
-  useFullHosts,
+  useFetch,
+  useHostsWithAllocation,
   useQuery,
   useRows,
   useSources,
-  useVerdicts,
   vms,
-  wanting,
   y
 } from "./chunk.js";
 
 // src/nav/pages.ts
-var SPOTS = [
+var NAV_ENTRIES = [
   [
     { id: "overview", path: "/", key: "o" },
     { id: "vms", path: "/vms", key: "v" },
-    { id: "hosts", path: "/hosts", key: "h", whole: true }
+    { id: "hosts", path: "/hosts", key: "h", clusterWide: true }
   ],
   [
     { id: "operations", path: "/operations", key: "p" },
@@ -132,17 +132,17 @@ var SPOTS = [
   [
     { id: "images", path: "/images", key: "i" },
     { id: "volumes", path: "/volumes", key: "d" },
-    { id: "pools", path: "/pools", whole: true },
-    { id: "providers", path: "/providers", key: "r", whole: true },
-    { id: "policies", path: "/policies", whole: true }
+    { id: "pools", path: "/pools", clusterWide: true },
+    { id: "providers", path: "/providers", key: "r", clusterWide: true },
+    { id: "policies", path: "/policies", clusterWide: true }
   ],
   [
     { id: "projects", path: "/projects", key: "j" },
     { id: "access", path: "/access", key: "c" },
-    { id: "settings", path: "/settings", key: "s", whole: true }
+    { id: "settings", path: "/settings", key: "s", clusterWide: true }
   ]
 ];
-var spots = () => SPOTS.map((group) => group.filter(({ whole }) => !whole || !session.get()?.project)).filter((group) => group.length);
+var navEntries = () => NAV_ENTRIES.map((group) => group.filter(({ clusterWide }) => !clusterWide || !session.get()?.project)).filter((group) => group.length);
 function find(pages, path3) {
   const parts = path3.split("/");
   for (const page of pages) {
@@ -155,28 +155,28 @@ function find(pages, path3) {
 
 // src/act/host.tsx
 var t = text.hosts;
-var path = (host) => to`/v1/hosts/${host.name}`;
-async function send2(deed, host) {
-  const { operation } = await change("POST", `${path(host)}:${deed}`);
-  say(t.asked(text.hostVerbs[deed] ?? deed, host.name ?? ""), operation);
+var path = (host) => urlPath`/v1/hosts/${host.name}`;
+async function send2(action, host) {
+  const { operation } = await change("POST", `${path(host)}:${action}`);
+  showNotice(t.asked(text.hostVerbs[action] ?? action, host.name ?? ""), operation);
 }
-var open = (deed, host) => void send2(deed, host).catch((error) => say(error.message));
+var reopen = (action, host) => void send2(action, host).catch((error) => showNotice(error.message));
 var probe = (host) => void change("POST", "/v1/operations:probe", { hosts: [host.name] }).then(
-  ({ operation }) => go(to`/operations/${operation}`),
-  (error) => say(error.message)
+  ({ operation }) => navigate(urlPath`/operations/${operation}`),
+  (error) => showNotice(error.message)
 );
 function cordon(host) {
   openDialog(
-    a(Act, { title: t.cordonTitle(host.name ?? ""), verb: t.cordon, command: () => novacron("host cordon", [host.name]), run: () => send2("cordon", host), children: a("p", { children: t.cordonEffect }) })
+    a(ActionDialog, { title: t.cordonTitle(host.name ?? ""), verb: t.cordon, command: () => novacron("host cordon", [host.name]), run: () => send2("cordon", host), children: a("p", { children: t.cordonEffect }) })
   );
 }
 var drain = (host) => openDialog(a(Drain, { host }));
 function Drain({ host }) {
-  const { value } = useAsked(`${path(host)}:previewDrain`);
+  const { value } = useFetch(`${path(host)}:previewDrain`);
   const vms2 = value?.vms ?? [];
   const stay = vms2.filter(({ fate }) => fate === "stays");
-  return a(Act, { title: t.drainTitle(host.name ?? ""), verb: t.drain, command: () => novacron("host drain", [host.name]), run: () => send2("drain", host), children: [
-    a("p", { children: value ? t.drainEffect(vms2.length - stay.length, stay.length) : text.foot.connecting }),
+  return a(ActionDialog, { title: t.drainTitle(host.name ?? ""), verb: t.drain, command: () => novacron("host drain", [host.name]), run: () => send2("drain", host), children: [
+    a("p", { children: value ? t.drainEffect(vms2.length - stay.length, stay.length) : text.footer.connecting }),
     vms2.length > 0 && a("div", { class: "scrolled", tabIndex: 0, role: "region", "aria-label": t.preview, children: a("table", { class: "plain", children: [
       a("thead", { children: a("tr", { children: [
         a("th", { children: text.columns.name }),
@@ -192,28 +192,28 @@ function Drain({ host }) {
 function confirmDead(host) {
   const name = host.name ?? "";
   openDialog(
-    a(Act, { title: t.confirmTitle(name), verb: t.confirm, danger: true, confirm: name, command: () => novacron("host confirm-dead", [name]), run: () => send2("confirmDead", host), children: a("p", { children: t.confirmEffect }) })
+    a(ActionDialog, { title: t.confirmTitle(name), verb: t.confirm, danger: true, confirm: name, command: () => novacron("host confirm-dead", [name]), run: () => send2("confirmDead", host), children: a("p", { children: t.confirmEffect }) })
   );
 }
 function removeHost(host) {
   const name = host.name ?? "";
   const run = async () => {
     await change("DELETE", path(host));
-    go("/hosts");
+    navigate("/hosts");
   };
   openDialog(
-    a(Act, { title: t.removeTitle(name), verb: t.remove, danger: true, confirm: name, command: () => novacron("host remove", [name]), run, children: a("p", { children: t.removeEffect }) })
+    a(ActionDialog, { title: t.removeTitle(name), verb: t.remove, danger: true, confirm: name, command: () => novacron("host remove", [name]), run, children: a("p", { children: t.removeEffect }) })
   );
 }
 function labelHost(host) {
   const before = host.labels ?? {};
-  const parts = (typed2) => {
-    const set = fromLines(typed2);
+  const parts = (typed) => {
+    const set = fromLines(typed);
     return { set, remove: Object.keys(before).filter((key) => !(key in set)) };
   };
   openDialog(
     a(
-      Act,
+      ActionDialog,
       {
         title: t.labelTitle(host.name ?? ""),
         verb: text.form.save,
@@ -261,7 +261,7 @@ function Chart({ label, samples, value, format, from, until, step, top }) {
   ] });
 }
 
-// src/ui/use.tsx
+// src/ui/usage.tsx
 var t2 = text.use;
 var PERIODS = [
   ["3600", t2.hour, 1e4],
@@ -271,10 +271,10 @@ var PERIODS = [
 var disk = (sample) => (sample.diskReadBytesPerSecond ?? 0) + (sample.diskWrittenBytesPerSecond ?? 0);
 var network = (sample) => (sample.receivedBytesPerSecond ?? 0) + (sample.sentBytesPerSecond ?? 0);
 var rate = (value) => `${bytes(Math.round(value))}/s`;
-function UseOverTime({ path: path3, cpus, memoryBytes }) {
+function UsageCharts({ path: path3, cpus, memoryBytes }) {
   const period = useQuery("period") || "3600";
-  const [, name = "", every] = PERIODS.find(([seconds]) => seconds === period) ?? [];
-  const { value, error } = useAsked(`${path3}/metrics?sinceSeconds=${period}`, { every, tells: true });
+  const [, name = "", pollMs] = PERIODS.find(([seconds]) => seconds === period) ?? [];
+  const { value, error } = useFetch(`${path3}/metrics?sinceSeconds=${period}`, { pollMs, showsError: true });
   const samples = value?.samples ?? [];
   const until = Number(value?.until ?? 0);
   const time = { samples, from: until - Number(period), until, step: value?.stepSeconds ?? 10 };
@@ -292,66 +292,66 @@ function UseOverTime({ path: path3, cpus, memoryBytes }) {
         a("span", { children: t2.ago(name) }),
         a("span", { children: t2.now })
       ] })
-    ] }) : a("p", { class: "hint", children: value ? value.silent?.length ? "" : t2.nothing : error ? problem(error) : text.foot.connecting }),
+    ] }) : a("p", { class: "hint", children: value ? value.silent?.length ? "" : t2.nothing : error ? errorMessage(error) : text.footer.connecting }),
     value?.silent?.length ? a("p", { class: "hint", children: t2.silent(value.silent) }) : null
   ] });
 }
 
 // src/ui/host-name.tsx
-var HostName = ({ name }) => session.get()?.project ? a($, { children: name }) : a("a", { href: to`/hosts/${name}`, children: name });
+var HostName = ({ name }) => session.get()?.project ? a($, { children: name }) : a("a", { href: urlPath`/hosts/${name}`, children: name });
 
 // src/pages/vms/columns.tsx
 var t3 = text.columns;
-function Where({ vm }) {
+function HostCell({ vm }) {
   if (vm.host) return a(HostName, { name: vm.host });
   return a("span", { class: "reason", title: vm.message, children: vm.message });
 }
 var cpuShare = (vm, uses) => Math.min(1, (uses.get(`${vm.project}/${vm.name}`)?.cpus ?? 0) / (vm.spec?.vcpus || 1));
-var withUse = (uses) => [
+var withUsage = (uses) => [
   ...COLUMNS.slice(0, 4),
   {
     id: "use",
     name: t3.use,
     share: 1.1,
     wide: true,
-    by: (vm) => cpuShare(vm, uses),
+    sortKey: (vm) => cpuShare(vm, uses),
     cell: (vm) => vm.phase === "running" && a("span", { class: "full-of", children: [
-      a(Bar, { calm: true, share: cpuShare(vm, uses) }),
+      a(Bar, { neutral: true, share: cpuShare(vm, uses) }),
       a("span", { children: percent(cpuShare(vm, uses), 1) })
     ] })
   },
   ...COLUMNS.slice(4)
 ];
 var COLUMNS = [
-  { id: "name", name: t3.name, share: 2.1, by: ({ name = "" }) => name, cell: (vm) => a("a", { href: to`/vms/${vm.project}/${vm.name}`, children: vm.name }) },
-  { id: "state", name: t3.state, share: 1.3, by: ({ phase = "" }) => phase, cell: (vm) => a(State, { state: vm.phase }) },
-  { id: "host", name: t3.host, share: 1.7, by: ({ host = "" }) => host, cell: (vm) => a(Where, { vm }) },
-  { id: "project", name: t3.project, share: 1, wide: true, by: ({ project = "" }) => project, cell: ({ project }) => project },
-  { id: "cpus", name: t3.cpus, share: 0.7, number: true, wide: true, by: ({ spec }) => spec?.vcpus ?? 0, cell: ({ spec }) => spec?.vcpus },
-  { id: "memory", name: t3.memory, share: 0.9, number: true, wide: true, by: ({ spec }) => spec?.memoryMib ?? 0, cell: ({ spec }) => mib(spec?.memoryMib) },
-  { id: "image", name: t3.image, share: 1.7, wide: true, by: ({ spec }) => spec?.image ?? "", cell: ({ spec }) => spec?.image },
-  { id: "address", name: t3.address, share: 1.4, wide: true, by: ({ addresses }) => addresses?.[0] ?? "", cell: ({ addresses }) => a("span", { title: addresses?.join(", "), children: addresses?.[0] }) }
+  { id: "name", name: t3.name, share: 2.1, sortKey: ({ name = "" }) => name, cell: (vm) => a("a", { href: urlPath`/vms/${vm.project}/${vm.name}`, children: vm.name }) },
+  { id: "state", name: t3.state, share: 1.3, sortKey: ({ phase = "" }) => phase, cell: (vm) => a(State, { state: vm.phase }) },
+  { id: "host", name: t3.host, share: 1.7, sortKey: ({ host = "" }) => host, cell: (vm) => a(HostCell, { vm }) },
+  { id: "project", name: t3.project, share: 1, wide: true, sortKey: ({ project = "" }) => project, cell: ({ project }) => project },
+  { id: "cpus", name: t3.cpus, share: 0.7, number: true, wide: true, sortKey: ({ spec }) => spec?.vcpus ?? 0, cell: ({ spec }) => spec?.vcpus },
+  { id: "memory", name: t3.memory, share: 0.9, number: true, wide: true, sortKey: ({ spec }) => spec?.memoryMib ?? 0, cell: ({ spec }) => mib(spec?.memoryMib) },
+  { id: "image", name: t3.image, share: 1.7, wide: true, sortKey: ({ spec }) => spec?.image ?? "", cell: ({ spec }) => spec?.image },
+  { id: "address", name: t3.address, share: 1.4, wide: true, sortKey: ({ addresses }) => addresses?.[0] ?? "", cell: ({ addresses }) => a("span", { title: addresses?.join(", "), children: addresses?.[0] }) }
 ];
 var family = (image = "") => image.replace(/(-\d+)+$/, "");
-var known = /* @__PURE__ */ new WeakMap();
-function facts(vm) {
-  const before = known.get(vm);
+var cache = /* @__PURE__ */ new WeakMap();
+function searchData(vm) {
+  const before = cache.get(vm);
   if (before) return before;
   const labels2 = vm.spec?.labels;
   const pairs = Object.entries(labels2 ?? {}).map(([key, value]) => `${key}=${value}`);
   const words = [vm.name, vm.phase, vm.host || vm.message, vm.project, vm.spec?.image, ...vm.addresses ?? [], vm.id, ...pairs].join(" ").toLowerCase();
-  const made = { words, labels: labels2, fields: { name: vm.name, state: vm.phase, host: vm.host, project: vm.project, image: [vm.spec?.image ?? "", family(vm.spec?.image)] } };
-  known.set(vm, made);
-  return made;
+  const result = { words, labels: labels2, fields: { name: vm.name, state: vm.phase, host: vm.host, project: vm.project, image: [vm.spec?.image ?? "", family(vm.spec?.image)] } };
+  cache.set(vm, result);
+  return result;
 }
 
-// src/pages/hosts/left-behind.tsx
+// src/pages/hosts/unmanaged.tsx
 var t4 = text.hosts;
 function remove(host, orphan, done) {
   const name = orphan.name || orphan.orphan || "";
   openDialog(
     a(
-      Act,
+      ActionDialog,
       {
         title: t4.deleteOrphan(name),
         verb: text.form.delete,
@@ -359,7 +359,7 @@ function remove(host, orphan, done) {
         confirm: name,
         command: () => novacron("host delete-orphan", [host, orphan.orphan], { "end-guest": orphan.running }),
         run: async () => {
-          await send("DELETE", `${to`/v1/hosts/${host}/orphans/${orphan.orphan}`}${orphan.running ? "?endGuest=true" : ""}`);
+          await send("DELETE", `${urlPath`/v1/hosts/${host}/orphans/${orphan.orphan}`}${orphan.running ? "?endGuest=true" : ""}`);
           done();
         },
         children: a("p", { children: t4.deleteOrphanEffect(bytes(orphan.sizeBytes)) })
@@ -367,11 +367,11 @@ function remove(host, orphan, done) {
     )
   );
 }
-function LeftBehind({ host }) {
+function Unmanaged({ host }) {
   const reached = host.status === "ready" ? host.name : void 0;
-  const { value, again } = useAsked(reached && to`/v1/hosts/${reached}/orphans`);
+  const { value, refetch } = useFetch(reached && urlPath`/v1/hosts/${reached}/orphans`);
   const orphans = value?.orphans ?? [];
-  const foreign = useAsked(reached && host.foreign ? to`/v1/hosts/${reached}/foreign` : void 0).value?.vms ?? [];
+  const foreign = useFetch(reached && host.foreign ? urlPath`/v1/hosts/${reached}/foreign` : void 0).value?.vms ?? [];
   return a($, { children: [
     orphans.length > 0 && a("section", { children: [
       a("h2", { children: t4.orphans }),
@@ -380,7 +380,7 @@ function LeftBehind({ host }) {
         a("td", { children: orphan.name || orphan.orphan }),
         a("td", { children: bytes(orphan.sizeBytes) }),
         a("td", { children: orphan.reason }),
-        a("td", { children: may("admin", "cluster") && a("button", { type: "button", class: "small danger-text", onClick: () => remove(host.name ?? "", orphan, again), children: text.form.delete }) })
+        a("td", { children: hasRole("admin", "cluster") && a("button", { type: "button", class: "small danger-text", onClick: () => remove(host.name ?? "", orphan, refetch), children: text.form.delete }) })
       ] }, orphan.orphan)) }) })
     ] }),
     foreign.length > 0 && a("section", { children: [
@@ -395,29 +395,29 @@ function LeftBehind({ host }) {
   ] });
 }
 
-// src/pages/hosts/one.tsx
+// src/pages/hosts/detail.tsx
 var t5 = text.hosts;
 var o = text.overview;
 function HostPage({ names: [name = ""] }) {
-  const host = useFullHosts().find((row) => row.name === name);
+  const host = useHostsWithAllocation().find((row) => row.name === name);
   const guests = useRows(vms).filter((vm) => vm.host === name);
   const within = [text.pages.hosts ?? "", "/hosts"];
-  if (!host) return a(Heading, { title: name, within, children: hosts.complete ? t5.missing : text.foot.connecting });
+  if (!host) return a(Heading, { title: name, within, children: hosts.complete ? t5.missing : text.footer.connecting });
   const state = hostState(host);
   const cpus = [Number(host.usedCpuMillicores ?? 0) / 1e3, Number(host.cpuMillicores ?? 0) / 1e3];
   return a($, { children: [
-    a(Heading, { title: name, within, actions: may("admin", "cluster") && a(Actions, { host }), children: [
+    a(Heading, { title: name, within, actions: hasRole("admin", "cluster") && a(Actions, { host }), children: [
       a(State, { state }),
       a("span", { children: t5.vms(guests.length) })
     ] }),
     t5.meaning[state] && a("p", { class: `message ${state === "drained" ? "fine" : ""}`, children: t5.meaning[state] }),
     a("div", { class: "two", children: [
-      a(UseOverTime, { path: to`/v1/hosts/${name}`, cpus: cpus[1], memoryBytes: Number(host.memoryMib ?? 0) * 1024 * 1024 }),
+      a(UsageCharts, { path: urlPath`/v1/hosts/${name}`, cpus: cpus[1], memoryBytes: Number(host.memoryMib ?? 0) * 1024 * 1024 }),
       a("section", { children: [
-        a("h2", { children: t5.promised }),
-        a(Meter, { label: o.cpus, part: cpus[0], whole: cpus[1], words: o.of(decimal(cpus[0]), decimal(cpus[1])) }),
-        a(Meter, { label: o.memory, part: Number(host.usedMemoryMib ?? 0), whole: Number(host.memoryMib ?? 0), words: o.of(mib(host.usedMemoryMib), mib(host.memoryMib)) }),
-        a(Meter, { label: o.disk, part: Number(host.usedDiskMib ?? 0), whole: Number(host.diskMib ?? 0), words: o.of(mib(host.usedDiskMib), mib(host.diskMib)) }),
+        a("h2", { children: t5.allocated }),
+        a(Meter, { label: o.cpus, part: cpus[0], whole: cpus[1], caption: o.of(decimal(cpus[0]), decimal(cpus[1])) }),
+        a(Meter, { label: o.memory, part: Number(host.usedMemoryMib ?? 0), whole: Number(host.memoryMib ?? 0), caption: o.of(mib(host.usedMemoryMib), mib(host.memoryMib)) }),
+        a(Meter, { label: o.disk, part: Number(host.usedDiskMib ?? 0), whole: Number(host.diskMib ?? 0), caption: o.of(mib(host.usedDiskMib), mib(host.diskMib)) }),
         a(
           Facts,
           {
@@ -441,16 +441,16 @@ function HostPage({ names: [name = ""] }) {
       a("h2", { children: text.pages.vms }),
       a(Table, { name: text.pages.vms ?? "", columns: COLUMNS.filter(({ id: id2 }) => id2 !== "host"), rows: guests, id: ({ id: id2 = "" }) => id2, order: "name", empty: a("p", { children: t5.empty }) })
     ] }),
-    a(LeftBehind, { host })
+    a(Unmanaged, { host })
   ] });
 }
 function Actions({ host }) {
   const lost = host.status === "lost";
   const closed = host.schedule !== "open" && host.schedule !== void 0;
   return a($, { children: [
-    unproven(host) && a("button", { type: "button", class: "main", onClick: () => confirmDead(host), children: t5.confirm }),
-    closed && a("button", { type: "button", onClick: () => open("uncordon", host), children: t5.uncordon }),
-    (host.schedule === "drained" || host.schedule === "draining") && a("button", { type: "button", onClick: () => open("restore", host), title: t5.restoreHint, children: t5.restore }),
+    isUnfenced(host) && a("button", { type: "button", class: "main", onClick: () => confirmDead(host), children: t5.confirm }),
+    closed && a("button", { type: "button", onClick: () => reopen("uncordon", host), children: t5.uncordon }),
+    (host.schedule === "drained" || host.schedule === "draining") && a("button", { type: "button", onClick: () => reopen("restore", host), title: t5.restoreHint, children: t5.restore }),
     !closed && a("button", { type: "button", onClick: () => cordon(host), children: t5.cordon }),
     !lost && host.schedule !== "drained" && host.schedule !== "draining" && a("button", { type: "button", onClick: () => drain(host), children: t5.drain }),
     !lost && a("button", { type: "button", onClick: () => probe(host), title: t5.probeHint, children: t5.probe }),
@@ -463,7 +463,7 @@ function Actions({ host }) {
 var t6 = text.hosts;
 var c = text.columns;
 var share = (used = "0", all = "0") => Number(all) ? Number(used) / Number(all) : 0;
-var Full = ({ host, share: share2, of }) => isZone(host) ? a("span", { class: "reason", children: "–" }) : a("span", { class: "full-of", title: of, children: [
+var AllocationBar = ({ host, share: share2, of }) => isZone(host) ? a("span", { class: "reason", children: "–" }) : a("span", { class: "full-of", title: of, children: [
   a(Bar, { share: share2 }),
   a("span", { children: percent(share2, 1) })
 ] });
@@ -471,23 +471,23 @@ var cpu = (host) => share(host.usedCpuMillicores, host.cpuMillicores);
 var memory = (host) => share(host.usedMemoryMib, host.memoryMib);
 var disk2 = (host) => share(host.usedDiskMib, host.diskMib);
 var COLUMNS2 = [
-  { id: "name", name: c.name, share: 1.6, by: ({ name = "" }) => name, cell: ({ name }) => a("a", { href: to`/hosts/${name}`, children: name }) },
-  { id: "state", name: c.state, share: 1.2, by: hostState, cell: (row) => a(State, { state: hostState(row) }) },
-  { id: "cpu", name: c.cpus, share: 1.2, by: cpu, cell: (row) => a(Full, { host: row, share: cpu(row), of: t6.of(Number(row.usedCpuMillicores ?? 0) / 1e3, Number(row.cpuMillicores ?? 0) / 1e3) }) },
-  { id: "memory", name: c.memory, share: 1.2, wide: true, by: memory, cell: (row) => a(Full, { host: row, share: memory(row), of: text.overview.of(mib(row.usedMemoryMib), mib(row.memoryMib)) }) },
-  { id: "disk", name: text.overview.disk, share: 1.2, wide: true, by: disk2, cell: (row) => a(Full, { host: row, share: disk2(row), of: text.overview.of(mib(row.usedDiskMib), mib(row.diskMib)) }) },
-  { id: "vms", name: text.pages.vms ?? "", share: 0.6, number: true, by: ({ vms: vms2 = 0 }) => vms2, cell: ({ vms: vms2 = 0, name }) => a("a", { href: `/vms?q=${encodeURIComponent(`host:${name}`)}`, children: vms2 }) },
-  { id: "node", name: t6.node, share: 0.8, wide: true, by: ({ node = "" }) => node, cell: ({ node }) => node },
-  { id: "fencing", name: t6.fencing, share: 0.9, wide: true, by: ({ fencing = "" }) => fencing, cell: ({ fencing }) => t6.fencings[fencing ?? ""] ?? fencing },
+  { id: "name", name: c.name, share: 1.6, sortKey: ({ name = "" }) => name, cell: ({ name }) => a("a", { href: urlPath`/hosts/${name}`, children: name }) },
+  { id: "state", name: c.state, share: 1.2, sortKey: hostState, cell: (row) => a(State, { state: hostState(row) }) },
+  { id: "cpu", name: c.cpus, share: 1.2, sortKey: cpu, cell: (row) => a(AllocationBar, { host: row, share: cpu(row), of: t6.of(Number(row.usedCpuMillicores ?? 0) / 1e3, Number(row.cpuMillicores ?? 0) / 1e3) }) },
+  { id: "memory", name: c.memory, share: 1.2, wide: true, sortKey: memory, cell: (row) => a(AllocationBar, { host: row, share: memory(row), of: text.overview.of(mib(row.usedMemoryMib), mib(row.memoryMib)) }) },
+  { id: "disk", name: text.overview.disk, share: 1.2, wide: true, sortKey: disk2, cell: (row) => a(AllocationBar, { host: row, share: disk2(row), of: text.overview.of(mib(row.usedDiskMib), mib(row.diskMib)) }) },
+  { id: "vms", name: text.pages.vms ?? "", share: 0.6, number: true, sortKey: ({ vms: vms2 = 0 }) => vms2, cell: ({ vms: vms2 = 0, name }) => a("a", { href: `/vms?q=${encodeURIComponent(`host:${name}`)}`, children: vms2 }) },
+  { id: "node", name: t6.node, share: 0.8, wide: true, sortKey: ({ node = "" }) => node, cell: ({ node }) => node },
+  { id: "fencing", name: t6.fencing, share: 0.9, wide: true, sortKey: ({ fencing = "" }) => fencing, cell: ({ fencing }) => t6.fencings[fencing ?? ""] ?? fencing },
   { id: "labels", name: c.labels, share: 1.6, wide: true, cell: ({ labels: labels2 }) => a(Labels, { labels: labels2 }) }
 ];
 var STATES = (state) => state === "lost" || state === "unattended" ? `status=${state}` : `status=ready AND schedule=${state === "ready" ? "open" : state}`;
 var NAMES = { state: STATES, node: "node", driver: "driver" };
 function Hosts() {
-  const all = useFullHosts();
+  const all = useHostsWithAllocation();
   const parts = parse(useQuery("q"));
   const rows = all.filter(
-    (host) => passes(parts, {
+    (host) => matchesFilter(parts, {
       words: [host.name, hostState(host), host.node, host.driver, t6.fencings[host.fencing ?? ""], ...Object.entries(host.labels ?? {}).map((pair) => pair.join("="))].join(" ").toLowerCase(),
       labels: host.labels,
       fields: { state: hostState(host), node: host.node, driver: host.driver }
@@ -504,13 +504,13 @@ function Hosts() {
   ] });
 }
 
-// src/pages/later.tsx
+// src/pages/lazy.tsx
 var loaded = new Cell(void 0);
 var failed = new Cell(false);
-var asked = false;
+var requested = false;
 function load2() {
-  if (asked) return;
-  asked = true;
+  if (requested) return;
+  requested = true;
   import("./more.js").then(
     (more) => loaded.set(more),
     () => failed.set(true)
@@ -519,24 +519,24 @@ function load2() {
 var Failed = () => a(
   Heading,
   {
-    title: text.later.failed,
-    actions: a("button", { type: "button", class: "main", onClick: () => location.reload(), children: text.later.reload }),
-    children: text.later.why
+    title: text.lazy.failed,
+    actions: a("button", { type: "button", class: "main", onClick: () => location.reload(), children: text.lazy.reload }),
+    children: text.lazy.why
   }
 );
-var later = (name) => function Later(props) {
+var lazy = (name) => function Later(props) {
   const Page = useCell(loaded)?.[name];
   const broken = useCell(failed);
   if (Page) return a(Page, { ...props });
   load2();
-  return broken ? a(Failed, {}) : a(Heading, { title: text.foot.connecting });
+  return broken ? a(Failed, {}) : a(Heading, { title: text.footer.connecting });
 };
 
 // src/pages/operations/line.tsx
 var operationState = ({ status }) => status === "running" ? "underway" : status ?? "";
 var operationName = ({ kind, vm, host, volume }) => [text.kinds[kind] ?? kind, vm || host || volume].filter(Boolean).join(" ");
 function Subject({ operation }) {
-  if (operation.vm) return a("a", { href: to`/vms/${operation.project}/${operation.vm}`, children: operation.vm });
+  if (operation.vm) return a("a", { href: urlPath`/vms/${operation.project}/${operation.vm}`, children: operation.vm });
   return operation.host ? a(HostName, { name: operation.host }) : null;
 }
 function Progress({ operation: { done, progress } }) {
@@ -544,8 +544,8 @@ function Progress({ operation: { done, progress } }) {
   return done || !total ? null : a("span", { children: text.operations.copied(percent(total - Number(progress?.remainingBytes ?? 0), total)) });
 }
 var OperationLine = ({ operation }) => a("span", { class: "operation-line", children: [
-  a(Sign, { state: operationState(operation) }),
-  a("a", { href: to`/operations/${operation.id}`, children: text.kinds[operation.kind ?? ""] ?? operation.kind }),
+  a(StateIcon, { state: operationState(operation) }),
+  a("a", { href: urlPath`/operations/${operation.id}`, children: text.kinds[operation.kind ?? ""] ?? operation.kind }),
   a(Subject, { operation }),
   a("small", { children: [
     text.states[operationState(operation)],
@@ -559,24 +559,24 @@ var OperationState = ({ operation }) => a(State, { state: operationState(operati
 
 // src/act/operation.tsx
 var t7 = text.operations;
-var send3 = (deed, operation) => change("POST", to`/v1/operations/${operation.id}` + `:${deed}`);
+var send3 = (action, operation) => change("POST", urlPath`/v1/operations/${operation.id}` + `:${action}`);
 async function retry(...operations2) {
   try {
     for (const operation of operations2) await send3("retry", operation);
-    say(t7.retried);
+    showNotice(t7.retried);
   } catch (error) {
-    say(error.message);
+    showNotice(error.message);
   }
 }
-var resume = (operation) => void send3("resume", operation).then(() => say(t7.retried), (error) => say(error.message));
+var resume = (operation) => void send3("resume", operation).then(() => showNotice(t7.retried), (error) => showNotice(error.message));
 function cancel(operation) {
   openDialog(
-    a(Act, { title: t7.cancelTitle(operationName(operation)), verb: t7.cancelVerb, dismiss: t7.letRun, command: () => novacron("operation cancel", [operation.id]), run: () => send3("cancel", operation), children: a("p", { children: t7.cancelEffect }) })
+    a(ActionDialog, { title: t7.cancelTitle(operationName(operation)), verb: t7.cancelVerb, dismiss: t7.letRun, command: () => novacron("operation cancel", [operation.id]), run: () => send3("cancel", operation), children: a("p", { children: t7.cancelEffect }) })
   );
 }
 function abandon(operation) {
   openDialog(
-    a(Act, { title: t7.abandonTitle(operationName(operation)), verb: t7.abandon, danger: true, command: () => novacron("operation abandon", [operation.id]), run: () => send3("abandon", operation), children: a("p", { children: t7.abandonEffect }) })
+    a(ActionDialog, { title: t7.abandonTitle(operationName(operation)), verb: t7.abandon, danger: true, command: () => novacron("operation abandon", [operation.id]), run: () => send3("abandon", operation), children: a("p", { children: t7.abandonEffect }) })
   );
 }
 
@@ -584,7 +584,7 @@ function abandon(operation) {
 var t8 = text.operations;
 function OperationActions({ operation, small }) {
   const stuck = operation.status === "stuck";
-  if (!may("operator") || operation.done && !stuck) return null;
+  if (!hasRole("operator") || operation.done && !stuck) return null;
   const style = small ? "small" : "";
   return a("span", { class: "actions", children: [
     stuck && a($, { children: [
@@ -599,55 +599,55 @@ function OperationActions({ operation, small }) {
 // src/pages/operations/steps.tsx
 var Steps = ({ operation }) => a("article", { class: "operation", children: [
   a("h3", { children: [
-    a("a", { href: to`/operations/${operation.id}`, children: text.kinds[operation.kind ?? ""] ?? operation.kind }),
+    a("a", { href: urlPath`/operations/${operation.id}`, children: text.kinds[operation.kind ?? ""] ?? operation.kind }),
     " ",
     a(OperationState, { operation }),
     a("small", { children: a(Time, { at: operation.createdAt }) })
   ] }),
-  a(Course, { operation })
+  a(StepList, { operation })
 ] });
-function Course({ operation }) {
+function StepList({ operation }) {
   const time = useCell(now);
   const steps = operation.steps ?? [];
   const end = operation.endedAt ? Date.parse(operation.endedAt) : time;
   return a($, { children: [
     steps.length > 0 && a("ol", { class: "steps", children: steps.map((step, index) => a("li", { children: [
       a("span", { children: step.name?.replaceAll("_", " ") }),
-      a("b", { children: span((steps[index + 1] ? Date.parse(steps[index + 1]?.begunAt ?? "") : end) - Date.parse(step.begunAt ?? "")) })
+      a("b", { children: formatDuration((steps[index + 1] ? Date.parse(steps[index + 1]?.begunAt ?? "") : end) - Date.parse(step.begunAt ?? "")) })
     ] }, index)) }),
     operation.message && a("p", { children: operation.message }),
     a(Progress, { operation })
   ] });
 }
 
-// src/pages/operations/one.tsx
+// src/pages/operations/detail.tsx
 var t9 = text.operations;
 function hostOf(project, name) {
   const vm = name && vms.list().find((vm2) => vm2.name === name && vm2.project === project);
   return vm && vm.host ? a(HostName, { name: vm.host }) : null;
 }
-var PARTS = [
-  { id: "of", name: t9.of, share: 2, by: ({ vm, host }) => vm || host || "", cell: (row) => a(Subject, { operation: row }) },
-  { id: "state", name: text.columns.state, by: operationState, cell: (row) => a(OperationState, { operation: row }) },
-  { id: "took", name: t9.took, number: true, wide: true, cell: ({ createdAt = "", endedAt }) => endedAt && span(Date.parse(endedAt) - Date.parse(createdAt)) },
+var CHILD_COLUMNS = [
+  { id: "of", name: t9.of, share: 2, sortKey: ({ vm, host }) => vm || host || "", cell: (row) => a(Subject, { operation: row }) },
+  { id: "state", name: text.columns.state, sortKey: operationState, cell: (row) => a(OperationState, { operation: row }) },
+  { id: "took", name: t9.took, number: true, wide: true, cell: ({ createdAt = "", endedAt }) => endedAt && formatDuration(Date.parse(endedAt) - Date.parse(createdAt)) },
   { id: "host", name: t9.nowOn, wide: true, share: 1.5, cell: ({ project, vm }) => hostOf(project, vm) },
   { id: "message", name: t9.message, share: 3, cell: (row) => a("span", { class: "reason", children: row.message }) }
 ];
 function OperationPage({ names: [id2 = ""] }) {
   const live = useRows(operations);
-  const known2 = live.find((row) => row.id === id2);
-  const asked2 = useAsked(known2 ? void 0 : to`/v1/operations/${id2}`, { tells: true });
-  const operation = known2 ?? asked2.value;
-  const earlier = useAsked(`/v1/operations?page.pageSize=1000&page.filter=parent%3D${encodeURIComponent(id2)}`).value?.operations ?? [];
+  const cached = live.find((row) => row.id === id2);
+  const fetched = useFetch(cached ? void 0 : urlPath`/v1/operations/${id2}`, { showsError: true });
+  const operation = cached ?? fetched.value;
+  const earlier = useFetch(`/v1/operations?page.pageSize=1000&page.filter=parent%3D${encodeURIComponent(id2)}`).value?.operations ?? [];
   const within = [text.pages.operations ?? "", "/operations"];
-  if (!operation) return a(Heading, { title: id2, within, children: absent(asked2.error, t9.missing) });
+  if (!operation) return a(Heading, { title: id2, within, children: placeholderText(fetched.error, t9.missing) });
   const latest = new Map([...earlier, ...live.filter(({ parent }) => parent === id2)].map((row) => [row.id, row]));
   return a($, { children: [
     a(Heading, { title: operationName(operation), within, actions: a(OperationActions, { operation }), children: [
       a(OperationState, { operation }),
       a(Subject, { operation })
     ] }),
-    a("section", { children: a(Course, { operation }) }),
+    a("section", { children: a(StepList, { operation }) }),
     a(
       Facts,
       {
@@ -657,7 +657,7 @@ function OperationPage({ names: [id2 = ""] }) {
           [t9.priority, operation.priority],
           [t9.failures, operation.failures],
           [t9.policy, operation.migrationPolicy],
-          [t9.partOf, operation.parent && a("a", { href: to`/operations/${operation.parent}`, children: operation.parent })],
+          [t9.partOf, operation.parent && a("a", { href: urlPath`/operations/${operation.parent}`, children: operation.parent })],
           [t9.asked, a(Time, { at: operation.createdAt })],
           [t9.ended, operation.endedAt && a(Time, { at: operation.endedAt })],
           [t9.trace, operation.traceId && a("code", { children: operation.traceId })]
@@ -666,7 +666,7 @@ function OperationPage({ names: [id2 = ""] }) {
     ),
     latest.size > 0 && a("section", { children: [
       a("h2", { children: t9.parts(latest.size) }),
-      a(Table, { minor: true, name: t9.parts(latest.size), columns: PARTS, rows: [...latest.values()], id: ({ id: id3 = "" }) => id3, order: "of" })
+      a(Table, { secondary: true, name: t9.parts(latest.size), columns: CHILD_COLUMNS, rows: [...latest.values()], id: ({ id: id3 = "" }) => id3, order: "of" })
     ] }),
     a(Command, { line: novacron("operation get", [operation.id]) })
   ] });
@@ -677,9 +677,9 @@ var t10 = text.operations;
 var STATES2 = ["underway", "queued", "stuck", "unwinding", "done", "rolled_back"];
 var took = ({ createdAt = "", endedAt }) => endedAt ? Date.parse(endedAt) - Date.parse(createdAt) : 0;
 var COLUMNS3 = [
-  { id: "kind", name: t10.kind, by: ({ kind = "" }) => kind, cell: (row) => a("a", { href: to`/operations/${row.id}`, children: text.kinds[row.kind ?? ""] ?? row.kind }) },
-  { id: "of", name: t10.of, share: 1.6, by: ({ vm, host }) => vm || host || "", cell: (row) => a(Subject, { operation: row }) },
-  { id: "state", name: text.columns.state, share: 1.2, by: operationState, cell: (row) => a(OperationState, { operation: row }) },
+  { id: "kind", name: t10.kind, sortKey: ({ kind = "" }) => kind, cell: (row) => a("a", { href: urlPath`/operations/${row.id}`, children: text.kinds[row.kind ?? ""] ?? row.kind }) },
+  { id: "of", name: t10.of, share: 1.6, sortKey: ({ vm, host }) => vm || host || "", cell: (row) => a(Subject, { operation: row }) },
+  { id: "state", name: text.columns.state, share: 1.2, sortKey: operationState, cell: (row) => a(OperationState, { operation: row }) },
   {
     id: "message",
     name: t10.message,
@@ -687,29 +687,29 @@ var COLUMNS3 = [
     wide: true,
     cell: (row) => a("span", { class: "reason", title: row.message, children: row.message || a(Progress, { operation: row }) })
   },
-  { id: "created", name: t10.asked, share: 0.9, wide: true, by: ({ createdAt = "" }) => createdAt, cell: ({ createdAt }) => a(Time, { at: createdAt }) },
-  { id: "took", name: t10.took, share: 0.7, number: true, wide: true, by: took, cell: (row) => row.endedAt ? span(took(row)) : "" },
+  { id: "created", name: t10.asked, share: 0.9, wide: true, sortKey: ({ createdAt = "" }) => createdAt, cell: ({ createdAt }) => a(Time, { at: createdAt }) },
+  { id: "took", name: t10.took, share: 0.7, number: true, wide: true, sortKey: took, cell: (row) => row.endedAt ? formatDuration(took(row)) : "" },
   { id: "actions", name: t10.actions, share: 1.4, wide: true, cell: (row) => a(OperationActions, { operation: row, small: true }) }
 ];
 var NAMES2 = { state: (state) => `status=${state === "underway" ? "running" : state}`, vm: "vm", host: "host", kind: "kind", project: "project" };
 function Operations() {
   const live = useRows(operations);
   const filter = useQuery("q");
-  const older = useAsked("/v1/operations?page.pageSize=1000&page.orderBy=created_at%20desc").value?.operations;
+  const older = useFetch("/v1/operations?page.pageSize=1000&page.orderBy=created_at%20desc").value?.operations;
   const all = A(() => {
-    const known2 = new Set(live.map(({ id: id2 }) => id2));
-    return [...live, ...(older ?? []).filter(({ id: id2 }) => !known2.has(id2))];
+    const known = new Set(live.map(({ id: id2 }) => id2));
+    return [...live, ...(older ?? []).filter(({ id: id2 }) => !known.has(id2))];
   }, [live, older]);
   const parts = parse(filter);
   const state = parts.find(({ field }) => field === "state")?.values[0] ?? "";
   const matching2 = all.filter(
-    (row) => passes(parts.filter(({ field }) => field !== "state"), {
+    (row) => matchesFilter(parts.filter(({ field }) => field !== "state"), {
       words: [row.kind, text.kinds[row.kind ?? ""], text.states[operationState(row)], row.vm, row.host, row.project, row.message, row.id].join(" ").toLowerCase(),
       fields: { vm: row.vm, host: row.host, kind: row.kind, project: row.project }
     })
   );
   const states = parts.filter(({ field }) => field === "state");
-  const rows = matching2.filter((row) => passes(states, { words: "", fields: { state: operationState(row) } }));
+  const rows = matching2.filter((row) => matchesFilter(states, { words: "", fields: { state: operationState(row) } }));
   const selected = selector(parts, NAMES2, all, rows);
   const choices = STATES2.map((value) => ({ value, part: matching2.filter((row) => operationState(row) === value).length })).filter(({ part, value }) => part || value === state).map(({ value, part }) => ({
     value,
@@ -726,12 +726,12 @@ function Operations() {
       a(Choices, { name: text.columns.state, current: state, choices, choose: (value) => setQuery({ q: toggle(filter, "state", value) }) }),
       selected !== void 0 && a(Command, { line: novacron("operation list", [], { selector: selected }) })
     ] }),
-    a(Table, { name: text.pages.operations ?? "", columns: COLUMNS3, rows, id: ({ id: id2 = "" }) => id2, order: "-created", empty: a("p", { children: operations.complete ? t10.none : text.vms.loading }), called: operationName }),
+    a(Table, { name: text.pages.operations ?? "", columns: COLUMNS3, rows, id: ({ id: id2 = "" }) => id2, order: "-created", empty: a("p", { children: operations.complete ? t10.none : text.vms.loading }), rowLabel: operationName }),
     !session.get()?.project && a(Queues, {})
   ] });
 }
 function Queues() {
-  const queues = useAsked("/v1/queues", { every: 5e3 }).value?.queues ?? [];
+  const queues = useFetch("/v1/queues", { pollMs: 5e3 }).value?.queues ?? [];
   return a("section", { children: [
     a("h2", { children: t10.queues }),
     a("table", { class: "plain", children: [
@@ -755,10 +755,10 @@ function Queues() {
 var t11 = text.majority;
 var RECOVERY = "https://github.com/novacron/novacron/blob/main/docs/backup.md#recover-from-a-lost-majority";
 var about = ({ node, since }) => t11.about(node.name, node.apiAddress, since ? clockTime(since) : "");
-function majorityProblems(cluster2, gone) {
+function majorityProblems(cluster2, unreachable) {
   const voters = (cluster2?.nodes ?? []).filter(({ role }) => role === "leader" || role === "voter");
-  const lost = gone.filter(({ node }) => voters.includes(node));
-  if (!lost.length) return [{ id: "majority", level: "critical", title: t11.unheard, advice: t11.unheardAdvice, link: [text.problems.show, "/settings/nodes"] }];
+  const lost = unreachable.filter(({ node }) => voters.includes(node));
+  if (!lost.length) return [{ id: "majority", level: "critical", title: t11.noQuorum, advice: t11.noQuorumAdvice, link: [text.problems.show, "/settings/nodes"] }];
   const needed = Math.floor(voters.length / 2) + 1 - (voters.length - lost.length);
   const names = lost.map(({ node }) => node.name);
   return [
@@ -773,19 +773,19 @@ function majorityProblems(cluster2, gone) {
   ];
 }
 
-// src/pages/overview/found.ts
-function useFound() {
-  const whole = !useCell(session)?.project;
-  const known2 = useCell(cluster);
-  const state = useCell(trust);
+// src/pages/overview/use-problems.ts
+function useProblems() {
+  const clusterWide = !useCell(session)?.project;
+  const clusterInfo = useCell(cluster);
+  const state = useCell(freshness);
   const rows = { hosts: useRows(hosts), vms: useRows(vms), operations: useRows(operations), alerts: useRows(alerts) };
-  const asked2 = useAsked(whole ? "/v1/providers" : void 0, { kinds: ["provider"] });
-  if (state === "frozen") return { ready: true, problems: majorityProblems(known2, missing(known2?.nodes)) };
+  const fetched = useFetch(clusterWide ? "/v1/providers" : void 0, { kinds: ["provider"] });
+  if (state === "frozen") return { ready: true, problems: majorityProblems(clusterInfo, unreachableSince(clusterInfo?.nodes)) };
   const ready = state === "current" && vms.complete && alerts.complete && operations.complete && hosts.complete;
-  return { ready, problems: ready ? problems({ ...rows, cluster: whole ? known2 : void 0, providers: asked2.value?.providers ?? [] }) : [] };
+  return { ready, problems: ready ? problems({ ...rows, cluster: clusterWide ? clusterInfo : void 0, providers: fetched.value?.providers ?? [] }) : [] };
 }
 
-// src/pages/overview/parts.tsx
+// src/pages/overview/sections.tsx
 var t12 = text.overview;
 var ORDER = ["running", "creating", "starting", "migrating", "restarting", "pausing", "paused", "stopping", "stopped", "deleting", "pending", "failed", "unknown"];
 function Phases({ vms: vms2 }) {
@@ -794,28 +794,28 @@ function Phases({ vms: vms2 }) {
   const rows = [...counts].sort(([a2], [b]) => ORDER.indexOf(a2) - ORDER.indexOf(b));
   return a("section", { class: "phases", children: [
     a("h2", { children: a("a", { href: "/vms", children: t12.vms(vms2.length) }) }),
-    a("div", { class: "stack", "aria-hidden": "true", children: rows.map(([phase, part]) => a("span", { class: look(phase)[0], style: { flexGrow: `${part}` } }, phase)) }),
+    a("div", { class: "stack", "aria-hidden": "true", children: rows.map(([phase, part]) => a("span", { class: appearance(phase)[0], style: { flexGrow: `${part}` } }, phase)) }),
     a("ul", { children: rows.map(([phase, part]) => a("li", { children: a("a", { href: `/vms?q=state:${phase}`, children: [
       a("b", { children: count(part) }),
       " ",
       a(State, { state: phase })
     ] }) }, phase)) }),
-    !vms2.length && may("operator") && a("a", { href: "/vms/new", children: text.create.first })
+    !vms2.length && hasRole("operator") && a("a", { href: "/vms/new", children: text.create.first })
   ] });
 }
 var sum = (hosts2, field) => hosts2.reduce((total, host) => total + Number(host[field] ?? 0), 0);
 function Capacity({ hosts: hosts2, providers }) {
   const ready = hosts2.filter(({ status }) => status === "ready");
   const [cpu2, cpus] = [sum(ready, "usedCpuMillicores") / 1e3, sum(ready, "cpuMillicores") / 1e3];
-  const [memory2, memories] = [sum(ready, "usedMemoryMib"), sum(ready, "memoryMib")];
+  const [memory2, totalMemory] = [sum(ready, "usedMemoryMib"), sum(ready, "memoryMib")];
   const [disk3, disks] = [sum(ready, "usedDiskMib"), sum(ready, "diskMib")];
   const cost = providers.reduce((total, provider) => total + Number(provider.priceMicrosPerHour ?? 0), 0);
   const machines = providers.reduce((total, provider) => total + (provider.machines ?? 0), 0);
   return a("section", { children: [
     a("h2", { children: t12.capacity }),
-    a(Meter, { label: t12.cpus, part: cpu2, whole: cpus, words: t12.of(decimal(cpu2), decimal(cpus)) }),
-    a(Meter, { label: t12.memory, part: memory2, whole: memories, words: t12.of(mib(memory2), mib(memories)) }),
-    a(Meter, { label: t12.disk, part: disk3, whole: disks, words: t12.of(mib(disk3), mib(disks)) }),
+    a(Meter, { label: t12.cpus, part: cpu2, whole: cpus, caption: t12.of(decimal(cpu2), decimal(cpus)) }),
+    a(Meter, { label: t12.memory, part: memory2, whole: totalMemory, caption: t12.of(mib(memory2), mib(totalMemory)) }),
+    a(Meter, { label: t12.disk, part: disk3, whole: disks, caption: t12.of(mib(disk3), mib(disks)) }),
     providers.length > 0 && a("p", { class: "rented", children: [
       a("a", { href: "/providers", children: t12.rented(machines) }),
       machines > 0 && a($, { children: [
@@ -833,8 +833,8 @@ function HostMap({ hosts: hosts2 }) {
   const named = hosts2.length <= NAMED_MAX;
   return a("section", { class: "host-map", children: [
     a("h2", { children: a("a", { href: "/hosts", children: t12.hosts(hosts2.length) }) }),
-    a("ul", { class: named ? "named" : "many", children: sorted.map((host) => a("li", { children: a("a", { href: to`/hosts/${host.name}`, title: t12.hostTitle(host.name ?? "", host.vms ?? 0, percent(load(host), 1)), children: [
-      a(Sign, { state: hostState(host) }),
+    a("ul", { class: named ? "named" : "many", children: sorted.map((host) => a("li", { children: a("a", { href: urlPath`/hosts/${host.name}`, title: t12.hostTitle(host.name ?? "", host.vms ?? 0, percent(load(host), 1)), children: [
+      a(StateIcon, { state: hostState(host) }),
       a("span", { class: "name", children: host.name }),
       hostState(host) !== "ready" && a("span", { class: "unseen", children: text.states[hostState(host)] ?? hostState(host) }),
       a(Bar, { share: load(host) }),
@@ -843,32 +843,32 @@ function HostMap({ hosts: hosts2 }) {
   ] });
 }
 function Nodes({ cluster: cluster2 }) {
-  const silent = silentNodes(cluster2);
-  const since = new Map(missing(cluster2.nodes).flatMap(({ node, since: since2 }) => since2 ? [[node, since2]] : []));
+  const unreachable = unreachableNodes(cluster2);
+  const since = new Map(unreachableSince(cluster2.nodes).flatMap(({ node, since: since2 }) => since2 ? [[node, since2]] : []));
   return a("section", { children: [
     a("h2", { children: a("a", { href: "/settings/nodes", children: t12.nodes(cluster2.nodes?.length ?? 0) }) }),
     a("ul", { class: "nodes", children: cluster2.nodes?.map((node) => a("li", { children: [
-      a(State, { state: silent.includes(node) ? "silent" : node.role, word: node.name }),
-      a("span", { children: silent.includes(node) ? text.states.silent : cluster2.leader ? text.states[node.role ?? ""] : t12.answers }),
+      a(State, { state: unreachable.includes(node) ? "silent" : node.role, word: node.name }),
+      a("span", { children: unreachable.includes(node) ? text.states.silent : cluster2.leader ? text.states[node.role ?? ""] : t12.answers }),
       a("small", { children: since.has(node) ? t12.since(clockTime(since.get(node) ?? 0)) : `${t12.disk} ${percent(node.diskUsedPercent ?? 0, 100)}` })
     ] }, node.id)) })
   ] });
 }
 
 // src/pages/overview/problem.tsx
-function ProblemRow({ problem: problem2 }) {
-  const { title, advice, link, copy, level, confirm, stuck, alert } = problem2;
+function ProblemRow({ problem }) {
+  const { title, advice, link, copy, level, confirm, stuck, alert } = problem;
   const [copied, setCopied] = s(false);
   return a("li", { class: `problem ${level}`, children: [
-    a(Sign, { state: level }),
+    a(StateIcon, { state: level }),
     a("div", { children: [
       a("h2", { children: title }),
-      a("p", { children: said(advice) })
+      a("p", { children: formatMessage(advice) })
     ] }),
-    a(Deeds, { children: [
-      confirm && may("admin", "cluster") && a("button", { type: "button", onClick: () => confirmDead(confirm), children: text.hosts.confirm }),
-      Boolean(stuck?.length) && may("operator") && a("button", { type: "button", onClick: () => void retry(...stuck ?? []), children: text.operations.retry }),
-      alert && may("operator", "cluster") && a("button", { type: "button", onClick: () => acknowledge(alert), children: text.alerts.acknowledge }),
+    a(ActionGroup, { children: [
+      confirm && hasRole("admin", "cluster") && a("button", { type: "button", onClick: () => confirmDead(confirm), children: text.hosts.confirm }),
+      Boolean(stuck?.length) && hasRole("operator") && a("button", { type: "button", onClick: () => void retry(...stuck ?? []), children: text.operations.retry }),
+      alert && hasRole("operator", "cluster") && a("button", { type: "button", onClick: () => acknowledge(alert), children: text.alerts.acknowledge }),
       link && a("a", { class: "button", href: link[1], children: link[0] })
     ] }),
     copy && a("button", { type: "button", onClick: () => void navigator.clipboard.writeText(copy).then(() => setCopied(true)), children: copied ? text.command.copied : text.majority.copy })
@@ -877,56 +877,56 @@ function ProblemRow({ problem: problem2 }) {
 
 // src/pages/overview/page.tsx
 var t13 = text.overview;
-var LATELY = 6;
+var RECENT_MAX = 6;
 function Overview() {
-  const whole = !useCell(session)?.project;
-  const known2 = useCell(cluster);
-  const machines = useFullHosts();
+  const clusterWide = !useCell(session)?.project;
+  const clusterInfo = useCell(cluster);
+  const machines = useHostsWithAllocation();
   const guests = useRows(vms);
   const running = useRows(operations);
   const raised = useRows(alerts);
-  const providers = useAsked(whole ? "/v1/providers" : void 0, { kinds: ["provider"] }).value?.providers ?? [];
-  const state = useCell(trust);
+  const providers = useFetch(clusterWide ? "/v1/providers" : void 0, { kinds: ["provider"] }).value?.providers ?? [];
+  const state = useCell(freshness);
   useCell(now);
   const frozen = state === "frozen";
-  const { ready, problems: found } = useFound();
-  const gone = missing(known2?.nodes);
+  const { ready, problems: found } = useProblems();
+  const unreachable = unreachableSince(clusterInfo?.nodes);
   const own = machines.filter((host) => !isZone(host));
-  const dealt = raised.filter(({ state: state2, acknowledgedBy, silence }) => state2 === "firing" && (acknowledgedBy || silence)).length;
-  const lately = running.filter(({ parent }) => !parent).sort((a2, b) => (a2.createdAt ?? "") < (b.createdAt ?? "") ? 1 : -1);
-  const silent = state === "silent" || state === "deaf";
-  const [verdict, level, sign] = frozen ? [t13.frozen, "critical", "critical"] : silent ? [t13.unknown, "warning", "unknown"] : !ready ? [t13.looking, "", ""] : found.length ? [t13.wrong(found.length), found[0]?.level ?? "", found[0]?.level ?? "warning"] : [t13.well, "well", "done"];
+  const handled = raised.filter(({ state: state2, acknowledgedBy, silence }) => state2 === "firing" && (acknowledgedBy || silence)).length;
+  const recent = running.filter(({ parent }) => !parent).sort((a2, b) => (a2.createdAt ?? "") < (b.createdAt ?? "") ? 1 : -1);
+  const disconnected = state === "silent" || state === "stalled";
+  const [headline, level, sign] = frozen ? [t13.frozen, "critical", "critical"] : disconnected ? [t13.unknown, "warning", "unknown"] : !ready ? [t13.loading, "", ""] : found.length ? [t13.problemCount(found.length), found[0]?.level ?? "", found[0]?.level ?? "warning"] : [t13.healthy, "well", "done"];
   return a("div", { class: "overview", children: [
     a("div", { class: `verdict ${level}`, children: [
-      sign && a(Sign, { state: sign }),
-      a(Heading, { title: verdict, dated: true, children: frozen ? a("p", { children: [
-        known2?.nodes && t13.unreachable(gone.length, known2.nodes.length),
+      sign && a(StateIcon, { state: sign }),
+      a(Heading, { title: headline, showsAge: true, children: frozen ? a("p", { children: [
+        clusterInfo?.nodes && t13.unreachable(unreachable.length, clusterInfo.nodes.length),
         " · ",
         a("b", { children: t13.guests }),
         " · ",
         t13.from(asOf() ? clockTime(asOf()) : "", asOf() ? ago(new Date(asOf()).toISOString()) : "")
-      ] }) : silent ? a("p", { children: [
-        state === "silent" ? text.known.silent : text.known.deaf,
+      ] }) : disconnected ? a("p", { children: [
+        state === "silent" ? text.freshness.silent : text.freshness.stalled,
         " ",
         age(asOf())
-      ] }) : whole && known2 && hosts.complete && a("p", { children: t13.sum(known2.leader ?? "", known2.fromLeader ? known2.losable ?? 0 : void 0, own.filter(({ status }) => status === "ready").length, own.length) }) })
+      ] }) : clusterWide && clusterInfo && hosts.complete && a("p", { children: t13.sum(clusterInfo.leader ?? "", clusterInfo.fromLeader ? clusterInfo.losable ?? 0 : void 0, own.filter(({ status }) => status === "ready").length, own.length) }) })
     ] }),
-    !frozen && !silent && a(Outdated, {}),
-    found.length > 0 && a("ul", { class: "problems", "aria-label": t13.problems, children: found.map((problem2) => a(ProblemRow, { problem: problem2 }, problem2.id)) }),
-    dealt > 0 && !frozen && a("p", { class: "hint", children: a("a", { href: "/alerts", children: t13.dealt(dealt) }) }),
+    !frozen && !disconnected && a(Outdated, {}),
+    found.length > 0 && a("ul", { class: "problems", "aria-label": t13.problems, children: found.map((problem) => a(ProblemRow, { problem }, problem.id)) }),
+    handled > 0 && !frozen && a("p", { class: "hint", children: a("a", { href: "/alerts", children: t13.handled(handled) }) }),
     a("div", { class: "ledger", children: [
       a("div", { children: [
         vms.complete && a(Phases, { vms: guests }),
-        whole && hosts.complete && a(HostMap, { hosts: own }),
-        whole && known2 && a(Nodes, { cluster: known2 })
+        clusterWide && hosts.complete && a(HostMap, { hosts: own }),
+        clusterWide && clusterInfo && a(Nodes, { cluster: clusterInfo })
       ] }),
       a("div", { children: [
-        whole && hosts.complete && a(Capacity, { hosts: machines, providers }),
+        clusterWide && hosts.complete && a(Capacity, { hosts: machines, providers }),
         operations.complete && a("section", { children: [
-          a("h2", { children: a("a", { href: "/operations", children: t13.lately }) }),
+          a("h2", { children: a("a", { href: "/operations", children: t13.recent }) }),
           a("ul", { class: "lately", children: [
-            lately.slice(0, LATELY).map((operation) => a("li", { children: a(OperationLine, { operation }) }, operation.id)),
-            !lately.length && a("li", { class: "hint", children: t13.nothing })
+            recent.slice(0, RECENT_MAX).map((operation) => a("li", { children: a(OperationLine, { operation }) }, operation.id)),
+            !recent.length && a("li", { class: "hint", children: t13.nothing })
           ] })
         ] })
       ] })
@@ -936,9 +936,9 @@ function Overview() {
 }
 
 // src/act/vm.tsx
-var DEEDS = ["start", "resume", "stop", "reboot", "pause", "migrate", "delete"];
-var t14 = text.vmActs;
-var FROM = {
+var VM_ACTIONS = ["start", "resume", "stop", "reboot", "pause", "migrate", "delete"];
+var t14 = text.vmActions;
+var ALLOWED_PHASES = {
   start: ["stopped", "failed"],
   resume: ["paused"],
   stop: ["running", "paused", "starting", "restarting", "unknown"],
@@ -947,65 +947,65 @@ var FROM = {
   migrate: ["running", "paused", "stopped"],
   delete: ["running", "paused", "stopped", "pending", "failed", "creating", "starting", "restarting", "unknown", "migrating"]
 };
-var NEEDS = { migrate: "migrate", pause: "pause" };
+var REQUIRED_CAPABILITY = { migrate: "migrate", pause: "pause" };
 function supports(vm, capability) {
   const host = hostNamed(vm.host);
   return host ? (host.capabilities ?? []).includes(capability) : !vm.rental;
 }
-function fits(deed, vm) {
-  const needed = NEEDS[deed];
-  return FROM[deed].includes(vm.phase) && (!needed || supports(vm, needed));
+function isAvailable(action, vm) {
+  const needed = REQUIRED_CAPABILITY[action];
+  return ALLOWED_PHASES[action].includes(vm.phase) && (!needed || supports(vm, needed));
 }
-var path2 = (vm) => to`/v1/projects/${vm.project}/vms/${vm.name}`;
+var path2 = (vm) => urlPath`/v1/projects/${vm.project}/vms/${vm.name}`;
 var force = { name: "force", label: t14.force, hint: t14.forceHint, kind: "check" };
-async function send4(deed, vm, body = {}) {
-  const asked2 = deed === "delete" ? change("DELETE", `${path2(vm)}?etag=${vm.etag ?? 0}`) : change("POST", `${path2(vm)}:${deed}`, body);
-  say(t14.asked(t14.verbs[deed], vm.name ?? ""), (await asked2).operation);
+async function send4(action, vm, body = {}) {
+  const request = action === "delete" ? change("DELETE", `${path2(vm)}?etag=${vm.etag ?? 0}`) : change("POST", `${path2(vm)}:${action}`, body);
+  showNotice(t14.asked(t14.verbs[action], vm.name ?? ""), (await request).operation);
 }
-var begun = /* @__PURE__ */ new Set();
-var SETTLED_MS = 1500;
-function begin2(deed, vm) {
-  if (begun.has(vm.id)) return;
-  begun.add(vm.id);
-  void send4(deed, vm).catch((error) => say(error.message)).then(() => setTimeout(() => begun.delete(vm.id), SETTLED_MS));
+var inFlight = /* @__PURE__ */ new Set();
+var DEBOUNCE_MS = 1500;
+function sendOnce(action, vm) {
+  if (inFlight.has(vm.id)) return;
+  inFlight.add(vm.id);
+  void send4(action, vm).catch((error) => showNotice(error.message)).then(() => setTimeout(() => inFlight.delete(vm.id), DEBOUNCE_MS));
 }
-function actOn(deed, vm) {
-  if (deed === "migrate") return openDialog(a(Migrate, { vm }));
-  const interrupts = deed !== "start" && deed !== "resume";
-  if (!interrupts) return begin2(deed, vm);
+function actOn(action, vm) {
+  if (action === "migrate") return openDialog(a(Migrate, { vm }));
+  const interrupts = action !== "start" && action !== "resume";
+  if (!interrupts) return sendOnce(action, vm);
   const name = vm.name ?? "";
-  if (deed === "delete" && vm.spec?.deletionProtection)
+  if (action === "delete" && vm.spec?.deletionProtection)
     return openDialog(
-      a(Act, { title: t14.title(t14.verbs.delete, name), verb: t14.verbs.delete, children: a("p", { children: t14.protected }) })
+      a(ActionDialog, { title: t14.title(t14.verbs.delete, name), verb: t14.verbs.delete, children: a("p", { children: t14.protected }) })
     );
-  const forced = deed === "stop" || deed === "reboot";
+  const forced = action === "stop" || action === "reboot";
   openDialog(
     a(
-      Act,
+      ActionDialog,
       {
-        title: t14.title(t14.verbs[deed], name),
-        verb: t14.verbs[deed],
-        danger: deed === "delete",
-        confirm: deed === "delete" ? name : void 0,
+        title: t14.title(t14.verbs[action], name),
+        verb: t14.verbs[action],
+        danger: action === "delete",
+        confirm: action === "delete" ? name : void 0,
         fields: forced ? [force] : [],
-        command: (values) => novacron(`vm ${deed}`, [name], { project: inProject(vm.project), force: forced && values.force === "true" }),
+        command: (values) => novacron(`vm ${action}`, [name], { project: inProject(vm.project), force: forced && values.force === "true" }),
         run: async (values) => {
-          await send4(deed, vm, forced ? { force: values.force === "true" } : {});
-          if (deed === "delete") go("/vms");
+          await send4(action, vm, forced ? { force: values.force === "true" } : {});
+          if (action === "delete") navigate("/vms");
         },
-        children: a("p", { children: t14.effects[deed] })
+        children: a("p", { children: t14.effects[action] })
       }
     )
   );
 }
 function Migrate({ vm }) {
-  const whole = !session.get()?.project;
-  const { value } = useAsked(whole ? `${path2(vm)}:explain` : void 0);
-  const hosts2 = value?.hosts?.filter(({ fits: fits2, here }) => fits2 && !here) ?? [];
+  const clusterWide = !session.get()?.project;
+  const { value } = useFetch(clusterWide ? `${path2(vm)}:explain` : void 0);
+  const hosts2 = value?.hosts?.filter(({ fits, here }) => fits && !here) ?? [];
   const options = hosts2.map(({ host = "", freePpm = 0 }) => [host, t14.load(host, percent(1e6 - freePpm, 1e6))]);
-  const fields = whole ? [{ name: "host", label: t14.target, kind: "select", options: [["", t14.best], ...options] }] : [];
+  const fields = clusterWide ? [{ name: "host", label: t14.target, kind: "select", options: [["", t14.best], ...options] }] : [];
   return a(
-    Act,
+    ActionDialog,
     {
       title: t14.title(t14.verbs.migrate, vm.name ?? ""),
       verb: t14.verbs.migrate,
@@ -1014,39 +1014,39 @@ function Migrate({ vm }) {
       run: ({ host }) => send4("migrate", vm, { host }),
       children: [
         a("p", { children: vm.phase === "stopped" ? t14.moveDisks : t14.effects.migrate }),
-        value && !options.length && a("p", { class: "wrong", children: t14.nowhere })
+        value && !options.length && a("p", { class: "wrong", children: t14.noTarget })
       ]
     }
   );
 }
-var NAMED = 12;
-var SURE_MAX = 50;
-var ACT_MAX = 1024;
-function actOnMany(deed, chosen, done) {
-  const vms2 = chosen.filter((vm) => fits(deed, vm));
-  const left = chosen.length - vms2.length;
+var NAMES_SHOWN = 12;
+var TYPED_CONFIRM_ABOVE = 50;
+var BATCH_MAX = 1024;
+function actOnMany(action, chosen, done) {
+  const vms2 = chosen.filter((vm) => isAvailable(action, vm));
+  const skipped = chosen.length - vms2.length;
   const many = t14.many(vms2.length);
   openDialog(
     a(
-      Act,
+      ActionDialog,
       {
-        title: t14.title(t14.verbs[deed], vms2.length === 1 ? vms2[0]?.name ?? "" : many),
-        verb: t14.verbs[deed],
-        danger: deed === "delete",
-        confirm: deed === "delete" ? many : vms2.length > SURE_MAX ? String(vms2.length) : void 0,
-        command: vms2.length > SURE_MAX ? void 0 : () => [...groupBy(vms2, ({ project = "" }) => project)].map(([project, own]) => novacron(`vm ${deed}`, own.map(({ name }) => name), { project: inProject(project) })).join("\n"),
+        title: t14.title(t14.verbs[action], vms2.length === 1 ? vms2[0]?.name ?? "" : many),
+        verb: t14.verbs[action],
+        danger: action === "delete",
+        confirm: action === "delete" ? many : vms2.length > TYPED_CONFIRM_ABOVE ? String(vms2.length) : void 0,
+        command: vms2.length > TYPED_CONFIRM_ABOVE ? void 0 : () => [...groupBy(vms2, ({ project = "" }) => project)].map(([project, own]) => novacron(`vm ${action}`, own.map(({ name }) => name), { project: inProject(project) })).join("\n"),
         run: async () => {
-          for (let from = 0; from < vms2.length; from += ACT_MAX) {
-            const part = vms2.slice(from, from + ACT_MAX).map(({ id: id2 }) => id2);
-            const { operation } = await change("POST", "/v1/projects/-/vms:act", { action: deed, vms: part });
-            say(t14.asked(t14.verbs[deed], many), operation);
+          for (let from = 0; from < vms2.length; from += BATCH_MAX) {
+            const part = vms2.slice(from, from + BATCH_MAX).map(({ id: id2 }) => id2);
+            const { operation } = await change("POST", "/v1/projects/-/vms:act", { action, vms: part });
+            showNotice(t14.asked(t14.verbs[action], many), operation);
           }
           done();
         },
         children: [
-          a("p", { children: t14.effects[deed] }),
-          a("p", { class: "names", children: t14.names(vms2.slice(0, NAMED).map(({ name }) => name ?? ""), vms2.length - NAMED) }),
-          left > 0 && a("p", { class: "hint", children: t14.left(left) })
+          a("p", { children: t14.effects[action] }),
+          a("p", { class: "names", children: t14.names(vms2.slice(0, NAMES_SHOWN).map(({ name }) => name ?? ""), vms2.length - NAMES_SHOWN) }),
+          skipped > 0 && a("p", { class: "hint", children: t14.left(skipped) })
         ]
       }
     )
@@ -1057,8 +1057,8 @@ function actOnMany(deed, chosen, done) {
 var FIXED = ["name", "project", "image", "sshKeys", "disks", "userData", "stopped", "pool"];
 var valuesOf = (spec) => ({
   vcpus: String(spec.vcpus ?? 1),
-  memory: typed(spec.memoryMib),
-  rootDisk: spec.rootDiskMib ? typed(spec.rootDiskMib) : "",
+  memory: sizeInput(spec.memoryMib),
+  rootDisk: spec.rootDiskMib ? sizeInput(spec.rootDiskMib) : "",
   network: spec.nics?.map(({ network: network2 }) => network2).join(" ") ?? "",
   firmware: spec.firmware || "bios",
   diskBus: spec.diskBus || "virtio",
@@ -1079,9 +1079,9 @@ var valuesOf = (spec) => ({
   region: spec.rent?.region ?? ""
 });
 var HINTS = { vcpus: text.vm.nextStart, memory: text.vm.nextStart, rootDisk: text.vm.grows, network: text.create.fields.networkHint };
-function groupsOf(known2, spec = {}) {
+function groupsOf(options, spec = {}) {
   const values = valuesOf(spec);
-  const all = groups(known2).map((group) => ({
+  const all = groups(options).map((group) => ({
     ...group,
     fields: group.fields.filter(({ name }) => !FIXED.includes(name)).map((field) => ({ ...field, value: values[field.name], hint: HINTS[field.name] ?? field.hint }))
   }));
@@ -1091,8 +1091,8 @@ function changed(spec, values) {
   const { image: _, pool: __, disks: ___, userData: ____, nics, rent, ...own } = toSpec(values);
   return { ...spec, ...own, nics: nics ?? [], rent: rent && { ...spec.rent, ...rent } };
 }
-function labels(before = {}, typed2) {
-  const now2 = fromLines(typed2);
+function labels(before = {}, typed) {
+  const now2 = fromLines(typed);
   const set = Object.entries(now2).filter(([key, value]) => before[key] !== value);
   return [...set.map(([key, value]) => `${key}=${value}`), ...Object.keys(before).filter((key) => !(key in now2)).map((key) => `${key}-`)];
 }
@@ -1126,32 +1126,32 @@ function command(vm, v) {
   });
 }
 function Change({ vm }) {
-  const whole = !session.get()?.project;
+  const clusterWide = !session.get()?.project;
   const machines = useRows(hosts);
-  const providers = useAsked(whole ? "/v1/providers" : void 0).value?.providers ?? [];
-  const known2 = { projects: [], images: [], hosts: machines, providers, project: "", image: "" };
-  const [first, ...more] = groupsOf(known2, vm.spec);
-  const path3 = to`/v1/projects/${vm.project}/vms/${vm.name}`;
+  const providers = useFetch(clusterWide ? "/v1/providers" : void 0).value?.providers ?? [];
+  const options = { projects: [], images: [], hosts: machines, providers, project: "", image: "" };
+  const [first, ...more] = groupsOf(options, vm.spec);
+  const path3 = urlPath`/v1/projects/${vm.project}/vms/${vm.name}`;
   const [save] = s(
-    () => merging({
+    () => saveWithMerge({
       shown: vm,
       read: () => get(path3),
-      fields: ({ spec }) => groupsOf(known2, spec).flatMap(({ fields }) => fields),
+      fields: ({ spec }) => groupsOf(options, spec).flatMap(({ fields }) => fields),
       send: ({ spec, etag }, values) => change("PATCH", path3, { spec: changed(spec ?? {}, values), etag })
     })
   );
-  return a(Act, { title: text.vm.changeTitle(vm.name ?? ""), verb: text.form.save, fields: first?.fields, groups: more, command: (values) => command(vm, values), run: save });
+  return a(ActionDialog, { title: text.vm.changeTitle(vm.name ?? ""), verb: text.form.save, fields: first?.fields, groups: more, command: (values) => command(vm, values), run: save });
 }
 var change2 = (vm) => openDialog(a(Change, { vm }));
 
 // src/pages/vm/guest.tsx
 var t15 = text.vm;
-var Guest = ({ vm: { name = "", project = "" }, to: to2 }) => {
-  const address = `/console?${new URLSearchParams({ project, vm: name, to: to2 })}`;
+var Guest = ({ vm: { name = "", project = "" }, to }) => {
+  const address = `/console?${new URLSearchParams({ project, vm: name, to })}`;
   return a("section", { children: [
-    a("iframe", { class: "guest", src: address, title: t15[to2] }),
+    a("iframe", { class: "guest", src: address, title: t15[to] }),
     a("p", { children: a("a", { href: address, target: "_blank", children: t15.window }) }),
-    a(Command, { line: novacron(`vm ${to2}`, [name], { project: inProject(project) }) })
+    a(Command, { line: novacron(`vm ${to}`, [name], { project: inProject(project) }) })
   ] });
 };
 var Console = ({ vm }) => a(Guest, { vm, to: "console" });
@@ -1161,52 +1161,52 @@ var Screen = ({ vm }) => a(Guest, { vm, to: "screen" });
 var t16 = text.volumes;
 var s2 = text.snapshots;
 var SNAPSHOTS = [
-  { id: "name", name: text.columns.name, share: 1.6, by: ({ name = "" }) => name, cell: ({ name }) => name },
+  { id: "name", name: text.columns.name, share: 1.6, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
   { id: "state", name: text.columns.state, cell: ({ state }) => a(State, { state }) },
-  { id: "created", name: text.columns.created, wide: true, by: ({ createdAt = "" }) => createdAt, cell: ({ createdAt }) => a(Time, { at: createdAt }) },
+  { id: "created", name: text.columns.created, wide: true, sortKey: ({ createdAt = "" }) => createdAt, cell: ({ createdAt }) => a(Time, { at: createdAt }) },
   { id: "frozen", name: s2.frozen, share: 1.4, wide: true, cell: ({ frozen }) => frozen ? s2.isFrozen : s2.notFrozen },
-  { id: "kept", name: s2.kept, wide: true, cell: ({ expiresInSeconds }) => Number(expiresInSeconds ?? 0) ? span(Number(expiresInSeconds) * 1e3) : s2.always },
+  { id: "kept", name: s2.kept, wide: true, cell: ({ expiresInSeconds }) => Number(expiresInSeconds ?? 0) ? formatDuration(Number(expiresInSeconds) * 1e3) : s2.always },
   {
     id: "actions",
     name: text.operations.actions,
     share: 1.4,
-    cell: (row) => may("operator") && row.state === "ready" && a("span", { class: "actions", children: [
+    cell: (row) => hasRole("operator") && row.state === "ready" && a("span", { class: "actions", children: [
       a("button", { type: "button", class: "small", onClick: () => rollBack(row), children: s2.rollBack }),
       a("button", { type: "button", class: "small danger-text", onClick: () => deleteSnapshot(row), children: text.form.delete })
     ] })
   }
 ];
 var VOLUMES = [
-  { id: "name", name: text.columns.name, share: 1.6, by: ({ name = "" }) => name, cell: ({ name }) => name },
+  { id: "name", name: text.columns.name, share: 1.6, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
   { id: "state", name: text.columns.state, share: 1.2, cell: ({ state }) => a(State, { state }) },
-  { id: "size", name: t16.size, number: true, by: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
+  { id: "size", name: t16.size, number: true, sortKey: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
   {
     id: "actions",
     name: text.operations.actions,
-    cell: (row) => may("operator") && a("button", { type: "button", class: "small", onClick: () => detach(row), children: t16.detach })
+    cell: (row) => hasRole("operator") && a("button", { type: "button", class: "small", onClick: () => detach(row), children: t16.detach })
   }
 ];
 function Disks({ vm }) {
-  const path3 = to`/v1/projects/${vm.project}`;
-  const taken = useAsked(`${path3}${to`/vms/${vm.name}`}/snapshots?page.pageSize=1000`, { kinds: ["snapshot"] }).value?.snapshots ?? [];
-  const volumes = useAsked(`${path3}/volumes?page.pageSize=1000`, { kinds: ["volume"] }).value?.volumes ?? [];
+  const path3 = urlPath`/v1/projects/${vm.project}`;
+  const taken = useFetch(`${path3}${urlPath`/vms/${vm.name}`}/snapshots?page.pageSize=1000`, { kinds: ["snapshot"] }).value?.snapshots ?? [];
+  const volumes = useFetch(`${path3}/volumes?page.pageSize=1000`, { kinds: ["volume"] }).value?.volumes ?? [];
   const own = volumes.filter((volume) => volume.vm === vm.name);
   const free = volumes.filter((volume) => !volume.vm);
   return a($, { children: [
     a("section", { children: [
       a("header", { children: [
         a("h2", { children: s2.title }),
-        may("operator") && a("button", { type: "button", class: "small", onClick: () => takeSnapshot(vm), children: s2.take })
+        hasRole("operator") && a("button", { type: "button", class: "small", onClick: () => takeSnapshot(vm), children: s2.take })
       ] }),
-      a(Table, { minor: true, name: s2.title, columns: SNAPSHOTS, rows: taken, id: ({ name = "" }) => name, order: "-created", empty: a("p", { children: s2.none }) }),
+      a(Table, { secondary: true, name: s2.title, columns: SNAPSHOTS, rows: taken, id: ({ name = "" }) => name, order: "-created", empty: a("p", { children: s2.none }) }),
       a(Command, { line: novacron("snapshot list", [vm.name], { project: inProject(vm.project) }) })
     ] }),
     a("section", { children: [
       a("header", { children: [
         a("h2", { children: t16.title }),
-        may("operator") && free.length > 0 && a("button", { type: "button", class: "small", onClick: () => attach(free, [vm]), children: t16.attach })
+        hasRole("operator") && free.length > 0 && a("button", { type: "button", class: "small", onClick: () => attach(free, [vm]), children: t16.attach })
       ] }),
-      a(Table, { minor: true, name: t16.title, columns: VOLUMES, rows: own, id: ({ id: id2 = "" }) => id2, order: "name", empty: a("p", { children: t16.noneHere }) })
+      a(Table, { secondary: true, name: t16.title, columns: VOLUMES, rows: own, id: ({ id: id2 = "" }) => id2, order: "name", empty: a("p", { children: t16.noneHere }) })
     ] })
   ] });
 }
@@ -1215,7 +1215,7 @@ function Disks({ vm }) {
 function History({ vm }) {
   const filter = encodeURIComponent(`vm=${vm.name} AND project=${vm.project}`);
   const path3 = `/v1/operations?page.pageSize=100&page.orderBy=created_at%20desc&page.filter=${filter}`;
-  const { value } = useAsked(path3, { kinds: ["operation"] });
+  const { value } = useFetch(path3, { kinds: ["operation"] });
   const operations2 = value?.operations ?? [];
   return a("div", { class: "two", children: [
     a("section", { children: [
@@ -1233,12 +1233,12 @@ function History({ vm }) {
 
 // src/pages/vm/placement.tsx
 function Placement({ vm }) {
-  const { value, error } = useAsked(to`/v1/projects/${vm.project}/vms/${vm.name}` + ":explain", { kinds: ["host"], every: 15e3, tells: true });
+  const { value, error } = useFetch(urlPath`/v1/projects/${vm.project}/vms/${vm.name}` + ":explain", { kinds: ["host"], pollMs: 15e3, showsError: true });
   return a("section", { children: [
     a("p", { class: "hint", children: text.vm.placementHint }),
-    error !== void 0 && !value && a("p", { class: "wrong", children: problem(error) }),
-    a(Verdicts, { hosts: useVerdicts(value?.hosts ?? [], Boolean(vm.spec?.rent)) }),
-    may("operator") && a(Deeds, { children: a("button", { type: "button", onClick: () => change2(vm), children: text.vm.changeRules }) }),
+    error !== void 0 && !value && a("p", { class: "wrong", children: errorMessage(error) }),
+    a(Candidates, { hosts: useCandidates(value?.hosts ?? [], Boolean(vm.spec?.rent)) }),
+    hasRole("operator") && a(ActionGroup, { children: a("button", { type: "button", onClick: () => change2(vm), children: text.vm.changeRules }) }),
     a(Command, { line: novacron("vm why", [vm.name], { project: inProject(vm.project) }) })
   ] });
 }
@@ -1246,15 +1246,15 @@ function Placement({ vm }) {
 // src/pages/vm/summary.tsx
 var t17 = text.vm;
 var f = text.create.fields;
-var LATELY2 = 5;
+var RECENT_MAX2 = 5;
 function Summary({ vm }) {
   const spec = vm.spec ?? {};
   const filter = encodeURIComponent(`vm=${vm.name} AND project=${vm.project}`);
-  const asked2 = useAsked(`/v1/operations?page.pageSize=${LATELY2}&page.orderBy=created_at%20desc&page.filter=${filter}`, { kinds: ["operation"] });
-  const lately = asked2.value?.operations;
+  const fetched = useFetch(`/v1/operations?page.pageSize=${RECENT_MAX2}&page.orderBy=created_at%20desc&page.filter=${filter}`, { kinds: ["operation"] });
+  const recent = fetched.value?.operations;
   const rules = [...Object.entries(spec.placement?.hostLabels ?? {}), ...Object.entries(spec.placement?.near ?? {}), ...Object.entries(spec.placement?.apartFrom ?? {})];
   return a("div", { class: "two", children: [
-    a(UseOverTime, { path: to`/v1/projects/${vm.project}/vms/${vm.name}`, cpus: spec.vcpus, memoryBytes: (spec.memoryMib ?? 0) * 1024 * 1024 }),
+    a(UsageCharts, { path: urlPath`/v1/projects/${vm.project}/vms/${vm.name}`, cpus: spec.vcpus, memoryBytes: (spec.memoryMib ?? 0) * 1024 * 1024 }),
     a("div", { children: [
       a("section", { children: [
         a("h2", { children: t17.what }),
@@ -1276,7 +1276,7 @@ function Summary({ vm }) {
               [f.labels, Object.keys(spec.labels ?? {}).length > 0 && a(Labels, { labels: spec.labels })],
               [t17.failover, text.create.failovers.find(([value]) => value === (spec.failover || "stay"))?.[1]],
               [t17.runPolicy, text.create.runPolicies.find(([value]) => value === (spec.runPolicy || "on_failure"))?.[1]],
-              [t17.rules, rules.length > 0 && a("a", { href: to`/vms/${vm.project}/${vm.name}/placement`, children: rules.map(([key, value]) => `${key}=${value}`).join(", ") })],
+              [t17.rules, rules.length > 0 && a("a", { href: urlPath`/vms/${vm.project}/${vm.name}/placement`, children: rules.map(([key, value]) => `${key}=${value}`).join(", ") })],
               [t17.protected, spec.deletionProtection && t17.yes],
               [t17.rented, vm.rental && `${vm.rental.machine}, ${perHour(vm.rental.priceMicrosPerHour)}`],
               [text.columns.created, a(Time, { at: vm.createdAt })],
@@ -1286,10 +1286,10 @@ function Summary({ vm }) {
         )
       ] }),
       a("section", { children: [
-        a("h2", { children: a("a", { href: to`/vms/${vm.project}/${vm.name}/history`, children: t17.lately }) }),
+        a("h2", { children: a("a", { href: urlPath`/vms/${vm.project}/${vm.name}/history`, children: t17.recent }) }),
         a("ul", { class: "lately", children: [
-          lately?.map((operation) => a("li", { children: a(OperationLine, { operation }) }, operation.id)),
-          lately?.length === 0 && a("li", { class: "hint", children: text.overview.nothing })
+          recent?.map((operation) => a("li", { children: a(OperationLine, { operation }) }, operation.id)),
+          recent?.length === 0 && a("li", { class: "hint", children: text.overview.nothing })
         ] })
       ] }),
       a(Command, { line: novacron("vm describe", [vm.name], { project: inProject(vm.project) }) })
@@ -1298,10 +1298,10 @@ function Summary({ vm }) {
 }
 
 // src/pages/vm/tabs.ts
-var PARTS2 = [
+var TABS = [
   { id: "summary", name: text.vm.summary, view: Summary },
-  { id: "console", name: text.vm.console, view: Console, allowed: () => may("operator") },
-  { id: "screen", name: text.vm.screen, view: Screen, allowed: (vm) => may("operator") && supports(vm, "screen") },
+  { id: "console", name: text.vm.console, view: Console, allowed: () => hasRole("operator") },
+  { id: "screen", name: text.vm.screen, view: Screen, allowed: (vm) => hasRole("operator") && supports(vm, "screen") },
   { id: "disks", name: text.vm.disks, view: Disks },
   { id: "placement", name: text.vm.placement, view: Placement, allowed: () => !session.get()?.project },
   { id: "history", name: text.vm.history, view: History }
@@ -1311,15 +1311,15 @@ var PARTS2 = [
 var t18 = text.vm;
 function VmPage({ names: [project = "", name = "", part = "summary"] }) {
   const live = useRows(vms).find((vm2) => vm2.name === name && vm2.project === project);
-  const asked2 = useAsked(live || !vms.complete ? void 0 : to`/v1/projects/${project}/vms/${name}`, { tells: true });
-  const vm = live ?? asked2.value;
+  const fetched = useFetch(live || !vms.complete ? void 0 : urlPath`/v1/projects/${project}/vms/${name}`, { showsError: true });
+  const vm = live ?? fetched.value;
   const within = [text.pages.vms ?? "", "/vms"];
-  if (!vm) return a(Heading, { title: name, within, children: absent(asked2.error, t18.missing(project)) });
-  const parts = PARTS2.filter(({ allowed }) => allowed?.(vm) ?? true);
+  if (!vm) return a(Heading, { title: name, within, children: placeholderText(fetched.error, t18.missing(project)) });
+  const parts = TABS.filter(({ allowed }) => allowed?.(vm) ?? true);
   const current = parts.find(({ id: id2 }) => id2 === part) ?? parts[0];
   const View = current?.view;
   return a($, { children: [
-    a(Heading, { title: name, within, actions: may("operator") && a(Actions2, { vm }), children: [
+    a(Heading, { title: name, within, actions: hasRole("operator") && a(Actions2, { vm }), children: [
       a(State, { state: vm.phase }),
       vm.host && a("span", { children: [
         t18.on,
@@ -1329,26 +1329,26 @@ function VmPage({ names: [project = "", name = "", part = "summary"] }) {
       a("span", { children: [
         text.columns.project,
         " ",
-        a("a", { href: to`/projects/${project}`, children: project })
+        a("a", { href: urlPath`/projects/${project}`, children: project })
       ] })
     ] }),
-    vm.message && a("p", { class: "message", children: said(vm.message) }),
+    vm.message && a("p", { class: "message", children: formatMessage(vm.message) }),
     vm.restartNeeded && a("p", { class: "message", children: vm.phase === "stopped" ? t18.startNeeded : t18.restartNeeded }),
-    a(Tabs, { label: name, base: to`/vms/${project}/${name}`, tabs: parts.map(({ id: id2, name: name2 }) => [id2, name2]), current: current?.id ?? "" }),
+    a(Tabs, { label: name, base: urlPath`/vms/${project}/${name}`, tabs: parts.map(({ id: id2, name: name2 }) => [id2, name2]), current: current?.id ?? "" }),
     View && a(View, { vm })
   ] });
 }
 function Actions2({ vm }) {
   return a($, { children: [
-    DEEDS.filter((deed) => deed !== "delete" && fits(deed, vm)).map((deed) => a("button", { type: "button", onClick: () => actOn(deed, vm), children: text.vmActs.verbs[deed] }, deed)),
+    VM_ACTIONS.filter((action) => action !== "delete" && isAvailable(action, vm)).map((action) => a("button", { type: "button", onClick: () => actOn(action, vm), children: text.vmActions.verbs[action] }, action)),
     a("button", { type: "button", onClick: () => change2(vm), children: t18.change }),
-    a("button", { type: "button", class: "danger-text", disabled: !fits("delete", vm), onClick: () => actOn("delete", vm), children: text.vmActs.verbs.delete })
+    a("button", { type: "button", class: "danger-text", disabled: !isAvailable("delete", vm), onClick: () => actOn("delete", vm), children: text.vmActions.verbs.delete })
   ] });
 }
 
 // src/pages/vms/page.tsx
 var t19 = text.vms;
-var USES_MAX = 2e3;
+var USAGE_VMS_MAX = 2e3;
 var id = ({ id: id2 = "" }) => id2;
 var NAMES3 = { name: "name", state: "phase", host: "host", project: "project", image: "spec.image" };
 function search(parts) {
@@ -1356,25 +1356,25 @@ function search(parts) {
   const found = terms(parts.filter((part) => !words.includes(part)), NAMES3).flatMap((term) => term ?? []);
   return `/v1/projects/-/vms?${new URLSearchParams({ "page.pageSize": "1000", query: words.map(({ values }) => values[0]).join(" "), "page.filter": found.join(" AND ") })}`;
 }
-var matching = (vms2, parts) => parts.length ? vms2.filter((vm) => passes(parts, facts(vm))) : vms2;
+var matching = (vms2, parts) => parts.length ? vms2.filter((vm) => matchesFilter(parts, searchData(vm))) : vms2;
 function Vms() {
-  const known2 = useRows(vms);
+  const cached = useRows(vms);
   const filter = useQuery("q");
   const parts = A(() => parse(filter), [filter]);
-  const asked2 = useAsked(vms.cut && parts.length ? search(parts) : void 0, { every: 1e4 }).value?.vms;
-  const rows = A(() => matching(asked2 ?? known2, parts), [known2, parts, asked2]);
-  const selected = A(() => vms.cut && parts.length ? void 0 : selector(parts, NAMES3, known2, rows), [known2, parts, rows]);
-  const used = known2.length <= USES_MAX;
-  const use = useAsked(vms.complete && used ? "/v1/use/vms" : void 0, { every: 1e4 }).value?.uses;
-  const columns = A(() => used ? withUse(new Map(use?.map(({ project, name, sample = {} }) => [`${project}/${name}`, sample]))) : COLUMNS, [used, use]);
+  const searched = useFetch(vms.truncated && parts.length ? search(parts) : void 0, { pollMs: 1e4 }).value?.vms;
+  const rows = A(() => matching(searched ?? cached, parts), [cached, parts, searched]);
+  const selected = A(() => vms.truncated && parts.length ? void 0 : selector(parts, NAMES3, cached, rows), [cached, parts, rows]);
+  const showsUsage = cached.length <= USAGE_VMS_MAX;
+  const use = useFetch(vms.complete && showsUsage ? "/v1/use/vms" : void 0, { pollMs: 1e4 }).value?.uses;
+  const columns = A(() => showsUsage ? withUsage(new Map(use?.map(({ project, name, sample = {} }) => [`${project}/${name}`, sample]))) : COLUMNS, [showsUsage, use]);
   const [chosen, choose] = s(/* @__PURE__ */ new Set());
   const picked = chosen.size ? rows.filter((vm) => chosen.has(id(vm))) : [];
   return a($, { children: [
-    a(Heading, { title: text.pages.vms ?? "", actions: may("operator") && a(NewVm, {}), children: vms.cut ? t19.cut(vms.size) : vms.complete && t19.count(rows.length, known2.length) }),
+    a(Heading, { title: text.pages.vms ?? "", actions: hasRole("operator") && a(NewVm, {}), children: vms.truncated ? t19.truncated(vms.size) : vms.complete && t19.count(rows.length, cached.length) }),
     a("div", { class: `toolbar ${picked.length ? "selecting" : ""}`, children: [
       a(Filter, { label: t19.filter }),
-      picked.length ? a(Selected, { vms: picked, clear: () => choose(/* @__PURE__ */ new Set()) }) : a(States, { vms: known2, filter }),
-      selected !== void 0 && a(Command, { line: novacron(everywhere("vm list"), [], { selector: selected }) })
+      picked.length ? a(Selected, { vms: picked, clear: () => choose(/* @__PURE__ */ new Set()) }) : a(States, { vms: cached, filter }),
+      selected !== void 0 && a(Command, { line: novacron(allProjects("vm list"), [], { selector: selected }) })
     ] }),
     a(
       Table,
@@ -1384,14 +1384,14 @@ function Vms() {
         rows,
         id,
         order: "name",
-        selection: may("operator") ? { chosen, choose } : void 0,
-        empty: vms.complete ? a(Nothing, { filtered: known2.length > 0 }) : a("p", { children: t19.loading })
+        selection: hasRole("operator") ? { chosen, choose } : void 0,
+        empty: vms.complete ? a(EmptyState, { filtered: cached.length > 0 }) : a("p", { children: t19.loading })
       }
     )
   ] });
 }
 var NewVm = () => a("a", { class: "button main", href: "/vms/new", "data-key": "c", children: text.create.title });
-function Nothing({ filtered }) {
+function EmptyState({ filtered }) {
   if (!filtered) return a("a", { href: "/vms/new", children: text.create.first });
   return a("p", { children: [
     t19.none,
@@ -1418,9 +1418,9 @@ function States({ vms: vms2, filter }) {
   return a(Choices, { name: text.columns.state, choices, current, choose: (phase) => setQuery({ q: toggle(filter, "state", phase) }) });
 }
 function Selected({ vms: vms2, clear }) {
-  return a(Deeds, { class: "selected", label: t19.selected(vms2.length), children: [
+  return a(ActionGroup, { class: "selected", label: t19.selected(vms2.length), children: [
     a("b", { children: t19.selected(vms2.length) }),
-    DEEDS.filter((deed) => vms2.some((vm) => fits(deed, vm))).map((deed) => a("button", { type: "button", class: deed === "delete" ? "danger-text" : "", onClick: () => actOnMany(deed, vms2, clear), children: text.vmActs.verbs[deed] }, deed)),
+    VM_ACTIONS.filter((action) => vms2.some((vm) => isAvailable(action, vm))).map((action) => a("button", { type: "button", class: action === "delete" ? "danger-text" : "", onClick: () => actOnMany(action, vms2, clear), children: text.vmActions.verbs[action] }, action)),
     a("button", { type: "button", class: "quiet", onClick: clear, children: t19.clear })
   ] });
 }
@@ -1429,26 +1429,26 @@ function Selected({ vms: vms2, clear }) {
 var PAGES = [
   { path: "/", page: Overview },
   { path: "/vms", page: Vms },
-  { path: "/vms/new", page: later("CreateVm") },
+  { path: "/vms/new", page: lazy("CreateVm") },
   { path: "/vms/*/*", page: VmPage },
   { path: "/vms/*/*/*", page: VmPage },
   { path: "/hosts", page: Hosts },
   { path: "/hosts/*", page: HostPage },
   { path: "/operations", page: Operations },
   { path: "/operations/*", page: OperationPage },
-  { path: "/alerts", page: later("Alerts") },
-  { path: "/events", page: later("EventsPage") },
-  { path: "/images", page: later("Images") },
-  { path: "/volumes", page: later("Volumes") },
-  { path: "/pools", page: later("Pools") },
-  { path: "/providers", page: later("Providers") },
-  { path: "/providers/*", page: later("ProviderPage") },
-  { path: "/policies", page: later("Policies") },
-  { path: "/projects", page: later("Projects") },
-  { path: "/projects/*", page: later("ProjectPage") },
-  { path: "/access", page: later("Access") },
-  { path: "/settings", page: later("Settings") },
-  { path: "/settings/*", page: later("Settings") }
+  { path: "/alerts", page: lazy("Alerts") },
+  { path: "/events", page: lazy("EventsPage") },
+  { path: "/images", page: lazy("Images") },
+  { path: "/volumes", page: lazy("Volumes") },
+  { path: "/pools", page: lazy("Pools") },
+  { path: "/providers", page: lazy("Providers") },
+  { path: "/providers/*", page: lazy("ProviderPage") },
+  { path: "/policies", page: lazy("Policies") },
+  { path: "/projects", page: lazy("Projects") },
+  { path: "/projects/*", page: lazy("ProjectPage") },
+  { path: "/access", page: lazy("Access") },
+  { path: "/settings", page: lazy("Settings") },
+  { path: "/settings/*", page: lazy("Settings") }
 ];
 
 // src/pages/sign-in.tsx
@@ -1457,21 +1457,21 @@ function useIssuers() {
   y(() => void issuers().then(setNames, () => void 0), []);
   return names;
 }
-var Wrong = ({ error }) => error === void 0 ? null : a("p", { class: "wrong", role: "alert", children: problem(error) });
+var ErrorMessage = ({ error }) => error === void 0 ? null : a("p", { class: "wrong", role: "alert", children: errorMessage(error) });
 function Providers({ names }) {
-  const refused = useCell(turnedAway);
+  const failure = useCell(signInError);
   const [project, setProject] = s("");
   const [busy, setBusy] = s(false);
   const leave = async (name) => {
     setBusy(true);
-    await leaveFor(name, project.trim()).catch((error) => {
-      turnedAway.set(error);
+    await redirectToIssuer(name, project.trim()).catch((error) => {
+      signInError.set(error);
       setBusy(false);
     });
   };
-  const asksProject = refused instanceof Refusal && "project" in refused.fields;
+  const asksProject = failure instanceof ApiError && "project" in failure.fields;
   return a("div", { class: "providers", children: [
-    a(Wrong, { error: typeof refused === "string" ? text.signIn.refused(refused) : refused }),
+    a(ErrorMessage, { error: typeof failure === "string" ? text.signIn.refused(failure) : failure }),
     asksProject && a(Field, { name: "project", label: text.signIn.project, required: true, current: project, onChange: setProject, hint: text.signIn.projectHint }),
     names.map((name) => a("button", { type: "button", class: "main", disabled: busy, onClick: () => void leave(name), children: text.signIn.at(name) }, name)),
     names.length > 0 && a("p", { class: "hint", children: text.signIn.or })
@@ -1489,27 +1489,27 @@ function Form() {
   };
   return a("form", { onSubmit: submit, children: [
     a(Field, { name: "credential", label: text.signIn.credential, kind: "secret", required: true, current: bearer, onChange: setBearer, hint: text.signIn.hint }),
-    a(Wrong, { error }),
+    a(ErrorMessage, { error }),
     a("button", { class: "main", disabled: busy || !bearer.trim(), children: busy ? text.form.busy : text.signIn.verb })
   ] });
 }
-function secret(typed2) {
-  const file = /"bearer"\s*:\s*"([^"]+)"/.exec(typed2)?.[1];
-  return file ?? typed2.trim().replace(/^(authorization:\s*)?bearer\s+/i, "");
+function secret(typed) {
+  const file = /"bearer"\s*:\s*"([^"]+)"/.exec(typed)?.[1];
+  return file ?? typed.trim().replace(/^(authorization:\s*)?bearer\s+/i, "");
 }
 var SignIn = () => a("main", { class: "sign-in", children: [
   a("img", { src: "/icon.svg", alt: "", width: "36", height: "36" }),
   a("h1", { children: text.signIn.title }),
-  useCell(spent) && a("p", { class: "message", children: text.signIn.spent }),
+  useCell(codeRejected) && a("p", { class: "message", children: text.signIn.codeRejected }),
   a(Providers, { names: useIssuers() }),
   a(Form, {})
 ] });
 function SignInAgain() {
   const names = useIssuers();
   y(() => {
-    const look2 = () => void lookAgain();
-    addEventListener("focus", look2);
-    return () => removeEventListener("focus", look2);
+    const onFocus = () => void recheckSession();
+    addEventListener("focus", onFocus);
+    return () => removeEventListener("focus", onFocus);
   }, []);
   return a(Dialog, { title: text.signIn.again, children: [
     a("p", { children: text.signIn.kept }),
@@ -1518,98 +1518,98 @@ function SignInAgain() {
   ] });
 }
 
-// src/shell/door.tsx
-function Door({ children }) {
-  const who = useCell(session);
-  const over = useCell(ended);
-  if (who === void 0) return a("p", { class: "connecting", children: text.foot.connecting });
-  if (who === null) return a(SignIn, {});
+// src/shell/sign-in-gate.tsx
+function SignInGate({ children }) {
+  const user = useCell(session);
+  const expired = useCell(sessionEnded);
+  if (user === void 0) return a("p", { class: "connecting", children: text.footer.connecting });
+  if (user === null) return a(SignIn, {});
   return a($, { children: [
     children,
     a(Dialogs, {}),
-    over && a(SignInAgain, {})
+    expired && a(SignInAgain, {})
   ] });
 }
 
-// src/shell/foot.tsx
+// src/shell/footer.tsx
 var SHOWN = 8;
-function Foot() {
-  const [open2, setOpen] = s(false);
-  const said2 = useCell(notice);
+function Footer() {
+  const [open, setOpen] = s(false);
+  const message = useCell(notice);
   useSources(operations);
   const all = operations.list().filter(({ parent }) => !parent);
   const running = all.filter(({ done }) => !done);
   const latest = (running.length ? running : all).reduce((a2, b) => (a2?.createdAt ?? "") > (b.createdAt ?? "") ? a2 : b, all[0]);
   return a("footer", { children: [
-    open2 && a("section", { class: "tasks", "aria-label": text.pages.operations, children: [
+    open && a("section", { class: "tasks", "aria-label": text.pages.operations, children: [
       [...all].sort(newestFirst).slice(0, SHOWN).map((operation) => a(OperationLine, { operation }, operation.id)),
-      !all.length && a("p", { class: "hint", children: operations.complete ? text.foot.nothing : text.foot.connecting }),
-      a("a", { href: "/operations", children: text.foot.all })
+      !all.length && a("p", { class: "hint", children: operations.complete ? text.footer.nothing : text.footer.connecting }),
+      a("a", { href: "/operations", children: text.footer.all })
     ] }),
     a("div", { class: "strip", children: [
       a(Connection, {}),
-      a("button", { type: "button", class: "quiet small", "aria-expanded": open2, onClick: () => setOpen(!open2), children: operations.complete ? text.foot.running(running.length) : text.pages.operations }),
+      a("button", { type: "button", class: "quiet small", "aria-expanded": open, onClick: () => setOpen(!open), children: operations.complete ? text.footer.running(running.length) : text.pages.operations }),
       a("span", { class: "latest", children: latest && a(OperationLine, { operation: latest }) }),
-      a("span", { role: "status", children: said2?.operation ? a("a", { href: to`/operations/${said2.operation}`, children: said2.what }) : said2?.what })
+      a("span", { role: "status", children: message?.operation ? a("a", { href: urlPath`/operations/${message.operation}`, children: message.what }) : message?.what })
     ] })
   ] });
 }
 var newestFirst = (a2, b) => (a2.createdAt ?? "") < (b.createdAt ?? "") ? 1 : -1;
 function Connection() {
-  const state = useCell(trust);
+  const state = useCell(freshness);
   const node = useCell(cluster)?.answeredBy;
-  const words = { waiting: text.foot.connecting, current: text.foot.live, frozen: text.foot.frozen(node ?? ""), silent: text.foot.lost, deaf: text.foot.deaf };
-  return a("span", { class: "connection", title: node && text.foot.by(node), children: [
-    a(Sign, { state: { waiting: "creating", current: "ready" }[state] ?? "lost" }),
-    words[state],
-    state === "silent" && a(Others, {})
+  const labels2 = { waiting: text.footer.connecting, current: text.footer.live, frozen: text.footer.frozen(node ?? ""), silent: text.footer.lost, stalled: text.footer.stalled };
+  return a("span", { class: "connection", title: node && text.footer.by(node), children: [
+    a(StateIcon, { state: { waiting: "creating", current: "ready" }[state] ?? "lost" }),
+    labels2[state],
+    state === "silent" && a(OtherNodes, {})
   ] });
 }
-function Others() {
+function OtherNodes() {
   const nodes = cluster.get()?.nodes ?? [];
   if (!nodes.some(({ apiAddress }) => apiAddress === location.host)) return null;
   const others = nodes.filter(({ apiAddress }) => apiAddress !== location.host);
-  return a($, { children: others.map(({ name, apiAddress }) => a("a", { href: `https://${apiAddress}${location.pathname}${location.search}`, children: text.foot.other(name ?? "") }, name)) });
+  return a($, { children: others.map(({ name, apiAddress }) => a("a", { href: `https://${apiAddress}${location.pathname}${location.search}`, children: text.footer.other(name ?? "") }, name)) });
 }
 
 // src/nav/palette.tsx
 var HITS_MAX = 12;
 function targets() {
-  const pages = spots().flat().map(({ id: id2, path: path3 }) => ({ name: text.pages[id2] ?? id2, about: text.palette.page, address: path3 }));
+  const pages = navEntries().flat().map(({ id: id2, path: path3 }) => ({ name: text.pages[id2] ?? id2, about: text.palette.page, address: path3 }));
   const parts = ["nodes", "secrets"].map((id2) => ({ name: text.pages[id2] ?? id2, about: text.palette.page, address: `/settings/${id2}` }));
-  const deeds = [{ name: text.create.title, about: text.palette.page, address: "/vms/new" }, ...session.get()?.project ? [] : parts];
-  const machines = hosts.list().map((host) => ({ name: host.name ?? "", about: text.palette.host, address: to`/hosts/${host.name}`, state: host.status }));
-  const guests = vms.list().map((vm) => ({ name: vm.name ?? "", about: text.palette.vm(vm.project), address: to`/vms/${vm.project}/${vm.name}`, state: vm.phase }));
-  return [...pages, ...deeds, ...machines, ...guests];
+  const otherPages = [{ name: text.create.title, about: text.palette.page, address: "/vms/new" }, ...session.get()?.project ? [] : parts];
+  const machines = hosts.list().map((host) => ({ name: host.name ?? "", about: text.palette.host, address: urlPath`/hosts/${host.name}`, state: host.status }));
+  const guests = vms.list().map((vm) => ({ name: vm.name ?? "", about: text.palette.vm(vm.project), address: urlPath`/vms/${vm.project}/${vm.name}`, state: vm.phase }));
+  return [...pages, ...otherPages, ...machines, ...guests];
 }
-function search2(all, typed2) {
-  const part = typed2.trim().toLowerCase();
+function search2(all, typed) {
+  const part = typed.trim().toLowerCase();
   const first = [];
-  const then = [];
+  const others = [];
   for (const hit of all) {
     const at = hit.name.toLowerCase().indexOf(part);
     if (at === 0) first.push(hit);
-    else if (at > 0) then.push(hit);
+    else if (at > 0) others.push(hit);
     if (first.length >= HITS_MAX) break;
   }
-  return [...first, ...then].slice(0, HITS_MAX);
+  return [...first, ...others].slice(0, HITS_MAX);
 }
 function Palette() {
-  const [typed2, setTyped] = s("");
+  const [typed, setTyped] = s("");
   const [at, setAt] = s(0);
   const all = A(targets, []);
-  const hits = search2(all, typed2);
-  const open2 = (hit) => {
+  const hits = search2(all, typed);
+  const open = (hit) => {
     if (!hit) return;
     closeDialog();
-    go(hit.address);
+    navigate(hit.address);
   };
   const press = (event) => {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
     if (step) {
       event.preventDefault();
       setAt((at + step + hits.length) % Math.max(1, hits.length));
-    } else if (event.key === "Enter") open2(hits[at]);
+    } else if (event.key === "Enter") open(hits[at]);
   };
   return a(Dialog, { title: text.palette.title, onClose: closeDialog, children: [
     a(
@@ -1622,7 +1622,7 @@ function Palette() {
         "aria-controls": "hits",
         "aria-activedescendant": hits.length ? `hit-${at}` : void 0,
         placeholder: text.palette.label,
-        value: typed2,
+        value: typed,
         onInput: (event) => {
           setTyped(event.currentTarget.value);
           setAt(0);
@@ -1630,17 +1630,17 @@ function Palette() {
         onKeyDown: press
       }
     ),
-    a("ul", { id: "hits", role: "listbox", "aria-label": text.palette.title, class: "hits", children: hits.map((hit, index) => a("li", { id: `hit-${index}`, role: "option", "aria-selected": index === at, onClick: () => open2(hit), children: [
-      hit.state ? a(Sign, { state: hit.state }) : a("span", { class: "sign" }),
+    a("ul", { id: "hits", role: "listbox", "aria-label": text.palette.title, class: "hits", children: hits.map((hit, index) => a("li", { id: `hit-${index}`, role: "option", "aria-selected": index === at, onClick: () => open(hit), children: [
+      hit.state ? a(StateIcon, { state: hit.state }) : a("span", { class: "sign" }),
       a("span", { children: hit.name }),
       a("small", { children: hit.about })
     ] }, hit.address)) }),
-    !hits.length && a("p", { class: "hint", children: text.palette.none(typed2) })
+    !hits.length && a("p", { class: "hint", children: text.palette.none(typed) })
   ] });
 }
 function Help() {
   return a(Dialog, { title: text.keys.title, onClose: closeDialog, children: [
-    a("dl", { class: "keys", children: [...text.keys.all, ...spots().flat().flatMap(({ id: id2, key }) => key ? [[`g ${key}`, text.pages[id2] ?? id2]] : [])].map(([keys, what]) => a("div", { children: [
+    a("dl", { class: "keys", children: [...text.keys.all, ...navEntries().flat().flatMap(({ id: id2, key }) => key ? [[`g ${key}`, text.pages[id2] ?? id2]] : [])].map(([keys, what]) => a("div", { children: [
       a("dt", { children: keys.split(" ").map((key) => a("kbd", { children: key }, key)) }),
       a("dd", { children: what })
     ] }, keys)) }),
@@ -1650,64 +1650,64 @@ function Help() {
 
 // src/shell/nav.tsx
 function Nav() {
-  const { path: path3 } = useCell(place);
-  const [open2, setOpen] = s(false);
-  const here = (spot) => spot === "/" ? path3 === "/" : path3 === spot || path3.startsWith(`${spot}/`);
-  return a("nav", { class: open2 ? "open" : "", "aria-label": text.nav.label, children: [
+  const { path: path3 } = useCell(route);
+  const [open, setOpen] = s(false);
+  const here = (navEntry) => navEntry === "/" ? path3 === "/" : path3 === navEntry || path3.startsWith(`${navEntry}/`);
+  return a("nav", { class: open ? "open" : "", "aria-label": text.nav.label, children: [
     a("header", { children: [
       a("a", { class: "brand", href: "/", children: [
         a("img", { src: "/icon.svg", alt: "", width: "22", height: "22" }),
         a(ClusterName, {})
       ] }),
-      a("button", { type: "button", class: "quiet menu", "aria-expanded": open2, onClick: () => setOpen(!open2), children: text.nav.menu })
+      a("button", { type: "button", class: "quiet menu", "aria-expanded": open, onClick: () => setOpen(!open), children: text.nav.menu })
     ] }),
     a("div", { class: "spots", onClick: () => setOpen(false), children: [
       a("button", { type: "button", class: "find", onClick: () => openDialog(a(Palette, {})), children: [
         text.nav.find,
         a("kbd", { children: "Ctrl K" })
       ] }),
-      spots().map((group) => a("ul", { children: group.map((spot) => a("li", { children: a("a", { href: spot.path, "aria-current": here(spot.path) ? "page" : void 0, children: [
-        text.pages[spot.id],
-        spot.id === "overview" && a(Wanting, {})
-      ] }) }, spot.id)) }, group[0]?.id)),
-      a(Who, {})
+      navEntries().map((group) => a("ul", { children: group.map((navEntry) => a("li", { children: a("a", { href: navEntry.path, "aria-current": here(navEntry.path) ? "page" : void 0, children: [
+        text.pages[navEntry.id],
+        navEntry.id === "overview" && a(ProblemBadge, {})
+      ] }) }, navEntry.id)) }, group[0]?.id)),
+      a(CurrentUser, {})
     ] })
   ] });
 }
 var ClusterName = () => a("span", { children: useCell(cluster)?.name ?? "NovaCron" });
-function Wanting() {
-  const count2 = useFound().problems.length;
-  y(() => wanting.set(count2), [count2]);
-  return count2 ? a("span", { class: "badge", title: text.overview.wrong(count2), children: count2 }) : null;
+function ProblemBadge() {
+  const count2 = useProblems().problems.length;
+  y(() => problemCount.set(count2), [count2]);
+  return count2 ? a("span", { class: "badge", title: text.overview.problemCount(count2), children: count2 }) : null;
 }
-function Who() {
-  const who = useCell(session);
+function CurrentUser() {
+  const user = useCell(session);
   return a("div", { class: "who", children: [
-    a("span", { title: who?.project ? text.nav.scope(who.project) : void 0, children: [
-      who?.credential,
-      a("small", { children: who?.project ? `${who.role} · ${who.project}` : who?.role })
+    a("span", { title: user?.project ? text.nav.scope(user.project) : void 0, children: [
+      user?.credential,
+      a("small", { children: user?.project ? `${user.role} · ${user.project}` : user?.role })
     ] }),
     a("button", { type: "button", class: "quiet small", onClick: signOut, children: text.nav.signOut })
   ] });
 }
 
 // src/app.tsx
-var App = () => a(Door, { children: a(Signed, {}) });
-function Signed() {
+var App = () => a(SignInGate, { children: a(Layout, {}) });
+function Layout() {
   y(start, []);
-  return a("div", { class: `frame ${["frozen", "silent", "deaf"].includes(useCell(trust)) ? "stale" : ""}`, children: [
+  return a("div", { class: `frame ${["frozen", "silent", "stalled"].includes(useCell(freshness)) ? "stale" : ""}`, children: [
     a("a", { class: "skip", href: "#page", children: text.nav.skip }),
     a(Nav, {}),
-    a("main", { id: "page", tabIndex: -1, children: a(Current, {}) }),
-    a(Foot, {})
+    a("main", { id: "page", tabIndex: -1, children: a(CurrentPage, {}) }),
+    a(Footer, {})
   ] });
 }
-function Current() {
-  const { path: path3 } = useCell(place);
+function CurrentPage() {
+  const { path: path3 } = useCell(route);
   const found = find(PAGES, path3);
   const project = session.get()?.project;
-  const spot = SPOTS.flat().find(({ path: at, whole }) => whole && (path3 === at || path3.startsWith(`${at}/`)));
-  if (project && spot) return a(Heading, { title: text.pages[spot.id] ?? "", children: text.nav.scope(project) });
+  const navEntry = NAV_ENTRIES.flat().find(({ path: at, clusterWide }) => clusterWide && (path3 === at || path3.startsWith(`${at}/`)));
+  if (project && navEntry) return a(Heading, { title: text.pages[navEntry.id] ?? "", children: text.nav.scope(project) });
   if (!found) return a(Heading, { title: text.missing.title, children: text.missing.what(path3) });
   const Page = found.page.page;
   return a(Page, { names: found.names }, `${found.page.path} ${found.names.join(" ")}`);
@@ -1716,24 +1716,24 @@ function Current() {
 // src/nav/keys.ts
 var WAIT_MS = 1500;
 function listenForKeys(palette, help) {
-  let going = 0;
+  let prefixPressedAt = 0;
   addEventListener("keydown", (event) => {
-    const free = !document.querySelector("dialog[open]");
+    const noDialog = !document.querySelector("dialog[open]");
     if ((event.ctrlKey || event.metaKey) && event.key.toLowerCase() === "k") {
       event.preventDefault();
-      if (free) openDialog(palette());
+      if (noDialog) openDialog(palette());
       return;
     }
     const typing = event.target.matches?.("input:not([type=checkbox]), textarea, select") || document.querySelector("iframe.guest");
-    if (!free || typing || event.ctrlKey || event.metaKey || event.altKey) return;
-    if (Date.now() - going < WAIT_MS) {
-      going = 0;
-      const spot = spots().flat().find(({ key }) => key === event.key);
-      if (spot) go(spot.path);
+    if (!noDialog || typing || event.ctrlKey || event.metaKey || event.altKey) return;
+    if (Date.now() - prefixPressedAt < WAIT_MS) {
+      prefixPressedAt = 0;
+      const navEntry = navEntries().flat().find(({ key }) => key === event.key);
+      if (navEntry) navigate(navEntry.path);
       return;
     }
-    if (event.key === "g") going = Date.now();
-    else if (event.key === "t") exactly.set(!exactly.get());
+    if (event.key === "g") prefixPressedAt = Date.now();
+    else if (event.key === "t") showExactTimes.set(!showExactTimes.get());
     else if (event.key === "?") openDialog(help());
     else if (event.key === "/") {
       event.preventDefault();
@@ -1750,4 +1750,4 @@ listenForKeys(
 );
 document.body.replaceChildren();
 J(a(App, {}), document.body);
-void begin();
+void initSession();

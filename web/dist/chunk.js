@@ -423,7 +423,7 @@ var Source = class {
     this.listeners.add(listener);
     return () => void this.listeners.delete(listener);
   }
-  tell() {
+  notify() {
     for (const listener of [...this.listeners]) listener();
   }
 };
@@ -439,15 +439,15 @@ var Cell = class extends Source {
   set(value) {
     if (Object.is(value, this.value)) return;
     this.value = value;
-    this.tell();
+    this.notify();
   }
 };
 function useSources(...sources) {
   const [, redraw] = s2({});
   y2(() => {
-    const ends = sources.map((source) => source.listen(() => redraw({})));
+    const unsubscribers = sources.map((source) => source.listen(() => redraw({})));
     redraw({});
-    return () => ends.forEach((end) => end());
+    return () => unsubscribers.forEach((end) => end());
   }, sources);
 }
 function useCell(cell) {
@@ -457,7 +457,7 @@ function useCell(cell) {
 
 // src/api/call.ts
 var camel = (name) => name.replace(/_(\w)/g, (_3, letter) => letter.toUpperCase());
-var Refusal = class extends Error {
+var ApiError = class extends Error {
   constructor(status, message, details = []) {
     super(message);
     this.status = status;
@@ -466,31 +466,31 @@ var Refusal = class extends Error {
   }
   status;
   reason;
-  /** What is wrong with each field, by the field's name. */
+  /** Validation errors, by field name. */
   fields = {};
 };
-var seen = { revision: "0" };
+var lastSeen = { revision: "0" };
 var renewal = { ask: async () => void 0 };
-var undecided = new Cell(false);
+var noQuorum = new Cell(false);
 var reads = /* @__PURE__ */ new Set();
-undecided.listen(() => reads.forEach((read3) => read3.abort()));
-var AS_IT_IS = /^\/v1\/(session|search|version|events)|\/(foreign|orphans)\b|:(consoleLog|picture|previewDrain|usage)\b/;
-var fresh = (path2) => undecided.get() && !AS_IT_IS.test(path2) ? `${path2}${path2.includes("?") ? "&" : "?"}freshness.stale=true` : path2;
-var LIMIT_MS = 2e4;
-var PAUSES_MS = [200, 600, 1500, 3e3];
-var OWN_HEADER = { "x-novacron-ui": "1" };
+noQuorum.listen(() => reads.forEach((read3) => read3.abort()));
+var NO_FRESHNESS = /^\/v1\/(session|search|version|events)|\/(foreign|orphans)\b|:(consoleLog|picture|previewDrain|usage)\b/;
+var withFreshness = (path2) => noQuorum.get() && !NO_FRESHNESS.test(path2) ? `${path2}${path2.includes("?") ? "&" : "?"}freshness.stale=true` : path2;
+var TIMEOUT_MS = 2e4;
+var RETRY_DELAYS_MS = [200, 600, 1500, 3e3];
+var UI_HEADER = { "x-novacron-ui": "1" };
 async function get(path2, signal) {
   return await (await send("GET", path2, void 0, signal)).json();
 }
-async function glance(path2, limitMs) {
-  const answer = await once("GET", path2, void 0, AbortSignal.timeout(limitMs));
-  if (answer.status === 401) await renewal.ask();
-  if (!answer.ok) throw await refusal(answer);
-  return await answer.json();
+async function poll(path2, timeoutMs) {
+  const response = await fetchOnce("GET", path2, void 0, AbortSignal.timeout(timeoutMs));
+  if (response.status === 401) await renewal.ask();
+  if (!response.ok) throw await toApiError(response);
+  return await response.json();
 }
 async function change(method, path2, body = {}) {
-  if (undecided.get()) throw new Refusal(0, "");
-  const mutation = { requestId: crypto.randomUUID(), sinceRevision: seen.revision };
+  if (noQuorum.get()) throw new ApiError(0, "");
+  const mutation = { requestId: crypto.randomUUID(), sinceRevision: lastSeen.revision };
   if (method === "DELETE") {
     const query = new URLSearchParams(Object.entries(mutation).map(([name, value]) => [`mutation.${name}`, value]));
     const joined = `${path2}${path2.includes("?") ? "&" : "?"}${query}`;
@@ -498,50 +498,50 @@ async function change(method, path2, body = {}) {
   }
   return await (await send(method, path2, { ...body, mutation })).json();
 }
-async function question(path2, body, signal) {
+async function post(path2, body, signal) {
   return await (await send("POST", path2, body, signal)).json();
 }
 async function stream(path2, signal) {
-  const answer = await fetch(path2, { headers: { ...OWN_HEADER, accept: "text/event-stream" }, signal });
-  if (!answer.ok || !answer.body) throw await refusal(answer);
-  return answer.body;
+  const response = await fetch(path2, { headers: { ...UI_HEADER, accept: "text/event-stream" }, signal });
+  if (!response.ok || !response.body) throw await toApiError(response);
+  return response.body;
 }
 async function send(method, path2, body, signal) {
   for (let attempt = 0; ; attempt++) {
-    const answer = await (method === "GET" ? read(path2, signal) : once(method, path2, body, signal)).catch((error) => {
+    const response = await (method === "GET" ? read(path2, signal) : fetchOnce(method, path2, body, signal)).catch((error) => {
       if (signal?.aborted) throw error;
       return void 0;
     });
-    if (answer?.ok) return answer;
-    if (answer?.status === 401 && !path2.startsWith("/v1/session")) {
+    if (response?.ok) return response;
+    if (response?.status === 401 && !path2.startsWith("/v1/session")) {
       await renewal.ask();
       continue;
     }
-    const pause = PAUSES_MS[attempt];
-    const passing = !answer || answer.status === 502 || answer.status === 503 || answer.status === 504;
-    if (!passing || pause === void 0) throw answer ? await refusal(answer) : new Refusal(0, "");
-    await new Promise((wake2) => setTimeout(wake2, pause * (0.5 + Math.random())));
+    const delay = RETRY_DELAYS_MS[attempt];
+    const transient = !response || response.status === 502 || response.status === 503 || response.status === 504;
+    if (!transient || delay === void 0) throw response ? await toApiError(response) : new ApiError(0, "");
+    await new Promise((wake2) => setTimeout(wake2, delay * (0.5 + Math.random())));
   }
 }
 async function read(path2, signal) {
-  const own = new AbortController();
-  reads.add(own);
+  const controller = new AbortController();
+  reads.add(controller);
   try {
-    return await once("GET", fresh(path2), void 0, signal ? either(signal, own.signal) : own.signal);
+    return await fetchOnce("GET", withFreshness(path2), void 0, signal ? anySignal(signal, controller.signal) : controller.signal);
   } finally {
-    reads.delete(own);
+    reads.delete(controller);
   }
 }
-function once(method, path2, body, signal) {
-  const limit = AbortSignal.timeout(LIMIT_MS);
+function fetchOnce(method, path2, body, signal) {
+  const limit = AbortSignal.timeout(TIMEOUT_MS);
   return fetch(path2, {
     method,
-    headers: body ? { ...OWN_HEADER, "content-type": "application/json" } : OWN_HEADER,
+    headers: body ? { ...UI_HEADER, "content-type": "application/json" } : UI_HEADER,
     body: body ? JSON.stringify(body) : void 0,
-    signal: signal ? either(signal, limit) : limit
+    signal: signal ? anySignal(signal, limit) : limit
   });
 }
-function either(a4, b) {
+function anySignal(a4, b) {
   const both = new AbortController();
   for (const signal of [a4, b]) {
     if (signal.aborted) both.abort(signal.reason);
@@ -549,53 +549,53 @@ function either(a4, b) {
   }
   return both.signal;
 }
-async function refusal(answer) {
-  const body = await answer.json().catch(() => ({}));
-  return new Refusal(answer.status, body.message ?? `${answer.status} ${answer.statusText}`, body.details);
+async function toApiError(response) {
+  const body = await response.json().catch(() => ({}));
+  return new ApiError(response.status, body.message ?? `${response.status} ${response.statusText}`, body.details);
 }
 
 // src/api/session.ts
 var session = new Cell(void 0);
-var ended = new Cell(false);
-var spent = new Cell(false);
+var sessionEnded = new Cell(false);
+var codeRejected = new Cell(false);
 var renewed;
 var resume = () => void 0;
 renewal.ask = () => {
-  ended.set(Boolean(session.get()));
+  sessionEnded.set(Boolean(session.get()));
   return renewed ??= new Promise((done) => resume = done);
 };
 async function signIn(secret) {
-  goOn(await question("/v1/session", { secret }));
+  adoptSession(await post("/v1/session", { secret }));
 }
 var issuers = async () => (await get("/v1/session/issuers")).issuers ?? [];
-var turnedAway = new Cell(void 0);
-var RETURN = "/signed-in";
-var BACK = "novacron-back";
-async function leaveFor(issuer, project) {
-  const { url } = await question("/v1/session:begin", { issuer, project, origin: location.origin });
-  sessionStorage.setItem(BACK, location.pathname + location.search);
+var signInError = new Cell(void 0);
+var REDIRECT_PATH = "/signed-in";
+var RETURN_TO_KEY = "novacron-back";
+async function redirectToIssuer(issuer, project) {
+  const { url } = await post("/v1/session:begin", { issuer, project, origin: location.origin });
+  sessionStorage.setItem(RETURN_TO_KEY, location.pathname + location.search);
   location.assign(url);
 }
-async function comeBack() {
-  const told2 = new URLSearchParams(location.search);
-  const back = sessionStorage.getItem(BACK) ?? "/";
-  history.replaceState(null, "", back.startsWith(RETURN) ? "/" : back);
+async function finishSignIn() {
+  const params = new URLSearchParams(location.search);
+  const back = sessionStorage.getItem(RETURN_TO_KEY) ?? "/";
+  history.replaceState(null, "", back.startsWith(REDIRECT_PATH) ? "/" : back);
   dispatchEvent(new PopStateEvent("popstate"));
-  const [code, state] = [told2.get("code"), told2.get("state")];
+  const [code, state] = [params.get("code"), params.get("state")];
   try {
-    if (!code) throw /^[a-z_]{1,40}$/.exec(told2.get("error") ?? "")?.[0] ?? "?";
-    session.set(await question("/v1/session:finish", { code, state }));
+    if (!code) throw /^[a-z_]{1,40}$/.exec(params.get("error") ?? "")?.[0] ?? "?";
+    session.set(await post("/v1/session:finish", { code, state }));
   } catch (error) {
-    turnedAway.set(error);
+    signInError.set(error);
   }
 }
-async function lookAgain() {
+async function recheckSession() {
   const found = await get("/v1/session").catch(() => void 0);
-  if (found) goOn(found);
+  if (found) adoptSession(found);
 }
-function goOn(found) {
+function adoptSession(found) {
   session.set(found);
-  ended.set(false);
+  sessionEnded.set(false);
   renewed = void 0;
   resume();
 }
@@ -604,46 +604,46 @@ async function signOut() {
   sessionStorage.clear();
   location.assign("/");
 }
-async function begin() {
-  if (location.pathname === RETURN) await comeBack();
+async function initSession() {
+  if (location.pathname === REDIRECT_PATH) await finishSignIn();
   if (session.get()) return;
   const code = new URLSearchParams(location.hash.slice(1)).get("code");
   if (code) {
     history.replaceState(history.state, "", location.pathname + location.search);
     if (await signIn(code).then(() => true, () => false)) return;
-    spent.set(true);
+    codeRejected.set(true);
   }
   try {
     session.set(await get("/v1/session"));
   } catch (error) {
-    if (error instanceof Refusal && error.status === 401) session.set(null);
-    else setTimeout(begin, 2e3);
+    if (error instanceof ApiError && error.status === 401) session.set(null);
+    else setTimeout(initSession, 2e3);
   }
 }
 var RANKS = ["viewer", "operator", "admin"];
-function may(role, where = "anywhere") {
-  const who = session.get();
-  return RANKS.indexOf(who?.role ?? "") >= RANKS.indexOf(role) && (where === "anywhere" || !who?.project);
+function hasRole(role, where = "anywhere") {
+  const user = session.get();
+  return RANKS.indexOf(user?.role ?? "") >= RANKS.indexOf(role) && (where === "anywhere" || !user?.project);
 }
 
 // src/nav/route.ts
 var read2 = () => ({ path: decodePath(location.pathname), query: new URLSearchParams(location.search) });
 var decodePath = (path2) => path2.replace(/\/+$/, "") || "/";
-var place = new Cell(read2());
+var route = new Cell(read2());
 var scrolled = /* @__PURE__ */ new Map();
 var key = () => history.state?.key ?? "";
 var scroller = () => document.querySelector("main");
-function to(strings, ...names) {
+function urlPath(strings, ...names) {
   return strings.reduce((path2, part, index) => path2 + encodeURIComponent(names[index - 1] ?? "") + part);
 }
-function go(address) {
+function navigate(address) {
   scrolled.set(key(), scroller()?.scrollTop ?? 0);
   history.pushState({ key: String(Date.now()) }, "", address);
-  const before = place.get().path;
-  place.set(read2());
-  if (place.get().path !== before) settle(0);
+  const before = route.get().path;
+  route.set(read2());
+  if (route.get().path !== before) restoreView(0);
 }
-function settle(top) {
+function restoreView(top) {
   requestAnimationFrame(
     () => requestAnimationFrame(() => {
       scroller()?.scrollTo(0, top);
@@ -656,10 +656,10 @@ function setQuery(values) {
   for (const [name, value] of Object.entries(values)) value ? query.set(name, value) : query.delete(name);
   const text2 = query.toString();
   history.replaceState(history.state, "", location.pathname + (text2 && `?${text2}`));
-  place.set(read2());
+  route.set(read2());
 }
 function useQuery(name) {
-  return useCell(place).query.get(name) ?? "";
+  return useCell(route).query.get(name) ?? "";
 }
 function followLinks() {
   document.addEventListener("click", (event) => {
@@ -668,11 +668,11 @@ function followLinks() {
     if (!anchor || other || event.defaultPrevented || anchor.target || anchor.hasAttribute("download")) return;
     if (anchor.origin !== location.origin || anchor.getAttribute("href")?.startsWith("#")) return;
     event.preventDefault();
-    go(anchor.pathname + anchor.search);
+    navigate(anchor.pathname + anchor.search);
   });
   addEventListener("popstate", () => {
-    place.set(read2());
-    settle(scrolled.get(key()) ?? 0);
+    route.set(read2());
+    restoreView(scrolled.get(key()) ?? 0);
   });
 }
 
@@ -699,7 +699,7 @@ function prices(currency) {
   };
 }
 var price = prices();
-var priceIn = (currency) => void (price = prices(currency));
+var setPriceCurrency = (currency) => void (price = prices(currency));
 var SIZES = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
 var HOURS_PER_MONTH = 730;
 var count = (value = 0) => plain.format(Number(value));
@@ -714,7 +714,7 @@ function bytes(value = 0) {
 var mib = (value = 0) => bytes(Number(value) * 1024 * 1024);
 var perHour = (micros = 0) => `${price.hour.format(Number(micros) / 1e6)}/h`;
 var perMonth = (micros = 0) => price.month.format(Number(micros) / 1e6 * HOURS_PER_MONTH);
-var typed = (mib2 = 0) => Number(mib2) % 1024 ? `${mib2}M` : `${Number(mib2) / 1024}G`;
+var sizeInput = (mib2 = 0) => Number(mib2) % 1024 ? `${mib2}M` : `${Number(mib2) / 1024}G`;
 function toMib(text2) {
   const parts = /^\s*([\d.]+)\s*([kmgt]?)(i?b)?\s*$/i.exec(text2);
   if (!parts) return NaN;
@@ -722,84 +722,84 @@ function toMib(text2) {
   return Math.round(Number(parts[1]) * factor);
 }
 
-// src/live/known.ts
-var trust = new Cell("waiting");
+// src/live/freshness.ts
+var freshness = new Cell("waiting");
 var cluster = new Cell(void 0);
-var PAUSE_MS = 4e3;
-var SOON_MS = 1e3;
-var MAJORITY_MS = 3e3;
-var NODE_MS = 4e3;
+var POLL_INTERVAL_MS = 4e3;
+var FAST_POLL_INTERVAL_MS = 1e3;
+var QUORUM_TIMEOUT_MS = 3e3;
+var NODE_TIMEOUT_MS = 4e3;
 var STALE = "freshness.stale=true";
-var OLD_MS = 12e3;
-var KEPT = "novacron-confirmed";
-var confirmed = Number(sessionStorage.getItem(KEPT) ?? 0);
-var begun = Date.now();
-var answered = begun;
-var heard = begun;
+var OUTDATED_MS = 12e3;
+var STORAGE_KEY = "novacron-confirmed";
+var confirmedAt = Number(sessionStorage.getItem(STORAGE_KEY) ?? 0);
+var startedAt = Date.now();
+var respondedAt = startedAt;
+var lastEventAt = startedAt;
 var newest = 0;
-var silent = /* @__PURE__ */ new Set();
-var ran = /* @__PURE__ */ new Map();
-var asOf = () => trust.get() === "deaf" ? heard : Math.max(confirmed, newest);
-function hear() {
-  heard = Date.now();
-  if (trust.get() === "deaf") judge();
+var unreachable = /* @__PURE__ */ new Set();
+var lastSeenAt = /* @__PURE__ */ new Map();
+var asOf = () => freshness.get() === "stalled" ? lastEventAt : Math.max(confirmedAt, newest);
+function markStreamAlive() {
+  lastEventAt = Date.now();
+  if (freshness.get() === "stalled") updateFreshness();
 }
-var missing = (nodes = []) => nodes.filter(({ name }) => silent.has(name)).map((node) => ({ node, since: ran.get(node.name) }));
+var unreachableSince = (nodes = []) => nodes.filter(({ name }) => unreachable.has(name)).map((node) => ({ node, since: lastSeenAt.get(node.name) }));
 function isMinority({ nodes = [] }) {
   const voters = nodes.filter(({ role }) => role === "leader" || role === "voter");
-  return voters.length > 0 && 2 * missing(voters).length >= voters.length;
+  return voters.length > 0 && 2 * unreachableSince(voters).length >= voters.length;
 }
 var wake = () => void 0;
-var askNow = () => wake();
-async function followCluster() {
-  document.addEventListener("visibilitychange", askNow);
+var pollNow = () => wake();
+async function monitorCluster() {
+  document.addEventListener("visibilitychange", pollNow);
   for (; ; ) {
-    if (!document.hidden) judge(await ask());
+    if (!document.hidden) updateFreshness(await pollCluster());
     await new Promise((next) => {
       wake = next;
-      setTimeout(next, trust.get() === "current" ? PAUSE_MS : SOON_MS);
+      setTimeout(next, freshness.get() === "current" ? POLL_INTERVAL_MS : FAST_POLL_INTERVAL_MS);
     });
   }
 }
-async function ask() {
+async function pollCluster() {
   try {
-    const now2 = await glance("/v1/cluster", MAJORITY_MS);
-    confirmed = answered = Date.now();
-    sessionStorage.setItem(KEPT, String(confirmed));
-    for (const { name, role, silentMs } of now2.nodes ?? []) if (role === "leader" || silentMs) ran.set(name, confirmed - Number(silentMs ?? 0));
-    silent = /* @__PURE__ */ new Set();
+    const now2 = await poll("/v1/cluster", QUORUM_TIMEOUT_MS);
+    confirmedAt = respondedAt = Date.now();
+    sessionStorage.setItem(STORAGE_KEY, String(confirmedAt));
+    for (const { name, role, silentMs } of now2.nodes ?? []) if (role === "leader" || silentMs) lastSeenAt.set(name, confirmedAt - Number(silentMs ?? 0));
+    unreachable = /* @__PURE__ */ new Set();
     cluster.set(now2);
     return void 0;
   } catch (error) {
-    if (error instanceof Refusal && error.status < 500) return void 0;
+    if (error instanceof ApiError && error.status < 500) return void 0;
   }
   try {
-    const alone = await glance(`/v1/cluster?${STALE}`, NODE_MS);
-    answered = Date.now();
-    silent = new Set((await glance(`/v1/use/hosts?${STALE}`, NODE_MS).catch(() => ({}))).silent);
-    if (!confirmed && !newest) {
-      const { operations: operations2 } = await glance(`/v1/operations?page.pageSize=1&page.orderBy=created_at%20desc&${STALE}`, NODE_MS);
+    const staleView = await poll(`/v1/cluster?${STALE}`, NODE_TIMEOUT_MS);
+    respondedAt = Date.now();
+    unreachable = new Set((await poll(`/v1/use/hosts?${STALE}`, NODE_TIMEOUT_MS).catch(() => ({}))).silent);
+    if (!confirmedAt && !newest) {
+      const { operations: operations2 } = await poll(`/v1/operations?page.pageSize=1&page.orderBy=created_at%20desc&${STALE}`, NODE_TIMEOUT_MS);
       newest = Date.parse(operations2?.[0]?.createdAt ?? "") || 0;
     }
-    return alone;
+    return staleView;
   } catch {
     return void 0;
   }
 }
-function judge(alone) {
-  const old = (at) => Date.now() - at > OLD_MS;
-  if (alone) {
-    const leader = alone.nodes?.find(({ name }) => name === alone.leader);
-    const leads = leader && !silent.has(leader.name);
-    if (!leads || !cluster.get() || old(confirmed)) cluster.set({ ...alone, leader: leads ? alone.leader : "" });
+function updateFreshness(staleView) {
+  const old = (at) => Date.now() - at > OUTDATED_MS;
+  if (staleView) {
+    const leader = staleView.nodes?.find(({ name }) => name === staleView.leader);
+    const leads = leader && !unreachable.has(leader.name);
+    if (!leads || !cluster.get() || old(confirmedAt)) cluster.set({ ...staleView, leader: leads ? staleView.leader : "" });
   }
-  const frozen = alone ? isMinority(alone) || old(Math.max(confirmed, begun)) : trust.get() === "frozen" && old(confirmed);
-  trust.set(old(answered) ? "silent" : frozen ? "frozen" : old(heard) ? "deaf" : cluster.get() ? "current" : "waiting");
-  undecided.set(trust.get() === "frozen");
+  const frozen = staleView ? isMinority(staleView) || old(Math.max(confirmedAt, startedAt)) : freshness.get() === "frozen" && old(confirmedAt);
+  freshness.set(old(respondedAt) ? "silent" : frozen ? "frozen" : old(lastEventAt) ? "stalled" : cluster.get() ? "current" : "waiting");
+  noQuorum.set(freshness.get() === "frozen");
 }
 
 // src/live/rows.ts
-var CALM_MS = 250;
+var MIN_INTERVAL_MS = 250;
 function older(a4 = "0", b = "0") {
   return a4.length === b.length ? a4 < b : a4.length < b.length;
 }
@@ -811,23 +811,23 @@ var Rows = class extends Source {
   id;
   byId = /* @__PURE__ */ new Map();
   listed;
-  /** Whether everything was read once, so that an empty table means that there is nothing. */
+  /** Whether the first listing has finished, so that an empty table means that there are no objects. */
   complete = false;
-  /** Whether there are more than the page keeps. */
-  cut = false;
+  /** Whether the cluster has more rows than are kept here. */
+  truncated = false;
   timer;
-  told = 0;
+  notifiedAt = 0;
   get(id) {
     return this.byId.get(id);
   }
   get size() {
     return this.byId.size;
   }
-  /** The same array until something changes, so that sorted views of it can be kept. */
+  /** Returns the same array until something changes, so that sorted views can be memoised. */
   list() {
     return this.listed ??= [...this.byId.values()];
   }
-  /** Events may repeat what a list has told already: the newer one stays. */
+  /** Stores rows. Events and lists may overlap, so the newer version wins. */
   put(rows) {
     for (const row of rows) {
       const id = this.id(row);
@@ -838,22 +838,22 @@ var Rows = class extends Source {
   remove(id) {
     if (this.byId.delete(id)) this.changed();
   }
-  keep(test) {
+  retain(test) {
     for (const [id, row] of this.byId) if (!test(row)) this.byId.delete(id);
     this.changed();
   }
-  finish(cut) {
+  finish(truncated) {
     this.complete = true;
-    this.cut = cut;
+    this.truncated = truncated;
     this.changed();
   }
   changed() {
     this.listed = void 0;
     this.timer ??= setTimeout(() => {
       this.timer = void 0;
-      this.told = Date.now();
-      this.tell();
-    }, Math.max(0, this.told + CALM_MS - Date.now()));
+      this.notifiedAt = Date.now();
+      this.notify();
+    }, Math.max(0, this.notifiedAt + MIN_INTERVAL_MS - Date.now()));
   }
 };
 function useRows(rows) {
@@ -862,47 +862,47 @@ function useRows(rows) {
 }
 
 // src/live/watch.ts
-var SILENCE_MS = 12e3;
-var HIDDEN_MS = 6e4;
+var IDLE_TIMEOUT_MS = 12e3;
+var HIDDEN_TIMEOUT_MS = 6e4;
 async function watch(onEvent, relist) {
   for (let failures2 = 0; ; ) {
     if (document.hidden) {
-      await shown();
-      hear();
+      await untilVisible();
+      markStreamAlive();
     }
     const error = await follow((event) => {
       failures2 = 0;
       if (event) onEvent(event);
-    }).catch((reason2) => reason2);
+    }).catch((reason) => reason);
     if (document.hidden) continue;
-    askNow();
-    if (error instanceof Refusal && error.status === 401) await renewal.ask();
-    else if (error instanceof Refusal && error.status >= 400 && error.status < 500) await relist().catch(() => void 0);
+    pollNow();
+    if (error instanceof ApiError && error.status === 401) await renewal.ask();
+    else if (error instanceof ApiError && error.status >= 400 && error.status < 500) await relist().catch(() => void 0);
     failures2 = Math.min(failures2 + 1, 6);
     await new Promise((wake2) => setTimeout(wake2, 100 * 2 ** failures2 * (0.5 + Math.random())));
   }
 }
-async function follow(tell) {
+async function follow(onMessage) {
   const end = new AbortController();
-  let silence2 = setTimeout(() => end.abort(), SILENCE_MS);
+  let idleTimer = setTimeout(() => end.abort(), IDLE_TIMEOUT_MS);
   let hidden;
-  const look2 = () => {
+  const onVisibilityChange = () => {
     clearTimeout(hidden);
-    if (document.hidden) hidden = setTimeout(() => end.abort(), HIDDEN_MS);
+    if (document.hidden) hidden = setTimeout(() => end.abort(), HIDDEN_TIMEOUT_MS);
   };
-  document.addEventListener("visibilitychange", look2, { signal: end.signal });
-  look2();
+  document.addEventListener("visibilitychange", onVisibilityChange, { signal: end.signal });
+  onVisibilityChange();
   try {
-    const body = await stream(`/v1/events:watch?sinceRevision=${seen.revision}`, end.signal);
+    const body = await stream(`/v1/events:watch?sinceRevision=${lastSeen.revision}`, end.signal);
     for await (const { event, bookmark } of messages(body)) {
-      hear();
-      clearTimeout(silence2);
-      silence2 = setTimeout(() => end.abort(), SILENCE_MS);
-      tell(event);
-      seen.revision = event?.revision ?? bookmark ?? seen.revision;
+      markStreamAlive();
+      clearTimeout(idleTimer);
+      idleTimer = setTimeout(() => end.abort(), IDLE_TIMEOUT_MS);
+      onMessage(event);
+      lastSeen.revision = event?.revision ?? bookmark ?? lastSeen.revision;
     }
   } finally {
-    clearTimeout(silence2);
+    clearTimeout(idleTimer);
     clearTimeout(hidden);
     end.abort();
   }
@@ -919,15 +919,15 @@ async function* messages(body) {
     for (const line of lines) if (line.startsWith("data:")) yield JSON.parse(line.slice(5));
   }
 }
-function shown() {
+function untilVisible() {
   if (!document.hidden) return Promise.resolve();
   return new Promise((wake2) => {
-    const look2 = () => {
+    const onVisibilityChange = () => {
       if (document.hidden) return;
-      document.removeEventListener("visibilitychange", look2);
+      document.removeEventListener("visibilitychange", onVisibilityChange);
       wake2();
     };
-    document.addEventListener("visibilitychange", look2);
+    document.addEventListener("visibilitychange", onVisibilityChange);
   });
 }
 
@@ -941,7 +941,7 @@ var alerts = new Rows(alertId);
 var VMS_MAX = 2e4;
 var PAGE = 1e3;
 var ENDED_MAX = 1e3;
-var LIST_AGAIN_MS = 2e3;
+var RETRY_DELAY_MS = 2e3;
 var named = { of: [], byName: /* @__PURE__ */ new Map() };
 function hostNamed(name = "") {
   const all = hosts.list();
@@ -955,29 +955,29 @@ function changesOf(kind) {
   return known;
 }
 function start() {
-  void followCluster();
+  void monitorCluster();
   void follow2();
-  let before = trust.get();
-  trust.listen(() => {
-    if (trust.get() === "current" && before !== "waiting") tellAll();
-    before = trust.get();
+  let before = freshness.get();
+  freshness.listen(() => {
+    if (freshness.get() === "current" && before !== "waiting") invalidateAll();
+    before = freshness.get();
   });
 }
 async function follow2() {
-  while (!await listAll().then(() => true, () => false)) await new Promise((again) => setTimeout(again, LIST_AGAIN_MS));
-  await watch(take, listAll);
+  while (!await listAll().then(() => true, () => false)) await new Promise((again) => setTimeout(again, RETRY_DELAY_MS));
+  await watch(applyEvent, listAll);
 }
-function tellAll() {
+function invalidateAll() {
   for (const kind of changes.values()) kind.set(kind.get() + 1);
 }
 async function listAll() {
-  const whole = !session.get()?.project;
+  const clusterWide = !session.get()?.project;
   const open = "page.filter=done!%3Dtrue";
   const recent = "page.orderBy=created_at%20desc";
-  operations.keep(({ done }) => Boolean(done));
-  if (whole) void get("/v1/currency").then(({ code }) => priceIn(code), () => void 0);
+  operations.retain(({ done }) => Boolean(done));
+  if (clusterWide) void get("/v1/currency").then(({ code }) => setPriceCurrency(code), () => void 0);
   const revisions = await Promise.all([
-    whole ? list(hosts, "/v1/hosts", "hosts") : hosts.finish(false),
+    clusterWide ? list(hosts, "/v1/hosts", "hosts") : hosts.finish(false),
     list(alerts, "/v1/alerts", "alerts"),
     list(operations, "/v1/operations", "operations", open),
     list(operations, "/v1/operations", "operations", "page.filter=status%3Dstuck"),
@@ -985,12 +985,12 @@ async function listAll() {
     list(vms, "/v1/projects/-/vms", "vms", "", VMS_MAX)
   ]);
   const known = revisions.filter((revision) => Boolean(revision));
-  if (known.length) seen.revision = known.reduce((a4, b) => older(b, a4) ? b : a4);
-  tellAll();
+  if (known.length) lastSeen.revision = known.reduce((a4, b) => older(b, a4) ? b : a4);
+  invalidateAll();
 }
-async function list(rows, path2, name, query = "", most = 1e5) {
+async function list(rows, path2, name, query = "", limit = 1e5) {
   const listed2 = /* @__PURE__ */ new Set();
-  const size = Math.min(most, PAGE);
+  const size = Math.min(limit, PAGE);
   let first;
   let token = "";
   do {
@@ -1000,12 +1000,12 @@ async function list(rows, path2, name, query = "", most = 1e5) {
     rows.put(found);
     first ??= page.revision;
     token = page.nextPageToken ?? "";
-  } while (token && listed2.size < most);
-  if (!query) rows.keep((row) => listed2.has(row) || older(first, row.etag));
+  } while (token && listed2.size < limit);
+  if (!query) rows.retain((row) => listed2.has(row) || older(first, row.etag));
   rows.finish(Boolean(token));
   return first;
 }
-function take(event) {
+function applyEvent(event) {
   for (const change2 of event.changes ?? []) {
     store(change2);
     outdated ||= change2.kind === "vm" || change2.kind === "volume" || Boolean(change2.operation?.done);
@@ -1018,7 +1018,7 @@ function store(change2) {
   if (change2.vm) vms.put([change2.vm]);
   else if (change2.host) storeHost(change2.host);
   else if (change2.alert) alerts.put([change2.alert]);
-  else if (change2.operation) remember(change2.operation);
+  else if (change2.operation) storeOperation(change2.operation);
   else if (change2.deleted && change2.kind === "vm") vms.remove(id);
   else if (change2.deleted && change2.kind === "host") hosts.remove(id);
   else if (change2.deleted && change2.kind === "alert") alerts.remove(id);
@@ -1031,37 +1031,37 @@ function storeHost(host) {
   void list(vms, "/v1/projects/-/vms", "vms", `page.filter=${filter}`, VMS_MAX).catch(() => void 0);
 }
 var outdated = false;
-var FULL_MS = 5e3;
-var HOST_MS = 50;
-function useFullHosts() {
+var ALLOCATION_POLL_MS = 5e3;
+var POLL_MS_PER_HOST = 50;
+function useHostsWithAllocation() {
   const all = useRows(hosts);
-  const pause = Math.max(FULL_MS, all.length * HOST_MS);
+  const interval = Math.max(ALLOCATION_POLL_MS, all.length * POLL_MS_PER_HOST);
   y2(() => {
-    void weighHosts();
-    const clock2 = setInterval(weighHosts, pause);
+    void refreshAllocations();
+    const clock2 = setInterval(refreshAllocations, interval);
     return () => clearInterval(clock2);
-  }, [pause]);
+  }, [interval]);
   return all;
 }
-async function weighHosts() {
+async function refreshAllocations() {
   if (!outdated || document.hidden || session.get()?.project) return;
   outdated = false;
   const now2 = new Rows(hostId);
   await list(now2, "/v1/hosts", "hosts").catch(() => outdated = true);
   hosts.put(now2.list().filter((host) => host.etag === hosts.get(hostId(host))?.etag));
 }
-function remember(operation) {
+function storeOperation(operation) {
   operations.put([operation]);
   if (operations.size < 2 * ENDED_MAX) return;
-  const ended2 = operations.list().filter((row) => row.done).sort((a4, b) => (a4.endedAt ?? "") < (b.endedAt ?? "") ? 1 : -1);
-  const kept = new Set(ended2.slice(0, ENDED_MAX));
-  operations.keep((row) => !row.done || row.status === "stuck" || kept.has(row));
+  const ended = operations.list().filter((row) => row.done).sort((a4, b) => (a4.endedAt ?? "") < (b.endedAt ?? "") ? 1 : -1);
+  const kept = new Set(ended.slice(0, ENDED_MAX));
+  operations.retain((row) => !row.done || row.status === "stuck" || kept.has(row));
 }
 
 // src/pages/create/pairs.ts
 var toLines = (pairs = {}) => Object.entries(pairs).map(([key2, value]) => `${key2}=${value}`).join("\n");
-function fromLines(typed2 = "") {
-  const lines = typed2.split(/[\n,]/).filter((line) => line.trim());
+function fromLines(typed = "") {
+  const lines = typed.split(/[\n,]/).filter((line) => line.trim());
   return Object.fromEntries(
     lines.map((line) => {
       const [key2 = "", ...value] = line.split("=");
@@ -1107,7 +1107,7 @@ var states = {
   unattended: "unattended",
   on_hold: "on hold",
   refused: "refused",
-  known: "acknowledged",
+  freshness: "acknowledged",
   leader: "leader",
   voter: "voter",
   learner: "learner",
@@ -1138,7 +1138,7 @@ var kinds = {
   batch: "Many VMs",
   reset: "Reset"
 };
-var everywhere = [
+var shortcuts = [
   ["Ctrl K", "Go to any page, VM or host"],
   ["/", "Filter the table"],
   ["c", "Create, where the page has something to create"],
@@ -1162,34 +1162,34 @@ var common = {
     credential: "Credential",
     hint: "The access file that you were given, or the secret in it. “novacron dashboard” signs you in without either.",
     verb: "Sign in",
-    spent: "This link was used already or is older than two minutes. Get a new one, or sign in with a credential.",
+    codeRejected: "This link was used already or is older than two minutes. Get a new one, or sign in with a credential.",
     again: "Your session has ended",
-    kept: "Sign in again to go on. What you typed is still there.",
+    kept: "Sign in again to continue. What you typed is still there.",
     at: (issuer) => `Sign in with ${issuer}`,
     or: "or with a credential",
-    refused: (why) => `The identity provider did not sign you in: ${why}`,
+    refused: (reason) => `The identity provider did not sign you in: ${reason}`,
     project: "Project",
     projectHint: "You have roles in several projects. Choose one, and sign in again.",
     elsewhere: "Sign in on another page, then come back"
   },
   missing: { title: "There is no such page", what: (path2) => `${path2} leads nowhere. Use the navigation, or Ctrl K.` },
-  later: { failed: "This page could not be loaded", reload: "Reload", why: "No node answered, or the cluster was upgraded while this was open." },
-  known: {
+  lazy: { failed: "This page could not be loaded", reload: "Reload", why: "No node answered, or the cluster was upgraded while this was open." },
+  freshness: {
     at: (time, ago2) => `As of ${time}, ${ago2}`,
     silent: "No node answers.",
-    deaf: "No events arrive.",
+    stalled: "No events arrive.",
     frozen: (names) => `Nothing can be changed: ${names.length ? `${listed(names)} ${names.length === 1 ? "is" : "are"} unreachable` : "no majority of the nodes responds"}.`,
     guests: "Guests keep running.",
     unread: "Parts of this page could not be read."
   },
-  foot: {
+  footer: {
     live: "Live",
     connecting: "Connecting…",
     lost: "No node answers. What you see may be outdated.",
-    deaf: "No events arrive. What you see may be outdated.",
+    stalled: "No events arrive. What you see may be outdated.",
     frozen: (node) => `${node} answers, without a majority`,
-    unanswered: "No node has answered. Try again when the cluster is back.",
-    other: (node) => `Go on at ${node}`,
+    noResponse: "No node has answered. Try again when the cluster is back.",
+    other: (node) => `Continue at ${node}`,
     by: (node) => `${node} answers`,
     running: (count2) => count2 ? `${n2(count2)} in progress` : "Nothing in progress",
     nothing: "No operations yet.",
@@ -1201,9 +1201,9 @@ var common = {
     page: "page",
     host: "host",
     vm: (project = "") => `VM in ${project}`,
-    none: (typed2) => `Nothing is called “${typed2}”.`
+    none: (typed) => `Nothing is called “${typed}”.`
   },
-  keys: { title: "Keys", all: everywhere },
+  keys: { title: "Keys", all: shortcuts },
   command: { label: "The same on the command line", copy: "Copy", copied: "Copied" },
   form: {
     optional: "optional",
@@ -1216,15 +1216,15 @@ var common = {
     kept: "I have stored it",
     download: (file) => `Download ${file}`,
     confirm: (name) => `Type “${name}” to confirm`,
-    undecided: "Nothing can be changed without a majority of the nodes.",
+    noQuorum: "Nothing can be changed without a majority of the nodes.",
     unreachable: "No node answers. Nothing was lost: try again when the cluster is back.",
     noNumber: "must be a number",
     noTime: "must be a time such as 500ms, 20s or 5m",
-    noKey: "a line is no public key; one begins with ssh-ed25519, ssh-rsa or the like",
+    noKey: "a line is not a public key; keys begin with ssh-ed25519, ssh-rsa or the like",
     noSize: "must be a size such as 2048, 512M or 2G"
   },
   merge: {
-    both: (field, now2, typed2) => `${field} is ${now2} now; you typed ${typed2}.`,
+    both: (field, now2, typed) => `${field} is ${now2} now; you typed ${typed}.`,
     again: "Save again to set what you typed.",
     on: "on",
     off: "off",
@@ -1234,7 +1234,7 @@ var common = {
     all: "Select all",
     pick: (name) => `Select ${name}`,
     filter: "Filter",
-    filterHelp: "Words, state:running, image:debian*, or a label as KEY=VALUE; ! before what must not be"
+    filterHelp: "Words, state:running, image:debian*, or a label as KEY=VALUE; ! negates a term"
   },
   columns: {
     name: "Name",
@@ -1266,7 +1266,7 @@ var common = {
     nothing: "Nothing was measured in this period yet.",
     silent: (nodes) => `Without the values of ${nodes.join(", ")}, which did not answer.`
   },
-  verdicts: {
+  candidates: {
     free: "In use",
     verdict: "Can it take the VM?",
     here: "the VM is here",
@@ -1278,40 +1278,40 @@ var common = {
   }
 };
 
-// src/text/deeds.ts
+// src/text/actions.ts
 var verbs = { start: "Start", resume: "Resume", stop: "Stop", reboot: "Reboot", pause: "Pause", migrate: "Migrate", delete: "Delete" };
 var effects = {
   start: "The guest boots.",
-  resume: "The guest goes on where it was paused.",
+  resume: "The guest continues where it was paused.",
   stop: "The guest is asked to shut down. If it does not, it is powered off after a minute.",
   reboot: "The guest is shut down and started again. Changes that wait for the next start take effect.",
-  pause: "The guest stops at once and keeps its memory. It answers nobody until it is resumed.",
+  pause: "The guest stops at once and keeps its memory. It does not respond until it is resumed.",
   migrate: "The guest keeps running while it is copied, with a short pause at the end.",
   delete: "The guest ends, and all its disks are deleted. This cannot be undone."
 };
 var hostVerbs = { cordon: "Cordon", drain: "Drain", uncordon: "Open", restore: "Restore", confirmDead: "Confirmation" };
-var deeds = {
-  vmActs: {
+var actions = {
+  vmActions: {
     verbs,
     effects,
     title: (verb, name) => `${verb} ${name}?`,
     asked: (verb, name) => `${verb} ${name}: accepted`,
     many: vms2,
     names: (names, more) => names.join(", ") + (more > 0 ? ` and ${n2(more)} more` : ""),
-    left: (count2) => `${n2(count2)} of those selected are left out: it makes no sense in their state.`,
+    left: (count2) => `${n2(count2)} of the selected VMs are skipped: their state does not allow it.`,
     force: "Power off at once",
     forceHint: "The guest is not asked. Data that it has not written to disk is lost.",
     protected: "It is protected from deletion. To delete it, first turn that off under Change.",
     target: "To host",
     best: "The best that fits",
     load: (host, load2) => `${host} (${load2} in use)`,
-    nowhere: "No other host can take it now. Placement says why.",
+    noTarget: "No other host can take it now. Placement says why.",
     moveDisks: "The VM is off: its disks move to the other host."
   },
   hostVerbs,
   hosts: {
     filter: "Filter hosts",
-    count: (shown3, all) => shown3 === all ? `${n2(all)} in total` : `${n2(shown3)} of ${n2(all)}`,
+    count: (shown2, all) => shown2 === all ? `${n2(all)} in total` : `${n2(shown2)} of ${n2(all)}`,
     none: "No hosts yet. A host is a [[host]] section in a node's configuration.",
     missing: "There is no such host.",
     vms: vms2,
@@ -1322,7 +1322,7 @@ var deeds = {
     pools: "Pools",
     can: "Supports",
     free: "Free disk space",
-    promised: "Allocated",
+    allocated: "Allocated",
     empty: "No VMs here.",
     fencing: "Fencing",
     fencings: { none: "none", guard: "guard", watchdog: "guard and watchdog" },
@@ -1381,7 +1381,7 @@ var deeds = {
     copied: (share2) => `${share2} copied`,
     retry: "Retry",
     resume: "Resume step",
-    retried: "It goes on.",
+    retried: "The operation continues.",
     cancel: "Cancel",
     cancelTitle: (what) => `Cancel “${what}”?`,
     cancelVerb: "Cancel operation",
@@ -1389,7 +1389,7 @@ var deeds = {
     cancelEffect: "What it has done so far is undone.",
     abandon: "Abandon",
     abandonTitle: (what) => `Abandon “${what}”?`,
-    abandonEffect: "It is given up where it is. What was wanted before it is wanted again.",
+    abandonEffect: "The operation stops at its current step. The previous desired state is restored.",
     queues: "Queues",
     class: "Class",
     running: "Running",
@@ -1409,7 +1409,7 @@ var deeds = {
     severity: "Severity",
     about: "About",
     summary: "Summary",
-    summaryHint: "One sentence for whoever is notified.",
+    summaryHint: "One sentence for the notification.",
     since: "Since",
     acknowledge: "Acknowledge",
     acknowledged: (rule, name) => `${rule} ${name}: acknowledged`,
@@ -1489,9 +1489,9 @@ var disks = {
     none: "No snapshots yet.",
     take: "Take snapshot",
     takeTitle: (vm) => `Take a snapshot of ${vm}`,
-    takeEffect: "All disks are kept as they are now. The guest goes on running.",
+    takeEffect: "All disks are kept as they are now. The guest keeps running.",
     mustFreeze: "Fail if the guest cannot freeze its file systems",
-    mustFreezeHint: "Otherwise the snapshot is taken all the same, as after a power failure.",
+    mustFreezeHint: "Otherwise the snapshot is taken anyway, as after a power failure.",
     frozen: "File systems",
     isFrozen: "frozen",
     notFrozen: "as after a power failure",
@@ -1499,7 +1499,7 @@ var disks = {
     always: "until deleted",
     rollBack: "Roll back",
     rollBackTitle: (vm, name) => `Roll ${vm} back to ${name}?`,
-    rollBackSkips: (volume, why) => `Volume ${volume} is not rolled back: ${why}.`,
+    rollBackSkips: (volume, reason) => `Volume ${volume} is not rolled back: ${reason}.`,
     rollBackEffect: "Its disks return to that moment. A running guest is powered off and started again. What the disks have now is kept as a snapshot for a day.",
     deleteTitle: (name) => `Delete the snapshot ${name}?`,
     deleteEffect: "The VM keeps its data. It can no longer return to that moment."
@@ -1507,24 +1507,24 @@ var disks = {
 };
 
 // src/text/overview.ts
-var some = (names) => names.length > 3 ? `${names.slice(0, 3).join(", ")} and ${names.length - 3} more` : names.join(", ");
+var abbreviate = (names) => names.length > 3 ? `${names.slice(0, 3).join(", ")} and ${names.length - 3} more` : names.join(", ");
 var overview = {
   overview: {
-    looking: "Looking…",
-    well: "All is well.",
+    loading: "Looking…",
+    healthy: "All is well.",
     unknown: "Not known.",
     frozen: "Nothing can be changed.",
-    unreachable: (gone, all) => gone ? `${gone} of ${all} nodes are unreachable` : "No majority of the nodes responds",
+    unreachable: (unreachable2, all) => unreachable2 ? `${unreachable2} of ${all} nodes are unreachable` : "No majority of the nodes responds",
     guests: "guests keep running",
     from: (time, ago2) => time ? `this page is from ${time}, ${ago2}` : "this page may be outdated",
-    wrong: (count2) => count2 === 1 ? "One thing needs attention." : `${n2(count2)} things need attention.`,
+    problemCount: (count2) => count2 === 1 ? "One thing needs attention." : `${n2(count2)} things need attention.`,
     problems: "What needs attention",
-    sum: (leader, losable, ready, all) => [
+    sum: (leader, tolerance, ready, all) => [
       all ? `${ready} of ${all} hosts ready` : "no hosts yet",
       leader ? `${leader} leads` : "no leader",
-      losable === void 0 ? "" : losable ? `survives the loss of ${losable === 1 ? "1 node" : `${losable} nodes`}` : "no further node may fail"
+      tolerance === void 0 ? "" : tolerance ? `survives the loss of ${tolerance === 1 ? "1 node" : `${tolerance} nodes`}` : "no further node may fail"
     ].filter(Boolean).join(" · "),
-    dealt: (count2) => count2 === 1 ? "1 more alert is acknowledged or silenced" : `${n2(count2)} more alerts are acknowledged or silenced`,
+    handled: (count2) => count2 === 1 ? "1 more alert is acknowledged or silenced" : `${n2(count2)} more alerts are acknowledged or silenced`,
     vms: vms2,
     hosts: (count2) => count2 === 1 ? "1 host" : `${n2(count2)} hosts`,
     hostTitle: (name, count2, load2) => `${name}: ${vms2(count2)}, ${load2} allocated`,
@@ -1538,7 +1538,7 @@ var overview = {
     of: (part, whole) => `${part} of ${whole}`,
     rented: (count2) => !count2 ? "No rented machines" : count2 === 1 ? "1 rented machine" : `${n2(count2)} rented machines`,
     month: (price2) => `about ${price2} a month`,
-    lately: "Latest operations",
+    recent: "Latest operations",
     nothing: "Nothing has happened yet."
   },
   majority: {
@@ -1550,8 +1550,8 @@ var overview = {
     never: (count2) => count2 === 1 ? "If it can never start again" : count2 === 2 ? "If neither can ever start again" : "If they can never start again",
     alone: (node) => `${node || "The last node"} can continue alone. Changes that it never received are lost.`,
     how: "How",
-    unheard: "No majority of the nodes responds",
-    unheardAdvice: "Check that the nodes run and reach each other. Then everything continues by itself."
+    noQuorum: "No majority of the nodes responds",
+    noQuorumAdvice: "Check that the nodes run and reach each other. Then everything continues by itself."
   },
   problems: {
     show: "Show",
@@ -1570,17 +1570,17 @@ var overview = {
     quorumAdvice: "If one more node is lost, nothing can be changed. Bring the missing nodes back, or add one.",
     host: (name) => `Host ${name} is lost`,
     hostAdvice: (guests) => `The state of ${vms2(guests)} is unknown. If the machine is off, confirm it: VMs that may fail over then start elsewhere.`,
-    hostEnded: (guests) => `Its guests have ended. ${vms2(guests)} wait for the host or for room elsewhere.`,
+    hostEnded: (guests) => `Its guests have ended. ${vms2(guests)} wait for the host or for capacity elsewhere.`,
     pending: (count2, name) => count2 === 1 ? `${name} has no host` : `${n2(count2)} VMs have no host`,
     failed: (count2, name) => count2 === 1 ? `${name} has failed` : `${n2(count2)} VMs have failed`,
     stuck: (kind, name) => `${kind} ${name} is stuck`,
     provider: (name, state) => `Provider ${name} is ${state}`,
-    alert: (summary, names) => `${summary.charAt(0).toUpperCase()}${summary.slice(1)}: ${some(names)}`,
+    alert: (summary, names) => `${summary.charAt(0).toUpperCase()}${summary.slice(1)}: ${abbreviate(names)}`,
     alertAdvice: (rule) => `Alert ${rule}`
   }
 };
 
-// src/text/things.ts
+// src/text/vms.ts
 var failovers = [
   ["stay", "Wait for its host"],
   ["rebuild", "Start elsewhere with new disks from the image"],
@@ -1591,11 +1591,11 @@ var runPolicies = [
   ["always", "Always start it again"],
   ["manual", "Leave it off"]
 ];
-var things = {
+var vmTexts = {
   vms: {
     filter: "Filter VMs",
-    count: (shown3, all) => shown3 === all ? `${n2(all)} in total` : `${n2(shown3)} of ${n2(all)}`,
-    cut: (count2) => `The first ${n2(count2)}. Filter to look through all.`,
+    count: (shown2, all) => shown2 === all ? `${n2(all)} in total` : `${n2(shown2)} of ${n2(all)}`,
+    truncated: (count2) => `The first ${n2(count2)}. Filter to look through all.`,
     loading: "Loading…",
     none: "Nothing matches the filter.",
     all: "Show all",
@@ -1628,7 +1628,7 @@ var things = {
     rules: "Placement rules",
     rented: "Rented machine",
     id: "ID",
-    lately: "Latest operations",
+    recent: "Latest operations",
     placementHint: "Whether each host could take this VM now, and why not. The best comes first. What this VM uses itself is not counted."
   },
   create: {
@@ -1649,7 +1649,7 @@ var things = {
     exists: (name) => `There is a VM called ${name} already.`,
     goesTo: (host) => `It would run on ${host}.`,
     fine: "It can be created.",
-    lookAbove: "Correct the marked fields.",
+    fixFields: "Correct the marked fields.",
     import: "From Proxmox VE, VMware or VirtualBox",
     importHint: "This command brings a VM with its disk and settings. It first shows what becomes of each setting.",
     failovers,
@@ -1703,14 +1703,14 @@ var things = {
 };
 
 // src/text.ts
-var text = { ...common, ...deeds, ...disks, ...overview, ...things };
+var text = { ...common, ...actions, ...disks, ...overview, ...vmTexts };
 
 // src/shell/notice.ts
 var SHOWN_MS = 12e3;
 var notice = new Cell(void 0);
 var timer;
-function say(what, operation) {
-  notice.set({ what: what || text.foot.unanswered, operation });
+function showNotice(what, operation) {
+  notice.set({ what: what || text.footer.noResponse, operation });
   clearTimeout(timer);
   timer = setTimeout(() => notice.set(void 0), SHOWN_MS);
 }
@@ -1727,7 +1727,7 @@ var exact = new Intl.DateTimeFormat(void 0, { dateStyle: "medium", timeStyle: "m
 var clock = new Intl.DateTimeFormat(void 0, { month: "short", day: "numeric", hour: "2-digit", minute: "2-digit", second: "2-digit" });
 var now = new Cell(Date.now());
 setInterval(() => now.set(Date.now()), 5e3);
-var exactly = new Cell(false);
+var showExactTimes = new Cell(false);
 var SKEW_S = 10;
 function ago(at) {
   const apart = Math.round((Date.parse(at) - Date.now()) / 1e3);
@@ -1740,13 +1740,13 @@ function clockTime(ms) {
   const today = at.toDateString() === (/* @__PURE__ */ new Date()).toDateString();
   return at.toLocaleString(void 0, { hour: "2-digit", minute: "2-digit", ...today ? {} : { month: "short", day: "numeric" } });
 }
-var moment = (at) => exact.format(new Date(at));
+var exactTime = (at) => exact.format(new Date(at));
 function Time({ at }) {
-  useSources(now, exactly);
+  useSources(now, showExactTimes);
   if (!at) return null;
-  return a3("time", { dateTime: at, title: moment(at), children: exactly.get() ? clock.format(new Date(at)) : ago(at) });
+  return a3("time", { dateTime: at, title: exactTime(at), children: showExactTimes.get() ? clock.format(new Date(at)) : ago(at) });
 }
-function span(ms) {
+function formatDuration(ms) {
   const seconds = Math.max(0, ms / 1e3);
   if (seconds < 1) return `${Math.round(ms)} ms`;
   if (seconds < 60) return `${seconds < 10 ? seconds.toFixed(1) : Math.round(seconds)} s`;
@@ -1757,19 +1757,19 @@ function span(ms) {
   return hours < 48 ? `${hours} h${minutes % 60 ? ` ${minutes % 60} min` : ""}` : `${Math.round(hours / 24)} days`;
 }
 var TYPED_MS = [["d", 864e5], ["h", 36e5], ["m", 6e4], ["s", 1e3], ["ms", 1]];
-function typedTime(ms) {
+function durationInput(ms) {
   const [unit, size] = TYPED_MS.find(([, size2]) => ms >= size2 && ms % size2 === 0) ?? ["ms", 1];
   return `${ms / size}${unit}`;
 }
-function toMs(typed2) {
-  const [, number = "", unit = "ms"] = /^\s*([\d.]+)\s*(ms|s|m|min|h|d)?\s*$/i.exec(typed2) ?? [];
+function toMs(typed) {
+  const [, number = "", unit = "ms"] = /^\s*([\d.]+)\s*(ms|s|m|min|h|d)?\s*$/i.exec(typed) ?? [];
   const size = TYPED_MS.find(([name]) => name === unit.toLowerCase().replace("min", "m"))?.[1] ?? 1;
   return number ? Math.round(Number(number) * size) : NaN;
 }
 
-// src/ui/check.ts
+// src/ui/validate.ts
 var KEY = /(^|\s)(ssh-|ecdsa-|sk-)[\w.@-]+ [\w+/]{16,}={0,3}(\s|$)/;
-function wrong({ kind }, value = "") {
+function validationError({ kind }, value = "") {
   if (!value.trim()) return void 0;
   if ((kind === "number" || kind === "price") && !Number.isFinite(Number(value))) return text.form.noNumber;
   if (kind === "size" && Number.isNaN(toMib(value))) return text.form.noSize;
@@ -1777,22 +1777,22 @@ function wrong({ kind }, value = "") {
   if (kind === "keys" && value.split("\n").some((line) => line.trim() && !KEY.test(line.trim()))) return text.form.noKey;
   return void 0;
 }
-var allRight = (fields, values) => fields.every((field) => !wrong(field, values[field.name]));
+var allValid = (fields, values) => fields.every((field) => !validationError(field, values[field.name]));
 
 // src/ui/command.tsx
-var word = (value = "") => !value ? "NAME" : /^[\w@%+=:,./-]+$/.test(value) ? value : `'${value.replaceAll("'", `'\\''`)}'`;
+var shellQuote = (value = "") => !value ? "NAME" : /^[\w@%+=:,./-]+$/.test(value) ? value : `'${value.replaceAll("'", `'\\''`)}'`;
 function novacron(verb, names = [], options = {}) {
-  const parts = ["novacron", verb, ...names.map(word)];
+  const parts = ["novacron", verb, ...names.map(shellQuote)];
   for (const [option, value] of Object.entries(options)) {
     for (const one of Array.isArray(value) ? value : [value]) {
       if (one === void 0 || one === "" || one === false) continue;
-      parts.push(one === true ? `--${option}` : `--${option} ${one === null ? "''" : word(String(one))}`);
+      parts.push(one === true ? `--${option}` : `--${option} ${one === null ? "''" : shellQuote(String(one))}`);
     }
   }
   return parts.join(" ");
 }
 var inProject = (project) => project === "default" ? void 0 : project;
-var everywhere2 = (list3) => session.get()?.project ? list3 : `${list3} -A`;
+var allProjects = (list3) => session.get()?.project ? list3 : `${list3} -A`;
 function Command({ line, plain: plain2 }) {
   const [copied, setCopied] = s2(false);
   const copy = async () => {
@@ -1806,11 +1806,11 @@ function Command({ line, plain: plain2 }) {
   ] });
 }
 
-// src/ui/spot.ts
+// src/ui/control-position.ts
 var CONTROLS = "a, input, button";
 var rowOf = (element) => element.closest("tr[data-row]");
 var rowId = (target) => target instanceof Element ? rowOf(target)?.dataset.row : void 0;
-function spotOf(element) {
+function positionOf(element) {
   const [row, cell] = [rowOf(element), element.closest("td")];
   if (!row || !cell) return void 0;
   return { row: row.dataset.row ?? "", cell: [...row.children].indexOf(cell), control: [...cell.querySelectorAll(CONTROLS)].indexOf(element) };
@@ -1821,24 +1821,24 @@ function controlAt(table, { row, cell, control }) {
 }
 
 // src/ui/dialog.tsx
-var shown2 = new Cell(null);
-var openDialog = (dialog) => shown2.set(dialog);
-var closeDialog = () => shown2.set(null);
-var Dialogs = () => a3($, { children: useCell(shown2) });
+var shown = new Cell(null);
+var openDialog = (dialog) => shown.set(dialog);
+var closeDialog = () => shown.set(null);
+var Dialogs = () => a3($, { children: useCell(shown) });
 function Dialog({ title, large, onClose, children }) {
   const dialog = _2(null);
   const heading = j2();
-  const gone = _2(false);
+  const unmounted = _2(false);
   d2(() => {
     const opener = document.activeElement;
     const table = opener?.closest("table");
-    const spot = opener && spotOf(opener);
+    const position = opener && positionOf(opener);
     const own = dialog.current;
     own?.showModal();
     return () => {
-      gone.current = true;
+      unmounted.current = true;
       own?.close();
-      const now2 = table && spot ? controlAt(table, spot) : opener;
+      const now2 = table && position ? controlAt(table, position) : opener;
       if (now2?.isConnected) now2.focus();
     };
   }, []);
@@ -1847,7 +1847,7 @@ function Dialog({ title, large, onClose, children }) {
     event.preventDefault();
     onClose?.();
   };
-  const closed = () => !gone.current && (onClose ? onClose() : dialog.current?.showModal());
+  const closed = () => !unmounted.current && (onClose ? onClose() : dialog.current?.showModal());
   return a3("dialog", { ref: dialog, class: large ? "large" : "", "aria-labelledby": heading, onCancel: cancel, onClose: closed, children: [
     a3("h2", { id: heading, children: title }),
     children
@@ -1856,19 +1856,19 @@ function Dialog({ title, large, onClose, children }) {
 
 // src/ui/draft.ts
 var stored = (key2) => JSON.parse(sessionStorage.getItem(key2) ?? "{}");
-var filled = (fields, typed2) => ({ ...Object.fromEntries(fields.map(({ name, value = "" }) => [name, value])), ...typed2 });
+var filled = (fields, typed) => ({ ...Object.fromEntries(fields.map(({ name, value = "" }) => [name, value])), ...typed });
 function useDraft(form) {
   const [key2] = s2(() => `draft:${location.pathname}${location.search} ${form}`);
-  const [typed2, setTyped] = s2(() => stored(key2));
+  const [typed, setTyped] = s2(() => stored(key2));
   const set = ({ name, kind, value: first = "" }, value) => {
     const put = ({ [name]: _3, ...others }) => value === first ? others : { ...others, [name]: value };
     setTyped(put);
     if (kind !== "secret" && kind !== "file") sessionStorage.setItem(key2, JSON.stringify(put(stored(key2))));
   };
-  return { typed: typed2, set, forget: () => sessionStorage.removeItem(key2) };
+  return { typed, set, discard: () => sessionStorage.removeItem(key2) };
 }
 
-// src/ui/said.ts
+// src/ui/message.ts
 var f4 = text.create.fields;
 var FIELDS = [
   [/ \(see --rent\)/g, ""],
@@ -1877,15 +1877,15 @@ var FIELDS = [
   [/\bspec\.memory_?[mM]ib\b/g, `“${f4.memory}”`],
   [/`([^`]+)`/g, "“$1”"]
 ];
-var isName = (word2) => hostNamed(word2) !== void 0 || vms.list().some(({ name }) => name === word2);
-function begun2(said3) {
-  const word2 = /^[a-z]+(?=[\s,:;]|$)/.exec(said3)?.[0];
-  return word2 && !isName(word2) ? word2.charAt(0).toUpperCase() + said3.slice(1) : said3;
+var isName = (word) => hostNamed(word) !== void 0 || vms.list().some(({ name }) => name === word);
+function capitalise(text2) {
+  const word = /^[a-z]+(?=[\s,:;]|$)/.exec(text2)?.[0];
+  return word && !isName(word) ? word.charAt(0).toUpperCase() + text2.slice(1) : text2;
 }
-var said = (message = "") => begun2(FIELDS.reduce((words, [what, word2]) => words.replace(what, word2), message));
-function saidOfField(message, kind) {
+var formatMessage = (message = "") => capitalise(FIELDS.reduce((words, [what, word]) => words.replace(what, word), message));
+function formatFieldError(message, kind) {
   const format = kind === "size" ? mib : count;
-  return said(message.replace(/^is [^;]*; (it must be) (\d+) to (\d+)/, (_3, must, least, most) => `${must} ${format(least)} to ${format(most)}`));
+  return formatMessage(message.replace(/^is [^;]*; (it must be) (\d+) to (\d+)/, (_3, must, least, most) => `${must} ${format(least)} to ${format(most)}`));
 }
 
 // src/ui/field.tsx
@@ -1899,7 +1899,7 @@ function Field({ name, label, hint, kind = "text", options = [], value, placehol
   const onInput = (event) => onChange(event.currentTarget.value);
   const notes = a3($, { children: [
     hint && a3("p", { class: "hint", id: `${id}-hint`, children: hint }),
-    error && a3("p", { class: "wrong", id: `${id}-error`, children: saidOfField(error, kind) })
+    error && a3("p", { class: "wrong", id: `${id}-error`, children: formatFieldError(error, kind) })
   ] });
   if (kind === "check")
     return a3("div", { class: "field check", children: [
@@ -1907,12 +1907,12 @@ function Field({ name, label, hint, kind = "text", options = [], value, placehol
       a3("label", { for: id, children: label }),
       notes
     ] });
-  return a3("div", { class: `field of-${kind} ${options.some(([, word2]) => word2.length > LONG) ? "long" : ""}`, children: [
+  return a3("div", { class: `field of-${kind} ${options.some(([, word]) => word.length > LONG) ? "long" : ""}`, children: [
     a3("label", { for: id, children: [
       label,
       !required && !placeholder && !value && kind !== "select" && a3("span", { class: "optional", children: text.form.optional })
     ] }),
-    kind === "select" ? a3("select", { ...shared, value: current, onChange: onInput, children: (options.some(([value2]) => value2 === current) ? options : [[current, current], ...options]).map(([value2, word2]) => a3("option", { value: value2, children: word2 }, value2)) }) : kind === "area" || kind === "keys" || kind === "file" ? a3($, { children: [
+    kind === "select" ? a3("select", { ...shared, value: current, onChange: onInput, children: (options.some(([value2]) => value2 === current) ? options : [[current, current], ...options]).map(([value2, word]) => a3("option", { value: value2, children: word }, value2)) }) : kind === "area" || kind === "keys" || kind === "file" ? a3($, { children: [
       a3("textarea", { ...shared, rows: 3, spellcheck: false, placeholder, value: current, onInput }),
       kind === "file" && a3("input", { type: "file", "aria-label": text.form.file(label), onChange: (event) => void event.currentTarget.files?.[0]?.text().then(onChange) })
     ] }) : a3(
@@ -1941,40 +1941,40 @@ var Groups = ({ groups: groups2, values, input }) => a3($, { children: groups2.m
   ] }, id) : a3("div", { class: "fields", children: fields.map(input) }, id)
 ) });
 
-// src/ui/problem.ts
-function problem(error, shownFields = []) {
-  if (!(error instanceof Refusal)) return error instanceof Error ? error.message : String(error);
-  if (error.status === 0) return undecided.get() ? text.form.undecided : text.form.unreachable;
+// src/ui/errors.ts
+function errorMessage(error, shownFields = []) {
+  if (!(error instanceof ApiError)) return error instanceof Error ? error.message : String(error);
+  if (error.status === 0) return noQuorum.get() ? text.form.noQuorum : text.form.unreachable;
   const left = Object.entries(error.fields).filter(([field]) => !shownFields.some((path2) => matches(field, path2)));
-  return said(Object.keys(error.fields).length ? left.map(([field, what]) => `${field} ${what}`).join("; ") : error.message);
+  return formatMessage(Object.keys(error.fields).length ? left.map(([field, what]) => `${field} ${what}`).join("; ") : error.message);
 }
 var matches = (field, path2) => field === path2 || field.endsWith(`.${path2}`) || field.startsWith(`${path2}.`);
 function fieldError(error, path2) {
-  if (!(error instanceof Refusal)) return void 0;
+  if (!(error instanceof ApiError)) return void 0;
   return Object.entries(error.fields).find(([field]) => matches(field, path2))?.[1];
 }
-function absent(error, missing2) {
-  if (error === void 0) return text.foot.connecting;
-  return error instanceof Refusal && error.status === 404 ? missing2 : problem(error);
+function placeholderText(error, missing) {
+  if (error === void 0) return text.footer.connecting;
+  return error instanceof ApiError && error.status === 404 ? missing : errorMessage(error);
 }
 
-// src/ui/asked.ts
-var SOON_MS2 = 150;
-var CALM_MS2 = 1e3;
-var FAILED_MS = 5e3;
+// src/ui/fetch.ts
+var DEBOUNCE_MS = 150;
+var MIN_INTERVAL_MS2 = 1e3;
+var RETRY_DELAY_MS2 = 5e3;
 var failures = new Cell(/* @__PURE__ */ new Map());
-function note(path2, failure) {
+function setFailure(path2, failure) {
   const known = failures.get();
   if (!failure && !known.has(path2)) return;
   const next = new Map(known);
   failure ? next.set(path2, failure) : next.delete(path2);
   failures.set(next);
 }
-var isFinal = (error) => error instanceof Refusal && error.status >= 400 && error.status < 500 && error.status !== 429;
-function useAsked(path2, { kinds: kinds2 = [], calm = CALM_MS2, every = 0, tells = false } = {}) {
+var isFinal = (error) => error instanceof ApiError && error.status >= 400 && error.status < 500 && error.status !== 429;
+function useFetch(path2, { kinds: kinds2 = [], minIntervalMs = MIN_INTERVAL_MS2, pollMs = 0, showsError = false } = {}) {
   const [state, setState] = s2({});
-  const [turn, setTurn] = s2(0);
-  const again = () => setTurn((before) => before + 1);
+  const [generation, setGeneration] = s2(0);
+  const refetch = () => setGeneration((before) => before + 1);
   y2(() => {
     if (!path2) return;
     const end = new AbortController();
@@ -1984,98 +1984,98 @@ function useAsked(path2, { kinds: kinds2 = [], calm = CALM_MS2, every = 0, tells
       (error2) => {
         if (end.signal.aborted) return;
         setState((before) => before.path === path2 && !isFinal(error2) ? { ...before, error: error2 } : { path: path2, error: error2 });
-        if (!isFinal(error2)) timer2 = setTimeout(again, FAILED_MS);
+        if (!isFinal(error2)) timer2 = setTimeout(refetch, RETRY_DELAY_MS2);
       }
     );
     return () => {
       end.abort();
       clearTimeout(timer2);
     };
-  }, [path2, turn]);
+  }, [path2, generation]);
   const { error, at } = state.path === path2 ? state : {};
   y2(() => {
-    const denied = error instanceof Refusal && error.status === 403;
-    if (!path2 || error === void 0 || denied || tells && at === void 0) return;
-    note(path2, { at, error });
-    return () => note(path2);
+    const denied = error instanceof ApiError && error.status === 403;
+    if (!path2 || error === void 0 || denied || showsError && at === void 0) return;
+    setFailure(path2, { at, error });
+    return () => setFailure(path2);
   }, [path2, error, at]);
   y2(() => {
     let timer2;
     let last = 0;
-    const soon = () => {
+    const scheduleRefetch = () => {
       timer2 ??= setTimeout(() => {
         timer2 = void 0;
         last = Date.now();
-        again();
-      }, Math.max(SOON_MS2, last + calm - Date.now()));
+        refetch();
+      }, Math.max(DEBOUNCE_MS, last + minIntervalMs - Date.now()));
     };
-    const ends = kinds2.map((kind) => changesOf(kind).listen(soon));
-    const clock2 = every ? setInterval(() => document.hidden || again(), every) : void 0;
+    const unsubscribers = kinds2.map((kind) => changesOf(kind).listen(scheduleRefetch));
+    const clock2 = pollMs ? setInterval(() => document.hidden || refetch(), pollMs) : void 0;
     return () => {
-      ends.forEach((end) => end());
+      unsubscribers.forEach((end) => end());
       clearTimeout(timer2);
       clearInterval(clock2);
     };
-  }, [path2, every]);
-  return state.path === path2 ? { ...state, again } : { again };
+  }, [path2, pollMs]);
+  return state.path === path2 ? { ...state, refetch } : { refetch };
 }
 
 // src/ui/outdated.tsx
-var t3 = text.known;
+var t3 = text.freshness;
 var age = (at) => at ? t3.at(clockTime(at), ago(new Date(at).toISOString())) : "";
-function useObstacle() {
-  useSources(trust, cluster);
-  if (trust.get() === "silent") return t3.silent;
-  return trust.get() === "frozen" ? t3.frozen(missing(cluster.get()?.nodes).map(({ node }) => node.name)) : void 0;
+function useBlocker() {
+  useSources(freshness, cluster);
+  if (freshness.get() === "silent") return t3.silent;
+  return freshness.get() === "frozen" ? t3.frozen(unreachableSince(cluster.get()?.nodes).map(({ node }) => node.name)) : void 0;
 }
-function reason(obstacle) {
-  if (obstacle) return [trust.get() === "frozen" ? `${obstacle} ${t3.guests}` : obstacle, asOf()];
-  if (trust.get() === "deaf") return [t3.deaf, asOf()];
+function outdatedReason(blocker) {
+  if (blocker) return [freshness.get() === "frozen" ? `${blocker} ${t3.guests}` : blocker, asOf()];
+  if (freshness.get() === "stalled") return [t3.stalled, asOf()];
   const [first] = [...failures.get().values()].sort((a4, b) => (a4.at ?? 0) - (b.at ?? 0));
-  return first && [`${t3.unread} ${problem(first.error)}`, first.at ?? 0];
+  return first && [`${t3.unread} ${errorMessage(first.error)}`, first.at ?? 0];
 }
 function Outdated() {
-  const obstacle = useObstacle();
+  const blocker = useBlocker();
   useSources(failures, now);
-  const why = reason(obstacle);
-  if (!why) return null;
+  const reason = outdatedReason(blocker);
+  if (!reason) return null;
   return a3("p", { class: "message outdated", children: [
-    a3("span", { role: "status", children: why[0] }),
+    a3("span", { role: "status", children: reason[0] }),
     " ",
-    a3("small", { children: age(why[1]) })
+    a3("small", { children: age(reason[1]) })
   ] });
 }
-function Deeds({ class: style = "actions", label, children }) {
-  const obstacle = useObstacle();
-  return a3("fieldset", { class: style, "aria-label": label, disabled: obstacle !== void 0, title: obstacle, children });
+function ActionGroup({ class: style = "actions", label, children }) {
+  const blocker = useBlocker();
+  return a3("fieldset", { class: style, "aria-label": label, disabled: blocker !== void 0, title: blocker, children });
 }
 
-// src/ui/act.tsx
-function Act({ title, verb, dismiss = text.form.cancel, danger, confirm, fields: first = [], groups: groups2 = [], command, run, children }) {
+// src/ui/action-dialog.tsx
+function ActionDialog({ title, verb, dismiss = text.form.cancel, danger, confirm, fields: first = [], groups: groups2 = [], command, run, children }) {
   const fields = [...first, ...groups2.flatMap((group) => group.fields)];
-  const { typed: typed2, set, forget } = useDraft(title);
-  const values = filled(fields, typed2);
-  const [repeated, setRepeated] = s2("");
+  const { typed, set, discard } = useDraft(title);
+  const values = filled(fields, typed);
+  const [confirmation, setConfirmation] = s2("");
   const [busy, setBusy] = s2(false);
   const [error, setError] = s2();
-  const obstacle = useObstacle();
+  const blocker = useBlocker();
   const open = _2(true);
   y2(() => () => void (open.current = false), []);
   const cancel = () => {
-    forget();
+    discard();
     closeDialog();
   };
   const submit = async (event) => {
     event.preventDefault();
-    if (!allRight(fields, values)) return;
+    if (!allValid(fields, values)) return;
     setBusy(true);
     try {
-      const next = await run?.(values, typed2);
-      forget();
+      const next = await run?.(values, typed);
+      discard();
       if (!open.current) return;
       r(next) ? openDialog(next) : closeDialog();
-    } catch (reason2) {
-      setError(reason2);
+    } catch (reason) {
+      setError(reason);
       setBusy(false);
     }
   };
@@ -2086,7 +2086,7 @@ function Act({ title, verb, dismiss = text.form.cancel, danger, confirm, fields:
     {
       ...field,
       current: values[field.name] ?? "",
-      error: wrong(field, values[field.name]) ?? fieldError(error, field.path ?? field.name),
+      error: validationError(field, values[field.name]) ?? fieldError(error, field.path ?? field.name),
       onChange: (value) => set(field, value)
     },
     field.name
@@ -2094,12 +2094,12 @@ function Act({ title, verb, dismiss = text.form.cancel, danger, confirm, fields:
   return a3(Dialog, { title, large: groups2.length > 0, onClose: cancel, children: a3("form", { onSubmit: submit, children: [
     children,
     a3(Groups, { groups: [{ id: "", title: "", fields: first }, ...groups2], values, input }),
-    confirm && a3(Field, { name: "confirm", label: text.form.confirm(confirm), required: true, current: repeated, onChange: setRepeated }),
-    error !== void 0 && a3("p", { class: "wrong", role: "alert", children: problem(error, paths) || text.create.lookAbove }),
-    run && obstacle && a3("p", { class: "wrong", children: obstacle }),
+    confirm && a3(Field, { name: "confirm", label: text.form.confirm(confirm), required: true, current: confirmation, onChange: setConfirmation }),
+    error !== void 0 && a3("p", { class: "wrong", role: "alert", children: errorMessage(error, paths) || text.create.fixFields }),
+    run && blocker && a3("p", { class: "wrong", children: blocker }),
     a3("div", { class: "buttons", children: [
       a3("button", { type: "button", onClick: cancel, children: run ? dismiss : text.form.close }),
-      run && a3("button", { class: danger ? "danger" : "main", autofocus: direct, disabled: busy || obstacle !== void 0 || confirm !== void 0 && repeated !== confirm, children: busy ? text.form.busy : verb })
+      run && a3("button", { class: danger ? "danger" : "main", autofocus: direct, disabled: busy || blocker !== void 0 || confirm !== void 0 && confirmation !== confirm, children: busy ? text.form.busy : verb })
     ] }),
     command && a3(Command, { line: command(values) })
   ] }) });
@@ -2119,9 +2119,9 @@ function Labels({ labels = {} }) {
 }
 
 // src/ui/heading.tsx
-var wanting = new Cell(0);
-function Heading({ title, within, actions, dated, children }) {
-  const count2 = useCell(wanting);
+var problemCount = new Cell(0);
+function Heading({ title, within, actions: actions2, showsAge, children }) {
+  const count2 = useCell(problemCount);
   const name = useCell(cluster)?.name;
   y2(() => {
     document.title = `${count2 ? `(${count2}) ` : ""}${title} · ${name ?? "NovaCron"}`;
@@ -2133,25 +2133,25 @@ function Heading({ title, within, actions, dated, children }) {
         a3("h1", { tabIndex: -1, children: title }),
         children && a3("div", { class: "about", children })
       ] }),
-      actions && a3(Deeds, { children: actions })
+      actions2 && a3(ActionGroup, { children: actions2 })
     ] }),
-    !dated && a3(Outdated, {})
+    !showsAge && a3(Outdated, {})
   ] });
 }
 
 // src/ui/meter.tsx
-function Meter({ label, part, whole, words }) {
+function Meter({ label, part, whole, caption }) {
   const share2 = whole > 0 ? Math.min(1, part / whole) : 0;
   return a3("div", { class: `meter ${share2 > 0.95 ? "full" : share2 > 0.8 ? "high" : ""}`, children: [
     a3("span", { class: "label", children: label }),
     whole > 0 ? a3(Bar, { share: share2 }) : a3("span", {}),
-    a3("span", { class: "words", children: words })
+    a3("span", { class: "words", children: caption })
   ] });
 }
-var Bar = ({ share: share2, calm }) => a3("span", { class: `bar ${calm ? "" : share2 > 0.95 ? "full" : share2 > 0.8 ? "high" : ""}`, "aria-hidden": "true", children: a3("span", { style: { width: `${Math.round(100 * Math.min(1, share2))}%` } }) });
+var Bar = ({ share: share2, neutral }) => a3("span", { class: `bar ${neutral ? "" : share2 > 0.95 ? "full" : share2 > 0.8 ? "high" : ""}`, "aria-hidden": "true", children: a3("span", { style: { width: `${Math.round(100 * Math.min(1, share2))}%` } }) });
 
 // src/ui/state.tsx
-var KNOWN = {
+var API_STATES = {
   running: ["good", "disc"],
   pending: ["warn", "ring"],
   creating: ["busy", "half"],
@@ -2189,7 +2189,7 @@ var KNOWN = {
   used: ["still", "check"],
   expired: ["still", "cross"]
 };
-var OTHERS = {
+var OTHER_STATES = {
   underway: ["busy", "half"],
   away: ["warn", "half"],
   silent: ["bad", "triangle"],
@@ -2221,30 +2221,30 @@ var SHAPES = {
   cross: a3("path", { d: "m2.5 2.5 7 7m0-7-7 7" }),
   lock: a3("path", { d: "M2.5 5.5h7v5h-7zM4 5.5V4a2 2 0 0 1 4 0v1.5" })
 };
-var look = (state) => KNOWN[state] ?? OTHERS[state] ?? ["still", "ring"];
-function Sign({ state }) {
-  const [tone, shape] = look(state);
+var appearance = (state) => API_STATES[state] ?? OTHER_STATES[state] ?? ["still", "ring"];
+function StateIcon({ state }) {
+  const [tone, shape] = appearance(state);
   return a3("svg", { class: `sign ${tone}`, viewBox: "0 0 12 12", "aria-hidden": "true", children: SHAPES[shape] });
 }
-function State({ state, word: word2 }) {
+function State({ state, word }) {
   if (!state) return null;
-  return a3("span", { class: `state ${look(state)[0]}`, children: [
-    a3(Sign, { state }),
-    word2 ?? text.states[state] ?? state
+  return a3("span", { class: `state ${appearance(state)[0]}`, children: [
+    a3(StateIcon, { state }),
+    word ?? text.states[state] ?? state
   ] });
 }
 
 // src/ui/row-guard.ts
-var NOTICED_MS = 250;
+var REACTION_MS = 250;
 function useRowGuard(ids, view) {
-  const places = _2([]);
+  const slots = _2([]);
   const before = _2(view);
   const pressed = _2(void 0);
   d2(() => {
     const moved = before.current === view ? performance.now() : -Infinity;
-    places.current = ids.map((id, index) => {
-      const place2 = places.current[index];
-      return place2?.id === id ? place2 : { id, since: place2 ? moved : -Infinity };
+    slots.current = ids.map((id, index) => {
+      const slot = slots.current[index];
+      return slot?.id === id ? slot : { id, since: slot ? moved : -Infinity };
     });
     before.current = view;
   });
@@ -2252,9 +2252,9 @@ function useRowGuard(ids, view) {
     onPointerDownCapture: ({ target }) => void (pressed.current = rowId(target)),
     onClickCapture: (event) => {
       const id = rowId(event.target);
-      const place2 = places.current.find((place3) => place3.id === id);
+      const slot = slots.current.find((slot2) => slot2.id === id);
       const byKey = event.detail === 0;
-      if (byKey || !place2 || pressed.current === id && performance.now() - place2.since > NOTICED_MS) return;
+      if (byKey || !slot || pressed.current === id && performance.now() - slot.since > REACTION_MS) return;
       event.preventDefault();
       event.stopPropagation();
     }
@@ -2294,36 +2294,36 @@ function useWindow(table, rows) {
 
 // src/ui/table.tsx
 var natural = (key2) => typeof key2 === "string" ? key2.replace(/\d+/g, (digits) => digits.padStart(9, "0")) : key2;
-var later = (a4, b) => a4 < b ? -1 : a4 > b ? 1 : 0;
+var compare = (a4, b) => a4 < b ? -1 : a4 > b ? 1 : 0;
 function sorted(rows, columns, order) {
   const down = order.startsWith("-");
-  const by = columns.find(({ id }) => id === order.replace("-", ""))?.by;
-  if (!by) return rows;
-  const keys = rows.map((row) => ({ row, key: natural(by(row)) }));
-  keys.sort((a4, b) => down ? later(b.key, a4.key) : later(a4.key, b.key));
+  const sortKey = columns.find(({ id }) => id === order.replace("-", ""))?.sortKey;
+  if (!sortKey) return rows;
+  const keys = rows.map((row) => ({ row, key: natural(sortKey(row)) }));
+  keys.sort((a4, b) => down ? compare(b.key, a4.key) : compare(a4.key, b.key));
   return keys.map(({ row }) => row);
 }
-function Table({ name, columns, rows, id, selection, order = "", empty, tall, minor, called = (row) => String(columns[0]?.by?.(row) ?? "") }) {
+function Table({ name, columns, rows, id, selection, order = "", empty, tall, secondary, rowLabel = (row) => String(columns[0]?.sortKey?.(row) ?? "") }) {
   const [own, setOwn] = s2("");
-  const addressed = useQuery("order");
-  const asked2 = minor ? own : addressed;
-  const sort = (order2) => minor ? setOwn(order2) : setQuery({ order: order2 });
-  const current = columns.some((column) => column.id === asked2.replace("-", "")) ? asked2 : order;
+  const urlOrder = useQuery("order");
+  const requested = secondary ? own : urlOrder;
+  const sort = (order2) => secondary ? setOwn(order2) : setQuery({ order: order2 });
+  const current = columns.some((column) => column.id === requested.replace("-", "")) ? requested : order;
   const ordered = A2(() => sorted(rows, columns, current), [rows, current]);
   const table = _2(null);
-  const [first, end, most, rowPx] = useWindow(table, ordered.length);
-  const shown3 = ordered.slice(first, end);
-  const guard = useRowGuard(shown3.map(id), `${first} ${current} ${location.search}`);
+  const [first, end, poolSize, rowPx] = useWindow(table, ordered.length);
+  const shown2 = ordered.slice(first, end);
+  const guard = useRowGuard(shown2.map(id), `${first} ${current} ${location.search}`);
   const onFocusIn = useFocusedRow(table);
   const last = _2(void 0);
   const toggle2 = (index, event) => {
     if (!selection) return;
     const key2 = id(ordered[index]);
     const chosen = new Set(selection.chosen);
-    const on2 = !chosen.has(key2);
+    const on = !chosen.has(key2);
     const anchor = event.shiftKey ? ordered.findIndex((row) => id(row) === last.current) : -1;
     const from = anchor < 0 ? index : anchor;
-    for (const row of ordered.slice(Math.min(from, index), Math.max(from, index) + 1)) on2 ? chosen.add(id(row)) : chosen.delete(id(row));
+    for (const row of ordered.slice(Math.min(from, index), Math.max(from, index) + 1)) on ? chosen.add(id(row)) : chosen.delete(id(row));
     last.current = key2;
     selection.choose(chosen);
   };
@@ -2332,7 +2332,7 @@ function Table({ name, columns, rows, id, selection, order = "", empty, tall, mi
   const part = ({ id: id2, share: share2 = 1, wide }, narrow) => narrow && wide ? 0 : narrow && id2 === "actions" ? 1.4 * share2 : share2;
   const width = (column, narrow = false) => `${100 * part(column, narrow) / columns.reduce((sum, other) => sum + part(other, narrow), 0)}%`;
   const space = (count2) => count2 > 0 && a3("tr", { "aria-hidden": "true", style: { height: `${count2 * rowPx}px` } });
-  return a3("table", { ref: table, class: `rows ${tall ? "tall" : ""}`, tabIndex: -1, "aria-label": name, "aria-rowcount": rows.length + 1, onKeyDown: walk, onFocusIn, children: [
+  return a3("table", { ref: table, class: `rows ${tall ? "tall" : ""}`, tabIndex: -1, "aria-label": name, "aria-rowcount": rows.length + 1, onKeyDown: moveFocus, onFocusIn, children: [
     a3("colgroup", { children: [
       selection && a3("col", { class: "pick" }),
       columns.map((column) => a3("col", { class: column.wide ? "wide" : "", style: { "--width": width(column), "--narrow": width(column, true) } }, column.id))
@@ -2351,15 +2351,15 @@ function Table({ name, columns, rows, id, selection, order = "", empty, tall, mi
     ] }) }),
     a3("tbody", { ...guard, children: [
       space(first),
-      shown3.map((row, index) => {
+      shown2.map((row, index) => {
         const key2 = id(row);
         const chosen = selection?.chosen.has(key2);
         return (
-          // Rows that go out of view get the words of those that come: half the work of making new ones.
+          // The key reuses the elements of rows that scroll out of view, which halves the rendering work.
           a3("tr", { "data-row": key2, class: chosen ? "chosen" : "", "aria-rowindex": first + index + 2, children: [
-            selection && a3("td", { class: "pick", children: a3("input", { type: "checkbox", "aria-label": text.table.pick(called(row)), checked: chosen, onClick: (event) => toggle2(first + index, event) }) }),
-            columns.map((column) => a3("td", { class: `${column.number ? "number" : ""} ${column.wide ? "wide" : ""} ${column.id === "actions" ? "deeds" : ""}`, children: column.id === "actions" ? a3(Deeds, { class: "of-row", label: called(row), children: column.cell(row) }) : column.cell(row) }, column.id))
-          ] }, (first + index) % most)
+            selection && a3("td", { class: "pick", children: a3("input", { type: "checkbox", "aria-label": text.table.pick(rowLabel(row)), checked: chosen, onClick: (event) => toggle2(first + index, event) }) }),
+            columns.map((column) => a3("td", { class: `${column.number ? "number" : ""} ${column.wide ? "wide" : ""} ${column.id === "actions" ? "deeds" : ""}`, children: column.id === "actions" ? a3(ActionGroup, { class: "of-row", label: rowLabel(row), children: column.cell(row) }) : column.cell(row) }, column.id))
+          ] }, (first + index) % poolSize)
         );
       }),
       space(ordered.length - end)
@@ -2369,29 +2369,29 @@ function Table({ name, columns, rows, id, selection, order = "", empty, tall, mi
 function useFocusedRow(table) {
   const focused = _2(void 0);
   d2(() => {
-    const [own, spot, active] = [table.current, focused.current, document.activeElement];
-    if (!own || !spot || !own.contains(active)) return;
-    const right = controlAt(own, spot) ?? own;
+    const [own, position, active] = [table.current, focused.current, document.activeElement];
+    if (!own || !position || !own.contains(active)) return;
+    const right = controlAt(own, position) ?? own;
     if (right !== active) right.focus({ preventScroll: true });
   });
   return ({ target }) => {
-    if (target !== table.current) focused.current = spotOf(target);
+    if (target !== table.current) focused.current = positionOf(target);
   };
 }
 function Heading2({ column, order, sort }) {
-  const on2 = order.replace("-", "") === column.id;
+  const on = order.replace("-", "") === column.id;
   const down = order.startsWith("-");
   const style = `${column.number ? "number" : ""} ${column.wide ? "wide" : ""}`;
   if (column.id === "actions") {
     return a3("th", { class: `deeds ${column.wide ? "wide" : ""}`, children: a3("span", { class: "unseen", children: column.name }) });
   }
-  if (!column.by) return a3("th", { class: style, children: column.name });
-  return a3("th", { class: style, "aria-sort": on2 ? down ? "descending" : "ascending" : void 0, children: a3("button", { type: "button", onClick: () => sort(on2 && !down ? `-${column.id}` : column.id), children: [
+  if (!column.sortKey) return a3("th", { class: style, children: column.name });
+  return a3("th", { class: style, "aria-sort": on ? down ? "descending" : "ascending" : void 0, children: a3("button", { type: "button", onClick: () => sort(on && !down ? `-${column.id}` : column.id), children: [
     column.name,
-    on2 && a3("span", { class: "order", "aria-hidden": "true", children: down ? "↓" : "↑" })
+    on && a3("span", { class: "order", "aria-hidden": "true", children: down ? "↓" : "↑" })
   ] }) });
 }
-function walk(event) {
+function moveFocus(event) {
   const step = { ArrowDown: "nextElementSibling", ArrowUp: "previousElementSibling" }[event.key];
   const cell = event.target.closest("td");
   const row = cell?.parentElement?.[step ?? "nextElementSibling"];
@@ -2438,19 +2438,19 @@ function textAt(row, path2) {
   const found = steps.reduce((at, step) => at?.[step], row);
   return found === void 0 || found === null ? "" : String(found);
 }
-function admits(row, term2) {
+function matchesTerm(row, term2) {
   const [, path2 = "", sign, value = ""] = /^([^=!:]+)(!=|=|:)(.*)$/.exec(term2) ?? [];
   const text2 = textAt(row, path2);
   return sign === ":" ? text2.includes(value) : text2 === value === (sign === "=");
 }
 var terms = (parts, names) => parts.map((part) => term(part, names)?.split(" AND "));
-function selector(parts, names, all, shown3) {
+function selector(parts, names, all, shown2) {
   if (!parts.length) return "";
   const found = terms(parts, names);
   if (found.includes(void 0)) return void 0;
   const flat = found.flatMap((term2) => term2 ?? []);
-  const passes2 = (row) => flat.every((term2) => admits(row, term2));
-  return shown3.every(passes2) && all.filter(passes2).length === shown3.length ? flat.join(" AND ") : void 0;
+  const passes = (row) => flat.every((term2) => matchesTerm(row, term2));
+  return shown2.every(passes) && all.filter(passes).length === shown2.length ? flat.join(" AND ") : void 0;
 }
 
 // src/pages/vms/filter.ts
@@ -2461,36 +2461,36 @@ function matcher(values) {
 }
 var escaped = (text2) => text2.replace(/[.*+?^${}()|[\]\\]/g, "\\$&");
 function parse(filter) {
-  return filter.split(/\s+/).filter(Boolean).map((typed2) => {
-    const not = typed2.length > 1 && "!-".includes(typed2[0] ?? "");
-    const part = not ? typed2.slice(1) : typed2;
+  return filter.split(/\s+/).filter(Boolean).map((typed) => {
+    const not = typed.length > 1 && "!-".includes(typed[0] ?? "");
+    const part = not ? typed.slice(1) : typed;
     const [, name = "", sign, rest = ""] = /^([^:=]+)([:=])(.+)$/.exec(part) ?? [];
     const values = sign === ":" ? rest.split(",") : [sign ? rest : part];
     return { not, field: sign === ":" ? name.toLowerCase() : void 0, label: sign === "=" ? name : void 0, values, matches: matcher(values) };
   });
 }
-function holds({ field, label, values, matches: matches2 }, facts) {
-  if (label !== void 0) return label in (facts.labels ?? {}) && matches2(facts.labels?.[label] ?? "");
-  if (field !== void 0 && field in facts.fields) return [facts.fields[field] ?? ""].flat().some(matches2);
-  return facts.words.includes((field === void 0 ? values[0] ?? "" : `${field}:${values.join(",")}`).toLowerCase());
+function matchesTerm2({ field, label, values, matches: matches2 }, data) {
+  if (label !== void 0) return label in (data.labels ?? {}) && matches2(data.labels?.[label] ?? "");
+  if (field !== void 0 && field in data.fields) return [data.fields[field] ?? ""].flat().some(matches2);
+  return data.words.includes((field === void 0 ? values[0] ?? "" : `${field}:${values.join(",")}`).toLowerCase());
 }
-var passes = (parts, facts) => parts.every((part) => holds(part, facts) !== part.not);
+var matchesFilter = (parts, data) => parts.every((part) => matchesTerm2(part, data) !== part.not);
 function toggle(filter, field, value) {
   const others = filter.split(/\s+/).filter((part) => part && !part.startsWith(`${field}:`));
-  const there = filter.split(/\s+/).includes(`${field}:${value}`);
-  return [...others, ...there || !value ? [] : [`${field}:${value}`]].join(" ");
+  const present = filter.split(/\s+/).includes(`${field}:${value}`);
+  return [...others, ...present || !value ? [] : [`${field}:${value}`]].join(" ");
 }
 
 // src/act/alert.tsx
 var t4 = text.alerts;
-var acknowledge = (alert) => void change("POST", to`/v1/alerts/${alert.rule}/${alert.name}` + ":acknowledge", { project: alert.project }).then(
-  () => say(t4.acknowledged(alert.rule ?? "", alert.name ?? "")),
-  (error) => say(error.message)
+var acknowledge = (alert) => void change("POST", urlPath`/v1/alerts/${alert.rule}/${alert.name}` + ":acknowledge", { project: alert.project }).then(
+  () => showNotice(t4.acknowledged(alert.rule ?? "", alert.name ?? "")),
+  (error) => showNotice(error.message)
 );
 function silence(alert = {}) {
   openDialog(
     a3(
-      Act,
+      ActionDialog,
       {
         title: t4.silenceTitle(alert.name ?? ""),
         verb: t4.silence,
@@ -2502,10 +2502,10 @@ function silence(alert = {}) {
           { name: "of", label: t4.of, hint: t4.ofHint, value: alert.name },
           { name: "project", label: text.columns.project, value: alert.project }
         ],
-        command: ({ name, rule, of, project, hours, reason: reason2 }) => novacron("silence set", [name], { rule, of, project, hours, reason: reason2 }),
-        run: ({ name, rule, of, project, hours, reason: reason2 }) => {
+        command: ({ name, rule, of, project, hours, reason }) => novacron("silence set", [name], { rule, of, project, hours, reason }),
+        run: ({ name, rule, of, project, hours, reason }) => {
           const until = new Date(Date.now() + Number(hours) * 36e5).toISOString();
-          return change("PUT", to`/v1/silences/${name}`, { what: { rule, of, project, reason: reason2, until } });
+          return change("PUT", urlPath`/v1/silences/${name}`, { what: { rule, of, project, reason, until } });
         },
         children: a3("p", { children: t4.silenceEffect })
       }
@@ -2513,8 +2513,8 @@ function silence(alert = {}) {
   );
 }
 
-// src/pages/alerts/waiting.ts
-var waiting = (alert) => alert.state === "firing" && !alert.acknowledgedBy && !alert.silence;
+// src/pages/alerts/state.ts
+var needsAttention = (alert) => alert.state === "firing" && !alert.acknowledgedBy && !alert.silence;
 function alertState(alert) {
   if (alert.state !== "firing") return alert.state ?? "";
   return alert.silence ? "silenced" : alert.acknowledgedBy ? "known" : "firing";
@@ -2595,7 +2595,7 @@ function groups({ projects, images, hosts: hosts2, providers, project, image }) 
     }
   ];
 }
-var given = (value, typed2 = "") => typed2.trim() ? value : void 0;
+var ifFilled = (value, typed = "") => typed.trim() ? value : void 0;
 function userData({ userData: userData2 = "", sshKeys = "" }) {
   if (userData2.trim()) return userData2;
   const keys = sshKeys.split("\n").map((key2) => key2.trim()).filter(Boolean);
@@ -2608,20 +2608,20 @@ function toSpec(v3) {
     vcpus: Number(v3.vcpus) || 0,
     memoryMib: toMib(v3.memory ?? "") || 0,
     image: v3.image,
-    rootDiskMib: given(toMib(v3.rootDisk ?? ""), v3.rootDisk),
-    disks: given((v3.disks ?? "").split(/[\s,]+/).filter(Boolean).map((size) => ({ sizeMib: toMib(size) || 0 })), v3.disks),
-    nics: given((v3.network ?? "").split(/[\s,]+/).filter(Boolean).map((network) => ({ network })), v3.network),
+    rootDiskMib: ifFilled(toMib(v3.rootDisk ?? ""), v3.rootDisk),
+    disks: ifFilled((v3.disks ?? "").split(/[\s,]+/).filter(Boolean).map((size) => ({ sizeMib: toMib(size) || 0 })), v3.disks),
+    nics: ifFilled((v3.network ?? "").split(/[\s,]+/).filter(Boolean).map((network) => ({ network })), v3.network),
     ...toDevices(v3),
     labels: fromLines(v3.labels),
     userData: userData(v3),
     deletionProtection: v3.protected === "true",
     failover: v3.failover,
     runPolicy: v3.runPolicy,
-    failoverPriority: given(Number(v3.priority), v3.priority),
+    failoverPriority: ifFilled(Number(v3.priority), v3.priority),
     pool: v3.pool,
     host: v3.host,
     placement: { hostLabels: fromLines(v3.hostLabels), near: fromLines(v3.near), apartFrom: fromLines(v3.apartFrom), domain: v3.domain, scoring: v3.scoring },
-    rent: given({ priceMaxMicrosPerHour: String(Math.round(Number(v3.price) * 1e6)), provider: v3.provider, region: v3.region }, v3.price)
+    rent: ifFilled({ priceMaxMicrosPerHour: String(Math.round(Number(v3.price) * 1e6)), provider: v3.provider, region: v3.region }, v3.price)
   };
   return spec;
 }
@@ -2633,9 +2633,9 @@ function Events({ name, kinds: kinds2 = [], project, by, limit = 100, plain: pla
   for (const kind of kinds2) query.append("kinds", kind);
   if (name) query.set("name", name);
   if (by) query.set("by", by);
-  const { value } = useAsked(`/v1/events?${query}`, { kinds: kinds2.length ? kinds2 : ["vm", "operation", "host"] });
-  const mine = (change2) => (!project || !change2.project || change2.project === project) && (!plain2 || kinds2.includes(change2.kind ?? ""));
-  const all = (value?.events ?? []).map((event) => ({ event, changes: told(event).filter(mine) })).filter(({ changes: changes2 }) => changes2.length);
+  const { value } = useFetch(`/v1/events?${query}`, { kinds: kinds2.length ? kinds2 : ["vm", "operation", "host"] });
+  const matchesQuery = (change2) => (!project || !change2.project || change2.project === project) && (!plain2 || kinds2.includes(change2.kind ?? ""));
+  const all = (value?.events ?? []).map((event) => ({ event, changes: uniqueChanges(event).filter(matchesQuery) })).filter(({ changes: changes2 }) => changes2.length);
   const rows = all.filter((row, index) => !repeats(row, all[index - 1]));
   if (value && !rows.length) return a3("p", { class: "hint", children: text.events.none });
   return a3("ol", { class: "events", children: rows.reverse().map(({ event, changes: changes2 }) => a3("li", { children: [
@@ -2655,22 +2655,22 @@ function Events({ name, kinds: kinds2 = [], project, by, limit = 100, plain: pla
   ] }, event.revision)) });
 }
 function repeats(row, before) {
-  const words = ({ event, changes: changes2 }) => [event.at?.slice(0, 19), ...changes2.map(({ kind, object, verb, by }) => `${kind} ${object} ${verb} ${by}`)].join();
-  return before !== void 0 && words(row) === words(before);
+  const signature = ({ event, changes: changes2 }) => [event.at?.slice(0, 19), ...changes2.map(({ kind, object, verb, by }) => `${kind} ${object} ${verb} ${by}`)].join();
+  return before !== void 0 && signature(row) === signature(before);
 }
-function told({ changes: changes2 = [] }) {
-  const seen2 = /* @__PURE__ */ new Set();
+function uniqueChanges({ changes: changes2 = [] }) {
+  const seen = /* @__PURE__ */ new Set();
   return changes2.filter(({ kind, object, verb }) => {
     const key2 = `${kind} ${object} ${verb}`;
-    return !seen2.has(key2) && seen2.add(key2);
+    return !seen.has(key2) && seen.add(key2);
   });
 }
 var PAGES = {
-  vm: (change2) => to`/vms/${change2.project}/${change2.name}`,
-  host: (change2) => to`/hosts/${change2.name}`,
-  operation: (change2) => to`/operations/${change2.object}`,
-  project: (change2) => to`/projects/${change2.name}`,
-  provider: (change2) => to`/providers/${change2.name}`
+  vm: (change2) => urlPath`/vms/${change2.project}/${change2.name}`,
+  host: (change2) => urlPath`/hosts/${change2.name}`,
+  operation: (change2) => urlPath`/operations/${change2.object}`,
+  project: (change2) => urlPath`/projects/${change2.name}`,
+  provider: (change2) => urlPath`/providers/${change2.name}`
 };
 function Subject({ change: change2 }) {
   const name = change2.name || change2.object;
@@ -2682,21 +2682,21 @@ function Subject({ change: change2 }) {
 var Tabs = ({ label, base, tabs, current }) => a3("nav", { class: "tabs", "aria-label": label, children: tabs.map(([id, name], index) => a3("a", { href: index ? `${base}/${id}` : base, "aria-current": id === current ? "page" : void 0, children: name }, id)) });
 
 // src/ui/merge.ts
-var said2 = ({ options, kind, value = "" }, typed2 = value) => kind === "check" ? typed2 === "true" ? text.merge.on : text.merge.off : options?.find(([option]) => option === typed2)?.[1] ?? (typed2 || text.merge.nothing);
-function merging({ shown: shown3, read: read3, fields, send: send2 }) {
-  let base = shown3;
-  return async (_3, typed2) => {
+var displayValue = ({ options, kind, value = "" }, typed = value) => kind === "check" ? typed === "true" ? text.merge.on : text.merge.off : options?.find(([option]) => option === typed)?.[1] ?? (typed || text.merge.nothing);
+function saveWithMerge({ shown: shown2, read: read3, fields, send: send2 }) {
+  let base = shown2;
+  return async (_3, typed) => {
     for (; ; ) {
       try {
-        return void await send2(base, filled(fields(base), typed2));
+        return void await send2(base, filled(fields(base), typed));
       } catch (error) {
-        if (!(error instanceof Refusal) || error.reason !== "ETAG_MISMATCH") throw error;
+        if (!(error instanceof ApiError) || error.reason !== "ETAG_MISMATCH") throw error;
       }
       const now2 = await read3();
       const before = new Map(fields(base).map(({ name, value = "" }) => [name, value]));
-      const both = fields(now2).filter(({ name, value = "" }) => name in typed2 && value !== before.get(name) && value !== typed2[name]);
+      const conflicts = fields(now2).filter(({ name, value = "" }) => name in typed && value !== before.get(name) && value !== typed[name]);
       base = now2;
-      if (both.length) throw new Error([...both.map((field) => text.merge.both(field.label, said2(field), said2(field, typed2[field.name]))), text.merge.again].join(" "));
+      if (conflicts.length) throw new Error([...conflicts.map((field) => text.merge.both(field.label, displayValue(field), displayValue(field, typed[field.name]))), text.merge.again].join(" "));
     }
   };
 }
@@ -2704,13 +2704,13 @@ function merging({ shown: shown3, read: read3, fields, send: send2 }) {
 // src/act/disk.tsx
 var t6 = text.volumes;
 var s3 = text.snapshots;
-var asked = (kind, name = "") => text.vmActs.asked(text.kinds[kind] ?? kind, name);
-var path = ({ project, name }) => to`/v1/projects/${project}/volumes/${name}`;
-var snapshots = ({ project, name }) => to`/v1/projects/${project}/vms/${name}/snapshots`;
+var accepted = (kind, name = "") => text.vmActions.asked(text.kinds[kind] ?? kind, name);
+var path = ({ project, name }) => urlPath`/v1/projects/${project}/volumes/${name}`;
+var snapshots = ({ project, name }) => urlPath`/v1/projects/${project}/vms/${name}/snapshots`;
 function createVolume(projects, pools) {
   openDialog(
     a3(
-      Act,
+      ActionDialog,
       {
         title: t6.add,
         verb: t6.add,
@@ -2722,7 +2722,7 @@ function createVolume(projects, pools) {
           { name: "deleteWithVm", label: t6.deleteWithVm, kind: "check" }
         ],
         command: (v3) => novacron("volume create", [v3.name], { project: inProject(v3.project), size: v3.size, pool: v3.pool, "delete-with-vm": v3.deleteWithVm === "true" }),
-        run: (v3) => change("POST", to`/v1/projects/${v3.project}/volumes`, { name: v3.name, sizeMib: toMib(v3.size ?? ""), pool: v3.pool, deleteWithVm: v3.deleteWithVm === "true" }),
+        run: (v3) => change("POST", urlPath`/v1/projects/${v3.project}/volumes`, { name: v3.name, sizeMib: toMib(v3.size ?? ""), pool: v3.pool, deleteWithVm: v3.deleteWithVm === "true" }),
         children: a3("p", { children: t6.what })
       }
     )
@@ -2733,7 +2733,7 @@ function attach(volumes, vms3) {
   const project = volumes[0]?.project;
   openDialog(
     a3(
-      Act,
+      ActionDialog,
       {
         title: volumes.length === 1 ? t6.attachTitle(volume) : t6.attachTo(vm),
         verb: t6.attach,
@@ -2742,7 +2742,7 @@ function attach(volumes, vms3) {
           { name: "vm", label: "VM", kind: "select", options: vms3.map(({ name = "" }) => [name, name]), value: vm }
         ],
         command: ({ vm: vm2, volume: volume2 }) => novacron("vm attach", [vm2, volume2], { project: inProject(project) }),
-        run: async ({ vm: vm2, volume: volume2 }) => say(asked("attach", volume2), (await change("POST", to`/v1/projects/${project}/volumes/${volume2}` + ":attach", { vm: vm2 })).operation),
+        run: async ({ vm: vm2, volume: volume2 }) => showNotice(accepted("attach", volume2), (await change("POST", urlPath`/v1/projects/${project}/volumes/${volume2}` + ":attach", { vm: vm2 })).operation),
         children: a3("p", { children: t6.attachEffect })
       }
     )
@@ -2752,12 +2752,12 @@ function detach(volume) {
   const { name = "", vm, project } = volume;
   openDialog(
     a3(
-      Act,
+      ActionDialog,
       {
         title: t6.detachTitle(name),
         verb: t6.detach,
         command: () => novacron("vm detach", [vm, name], { project: inProject(project) }),
-        run: async () => say(asked("detach", name), (await change("POST", `${path(volume)}:detach`)).operation),
+        run: async () => showNotice(accepted("detach", name), (await change("POST", `${path(volume)}:detach`)).operation),
         children: a3("p", { children: t6.detachEffect })
       }
     )
@@ -2765,17 +2765,17 @@ function detach(volume) {
 }
 function grow(volume) {
   const { name = "", project } = volume;
-  const fields = ({ sizeMib }) => [{ name: "size", label: t6.size, kind: "size", required: true, value: typed(sizeMib), path: "sizeMib" }];
+  const fields = ({ sizeMib }) => [{ name: "size", label: t6.size, kind: "size", required: true, value: sizeInput(sizeMib), path: "sizeMib" }];
   const read3 = () => get(path(volume));
   openDialog(
     a3(
-      Act,
+      ActionDialog,
       {
         title: t6.growTitle(name),
         verb: t6.grow,
         fields: fields(volume),
         command: ({ size }) => novacron("volume resize", [name, size], { project: inProject(project) }),
-        run: merging({ shown: volume, read: read3, fields, send: ({ etag }, { size = "" }) => change("PATCH", path(volume), { sizeMib: toMib(size), etag }) }),
+        run: saveWithMerge({ shown: volume, read: read3, fields, send: ({ etag }, { size = "" }) => change("PATCH", path(volume), { sizeMib: toMib(size), etag }) }),
         children: a3("p", { children: t6.growHint })
       }
     )
@@ -2784,23 +2784,23 @@ function grow(volume) {
 function deleteVolume(volume) {
   const { name = "", project, sizeMib } = volume;
   openDialog(
-    a3(Act, { title: t6.deleteTitle(name), verb: text.form.delete, danger: true, confirm: name, command: () => novacron("volume delete", [name], { project: inProject(project) }), run: () => change("DELETE", path(volume)), children: a3("p", { children: t6.deleteEffect(mib(sizeMib)) }) })
+    a3(ActionDialog, { title: t6.deleteTitle(name), verb: text.form.delete, danger: true, confirm: name, command: () => novacron("volume delete", [name], { project: inProject(project) }), run: () => change("DELETE", path(volume)), children: a3("p", { children: t6.deleteEffect(mib(sizeMib)) }) })
   );
 }
-var usualName = () => (/* @__PURE__ */ new Date()).toISOString().slice(0, 16).replace(/[T:]/g, "-");
+var defaultName = () => (/* @__PURE__ */ new Date()).toISOString().slice(0, 16).replace(/[T:]/g, "-");
 function takeSnapshot(vm) {
   openDialog(
     a3(
-      Act,
+      ActionDialog,
       {
         title: s3.takeTitle(vm.name),
         verb: s3.take,
         fields: [
-          { name: "name", label: text.columns.name, required: true, value: usualName() },
+          { name: "name", label: text.columns.name, required: true, value: defaultName() },
           { name: "mustFreeze", label: s3.mustFreeze, hint: s3.mustFreezeHint, kind: "check" }
         ],
         command: ({ name, mustFreeze }) => novacron("snapshot create", [vm.name, name], { project: inProject(vm.project), "must-freeze": mustFreeze === "true" }),
-        run: async ({ name, mustFreeze }) => say(asked("snapshot", vm.name), (await change("POST", snapshots(vm), { name, mustFreeze: mustFreeze === "true" })).operation),
+        run: async ({ name, mustFreeze }) => showNotice(accepted("snapshot", vm.name), (await change("POST", snapshots(vm), { name, mustFreeze: mustFreeze === "true" })).operation),
         children: a3("p", { children: s3.takeEffect })
       }
     )
@@ -2809,14 +2809,14 @@ function takeSnapshot(vm) {
 function rollBack({ vm = "", name = "", project = "", skippedVolumes = [] }) {
   openDialog(
     a3(
-      Act,
+      ActionDialog,
       {
         title: s3.rollBackTitle(vm, name),
         verb: s3.rollBack,
         danger: true,
         confirm: vm,
         command: () => novacron("vm rollback", [vm, name], { project: inProject(project) }),
-        run: async () => say(asked("rollback", vm), (await change("POST", `${snapshots({ project, name: vm })}${to`/${name}`}:rollBack`)).operation),
+        run: async () => showNotice(accepted("rollback", vm), (await change("POST", `${snapshots({ project, name: vm })}${urlPath`/${name}`}:rollBack`)).operation),
         children: [
           a3("p", { children: s3.rollBackEffect }),
           skippedVolumes.map((volume) => a3("p", { children: a3("strong", { children: s3.rollBackSkips(volume.name ?? "", volume.message ?? "") }) }, volume.name))
@@ -2828,13 +2828,13 @@ function rollBack({ vm = "", name = "", project = "", skippedVolumes = [] }) {
 function deleteSnapshot({ vm = "", name = "", project = "" }) {
   openDialog(
     a3(
-      Act,
+      ActionDialog,
       {
         title: s3.deleteTitle(name),
         verb: text.form.delete,
         danger: true,
         command: () => novacron("snapshot delete", [vm, name], { project: inProject(project) }),
-        run: () => change("DELETE", `${snapshots({ project, name: vm })}${to`/${name}`}`),
+        run: () => change("DELETE", `${snapshots({ project, name: vm })}${urlPath`/${name}`}`),
         children: a3("p", { children: s3.deleteEffect })
       }
     )
@@ -2847,27 +2847,27 @@ function load(host) {
   return Math.max(share2(host.usedCpuMillicores, host.cpuMillicores), share2(host.usedMemoryMib, host.memoryMib));
 }
 var isZone = (host) => !Number(host.cpuMillicores ?? 0) && host.status !== "lost";
-var unproven = ({ status, ended: ended2 }) => status === "lost" && ended2 !== "agent" && ended2 !== "person";
+var isUnfenced = ({ status, ended }) => status === "lost" && ended !== "agent" && ended !== "person";
 function hostState(host) {
   if (host.status !== "ready") return host.status ?? "";
   if (Number(host.awayMs ?? 0)) return "away";
   return host.schedule === "open" || !host.schedule ? "ready" : host.schedule;
 }
 
-// src/ui/verdicts.tsx
-var t7 = text.verdicts;
+// src/ui/candidates.tsx
+var t7 = text.candidates;
 var zonesOf = (hosts2) => new Set(hosts2.filter(isZone).map(({ name }) => name));
-function useVerdicts(all, rents) {
+function useCandidates(all, rents) {
   const zones = zonesOf(useRows(hosts));
   return all.filter(({ host, here }) => rents || here || !zones.has(host));
 }
-function plainly(reason2, host) {
+function explainReason(reason, host) {
   const [cpus, all] = [Number(host?.cpuMillicores ?? 0), Number(host?.memoryMib ?? 0)];
-  if (reason2 === "without enough cpu" && cpus) return t7.cpus(decimal((cpus - Number(host?.usedCpuMillicores ?? 0)) / 1e3), decimal(cpus / 1e3));
-  if (reason2 === "without enough memory" && all) return t7.memory(mib(all - Number(host?.usedMemoryMib ?? 0)), mib(all));
-  return reason2;
+  if (reason === "without enough cpu" && cpus) return t7.cpus(decimal((cpus - Number(host?.usedCpuMillicores ?? 0)) / 1e3), decimal(cpus / 1e3));
+  if (reason === "without enough memory" && all) return t7.memory(mib(all - Number(host?.usedMemoryMib ?? 0)), mib(all));
+  return reason;
 }
-function Verdicts({ hosts: hosts2, chosen }) {
+function Candidates({ hosts: hosts2, chosen }) {
   const zones = zonesOf(useRows(hosts));
   if (!hosts2.length) return null;
   return a3("table", { class: "plain verdicts", children: [
@@ -2877,15 +2877,15 @@ function Verdicts({ hosts: hosts2, chosen }) {
       a3("th", { children: t7.verdict })
     ] }) }),
     a3("tbody", { children: hosts2.map((row) => a3("tr", { class: row.here || row.host === chosen ? "chosen" : "", children: [
-      a3("td", { children: a3("a", { href: to`/hosts/${row.host}`, children: row.host }) }),
+      a3("td", { children: a3("a", { href: urlPath`/hosts/${row.host}`, children: row.host }) }),
       a3("td", { children: !zones.has(row.host) && a3("span", { class: "full-of", children: [
         a3(Bar, { share: 1 - (row.freePpm ?? 0) / 1e6 }),
         a3("span", { children: percent(1e6 - (row.freePpm ?? 0), 1e6) })
       ] }) }),
       a3("td", { children: [
-        a3(Sign, { state: row.here || row.host === chosen ? "done" : row.fits ? "ready" : "revoked" }),
+        a3(StateIcon, { state: row.here || row.host === chosen ? "done" : row.fits ? "ready" : "revoked" }),
         " ",
-        row.here ? t7.here : row.host === chosen ? t7.chosen : row.fits ? t7.fits : said(row.reasons?.map((reason2) => plainly(reason2, hostNamed(row.host))).join("; ")),
+        row.here ? t7.here : row.host === chosen ? t7.chosen : row.fits ? t7.fits : formatMessage(row.reasons?.map((reason) => explainReason(reason, hostNamed(row.host))).join("; ")),
         row.rental && a3("small", { children: [
           " ",
           t7.rent(row.rental.machine ?? "", perHour(row.rental.priceMicrosPerHour), perMonth(row.rental.priceMicrosPerHour))
@@ -2907,60 +2907,60 @@ function groupBy(rows, by) {
 }
 
 // src/pages/overview/problems.ts
-var SILENT_MS = 1e4;
+var UNREACHABLE_MS = 1e4;
 var PENDING_MS = 1e4;
 var t8 = text.problems;
 var list2 = (address) => [t8.show, address];
-function silentNodes(cluster2) {
-  if (!cluster2?.fromLeader) return missing(cluster2?.nodes).map(({ node }) => node);
+function unreachableNodes(cluster2) {
+  if (!cluster2?.fromLeader) return unreachableSince(cluster2?.nodes).map(({ node }) => node);
   const follows = ({ role }) => role === "voter" || role === "learner";
-  return (cluster2.nodes ?? []).filter((node) => follows(node) && !(Number(node.silentMs ?? Infinity) <= SILENT_MS));
+  return (cluster2.nodes ?? []).filter((node) => follows(node) && !(Number(node.silentMs ?? Infinity) <= UNREACHABLE_MS));
 }
-function problems(seen2) {
-  const stuck = seen2.operations.filter(({ status }) => status === "stuck");
-  const guests = vmProblems(seen2.vms, stuck);
-  const told2 = new Set(guests.flatMap((problem2) => problem2.stuck ?? []));
-  const others = operationProblems(stuck.filter((operation) => !told2.has(operation)));
-  const found = [...nodeProblems(seen2), ...hostProblems(seen2), ...guests, ...others, ...providerProblems(seen2.providers)];
-  const broken = new Set(seen2.vms.filter(({ phase = "" }) => BROKEN.includes(phase)).map((vm) => nameOf(vm.project, vm.name)));
-  const rest = seen2.alerts.filter((alert) => waiting(alert) && !explained(alert, seen2, broken));
+function problems(state) {
+  const stuck = state.operations.filter(({ status }) => status === "stuck");
+  const guests = vmProblems(state.vms, stuck);
+  const covered = new Set(guests.flatMap((problem) => problem.stuck ?? []));
+  const others = operationProblems(stuck.filter((operation) => !covered.has(operation)));
+  const found = [...nodeProblems(state), ...hostProblems(state), ...guests, ...others, ...providerProblems(state.providers)];
+  const broken = new Set(state.vms.filter(({ phase = "" }) => BROKEN.includes(phase)).map((vm) => nameOf(vm.project, vm.name)));
+  const rest = state.alerts.filter((alert) => needsAttention(alert) && !isCovered(alert, state, broken));
   return [...found, ...alertProblems(rest)].sort((a4, b) => rank(a4) - rank(b));
 }
 var nameOf = (project = "", vm = "") => `${project}/${vm}`;
 var rank = ({ level }) => level === "critical" ? 0 : 1;
 function nodeProblems({ cluster: cluster2, hosts: hosts2, vms: vms3 }) {
-  const gone = silentNodes(cluster2);
-  const last = cluster2?.fromLeader && !cluster2.losable && (cluster2.nodes?.length ?? 0) >= 3;
-  const found = gone.map((node) => {
+  const unreachable2 = unreachableNodes(cluster2);
+  const noTolerance = cluster2?.fromLeader && !cluster2.losable && (cluster2.nodes?.length ?? 0) >= 3;
+  const found = unreachable2.map((node) => {
     const own = hosts2.filter((host) => host.node === node.name && host.status === "lost");
     const only = own.length === 1 ? own[0] : void 0;
     return {
       id: `node ${node.name}`,
       level: "critical",
       title: t8.node(node.name ?? ""),
-      advice: t8.nodeAdvice(own.length, on(vms3, own), Boolean(last)),
+      advice: t8.nodeAdvice(own.length, countVmsOn(vms3, own), Boolean(noTolerance)),
       link: own.length ? list2(`/hosts?q=${encodeURIComponent(`node:${node.name}`)}`) : list2("/settings/nodes"),
-      confirm: only && unproven(only) ? only : void 0
+      confirm: only && isUnfenced(only) ? only : void 0
     };
   });
   if (cluster2 && !cluster2.leader) found.push({ id: "leader", level: "critical", title: t8.leaderless, advice: t8.leaderlessAdvice, link: list2("/settings/nodes") });
-  else if (last && !gone.length) found.push({ id: "quorum", level: "critical", title: t8.quorum, advice: t8.quorumAdvice, link: list2("/settings/nodes") });
+  else if (noTolerance && !unreachable2.length) found.push({ id: "quorum", level: "critical", title: t8.quorum, advice: t8.quorumAdvice, link: list2("/settings/nodes") });
   return found;
 }
-var on = (vms3, hosts2) => {
+var countVmsOn = (vms3, hosts2) => {
   const names = new Set(hosts2.map(({ name }) => name));
   return vms3.filter(({ host }) => names.has(host)).length;
 };
 function hostProblems({ cluster: cluster2, hosts: hosts2, vms: vms3 }) {
-  const gone = new Set(silentNodes(cluster2).map(({ name }) => name));
-  const lost = hosts2.filter(({ status, node, driver }) => status === "lost" && !gone.has(node) && driver);
+  const unreachable2 = new Set(unreachableNodes(cluster2).map(({ name }) => name));
+  const lost = hosts2.filter(({ status, node, driver }) => status === "lost" && !unreachable2.has(node) && driver);
   return lost.map((host) => ({
     id: `host ${host.id}`,
     level: "critical",
     title: t8.host(host.name ?? ""),
-    advice: unproven(host) ? t8.hostAdvice(on(vms3, [host])) : t8.hostEnded(on(vms3, [host])),
-    link: [t8.open, to`/hosts/${host.name}`],
-    confirm: unproven(host) ? host : void 0
+    advice: isUnfenced(host) ? t8.hostAdvice(countVmsOn(vms3, [host])) : t8.hostEnded(countVmsOn(vms3, [host])),
+    link: [t8.open, urlPath`/hosts/${host.name}`],
+    confirm: isUnfenced(host) ? host : void 0
   }));
 }
 function vmProblems(vms3, stuck) {
@@ -2972,12 +2972,12 @@ function vmProblems(vms3, stuck) {
 }
 function grouped(vms3, phase, stuck) {
   const operations2 = new Map(stuck.map((operation) => [nameOf(operation.project, operation.vm), operation]));
-  return [...groupBy(vms3, ({ message = "" }) => message)].map(([reason2, same]) => ({
-    id: `${phase} ${reason2}`,
+  return [...groupBy(vms3, ({ message = "" }) => message)].map(([reason, same]) => ({
+    id: `${phase} ${reason}`,
     level: phase === "failed" ? "critical" : "warning",
     title: t8[phase](same.length, same[0]?.name ?? ""),
-    advice: reason2 || t8.noReason,
-    link: same.length === 1 ? [t8.why, to`/vms/${same[0]?.project}/${same[0]?.name}/placement`] : list2(`/vms?q=state:${phase}`),
+    advice: reason || t8.noReason,
+    link: same.length === 1 ? [t8.why, urlPath`/vms/${same[0]?.project}/${same[0]?.name}/placement`] : list2(`/vms?q=state:${phase}`),
     stuck: same.flatMap(({ project, name }) => operations2.get(nameOf(project, name)) ?? [])
   }));
 }
@@ -2987,7 +2987,7 @@ function operationProblems(stuck) {
     level: "critical",
     title: t8.stuck(text.kinds[operation.kind ?? ""] ?? "", operation.vm || operation.host || ""),
     advice: operation.message || t8.noReason,
-    link: [t8.open, to`/operations/${operation.id}`],
+    link: [t8.open, urlPath`/operations/${operation.id}`],
     stuck: [operation]
   }));
 }
@@ -2997,19 +2997,19 @@ function providerProblems(providers) {
     level: "warning",
     title: t8.provider(provider.name ?? "", text.states[provider.status ?? ""] ?? ""),
     advice: provider.message ?? "",
-    link: [t8.open, to`/providers/${provider.name}`]
+    link: [t8.open, urlPath`/providers/${provider.name}`]
   }));
 }
 var CLUSTER_RULES = ["quorum-at-risk", "node-silent", "operation-stuck"];
 var BROKEN = ["pending", "failed", "unknown"];
-function explained({ of, name, project, rule = "" }, { hosts: hosts2, cluster: cluster2, providers }, broken) {
+function isCovered({ of, name, project, rule = "" }, { hosts: hosts2, cluster: cluster2, providers }, broken) {
   switch (of) {
     case "host":
       return hosts2.some((host) => host.name === name && host.status === "lost");
     case "vm":
       return broken.has(nameOf(project, name));
     case "node":
-      return silentNodes(cluster2).some((node) => node.name === name);
+      return unreachableNodes(cluster2).some((node) => node.name === name);
     case "provider":
       return providers.some((provider) => provider.name === name && provider.status !== "ready");
     default:
@@ -3038,23 +3038,23 @@ export {
   Cell,
   useSources,
   useCell,
-  Refusal,
+  ApiError,
   get,
   change,
-  question,
+  post,
   send,
   session,
-  ended,
-  spent,
+  sessionEnded,
+  codeRejected,
   signIn,
   issuers,
-  turnedAway,
-  leaveFor,
-  lookAgain,
+  signInError,
+  redirectToIssuer,
+  recheckSession,
   signOut,
-  begin,
-  may,
-  priceIn,
+  initSession,
+  hasRole,
+  setPriceCurrency,
   count,
   decimal,
   percent,
@@ -3062,12 +3062,12 @@ export {
   mib,
   perHour,
   perMonth,
-  typed,
+  sizeInput,
   toMib,
-  trust,
+  freshness,
   cluster,
   asOf,
-  missing,
+  unreachableSince,
   useRows,
   alertId,
   vms,
@@ -3076,10 +3076,10 @@ export {
   alerts,
   hostNamed,
   start,
-  useFullHosts,
-  place,
-  to,
-  go,
+  useHostsWithAllocation,
+  route,
+  urlPath,
+  navigate,
   setQuery,
   useQuery,
   followLinks,
@@ -3088,21 +3088,21 @@ export {
   n2 as n,
   text,
   notice,
-  say,
+  showNotice,
   a3 as a,
   now,
-  exactly,
+  showExactTimes,
   ago,
   clockTime,
   Time,
-  span,
-  typedTime,
+  formatDuration,
+  durationInput,
   toMs,
-  wrong,
-  allRight,
+  validationError,
+  allValid,
   novacron,
   inProject,
-  everywhere2 as everywhere,
+  allProjects,
   Command,
   openDialog,
   closeDialog,
@@ -3110,51 +3110,51 @@ export {
   Dialog,
   filled,
   useDraft,
-  said,
+  formatMessage,
   Field,
   Groups,
-  problem,
+  errorMessage,
   fieldError,
-  absent,
-  useAsked,
+  placeholderText,
+  useFetch,
   age,
-  useObstacle,
+  useBlocker,
   Outdated,
-  Deeds,
-  Act,
+  ActionGroup,
+  ActionDialog,
   Facts,
   Labels,
-  wanting,
+  problemCount,
   Heading,
   Meter,
   Bar,
-  look,
-  Sign,
+  appearance,
+  StateIcon,
   State,
   Table,
   Filter,
   Choices,
   load,
   isZone,
-  unproven,
+  isUnfenced,
   hostState,
   terms,
   selector,
   parse,
-  passes,
+  matchesFilter,
   toggle,
   acknowledge,
   silence,
   alertState,
   groups,
   toSpec,
-  useVerdicts,
-  Verdicts,
+  useCandidates,
+  Candidates,
   Events,
-  merging,
+  saveWithMerge,
   Tabs,
   groupBy,
-  silentNodes,
+  unreachableNodes,
   problems,
   createVolume,
   attach,

@@ -1,8 +1,10 @@
 import {
   $,
   A,
-  Act,
+  ActionDialog,
+  ApiError,
   Bar,
+  Candidates,
   Choices,
   Command,
   Dialog,
@@ -14,21 +16,19 @@ import {
   Heading,
   Labels,
   Meter,
-  Refusal,
-  Sign,
   State,
+  StateIcon,
   Table,
   Tabs,
   Time,
-  Verdicts,
   _,
   a,
-  absent,
   acknowledge,
   alertId,
   alertState,
   alerts,
-  allRight,
+  allProjects,
+  allValid,
   attach,
   bytes,
   change,
@@ -38,57 +38,57 @@ import {
   createVolume,
   deleteVolume,
   detach,
-  everywhere,
+  durationInput,
+  errorMessage,
   fieldError,
   filled,
+  formatDuration,
+  formatMessage,
   fromLines,
   get,
-  go,
   groups,
   grow,
+  hasRole,
   hosts,
   inProject,
   j,
-  may,
-  merging,
+  matchesFilter,
   mib,
   n,
+  navigate,
   novacron,
   openDialog,
   parse,
-  passes,
   perHour,
   perMonth,
   percent,
-  priceIn,
-  problem,
-  question,
+  placeholderText,
+  post,
   s,
-  said,
-  say,
+  saveWithMerge,
   selector,
   session,
+  setPriceCurrency,
   setQuery,
+  showNotice,
   silence,
-  silentNodes,
-  span,
+  sizeInput,
   text,
-  to,
   toLines,
   toMib,
   toMs,
   toSpec,
-  typed,
-  typedTime,
-  useAsked,
+  unreachableNodes,
+  urlPath,
+  useBlocker,
+  useCandidates,
   useCell,
   useDraft,
-  useObstacle,
+  useFetch,
   useQuery,
   useRows,
-  useVerdicts,
+  validationError,
   vms,
-  wrong,
   y
 } from "./chunk.js";
 
@@ -119,8 +119,8 @@ var own = {
     used: "In use",
     free: "Free",
     size: "Size",
-    booked: "Allocated",
-    bookedHint: "The size of all disks. They take only what was written to them.",
+    allocated: "Allocated",
+    allocatedHint: "The size of all disks. They take only what was written to them.",
     reached: "Reached by",
     hosts: (count2) => count2 === 1 ? "1 host:" : `${n(count2)} hosts:`,
     none: "No pools. They are named in the nodes' configuration."
@@ -139,8 +139,8 @@ var own = {
     downtime: "Downtime, ms",
     downtimeHint: "The longest pause of the guest at the end; empty for 300.",
     connections: "Parallel connections",
-    whenSilent: "If the guest shows no sign of life afterwards",
-    silents: [["stay", "Leave it on the new host"], ["return", "Migrate it back"]],
+    whenUnresponsive: "If the guest shows no sign of life afterwards",
+    unresponsiveOptions: [["stay", "Leave it on the new host"], ["return", "Migrate it back"]],
     neverSlowDown: "Never slow the guest down",
     delete: (name) => `Delete the policy ${name}?`,
     deleteEffect: "Migrations that were requested under it still follow it."
@@ -153,7 +153,7 @@ var own = {
     noLimit: (used2) => `${used2}, no limit`,
     limits: "Change limits",
     limitsTitle: (name) => `What ${name} may use`,
-    emptyHint: "Empty fields have no limit. A limit below what is used ends nothing.",
+    emptyHint: "Empty fields have no limit. A limit below the current usage stops nothing.",
     offers: "May use",
     offersHint: "What its own credentials may choose, besides nat and the disks of hosts.",
     isolated: "Cut off from other projects on nat",
@@ -179,12 +179,12 @@ var own = {
     whole: "whole cluster",
     expires: "Expires",
     never: "never",
-    made: (name) => `The credential ${name}`,
-    madeHint: (address2) => `Copy it now: the cluster keeps only a hash and cannot show it again. Its user signs in at ${address2} with it, or runs “novacron context add NAME FILE” with the file.`,
+    created: (name) => `The credential ${name}`,
+    createdHint: (address2) => `Copy it now: the cluster keeps only a hash and cannot show it again. Its user signs in at ${address2} with it, or runs “novacron context add NAME FILE” with the file.`,
     own: "Your credential",
     revoke: "Revoke",
     revokeTitle: (name) => `Revoke ${name}?`,
-    revokeEffect: "Whoever uses it is shut out within seconds. This cannot be undone.",
+    revokeEffect: "Its users lose access within seconds. This cannot be undone.",
     adminsOnly: "Only admins see this.",
     tokens: "Join tokens",
     noTokens: "No join tokens.",
@@ -192,7 +192,7 @@ var own = {
     node: "Node",
     nodeHint: "The name that the new node must have; empty for any.",
     minutes: "Valid for, minutes",
-    tokenMade: "Run this on the new machine",
+    tokenCreated: "Run this on the new machine",
     tokenHint: "NovaCron must be installed there. The token works once and is not shown again."
   },
   providers: {
@@ -222,7 +222,7 @@ var own = {
     priceMax: "Price an hour, at most",
     change: "Change",
     changeTitle: (name) => `Change ${name}`,
-    changeEffect: "A limit below what is rented ends nothing: it keeps more from being rented.",
+    changeEffect: "A limit below the current usage stops nothing: it keeps more from being rented.",
     adjust: "Adjust prices",
     adjustTitle: (name) => `List prices of ${name}`,
     percent: "Added to list prices, percent",
@@ -285,9 +285,9 @@ var own = {
     address: "API address",
     version: "Version",
     silent: (time) => `unreachable for ${time}`,
-    losable: (count2) => count2 === 1 ? "1 more node may fail without stopping changes." : count2 ? `${n(count2)} more nodes may fail without stopping changes.` : "If one more voter fails, nothing can be changed.",
+    tolerance: (count2) => count2 === 1 ? "1 more node may fail without stopping changes." : count2 ? `${n(count2)} more nodes may fail without stopping changes.` : "If one more voter fails, nothing can be changed.",
     leaderless: "There is no leader, so it is not known which nodes keep up.",
-    notTakenUp: (node, host, why) => `${node} does not drive its host ${host}: ${why}`,
+    undrivenHost: (node, host, reason) => `${node} does not drive its host ${host}: ${reason}`,
     lead: "Make leader",
     leadTitle: (name) => `Make ${name} the leader?`,
     leadEffect: "Changes wait for a moment. VMs do not notice.",
@@ -305,7 +305,7 @@ var own = {
     create: "Create key",
     createEffect: "Needed once, before the first secret.",
     rotate: "Replace key",
-    rotateEffect: "All secrets are encrypted anew. Backups from before still need the old recovery key.",
+    rotateEffect: "All secrets are re-encrypted. Older backups still need the old recovery key.",
     unlock: "Unlock secrets",
     unlockEffect: "The cluster was restored from a backup. The recovery key makes its secrets usable.",
     recovery: "Recovery key",
@@ -336,11 +336,11 @@ function address() {
   return /^(127\.|localhost$)/.test(location.hostname) && node ? `https://${node}/` : `${location.origin}/`;
 }
 function NewCredential({ project: first }) {
-  const { value } = useAsked("/v1/projects?page.pageSize=1000");
+  const { value } = useFetch("/v1/projects?page.pageSize=1000");
   const projects = (value?.projects ?? []).map(({ name = "" }) => [name, name]);
   const own2 = session.get()?.project;
   return a(
-    Act,
+    ActionDialog,
     {
       title: t.add,
       verb: t.add,
@@ -352,9 +352,9 @@ function NewCredential({ project: first }) {
       ],
       command: ({ name, role, project, days }) => novacron("credential create", [name], { role, project, ttl: `${days || 90}d`, "access-out": `${name || "NAME"}.json` }),
       run: async ({ name, role, project, days }) => {
-        const made = await change("POST", "/v1/credentials", { name, role, project, ttlSeconds: Number(days || 90) * DAY });
-        const content = await accessFile(made.bearer, project).catch(() => "");
-        return a(Secret, { title: t.made(name ?? ""), hint: t.madeHint(address()), secret: made.bearer ?? "", file: content ? { name: `${name}.json`, content } : void 0 });
+        const created = await change("POST", "/v1/credentials", { name, role, project, ttlSeconds: Number(days || 90) * DAY });
+        const content = await accessFile(created.bearer, project).catch(() => "");
+        return a(Secret, { title: t.created(name ?? ""), hint: t.createdHint(address()), secret: created.bearer ?? "", file: content ? { name: `${name}.json`, content } : void 0 });
       }
     }
   );
@@ -363,14 +363,14 @@ var createCredential = (project = "") => openDialog(a(NewCredential, { project }
 function revoke({ name = "", id, project }) {
   openDialog(
     a(
-      Act,
+      ActionDialog,
       {
         title: t.revokeTitle(name),
         verb: t.revoke,
         danger: true,
         confirm: name,
         command: () => novacron("credential revoke", [name], { project }),
-        run: () => change("POST", to`/v1/credentials/${id}` + ":revoke"),
+        run: () => change("POST", urlPath`/v1/credentials/${id}` + ":revoke"),
         children: a("p", { children: t.revokeEffect })
       }
     )
@@ -378,24 +378,24 @@ function revoke({ name = "", id, project }) {
 }
 var state = ({ revoked, expiresAt }) => revoked ? "revoked" : expiresAt && Date.parse(expiresAt) < Date.now() ? "expired" : "valid";
 var COLUMNS = [
-  { id: "name", name: text2.columns.name, share: 1.5, by: ({ name = "" }) => name, cell: ({ name }) => name },
-  { id: "state", name: text2.columns.state, by: state, cell: (row) => a(State, { state: state(row) }) },
-  { id: "role", name: t.role, by: ({ role = "" }) => role, cell: ({ role }) => role },
-  { id: "project", name: text2.columns.project, share: 1.2, wide: true, by: ({ project = "" }) => project, cell: ({ project }) => project || t.whole },
-  { id: "expires", name: t.expires, wide: true, by: ({ expiresAt = "" }) => expiresAt, cell: ({ expiresAt }) => expiresAt ? a(Time, { at: expiresAt }) : t.never },
+  { id: "name", name: text2.columns.name, share: 1.5, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
+  { id: "state", name: text2.columns.state, sortKey: state, cell: (row) => a(State, { state: state(row) }) },
+  { id: "role", name: t.role, sortKey: ({ role = "" }) => role, cell: ({ role }) => role },
+  { id: "project", name: text2.columns.project, share: 1.2, wide: true, sortKey: ({ project = "" }) => project, cell: ({ project }) => project || t.whole },
+  { id: "expires", name: t.expires, wide: true, sortKey: ({ expiresAt = "" }) => expiresAt, cell: ({ expiresAt }) => expiresAt ? a(Time, { at: expiresAt }) : t.never },
   {
     id: "actions",
     name: text2.operations.actions,
     cell: (row) => state(row) === "valid" && a("button", { type: "button", class: "small danger-text", onClick: () => revoke(row), children: t.revoke })
   }
 ];
-var CredentialTable = ({ rows }) => a(Table, { minor: true, name: t.credentials, columns: COLUMNS, rows, id: ({ id = "" }) => id, order: "name", empty: a("p", { children: t.none }) });
+var CredentialTable = ({ rows }) => a(Table, { secondary: true, name: t.credentials, columns: COLUMNS, rows, id: ({ id = "" }) => id, order: "name", empty: a("p", { children: t.none }) });
 
 // src/pages/access/page.tsx
 var t2 = text2.access;
 function Access() {
-  const { value, error } = useAsked(may("admin") ? "/v1/credentials?page.pageSize=1000" : void 0, { kinds: ["credential"], tells: true });
-  if (!may("admin")) return a(Heading, { title: text2.pages.access ?? "", children: a(Own, {}) });
+  const { value, error } = useFetch(hasRole("admin") ? "/v1/credentials?page.pageSize=1000" : void 0, { kinds: ["credential"], showsError: true });
+  if (!hasRole("admin")) return a(Heading, { title: text2.pages.access ?? "", children: a(OwnCredential, {}) });
   return a($, { children: [
     a(
       Heading,
@@ -404,16 +404,16 @@ function Access() {
         actions: a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createCredential(), children: t2.add })
       }
     ),
-    error !== void 0 && a("p", { class: "wrong", children: problem(error) }),
+    error !== void 0 && a("p", { class: "wrong", children: errorMessage(error) }),
     a("section", { children: [
       a("h2", { children: t2.credentials }),
       a(CredentialTable, { rows: value?.credentials ?? [] }),
       a(Command, { line: novacron("credential list") })
     ] }),
-    may("admin", "cluster") && a(Tokens, {})
+    hasRole("admin", "cluster") && a(Tokens, {})
   ] });
 }
-function Own() {
+function OwnCredential() {
   const own2 = session.get();
   return a(
     Facts,
@@ -428,19 +428,19 @@ function Own() {
   );
 }
 var TOKENS = [
-  { id: "node", name: t2.node, by: ({ node = "" }) => node, cell: ({ node }) => node || text2.create.any },
-  { id: "state", name: text2.columns.state, by: ({ status = "" }) => status, cell: ({ status }) => a(State, { state: status }) },
-  { id: "expires", name: t2.expires, by: ({ expiresAt = "" }) => expiresAt, cell: ({ expiresAt }) => a(Time, { at: expiresAt }) },
+  { id: "node", name: t2.node, sortKey: ({ node = "" }) => node, cell: ({ node }) => node || text2.create.any },
+  { id: "state", name: text2.columns.state, sortKey: ({ status = "" }) => status, cell: ({ status }) => a(State, { state: status }) },
+  { id: "expires", name: t2.expires, sortKey: ({ expiresAt = "" }) => expiresAt, cell: ({ expiresAt }) => a(Time, { at: expiresAt }) },
   {
     id: "actions",
     name: text2.operations.actions,
-    cell: ({ id, status }) => status === "open" && a("button", { type: "button", class: "small", onClick: () => void change("DELETE", to`/v1/tokens/${id}`).then(void 0, (error) => say(error.message)), children: t2.revoke })
+    cell: ({ id, status }) => status === "open" && a("button", { type: "button", class: "small", onClick: () => void change("DELETE", urlPath`/v1/tokens/${id}`).then(void 0, (error) => showNotice(error.message)), children: t2.revoke })
   }
 ];
 function createToken() {
   openDialog(
     a(
-      Act,
+      ActionDialog,
       {
         title: t2.addToken,
         verb: t2.addToken,
@@ -450,21 +450,21 @@ function createToken() {
         ],
         command: ({ node, minutes }) => novacron("token create", [], { node, ttl: `${minutes || 15}m` }),
         run: async ({ node, minutes }) => {
-          const made = await change("POST", "/v1/tokens", { node, ttlSeconds: Number(minutes || 15) * 60 });
-          return a(Secret, { title: t2.tokenMade, hint: t2.tokenHint, secret: novacron("join", [made.token]), command: true });
+          const created = await change("POST", "/v1/tokens", { node, ttlSeconds: Number(minutes || 15) * 60 });
+          return a(Secret, { title: t2.tokenCreated, hint: t2.tokenHint, secret: novacron("join", [created.token]), command: true });
         }
       }
     )
   );
 }
 function Tokens() {
-  const tokens = useAsked("/v1/tokens?page.pageSize=1000", { kinds: ["token"] }).value?.tokens ?? [];
+  const tokens = useFetch("/v1/tokens?page.pageSize=1000", { kinds: ["token"] }).value?.tokens ?? [];
   return a("section", { children: [
     a("header", { children: [
       a("h2", { children: t2.tokens }),
       a("button", { type: "button", class: "small", onClick: createToken, children: t2.addToken })
     ] }),
-    a(Table, { minor: true, name: t2.tokens, columns: TOKENS, rows: tokens, id: ({ id = "" }) => id, order: "-expires", empty: a("p", { children: t2.noTokens }) })
+    a(Table, { secondary: true, name: t2.tokens, columns: TOKENS, rows: tokens, id: ({ id = "" }) => id, order: "-expires", empty: a("p", { children: t2.noTokens }) })
   ] });
 }
 
@@ -486,7 +486,7 @@ var fields = (rule) => [
 function setRule(rule = {}) {
   openDialog(
     a(
-      Act,
+      ActionDialog,
       {
         title: rule.name ? t3.changeRule(rule.name) : t3.newRule,
         verb: text.form.save,
@@ -500,7 +500,7 @@ function setRule(rule = {}) {
           severity: v.severity,
           summary: v.summary
         }),
-        run: (v) => change("PUT", to`/v1/alert-rules/${v.name}`, {
+        run: (v) => change("PUT", urlPath`/v1/alert-rules/${v.name}`, {
           rule: {
             signal: v.signal,
             test: v.test,
@@ -519,20 +519,20 @@ function setRule(rule = {}) {
 }
 function deleteRule({ name = "" }) {
   openDialog(
-    a(Act, { title: t3.deleteRule(name), verb: text.form.delete, danger: true, confirm: name, command: () => novacron("alert-rule delete", [name]), run: () => change("DELETE", to`/v1/alert-rules/${name}`), children: a("p", { children: t3.deleteRuleEffect }) })
+    a(ActionDialog, { title: t3.deleteRule(name), verb: text.form.delete, danger: true, confirm: name, command: () => novacron("alert-rule delete", [name]), run: () => change("DELETE", urlPath`/v1/alert-rules/${name}`), children: a("p", { children: t3.deleteRuleEffect }) })
   );
 }
-var deleteSilence = ({ name }) => void change("DELETE", to`/v1/silences/${name}`).then(() => say(t3.silenceEnded(name ?? "")), (error) => say(error.message));
+var deleteSilence = ({ name }) => void change("DELETE", urlPath`/v1/silences/${name}`).then(() => showNotice(t3.silenceEnded(name ?? "")), (error) => showNotice(error.message));
 
 // src/pages/alerts/page.tsx
 var t4 = text2.alerts;
 var c = text2.columns;
-function About({ alert }) {
+function AlertSubject({ alert }) {
   const { of: of2, name, project, severity } = alert;
-  const pages = { vm: to`/vms/${project}/${name}`, host: to`/hosts/${name}`, node: "/settings/nodes", provider: to`/providers/${name}` };
+  const pages = { vm: urlPath`/vms/${project}/${name}`, host: urlPath`/hosts/${name}`, node: "/settings/nodes", provider: urlPath`/providers/${name}` };
   const address2 = pages[of2 ?? ""];
   return a($, { children: [
-    a(Sign, { state: severity }),
+    a(StateIcon, { state: severity }),
     " ",
     a("span", { class: "unseen", children: text2.states[severity] }),
     address2 ? a("a", { href: address2, children: name }) : name,
@@ -541,15 +541,15 @@ function About({ alert }) {
 }
 var urgency = (alert) => `${alertState(alert)} ${alert.severity}`;
 var ALERTS = [
-  { id: "about", name: t4.about, share: 2.2, by: ({ name = "" }) => name, cell: (row) => a(About, { alert: row }) },
+  { id: "about", name: t4.about, share: 2.2, sortKey: ({ name = "" }) => name, cell: (row) => a(AlertSubject, { alert: row }) },
   { id: "summary", name: t4.summary, share: 3, cell: (row) => a("span", { class: "reason", title: row.summary, children: row.summary || row.rule }) },
-  { id: "state", name: c.state, share: 1.2, wide: true, by: urgency, cell: (row) => a(State, { state: alertState(row) }) },
-  { id: "since", name: t4.since, share: 0.9, wide: true, by: ({ beganAt = "" }) => beganAt, cell: ({ beganAt }) => a(Time, { at: beganAt }) },
+  { id: "state", name: c.state, share: 1.2, wide: true, sortKey: urgency, cell: (row) => a(State, { state: alertState(row) }) },
+  { id: "since", name: t4.since, share: 0.9, wide: true, sortKey: ({ beganAt = "" }) => beganAt, cell: ({ beganAt }) => a(Time, { at: beganAt }) },
   {
     id: "actions",
     name: text2.operations.actions,
     share: 1.5,
-    cell: (row) => row.state !== "resolved" && may("operator", "cluster") && a("span", { class: "actions", children: [
+    cell: (row) => row.state !== "resolved" && hasRole("operator", "cluster") && a("span", { class: "actions", children: [
       !row.acknowledgedBy && row.state === "firing" && a("button", { type: "button", class: "small", onClick: () => acknowledge(row), children: t4.acknowledge }),
       !row.silence && a("button", { type: "button", class: "small wide", onClick: () => silence(row), children: t4.silence })
     ] })
@@ -560,16 +560,16 @@ function Alerts() {
   const all = useRows(alerts);
   const parts = parse(useQuery("q"));
   const rows = all.filter(
-    (row) => passes(parts, { words: [row.rule, row.name, row.summary, row.project, text2.states[alertState(row)] ?? alertState(row), row.severity].join(" ").toLowerCase(), fields: { state: alertState(row), severity: row.severity, rule: row.rule } })
+    (row) => matchesFilter(parts, { words: [row.rule, row.name, row.summary, row.project, text2.states[alertState(row)] ?? alertState(row), row.severity].join(" ").toLowerCase(), fields: { state: alertState(row), severity: row.severity, rule: row.rule } })
   );
   const selected = selector(parts, NAMES, all, rows);
-  const whole = !session.get()?.project;
+  const clusterWide = !session.get()?.project;
   return a($, { children: [
     a(
       Heading,
       {
         title: text2.pages.alerts ?? "",
-        actions: may("operator", "cluster") && a("button", { type: "button", onClick: () => silence(), children: t4.silence })
+        actions: hasRole("operator", "cluster") && a("button", { type: "button", onClick: () => silence(), children: t4.silence })
       }
     ),
     a("div", { class: "toolbar", children: [
@@ -577,12 +577,12 @@ function Alerts() {
       selected !== void 0 && a(Command, { line: novacron("alert list", [], { selector: selected }) })
     ] }),
     a(Table, { name: text2.pages.alerts ?? "", columns: ALERTS, rows, id: alertId, order: "state", tall: true, empty: a("p", { children: all.length ? text2.vms.none : alerts.complete ? t4.none : text2.vms.loading }) }),
-    whole && a(Silences, {}),
-    whole && a(Rules, {})
+    clusterWide && a(Silences, {}),
+    clusterWide && a(Rules, {})
   ] });
 }
 var SILENCES = [
-  { id: "name", name: c.name, by: ({ name = "" }) => name, cell: ({ name }) => name },
+  { id: "name", name: c.name, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
   { id: "of", name: t4.about, share: 1.5, cell: ({ rule, of: of2, project }) => [rule, of2, project].filter(Boolean).join(" · ") || t4.everything },
   { id: "reason", name: t4.reason, share: 2, cell: ({ reason }) => a("span", { class: "reason", children: reason }) },
   { id: "author", name: t4.author, wide: true, cell: ({ author }) => author },
@@ -590,53 +590,53 @@ var SILENCES = [
   {
     id: "actions",
     name: text2.operations.actions,
-    cell: (row) => may("operator", "cluster") && a("button", { type: "button", class: "small", onClick: () => deleteSilence(row), children: t4.endSilence })
+    cell: (row) => hasRole("operator", "cluster") && a("button", { type: "button", class: "small", onClick: () => deleteSilence(row), children: t4.endSilence })
   }
 ];
 function Silences() {
-  const rows = useAsked("/v1/silences?page.pageSize=1000", { kinds: ["silence"] }).value?.silences ?? [];
+  const rows = useFetch("/v1/silences?page.pageSize=1000", { kinds: ["silence"] }).value?.silences ?? [];
   if (!rows.length) return null;
   return a("section", { children: [
     a("h2", { children: t4.silences }),
-    a(Table, { minor: true, name: t4.silences, columns: SILENCES, rows, id: ({ name = "" }) => name })
+    a(Table, { secondary: true, name: t4.silences, columns: SILENCES, rows, id: ({ name = "" }) => name })
   ] });
 }
-var condition = ({ signal, test, value, withinMs }) => `${signal} ${t4.tests[test ?? ""]?.(value ?? "0", span(Number(withinMs ?? 0))) ?? test}`;
+var condition = ({ signal, test, value, withinMs }) => `${signal} ${t4.tests[test ?? ""]?.(value ?? "0", formatDuration(Number(withinMs ?? 0))) ?? test}`;
 var RULES = [
-  { id: "name", name: t4.rule, share: 1.4, by: ({ name = "" }) => name, cell: ({ name }) => name },
+  { id: "name", name: t4.rule, share: 1.4, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
   { id: "condition", name: t4.condition, share: 2.6, wide: true, cell: (row) => a("span", { class: "reason", children: condition(row) }) },
-  { id: "for", name: t4.lasts, share: 0.8, wide: true, cell: ({ forMs }) => Number(forMs ?? 0) ? span(Number(forMs)) : "" },
+  { id: "for", name: t4.lasts, share: 0.8, wide: true, cell: ({ forMs }) => Number(forMs ?? 0) ? formatDuration(Number(forMs)) : "" },
   { id: "labels", name: c.labels, wide: true, cell: ({ labels, project }) => a($, { children: [
     project,
     " ",
     a(Labels, { labels })
   ] }) },
-  { id: "severity", name: t4.severity, share: 1, wide: true, by: ({ severity = "" }) => severity, cell: ({ severity }) => a(State, { state: severity || "warning" }) },
+  { id: "severity", name: t4.severity, share: 1, wide: true, sortKey: ({ severity = "" }) => severity, cell: ({ severity }) => a(State, { state: severity || "warning" }) },
   {
     id: "actions",
     name: text2.operations.actions,
     share: 1.6,
-    cell: (row) => may("admin", "cluster") && a("span", { class: "actions", children: [
+    cell: (row) => hasRole("admin", "cluster") && a("span", { class: "actions", children: [
       a("button", { type: "button", class: "small", onClick: () => setRule(row), children: text2.vm.change }),
       a("button", { type: "button", class: "small danger-text", onClick: () => deleteRule(row), children: text2.form.delete })
     ] })
   }
 ];
 function Rules() {
-  const rows = useAsked("/v1/alert-rules?page.pageSize=1000", { kinds: ["alert rule"] }).value?.alertRules ?? [];
+  const rows = useFetch("/v1/alert-rules?page.pageSize=1000", { kinds: ["alert rule"] }).value?.alertRules ?? [];
   return a("section", { children: [
     a("header", { children: [
       a("h2", { children: t4.rules }),
-      may("admin", "cluster") && a("button", { type: "button", class: "small", onClick: () => setRule(), children: t4.newRule })
+      hasRole("admin", "cluster") && a("button", { type: "button", class: "small", onClick: () => setRule(), children: t4.newRule })
     ] }),
-    a(Table, { minor: true, name: t4.rules, columns: RULES, rows, id: ({ name = "" }) => name })
+    a(Table, { secondary: true, name: t4.rules, columns: RULES, rows, id: ({ name = "" }) => name })
   ] });
 }
 
 // src/pages/create/command.ts
-var lines = (typed2 = "") => typed2.split(/[\n,]/).map((line) => line.trim()).filter(Boolean);
-var words = (typed2 = "") => typed2.split(/[\s,]+/).filter(Boolean);
-var unless = (usual, value = "") => value === usual ? "" : value;
+var lines = (typed = "") => typed.split(/[\n,]/).map((line) => line.trim()).filter(Boolean);
+var words = (typed = "") => typed.split(/[\s,]+/).filter(Boolean);
+var unless = (defaultValue, value = "") => value === defaultValue ? "" : value;
 var createCommand = (v) => novacron("vm create", [v.name], {
   project: inProject(v.project),
   image: v.image,
@@ -669,10 +669,10 @@ var createCommand = (v) => novacron("vm create", [v.name], {
 
 // src/pages/create/plan.tsx
 var t5 = text.create;
-var PAUSE_MS = 300;
+var DEBOUNCE_MS = 300;
 var SHOWN = 12;
-function answer(vm) {
-  return vm?.violations?.length ? { error: new Refusal(400, vm.message ?? "", [{ fieldViolations: vm.violations }]) } : { vm };
+function toPlan(vm) {
+  return vm?.violations?.length ? { error: new ApiError(400, vm.message ?? "", [{ fieldViolations: vm.violations }]) } : { vm };
 }
 function usePlan(values) {
   const [plan, setPlan] = s({});
@@ -681,11 +681,11 @@ function usePlan(values) {
     if (!values.image) return setPlan({});
     const end = new AbortController();
     const timer = setTimeout(() => {
-      question("/v1/vms:plan", JSON.parse(wanted), end.signal).then(
-        ({ vms: vms2 }) => setPlan(answer(vms2?.[0])),
+      post("/v1/vms:plan", JSON.parse(wanted), end.signal).then(
+        ({ vms: vms2 }) => setPlan(toPlan(vms2?.[0])),
         (error) => end.signal.aborted || setPlan({ error })
       );
-    }, PAUSE_MS);
+    }, DEBOUNCE_MS);
     return () => {
       clearTimeout(timer);
       end.abort();
@@ -694,31 +694,31 @@ function usePlan(values) {
   return plan;
 }
 function PlanPanel({ plan: { vm, error }, image, rents: rents2 }) {
-  const hosts2 = useVerdicts(vm?.hosts ?? [], rents2);
+  const hosts2 = useCandidates(vm?.hosts ?? [], rents2);
   return a("aside", { class: "plan", "aria-label": t5.plan, "aria-live": "polite", children: [
     a("h2", { children: t5.plan }),
     !image && a("p", { class: "hint", children: t5.planHint }),
-    error !== void 0 && a("p", { class: "wrong", children: error instanceof Refusal && Object.keys(error.fields).length ? t5.planFields : problem(error) }),
-    vm && a(Answer, { vm }),
-    a(Limits, { said: [vm?.message ?? "", ...error instanceof Refusal ? Object.values(error.fields) : []].join(" ") }),
-    a(Verdicts, { hosts: hosts2.slice(0, SHOWN), chosen: vm?.host }),
+    error !== void 0 && a("p", { class: "wrong", children: error instanceof ApiError && Object.keys(error.fields).length ? t5.planFields : errorMessage(error) }),
+    vm && a(PlanResult, { vm }),
+    a(LimitsLink, { message: [vm?.message ?? "", ...error instanceof ApiError ? Object.values(error.fields) : []].join(" ") }),
+    a(Candidates, { hosts: hosts2.slice(0, SHOWN), chosen: vm?.host }),
     hosts2.length > SHOWN && a("p", { class: "hint", children: t5.moreHosts(hosts2.length - SHOWN) })
   ] });
 }
-function Limits({ said: said2 }) {
-  const project = /not offered to project ([a-z0-9-]+)/.exec(said2)?.[1];
-  if (!project || !may("admin", "cluster")) return null;
-  return a("p", { children: a("a", { href: to`/projects/${project}`, children: t5.openProject(project) }) });
+function LimitsLink({ message }) {
+  const project = /not offered to project ([a-z0-9-]+)/.exec(message)?.[1];
+  if (!project || !hasRole("admin", "cluster")) return null;
+  return a("p", { children: a("a", { href: urlPath`/projects/${project}`, children: t5.openProject(project) }) });
 }
-function Answer({ vm }) {
-  if (vm.action === "refused") return a("p", { class: "wrong", children: said(vm.message) });
+function PlanResult({ vm }) {
+  if (vm.action === "refused") return a("p", { class: "wrong", children: formatMessage(vm.message) });
   if (vm.action !== "create") return a("p", { class: "wrong", children: t5.exists(vm.name ?? "") });
   const rental = vm.rental;
   return a("p", { class: "answer", children: [
-    a(Sign, { state: vm.host || !vm.message ? "done" : "warning" }),
+    a(StateIcon, { state: vm.host || !vm.message ? "done" : "warning" }),
     a("span", { children: [
-      vm.host ? t5.goesTo(vm.host) : said(vm.message) || t5.fine,
-      rental && a("small", { children: text.verdicts.rent(rental.machine ?? "", perHour(rental.priceMicrosPerHour), perMonth(rental.priceMicrosPerHour)) })
+      vm.host ? t5.goesTo(vm.host) : formatMessage(vm.message) || t5.fine,
+      rental && a("small", { children: text.candidates.rent(rental.machine ?? "", perHour(rental.priceMicrosPerHour), perMonth(rental.priceMicrosPerHour)) })
     ] })
   ] });
 }
@@ -728,45 +728,45 @@ var t6 = text.create;
 var ofProject = (images, project) => [...new Map(images.filter((image) => !image.project || image.project === project).map((image) => [image.name, image])).values()];
 function CreateVm() {
   const scope = session.get()?.project;
-  const asked = useQuery("project");
-  const projects = useAsked("/v1/projects?page.pageSize=1000", { kinds: ["project"] }).value?.projects;
-  const images = useAsked("/v1/images?page.pageSize=1000", { kinds: ["image"] }).value?.images ?? [];
-  const providers = useAsked(scope ? void 0 : "/v1/providers").value?.providers ?? [];
+  const requested = useQuery("project");
+  const projects = useFetch("/v1/projects?page.pageSize=1000", { kinds: ["project"] }).value?.projects;
+  const images = useFetch("/v1/images?page.pageSize=1000", { kinds: ["image"] }).value?.images ?? [];
+  const providers = useFetch(scope ? void 0 : "/v1/providers").value?.providers ?? [];
   const machines = useRows(hosts);
-  const { typed: typed2, set: set3, forget } = useDraft("create");
-  const first = asked || scope || "default";
-  const project = typed2.project ?? first;
+  const { typed, set: set3, discard } = useDraft("create");
+  const first = requested || scope || "default";
+  const project = typed.project ?? first;
   const own2 = ofProject(images, project);
-  const [guess, setGuess] = s("");
-  const all = groups({ projects: projects ?? [{ name: first }], images: own2, hosts: machines, providers, project: first, image: guess });
+  const [defaultImage, setDefaultImage] = s("");
+  const all = groups({ projects: projects ?? [{ name: first }], images: own2, hosts: machines, providers, project: first, image: defaultImage });
   const fields4 = all.flatMap((group) => group.fields);
-  const values = filled(fields4, typed2);
-  const usual = own2.reduce((a2, b) => (a2?.vms ?? -1) >= (b.vms ?? 0) ? a2 : b, void 0)?.name;
+  const values = filled(fields4, typed);
+  const mostUsed = own2.reduce((a2, b) => (a2?.vms ?? -1) >= (b.vms ?? 0) ? a2 : b, void 0)?.name;
   y(() => {
     if (!images.length || own2.some(({ name }) => name === values.image)) return;
-    setGuess(usual ?? "");
+    setDefaultImage(mostUsed ?? "");
     set3({ name: "image" }, "");
-  }, [usual, project]);
+  }, [mostUsed, project]);
   const plan = usePlan(values);
-  const [refused, setRefused] = s();
+  const [submitError, setSubmitError] = s();
   const [busy, setBusy] = s(false);
-  const obstacle = useObstacle();
-  const error = refused ?? plan.error;
+  const blocker = useBlocker();
+  const error = submitError ?? plan.error;
   const submit = async (event) => {
     event.preventDefault();
-    if (!allRight(fields4, values)) return;
+    if (!allValid(fields4, values)) return;
     setBusy(true);
     try {
-      await change("POST", to`/v1/projects/${values.project}/vms`, { name: values.name, spec: toSpec(values), stopped: values.stopped === "true" });
-      forget();
-      go(to`/vms/${values.project}/${values.name}`);
+      await change("POST", urlPath`/v1/projects/${values.project}/vms`, { name: values.name, spec: toSpec(values), stopped: values.stopped === "true" });
+      discard();
+      navigate(urlPath`/vms/${values.project}/${values.name}`);
     } catch (reason) {
-      setRefused(reason);
+      setSubmitError(reason);
       setBusy(false);
     }
   };
   const update2 = (field, value) => {
-    setRefused(void 0);
+    setSubmitError(void 0);
     set3(field, value);
   };
   const input = (field) => a(
@@ -774,7 +774,7 @@ function CreateVm() {
     {
       ...field,
       current: values[field.name] ?? "",
-      error: wrong(field, values[field.name]) ?? fieldError(error, field.path ?? field.name),
+      error: validationError(field, values[field.name]) ?? fieldError(error, field.path ?? field.name),
       onChange: (value) => update2(field, value)
     },
     field.name
@@ -784,8 +784,8 @@ function CreateVm() {
     a("div", { class: "create", children: [
       a("form", { onSubmit: submit, children: [
         a(Groups, { groups: all, values, input }),
-        refused !== void 0 && a("p", { class: "wrong", role: "alert", children: problem(refused, fields4.map(({ name, path: path2 }) => path2 ?? name)) || t6.lookAbove }),
-        a("div", { class: "buttons", children: a("button", { class: "main", disabled: busy || obstacle !== void 0, title: obstacle, children: busy ? text.form.busy : t6.verb }) }),
+        submitError !== void 0 && a("p", { class: "wrong", role: "alert", children: errorMessage(submitError, fields4.map(({ name, path: path2 }) => path2 ?? name)) || t6.fixFields }),
+        a("div", { class: "buttons", children: a("button", { class: "main", disabled: busy || blocker !== void 0, title: blocker, children: busy ? text.form.busy : t6.verb }) }),
         a(Command, { line: createCommand(values) })
       ] }),
       a("div", { children: [
@@ -819,29 +819,29 @@ function EventsPage() {
 }
 
 // src/api/upload.ts
-var PIECE_BYTES = 256 * 1024;
+var CHUNK_BYTES = 256 * 1024;
 var QCOW2 = "QFIû";
-async function uploadDisk(disk, tell, signal) {
+async function uploadDisk(disk, onProgress, signal) {
   const sizeBytes = String(disk.size);
   const upload = crypto.randomUUID();
   let holder;
-  for (let offset = 0; ; offset += PIECE_BYTES) {
-    const data = await base64(disk.slice(offset, offset + PIECE_BYTES));
-    const answer2 = await question("/v1/image-files", { upload, sizeBytes, offset: String(offset), data, holder }, signal);
-    tell(Math.min(offset + PIECE_BYTES, disk.size));
-    holder = answer2.holder;
-    if (answer2.sha256) {
+  for (let offset = 0; ; offset += CHUNK_BYTES) {
+    const data = await base64(disk.slice(offset, offset + CHUNK_BYTES));
+    const response = await post("/v1/image-files", { upload, sizeBytes, offset: String(offset), data, holder }, signal);
+    onProgress(Math.min(offset + CHUNK_BYTES, disk.size));
+    holder = response.holder;
+    if (response.sha256) {
       const part = await disk.slice(0, 4).arrayBuffer().then((head) => String.fromCharCode(...new Uint8Array(head))) === QCOW2 ? "qcow2" : "raw";
-      return { holder, files: [{ part, sha256: answer2.sha256, sizeBytes }] };
+      return { holder, files: [{ part, sha256: response.sha256, sizeBytes }] };
     }
   }
 }
-function base64(piece) {
+function base64(chunk) {
   return new Promise((done, failed) => {
     const reader = new FileReader();
     reader.onload = () => done(String(reader.result).split(",")[1] ?? "");
     reader.onerror = () => failed(reader.error);
-    reader.readAsDataURL(piece);
+    reader.readAsDataURL(chunk);
   });
 }
 
@@ -854,7 +854,7 @@ function AddImage() {
   const end = _(new AbortController());
   y(() => () => end.current.abort(), []);
   return a(
-    Act,
+    ActionDialog,
     {
       title: t8.add,
       verb: disk ? t8.upload : t8.addEmpty,
@@ -864,7 +864,7 @@ function AddImage() {
       ],
       command: ({ name, project }) => novacron("image create", [name], { ...disk ? { disk: disk.name } : { from: "debian:13" }, project }),
       run: async ({ name, project }) => {
-        await question("/v1/images", { name, project, mutation: { validateOnly: true } });
+        await post("/v1/images", { name, project, mutation: { validateOnly: true } });
         const uploaded = disk && await uploadDisk(disk, setSent, end.current.signal);
         await change("POST", "/v1/images", { name, project, origin: disk?.name ?? t8.empty, ...uploaded });
       },
@@ -875,7 +875,7 @@ function AddImage() {
           a("input", { id, type: "file", "aria-describedby": `${id}-hint`, onChange: (event) => setDisk(event.currentTarget.files?.[0]) }),
           a("p", { class: "hint", id: `${id}-hint`, children: t8.diskHint })
         ] }),
-        disk && sent !== void 0 && a(Meter, { label: t8.sent, part: sent, whole: disk.size, words: text2.overview.of(bytes(sent), bytes(disk.size)) })
+        disk && sent !== void 0 && a(Meter, { label: t8.sent, part: sent, whole: disk.size, caption: text2.overview.of(bytes(sent), bytes(disk.size)) })
       ]
     }
   );
@@ -887,43 +887,43 @@ var c2 = text2.columns;
 function remove({ id, name, project }) {
   openDialog(
     a(
-      Act,
+      ActionDialog,
       {
         title: t9.deleteTitle(name),
         verb: text2.form.delete,
         danger: true,
         confirm: name,
         command: () => novacron("image delete", [name], { project }),
-        run: () => change("DELETE", to`/v1/images/${id}`),
+        run: () => change("DELETE", urlPath`/v1/images/${id}`),
         children: a("p", { children: t9.deleteEffect })
       }
     )
   );
 }
 var COLUMNS2 = [
-  { id: "name", name: c2.name, share: 1.6, by: ({ name = "" }) => name, cell: ({ name }) => name },
-  { id: "project", name: c2.project, share: 1, wide: true, by: ({ project = "" }) => project, cell: ({ project }) => project || t9.all },
-  { id: "size", name: t9.size, number: true, share: 0.8, by: ({ diskMib = 0 }) => diskMib, cell: ({ diskMib }) => diskMib ? mib(diskMib) : "–" },
-  { id: "vms", name: text2.pages.vms ?? "", number: true, share: 0.6, by: ({ vms: vms2 = 0 }) => vms2, cell: ({ vms: vms2 = 0, name }) => a("a", { href: `/vms?q=${encodeURIComponent(`image:${name}`)}`, children: vms2 }) },
+  { id: "name", name: c2.name, share: 1.6, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
+  { id: "project", name: c2.project, share: 1, wide: true, sortKey: ({ project = "" }) => project, cell: ({ project }) => project || t9.all },
+  { id: "size", name: t9.size, number: true, share: 0.8, sortKey: ({ diskMib = 0 }) => diskMib, cell: ({ diskMib }) => diskMib ? mib(diskMib) : "–" },
+  { id: "vms", name: text2.pages.vms ?? "", number: true, share: 0.6, sortKey: ({ vms: vms2 = 0 }) => vms2, cell: ({ vms: vms2 = 0, name }) => a("a", { href: `/vms?q=${encodeURIComponent(`image:${name}`)}`, children: vms2 }) },
   { id: "copies", name: t9.copies, share: 1.2, wide: true, cell: ({ holders }) => holders?.join(", ") },
   { id: "origin", name: t9.origin, share: 2.4, wide: true, cell: ({ origin }) => a("span", { class: "reason", title: origin, children: origin }) },
   {
     id: "actions",
     name: text2.operations.actions,
     share: 0.9,
-    cell: (image) => may("operator", image.project ? "anywhere" : "cluster") && a("button", { type: "button", class: "small danger-text", disabled: Boolean(image.vms), title: image.vms ? t9.inUse : void 0, onClick: () => remove(image), children: text2.form.delete })
+    cell: (image) => hasRole("operator", image.project ? "anywhere" : "cluster") && a("button", { type: "button", class: "small danger-text", disabled: Boolean(image.vms), title: image.vms ? t9.inUse : void 0, onClick: () => remove(image), children: text2.form.delete })
   }
 ];
 function Images() {
-  const { value } = useAsked("/v1/images?page.pageSize=1000", { kinds: ["image", "vm"] });
+  const { value } = useFetch("/v1/images?page.pageSize=1000", { kinds: ["image", "vm"] });
   const parts = parse(useQuery("q"));
-  const rows = (value?.images ?? []).filter((image) => passes(parts, { words: [image.name, image.project || t9.all, image.holders?.join(" "), image.origin, image.id].join(" ").toLowerCase(), fields: { project: image.project } }));
+  const rows = (value?.images ?? []).filter((image) => matchesFilter(parts, { words: [image.name, image.project || t9.all, image.holders?.join(" "), image.origin, image.id].join(" ").toLowerCase(), fields: { project: image.project } }));
   return a($, { children: [
     a(
       Heading,
       {
         title: text2.pages.images ?? "",
-        actions: may("operator") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => openDialog(a(AddImage, {})), children: t9.add })
+        actions: hasRole("operator") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => openDialog(a(AddImage, {})), children: t9.add })
       }
     ),
     a("div", { class: "toolbar", children: [
@@ -943,14 +943,14 @@ var fields2 = (policy) => [
   { name: "bandwidth", label: t10.bandwidth, kind: "number", value: String(policy.bandwidthMibPerSecond || ""), hint: t10.bandwidthHint, path: "bandwidthMibPerSecond" },
   { name: "downtime", label: t10.downtime, kind: "number", value: String(policy.downtimeMs || ""), hint: t10.downtimeHint, path: "downtimeMs" },
   { name: "connections", label: t10.connections, kind: "number", value: String(policy.connections || "") },
-  { name: "whenSilent", label: t10.whenSilent, kind: "select", options: t10.silents, value: policy.whenSilent || "stay" },
+  { name: "whenSilent", label: t10.whenUnresponsive, kind: "select", options: t10.unresponsiveOptions, value: policy.whenSilent || "stay" },
   { name: "neverSlowDown", label: t10.neverSlowDown, kind: "check", value: policy.neverSlowDown ? "true" : "" }
 ];
 var seconds = (ms) => ms && Math.ceil(Number(ms) / 1e3);
 function set(policy = {}) {
   openDialog(
     a(
-      Act,
+      ActionDialog,
       {
         title: policy.name ? t10.change(policy.name) : t10.add,
         verb: text2.form.save,
@@ -963,14 +963,14 @@ function set(policy = {}) {
           connections: v.connections,
           "when-silent": v.whenSilent === "stay" ? "" : v.whenSilent,
           "never-slow-down": v.neverSlowDown === "true",
-          // What is not given gets its default.
+          // The command resets omitted options to their defaults, so pass them all.
           rounds: policy.roundsMax,
           "stalled-downtime": policy.stalledDowntimeMs || "",
           deadline: seconds(policy.deadlineMs),
           "deadline-per-gib": seconds(policy.deadlineMsPerGib)
         }),
-        run: (v) => change("PUT", to`/v1/migration-policies/${v.name}`, {
-          // What the form does not ask for stays as it is.
+        run: (v) => change("PUT", urlPath`/v1/migration-policies/${v.name}`, {
+          // Keep the fields that the form does not show.
           policy: {
             ...policy,
             project: v.project,
@@ -988,11 +988,11 @@ function set(policy = {}) {
 }
 function remove2({ name = "" }) {
   openDialog(
-    a(Act, { title: t10.delete(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("migration-policy delete", [name]), run: () => change("DELETE", to`/v1/migration-policies/${name}`), children: a("p", { children: t10.deleteEffect }) })
+    a(ActionDialog, { title: t10.delete(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("migration-policy delete", [name]), run: () => change("DELETE", urlPath`/v1/migration-policies/${name}`), children: a("p", { children: t10.deleteEffect }) })
   );
 }
 var COLUMNS3 = [
-  { id: "name", name: text2.columns.name, by: ({ name = "" }) => name, cell: ({ name }) => name },
+  { id: "name", name: text2.columns.name, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
   { id: "applies", name: t10.applies, share: 1.8, cell: ({ project, labels }) => a($, { children: [
     project || t10.all,
     " ",
@@ -1003,20 +1003,20 @@ var COLUMNS3 = [
   {
     id: "actions",
     name: text2.operations.actions,
-    cell: (policy) => may("admin", "cluster") && a("span", { class: "actions", children: [
+    cell: (policy) => hasRole("admin", "cluster") && a("span", { class: "actions", children: [
       a("button", { type: "button", class: "small", onClick: () => set(policy), children: text2.vm.change }),
       a("button", { type: "button", class: "small danger-text", onClick: () => remove2(policy), children: text2.form.delete })
     ] })
   }
 ];
 function Policies() {
-  const { value } = useAsked("/v1/migration-policies?page.pageSize=1000", { kinds: ["migration policy"] });
+  const { value } = useFetch("/v1/migration-policies?page.pageSize=1000", { kinds: ["migration policy"] });
   return a($, { children: [
     a(
       Heading,
       {
         title: text2.pages.policies ?? "",
-        actions: may("admin", "cluster") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => set(), children: t10.add }),
+        actions: hasRole("admin", "cluster") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => set(), children: t10.add }),
         children: t10.what
       }
     ),
@@ -1033,22 +1033,22 @@ var Used = ({ share }) => share === void 0 ? a($, { children: "–" }) : a("span
   a("span", { children: percent(share, 1) })
 ] });
 var columns = (guests) => [
-  { id: "name", name: text2.columns.name, share: 1.4, by: ({ name }) => name, cell: ({ name }) => name },
-  { id: "used", name: t11.used, by: (pool) => used(pool) ?? 0, cell: (pool) => a(Used, { share: used(pool) }) },
-  { id: "free", name: t11.free, number: true, by: ({ freeMib = "0" }) => Number(freeMib), cell: ({ freeMib }) => freeMib ? mib(freeMib) : "–" },
-  { id: "size", name: t11.size, number: true, wide: true, by: ({ sizeMib = "0" }) => Number(sizeMib), cell: ({ sizeMib }) => sizeMib ? mib(sizeMib) : "–" },
-  { id: "booked", name: t11.booked, number: true, wide: true, by: ({ bookedMib = "0" }) => Number(bookedMib), cell: ({ bookedMib }) => a("span", { title: t11.bookedHint, children: mib(bookedMib) }) },
-  { id: "vms", name: text2.pages.vms ?? "", number: true, share: 0.6, by: ({ name }) => guests.get(name) ?? 0, cell: ({ name }) => guests.get(name) ?? 0 },
+  { id: "name", name: text2.columns.name, share: 1.4, sortKey: ({ name }) => name, cell: ({ name }) => name },
+  { id: "used", name: t11.used, sortKey: (pool) => used(pool) ?? 0, cell: (pool) => a(Used, { share: used(pool) }) },
+  { id: "free", name: t11.free, number: true, sortKey: ({ freeMib = "0" }) => Number(freeMib), cell: ({ freeMib }) => freeMib ? mib(freeMib) : "–" },
+  { id: "size", name: t11.size, number: true, wide: true, sortKey: ({ sizeMib = "0" }) => Number(sizeMib), cell: ({ sizeMib }) => sizeMib ? mib(sizeMib) : "–" },
+  { id: "booked", name: t11.allocated, number: true, wide: true, sortKey: ({ bookedMib = "0" }) => Number(bookedMib), cell: ({ bookedMib }) => a("span", { title: t11.allocatedHint, children: mib(bookedMib) }) },
+  { id: "vms", name: text2.pages.vms ?? "", number: true, share: 0.6, sortKey: ({ name }) => guests.get(name) ?? 0, cell: ({ name }) => guests.get(name) ?? 0 },
   {
     id: "hosts",
     name: t11.reached,
     share: 3,
     wide: true,
-    by: ({ hosts: hosts2 = [] }) => hosts2.length,
+    sortKey: ({ hosts: hosts2 = [] }) => hosts2.length,
     cell: ({ hosts: hosts2 = [] }) => a("span", { class: "reason", title: hosts2.join(", "), children: [
       t11.hosts(hosts2.length),
       " ",
-      hosts2.map((host) => a("a", { href: to`/hosts/${host}`, children: [
+      hosts2.map((host) => a("a", { href: urlPath`/hosts/${host}`, children: [
         host,
         " "
       ] }, host))
@@ -1056,7 +1056,7 @@ var columns = (guests) => [
   }
 ];
 function Pools() {
-  const { value } = useAsked("/v1/pools?page.pageSize=1000", { kinds: ["pool", "host", "volume", "vm"], calm: 5e3 });
+  const { value } = useFetch("/v1/pools?page.pageSize=1000", { kinds: ["pool", "host", "volume", "vm"], minIntervalMs: 5e3 });
   const guests = /* @__PURE__ */ new Map();
   for (const { spec } of useRows(vms)) if (spec.pool) guests.set(spec.pool, (guests.get(spec.pool) ?? 0) + 1);
   return a($, { children: [
@@ -1068,15 +1068,15 @@ function Pools() {
 
 // src/pages/projects/limits.tsx
 var t12 = text2.projects;
-var words2 = (typed2 = "") => typed2.split(/[\s,]+/).filter(Boolean);
-var size = (typed2 = "") => typed2.trim() ? String(toMib(typed2)) : void 0;
+var words2 = (typed = "") => typed.split(/[\s,]+/).filter(Boolean);
+var size = (typed = "") => typed.trim() ? String(toMib(typed)) : void 0;
 var price = (micros3) => Number(micros3 ?? 0) ? String(Number(micros3) / 1e6) : "";
 var micros = (price2 = "") => String(Math.round(Number(price2) * 1e6));
 var fields3 = ({ quota = {}, offers: offers2 = {}, isolated }) => [
   { name: "vms", label: text2.pages.vms ?? "", kind: "number", value: quota.vms },
   { name: "vcpus", label: text2.columns.cpus, kind: "number", value: quota.vcpus },
-  { name: "memory", label: text2.columns.memory, kind: "size", value: quota.memoryMib && typed(quota.memoryMib), path: "memoryMib" },
-  { name: "disk", label: text2.overview.disk, kind: "size", value: quota.diskMib && typed(quota.diskMib), path: "diskMib" },
+  { name: "memory", label: text2.columns.memory, kind: "size", value: quota.memoryMib && sizeInput(quota.memoryMib), path: "memoryMib" },
+  { name: "disk", label: text2.overview.disk, kind: "size", value: quota.diskMib && sizeInput(quota.diskMib), path: "diskMib" },
   { name: "operations", label: text2.pages.operations ?? "", kind: "number", value: quota.operations },
   { name: "bridges", label: t12.bridges, value: offers2.bridges?.join(" "), hint: t12.wordsHint },
   { name: "pools", label: text2.pages.pools ?? "", value: offers2.pools?.join(" ") },
@@ -1095,24 +1095,24 @@ var rents = (providers, v) => providers.flatMap((provider) => {
   return vm || all ? [{ provider, vmPriceMaxMicrosPerHour: micros(vm || all), priceMaxMicrosPerHour: micros(all || vm) }] : [];
 });
 var cli = ({ provider, vmPriceMaxMicrosPerHour, priceMaxMicrosPerHour }) => `${provider}=${price(vmPriceMaxMicrosPerHour)}/h,${price(priceMaxMicrosPerHour)}/h`;
-var update = (providers, project, v) => change("PATCH", to`/v1/projects/${project.name}`, {
+var update = (providers, project, v) => change("PATCH", urlPath`/v1/projects/${project.name}`, {
   etag: project.etag,
   isolated: v.isolated === "true",
   quota: { vms: v.vms || void 0, vcpus: v.vcpus || void 0, memoryMib: size(v.memory), diskMib: size(v.disk), operations: v.operations || void 0 },
   offers: { bridges: words2(v.bridges), pools: words2(v.pools), hostLabels: words2(v.hostLabels), providers: rents(providers, v) }
 });
-function Limits2({ project, providers }) {
+function Limits({ project, providers }) {
   const name = project.name ?? "";
   const [save] = s(
-    () => merging({
+    () => saveWithMerge({
       shown: project,
-      read: () => get(to`/v1/projects/${name}`),
+      read: () => get(urlPath`/v1/projects/${name}`),
       fields: (row) => [...fields3(row), ...rentFields(providers, row)],
       send: (row, values) => update(providers, row, values)
     })
   );
   return a(
-    Act,
+    ActionDialog,
     {
       title: t12.limitsTitle(name),
       verb: text2.form.save,
@@ -1136,10 +1136,10 @@ function Limits2({ project, providers }) {
   );
 }
 function Loading({ project }) {
-  const { value, error } = useAsked("/v1/providers?page.pageSize=1000");
+  const { value, error } = useFetch("/v1/providers?page.pageSize=1000");
   if (!value && error === void 0) return null;
   const offered = project.offers?.providers?.map(({ provider = "" }) => provider) ?? [];
-  return a(Limits2, { project, providers: [.../* @__PURE__ */ new Set([...(value?.providers ?? []).map(({ name = "" }) => name), ...offered])] });
+  return a(Limits, { project, providers: [.../* @__PURE__ */ new Set([...(value?.providers ?? []).map(({ name = "" }) => name), ...offered])] });
 }
 var changeLimits = (project) => openDialog(a(Loading, { project }));
 
@@ -1148,39 +1148,39 @@ var t13 = text2.locks;
 function release({ name = "", project, fence, owner = "" }) {
   openDialog(
     a(
-      Act,
+      ActionDialog,
       {
         title: t13.releaseTitle(name),
         verb: t13.release,
         danger: true,
         command: () => novacron("lock release", [name, fence], { project: inProject(project) }),
-        run: () => change("POST", to`/v1/projects/${project}/locks/${name}` + ":release", { fence }),
+        run: () => change("POST", urlPath`/v1/projects/${project}/locks/${name}` + ":release", { fence }),
         children: a("p", { children: t13.releaseEffect(owner) })
       }
     )
   );
 }
 var COLUMNS4 = [
-  { id: "name", name: text2.columns.name, by: ({ name = "" }) => name, cell: ({ name }) => name },
-  { id: "owner", name: t13.owner, by: ({ owner = "" }) => owner, cell: ({ owner }) => owner },
-  { id: "left", name: t13.left, cell: ({ leftMs }) => span(Number(leftMs ?? 0)) },
+  { id: "name", name: text2.columns.name, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
+  { id: "owner", name: t13.owner, sortKey: ({ owner = "" }) => owner, cell: ({ owner }) => owner },
+  { id: "left", name: t13.left, cell: ({ leftMs }) => formatDuration(Number(leftMs ?? 0)) },
   { id: "waiters", name: t13.waiters, wide: true, cell: ({ waiters }) => waiters?.join(", ") },
   {
     id: "actions",
     name: text2.operations.actions,
-    cell: (lock) => may("operator") && a("button", { type: "button", class: "small danger-text", onClick: () => release(lock), children: t13.release })
+    cell: (lock) => hasRole("operator") && a("button", { type: "button", class: "small danger-text", onClick: () => release(lock), children: t13.release })
   }
 ];
 function Locks({ project }) {
-  const locks = useAsked(to`/v1/projects/${project}/locks` + "?page.pageSize=1000", { kinds: ["lock"] }).value?.locks ?? [];
+  const locks = useFetch(urlPath`/v1/projects/${project}/locks` + "?page.pageSize=1000", { kinds: ["lock"] }).value?.locks ?? [];
   if (!locks.length) return null;
   return a("section", { children: [
     a("h2", { children: t13.title }),
-    a(Table, { minor: true, name: t13.title, columns: COLUMNS4, rows: locks, id: ({ name = "" }) => name, order: "name" })
+    a(Table, { secondary: true, name: t13.title, columns: COLUMNS4, rows: locks, id: ({ name = "" }) => name, order: "name" })
   ] });
 }
 
-// src/pages/projects/one.tsx
+// src/pages/projects/detail.tsx
 var t14 = text2.projects;
 var KINDS2 = [
   ["vms", text2.pages.vms ?? "", count],
@@ -1191,21 +1191,21 @@ var KINDS2 = [
 ];
 function remove3(name) {
   const run = async () => {
-    await change("DELETE", to`/v1/projects/${name}`);
-    go("/projects");
+    await change("DELETE", urlPath`/v1/projects/${name}`);
+    navigate("/projects");
   };
   openDialog(
-    a(Act, { title: t14.delete(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("project delete", [name]), run, children: a("p", { children: t14.deleteEffect }) })
+    a(ActionDialog, { title: t14.delete(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("project delete", [name]), run, children: a("p", { children: t14.deleteEffect }) })
   );
 }
 function ProjectPage({ names: [name = ""] }) {
-  const { value: project, error } = useAsked(to`/v1/projects/${name}`, { kinds: ["project", "vm"], tells: true });
-  const members = useAsked(may("admin") ? "/v1/credentials?page.pageSize=1000" : void 0, { kinds: ["credential"] });
+  const { value: project, error } = useFetch(urlPath`/v1/projects/${name}`, { kinds: ["project", "vm"], showsError: true });
+  const members = useFetch(hasRole("admin") ? "/v1/credentials?page.pageSize=1000" : void 0, { kinds: ["credential"] });
   const within = [text2.pages.projects ?? "", "/projects"];
-  if (!project) return a(Heading, { title: name, within, children: absent(error, t14.missing) });
+  if (!project) return a(Heading, { title: name, within, children: placeholderText(error, t14.missing) });
   const { usage = {}, quota = {}, offers: offers2 = {} } = project;
   const own2 = (members.value?.credentials ?? []).filter((credential) => credential.project === name);
-  const actions = may("admin", "cluster") && a($, { children: [
+  const actions = hasRole("admin", "cluster") && a($, { children: [
     a("button", { type: "button", onClick: () => changeLimits(project), children: t14.limits }),
     a("button", { type: "button", class: "danger-text", disabled: Boolean(project.vms), title: project.vms ? t14.notEmpty : void 0, onClick: () => remove3(name), children: text2.form.delete })
   ] });
@@ -1214,7 +1214,7 @@ function ProjectPage({ names: [name = ""] }) {
     a("div", { class: "two", children: [
       a("section", { children: [
         a("h2", { children: t14.uses }),
-        KINDS2.map(([field, label, format]) => a(Meter, { label, part: Number(usage[field] ?? 0), whole: Number(quota[field] ?? 0), words: quota[field] ? text2.overview.of(format(usage[field]), format(quota[field])) : t14.noLimit(format(usage[field])) }, field))
+        KINDS2.map(([field, label, format]) => a(Meter, { label, part: Number(usage[field] ?? 0), whole: Number(quota[field] ?? 0), caption: quota[field] ? text2.overview.of(format(usage[field]), format(quota[field])) : t14.noLimit(format(usage[field])) }, field))
       ] }),
       a("section", { children: [
         a("h2", { children: t14.offers }),
@@ -1233,7 +1233,7 @@ function ProjectPage({ names: [name = ""] }) {
         )
       ] })
     ] }),
-    may("admin") && a("section", { children: [
+    hasRole("admin") && a("section", { children: [
       a("header", { children: [
         a("h2", { children: t14.members }),
         a("button", { type: "button", class: "small", onClick: () => createCredential(name), children: text2.access.add })
@@ -1247,18 +1247,18 @@ function ProjectPage({ names: [name = ""] }) {
 
 // src/pages/projects/page.tsx
 var t15 = text2.projects;
-var of = (used2, most) => most ? text2.overview.of(used2, most) : used2;
+var of = (used2, limit) => limit ? text2.overview.of(used2, limit) : used2;
 var COLUMNS5 = [
-  { id: "name", name: text2.columns.name, share: 1.5, by: ({ name = "" }) => name, cell: ({ name }) => a("a", { href: to`/projects/${name}`, children: name }) },
-  { id: "vms", name: text2.pages.vms ?? "", number: true, by: ({ vms: vms2 = 0 }) => vms2, cell: ({ usage, quota }) => of(count(usage?.vms), quota?.vms && count(quota.vms)) },
-  { id: "cpus", name: text2.columns.cpus, number: true, by: ({ usage }) => Number(usage?.vcpus ?? 0), cell: ({ usage, quota }) => of(count(usage?.vcpus), quota?.vcpus && count(quota.vcpus)) },
-  { id: "memory", name: text2.columns.memory, number: true, wide: true, by: ({ usage }) => Number(usage?.memoryMib ?? 0), cell: ({ usage, quota }) => of(mib(usage?.memoryMib), quota?.memoryMib && mib(quota.memoryMib)) },
-  { id: "disk", name: text2.overview.disk, number: true, wide: true, by: ({ usage }) => Number(usage?.diskMib ?? 0), cell: ({ usage, quota }) => of(mib(usage?.diskMib), quota?.diskMib && mib(quota.diskMib)) }
+  { id: "name", name: text2.columns.name, share: 1.5, sortKey: ({ name = "" }) => name, cell: ({ name }) => a("a", { href: urlPath`/projects/${name}`, children: name }) },
+  { id: "vms", name: text2.pages.vms ?? "", number: true, sortKey: ({ vms: vms2 = 0 }) => vms2, cell: ({ usage, quota }) => of(count(usage?.vms), quota?.vms && count(quota.vms)) },
+  { id: "cpus", name: text2.columns.cpus, number: true, sortKey: ({ usage }) => Number(usage?.vcpus ?? 0), cell: ({ usage, quota }) => of(count(usage?.vcpus), quota?.vcpus && count(quota.vcpus)) },
+  { id: "memory", name: text2.columns.memory, number: true, wide: true, sortKey: ({ usage }) => Number(usage?.memoryMib ?? 0), cell: ({ usage, quota }) => of(mib(usage?.memoryMib), quota?.memoryMib && mib(quota.memoryMib)) },
+  { id: "disk", name: text2.overview.disk, number: true, wide: true, sortKey: ({ usage }) => Number(usage?.diskMib ?? 0), cell: ({ usage, quota }) => of(mib(usage?.diskMib), quota?.diskMib && mib(quota.diskMib)) }
 ];
 function create() {
   openDialog(
     a(
-      Act,
+      ActionDialog,
       {
         title: t15.add,
         verb: t15.add,
@@ -1271,13 +1271,13 @@ function create() {
   );
 }
 function Projects() {
-  const { value } = useAsked("/v1/projects?page.pageSize=1000", { kinds: ["project", "vm"] });
+  const { value } = useFetch("/v1/projects?page.pageSize=1000", { kinds: ["project", "vm"] });
   return a($, { children: [
     a(
       Heading,
       {
         title: text2.pages.projects ?? "",
-        actions: may("admin", "cluster") && a("button", { type: "button", class: "main", "data-key": "c", onClick: create, children: t15.add })
+        actions: hasRole("admin", "cluster") && a("button", { type: "button", class: "main", "data-key": "c", onClick: create, children: t15.add })
       }
     ),
     a(Table, { name: text2.pages.projects ?? "", columns: COLUMNS5, rows: value?.projects ?? [], id: ({ name = "" }) => name, order: "name" }),
@@ -1287,9 +1287,9 @@ function Projects() {
 
 // src/act/provider.tsx
 var t16 = text2.providers;
-var path = (provider) => to`/v1/providers/${provider.name}`;
+var path = (provider) => urlPath`/v1/providers/${provider.name}`;
 var micros2 = (dollars2 = "") => String(Math.round(Number(dollars2) * 1e6));
-var bytes2 = (typed2 = "") => btoa(String.fromCharCode(...new TextEncoder().encode(typed2)));
+var bytes2 = (typed = "") => btoa(String.fromCharCode(...new TextEncoder().encode(typed)));
 var dollars = (micros3 = "0") => String(Number(micros3) / 1e6);
 var limits = ({ vcpusMax, priceMaxMicrosPerHour }) => [
   { name: "vcpusMax", label: t16.vcpusMax, kind: "number", required: true, value: vcpusMax === void 0 ? "" : String(vcpusMax) },
@@ -1303,7 +1303,7 @@ var command = (verb, name, v, more = {}) => novacron(`provider ${verb}`, [name],
 function addProvider() {
   openDialog(
     a(
-      Act,
+      ActionDialog,
       {
         title: t16.add,
         verb: t16.add,
@@ -1337,13 +1337,13 @@ function changeProvider(provider) {
   const read = () => get(path(provider));
   openDialog(
     a(
-      Act,
+      ActionDialog,
       {
         title: t16.changeTitle(name),
         verb: text2.form.save,
         fields: fields4(provider),
         command: (v) => command("update", name, v),
-        run: merging({
+        run: saveWithMerge({
           shown: provider,
           read,
           fields: fields4,
@@ -1363,7 +1363,7 @@ function changeProvider(provider) {
 function adjustPrices(provider) {
   openDialog(
     a(
-      Act,
+      ActionDialog,
       {
         title: t16.adjustTitle(provider.name ?? ""),
         verb: text2.form.save,
@@ -1377,7 +1377,7 @@ function adjustPrices(provider) {
 function setCurrency({ code, dollarMicros }) {
   openDialog(
     a(
-      Act,
+      ActionDialog,
       {
         title: t16.currency,
         verb: text2.form.save,
@@ -1388,7 +1388,7 @@ function setCurrency({ code, dollarMicros }) {
         command: ({ code: code2, dollar }) => novacron("price currency", [code2], { dollar }),
         run: async ({ code: code2 = "", dollar }) => {
           await change("POST", "/v1/currency", { code: code2, dollarMicros: micros2(dollar) });
-          priceIn(code2.toUpperCase());
+          setPriceCurrency(code2.toUpperCase());
         },
         children: a("p", { children: t16.currencyEffect })
       }
@@ -1398,13 +1398,13 @@ function setCurrency({ code, dollarMicros }) {
 function setPrice(provider, { region = "", machine = "", priceMicrosPerHour }) {
   openDialog(
     a(
-      Act,
+      ActionDialog,
       {
         title: t16.priceTitle(machine),
         verb: text2.form.save,
         fields: [{ name: "price", label: t16.price, kind: "number", value: priceMicrosPerHour && dollars(priceMicrosPerHour), hint: t16.priceHint, path: "priceMicrosPerHour" }],
         command: ({ price: price2 }) => novacron("price set", [`${provider}/${region}/${machine}`, price2 ? `${price2}/h` : "none"]),
-        run: ({ price: price2 }) => change("POST", to`/v1/providers/${provider}` + ":setPrice", { region, machine, priceMicrosPerHour: micros2(price2) })
+        run: ({ price: price2 }) => change("POST", urlPath`/v1/providers/${provider}` + ":setPrice", { region, machine, priceMicrosPerHour: micros2(price2) })
       }
     )
   );
@@ -1412,7 +1412,7 @@ function setPrice(provider, { region = "", machine = "", priceMicrosPerHour }) {
 function mapImage(provider) {
   openDialog(
     a(
-      Act,
+      ActionDialog,
       {
         title: t16.mapTitle(provider.name ?? ""),
         verb: text2.form.save,
@@ -1430,55 +1430,55 @@ function mapImage(provider) {
 function confirmProvider(provider) {
   const name = provider.name ?? "";
   openDialog(
-    a(Act, { title: t16.confirmTitle(name), verb: t16.confirm, danger: true, confirm: name, command: () => novacron("provider confirm", [name]), run: () => change("POST", `${path(provider)}:confirm`), children: a("p", { children: t16.confirmEffect }) })
+    a(ActionDialog, { title: t16.confirmTitle(name), verb: t16.confirm, danger: true, confirm: name, command: () => novacron("provider confirm", [name]), run: () => change("POST", `${path(provider)}:confirm`), children: a("p", { children: t16.confirmEffect }) })
   );
 }
 function removeProvider(provider) {
   const name = provider.name ?? "";
   const run = async () => {
     await change("DELETE", path(provider));
-    say(t16.removed(name));
-    go("/providers");
+    showNotice(t16.removed(name));
+    navigate("/providers");
   };
   openDialog(
-    a(Act, { title: t16.removeTitle(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("provider delete", [name]), run, children: a("p", { children: t16.removeEffect }) })
+    a(ActionDialog, { title: t16.removeTitle(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("provider delete", [name]), run, children: a("p", { children: t16.removeEffect }) })
   );
 }
 
-// src/pages/providers/one.tsx
+// src/pages/providers/detail.tsx
 var t17 = text2.providers;
 var ZONES = [
-  { id: "zone", name: t17.zone, by: ({ zone = "" }) => zone, cell: ({ zone, host }) => a("a", { href: to`/hosts/${host}`, children: zone }) },
-  { id: "region", name: t17.region, by: ({ region = "" }) => region, cell: ({ region }) => region },
+  { id: "zone", name: t17.zone, sortKey: ({ zone = "" }) => zone, cell: ({ zone, host }) => a("a", { href: urlPath`/hosts/${host}`, children: zone }) },
+  { id: "region", name: t17.region, sortKey: ({ region = "" }) => region, cell: ({ region }) => region },
   { id: "state", name: text2.columns.state, cell: ({ status }) => a(State, { state: status }) },
   { id: "types", name: t17.types, number: true, wide: true, cell: ({ machineTypes }) => count(machineTypes) },
   { id: "priced", name: t17.priced, wide: true, cell: ({ pricedAt }) => a(Time, { at: pricedAt }) }
 ];
 var offers = (provider) => [
-  { id: "machine", name: t17.machine, share: 1.5, by: ({ machine = "" }) => machine, cell: ({ machine, arm, shared }) => a($, { children: [
+  { id: "machine", name: t17.machine, share: 1.5, sortKey: ({ machine = "" }) => machine, cell: ({ machine, arm, shared }) => a($, { children: [
     machine,
     " ",
     a("small", { children: [arm && "ARM", shared && t17.shared].filter(Boolean).join(", ") })
   ] }) },
-  { id: "region", name: t17.region, wide: true, by: ({ region = "" }) => region, cell: ({ region }) => region },
-  { id: "cpus", name: text2.columns.cpus, number: true, share: 0.7, by: ({ vcpus = 0 }) => vcpus, cell: ({ vcpus }) => vcpus },
-  { id: "memory", name: text2.columns.memory, number: true, by: ({ memoryMib = 0 }) => memoryMib, cell: ({ memoryMib }) => mib(memoryMib) },
-  { id: "cost", name: t17.hourly, number: true, share: 1.3, by: ({ priceMicrosPerHour }) => Number(priceMicrosPerHour ?? 0), cell: ({ priceMicrosPerHour }) => priceMicrosPerHour ? perHour(priceMicrosPerHour) : t17.unknown },
+  { id: "region", name: t17.region, wide: true, sortKey: ({ region = "" }) => region, cell: ({ region }) => region },
+  { id: "cpus", name: text2.columns.cpus, number: true, share: 0.7, sortKey: ({ vcpus = 0 }) => vcpus, cell: ({ vcpus }) => vcpus },
+  { id: "memory", name: text2.columns.memory, number: true, sortKey: ({ memoryMib = 0 }) => memoryMib, cell: ({ memoryMib }) => mib(memoryMib) },
+  { id: "cost", name: t17.hourly, number: true, share: 1.3, sortKey: ({ priceMicrosPerHour }) => Number(priceMicrosPerHour ?? 0), cell: ({ priceMicrosPerHour }) => priceMicrosPerHour ? perHour(priceMicrosPerHour) : t17.unknown },
   { id: "month", name: t17.month, number: true, wide: true, cell: ({ priceMicrosPerHour }) => priceMicrosPerHour ? perMonth(priceMicrosPerHour) : "" },
   {
     id: "actions",
     name: text2.operations.actions,
-    cell: (offer) => may("admin", "cluster") && a("button", { type: "button", class: "small", onClick: () => setPrice(provider, offer), children: t17.setPrice })
+    cell: (offer) => hasRole("admin", "cluster") && a("button", { type: "button", class: "small", onClick: () => setPrice(provider, offer), children: t17.setPrice })
   }
 ];
 function ProviderPage({ names: [name = ""] }) {
-  const { value: provider, error } = useAsked(to`/v1/providers/${name}`, { kinds: ["provider", "region", "vm"], tells: true });
+  const { value: provider, error } = useFetch(urlPath`/v1/providers/${name}`, { kinds: ["provider", "region", "vm"], showsError: true });
   const within = [text2.pages.providers ?? "", "/providers"];
-  if (!provider) return a(Heading, { title: name, within, children: absent(error, t17.missing) });
+  if (!provider) return a(Heading, { title: name, within, children: placeholderText(error, t17.missing) });
   const cost2 = Number(provider.priceMicrosPerHour ?? 0);
-  const most = Number(provider.priceMaxMicrosPerHour ?? 0);
+  const limit = Number(provider.priceMaxMicrosPerHour ?? 0);
   return a($, { children: [
-    a(Heading, { title: name, within, actions: may("admin", "cluster") && a(Actions, { provider }), children: [
+    a(Heading, { title: name, within, actions: hasRole("admin", "cluster") && a(Actions, { provider }), children: [
       a(State, { state: provider.status }),
       a("span", { children: t17.total(perHour(cost2), perMonth(cost2)) })
     ] }),
@@ -1486,8 +1486,8 @@ function ProviderPage({ names: [name = ""] }) {
     a("div", { class: "two", children: [
       a("section", { children: [
         a("h2", { children: t17.limits }),
-        a(Meter, { label: t17.cost, part: cost2, whole: most, words: text2.overview.of(perHour(cost2), perHour(most)) }),
-        a(Meter, { label: text2.columns.cpus, part: provider.vcpus ?? 0, whole: provider.vcpusMax ?? 0, words: text2.overview.of(count(provider.vcpus), count(provider.vcpusMax)) })
+        a(Meter, { label: t17.cost, part: cost2, whole: limit, caption: text2.overview.of(perHour(cost2), perHour(limit)) }),
+        a(Meter, { label: text2.columns.cpus, part: provider.vcpus ?? 0, whole: provider.vcpusMax ?? 0, caption: text2.overview.of(count(provider.vcpus), count(provider.vcpusMax)) })
       ] }),
       a("section", { children: [
         a("h2", { children: t17.account }),
@@ -1510,7 +1510,7 @@ function ProviderPage({ names: [name = ""] }) {
     ] }),
     a("section", { children: [
       a("h2", { children: t17.zones }),
-      a(Table, { minor: true, name: t17.zones, columns: ZONES, rows: provider.zones ?? [], id: ({ host = "" }) => host, order: "zone" })
+      a(Table, { secondary: true, name: t17.zones, columns: ZONES, rows: provider.zones ?? [], id: ({ host = "" }) => host, order: "zone" })
     ] }),
     a(Offers, { name }),
     a(Command, { line: novacron("provider get", [name]) })
@@ -1530,7 +1530,7 @@ function Offers({ name }) {
   const [gib, setGib] = s("4");
   const query = `vcpus=${Math.floor(Number(vcpus)) || 0}&memoryMib=${Math.round(Number(gib) * 1024) || 0}`;
   const columns2 = A(() => offers(name), [name]);
-  const { value } = useAsked(`${to`/v1/providers/${name}/offers`}?${query}`, { kinds: ["provider", "region"] });
+  const { value } = useFetch(`${urlPath`/v1/providers/${name}/offers`}?${query}`, { kinds: ["provider", "region"] });
   return a("section", { children: [
     a("header", { children: [
       a("h2", { children: t17.offers }),
@@ -1545,7 +1545,7 @@ function Offers({ name }) {
         a("input", { class: "short", inputMode: "numeric", value: gib, onInput: (event) => setGib(event.currentTarget.value) })
       ] })
     ] }),
-    a(Table, { minor: true, name: t17.offers, columns: columns2, rows: value?.offers ?? [], id: ({ region, machine }) => `${region}/${machine}`, empty: value && a("p", { children: t17.noOffers }) })
+    a(Table, { secondary: true, name: t17.offers, columns: columns2, rows: value?.offers ?? [], id: ({ region, machine }) => `${region}/${machine}`, empty: value && a("p", { children: t17.noOffers }) })
   ] });
 }
 
@@ -1553,19 +1553,19 @@ function Offers({ name }) {
 var t18 = text2.providers;
 var cost = ({ priceMicrosPerHour = "0" }) => Number(priceMicrosPerHour);
 var COLUMNS6 = [
-  { id: "name", name: text2.columns.name, share: 1.4, by: ({ name = "" }) => name, cell: ({ name }) => a("a", { href: to`/providers/${name}`, children: name }) },
-  { id: "state", name: text2.columns.state, by: ({ status = "" }) => status, cell: ({ status }) => a(State, { state: status }) },
-  { id: "kind", name: t18.kind, wide: true, by: ({ kind = "" }) => kind, cell: ({ kind }) => kind },
-  { id: "machines", name: t18.machines, number: true, share: 0.8, by: ({ machines = 0 }) => machines, cell: ({ machines }) => count(machines) },
-  { id: "cpus", name: text2.columns.cpus, number: true, wide: true, by: ({ vcpus = 0 }) => vcpus, cell: ({ vcpus, vcpusMax }) => text2.overview.of(count(vcpus), count(vcpusMax)) },
-  { id: "cost", name: t18.cost, number: true, share: 1.2, by: cost, cell: (row) => perHour(cost(row)) },
+  { id: "name", name: text2.columns.name, share: 1.4, sortKey: ({ name = "" }) => name, cell: ({ name }) => a("a", { href: urlPath`/providers/${name}`, children: name }) },
+  { id: "state", name: text2.columns.state, sortKey: ({ status = "" }) => status, cell: ({ status }) => a(State, { state: status }) },
+  { id: "kind", name: t18.kind, wide: true, sortKey: ({ kind = "" }) => kind, cell: ({ kind }) => kind },
+  { id: "machines", name: t18.machines, number: true, share: 0.8, sortKey: ({ machines = 0 }) => machines, cell: ({ machines }) => count(machines) },
+  { id: "cpus", name: text2.columns.cpus, number: true, wide: true, sortKey: ({ vcpus = 0 }) => vcpus, cell: ({ vcpus, vcpusMax }) => text2.overview.of(count(vcpus), count(vcpusMax)) },
+  { id: "cost", name: t18.cost, number: true, share: 1.2, sortKey: cost, cell: (row) => perHour(cost(row)) },
   { id: "month", name: t18.month, number: true, wide: true, cell: (row) => perMonth(cost(row)) },
   { id: "most", name: t18.most, number: true, wide: true, cell: ({ priceMaxMicrosPerHour }) => perHour(priceMaxMicrosPerHour) }
 ];
 function Providers() {
-  const { value } = useAsked("/v1/providers?page.pageSize=1000", { kinds: ["provider", "vm"] });
-  const key = useAsked(may("admin", "cluster") ? "/v1/data-key" : void 0, { kinds: ["data key"] }).value;
-  const currency = useAsked("/v1/currency", { kinds: ["provider", "currency"] }).value;
+  const { value } = useFetch("/v1/providers?page.pageSize=1000", { kinds: ["provider", "vm"] });
+  const key = useFetch(hasRole("admin", "cluster") ? "/v1/data-key" : void 0, { kinds: ["data key"] }).value;
+  const currency = useFetch("/v1/currency", { kinds: ["provider", "currency"] }).value;
   const rows = value?.providers ?? [];
   const total = rows.reduce((sum, row) => sum + cost(row), 0);
   return a($, { children: [
@@ -1573,7 +1573,7 @@ function Providers() {
       Heading,
       {
         title: text2.pages.providers ?? "",
-        actions: may("admin", "cluster") && a($, { children: [
+        actions: hasRole("admin", "cluster") && a($, { children: [
           currency && a("button", { type: "button", onClick: () => setCurrency(currency), children: [
             t18.currency,
             ": ",
@@ -1596,17 +1596,17 @@ function Providers() {
 
 // src/pages/settings/nodes.tsx
 var t19 = text2.nodes;
-function lead({ name = "" }) {
+function transferLeader({ name = "" }) {
   openDialog(
     a(
-      Act,
+      ActionDialog,
       {
         title: t19.leadTitle(name),
         verb: t19.lead,
         command: () => novacron("cluster transfer-leader", [name]),
         run: async () => {
-          const { leader } = await question("/v1/cluster:transferLeader", { node: name });
-          say(t19.leads(leader ?? name));
+          const { leader } = await post("/v1/cluster:transferLeader", { node: name });
+          showNotice(t19.leads(leader ?? name));
         },
         children: a("p", { children: t19.leadEffect })
       }
@@ -1615,13 +1615,13 @@ function lead({ name = "" }) {
 }
 function remove4({ name = "" }) {
   openDialog(
-    a(Act, { title: t19.removeTitle(name), verb: t19.remove, danger: true, confirm: name, command: () => novacron("cluster remove", [name]), run: () => change("DELETE", to`/v1/cluster/nodes/${name}`), children: a("p", { children: t19.removeEffect }) })
+    a(ActionDialog, { title: t19.removeTitle(name), verb: t19.remove, danger: true, confirm: name, command: () => novacron("cluster remove", [name]), run: () => change("DELETE", urlPath`/v1/cluster/nodes/${name}`), children: a("p", { children: t19.removeEffect }) })
   );
 }
-var silent = (node) => silentNodes(cluster.get()).includes(node);
+var isUnreachable = (node) => unreachableNodes(cluster.get()).includes(node);
 var COLUMNS7 = [
-  { id: "name", name: text2.columns.name, by: ({ name = "" }) => name, cell: ({ name }) => name },
-  { id: "state", name: text2.columns.state, share: 1.3, cell: (row) => silent(row) ? a(State, { state: "silent", word: row.silentMs && t19.silent(span(Number(row.silentMs))) }) : a(State, { state: row.role }) },
+  { id: "name", name: text2.columns.name, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
+  { id: "state", name: text2.columns.state, share: 1.3, cell: (row) => isUnreachable(row) ? a(State, { state: "silent", word: row.silentMs && t19.silent(formatDuration(Number(row.silentMs))) }) : a(State, { state: row.role }) },
   { id: "behind", name: t19.behind, number: true, wide: true, cell: ({ behind }) => behind === void 0 ? "–" : count(behind) },
   { id: "disk", name: text2.overview.disk, number: true, share: 0.7, wide: true, cell: ({ diskUsedPercent }) => percent(diskUsedPercent ?? 0, 100) },
   { id: "address", name: t19.address, share: 1.5, wide: true, cell: ({ apiAddress }) => apiAddress },
@@ -1630,19 +1630,19 @@ var COLUMNS7 = [
     id: "actions",
     name: text2.operations.actions,
     share: 1.6,
-    cell: (row) => may("admin", "cluster") && a("span", { class: "actions", children: [
-      row.role === "voter" && !silent(row) && a("button", { type: "button", class: "small", onClick: () => lead(row), children: t19.lead }),
+    cell: (row) => hasRole("admin", "cluster") && a("span", { class: "actions", children: [
+      row.role === "voter" && !isUnreachable(row) && a("button", { type: "button", class: "small", onClick: () => transferLeader(row), children: t19.lead }),
       row.role !== "leader" && a("button", { type: "button", class: "small danger-text", onClick: () => remove4(row), children: t19.remove })
     ] })
   }
 ];
 function Nodes() {
-  const known = useCell(cluster);
-  const untaken = (known?.nodes ?? []).flatMap((node) => Object.entries(node.hostsNotTakenUp ?? {}).map(([host, why]) => t19.notTakenUp(node.name ?? "", host, why)));
+  const clusterInfo = useCell(cluster);
+  const undrivenHosts = (clusterInfo?.nodes ?? []).flatMap((node) => Object.entries(node.hostsNotTakenUp ?? {}).map(([host, reason]) => t19.undrivenHost(node.name ?? "", host, reason)));
   return a($, { children: [
-    a("p", { class: "hint", children: known?.fromLeader ? t19.losable(known.losable ?? 0) : t19.leaderless }),
-    untaken.map((line) => a("p", { class: "message", children: line }, line)),
-    a(Table, { name: text2.settings.parts.nodes, columns: COLUMNS7, rows: known?.nodes ?? [], id: ({ id = "" }) => id, order: "name" }),
+    a("p", { class: "hint", children: clusterInfo?.fromLeader ? t19.tolerance(clusterInfo.losable ?? 0) : t19.leaderless }),
+    undrivenHosts.map((line) => a("p", { class: "message", children: line }, line)),
+    a(Table, { name: text2.settings.parts.nodes, columns: COLUMNS7, rows: clusterInfo?.nodes ?? [], id: ({ id = "" }) => id, order: "name" }),
     a(Command, { line: novacron("cluster status") }),
     a("p", { class: "hint", children: [
       t19.backup,
@@ -1659,14 +1659,14 @@ function create2(key) {
   const first = !key.version;
   openDialog(
     a(
-      Act,
+      ActionDialog,
       {
         title: first ? t20.create : t20.rotate,
         verb: first ? t20.create : t20.rotate,
         command: () => novacron(first ? "secret init" : "secret rotate"),
         run: async () => {
-          const made = await change("POST", "/v1/data-key", { replaces: key.version ?? 0 });
-          return a(Secret, { title: t20.recovery, hint: t20.recoveryHint, secret: made.recoveryKey ?? "" });
+          const created = await change("POST", "/v1/data-key", { replaces: key.version ?? 0 });
+          return a(Secret, { title: t20.recovery, hint: t20.recoveryHint, secret: created.recoveryKey ?? "" });
         },
         children: a("p", { children: first ? t20.createEffect : t20.rotateEffect })
       }
@@ -1676,7 +1676,7 @@ function create2(key) {
 function unlock() {
   openDialog(
     a(
-      Act,
+      ActionDialog,
       {
         title: t20.unlock,
         verb: t20.unlock,
@@ -1689,9 +1689,9 @@ function unlock() {
   );
 }
 function Secrets() {
-  const { value: key, error } = useAsked(may("admin", "cluster") ? "/v1/data-key" : void 0, { kinds: ["data key"], tells: true });
-  if (!may("admin", "cluster")) return a("p", { class: "hint", children: text2.access.adminsOnly });
-  if (!key) return a("p", { class: "hint", children: error ? problem(error) : text2.foot.connecting });
+  const { value: key, error } = useFetch(hasRole("admin", "cluster") ? "/v1/data-key" : void 0, { kinds: ["data key"], showsError: true });
+  if (!hasRole("admin", "cluster")) return a("p", { class: "hint", children: text2.access.adminsOnly });
+  if (!key) return a("p", { class: "hint", children: error ? errorMessage(error) : text2.footer.connecting });
   return a("section", { children: [
     a("p", { class: "hint", children: t20.what }),
     a(
@@ -1715,53 +1715,53 @@ function Secrets() {
 
 // src/pages/settings/page.tsx
 var t21 = text2.settings;
-var PARTS = { settings: All, nodes: Nodes, secrets: Secrets };
+var TABS = { settings: SettingList, nodes: Nodes, secrets: Secrets };
 function Settings({ names: [part = "settings"] }) {
-  const current = part in PARTS ? part : "settings";
-  const View = PARTS[current];
+  const current = part in TABS ? part : "settings";
+  const View = TABS[current];
   return a($, { children: [
     a(Heading, { title: text2.pages.settings ?? "" }),
-    a(Tabs, { label: text2.pages.settings ?? "", base: "/settings", current, tabs: Object.keys(PARTS).map((id) => [id, t21.parts[id]]) }),
+    a(Tabs, { label: text2.pages.settings ?? "", base: "/settings", current, tabs: Object.keys(TABS).map((id) => [id, t21.parts[id]]) }),
     a(View, {})
   ] });
 }
-var readable = ({ name = "", value = "0" }) => name.endsWith("-ms") ? span(Number(value)) : count(value);
+var readable = ({ name = "", value = "0" }) => name.endsWith("-ms") ? formatDuration(Number(value)) : count(value);
 var changed = ({ value = "0", defaultValue = "0" }) => value !== defaultValue;
 function set2(setting) {
   const { name = "", value, defaultValue, min = "0", max = "0" } = setting;
   const isTime = name.endsWith("-ms");
-  const shown = (value2 = "0") => isTime ? typedTime(Number(value2)) : value2;
-  const sent = (typed2 = "") => isTime && typed2 ? String(toMs(typed2)) : typed2;
-  const command2 = (typed2 = "") => typed2 ? novacron("setting set", [name, typed2]) : novacron("setting reset", [name]);
+  const shown = (value2 = "0") => isTime ? durationInput(Number(value2)) : value2;
+  const sent = (typed = "") => isTime && typed ? String(toMs(typed)) : typed;
+  const command2 = (typed = "") => typed ? novacron("setting set", [name, typed]) : novacron("setting reset", [name]);
   openDialog(
     a(
-      Act,
+      ActionDialog,
       {
         title: name,
         verb: text2.form.save,
         fields: [{ name: "value", label: t21.value, kind: isTime ? "duration" : "number", value: shown(value), hint: t21.bounds(shown(min), shown(max), shown(defaultValue)) }],
         command: ({ value: value2 }) => command2(sent(value2)),
-        run: ({ value: value2 }) => change("PUT", to`/v1/settings/${name}`, value2 ? { value: sent(value2) } : {}),
+        run: ({ value: value2 }) => change("PUT", urlPath`/v1/settings/${name}`, value2 ? { value: sent(value2) } : {}),
         children: a("p", { children: setting.meaning })
       }
     )
   );
 }
 var COLUMNS8 = [
-  { id: "name", name: text2.columns.name, share: 1.8, by: ({ name = "" }) => name, cell: ({ name }) => name },
+  { id: "name", name: text2.columns.name, share: 1.8, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
   { id: "value", name: t21.value, number: true, share: 0.9, cell: (row) => changed(row) ? a("b", { title: t21.bounds(readable({ ...row, value: row.min }), readable({ ...row, value: row.max }), readable({ ...row, value: row.defaultValue })), children: readable(row) }) : readable(row) },
   { id: "meaning", name: t21.meaning, share: 4, wide: true, cell: ({ meaning }) => a("span", { class: "reason", title: meaning, children: meaning }) },
   {
     id: "actions",
     name: text2.operations.actions,
     share: 0.8,
-    cell: (row) => may("admin", "cluster") && a("button", { type: "button", class: "small", onClick: () => set2(row), children: text2.vm.change })
+    cell: (row) => hasRole("admin", "cluster") && a("button", { type: "button", class: "small", onClick: () => set2(row), children: text2.vm.change })
   }
 ];
-function All() {
-  const { value } = useAsked("/v1/settings", { kinds: ["setting"] });
+function SettingList() {
+  const { value } = useFetch("/v1/settings", { kinds: ["setting"] });
   const parts = parse(useQuery("q"));
-  const rows = (value?.settings ?? []).filter((row) => passes(parts, { words: `${row.name} ${row.meaning}`.toLowerCase(), fields: {} }));
+  const rows = (value?.settings ?? []).filter((row) => matchesFilter(parts, { words: `${row.name} ${row.meaning}`.toLowerCase(), fields: {} }));
   return a($, { children: [
     a("div", { class: "toolbar", children: [
       a(Filter, { label: t21.filter }),
@@ -1775,13 +1775,13 @@ function All() {
 var t22 = text2.volumes;
 var c3 = text2.columns;
 var COLUMNS9 = [
-  { id: "name", name: c3.name, share: 1.5, by: ({ name = "" }) => name, cell: ({ name }) => name },
-  { id: "state", name: c3.state, share: 1.1, by: ({ state: state2 = "" }) => state2, cell: ({ state: state2 }) => a(State, { state: state2 }) },
-  { id: "size", name: t22.size, number: true, wide: true, share: 0.8, by: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
-  { id: "vm", name: t22.vm, wide: true, by: ({ vm = "" }) => vm, cell: ({ vm, project }) => vm && a("a", { href: to`/vms/${project}/${vm}/disks`, children: vm }) },
-  { id: "place", name: t22.place, wide: true, by: ({ pool, host }) => pool || host || "", cell: ({ pool, host }) => pool || host },
-  { id: "project", name: c3.project, wide: true, by: ({ project = "" }) => project, cell: ({ project }) => project },
-  { id: "actions", name: text2.operations.actions, share: 1.8, cell: (volume) => may("operator") && a(Actions2, { volume }) }
+  { id: "name", name: c3.name, share: 1.5, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
+  { id: "state", name: c3.state, share: 1.1, sortKey: ({ state: state2 = "" }) => state2, cell: ({ state: state2 }) => a(State, { state: state2 }) },
+  { id: "size", name: t22.size, number: true, wide: true, share: 0.8, sortKey: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
+  { id: "vm", name: t22.vm, wide: true, sortKey: ({ vm = "" }) => vm, cell: ({ vm, project }) => vm && a("a", { href: urlPath`/vms/${project}/${vm}/disks`, children: vm }) },
+  { id: "place", name: t22.place, wide: true, sortKey: ({ pool, host }) => pool || host || "", cell: ({ pool, host }) => pool || host },
+  { id: "project", name: c3.project, wide: true, sortKey: ({ project = "" }) => project, cell: ({ project }) => project },
+  { id: "actions", name: text2.operations.actions, share: 1.8, cell: (volume) => hasRole("operator") && a(Actions2, { volume }) }
 ];
 function Actions2({ volume }) {
   const guests = vms.list().filter(({ project }) => project === volume.project);
@@ -1793,12 +1793,12 @@ function Actions2({ volume }) {
 }
 var NAMES2 = { state: "state", vm: "vm", project: "project", host: "host", pool: "pool" };
 function Volumes() {
-  const { value } = useAsked("/v1/projects/-/volumes?page.pageSize=1000", { kinds: ["volume"] });
-  const projects = useAsked("/v1/projects?page.pageSize=1000", { kinds: ["project"] }).value?.projects ?? [];
+  const { value } = useFetch("/v1/projects/-/volumes?page.pageSize=1000", { kinds: ["volume"] });
+  const projects = useFetch("/v1/projects?page.pageSize=1000", { kinds: ["project"] }).value?.projects ?? [];
   const pools = [...new Set(useRows(hosts).flatMap((host) => host.pools ?? []))].sort();
   const parts = parse(useQuery("q"));
   const rows = (value?.volumes ?? []).filter(
-    (volume) => passes(parts, {
+    (volume) => matchesFilter(parts, {
       words: [volume.name, volume.state, volume.vm, volume.pool || volume.host, volume.project, volume.id].join(" ").toLowerCase(),
       fields: { state: volume.state, vm: volume.vm, project: volume.project, host: volume.host, pool: volume.pool }
     })
@@ -1809,13 +1809,13 @@ function Volumes() {
       Heading,
       {
         title: text2.pages.volumes ?? "",
-        actions: may("operator") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createVolume(projects.map(({ name = "" }) => name), pools), children: t22.add }),
+        actions: hasRole("operator") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createVolume(projects.map(({ name = "" }) => name), pools), children: t22.add }),
         children: t22.what
       }
     ),
     a("div", { class: "toolbar", children: [
       a(Filter, { label: t22.filter }),
-      selected !== void 0 && a(Command, { line: novacron(everywhere("volume list"), [], { selector: selected }) })
+      selected !== void 0 && a(Command, { line: novacron(allProjects("volume list"), [], { selector: selected }) })
     ] }),
     a(Table, { name: text2.pages.volumes ?? "", columns: COLUMNS9, rows, id: ({ id = "" }) => id, order: "name", empty: value && a("p", { children: value.volumes?.length ? text2.vms.none : t22.none }) })
   ] });
