@@ -94,8 +94,8 @@ An idle node used 1.23 % of a core (row 13).
     ),
     (
         4,
-        "Both processors are busy: the leader has 46 % of them, the 256 who ask 31 %, each follower 7 % (perf). Of the leader's time making answers is 15 % and applying \
-         changes 4 %; the rest is HTTP/2, TLS, the network and the log.",
+        "Both processors are busy: the leader has 46 % of them, the 256 clients 31 %, each follower 7 % (perf). The leader spends 15 % of its time on building responses and \
+         4 % on applying changes; the rest is HTTP/2, TLS, the network and the log.",
     ),
     (
         5,
