@@ -1,6 +1,9 @@
 //! Planned absences. A node that stops for maintenance announces how long its hosts will be away, so that they are not
 //! marked lost. The lease must outlast the deadline of the host's guard, the process that kills guests when the lease
 //! is not renewed.
+//!
+//! `World::new()` has the hosts 1 to 3 with leases of 20 s, and `tick(ms)` advances the time. `grant(n)` gives host n a
+//! new lease and a higher fence (the number that identifies a lease), in the boot with id n.
 
 use novacron_domain::{
     Fence,
@@ -29,6 +32,7 @@ fn renew(world: &mut World, n: u128) -> Outcome {
     world.apply_as_node(Command::Host(HostCommand::Renew(rows))).unwrap()
 }
 
+/// Announces that host `n` is away for `for_ms`. `with_guests`: its machine shuts down, and so do its guests.
 fn announce_absence(
     world: &mut World,
     n: u128,
@@ -61,6 +65,7 @@ fn host_is_not_lost_until_its_absence_expires() {
     assert_eq!(world.state.absence_left_ms(id(2)), None);
     world.tick(21 * SECOND);
     assert_eq!(status(&world, 1), Status::Lost);
+    // The evidence says why the host's guests are known to have ended.
     assert_eq!(world.state.hosts[&id(1)].fencing_evidence(), Some(Evidence::Guard));
 }
 
@@ -94,6 +99,7 @@ fn early_return_ends_the_absence_but_keeps_the_deadline() {
     assert_eq!(lease(&world, 1).expires_ms(), end);
     world.apply_as_node(grant(1)).unwrap();
     assert_eq!(lease(&world, 1).expires_ms(), end);
+    // 119 s of the announced 120 s have then passed.
     world.tick(109 * SECOND);
     assert_eq!(status(&world, 1), Status::Ready);
     // After the announced time, a renewal removes the absence from the lease.
@@ -103,6 +109,7 @@ fn early_return_ends_the_absence_but_keeps_the_deadline() {
     assert_eq!(lease(&world, 1).absence, None);
 }
 
+/// Reports that the host's guard has taken its deadline from the lease with this fence.
 fn report_guard(world: &mut World, (host, fence): (HostId, Fence)) -> Result<Outcome, Rejected> {
     world.apply_as_node(Command::Host(HostCommand::Fencing {
         host,
@@ -115,6 +122,7 @@ fn report_guard(world: &mut World, (host, fence): (HostId, Fence)) -> Result<Out
 fn absence_ends_when_the_guard_has_the_deadline_of_a_new_lease() {
     // The protocol, the steps after the announcement, and whether the host is lost when it then dies for 21 s.
     for (protocol, steps, is_lost) in [
+        // "leave" announces another absence. "old-guard" reports the guard with the first lease's fence.
         (6, "grant guard", true),
         (6, "renew", false),
         (6, "guard", false),
@@ -147,6 +155,7 @@ fn absence_ends_when_the_guard_has_the_deadline_of_a_new_lease() {
 #[test]
 fn reply_lists_hosts_with_a_stale_fence() {
     let mut world = World::new();
+    // This fence is older than that of host 2's lease.
     let stale = (id(2), Fence::new(1, 1));
     let hosts = vec![host_and_fence(&world, 1), stale];
     let away = HostCommand::Away { hosts: hosts.clone(), for_ms: SECOND, with_guests: true };
@@ -164,6 +173,7 @@ fn reply_lists_hosts_with_a_stale_fence() {
     assert_eq!(refused.violations[0].field, "for_ms");
 }
 
+/// Reports the state of VM 7, the VM of `reboot_host`.
 fn report_observed(world: &mut World, observed: ObservedState) {
     let instance = world.state.instance_of(id(7)).unwrap();
     let report =

@@ -1,4 +1,9 @@
 //! Adoption: existing guests become VMs without being changed.
+//!
+//! `World::new()` has the hosts 1 to 3 with 1,024 MiB each, and the image `tiny`. The tests add `adopted`, an image
+//! without files, and adopt VM 7 on host 2 with operation 40. Host 99 does not exist. `add_provider` adds provider 1
+//! with zone 11 and the types m1, m2 and m4 (1, 2 and 4 CPUs) at 10,000, 30,000 and 50,000 micros (millionths) per
+//! hour. The project may spend 30,000 per VM.
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -57,6 +62,7 @@ fn adopt_with(change: impl FnOnce(&mut Adoption)) -> (World, Result<(), Rejected
     (world, adopted)
 }
 
+/// Reports the state of VM 7. `generation`: the version of the spec that the node started it with, if the node did.
 fn report(world: &mut World, observed: ObservedState, generation: Option<u32>) {
     let row = world.state.instance_of(id(7)).unwrap();
     let released = world.state.vms[&id(7)].deleting;
@@ -76,6 +82,7 @@ fn adoption_creates_the_vm_on_the_host_of_its_guest() {
     assert_eq!(world.state.host_of(&vm).unwrap().id, id(2));
     assert_eq!(world.state.allocated_on(id(2)), vm.required_capacity());
     assert_eq!(vm.nic_macs(), adoption(vm.id).macs);
+    // It keeps its own disks, and gets no cloud-init seed, which would set the guest up again.
     assert!(world.state.disks_of(&vm).are_adopted_originals() && !vm.seeded);
     assert_eq!(next_action(&world), Action::Prepare);
     report(&mut world, ObservedState::Running, None);
@@ -99,6 +106,7 @@ fn adoption_creates_the_vm_on_the_host_of_its_guest() {
 /// Adoption never starts or stops a guest, even if its power state changed after it was inspected.
 #[test]
 fn adoption_keeps_the_power_state() {
+    // The desired state in the command, the state that the host then finds, and the resulting desired state.
     for (desired, observed, expected) in [
         (Desired::Running, ObservedState::Running, Desired::Running),
         (Desired::Running, ObservedState::Ready, Desired::Stopped),
@@ -133,6 +141,7 @@ fn cancelled_adoption_leaves_the_guest_running() {
 #[test]
 fn invalid_adoption_is_refused_and_creates_nothing() {
     type Change = fn(&mut Adoption);
+    // The change to a valid adoption, the reason for the refusal, and a part of its message.
     let cases: [(Change, Reason, &str); 8] = [
         (|it| it.host = id(99), Reason::NotFound, "there is no host"),
         (
@@ -168,6 +177,7 @@ fn invalid_adoption_is_refused_and_creates_nothing() {
     let (mut world, adopted) = adopt_with(|_| {});
     adopted.unwrap();
     let variant = |vm, vm_name| Adoption { name: name(vm_name), instance: id(31), ..adoption(vm) };
+    // A second adoption and the reason for its refusal. It repeats the VM's id, its MAC address, or only its name.
     for (request, reason) in [
         (variant(id(7), "other"), Reason::NameTaken),
         (variant(id(8), "legacy"), Reason::Invalid),
@@ -201,6 +211,7 @@ fn rented_adoption(
 
 /// Like `adopt_with`, but in a cluster with a cloud provider whose zone (host 11) supports adoption.
 fn adopt_rented(has_custom_sizes: bool, request: Adoption) -> (World, Result<(), Rejected>) {
+    // This adoption fails on purpose: only the cluster and its image are needed.
     let (mut world, _) = adopt_with(|adoption| adoption.host = id(99));
     world.add_provider();
     for key in world.state.regions.clone().keys() {
@@ -219,6 +230,7 @@ fn adopt_rented(has_custom_sizes: bool, request: Adoption) -> (World, Result<(),
 
 #[test]
 fn adopted_cloud_machine_counts_towards_spending() {
+    // Whether types are named by size, the machine's type, its (CPUs, MiB), and its price or a part of the refusal.
     for (has_custom_sizes, machine, size, expected) in [
         (false, "m2", (2, 1_024), Ok(30_000)),
         (false, "m2", (1, 512), Ok(30_000)),
@@ -259,6 +271,7 @@ fn spending_limit_applies_to_adopted_machines() {
         operation: id(n + 200),
         ..request()
     };
+    // The limits per VM and in total. Two m1 machines cost 20,000.
     world.set_spend_limits(10_000, 19_999);
     let command = |n| Command::Vm(VmCommand::Adopt(Box::new(variant(n))));
     let refused = world.apply_as_admin(command(8)).unwrap_err();
@@ -291,6 +304,7 @@ fn an_adopted_machine_is_resized_and_never_replaced() {
     };
     assert_eq!(machine(&world).as_deref(), Some("m2"));
     report(&mut world, ObservedState::Absent, None);
+    // The machine is missing, and no other one is rented.
     assert_eq!((machine(&world), next_action(&world)), (None, Action::Idle));
     let start = Command::Vm(VmCommand::Start { vm, operation: id(41) });
     let refused = world.apply_as_admin(start).unwrap_err();

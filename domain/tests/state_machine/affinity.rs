@@ -1,4 +1,7 @@
 //! Affinity rules are evaluated through an index, which gives the same results as a scan but reads only related VMs.
+//!
+//! A VM's `apart_from` is a label selector: the VM must not share a host with VMs that have all of those labels.
+//! `World::new()` has the hosts 1 to 3. VM 1 is only the template for the VMs under test.
 
 use std::sync::Arc;
 
@@ -16,6 +19,7 @@ use crate::{
     world::{World, id, name, spec, with_rows},
 };
 
+/// The id of the first VM that `with_vms` adds.
 const FIRST: u128 = 1_000;
 
 /// A state with one more VM for each pair of labels and `apart_from`.
@@ -41,6 +45,7 @@ fn the_cost_of_a_placement_does_not_grow_with_the_project() {
             pairs.map(|(key, value)| (name(key).into(), value)).into()
         };
         let state = with_vms((0..count).map(|n| (service(n), service(n))));
+        // The four VMs of its service are read twice: as VMs that avoid it, and as VMs that it avoids.
         assert_eq!(Affinity::of(&state, &state.vms[&id(FIRST)], &[]).vms_read(), 8, "{count} VMs");
     }
 }
@@ -65,6 +70,7 @@ proptest! {
         };
         let vm = &state.vms[&id(FIRST)];
         for other in state.vms.values().filter(|other| other.id != vm.id) {
+            // Assumes that `other` is planned for host 1.
             let affinity = Affinity::of(&state, vm, &[(other.id, id(1))]);
             let is_refused = affinity.refusal(&state.hosts[&id(1)]).is_some();
             prop_assert_eq!(is_refused, avoids(vm, other) || avoids(other, vm), "{}", other.name);

@@ -1,4 +1,9 @@
 //! Alerts: when they fire and resolve, and that each change is notified once.
+//!
+//! A rule's alert is pending while its condition has held for less than `for_ms`, then firing, and resolved when the
+//! condition ends. A notification is an operation; the tests number them from 1. Rules are evaluated in `tick(ms)`,
+//! which advances the time. `World::new()` is the cluster `test` with node 1 (`n1`), three hosts and an admin
+//! (credential 1). `add_provider` adds provider 1 (`cloud`) with the zones `z11` and `z12`.
 
 use novacron_domain::{
     Revision,
@@ -22,6 +27,7 @@ use novacron_domain::{
 
 use crate::world::{World, health, id, name, spec};
 
+/// The fixture's wall time when `world.now_ms` is 0.
 const WALL_MS: u64 = 1_700_000_000_000;
 const SUBJECT: Subject = Subject::Node(1);
 
@@ -48,6 +54,7 @@ fn report_disk(world: &mut World, percent: u8) {
     report(world, percent, 0);
 }
 
+/// Reports the node's disk usage, a clock `ahead_ms` ahead, a disk sync of 7 ms, and a certificate that expires now.
 fn report(world: &mut World, percent: u8, ahead_ms: u64) {
     let wall_ms = WALL_MS + world.now_ms + ahead_ms;
     let condition =
@@ -137,6 +144,7 @@ fn lasting_condition_fires_is_notified_and_resolves() {
     start_notification(&mut world, 3).unwrap();
     report_delivery(&mut world, 3, AlertState::Resolved, true);
     assert_eq!(states(&world), (RESOLVED, NotifiedState::Nothing));
+    // A resolved alert is deleted after a while.
     world.tick(3_600_000);
     assert_eq!(states(&world), (None, NotifiedState::Nothing));
 }
@@ -201,6 +209,7 @@ fn failed_notification_is_given_up_and_repeated_later() {
     let rolled_back = (Status::RolledBack, (FIRING, NotifiedState::Uncertain));
     assert_eq!((status(&world, 1), states(&world)), rolled_back);
     assert!(start_notification(&mut world, 2).is_err(), "the next attempt is delayed");
+    // The delay is 5 minutes.
     world.tick(300_000);
     start_notification(&mut world, 2).unwrap();
     // No result is reported before the deadline.
@@ -243,6 +252,7 @@ fn silence_suppresses_notifications_until_it_expires() {
     let set = |world: &mut World, silence: Silence| {
         world.apply_as_admin(Command::Alert(AlertCommand::SetSilence(Box::new(silence))))
     };
+    // The first argument is the silence's end: `now_ms` 1 is in the past. The second is the node that it covers.
     let past = set(&mut world, silence(1, None)).unwrap_err();
     assert_eq!(past.violations[0].field, "what.until");
     set(&mut world, silence(100_000, Some("n1"))).unwrap();
@@ -267,6 +277,7 @@ fn silence_suppresses_notifications_until_it_expires() {
 fn rules_are_validated_and_deleting_one_resolves_its_alerts() {
     let mut world = world();
     let rises = |by, within_ms| RuleCondition::Rises { by, within_ms };
+    // An invalid rule, and the field that the refusal names.
     for (rule, field) in [
         (rule("a", Signal::SyncMs, RuleCondition::Above(1), u64::MAX), "rule.for_ms"),
         (rule("a", Signal::SyncMs, rises(1, 1), 0), "rule.within_ms"),
@@ -313,6 +324,7 @@ fn rules_are_validated_and_deleting_one_resolves_its_alerts() {
 /// Each signal fires when its condition holds, and not before.
 #[test]
 fn signals_fire_when_their_condition_holds() {
+    // Lists a rule's firing alerts as (kind of subject, its name, the signal's value).
     let firing = |world: &World, rule_name: &str| {
         let rule = name(rule_name);
         let firing_alerts =
@@ -348,12 +360,14 @@ fn signals_fire_when_their_condition_holds() {
     world.tick(5_000);
     let node = |value: i64| vec![("node", "n1".to_owned(), Some(value))];
     assert_eq!((firing(&world, "skew"), firing(&world, "fills")), (vec![], vec![]));
+    // The sync took 7 ms. The certificate has just expired, which counts as -1 days.
     assert_eq!((firing(&world, "sync"), firing(&world, "expires")), (node(7), node(-1)));
     report(&mut world, 20, 2_100);
     let voters =
         AlertCommand::Voters { unreachable: 1, failure_tolerance: 0, needed: Default::default() };
     world.apply_as_node(Command::Alert(voters)).unwrap();
     world.tick(5_000);
+    // The skew of 2,100 ms is rounded to a step of 250 ms. Disk usage rose from 10 % to 20 %.
     assert_eq!((firing(&world, "skew"), firing(&world, "fills")), (node(2_000), node(20)));
     let cluster = |value: i64| vec![("cluster", "test".to_owned(), Some(value))];
     // A single node never tolerates a failure, so the rule about failure tolerance does not fire.
@@ -378,6 +392,7 @@ fn provider_problems_raise_alerts() {
     ] {
         set(&mut world, rule).unwrap();
     }
+    // Advances 5 s and checks the subjects' names of the rule's firing alerts.
     let check = |world: &mut World, rule_name: &str, expected: &[&str]| {
         world.tick(5_000);
         let rule = name(rule_name);
@@ -398,6 +413,7 @@ fn provider_problems_raise_alerts() {
     // No node can drive the zones now. Only the provider's alert reports that.
     check(&mut world, "unattended", &[]);
     check(&mut world, "held", &[]);
+    // A recovery, which continues the cluster with one node, puts the provider on hold.
     let recovery = NewEpoch {
         node: (*world.state.nodes[&1]).clone(),
         epoch: 2,
@@ -412,6 +428,7 @@ fn provider_problems_raise_alerts() {
 /// A new project may reuse the name and must not inherit the alerts. In protocol 4 it does.
 #[test]
 fn alerts_of_a_deleted_project_belong_to_the_cluster() {
+    // The protocol, and the alert's project after the project is deleted.
     for (protocol, expected) in [(4, Some(name("red"))), (5, None)] {
         let mut world = World::at_protocol(protocol);
         let red = name("red");

@@ -1,5 +1,7 @@
 //! Batches: each VM has its own operation, a refusal for one VM does not block the others, and a project's batch
 //! affects only its own VMs.
+//!
+//! `World::new()` has the hosts 1 to 3 and the project `default`. The tests create the stopped VMs 1 and 2.
 
 use novacron_domain::{
     credential::CredentialCommand,
@@ -18,6 +20,7 @@ use novacron_domain::{
 
 use crate::world::{World, id, name, spec};
 
+/// The id of the batch's operation. The child operation for VM n has the id `PARENT + n`.
 const PARENT: u128 = 100;
 
 fn create(world: &mut World, n: u128, project: &str) {
@@ -32,6 +35,7 @@ fn create(world: &mut World, n: u128, project: &str) {
     world.apply_as_admin(Command::Vm(create)).unwrap();
 }
 
+/// A batch for these VMs, limited to `project` if one is given.
 fn batch(project: Option<Name>, action: BatchAction, vms: &[u128]) -> Command {
     let vms: Vec<(VmId, OperationId)> = vms.iter().map(|n| (id(*n), id(PARENT + n))).collect();
     Command::Vm(VmCommand::Batch { operation: id(PARENT), project, action, vms })
@@ -58,6 +62,7 @@ fn refusal_for_one_vm_does_not_block_the_others() {
     assert!(refused.message.contains("is protected"), "{}", refused.message);
     assert_eq!((refused.kind, refused.parent), (Kind::Delete, Some(id(PARENT))));
     // The first VM had no instance, so it is deleted at once and the batch ends.
+    // A batch with a refused child ends as stuck. The missing VM gets no child.
     let (parent, children) = statuses(&world, &[1, 2, 3]);
     assert_eq!(
         (parent, children),
@@ -91,6 +96,7 @@ fn cancelling_a_batch_cancels_its_children() {
     let rolled_back = Status::RolledBack;
     assert_eq!(statuses(&world, &[1, 2]), (rolled_back, vec![Some(rolled_back); 2]));
     assert!(world.state.vms.values().all(|vm| vm.desired == Desired::Stopped));
+    // An empty batch and an oversized one are invalid.
     for count in [0, limit::BATCH_MAX + 1] {
         let vms: Vec<u128> = (0..).take(count).collect();
         let refused = world.apply_as_admin(batch(None, BatchAction::Start, &vms)).unwrap_err();
@@ -117,6 +123,7 @@ fn batch_of_a_project_affects_only_its_vms() {
         let command = batch(project.map(name), BatchAction::Delete, &[1, 2]);
         world.apply(Principal::Credential(id(9)), None, command).reply.map_err(|it| it.reason)
     };
+    // Credential 9 belongs to `red`. It may not act on the whole cluster, and does not see other projects.
     assert_eq!(delete_batch(None).unwrap_err(), Reason::PermissionDenied);
     assert_eq!(delete_batch(Some("default")).unwrap_err(), Reason::NotFound);
     delete_batch(Some("red")).unwrap();

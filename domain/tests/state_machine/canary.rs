@@ -1,5 +1,9 @@
 //! Canaries, the short-lived VMs that test each host in turn: which host gets the next one, and how failures are
 //! counted.
+//!
+//! `World::new()` has the hosts 1 to 3 (`h1` to `h3`). A canary's VM is named after its host. It is created, deleted
+//! once it runs or has timed out after 300 s, and then its result is final. Each of these steps takes one
+//! `advance_canary`.
 
 use novacron_domain::{
     alert::{AlertState, Subject},
@@ -51,6 +55,7 @@ fn renew_leases(world: &mut World) {
     }
 }
 
+/// Takes the next canary step on the host that is due. `n` only gives unused ids: VM 100 + n, operation 200 + n.
 fn advance_canary(world: &mut World, n: u128) -> Result<Outcome, Rejected> {
     let host = world.state.host_with_canary_due().unwrap_or(id(1));
     let advance_canary = CanaryCommand::Turn { host, vm: id(100 + n), operation: id(200 + n) };
@@ -79,6 +84,7 @@ fn current_canary(world: &World) -> Option<(HostId, VmId)> {
 }
 
 /// Runs one canary from creation to deletion, and checks that it is on the `expected` host.
+/// It uses the numbers `n` to `n + 3` for ids.
 fn run_canary(world: &mut World, n: u128, expected: u128) {
     advance_canary(world, n).unwrap();
     let (host, vm) = current_canary(world).unwrap();
@@ -138,6 +144,7 @@ fn alerts(world: &World) -> Vec<(Subject, AlertState)> {
     world.state.alerts_of(&name("canary-failing")).map(|it| (it.subject, it.state)).collect()
 }
 
+/// The host's count of failed canaries. A successful one resets it.
 fn failures(world: &World, host: u128) -> u32 {
     world.state.canaries[&id(host)].failures
 }
@@ -153,6 +160,7 @@ fn canary_that_does_not_start_fails_and_is_deleted() {
     advance_canary(&mut world, 1).unwrap();
     let (host, vm) = current_canary(&world).unwrap();
     place(&mut world, vm, host);
+    // 310 s: longer than the timeout.
     for _ in 0..31 {
         world.tick(10_000);
         renew_leases(&mut world);

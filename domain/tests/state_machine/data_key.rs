@@ -1,5 +1,9 @@
 //! The data key, which encrypts (seals) stored secrets: only one exists, its version only grows, and a rotation reseals
 //! every secret.
+//!
+//! The key is stored twice: wrapped for the certificate authority (`by_authority`) and for the admins' recovery key
+//! (`by_recovery`). The secrets here are providers' credentials. `World::new()` has no key and no provider.
+//! `EtagMismatch` is the refusal for a command that is based on an outdated state.
 
 use novacron_domain::{
     Revision,
@@ -14,6 +18,7 @@ use novacron_domain::{
 
 use crate::world::{World, id, name};
 
+/// A stand-in for a secret that is sealed with key version `key`. `text` tells the secrets apart.
 fn sealed(key: u32, text: u8) -> Sealed {
     Sealed { key, bytes: vec![text] }
 }
@@ -29,6 +34,7 @@ fn create(
     world.apply_as_admin(Command::DataKey(create))
 }
 
+/// These resealed credentials, marked as read from the current state.
 fn resealed_now(
     world: &World,
     providers: impl IntoIterator<Item = (ProviderId, Sealed)>,
@@ -37,6 +43,7 @@ fn resealed_now(
     Resealed { seen: world.state.revision(), providers, issuers: Default::default() }
 }
 
+/// Creates provider `n` with these credentials.
 fn provider(world: &mut World, n: u128, credentials: Sealed) -> Result<Outcome, Rejected> {
     let zone = NewZone {
         host: id(100 + n),

@@ -1,4 +1,6 @@
 //! The event of a deletion keeps the row's project, so that other projects do not receive it.
+//!
+//! Each resource has its own ids, so id 100 names a VM, an image and an operation.
 
 use novacron_domain::{
     envelope::Command, image::ImageCommand, project::ProjectCommand, vm::VmCommand,
@@ -21,6 +23,7 @@ fn deleted(protocol: u32) -> Vec<String> {
     let create_image = ImageCommand::Create {
         image,
         name: name("own"),
+        // Images can belong to a project only since protocol 5.
         project: (protocol > 4).then(|| project.clone()),
         files: Vec::new(),
         disk_mib: 0,

@@ -1,5 +1,9 @@
 //! Moves of disks between hosts and pools. At every step exactly one copy is current and has all written data. A
 //! running guest pivots (switches) to the new copy once that has caught up.
+//!
+//! The cluster has the hosts 1 to 3, and VM 1 runs on host 1. Copies are numbered; the original is copy 0. Each change
+//! to a VM's disks, including the permission to pivot, raises `vm.changes`. The last argument of `report` is the count
+//! that the host has completed. `tick(600_000)` expires all leases, and `grant(n)` brings host n back.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,7 +26,9 @@ use crate::{
     world::{World, grant, id, name, spec},
 };
 
+/// Volume 1, as the owner of disk files.
 const VOLUME: fn() -> DiskOwner = || DiskOwner::Volume(id(1));
+/// VM 1, as the owner of its own disks.
 const DISKS: fn() -> DiskOwner = || DiskOwner::Vm(id(1));
 
 const STOPPED: ObservedState = ObservedState::Stopped(EndReason::Killed);
@@ -66,15 +72,18 @@ fn copies(world: &World, owner: DiskOwner) -> &Copies {
     }
 }
 
+/// Reports the progress or result of the copy with the number `copy`.
 fn copied(world: &mut World, owner: DiskOwner, copy: u64, copied: CopyReport) {
     let message = VolumeCommand::Copied { owner, copy, copied };
     world.apply_as_node(Command::Volume(message)).unwrap();
 }
 
+/// The copy that some host should work on now, if any.
 fn copy_task(world: &World) -> Option<CopyTask> {
     (1..=3).flat_map(|host| world.state.files_to_copy(id(host))).next()
 }
 
+/// The unused copies that hosts should delete, as (owner, copy number).
 fn copies_to_remove(world: &World) -> Vec<(DiskOwner, u64)> {
     let hosts = (1..=3).flat_map(|host| world.state.files_to_remove(id(host)));
     hosts.map(|files| (files.owner, files.copy)).collect()
@@ -128,6 +137,7 @@ fn detached_volume_moves_once_its_copy_is_complete() {
     copied(&mut world, VOLUME(), copy, CopyReport::Complete);
     assert_eq!(world.state.operations[&operation].status, Status::Done);
     assert_eq!(copies(&world, VOLUME()).current, copy);
+    // The original is now unused, and the volume no longer counts against host 1.
     assert_eq!((copy_task(&world), copies_to_remove(&world)), (None, vec![(VOLUME(), 0)]));
     assert_eq!(world.state.allocated_on(id(1)).disk_mib, 0);
     refused(move_to(&mut world, VOLUME(), Some("a")), Reason::Invalid, "already");
@@ -136,6 +146,7 @@ fn detached_volume_moves_once_its_copy_is_complete() {
     // After too many failures the move is rolled back.
     let operation = move_to(&mut world, VOLUME(), Some("b")).unwrap();
     let second = copy_task(&world).unwrap().to.copy;
+    // An operation survives 10 failures by default.
     for _ in 0..=10 {
         copied(&mut world, VOLUME(), second, CopyReport::Failed("full".to_owned()));
     }
@@ -242,6 +253,7 @@ fn copy_that_may_be_current_survives_a_recovery() {
         let mut world = world();
         move_to(&mut world, owner, Some("a")).unwrap();
         let copy = copy_task(&world).unwrap().to.copy;
+        // A recovery continues from this state with one node, in a new epoch.
         let node = (*world.state.nodes[&1]).clone();
         let recovery = NewEpoch { node, epoch: 2, credentials: Vec::new(), tokens: Vec::new() };
         world.state = world.state.with_single_member(recovery, 1);
@@ -278,6 +290,7 @@ fn a_vm_that_is_rebuilt_has_no_disks_left_to_move() {
 }
 
 /// Loses the host permanently when its guest may already have pivoted, then deletes the VM.
+/// `from` and `to` are pools; `None` is the host.
 fn volume_of_dead_host(from: Option<&str>, to: Option<&str>) -> World {
     let mut world = world();
     if from.is_some() {
@@ -305,6 +318,7 @@ fn volume_survives_the_loss_of_its_host_during_a_move() {
             copied(world, VOLUME(), task.to.copy, CopyReport::Complete);
         }
     };
+    // The move's source and destination (`None`: the host), and the pool that has the volume in the end.
     for (from, to, final_pool) in
         [(None, Some("a"), "a"), (Some("a"), Some("b"), "b"), (Some("a"), None, "a")]
     {
@@ -361,6 +375,7 @@ fn moving_disks_are_counted_once() {
         with_running_spec(&[(1, 1)], &VmSpec { disks: vec![Disk { size_mib: 100 }], ..spec() });
     pools(&mut world);
     stop(&mut world);
+    // The destination (`None`: the host), and the space allocated on the host afterwards.
     for (to, on_host_mib) in [(Some("a"), 0), (None, 100)] {
         let check = |world: &World| {
             assert_eq!(world.state.usage_of(&name("default")).disk_mib, 100, "to {to:?}");
@@ -395,6 +410,7 @@ fn disks_do_not_move_while_a_change_of_them_fails() {
     let mut world = world();
     volume(&mut world, 2, None).unwrap();
     attach(&mut world, 2, 1).unwrap();
+    // One failure more than the 10 that an operation survives.
     for _ in 0..=10 {
         let row = world.state.instance_of(id(1)).unwrap().clone();
         let failure = Failure { permanent: false, message: "no room".into(), refused: false };
@@ -469,6 +485,7 @@ proptest! {
         for (verb, variant) in steps {
             let moving = copy_task(&world);
             match (verb, moving) {
+                // A user requests a move.
                 (0, _) => drop(move_to(&mut world, owner, [Some("a"), Some("b"), Some("c"), None][variant])),
                 // A host continues the copy and reports at once or later.
                 (1 | 2, Some(task)) => {
@@ -477,15 +494,18 @@ proptest! {
                     let message = (task.to.copy, disks.copy_step(&task, has_source));
                     if verb == 1 { copied(&mut world, owner, message.0, message.1) } else { delayed_reports.push(message) }
                 }
+                // A delayed report arrives.
                 (3, _) if !delayed_reports.is_empty() => {
                     let (copy, message) = delayed_reports.remove(0);
                     copied(&mut world, owner, copy, message);
                 }
+                // A user tries to cancel the move.
                 (4, _) => {
                     let Some(moving) = copies(&world, owner).moving.clone() else { continue };
                     let cancel = OperationCommand::Cancel { operation: moving.operation };
                     drop(world.apply_as_admin(Command::Operation(cancel)));
                 }
+                // The hosts delete the unused copies.
                 (5, _) => {
                     let removable = copies_to_remove(&world);
                     disks.last_writes.retain(|copy, _| !removable.contains(&(owner, *copy)));
@@ -515,6 +535,7 @@ proptest! {
                         report(&mut world, vm, seen, row.changes);
                     }
                 }
+                // A user deletes the volume's VM.
                 (9, _) if !moves_vm_disks && variant == 0 => {
                     let operation = id(1_000 + u128::from(world.state.index));
                     let delete = VmCommand::Delete { vm: id(1), etag: None, operation };

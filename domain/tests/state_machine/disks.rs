@@ -1,4 +1,9 @@
-//! Volumes and snapshots: no VM gets a disk that another may still write to, and snapshots keep their data.
+//! Volumes and snapshots: no VM gets a disk that another may still write to, and snapshots keep their data. A disk is a
+//! chain of copy-on-write layers, and the guest writes to the newest. A snapshot begins a new layer; its data is the
+//! content below that layer. A rollback begins another layer on that content, and keeps the replaced data as the
+//! snapshot `replaced-N`. Each requested disk change raises `vm.changes`, and is complete once the host reports that
+//! count (the last argument of `report`). `World::new()` has the hosts 1 to 3 and image 1 (`tiny`). Each resource has
+//! its own ids, so `id(1)` may be a VM, a volume or a host.
 
 use std::collections::BTreeMap;
 
@@ -20,6 +25,7 @@ use proptest::prelude::*;
 
 use crate::world::{World, id, name, spec};
 
+/// Creates VM `n`, named `vm{n}`, with operation 100 + n. It should run, but has no host yet.
 pub fn create(world: &mut World, n: u128, spec: VmSpec) {
     let (project, object_name) = (name("default"), name(&format!("vm{n}")));
     let (vm, operation) = (id(n), id(100 + n));
@@ -34,6 +40,7 @@ pub fn create(world: &mut World, n: u128, spec: VmSpec) {
     world.apply_as_admin(Command::Vm(create)).unwrap();
 }
 
+/// Proposes a host for the VM. An unsuitable host is ignored without an error.
 pub fn place(world: &mut World, vm: VmId, host: u128) {
     let place =
         PlacementProposal { vm, instance: id(300 + u128::from(world.state.index)), host: id(host) };
@@ -69,6 +76,7 @@ pub fn add_running_vms(mut world: World, vms: &[(u128, u128)], spec: &VmSpec) ->
     world
 }
 
+/// Creates volume `n` of 10 MiB, named `data{n}`. Volumes with `n` above 5 are deleted with their VM.
 pub fn volume(world: &mut World, n: u128, pool: Option<&str>) -> Result<(), Rejected> {
     let (volume, pool) = (id(n), pool.map(name));
     let (project, name) = (name("default"), name(&format!("data{n}")));
@@ -78,6 +86,7 @@ pub fn volume(world: &mut World, n: u128, pool: Option<&str>) -> Result<(), Reje
 }
 
 pub fn attach(world: &mut World, volume: u128, vm: u128) -> Result<OperationId, Rejected> {
+    // The log index makes the id unique.
     let operation = id(1_000 + u128::from(world.state.index));
     let attach = VolumeCommand::Attach { volume: id(volume), vm: id(vm), operation };
     world.apply_as_admin(Command::Volume(attach)).map(|_| operation)
@@ -89,6 +98,7 @@ pub fn detach(world: &mut World, volume: u128) -> Result<OperationId, Rejected> 
     world.apply_as_admin(Command::Volume(detach)).map(|_| operation)
 }
 
+/// The action that the VM's host should take next.
 pub fn next_action(world: &World, vm: u128) -> Action {
     world.state.next_action(world.state.instance_of(id(vm)).unwrap())
 }
@@ -115,6 +125,7 @@ fn volume_is_free_once_its_guest_has_released_it() {
 
     let before = world.state.instance_of(id(1)).unwrap().fence;
     let operation = detach(&mut world, 1).unwrap();
+    // The fence rises, and drivers refuse calls with a lower one.
     assert!(world.state.instance_of(id(1)).unwrap().fence > before, "late calls are refused");
     assert!(disks(&world, 1).volumes.is_empty());
     // The guest has not released the volume yet.
@@ -134,6 +145,7 @@ fn volume_on_a_lost_host_stays_attached_until_confirm_dead() {
     volume(&mut world, 1, None).unwrap();
     attach(&mut world, 1, 1).unwrap();
     report(&mut world, id(1), ObservedState::Running, 1);
+    // The host's lease expires.
     world.tick(600_000);
     assert!(!world.state.hosts[&id(1)].is_reachable());
     let operation = detach(&mut world, 1).unwrap();
@@ -151,6 +163,7 @@ fn volume_on_a_lost_host_stays_attached_until_confirm_dead() {
 #[test]
 fn volumes_outlive_their_vm_unless_marked_for_deletion_with_it() {
     let mut world = with_running_vms(&[(1, 1)]);
+    // Only volume 6 is marked for deletion with its VM.
     for n in [1, 6] {
         volume(&mut world, n, None).unwrap();
         attach(&mut world, n, 1).unwrap();
@@ -165,10 +178,12 @@ fn volumes_outlive_their_vm_unless_marked_for_deletion_with_it() {
     assert_eq!((kept.attached, kept.deleting), (None, false));
     assert!(deleting.deleting);
     let to_remove = |world: &World, host| world.state.files_to_remove(id(host)).count();
+    // Host 1 has one volume's files to remove, host 2 none.
     assert_eq!((to_remove(&world, 1), to_remove(&world, 2)), (1, 0));
     // The name is free at once, the space only after the files are removed.
     assert!(world.state.volume_named(&name("default"), &name("data6")).is_none());
     assert_eq!(world.state.allocated_on(id(1)).disk_mib, 20);
+    // The host reports copy 0, the original files, of both volumes as removed. That is ignored for volume 1.
     let removed = VolumeCommand::Removed([1, 6].map(|n| (DiskOwner::Volume(id(n)), 0)).into());
     world.apply_as_node(Command::Volume(removed)).unwrap();
     assert_eq!(world.state.volumes.keys().copied().collect::<Vec<_>>(), [id(1)]);
@@ -184,6 +199,7 @@ fn invalid_volume_commands_are_refused_with_advice() {
     };
     check(volume(&mut world, 1, Some("fast")).unwrap_err(), Reason::Invalid, "no host has pool");
     let fence = world.state.hosts[&id(1)].fence;
+    // Host 1 gets pool 7 under the name `fast`.
     let pools = [(name("fast"), id(7))].into();
     world.apply_as_node(Command::Host(HostCommand::Pools { host: id(1), fence, pools })).unwrap();
     volume(&mut world, 1, Some("fast")).unwrap();
@@ -261,6 +277,7 @@ fn rollback_kills_the_guest_and_keeps_the_replaced_data_for_a_day() {
     assert_eq!(next_action(&world, 1), Action::Start, "the guest restarts without a delay");
     let desired = disks(&world, 1);
     let rollback = desired.rollback.unwrap();
+    // The kept layers are those of `before`, which is the rollback's target, and of `replaced-1`.
     assert_eq!((desired.kept_layers.len(), rollback.to), (2, desired.kept_layers[0]));
     assert!(rollback.layer > desired.kept_layers[1], "the newest layer is the one that is written");
     report(&mut world, id(1), ObservedState::Running, 2);
@@ -315,6 +332,7 @@ fn snapshot_cannot_be_deleted_until_its_clone_is_created() {
         }))
         .unwrap();
     world.apply_as_admin(Command::Vm(clone(spec()))).unwrap();
+    // The clone keeps its source's image. Until it has its disks, neither the snapshot nor the source can be deleted.
     assert_eq!(world.state.vms[&id(2)].image, id(1));
     let delete = || Command::Snapshot(SnapshotCommand::Delete { vm: id(1), name: name("gold") });
     assert_eq!(world.apply_as_admin(delete()).unwrap_err().reason, Reason::VmBusy);
@@ -338,6 +356,7 @@ impl LayerChain {
         *self.0.keys().next_back().unwrap()
     }
 
+    /// The value that a read at this layer returns: its own, or else that of the layers below.
     fn content(&self, layer: Layer) -> Option<u32> {
         let (backing, written) = self.0[&layer];
         written.or_else(|| backing.and_then(|backing| self.content(backing)))
@@ -402,11 +421,13 @@ proptest! {
     fn snapshots_keep_their_data(steps in prop::collection::vec((0_u8..4, 0_usize..4), 1..40)) {
         let mut world = with_running_vms(&[(1, 1)]);
         let mut chain = LayerChain([(Layer::FIRST, (None, None))].into());
+        // The value that the guest should read, and the value that each snapshot should have, by name.
         let (mut current, mut kept) = (None, BTreeMap::new());
         for (number, (verb, which)) in (1..).zip(steps) {
             let object_name = format!("s{number}");
             let names: Vec<String> = kept.keys().cloned().collect();
             let chosen = names.get(which % names.len().max(1)).cloned();
+            // 0: the guest writes. 1: take a snapshot. 2: roll back to the chosen one. 3: delete it.
             match (verb, chosen) {
                 (0, _) => {
                     chain.write(number);
@@ -436,6 +457,7 @@ proptest! {
                 let backing = chain.0[&row.layer].0.unwrap();
                 prop_assert_eq!(chain.content(backing), kept[row.name.as_str()], "{}", row.name);
             }
+            // Merging keeps the number of layers proportional to the number of snapshots.
             prop_assert!(chain.0.len() <= 3 * kept.len() + 3, "{:?} for {:?}", chain.0, desired);
         }
     }

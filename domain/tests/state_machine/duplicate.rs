@@ -1,4 +1,7 @@
 //! Duplicate guests: a VM's guest may also exist on a host other than the one that it was placed on.
+//!
+//! `World::new()` has the physical hosts 1 to 3. `add_provider` adds provider 1 (`cloud`) with the zones 11 and 12 of
+//! one region; zones are stored as hosts. `rented_spec(price)` is a VM that may rent a machine up to that price.
 
 use std::collections::BTreeSet;
 
@@ -73,12 +76,14 @@ fn restored_vm_waits_for_providers_that_its_project_may_use() {
 fn machine_is_a_duplicate_while_its_vm_is_on_a_reachable_host() {
     let mut world = World::new();
     world.add_provider();
+    // VM 1 is on a physical host, VM 2 is rented in zone 11, VM 3 has no host, and VM 4 does not exist.
     for (vm, spec, host) in
         [(1, spec(), Some(1)), (2, rented_spec(90_000), Some(11)), (3, spec(), None)]
     {
         create(&mut world, vm, spec).unwrap();
         host.into_iter().for_each(|host| place(&mut world, vm, host));
     }
+    // For each of the VMs 1 to 4: whether an unrecorded machine of it, found in `zone`, is a duplicate.
     let duplicates =
         |world: &World, zone| [1, 2, 3, 4].map(|vm| world.state.is_duplicate(id(vm), id(zone)));
     for zone in [11, 12] {
@@ -98,6 +103,7 @@ fn a_rented_machine_may_be_in_any_zone_of_its_region() {
         create(&mut world, vm, spec).unwrap();
         place(&mut world, vm, host);
     }
+    // A host or zone, and the VMs whose guests may be there.
     for (host, vms) in [(11, vec![1]), (12, vec![1]), (1, vec![2]), (2, vec![])] {
         let expected: BTreeSet<VmId> = vms.into_iter().map(id).collect();
         assert_eq!(world.state.vms_in_region(id(host)), expected, "host {host}");

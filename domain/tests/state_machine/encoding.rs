@@ -1,5 +1,7 @@
 //! The encoding is stable: every later release reads what an earlier one wrote. The golden bytes are committed, and
 //! changing them needs a new protocol version.
+//!
+//! The format is MessagePack with field and variant names. `sample::commands()` has an example of every command.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -26,11 +28,13 @@ fn command_name(command: &Command) -> String {
 
 /// Splits off an encoded variant's name: a short string, alone or as the key of a map with one entry.
 fn split_variant(bytes: &[u8]) -> (&str, &[u8]) {
+    // 0x81 begins a map with one entry. The low 5 bits of a short string's first byte are its length.
     let bytes = bytes.strip_prefix(&[0x81]).unwrap_or(bytes);
     let (name, rest) = bytes[1..].split_at(usize::from(bytes[0] & 0x1f));
     (str::from_utf8(name).unwrap(), rest)
 }
 
+/// Joins two variant names: `Host` and `ConfirmDead` become `host.confirm-dead`.
 fn kebab_name(resource: &str, verb: &str) -> String {
     let mut name = String::new();
     for (n, letter) in format!("{resource}.{verb}").char_indices() {
@@ -106,6 +110,7 @@ fn unknown_fields_and_variants_are_errors() {
         Cat,
     }
     let newer = || Newer { vm: id(1), operation: id(2), politely: true };
+    // The bytes, and a part of the decoder's error. MessagePack never uses 0xc1.
     let cases = [
         (encode(&Resource::Vm(Verb::Start(newer()))), "unknown field `politely`"),
         (encode(&Resource::Vm(Verb::Hibernate(newer()))), "unknown variant `Hibernate`"),

@@ -1,4 +1,7 @@
 //! Past states are reconstructed from events exactly, or marked as unknown.
+//!
+//! VM 1 (256 MiB) runs on host 1, whose lease lasts 20 s. A VM's phase is derived from several rows, including its
+//! host's. `History::after(event)` is the state just after that event.
 
 use std::sync::Arc;
 
@@ -22,6 +25,7 @@ fn events(state: &State) -> Vec<&Event> {
 #[test]
 fn events_keep_the_phase_of_a_vm_and_the_usage_of_a_host() {
     let mut world = with_running_vms(&[(1, 1)]);
+    // The host's lease expires, which makes the VM's phase unknown. `grant` then brings the host back.
     world.tick(21_000);
     world.tick(1_000);
     world.apply_as_node(grant(1)).unwrap();
@@ -48,6 +52,7 @@ fn events_keep_the_phase_of_a_vm_and_the_usage_of_a_host() {
     phases.dedup();
     use Phase::{Creating, Pending, Running, Starting, Stopped, Unknown};
     assert_eq!(phases, [Pending, Creating, Starting, Running, Unknown, Stopped]);
+    // The host's allocated memory when it was added, lost, and granted again.
     assert_eq!(used_mib, [0, 256, 256]);
 }
 

@@ -1,4 +1,7 @@
 //! An unreachable provider does not delay operations on other hosts.
+//!
+//! An operation on a physical host needs one of a limited number of workers; one on a rented machine does not. VM n is
+//! created by operation 100 + n. `rented_spec(price)` is a VM that may rent a machine up to that price.
 
 use novacron_domain::{
     envelope::Command,
@@ -56,6 +59,7 @@ fn report_state(world: &mut World, n: u128, observed: ObservedState, failure: Op
 }
 
 /// Checks the number of busy workers and the status of each operation.
+/// `expected` has (operation id, status).
 #[track_caller]
 fn assert_workers(world: &World, busy: u64, expected: &[(u128, Status)]) {
     let state = &world.state;

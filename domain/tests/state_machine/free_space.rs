@@ -1,4 +1,6 @@
 //! Disks on a host grow only into the free space that the host has reported.
+//!
+//! VM 1 runs on host 1 with a disk of 100 MiB. The volumes 1 (attached) and 2 (not attached) have 10 MiB each.
 
 use novacron_domain::{
     envelope::Command,
@@ -40,6 +42,7 @@ fn grow(world: &mut World, target: &str) -> Result<(), Rejected> {
 #[test]
 fn growth_beyond_the_free_space_is_refused() {
     for target in ["VM disk", "volume", "new volume"] {
+        // The protocol, the reported free space, and whether 10 MiB more are accepted. The check came with protocol 6.
         for (protocol, free_mib, fits) in [(6, 10, true), (6, 9, false), (5, 9, true)] {
             let mut world = World::at_protocol(protocol);
             create(&mut world, 1, with_disk(100));

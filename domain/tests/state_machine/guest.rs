@@ -1,4 +1,7 @@
 //! A guest's CPU model, MAC addresses, cloud-init seed and IP addresses.
+//!
+//! `World::new()` has the hosts 1 to 3 (`h1` to `h3`) and the image `tiny`, which is only a kernel. `spec()` is a small
+//! VM with that image. The protocol is the version of commands and rows that all nodes understand; the oldest is 4.
 
 use std::net::IpAddr;
 
@@ -38,6 +41,7 @@ fn vm(world: &World, n: u128) -> &Vm {
     &world.state.vms[&id(n)]
 }
 
+/// Reports host `n`'s own CPU, and the CPU models that it can give to guests.
 fn report_cpus(
     world: &mut World,
     n: u128,
@@ -70,6 +74,8 @@ fn mac_addresses_are_unique_and_survive_an_upgrade() {
     let with = |count| VmSpec { nics: vec![nic(); count], ..spec() };
     let mut world = World::at_protocol(PROTOCOL_OLDEST);
     create(&mut world, 1, with(1)).unwrap();
+    // In protocol 4, a MAC address is derived from the VM's id and the NIC's index, and is not stored. `seeded` means
+    // that the guest always gets a cloud-init seed.
     let old = vec![Mac::legacy(id(1), 0)];
     assert_eq!((vm(&world, 1).nic_macs(), vm(&world, 1).seeded), (old.clone(), false));
     assert!(vm(&world, 1).macs.is_empty(), "an older node does not know the field");
@@ -98,6 +104,7 @@ fn placement_requires_the_cpu_model() {
     report_cpus(&mut world, 1, "a", &["x86-64-v2", "Nehalem"]).unwrap();
     report_cpus(&mut world, 2, "b", &["x86-64-v2", "x86-64-v3"]).unwrap();
     report_cpus(&mut world, 3, "a", &[]).unwrap();
+    // The VM's id, its CPU model (empty: the default; `host`: the host's own), and whether hosts 1 to 3 accept it.
     for (n, cpu, hosts) in [
         (2, "", [true, true, false]),
         (3, "x86-64-v3", [false, true, false]),
@@ -131,6 +138,7 @@ fn placement_requires_the_firmware_and_tpm() {
     }
     let uefi = VmSpec { firmware: Firmware::Uefi, ..spec() };
     let tpm = VmSpec { tpm: true, ..spec() };
+    // The spec, and whether hosts 1 to 3 accept it.
     for (wanted, hosts) in [(&uefi, [false, true, true]), (&tpm, [true, false, true])] {
         for (host, is_allowed) in (1..).zip(hosts) {
             let mut world = World { state: world.state.clone(), now_ms: world.now_ms };
@@ -145,6 +153,7 @@ fn incompatible_hardware_options_are_refused() {
     let disks = |count| vec![Disk { size_mib: 1 }; count];
     let sata = |count| VmSpec { disk_bus: DiskBus::Sata, disks: disks(count), ..spec() };
     let pool = Some(name("shared"));
+    // The spec, and a part of the refusal. Empty: the spec is accepted.
     for (wanted, field) in [
         (VmSpec { firmware: Firmware::Uefi, tpm: true, ..spec() }, ""),
         (
@@ -169,6 +178,7 @@ fn incompatible_hardware_options_are_refused() {
 /// A guest with the CPU model `host` migrates only to a host with the same CPU.
 #[test]
 fn guest_with_host_cpu_migrates_only_to_the_same_cpu() {
+    // The CPU of the target (host 2), and whether it can be reserved. The source has CPU `a`.
     for (host_cpu, is_allowed) in [("a", true), ("b", false)] {
         let mut world = World::new();
         report_cpus(&mut world, 1, "a", &["x86-64-v2"]).unwrap();
@@ -193,6 +203,7 @@ fn ip_addresses_are_kept_only_while_the_guest_runs() {
     create(&mut world, 1, spec()).unwrap();
     place(&mut world, id(1), id(1));
     let ip = |n: u8| vec![IpAddr::from([10, 0, 0, n])];
+    // Reports addresses under this fence (`None`: the current one), and returns those that are then stored.
     let report_addresses = |world: &mut World, fence: Option<Fence>, addresses: Vec<IpAddr>| {
         let instance = world.state.instance_of(id(1)).unwrap().clone();
         let row = AddressReport {
@@ -225,7 +236,9 @@ fn ip_addresses_are_kept_only_while_the_guest_runs() {
 /// A command with a field that older nodes cannot decode requires protocol 5.
 #[test]
 fn new_spec_fields_require_protocol_5() {
+    // Begins like gzip data and is not text.
     let compressed: &[u8] = &[0x1f, 0x8b, 0, 0xff];
+    // The spec, and the lowest protocol that can carry it.
     for (spec, expected) in [
         (spec(), 4),
         (VmSpec { user_data: "#cloud-config".to_owned().into(), ..spec() }, 4),

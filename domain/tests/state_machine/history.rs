@@ -1,8 +1,7 @@
-//! Long random histories.
-//!
-//! The effect of an entry at a given protocol must never change. A history's hash covers every row that an entry
-//! changed. If a line of the snapshot changes for protocol 4 or 5, nodes of an older release would diverge from this
-//! one.
+//! Long random histories. A `RandomCluster` applies one pseudo-random sequence of commands and faults for each seed.
+//! The effect of an entry at a given protocol must never change. A history's hash (`chain`) covers every row that an
+//! entry changed. If a line of the snapshot (protocol, seed, hash) changes for protocol 4 or 5, nodes of an older
+//! release would diverge from this one.
 //!
 //! To run more: `HISTORY_SEEDS=300 HISTORY_STEPS=600 scripts/cargo-all test --test state_machine history::`
 
@@ -44,6 +43,7 @@ fn hashes_of_long_histories_are_stable() {
         }
     }
     println!("{accepted:#?}\n{operation_counts:#?}");
+    // The snapshot exists only for the default sizes.
     if seeds == 24 && steps == 600 {
         insta::assert_snapshot!(table);
     } else {
@@ -92,6 +92,7 @@ fn nothing_hangs_once_all_faults_are_healed() {
             }
             cluster.step();
         }
+        // Heals all faults and runs for at most 20 simulated minutes.
         cluster.recover();
         let unfinished = cluster.unfinished();
         assert!(unfinished.is_empty(), "seed {seed}:\n{}", unfinished.join("\n"));

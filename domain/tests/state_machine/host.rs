@@ -1,4 +1,8 @@
 //! Hosts: the encoding of their rows, expired leases, and capabilities.
+//!
+//! `World::new()` has node 1 and its physical hosts 1 to 3 (`h1` to `h3`). `grant(n)` gives host n a new lease, in the
+//! boot with id n. `tick(3_600_000)` expires all leases. `make_zone(n)` turns host n into a cloud provider's zone,
+//! where machines are rented. A migration's reserved target is the VM's secondary instance.
 
 use std::fmt::Write as _;
 
@@ -61,6 +65,7 @@ fn rows_of_machines_keep_their_bytes() {
     let labels = [(name("rack").into(), Some("r1".to_owned()))].into();
     let pools = [(name("shared"), id(5))].into();
     let (drain, draining) = (Some(id(9)), Schedule::Draining);
+    // The label in the snapshot, and the command after which the row is recorded.
     let steps = [
         ("labelled", Command::Host(HostCommand::Label { host, labels })),
         ("with pools", Command::Host(HostCommand::Pools { host, fence, pools })),
@@ -76,6 +81,7 @@ fn rows_of_machines_keep_their_bytes() {
             Command::Host(HostCommand::Schedule { host, schedule: draining, operation: drain }),
         ),
         ("smaller", smaller_grant(1)),
+        // Boot 11 is that of `smaller_grant(1)`.
         ("off", Command::Host(HostCommand::ConfirmDead { host, boot: id(11) })),
     ];
     let mut golden = String::new();
@@ -123,6 +129,8 @@ fn run_vm(world: &mut World, vm: u128, host: u128) {
 
 #[test]
 fn expired_lease_makes_a_physical_host_lost_and_a_zone_unmanaged() {
+    // Whether host 1 is a zone. Then, after its lease has expired: its status, its VM's phase, and whether it accepts
+    // new VMs.
     let cases = [
         (false, Status::Lost, Phase::Unknown, false),
         (true, Status::Unattended, Phase::Running, true),
@@ -166,6 +174,7 @@ fn node_that_drives_only_zones_can_be_removed() {
         if is_rented {
             world.make_zone(1);
         }
+        // Adds node 2 and gives it host 1.
         let second = Node { id: 2, name: name("n2"), ..Node::clone(&world.state.nodes[&1]) };
         world.state.nodes.insert(2, second.into());
         let host = Host { node: 2, ..Host::clone(&world.state.hosts[&id(1)]) };
@@ -175,6 +184,7 @@ fn node_that_drives_only_zones_can_be_removed() {
         if !is_rented {
             continue;
         }
+        // Node 1 gets the zone only after the removed node's lease has expired.
         assert_eq!(world.apply_as_node(grant(1)).unwrap_err().reason, Reason::Fenced);
         world.tick(3_600_000);
         world.apply_as_node(grant(1)).unwrap();
@@ -193,6 +203,7 @@ fn zone_cannot_be_confirmed_dead() {
     world.apply_as_admin(confirm(2)).unwrap();
 }
 
+/// Requests a migration of VM 1 to host `to`, or to any host.
 fn migrate(world: &mut World, to: Option<u128>) -> Result<(), Rejected> {
     let (vm, to, overrides) = (id(1), to.map(id), CopyOverrides::default());
     let migrate = VmCommand::Migrate { vm, to, overrides, priority: 100, operation: id(900) };

@@ -1,4 +1,6 @@
 //! An idle cluster emits no events, so the actors of its nodes can sleep.
+//!
+//! `World::at_protocol` is a cluster with one node and three hosts. `health(1)` reports a disk that is 1 % full.
 
 use novacron_domain::{
     envelope::Command,

@@ -1,4 +1,7 @@
 //! The disk size of an image, and its effect on VMs and on their hosts' capacity.
+//!
+//! `World::new()` has the hosts 1 to 3, each with 1,024 MiB of memory and 10,000 MiB of disk. The tests add image 2
+//! (`boot`). A VM whose `root_disk_mib` is 0 takes the size of the image's disk.
 
 use novacron_domain::{
     envelope::Command,
@@ -56,6 +59,7 @@ fn disk_used(world: &World) -> u64 {
 #[test]
 fn root_disk_smaller_than_the_image_is_refused() {
     let mut world = world(48);
+    // The root disk's size, and whether the VM is accepted.
     for (n, (root_disk_mib, fits)) in (1..).zip([(0, true), (48, true), (90, true), (47, false)]) {
         let created = create(&mut world, n, root_disk_mib);
         assert_eq!(created.is_ok(), fits, "{root_disk_mib}: {created:?}");
@@ -88,12 +92,14 @@ fn existing_vms_are_recounted_when_their_image_is_measured() {
     assert_eq!(disk_used(&world), 0);
     let measured = ImageCommand::Measured { image: id(2), disk_mib: 6_000 };
     // Each entry updates a limited number of VMs. Once all are updated, it has no effect.
+    // The image gets its size only with the second entry, which updates the last VMs.
     for image_disk_mib in [0, 6_000, 6_000] {
         world.apply_as_node(Command::Image(measured.clone())).unwrap();
         assert_eq!(world.state.images[&id(2)].disk_mib, image_disk_mib);
     }
     let recounted_vms =
         world.state.vms.values().filter(|vm| vm.required_capacity().disk_mib == 6_000).count();
+    // All VMs but the last have the image's size, and two of them are on host 1.
     assert_eq!((recounted_vms, disk_used(&world)), (299, 12_000));
     // The disk is now overcommitted: no new VM is placed, but existing VMs can still be updated.
     assert!(!place(&mut world, 3));
@@ -121,6 +127,7 @@ fn new_fields_and_label_keys_require_protocol_5() {
         Command::Vm(VmCommand::Update { vm: id(1), patch, etag: None })
     };
     let env = || LabelKey::new("Env").unwrap();
+    // A command, and the lowest protocol that can carry it. Protocol 4 has no capitals or prefixes in label keys.
     let table = [
         (label("rack"), 4),
         (label("topology.kubernetes.io/zone"), 5),

@@ -1,5 +1,9 @@
 //! Disk changes that a host completes late or never, or that it completed after the backup from which the cluster was
 //! restored.
+//!
+//! Each requested disk change raises `vm.changes`, and is complete once the host reports that count (the last argument
+//! of `report`). `with_running_vms` takes (VM, host) pairs; the hosts are 1 to 3. A rollback keeps the replaced data as
+//! the snapshot `replaced-1`.
 
 use novacron_domain::{
     Applier,
@@ -45,6 +49,7 @@ fn complete_changes(world: &mut World, observed: ObservedState) {
 
 /// Reports failures until the operation has no retries left.
 fn exhaust_retries(world: &mut World, observed: ObservedState) {
+    // An operation survives 10 failures by default.
     for _ in 0..=10 {
         let row = world.state.instance_of(id(1)).unwrap().clone();
         let failure = Failure { permanent: false, message: "no agent".into(), refused: false };
@@ -57,6 +62,7 @@ fn exhaust_retries(world: &mut World, observed: ObservedState) {
 
 #[test]
 fn disk_changes_made_after_the_backup_do_not_complete_new_ones() {
+    // Whether the second attach was complete when the backup was taken.
     for was_complete in [true, false] {
         let mut world = with_running_vms(&[(1, 1)]);
         for n in [1, 2] {
@@ -67,6 +73,7 @@ fn disk_changes_made_after_the_backup_do_not_complete_new_ones() {
             }
         }
         recover(&mut world);
+        // The host has completed 7 changes, but the backup knows only 2.
         report(&mut world, id(1), ObservedState::Running, 7);
         let next = if was_complete { Action::Idle } else { Action::Reconfigure };
         assert_eq!(next_action(&world, 1), next);
@@ -74,6 +81,7 @@ fn disk_changes_made_after_the_backup_do_not_complete_new_ones() {
             complete_changes(&mut world, ObservedState::Running);
         }
         let operation = detach(&mut world, 1).unwrap();
+        // The old count does not complete the detach.
         report(&mut world, id(1), ObservedState::Running, 7);
         assert!(world.state.volumes[&id(1)].attached.is_some(), "the guest still uses the volume");
         assert!(!status(&world, operation).is_final());
@@ -88,6 +96,7 @@ fn reboots_made_after_the_backup_do_not_complete_a_new_one() {
     let mut world = with_running_vms(&[(1, 1)]);
     let row = world.state.instance_of(id(1)).unwrap().clone();
     let report = Report::new(row.id, row.fence, ObservedState::Running);
+    // The host has done 5 reboots that the state does not know of, so the next one must be number 6.
     let report = Report { reboots: 5, starts: row.starts, ..report };
     world.apply_as_node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
     for (force, operation) in [(false, id(50)), (true, id(51))] {
@@ -141,6 +150,7 @@ fn failed_or_superseded_snapshot_blocks_nothing() {
         let stop = VmCommand::Stop { vm: id(1), force: true, operation: id(50) };
         world.apply_as_admin(Command::Vm(stop)).unwrap();
     };
+    // The interruption of the snapshot, and a part of its operation's message.
     for (end, expected_text) in [(fails, "no agent"), (supersede, "overtaken")] {
         let mut world = with_running_vms(&[(1, 1)]);
         let operation = snapshot(&mut world, 1, "first").unwrap();
@@ -161,6 +171,7 @@ fn failed_or_superseded_snapshot_blocks_nothing() {
 #[test]
 fn pool_under_another_name_counts_as_another_pool() {
     let mut world = with_running_vms(&[(1, 1), (2, 2)]);
+    // Both hosts have pool 7, under different names.
     for (host, pool) in [(1, "quick"), (2, "fast")] {
         let (host, fence) = (id(host), world.state.hosts[&id(host)].fence);
         let pools = [(name(pool), id(7))].into();
@@ -175,6 +186,7 @@ fn pool_under_another_name_counts_as_another_pool() {
     let delete = VolumeCommand::Delete { volume: id(1), etag: None };
     world.apply_as_admin(Command::Volume(delete)).unwrap();
     let removers = [1, 2].map(|host| world.state.files_to_remove(id(host)).count());
+    // Only host 2, which knows the pool as `fast`, is asked to remove the files.
     assert_eq!(removers, [0, 1]);
 }
 
@@ -203,6 +215,7 @@ fn project_gets_only_its_share_of_volumes() {
         applier.apply(index, envelope)
     };
     let share = limit::VOLUMES_MAX * limit::PROJECT_SHARE_PERCENT / 100;
+    // The admin (credential 1) fills all but one of the share. The member (9) is limited by it; the admin is not.
     (1..share).for_each(|n| drop(create(1, n).unwrap()));
     create(9, share).unwrap();
     assert_eq!(create(9, share + 1).unwrap_err().reason, Reason::QuotaExceeded);

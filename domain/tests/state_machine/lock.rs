@@ -1,4 +1,8 @@
 //! Locks: holders, waiters, expiry and fences.
+//!
+//! A client acquires a lock with a ticket, the id of its attempt. Each holder gets a fence, a number higher than all
+//! earlier ones, and needs it to renew or release. `world.now_ms` is the time of the next command; `tick(ms)` advances
+//! it and also processes expiries.
 
 use novacron_domain::{
     Fence,
@@ -14,6 +18,7 @@ fn lock_key() -> LockKey {
     (name("default"), name("disk"))
 }
 
+/// Acquires the lock for `ttl_ms`. If it is held, queues for up to `wait_ms`; 0: fails at once.
 fn acquire(
     world: &mut World,
     ticket: u128,

@@ -1,5 +1,8 @@
 //! A driver's report about a rented machine (`MachineRecord`) determines its price, how it reboots, and the machine
 //! types that it can change to.
+//!
+//! VM 1 is rented from provider 1. Its types m1, m2 and m4 have 1, 2 and 4 CPUs, and cost 10,000, 30,000 and 50,000
+//! micros per hour (0.01/h to 0.05/h). `resize` sets VM 1's CPU count. Machine records need protocol 6.
 
 use std::sync::Arc;
 
@@ -22,6 +25,7 @@ fn with_rented_vm(mut world: World, vcpus: u32) -> World {
     world
 }
 
+/// A record of VM 1's machine with this type. `since` identifies the rental that it belongs to.
 fn machine_record(world: &World, machine_type: &str) -> MachineRecord {
     let since = world.state.instance_of(id(1)).unwrap().rental.as_ref().unwrap().since;
     let (id, machine_type) = ("i-1".to_owned(), machine_type.to_owned());
@@ -62,6 +66,7 @@ fn missing_machine_that_reappears_is_counted_again() {
         let seen = machine_record(&world, "m1");
         report_state(&mut world, 1, ObservedState::Absent, None);
         assert_eq!(hourly_spend(&world), 0);
+        // Only protocol 6 remembers the rental of a missing machine, and with it the old price.
         let lost = &world.state.instance_of(id(1)).unwrap().lost_rental;
         assert_eq!(lost.is_some(), protocol == 6);
         world.state.protocol_version = 6;
@@ -77,6 +82,7 @@ fn missing_machine_that_reappears_is_counted_again() {
 
 #[test]
 fn a_reboot_stops_the_machine_only_if_the_provider_cannot_do_it() {
+    // Whether the provider can reboot it, the CPUs after a resize from 1, and whether it reboots without a stop.
     for (graceful_reboot, vcpus, in_place) in [(true, 1, true), (true, 2, false), (false, 1, false)]
     {
         let mut world = with_rented_vm(with_provider(), 1);
@@ -94,6 +100,7 @@ fn a_reboot_stops_the_machine_only_if_the_provider_cannot_do_it() {
 fn a_new_type_must_hold_the_machines_disk() {
     // The types' disk size per CPU, the machine's disk size, and the type after a resize from 2 CPUs to 1.
     for (per_cpu_mib, disk_mib, expected) in [
+        // `None`: the resize is refused. A size of 0 imposes no limit.
         (100, 0, Some("m1 0.01/h")),
         (100, 100, Some("m1 0.01/h")),
         (100, 200, Some("m2 0.03/h")),

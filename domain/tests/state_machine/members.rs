@@ -1,4 +1,6 @@
 //! Cluster members: stale reports of full disks, removal of voters, and clock skew.
+//!
+//! `World::new()` has only node 1. `health(n)` is a node's report of a disk that is n % full.
 
 use std::collections::BTreeSet;
 
@@ -16,6 +18,7 @@ use novacron_domain::{
 
 use crate::world::{World, health, name};
 
+/// Tries a command that makes the state grow. Returns the reason if it is refused.
 fn try_create_project(world: &mut World) -> Option<Reason> {
     let project = name(&format!("p{}", world.state.index));
     let create = Command::Project(ProjectCommand::Create { name: project });
@@ -24,6 +27,7 @@ fn try_create_project(world: &mut World) -> Option<Reason> {
 
 #[test]
 fn stale_report_of_a_full_disk_stops_blocking_growth() {
+    // The protocol, and the refusal once the report is stale.
     for (protocol, after_ttl) in [(PROTOCOL_OLDEST, Some(Reason::DiskFull)), (5, None)] {
         let mut world = World::at_protocol(protocol);
         let condition =
@@ -42,6 +46,7 @@ fn stale_report_of_a_full_disk_stops_blocking_growth() {
 #[test]
 fn voter_needed_for_quorum_is_not_removed() {
     let mut world = World::new();
+    // The leader's report that one voter is unreachable, and which voters the quorum needs.
     let voters = |needed: &[NodeId]| {
         let needed: BTreeSet<NodeId> = needed.iter().copied().collect();
         Command::Alert(AlertCommand::Voters { unreachable: 1, failure_tolerance: 0, needed })
@@ -52,6 +57,7 @@ fn voter_needed_for_quorum_is_not_removed() {
     let refused = world.apply_as_admin(remove()).unwrap_err();
     assert!(refused.message.contains("bring them back or remove them first"), "{refused}");
     world.apply_as_node(voters(&[])).unwrap();
+    // The quorum check now passes, and only a later check refuses.
     let refused = world.apply_as_admin(remove()).unwrap_err();
     assert!(refused.message.contains("the last node"), "{refused}");
 }

@@ -1,5 +1,9 @@
 //! Migrations under faults: driver calls are late, lost or repeated, guests crash, and copies end at any moment. At
 //! most one guest runs, none if the VM is stopped, and the state eventually records its host.
+//! The target prepares (`Receive`), the source copies (`Send`) and ends, and only then the target resumes the guest.
+//! `Model` pairs the real state machine with simulated hosts. Their indexes 0 and 1 are the hosts with ids 1 and 2, and
+//! the VM begins on index 0. `migrate(n)` starts operation 1,000 + n. A fence is a number that only rises; drivers use
+//! it to refuse stale calls.
 
 use novacron_domain::{
     Fence,
@@ -303,6 +307,7 @@ impl Model {
         self.check_single_guest();
     }
 
+    /// Crashes the guest, or the process that copies, on host `n`.
     fn crash(&mut self, n: usize) {
         match self.hosts[n].actual {
             ActualState::Guest { .. } | ActualState::Arrived { .. } => {
@@ -326,6 +331,7 @@ impl Model {
         }
     }
 
+    /// Reports host `n`'s actual state, with the error or the completed action of its last call.
     fn report(&mut self, n: usize, failure: Option<&str>, done: Option<Action>) {
         let host = &self.hosts[n];
         let Some(row) = self.world.state.instance_on(self.vm, host.id).cloned() else { return };
@@ -393,6 +399,7 @@ impl Model {
         }
     }
 
+    /// Requests a migration as operation 1,000 + `count`. A refusal is ignored.
     fn migrate(&mut self, count: u32) {
         let (operation, overrides) = (id(1_000 + u128::from(count)), CopyOverrides::default());
         let command =
@@ -581,9 +588,11 @@ fn a_stopped_vm_moves_with_its_disks() {
         model.migrate(count);
         model.run_healthy(20);
         model.assert_consistent();
+        // The disks alternate between the two hosts.
         assert_eq!(model.hosts[count as usize % 2].actual, ActualState::Ended);
     }
     let done = model.world.state.operations.values().filter(|row| row.status == Status::Done);
+    // The creation, the stop and three migrations.
     assert_eq!(done.count(), 5);
 }
 
@@ -598,6 +607,7 @@ fn migration_does_not_restart_the_guest() {
         assert_eq!(model.boots, 1, "the guest was restarted");
     }
     let done = model.world.state.operations.values().filter(|row| row.status == Status::Done);
+    // The creation and three migrations.
     assert_eq!(done.count(), 4);
 }
 
@@ -647,6 +657,7 @@ fn stuck_migration_back_can_be_resumed() {
     let mut model = Model::new();
     model.unresponsive[1] = true;
     model.migrate(1);
+    // `Retire` is the step that removes the source's instance.
     let is_retiring = |model: &Model| {
         let migration = model.world.state.operations[&id(1_001)].migration.as_ref();
         migration.is_some_and(|migration| migration.step == Step::Retire)
@@ -658,6 +669,7 @@ fn stuck_migration_back_can_be_resumed() {
     }
     assert!(is_retiring(&model));
     model.unresponsive[1] = false;
+    // One failure more than the 10 that an operation survives.
     for _ in 0..=10 {
         model.report(1, Some("it fails"), None);
     }
@@ -724,6 +736,7 @@ fn unresponsive_guest_stays_if_it_cannot_migrate_back() {
 fn explanation_names_the_unreachable_target() {
     let mut model = Model::new();
     model.migrate(1);
+    // The target prepares, then the source sends.
     for n in [1, 0] {
         model.queue_call(n);
         model.make_call(n, 0, true);
@@ -769,6 +782,8 @@ fn migration_can_be_cancelled_at_every_step() {
 }
 
 /// Injects a sequence of actions and faults, then heals all faults and checks the result.
+/// Each step is (action, argument). Actions with more numbers are more likely. The argument's lowest bit selects the
+/// host, and it also selects the action's variant.
 fn run_with_faults(steps: &[(u8, u8)], guarded: bool, stopped: bool) -> Model {
     let mut model = if stopped { Model::stopped(guarded) } else { Model::with_guards(guarded) };
     for (count, (step, argument)) in (1..).zip(steps.iter().copied()) {
@@ -802,8 +817,11 @@ fn run_with_faults(steps: &[(u8, u8)], guarded: bool, stopped: bool) -> Model {
 #[test]
 fn stopped_vm_stays_on_the_source_if_the_target_is_given_up() {
     let (migrate, lease_expiry) = ((24, 0), (27, 0));
+    // The pairs are steps of `run_with_faults`. The target queues a call, makes it and reports.
     let received = [(0, 1), (8, 5)];
+    // The source does the same. Then the copy succeeds, and the source ends without a report.
     let sent = [(0, 0), (8, 2), (21, 2), (22, 2)];
+    // The target queues a call, the leases return, and it makes the call.
     let given_up = [(0, 1), (28, 0), (8, 5)];
     let steps = [&[migrate][..], &received, &sent, &[lease_expiry], &given_up].concat();
     let model = run_with_faults(&steps, true, true);

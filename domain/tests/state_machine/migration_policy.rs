@@ -1,4 +1,7 @@
 //! Migration policies: which one applies to a VM, and validation.
+//!
+//! A policy matches VMs by project and labels. The match with the most labels applies; on a tie one with a project,
+//! then the first by name.
 
 use novacron_domain::{
     envelope::Command,
@@ -18,6 +21,7 @@ fn labels(text: &str) -> Labels {
     pairs.map(|(label, value)| (name(label).into(), value.to_owned())).collect()
 }
 
+/// Sets a policy. An empty `project` matches all projects. `label_text` has the form `a=1 b=2`.
 fn set_policy(policy: &str, project: &str, label_text: &str, options: MigrationOptions) -> Command {
     let project = (!project.is_empty()).then(|| name(project));
     let (name, labels) = (name(policy), labels(label_text));
@@ -41,6 +45,7 @@ fn create(world: &mut World, n: u128, project: &str, label_text: &str) -> VmId {
 fn most_specific_policy_applies() {
     let mut world = World::new();
     world.apply_as_admin(Command::Project(ProjectCommand::Create { name: name("other") })).unwrap();
+    // The project and labels of four VMs.
     let vms =
         [("default", ""), ("other", ""), ("default", "tier=gold"), ("other", "tier=gold disk=big")];
     let vms: Vec<_> = (1_u128..)
@@ -49,6 +54,7 @@ fn most_specific_policy_applies() {
         .collect();
     // Each row adds a policy and lists the one that then applies to each VM.
     for (policy, project, label_text, expected) in [
+        // The policy's name, project and labels, and the result for the four VMs.
         ("m-all", "", "", ["m-all", "m-all", "m-all", "m-all"]),
         ("z-all", "", "", ["m-all", "m-all", "m-all", "m-all"]),
         ("a-all", "", "", ["a-all", "a-all", "a-all", "a-all"]),
@@ -88,6 +94,7 @@ fn invalid_policy_is_refused() {
     let mut world = World::new();
     let copy = CopyPolicy::default();
     let with_copy_policy = |copy| MigrationOptions { copy, ..MigrationOptions::default() };
+    // The field that the refusal names, and options with that field out of range.
     for (what, terms) in [
         ("policy.downtime_ms", with_copy_policy(CopyPolicy { downtime_ms: 60_001, ..copy })),
         (
