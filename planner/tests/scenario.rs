@@ -1,4 +1,8 @@
 //! Placement scenarios: a list of hosts, a list of VMs, and the expected hosts of the VMs.
+//!
+//! The planner proposes hosts; the state machine (`decide`) must accept each proposal. Hosts and VMs are written as
+//! `cpus/memory_mib`, and are named by position: `h1`, `h2`, … and `vm1`, `vm2`, …, with ids 1, 2, …. A zone is a cloud
+//! location that rents out machines; `$30` is its price. An expected line has a VM's host, or why no host suits it.
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use std::fmt::Write as _;
@@ -190,6 +194,7 @@ fn apply(state: &mut State, principal: Principal, command: Command) {
 /// Compares the plan with `expected`, and checks that the state machine accepts every placement.
 fn check(hosts: &[&str], vms: &[&str], expected: &[&str]) {
     let mut state = build_state(hosts, vms);
+    // A plan places at most 1,000 VMs.
     let plan = place(&state, 1000);
     assert_eq!(plan, place(&state, 1000), "the same state gives the same plan");
     let mut lines = Vec::new();
@@ -328,7 +333,8 @@ fn check_rules(hosts: &[&str], vms: &[&str], expected: &[&str]) {
     }
 }
 
-/// Places VMs of the given memory with the failover reserve enabled. `!` marks a VM that can fail over.
+/// Places VMs of the given memory with the failover reserve enabled: if any one host is lost, its VMs that can fail
+/// over must fit on the others. `!` marks such a VM.
 fn check_reserve(hosts: &[&str], vms: &[&str], expected: &[&str]) {
     let sizes: Vec<_> = vms.iter().map(|vm| format!("1/{}", vm.trim_end_matches('!'))).collect();
     let mut state = build_state(hosts, &sizes.iter().map(String::as_str).collect::<Vec<_>>());
@@ -506,7 +512,8 @@ fn placement_respects_labels_cpus_and_affinity() {
     );
 }
 
-/// Checks the result of each host for the first VM.
+/// Checks the result of each host for the first VM, which runs on host `on` if that is given. An expected line has the
+/// host, `here` if the VM is on it, its free share, and the reasons against it, if any.
 fn check_host_fits(hosts: &[&str], vms: &[&str], on: Option<u64>, expected: &[&str]) {
     let mut state = build_state(hosts, vms);
     let ids: Vec<VmId> = state.vms.keys().copied().collect();
@@ -647,7 +654,7 @@ fn place_and_start(state: &mut State, vm: VmId, host: HostId) {
 #[test]
 fn failovers() {
     let large_hosts = &["9/9000", "9/9000"];
-    // By priority, then by age, up to the parallel limit.
+    // Each expected string is one wave. By priority (highest first), then by age, up to the parallel limit.
     check_failover(large_hosts, &["50", "90", "50"], 1, &["vm2", "vm1", "vm3"]);
     check_failover(large_hosts, &["50", "90", "50"], 2, &["vm2 vm1", "vm3"]);
     // `failover_after` overrides priority. A name that is not among the lost VMs causes no wait.
@@ -697,6 +704,7 @@ fn host_that_misses_renewals_gets_no_vms() {
         state.now_ms += age_ms;
         state.leases[&id(2)].at_ms = state.now_ms;
         let hosts: Vec<HostId> = place(&state, 10).placed.iter().map(|(_, host)| *host).collect();
+        // Only h2's lease is fresh. The second VM goes there in both cases.
         assert_eq!(hosts, [id(expected), id(2)], "{age_ms} ms");
     }
 }
@@ -704,7 +712,8 @@ fn host_that_misses_renewals_gets_no_vms() {
 #[test]
 fn disks_must_fit_into_the_reported_free_space() {
     use domain::host::{DiskUsage, FileSystemUsage};
-    // The host offers 2^30 MiB. Each case: file system size, free space, and whether a disk of 200 MiB fits.
+    // The host offers 2^30 MiB. Each case: file system size, free space, and whether a disk of 200 MiB fits. A host
+    // that offers twice the size of its file system overcommits, so its free space counts double.
     for (size_mib, free_mib, fits) in
         [(1 << 30, 200, true), (1 << 30, 199, false), (1 << 29, 100, true), (1 << 31, 199, false)]
     {

@@ -1,4 +1,8 @@
 //! Events for VMs whose host becomes unreachable or reachable again.
+//!
+//! Such a VM's row does not change, but its phase does, so watchers need an event. From protocol 5 on, these events are
+//! kept as pending and sent in portions. The VMs have ids from 100 and run on host 1. A tick of 100 s lets the host's
+//! lease expire, and a grant gives it a new one.
 
 use std::collections::BTreeSet;
 
@@ -91,10 +95,12 @@ fn events_stay_below_the_message_size_limit() {
     let user_data = "x".repeat(limit::USER_DATA_BYTES_MAX);
     let mut world = world_with(5, VMS, &user_data);
     let start_index = world.state.index;
+    // The host is lost at the first tick. The others send the remaining pending events.
     (0..20).for_each(|_| world.tick(100 * SECOND));
     let vm_events = vm_events(&world, start_index);
     let all: BTreeSet<VmId> = vm_events.iter().flatten().copied().collect();
     assert_eq!(all.len(), usize::try_from(VMS).unwrap());
+    // The most VMs in one event. Their user data must fill less than half of a message.
     let largest_event = vm_events.iter().map(BTreeSet::len).max().unwrap();
     assert!(
         largest_event * user_data.len() < MESSAGE_BYTES_MAX / 2,

@@ -1,4 +1,8 @@
 //! Storage pools: hosts' reports of free space, and the limit on allocations.
+//!
+//! A pool is storage that several hosts share. Here it has id 7, the name `fast` and 100 GiB. Disks are
+//! thin-provisioned, so a pool can be overcommitted, by default to 200 %. The space left to allocate is the smaller of
+//! `size * overcommit - allocated` and `free * overcommit`. The cluster has hosts 1 to 3.
 
 use novacron_domain::{
     alert::AlertState,
@@ -15,6 +19,7 @@ use novacron_domain::{
 
 use crate::world::{World, id, name, spec};
 
+/// MiB per GiB.
 const GIB: u64 = 1_024;
 
 /// Reports that the host has this pool under the name `fast`.
@@ -24,6 +29,7 @@ fn report_pool(world: &mut World, host: u128, pool: u128) {
     world.apply_as_node(Command::Host(HostCommand::Pools { host, fence, pools })).unwrap();
 }
 
+/// A report in which the host's own disk and pool 7 each have 100 GiB, with this much free.
 fn space_with(free_mib: u64) -> DiskUsage {
     let free_space = FileSystemUsage { size_mib: 100 * GIB, free_mib };
     DiskUsage { disk: Some(free_space), pools: [(id(7), free_space)].into() }
@@ -47,6 +53,7 @@ fn hosts_report_only_changes_and_one_report_per_pool_is_kept() {
     let pool: PoolId = id(7);
     report_pool(&mut world, 1, 7);
     report_pool(&mut world, 2, 7);
+    // Free space is reported when it is unknown or has changed by 2 % of the size.
     assert!(report_space(&mut world, 1, 90 * GIB));
     assert!(report_space(&mut world, 2, 90 * GIB), "only this host can report its own disk");
     assert!(
@@ -129,6 +136,7 @@ fn full_pool_refuses_growth_and_keeps_existing_disks() {
     volume(&mut world, 2, 100).unwrap();
     vm(&mut world, 3, 60).unwrap();
     assert_eq!(allocated(&world), 160);
+    // 200 GiB may be allocated, so 40 GiB (40,960 MiB) are left. Each request needs 41 GiB more.
     refused(volume(&mut world, 4, 41), "room for 40960 MiB more");
     refused(resize(&mut world, 2, 141), "needs 41984 MiB");
     refused(vm(&mut world, 4, 41), "pool fast");
@@ -147,11 +155,13 @@ fn full_pool_refuses_growth_and_keeps_existing_disks() {
         let update = VmCommand::Update { vm: id(3), patch: Box::new(patch), etag: None };
         world.apply_as_admin(Command::Vm(update)).map(drop)
     };
+    // The 160 GiB now exceed the limit of 100. They stay, but cannot grow.
     refused(resize(&mut world, 2, 101), "room for 0 MiB");
     resize(&mut world, 2, 100).unwrap();
     set_overcommit(&mut world, 1_000);
     // Data that others wrote to the pool also reduces its free space.
     report_space(&mut world, 1, GIB);
+    // 1 GiB free at 1,000 % allows 10 GiB per request.
     refused(volume(&mut world, 4, 11), "room for 10240 MiB");
     volume(&mut world, 4, 10).unwrap();
     report(&mut world, ObservedState::Running, None);
@@ -218,6 +228,7 @@ fn full_disks_raise_alerts() {
         let firing = alerts.filter(|alert| alert.state == AlertState::Firing);
         firing.map(|alert| (alert.name.clone(), alert.value)).collect::<Vec<_>>()
     };
+    // Free GiB of 100, and the pool and the host for which an alert fires. Its value is the used share, 90 %.
     for (free_gib, pool, disk) in
         [(50, None, None), (10, Some("fast"), Some("h1")), (60, None, None)]
     {

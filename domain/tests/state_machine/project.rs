@@ -1,4 +1,6 @@
 //! Which objects block the deletion of a project.
+//!
+//! Each case starts with a new cluster and an empty project `p`.
 
 use novacron_domain::{
     Revision,
@@ -68,6 +70,7 @@ fn only_an_empty_project_can_be_deleted() {
         author: Principal::Founder,
         revision: Revision::ZERO,
     })));
+    // The commands applied first, and the error of the deletion. `None`: the project is deleted.
     let cases = [
         (vec![create.clone()], Some("project p has 1 VMs; delete them first")),
         (vec![lock], Some("project p has 1 held locks; release them first")),

@@ -1,5 +1,8 @@
 //! For any sequence of commands, the invariants hold (`World` checks them after every entry), two nodes reach the same
 //! state, and a retried request takes effect once.
+//!
+//! The cluster has hosts 1 to 3, image 1 and an admin (credential 1). Host 99 does not exist. Random steps use the VM
+//! names `vm0` to `vm3`, and derive new ids from the step's number, `count`.
 
 use std::sync::Arc;
 
@@ -53,6 +56,7 @@ enum Step {
     Quota { vms: u8, memory: u8, operations: u8 },
 }
 
+/// A random step. The number before each `=>` is its relative frequency.
 fn step() -> impl Strategy<Value = Step> {
     prop_oneof![
         4 => (any::<u8>(), any::<u8>(), any::<u8>(), any::<bool>())
@@ -137,11 +141,13 @@ fn command(world: &World, step: &Step, count: u128) -> Option<Command> {
                 ObservedState::Stopped(EndReason::Killed),
                 ObservedState::Stopped(EndReason::Crashed),
             ];
+            // One report in eight has a permanent failure, and one a transient failure.
             let failure = (failure % 8 < 2).then(|| Failure {
                 permanent: failure % 8 == 0,
                 message: "failure".into(),
                 refused: false,
             });
+            // A stale report has an outdated fencing token.
             let fence = if stale { novacron_domain::Revision::new(0, 1) } else { row.fence };
             Command::Instance(InstanceCommand::Report(vec![Report {
                 generation: Some(state.vms[&row.vm].generation),
@@ -232,6 +238,7 @@ fn command(world: &World, step: &Step, count: u128) -> Option<Command> {
         }
         Step::Quota { vms, memory, operations } => {
             let quota = Quota {
+                // Each limit is left out in about one case of eight.
                 vms: (vms > 30).then_some(u64::from(vms % 4)),
                 memory_mib: (memory > 30).then_some(u64::from(memory) * 8),
                 operations: (operations > 30).then_some(u64::from(operations % 3)),
@@ -308,6 +315,7 @@ proptest! {
 #[test]
 fn applying_entries_in_batches_equals_applying_them_singly() {
     let world = World::new();
+    // Three copies get the same entries: one at a time, in a single batch, and in batches of 13.
     let mut singly = world.state.clone();
     let mut batched = Applier::new(world.state.clone());
     let mut chunked = Applier::new(world.state);
@@ -315,6 +323,7 @@ fn applying_entries_in_batches_equals_applying_them_singly() {
     for count in 1..=1_100_u64 {
         let n = u128::from(count);
         let index = singly.index + 1;
+        // An entry without a command, such as Raft's own.
         if count % 150 == 0 {
             singly = singly.skip(index);
             batched.skip(index);
@@ -354,6 +363,7 @@ fn applying_entries_in_batches_equals_applying_them_singly() {
         refused_late += u32::from(reply.is_err_and(|rejected| rejected.reason == Reason::NotFound));
         singly = applied.state;
     }
+    // The run did cover rollbacks, retried requests, created VMs and expired request ids.
     assert!(refused_late > 8, "{refused_late}");
     assert!(replayed > 50, "{replayed}");
     assert!(singly.vms.len() > 400, "{}", singly.vms.len());
@@ -381,6 +391,7 @@ fn reload(state: &State) -> State {
     loaded
 }
 
+/// The command that creates VM `n` by operation `n`.
 fn create(n: u128) -> Command {
     Command::Vm(VmCommand::Create {
         vm: id(n),
@@ -395,6 +406,7 @@ fn create(n: u128) -> Command {
 #[test]
 fn retry_takes_effect_once_and_gets_the_same_reply() {
     let mut world = World::new();
+    // The arguments: the request id, the client's message, the revision that the client had seen, and the command.
     let first = world.apply_request(1, b"create vm1", None, create(1)).unwrap();
     // A retry generates new ids, but gets the first reply.
     let again = world.apply_request(1, b"create vm1", None, create(2)).unwrap();

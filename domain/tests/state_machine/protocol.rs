@@ -1,4 +1,8 @@
 //! Protocol versions: when the cluster raises its protocol, and how older nodes are refused.
+//!
+//! The protocol decides which commands and fields may be written. Each node reports the highest one that it supports
+//! (`protocol_max`). `protocol_since` is the log index at which the current protocol began. A cluster starts with node
+//! 1.
 
 use novacron_domain::{
     State,
@@ -56,9 +60,11 @@ fn protocol_is_raised_only_if_all_nodes_support_it() {
         ([4, 4, 5], 5, false),
         ([5, 4, 5], 5, false),
         ([5, 5, 5], 6, false),
+        // The cluster has this protocol already.
         ([5, 5, 5], 4, false),
         ([5, 4, 5], 5, false),
         ([6, 5, 6], 5, true),
+        // Likewise, now that it was raised.
         ([6, 5, 6], 5, false),
     ];
     let mut since = world.state.protocol_since;

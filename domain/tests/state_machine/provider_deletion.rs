@@ -1,4 +1,7 @@
 //! A provider is not deleted before its machines are released, unless an admin abandons them.
+//!
+//! Provider 1, `cloud`, rents a machine to VM 1 in `ZONE`. Operation 9 deletes the VM, and ends when a node reports the
+//! machine as released. Abandoning drops the VM without that report.
 
 use novacron_domain::{
     envelope::Command,
@@ -45,6 +48,7 @@ fn provider_stays_until_its_machines_are_released() {
         for part in ["default/vm1 in ", "novacron provider delete cloud --abandon"] {
             assert!(refused.message.contains(part), "{}", refused.message);
         }
+        // For a VM that is being deleted, this helper also reports the machine as released.
         report_state(&mut world, 1, ObservedState::Absent, None);
         world.apply_as_admin(delete(false)).unwrap();
     }

@@ -1,4 +1,7 @@
 //! Old operations are pruned when there are too many, but stuck ones are kept.
+//!
+//! An operation tracks a user's request. It is stuck if it cannot finish without the user. Operation 1,000,000 + n
+//! creates VM n, and 2,000,000 + n deletes it.
 
 use std::sync::Arc;
 
@@ -39,11 +42,13 @@ fn stuck_operation_is_not_pruned() {
         let envelope = Envelope { at_ms, wall_ms: 1, principal, request, trace, command };
         applier.apply(index, envelope).unwrap();
     };
+    // Ends twice as many operations as the cluster keeps.
     for n in 2..2 + limit::OPERATIONS_KEPT_MAX as u128 {
         apply(create(n));
         apply(VmCommand::Delete { vm: id(n), etag: None, operation: id(2_000_000 + n) });
     }
     world.state = applier.finish();
     assert!(world.state.operations.len() <= limit::OPERATIONS_KEPT_MAX + 1);
+    // This would fail if the operation had been pruned.
     world.apply_as_admin(Command::Operation(OperationCommand::Retry { operation: stuck })).unwrap();
 }

@@ -1,4 +1,7 @@
 //! Quotas refuse growth and leave existing usage alone. Queues are fair between projects.
+//!
+//! `spec()` has 1 CPU and 256 MiB. A VM counts with the larger of its spec and its placed instance's allocation. An
+//! operation waits in a queue until one of a limited number of workers is free. Credential 1 is the cluster's admin.
 
 use std::sync::Arc;
 
@@ -18,6 +21,7 @@ use novacron_domain::{
 
 use crate::world::{World, grant, id, name, spec};
 
+/// The command that creates VM `n` by operation `n`.
 fn create(n: u128, project: &str, spec: VmSpec) -> Command {
     let (vm, project, name, operation) = (id(n), name(project), name(&format!("vm{n}")), id(n));
     let (spec, start) = (spec.into(), true);
@@ -47,7 +51,8 @@ fn quota_refuses_growth_and_keeps_existing_usage() {
     let two_vms = Quota { vms: Some(2), memory_mib: Some(600), ..Quota::default() };
     let one_operation = Quota { operations: Some(1), ..Quota::default() };
     let zero_quota = Quota { vms: Some(0), memory_mib: Some(0), ..Quota::default() };
-    // A sequence of commands, each with the part of the quota that it exceeds.
+    // A sequence of commands, each with the part of the quota that it exceeds; empty if it is accepted. `memory`
+    // resizes VM 1, and `place` takes a VM and a host.
     let table = [
         (set_quota(two_vms), ""),
         (create(1, "default", spec()), ""),
@@ -136,6 +141,7 @@ fn backlog_of_one_project_does_not_delay_another() {
             );
             let first = state.waiting(Class::VmOperations).next().unwrap().clone();
             assert_eq!(project(&first), name(next), "protocol {protocol}");
+            // Completes one running operation. Its worker must go to the first waiting one.
             let running_operation =
                 state.operations.values().find(|row| row.status == Status::Running);
             let instance = state.instance_of(running_operation.unwrap().vm().unwrap()).unwrap();

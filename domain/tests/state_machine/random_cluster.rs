@@ -2,6 +2,8 @@
 //!
 //! Another test program can include this file by `#[path]`, with `world.rs` and `sample.rs` beside it. `entries`
 //! records the applied entries, so that another release can replay them.
+//!
+//! It starts with hosts 1 to 3. Pool `fast` has id 7, and `slow` id 8. Commands may be refused, but never as a `Bug`.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -116,6 +118,7 @@ impl RandomCluster {
         self.applier.state()
     }
 
+    /// An unused id, derived from the log index. `offset` tells apart the ids of one command.
     fn new_id<K: newtype_uuid::TypedUuidKind>(&self, offset: u128) -> newtype_uuid::TypedUuid<K> {
         id(u128::from(self.state().index) * 1_000 + 10_000 + offset)
     }
@@ -123,6 +126,7 @@ impl RandomCluster {
     /// Advances the time, renews leases and applies one random command.
     pub fn step(&mut self) {
         self.now_ms += 100 * self.rng.below(20) as u64;
+        // Rarely, a jump in time that outlasts the leases and the 10-minute deadlines.
         if self.rng.one_in(200) {
             self.now_ms += 700_000;
         }
@@ -344,6 +348,7 @@ impl RandomCluster {
         let probes: Vec<_> =
             state.hosts.keys().flat_map(|host| state.running_probes(*host)).collect();
         let choice = self.rng.below(8);
+        // Choices 0 to 2 place new VMs; 3 and 4 reserve targets for migrations.
         let rows = if choice < 3 { unplaced.clone() } else { migrating.clone() };
         for (n, vm) in rows.iter().enumerate() {
             let host = self.random_host();
@@ -414,6 +419,7 @@ impl RandomCluster {
             8 if !ready && self.rng.one_in(4) => ("remove", HostCommand::Remove { host }),
             _ if !ready || self.rng.one_in(6) => {
                 let Command::Host(HostCommand::Grant(again)) = grant(n) else { unreachable!() };
+                // A host that was fenced by more than its guard must return with a new boot id. Others sometimes do.
                 let reboots = row.fencing_evidence() > Some(Evidence::Guard) || self.rng.one_in(3);
                 let boot = if reboots { self.new_id(5) } else { boot };
                 self.unreachable_host =
@@ -446,6 +452,7 @@ impl RandomCluster {
     /// The report that follows an action.
     fn report_after(&mut self, instance: &Instance, action: Action) -> Option<Report> {
         let vm = self.state().vms.get(&instance.vm)?.clone();
+        // The number of disk changes to report as completed. Rented machines have none.
         let changes = if instance.rental.is_some() { 0 } else { vm.changes };
         let seen = |observed| Report {
             reboots: instance.reboots,
@@ -515,6 +522,7 @@ impl RandomCluster {
                 Report { liveness, ..running }
             }
         };
+        // Replaces the success by a failure that leaves the guest and its disks as they were.
         if !self.is_healthy && self.rng.one_in(12) {
             let permanent = self.rng.one_in(3);
             report.observed = if instance.phase.is_in_memory() {

@@ -1,4 +1,7 @@
 //! The disks of a deleted VM are removed from their pool like all other files.
+//!
+//! A pool is storage that several hosts share; here it is `fast`, id 7. First the VM's host releases the instance. Then
+//! one host that has the pool removes the files. Only then is the VM's row deleted. The cluster has hosts 1 to 3.
 
 use novacron_domain::{
     disk::{DiskFiles, DiskOwner},
@@ -16,6 +19,7 @@ use crate::{
     world::{World, id, name, spec},
 };
 
+/// These hosts report that they have the pool, or that they have none.
 fn set_pool(world: &mut World, hosts: &[u128], is_mounted: bool) {
     for host in hosts {
         let (host, fence) = (id(*host), world.state.hosts[&id(*host)].fence);
@@ -54,6 +58,7 @@ fn removing_hosts(world: &World) -> Vec<u128> {
     (1..=3).filter(|host| world.state.files_to_remove(id(*host)).eq([files()])).collect()
 }
 
+/// The one host that was asked reports the files as removed. Checks that this completes the deletion.
 fn report_removed(world: &mut World) {
     let [host] = removing_hosts(world)[..] else { panic!("{:?}", removing_hosts(world)) };
     let (host, fence) = (id(host), world.state.hosts[&id(host)].fence);
@@ -89,6 +94,7 @@ fn disks_are_removed_only_after_the_instance_is_released() {
 
 #[test]
 fn removal_rotates_between_hosts_and_prefers_those_with_volume_support() {
+    // The hosts without volume support, and the hosts that are asked in turn.
     for (lacking, expected) in [(&[][..], &[1, 2][..]), (&[1], &[2]), (&[1, 2], &[1, 2])] {
         let mut world = with_deleting_vm(6, true);
         for host in lacking {
@@ -123,6 +129,7 @@ fn a_deletion_waits_for_a_missing_pool_only_if_the_disks_were_created() {
         let mut world = with_deleting_vm(6, has_disks);
         set_pool(&mut world, &[1, 2], false);
         report_released(&mut world);
+        // The VM remains only if it has files to remove.
         assert_eq!(world.state.vms.len(), usize::from(has_disks));
         if has_disks {
             set_pool(&mut world, &[3], true);
@@ -134,12 +141,14 @@ fn a_deletion_waits_for_a_missing_pool_only_if_the_disks_were_created() {
 #[test]
 fn a_deletion_that_began_in_protocol_5_ends_in_protocol_6() {
     let mut world = with_deleting_vm(5, true);
+    // All leases expire, and only host 2 gets a new one.
     world.tick(600_000);
     world.apply_as_node(crate::world::grant(2)).unwrap();
     set_pool(&mut world, &[2], true);
     world
         .apply_as_admin(Command::Host(HostCommand::ConfirmDead { host: id(1), boot: id(1) }))
         .unwrap();
+    // Protocol 5 removes the files through an instance on another host. Protocol 6 needs no instance for that.
     assert_eq!(world.state.instance_of(id(1)).unwrap().host, id(2));
     world.raise_protocol(6);
     assert!(world.state.instances.is_empty());

@@ -1,5 +1,9 @@
 //! Machines rented from cloud providers: choice of the machine type, prices, limits and lifecycle. A provider's zone is
 //! stored as a host, and a VM that is placed there gets its own machine.
+//!
+//! `with_provider` has provider 1, `cloud`, with zones 11 (`ZONE`) and 12 in region `north`. Its types `m1`, `m2` and
+//! `m4` have 1, 2 and 4 CPUs with 512 MiB each, and cost 0.01, 0.03 and 0.05/h. The project may spend 0.03/h per VM and
+//! 0.10/h in total. Prices are in micros: `rented_spec(90_000)` is a VM with 1 CPU that pays up to 0.09/h.
 
 use novacron_domain::{
     Revision, State,
@@ -19,6 +23,7 @@ use crate::world::{World, create_provider, id, name, rented_spec, spec};
 
 pub const ZONE: u128 = 11;
 
+/// Creates VM `n` by operation 100 + `n`.
 pub fn create(world: &mut World, n: u128, spec: VmSpec) -> Result<(), Rejected> {
     let (vm, project, name) = (id(n), name("default"), name(&format!("vm{n}")));
     let operation = id(100 + n);
@@ -26,6 +31,7 @@ pub fn create(world: &mut World, n: u128, spec: VmSpec) -> Result<(), Rejected> 
     world.apply_as_admin(Command::Vm(create)).map(drop)
 }
 
+/// Proposes to place VM `n`. If the host or zone does not suit it, the VM stays unplaced without an error.
 pub fn place(world: &mut World, n: u128, host: u128) {
     let instance = id(200 + u128::from(world.state.index));
     let place = PlacementProposal { vm: id(n), instance, host: id(host) };
@@ -36,6 +42,7 @@ pub fn grant_default_zone(world: &mut World) {
     grant_lease(world, ZONE);
 }
 
+/// Gives node 1 the zone's lease. The node reports two foreign machines there.
 pub fn grant_lease(world: &mut World, zone: u128) {
     let host = &world.state.hosts[&id(zone)];
     let grant = Grant {
@@ -50,6 +57,7 @@ pub fn grant_lease(world: &mut World, zone: u128) {
     world.apply_as_node(Command::Host(HostCommand::Grant(Box::new(grant)))).unwrap();
 }
 
+/// Reports VM `n`'s observed state. If the VM is being deleted, it also reports the machine as released.
 pub fn report_state(world: &mut World, n: u128, observed: ObservedState, failure: Option<Failure>) {
     let row = world.state.instance_of(id(n)).unwrap();
     let released = world.state.vms[&id(n)].deleting;
@@ -64,6 +72,7 @@ pub fn run_rented_vm(world: &mut World, n: u128, spec: VmSpec) {
     report_state(world, n, ObservedState::Running, None);
 }
 
+/// The type and price of VM `n`'s machine, such as `m1 0.01/h`.
 pub fn machine(state: &State, n: u128) -> Option<String> {
     let rental = state.instance_of(id(n))?.rental.as_ref()?;
     Some(format!("{} {}", rental.machine_type, format_per_hour(rental.price_micros_per_hour)))
@@ -103,6 +112,7 @@ fn the_cheapest_machine_that_is_allowed_is_rented() {
         ..spec()
     };
     let text = |text: &str| Some(text.to_owned());
+    // The VM's spec, and the machine that it gets or the reason why the zone is unsuitable.
     let cases = [
         (spec(), "rented, which the VM does not allow (see --rent)"),
         (sized(1, 256), "m1 0.01/h"),
@@ -163,6 +173,8 @@ fn adjust(percent: i32) -> ProviderCommand {
 #[test]
 fn price_corrections_apply_and_survive_a_refresh() {
     let set = |machine, price| set_price("north", machine, price);
+    // An admin's corrections, and the machine that a VM then gets. `adjust` changes list prices by a percentage and
+    // replaces the previous adjustment. `set` fixes one type's price, which is then not adjusted.
     let cases = [
         (vec![], "m1 0.01/h"),
         (vec![adjust(-12)], "m1 0.0088/h"),
@@ -198,6 +210,7 @@ fn price_corrections_apply_and_survive_a_refresh() {
         refresh_offers(&mut world, 3);
         assert_rental(world, rented_spec(90_000), expected);
     }
+    // An invalid correction, and the field that the error names.
     for (invalid, field) in [
         (adjust(-100), "percent"),
         (set_price("south", "m1", Some(1)), "region"),
@@ -216,6 +229,7 @@ fn prices_are_in_the_currency_that_was_chosen() {
         Command::Provider(ProviderCommand::SetCurrency { code, dollar_micros })
     };
     let mut world = World::new();
+    // The currency, the price of a dollar in millionths of it, and the field that is refused.
     for (code, dollar_micros, field) in [
         ("eur", 920_000, "code"),
         ("EURO", 920_000, "code"),
@@ -240,6 +254,7 @@ fn prices_are_in_the_currency_that_was_chosen() {
     create(&mut world, 2, rented_spec(90_000)).unwrap();
     place(&mut world, 2, ZONE);
     let machines = [1, 2].map(|n| machine(&world.state, n).unwrap());
+    // The list price of 0.01 dollars, at the rate when each machine was rented, rounded up.
     assert_eq!(machines, ["m1 0.0092/h", "m1 0.009501/h"]);
 }
 
@@ -247,6 +262,7 @@ fn prices_are_in_the_currency_that_was_chosen() {
 #[test]
 fn only_a_provider_update_accepts_changed_prices() {
     let (provider, region) = (id(1), "north".to_owned());
+    // A command, and whether it advances `updated`, the revision at which an admin last accepted the prices.
     for (command, accepts) in [
         (ProviderCommand::Update { provider, credentials: None, limit: None, etag: None }, true),
         (
@@ -313,6 +329,7 @@ fn refused_machine_is_replaced_by_another_type_or_zone() {
     grant_default_zone(&mut world);
     create(&mut world, 1, rented_spec(90_000)).unwrap();
     place(&mut world, 1, ZONE);
+    // A rental's `since` is part of the idempotency key for the cloud, so another machine needs a newer one.
     let first = world.state.instance_of(id(1)).unwrap().rental.clone().unwrap();
     let message = "InsufficientInstanceCapacity".to_owned();
     let failure = Failure { permanent: false, message, refused: true };
@@ -340,7 +357,8 @@ fn only_a_release_ends_a_rental() {
         || Failure { permanent: true, message: "no image".to_owned(), refused: false };
     let full = || Failure { refused: true, ..permanent_failure() };
     let locked = || Failure { permanent: false, ..permanent_failure() };
-    // The last number is how many failures count against the deletion.
+    // Each report says that the machine is absent. Columns: the case, the reported failure, whether the release is
+    // confirmed, whether the VM is then deleted, and how many failures count against the deletion (operation 900).
     for (what, failure, released, is_deleted, failures) in [
         ("it cannot be made", Some(permanent_failure()), false, false, 1),
         ("it is refused", Some(full()), false, false, 1),
@@ -370,6 +388,7 @@ fn only_a_release_ends_a_rental() {
 
 #[test]
 fn machine_terminated_externally_is_replaced_only_on_request() {
+    // The failover policy, and the instance's phase afterwards. `None`: it is dropped, so the VM is placed again.
     for (failover, expected) in [(Failover::Stay, Some(Phase::Failed)), (Failover::Rebuild, None)] {
         let mut world = with_provider();
         grant_default_zone(&mut world);
@@ -391,6 +410,7 @@ fn machine_terminated_externally_is_replaced_only_on_request() {
         world
             .apply_as_admin(Command::Vm(VmCommand::Start { vm: id(1), operation: id(900) }))
             .unwrap();
+        // The project's limit per VM, and the machine that the VM gets.
         for (vm_price_max, expected) in [(9_999, None), (10_000, Some("m1 0.01/h"))] {
             world.set_spend_limits(vm_price_max, 100_000);
             place(&mut world, 1, ZONE);
@@ -428,6 +448,7 @@ fn start_chooses_a_new_machine_after_a_permanent_failure() {
     assert_eq!(rental.map(|rental| rental.image.clone()).as_deref(), Some("img-1"));
 }
 
+/// Sets the number of CPUs in VM 1's spec.
 pub fn resize(world: &mut World, vcpus: u32) -> Result<(), Rejected> {
     let patch = Box::new(SpecPatch { vcpus: Some(vcpus), ..SpecPatch::default() });
     world.apply_as_admin(Command::Vm(VmCommand::Update { vm: id(1), patch, etag: None })).map(drop)
@@ -449,6 +470,7 @@ fn shrunk_vm_keeps_its_price_until_it_restarts() {
     }
     let (row, vm) = (world.state.instance_of(id(1)).unwrap(), &world.state.vms[&id(1)]);
     let seen = Report::new(row.id, row.fence, ObservedState::Running);
+    // Reporting the spec's current generation means that the guest has restarted in the new size.
     let started = Report { generation: Some(vm.generation), ..seen };
     world.apply_as_node(Command::Instance(InstanceCommand::Report(vec![started]))).unwrap();
     assert_spend(&world, 1, 10_000, "after the start");
@@ -510,6 +532,7 @@ fn after_a_recovery_nothing_is_rented_until_an_admin_confirms() {
 #[test]
 fn the_first_refusal_of_credentials_is_kept() {
     let mut world = with_provider();
+    // In sequence: the reported refusal (`None`: the credentials work again), and the one that is stored.
     for (reason, expected) in [
         (Some("at 12:01"), Some("at 12:01")),
         (Some("at 12:02"), Some("at 12:01")),
@@ -541,6 +564,7 @@ fn account_is_unique_and_can_be_deleted_only_when_empty() {
         !zone.supports(Capability::Migrate),
         "a zone cannot migrate before its driver has reported"
     );
+    // A zone cannot be removed without its provider.
     let alone =
         world.apply_as_admin(Command::Host(HostCommand::Remove { host: id(ZONE) })).unwrap_err();
     assert_eq!(alone.reason, Reason::HostInUse);

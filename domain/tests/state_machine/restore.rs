@@ -1,5 +1,9 @@
 //! Strays: after a restore, a host may have an instance of a VM that moved there after the backup, and that the state
 //! has on another host.
+//!
+//! An instance is a VM's guest and disks on one host. The backup has VM 1 on host 1, and host 2 has the stray. Host 2
+//! can `Claim` it as the VM's instance, `Keep` it untouched, or end it and orphan its disks (`ReleaseKeepingDisks`).
+//! `with_running_vms` takes `(vm, host)` pairs.
 
 use novacron_domain::{
     envelope::Command,
@@ -47,6 +51,8 @@ fn stray_is_orphaned_only_if_the_placed_instance_was_reported() {
     use OldHost::{ConfirmedDead, Lost, Reported, Unreported};
     use StrayAction::{Claim, Keep, ReleaseKeepingDisks};
     let strays = [ObservedState::Running, STOPPED, ObservedState::Ready, ObservedState::Arrived];
+    // Host 1's state, and host 2's action for each of the four `strays`. `Ready` has disks but no guest; `Arrived` was
+    // received by a migration but not resumed.
     for (old, expected) in [
         (Unreported, [Keep, Keep, Keep, Keep]),
         (Reported(ObservedState::Absent), [Claim, Claim, Keep, Keep]),

@@ -1,4 +1,7 @@
 //! A sample of every command, with every field that the first release wrote. `encoding.rs` checks that none is missing.
+//!
+//! The samples do not form a scenario, and most values are arbitrary. Usually the host, image and provider have id 1,
+//! the VM 2, the operation 3, the instance 4 and the volume 8. Each function returns the samples of one resource.
 
 use std::{net::Ipv6Addr, sync::Arc};
 
@@ -73,6 +76,7 @@ pub fn commands() -> Vec<Command> {
     all
 }
 
+/// An arbitrary revision, used as fencing token and as etag.
 fn fence() -> Fence {
     Revision::new(1, 5)
 }

@@ -2,6 +2,8 @@
 //!
 //! The snapshot has only what is encoded: the names, order and types of fields and variants. A type's title is the
 //! shortest path that leads to it, so renaming or moving a Rust type changes nothing.
+//! Starting from six root types, `probe.rs` finds the shape of each part, breadth first. A title such as
+//! `envelope.command` is a root's name followed by the fields and variants on the way.
 
 mod probe;
 
@@ -36,6 +38,7 @@ fn stored_formats() {
     });
 }
 
+/// Returns the shape at a path in one root type. A path lists the index of the part to enter at each level.
 type RootProbe = fn(&[usize]) -> Shape;
 
 /// A position in a root type: as indexes for the probe, and as names for the reader.
@@ -62,6 +65,7 @@ struct Schema {
 }
 
 impl Schema {
+    /// The text of the snapshot: one section for each struct and enum that the roots contain, sorted by title.
     fn of(roots: &[(&str, RootProbe)]) -> String {
         let mut schema = Schema::default();
         for &(title, root) in roots {

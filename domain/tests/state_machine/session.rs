@@ -1,5 +1,8 @@
 //! Browser sessions. A one-time code opens a single session. Each session belongs to one credential, and ends with it
 //! or when idle.
+//!
+//! `Invite` stores a code, and `Open` starts a session, with or without one. Both are keyed by a credential and the
+//! hash of a secret. Credential 2 is an operator and 3 a viewer. `None` from `send` or `open` means accepted.
 
 use novacron_domain::{
     credential::CredentialCommand,
@@ -75,6 +78,7 @@ fn idle_session_expires() {
     assert!(is_open(&world, "used") && !is_open(&world, "left"));
     // Opening a session prunes the expired ones.
     assert_eq!(open(&mut world, "new", None), None);
+    // `used` and `new` remain.
     assert_eq!(world.state.sessions.len(), 2);
     assert_eq!(
         send(&mut world, VIEWER, SessionCommand::End { session: key(VIEWER, "used") }),
@@ -103,6 +107,7 @@ fn session_belongs_to_one_credential_and_ends_with_it() {
         .apply_as_admin(Command::Credential(CredentialCommand::Revoke { credential: id(VIEWER) }))
         .unwrap();
     assert_eq!(open(&mut world, "late", None), Some(Reason::Unauthenticated));
+    // Storing the operator's code prunes the viewer's sessions, so only that code remains.
     assert_eq!(send(&mut world, 2, SessionCommand::Invite { session: key(2, "c") }), None);
     assert_eq!(world.state.sessions.len(), 1, "the revoked credential has no sessions");
 }

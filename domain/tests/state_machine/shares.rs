@@ -1,4 +1,8 @@
 //! A project at its limits leaves capacity for the others.
+//!
+//! A project's share is 10 % of a table's or queue's limit. Projects `red` and `blue` each have an admin and a running
+//! VM, with ids 50 and 51 (`RED.1`, `BLUE.1`). Credential 1 is the cluster's admin. The last argument of `report` is
+//! the number of disk changes that the host has completed.
 
 use std::sync::Arc;
 
@@ -107,6 +111,7 @@ fn copy_row(row: &Change, n: u128) -> Change {
 #[test]
 fn one_project_fills_only_its_share_of_a_table() {
     type Create = fn(u128, (&str, u128)) -> Command;
+    // The kind of row, the cluster's limit for it, and the command that creates row `n` in a project.
     let tables: [(&str, usize, Create); 5] = [
         ("vm", limit::VMS_MAX, |n, (project, _)| create_vm(n, project, spec())),
         ("volume", limit::VOLUMES_MAX, |n, (project, _)| create_volume(n, project)),
@@ -133,6 +138,7 @@ fn one_project_fills_only_its_share_of_a_table() {
         report(&mut world, id(RED.1), ObservedState::Running, 1);
         let belongs_to_red =
             |row: &Change| row.kind() == kind && row.project() == Some(&name(RED.0));
+        // Fills red's share with copies of one of its rows, which is faster than commands.
         let template = world.state.rows().find(belongs_to_red).unwrap();
         let share = max * limit::PROJECT_SHARE_PERCENT / 100;
         let copies = (1_000_000..).take(share).map(|n| copy_row(&template, n));
@@ -157,9 +163,11 @@ fn queue_filled_by_one_project_still_accepts_other_projects_and_host_drains() {
         world.apply_as_admin(Command::Vm(migrate)).err().map(|refused| refused.reason)
     };
     let full = Some(Reason::QueueFull);
+    // Red fills the queue of 3, and its fourth migration is refused. Blue still gets its share of one, but no more.
     let replies = [1, 2, 3, RED.1, BLUE.1, 4].map(|vm| migrate(&mut world, vm));
     assert_eq!(replies, [None, None, None, full, None, full]);
 
+    // Draining host 1 migrates red's VM (operation 72) although the queue is full.
     let (host, schedule, operation) = (id(1), Schedule::Draining, Some(id(71)));
     world
         .apply_as_admin(Command::Host(HostCommand::Schedule { host, schedule, operation }))
@@ -190,6 +198,7 @@ fn a_batch_of_large_vms_leaves_watchers_time_to_read_recent_events() {
     };
     batch(&mut applier, 1);
     apply_as(&mut applier, BLUE.1, create_volume(1, BLUE.0)).unwrap();
+    // A watcher at the oldest event can still continue: the burst has evicted nothing that it needs.
     assert!(applier.state().events.after(seen).is_ok());
 
     // The event buffer stays bounded, during a burst and after it.

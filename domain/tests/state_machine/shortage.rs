@@ -1,4 +1,7 @@
 //! Capacity shortages at a provider: which machine types they make unavailable (closed) in a zone, and for how long.
+//!
+//! VM 1 asks for type `m1` in `ZONE`, a zone of provider 1, and is refused with the message `why`. `m2` is the next
+//! larger type. The zone backs off from a closed type: it does not request it.
 
 use novacron_domain::{
     envelope::Command,
@@ -33,12 +36,14 @@ fn zone(world: &World) -> &Zone {
 
 #[test]
 fn kind_of_shortage_decides_scope_and_duration_of_the_closure() {
+    // The kind of shortage (`None`: of this type only), whether `m2` is closed too, and for how many minutes.
     for (shortage, closes_others, minutes) in
         [(None, false, 10), (Some(Shortage::Quota), false, 2), (Some(Shortage::Zone), true, 2)]
     {
         let world = refused(6, shortage);
         let (zone, end_ms) = (zone(&world), world.state.now_ms + minutes * 60_000);
         let closed = |at_ms| ["m1", "m2"].map(|machine| zone.is_backing_off(machine, at_ms));
+        // `[m1, m2]` just before the end, and at the end.
         assert_eq!([closed(end_ms - 1), closed(end_ms)], [[true, closes_others], [false; 2]]);
         assert_eq!([zone.refusal(end_ms - 1), zone.refusal(end_ms)], [Some("why"), None]);
     }
@@ -46,6 +51,7 @@ fn kind_of_shortage_decides_scope_and_duration_of_the_closure() {
 
 #[test]
 fn an_update_of_the_provider_reopens_its_zones() {
+    // Only protocol 6 stores the refusal's message and reopens the zone.
     for protocol in [5, 6] {
         let mut world = refused(protocol, None);
         assert_eq!(zone(&world).refusal(world.state.now_ms).is_some(), protocol == 6);
@@ -62,6 +68,7 @@ fn a_failure_to_read_machine_types_is_kept_until_they_are_read() {
     let offers = world.state.regions[&key].offers.clone();
     let (provider, region) = key.clone();
     let reason = "denied".to_owned();
+    // In sequence: a report, and the failure stored afterwards. The known machine types stay throughout.
     for (command, failure) in [
         (
             ProviderCommand::OffersFailed { provider, region: region.clone(), reason },

@@ -1,4 +1,8 @@
 //! Sign-in: a user gets a member's role in the chosen scope, for as long as the member has that role.
+//!
+//! A member gives a user or group of an issuer (an identity provider, here `corp`) a role in a project or in the whole
+//! cluster. A sign-in creates a login, a credential that expires; logins have ids from 100. Credential 1 is the
+//! cluster's permanent admin. An empty project name means the cluster, or at a sign-in that no project was chosen.
 
 use novacron_domain::{
     Revision,
@@ -109,10 +113,12 @@ fn user_gets_the_highest_role_in_the_chosen_scope() {
         ("ann", vec!["staff", "red-team"], "", Ok(("", VIEWER))),
         ("ann", vec!["staff", "red-team"], "red", Ok(("red", OPERATOR))),
         ("ann", vec!["staff"], "blue", Ok(("blue", VIEWER))),
+        // She has roles in two projects, so she must choose one.
         ("ann", vec!["blue-team"], "", Err(Reason::Invalid)),
         ("ann", vec!["blue-team"], "blue", Ok(("blue", ADMIN))),
         ("ann", vec![], "blue", denied),
         ("eve", vec![], "", denied),
+        // A group does not get the role of a user with the same name, nor the reverse.
         ("eve", vec!["ann", "root"], "", denied),
         ("staff", vec![], "", denied),
         ("root", vec![], "green", Err(Reason::NotFound)),
@@ -129,6 +135,7 @@ fn login_ends_when_its_role_changes() {
     let change = |member, role| Command::Member(MemberCommand::Set { member, role });
     let remove = |member| Command::Member(MemberCommand::Remove { member });
     let staff = member("", "#staff");
+    // An admin's command, and whether it ends ann's login as a viewer of the cluster through the group `staff`.
     for (what, ends) in [
         (remove(staff.clone()), true),
         (change(staff.clone(), OPERATOR), true),
@@ -165,6 +172,7 @@ fn token_signs_in_once_and_the_login_expires() {
     assert_eq!(sign_in(&mut world, 100, "root", &[], ""), Err(Reason::Unauthenticated));
     world.tick(1_000);
     assert!(!is_valid(&world, 100));
+    // The expired login still counts towards root's limit. Other users are not affected.
     for n in 1..LOGINS_PER_USER_MAX {
         sign_in(&mut world, 100 + n as u128, "root", &[], "").unwrap();
     }

@@ -1,4 +1,9 @@
 //! Spot machines: prices and preemption.
+//!
+//! A spot machine is cheaper, but the provider may reclaim (preempt) it. Provider 1 offers `m1`, `m2` and `m4` in
+//! `ZONE`, with 1, 2 and 4 CPUs, at 0.01, 0.03 and 0.05/h on demand. Prices are in micros: 10,000 is 0.01/h.
+//! `spec(max)` asks for a spot machine and `rented_spec(max)` for one on demand. `machine` returns a VM's machine type
+//! and price.
 
 use novacron_domain::{
     envelope::Command,
@@ -40,6 +45,7 @@ fn with_spot_offers() -> World {
     world
 }
 
+/// Reports that VM `n`'s machine was preempted. `operation` is the id for the failover, if one starts.
 fn preempt(world: &mut World, n: u128, operation: u128) {
     let row = world.state.instance_of(id(n)).unwrap();
     let report = Report {
@@ -54,6 +60,7 @@ fn preempt(world: &mut World, n: u128, operation: u128) {
 #[test]
 fn a_spot_machine_is_chosen_and_counted_by_its_own_price() {
     let sized = |vcpus| VmSpec { vcpus, ..spec(90_000) };
+    // The VM's spec, and the machine that it gets or the reason why it gets none.
     for (spec, expected) in [
         (sized(1), Ok("m1 0.004/h")),
         (sized(2), Ok("m2 0.008/h")),
@@ -76,7 +83,8 @@ fn a_spot_machine_is_chosen_and_counted_by_its_own_price() {
 
 #[test]
 fn maximum_spot_price_is_sent_in_dollars() {
-    // The project allows 30,000 micros per hour for one VM.
+    // The VM's maximum price, the admin's price adjustment in percent, and the maximum sent to the cloud. That is the
+    // lower of the VM's maximum and the project's 30,000 per VM, with the adjustment undone.
     for (price_max, percent, expected) in
         [(20_000, 0, 20_000), (90_000, 0, 30_000), (20_000, -50, 40_000), (20_000, 100, 10_000)]
     {
@@ -106,6 +114,7 @@ fn preempted_vm_is_rebuilt_or_fails_with_a_reason() {
     // After a preemption this machine type is not rented as spot for a while, but still on demand.
     place(&mut world, 1, ZONE);
     assert_eq!(machine(&world.state, 1).as_deref(), Some("m2 0.008/h"));
+    // A newer `since` gives the request a new idempotency key at the cloud.
     assert!(world.state.instance_of(id(1)).unwrap().rental.as_ref().unwrap().since > before.since);
     create(&mut world, 2, rented_spec(90_000)).unwrap();
     place(&mut world, 2, ZONE);
@@ -113,6 +122,7 @@ fn preempted_vm_is_rebuilt_or_fails_with_a_reason() {
     report_state(&mut world, 1, ObservedState::Running, None);
     assert_eq!(world.state.operations[&id(900)].status, Status::Done);
 
+    // Without `Failover::Rebuild`, the VM fails and waits for a user to start it.
     let mut world = with_spot_offers();
     run_rented_vm(&mut world, 1, spec(90_000));
     preempt(&mut world, 1, 900);

@@ -1,4 +1,6 @@
 //! Snapshots of complete tables: state transitions, error codes and settings.
+//!
+//! Each table is rendered as text and compared with a reviewed file in `snapshots/`, so any change shows in review.
 
 use std::fmt::Write as _;
 
@@ -23,6 +25,7 @@ fn instance_phases() {
         ObservedState::Stopped(EndReason::Crashed),
     ];
     let mut table = String::new();
+    // One line per pair: an instance's phase + the state that its host observes -> its next phase.
     for phase in Phase::ALL {
         for observed in all {
             let _ = writeln!(table, "{phase:?} + {observed:?} -> {:?}", phase.next(observed));
@@ -34,6 +37,7 @@ fn instance_phases() {
 #[test]
 fn operation_statuses() {
     let mut table = String::new();
+    // One line per status of an operation, with the statuses that may follow it.
     for from in Status::ALL {
         let to: Vec<_> = Status::ALL.iter().filter(|to| from.may_become(**to)).collect();
         let _ = writeln!(table, "{from:?} -> {to:?}");

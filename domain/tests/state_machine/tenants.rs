@@ -1,4 +1,8 @@
 //! Project isolation: a member of one project can neither change other projects nor learn whether they exist.
+//!
+//! Credentials 11 to 13 are the viewer, operator and admin of project `red`. Credentials 1 and 2 are the admin and an
+//! operator of the whole cluster; `apply_as_admin` uses 1. Image 1, `tiny`, belongs to the cluster. An empty project
+//! name means the cluster. Id 777 and project `none` do not exist.
 
 use novacron_domain::{
     Fence,
@@ -163,6 +167,7 @@ fn commands_on(n: u128, project_name: &str) -> Vec<Command> {
 #[test]
 fn objects_of_other_projects_look_like_missing_ones() {
     let mut world = world();
+    // Masks the id and the project in a refusal, so that the two refusals can be compared.
     let text = |refused: Rejected, n: u128, project_name: &str| {
         let id = id::<novacron_domain::id::VmKind>(n).to_string();
         (refused.reason, refused.message.replace(&id, "ID").replace(project_name, "PROJECT"))
@@ -207,7 +212,8 @@ fn project_roles_allow_only_their_commands() {
     let delete_image = |n| Command::Image(ImageCommand::Delete { image: id(n) });
     let revoke = |n| Command::Credential(CredentialCommand::Revoke { credential: id(n) });
     let (denied, ok) = (Some(Reason::PermissionDenied), None);
-    // A command, and the replies to a viewer, an operator and an admin of the project.
+    // A command, and the replies to a viewer, an operator and an admin of the project. They send it in this order to
+    // the same cluster, so the admin may find it done already. VM 200 is busy with its creation; `to` migrates it.
     let table = [
         (start(200), [denied, Some(Reason::VmBusy), Some(Reason::VmBusy)]),
         (to(None), [denied, Some(Reason::VmBusy), Some(Reason::VmBusy)]),
@@ -272,6 +278,7 @@ fn project_gets_only_its_share_of_images_and_credentials() {
         let mut numbers = 10_000..=10_000 + share;
         let refused = numbers.find_map(|n| send(&mut world, ADMIN, make(n, "red")).err()).unwrap();
         assert_eq!(refused.reason, Reason::QuotaExceeded);
+        // The cluster's admin may exceed red's share, and blue is not affected.
         world.apply_as_admin(make(20_000, "red")).unwrap();
         world.apply_as_admin(make(20_001, "blue")).unwrap();
     }
@@ -279,6 +286,7 @@ fn project_gets_only_its_share_of_images_and_credentials() {
 
 #[test]
 fn project_credentials_require_an_isolated_project() {
+    // A project is isolated by default only if it was created at protocol 5 or later.
     let mut world = World::at_protocol(4);
     world.apply_as_admin(project("old")).unwrap();
     world.state.protocol_version = 5;
@@ -328,6 +336,7 @@ fn members_use_only_offered_bridges_and_pools() {
         let reply = send(&mut world, OPERATOR, vm(n, "red", wanted.clone()));
         let field = reply.err().map(|refused| refused.violations[0].field.clone());
         assert_eq!(field.unwrap_or_default(), invalid_field);
+        // The cluster's operator is not restricted. This creates VMs 400 to 404; 402 has the third row's spec.
         send(&mut world, 2, vm(n + 100, "red", wanted)).unwrap();
     }
     // A member may keep a bridge that a cluster admin connected, but may not add one that is not offered.
@@ -364,6 +373,7 @@ fn members_select_hosts_only_by_offered_labels() {
         let reply = send(&mut world, OPERATOR, vm(n, "red", wanted.clone()));
         let field = reply.err().map(|refused| refused.violations[0].field.clone());
         assert_eq!(field.unwrap_or_default(), invalid_field);
+        // The cluster's operator is not restricted. This creates VMs 400 to 404; 402 has the third row's spec.
         send(&mut world, 2, vm(n + 100, "red", wanted)).unwrap();
     }
     // A member may keep a label that a cluster admin set, but not change its value, which would select another host.
@@ -384,7 +394,8 @@ fn names_are_unique_only_within_their_scope() {
     send(&mut world, ADMIN, image(31, "mine", "red")).unwrap();
     world.apply_as_admin(vm(40, "red", spec())).unwrap();
     send(&mut world, ADMIN, image(32, "tiny", "red")).unwrap();
-    // A project's own image takes precedence over the cluster's.
+    // A project's own image takes precedence over the cluster's. Columns: the project and the image name of VMs 50 to
+    // 53, and the id of the image that each gets.
     let table =
         [("red", "mine", 31), ("blue", "mine", 100), ("red", "tiny", 32), ("blue", "tiny", 1)];
     for (n, (project_name, object_name, expected)) in (50..).zip(table) {
@@ -394,7 +405,8 @@ fn names_are_unique_only_within_their_scope() {
     let refused =
         world.apply_as_admin(vm(60, "default", VmSpec::new(name("mine"), 1, 64))).unwrap_err();
     assert_eq!(refused.violations[0].field, "spec.image");
-    // A VM keeps its image when a newer one takes the name. Only the cluster's `tiny` is a kernel.
+    // A VM keeps its image when a newer one takes the name. Only the cluster's `tiny` is a kernel, so VM 40, which has
+    // it, accepts a kernel command line, and VM 52 does not.
     let cmdline = || SpecPatch { cmdline: Some("quiet".into()), ..SpecPatch::default() };
     world.apply_as_admin(update(40, cmdline())).unwrap();
     assert_eq!(world.apply_as_admin(update(52, cmdline())).unwrap_err().reason, Reason::Invalid);

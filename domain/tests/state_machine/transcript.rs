@@ -1,5 +1,9 @@
 //! Transcripts: readable scripts for the state machine, one file per subject. A line that begins with `>` is a command,
 //! and the lines below it are the reply. `UPDATE=1` rewrites the replies; review the difference.
+//!
+//! The scripts are in `tests/transcripts`. Each starts with a new cluster: hosts `h1` to `h3` and the image `tiny`. The
+//! admin sends a user's command, unless the line begins with `viewer`, `operator` or `stranger` (an unknown
+//! credential). Scripts name operations by number; see `Interpreter::operations`.
 
 use std::{
     fmt::Write as _,
@@ -67,6 +71,7 @@ fn transcript_files() -> Vec<PathBuf> {
     transcript_files
 }
 
+/// Runs a script, and returns it with the actual replies in place of the recorded ones.
 fn play(text: &str, interpreter: &mut Interpreter) -> String {
     let mut out = String::new();
     for line in text.lines() {
@@ -88,6 +93,8 @@ fn play(text: &str, interpreter: &mut Interpreter) -> String {
 
 struct Interpreter {
     world: World,
+    /// The last operation id used. Every user's command takes the next one, even if it starts no operation. So do
+    /// `relocate` and each host of a probe.
     operations: u128,
 }
 
@@ -96,6 +103,7 @@ impl Interpreter {
         Interpreter { world: World::at_protocol(protocol), operations: 0 }
     }
 
+    /// Runs one line and returns its reply. Lines that match nothing here are a user's commands.
     fn execute(&mut self, line: &str) -> Vec<String> {
         let words: Vec<&str> = line.split_whitespace().collect();
         match words.as_slice() {
@@ -110,6 +118,7 @@ impl Interpreter {
                     self.world.apply_as_node(Command::Host(HostCommand::Renew(vec![row]))),
                 );
             }
+            // Sets the cluster's protocol directly, without a log entry.
             ["speak", protocol] => {
                 self.world.state.protocol_version = protocol.parse().unwrap();
                 return vec!["ok".into()];
@@ -145,6 +154,7 @@ impl Interpreter {
                 }
                 return vec!["ok".into()];
             }
+            // Registers host `n`, or gives it a new lease.
             ["grant", n] => return reply_text(self.world.apply_as_node(grant(n.parse().unwrap()))),
             // The same host under another name.
             ["grant", n, new] => {
@@ -156,6 +166,7 @@ impl Interpreter {
                     self.world.apply_as_node(Command::Host(HostCommand::Grant(Box::new(row)))),
                 );
             }
+            // The host returns after a reboot: a grant with a new boot id.
             ["boot", n] => {
                 let boot = id(1_000 + u128::from(self.world.state.index));
                 let command = match grant(n.parse().unwrap()) {
@@ -166,6 +177,7 @@ impl Interpreter {
                 };
                 return reply_text(self.world.apply_as_node(command));
             }
+            // The host reports how its guests are ended when its lease expires.
             [kind @ ("guard" | "watchdog"), host] => {
                 let host = self.world.state.host_named(&name(host)).unwrap();
                 let (host, fence) = (host.id, host.fence);
@@ -173,6 +185,7 @@ impl Interpreter {
                 let command = HostCommand::Fencing { host, fence, fencing };
                 return reply_text(self.world.apply_as_node(Command::Host(command)));
             }
+            // The host reports its pools, each as `name=id`.
             ["pools", host, rest @ ..] => {
                 let host = self.world.state.host_named(&name(host)).unwrap();
                 let (host, fence) = (host.id, host.fence);
@@ -189,6 +202,7 @@ impl Interpreter {
                 let command = HostCommand::PoweredOff { host, boot, fence };
                 return reply_text(self.world.apply_as_node(Command::Host(command)));
             }
+            // Starts a failover of the VM.
             ["relocate", vm] => {
                 self.operations += 1;
                 let rows = vec![(vm_id(vm), id(self.operations))];
@@ -211,6 +225,7 @@ impl Interpreter {
                 return reply_text(self.world.apply_as_node(Command::Instance(place)));
             }
             ["report", vm, rest @ ..] => return self.report(vm, rest),
+            // The result of probe operation `n`: `ok`, or an error message.
             ["answer", n, words @ ..] => {
                 let operation = id(n.parse().unwrap());
                 let result = if words == ["ok"] { Ok(7) } else { Err(words.join(" ")) };
@@ -375,6 +390,7 @@ impl Interpreter {
         }
     }
 
+    /// Sends a host's report about the VM's instance. Each word sets a part of it.
     fn report(&mut self, vm: &str, words: &[&str]) -> Vec<String> {
         let Some(row) = self.world.state.instance_of(vm_id(vm)).cloned() else {
             return vec!["no instance".into()];
@@ -403,7 +419,9 @@ impl Interpreter {
                 "killed" => report.observed = ObservedState::Stopped(EndReason::Killed),
                 "crashed" => report.observed = ObservedState::Stopped(EndReason::Crashed),
                 "rebooted" => report.reboots += 1,
+                // The guest has started once more than the cluster knows.
                 "unseen" => report.starts += 1,
+                // An outdated fencing token.
                 "stale" => report.fence = novacron_domain::Revision::new(1, 1),
                 "failing" => {
                     report.failure = Some(Failure {

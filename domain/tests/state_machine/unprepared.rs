@@ -1,4 +1,7 @@
 //! A VM is placed again after its host was lost only if it never ran there and cannot start there later.
+//!
+//! VM 1, created by operation 101, is placed on host 1 as instance 10. A tick of 21 s lets the hosts' leases expire,
+//! and `grant` gives a host a new one. An instance is prepared once its host has reported its disks (`Ready`).
 
 use novacron_domain::{
     envelope::Command,
@@ -27,6 +30,8 @@ fn phase(world: &World) -> Phase {
 fn only_a_vm_that_was_never_reported_leaves_its_lost_host() {
     let pooled = VmSpec { pool: Some(name("fast")), ..spec() };
     let pinned = VmSpec { host: Some(name("h1")), ..spec() };
+    // The case, the protocol, the spec, the host's reports before it is lost, and the VM's phase afterwards. `Pending`:
+    // it waits for another host. `Unknown`: it stays on the lost one.
     let cases: [(&str, u32, VmSpec, &[ObservedState], Phase); 7] = [
         ("unreported", 6, spec(), &[], Phase::Pending),
         ("protocol 5", 5, spec(), &[], Phase::Unknown),
@@ -70,6 +75,7 @@ fn a_restore_leaves_unreported_instances_on_their_hosts() {
     world.apply_as_node(Command::Host(HostCommand::Capabilities { host, fence, lacks })).unwrap();
     create(&mut world, 1, spec());
     place(&mut world, 10, 1);
+    // `Creating` means that it is still placed; otherwise it would be `Pending`.
     assert_eq!(phase(&after_restore(world)), Phase::Creating);
 }
 
@@ -82,6 +88,7 @@ fn late_report_of_the_lost_host_starts_nothing() {
     world.tick(21_000);
     world.apply_as_node(grant(1)).unwrap();
     world.apply_as_node(Command::Instance(InstanceCommand::Report(vec![late]))).unwrap();
+    // The instance was dropped with the lease, and the late report has not brought it back.
     assert!(world.state.instances.is_empty());
 
     world.apply_as_node(grant(2)).unwrap();

@@ -1,4 +1,8 @@
 //! The test fixture: a small cluster with three hosts and one image, and helpers for names and ids.
+//!
+//! Each kind of object has its own ids, so `id(1)` is the cluster, the admin's credential, host `h1` or image `tiny`,
+//! depending on the expected type. A host is reachable while its lease lasts. Nothing here renews leases, so a long
+//! `tick` makes all hosts unreachable. Prices are in micros (millionths of the currency) per hour: 10,000 is 0.01/h.
 
 use newtype_uuid::{GenericUuid, TypedUuid, TypedUuidKind};
 use novacron_domain::{
@@ -34,6 +38,7 @@ pub fn name(text: &str) -> Name {
     Name::new(text).unwrap()
 }
 
+/// A VM with the image `tiny`, 1 CPU and 256 MiB of memory.
 pub fn spec() -> VmSpec {
     VmSpec::new(name("tiny"), 1, 256)
 }
@@ -55,6 +60,7 @@ pub fn create_cluster(protocol_version: u32) -> Command {
     })))
 }
 
+/// The command that registers host `h{n}` (4 CPUs, 1,024 MiB of memory), or gives it a new lease. Its boot id is `n`.
 pub fn grant(n: u128) -> Command {
     Command::Host(HostCommand::Grant(Box::new(Grant {
         host: id(n),
@@ -67,6 +73,7 @@ pub fn grant(n: u128) -> Command {
     })))
 }
 
+/// The command that creates image 1, `tiny`: a kernel without a disk, for all projects.
 pub fn create_image() -> Command {
     Command::Image(ImageCommand::Create {
         image: id(1),
@@ -213,6 +220,8 @@ impl World {
         self.apply(Principal::Credential(id(1)), None, command).reply
     }
 
+    /// Applies an admin's command under the idempotency key `request`. `body` stands for the client's message, and
+    /// `since` is the newest revision that the client had seen.
     pub fn apply_request(
         &mut self,
         request: u128,
@@ -280,6 +289,7 @@ impl World {
         self.state.hosts.insert(host.id, host.into());
     }
 
+    /// Advances the clock and applies a tick, the entry at which leases and deadlines expire.
     pub fn tick(&mut self, ms: u64) {
         self.now_ms += ms;
         let hash = HistoryHash {

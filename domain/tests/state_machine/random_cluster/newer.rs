@@ -1,5 +1,8 @@
 //! Commands added after the first release: volumes, snapshots, clones, disk moves, rented machines and restores from
 //! backups.
+//!
+//! These methods extend `RandomCluster`. Each generator returns a label for the statistics and a random command, or
+//! `TICK` if it finds nothing to act on. Hosts 1 to 3 are machines; 11 and 12 are the zones of provider 1.
 
 use novacron_domain::{
     Applier,
@@ -73,6 +76,7 @@ impl RandomCluster {
         }
     }
 
+    /// Randomly adds a rental policy, a disk and a NIC, anti-affinity and deletion protection.
     pub(super) fn add_options(&mut self, spec: &mut VmSpec) {
         if !self.state().providers.is_empty() && self.rng.one_in(3) {
             spec.rent = rented_spec(90_000).rent;
@@ -89,6 +93,7 @@ impl RandomCluster {
         spec.deletion_protection = self.rng.one_in(30);
     }
 
+    /// A command about a volume. It creates volumes until there are three.
     fn volume(&mut self) -> LabelledCommand {
         let operation = self.new_id(1);
         let pool = self.rng.choose([None, Some(name("fast")), Some(name("slow"))]).unwrap();
@@ -193,6 +198,7 @@ impl RandomCluster {
         let copied = match self.rng.below(6) {
             0 if !self.is_healthy => CopyReport::Failed("it failed".into()),
             1 => CopyReport::InProgress(Progress { remaining_bytes: 7, ..Progress::default() }),
+            // The copy of a disk in use completes only when the guest may pivot (switch) to it.
             _ if task.vm.is_none() || task.may_pivot => CopyReport::Complete,
             _ => CopyReport::InProgress(Progress::default()),
         };
@@ -255,6 +261,7 @@ impl RandomCluster {
             let set = SettingCommand::Set { key, value: 20 };
             self.apply("workers", Some(Command::Setting(set)));
         }
+        // 600 rounds of 2 s.
         for _ in 0..600 {
             if self.unfinished().is_empty() {
                 return;
@@ -285,6 +292,7 @@ impl RandomCluster {
         }
     }
 
+    /// Gives host `n` a lease and all pools, and opens it for placement.
     fn heal_host(&mut self, n: u128) {
         if self.state().hosts.get(&id(n)).is_none_or(|host| !host.is_reachable()) {
             let Command::Host(HostCommand::Grant(again)) = grant(n) else { unreachable!() };

@@ -42,6 +42,7 @@ pub fn shape_at<T: DeserializeOwned>(path: &[usize]) -> Shape {
 
 #[derive(Debug, thiserror::Error)]
 #[error("{self:?}")]
+/// The error that ends a probe: it has found the shape, or the type has refused the probe's input.
 enum Stop {
     Found(Shape),
     Refused(String),
@@ -67,6 +68,7 @@ impl<'a> Probe<'a> {
         if matches!(self, Probe::Follow([])) { Err(Stop::Found(shape)) } else { Ok(()) }
     }
 
+    /// The probe for part `index`: it follows the path if that leads there, and otherwise fills in a value.
     fn part(self, index: usize) -> Probe<'a> {
         match self {
             Probe::Follow([next, rest @ ..]) if *next == index => Probe::Follow(rest),
@@ -79,6 +81,7 @@ impl<'a> Probe<'a> {
         if let Probe::Follow([next, ..]) = self { Some(*next) } else { None }
     }
 
+    /// Offers the visitor only the field on the path, or all fields when filling in a value.
     fn visit_fields<'de, V: Visitor<'de>>(self, fields: Names, visitor: V) -> Visited<'de, V> {
         let wanted = (0..fields.len()).filter(|&n| self.next().is_none_or(|next| next == n));
         visitor.visit_map(MapDeserializer::new(wanted.map(|n| (fields[n], self.part(n)))))
@@ -87,6 +90,7 @@ impl<'a> Probe<'a> {
 
 type Visited<'de, V> = Result<<V as Visitor<'de>>::Value, Stop>;
 
+/// Implements the methods for scalars. Columns: the method, the type's name in the schema, and the value to fill in.
 macro_rules! scalars {
     ($($method:ident $name:literal $visit:ident($($value:expr)?),)+) => {$(
         fn $method<V: Visitor<'de>>(self, visitor: V) -> Visited<'de, V> {
@@ -202,6 +206,7 @@ impl IntoDeserializer<'_, Stop> for Probe<'_> {
     }
 }
 
+/// The name of the chosen variant, and the probe for its content.
 struct Variant<'a>(&'static str, Probe<'a>);
 
 impl<'de, 'a> EnumAccess<'de> for Variant<'a> {
