@@ -1,4 +1,7 @@
 //! Adoption through the API of a foreign VM, one that the cluster did not create.
+//!
+//! `Lab::start(nodes, hosts, 0)` runs a cluster in this process, with simulated hosts and no driver failures. The
+//! simulator gives `host-0001` a running foreign VM, `legacy`, whose sound card is lost by adoption.
 
 use client::{Client, Error, v1};
 use v1::{hosts_client::HostsClient, vms_client::VmsClient};
@@ -34,6 +37,7 @@ async fn foreign_vm_is_adopted_on_its_host() {
     let (host, domain) = ("host-0001".to_owned(), "legacy".to_owned());
     let request = v1::GetAdoptableVmRequest { host: host.clone(), domain: domain.clone() };
     let found = call!(client, VmsClient<_>, get_adoptable_vm, request).unwrap();
+    // `lost` lists the features that adoption drops: here the sound card.
     assert_eq!((&*found.phase, found.lost.len()), ("running", 1));
 
     // Features that the VM loses by adoption must be accepted explicitly, and a dry run changes nothing.
@@ -55,6 +59,7 @@ async fn foreign_vm_is_adopted_on_its_host() {
     assert_eq!(ended.status, "done", "{}", ended.message);
     assert_eq!(adopt(client, &request).await.unwrap(), outcome, "a retry gets the same response");
     let vm = get_vm(client, "legacy").await.unwrap();
+    // The VM keeps its id and MAC addresses, and keeps running.
     assert_eq!((&vm.id, &vm.macs, &*vm.phase), (&found.uuid, &found.macs, "running"));
     assert!(vm.adopted && vm.restart_needed && vm.host == "host-0001", "{vm:?}");
     assert_eq!(foreign_vm_names(client).await, [""; 0]);

@@ -1,4 +1,8 @@
 //! Alert delivery: to Debian's Alertmanager, and to a webhook while the webhook or the leader fails.
+//!
+//! A rule compares a signal with a value and fires an alert. The leader notifies each receiver in turn. An alert's
+//! `told` is what the receivers know: `firing`, or `nothing` once they have the resolution. `Lab` is an in-process
+//! cluster named `dev`; its `start` functions take the numbers of nodes and simulated hosts first.
 
 use std::{
     collections::BTreeMap,
@@ -219,6 +223,7 @@ async fn a_stopped_guest_is_an_alert_in_alertmanager_until_it_runs_again() {
     let db = v1::VmSpec { labels: labels.clone().into(), ..spec() };
     let created = create_vm(&client, "db", db).await.unwrap();
     client.wait(&created.operation, TIMEOUT, |_| ()).await.unwrap();
+    // Fires for each VM with the label role=db that does not run (the signal is 0).
     let rule = v1::AlertRule {
         signal: "vm-running".to_owned(),
         test: "below".to_owned(),
@@ -272,6 +277,7 @@ async fn default_rules_are_documented() {
         AlertsClient::new(channel).list_alert_rules(request).await
     });
     let rules = call.await.unwrap().alert_rules;
+    // A new cluster has 18 default rules.
     assert_eq!(rules.len(), 18);
     for rule in rules {
         assert!(
@@ -295,6 +301,7 @@ pub async fn inject_faults(tally: &Arc<FaultTally>) {
     let mut lab = Lab::start_with_receivers(NODES, 1, receivers).await;
     lab.await_voters(NODES).await;
     let client = lab.client();
+    // Three voters can never tolerate the loss of 100.
     let always_firing = || v1::AlertRule {
         signal: "losable-voters".to_owned(),
         test: "below".to_owned(),
@@ -307,11 +314,14 @@ pub async fn inject_faults(tally: &Arc<FaultTally>) {
         })
         .await;
     };
+    // The fault for the first notification, and the states that the faulty webhook records. It does not record a
+    // refused notification; one that it does not acknowledge is recorded and sent again.
     for (fault, received) in [
         (Fault::Fails, ["firing", "resolved"].as_slice()),
         (Fault::ResponseLost, &["firing", "firing", "resolved"]),
         (Fault::Holds, &["firing", "firing", "resolved"]),
     ] {
+        // A distinct name for each case: rule-2, rule-3, rule-4.
         let rule = format!("rule-{}", received.len() + usize::from(fault == Fault::Holds));
         hook.0.lock().unwrap().faults.insert(rule.clone(), fault);
         set_rule(&client, &rule, always_firing()).await;

@@ -1,4 +1,7 @@
 //! A support bundle has the diagnostic data and no secrets.
+//!
+//! `Lab::start(nodes, hosts, 0)` runs a cluster in this process, with simulated hosts and no driver failures. `collect`
+//! gathers the bundle's files (parts) from a node's configuration and the API.
 
 use std::path::Path;
 
@@ -13,6 +16,7 @@ struct Cli {
     common: cli::GlobalOptions,
 }
 
+/// Placed in a VM's user data, a fencing agent's arguments and a webhook's URL, in this order.
 const SECRETS: [&str; 3] = ["hunter2", "of-the-agent", "of-the-hook"];
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -59,6 +63,7 @@ async fn a_bundle_has_everything_but_secrets() {
     assert!(text_of("cluster.toml").contains("/nowhere/data"));
     assert!(text_of("doctor.json").contains("cluster.votes"));
     let metrics = parts.iter().filter(|part| part.name.starts_with("metrics/"));
+    // One scrape for each of the two nodes.
     assert_eq!(metrics.filter(|part| part.text.contains("novacron_raft_term")).count(), 2);
 
     // For a configuration that cannot be parsed, only the error is included.

@@ -21,6 +21,7 @@ pub struct Call {
     pub output: MessageDescriptor,
     method: Method,
     path: String,
+    /// Whether REST sends the fields as a JSON body, rather than in the query.
     body: bool,
 }
 
@@ -109,6 +110,7 @@ impl Call {
     }
 }
 
+/// Turns nested fields into query parameters, such as `page.pageSize=1`.
 fn flatten(prefix: &str, fields: &Map<String, Value>, query: &mut Vec<String>) {
     for (key, value) in fields {
         match value {

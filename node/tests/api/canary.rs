@@ -1,5 +1,8 @@
 //! Canaries, the short-lived VMs that test each host in turn, export their durations as metrics. Failures are tested in
 //! `domain/tests`.
+//!
+//! `Lab::start(nodes, hosts, 0)` runs a cluster in this process, with simulated hosts and no driver failures. Canaries
+//! boot from the image `canary`; `set` changes a cluster setting.
 
 use std::time::{Duration, Instant};
 
@@ -45,6 +48,7 @@ async fn canaries_succeed_on_healthy_hosts() {
         let series = format!(
             "novacron_canary_duration_seconds_count{{provider=\"simulator\",what=\"{what}\"}}"
         );
+        // The count of the histogram: at least three canaries were created, or deleted.
         until(what, async || metric_value(&lab, &series).await >= 3.0).await;
     }
     for host in ["host-0001", "host-0002"] {

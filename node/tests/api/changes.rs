@@ -1,5 +1,8 @@
 //! Change streams: each change behaves like the unary call of the same name, and none is lost or repeated when the
 //! stream breaks.
+//!
+//! `Lab::start(nodes, hosts, 0)` runs a cluster in this process, with simulated hosts and no driver failures. A lock's
+//! fence is a number that grows with each grant; a release must name the current one.
 
 use std::collections::BTreeSet;
 
@@ -72,6 +75,7 @@ async fn streamed_change_behaves_like_its_unary_call() {
     assert_eq!(outcome(&changes, request.clone()).await, created, "a retry gets the same response");
     wait_done(&client, &created).await;
     assert_eq!(get_vm(&client, "web").await.unwrap().id, created.object);
+    // The same request id with other content.
     let mut other = request;
     if let Change::CreateVm(other) = &mut other {
         other.name = "other".to_owned();
@@ -79,6 +83,7 @@ async fn streamed_change_behaves_like_its_unary_call() {
     assert_eq!(error_details(changes.make(other).await).0, "REQUEST_ID_REUSED");
     let taken = create(&client, "web", 1).await;
     assert_eq!(error_details(changes.make(taken).await).0, "NAME_TAKEN");
+    // A VM with 0 vCPUs.
     let invalid = create(&client, "bent", 0).await;
     let (reason, fields) = error_details(changes.make(invalid).await);
     assert_eq!((reason.as_str(), &fields[..]), ("INVALID", &["spec.vcpus".to_owned()][..]));
@@ -134,6 +139,7 @@ async fn broken_stream_applies_each_change_exactly_once() {
         assert!(fences.is_sorted(), "{fences:?}");
         all.extend(fences);
     }
+    // Fences are unique across locks, so there is one for each of the 5 rounds of each lock.
     assert_eq!(all.len(), LOCKS * 5, "each was granted once");
     lab.cluster.stop().await;
 }

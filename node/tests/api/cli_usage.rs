@@ -1,4 +1,7 @@
 //! Everyday use of the CLI: output for scripts, the event log, and Ctrl-C.
+//!
+//! `Lab::start(nodes, hosts, 0)` runs a cluster in this process, with simulated hosts and no driver failures. `Shell`
+//! runs the real CLI as the credential `admin`. Exit codes: 2 invalid input, 4 not found, 5 name taken, 130 Ctrl-C.
 
 use std::{process::Command, time::Duration};
 
@@ -88,6 +91,7 @@ async fn commands_print_json_and_readable_output() {
 
     // An update marks the VM as needing a reboot, and undoing the update clears the mark.
     assert_eq!(shell.run("vm start db").code, Some(0));
+    // The new memory in MiB, and the column `reboot`. The guest was started with the default, 256.
     for (memory, mark) in [("512", "needed"), ("256", "-")] {
         assert_eq!(shell.run(&format!("vm update db --memory {memory}")).code, Some(0));
         let shown = shell.run("vm list --no-headers --columns name,reboot -o csv").out;
@@ -137,6 +141,7 @@ async fn interrupted_command_lists_the_operations_that_continue() {
     let lab = Lab::start(1, 1, 0).await;
     lab.create_image("tiny").await;
     let shell = Shell::new(&lab);
+    // Starts a command, interrupts it once `vm` exists (if one is named), and checks that stderr has these parts.
     let check = async |line: &str, vm: &str, parts: &[&str]| {
         let child = shell.command(line).spawn().unwrap();
         while !vm.is_empty() && get_vm(&lab.client(), vm).await.is_err() {
@@ -151,6 +156,7 @@ async fn interrupted_command_lists_the_operations_that_continue() {
         assert!(parts.iter().all(|part| output.err.contains(part)), "{line}: {}", output.err);
         assert!(!parts.is_empty() || output.err.is_empty(), "{line}: {}", output.err);
     };
+    // No host has this label, so the command waits until it is interrupted.
     let unplaceable = "--image tiny --host-label rack=none";
     check(
         &format!("vm create web {unplaceable}"),

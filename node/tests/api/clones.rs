@@ -1,4 +1,8 @@
 //! A clone does not inherit settings that must be unique, or the user gets a warning.
+//!
+//! A clone is created from a snapshot: `--from a0/golden` is snapshot `golden` of VM `a0`. Volumes are separate disks
+//! that are attached to a VM. `Lab::start(1, 1, 0)` is an in-process cluster with one node and one simulated host.
+//! `Shell` runs the real CLI as an admin; `ok` asserts exit code 0.
 
 use crate::{
     harness::{Lab, get_vm},
@@ -33,6 +37,7 @@ async fn clone_does_not_take_the_addresses_of_its_origin() {
         shell.ok(&format!("snapshot create a{n} golden"));
         let output = shell.ok(&format!("vm create b{n} --from a{n}/golden")).err;
         let cloned = get_vm(&client, &format!("b{n}")).await.unwrap().spec.unwrap().network_config;
+        // A configuration with a fixed address is dropped whole; one without is inherited.
         assert_eq!(cloned, if address.is_empty() { config } else { "" });
         let warning = format!("has {address}; give it addresses of its own with --network-config");
         assert_eq!(output.contains(&warning), !address.is_empty(), "{output}");
@@ -85,6 +90,7 @@ async fn clone_rollback_and_move_warn_about_skipped_volumes() {
     ] {
         shell.ok(line);
     }
+    // A command, and a part of each of its warnings. The rows run in order; the snapshot has only the volume `data`.
     let cases: [(&str, &[&str]); 7] = [
         ("vm rollback db golden", &[]),
         ("vm attach db logs", &[]),

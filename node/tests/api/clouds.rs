@@ -1,5 +1,9 @@
 //! Rented machines through the CLI: a provider is added and offered to a project, and a VM gets a machine there when no
 //! local host fits.
+//! `Lab::start(nodes, hosts, 0)` runs a cluster in this process, with simulated hosts and no driver failures.
+//! `Simulated::shared` is the in-memory cloud that the cluster's driver also uses. It offers small-1 (1 vCPU, 0.012/h),
+//! medium-2 (2, 0.024/h) and large-4 (4, 0.06/h). Exit codes: 1 other error, 2 invalid input, 3 no host fits, 4 not
+//! found, 5 conflict.
 
 use std::{path::PathBuf, process::Stdio};
 
@@ -50,6 +54,7 @@ impl Shell {
         (output.status.code().unwrap(), String::from_utf8(text).unwrap())
     }
 
+    /// Runs a command, and checks its exit code and that its output contains `expected`.
     async fn check(&self, line: &str, code: i32, expected: &str) {
         let (exit_code, text) = self.run(line).await;
         assert!(
@@ -76,6 +81,7 @@ async fn vm_gets_a_rented_machine_when_no_local_host_fits() {
     shell.check("image create tiny", 0, "").await;
     shell.check(&create_line, 1, "novacron secret init").await;
     shell.check("secret init", 0, "").await;
+    // A command with invalid input, and a part of its error.
     let refused = [
         (create("cloud", "--credentials token --price-max 0/h"), "such as 0.10/h or 72/month"),
         (create("cloud", "--credentials empty --price-max 1/h"), "is empty"),
@@ -98,6 +104,8 @@ async fn vm_gets_a_rented_machine_when_no_local_host_fits() {
     shell.check(&again, 5, "belongs to provider cloud already").await;
     until("prices", async || shell.run("provider offers cloud").await.1.contains("small-1")).await;
 
+    // A command, its exit code, and a part of its output. The rows run in order. `--rent` is the highest price for a
+    // VM; for a project, `cloud=A,B` allows A for one VM and B for all.
     let table = [
         ("provider offers cloud --region nowhere", 4, "there is no region nowhere"),
         ("provider map-image cloud tiny --region nowhere --id i-1", 2, "has no region nowhere"),
@@ -150,6 +158,7 @@ async fn vm_gets_a_rented_machine_when_no_local_host_fits() {
     shell.check("vm create web --image tiny --rent 0.05/h", 0, "").await;
     let rented = cloud.billed_machines();
     assert_eq!(rented.len(), 1, "{rented:?}");
+    // A command that succeeds, and a part of its output.
     for (line, expected) in [
         ("vm get web", "small-1"),
         ("vm why web", "here"),
@@ -211,6 +220,8 @@ async fn existing_cloud_machine_is_adopted() {
     let lab = Lab::start(1, 1, 0).await;
     let (endpoint, zone) = ("cloud-of-adopted-machines", "cloud-sim-1a");
     let (shell, cloud) = (Shell::of(&lab), Simulated::shared(endpoint, REGION));
+    // A running machine without a key, the tag with which a cluster marks its machines. m-1 can be adopted, m-2 has an
+    // unknown type, and m-3 has the key of another cluster.
     let foreign = |id: &str, name: &str, machine: &str| Machine {
         id: id.to_owned(),
         name: name.to_owned(),
@@ -241,8 +252,10 @@ async fn existing_cloud_machine_is_adopted() {
     shell.check(&create, 0, "provider cloud created").await;
     until("prices", async || shell.run("provider offers cloud").await.1.contains("small-1")).await;
     until("a driver", async || shell.run(&format!("host foreign {zone}")).await.0 == 0).await;
+    // `provider get` lists these capabilities as missing until the driver has reported its own.
     let can_adopt = async || !shell.run("provider get cloud").await.1.contains("tpm, adopt");
     until("the driver's capabilities", can_adopt).await;
+    // A command, its exit code, and a part of its output. The rows run in order.
     let table = [
         ("host foreign ZONE", 0, "0.024/h"),
         ("host foreign ZONE -o wide", 0, "0197f6a0-0000-7000-8000-000000000001"),
@@ -277,6 +290,7 @@ async fn existing_cloud_machine_is_adopted() {
         shell.check(&line.replace("ZONE", zone), code, expected).await;
     }
     let machine = cloud.machine("m-1").await.unwrap();
+    // The machine was resized in place and keeps its name at the cloud.
     assert_eq!((machine.name.as_str(), machine.machine_type.as_str()), ("Old_Web", "small-1"));
     assert_eq!(cloud.billed_machines().len(), 3, "a machine was created or terminated");
     shell.check("vm delete web --yes", 0, "").await;

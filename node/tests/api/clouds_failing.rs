@@ -1,4 +1,8 @@
 //! A provider that fails every call does not delay other VMs, even if the cluster has only one worker.
+//!
+//! `Lab::start(nodes, hosts, 0)` runs a cluster in this process, with simulated hosts and no driver failures. The
+//! providers `well` and `sick` are in-memory clouds; each fault injected into one fails one call. Prices are in
+//! millionths: 100_000 is 0.10/h.
 
 use client::{
     Client,
@@ -95,6 +99,7 @@ async fn failing_provider_does_not_delay_other_vms() {
         // Placement waits until the provider's prices are read.
         until("a zone", async || !get_vm(&client, name).await.unwrap().host.is_empty()).await;
     }
+    // While three VMs wait for the failing provider, a local VM and one at the healthy provider are created.
     for (name, spec) in [("own", spec()), ("rented", spec_at(HEALTHY))] {
         let created = create_vm(&client, name, spec).await.unwrap();
         assert_eq!(wait_done(&client, &created).await.status, "done", "{name}");

@@ -1,5 +1,8 @@
 //! Providers that refuse credentials for a while, and providers that are deleted while they still have machines. A
 //! provider is closed (not used) while its credentials are refused.
+//!
+//! `Lab::start(nodes, hosts, 0)` runs a cluster in this process, with simulated hosts and no driver failures.
+//! `Simulated::shared` is the provider's in-memory cloud; each fault injected into it fails one call.
 
 use client::{
     Client, Error,
@@ -56,6 +59,7 @@ async fn one_refusal_does_not_close_a_provider() {
     for change in &changes {
         assert_eq!(wait_done(&client, change).await.status, "done");
     }
+    // Both refusals were used up. Only the machine of `db` is left.
     assert_eq!((cloud.pending_faults().len(), cloud.billed_machines().len()), (0, 1));
     assert_eq!(row(), before, "the provider was closed");
     lab.cluster.stop().await;
@@ -67,6 +71,7 @@ async fn closed_provider_reopens_when_the_cloud_accepts_the_credentials() {
     let (lab, cloud) = (with_rented_vm(endpoint).await, Simulated::shared(endpoint, REGION));
     let (client, store) = (lab.client(), &lab.cluster.daemons[0].as_ref().unwrap().store);
     let provider = *store.view().state.providers.keys().next().unwrap();
+    // Closes the provider as a node would, although the cloud accepts the credentials.
     let refused = ProviderCommand::Refused { provider, reason: Some("expired".to_owned()) };
     store.propose_as_node(Command::Provider(refused)).await.unwrap();
     let deleted = delete_vm(&client).await;
@@ -89,6 +94,7 @@ async fn unreleased_machines_are_abandoned_only_on_request() {
         let endpoint = format!("cloud-that-keeps-machines-{responds}-{is_deleted}");
         let (lab, cloud) = (with_rented_vm(&endpoint).await, Simulated::shared(&endpoint, REGION));
         let client = lab.client();
+        // The cloud fails every deletion, so the VM's machine stays.
         (0..1_000).for_each(|_| cloud.inject(Fault::Refuse(ErrorKind::Transient)));
         cloud.set_credentials_expired(!responds);
         delete_vm(&client).await;

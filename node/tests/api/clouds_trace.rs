@@ -1,4 +1,7 @@
 //! One trace covers the creation of a rented VM, from the API call to the cloud's request id.
+//!
+//! `Lab::start(nodes, hosts, 0)` runs a cluster in this process, with simulated hosts and no driver failures. The
+//! caller names the trace in a W3C `traceparent` header. Sampling is otherwise off.
 
 use std::{
     net::Ipv4Addr,
@@ -27,6 +30,7 @@ use crate::{
     scripted::until,
 };
 
+/// An arbitrary trace id.
 const TRACE: u128 = 0x0af7_6519_16cd_43dd_8448_eb21_1c80_319c;
 const PROVIDER: &str = "traced";
 
@@ -124,6 +128,7 @@ async fn trace_links_the_api_call_to_the_cloud_request() {
     until("a zone", async || !get_vm(&client, "web").await.unwrap().host.is_empty()).await;
     assert_eq!(wait_done(&client, &created).await.status, "done");
     let request_id = create_request_id.lock().unwrap().clone();
+    // Each span is the child of the next.
     let expected =
         ["cloud.Create", "driver.prepare", "step prepare", "operation create", "Vms/CreateVm"];
     let description = format!("{expected:?} of request {request_id:?}");
@@ -140,6 +145,7 @@ async fn trace_continues_in_a_peer_cluster() {
     let created = create_vm(&client, "web", spec()).await.unwrap();
     assert_eq!(wait_done(&client, &created).await.status, "done");
 
+    // Uses the cluster as the cloud of another one, and force-stops the VM within the trace.
     let access = serde_json::to_vec(&lab.cluster.access).unwrap();
     let credentials = cloud::read(Kind::NovaCron, &access, "").unwrap();
     let cloud = cloud::open(Kind::NovaCron, &credentials, "", "default").unwrap();
@@ -151,6 +157,7 @@ async fn trace_continues_in_a_peer_cluster() {
     let operations = operations.await.unwrap().operations;
     let ours = operations.iter().filter(|it| it.trace_id == parent.id.to_string());
     let ours: Vec<&str> = ours.map(|it| it.kind.as_str()).collect();
+    // Only the operation that this call started has the trace id.
     assert_eq!(ours, ["kill"], "{operations:?}");
     lab.cluster.stop().await;
 }

@@ -1,4 +1,8 @@
 //! Commands that delete data ask first on a terminal, and never without one.
+//!
+//! `Lab::start(nodes, hosts, 0)` runs a cluster in this process, with simulated hosts and no driver failures. `Shell`
+//! runs the real CLI as an admin; `ok` asserts exit code 0. `on_terminal` types its second argument. Exit codes: 1
+//! declined, 4 not found.
 
 use crate::{harness::Lab, shell::Shell};
 
@@ -35,6 +39,7 @@ async fn deleting_data_asks_on_a_terminal() {
         let declined = shell.on_terminal(line, "n\n");
         let screen = declined.out.replace('\r', "");
         assert!(screen.contains(question), "{line}: {screen}");
+        // After "n" the command fails and the object exists. After "y" it succeeds and the object is missing.
         assert_eq!(
             (declined.code, shell.run(get_line).code),
             (Some(1), Some(0)),

@@ -1,5 +1,9 @@
 //! The node's support for the dashboard: static pages, session cookies, compression, unbuffered streams, search and
 //! counts.
+//!
+//! `Lab::start(nodes, hosts, 0)` runs a cluster in this process, with simulated hosts and no driver failures. `fetch`
+//! takes a node's index and raw header lines, and adds no credential; `rest` calls as an admin. A browser gets its
+//! session cookie for a credential or a single-use code.
 
 use client::v1;
 use http::{HeaderMap, HeaderName, HeaderValue, Method};
@@ -78,6 +82,7 @@ async fn a_browser_gets_pages_and_a_session() {
 }
 
 async fn pages_need_no_credential(lab: &Lab) {
+    // The path, the status and the content type. The second path is a route of the single-page app.
     for (path, status, kind) in [
         ("/", 200, "text/html; charset=utf-8"),
         ("/vms/default/web?filter=x", 200, "text/html; charset=utf-8"),
@@ -96,6 +101,7 @@ async fn pages_need_no_credential(lab: &Lab) {
         }
     }
     let compressed = fetch(lab, 0, (Method::GET, "/"), "accept-encoding: gzip, br\r\n", None).await;
+    // 1f 8b is gzip's magic number.
     assert_eq!(
         (compressed.header("content-encoding"), &compressed.body[..2]),
         ("gzip", &[0x1f, 0x8b][..])
@@ -107,6 +113,7 @@ async fn responses_are_compressed_or_streamed(lab: &Lab) {
         "authorization: Bearer {}\r\naccept-encoding: gzip\r\naccept: text/event-stream\r\n",
         lab.cluster.access.bearer
     );
+    // The call, and its content encoding.
     for (call, compressed) in [
         ((Method::GET, "/v1/settings"), "gzip"),
         ((Method::GET, "/openapi.json"), "gzip"),
@@ -123,6 +130,7 @@ async fn responses_are_compressed_or_streamed(lab: &Lab) {
         );
     }
     // Watches from an old revision, so that an event arrives at once.
+    // The number is 2^48 + 1: epoch 1, log index 1.
     let call = (Method::GET, "/v1/events:watch?sinceRevision=281474976710657");
     let has_event = |read: &[u8]| read.windows(5).any(|text| text == b"data:");
     let response = send_until(lab, 0, call, &headers, None, has_event).await;
@@ -138,6 +146,7 @@ async fn session_works_on_every_node(lab: &Lab) {
     let code = fetch(lab, 0, (Method::POST, "/v1/session:code"), &credential, Some(json!({})));
     let code = code.await.json()["code"].clone();
     let mut cookies = Vec::new();
+    // The secret and the status: a credential with a stray newline, a code, the same code again, and nonsense.
     for (secret, status) in
         [(json!(format!("{bearer}\n")), 200), (code.clone(), 200), (code, 401), (json!("x"), 401)]
     {
@@ -183,6 +192,7 @@ async fn lists_are_searched_and_counted(lab: &Lab) {
         let created = create_vm(&client, name, v1::VmSpec { labels, ..spec() }).await.unwrap();
         wait_done(&client, &created).await;
     }
+    // The query, and the number of VMs that match all its words. Case is ignored.
     for (query, total) in
         [("", 3), ("WEB", 2), ("tier=gold", 2), ("web gold", 1), ("host-", 3), ("x", 0)]
     {
@@ -191,6 +201,7 @@ async fn lists_are_searched_and_counted(lab: &Lab) {
         let (_, list) = rest(lab, Method::GET, &path, None).await;
         let found = list["counts"]["total"].as_u64().unwrap_or(0);
         assert_eq!(found, total, "{query}: {list}");
+        // The page has one VM at most, but the counts cover all matches.
         assert_eq!(list["vms"].as_array().map_or(0, Vec::len), usize::from(total > 0), "{query}");
         let running = list["counts"]["phases"]["running"].as_u64().unwrap_or(0);
         assert_eq!(running, total, "{query}: {list}");
@@ -200,6 +211,7 @@ async fn lists_are_searched_and_counted(lab: &Lab) {
             .await;
     assert_eq!(list["counts"]["projects"], json!({"default": 1}), "{list}");
     let id = get_vm(&client, "db").await.unwrap().id;
+    // The search text, and its hits as "kind name". The middle of a word does not match.
     for (q, expected) in [
         ("WEB", vec!["vm web-1", "vm web-2"]),
         ("web-2", vec!["vm web-2"]),
@@ -224,6 +236,7 @@ async fn all_invalid_fields_are_listed(lab: &Lab) {
     let vms = "/v1/projects/default/vms";
     let bad = json!({"vcpus": 9999, "memoryMib": 64, "image": "tiny"});
     let text = json!({"vcpus": "two", "memoryMib": "64", "image": "tiny"});
+    // The path, the body, and the fields that the error must name.
     for (path, body, expected) in [
         (vms, json!({"name": "Bad", "spec": bad}), vec!["name", "spec.vcpus"]),
         (vms, json!({"name": 1, "spec": text}), vec!["name", "spec.vcpus"]),
@@ -263,6 +276,8 @@ async fn dashboard_command_proxies_the_cluster_on_localhost() {
 
     let body = json!({"secret": code}).to_string();
     let sign_in = format!("POST /v1/session HTTP/1.1\r\ncontent-length: {}\r\n", body.len());
+    // The start of a request, its `host` header, and the status. The proxy refuses other hosts and origins, and adds no
+    // credential of its own.
     for (request, as_host, status) in [
         ("GET / HTTP/1.1\r\n", host, "200"),
         (sign_in.as_str(), "elsewhere", "403"),
@@ -278,6 +293,7 @@ async fn dashboard_command_proxies_the_cluster_on_localhost() {
         let mut response = String::new();
         tcp.read_to_string(&mut response).await.unwrap();
         assert_eq!(response.split(' ').nth(1), Some(status), "{head}{response}");
+        // Only a successful sign-in sets the session cookie.
         assert_eq!(response.contains("__Host-novacron="), status == "200" && !body.is_empty());
     }
     lab.cluster.stop().await;

@@ -1,4 +1,8 @@
 //! Request digests are stored. If one changed, a retry that spans an upgrade would be refused.
+//!
+//! The cluster remembers each request's id, digest (a hash of its content) and outcome. A retry gets that outcome only
+//! if its digest is the same. The test stores a released digest with an unrelated command, then sends the real request
+//! under the same id. `Lab::start(1, 1, 0)` is an in-process cluster with one node.
 
 use domain::{
     envelope::{Command, Request},
@@ -62,6 +66,7 @@ async fn retries_match_the_digests_of_released_versions() {
         let mut body: Value = serde_json::from_str(body).unwrap();
         body["mutation"] = json!({"requestId": id});
         let (_, retried) = rest_at(&lab, 0, Method::POST, path, Some(body)).await;
+        // The retry gets the stored outcome, so today's digest equals the released one.
         assert_eq!(retried["object"], outcome.object, "{path}: {retried}");
     }
     lab.cluster.stop().await;

@@ -1,4 +1,9 @@
 //! Volumes and snapshots, as clients use them.
+//!
+//! A volume is a disk that exists apart from VMs. It is on one host (pool "") or in a pool; all hosts have the pool
+//! `shared`. A snapshot saves a VM's disks, for a rollback or a clone. `Lab::start(nodes, hosts, 0)` runs a cluster in
+//! this process, with simulated hosts and no driver failures. `spec()` is a VM with 1 vCPU, 64 MiB and the image
+//! `tiny`.
 
 use std::sync::{Arc, OnceLock};
 
@@ -136,6 +141,7 @@ async fn volumes_and_clones_survive_the_deletion_of_their_vm() {
     };
     assert_done(client, call!(client, VmsClient<_>, create_vm, clone)).await;
     let copy = get_vm(client, "copy").await.unwrap();
+    // The clone is on its origin's host and inherits its spec.
     assert_eq!((copy.host, copy.spec.unwrap().memory_mib), (host, spec().memory_mib));
 
     assert_done(client, roll_back(client, "web").await).await;
@@ -143,6 +149,7 @@ async fn volumes_and_clones_survive_the_deletion_of_their_vm() {
     let list = v1::ListSnapshotsRequest { vm: "-".to_owned(), ..Default::default() };
     let list = call!(client, SnapshotsClient<_>, list_snapshots, list).unwrap().snapshots;
     let names: Vec<_> = list.iter().map(|row| (&*row.name, row.expires_in_seconds > 0)).collect();
+    // Name, and whether it expires. The rollback has kept the replaced disks as a temporary snapshot.
     assert_eq!(names, [(SNAPSHOT, false), ("replaced-1", true)]);
 
     let mutation = client.new_mutation().await.unwrap();
@@ -156,6 +163,7 @@ async fn volumes_and_clones_survive_the_deletion_of_their_vm() {
     until("hosts report the pool's free space", async || {
         let pool = v1::GetPoolRequest { pool: "shared".to_owned(), freshness: None };
         let pool = call!(client, PoolsClient<_>, get_pool, pool).unwrap();
+        // Both hosts have the pool, the volume takes 1 MiB of it, and no other pool has its name.
         assert_eq!((pool.hosts.len(), pool.booked_mib, pool.namesakes.len()), (2, 1, 0));
         pool.free_mib.is_some_and(|free_mib| Some(free_mib) == pool.size_mib)
     })

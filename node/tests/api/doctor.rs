@@ -1,4 +1,8 @@
 //! `novacron doctor` finds problems of a machine and suggests remedies.
+//!
+//! A finding has the name of its check, a result (`verdict`), what was `found`, and a `remedy`. `Machine` is a
+//! temporary directory with a valid `cluster.toml`. `Lab::start(nodes, hosts, 0)` runs a cluster in this process, with
+//! simulated hosts and no driver failures.
 
 use std::{
     net::{Ipv4Addr, TcpListener},
@@ -110,6 +114,7 @@ const MACHINE_DEPENDENT: &[&str] = &["disk.kind", "disk.room", "disk.sync"];
 #[tokio::test(flavor = "multi_thread")]
 async fn healthy_machine_passes_all_checks() {
     let machine = Machine::new();
+    // Every check must be good, except `cluster` (there is no client) and `node`, which has the given result.
     let check = |findings: Vec<Finding>, node: CheckStatus| {
         for finding in &findings {
             let expected = match finding.check.as_str() {
@@ -285,6 +290,7 @@ async fn problems_that_block_renting_are_found() {
     store.propose_as_node(Command::Provider(refused)).await.unwrap();
     // As after a restore, the data key is encrypted for another certificate authority, so the cluster's secrets are
     // locked.
+    // The bytes are arbitrary: this authority cannot decrypt them.
     let locked = DataKeyCommand::Wrap { version: 1, by_authority: vec![7; 60] };
     let admin = Principal::Credential(*store.view().state.credentials.keys().next().unwrap());
     store.propose(admin, None, Command::DataKey(locked)).await.unwrap();
@@ -300,6 +306,7 @@ async fn problems_that_block_renting_are_found() {
         recovery_plan.is_some()
     })
     .await;
+    // After a recovery, an admin must confirm each provider before it is used again.
     recovery_plan.unwrap().recover().await.unwrap();
     lab.cluster.start_node(0).await.unwrap();
     lab.await_voters(1).await;

@@ -1,6 +1,9 @@
 //! Injects faults into the migrations of drains and restores (which bring a drained host's VMs back). A drained host
 //! ends up empty, a restored host gets its VMs back, and after a cancellation each VM has moved completely or not at
 //! all.
+//! `FaultEnv` is a cluster of 3 nodes with simulated hosts. Its `script` injects a `Fault` into the n-th driver call;
+//! `Holds` blocks that call until `release()`. Its `tally` counts the faults that were survived. Each trial has a host
+//! of its own, with one running and one stopped VM.
 
 mod lost;
 
@@ -176,6 +179,7 @@ pub async fn inject_faults(tally: &Arc<FaultTally>) {
             .map(|fault| format!("{fault:?}"))
             .chain(["leader lost", "host lost (from)", "host lost (to)"].map(str::to_owned))
         {
+            // Every fault has hit every driver call of a migration.
             assert_eq!(
                 drains.env.tally.injected_calls(tally_row, &label).len(),
                 calls,
@@ -209,6 +213,7 @@ impl DrainSuite {
             }
             self.delete_vms(&trials).await;
         }
+        // Running and stopped VMs need the same number of calls, in drains and in restores.
         assert!(counts[0] > 0 && counts.iter().all(|count| *count == counts[0]), "{counts:?}");
         counts[0]
     }
@@ -322,6 +327,8 @@ impl DrainSuite {
             let vm = trial.vm(slot);
             let moved =
                 ended.status != "rolled_back" || self.has_moved(&before.operation, &vm).await;
+            // A VM that has not moved is where it was. Otherwise a drain took it off the host, or a restore brought it
+            // back.
             let may_be_on = |host: &str| match (moved, trial.kind) {
                 (false, _) => host == origin,
                 (true, Kind::Drain) => host != trial_host,

@@ -1,4 +1,8 @@
 //! The client does not depend on the first node: any node that responds lists the others and which are unreachable.
+//!
+//! `Lab::start(nodes, hosts, 0)` runs a cluster in this process, with simulated hosts and no driver failures.
+//! `silent_ms` is the time since the leader last heard from a node, `losable` the number of further voters that may
+//! fail, and `from_leader` whether both are known. A stale read needs no leader.
 
 use std::{
     net::TcpListener,
@@ -16,6 +20,7 @@ use crate::{
 
 const TIMEOUT: Duration = Duration::from_secs(5);
 
+/// Reads the cluster's status.
 pub async fn cluster(client: &Client, stale: bool) -> v1::Cluster {
     let freshness = Some(v1::Freshness { stale, ..Default::default() });
     let call = client.call(v1::GetClusterRequest { freshness }, async |channel, request| {
@@ -86,6 +91,7 @@ async fn unreachable_nodes_are_skipped_quickly_and_reported() {
     }
     assert!(!cluster(&last, true).await.from_leader);
     let probe_errors = last.probe_all(TIMEOUT).await;
+    // `probe_all` maps each endpoint to its error, or to `None` if it responded.
     let responded = |node: &String| probe_errors.get(node).is_some_and(Option::is_none);
     assert_eq!(
         all.iter().map(responded).collect::<Vec<_>>(),

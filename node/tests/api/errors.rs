@@ -1,4 +1,8 @@
 //! API errors: their reasons and messages.
+//!
+//! `Lab::start(nodes, hosts, 0)` runs a cluster in this process, with simulated hosts and no driver failures. `spec()`
+//! is a VM with 1 vCPU, 64 MiB and the image `tiny`. `client_as(role, name)` creates a credential. A `mutation` carries
+//! the request id that makes a retry safe. A revision is a position in the log, with the epoch in its top 16 bits.
 
 use std::{
     collections::BTreeSet,
@@ -75,6 +79,7 @@ async fn invalid_requests_get_specific_errors() {
     };
     let error = create_vm(&admin, "web", bad).await.unwrap_err();
     let fields: Vec<String> = error.violations().into_iter().map(|(field, _)| field).collect();
+    // Fields that cannot be parsed are reported first. Ranges are checked only once all can be parsed.
     assert_eq!(fields, ["spec.image", "spec.run_policy"]);
     let bad = v1::VmSpec { vcpus: 0, memory_mib: 1, ..spec() };
     let error = create_vm(&admin, "web", bad).await.unwrap_err();
@@ -108,6 +113,7 @@ async fn invalid_requests_get_specific_errors() {
     wait_done(&admin, &first).await;
 
     // The same id and fields for another method are a different request.
+    // 4 TiB fit on no host, so the operation waits and can be cancelled.
     let huge = v1::VmSpec { memory_mib: 4 << 20, ..spec() };
     let operation = create_vm(&admin, "huge", huge).await.unwrap().operation;
     let mutation = admin.new_mutation().await.unwrap();
@@ -155,6 +161,7 @@ async fn invalid_requests_get_specific_errors() {
             })
             .await
     };
+    // Etag 1 is out of date. Etag 0, below, skips the comparison.
     assert_eq!(reason_and_message(send(update(1, spec()).await).await).0, "ETAG_MISMATCH");
     let moved = v1::VmSpec { host: "host-0001".to_owned(), ..spec() };
     assert_eq!(reason_and_message(send(update(0, moved).await).await).0, "FIELD_IMMUTABLE");
@@ -202,6 +209,7 @@ async fn queued_operation_explains_why_it_waits() {
     let lab = Lab::start(1, 2, 0).await;
     lab.create_image("tiny").await;
     let client = lab.client();
+    // A simulated host has 256 CPUs.
     let big = v1::VmSpec { vcpus: 512, ..spec() };
     let outcome = create_vm(&client, "big", big).await.unwrap();
     let mut message = v1::Operation::default();

@@ -1,4 +1,8 @@
 //! Events show objects as they were after each change, under the same key as the response (`Outcome`) to that change.
+//!
+//! `Lab::start(nodes, hosts, 0)` runs a cluster in this process, with simulated hosts and no driver failures. `Shell`
+//! runs the real CLI as an admin; `ok` asserts exit code 0. `rest_at(lab, 0, …)` is an admin's REST call to the first
+//! node. `MockIssuer` is a local OpenID Connect provider.
 
 use http::Method;
 use serde_json::{Value, json};
@@ -31,6 +35,7 @@ async fn later_changes_do_not_alter_listed_events() {
     ] {
         shell.ok(line);
         let after = event_objects(&shell);
+        // The earlier list is an unchanged prefix of the new one.
         assert_eq!(after[..before.len()], before[..], "after {line}");
         before = after;
     }
@@ -39,6 +44,7 @@ async fn later_changes_do_not_alter_listed_events() {
     let phases: Vec<_> =
         vms.map(|vm| format!("{} {}", text(vm, "phase"), text(vm, "host"))).collect();
     let mut rest = phases.iter();
+    // Phase and host. They must occur in this order, with any others in between.
     for step in [
         "pending -",
         "creating host-0001",

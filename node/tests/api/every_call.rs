@@ -1,4 +1,9 @@
 //! Every call with an HTTP annotation gets identical responses over gRPC and REST.
+//!
+//! The test also checks that no annotated method is left out, and that each refuses a caller with too low a role.
+//! `Lab::start(nodes, hosts, 0)` runs a cluster in this process, with simulated hosts and no driver failures. The table
+//! creates the project `both` with the VM `web`, and names missing objects `none`. The simulator provides the pool
+//! `shared` and the foreign VM `legacy`.
 
 use std::{
     collections::BTreeSet,
@@ -51,6 +56,7 @@ fn calls() -> Vec<(&'static str, Value, u16)> {
         ("UpdateProject", json!({"project": "both", "offers": {"pools": ["a/b"]}}), 400),
         ("UpdateProject", json!({"project": "none"}), 404),
         ("CreateImage", json!({"name": "tiny"}), 200),
+        // "YWJj" is "abc" in base64, so the first piece completes the upload.
         ("UploadImagePiece", json!({"upload": "a", "sizeBytes": "3", "data": "YWJj"}), 200),
         ("UploadImagePiece", json!({"upload": "a", "offset": "3", "data": "YWJj"}), 404),
         ("UploadImagePiece", json!({"upload": "a", "data": "YWJj"}), 400),
@@ -64,6 +70,7 @@ fn calls() -> Vec<(&'static str, Value, u16)> {
         ("GetOperation", json!({"operation": "$operation"}), 200),
         ("GetOperation", json!({"operation": "none"}), 400),
         ("WaitOperation", json!({"operation": "$operation", "timeoutMs": 1}), 200),
+        // The operation is done already, so these four are refused.
         ("CancelOperation", json!({"operation": "$operation"}), 400),
         ("RetryOperation", json!({"operation": "$operation"}), 400),
         ("ResumeOperation", json!({"operation": "$operation"}), 400),
@@ -109,6 +116,7 @@ fn calls() -> Vec<(&'static str, Value, u16)> {
         ("GetVolume", json!({"project": "both", "volume": "none"}), 404),
         ("ListVolumes", json!({"project": "both", "page": {"filter": "state=available"}}), 200),
         ("AttachVolume", json!({"project": "both", "volume": "data", "vm": "web"}), 200),
+        // An attached volume cannot be deleted, and no volume can shrink.
         ("DeleteVolume", volume(), 400),
         ("UpdateVolume", json!({"project": "both", "volume": "data", "sizeMib": 8}), 400),
         ("UpdateVolume", json!({"project": "both", "volume": "data", "sizeMib": 12}), 200),
@@ -123,6 +131,7 @@ fn calls() -> Vec<(&'static str, Value, u16)> {
         ("DetachVolume", volume(), 400),
         ("MoveVolume", json!({"project": "both", "volume": "data", "pool": "shared"}), 200),
         ("MoveVolume", json!({"project": "both", "volume": "data", "pool": "none"}), 400),
+        // The VM still uses the image.
         ("DeleteImage", json!({"image": "tiny"}), 400),
         ("DeleteVm", vm(), 200),
         ("DeleteVm", vm(), 404),
@@ -263,10 +272,12 @@ fn calls() -> Vec<(&'static str, Value, u16)> {
         ("UncordonHost", json!({"host": "host-0001"}), 200),
         ("RestoreHost", json!({"host": "host-0001"}), 200),
         ("RestoreHost", json!({"host": "none"}), 404),
+        // The host is alive, so both are refused.
         ("ConfirmHostDead", json!({"host": "host-0001"}), 400),
         ("RemoveHost", json!({"host": "host-0001"}), 400),
         ("Join", json!({"secret": "no", "name": "n9", "storeId": "x"}), 400),
         ("ListEvents", json!({"sinceRevision": FIRST_REVISION, "limit": 5}), 200),
+        // A revision of another epoch.
         ("ListEvents", json!({"sinceRevision": "1"}), 410),
         ("GetCluster", json!({}), 200),
         ("TransferLeader", json!({"node": "n3"}), 200),

@@ -1,4 +1,9 @@
 //! Lost hosts: failover of their VMs, and the messages that users see.
+//!
+//! A host is lost when its lease expires; its guard then kills its guests. A VM with the policy `rebuild` is recreated
+//! on another host; with `stay`, the default, it waits. A host's `ended` says how its guests are known to have ended.
+//! `Lab::start(nodes, hosts, 0)` runs a cluster in this process, with simulated hosts and no driver failures. Node
+//! index 2 drives `host-0003`.
 
 use std::{
     sync::{
@@ -82,6 +87,7 @@ async fn vms_of_a_lost_host_follow_their_failover_policy() {
     for name in ["host-0001", "host-0002"] {
         schedule_host(&client, name, "cordon").await;
     }
+    // All three VMs go to the only uncordoned host: `web` (rebuild), `db` (stay) and `off` (rebuild, but stopped).
     let rebuilt = v1::VmSpec { failover: "rebuild".to_owned(), ..spec() };
     for (name, spec) in [("web", &rebuilt), ("db", &spec()), ("off", &rebuilt)] {
         let outcome = create_vm(&client, name, spec.clone()).await.unwrap();
@@ -97,6 +103,7 @@ async fn vms_of_a_lost_host_follow_their_failover_policy() {
     let stopped = client
         .call(request, async |channel, request| VmsClient::new(channel).stop_vm(request).await);
     wait_done(&client, &stopped.await.unwrap()).await;
+    // A host that is not lost cannot be confirmed dead.
     let refused = confirm_dead(&client, lost).await.unwrap_err();
     assert_eq!(refused.reason(), "HOST_UNFIT", "{refused}");
 
@@ -119,6 +126,7 @@ async fn vms_of_a_lost_host_follow_their_failover_policy() {
     let failover = failover_of(&client, "web").await.unwrap();
     assert_eq!(failover.status, "done");
     assert!(failover.message.contains("its disks are made anew"), "{}", failover.message);
+    // Neither the VM that stays nor the stopped one fails over.
     for (name, phase) in [("db", "unknown"), ("off", "unknown")] {
         let vm = get_vm(&client, name).await.unwrap();
         assert_eq!((&*vm.phase, &*vm.host), (phase, lost));

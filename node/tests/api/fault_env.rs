@@ -1,4 +1,7 @@
 //! A cluster of simulated hosts whose drivers inject faults according to a `Script`.
+//!
+//! A test arms `script` with a fault for a VM's n-th driver call, requests an operation, checks the result with
+//! `await_vm`, and records it in `tally`. An instance is a VM's presence on one host.
 
 use std::{
     sync::Arc,
@@ -36,6 +39,7 @@ pub struct FaultEnv {
     pub tally: Arc<FaultTally>,
 }
 
+/// The name of the host with this index: 0 is `host-0001`.
 pub fn host_name(number: usize) -> String {
     format!("host-{:04}", number + 1)
 }
@@ -48,6 +52,7 @@ impl FaultEnv {
         lab.await_voters(NODES).await;
         lab.create_image("tiny").await;
         let client = lab.client();
+        // High limits, so that blocked migrations do not make others queue; short times, so that the tests end sooner.
         for (setting, value) in [
             ("migrations-workers", 200),
             ("migrations-per-host", 100),

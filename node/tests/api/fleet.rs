@@ -1,4 +1,8 @@
 //! Many VMs, with failing drivers, killed actors and restarting nodes.
+//!
+//! `Lab::start(nodes, hosts, n)` runs a cluster in this process, with simulated hosts on which n of 1,000 driver calls
+//! fail. Actors are a node's background tasks; a killed one is restarted. `spec()` is a VM with 1 vCPU, 64 MiB and the
+//! image `tiny`.
 
 use std::{
     collections::HashSet,
@@ -128,6 +132,7 @@ async fn a_fleet_runs_although_drivers_fail() {
     let size = usize::try_from(count).unwrap();
     let watcher = tokio::spawn(watch_until_running(lab.client(), size));
     let started = Instant::now();
+    // Requests `count` VMs, with names such as seed-00007.
     novacron::dev::seed(&lab.cluster.access, count).await.unwrap();
     let accept_duration = started.elapsed();
     let after = await_running(&lab, size, Duration::from_secs(600)).await;
@@ -138,6 +143,7 @@ async fn a_fleet_runs_although_drivers_fail() {
     assert_same_state(&lab).await;
     let client = lab.client();
     let started = Instant::now();
+    // A filter, and the number of VMs that match.
     for (filter, expected) in [("", size), ("phase=running", size), ("name=seed-00007", 1)] {
         assert_eq!(list(&client, filter).await.0.len(), expected, "{filter}");
     }
@@ -192,6 +198,7 @@ async fn operations_complete_while_nodes_restart() {
     for number in 0..3 {
         lab.cluster.stop_node(number).await;
         let outcome = create_vm(&client, &format!("without-{number}"), spec()).await.unwrap();
+        // Counts the running nodes: the request was accepted by two of three.
         let host = lab.cluster.daemons.iter().flatten().count();
         assert_eq!(host, 2);
         lab.cluster.start_node(number).await.unwrap();

@@ -1,4 +1,8 @@
 //! `Lab`, an in-process test cluster with simulated hosts, and helpers for its clients.
+//!
+//! Nodes are `n1`, `n2`, … (index 0, 1, …). Hosts are `host-0001`, … and are assigned to the nodes in turn. Each has
+//! 256 CPUs, 1 TiB of memory and the storage pool `shared`. The cluster `dev` starts with the project `default` (an
+//! empty project in a request) and the credential `admin`.
 
 use std::{
     path::Path,
@@ -21,6 +25,7 @@ pub struct Lab {
 }
 
 impl Lab {
+    /// Starts a cluster. Of 1,000 driver calls, `failures_per_mille` fail at random.
     pub async fn start(nodes: usize, hosts: usize, failures_per_mille: u64) -> Lab {
         Lab::launch(nodes, hosts, failures_per_mille, None, Vec::new(), Vec::new()).await
     }
@@ -82,6 +87,7 @@ impl Lab {
         leader.trim_start_matches('n').parse::<usize>().unwrap() - 1
     }
 
+    /// A client with the credential `admin`, which knows all nodes.
     pub fn client(&self) -> Client {
         client(&self.cluster.access)
     }
@@ -172,10 +178,13 @@ pub fn client(access: &Access) -> Client {
     Client::new(options).unwrap()
 }
 
+/// A small VM. The test must create the image `tiny` first.
 pub fn spec() -> v1::VmSpec {
     v1::VmSpec { vcpus: 1, memory_mib: 64, image: "tiny".to_owned(), ..Default::default() }
 }
 
+/// Requests a VM in the default project, without waiting for it. `new_mutation` supplies the request id that makes
+/// retries safe; `record_revision` makes later reads of this client see the change.
 pub async fn create_vm(
     client: &Client,
     name: &str,
@@ -203,6 +212,7 @@ pub async fn get_vm(client: &Client, name: &str) -> Result<v1::Vm, Error> {
         .await
 }
 
+/// Waits up to 60 s for the operation that a change started. The caller must check its status.
 pub async fn wait_done(client: &Client, outcome: &v1::Outcome) -> v1::Operation {
     client.wait(&outcome.operation, Duration::from_secs(60), |_| ()).await.unwrap()
 }

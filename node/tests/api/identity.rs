@@ -1,4 +1,7 @@
 //! A mock OpenID Connect provider on localhost. The test decides who signs in.
+//!
+//! It serves discovery, keys, the browser flow (`authorize`) and the device flow (`confirm`), and signs ID tokens with
+//! the claims that the test gives. Its only client is `novacron`, with the password `SECRET`.
 
 use std::{
     collections::BTreeMap,

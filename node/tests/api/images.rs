@@ -1,5 +1,9 @@
 //! Image files: uploaded to one node, replicated to others, and fetched by the hosts that need them. A node that has a
 //! copy is a holder.
+//!
+//! A node stores a file as `images/<SHA-256>` in its directory. `upload` returns the holder, which the image's creation
+//! then names. `Lab::start(nodes, hosts, 0)` runs a cluster in this process, with simulated hosts and no driver
+//! failures.
 
 use std::{
     io::{Read, Write},
@@ -98,6 +102,7 @@ async fn an_image_survives_its_first_holder_and_reaches_every_host() {
     let mut lab = Lab::start(3, 3, 0).await;
     lab.await_voters(3).await;
     let directory = tempfile::tempdir().unwrap();
+    // Just over 3 MiB, so the disk size is rounded up to 4.
     let file = file(directory.path(), (3 << 20) + 17);
     let admin = lab.client();
     let one = novacron::dev::Access {
@@ -145,12 +150,14 @@ async fn upload_that_differs_from_its_description_is_refused() {
     let file = file(directory.path(), 100_000);
     let admin = lab.client();
     let (viewer, _) = lab.client_as("viewer", "looks").await;
+    // Wrong descriptions of the same file. `longer` and `shorter` say how the file compares with the declared size.
     let other = Upload { sha256: "0".repeat(64), ..file.clone() };
     let longer = Upload { size_bytes: file.size_bytes - 1, ..file.clone() };
     let shorter = Upload { size_bytes: file.size_bytes + 1, ..file.clone() };
     let over_size_limit = Upload { size_bytes: 1 << 50, ..file.clone() };
     let too_large = Upload { size_bytes: 1 << 40, ..file.clone() };
     let bad_digest = Upload { sha256: "../../etc/passwd".to_owned(), ..file.clone() };
+    // The caller, the upload, the error code, and a part of the message.
     let table = [
         (&admin, &other, Code::InvalidArgument, "SHA-256"),
         (&admin, &longer, Code::InvalidArgument, "longer"),
@@ -167,6 +174,7 @@ async fn upload_that_differs_from_its_description_is_refused() {
     }
     let left = std::fs::read_dir(lab.directory().join("n1/images")).unwrap().count();
     assert_eq!(left, 0, "a refused upload left a file behind");
+    // No holder, an unknown node, and a node without the file.
     for holder in ["", "nobody", "n1"] {
         let error = create_image(&admin, "unheld", &file, holder).await.unwrap_err();
         assert_eq!(error.code(), Some(Code::InvalidArgument), "{error}");
@@ -218,6 +226,7 @@ async fn checksum_alone_gives_no_access_to_a_file_of_another_project() {
         }
     };
     assert_refused(&red).await;
+    // Red declares the checksum of blue's file, but sends other bytes.
     let guess = Upload { path: other.path.clone(), ..file.clone() };
     let error = client_at(0, &red).upload(std::slice::from_ref(&guess), |_| ()).await.unwrap_err();
     assert!(error.to_string().contains("SHA-256"), "{error}");
@@ -269,11 +278,13 @@ async fn image_create_accepts_files_and_urls() {
         std::fs::write(directory.path().join(name), content).unwrap();
         format!("{folder}/{name}")
     };
+    // A raw disk of 5 MiB, recognizable by its boot signature.
     let mut disk = vec![0; 5 << 20];
     disk[510..512].copy_from_slice(b"\x55\xaa");
     let compressed = zstd::encode_all(disk.as_slice(), 1).unwrap();
     let compressed_sum = Digest::sha256(&compressed).to_string();
     let compressed = write("disk.raw.zst", &compressed);
+    // A qcow2 header: magic number, version 3, and a virtual size of 48 MiB.
     let mut header = vec![0; 512];
     header[..8].copy_from_slice(b"QFI\xfb\0\0\0\x03");
     header[24..32].copy_from_slice(&(48_u64 << 20).to_be_bytes());
@@ -283,6 +294,7 @@ async fn image_create_accepts_files_and_urls() {
     let header_sum = Digest::sha256(&header).to_string();
     let vmdk = write("disk.vmdk", b"KDMV and more");
     let sums = write("SHA256SUMS", format!("{wrong}  other\n{right}  {name}\n").as_bytes());
+    // The arguments of `image create`, and a part of the error; empty for success. The rows run in order.
     let table: &[(&[&str], &str)] = &[
         (&["one", "--raw", path], ""),
         (&["two", "--raw", &url, "--sha256", right], ""),
@@ -321,6 +333,7 @@ async fn image_create_accepts_files_and_urls() {
         assert!(stderr.contains(expected_error), "{arguments:?}: {stderr}");
     }
     assert!(intact_copies(lab.directory(), &file)[0]);
+    // The image, its detected format, and its disk size.
     for (name, part, disk_mib) in [("one", "raw", 1), ("packed", "raw", 5), ("header", "qcow2", 48)]
     {
         let image = image(&lab.client(), name).await;

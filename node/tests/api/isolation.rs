@@ -1,5 +1,9 @@
 //! Project isolation. For every call and role, the names and ids of another project's objects get the same response as
 //! those of missing objects.
+//!
+//! Callers belong to the project `blue`. The project `xenon` has a VM, image, lock and credential, all named `xenon`;
+//! nothing is named `argon`. A `Target` fills any request with such names. `Lab::start(nodes, hosts, 0)` runs a cluster
+//! in this process, with simulated hosts and no driver failures.
 
 mod target;
 
@@ -204,6 +208,8 @@ async fn no_call_reveals_objects_of_another_project() {
     let other_ids = populate_project(&lab, OTHER_PROJECT).await;
     populate_project(&lab, OWN_PROJECT).await;
     let unused_ids = [(); 4].map(|()| uuid::Uuid::new_v4().to_string());
+    // Pairs of an existing and a missing target: the other project by name, its objects' names in the own project, and
+    // its objects' ids in the own project.
     let pairs = [
         [Target::named(OTHER_PROJECT, OTHER_PROJECT), Target::named(UNUSED_NAME, UNUSED_NAME)],
         [Target::named(OWN_PROJECT, OTHER_PROJECT), Target::named(OWN_PROJECT, UNUSED_NAME)],

@@ -1,5 +1,9 @@
 //! Injects every fault into every driver call of every kind of operation. Afterwards the cluster and the hosts must
 //! look as if the operation had completed or had never started.
+//! `FaultEnv` is a cluster of 3 nodes with simulated hosts. Its `script` injects a `Fault` into the n-th driver call;
+//! `Holds` blocks that call until `release()`. Its `tally` counts the faults that were survived. A state such as
+//! `RUNNING` is a VM's phase and its number of instances on hosts. A step is a case and the index of one of its driver
+//! calls.
 
 use std::{
     collections::BTreeSet,
@@ -90,6 +94,7 @@ struct Trial<'a> {
     operation: String,
 }
 
+/// Requests an operation for a VM. `to` is the target host of a migration; if it is empty, the cluster chooses.
 pub async fn request_vm_action(
     client: &Client,
     kind: Kind,
@@ -281,6 +286,7 @@ async fn every_operation_completes_or_rolls_back_under_faults() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_driver_without_volumes_is_asked_to_discard_a_deleted_vms_disks() {
+    // Whether the driver lacks the capability `disks`, and the only call that may remove the VM's disks from the pool.
     for (lacks_disks, expected) in [(false, "removevolume"), (true, "discard")] {
         let script = Script::new();
         script.lacks_disks.store(lacks_disks, std::sync::atomic::Ordering::Relaxed);
@@ -360,6 +366,7 @@ async fn inject_vm_faults(tally: &Arc<FaultTally>) {
     run_concurrently(trials, async |trial| this.check(&trial, "leader lost").await).await;
 
     // Loses the host and its guests at each call: briefly, and for longer than its lease.
+    // The host, and whether its lease expires.
     for (lost, lease_expires) in [("host-0003", false), ("host-0002", true)] {
         lose_host(&mut suite, &steps, lost, lease_expires).await;
     }
@@ -409,6 +416,7 @@ async fn lose_host(
     create_on(false).await;
     create_on(true).await;
     let rebuilt = v1::VmSpec { failover: "rebuild".to_owned(), ..spec() };
+    // One VM for each fault in each of a failover's first two driver calls.
     let failovers: Vec<_> = (0..2)
         .flat_map(|call_index| FAULTS.map(|fault| (call_index, fault)))
         .map(|(call_index, fault)| {
@@ -416,6 +424,7 @@ async fn lose_host(
         })
         .filter(|_| lease_expires)
         .collect();
+    // The case of `Start`, which ends with a running VM, as a failover does.
     let running = &CASES[1];
     run_concurrently(failovers.iter().collect(), async |(_, _, vm): &(usize, Fault, String)| {
         let outcome = create_vm(&this.env.client, vm, rebuilt.clone()).await.unwrap();
@@ -439,6 +448,7 @@ async fn lose_host(
         this.env.script.arm(vm, *call_index, *fault);
     }
 
+    // The index of the host's node, from the last digit of its name: host-0003 gives 2.
     let number = usize::from(lost.as_bytes()[8] - b'1');
     suite.env.lab.cluster.stop_node(number).await;
     suite.env.script.power_off(lost);

@@ -1,4 +1,8 @@
 //! Locks through the API: one owner at a time, and a resource that refuses stale fences (fencing tokens).
+//!
+//! Each grant has a higher fence than the one before. All owners compete for the lock `disk`. The numbers in
+//! `lock_request` are the time to live and the longest wait, in ms. `Lab::start(3, 0, 0)` is an in-process cluster of
+//! three nodes without hosts.
 
 use std::{
     sync::atomic::{AtomicU64, Ordering},
@@ -37,6 +41,7 @@ async fn acquire(
         .await
 }
 
+/// Renews the lock if `renews` is true, and releases it otherwise.
 async fn renew_or_release(client: &Client, fence: u64, renews: bool) -> Result<v1::Outcome, Error> {
     let request = v1::HeldLockRequest {
         mutation: client.new_mutation().await?,
@@ -75,6 +80,7 @@ async fn owner_of_an_expired_lock_cannot_write() {
     assert_eq!(refused.reason(), "LOCK_HELD", "{refused}");
 
     // The second owner waits. Repeating its request does not queue it twice.
+    // It gets the lock when the first owner's 5 s have expired.
     let wish = lock_request(&client, "b", 60_000, 30_000).await;
     let (one, again) = tokio::join!(acquire(&client, wish.clone()), acquire(&client, wish));
     let second = one.unwrap();

@@ -1,4 +1,8 @@
 //! Manifests and user data files, through the CLI.
+//!
+//! A manifest is a YAML file of desired VMs: `plan` shows the changes and `apply` makes them. `Lab::start(nodes, hosts,
+//! 0)` runs a cluster in this process, with simulated hosts and no driver failures. Exit codes: 2 invalid input, 4 not
+//! found.
 
 use std::{path::Path, process::Command};
 
@@ -60,6 +64,7 @@ async fn valid_files_are_applied_and_invalid_ones_change_nothing() {
             "{arguments}: {exit_code} {text}"
         );
     }
+    // An output format, and what applying that output prints for each of the two VMs. Only a manifest can be applied.
     for (from, to) in [("manifest", "unchanged"), ("yaml", "-o manifest"), ("json", "-o manifest")]
     {
         let (_, printed) = run_cli(directory.path(), &format!("vm list -o {from}"));

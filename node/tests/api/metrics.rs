@@ -1,4 +1,8 @@
 //! Metrics: scrapes match the inventory, and a real Prometheus can evaluate the dashboards and rules with them.
+//!
+//! The inventory is the list of all metrics that the code declares, with their types, labels and help texts. Dashboards
+//! and rules are in packaging/. `Lab::start(nodes, hosts, 0)` runs a cluster in this process, with simulated hosts and
+//! no driver failures.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -114,6 +118,7 @@ async fn scraped_metrics_match_the_inventory() {
     let missing: Vec<_> =
         inventory.keys().filter(|name| !seen.contains(*name) && !OPTIONAL.contains(name)).collect();
     assert!(missing.is_empty(), "no node exports {missing:?}");
+    // Series that must be above 0, summed over all nodes.
     for needle in [
         r#"vm_operations_total{service="vm-operations",operation="create",status="done"}"#,
         r#"migration_duration_seconds_count{source_provider="simulator",dest_provider="simulator"}"#,
@@ -223,6 +228,7 @@ fn rules_and_dashboards_use_only_existing_metrics() {
         .collect();
     let rules = std::fs::read_to_string(rules).unwrap();
     let queries = dashboard_queries();
+    // Guards against a parser that finds nothing.
     assert!(queries.len() > 20);
     let texts = queries.iter().map(String::as_str).chain([rules.as_str()]);
     for text in texts {
@@ -351,6 +357,7 @@ async fn a_prometheus_server_evaluates_the_dashboards_and_rules() {
     lab.create_image("tiny").await;
     let directory = tempfile::tempdir().unwrap();
     let prometheus = Prometheus::start(&lab, directory.path());
+    // All three nodes are scraped.
     prometheus.await_series(r#"up{job="novacron"} == 1"#, 3).await;
     // Only activity after the first scrape has a rate.
     generate_activity(&lab).await;

@@ -1,4 +1,8 @@
 //! Migrations between simulated hosts: targets, queueing, cancellation and drains.
+//!
+//! A cordoned host takes no new VMs, a drain also moves its VMs away, and a restore brings them back. `Lab::start(3, 3,
+//! 0)` is an in-process cluster of three nodes, each with one host of 1 TiB. `spec()` is a VM with 1 vCPU, 64 MiB and
+//! the image `tiny`.
 
 use std::time::Duration;
 
@@ -14,6 +18,7 @@ use crate::{
     kinds::request_vm_action,
 };
 
+/// Requests a migration. If `host` is empty, the cluster chooses. `priority` is 0 to 100; higher runs first.
 pub async fn migrate(
     client: &Client,
     vm: &str,
@@ -34,6 +39,7 @@ pub async fn migrate(
     Ok(outcome)
 }
 
+/// Changes a cluster setting.
 pub async fn set(client: &Client, setting: &str, value: u64) {
     let request = v1::SetSettingRequest {
         mutation: client.new_mutation().await.unwrap(),
@@ -120,11 +126,13 @@ async fn migrations_run_queue_and_can_be_cancelled() {
     }
     assert_eq!((ended[0].status.as_str(), ended[0].message.as_str()), ("rolled_back", "cancelled"));
     let mut order: Vec<&v1::Operation> = ended[1..].iter().collect();
+    // Step 1, `prepare`, begins when the migration has a worker.
     order.sort_by_key(|operation| operation.steps[1].begun_at.clone());
     let order: Vec<&str> = order.iter().map(|operation| operation.vm.as_str()).collect();
     assert_eq!(order, ["vm2", "vm1", "vm3"]);
 
     // If no host fits, the operation says why and can be cancelled.
+    // A host fits only one such VM, so three of them leave no target.
     let big = v1::VmSpec { memory_mib: 700_000, ..spec() };
     let outcome = create_vm(&client, "big", big.clone()).await.unwrap();
     wait_done(&client, &outcome).await;
@@ -177,6 +185,7 @@ pub async fn host(client: &Client, name: &str) -> v1::Host {
     seen.await.unwrap()
 }
 
+/// Each VM on the host, and what a drain would do with it, such as `leaves` or `stays`.
 async fn drain_preview(client: &Client, name: &str) -> Vec<(String, String)> {
     let request = v1::PreviewDrainRequest { host: name.to_owned() };
     let seen = client.call(request, async |channel, request| {

@@ -1,4 +1,8 @@
 //! Resource usage of VMs and hosts: measured on each host, and readable through every node.
+//!
+//! `Lab::start(nodes, hosts, 0)` runs a cluster in this process, with simulated hosts and no driver failures. Node
+//! index 0 is `n1` and drives `host-0001`, and so on. A response's `silent` lists the nodes that did not respond; their
+//! samples are missing.
 
 use std::time::{Duration, Instant};
 
@@ -59,6 +63,7 @@ async fn until(what: &str, mut condition: impl AsyncFnMut() -> bool) {
 fn assert_samples(samples: &[v1::Sample]) {
     for sample in samples {
         assert!((0.8..1.2).contains(&sample.cpus), "{sample:?}");
+        // The VM's 64 MiB.
         assert!((sample.memory_bytes - 67_108_864.0).abs() < 1.0, "{sample:?}");
     }
 }

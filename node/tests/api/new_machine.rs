@@ -1,4 +1,7 @@
 //! The configuration and access files that `init` and `join` write.
+//!
+//! A `Draft` renders the first `cluster.toml` of a machine. Its host reserves memory for the system: 1 GiB plus 5 %,
+//! but at most half. A file without that option reserves nothing.
 
 use std::process::Command;
 
@@ -18,6 +21,7 @@ fn new_host_reserves_memory_and_an_existing_one_keeps_its_value() {
         let address = [127, 0, 0, 1].into();
         Draft { cluster, node, address, port: 7400, hypervisor, memory_mib }.text().unwrap()
     };
+    // The machine's memory and the reserved part, MiB.
     for (memory_mib, expected) in [(1_024, 512), (24_105, 2_229), (1 << 20, 53_452)] {
         let libvirt = Hypervisor::Libvirt { program: None, kvm: true, guard: false };
         let written = text(libvirt, memory_mib);
@@ -39,6 +43,7 @@ fn node_without_an_access_file_names_emergency_access() {
     }
     let directory = tempfile::tempdir().unwrap();
     let config = directory.path().join("cluster.toml");
+    // A machine counts as a node if its configuration file exists.
     for is_node in [false, true] {
         if is_node {
             std::fs::write(&config, "").unwrap();

@@ -1,5 +1,9 @@
 //! Ownership of a host's disks, and orphaned disks. The cluster never deletes disks or kills guests that a user may
 //! still need.
+//!
+//! A host's disks are marked with the cluster and host that own them. A node refuses a host with other disks, so the
+//! host becomes `lost`. Orphans are disks on a host that belong to no VM there. The fixture has one simulated host per
+//! node, which keeps its guests and disks in a directory across restarts.
 
 use std::{
     path::{Path, PathBuf},
@@ -44,6 +48,7 @@ fn machines(directory: &Path) -> SharedMachine {
     Arc::new(Mutex::new(Machine { directory: directory.to_owned(), identity: None, driver: None }))
 }
 
+/// Starts a cluster whose hosts store their state in the directory of `machines`. Leases expire after 10 s.
 async fn lab(machines: &SharedMachine, nodes: usize) -> Lab {
     let machines = machines.clone();
     let hook = move |host: &mut LocalHost| {
@@ -73,6 +78,7 @@ async fn start_vm(client: &Client, name: &str, spec: v1::VmSpec) -> VmId {
     get_vm(client, name).await.unwrap().id.parse().unwrap()
 }
 
+/// Restarts the first node, and changes its machine in between.
 async fn restart(lab: &mut Lab, machines: &SharedMachine, change: impl FnOnce(&mut Machine)) {
     lab.cluster.stop_node(0).await;
     change(&mut machines.lock().unwrap());
@@ -123,6 +129,7 @@ async fn disks_and_guests_of_another_cluster_are_kept() {
     let Ownership::Marked(owner) = driver.inventory().await.unwrap().ownership else {
         panic!("the disks have no owner")
     };
+    // The TLS server name contains the cluster's id.
     let cluster = lab.cluster.access.server_name.clone();
     assert!(!cluster.contains(&owner.cluster.to_string()), "{cluster}");
     let cluster = cluster.split('.').find_map(|part| part.parse().ok()).unwrap();

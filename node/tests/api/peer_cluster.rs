@@ -1,4 +1,8 @@
 //! Another NovaCron cluster as a cloud provider: each rented machine is one VM there.
+//!
+//! The `Lab` (in-process; `start` takes nodes, simulated hosts and a failure rate) is the provider, and the test calls
+//! the cloud driver directly. The project `red` serves as region and zone. The machine type `1x1024` is 1 vCPU with
+//! 1,024 MiB.
 
 use std::{collections::BTreeMap, io::Cursor, sync::Arc, time::Duration};
 
@@ -40,6 +44,7 @@ fn open_as_cloud(lab: &Lab, bearer: &str, region: &str) -> Arc<dyn Cloud> {
     cloud::open(Kind::NovaCron, &credentials, "", region).unwrap()
 }
 
+/// A request for the VM with this number, from a fictitious renting cluster with the id 1. The revision is arbitrary.
 fn machine_request(vm: u128) -> MachineRequest {
     MachineRequest {
         key: Key {
@@ -96,6 +101,7 @@ async fn vms_of_a_peer_cluster_behave_as_rented_machines() {
     let account = cloud.account().await.unwrap();
     assert_eq!(account.zones, [PROJECT]);
     let id = ClusterId::from_untyped_uuid(account.id.parse().unwrap());
+    // A cluster may rent from another cluster, but not from itself.
     assert!(cloud::check_other_cluster(&account, id).is_err());
     let elsewhere = ClusterId::from_untyped_uuid(Uuid::from_u128(1));
     assert!(cloud::check_other_cluster(&account, elsewhere).is_ok());
@@ -159,6 +165,7 @@ async fn a_disk_is_uploaded_once_for_a_project() {
     create_project(&lab.client()).await;
     let bearer = lab.credential(PROJECT, "operator", "operator").await.bearer;
     let cloud = open_as_cloud(&lab, &bearer, PROJECT);
+    // A raw disk of just over 1 MiB, with a boot signature.
     let mut bytes = vec![0; (1 << 20) + 7];
     bytes[510..512].copy_from_slice(&[0x55, 0xaa]);
     let (sha256, size_bytes) = (Digest::sha256(&bytes), bytes.len() as u64);
@@ -190,6 +197,7 @@ async fn peer_errors_have_the_right_kind_and_a_remedy() {
     create_project(&lab.client()).await;
     let viewer = lab.credential(PROJECT, "viewer", "viewer").await.bearer;
     let operator = lab.credential(PROJECT, "operator", "operator").await.bearer;
+    // The credential, the project to open, and a part of the error.
     for (bearer, region, expected_text) in [
         (&*viewer, PROJECT, "--role operator"),
         ("nct.unknown", PROJECT, "novacron credential create"),

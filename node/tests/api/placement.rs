@@ -1,4 +1,7 @@
 //! Placement by host labels and affinity rules, and plans that predict it.
+//!
+//! `Lab::start(nodes, hosts, 0)` runs a cluster in this process, with simulated hosts and no driver failures. `spec()`
+//! is a VM with 1 vCPU, 64 MiB and the image `tiny`. A plan is a dry run for a list of desired VMs.
 
 use client::{Client, Error, v1};
 use v1::{hosts_client::HostsClient, vms_client::VmsClient};
@@ -21,6 +24,8 @@ async fn set_rack(client: &Client, host: &str, rack: &str) {
     client.record_revision(labelled.await.unwrap().revision);
 }
 
+/// Returns a line for each VM: name, action, changed fields, when they take effect, host and message. Empty parts are
+/// left out.
 async fn plan(client: &Client, vms: Vec<(&str, v1::VmSpec)>) -> Result<Vec<String>, Error> {
     let vms = vms.into_iter().map(|(name, spec)| v1::WantedVm {
         name: name.to_owned(),
@@ -57,6 +62,7 @@ async fn plan_predicts_placements_and_updates() {
         set_rack(&client, host, rack).await;
     }
     let labels = |app: &str| [("app".to_owned(), app.to_owned())].into();
+    // No two VMs with app=db may share a rack. There are two racks, so the third cannot be placed.
     let db = v1::VmSpec {
         labels: labels("db"),
         placement: Some(v1::PlacementRules {

@@ -1,4 +1,8 @@
 //! Planned stops of a node, as for an upgrade or a reboot of its machine.
+//!
+//! A node announces its absence, so that its hosts are not fenced (powered off by an agent) meanwhile.
+//! `StopReason::Node` leaves the guests running; `Machine` shuts them down. `Lab` is an in-process cluster; its `start`
+//! functions take the numbers of nodes and simulated hosts first. Node index 2 drives `host-0003`.
 
 use std::{
     path::Path,
@@ -72,6 +76,7 @@ async fn a_node_that_is_stopped_for_a_while_is_not_fenced() {
     let row = host(&client, absent_host).await;
     assert!(!marker_file.exists(), "the host was fenced: {row:?}");
     assert_eq!(row.status, "ready");
+    // `away_ms` is the rest of the announced absence, which began at a little over two minutes.
     assert!((60_000..140_000).contains(&row.away_ms), "{row:?}");
     assert_eq!(get_vm(&client, &web).await.unwrap().phase, "running");
     // While one voter is absent, neither of the others can be removed.
@@ -133,6 +138,7 @@ async fn reboot_of_a_machine_shuts_down_and_restarts_its_guests() {
         .into_iter()
         .map(|seen| seen.observed)
         .collect();
+    // Leaves out `off`, which was killed earlier. The other three, including the paused one, were shut down.
     instances.retain(|observed| *observed != ObservedState::Stopped(EndReason::Killed));
     assert_eq!(
         instances,

@@ -1,5 +1,9 @@
 //! Injects faults into probes of hosts' drivers. Each probe ends with a response or reports that there is none, and a
 //! late response does not change a cancelled probe.
+//!
+//! A probe has a child operation for each host, which calls the driver's `inventory`. `FaultEnv` is a cluster of 3
+//! nodes with simulated hosts. Its `script` injects a `Fault` into the n-th driver call; `Holds` blocks that call until
+//! `release()`. Its `tally` counts the faults that were survived.
 
 use std::sync::Arc;
 
@@ -29,6 +33,7 @@ struct Trial {
     operation: String,
 }
 
+/// A trial for each call and fault: host number (counting from `first`), call index and fault.
 fn trials(first: usize, faults: &[Fault]) -> Vec<(usize, usize, Fault)> {
     let rows =
         (0..TRIES).flat_map(|call_index| faults.iter().map(move |fault| (call_index, *fault)));
@@ -131,6 +136,7 @@ async fn check(env: &FaultEnv, trial: &Trial) {
     let parent = env.client.wait(operation, TIMEOUT, |_| ()).await.unwrap();
     let child = child_of(&env.client, operation, host).await;
     let is_failure = matches!(fault, Fault::Fails | Fault::ResponseLost | Fault::Holds);
+    // All calls before the faulty one fail too.
     let failures = call_index + usize::from(is_failure);
     assert_eq!(child.failures as usize, failures, "{what}: {child:?}");
     if failures == TRIES {

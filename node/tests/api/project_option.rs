@@ -1,4 +1,8 @@
 //! All commands choose their project in the same way.
+//!
+//! The order is: the manifest's `project`, then `-p`, then `NOVACRON_PROJECT`, then `default`. `Lab::start(nodes,
+//! hosts, 0)` runs a cluster in this process, with simulated hosts and no driver failures. `Shell` runs the real CLI as
+//! an admin; `ok` asserts exit code 0.
 
 use crate::{
     harness::Lab,
@@ -29,6 +33,7 @@ async fn manifest_then_option_then_variable_choose_the_project() {
     let vms = shell.ok("vm list -A -o csv --no-headers --columns project,memory").out;
     let mut vms: Vec<&str> = vms.lines().collect();
     vms.sort_unstable();
+    // Each `apply` has created its own `web`, and left the one in `default` unchanged. 256 MiB is the default size.
     assert_eq!(vms, ["blue,256 MiB", "default,64 MiB", "green,128 MiB", "red,128 MiB"]);
 
     // The cluster-wide credential with the same name is not revoked.

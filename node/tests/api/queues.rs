@@ -1,4 +1,7 @@
 //! A thousand operations of all classes, while actors are killed and leaders restart.
+//!
+//! Each class of operations has its own queue and workers. Actors are a node's background tasks. `Lab::start(3, 9, 10)`
+//! is an in-process cluster of 3 nodes and 9 simulated hosts, on which 10 of 1,000 driver calls fail.
 
 use std::{
     collections::BTreeMap,
@@ -59,6 +62,7 @@ async fn act_when_free(client: &Client, kind: Kind, vm: &str) -> Option<String> 
 
 /// An operation's position in the queue of its class.
 fn queue_position(operation: &Operation) -> (u64, Revision, OperationId) {
+    // Each point below the highest priority counts as a later arrival. The lowest position runs first.
     let priority_gap = u64::from(limit::PRIORITY_MAX - operation.priority);
     (
         operation.accepted_ms + priority_gap * limit::PRIORITY_POINT_MS,
@@ -177,6 +181,7 @@ async fn every_operation_ends_although_workers_and_leaders_die() {
     let stuck =
         end_counts.iter().filter(|((_, status), _)| status == "stuck").map(|(_, n)| n).sum::<u32>();
     assert_eq!(stuck, 0, "{end_counts:?}");
+    // The test has reached its size and has injected both kinds of failure.
     assert!(all >= total && actors > 0 && leaders > 0);
     lab.cluster.stop().await;
 }

@@ -1,4 +1,8 @@
 //! A new project with the name of a deleted one sees none of its history.
+//!
+//! `Lab::start(nodes, hosts, 0)` runs a cluster in this process, with simulated hosts and no driver failures. The
+//! project, its VM and the image are all named `NAME`. The test looks for the ids of the deleted VM and of the
+//! operation that created it.
 
 use client::v1::{
     self, events_client::EventsClient, operations_client::OperationsClient,

@@ -1,4 +1,8 @@
 //! WebSockets to guests' consoles and screens: single-use tickets, relaying through any node, and close reasons.
+//!
+//! The client connects to the second node. The VM `near` is on that node's host, and `far` on the first node's, so its
+//! bytes are relayed between the nodes. Unix sockets that the test serves stand in for the guests. Close codes: 1000
+//! normal, 1008 policy violation, 1011 server error, 1012 service restart.
 
 use std::{
     collections::BTreeMap,
@@ -233,6 +237,7 @@ async fn ticket_opens_one_connection_to_one_guest() {
         assert_eq!(status, expected, "{to} of {vm}: {response}");
     }
 
+    // The test driver returns the text "picture of ID" as a screenshot.
     let bearer = &fixture.lab.cluster.access.bearer;
     for vm in ["near", "far"] {
         let path = format!("/v1/projects/default/vms/{vm}:picture");

@@ -1,4 +1,8 @@
 //! Restarts a node while its machine, its guests and the host's lease continue.
+//!
+//! `Lab::start_with_hook(nodes, hosts, hook)` runs a cluster in this process, and calls the hook for each simulated
+//! host when its node starts. A host's size is its allocatable capacity minus what it reserves. An absence is a stop
+//! that the node has announced.
 
 use std::{
     sync::{Arc, Mutex, OnceLock},
@@ -73,6 +77,7 @@ async fn restart_applies_the_name_and_size_of_a_host() {
         let created = create_vm(&client, &format!("vm{n}"), spec()).await.unwrap();
         assert_eq!(wait_done(&client, &created).await.status, "done", "edit {n}");
         let web = get_vm(&client, "web").await.unwrap();
+        // The same instance still runs: the restart has not touched the guest.
         assert_eq!((&*web.phase, &*web.host, &web.instance), ("running", name, &instance));
         let host = await_host(&client, name, |host| host.fencing == "guard").await;
         assert_eq!(

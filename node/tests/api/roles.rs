@@ -1,4 +1,7 @@
 //! Viewers cannot read user data or console logs, which often contain secrets.
+//!
+//! `Lab::start(nodes, hosts, 0)` runs a cluster in this process, with simulated hosts and no driver failures. The VM
+//! `web` has `SECRET` in its user data. `client_as(role, name)` creates a cluster-wide credential.
 
 use client::{Client, v1};
 use tonic::Code;
@@ -31,6 +34,7 @@ async fn viewers_read_no_secrets() {
     let outcome = create_vm(&admin, "web", spec).await.unwrap();
     wait_done(&admin, &outcome).await;
 
+    // The caller, whether it may read the secret, and whether it is an admin.
     for (caller, may_read, is_admin) in
         [(&admin, true, true), (&operator, true, false), (&viewer, false, false)]
     {

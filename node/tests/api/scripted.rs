@@ -1,5 +1,8 @@
 //! A driver that wraps the simulator and injects scripted faults into the calls for one VM or one host: errors, lost
 //! responses, duplicate calls, panics and hangs.
+//!
+//! A test calls `Script::wrap` for each host, and `arm` to choose a VM's call by its index. Only calls that go through
+//! `call!` or `with_fault!` are counted and can get a fault; the others pass straight through.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

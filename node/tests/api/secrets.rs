@@ -1,4 +1,8 @@
 //! Secrets never appear in responses, logs or files, and the recovery key alone opens those in a backup.
+//!
+//! Secrets are encrypted with the cluster's data key. That key is stored encrypted twice: for the cluster's certificate
+//! authority, and for a recovery key that the admin gets once. `Lab::start(nodes, hosts, 0)` runs a cluster in this
+//! process, with simulated hosts and no driver failures.
 
 use std::{
     io::Write,
@@ -40,6 +44,7 @@ impl Write for Log {
     }
 }
 
+/// Creates a data key. `replaces` is the version of the current key; 0 if there is none.
 pub async fn create_key(
     client: &Client,
     replaces: u32,
@@ -154,11 +159,13 @@ async fn secret_never_appears_in_plain_text() {
     // The secret is in the backup, sealed: the current recovery key opens it.
     let sealer = Sealer::new(&CertAuthority::create("another").unwrap());
     assert_eq!(sealer.status(&state), "locked");
+    // The first recovery key became invalid when the data key was replaced.
     assert!(sealer.unlock(&state, &first).is_err());
     let DataKeyCommand::Wrap { version, by_authority } = sealer.unlock(&state, &second).unwrap()
     else {
         panic!("unlocking must not create a key");
     };
+    // Applies the unlock command by hand, as a restored cluster would.
     let mut state = state;
     let mut key = domain::data_key::DataKey::clone(&state.data_keys[&version]);
     key.by_authority = by_authority;

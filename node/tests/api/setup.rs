@@ -1,4 +1,8 @@
 //! Every failure to join a cluster reports its cause.
+//!
+//! A join token holds a secret, the addresses of nodes and the hash of the cluster's certificate authority.
+//! `Lab::start(1, 1, 0)` is the in-process cluster `dev`, with the node `n1` and the host `host-0001`. Each joining
+//! machine (`a`, `b`) is a directory, and is never started.
 
 use client::v1::{self, tokens_client::TokensClient};
 use domain::name::Name;
@@ -14,6 +18,7 @@ async fn a_failed_join_names_its_cause() {
     let lab = Lab::start(1, 1, 0).await;
     let client = lab.client();
     let directory = tempfile::tempdir().unwrap();
+    // Creates a token for this node name, or for any if it is empty.
     let token = async |node: &str, ttl_seconds: u32| {
         let mutation = client.new_mutation().await.unwrap();
         let request = v1::CreateTokenRequest { mutation, node: node.to_owned(), ttl_seconds };

@@ -1,4 +1,8 @@
 //! Sign-in through an identity provider, in a browser and with the CLI, and emergency access.
+//!
+//! `MockIssuer` is a local OpenID Connect provider, known to the in-process cluster as `corp`. The group `ops` is
+//! operator of the cluster, the group `red-team` is admin of project `red`, and user 7 (the claim `sub`) is viewer of
+//! `default`. User 8 has no role of their own.
 
 use std::{path::Path, process::Stdio};
 
@@ -108,6 +112,7 @@ async fn a_browser_signs_in_and_has_the_role_of_a_member() {
 
     // A session survives an outage of the provider, and ends when its role is removed.
     provider.stop();
+    // `session` is from the table's last row: user 8 in the group `ops`.
     let own = format!("cookie: {session}\r\n");
     let get = || fetch(&lab, 0, (Method::GET, "/v1/session"), &own, None);
     assert_eq!(get().await.json()["issuer"], "corp");

@@ -1,4 +1,7 @@
 //! Periodic tasks: where they run, and that they delay neither leases nor placement.
+//!
+//! `Lab::start(nodes, hosts, 0)` runs a cluster in this process, with simulated hosts and no driver failures. The tests
+//! add two tasks of their own to the nodes: `Blocker` and `Counter`.
 
 use std::{
     sync::{

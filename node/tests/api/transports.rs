@@ -1,4 +1,8 @@
 //! gRPC and REST give the same responses.
+//!
+//! `Lab::start(nodes, hosts, 0)` runs a cluster in this process, with simulated hosts and no driver failures. This file
+//! also has the other tests' minimal HTTPS client. It calls as an admin unless it is given another credential; `node`
+//! is an index from 0.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -209,6 +213,7 @@ async fn grpc_and_rest_give_the_same_response() {
     assert_eq!(refused.reason(), "INVALID", "{refused}");
     let many_labels = json!({"name": "bad", "spec": {"vcpus": 1, "memoryMib": 64, "image": "tiny",
         "labels": labels}});
+    // The method, path and body, then the expected status and error reason.
     let table = [
         (Method::GET, format!("{vms}/none"), None, 404, "NOT_FOUND"),
         (Method::GET, "/v1/nowhere".to_owned(), None, 404, "NO_SUCH_PATH"),

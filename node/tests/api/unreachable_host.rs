@@ -1,4 +1,7 @@
 //! New VMs avoid a host whose node is unreachable, although its lease is still valid.
+//!
+//! `Lab::start(3, 3, 0)` is an in-process cluster of three nodes, where node index `i` drives the simulated host
+//! `host_name(i)`. `silent_ms` is the time since the leader last heard from a node; `None` if it never has.
 
 use std::time::{Duration, Instant};
 
@@ -31,6 +34,7 @@ async fn new_vms_avoid_the_host_of_a_dead_leader() {
         assert!(started.elapsed() < Duration::from_secs(60), "{seen:?}");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
+    // More VMs than hosts, so that spreading them would otherwise use the unreachable one.
     let names = ["a", "b", "c", "d"];
     for name in names {
         create_vm(&client, name, spec()).await.unwrap();

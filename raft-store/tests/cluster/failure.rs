@@ -1,4 +1,8 @@
 //! Failures: lost leaders, removed nodes and damaged data directories.
+//!
+//! `Cluster` runs real Raft nodes in this process, numbered from 1; `open` starts one from its directory.
+//! `create_project(store, name, n)` is a sample write with the request id `n`. A node's directory has the Raft `log/`,
+//! `snapshot/` files, and a copy of the state in the sled database `state/`. `id(1)` is the admin's credential.
 
 use domain::{envelope::Command, node::NodeCommand, principal::Principal};
 use novacron_raft_store::{Consistency, ProposeError, StoreError, Timing};
@@ -74,6 +78,7 @@ async fn directory_in_use_or_without_its_log_is_refused() {
 /// The node starts with a damaged sled copy or with a damaged newest snapshot, using the other.
 #[tokio::test(flavor = "multi_thread")]
 async fn damaged_copy_or_snapshot_is_recovered_from_the_other() {
+    // A snapshot every 50 entries, with only 10 entries kept before it.
     let timing = Timing { snapshot_entries: 50, kept_entries: 10, ..Timing::relaxed() };
     let mut cluster = Cluster::init(timing).await;
     for n in 0..200 {
@@ -83,6 +88,7 @@ async fn damaged_copy_or_snapshot_is_recovered_from_the_other() {
     cluster.stop(1).await;
     std::fs::write(directory.join("state/db"), vec![0x5a; 10_000]).unwrap();
     let store = cluster.open(1).await;
+    // The 200 projects and `default`.
     assert_eq!(
         cluster.leader().await.read(Consistency::Linearizable).await.unwrap().state.projects.len(),
         201

@@ -1,4 +1,8 @@
 //! A cluster in one process: nodes are opened, stopped, wiped and admitted as real ones are.
+//!
+//! The first node is 1. Fixed ids: `id(1)` is the admin's credential, `id(7)` the cluster, `id(100)` the first node's
+//! store and `id(200 + n)` that of the n-th joiner, which uses join token `n` of 20. The state starts with the project
+//! `default`. Tests create further projects as sample writes.
 
 use std::{
     collections::BTreeMap,
@@ -24,6 +28,7 @@ use novacron_raft_store::{
     identity::{CertAuthority, Identity, Subject, request_key_digest, signing_request},
 };
 
+/// The UUID with this number, as an id of any kind.
 pub fn id<K: TypedUuidKind>(n: u128) -> TypedUuid<K> {
     TypedUuid::from_untyped_uuid(uuid::Uuid::from_u128(n))
 }
@@ -59,6 +64,7 @@ pub struct Cluster {
     pub timing: Timing,
     pub nodes: BTreeMap<NodeId, Node>,
     pub running: BTreeMap<NodeId, Store>,
+    /// The number of nodes admitted so far.
     counter: u128,
 }
 
@@ -119,6 +125,7 @@ impl Cluster {
         cluster
     }
 
+    /// Signs a node's certificate, and records what is needed to open it.
     fn prepare(
         &mut self,
         node: NodeId,
@@ -252,6 +259,7 @@ impl Cluster {
         }
     }
 
+    /// Commits a tick, the leader's periodic entry that advances lease time.
     pub async fn tick(&self) {
         let leader = self.leader().await;
         let mark: HistoryHash = leader.view().state.last_tick_hash;

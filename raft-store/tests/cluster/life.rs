@@ -1,4 +1,8 @@
 //! A cluster grows, shrinks, restarts, and catches up.
+//!
+//! `Cluster` runs real Raft nodes in this process, numbered from 1; `open` starts one from its directory.
+//! `create_project(store, name, n)` is a sample write with the request id `n`. A new cluster has the project `default`
+//! and the admin's credential `id(1)`. `await_agreement` waits until all running nodes have the same state.
 
 use std::{
     sync::atomic::{AtomicBool, Ordering},
@@ -38,6 +42,7 @@ async fn every_node_proposes_and_reads() {
             other => panic!("{other:?}"),
         }
     }
+    // Index 1 of epoch 9, which is not this cluster's epoch.
     let foreign = domain::Revision::new(9, 1);
     let refused = stores[0].read(Consistency::AtLeast(foreign)).await;
     assert!(matches!(refused, Err(ReadError::OtherEpoch(_))));
@@ -83,6 +88,7 @@ async fn retried_request_is_applied_once() {
     let responses = calls.join_all().await;
     assert!(responses.windows(2).all(|pair| pair[0] == pair[1]), "{responses:?}");
     cluster.await_agreement().await;
+    // `default` and `once`.
     assert_eq!(cluster.leader().await.view().state.projects.len(), 2);
 }
 
@@ -113,6 +119,7 @@ async fn restarted_nodes_keep_all_data() {
         cluster.open(*node).await;
     }
     let view = cluster.leader().await.read(Consistency::Linearizable).await.unwrap();
+    // `default`, the first 50, and one for each absent node.
     assert_eq!(view.state.projects.len(), 1 + 50 + 3);
     cluster.await_agreement().await;
 }
@@ -120,6 +127,7 @@ async fn restarted_nodes_keep_all_data() {
 /// A node gets a snapshot if it joins after the log was purged, or was down for too long.
 #[tokio::test(flavor = "multi_thread")]
 async fn node_that_joins_late_gets_a_snapshot() {
+    // A snapshot every 100 entries, with only 20 entries kept before it.
     let timing = Timing { snapshot_entries: 100, kept_entries: 20, ..Timing::relaxed() };
     let mut cluster = Cluster::with_voters(3, timing).await;
     let away = *cluster.running.keys().last().unwrap();
@@ -149,6 +157,7 @@ async fn large_entries_do_not_fill_the_memory() {
     let timing = Timing { log_bytes_max: 2 << 20, ..Timing::relaxed() };
     let cluster = Cluster::with_voters(3, timing).await;
     let leader = cluster.leader().await;
+    // 40 entries of 100 kB, about twice the log's limit of 2 MiB. Each is refused because its owner is too long.
     for n in 0..40 {
         let acquire = LockCommand::Acquire {
             lock: (name("default"), name("large")),
@@ -168,6 +177,7 @@ async fn large_entries_do_not_fill_the_memory() {
 /// Waits until every running node has purged its log past `beyond`, and returns the lowest purged index. Snapshots are
 /// built in the background.
 async fn await_purged(cluster: &Cluster, beyond: u64) -> Option<u64> {
+    // Request ids and names from 1,000 on do not collide with the caller's.
     let (begun, mut n) = (Instant::now(), 1_000);
     loop {
         let purged = cluster.running.values().map(|store| store.status().purged_index).min();
@@ -242,5 +252,6 @@ async fn leadership_is_handed_over() {
     tokio::time::sleep(Duration::from_millis(50)).await;
     cluster.tick().await;
     let after = cluster.leader().await.view().state.now_ms;
+    // It has advanced by the 50 ms of sleep, and has not jumped.
     assert!((before + 50..before + 5_000).contains(&after), "{before} then {after}");
 }

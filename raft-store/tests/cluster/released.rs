@@ -26,6 +26,9 @@ fn summary(state: &State) -> String {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn data_of_each_release_loads_completely() {
+    // The protocol, and the sorted names in its backup: the credentials `admin` and `alice`, the VMs `db` and `web`,
+    // the projects `default` and `shop`, the migration policy `night` and the image `tiny`. Protocol 5 adds the
+    // snapshot `before` and the volume `data`.
     for (protocol, saved) in [
         (4, "admin alice db:stopped default night shop tiny web:running"),
         (5, "admin alice before data db:stopped default night shop tiny web:running"),
@@ -40,6 +43,7 @@ async fn data_of_each_release_loads_completely() {
 
         // Replaying the log fails if a hash differs from the one that the release computed.
         let node = OfflineDirectory::open(&root.path().join("data")).unwrap();
+        // The directory also has the VM `late`, which sorts just before `night`.
         assert_eq!(summary(node.state()), saved.replace("night", "late:running night"));
     }
 }

@@ -1,5 +1,9 @@
 //! A node's directory is replaced by an older copy. The node has lost acknowledged data, and must not take part in
 //! Raft.
+//!
+//! Peers remember how much of the log each node has acknowledged, and tell a node that returns with less. `Cluster`
+//! runs real Raft nodes in this process; `open` starts one from its directory. The `late` writes are committed by only
+//! the leader and the node that is rolled back, so an election without that leader would lose them.
 
 use std::{path::Path, process::Command, time::Duration};
 
@@ -25,6 +29,7 @@ async fn three_node_cluster() -> (Cluster, NodeId, [NodeId; 2]) {
     (cluster, node, [leader, second])
 }
 
+/// Creates the projects `TEXT-0` to `TEXT-4`. Each request id is derived from the name.
 async fn write(cluster: &Cluster, text: &str) {
     for n in 0..5 {
         let text = format!("{text}-{n}");
@@ -65,6 +70,7 @@ async fn roll_back_disk(survivor: usize) {
     let directory = cluster.nodes[&node].directory.clone();
     let old_copy = directory.with_extension("aside");
     cluster.stop(node).await;
+    // The original is kept aside and the node runs on a copy, so the files that return later are not copies.
     run("mv", &[&directory, &old_copy]);
     run("cp", &["-a".as_ref(), &old_copy, &directory]);
     cluster.open(node).await;
@@ -81,6 +87,7 @@ async fn roll_back_disk(survivor: usize) {
     let store = cluster.try_open(node).await.unwrap();
     assert_refused(&cluster, node, store).await;
     tokio::time::sleep(DETECTION_TIME).await;
+    // The peer has not won an election with the rolled-back node's vote.
     assert!(!left.status().is_leader);
     drop(left);
     cluster.open(others[1 - survivor]).await;
@@ -118,6 +125,7 @@ async fn copied_directory_waits_for_confirmation_by_peers() {
     let other = cluster.open(away).await;
     let store = cluster.try_open(node).await.unwrap();
     tokio::time::sleep(DETECTION_TIME).await;
+    // The two are a majority, but must elect no leader: both lack the `late` writes.
     assert!(!other.status().is_leader && !store.status().is_leader);
     drop(other);
     cluster.open(leader).await;

@@ -1,4 +1,7 @@
 //! Loses hosts during drains and restores.
+//!
+//! Host `n` is driven by node `n % NODES`. A drain migrates from a trial's own host to one in `TARGETS`, and a restore
+//! the other way. Each step is a kind of operation and the index of the driver call at which it is blocked.
 
 use domain::operation::Kind;
 
@@ -19,6 +22,7 @@ impl DrainSuite {
         lease_expires: bool,
     ) {
         self.env.lab.await_voters(NODES).await;
+        // The side of the migration that is on the lost node.
         let sides: &[&str] =
             if lease_expires { &["from", "to"] } else { &["from", "to", "neither"] };
         // Whether a trial loses its own host, or the hosts in `TARGETS` that it uses.
@@ -26,6 +30,7 @@ impl DrainSuite {
             |kind, side| (kind == Kind::Drain) == (side == "from") && side != "neither";
         let loses_target =
             |kind, side| (kind == Kind::Drain) == (side == "to") && side != "neither";
+        // Unused hosts: [0] on surviving nodes, [1] on the lost node.
         let mut hosts: [Vec<usize>; 2] = [Vec::new(), Vec::new()];
         for number in (0..TARGETS.start).rev() {
             hosts[usize::from(number % NODES == lost)].push(number);
@@ -52,6 +57,7 @@ impl DrainSuite {
             (0..HOSTS).any(|number| number % NODES == lost && host_name(number) == host)
         };
         let mut requested = Vec::new();
+        // Steers each drain to a target on a surviving node or on the lost one, by cordoning the other targets.
         for on_lost_node in [false, true] {
             self.env.set_schedulable(&targets(), |host| is_lost(host) == on_lost_node).await;
             let matching = |kind| {

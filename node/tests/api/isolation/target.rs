@@ -1,4 +1,7 @@
 //! Builds requests that name a target object in every possible field.
+//!
+//! The isolation test sends each API method two such requests, one for another project's objects and one for missing
+//! objects, and compares the responses. Other fields get valid values, so that the request reaches the lookup.
 
 use prost_reflect::{FieldDescriptor, Kind, MessageDescriptor, OneofDescriptor};
 use serde_json::{Map, Value, json};

@@ -10,6 +10,7 @@ use tonic::{Code, Status};
 use super::check_part;
 
 /// Reasons that come from the responding node, not from the state machine.
+/// Columns: reason, gRPC code, meaning, remedy.
 const NODE_REASONS: [(&str, Code, &str, &str); 15] = [
     (
         "COMPACTED",
@@ -104,6 +105,7 @@ const NODE_REASONS: [(&str, Code, &str, &str); 15] = [
 ];
 
 /// Reasons for REST requests that fail before they reach a method.
+/// Columns: reason, HTTP status, meaning, remedy.
 const REST_REASONS: [(&str, StatusCode, &str, &str); 3] = [
     (
         "MALFORMED",

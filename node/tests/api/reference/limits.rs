@@ -205,6 +205,7 @@ fn limits_are_documented() {
     }
     check("limits.md", &page);
 
+    // Every constant of limit.rs must be named somewhere in this file's source.
     let is_separator = |letter: char| !letter.is_alphanumeric() && letter != '_';
     let mentioned: BTreeSet<&str> = include_str!("limits.rs").split(is_separator).collect();
     let source = include_str!("../../../../domain/src/limit.rs");

@@ -21,6 +21,7 @@ fn comments_list_every_value() {
     let mut schedules = variant_names::<Schedule>();
     // A derived value: a draining host that has no VM left.
     schedules.push("drained".to_owned());
+    // A field as `Message.field`, and the text that its comment must contain.
     let table = [
         ("Vm.phase", join_with_or(Phase::ALL.map(Phase::as_str))),
         ("VmSpec.runPolicy", join_with_or(variant_names::<RunPolicy>())),
