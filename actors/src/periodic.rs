@@ -26,8 +26,9 @@ pub trait PeriodicTask: Default + Send + Sync + 'static {
     const EVERY: Duration;
     /// The nodes that run the task.
     const ON: RunsOn = RunsOn::EveryNode;
-    /// Whether each run gets its own thread, on which it may block or compute. Futures that it spawns do not. A task
-    /// that only reads a few rows saves the thread switch with `false`.
+    /// Whether each run gets its own thread, on which it may block or compute for long. Futures that the run spawns
+    /// still use the runtime's shared workers, and must not block. Set it to `false` for a task that only reads a few
+    /// rows, to save the thread switch.
     const OWN_THREAD: bool = true;
     /// Whether a stopping node waits for the current run. Otherwise it cancels the run at the next `await`.
     const STOPS_GRACEFULLY: bool = false;
@@ -69,7 +70,8 @@ impl TaskEntry {
     /// Returns the entry for `T`.
     #[must_use]
     pub const fn of<T: PeriodicTask>() -> TaskEntry {
-        // An actor that waits for a tick does not see a request to stop.
+        // A task on the leader cannot stop gracefully. Its `step` waits for the next tick, which may never come, and a
+        // graceful stop waits for `step` to return. This fails at compile time.
         const { assert!(!(T::STOPS_GRACEFULLY && matches!(T::ON, RunsOn::Leader))) };
         TaskEntry {
             name: T::NAME,
@@ -126,6 +128,8 @@ impl<T: PeriodicTask> PeriodicActor<T> {
             if self.last_run.is_some_and(|(last_term, _)| Some(last_term) != term) {
                 (self.task, self.last_run) = (None, None);
             }
+            // The term and the interval's number: wall time divided by `EVERY`. It differs from `last_run` once a new
+            // interval or term has begun. If this node does not lead, both are `None`, so the loop keeps waiting.
             let now = term.map(|term| (term, u128::from(wall_ms()) / T::EVERY.as_millis()));
             if is_fresh && now != self.last_run {
                 self.last_run = now;

@@ -28,7 +28,8 @@ use std::{
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-/// The refusal of a request whose id has expired. An earlier attempt may have taken effect.
+/// The error reason for a request so old that the cluster no longer remembers whether it has executed it. This attempt
+/// had no effect, but an earlier one may have had. See `is_definite` for why it is recorded as `fail`.
 pub(crate) const TOO_OLD: &str = "REQUEST_TOO_OLD";
 
 /// The type of an event.
@@ -247,8 +248,16 @@ impl Drop for Call<'_> {
     }
 }
 
-/// Whether a refusal proves that the request never took effect, even if an earlier attempt got no response. The state
-/// machine looks up the request id first, and these conditions are permanent.
+/// Whether a refusal is recorded as `fail` (no effect) instead of `info` (indeterminate).
+///
+/// The client may have retried after a lost response. But the state machine looks up the request id first, so if an
+/// earlier attempt had taken effect, the retry would have got its response instead of a refusal. An attempt
+/// that is still in flight is assumed to meet the same refusal.
+///
+/// `TOO_OLD` is the exception: it means that this lookup is no longer possible. It is listed for the `again`
+/// operations, which repeat an acknowledged request on purpose, and whose checker (`check_repeats`) must see the
+/// refusal. For other writes, `fail` is right only because clients give up within 30 s, and ids are kept for 10
+/// minutes.
 fn is_definite(error: &client::Error) -> bool {
     matches!(
         error.reason().as_str(),

@@ -23,7 +23,8 @@ use crate::{
     vm::{self, Phase, VmSpec},
 };
 
-/// A host's current canary and its results. It is not a row, because it changes constantly.
+/// A host's current canary and its results. It changes with every step, so it is kept in [`State::canaries`] and not in
+/// the host's row.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Canary {
@@ -198,7 +199,8 @@ fn next_step(state: &State, host: HostId) -> Option<CanaryStep> {
 
 impl ResourceCommand for CanaryCommand {
     fn facts(&self) -> Facts {
-        // Not marked with `grows`, which would refuse it while a disk is full: a canary deletes what it creates.
+        // Only nodes may propose it. Commands that add data are normally marked with `Facts::grows`, and are then
+        // refused while a node's data disk is full. This one is not marked: a canary deletes the VM that it creates.
         Facts::NODE
     }
 
@@ -227,8 +229,9 @@ pub(crate) fn take_step(draft: &mut Draft, host: HostId, vm: VmId, operation: Op
                 Ok(()) => Canary { vm: Some(vm), ..begun },
                 // The cluster has reached a limit: the host is not at fault.
                 Err(refused) if refused.reason.category() == Category::Exhausted => begun,
-                // The message is stored in the state. So the errors that creating or deleting a canary can return may
-                // be reworded only with a new protocol.
+                // The error's text becomes part of the replicated state, which must be identical on nodes of different
+                // versions. So rewording an error that creating or deleting a canary can return needs a new protocol
+                // version.
                 Err(refused) => begun.with_failure(&refused.message),
             }
         }

@@ -1,10 +1,12 @@
 //! Snapshot files: the whole state at some entry, so that the log up to it can be purged.
 //!
 //! ```text
-//!  magic  header  frame*  end
-//!  frame: length u32, crc u32, zstd( (length u32, record)* )        the last frame is empty
+//! file:   "NCSNAP01", a frame with the `Header`, any number of frames with records, an empty frame as end marker
+//! frame:  length (u32), CRC-32 (u32), payload compressed with zstd; length and CRC are of the compressed bytes
+//! record: length (u32), one encoded piece of the state, such as a row
 //! ```
 //!
+//! Numbers are little-endian.
 //! Files appear atomically: each is written under a temporary name, synced and renamed.
 
 use std::{
@@ -25,10 +27,10 @@ use crate::{
 };
 
 const MAGIC: &[u8; 8] = b"NCSNAP01";
-/// Uncompressed bytes of a frame.
+/// Target size of a frame, uncompressed bytes. A frame ends with the record that reaches it: records are never split.
 const FRAME_BYTES_SOFT: usize = 1 << 20;
-/// Longest valid frame, compressed or not. The largest record is an event, and the whole ring buffer of events is far
-/// smaller than this.
+/// Hard limit on a frame, bytes, both compressed and uncompressed. It bounds the memory that a corrupt file can make
+/// the reader allocate. A real frame exceeds the target size by one record at most, and stays far below this.
 const FRAME_BYTES_MAX: usize = 256 << 20;
 const ZSTD_LEVEL: i32 = 1;
 /// How many snapshots are kept: the newest, and one in case it is damaged.

@@ -18,13 +18,17 @@ use crate::history::Process;
 
 pub(crate) const MODEL: &str = "list";
 
-/// The length of a full list. It is below the limit on a VM's labels, one of which is the `value` label.
+/// The length of a full list. Each element is a label: `e00`, `e01` and so on. A VM may have 64 labels, and
+/// `vms::create` already gives it one, named `value`.
 const ELEMENTS_MAX: usize = 60;
 
-/// The list in use.
+/// The state that all clients share. They all use one list, until it is full.
 pub(crate) struct Lists {
+    /// The name of the VM that stores the current list: `l0`, `l1` and so on.
     name: Mutex<String>,
+    /// The number in the next list's name.
     created: AtomicU64,
+    /// The next value to append. Values are unique across all lists.
     next_element: AtomicU64,
 }
 

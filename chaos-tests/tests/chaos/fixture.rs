@@ -1,4 +1,7 @@
 //! A three-node cluster with counters as its workload.
+//!
+//! The nodes are real processes with simulated hosts; index 0 is `n1`. Each writer increments its own counter, which
+//! must never hold less than its last acknowledged value. Victims are the nodes that get a fault.
 
 use std::{
     path::PathBuf,
@@ -21,6 +24,7 @@ pub struct Fixture {
 impl Fixture {
     pub async fn start(storage: Storage) -> Result<Fixture> {
         let test = std::env::current_exe()?;
+        // Cargo puts the binaries two levels above the test's executable.
         let programs: PathBuf = test.ancestors().nth(2).map(Into::into).unwrap_or_default();
         let options =
             ClusterOptions { storage, ..ClusterOptions::new(NODES, Hosts::Simulated, programs) };
@@ -81,6 +85,8 @@ impl Fixture {
     }
 }
 
+/// Whether this machine can give nodes disks of their own. If not, the test is skipped, or fails with
+/// `REQUIRE_REAL_VMS`.
 pub fn is_possible() -> bool {
     let Err(reason) = disks_are_possible() else { return true };
     assert!(std::env::var_os("REQUIRE_REAL_VMS").is_none(), "{reason}");

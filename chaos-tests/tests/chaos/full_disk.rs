@@ -1,5 +1,8 @@
 //! A node's disk fills up. The cluster refuses new objects before it is full. A full disk stops only its own node, and
 //! no acknowledged write is lost.
+//!
+//! `Fixture` is a cluster of three node processes (index 0 is `n1`), with 32 writers that each increment a counter.
+//! Each node has its own disk, which `fill_disk` fills to a percentage.
 
 use std::time::{Duration, Instant};
 
@@ -82,5 +85,6 @@ async fn filling_disk_first_blocks_creation_and_then_stops_its_node() {
     // With free space it restarts and has all writes.
     fixture.cluster.free_disk(victim).unwrap();
     fixture.recover(&[victim]).await.unwrap();
+    // The check is not vacuous: some writes were acknowledged.
     assert!(fixture.counters.acknowledged() > NODES as u64);
 }

@@ -1,5 +1,8 @@
 //! The general run: all workloads under every kind of fault, several at a time. `CHAOS_SECONDS` sets its length, and
 //! `SEED` its seed.
+//!
+//! Five node processes serve clients whose operations are recorded and then checked for violations. An `InjectedBug` is
+//! a deliberate defect, which proves that the checkers can fail.
 
 use std::{path::PathBuf, time::Duration};
 
@@ -14,6 +17,7 @@ fn env_u64(variable: &str) -> Option<u64> {
     std::env::var(variable).ok()?.parse().ok()
 }
 
+/// Injects faults for `seconds`. Returns `None` if this machine cannot run the test.
 async fn run_with(bug: InjectedBug, seconds: u64) -> Option<Summary> {
     if let Err(reason) = is_possible() {
         assert!(std::env::var_os("REQUIRE_REAL_VMS").is_none(), "{reason}");
@@ -24,6 +28,7 @@ async fn run_with(bug: InjectedBug, seconds: u64) -> Option<Summary> {
     let seed = env_u64("SEED").unwrap_or_else(|| fastrand::u64(..));
     let test = std::env::current_exe().unwrap();
     let programs: PathBuf = test.ancestors().nth(2).unwrap().to_owned();
+    // The previous version's binary, for upgrades during the run.
     let previous = programs.with_file_name("previous").join("novacron");
     if !previous.exists() {
         println!("SKIPPED upgrades: {} is missing; scripts/previous builds it", previous.display());

@@ -1,5 +1,7 @@
 //! A cluster grows from three nodes to five and shrinks again under load. Meanwhile its leader changes and is killed,
 //! and one request is repeated through each of the first three nodes.
+//!
+//! `Fixture` is a cluster of three node processes (index 0 is `n1`), with 32 writers that each increment a counter.
 
 use std::{
     sync::Arc,
@@ -110,6 +112,7 @@ async fn three_nodes_become_five_and_three_again_under_load() {
     fixture.cluster.start_node(leader).unwrap();
     fixture.cluster.await_ready(leader).await.unwrap();
     println!("n{} led, was killed and came back", leader + 1);
+    // Remove `n5`, then `n4`. The index is also the number of voters that remain.
     for removed in [4, 3] {
         remove_node(&fixture.cluster, removed).await;
         let code = fixture.cluster.await_exit(removed).await.unwrap();
@@ -123,6 +126,7 @@ async fn three_nodes_become_five_and_three_again_under_load() {
     drop(writers);
     let responses = repeater.end().await;
     let first = responses.first().unwrap();
+    // The request took effect once: every repeat got the first response.
     assert!(responses.iter().all(|response| response == first), "{responses:?}");
     println!(
         "{} writes acknowledged; one request was answered {} times, alike, over {} terms",

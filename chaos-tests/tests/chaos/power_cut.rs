@@ -1,5 +1,8 @@
 //! Cuts the power of nodes under full load, which loses all unsynced data. `POWER_CUTS` sets the number of cuts
 //! (default 4), and `SEED` the seed.
+//!
+//! `Fixture` is a cluster of three node processes (index 0 is `n1`), with 32 writers that each increment a counter.
+//! `recover` fails if any node lacks an acknowledged write.
 
 use std::time::{Duration, Instant};
 

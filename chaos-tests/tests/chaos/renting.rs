@@ -1,4 +1,7 @@
 //! Rents machines while nodes are killed and responses are lost: a short `chaos-tests rent`. `SEED` sets the seed.
+//!
+//! In the end the simulated cloud must bill exactly one machine for each VM. The second test injects a bug, a launch
+//! that is retried without looking for its machine first, to prove that the check can fail.
 
 use std::path::PathBuf;
 

@@ -1,5 +1,8 @@
 //! Tests of the simulator: regression seeds pass, runs are deterministic, and injected bugs are detected.
 //! `scripts/test` also runs new seeds.
+//!
+//! `chaos-tests simulate` runs a whole cluster in one process, with simulated time and with faults that the seed
+//! determines.
 
 use std::process::{Command, Stdio};
 
@@ -22,6 +25,7 @@ fn regression_seeds_pass() {
         let output = simulate(&["--seed", &seed.to_string(), "--seconds", "8"]).output().unwrap();
         let stdout = String::from_utf8_lossy(&output.stdout);
         assert!(output.status.success(), "{stdout}");
+        // `forgotten` counts the repeated requests that were refused because their id had expired.
         with_expired += usize::from(!stdout.contains(r#""forgotten":0,"#));
     }
     // Not every seed has one: if the leader changes after the suspend, the cluster's clock (lease time) skips the
@@ -54,6 +58,7 @@ fn one_seed_is_one_run() {
         assert_eq!(difference, None, "seed {seed}");
         let events = one.lines().count();
         assert_eq!(other.lines().count(), events, "seed {seed}");
+        // The trace's words for a power cut, an isolated node, and a partition into two halves.
         let faults = [" power-cut ", " alone ", " halves "];
         events > 10_000 && faults.iter().all(|fault| one.contains(fault))
     };
@@ -67,6 +72,7 @@ fn injected_bugs_are_detected() {
         let seed = if bug == InjectedBug::WallClockLeases { "9" } else { "1" };
         let bug = bug.to_string();
         let arguments = ["--seed", seed, "--count", "100", "--seconds", "12", "--break", &bug];
+        // With `--break`, success means that the bug was detected.
         let output = simulate(&arguments).output().unwrap();
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stdout));
     }

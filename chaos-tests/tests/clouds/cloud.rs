@@ -89,6 +89,7 @@ impl Cloud {
         let tags = self.list(self.vendor.machine_list_request).await;
         let tags = tags.split("novacron-vm").skip(1);
         let is_separator = |letter: char| !letter.is_ascii_hexdigit() && letter != '-';
+        // The tag's value is the next UUID, which has 36 characters.
         let id =
             |rest: &str| rest.split(is_separator).find(|word| word.len() == 36).unwrap().to_owned();
         let mut vms: Vec<String> = tags.map(id).collect();

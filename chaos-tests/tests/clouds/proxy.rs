@@ -240,6 +240,7 @@ async fn handle(
         Some(Fault::Unavailable) => StatusCode::SERVICE_UNAVAILABLE.into_response(),
         Some(Fault::HtmlPage) => Html("<html><body>Be right back!</body></html>").into_response(),
         Some(Fault::Refuse(reason)) => match proxy.vendor.no_capacity {
+            // Ask for a type that the mock has no capacity for, so that it fails by itself.
             Some((pointer, machine_type)) if reason == Refusal::Capacity => {
                 let mut wanted: Value = serde_json::from_str(&request.body).unwrap();
                 *wanted.pointer_mut(pointer).unwrap() = machine_type.into();
@@ -259,6 +260,7 @@ async fn handle(
             let StoredResponse { status, headers, text } = proxy.forward(&request).await;
             match proxy.vendor.next_page {
                 Some(next) => {
+                    // Rename the link to the next page, so that the list looks complete.
                     StoredResponse { status, headers, text: text.replace(next, "nothing") }
                         .into_response()
                 }

@@ -1,4 +1,7 @@
 //! A cluster that rents from all clouds, driven through the CLI.
+//!
+//! It has three nodes, and one provider for each mock cloud, named after its kind. A VM's name begins with its cloud's,
+//! as in `aws-3-1`: wave 3, number 1.
 
 use std::{
     path::PathBuf,
@@ -86,6 +89,7 @@ impl Run {
                 self.novacron(&command.split(' ').collect::<Vec<_>>());
             }
         }
+        // The project's price limits at each provider: for one machine, and in total.
         let limits = VENDORS.each_ref().map(|vendor| format!("{}=0.50/h,1000.00/h", vendor.name));
         let limits = limits.iter().flat_map(|limit| ["--rent", limit]);
         self.novacron(

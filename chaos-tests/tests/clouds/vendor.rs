@@ -17,7 +17,8 @@ pub struct Vendor {
     pub next_page: Option<&'static str>,
     /// The template of a refusal, with `CODE` and `MESSAGE` in it.
     refusal_body: &'static str,
-    /// The status and error code for each `Refusal`. With an empty code, the response has no body.
+    /// The status and error code for each `Refusal`, in its order: throttled, quota, capacity, expired. With an empty
+    /// code, the response has no body.
     refusal_codes: [(u16, &'static str); 4],
     /// The JSON pointer to a request's machine type, and a type for which the mock has no capacity. The mock then fails
     /// as the real cloud does: later, and with leftover resources.

@@ -1,6 +1,12 @@
-//! `novacron-lab-rpc-proxy LISTEN CONNECT PKI FAULT EVIDENCE`: proxies libvirt RPC to the daemon at CONNECT, and
-//! injects the fault in the file FAULT into one message. Just before that, it writes `MICROSECONDS FAULT` to the file
-//! EVIDENCE. It terminates TLS on both sides with the host's certificates in PKI.
+//! A proxy between two libvirt daemons that injects a fault into one message of a live migration.
+//!
+//! Usage: `novacron-lab-rpc-proxy LISTEN CONNECT PKI FAULT EVIDENCE`
+//! - `LISTEN`: the address on which it accepts the caller, the source host's daemon.
+//! - `CONNECT`: the address of the target host's daemon.
+//! - `PKI`: the directory with the host's certificates. The proxy terminates TLS on both sides to read the messages.
+//! - `FAULT`: a file that names the fault and the message, such as `drop finish reply`.
+//! - `EVIDENCE`: a file that is created empty once the proxy listens. Just before the injection it gets one line: the
+//!   time in microseconds since 1970, and the fault.
 
 use std::{
     net::SocketAddr,
@@ -73,7 +79,8 @@ fn tls_configs(pki: &Path) -> Result<(TlsAcceptor, TlsConnector)> {
         .with_protocol_versions(&[&TLS13])?
         .with_no_client_auth()
         .with_single_cert(vec![certificate("servercert.pem")?], key("serverkey.pem")?)?;
-    // libvirt would mistake a session ticket for the daemon's confirmation byte.
+    // Send no TLS session tickets. After the handshake, libvirt's client expects one byte by which the daemon accepts
+    // its certificate (see `serve`), and would mistake a ticket for that byte.
     server.send_tls13_tickets = 0;
     let mut roots = RootCertStore::empty();
     roots.add(certificate("cacert.pem")?)?;
@@ -126,6 +133,9 @@ impl Proxy {
                 && !self.injected.swap(true, Ordering::SeqCst)
             {
                 self.record_injection().context("cannot record the injected fault")?;
+                // Only the first matching message gets here. `Drop` returns, so `serve` closes both connections.
+                // `Delay` forwards the message late. `Blackhole` keeps the connections open, but discards this message
+                // and all later ones, in both directions.
                 match self.injection.fault {
                     MessageFault::Drop => return Ok(()),
                     MessageFault::Delay(time) => tokio::time::sleep(time).await,

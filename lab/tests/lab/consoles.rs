@@ -1,5 +1,8 @@
 //! Checks the ticks of test guests: consecutive numbers that they print on their consoles. A gap or repeat reveals a
 //! lost or duplicate guest.
+//!
+//! A guest prints `GUEST-UP` at each boot, and then `tick 1`, `tick 2` and so on. Each host logs the part that ran
+//! there.
 
 use std::{
     fmt,
@@ -178,6 +181,7 @@ impl fmt::Debug for TickSequence {
 
 #[test]
 fn kernel_message_inside_a_line_hides_no_tick() {
+    // Columns: console output, the ticks found in it.
     for (text, ticks) in [
         ("up\ntick 1\r\ntick 2\r\n", &[1, 2][..]),
         ("up\ntick 1\r\n[  160.132600] clocksource: tsc\r\ntick 2\r\n", &[1, 2]),
@@ -192,6 +196,7 @@ fn kernel_message_inside_a_line_hides_no_tick() {
 
 #[test]
 fn migration_inside_a_line_loses_no_tick() {
+    // Columns: the source host's console, the target's, whether the target continues exactly where the source ended.
     let rows = [
         ("up\ntick 1\ntick 2\n", "tick 3\ntick 4\n", true),
         ("up\ntick 1\ntick 2\nti", "ck 3\ntick 4\n", true),

@@ -1,4 +1,7 @@
 //! Diagnoses why a test guest has stopped printing its ticks, the running counter on its console.
+//!
+//! Without KVM, QEMU itself sometimes corrupts a migrating guest. Tests excuse that, but no other cause. QMP is QEMU's
+//! control protocol, and an NMI is an interrupt that a kernel cannot ignore.
 
 use std::time::{Duration, Instant};
 
@@ -120,6 +123,8 @@ async fn cause_of_a_stalled_guest_is_diagnosed() {
     let cluster = cluster_of(1, Hosts::Real).await;
     let client = cluster.client().unwrap();
     guest().import(&cluster, "tiny").unwrap();
+    // `asleep` ticks once an hour, so it looks like a guest whose processes hang. `g.witness` adds the ledger, a disk
+    // to which each tick is written.
     let asleep = "g.tick=3600 g.noshell=1 g.witness=1".to_owned();
     let asleep = v1::VmSpec { cmdline: asleep, ..spec("tiny") };
     let mut asleep = TickingGuest::create_from(&client, "asleep", asleep).await;
@@ -128,6 +133,7 @@ async fn cause_of_a_stalled_guest_is_diagnosed() {
         guest.await_boots(&cluster, 1).await;
         let reason = guest.diagnose(&cluster).unwrap_err();
         assert!(reason.contains("the same QEMU"), "{reason}");
+        // A restart gives it a second QEMU, as a migration would.
         cluster.novacron(0, &["vm", "stop", &guest.name, "--force"]).unwrap();
         cluster.novacron(0, &["vm", "start", &guest.name]).unwrap();
         guest.await_boots(&cluster, 2).await;

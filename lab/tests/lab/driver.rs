@@ -1,4 +1,9 @@
 //! Tests of the libvirt driver: the conformance suite, and cases specific to libvirt.
+//!
+//! The tests call the driver as a node would, without a cluster. A fence (epoch, log index) orders the calls. A disk is
+//! a chain of qcow2 files (layers), of which the guest writes the top one. A snapshot starts a new layer and preserves
+//! the content below it; `layer(5)` is the one that log entry 5 starts. Layers that are not in `kept_layers` are
+//! merged.
 
 mod adopt;
 mod relocate;
@@ -48,6 +53,7 @@ pub struct LibvirtFixture {
     next_vm: AtomicU64,
 }
 
+/// Returns a fixed UUID for a number. The constant sets the version and variant bits.
 fn id<K: TypedUuidKind>(n: u64) -> TypedUuid<K> {
     TypedUuid::from_untyped_uuid(uuid::Uuid::from_u128(0x4000_8000 << 64 | u128::from(n)))
 }
@@ -284,12 +290,14 @@ async fn libvirt_rollbacks_and_clones_have_the_snapshots_data() {
     libvirt.await_console(vm, "disk-count 2", 1).await;
 
     driver.kill(vm, fence).await.unwrap();
+    // Snapshot 5 holds count 1, and snapshot 6 count 2. After a rollback to 5, the guest counts 2 a second time.
     launch.disks.kept_layers.push(layer(6));
     launch.disks.rollback = Some(Rollback { layer: layer(6).next(), to: layer(5) });
     driver.start(&launch).await.unwrap();
     libvirt.await_console(vm, "disk-count 2", 2).await;
     launch.disks.rollback = None;
 
+    // A clone of snapshot 6 finds count 2, and so counts 3.
     let origin = Some(CloneSource { vm, to: layer(6), layer: layer(7), copy: 0 });
     let mut clone = with_boot_counter(libvirt.launch_spec(Fence::new(1, 1)), 16);
     clone.disks.origin = origin;
@@ -349,6 +357,7 @@ async fn libvirt_clones_a_snapshot_taken_during_a_merge() {
     let reconfigure = async |launch: &LaunchSpec| {
         driver.reconfiguring().unwrap().reconfigure(launch).await.unwrap();
     };
+    // Delete the snapshot, and wait until the merge (a block commit) runs.
     launch.disks.kept_layers.clear();
     reconfigure(&launch).await;
     let domain = libvirt.host.virsh(&["list", "--name"]).unwrap().trim().to_owned();

@@ -1,6 +1,9 @@
 //! Hosts fail in various ways. VMs with failover then run elsewhere, those with the policy `stay` keep running where
 //! possible, and no VM ever runs twice. A host is fenced by its guard (the process that kills guests when the lease
 //! expires), by a watchdog, or by a fencing agent.
+//!
+//! There are three real hosts; index 0 is `h1`. `web` has the failover policy `rebuild`, and `stays0`, `stays1` and so
+//! on have `stay` and share its host, the victim. Guests print a running counter (ticks) on their consoles.
 
 use std::{
     path::PathBuf,
@@ -219,6 +222,7 @@ async fn lose_host(
     let resets = cluster.watchdog_resets(victim);
     let lost_at = Instant::now();
     match failure {
+        // The result is the number of processes killed: the fault must really have hit the host.
         HostFailure::Power => assert!(cluster.power_off_host(victim).unwrap() >= 4),
         HostFailure::NodeKilled => {
             cluster.kill(victim).unwrap();
@@ -257,6 +261,7 @@ async fn lose_host(
     let survives = failure != HostFailure::Power && !guard_paused && !agents;
     let known = hosts(&others).await.into_iter().find(|host| host.name == web.host).unwrap();
     let by = if agents { "agent" } else { "guard" };
+    // `ended` names what the cluster relied on to end the lost host's guests.
     assert_eq!((&*known.status, &*known.ended), ("lost", by));
     let was_reset = fencing == Fencing::Watchdogs && guard_paused;
     assert_eq!(cluster.watchdog_resets(victim) - resets, usize::from(was_reset), "{failure:?}");
@@ -299,6 +304,7 @@ async fn lose_host(
     await_instance_removed(cluster, victim, &web.id).await;
     let (grew, resumed) = (consoles.end(), resumes.end("web"));
     assert_eq!(resumed, 0, "{failure:?}: its guest was started on the lost host too");
+    // The last tick on the lost host must precede the first one on the new host.
     let (_, last) = grew[victim].expect("it ticked");
     let (first, _) = grew[host_index(&elsewhere.host)].expect("it ticks");
     assert!(last < first, "{failure:?}: two instances ran at one time, for {:?}", last - first);
@@ -380,6 +386,7 @@ async fn host_with_a_slow_clock_fails_over_without_duplicate_guests() {
         return;
     }
     let slow = ClusterOptions {
+        // Index 2 is `h3`. Cordoning the others places `web` there.
         slow_clock_host: Some(2),
         fencing: Fencing::Guards,
         ..options(Hosts::Real)
@@ -434,6 +441,7 @@ async fn a_planned_upgrade_costs_no_guest() {
     tokio::time::sleep(DOWNTIME).await;
     let others = cluster.client_without(victim).unwrap();
     let row = hosts(&others).await.into_iter().find(|host| host.name == web.host).unwrap();
+    // `away_ms`: after a clean stop, the time for which the host does not count as lost.
     assert!(row.status == "ready" && row.away_ms > 0, "{row:?}");
     assert_eq!(cluster.guest_pids_of(victim, &web.id), guests, "its guest has ended");
     assert_eq!(cluster.kill(victim).unwrap().and_then(|ended| ended.code()), Some(0));

@@ -1,4 +1,7 @@
 //! The hardware that a real guest sees: CPU, MAC addresses, firmware, TPM and screen. Also its IP addresses.
+//!
+//! `g.*` on the kernel command line configures the test guest (`lab/guest/build`). With `g.cpu=1` it prints its CPU
+//! flags, `g.agent=1` starts a guest agent, and `g.ip` sets a static address. It prints `GUEST-UP` once it has booted.
 
 use std::{
     io::Read,
@@ -28,9 +31,11 @@ async fn guest_sees_its_cpu_model_and_mac_address() {
     let bridge = ["link", "add", "lan0", "up", "type", "bridge"];
     assert!(cluster.host_command(0, "ip").args(bridge).status().unwrap().success());
     let nics = vec![v1::Nic { network: "bridge:lan0".to_owned() }];
+    // CPU flags of the levels x86-64-v2 and x86-64-v3.
     let v2: &[&str] = &["ssse3", "sse4_1", "sse4_2", "popcnt", "cx16", "lahf_lm"];
     let v3: &[&str] = &["avx2", "bmi2", "fma", "movbe"];
     let no: &[&str] = &[];
+    // Columns: VM name, CPU model (empty: the default), flags that the guest must have, flags that it must lack.
     let cases = [("plain", "", v2, v3), ("newer", "x86-64-v3", v3, no), ("own", "host", v2, no)];
     for (number, (name, cpu, has, lacks)) in (1..).zip(cases) {
         let wanted = v1::VmSpec {
@@ -112,6 +117,7 @@ async fn firmware_tpm_and_screen_survive_a_migration() {
     let output = console_log(&client, "efi").await;
     assert!(output.contains("efi: EFI v") && output.contains("ACPI: TPM2"), "{output}");
     let before = get(&client, "efi").await.unwrap();
+    // Every VNC server begins with `RFB `.
     assert_eq!(vnc_greeting(&cluster, &before), "RFB ");
 
     let operation = migrate(&client, "efi", "", 0).await;

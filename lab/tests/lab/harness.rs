@@ -1,4 +1,8 @@
 //! Helpers that the tests share.
+//!
+//! A lab cluster consists of real node processes on this machine, each with one host. Node index 0 is `n1`, with host
+//! `h1`. The tiny guest is a small Linux that prints `GUEST-UP` at each boot. `g.*` on the kernel command line
+//! configures the test guest (`lab/guest/build`).
 
 use std::{
     path::PathBuf,
@@ -47,6 +51,7 @@ pub fn spec(image: &str) -> v1::VmSpec {
     v1::VmSpec { vcpus: 1, memory_mib: 96, image: image.to_owned(), ..Default::default() }
 }
 
+/// Creates the image `none`, which has no files and suits simulated hosts.
 pub async fn create_simulated_image(client: &Client) {
     let request = v1::CreateImageRequest {
         mutation: client.new_mutation().await.unwrap(),
@@ -93,7 +98,7 @@ pub async fn console_log(client: &Client, name: &str) -> String {
     log.await.map(|log| log.text).unwrap_or_default()
 }
 
-/// Waits until a VM is in a phase.
+/// Waits until a VM is in a phase. Returns how long that took.
 pub async fn await_phase(client: &Client, name: &str, phase: &str, timeout: Duration) -> Duration {
     let begun = Instant::now();
     loop {

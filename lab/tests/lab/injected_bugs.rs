@@ -1,4 +1,8 @@
 //! QEMU's own execution records reliably detect injected bugs.
+//!
+//! An `InjectedBug` is a deliberate defect, which proves that the lab's checks can fail. `execution_history` has the
+//! intervals in which each host's QEMU ran a guest; an overlap means that it ran twice at once. There are three real
+//! hosts; index 0 is `h1`.
 
 use std::time::{Duration, Instant, SystemTime};
 
@@ -54,6 +58,7 @@ async fn guest_that_resumes_before_the_switch_is_detected() {
     let mut guest = TickingGuest::create(&client, "double", "", vec![]).await;
     assert!(guest.keeps_ticking(&cluster, 5).await);
     let target = (guest.host(&client).await + 1) % 3;
+    // Drop the reply by which the target's libvirt confirms the arrival, so that the source resumes its guest too.
     let message = Message { procedure: Procedure::Finish, direction: Direction::Reply };
     let proxy = cluster
         .inject_rpc_fault(target, FaultInjection { fault: MessageFault::Drop, message })

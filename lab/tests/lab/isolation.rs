@@ -1,4 +1,8 @@
 //! On `nat`, guests reach those of their own project, and those of others only if neither project is isolated.
+//!
+//! Five guests run on one host, started through the driver without a cluster. An isolated project has its own network,
+//! `novacron-nat-PROJECT`; the others share `novacron-nat`. The guest's command `reach ADDRESS` prints the id of the VM
+//! that responds, or `nobody`.
 
 use std::{
     io::Write,
@@ -93,6 +97,7 @@ async fn isolated_project_is_reachable_only_from_its_own_guests() {
     }
     let libvirt = LibvirtFixture::connect(DriverHost::start(&programs()).unwrap()).await;
     let driver = &libvirt.driver;
+    // Columns: a guest's project, whether that is isolated.
     let projects =
         [("red", true), ("red", true), ("blue", true), ("grey", false), ("default", false)];
     let mut started = Vec::new();

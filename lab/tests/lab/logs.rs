@@ -17,7 +17,7 @@ use crate::harness::{await_phase, create, create_simulated_image, options, spec,
 const TIMEOUT: Duration = Duration::from_secs(60);
 const USER_DATA: &str = "#cloud-config\npassword: hunter2\n";
 
-/// The expected lines about operations, as [`summarize`] summarizes them.
+/// The expected lines about operations. Words: service, operation, phase, status, and the target host's driver.
 const EXPECTED: [&str; 3] = [
     "vm-operations create prepare running simulator",
     "vm-operations create start done simulator",
@@ -62,6 +62,7 @@ async fn log_lines_are_json_without_secrets() {
         traceparent: None,
     });
     status(&reader.unwrap()).await.unwrap();
+    // The secret of a token or credential is the part after its last dot.
     let last = |text: &str| text.rsplit('.').next().unwrap().to_owned();
     let admin = last(&cluster.access.bearer);
     let secrets = ["hunter2".to_owned(), last(&token), last(&bearer), admin];

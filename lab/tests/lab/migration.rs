@@ -1,5 +1,9 @@
 //! Real guests migrate between real hypervisors without losing a tick of the counter that they print. Paused and
 //! stopped VMs migrate too, and do not run meanwhile.
+//!
+//! A `TickingGuest` prints consecutive numbers (ticks) and writes them to a shared disk; `duplicate_evidence` is empty
+//! unless it ran twice at once. Without KVM, QEMU itself sometimes corrupts a migrating guest, so a test tries up to
+//! `ATTEMPTS` guests. `migrate(client, vm, "", 0)` names no target and no bandwidth limit.
 
 use std::time::Instant;
 
@@ -100,6 +104,7 @@ async fn paused_and_stopped_vms_migrate() {
     await_phase(&client, "still", "paused", TIMEOUT).await;
     let vm = get(&client, "still").await.unwrap();
     let vm = migrate_inactive(&cluster, &client, &vm).await;
+    // A paused guest that has migrated must run before it can migrate again.
     let operation = migrate(&client, "still", "", 0).await;
     let ended = client.wait(&operation, TIMEOUT, |_| ()).await.unwrap();
     assert_eq!(ended.status, "rolled_back");

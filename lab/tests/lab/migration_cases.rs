@@ -1,4 +1,7 @@
 //! The faults of a live migration, and the moments at which they are injected.
+//!
+//! A migration's steps are reserve, prepare, copy, validate and retire. The switch, which assigns the VM to the target
+//! host, lies between copy and validate. `migration_faults` runs these cases.
 
 use std::{fmt, time::Duration};
 
@@ -11,6 +14,8 @@ use novacron_lab::{
     rpc::{Direction, FaultInjection, Message, MessageFault, Procedure},
 };
 
+/// A fault. Most variants name the process that is killed; a guest's is its QEMU. `Link` cuts the network between
+/// source and target, and `Cancel` cancels the operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Fault {
     SourceNode,

@@ -1,4 +1,8 @@
 //! Exactly one guest is left after any fault during a live migration.
+//!
+//! A trial migrates the guest `idle` or `busy` between two of three real hosts (index 0 is `h1`), with one `Case`: a
+//! fault and its moment. The migration must complete or roll back. A `TickingGuest` prints consecutive numbers (ticks)
+//! and writes them to a shared disk; `duplicate_evidence` is empty unless it ran twice at once.
 
 use std::time::{Duration, Instant};
 
@@ -116,6 +120,7 @@ impl Trials {
             guest.consoles.open_new(&self.cluster, &guest.id);
             let processes = (0..3).map(|node| self.cluster.guest_pids_of(node, &guest.id).len());
             let processes: usize = processes.sum();
+            // Two are normal during a migration: one on the source and one on the target.
             if processes > 2 {
                 return Err((Failure::Duplicated, format!("{processes} processes of one guest")));
             }

@@ -1,4 +1,7 @@
 //! Real guests and their disks survive when the cluster no longer knows them.
+//!
+//! An orphan is a guest or its disks on a host, without a VM in the cluster's state. Node index 0 is `n1`, with host
+//! `h1`. `guest_pids` lists a host's QEMU processes: unchanged pids prove that no guest was restarted.
 
 use std::time::{Duration, Instant};
 
@@ -104,6 +107,7 @@ async fn vms_that_were_migrated_after_the_backup_survive_a_restore() {
     let run = |cluster: &Cluster, node, line: &str| {
         cluster.novacron(node, &line.split(' ').collect::<Vec<_>>()).unwrap()
     };
+    // The backup has both VMs on `h1`. The drain then moves them to `h2`, the only other open host.
     for line in [
         "host cordon h2",
         "host cordon h3",

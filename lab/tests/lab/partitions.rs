@@ -1,4 +1,7 @@
 //! Network partitions: the majority continues, and the minority gives no stale response.
+//!
+//! Three node processes with simulated hosts talk over a bridge whose links can be cut. For each fault of the leader,
+//! the other two create a VM named after the fault. The old leader must never say that it does not exist.
 
 use std::time::{Duration, Instant};
 

@@ -1,4 +1,6 @@
 //! Reads the text in screenshots of a VGA text mode.
+//!
+//! The screen is a grid of 80 columns. Each cell is compared with the glyphs of the VGA BIOS's font.
 
 use std::io::Read;
 
@@ -26,6 +28,7 @@ impl Screenshot {
             let (data, next) = after.split_at(big_endian(&head[..4]));
             match &head[4..] {
                 b"IHDR" => {
+                    // 8 bits per channel, RGB, standard compression and filters, not interlaced.
                     assert_eq!(data[8..], [8, 2, 0, 0, 0], "another kind of PNG");
                     size = [big_endian(&data[..4]), big_endian(&data[4..8])];
                 }

@@ -1,4 +1,9 @@
 //! Migration policies take effect on real guests.
+//!
+//! A policy limits a migration's bandwidth and copy rounds, and says what happens if the copy cannot catch up or the
+//! guest's agent does not respond afterwards. A `TickingGuest` prints consecutive numbers (ticks) and writes them to a
+//! shared disk; `duplicate_evidence` is empty unless it ran twice at once. Without KVM, QEMU itself sometimes corrupts
+//! a migrating guest, so a test tries up to `ATTEMPTS` guests.
 
 use std::time::{Duration, Instant};
 
@@ -47,8 +52,10 @@ async fn policy_decides_the_outcome_of_a_stalled_migration() {
 async fn follows_its_policy(cluster: &Cluster, client: &Client, vm: &str) -> bool {
     let mut guest = TickingGuest::create(client, vm, BUSY_CMDLINE, vec![]).await;
     let slow = ["-l", "pace=slow", "--bandwidth", "6", "--rounds", "3", "--never-slow-down"];
+    // `patient` has the same limits, but applies to the project instead of the label. It must never be chosen.
     set_policy(cluster, &[&["patient"], &slow[2..], &["-p", "default"]].concat());
     cluster.novacron(0, &["vm", "update", vm, "--label", "pace=slow"]).unwrap();
+    // Columns: policy, downtime that it allows a stalled copy (ms), final status, a part of the message.
     let cases = [
         // A policy for labels takes precedence over one for a project.
         ("gives-up", "0", "rolled_back", "the guest writes memory faster than it can be copied"),
@@ -117,6 +124,7 @@ async fn migrates_back(cluster: &Cluster, client: &Client, name: &str) -> bool {
         assert!(begun.elapsed() < TIMEOUT, "it is not copied");
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
+    // `guest-hush` is a command of the test guest's agent, after which it no longer responds.
     send_to_agent(cluster, source, &guest.id, "guest-hush").await;
     let current = get_operation(client, &operation).await;
     let in_time =

@@ -1,4 +1,8 @@
 //! Disks in a pool: real guests migrate without copying them, and fail over with them.
+//!
+//! The pool `shared` is a directory that all three real hosts use. The guest `db` counts its boots on its disk
+//! (`g.count=1`), so a rising count proves that it still has the same disk. Without KVM, QEMU itself sometimes corrupts
+//! a migrating guest, so a test tries up to `ATTEMPTS` guests.
 
 use std::time::Instant;
 

@@ -1,4 +1,7 @@
 //! Node processes are killed at any moment, wiped, and join again.
+//!
+//! The first test has three nodes with simulated hosts. Node index 0 is `n1`, with host `h1`. A lab is the temporary
+//! directory that holds a test cluster's files.
 
 use std::{
     io::{BufRead, BufReader},
@@ -32,6 +35,7 @@ async fn any_process_may_be_killed_and_wiped() {
     for node in 0..3 {
         cluster.kill(node).unwrap();
         let name = format!("while-{node}-is-away");
+        // Pin the VM to the next node's host, which is up.
         let spec = v1::VmSpec { host: format!("h{}", (node + 1) % 3 + 1), ..spec("none") };
         create(&client, &name, spec).await.unwrap();
         await_phase(&client, &name, "running", TIMEOUT).await;

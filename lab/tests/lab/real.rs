@@ -1,4 +1,8 @@
 //! Real VMs under libvirt and QEMU.
+//!
+//! `g.*` on the kernel command line configures the test guest (`lab/guest/build`). It prints `GUEST-UP` at each boot,
+//! so the count of that text is the number of boots. `g.tick=N` prints a counter every N seconds; `g.crash=N` panics
+//! and `g.exit=N` powers off after N seconds. Node index 0 is `n1`, with host `h1`.
 
 use std::{
     io::Write,
@@ -42,6 +46,7 @@ async fn await_message(client: &Client, name: &str, word: &str) {
     }
 }
 
+// Calls a method of the VM API, waits for its operation to end, and returns the operation.
 macro_rules! act {
     ($client:expr, $method:ident, $message:expr) => {{
         let client: &Client = $client;
@@ -237,8 +242,10 @@ async fn a_guest_has_disks_networks_and_a_seed() {
     let id = virsh(&["list", "--uuid"]);
     let id = id.lines().find(|id| output.contains(&format!("instance-id: {id}")));
     assert!(id.is_some(), "no seed of this instance: {output}");
+    // The guest prints the seed's files, its three disks (root, second disk, seed) and its NICs.
     assert!(output.contains("meta-data network-config user-data"), "{output}");
     assert!(output.contains("blk=vda,vdb,vdc, net=eth0,eth1,lo,"), "{output}");
+    // Exactly one NIC is attached to the bridge.
     let members =
         cluster.host_command(0, "ip").args(["-o", "link", "show", "master", "lan0"]).output();
     assert_eq!(members.unwrap().stdout.iter().filter(|byte| **byte == b'\n').count(), 1);
@@ -257,6 +264,7 @@ async fn a_guest_has_disks_networks_and_a_seed() {
     // Console input reaches the guest, and its output comes back.
     let begun = Instant::now();
     loop {
+        // The shell computes 42, so the echo of the input alone does not match.
         let typed = type_at_console(&cluster, "web", "echo typed-$((40 + 2))\n");
         if typed.contains("typed-42") {
             break;

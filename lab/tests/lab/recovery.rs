@@ -1,5 +1,8 @@
 //! A cluster that has lost its quorum for good is recovered with one node. A cluster that is lost entirely is restored
 //! from a backup.
+//!
+//! Three nodes have simulated hosts. Node index 0 is `n1`, with host `h1`. The VM `saved` is created before the backup,
+//! and `later` after it. A revision's bits from 48 up are its epoch, which each recovery or restore increments.
 
 use client::{
     Client, Options,
@@ -64,6 +67,7 @@ async fn cluster_is_recovered_with_one_node_and_restored_from_a_backup() {
     let output = expect_error(&cluster, survivor, &["cluster", "status"]);
     assert!(output.contains("has no quorum"), "{output}");
     cluster.kill(survivor).unwrap();
+    // Columns: flags with which `node recover` is refused, a part of its error.
     for (flags, expected) in [
         (&["--lost", "n1"][..], "novacron node recover --lost n1 --lost n2"),
         (&["--lost", "n1", "--lost", "n9"], "n9 is not another node"),

@@ -1,4 +1,7 @@
 //! A guest's screen, in a VNC viewer and as a screenshot.
+//!
+//! The test guest shows `ID login: ` on its screen, with its VM's id. `Screenshot::text` reads the characters from the
+//! pixels. `migrate(client, vm, "", 0)` names no target and no bandwidth limit.
 
 use std::{
     sync::Arc,
@@ -93,6 +96,7 @@ impl Viewer {
     async fn screenshot(mut self) -> Screenshot {
         assert_eq!(self.receive(12).await, b"RFB 003.008\n");
         self.send(b"RFB 003.008\n").await;
+        // Choose security type 1, no authentication. Four zero bytes confirm it.
         let kinds = usize::from(self.receive(1).await[0]);
         assert!(self.receive(kinds).await.contains(&1), "it wants a password");
         self.send(&[1]).await;

@@ -1,4 +1,7 @@
 //! The commands in docs/storage.md restore a VM that was broken from inside.
+//!
+//! The VM `db` is a real guest on a single host, and prints `GUEST-UP` at each boot. Commands are typed at its console.
+//! They end with `$((40 + 2))`, so that 42 in the output proves that they ran and were not just echoed.
 
 use std::time::{Duration, Instant};
 
@@ -49,6 +52,7 @@ async fn rollback_restores_a_vm_that_was_broken_from_inside() {
     run(snapshot);
 
     let begun = Instant::now();
+    // Overwrite the start of the guest's own disk, with its boot loader.
     let destroy = "dd if=/dev/zero of=/dev/vda bs=1M count=8 && sync && echo broken-$((40 + 2))\n";
     while !type_at_console(&cluster, "db", destroy).contains("broken-42") {
         assert!(begun.elapsed() < TIMEOUT, "the console does not respond");

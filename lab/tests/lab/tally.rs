@@ -4,7 +4,8 @@ use std::{collections::BTreeMap, fmt};
 
 use crate::migration_cases::Fault;
 
-/// The steps that a fault can hit, in the order of a migration.
+/// The steps that a fault can hit, in the order of a migration. `after`: the migration had ended. `missed`: the fault
+/// had no target.
 const STEPS: [&str; 8] =
     ["reserve", "prepare", "copy", "switch", "validate", "retire", "after", "missed"];
 
@@ -53,6 +54,7 @@ impl Tally {
         let trials: usize = self.hits.values().sum();
         let corrupted =
             self.recorded.iter().filter(|(failure, _)| *failure == Failure::Corrupted).count();
+        // QEMU is blamed for one corrupt guest, and one more for every five trials.
         let too_often = corrupted > 1 + trials / 5;
         self.recorded
             .iter()

@@ -1,4 +1,8 @@
 //! A guest that migrates between real hypervisors, and the evidence of where it ran.
+//!
+//! `g.*` on the kernel command line configures the test guest (`lab/guest/build`). `g.tick=0.1` prints a counter ten
+//! times a second, `g.witness=1` also writes it to the shared disk, and `g.noshell=1` starts no shell.
+//! `execution_history` has the intervals in which each host's QEMU ran the guest.
 
 use std::time::{Duration, Instant};
 
@@ -41,7 +45,8 @@ pub async fn real_cluster_of(options: ClusterOptions) -> Cluster {
     cluster
 }
 
-/// Requests a migration and returns its operation. A bandwidth limit, MiB/s, makes it last longer.
+/// Requests a migration and returns its operation. With an empty `host` the cluster chooses the target. A bandwidth
+/// limit, MiB/s, makes it last longer; 0 requests none.
 pub async fn migrate(client: &Client, vm: &str, host: &str, bandwidth: u32) -> String {
     let request = v1::MigrateVmRequest {
         mutation: client.new_mutation().await.unwrap(),
@@ -106,7 +111,7 @@ impl TickingGuest {
         TickingGuest { name: name.to_owned(), id, consoles: Consoles::default() }
     }
 
-    /// The number of its host.
+    /// The index of its host: 0 for `h1`.
     pub async fn host(&self, client: &Client) -> usize {
         get(client, &self.name).await.unwrap().host[1..].parse::<usize>().unwrap() - 1
     }
@@ -172,6 +177,7 @@ impl TickingGuest {
         let on_target = cluster.execution_history(&self.id).unwrap();
         let on_target =
             on_target.first_since(target, step_start_us(migration, "reserve").unwrap())?;
+        // The step `validate` begins with the switch.
         let switched = step_start_us(migration, "validate");
         let after_switch = switched.is_some_and(|at| at <= on_target.begun_us);
         (!after_switch).then(|| format!("{on_target:?}, and the switch was at {switched:?}"))

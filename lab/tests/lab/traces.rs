@@ -146,6 +146,7 @@ fn check_trace(spans: &[NodeSpan], expected: &[(&str, &str)]) {
     }
     let nodes = nodes(spans);
     assert!(nodes.len() > 1, "only {nodes:?} exported spans:\n{}", format_tree(spans));
+    // 2 is OTLP's status code for an error.
     let failed =
         |exported: &&NodeSpan| exported.span.status.as_ref().is_some_and(|status| status.code == 2);
     assert!(!spans.iter().any(|exported| failed(&exported)), "{}", format_tree(spans));
@@ -182,6 +183,7 @@ async fn creation_and_migration_each_give_one_trace() {
         cluster.novacron(0, &["host", "uncordon", host]).unwrap();
     }
     let target = host(2);
+    // A W3C trace context: version, trace id, parent span id, flags (sampled).
     let traceparent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
     let migrate = ["vm", "migrate", "web", "--to", &target];
     cluster.novacron_traced(Some(traceparent), 0, &migrate).unwrap();
@@ -193,6 +195,7 @@ async fn creation_and_migration_each_give_one_trace() {
         let row = listed.as_array().unwrap().iter().find(|row| row["kind"] == kind);
         row.unwrap()["traceId"].as_str().unwrap().to_owned()
     };
+    // Columns, here and below: a span's name, its parent's name.
     let expected = [
         ("raft.commit", "Vms/CreateVm"),
         ("operation create", "Vms/CreateVm"),

@@ -1,6 +1,9 @@
 //! A guest counts on each of its disks, and prints each number once it is flushed. Processes are killed while disks are
 //! attached, grown, snapshotted, merged, rolled back and detached. No number may be lost, and a rollback must restore
 //! the snapshot's data.
+//!
+//! The VM `db` is a real guest (`g.write=1`), and `data` a volume. A disk's count continues from the number stored on
+//! it, so it jumps back only after a rollback or a lost write.
 
 use std::{
     collections::BTreeMap,
@@ -27,6 +30,8 @@ const COMMANDS: [(&str, usize); 9] = [
     ("snapshot delete db replaced-1", 2),
     ("vm detach db data", 1),
 ];
+/// In `COMMANDS`, `SIZE` grows with each fault, and `replaced-1` is the snapshot that the rollback takes of the data
+/// that it replaces.
 const SNAPSHOT: &str = "snapshot create db second";
 const ROLLBACK: &str = "vm rollback db second";
 
@@ -154,6 +159,7 @@ async fn flushed_writes_survive_every_kill() {
                 .await;
             let now = trial.await_writes(disks).await;
             let mut expected = jumps_back(&before);
+            // The snapshot was taken between the two readings, so a rollback must continue within this range.
             if command == SNAPSHOT {
                 let snapshot_range = |(disk, all): (&String, &Vec<u32>)| {
                     let earliest = before[disk].last().unwrap() + 1;

@@ -1,5 +1,8 @@
 //! Tests of a guard and its watchdog, without a node. The guard kills guests when the host's lease expires, and the
 //! watchdog resets the host if the guard hangs.
+//!
+//! The watchdog is a simulated device. `bodies` is the directory of the host's instances. `renew_lease(host, 1, 10)`
+//! grants lease 1 for 10 s, and returns `watchdog` only if the guests would end even with a hanging guard.
 
 use std::{
     path::Path,
@@ -100,8 +103,9 @@ fn stopped_guard_keeps_its_watchdog_armed_only_if_guests_run() {
     guest.wait().unwrap();
 }
 
-/// This watchdog stops when its guard is killed, and then nothing would end the guests. So the guard must not report
-/// the fencing level `watchdog`.
+/// With magic close, a watchdog stays armed unless its user disarms it before closing the device. This one lacks it, so
+/// it stops when its guard is killed, and then nothing would end the guests. So the guard must not report the fencing
+/// level `watchdog`.
 #[test]
 fn watchdog_without_magic_close_is_not_relied_on() {
     if !can_run("a watchdog") || !has_watchdog() {

@@ -94,17 +94,23 @@ pub fn hypervisor() -> Result<Hypervisor, String> {
     Ok(libvirt(program))
 }
 
-/// Returns a libvirt host without checking that libvirt and its driver are installed.
+/// Returns the settings for `--driver libvirt`. Unlike [`hypervisor`], it succeeds even if libvirt or its driver is not
+/// installed yet.
 #[must_use]
 pub fn libvirt_host() -> Hypervisor {
+    // If the driver is not found, no path is configured, so the node will look for it beside this program.
     libvirt(find_driver().flatten())
 }
 
+/// Builds the settings, without a guard. `program` is the driver's path; `None`: beside this program.
 fn libvirt(program: Option<PathBuf>) -> Hypervisor {
     Hypervisor::Libvirt { program, kvm: Path::new("/dev/kvm").exists(), guard: false }
 }
 
-/// Finds the libvirt driver. `Some(None)`: it is beside this program, so no path needs to be configured.
+/// Finds the libvirt driver's program. Returns:
+/// - `None` if it is not installed;
+/// - `Some(None)` if it is beside this program, where the node looks by default;
+/// - `Some(Some(path))` if it is on `PATH`, so the configuration must name it.
 fn find_driver() -> Option<Option<PathBuf>> {
     let beside = std::env::current_exe().ok()?.with_file_name(DRIVER);
     if beside.is_file() {

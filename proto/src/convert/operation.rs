@@ -37,6 +37,7 @@ pub fn operation(operation: &Operation) -> v1::Operation {
         class: operation.class.as_str().to_owned(),
         parent: operation.parent.map(|parent| parent.to_string()).unwrap_or_default(),
         failures: operation.failures,
+        // In the API, `ready` means that it is queued and lacks only a free worker.
         ready: operation.is_waiting(),
         trace_id: operation.span_context().id.to_string(),
         status: operation.status.as_str().to_owned(),
@@ -142,7 +143,8 @@ pub fn queue(state: &State, class: Class) -> v1::Queue {
     }
 }
 
-/// The provider of the operation's VM, if the operation is blocked because no node drives the VM's zone.
+/// Returns the name of the cloud provider if the operation's VM is in one of its zones and no node drives that zone,
+/// which blocks the operation. A zone is stored as a host, and is unreachable while no node drives it.
 fn unmanaged_provider<'a>(state: &'a State, row: &Operation) -> Option<&'a Name> {
     let host = state.host_of(state.vms.get(&row.vm()?)?)?;
     let zone = host.zone().filter(|_| !host.is_reachable())?;

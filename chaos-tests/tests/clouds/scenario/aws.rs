@@ -1,4 +1,7 @@
 //! Scenarios for AWS: machines that EC2 terminates or stops by itself, restarts, spot prices and profiles.
+//!
+//! `Vm::new` only names a VM. A rule of the proxy's `script` answers, edits or counts the requests that contain all of
+//! its strings, until it is dropped. `cloud.query` calls the mock directly, as a user or EC2 itself would act.
 
 use std::sync::{Arc, OnceLock};
 
@@ -54,6 +57,7 @@ async fn machine_id(vm: &Vm<'_>) -> Option<String> {
 
 /// EC2 accepts the launch, and then ends the machine. Only reasons about capacity may lead to further launches.
 pub async fn terminated_at_launch(run: &Run) {
+    // Columns: EC2's reason, whether the VM fails (otherwise it gets another machine by itself).
     let table = [
         ("Client.InternalError", true),
         ("Client.InvalidSnapshot.NotFound", true),

@@ -1,15 +1,21 @@
 //! Clouds that refuse good credentials: for a moment, or for minutes.
+//!
+//! A provider is closed (status `refused`) while its cloud rejects the credentials, and then gets no new VMs. `Vm::new`
+//! only names a VM. A rule of the proxy's `script` answers, edits or counts the requests that contain all of its
+//! strings, until it is dropped.
 
 use futures_util::future;
 
 use super::{Vm, wait_until};
 use crate::{run::Run, script::Action, vendor::Refusal};
 
+/// The refusals of a login by Azure's identity service, Entra, and by Google's.
 const ENTRA: &str = r#"{"error":"invalid_client","error_description":"AADSTS7000215: Invalid client secret provided."}"#;
 const GOOGLE: &str = r#"{"error":"invalid_grant","error_description":"Invalid JWT Signature."}"#;
 
 /// One read is refused, and so is the login after it. That must not close the provider to new VMs.
 pub async fn refused_once(run: &Run) {
+    // Columns: cloud, a part of the read request that is refused, status and body of the refused login (if it has one).
     let table = [
         ("proxmox", "/cluster/resources", None),
         ("azure", "virtualMachines?", Some((401, ENTRA))),

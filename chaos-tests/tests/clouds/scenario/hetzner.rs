@@ -1,4 +1,7 @@
 //! A scenario for Hetzner: a forced reboot, and a change of the server type that it refuses.
+//!
+//! `Vm::new` only names a VM. A rule of the proxy's `script` answers, edits or counts the requests that contain all of
+//! its strings, until it is dropped.
 
 use super::Vm;
 use crate::{run::Run, script::Action};

@@ -1,5 +1,9 @@
 //! Scenarios for Proxmox VE: options inherited from a template, a node that hangs, its HA manager, and an edit during
 //! an adoption.
+//!
+//! The mock has the nodes `pve1` and `pve2`, each a zone, the template 9000, and a foreign VM `legacy` with id 101.
+//! `Vm::new` only names a VM. A rule of the proxy's `script` answers, edits or counts the requests that contain all of
+//! its strings, until it is dropped.
 
 use std::time::Duration;
 
@@ -31,6 +35,7 @@ async fn inherited_options(vm: &Vm<'_>) {
     vm.await_phase("running").await;
 }
 
+/// A VM on `pve1` can be deleted while `pve2` hangs. Proxmox VE responds with 596 for a node that it cannot reach.
 async fn node_hangs(vm: &Vm<'_>) {
     let timeout_response = Action::Respond(596, String::new());
     let rule = vm.cloud.proxy.script.always(&["GET", "/nodes/pve2/qemu "], timeout_response);
@@ -47,11 +52,13 @@ async fn under_ha(vm: &Vm<'_>) {
     let running = vm.cloud.vendor.refusal_body("VM 100 is running - destroy failed\\n", "");
     let running = script.once(&["DELETE", "/nodes/pve2/"], Action::Respond(200, running));
     vm.delete().await;
+    // Both rules applied: the stop was delayed, and the first deletion was refused.
     assert_eq!((stop.count(), running.count()), (1, 1));
     let operations = vm.run.novacron(&["operation", "list", "-l", "status=stuck"]);
     assert!(!operations.contains(&vm.name), "{operations}");
 }
 
+/// The first write of the VM's configuration conflicts with a user's edit. The adoption must still complete.
 async fn edited_while_adopted(run: &Run) {
     let vm = Vm::new(run, "proxmox", "legacy");
     let edited =

@@ -1,4 +1,7 @@
 //! Requests for a machine that a cloud refuses although the credentials are good.
+//!
+//! Each row of `REFUSALS` gets a VM, and the proxy refuses the first request for its machine. A VM that fails must have
+//! no billed machine, and must run after `vm start`.
 
 use futures_util::future;
 

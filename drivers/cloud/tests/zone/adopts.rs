@@ -1,4 +1,7 @@
 //! Faults during adoption: the machine keeps running, and is either adopted or still foreign.
+//!
+//! A foreign machine is one that the cluster did not rent: here `m-legacy`, in a simulated cloud. Adoption tags it with
+//! a key (cluster, VM, log index of the placement: 2 here). `rent` and `release` call the driver with retries.
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
@@ -21,6 +24,7 @@ fn region_with_foreign() -> (Arc<Simulated>, ZoneDriver) {
 /// Builds the launch spec that the cluster sends once it has accepted the adoption.
 async fn adoption_spec(driver: &ZoneDriver, since: u64) -> LaunchSpec {
     let found = driver.adoptable(FOREIGN_ID).await.unwrap();
+    // Nothing prevents the adoption, and its type `medium-2` has 2 vCPUs.
     assert_eq!((found.obstacles.len(), found.spec.vcpus), (0, 2), "{found:?}");
     let launch = launch_spec(1, since, 1);
     let machine_type = found.spec.rent.unwrap().machine_type.unwrap();
@@ -48,6 +52,7 @@ async fn machine_keeps_running_through_any_fault_during_adoption() {
         let (cloud, first) = region_with_foreign();
         let launch = adoption_spec(&first, 2).await;
         cloud.inject(fault);
+        // Tagged or not, the machine must still run; `is_tagged` asserts that.
         let _ = first.prepare(&launch).await;
         is_tagged(&cloud);
         // The node crashes, and another one resumes.
@@ -55,6 +60,7 @@ async fn machine_keeps_running_through_any_fault_during_adoption() {
         rent(&next, &LaunchSpec { lease_fence: fence(3), ..launch.clone() }).await.unwrap();
         assert!(is_tagged(&cloud), "{fault:?}");
         assert_eq!(next.observe(launch.vm).await.unwrap().observed, ObservedState::Running);
+        // Five minutes of polling must not make the driver delete it.
         for _ in 0..5 {
             next.observe_all().await.unwrap();
             tokio::time::sleep(Duration::from_secs(60)).await;

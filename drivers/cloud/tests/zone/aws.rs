@@ -1,4 +1,8 @@
 //! Tests how the zone driver handles the responses that EC2 documents.
+//!
+//! The real AWS driver calls a scripted server on loopback, which has at most one machine, `i-1`. `launch_spec(1, 2,
+//! 3)` orders a `small-1` machine for VM 1, placed at log index 2, by a node whose lease on the zone dates from index
+//! 3. Each `.driver()` has an empty cache.
 
 use cloud::Kind;
 use domain::{
@@ -63,6 +67,8 @@ async fn failed_launch_is_an_auth_error_only_for_bad_credentials() {
     use ErrorKind::{Auth, Capacity, Permanent, Quota, Transient};
     let invalid = "AWS was not able to validate the provided access credentials";
     let no_role = "AuthFailure.ServiceLinkedRoleCreationNotPermitted";
+    // Columns: EC2's HTTP status, error code and message; then the expected error kind, a part of the driver's message,
+    // and the shortage that the driver reports.
     for (status, code, message, kind, part, shortage) in [
         (403, no_role, "", Permanent, "create-service-linked-role", None),
         (400, "PendingVerification", "in minutes", Transient, "in minutes", None),
@@ -92,11 +98,13 @@ async fn launches_are_delayed_while_aws_verifies_the_account() {
     for order in [web_launch(), web_launch(), launch_spec(2, 3, 1)] {
         assert_eq!(node.prepare(&order).await.unwrap_err().kind, ErrorKind::Transient);
     }
+    // Only the first call reached EC2, although the third was for another VM.
     assert_eq!(ec2.requests("=RunInstances").len(), 1);
 }
 
 #[tokio::test]
 async fn failed_launch_is_permanent_unless_capacity_was_lacking() {
+    // Columns: EC2's reason for terminating the new machine, expected error kind.
     for (reason, kind) in [
         ("Server.InsufficientInstanceCapacity", ErrorKind::Capacity),
         ("Server.SpotInstanceTermination", ErrorKind::Capacity),
@@ -120,6 +128,7 @@ async fn failed_launch_is_permanent_unless_capacity_was_lacking() {
 
 #[tokio::test]
 async fn stop_by_aws_is_not_reported_as_a_guest_shutdown() {
+    // Columns: EC2's reason for the stop, the end reason that the driver reports.
     for (reason, ended) in [
         ("Server.ScheduledStop", EndReason::Crashed),
         ("Client.UserInitiatedShutdown", EndReason::Killed),
@@ -139,6 +148,7 @@ async fn stop_by_aws_is_not_reported_as_a_guest_shutdown() {
 
 #[tokio::test]
 async fn a_preempted_machine_is_recognized_without_its_tags() {
+    // The cluster may have recorded the machine's id or not. The client token still holds the key.
     for id in [None, Some("i-1".to_owned())] {
         let machine = instance("small-1", "terminated", "Server.SpotInstanceTermination", false);
         let (node, order) = (ec2_listing(machine).await.driver(), web_launch());
@@ -180,6 +190,7 @@ async fn a_machine_starts_with_its_old_type_if_the_new_one_is_sold_out() {
     let (node, order) = (with_capacity_for("small-1").await.driver(), launch_spec(1, 2, 3));
     node.start(&resized(&order, "large-4")).await.unwrap();
     let seen = node.observe(order.vm).await.unwrap();
+    // No generation: the guest does not run with the resized spec.
     assert_eq!((seen.observed, seen.generation), (ObservedState::Running, None));
     assert_eq!(node.machine(order.vm).unwrap().machine_type, "small-1");
     assert!(node.status_message(order.vm).unwrap().contains("none left"));
@@ -189,10 +200,12 @@ async fn a_machine_starts_with_its_old_type_if_the_new_one_is_sold_out() {
 async fn a_start_without_capacity_is_not_repeated_at_once() {
     let ec2 = with_capacity_for("none").await;
     let (node, order) = (ec2.driver(), launch_spec(1, 2, 3));
+    // Only the first start reaches EC2. The others fall into the backoff.
     for kind in [ErrorKind::Capacity, ErrorKind::Transient, ErrorKind::Transient] {
         assert_eq!(node.start(&order).await.unwrap_err().kind, kind);
     }
     assert_eq!(ec2.requests("=StartInstances").len(), 1);
+    // Skip the backoff: 60 s plus up to 25% of jitter.
     tokio::time::pause();
     tokio::time::advance(std::time::Duration::from_secs(76)).await;
     tokio::time::resume();
@@ -215,6 +228,7 @@ async fn on_demand_prices_are_read_when_spot_prices_fail() {
     assert!(offer.price_micros_per_hour > 0 && offer.spot_price_micros_per_hour == 0, "{offer:?}");
     let request = ec2.requests("StartTime").remove(0).replace("%3A", ":");
     let time = request.split('&').find_map(|pair| pair.strip_prefix("StartTime=")).unwrap();
+    // The time is sent without fractions of a second.
     assert_eq!(time.len(), "2026-12-22T14:16:30Z".len(), "{time}");
 }
 

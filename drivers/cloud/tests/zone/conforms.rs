@@ -1,4 +1,8 @@
 //! Tests that the zone driver passes the conformance suite for hosts, and rents no unwanted machines.
+//!
+//! The cloud is simulated. `launch_spec(1, 2, 3)` orders a `small-1` machine for VM 1, placed at log index 2, by a node
+//! whose lease on the zone dates from index 3. Each `driver(&cloud)` has an empty cache, like a node that has just
+//! taken the zone over. `rent` and `release` retry as a node does.
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
@@ -17,12 +21,14 @@ use super::node::{ZONE, driver, foreign_machine, launch_spec, region, release, r
 
 #[tokio::test(start_paused = true)]
 async fn zone_passes_the_conformance_suite() {
+    // An idempotent cloud creates one machine per key, however often it is requested.
     for is_idempotent in [true, false] {
         let cloud = region();
         cloud.set_idempotent(is_idempotent);
         cloud.add_machine(foreign_machine("m-legacy"));
         let params = Params {
             zone: ZONE,
+            // Machine type and image.
             bootable: ("small-1", "none"),
             unbootable: ("none", "none"),
             foreign_name: Some("legacy"),
@@ -54,6 +60,7 @@ async fn a_machine_gets_its_new_type_when_it_is_started() {
         ..Rental::clone(order.rental.as_ref().unwrap())
     };
     let larger = LaunchSpec { rental: Some(Arc::new(rental)), generation: 8, ..order };
+    // Columns: whether the guest is stopped first, so that `start` really starts it; the machine's type afterwards.
     for (starts, expected) in [(false, "small-1"), (true, "large-4")] {
         if starts {
             driver.kill(larger.vm, larger.fence).await.unwrap();
@@ -101,6 +108,7 @@ async fn guest_of_an_orphaned_machine_can_be_shut_down() {
     let (cloud, old) = (region(), launch_spec(1, 2, 1));
     rent(&driver(&cloud), &old).await.unwrap();
     let restored = driver(&cloud);
+    // The restore has begun epoch 2, so this fence is newer than the machine's.
     restored.shutdown(old.vm, Fence::new(2, 9)).await.unwrap();
     tokio::time::sleep(Duration::from_secs(60)).await;
     let orphans = restored.orphans(&BTreeSet::new()).await.unwrap();

@@ -1,4 +1,9 @@
 //! Under any cloud fault, each wanted VM has exactly one machine, and other VMs have none.
+//!
+//! The cloud is simulated. `launch_spec(1, 2, 3)` orders a `small-1` machine for VM 1, placed at log index 2, by a node
+//! whose lease on the zone dates from index 3. A machine's tags hold its key: cluster, VM and the log index of the
+//! placement. Each `driver(&cloud)` has an empty cache, like a node that has just taken the zone over. A leftover is a
+//! NIC or disk without a machine; it is listed as a machine without a type.
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
@@ -22,6 +27,7 @@ struct Scenario {
 async fn exactly_one_machine_is_rented_despite_faults_and_takeovers() {
     use Fault::{FailPage, LoseResponse, Refuse, TruncateListing};
     let scenario = |name, faults, late, taken_over| Scenario { name, faults, late, taken_over };
+    // Columns: name, faults in order, listing delay in seconds, whether another node takes over.
     let scenarios = [
         scenario("nothing goes wrong", &[], 0, false),
         scenario("an answer is lost", &[LoseResponse], 0, false),
@@ -108,6 +114,7 @@ async fn leftover_is_not_mistaken_for_the_next_machine() {
         node.delete_orphan(&orphan.id).await.unwrap();
     }
     let keys: Vec<_> = cloud.billed_machines().iter().map(|it| it.key.unwrap().since).collect();
+    // Only the second placement's machine is left.
     assert_eq!(keys, [fence(3)]);
     release(&node, second.vm, second.fence).await.unwrap();
     tokio::time::sleep(Duration::from_secs(90)).await;
@@ -209,6 +216,7 @@ async fn expired_credentials_change_nothing_and_valid_ones_resume_work() {
 async fn foreign_machines_are_counted_and_never_touched() {
     let cloud = region();
     let order = launch_spec(1, 2, 1);
+    // The same VM and placement, but another cluster: this one is `id(1)`.
     let key = Key { cluster: id(9), vm: order.vm, since: fence(2) };
     for (name, key) in [("without a key", None), ("another cluster's", Some(key))] {
         cloud.add_machine(Machine {
@@ -281,6 +289,7 @@ async fn machine_deleted_by_a_user_is_not_rented_again_under_its_key() {
         assert_eq!(cloud.billed_machines(), []);
     }
     let node = driver(&cloud);
+    // A new placement, at index 5, has a new key and so gets a machine.
     rent(&node, &launch_spec(1, 5, 4)).await.unwrap();
     assert_eq!(cloud.billed_machines().len(), 1);
 }
@@ -330,6 +339,7 @@ async fn a_machine_that_breaks_after_it_ran_is_kept() {
 /// Only the older machine has the guest's data, however the ids sort.
 #[tokio::test(start_paused = true)]
 async fn older_of_two_machines_with_one_key_is_kept() {
+    // Columns: the younger machine's id, whether a driver with an empty cache finds the two.
     for (id, is_new_driver) in [("m-99", true), ("m-0", true), ("m-99", false), ("m-0", false)] {
         let cloud = region();
         cloud.set_idempotent(false);
@@ -387,6 +397,7 @@ async fn nothing_is_changed_when_the_lease_is_about_to_expire() {
     let cloud = region();
     let shared = Arc::new(RentedRegion::new(cloud.clone()));
     let order = launch_spec(1, 2, 1);
+    // Columns: seconds left of the lease, machines rented. A change needs at least 5 s.
     for (left, expected) in [(4, 0), (5, 1)] {
         let node = driver_with_lease(ZONE, &shared, left);
         assert_eq!(node.prepare(&order).await.is_ok(), expected == 1, "{left} s are left");

@@ -1,5 +1,8 @@
 //! Short seeded histories with node takeovers, created and deleted VMs, and cloud faults. Once the faults stop, the
 //! billed machines must be exactly the wanted ones.
+//!
+//! `revision` stands for the Raft log's index. A VM is numbered after the index that first placed it, and `lease` is
+//! the index at which the current node took the zone over.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -62,6 +65,7 @@ impl History {
     }
 
     async fn step(&mut self) {
+        // 0, 1: inject a fault. 2, 3: create a VM. 4: delete one. 5: another node takes over. 6: poll the zone.
         match self.random.below(10) {
             0 | 1 => {
                 let fault = self.fault();

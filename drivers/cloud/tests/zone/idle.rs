@@ -1,4 +1,7 @@
 //! An idle region costs one listing a minute, however often its zone drivers are called.
+//!
+//! A listing is a request for all machines of the region. Three zones of a simulated cloud, with five VMs each, share
+//! one `RentedRegion`, which caches it. Their leases always have 20 s left.
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 

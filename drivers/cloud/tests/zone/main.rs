@@ -1,5 +1,8 @@
 //! Tests of the zone driver against a simulated cloud with faults, on tokio's paused clock. `aws` and `openstack` use
 //! the real drivers, against scripted responses.
+//!
+//! The zone driver presents one availability zone of a cloud as a host: `prepare` rents a VM's machine, `observe`
+//! reports its state, and `release` deletes it. The shared fixture is in `node`.
 #![allow(clippy::unwrap_used, reason = "a panic fails the test")]
 
 mod adopts;

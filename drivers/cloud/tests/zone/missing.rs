@@ -1,4 +1,8 @@
 //! A machine that listings omit counts as missing only if a request by its id does not find it either.
+//!
+//! The simulated cloud has one VM's machine, which `hide_machines` omits from listings. Each `driver(&cloud)` has an
+//! empty cache, like a node that has just taken the zone over. `expect_machines` gives it the machine ids that the
+//! cluster has recorded.
 
 use std::time::Duration;
 
@@ -19,6 +23,7 @@ async fn final_observation(node: &ZoneDriver, vm: VmId) -> ObservedState {
 
 #[tokio::test(start_paused = true)]
 async fn new_driver_fetches_an_unlisted_machine_by_its_recorded_id() {
+    // Columns: the case, what the new driver observes in the end.
     for (case, expected) in [
         ("it runs", ObservedState::Running),
         ("it has ended", ObservedState::Absent),
@@ -49,6 +54,7 @@ async fn machine_that_reappears_in_listings_is_observed_again() {
     let (cloud, order) = (region(), launch_spec(1, 2, 1));
     rent(&driver(&cloud), &order).await.unwrap();
     let node = driver(&cloud);
+    // Columns: whether listings omit the machine, what the driver observes. It has no recorded id to ask for.
     for (hides, expected) in [(true, ObservedState::Absent), (false, ObservedState::Running)] {
         cloud.hide_machines(hides);
         assert_eq!(final_observation(&node, order.vm).await, expected);

@@ -60,6 +60,7 @@ impl MockApi {
     }
 }
 
+/// Returns the key with which the driver tags this order's machine. The test cluster is `id(1)`.
 pub fn key(order: &LaunchSpec) -> Key {
     Key { cluster: id(1), vm: order.vm, since: order.fence }
 }

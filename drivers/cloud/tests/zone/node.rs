@@ -1,4 +1,7 @@
 //! Test helpers that call a zone driver and retry failures, as a node does.
+//!
+//! The cluster and the provider both have `id(1)`. A fence is a position in the Raft log (epoch, index), by which a
+//! driver tells newer calls from older ones.
 
 use std::{sync::Arc, time::Duration};
 
@@ -27,6 +30,7 @@ pub fn driver(cloud: &Arc<Simulated>) -> ZoneDriver {
     driver_with_lease(ZONE, &Arc::new(RentedRegion::new(cloud.clone())), 20)
 }
 
+/// Creates a driver whose lease on the zone always has `left` seconds left.
 pub fn driver_with_lease(zone: &str, region: &Arc<RentedRegion>, left: u64) -> ZoneDriver {
     let left = Arc::new(move || Duration::from_secs(left));
     ZoneDriver::new(region.clone(), zone.to_owned(), id(1), left)

@@ -1,4 +1,8 @@
 //! Tests how the zone driver handles the responses that nova documents.
+//!
+//! Nova is OpenStack's compute API. It calls a machine a server and a machine type a flavor; a cell is a group of hosts
+//! with its own database. The real driver calls a scripted server on loopback. `launch_spec(1, 2, 3)` orders a
+//! `small-1` machine for VM 1, placed at log index 2, by a node whose lease on the zone dates from index 3.
 
 use std::collections::BTreeMap;
 
@@ -48,13 +52,15 @@ fn server(status: &str, fault: &str) -> Value {
 
 #[tokio::test]
 async fn a_listing_fails_while_a_cell_is_down() {
-    // How many pages there are, and after how many listing requests the cell is down.
+    // Columns: pages, the number of listing requests after which the cell is down (9: never), whether the listing
+    // succeeds.
     for (pages, down_after, is_complete) in
         [(1, 0, false), (2, 1, false), (1, 9, true), (2, 9, true)]
     {
         let nova = nova(move |request, before| {
             let is_down = before.iter().filter(|it| it.contains("/servers")).count() >= down_after;
             let active = |id: &str| json!([{ "id": id, "status": "ACTIVE" }]);
+            // With a query, nova silently omits the servers of a cell that is down. Without one it shows `UNKNOWN`.
             match (request.contains('?'), is_down) {
                 (true, true) => json!({ "servers": [] }),
                 (true, false) => json!({ "servers": active("1") }),
@@ -73,6 +79,7 @@ async fn a_listing_fails_while_a_cell_is_down() {
 
 #[tokio::test]
 async fn failed_build_is_permanent_unless_capacity_or_quota_was_lacking() {
+    // Columns: nova's message for the failed build, expected error kind.
     for (fault, kind) in [
         ("No valid host was found. There are not enough hosts available.", ErrorKind::Capacity),
         ("Build of instance 1 aborted: VolumeSizeExceedsAvailableQuota", ErrorKind::Quota),

@@ -1,4 +1,7 @@
 //! One listing serves all zones of a region.
+//!
+//! A listing is a request for all machines of the simulated region. The zones' drivers share a `RentedRegion`, which
+//! caches it for 60 s, or for 10 s after a change. Their leases always have 20 s left.
 
 use std::{sync::Arc, time::Duration};
 
@@ -12,6 +15,7 @@ async fn an_idle_region_is_listed_once_a_minute_and_a_busy_one_every_ten_seconds
     let cloud = region();
     let shared = Arc::new(RentedRegion::new(cloud.clone()));
     let zones = ["x-1a", "x-1b", "x-1c"].map(|zone| driver_with_lease(zone, &shared, 20));
+    // Polls all zones every 10 s for this long, and returns how many listings reached the cloud.
     let count_listings = async |seconds: u64| {
         let before = cloud.listing_count();
         for _ in 0..seconds / 10 {

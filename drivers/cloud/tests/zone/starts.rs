@@ -1,4 +1,7 @@
 //! Tests that a guest still starts if its resize fails.
+//!
+//! A new machine type is applied at the next start. The VM begins on a `small-1`, and the simulated cloud refuses the
+//! change to `large-4` with each kind of error.
 
 use domain::instance::ObservedState;
 use drivers::{Driver, ErrorKind, Market};
@@ -13,11 +16,13 @@ async fn the_guest_starts_on_its_old_type_however_the_resize_fails() {
         let node = driver(&cloud);
         rent(&node, &order).await.unwrap();
         cloud.refuse_resize("large-4", kind);
+        // Columns: the requested type, whether the cloud accepts it.
         for (machine_type, is_resized) in [("large-4", false), ("medium-2", true)] {
             let order = resized(&order, machine_type);
             node.kill(order.vm, order.fence).await.unwrap();
             retry(|| node.start(&order)).await.unwrap();
             let seen = node.observe(order.vm).await.unwrap();
+            // The driver reports the spec's generation (its version) only if the machine matches it.
             let generation = is_resized.then_some(order.generation);
             assert_eq!(
                 (seen.observed, seen.generation),

@@ -1,4 +1,7 @@
 //! A foreign guest is adopted and keeps running.
+//!
+//! The guest `old` is defined with `virsh`, so the driver did not create it. Its UUID becomes the VM's id. The test
+//! calls the driver as a node would; an unchanged QEMU pid proves that the guest was not restarted.
 
 use std::{path::Path, process::Command, sync::Arc};
 
@@ -85,6 +88,7 @@ async fn running_guest_is_adopted_without_a_restart() {
     driver.kill(vm, launch.fence).await.unwrap();
     driver.start(&launch).await.unwrap();
     libvirt.await_boots(vm, 1).await;
+    // The domain is now named after the VM's id, and no longer `old`.
     assert!(host.virsh(&["list", "--name"]).unwrap().trim().ends_with("223344556677"));
     assert!(old.exists());
     driver.release(vm, launch.fence).await.unwrap();

@@ -1,5 +1,8 @@
 //! A real guest's disk moves to a pool and back while the guest writes numbers. No flushed number is lost, whichever
 //! process is killed.
+//!
+//! A pool is storage that hosts share. QEMU mirrors the disk into a new copy, and the pivot then switches the guest to
+//! it. Copies are numbered from 0, and each move goes to the next number.
 
 use std::{sync::Arc, time::Duration};
 
@@ -142,6 +145,7 @@ async fn no_number_is_missing_when_a_disk_moves() {
     writer.copy_until(false, |progress| progress.is_some_and(|it| it.remaining_bytes == 0)).await;
     writer.crash_and_verify().await;
     // QEMU or the driver dies at some point of the pivot. Their successors must complete it.
+    // The delay between the request to pivot and the kill.
     for after_ms in [0, 15, 30, 60, 90, 120, 180] {
         for kills_driver in [true, false] {
             writer.copy_fully().await;

@@ -1,5 +1,9 @@
 //! libvirtd dies in the middle of a snapshot or a merge, and QEMU is left with other qcow2 layers than libvirt lists.
 //! The guest loses no flushed write.
+//!
+//! A disk is a chain of files (layers), of which the guest writes the top one. A snapshot starts a new layer:
+//! `layer(5)` for log entry 5. Deleting it merges that layer. `WritingGuest` writes consecutive numbers;
+//! `crash_and_verify` kills its QEMU and checks that none is lost.
 
 use std::{
     path::{Path, PathBuf},
@@ -120,6 +124,7 @@ async fn snapshots_that_libvirt_forgot_are_repeated() {
     writer.lose_snapshot(&[5, 6, 7, 8]).await;
     writer.await_writes().await;
     writer.keep_snapshots(&[]).await;
+    // One file for each of the two disks.
     writer.libvirt.await_layers(vm, 2).await;
     writer.await_writes().await;
     writer.crash_and_verify().await;
@@ -175,12 +180,14 @@ async fn merges_that_libvirt_forgot_lose_no_write() {
     let mut writer = WritingGuest::with_disks(1).await;
     writer.keep_snapshots(&[5]).await;
     writer.await_writes().await;
+    // Merge the top layer directly in QEMU, so that libvirt does not know.
     let top = writer.qmp("query-block", &json!({}))[0]["inserted"]["node-name"].take();
     writer.qmp("block-commit", &json!({ "job-id": "merge", "device": top }));
     writer.await_job(json!("ready")).await;
     writer.virsh("suspend", &[]);
     writer.qmp("job-complete", &json!({ "id": "merge" }));
     writer.await_job(Value::Null).await;
+    // `Still` records that the guest is paused for a merge's pivot, until this layer is removed.
     writer.set_held_record(json!({ "Still": writer.file(5) }));
     writer.await_writes().await;
     writer.crash_and_verify().await;
