@@ -7,7 +7,7 @@ use std::{collections::BTreeSet, fs, path::Path};
 const FIELDS: &[(&str, &str, &str)] = &[
     (
         "actors",
-        "action actor change count dest_provider error failure file files for_s from guests host image instance \
+        "action actor change count dest_provider error file files for_s from guests host image instance \
          killed left_s machine of operation part pause_ms program provider receiver region source_provider to vm why",
         "",
     ),

@@ -201,7 +201,7 @@ async fn peer_errors_have_the_right_kind_and_a_remedy() {
     for (bearer, region, expected_text) in [
         (&*viewer, PROJECT, "--role operator"),
         ("nct.unknown", PROJECT, "novacron credential create"),
-        (&*operator, "default", "opens no project default"),
+        (&*operator, "default", "has no access to project default"),
     ] {
         let refused = open_as_cloud(&lab, bearer, region).account().await.unwrap_err();
         assert_eq!(refused.kind, ErrorKind::Auth, "{refused}");

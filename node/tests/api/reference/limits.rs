@@ -9,8 +9,8 @@ use super::{check, path};
 /// Internal timing and batching constants, which the page omits.
 const INTERNAL: [&str; 16] = [
     "ALERT_EVALUATION_INTERVAL_MS",
-    "ALERT_UNNOTIFIED_KEPT_MS",
-    "CANARY_MS_MAX",
+    "ALERT_UNNOTIFIED_RETENTION_MS",
+    "CANARY_TIMEOUT_MS",
     "CLOCK_SKEW_STEP_MS",
     "CONDITION_TTL_MS",
     "EVACUATION_RETRY_MS",
