@@ -16,14 +16,14 @@ export interface components {
         };
         AcknowledgeAlertRequest: {
             mutation?: components["schemas"]["Mutation"];
-            /** @description The name of what the alert is about. */
+            /** @description The name of the object that the alert is about. */
             name?: string;
             /** @description The project, if it is about a VM; `default` if empty. */
             project?: string;
             rule?: string;
         };
         AcquireLockRequest: {
-            /** @description Its name. A lock needs no creation. */
+            /** @description The lock's name. A lock need not be created first. */
             lock?: string;
             mutation?: components["schemas"]["Mutation"];
             /** @description The caller's name for itself, 1 to 255 bytes. */
@@ -52,7 +52,7 @@ export interface components {
         ActOnVmsRequest: {
             /** @description start, stop, kill, reboot, reset, pause, resume, migrate or delete. kill and reset do not ask the guest first; migrate is to any host that can take the VM. */
             action?: string;
-            /** @description Instead of names: the VMs that pass it, as in Page. Refused if they are more than 1,024. */
+            /** @description Instead of names: the VMs that match this filter, as in Page. Refused if there are more than 1,024. */
             filter?: string;
             mutation?: components["schemas"]["Mutation"];
             /** @description `-` for VMs of all projects. */
@@ -63,7 +63,7 @@ export interface components {
             vms?: string[];
         };
         AddMemberRequest: {
-            /** @description A group, as the issuer's groups claim has it. */
+            /** @description A group, as it appears in the issuer's groups claim. */
             group?: string;
             issuer?: string;
             mutation?: components["schemas"]["Mutation"];
@@ -71,14 +71,14 @@ export interface components {
             project?: string;
             /** @description viewer, operator or admin. */
             role?: string;
-            /** @description The subject (`sub`) of a person's tokens. Set either this or the group. */
+            /** @description The subject (`sub`) of a user's tokens. Set either this or the group. */
             user?: string;
         };
         AdjustPricesRequest: {
             mutation?: components["schemas"]["Mutation"];
             /**
              * Format: int32
-             * @description What to add to the list prices, percent; a discount is negative, and 0 restores the list prices.
+             * @description The adjustment of the list prices, percent; a discount is negative, and 0 restores the list prices.
              */
             percent?: number;
             /** @description Name or id. */
@@ -101,9 +101,9 @@ export interface components {
         AdoptableVm: {
             /** @description The files of its disks, in the order of the spec. */
             disks?: string[];
-            /** @description What it has and the VM would not have from its next start on. */
+            /** @description The features that it would lose at its next start after adoption. */
             lost?: string[];
-            /** @description MAC addresses of its network cards, in order. */
+            /** @description MAC addresses of its NICs, in order. */
             macs?: string[];
             name?: string;
             /** @description Why it cannot be adopted as it is, each with the remedy. */
@@ -117,7 +117,7 @@ export interface components {
         };
         /** @description An alert that a rule has raised. */
         Alert: {
-            /** @description Who acknowledged it; empty if nobody has. */
+            /** @description The name of the credential that acknowledged it; empty if it is not acknowledged. */
             acknowledgedBy?: string;
             /** @description RFC 3339: when the condition began. */
             beganAt?: string;
@@ -125,7 +125,7 @@ export interface components {
             etag?: string;
             /** @description RFC 3339: when the alert fired; empty if it has not. */
             firedAt?: string;
-            /** @description Its id, as events have it. It differs where two objects have the same name. */
+            /** @description Its id, as in events. It distinguishes alerts about two objects with the same name. */
             id?: string;
             /** @description The name of that object. */
             name?: string;
@@ -187,9 +187,9 @@ export interface components {
              * @enum {string}
              */
             severity?: "info" | "warning" | "critical";
-            /** @description What it watches, such as vm-down. docs/alerts.md lists all signals. */
+            /** @description The signal that it watches, such as vm-down. docs/alerts.md lists all signals. */
             signal?: string;
-            /** @description A sentence for whoever is notified. */
+            /** @description A sentence to include in notifications. */
             summary?: string;
             /**
              * @description above, below, absent or rises.
@@ -241,9 +241,9 @@ export interface components {
         };
         BeginSignInRequest: {
             issuer?: string;
-            /** @description Where the page is that asks, such as `https://n1:7400`. The issuer sends the browser back to `/signed-in` there. */
+            /** @description The origin of the calling page, such as `https://n1:7400`. The issuer sends the browser back to `/signed-in` there. */
             origin?: string;
-            /** @description The only project to get a role in; empty for the whole cluster or, for whoever has no role in it, their project. */
+            /** @description The only project to get a role in. Empty for the whole cluster or, for a user without a cluster role, their project. */
             project?: string;
         };
         BeginSignInResponse: {
@@ -257,7 +257,7 @@ export interface components {
         /** @description A changed object, as it was after the change. */
         Change: {
             alert?: components["schemas"]["Alert"];
-            /** @description Who asked for it: the name of a credential, or `node NAME` for what a node did by itself. */
+            /** @description The requester: the name of a credential, or `node NAME` for what a node did by itself. */
             by?: string;
             /** @description Whether it was removed; then the object itself is not given. */
             deleted?: boolean;
@@ -271,26 +271,26 @@ export interface components {
              */
             kind: "project" | "node" | "token" | "credential" | "session" | "issuer" | "member" | "setting" | "migration policy" | "alert rule" | "alert" | "silence" | "image" | "data key" | "provider" | "region" | "currency" | "host" | "vm" | "volume" | "snapshot" | "operation" | "lock";
             lock?: components["schemas"]["Lock"];
-            /** @description Its name. A deleted object keeps it for as long as older events tell it; an operation has the name of its VM or host. */
+            /** @description The object's name. For a deleted object it is known only while older events with the name are kept. An operation has the name of its VM or host. */
             name?: string;
             /** @description Its id or, where the name is the identity, its name. */
             object: string;
             operation?: components["schemas"]["Operation"];
-            /** @description The project it belongs to; empty for what belongs to the cluster. */
+            /** @description The project it belongs to; empty for objects of the cluster. */
             project?: string;
-            /** @description What happened: `created`, `changed`, `deleted`, `set`, `revoked`, `used`, `joined`, `credentials replaced`; of an operation its status, of an alert its state. */
+            /** @description The type of change: `created`, `changed`, `deleted`, `set`, `revoked`, `used`, `joined`, `credentials replaced`. For an operation, its status; for an alert, its state. */
             verb: string;
-            /** @description Not given either when the VM has been removed since; who watches one project is not sent such a change. */
+            /** @description Also absent if the VM has been removed since. A watch of one project does not get such a change. */
             vm?: components["schemas"]["Vm"];
         };
         Cluster: {
-            /** @description The node that answered. */
+            /** @description The node that responded. */
             answeredBy: string;
             /** @description Hash of the history up to this revision, the same on all nodes. */
             chain?: string;
-            /** @description Whether the leader has added what only it knows: losable, and silent_ms and behind of each node. It is asked unless the request accepts an older answer. */
+            /** @description Whether the fields that only the leader knows are set: losable, and silent_ms and behind of each node. The leader is asked unless the request accepts an older response. */
             fromLeader?: boolean;
-            /** @description Hosts of the answering node whose guard ends guests when the lease is not renewed. */
+            /** @description Hosts of the responding node whose guard ends guests when the lease is not renewed. */
             guardedHosts?: components["schemas"]["GuardedHost"][];
             /**
              * Format: uint32
@@ -318,7 +318,7 @@ export interface components {
             protocolVersion?: number;
             /**
              * Format: uint64
-             * @description The revision of this answer.
+             * @description The revision of this response.
              */
             revision: string;
             /** Format: uint64 */
@@ -374,7 +374,7 @@ export interface components {
              */
             totalBytes?: string;
         };
-        /** @description What a machine type costs, whatever the provider's list says. */
+        /** @description A price for a machine type that overrides the provider's list price. */
         CorrectedPrice: {
             /** @description The provider's name for it: `m7i.large`. */
             machine?: string;
@@ -407,7 +407,7 @@ export interface components {
             outcome?: components["schemas"]["Outcome"];
         };
         CreateDataKeyRequest: {
-            /** @description If secrets are locked and the recovery key is lost: give them up. They have to be entered again. */
+            /** @description If secrets are locked and the recovery key is lost: discard them. They have to be entered again. */
             discardSecrets?: boolean;
             mutation?: components["schemas"]["Mutation"];
             /**
@@ -422,17 +422,17 @@ export interface components {
             recoveryKey?: string;
         };
         CreateEmergencyCredentialRequest: {
-            /** @description What `novacron node emergency-access` makes on a node. It has the reason. */
+            /** @description The proof that `novacron node emergency-access` creates on a node. It includes the reason. */
             proof?: string;
         };
         CreateImageRequest: {
             /** @description Files that a node already has, from UploadImageFile. None for an image that only simulated hosts use. */
             files?: components["schemas"]["ImageFile"][];
-            /** @description The node that has the files: the answer of UploadImageFile names it. */
+            /** @description The node that has the files: the response of UploadImageFile names it. */
             holder?: string;
             mutation?: components["schemas"]["Mutation"];
             name?: string;
-            /** @description Where it came from, as a note for people. */
+            /** @description Where it came from, as a note for users. */
             origin?: string;
             /** @description The only project that may use it. Empty for all projects or, with the credential of a project, for that one. */
             project?: string;
@@ -487,7 +487,7 @@ export interface components {
             secret?: string;
         };
         CreateSnapshotRequest: {
-            /** @description Fail if the guest's agent cannot freeze the file systems. Without it, the snapshot is then taken all the same. */
+            /** @description Fail if the guest's agent cannot freeze the file systems. Without it, the snapshot is taken anyway. */
             mustFreeze?: boolean;
             mutation?: components["schemas"]["Mutation"];
             /** @description The new snapshot's name. */
@@ -519,14 +519,14 @@ export interface components {
             token?: string;
         };
         CreateVmRequest: {
-            /** @description A snapshot that its disks begin as, instead of the image. Without a spec, the VM gets the snapshot's. It runs on the host of the snapshot's VM or, if the disks are in a pool, on any host with that pool. Volumes are not copied. */
+            /** @description A snapshot to create its disks from, instead of the image. Without a spec, the VM gets the snapshot's. It runs on the host of the snapshot's VM or, if the disks are in a pool, on any host with that pool. Volumes are not copied. */
             from?: components["schemas"]["SnapshotOfVm"];
             mutation?: components["schemas"]["Mutation"];
             /** @description The new VM's name. */
             name?: string;
             /** @description Empty for `default` or, with the credential of a project, for that one. */
             project?: string;
-            /** @description Its configuration. */
+            /** @description The new VM's configuration. */
             spec?: components["schemas"]["VmSpec"];
             /** @description Create it without starting it. */
             stopped?: boolean;
@@ -553,7 +553,7 @@ export interface components {
             /** @description RFC 3339; empty for never. */
             expiresAt?: string;
             id: string;
-            /** @description For a credential that signing in created: the issuer. */
+            /** @description The issuer, if the credential was created by a sign-in. */
             issuer?: string;
             name: string;
             /** @description The only project in which it holds the role; empty for the whole cluster. */
@@ -564,7 +564,7 @@ export interface components {
              * @enum {string}
              */
             role: "viewer" | "operator" | "admin";
-            /** @description For the same: the person's subject (`sub`) at the issuer. */
+            /** @description The user's subject (`sub`) at that issuer. */
             subject?: string;
         };
         /** @description The currency of all prices and limits in the cluster. */
@@ -573,7 +573,7 @@ export interface components {
             code?: string;
             /**
              * Format: uint64
-             * @description What a US dollar costs, millionths of the currency. Providers' list prices are in US dollars.
+             * @description The price of one US dollar, millionths of the currency. Providers' list prices are in US dollars.
              */
             dollarMicros?: string;
             /** @description When that was set, RFC 3339; empty if it never was. */
@@ -612,7 +612,7 @@ export interface components {
              */
             sizeMib?: number;
         };
-        /** @description What a drain would do with one VM. */
+        /** @description A drain's plan for one VM. */
         DrainRow: {
             /** @description leaving, leaves, waits or stays. leaving: its migration is in progress. waits: another operation on it comes first. */
             fate?: string;
@@ -623,11 +623,11 @@ export interface components {
             reason?: string;
             vm?: string;
         };
-        /** @description What one entry of the log changed. */
+        /** @description The changes that one log entry made. */
         Event: {
             /** @description RFC 3339. */
             at: string;
-            /** @description Who caused it: `node:3`, `credential:ID`. */
+            /** @description The principal that caused it: `node:3`, `credential:ID`. */
             author?: string;
             changes?: components["schemas"]["Change"][];
             /** Format: uint64 */
@@ -636,19 +636,19 @@ export interface components {
         ExplainVmResponse: {
             /** @description The best candidate first. */
             hosts?: components["schemas"]["HostVerdict"][];
-            /** @description Why the VM is not in its wanted state; empty if it is. */
+            /** @description Why the VM is not in its desired state; empty if it is. */
             message?: string;
         };
         /** @description A field of a VM's spec that would change. */
         FieldChange: {
-            /** @description Its name in VmSpec. */
+            /** @description The field's name in VmSpec. */
             field?: string;
             /** @description The new value, likewise. */
             new?: string;
             /** @description The old value as JSON, shortened if long; empty if it had none. */
             old?: string;
         };
-        /** @description What is wrong with a field of a request. */
+        /** @description An invalid field of a request. */
         FieldViolation: {
             description: string;
             /** @description Its path, such as spec.disks[0].size_mib. */
@@ -666,7 +666,7 @@ export interface components {
             status?: string;
         };
         FinishSignInRequest: {
-            /** @description As the issuer has added it to the address `/signed-in`. */
+            /** @description This and `state` are the parameters that the issuer added to the address `/signed-in`. */
             code?: string;
             state?: string;
         };
@@ -679,14 +679,14 @@ export interface components {
             name?: string;
             /**
              * Format: uint64
-             * @description What that costs, millionths of the cluster's currency per hour; 0 if it is not known.
+             * @description The price of that type, millionths of the cluster's currency per hour; 0 if it is not known.
              */
             priceMicrosPerHour?: string;
             running?: boolean;
             /** @description Its id in the hypervisor. */
             uuid?: string;
         };
-        /** @description How fresh the answer must be. Without any of these a read is linearizable: it sees every change that was accepted before it. */
+        /** @description How fresh the response must be. Without any of these a read is linearizable: it sees every change that was accepted before it. */
         Freshness: {
             /**
              * Format: uint32
@@ -695,10 +695,10 @@ export interface components {
             maxAgeMs?: number;
             /**
              * Format: uint64
-             * @description At least this revision. Any node can answer, even without a leader.
+             * @description At least this revision. Any node can respond, even without a leader.
              */
             minRevision?: string;
-            /** @description Whatever the answering node has, however old; works without a quorum. */
+            /** @description Use the node's local state, however old; works without a quorum. */
             stale?: boolean;
         };
         /** @description A host with a guard. */
@@ -729,13 +729,13 @@ export interface components {
              * @description Its node was stopped cleanly, and for this many milliseconds the host does not count as lost; 0 if it is not away.
              */
             awayMs?: string;
-            /** @description What its driver can do, of migrate, pause, console, disks, screen, uefi, tpm or adopt: migrate VMs to other hosts with the same driver, pause VMs, attach to their serial consoles, attach volumes and take snapshots, show their screens, start them by UEFI, give them a TPM, adopt VMs that were there before the cluster. */
+            /** @description The capabilities of its driver, among: migrate, pause, console, disks, screen, uefi, tpm or adopt. In that order: migrate VMs to hosts with the same driver, pause VMs, attach to serial consoles, attach volumes and take snapshots, show screens, boot with UEFI, provide a TPM, adopt foreign VMs. */
             capabilities?: string[];
-            /** @description Its CPU. VMs whose spec.cpu is host can migrate between hosts with the same value. */
+            /** @description Identifies the host's CPU. VMs whose spec.cpu is host can migrate between hosts with the same value. */
             cpu?: string;
             /**
              * Format: uint64
-             * @description CPU that VMs can use, in thousandths of a core: with overcommit, without what is reserved for the machine. This and the next two are 0 for a zone of a provider, which has no size: the limits of the provider count there.
+             * @description CPU that VMs can use, in thousandths of a core: with overcommit, without what is reserved for the machine. This and the next two are 0 for a zone of a provider, which has no size: the provider's limits apply there.
              */
             cpuMillicores?: string;
             /** @description CPU levels and models that its guests can use. */
@@ -833,7 +833,7 @@ export interface components {
             /** @description The machine that is, or would be, rented there, if the host is a zone of a provider. */
             rental?: components["schemas"]["Rental"];
         };
-        /** @description What VMs boot from. */
+        /** @description An image that VMs boot from. */
         Image: {
             /**
              * Format: uint32
@@ -869,19 +869,19 @@ export interface components {
             /** Format: uint64 */
             sizeBytes?: string;
         };
-        /** @description An identity provider with which people sign in, by OpenID Connect. */
+        /** @description An OpenID Connect identity provider with which users sign in. */
         Issuer: {
             clientId: string;
             /** Format: uint64 */
             etag: string;
-            /** @description The claim with the groups of a person. */
+            /** @description The claim with the groups of a user. */
             groupsClaim?: string;
             /** @description Whether it has a client secret. The secret itself is never returned. */
             hasClientSecret?: boolean;
             name: string;
             /** @description The scopes that it is asked for besides `openid`, separated by spaces. */
             scopes?: string;
-            /** @description Its issuer identifier, as its tokens have it. */
+            /** @description Its issuer identifier, as it appears in its tokens. */
             url: string;
         };
         /** @description Sent by a machine that joins. It needs no credential: the token is one. */
@@ -1064,7 +1064,7 @@ export interface components {
             tokens?: components["schemas"]["Token"][];
         };
         ListUseResponse: {
-            /** @description Nodes that did not answer; their hosts and VMs are missing. */
+            /** @description Nodes that did not respond; their hosts and VMs are missing. */
             silent?: string[];
             /** @description Sorted by project and name. */
             uses?: components["schemas"]["Use"][];
@@ -1102,7 +1102,7 @@ export interface components {
             fence?: string;
             /**
              * Format: uint64
-             * @description What is left of that time.
+             * @description Time until the lock expires, in milliseconds.
              */
             leftMs?: string;
             name?: string;
@@ -1127,7 +1127,7 @@ export interface components {
             provider?: string;
             region?: string;
         };
-        /** @description What an image of the cluster is called in a region of a provider. */
+        /** @description The provider's name for an image of the cluster, in one region. */
         MappedImage: {
             /** @description Its name or id there: `ami-0abc…`. */
             called?: string;
@@ -1135,7 +1135,7 @@ export interface components {
             image?: string;
             region?: string;
         };
-        /** @description A person or a group of an issuer, with a role. */
+        /** @description A user or a group of an issuer, with a role. */
         Member: {
             group?: string;
             issuer: string;
@@ -1146,7 +1146,7 @@ export interface components {
              * @enum {string}
              */
             role: "viewer" | "operator" | "admin";
-            /** @description The person: the subject (`sub`) of their tokens. Either this or the group is set. */
+            /** @description The user: the subject (`sub`) of their tokens. Either this or the group is set. */
             user?: string;
         };
         MigrateVmRequest: {
@@ -1246,17 +1246,17 @@ export interface components {
         };
         /** @description Sent with every change. */
         Mutation: {
-            /** @description A UUID that makes the change safe to retry: repeated with the same id, it takes effect once and returns the first answer. `novacron` always sends one. */
+            /** @description A UUID that makes the change safe to retry: repeated with the same id, it takes effect once and returns the first response. `novacron` always sends one. */
             requestId?: string;
             /**
              * Format: uint64
-             * @description The newest revision the client had seen when it made request_id. It lets the cluster tell a late retry from a new request.
+             * @description The newest revision the client had seen when it made request_id. It lets the cluster distinguish a late retry from a new request.
              */
             sinceRevision?: string;
             /** @description Only check whether the change would be accepted; change nothing. */
             validateOnly?: boolean;
         };
-        /** @description A network card. */
+        /** @description A network interface. */
         Nic: {
             /** @description `nat`, or a bridge on the host as `bridge:NAME`. */
             network?: string;
@@ -1294,7 +1294,7 @@ export interface components {
             role?: "leader" | "voter" | "learner" | "joining";
             /**
              * Format: uint64
-             * @description Milliseconds since the leader last heard from it. Absent for the leader itself, for a node that has not answered this leader yet, and without from_leader.
+             * @description Milliseconds since its last response to the leader. Absent for the leader itself, for a node that has not answered this leader yet, and without from_leader.
              */
             silentMs?: string;
             /** @description The version of its program. */
@@ -1302,7 +1302,7 @@ export interface components {
         };
         /** @description A machine type that can be rented. */
         Offer: {
-            /** @description Its CPUs are ARM. */
+            /** @description Whether it has ARM CPUs. */
             arm?: boolean;
             /** @description The provider's name for it: `m7i.large`. */
             machine?: string;
@@ -1317,25 +1317,25 @@ export interface components {
              */
             priceMicrosPerHour?: string;
             region?: string;
-            /** @description Its CPUs are shared with other customers, and slow down under steady load. */
+            /** @description Whether its CPUs are shared with other customers, and slow down under steady load. */
             shared?: boolean;
             /**
              * Format: uint64
-             * @description What a spot machine of this type costs, in the same unit; 0 if the provider has none.
+             * @description The price of a spot machine of this type, in the same unit; 0 if the provider has none.
              */
             spotPriceMicrosPerHour?: string;
             /** Format: uint32 */
             vcpus?: number;
         };
-        /** @description What the credentials of a project may use for VMs, besides `nat` and the disks of hosts. Credentials for the whole cluster may use everything. */
+        /** @description The resources that the credentials of a project may use for VMs, besides `nat` and the disks of hosts. Credentials for the whole cluster may use everything. */
         Offers: {
             /** @description Names of bridges on the hosts. */
             bridges?: string[];
-            /** @description Keys of host labels, for placement rules. The label may have any value. */
+            /** @description Keys of host labels, for placement rules. All values of these labels are allowed. */
             hostLabels?: string[];
             /** @description Names of storage pools. */
             pools?: string[];
-            /** @description Providers that machines may be rented from. This holds for all VMs of the project, whoever creates them. */
+            /** @description Providers that machines may be rented from. This applies to all VMs of the project, even those that a cluster admin creates. */
             providers?: components["schemas"]["RentOffer"][];
         };
         /** @description A long-running task. */
@@ -1355,7 +1355,7 @@ export interface components {
             etag: string;
             /**
              * Format: uint32
-             * @description Transient failures so far, or the number of parts that failed. When the setting operation-retries is used up, the operation is stuck.
+             * @description Transient failures so far, or the number of failed child operations. When the setting operation-retries is used up, the operation is stuck.
              */
             failures?: number;
             /** @description The name of its host, if it has one. */
@@ -1370,7 +1370,7 @@ export interface components {
             message?: string;
             /** @description The migration policy that applies; empty if none does. */
             migrationPolicy?: string;
-            /** @description The operation that it is part of; empty if none. */
+            /** @description Its parent operation; empty if none. */
             parent?: string;
             /**
              * Format: uint32
@@ -1380,7 +1380,7 @@ export interface components {
             /** @description How far a migration has copied the VM, or a move the volume. */
             progress?: components["schemas"]["CopyProgress"];
             project?: string;
-            /** @description Whether a worker is all it waits for. */
+            /** @description Whether it is waiting only for a worker. */
             ready?: boolean;
             /**
              * @description queued, running, unwinding, done, rolled_back or stuck. unwinding: it is being undone. stuck: it cannot continue until a person retries, resumes or abandons it.
@@ -1403,7 +1403,7 @@ export interface components {
             begunAt?: string;
             name?: string;
         };
-        /** @description Disks on a host that belong to no VM that the cluster has there. They are kept until somebody deletes them. */
+        /** @description Disks on a host that belong to no VM that the cluster has there. They are kept until an admin deletes them. */
         Orphan: {
             /** @description The VM's name, if known. */
             name?: string;
@@ -1411,11 +1411,11 @@ export interface components {
             orphan?: string;
             /** @description The VM's project, if known. */
             project?: string;
-            /** @description Why they are there. */
+            /** @description Why they are orphaned. */
             reason?: string;
             /** @description Whether their guest is still running. */
             running?: boolean;
-            /** @description When they were set aside, RFC 3339; empty if they are still in place. */
+            /** @description When they were orphaned, RFC 3339; empty if they are still in place. */
             since?: string;
             /**
              * Format: uint64
@@ -1425,7 +1425,7 @@ export interface components {
             /** @description The id of the VM that the disks belonged to. */
             vm?: string;
         };
-        /** @description The answer to an accepted change. */
+        /** @description The response to an accepted change. */
         Outcome: {
             /** @description Equals `key` of the object's change in the event at `revision`. */
             key?: string;
@@ -1441,7 +1441,7 @@ export interface components {
              */
             revision: string;
         };
-        /** @description What a guest's screen shows. */
+        /** @description A screenshot of a guest. */
         Picture: {
             /**
              * Format: byte
@@ -1484,14 +1484,14 @@ export interface components {
             revision?: string;
             vms?: components["schemas"]["PlannedVm"][];
         };
-        /** @description What would happen to one VM. */
+        /** @description The planned result for one VM. */
         PlannedVm: {
             /**
              * @description create, update, unchanged or refused.
              * @enum {string}
              */
             action: "create" | "update" | "unchanged" | "refused";
-            /** @description What would change in an existing VM, field by field. */
+            /** @description The changes to an existing VM, field by field. */
             changes?: components["schemas"]["FieldChange"][];
             /** @description The fields of the spec that would change. */
             fields?: string[];
@@ -1517,7 +1517,7 @@ export interface components {
         Pool: {
             /**
              * Format: uint64
-             * @description The most that can be booked, MiB: its size, with the overcommit of the setting pool-overcommit-percent.
+             * @description The most that can be allocated, MiB: its size, with the overcommit of the setting pool-overcommit-percent.
              */
             bookableMib?: string;
             /**
@@ -1532,7 +1532,7 @@ export interface components {
             freeMib?: string;
             /** @description The hosts that see it under this name. */
             hosts?: string[];
-            /** @description Its identity, from the mark in the directory. */
+            /** @description Its identity, from the marker file in the directory. */
             id: string;
             /** @description The name that hosts have for it. */
             name: string;
@@ -1561,11 +1561,11 @@ export interface components {
             /** @description Whether its VMs on `nat` are cut off from those of other projects on the same host. */
             isolated?: boolean;
             name: string;
-            /** @description What its own credentials may use of the hosts. */
+            /** @description The bridges, pools, host labels and providers that its own credentials may use. */
             offers?: components["schemas"]["Offers"];
             /** @description The most that it may use. */
             quota?: components["schemas"]["Quota"];
-            /** @description What it uses. A VM counts until it is deleted, also while it is stopped. */
+            /** @description The project's current usage. A VM counts until it is deleted, also while it is stopped. */
             usage?: components["schemas"]["Usage"];
             /**
              * Format: uint32
@@ -1609,12 +1609,12 @@ export interface components {
             priceMaxMicrosPerHour?: string;
             /**
              * Format: uint64
-             * @description What they cost, millionths of the cluster's currency per hour.
+             * @description The price of all rented machines, millionths of the cluster's currency per hour.
              */
             priceMicrosPerHour?: string;
             /**
              * Format: int32
-             * @description What is added to its list prices, percent; a discount is negative.
+             * @description The adjustment of its list prices, percent; a discount is negative.
              */
             pricePercent?: number;
             /** @description Machine types whose price was set by SetPrice. */
@@ -1678,7 +1678,7 @@ export interface components {
              */
             workersMin?: string;
         };
-        /** @description The most that a project may use. What is absent is not limited. */
+        /** @description The most that a project may use. An absent field is not limited. */
         Quota: {
             /**
              * Format: uint64
@@ -1716,7 +1716,7 @@ export interface components {
             project?: string;
             user?: string;
         };
-        /** @description What may be rented for a VM. */
+        /** @description Limits on the machine that may be rented for a VM. */
         Rent: {
             /** @description The only machine type, as the provider names it; empty for the cheapest that is large enough. */
             machine?: string;
@@ -1731,12 +1731,12 @@ export interface components {
             region?: string;
             /** @description Also types whose CPUs are shared with other customers: cheaper, and slow under steady load. */
             sharedCpus?: boolean;
-            /** @description Only a spot machine: cheaper, but the provider can take it back at any time, and its disks are lost then. With failover rebuild, the VM is then created again. */
+            /** @description Only a spot machine: cheaper, but the provider can preempt it at any time, which destroys its disks. With failover rebuild, the VM is then created again. */
             spot?: boolean;
             /** @description The only zone, as the provider names it; empty for any. */
             zone?: string;
         };
-        /** @description What a project may spend at a provider. */
+        /** @description A project's spending limits at a provider. */
         RentOffer: {
             /**
              * Format: uint64
@@ -1762,12 +1762,12 @@ export interface components {
             ordinaryPriceMicrosPerHour?: string;
             /**
              * Format: uint64
-             * @description What it costs, millionths of the cluster's currency per hour. For a spot machine, its price when it was rented.
+             * @description Its price, millionths of the cluster's currency per hour. For a spot machine, its price when it was rented.
              */
             priceMicrosPerHour?: string;
             /** @description The name of the provider. */
             provider?: string;
-            /** @description Whether it is a spot machine, which the provider can take back at any time. */
+            /** @description Whether it is a spot machine, which the provider can preempt at any time. */
             spot?: boolean;
         };
         ResumeOperationRequest: {
@@ -1782,7 +1782,7 @@ export interface components {
             /** @description Name or id. */
             credential?: string;
             mutation?: components["schemas"]["Mutation"];
-            /** @description The project that the name is looked for in; empty for the scope of the caller's own credential. */
+            /** @description The project that the name is looked up in; empty for the scope of the caller's own credential. */
             project?: string;
         };
         /** @description Usage at a moment, or the average over a period. */
@@ -1835,9 +1835,9 @@ export interface components {
         };
         /** @description Usage over time. */
         Series: {
-            /** @description Oldest first. There are none for periods in which nothing was measured. */
+            /** @description Oldest first. Periods without measurements are omitted. */
             samples?: components["schemas"]["Sample"][];
-            /** @description Nodes that did not answer; their samples are missing. */
+            /** @description Nodes that did not respond; their samples are missing. */
             silent?: string[];
             /**
              * Format: uint32
@@ -1850,14 +1850,14 @@ export interface components {
              */
             until?: string;
         };
-        /** @description Who is asking, and what they may do. */
+        /** @description The caller's identity and rights. */
         Session: {
             /** @description The name of the credential. */
             credential: string;
             credentialId: string;
             /** @description When it ends, RFC 3339; empty for never. Each request extends a browser's session, up to the end of its credential. */
             expiresAt?: string;
-            /** @description For a person who has signed in: the issuer. */
+            /** @description For a user who has signed in: the issuer. */
             issuer?: string;
             /** @description The only project in which it holds the role; empty for the whole cluster. */
             project?: string;
@@ -1874,7 +1874,7 @@ export interface components {
             expiresAt?: string;
         };
         SetAlertRuleRequest: {
-            /** @description Its name. */
+            /** @description The rule's name. */
             alertRule?: string;
             mutation?: components["schemas"]["Mutation"];
             /** @description The complete rule. Its name and etag are ignored. */
@@ -1885,13 +1885,13 @@ export interface components {
             code?: string;
             /**
              * Format: uint64
-             * @description What a US dollar costs, millionths of the currency.
+             * @description The price of one US dollar, millionths of the currency.
              */
             dollarMicros?: string;
             mutation?: components["schemas"]["Mutation"];
         };
         SetMigrationPolicyRequest: {
-            /** @description Its name. */
+            /** @description The policy's name. */
             migrationPolicy?: string;
             mutation?: components["schemas"]["Mutation"];
             /** @description The complete policy. Its name and etag are ignored. */
@@ -1921,7 +1921,7 @@ export interface components {
         };
         SetSilenceRequest: {
             mutation?: components["schemas"]["Mutation"];
-            /** @description Its name. */
+            /** @description The silence's name. */
             silence?: string;
             /** @description The complete silence. Its name, author and etag are ignored. */
             what?: components["schemas"]["Silence"];
@@ -1932,7 +1932,7 @@ export interface components {
             defaultValue?: string;
             /** Format: uint64 */
             max?: string;
-            /** @description What it does. */
+            /** @description A description of the setting. */
             meaning: string;
             /** Format: uint64 */
             min?: string;
@@ -1942,7 +1942,7 @@ export interface components {
         };
         /** @description Suppresses the notifications of certain alerts for a while. */
         Silence: {
-            /** @description Who created it. */
+            /** @description The name of the credential that created it. */
             author?: string;
             /** Format: uint64 */
             etag?: string;
@@ -2018,7 +2018,7 @@ export interface components {
         };
         /** @description Opens one websocket to a guest's serial console or screen: `wss://ADDRESS/v1/relay?ticket=TICKET`. */
         Ticket: {
-            /** @description The API address of the node that takes it, `host:port`. */
+            /** @description The API address of the node that accepts it, `host:port`. */
             address?: string;
             /** @description For one use within 30 seconds. */
             ticket?: string;
@@ -2049,7 +2049,7 @@ export interface components {
             /** @description The recovery key of the data key that the cluster has. */
             recoveryKey?: string;
         };
-        /** @description What is absent keeps its value. */
+        /** @description Absent fields keep their values. */
         UpdateIssuerRequest: {
             clientId?: string;
             /** @description Empty to remove it. */
@@ -2064,7 +2064,7 @@ export interface components {
             mutation?: components["schemas"]["Mutation"];
             scopes?: string;
         };
-        /** @description What is absent keeps its value. */
+        /** @description Absent fields keep their values. */
         UpdateProjectRequest: {
             /**
              * Format: uint64
@@ -2137,11 +2137,11 @@ export interface components {
              * @description At most 700 KiB.
              */
             data?: string;
-            /** @description The `holder` that the answer to the first piece named, so that any node can be asked; empty with the first piece. */
+            /** @description The `holder` that the response to the first piece named, so that any node can be asked; empty with the first piece. */
             holder?: string;
             /**
              * Format: uint64
-             * @description Where the piece begins in the file. A piece at 0 begins the upload anew.
+             * @description Where the piece begins in the file. A piece at 0 restarts the upload.
              */
             offset?: string;
             /**
@@ -2149,13 +2149,13 @@ export interface components {
              * @description Size of the whole file; only with the first piece.
              */
             sizeBytes?: string;
-            /** @description What the caller calls this upload, such as a new UUID; 1 to 64 bytes. */
+            /** @description An id for this upload that the caller chooses, such as a new UUID; 1 to 64 bytes. */
             upload?: string;
         };
         UploadImagePieceResponse: {
             /** @description The node that has the file: the `holder` in CreateImage. */
             holder?: string;
-            /** @description 64 hexadecimal digits; empty until the last piece has come. */
+            /** @description 64 hexadecimal digits; empty until the last piece has arrived. */
             sha256?: string;
         };
         UploadImageRequest: {
@@ -2165,7 +2165,7 @@ export interface components {
             provider?: string;
             region?: string;
         };
-        /** @description What a project uses. */
+        /** @description A project's resource usage. */
         Usage: {
             /**
              * Format: uint64
@@ -2209,7 +2209,7 @@ export interface components {
         Vm: {
             /** @description IP addresses of the running guest, from its guest agent or else from its host's DHCP server. Empty if neither knows any. */
             addresses?: string[];
-            /** @description Whether it was on its host before the cluster knew it. Its disks have their old names too, and DeleteVm removes both. */
+            /** @description Whether it was adopted: it existed on its host before the cluster knew it. Its disks also keep their old file names, and DeleteVm removes both the old and the new ones. */
             adopted?: boolean;
             /** @description RFC 3339. */
             createdAt: string;
@@ -2224,9 +2224,9 @@ export interface components {
             id: string;
             /** @description The id of its instance on that host; the hypervisor knows it by this id. */
             instance?: string;
-            /** @description MAC addresses of its network cards, in order. */
+            /** @description MAC addresses of its NICs, in order. */
             macs?: string[];
-            /** @description Why it is not in its wanted state: why no host can take it, or the error from its host. */
+            /** @description Why it is not in its desired state: why no host can take it, or the error from its host. */
             message?: string;
             /** @description Unique in the project. */
             name: string;
@@ -2248,7 +2248,7 @@ export interface components {
              * @description Consecutive restarts after crashes.
              */
             restarts?: number;
-            /** @description The wanted configuration. */
+            /** @description The desired configuration. */
             spec: components["schemas"]["VmSpec"];
         };
         VmActionRequest: {
@@ -2313,15 +2313,15 @@ export interface components {
              * @description Memory, MiB.
              */
             memoryMib: number;
-            /** @description cloud-init network configuration; empty for DHCP on all cards. Hidden from viewers. */
+            /** @description cloud-init network configuration; empty for DHCP on all NICs. Hidden from viewers. */
             networkConfig?: string;
-            /** @description Network cards. */
+            /** @description Network interfaces. */
             nics?: components["schemas"]["Nic"][];
             /** @description Rules for choosing its host; empty for any host. */
             placement?: components["schemas"]["PlacementRules"];
             /** @description The storage pool for its disks, which other hosts can reach too; empty for disks on its host. */
             pool?: string;
-            /** @description What may be rented for it when the cluster's own hosts are full; absent for nothing. Its project must be offered a provider. */
+            /** @description Limits for renting a machine for it when the cluster's own hosts are full; absent to rent none. Its project must be offered a provider. */
             rent?: components["schemas"]["Rent"];
             /**
              * Format: uint32
@@ -2348,7 +2348,7 @@ export interface components {
              */
             vcpus: number;
         };
-        /** @description What a guest has used since it was started, as measured by its host. */
+        /** @description A guest's resource usage since it was started, as measured by its host. */
         VmUsage: {
             /** Format: uint64 */
             cpuNs?: string;
@@ -2420,9 +2420,9 @@ export interface components {
         Zone: {
             /** @description Machine types that the provider has run out of. */
             closed?: string[];
-            /** @description The name of the host that it is. */
+            /** @description The name of the host that represents it. */
             host?: string;
-            /** @description What its driver cannot do: migrate, pause, console, disks, screen, uefi, tpm, adopt. */
+            /** @description The capabilities that its driver lacks: migrate, pause, console, disks, screen, uefi, tpm, adopt. */
             lacks?: string[];
             /**
              * Format: uint32
@@ -2441,7 +2441,7 @@ export interface components {
              * @description Machine types of the region that can be rented as spot machines.
              */
             spotTypes?: number;
-            /** @description ready or unattended. unattended: no node drives it; its VMs go on running. */
+            /** @description ready or unattended. unattended: no node drives it; its VMs keep running. */
             status?: string;
             zone?: string;
         };
